@@ -98,14 +98,14 @@ class SqlService extends ManagedService {
     const settings: EngineOptions = {
       ...limits,
       database: FIRST_DATABASE,
-      log: ({ time, level, message, ...details }) =>
+      log: ({ level, message, file, droppedBytes, path }) => {
+        const details = [file ?? path, droppedBytes && `${droppedBytes} bytes`].filter(Boolean);
         context.record?.({
-          ...details,
-          time,
           level: level === "error" ? level : "warn",
           service: this.name,
-          message,
-        }),
+          message: [message, ...details].join(", "),
+        });
+      },
     };
     await using resources = new AsyncDisposableStack();
     const engine = resources.use(await Engine.open(folder, settings));
@@ -155,6 +155,8 @@ class SqlService extends ManagedService {
   }
 
   async check(): Promise<void> {
+    const { failure } = this.#engine;
+    if (failure) throw failure;
     await using session = this.#engine.session();
     await session.query("SELECT");
   }

@@ -16,6 +16,7 @@ import {
   VERSION,
 } from "../_internal/command_line.ts";
 import { commandName } from "../_internal/command_name.ts";
+import { formatTextLog } from "../_internal/log.ts";
 import { startOnFreePort } from "../_internal/net/free_port.ts";
 import { homeFolder, isWindows, onStopSignal } from "../_internal/platform.ts";
 import { decodeText, Utf8Stream } from "../_internal/text_file.ts";
@@ -53,6 +54,7 @@ Commands:
   sql [PATH]                   the shell of the built-in PostgreSQL engine, on a
                                database in the folder PATH or in memory
   sql serve [PATH]             serve that database to PostgreSQL clients
+  sql repair PATH              save what can be read of a damaged folder
   introspect URL               models of the tables that are there, on stdout
   migrate generate TITLE       write the next migration: what the models have
                                and the migrations so far do not make
@@ -410,7 +412,7 @@ function engineOptions({ text, lists }: Given): EngineOptions {
   );
   return {
     readableFolders: lists.folder,
-    log: ({ message }) => console.error(printable(`orm: ${message}`)),
+    log: (entry) => console.error(`orm: ${formatTextLog(entry)}`),
     ...text.locale !== undefined && { locale: text.locale },
     ...maxQueryBytes && { maxQueryBytes },
     ...maxDatabaseBytes && { maxDatabaseBytes },
@@ -461,7 +463,18 @@ async function serveEngine(path: string | undefined, given: Given): Promise<numb
 }
 
 /** The engine is imported only here: the other commands start faster without it. */
+async function repairEngine(path: string, given: Given): Promise<number> {
+  refuseOthers(given, "sql repair", []);
+  const { Engine } = await import("./engine/mod.ts");
+  for (const message of await Engine.repair(path)) console.log(printable(message));
+  console.log(
+    "The folder opens again. Check it for rows that are missing, or were deleted before.",
+  );
+  return 0;
+}
+
 async function sql(words: readonly string[], given: Given): Promise<number> {
+  if (words[0] === "repair" && words.length === 2) return await repairEngine(words[1]!, given);
   const serves = words[0] === "serve";
   const [path, ...rest] = words.slice(Number(serves));
   if (rest.length > 0) throw new UsageError("Too many words");

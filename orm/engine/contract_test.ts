@@ -1,8 +1,13 @@
-import { assertRejects } from "@std/assert";
+import { assertEquals, assertRejects } from "@std/assert";
+import { appendFileSync, readdirSync } from "node:fs";
+import { join } from "node:path";
 import { serverContract } from "../../_internal/testing/server_contract.ts";
+import { storeContract } from "../../_internal/testing/store_contract.ts";
+import { Database } from "../../kv/mod.ts";
 import { PostgresConnection } from "../postgres/connection.ts";
 import { PostgresError } from "../postgres/errors.ts";
 import { parseConnectionUrl } from "../postgres/options.ts";
+import { clusters } from "./engine.ts";
 import { Engine, EngineServer, type EngineServerOptions } from "./mod.ts";
 
 /** Starts a server that closes its engine with it. Its engine has the same clock. */
@@ -101,5 +106,55 @@ serverContract<EngineServer>({
   },
   notApplicable: {
     "stale socket": "the socket's name follows from the port; see engine_server_test.ts",
+  },
+});
+
+const LARGE_READS = [
+  "SELECT count(*) FROM (SELECT key, max(upper(value)) FROM pairs GROUP BY 1) s",
+  "SELECT length(string_agg(value, ',')) FROM pairs",
+  "SELECT count(*) FROM (SELECT upper(value) FROM pairs ORDER BY 1) s",
+];
+
+storeContract({
+  name: "Engine",
+  async open(folder, log) {
+    const engine = await Engine.open(folder, { log });
+    await engine.query("CREATE TABLE IF NOT EXISTS pairs (key text PRIMARY KEY, value text)");
+    return {
+      put: (key, value) => engine.query("INSERT INTO pairs VALUES ($1, $2)", [key, value]),
+      async get(key) {
+        const text = "SELECT value FROM pairs WHERE key = $1";
+        return (await engine.query<{ value: string }>(text, [key])).rows[0]?.value;
+      },
+      isHealthy: () => engine.failure === undefined,
+      settle: () => clusters.get(engine)!.folder!.store.compactRange(),
+      async readEverything() {
+        for (const text of ["TABLE pairs", ...LARGE_READS]) {
+          await engine.query(text).catch((error) => assertEquals(error.code, "53200"));
+        }
+        await using server = await EngineServer.start({ engine });
+        await using connection = await connect(server.url);
+        await connection.copyOut("COPY pairs TO STDOUT").pipeTo(new WritableStream());
+      },
+      // After a failed write, closing reports that failure again.
+      [Symbol.asyncDispose]: () =>
+        engine.close().catch((error) => assertEquals(error.code, "58030")),
+    };
+  },
+  advice: /sql repair \S+$/,
+  repair: (_, refusal) => Engine.repair(refusal.split(" ").at(-1)!),
+  async verify(folder) {
+    // Opening the engine would cut off a torn tail.
+    await using store = await Database.open(folder, { readOnly: true }).catch(() => undefined);
+    return (await store?.verify())?.problems.length === 0;
+  },
+  tear(folder) {
+    const path = join(
+      folder,
+      readdirSync(folder).filter((name) => name.endsWith(".log")).sort().at(-1)!,
+    );
+    const header = new Uint8Array([1, 2, 3, 4, 200, 0, 1, 9, 9, 9, 9]);
+    appendFileSync(path, header);
+    return { path, sizeBytes: header.length };
   },
 });

@@ -1,8 +1,9 @@
 import { existsSync, readdirSync } from "node:fs";
 import { resolve } from "node:path";
 import type { Duplex } from "node:stream";
+import { fileURLToPath } from "node:url";
 import { turn } from "../../_internal/event_loop.ts";
-import { type LogEntry, safeLog } from "../../_internal/log.ts";
+import type { LogEntry } from "../../_internal/log.ts";
 import { heapGuard, heapLimitBytes } from "../../_internal/memory.ts";
 import { checkOptions } from "../../_internal/options.ts";
 import { type Clock, systemClock } from "../../_internal/time.ts";
@@ -16,6 +17,7 @@ import { checkLimit, POLICY } from "./options.ts";
 import { dropTemporary } from "./session/backend.ts";
 import { Cluster } from "./session/cluster.ts";
 import { Folder } from "./session/folder.ts";
+import { repairFolder } from "./session/repair.ts";
 import { SqlError } from "./sql_error.ts";
 import type { AttachOptions, HostFunction, TableSource } from "./table_source.ts";
 import { LocalSocket } from "./wire/local_socket.ts";
@@ -64,7 +66,7 @@ const RULES = {
   readableFolders: "strings",
   functions: "object",
   clock: "clock",
-  log: "function",
+  log: "log",
 } as const;
 const SESSION_RULES = { onNotice: "function", onNotification: "function" } as const;
 /** The share of the heap that one statement may use by default. */
@@ -105,8 +107,8 @@ export class Engine implements AsyncDisposable {
    * Opens the database in the folder `path`, which is created if necessary, or without a path a new one
    * in memory. Either way all rows are held in memory.
    *
-   * @throws {SqlError} With code 55000 if the folder holds other data or a newer format. The errors of
-   * `kv` pass through, such as that for a folder in use.
+   * @throws {SqlError} With code 55000 if the folder holds other data or a newer format, and XX001 if its
+   * contents are at odds. The errors of `kv` pass through, such as that for a folder in use or a damaged file.
    * @throws {DatabaseError} With code `bad_query` for an option that is unknown or of the wrong type.
    * @throws {RangeError} For a limit that is not a positive number.
    */
@@ -139,7 +141,7 @@ export class Engine implements AsyncDisposable {
     });
     cluster.functions = new Map(Object.entries(functions));
     cluster.unknownNames.isConfigured = (options.database ?? options.user) !== undefined;
-    cluster.log = safeLog(log);
+    cluster.log = log;
     if (path !== undefined) {
       cluster.folder = await Folder.open(path, cluster);
       cluster.databases.forEach((database) => dropTemporary(database));
@@ -154,6 +156,29 @@ export class Engine implements AsyncDisposable {
       await engine.close();
       throw error;
     }
+  }
+
+  /**
+   * Saves what can be read of a damaged folder that nobody has open, so that it opens again. Rows may be
+   * missing afterwards, and deleted ones may be back, so prefer a backup. Returns a message for each loss
+   * that it has noticed. The damaged files go to the folder `lost`, and rows and definitions that are of no
+   * use without what was lost to the file `removed.jsonl`.
+   *
+   * @throws {SqlError} With code 55000 if the folder holds other data or a newer format. The errors of `kv`
+   * pass through, such as that for a folder in use.
+   */
+  static async repair(path: string | URL): Promise<string[]> {
+    await using scratch = await Engine.open();
+    return await repairFolder(path instanceof URL ? fileURLToPath(path) : path, scratch.#cluster);
+  }
+
+  /**
+   * Why the engine takes no more writes until it is opened again, such as a full disk or a folder that was
+   * deleted; `undefined` while it does. It is cheap enough for a health check.
+   */
+  get failure(): Error | undefined {
+    const { folder } = this.#cluster;
+    return folder?.failure ?? folder?.store.failure;
   }
 
   /** Runs a query in the engine's own session; see {@linkcode EngineSession.query}. */

@@ -1,7 +1,7 @@
 import { randomBytes } from "node:crypto";
 import type { Socket } from "node:net";
 import { resolve } from "node:path";
-import { type LogEntry, logEntry, safeLog } from "../../_internal/log.ts";
+import { type LogEntry, logEntry } from "../../_internal/log.ts";
 import { authorityOf } from "../../_internal/net/address.ts";
 import { type Listener, type ListenOptions, listenSockets } from "../../_internal/net/listen.ts";
 import { ListenError } from "../../_internal/net/listen_error.ts";
@@ -111,22 +111,10 @@ function withDefaults(given: EngineServerOptions) {
     password = randomBytes(16).toString("hex"),
     hba = `local all all scram-sha-256\n${tls ? "hostssl" : "host"} all all all scram-sha-256`,
     clock = cluster.config.clock,
-    log,
   } = options;
   if (!password || !hostname) throw new TypeError("The password and the hostname cannot be empty");
   const limits = limitsOf(options);
-  return {
-    ...options,
-    cluster,
-    port,
-    hostname,
-    password,
-    hba,
-    tls,
-    limits,
-    clock,
-    log: safeLog(log),
-  };
+  return { ...options, cluster, port, hostname, password, hba, tls, limits, clock };
 }
 
 /** Gives a failure to listen the system's code and fields, such as `EADDRINUSE`, which callers test. */

@@ -72,8 +72,8 @@ function measured({ create }: AggregateCall): Create {
 function creator(call: AggregateCall, hasGroups: boolean): Create {
   if (call.distinct || call.order.length > 0) return buffered(call);
   if (!call.name.endsWith("agg")) {
-return hasGroups && hasLargeState(call) ? measured(call) : call.create;
-}
+    return hasGroups && hasLargeState(call) ? measured(call) : call.create;
+  }
   // These keep all their input.
   return (workspace) => {
     const state = call.create();

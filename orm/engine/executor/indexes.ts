@@ -260,12 +260,9 @@ export class IndexAccess implements TreeHandle<IndexEntry> {
     const heap = transaction.latest(heapOf(this.index.parent));
     if (this.index.unbuilt) return heap;
     const found: IndexEntry[] = [];
-    let mayRepeat = !isLoading;
     for (let cursor = new Cursor(heap), tuple; (tuple = cursor.next());) {
-      const known = knownKey?.(tuple);
-      const key = known ?? this.keyOf(this.complete(tuple).values) ?? LEFT_OUT;
+      const key = knownKey?.(tuple) ?? this.keyOf(this.complete(tuple).values) ?? LEFT_OUT;
       if (this.keptKeys) transaction.writes.put(this.keptKeys, keptKey(key, tuple));
-      if (this.keptKeys && !known) mayRepeat = true;
       if (key.length > 0) { for (const entry of this.#entries(key, tuple)) found.push(entry); }
       check(0);
       if (--scheduler.fuel >= 0) continue;
@@ -276,7 +273,7 @@ export class IndexAccess implements TreeHandle<IndexEntry> {
     const entries = yield* sortWithPauses(scheduler, found, this.compare);
     for (let i = 0; i < entries.length; i++) {
       const { key } = entries[i]!;
-      if (mayRepeat && this.mustBeUnique(key) && this.sameKey(key, entries[i + 1]?.key)) {
+      if (this.mustBeUnique(key) && this.sameKey(key, entries[i + 1]?.key)) {
         throw this.#twin(key);
       }
       transaction.writes.put(this, entries[i]!);

@@ -36,7 +36,7 @@ import type { Folder } from "./folder.ts";
 import { loadIndexes } from "./index_loader.ts";
 import { rowReader } from "./row_reader.ts";
 
-const OBJECT = 1, COUNTER = 2, ROW = 3;
+export const HEADER = 0, OBJECT = 1, COUNTER = 2, ROW = 3, CLUSTER = 4, FURTHER_DATABASE = 5;
 /** The format from which a folder may have each feature; see folder.ts. */
 export const FORMATS = { first: 1, garbage: 2, shortRows: 3, keptKeys: 4, latest: 4 } as const;
 const PART_BYTES = 256 * 1024;
@@ -50,7 +50,7 @@ export function keyOf(tag: number, first = 0, second = 0): Uint8Array {
   return key;
 }
 
-function numberAt(key: Uint8Array, offset: number): number {
+export function numberAt(key: Uint8Array, offset: number): number {
   let number = 0;
   for (let i = offset; i < offset + 6; i++) number = number * 256 + key[i]!;
   return number;
@@ -67,7 +67,7 @@ export function parseJson(bytes: Uint8Array): ReturnType<typeof JSON.parse> {
   return JSON.parse(decoder.decode(bytes));
 }
 
-function columnTypes({ catalog }: StateContext, table: Table): Type[] {
+export function columnTypes({ catalog }: StateContext, table: Table): Type[] {
   return table.columns.map(({ type }) => catalog.type(type));
 }
 

@@ -16,20 +16,54 @@
 //
 // Format 4 may also have the keys of indexes. A folder gets it when it first stores one.
 import { Buffer } from "node:buffer";
-import { Database as Store, type Operation } from "../../../kv/mod.ts";
+import { resolve } from "node:path";
+import { fileURLToPath } from "node:url";
+import { commandName } from "../../../_internal/command_name.ts";
+import { CorruptionError, Database as Store, KvError, type Operation } from "../../../kv/mod.ts";
 import type { Cluster } from "./cluster.ts";
 import type { Database } from "./database.ts";
 import { SqlError } from "../sql_error.ts";
-import { Disk, FORMATS, keyOf, operation, parseJson } from "./disk.ts";
+import {
+  CLUSTER,
+  Disk,
+  FORMATS,
+  FURTHER_DATABASE,
+  HEADER,
+  keyOf,
+  operation,
+  parseJson,
+} from "./disk.ts";
 import type { Forest } from "../storage/versions.ts";
 
 const SWEPT_KEYS = 2_000;
-const HEADER = 0, CLUSTER = 4, FURTHER_DATABASE = 5;
+/** The errors of opening that no repair helps with: memory, the format, a failed write, a taken name. */
+const REFUSALS = ["53200", "55000", "58030", "42P04"];
 
 function writeFailure(cause: unknown): SqlError {
   const message = `could not write to the database: ${(cause as Error).message}`;
   const hint = "Remove the cause and open the database again.";
   return Object.assign(new SqlError("58030", message, { hint }), { cause });
+}
+
+function adviceFor(path: string | URL): string {
+  const folder = resolve(path instanceof URL ? fileURLToPath(path) : path);
+  const word = /^[\w./:\\-]+$/.test(folder) ? folder : `'${folder.replaceAll("'", `'\\''`)}'`;
+  return `Restore a backup, or save what can be read with: ${
+    commandName("orm", "sql")
+  } repair ${word}`;
+}
+
+/** Adds the way to repair to an error that damage has caused. */
+function withAdvice(error: unknown, path: string | URL): unknown {
+  if (error instanceof CorruptionError) {
+    // The store's own advice would leave definitions and rows at odds.
+    const plain = new CorruptionError(error.file, error.offset, error.reason);
+    return Object.assign(plain, { message: `${plain.message}. ${adviceFor(path)}` });
+  }
+  const isRefusal = error instanceof SqlError && REFUSALS.includes(error.code);
+  if (isRefusal || error instanceof KvError) return error;
+  const message = `cannot read "${path}": ${(error as Error).message}. ${adviceFor(path)}`;
+  return Object.assign(new SqlError("XX001", message), { cause: error });
 }
 
 export class Folder {
@@ -53,15 +87,18 @@ export class Folder {
 
   /** Fills a new cluster from a folder. If the folder is empty, it gets the cluster's state instead. */
   static async open(path: string | URL, cluster: Cluster): Promise<Folder> {
-    const folder = new Folder(await Store.open(path), cluster);
+    const store = await Store.open(path, { log: cluster.log }).catch((error) => {
+      throw error instanceof CorruptionError ? withAdvice(error, path) : error;
+    });
+    const folder = new Folder(store, cluster);
     try {
       if (folder.#readHeader(path)) await folder.#load();
       else for (const database of cluster.databases.values()) folder.add(database);
       await folder.flushed;
       return folder;
     } catch (error) {
-      await folder.store.close();
-      throw error;
+      await store.close();
+      throw withAdvice(error, path);
     }
   }
 
@@ -194,7 +231,11 @@ export class Folder {
   #readHeader(path: string | URL): boolean {
     const [entry] = this.store.iterator({ limit: 1 });
     if (!entry) return false;
-    const isHeader = Buffer.compare(entry[0], keyOf(HEADER)) === 0;
+    const [key] = entry;
+    const hasLostHeader = key[0] !== HEADER && key[0]! <= FURTHER_DATABASE &&
+      key.length % keyOf(HEADER).length === 0;
+    if (hasLostHeader) throw new SqlError("XX001", "its header is missing");
+    const isHeader = Buffer.compare(key, keyOf(HEADER)) === 0;
     const { format, garbage, ...next } = parseJson(isHeader ? entry[1] : Buffer.from("{}"));
     if (format >= FORMATS.shortRows && format <= FORMATS.latest) this.require(format);
     else if (format !== (garbage ? FORMATS.garbage : FORMATS.first)) {

@@ -101,7 +101,7 @@ function report(backend: Backend, { oid, parent }: Index, failure: SqlError | un
     }`;
   const message = `index ${index} of table ${table} in database "${config.database}" ${problem}. ` +
     `With the settings of your application, run: REINDEX INDEX ${index}`;
-  cluster.log?.(logEntry("warn", message, { database: config.database, index }, clock));
+  cluster.log?.(logEntry("warn", message, {}, clock));
 }
 
 /** Fills all indexes. The tables must have their rows. */

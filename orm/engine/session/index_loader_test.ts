@@ -30,7 +30,7 @@ async function usesIndex(db: Engine, query: string): Promise<boolean> {
 
 /** Runs a test on a folder that the release has written. */
 function releasedTest(name: string, sql: string, run: (path: string) => Promise<void>): void {
-  const title = `${name}, in a folder of the release${
+  const title = `${name}, in a folder of the release (e2e)${
     RELEASED ? "" : " (needs GROUNDWORK_RELEASED)"
   }`;
   Deno.test(title, { ignore: !RELEASED }, async () => {

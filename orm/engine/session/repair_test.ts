@@ -1,0 +1,86 @@
+import { assertEquals, assertMatch, assertRejects } from "@std/assert";
+import { cpSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { temporaryFolder } from "../../../_internal/testing/folders.ts";
+import { Database } from "../../../kv/mod.ts";
+import { assertFails, valuesOf } from "../_test_helpers.ts";
+import { Engine } from "../mod.ts";
+
+const SCHEMA = `create schema app; create type mood as enum ('ok');
+  create function twice(int) returns int immutable return $1 * 2;
+  create table app.users (id serial primary key, name text); insert into app.users (name) values ('Ada');
+  create table posts (author int references app.users, m mood); insert into posts values (1, 'ok');
+  create index on posts (twice(author)); create view v as table posts`;
+
+Deno.test("Engine.repair() makes a folder work that has lost any one key", async () => {
+  using folder = temporaryFolder();
+  const whole = join(folder.path, "whole");
+  {
+    await using db = await Engine.open(whole);
+    await db.query(SCHEMA);
+    await db.query("create database other");
+  }
+  const store = await Database.open(whole);
+  const keys = [...store.keys()];
+  await store.close();
+  let withUser = 0;
+  for (const key of keys) {
+    const path = join(folder.path, key.toHex());
+    cpSync(whole, path, { recursive: true });
+    {
+      await using damaged = await Database.open(path);
+      await damaged.delete(key);
+    }
+    await Engine.repair(path);
+    await using db = await Engine.open(path);
+    const relations = await valuesOf(
+      db,
+      "select oid::regclass from pg_class where oid >= 16384 and relkind in ('r', 'v', 'S')",
+    );
+    for (const name of relations) {
+      if ((await valuesOf(db, `table ${name}`)).includes("Ada")) withUser++;
+    }
+    await db.query(
+      "select * from information_schema.columns, pg_indexes limit 1; create schema fresh",
+    );
+    assertEquals(await valuesOf(db, "select count(*) from pg_database where datname = 'other'"), [
+      1,
+    ], path);
+  }
+  // Only the loss of its table or of the row itself takes the user away.
+  assertEquals(withUser, keys.length - 2);
+});
+
+Deno.test("a row that cannot be read names the repair, which sets it aside", async () => {
+  using folder = temporaryFolder();
+  {
+    await using db = await Engine.open(folder.path);
+    await db.query("create table t as select generate_series(1, 2) n");
+  }
+  {
+    await using store = await Database.open(folder.path);
+    const [key] = [...store.iterator()].find(([, value]) =>
+      new TextDecoder().decode(value) === '["2"]'
+    )!;
+    await store.put(key, new TextEncoder().encode('["two"]'));
+  }
+  assertMatch((await assertRejects(() => Engine.open(folder.path), Error)).message, /sql repair/);
+  assertEquals(await Engine.repair(folder.path), [
+    "moved 1 unreadable rows of table t to removed.jsonl",
+  ]);
+  assertEquals(
+    readFileSync(join(folder.path, "removed.jsonl"), "utf8"),
+    '{"table":"t","row":["two"]}\n',
+  );
+  await using db = await Engine.open(folder.path);
+  assertEquals(await valuesOf(db, "table t"), [1]);
+});
+
+Deno.test("Engine.repair() leaves a store with other data alone", async () => {
+  using folder = temporaryFolder();
+  {
+    await using store = await Database.open(folder.path);
+    await store.put(new Uint8Array([3]), new Uint8Array());
+  }
+  await assertFails(Engine.repair(folder.path), "55000");
+});
