@@ -51,6 +51,8 @@ export interface StoreSubject {
   verify?(folder: string): boolean | Promise<boolean>;
   /** Appends the beginning of a record to the file that takes writes; returns its path and how many bytes. */
   tear?(folder: string): { path: string; sizeBytes: number };
+  /** The heap for "bounded reads". The test runner fills 80 MiB, so 128 (the default) is full to `heapGuard`. */
+  smallHeapMib?: number;
   /** The cases that cannot apply, each with its reason. They are reported as skipped. */
   notApplicable?: Partial<Record<StoreCaseName, string>>;
 }
@@ -280,7 +282,7 @@ const CASES: Record<StoreCaseName, Case> = {
   "bounded reads": {
     title: "outlives reads of more than its heap holds (e2e)",
     run: (subject, testName) =>
-      onSmallHeap(testName, IS_SOAK ? 256 : 128, async () => {
+      onSmallHeap(testName, IS_SOAK ? 256 : subject.smallHeapMib ?? 128, async () => {
         using folder = temporaryFolder();
         await using store = await subject.open(join(folder.path, "data"), ignore);
         assert(store.readEverything, 'The store lacks "readEverything"');
