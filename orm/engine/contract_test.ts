@@ -109,12 +109,6 @@ serverContract<EngineServer>({
   },
 });
 
-const LARGE_READS = [
-  "SELECT count(*) FROM (SELECT key, max(upper(value)) FROM pairs GROUP BY 1) s",
-  "SELECT length(string_agg(value, ',')) FROM pairs",
-  "SELECT count(*) FROM (SELECT upper(value) FROM pairs ORDER BY 1) s",
-];
-
 storeContract({
   name: "Engine",
   async open(folder, log) {
@@ -129,7 +123,7 @@ storeContract({
       isHealthy: () => engine.failure === undefined,
       settle: () => clusters.get(engine)!.folder!.store.compactRange(),
       async readEverything() {
-        for (const text of ["TABLE pairs", ...LARGE_READS]) {
+        for (const text of ["TABLE pairs", "SELECT string_agg(value, ',') FROM pairs"]) {
           await engine.query(text).catch((error) => assertEquals(error.code, "53200"));
         }
         await using server = await EngineServer.start({ engine });
@@ -141,6 +135,7 @@ storeContract({
         engine.close().catch((error) => assertEquals(error.code, "58030")),
     };
   },
+  smallHeapMib: 192,
   advice: /sql repair \S+$/,
   repair: (_, refusal) => Engine.repair(refusal.split(" ").at(-1)!),
   async verify(folder) {
