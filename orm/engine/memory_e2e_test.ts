@@ -174,7 +174,7 @@ Deno.test("A full engine refuses large aggregates and values, and can still be s
     64,
     "{}",
     `await db.query("CREATE TABLE t (id serial, v text)");
-    const insert = "INSERT INTO t (v) SELECT upper('€' || g || repeat('x', 20000)) FROM generate_series(1, 20) g";
+    const insert = "INSERT INTO t (v) SELECT upper(g || repeat('x', 40000)) FROM generate_series(1, 20) g";
     let stored = 0, streamed = 0;
     while (await codeOf(db.query(insert)) === "ok") stored += 20;
     const codes = [];
@@ -182,7 +182,7 @@ Deno.test("A full engine refuses large aggregates and values, and can still be s
       "SELECT xmlagg(xmlelement(name a, lower(v))) FROM t",
       "SELECT id, max(lower(v)) FROM t GROUP BY 1",
       "SELECT cardinality(string_to_array(repeat('ab,', 1500000), ','))",
-      "SELECT jsonb_array_length(('[' || repeat('{},', 1000000) || '1]')::jsonb)",
+      "SELECT jsonb_array_length(('[' || repeat('{},', 600000) || '1]')::jsonb)",
       "SELECT upper(repeat('€', 30000000))",
     ]) codes.push(await codeOf(db.query(sql)));
     for await (const _ of db.stream("TABLE t")) streamed++;
