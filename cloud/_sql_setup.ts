@@ -28,7 +28,7 @@ export async function fillEngine(
   await using engine = await Engine.open(folder);
   await createDatabases(engine, databases);
   for (const { path, text } of scripts) {
-    await using session = await connectTo(engine, databases[0] ?? FIRST_DATABASE);
+    await using session = await connectTo(engine, databases[0] ?? FIRST_DATABASE, 0);
     let part: ScriptPart | undefined;
     try {
       for (part of partsOf(text)) {

@@ -5,6 +5,7 @@ import {
   assertRejects,
   assertStringIncludes,
 } from "@std/assert";
+import { runWithHeap } from "../_internal/testing/deno.ts";
 import { Engine } from "../orm/engine/mod.ts";
 import { PostgresConnection } from "../orm/postgres/mod.ts";
 import { sqlService } from "./sql_service.ts";
@@ -100,4 +101,19 @@ Deno.test("The stack logs a failed login to the SQL engine", async () => {
   await using stack = await start({ log: (line) => lines.push(line) });
   await assertRejects(() => stack.connect("wrong"));
   assertEquals(lines, ['sql: password authentication failed for user "postgres"']);
+});
+
+Deno.test("The console's SQL page outlives a result that is larger than the heap", async () => {
+  const output = await runWithHeap(
+    64,
+    `import { Engine } from ${JSON.stringify(import.meta.resolve("../orm/engine/mod.ts"))};
+    import { EngineView } from ${JSON.stringify(import.meta.resolve("./console/sql.ts"))};
+    await using engine = await Engine.open();
+    const view = new EngineView(engine, "postgres", "");
+    const run = (maxRows) =>
+      view.run("SELECT g || repeat('x', 100000) FROM generate_series(1, 800) g", { maxRows, readOnly: true });
+    const { rows, isCut } = await run(5);
+    console.log(rows.length, isCut, await run(1000).catch(({ message }) => message));`,
+  );
+  assertMatch(output, /^5 true .*use the command line/);
 });

@@ -146,7 +146,7 @@ export class EngineView implements DatabaseView {
   }
 
   async run(statement: string, { maxRows, readOnly }: RunLimits): ReturnType<DatabaseView["run"]> {
-    await using session = await connectTo(this.engine, this.database);
+    await using session = await connectTo(this.engine, this.database, maxRows + 1);
     await session.script(
       `SET statement_timeout = ${TIMEOUT_MS}; SET default_transaction_read_only = ${readOnly}`,
     );

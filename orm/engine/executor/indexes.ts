@@ -82,9 +82,11 @@ interface FillOptions {
   knownKey?: (tuple: Tuple) => Row | undefined;
 }
 
-/** Whether no setting and no definition affects what built-in functions make of a type's values. */
-function isPlain({ type }: Expr): boolean {
-  const { category, name } = baseType(type);
+/** Whether no setting and no definition affects what built-in functions make of its value. */
+function isPlain(expr: Expr): boolean {
+  // It follows quote_all_identifiers.
+  if (expr.kind === "call" && expr.id === "function quote_ident") return false;
+  const { category, name } = baseType(expr.type);
   return "BDES".includes(category) || /^(?:int[248]|numeric|uuid|jsonb?)$/.test(name);
 }
 

@@ -98,3 +98,12 @@ Deno.test("piped input follows client_encoding, and invalid UTF-8 names its line
   );
   assertEquals(out, ["a\nä", "b\né"]);
 });
+
+Deno.test("`EngineShell` refuses a table that padding would make huge, and goes on", async () => {
+  const wide = "SELECT repeat('x', CASE g WHEN 1 THEN 100000 END) FROM generate_series(1, 6000) g";
+  const { errors, text } = await run("table", `${wide};\nSELECT 'alive';`);
+  assertEquals([errors, text.includes("alive")], [
+    ["Error (54000): requested length too large"],
+    true,
+  ]);
+});

@@ -3,6 +3,7 @@ import { drawBox, printable } from "../../_box.ts";
 import { drawTree } from "../../shell.ts";
 import type { PlanNode } from "../commands/explain.ts";
 import type { SqlError } from "../sql_error.ts";
+import { checkLength } from "../types/errors.ts";
 import * as t from "../types/mod.ts";
 
 /** Rows with their values in text form. */
@@ -33,6 +34,12 @@ function csvField(text: string | null): string {
 
 export const FORMATS: Record<"table" | "json" | "csv", (result: TextResult) => string> = {
   table({ columns, rows }) {
+    // One long value makes every line as long.
+    const lineLength = columns.reduce(
+      (sum, _, at) => sum + rows.reduce((most, row) => Math.max(most, row[at]?.length ?? 0), 0),
+      0,
+    );
+    checkLength(lineLength * rows.length);
     const box = drawBox(
       columns.map(({ name }) => name),
       rows.map((row) => row.map((text) => text ?? "NULL")),
