@@ -10,7 +10,7 @@ import {
   type ServerSocket,
   TypeRegistry,
 } from "../orm/postgres/mod.ts";
-import { MessageReader, typeOf } from "./_postgres_messages.ts";
+import { MessageReader, typeOf } from "./testing/_postgres_messages.ts";
 
 export const FIRST_DATABASE = "postgres";
 

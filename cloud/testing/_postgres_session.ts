@@ -11,7 +11,7 @@ import {
   MessageReader,
   stringAt,
   typeOf,
-} from "../_postgres_messages.ts";
+} from "./_postgres_messages.ts";
 
 const CANCEL_REQUEST = 80_877_102;
 const ENCRYPTION_REQUESTS = [80_877_103, 80_877_104];
