@@ -3,7 +3,7 @@ import { authorityOf } from "../_internal/net/address.ts";
 import { checkOptions, numeric } from "../_internal/options.ts";
 import type { Span } from "../_internal/trace/span.ts";
 import { Tracer } from "../_internal/trace/tracer.ts";
-import { Engine, EngineServer } from "../orm/engine/mod.ts";
+import { Engine, type EngineOptions, EngineServer } from "../orm/engine/mod.ts";
 import { reachableAddress } from "./_reachable_address.ts";
 import { POSTGRES } from "./_catalog.ts";
 import { ManagedService } from "./_managed_service.ts";
@@ -94,8 +94,21 @@ class SqlService extends ManagedService {
       fill: (staging, scripts) => fillEngine(staging, databases, scripts),
       log,
     });
+    // With its name given, the engine makes no database for a name that the console mistypes.
+    const settings: EngineOptions = {
+      ...limits,
+      database: FIRST_DATABASE,
+      log: ({ level, message, file, droppedBytes, path }) => {
+        const details = [file ?? path, droppedBytes && `${droppedBytes} bytes`].filter(Boolean);
+        context.record?.({
+          level: level === "error" ? level : "warn",
+          service: this.name,
+          message: [message, ...details].join(", "),
+        });
+      },
+    };
     await using resources = new AsyncDisposableStack();
-    const engine = resources.use(await Engine.open(folder, limits));
+    const engine = resources.use(await Engine.open(folder, settings));
     await createDatabases(engine, databases);
     const tracer = new StatementCounter();
     resources.use(reportCommands(context.metrics, this.name, () => tracer.count));
@@ -142,6 +155,8 @@ class SqlService extends ManagedService {
   }
 
   async check(): Promise<void> {
+    const { failure } = this.#engine;
+    if (failure) throw failure;
     await using session = this.#engine.session();
     await session.query("SELECT");
   }

@@ -124,7 +124,11 @@ Deno.test("views of attached tables and indexes on functions survive reopening",
       "create view v as table a; create table t as select 1 n; create unique index on t (twice(n))",
     );
   }
-  await assertRejects(() => Engine.open(path), SqlError, "twice");
+  {
+    await using db = await Engine.open(path);
+    assertEquals(await valuesOf(db, "table t"), [1]);
+    await assertRejects(() => db.query("insert into t values (2)"), SqlError, "twice");
+  }
   {
     await using db = await Engine.open(path, { functions });
     await assertFails(db.query("insert into t values (1)"), "23505");
@@ -133,4 +137,19 @@ Deno.test("views of attached tables and indexes on functions survive reopening",
     assertEquals(await valuesOf(db, "table v"), [2]);
   }
   await Deno.remove(path, { recursive: true });
+});
+
+Deno.test("integers in JSON keep their digits in results and through functions", async () => {
+  await using db = await Engine.open();
+  await db.createFunction("same(jsonb) RETURNS jsonb", (value) => value);
+  const text = '[1234567890123456789, -9007199254740993, 1000000000000000000, 1.5, {"a": null}]';
+  const value = [1234567890123456789n, -9007199254740993n, 1e18, 1.5, { a: null }];
+  assertEquals(
+    await valuesOf(
+      db,
+      "select $1::text::json a, $1::text::jsonb b, same($1::text::jsonb)::text c",
+      text,
+    ),
+    [value, value, text],
+  );
 });

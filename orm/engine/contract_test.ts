@@ -1,6 +1,13 @@
+import { assertEquals, assertRejects } from "@std/assert";
+import { appendFileSync, readdirSync } from "node:fs";
+import { join } from "node:path";
 import { serverContract } from "../../_internal/testing/server_contract.ts";
+import { storeContract } from "../../_internal/testing/store_contract.ts";
+import { Database } from "../../kv/mod.ts";
 import { PostgresConnection } from "../postgres/connection.ts";
+import { PostgresError } from "../postgres/errors.ts";
 import { parseConnectionUrl } from "../postgres/options.ts";
+import { clusters } from "./engine.ts";
 import { Engine, EngineServer, type EngineServerOptions } from "./mod.ts";
 
 /** Starts a server that closes its engine with it. Its engine has the same clock. */
@@ -66,7 +73,83 @@ serverContract<EngineServer>({
       .catch(() => {});
     return { [Symbol.asyncDispose]: () => Promise.resolve(connection.destroy()) };
   },
+  async echoJson(server, json) {
+    await using connection = await connect(server.url);
+    await connection.script("CREATE TABLE documents (a json, b jsonb)");
+    await connection.query("INSERT INTO documents VALUES ($1::text::json, $1::text::jsonb)", [
+      json,
+    ]);
+    await connection.script(`UPDATE documents SET b = b || '{"more": 1}'`);
+    const text = "SELECT a::text, b::text, jsonb_path_query(b, '$')::text c FROM documents";
+    return Object.values((await connection.query<Record<string, string>>(text)).rows[0]!);
+  },
+  async withFailingCallbacks(fail) {
+    await using engine = await Engine.open(undefined, { log: fail });
+    await engine.createFunction("one() RETURNS int", fail);
+    await engine.createFunction("many() RETURNS SETOF int", () => ({
+      [Symbol.asyncIterator]: () => ({ next: fail, return: fail }),
+    }));
+    await engine.attach("source", fail, { columns: { n: "int" } });
+    await using listener = engine.session({ onNotice: fail, onNotification: fail });
+    await listener.query("LISTEN news; DROP TABLE IF EXISTS absent");
+    await using server = await EngineServer.start({ engine, log: fail });
+    await using connection = await connect(server.url);
+    await connection.script("NOTIFY news");
+    const caught =
+      "DO $$ BEGIN PERFORM one(); EXCEPTION WHEN OTHERS THEN RAISE '%', SQLERRM; END $$";
+    const told = [];
+    for (const text of ["SELECT one()", "SELECT many()", "TABLE source", caught]) {
+      const error = await assertRejects(() => connection.script(text), PostgresError);
+      told.push(error.message + JSON.stringify(error.fields));
+    }
+    return told;
+  },
   notApplicable: {
     "stale socket": "the socket's name follows from the port; see engine_server_test.ts",
+  },
+});
+
+storeContract({
+  name: "Engine",
+  async open(folder, log) {
+    const engine = await Engine.open(folder, { log });
+    await engine.query("CREATE TABLE IF NOT EXISTS pairs (key text PRIMARY KEY, value text)");
+    return {
+      put: (key, value) => engine.query("INSERT INTO pairs VALUES ($1, $2)", [key, value]),
+      async get(key) {
+        const text = "SELECT value FROM pairs WHERE key = $1";
+        return (await engine.query<{ value: string }>(text, [key])).rows[0]?.value;
+      },
+      isHealthy: () => engine.failure === undefined,
+      settle: () => clusters.get(engine)!.folder!.store.compactRange(),
+      async readEverything() {
+        for (const text of ["TABLE pairs", "SELECT string_agg(value, ',') FROM pairs"]) {
+          await engine.query(text).catch((error) => assertEquals(error.code, "53200"));
+        }
+        await using server = await EngineServer.start({ engine });
+        await using connection = await connect(server.url);
+        await connection.copyOut("COPY pairs TO STDOUT").pipeTo(new WritableStream());
+      },
+      // After a failed write, closing reports that failure again.
+      [Symbol.asyncDispose]: () =>
+        engine.close().catch((error) => assertEquals(error.code, "58030")),
+    };
+  },
+  smallHeapMib: 192,
+  advice: /sql repair \S+$/,
+  repair: (_, refusal) => Engine.repair(refusal.split(" ").at(-1)!),
+  async verify(folder) {
+    // Opening the engine would cut off a torn tail.
+    await using store = await Database.open(folder, { readOnly: true }).catch(() => undefined);
+    return (await store?.verify())?.problems.length === 0;
+  },
+  tear(folder) {
+    const path = join(
+      folder,
+      readdirSync(folder).filter((name) => name.endsWith(".log")).sort().at(-1)!,
+    );
+    const header = new Uint8Array([1, 2, 3, 4, 200, 0, 1, 9, 9, 9, 9]);
+    appendFileSync(path, header);
+    return { path, sizeBytes: header.length };
   },
 });

@@ -1,7 +1,9 @@
 import { existsSync, readdirSync } from "node:fs";
 import { resolve } from "node:path";
 import type { Duplex } from "node:stream";
+import { fileURLToPath } from "node:url";
 import { turn } from "../../_internal/event_loop.ts";
+import type { LogEntry } from "../../_internal/log.ts";
 import { heapGuard, heapLimitBytes } from "../../_internal/memory.ts";
 import { checkOptions } from "../../_internal/options.ts";
 import { type Clock, systemClock } from "../../_internal/time.ts";
@@ -15,6 +17,7 @@ import { checkLimit, POLICY } from "./options.ts";
 import { dropTemporary } from "./session/backend.ts";
 import { Cluster } from "./session/cluster.ts";
 import { Folder } from "./session/folder.ts";
+import { repairFolder } from "./session/repair.ts";
 import { SqlError } from "./sql_error.ts";
 import type { AttachOptions, HostFunction, TableSource } from "./table_source.ts";
 import { LocalSocket } from "./wire/local_socket.ts";
@@ -41,8 +44,8 @@ export interface EngineOptions {
   /** The folders whose files foreign tables and `COPY … FROM 'file'` may read; none by default. */
   readableFolders?: readonly string[];
   /**
-   * Functions by signature, as for {@linkcode Engine.createFunction}. One that a stored index uses must be
-   * given here, because opening rebuilds the indexes.
+   * Functions by signature, as for {@linkcode Engine.createFunction}. Opening computes the keys of the
+   * indexes that use them anew, so their code may change.
    */
   functions?: Record<string, HostFunction>;
   /**
@@ -50,6 +53,8 @@ export interface EngineOptions {
    * fake timers do not affect.
    */
   clock?: Clock;
+  /** Receives what is amiss in the folder, such as an unbuilt index, and the errors of sessions' callbacks. */
+  log?(entry: LogEntry): void;
 }
 
 const RULES = {
@@ -61,6 +66,7 @@ const RULES = {
   readableFolders: "strings",
   functions: "object",
   clock: "clock",
+  log: "log",
 } as const;
 const SESSION_RULES = { onNotice: "function", onNotification: "function" } as const;
 /** The share of the heap that one statement may use by default. */
@@ -101,8 +107,8 @@ export class Engine implements AsyncDisposable {
    * Opens the database in the folder `path`, which is created if necessary, or without a path a new one
    * in memory. Either way all rows are held in memory.
    *
-   * @throws {SqlError} With code 55000 if the folder holds other data or a newer format. The errors of
-   * `kv` pass through, such as that for a folder in use.
+   * @throws {SqlError} With code 55000 if the folder holds other data or a newer format, and XX001 if its
+   * contents are at odds. The errors of `kv` pass through, such as that for a folder in use or a damaged file.
    * @throws {DatabaseError} With code `bad_query` for an option that is unknown or of the wrong type.
    * @throws {RangeError} For a limit that is not a positive number.
    */
@@ -118,6 +124,7 @@ export class Engine implements AsyncDisposable {
       readableFolders = [],
       functions = {},
       clock = systemClock,
+      log,
     } = checkOptions(owner, options, RULES, POLICY);
     if (locale !== undefined && builtinLocale(locale)?.provider !== "libc") {
       const reason = `"${locale}" is not a locale such as "en_US.UTF-8"`;
@@ -133,6 +140,8 @@ export class Engine implements AsyncDisposable {
       clock,
     });
     cluster.functions = new Map(Object.entries(functions));
+    cluster.unknownNames.isConfigured = (options.database ?? options.user) !== undefined;
+    cluster.log = log;
     if (path !== undefined) {
       cluster.folder = await Folder.open(path, cluster);
       cluster.databases.forEach((database) => dropTemporary(database));
@@ -147,6 +156,29 @@ export class Engine implements AsyncDisposable {
       await engine.close();
       throw error;
     }
+  }
+
+  /**
+   * Saves what can be read of a damaged folder that nobody has open, so that it opens again. Rows may be
+   * missing afterwards, and deleted ones may be back, so prefer a backup. Returns a message for each loss
+   * that it has noticed. The damaged files go to the folder `lost`, and rows and definitions that are of no
+   * use without what was lost to the file `removed.jsonl`.
+   *
+   * @throws {SqlError} With code 55000 if the folder holds other data or a newer format. The errors of `kv`
+   * pass through, such as that for a folder in use.
+   */
+  static async repair(path: string | URL): Promise<string[]> {
+    await using scratch = await Engine.open();
+    return await repairFolder(path instanceof URL ? fileURLToPath(path) : path, scratch.#cluster);
+  }
+
+  /**
+   * Why the engine takes no more writes until it is opened again, such as a full disk or a folder that was
+   * deleted; `undefined` while it does. It is cheap enough for a health check.
+   */
+  get failure(): Error | undefined {
+    const { folder } = this.#cluster;
+    return folder?.failure ?? folder?.store.failure;
   }
 
   /** Runs a query in the engine's own session; see {@linkcode EngineSession.query}. */
@@ -222,6 +254,15 @@ export class Engine implements AsyncDisposable {
   }
 
   /**
+   * From now on, and in forks too, a database that a `socket()` names and that does not exist never stands
+   * for the first one. It is created as a copy of what the first one has now, so call this after the
+   * migrations. If the engine was opened with `database` or `user`, unknown databases and roles are refused.
+   */
+  separateDatabases(): void {
+    this.#cluster.unknownNames.separate();
+  }
+
+  /**
    * Makes data of this process a read-only table of the first database, in place of an earlier one of that
    * name. Each scan reads the source anew. An iterable that is not an array or a set can be read once.
    *
@@ -267,7 +308,7 @@ export class Engine implements AsyncDisposable {
       throw new SqlError("58P02", `cannot back up to "${path}": the folder is not empty`);
     }
     const { folder } = this.#cluster;
-    if (!folder) return await (await Folder.open(path, this.#cluster.fork())).close();
+    if (!folder) return await Folder.copy(path, this.#cluster.fork());
     await folder.flushed;
     await folder.store.checkpoint(path);
   }

@@ -63,7 +63,7 @@ export interface EngineServerOptions {
   loginTimeoutMs?: number;
   /** Closes the server when it aborts. */
   signal?: AbortSignal;
-  /** Receives logins that failed or timed out, and violations of the protocol. */
+  /** Receives failed logins, violations of the protocol, and the errors of functions in TypeScript. */
   log?(entry: EngineServerLogEntry): void;
   /** The time of the login timeout and of log entries; by default the engine's clock. */
   clock?: Clock;
@@ -90,6 +90,7 @@ const RULES: OptionRules<EngineServerOptions> = {
 };
 /** How long a client has to read the last message. */
 const LINGER_MS = 1000;
+const HOST_FAILURE = "a function or a table source in TypeScript has failed";
 
 function limitsOf(options: EngineServerOptions): EngineServerLimits {
   const defaults = { ...DEFAULT_ENGINE_SERVER_LIMITS };
@@ -250,6 +251,10 @@ export class EngineServer implements AsyncDisposable {
           throw new SqlError("53300", "sorry, too many clients already");
         }
         backend.client.maxConnections = limits.maxConnections;
+        backend.client.conceal = (error) => {
+          log?.(logEntry("error", HOST_FAILURE, { code: "38000", address, error }, clock));
+          return `${HOST_FAILURE}; see the server's log`;
+        };
         loginTimer.cancel();
         this.#pending.delete(socket);
         this.#sessions.set(socket, backend);

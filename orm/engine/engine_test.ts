@@ -173,7 +173,7 @@ Deno.test("Engine.query() writes a bigint in JSON as a number, and refuses a cyc
   await assertFails(db.query("select $1::jsonb", [cycle]), "22023");
 });
 
-Deno.test("Engine.socket() refuses an unknown user once other roles can log in", async () => {
+Deno.test("Engine.socket() refuses an unknown user once a role has been created", async () => {
   await using db = await Engine.open();
   const answer = async (user: string) => {
     const socket = db.socket();
@@ -186,6 +186,18 @@ Deno.test("Engine.socket() refuses an unknown user once other roles can log in",
     return /\0C(\w{5})\0/.exec(text)?.[1];
   };
   assertEquals(await answer("ap"), "ready");
+  await db.query("create role readers");
+  assertEquals(await answer("ap"), "28000");
   await db.query("create role app login");
   assertEquals([await answer("ap"), await answer("app")], ["28000", "ready"]);
+});
+
+Deno.test("the manual's query finds the columns that may hold misread jsonb numbers (e2e)", async () => {
+  const page = await Deno.readTextFile(new URL("../../docs/orm_engine_repair.md", import.meta.url));
+  await using db = await engineWith(`create domain document as jsonb; create schema app;
+    create table app."T" (source jsonb, copy document, other jsonb);
+    insert into app."T" values ('19.99', '1999', '{"a": 1}'), ('0.0', 'null', '"7"'), (null, null, null)`);
+  const [query, count, ...rest] = await valuesOf(db, /```sql\n(.*?)```/s.exec(page)![1]!);
+  assertEquals([count, rest], [2, []]);
+  assertEquals((await db.query(query as string)).rows.map(({ copy }) => copy), [1999, null]);
 });
