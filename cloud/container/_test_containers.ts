@@ -13,7 +13,7 @@ import { Stack } from "../stack.ts";
 import { webConsole } from "../web_console.ts";
 import { containersService } from "./containers_service.ts";
 import { EngineClient } from "./_engine_client.ts";
-import { CLI, execute, makeRootfs, shell, until } from "./_test_sandbox.ts";
+import { addNeighbour, CLI, execute, makeRootfs, shell, until } from "./_test_sandbox.ts";
 import type { Described } from "./commands/command.ts";
 import { Container, ContainerError, type ContainerOptions } from "./mod.ts";
 
@@ -234,7 +234,7 @@ Deno.test("`init` reaps orphans and passes on signals, and a terminal can be res
 
 Deno.test("Containers in a network find each other, others do not, and the way out is masqueraded", async () => {
   await api("POST", "/networks/create", { Name: "inner" });
-  await using _server = await start(SERVER, {
+  await using server = await start(SERVER, {
     network: "inner",
     name: "web",
     waitFor: { port: 80 },
@@ -246,20 +246,17 @@ Deno.test("Containers in a network find each other, others do not, and the way o
       upstream.send(query.fill(0x81, 2, 3).fill(0x83, 3, 4), port, address),
   );
   await new Promise<void>((resolve) => upstream.bind(53, "127.0.0.1", resolve));
+  const { IPAddress } =
+    (await api("GET", `/containers/${server.id}/json`)).NetworkSettings.Networks.inner;
   assertMatch(
-    await output("nslookup web; ping -c1 -W1 10.0.1.2", { network: "bridge" }),
+    await output(`nslookup web; ping -c1 -W1 ${IPAddress}`, { network: "bridge" }),
     /NXDOMAIN.*100% packet loss/s,
   );
   upstream.close();
   // A neighbour of this host that has no route to the containers.
-  const ip = "busybox ip";
+  await addNeighbour("192.0.2");
   assertStringIncludes(
-    await shell(
-      `unshare -n sleep 1000 >&- 2>&- & p=$!; until [ $(readlink /proc/$p/ns/net) != $(readlink /proc/1/ns/net) ]; do sleep 0.02; done
-    ${ip} link add near type veth; far=$(${ip} -o link | sed -n 's/.*: \\(.*\\)@near:.*/\\1/p'); ${ip} link set $far netns $p
-    ${ip} addr add 192.0.2.1/24 dev near; ${ip} link set near up; nsenter -t $p -n sh -c "${ip} addr add 192.0.2.2/24 dev $far; ${ip} link set $far up"
-    ${CLI.join(" ")} run --rootfs ${rootfs} ping -c1 192.0.2.2; kill $p`,
-    ),
+    await shell(`${CLI.join(" ")} run --rootfs ${rootfs} ping -c1 192.0.2.2`),
     "1 packets received",
   );
 });

@@ -76,6 +76,21 @@ export async function makeRootfs(folder: string): Promise<void> {
   }
 }
 
+/**
+ * Connects another machine to the sandbox, which gets the first address of a /24 such as `192.0.2`. The machine has
+ * the second. Returns the words that run a command there.
+ */
+export async function addNeighbour(network: string): Promise<string> {
+  const ip = `${BUSYBOX} ip`, near = `near${network.replaceAll(".", "")}`;
+  const pid = await shell(
+    `unshare -n sleep 1000 >&- 2>&- & p=$!; until [ $(readlink /proc/$p/ns/net) != $(readlink /proc/1/ns/net) ]; do sleep 0.02; done
+    ${ip} link add ${near} type veth; far=$(${ip} -o link | sed -n 's/.*: \\(.*\\)@${near}:.*/\\1/p'); ${ip} link set $far netns $p
+    ${ip} addr add ${network}.1/24 dev ${near}; ${ip} link set ${near} up
+    nsenter -t $p -n sh -ec "${ip} addr add ${network}.2/24 dev $far; ${ip} link set $far up"; echo $p`,
+  );
+  return `nsenter -t ${pid.trim()} -n ${BUSYBOX}`;
+}
+
 /** A `/dev` of the sandbox's own: a test that replaces or removes a device must not reach the machine's. */
 const OWN_DEVICES = `mkdir /run/dev; mount -t tmpfs -o mode=755 tmpfs /run/dev
   (cd /run/dev; mkdir pts shm; mount -t tmpfs tmpfs shm

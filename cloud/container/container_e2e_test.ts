@@ -8,3 +8,7 @@ await sandboxedTest(
   "Images are unpacked, built, pulled and pushed",
   new URL("./_test_images.ts", import.meta.url),
 );
+await sandboxedTest(
+  "A data folder picks its subnets, and notices what it has lost",
+  new URL("./_test_folders.ts", import.meta.url),
+);

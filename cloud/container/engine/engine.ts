@@ -7,6 +7,7 @@ import { ImageStore, randomId } from "../images/image_store.ts";
 import type { RegistrySettings } from "../images/registry.ts";
 
 import { exists, isInUserNamespace, MNT_DETACH, raw, readFile } from "../linux/sys.ts";
+import type { AddressPool } from "../network/address_pools.ts";
 import { parseAddress } from "../network/addresses.ts";
 import { type Endpoint, type Network, Networks } from "../network/networks.ts";
 import { refuseOthers } from "../runtime/spec.ts";
@@ -34,6 +35,10 @@ export interface CreateRequest extends Config {
   NetworkingConfig?: { EndpointsConfig?: Record<string, Partial<Endpoint> | undefined> };
 }
 
+interface Settings extends RegistrySettings {
+  "default-address-pools"?: AddressPool[];
+}
+
 const NEVER = "0001-01-01T00:00:00Z";
 
 export class Engine implements Surroundings {
@@ -57,6 +62,7 @@ export class Engine implements Surroundings {
       isRootless,
       ({ Name }) =>
         this.records().flatMap(({ Networks }) => Networks[Name]?.IPAddress ? [Networks[Name]] : []),
+      () => this.settings["default-address-pools"],
     );
     this.images = new ImageStore(
       `${folder}/images`,
@@ -101,12 +107,16 @@ export class Engine implements Surroundings {
   }
 
   /** The settings in the folder's `daemon.json`, which is read at each use. */
-  get settings(): RegistrySettings {
-    const settings = parseJson<RegistrySettings>(
+  get settings(): Settings {
+    const settings = parseJson<Settings>(
       new TextEncoder().encode(readFile(`${this.folder}/daemon.json`) ?? "{}"),
       "daemon.json",
     );
-    refuseOthers("in daemon.json, ", settings, "registry-mirrors insecure-registries");
+    refuseOthers(
+      "in daemon.json, ",
+      settings,
+      "registry-mirrors insecure-registries default-address-pools",
+    );
     return settings;
   }
 

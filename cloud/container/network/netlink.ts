@@ -171,21 +171,24 @@ export class Links implements Disposable {
     );
   }
 
-  /** The destinations of all routes, but not the default route or a VPN's halves of it. */
+  /** The gateways and destinations of all routes, but not the default route's destination or a VPN's halves of it. */
   routes(): Subnet[] {
     const answers = exchange(
       this.#socket,
       message(GET_ROUTE, DUMP, [AF_INET, 0, 0, 0], u32(0), u32(0)),
     );
     if (typeof answers === "number") throw check("list the routes", answers);
-    return answers.filter((view) => view.getUint8(1) >= 8).flatMap((view) => {
+    const DESTINATION = 1, GATEWAY = 5, subnets: Subnet[] = [];
+    for (const view of answers) {
       for (let at = 12; at < view.byteLength; at += view.getUint16(at, true) + 3 & ~3) {
-        if (view.getUint16(at + 2, true) === 1) {
-          return [{ first: view.getUint32(at + 4), prefix: view.getUint8(1) }];
+        const type = view.getUint16(at + 2, true),
+          prefix = type === GATEWAY ? 32 : view.getUint8(1);
+        if (type === GATEWAY || type === DESTINATION && prefix >= 8) {
+          subnets.push({ first: view.getUint32(at + 4), prefix });
         }
       }
-      return [];
-    });
+    }
+    return subnets;
   }
 
   [Symbol.dispose](): void {
@@ -217,7 +220,8 @@ const mask = (bytes: Bytes): Bytes =>
 
 /**
  * Gives a bridge a table of its own. Nothing is forwarded into the network but answers, and what
- * leaves it is masqueraded, or dropped if it is internal.
+ * leaves it is masqueraded, or dropped if it is internal. Other machines do not reach the host's
+ * addresses on the bridge either, which Linux would otherwise allow on any interface.
  */
 export function addFirewall(bridge: string, subnet: Subnet, isInternal: boolean): void {
   const table = attribute(1, text(bridge));
@@ -232,7 +236,8 @@ export function addFirewall(bridge: string, subnet: Subnet, isInternal: boolean)
     );
   const rule = (name: string, ...parts: Bytes[]): Bytes =>
     nft(NFT.NEW_RULE, CREATE | APPEND, table, attribute(2, text(name)), nested(4, ...parts));
-  const IN = 6, OUT = 7, ESTABLISHED_OR_RELATED = 6, FORWARD = 2, POSTROUTING = 4;
+  const IN = 6, OUT = 7, ESTABLISHED_OR_RELATED = 6, INPUT = 1, FORWARD = 2, POSTROUTING = 4;
+  const SOURCE = 12, DESTINATION = 16;
   const via = (
     key: number,
     isBridge: boolean,
@@ -246,8 +251,13 @@ export function addFirewall(bridge: string, subnet: Subnet, isInternal: boolean)
     ...mask(u32(ESTABLISHED_OR_RELATED)),
     ...compare(true, u32(0)),
   ];
-  const fromSubnet = [
-    ...expression("payload", number(1, 1), number(2, 1), number(3, 12), number(4, 4)),
+  const isFromOutside = [
+    ...expression("meta", number(1, 1), number(2, IN)),
+    ...compare(false, text("lo")),
+    ...compare(false, text("gw-").slice(0, -1)),
+  ];
+  const inSubnet = (offset: number): Bytes => [
+    ...expression("payload", number(1, 1), number(2, 1), number(3, offset), number(4, 4)),
     ...mask(addressBytes(-sizeOf(subnet))),
     ...compare(true, addressBytes(subnet.first)),
   ];
@@ -257,11 +267,13 @@ export function addFirewall(bridge: string, subnet: Subnet, isInternal: boolean)
       nft(NFT.NEW_TABLE, CREATE, table),
       nft(NFT.DELETE_TABLE, 0, table),
       nft(NFT.NEW_TABLE, CREATE, table),
+      chain("input", "filter", INPUT, 0),
+      rule("input", inSubnet(DESTINATION), isFromOutside, isNew, drop),
       chain("forward", "filter", FORWARD, 0),
       rule("forward", via(OUT, true), via(IN, false), isNew, drop),
       ...isInternal ? [rule("forward", via(IN, true), via(OUT, false), drop)] : [
         chain("postrouting", "nat", POSTROUTING, 100),
-        rule("postrouting", fromSubnet, via(OUT, false), expression("masq")),
+        rule("postrouting", inSubnet(SOURCE), via(OUT, false), expression("masq")),
       ],
     ]),
   );

@@ -9,6 +9,7 @@ import { randomId } from "../images/image_store.ts";
 import { createNetworkNamespace } from "../linux/call_chain.ts";
 import { exists, type Fd, open, readFile, writeControl } from "../linux/sys.ts";
 import { refuseOthers } from "../runtime/spec.ts";
+import { type AddressPool, nameServers, subnetsOf } from "./address_pools.ts";
 import {
   addressBytes,
   contains,
@@ -69,10 +70,17 @@ export class Networks {
   readonly #path: string;
   readonly #networks: Network[];
   readonly #endpointsOf: (network: Network) => Endpoint[];
+  readonly #pools: () => readonly AddressPool[] | undefined;
   readonly #raised = new Set<string>();
   #hub: Fd | undefined;
 
-  constructor(folder: string, isRootless: boolean, endpointsOf: (network: Network) => Endpoint[]) {
+  constructor(
+    folder: string,
+    isRootless: boolean,
+    endpointsOf: (network: Network) => Endpoint[],
+    pools: () => readonly AddressPool[] | undefined,
+  ) {
+    this.#pools = pools;
     this.#path = `${folder}/networks.json`;
     this.#hubPath = isRootless ? `${folder}/network.ns` : undefined;
     this.#endpointsOf = endpointsOf;
@@ -123,22 +131,39 @@ export class Networks {
     return [...links.routes(), ...ours.map(({ Subnet }) => parseSubnet(Subnet))];
   }
 
-  /** 10.0.0.0/24 is kept for the default network. */
   #freePool(network: Network): Pool {
-    const taken = this.#takenSubnets(network);
-    for (let index = network.Name === "bridge" ? 0 : 1; index < 65_536; index++) {
-      const subnet = { first: parseAddress("10.0.0.0") + index * 256, prefix: 24 };
-      if (!taken.some((other) => overlap(other, subnet))) {
-        return {
-          Subnet: `${formatAddress(subnet.first)}/24`,
-          Gateway: formatAddress(subnet.first + 1),
-        };
-      }
-    }
-    throw new ContainerError(
-      "in_use",
-      "Cannot find a subnet of 10.0.0.0/8 that no route uses: create a network with --subnet",
+    const taken = [...this.#takenSubnets(network), ...nameServers()];
+    const free = subnetsOf(this.#pools()).filter((subnet) =>
+      !taken.some((other) => overlap(other, subnet))
     );
+    const [first, second] = free.take(2);
+    // The first is kept for the default network, which gets its subnet with its first container.
+    const isKept = network.Name !== "bridge" && this.get("bridge").IPAM.Config.length === 0;
+    const subnet = isKept && second || first;
+    if (subnet === undefined) {
+      throw new ContainerError(
+        "in_use",
+        "Cannot find a subnet that no route, name server or network uses: set default-address-pools in daemon.json",
+      );
+    }
+    return {
+      Subnet: `${formatAddress(subnet.first)}/${subnet.prefix}`,
+      Gateway: formatAddress(subnet.first + 1),
+    };
+  }
+
+  /** Whether a bridge that is down can come up with the subnet that it had. */
+  #mayKeep(network: Network, subnet: Subnet): boolean {
+    const isHit = (others: Subnet[]) => others.some((other) => overlap(other, subnet));
+    if (isHit(this.#takenSubnets(network))) return false;
+    // Somebody may have chosen the subnet of another network for a name server in a container.
+    if (!this.isBuiltIn(network)) return true;
+    const pools = this.#pools();
+    const isInPool = !pools?.length ||
+      subnetsOf(pools).some(({ first, prefix }) =>
+        first === subnet.first && prefix === subnet.prefix
+      );
+    return isInPool && !isHit(nameServers());
   }
 
   create(request: Partial<Network> & { EnableIPv6?: boolean; Scope?: string }): Network {
@@ -232,8 +257,7 @@ export class Networks {
     if (index !== undefined && this.#raised.has(network.Id)) return index;
     if (index === undefined) {
       const [old] = network.IPAM.Config;
-      const isTaken = !old ||
-        this.#takenSubnets(network).some((other) => overlap(other, parseSubnet(old.Subnet)));
+      const isTaken = !old || !this.#mayKeep(network, parseSubnet(old.Subnet));
       if (isTaken && !this.isBuiltIn(network)) {
         throw new ContainerError(
           "in_use",
