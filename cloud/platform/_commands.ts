@@ -79,6 +79,18 @@ async function appIn(client: PlatformClient, name: string): Promise<AppReport> {
   );
 }
 
+async function removeNode(client: PlatformClient, name: string): Promise<void> {
+  const { volumes } = await client.status();
+  await client.removeNode(name);
+  print(`Removed ${name}.`);
+  for (const volume of volumes.filter(({ node }) => node === name)) {
+    print(
+      `It had the volume ${volume.name}. A replica that needs it waits until a node starts with a copy in ` +
+        `volumes/${volume.name}, or until you give up its data with "volume remove ${volume.name}".`,
+    );
+  }
+}
+
 function subcommands(
   group: string,
   calls: Record<string, (name: string, undo: boolean) => Call>,
@@ -109,13 +121,23 @@ export const COMMANDS: Readonly<Record<string, Command>> = {
     };
   }),
   apply: command(
-    { text: ["file"], flags: ["dry-run"], aliases: { f: "file" }, words: 0 },
+    {
+      text: ["file", "project"],
+      flags: ["dry-run", "take-over"],
+      aliases: { f: "file" },
+      words: 0,
+    },
     async ({ text, flags }) => {
       const { readCompose } = await import("./manifest/compose.ts");
-      const deployments = await readCompose(text.file ?? ".", {
+      const services = await readCompose(text.file ?? ".", {
         env: process.env,
         warn: (line) => console.error(printable(line)),
       });
+      const deployments = services.map((service) => ({
+        ...service,
+        ...text.project && { project: text.project },
+        ...flags["take-over"] && { takeOver: true },
+      }));
       return (client, options) =>
         client.deploy(deployments, { ...options, dryRun: flags["dry-run"]! });
     },
@@ -202,7 +224,7 @@ export const COMMANDS: Readonly<Record<string, Command>> = {
   node: subcommands("node", {
     drain: (name, undo) => (client, options) => client.drain(name, { ...options, undo }),
     failure: (name) => (client, options) => client.failNode(name, options),
-    remove: (name) => (client) => client.removeNode(name).then(() => print(`Removed ${name}.`)),
+    remove: (name) => (client) => removeNode(client, name),
   }),
   volume: subcommands("volume", {
     remove: (name) => (client) =>

@@ -132,6 +132,9 @@ export async function deploy(
   const follower = new Follower(parts, deployments.map(({ name }) => name), {
     progress: options.progress ?? (() => {}),
   });
+  for (const line of proposals.flatMap(({ takings = [] }) => takings)) {
+    follower.print(`Warning: ${line}`);
+  }
   if (dryRun) {
     return proposals.flatMap((proposal) => differenceOf(store.state, proposal)).forEach((line) =>
       follower.print(line)

@@ -3,16 +3,16 @@ import { readFileSync, statSync } from "node:fs";
 import process from "node:process";
 import { type Arguments, readNumber, readSize, UsageError } from "../../_internal/command_line.ts";
 import { PLATFORM_LIMITS } from "./limits.ts";
-import type { Autoscaling, Secret, Source, SourcedDeployment } from "./spec.ts";
+import type { Autoscaling, HealthCheck, Secret, Source, SourcedDeployment } from "./spec.ts";
 
 export type Parsed = Arguments<string, string, string>;
 
 export const DEPLOY_OPTIONS = {
   text:
-    "image dir build replicas health memory cpus port min max requests cpu-percent before timeout settle stop-timeout note"
+    "image dir build replicas health health-host memory cpus port min max requests cpu-percent before timeout settle monitor stop-timeout note project"
       .split(" "),
   lists: "env unset-env secret unset-secret domain publish expose volume constraint".split(" "),
-  flags: ["worker", "no-worker", "dry-run"],
+  flags: ["worker", "no-worker", "public", "no-public", "take-over", "dry-run"],
   mayBeEmpty: "health requests cpu-percent domain publish expose volume constraint".split(" "),
 };
 
@@ -117,6 +117,15 @@ function readMemory(value: string | undefined): number | undefined {
   return readSize("memory", value);
 }
 
+function readHealth(
+  { health: path, "health-host": host }: Parsed["text"],
+): HealthCheck | undefined {
+  if (path && path !== "none") return { path, ...host && { host } };
+  if (host !== undefined) throw new UsageError("--health-host needs --health with a path");
+  if (path === undefined) return undefined;
+  return path === "none" ? { ignoresImage: true } : {};
+}
+
 function fields(
   option: string,
   form: string,
@@ -144,9 +153,12 @@ export function readDeployment(
   /** A list that is given replaces the old one, and an empty value empties it. */
   const list = <Item>(option: string, read: (text: string) => Item) =>
     lists[option]!.length > 0 ? lists[option]!.filter(Boolean).map(read) : undefined;
-  if (flags.worker && flags["no-worker"]) {
-    throw new UsageError("Give one of --worker and --no-worker");
-  }
+  const toggle = (flag: string): boolean | undefined => {
+    if (flags[flag] && flags[`no-${flag}`]) {
+      throw new UsageError(`Give one of --${flag} and --no-${flag}`);
+    }
+    return flags[flag] || (flags[`no-${flag}`] ? false : undefined);
+  };
   const deployment = {
     name,
     source: readSource(text),
@@ -158,17 +170,12 @@ export function readDeployment(
     ]),
     secrets: list("secret", readSecret),
     removeSecrets: list("unset-secret", String),
-    health: text.health === undefined
-      ? undefined
-      : text.health === "none"
-      ? { ignoresImage: true }
-      : text.health
-      ? { path: text.health }
-      : {},
+    health: readHealth(text),
     memoryBytes: readMemory(text.memory),
     cpus: readFraction("cpus", text.cpus),
     port: readNumber("port", text.port, 1, 65_535),
-    worker: flags.worker || (flags["no-worker"] ? false : undefined),
+    worker: toggle("worker"),
+    public: toggle("public"),
     domains: list("domain", (domain) => domain.toLowerCase()),
     expose: list("expose", (port) => readNumber("expose", port, 1, 65_535)),
     ports: list("publish", (port) => {
@@ -193,8 +200,11 @@ export function readDeployment(
     before: text.before && wordsOf(text.before),
     timeoutMs: readDuration("timeout", text.timeout),
     settleMs: readDuration("settle", text.settle),
+    monitorMs: readDuration("monitor", text.monitor),
     stopTimeoutMs: readDuration("stop-timeout", text["stop-timeout"]),
     note: text.note,
+    project: text.project,
+    takeOver: flags["take-over"] || undefined,
   };
   return deployment as SourcedDeployment;
 }

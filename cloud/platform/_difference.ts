@@ -4,7 +4,7 @@ import { DEFAULT_SETTINGS } from "./spec.ts";
 
 /** Returns each setting as a text, by its name. A secret's is only compared, never shown. */
 function flatten(
-  { artifact, settings: { env, ...settings }, secrets, timeoutMs, settleMs }: Release,
+  { artifact, settings: { env, ...settings }, secrets, timeoutMs, settleMs, monitorMs }: Release,
   goal: Goal,
 ): Map<string, string> {
   const isDefault = ([name, value]: [string, unknown]) =>
@@ -14,6 +14,7 @@ function flatten(
     ["replicas", goal.wanted],
     ["timeoutMs", timeoutMs],
     ["settleMs", settleMs],
+    ["monitorMs", monitorMs],
     ["autoscaling", goal.autoscaling],
     ...Object.entries(settings).filter((entry) => !isDefault(entry)),
     ...Object.entries(env).map(([name, value]): [string, unknown] => [`env ${name}`, value]),

@@ -16,7 +16,7 @@ import type { PlatformApi } from "./api.ts";
 import { diskProblem } from "./cluster/_folder.ts";
 import type { ClusterMember } from "./cluster/member.ts";
 import type { Host, Peers, Route } from "./contract.ts";
-import { Agent } from "./control/agent.ts";
+import { adoptVolumes, Agent } from "./control/agent.ts";
 import {
   beatIntervalMs,
   DEFAULT_NODE_TIMEOUT_MS,
@@ -136,6 +136,7 @@ export class PlatformNode {
       driver,
       host: member.host,
       peers,
+      hasTls: acme !== undefined,
       variables: () =>
         this.#routed.promise.then(async () => ({
           ...await this.#discovery?.variables(),
@@ -282,7 +283,8 @@ export class PlatformNode {
         kind: old ? "started" : "joined",
         message: old ? "Started again" : "Joined the cluster",
       };
-      return [{ changes: [put("nodes", name, node), put("cluster", "", cluster(state))], event }];
+      const changes = [put("nodes", name, node), put("cluster", "", cluster(state))];
+      return batch([{ changes, event }, ...adoptVolumes(state, name, this.#host!)]);
     });
     // From now on the cluster's value counts, which another node may change.
     if (nodeTimeoutMs !== undefined) member.remember({ nodeTimeoutMs: null });

@@ -131,21 +131,29 @@ export async function removeNode({ store, member }: Parts, name: string): Promis
     throw new PlatformError("in_use", `Cannot remove ${name}: ${advice}`);
   });
   await member.remove(name);
-  await store.update((state) =>
-    !state.nodes.has(name) ? [] : [{
+  await store.update((state) => {
+    if (!state.nodes.has(name)) return [];
+    const volumes = [...state.volumes].filter(([, { node }]) => node === name).map(([name]) =>
+      name
+    );
+    const loss = volumes.length > 0 ? `, with the volumes ${volumes.join(", ")}` : "";
+    return [{
       changes: [
         drop("nodes", name),
         drop("reports", name),
         drop("beats", name),
         ...state.unseat(name),
       ],
-      event: { app: "", subject: name, kind: "removed", message: "Removed on request" },
-    }]
-  );
+      event: { app: "", subject: name, kind: "removed", message: `Removed on request${loss}` },
+    }];
+  });
 }
 
 export async function removeVolume({ store, host }: Parts, name: string): Promise<void> {
+  const isStranded = (state: State) => !state.nodes.has(state.volumes.get(name)!.node);
   const check = (state: State) => {
+    // Its replica waits for this decision.
+    if (isStranded(state)) return;
     const users = [...state.apps.values()].filter((app) =>
       [app, app.rollout?.previous ?? app].some(({ release, wanted }) =>
         state.release(app.name, release)?.settings.volumes.some((volume) =>
@@ -169,9 +177,10 @@ export async function removeVolume({ store, host }: Parts, name: string): Promis
         `There is no volume "${name}".${didYouMean(String(name), [...state.volumes.keys()])}`,
       );
     }
-    return check(state), [];
+    check(state);
+    return [];
   });
-  await host.removeVolume(store.state.volumes.get(name)!.node, name);
+  if (!isStranded(store.state)) await host.removeVolume(store.state.volumes.get(name)!.node, name);
   await store.update((state) => {
     if (!state.volumes.has(name)) return [];
     check(state);

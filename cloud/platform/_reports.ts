@@ -2,6 +2,7 @@
 import { authorityOf } from "../../_internal/net/address.ts";
 import type { AppReport, NodeReport, ReleaseReport, ReplicaReport, StatusReport } from "./api.ts";
 import { appOf } from "./control/admission.ts";
+import { projectOf } from "./control/projects.ts";
 import {
   type App,
   isLeaving,
@@ -14,7 +15,9 @@ import {
 
 function replicaReport(state: State, replica: Replica): ReplicaReport {
   const { node, release, waitsFor } = replica, status = state.status.get(replica.id);
-  const host = state.nodes.get(node)?.host ?? "", port = status?.listeners[0]?.port;
+  const main = status?.listeners[0];
+  const { host = "", port } = main?.inner ??
+    { host: state.nodes.get(node)?.host, port: main?.port };
   const stateOf = (): ReplicaReport["state"] => {
     if (!node) return "waiting";
     if (!state.isReachable(replica)) return "lost";
@@ -40,6 +43,7 @@ export function appReport(
 ): AppReport {
   const { name, release, wanted, autoscaling } = app,
     settings = state.release(name, release)?.settings;
+  const project = projectOf(state, name);
   return {
     name,
     release,
@@ -48,6 +52,7 @@ export function appReport(
     ready:
       new Set(replicas.filter((replica) => state.isServing(replica)).map(({ slot }) => slot)).size,
     ...autoscaling && { autoscaling },
+    ...project && { project },
     domains: !settings || settings.worker
       ? []
       : [`${name}.local`, `${name}.localhost`, ...settings.domains],

@@ -66,7 +66,7 @@ message Node {
 message Autoscaling { uint32 min = 1; uint32 max = 2; optional double requests = 3; optional double cpu_percent = 4; }
 message App {
   string name = 1; uint32 release = 2; bool is_updating = 3; uint32 wanted = 4; uint32 ready = 5;
-  Autoscaling autoscaling = 6; repeated string domains = 7; repeated Replica replicas = 8;
+  Autoscaling autoscaling = 6; repeated string domains = 7; repeated Replica replicas = 8; optional string project = 9;
 }
 message Replica {
   string name = 1; uint32 release = 2; string node = 3; string state = 4; string address = 5; uint32 failures = 6;

@@ -54,7 +54,7 @@ export interface ReplicaReport {
   node: string;
   /** Only a `ready` replica gets requests. */
   state: "waiting" | "starting" | "ready" | "backoff" | "stopping" | "exited" | "lost";
-  /** The `host:port` of its main port, if it has one. */
+  /** The `host:port` of its main port, if it has one. Unless it is `public`, only its own machine reaches that. */
   address: string;
   /** How often it has crashed or been unhealthy. */
   failures: number;
@@ -66,6 +66,8 @@ export interface ReplicaReport {
 export interface AppReport {
   /** Its name. */
   name: string;
+  /** The project that it belongs to, if any. */
+  project?: string;
   /** The release that should run; 0 if the first one has failed. */
   release: number;
   /** Whether an update or a rollback is under way. */
@@ -204,9 +206,9 @@ export interface PlatformApi {
   drain(node: string, options?: ProgressOptions & { undo?: boolean }): Promise<void>;
   /** Kills a node with its replicas, and waits until the others have taken over. */
   failNode(node: string, options?: ProgressOptions): Promise<void>;
-  /** Takes a lost or drained node out of the cluster for good. Its volumes are given up. */
+  /** Takes a lost or drained node out of the cluster for good. Replicas that need its volumes wait for a copy, or for `removeVolume()`. */
   removeNode(node: string): Promise<void>;
-  /** Deletes a volume that no application uses. */
+  /** Deletes a volume that no application uses, or gives up one whose node has left the cluster. */
   removeVolume(name: string): Promise<void>;
   /** Reports nodes, applications and volumes. */
   status(): Promise<StatusReport>;

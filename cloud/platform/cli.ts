@@ -26,6 +26,7 @@ Usage: ${commandName("platform")} <command> [options]
 Applications:
   deploy NAME [-- COMMAND…]   Deploy or update one. What is not repeated stays.
   apply [-f FILE]      Deploy the services of a Compose file; --dry-run shows the difference.
+                       Its project is --project, or else the file's name or its folder's; see --take-over.
   scale NAME --replicas N
   rollback NAME        Deploy the previous release again, or that of --release N.
   restart NAME         Replace its replicas, one at a time.
@@ -49,7 +50,7 @@ ${CLUSTER_COMMANDS_USAGE}
   node drain NAME      Move its replicas to other nodes; --undo opens it again.
   node failure NAME    Kill it with its replicas, and show the recovery.
   node remove NAME     Take a lost or drained node out for good.
-  volume remove NAME   Delete a volume that nothing uses.
+  volume remove NAME   Delete a volume that nothing uses, or give up one whose node was removed.
 
 Options of deploy. Those marked * may be repeated, and "" empties a list:
   --image <ref|./rootfs>   An image, or the path of a root file system, which runs /start.
@@ -58,12 +59,14 @@ Options of deploy. Those marked * may be repeated, and "" empties a list:
   --replicas <number>      [default: 1]
   --health <path>          A replica is ready when this path responds. [default: the image's check, or its port]
                            "none" leaves out the image's check.
+  --health-host <name>     The Host of that request. [default: the first domain]
   --env <name[=value]> *, --unset-env <name> *
   --secret <name[=@file]> *, --unset-secret <name> *   From a file, or from the variable of that name.
   --memory <size>, --cpus <number>   Reserved for each replica, and its limit.
   --domain <name> *        Served beside NAME.local and NAME.localhost.
   --port <number>          The port that a container serves on. [default: 8080]
   --publish <port:target> *, --expose <port> *   TCP ports on every node, or for other applications.
+  --public, --no-public    Let other machines reach NAME.local and the replicas' own ports.
   --worker, --no-worker    A worker has no port.
   --volume <name:path> *   A folder that outlives releases.
   --constraint <label=value> *   Or label!=value.
@@ -71,7 +74,10 @@ Options of deploy. Those marked * may be repeated, and "" empties a list:
   --before <command>       Must succeed, with the new release, before any replica is replaced.
   --timeout <time>         For each new replica to be ready, or the release is rolled back. [default: 60s]
   --settle <time>          How long the first new replica must stay ready before it gets requests. [default: 1s]
+  --monitor <time>         How long after the update a crash still rolls the release back. [default: 5s]
   --stop-timeout <time>    From SIGTERM to SIGKILL. [default: 10s]
+  --project <name>         The owner of the application and its volumes. [default: its present one]
+  --take-over              Take them even if they belong to another project.
   --note <text>            Shown by releases.
   --dry-run                Show the difference, and change nothing.
 

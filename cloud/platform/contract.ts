@@ -67,6 +67,8 @@ export interface Assignment {
   /** The `name` of each volume is already that of this replica's own. */
   settings: ReleaseSettings;
   secrets: Secret[];
+  /** The volumes that have data. If the folder of one is missing, the replica does not start. */
+  madeVolumes?: string[];
   /** A job runs at most once, even across restarts of the node, and has no ports and no health check. */
   isJob: boolean;
   /** The default of `health.startPeriodMs`. */
@@ -81,6 +83,8 @@ export interface Listener {
   local: string;
   /** The port on the node's address, for DNS and resolvers. */
   port: number;
+  /** Where it listens if other machines must not reach it. Then `port` is the mesh's, which admits only the cluster. */
+  inner?: { host: string; port: number };
 }
 
 /** A node's word on a replica. */
@@ -181,6 +185,8 @@ export interface Host {
   ): AsyncIterable<ReplicaLine>;
   /** Records the CPU profile of a Deno replica on any node, in pprof's format. */
   profile(node: string, id: string, durationMs: number, signal: AbortSignal): Promise<Uint8Array>;
+  /** Whether this node has a volume's folder. */
+  hasVolume(name: string): boolean;
   /** Deletes a volume, on any node. */
   removeVolume(node: string, name: string): Promise<void>;
   /** The size of artifacts, volumes and logs; it may be a minute old. */
@@ -207,6 +213,8 @@ export interface Route {
   /** The main port, then the other targets. */
   targets: number[];
   ports: PublishedPort[];
+  /** Whether other machines reach it as `NAME.local`, whatever its domains and ports. */
+  isPublic?: boolean;
   endpoints: Endpoint[];
 }
 
@@ -215,9 +223,10 @@ export interface Mesh extends AsyncDisposable {
   readonly addresses: Omit<NodeAddresses, "api">;
   /**
    * Replaces all routes; from its return on, no new request or retry picks another endpoint. `local` lists this
-   * node's replicas that other proxies may still send to, which includes those that are being drained.
+   * node's replicas that other proxies may still send to, which includes those that are being drained. `hosts` has the
+   * addresses of all nodes.
    */
-  update(routes: readonly Route[], local: readonly Endpoint[]): void;
+  update(routes: readonly Route[], local: readonly Endpoint[], hosts?: readonly string[]): void;
   /** Resolves when no request or connection through this node is at a replica, which must be in no route. */
   idle(id: string, signal: AbortSignal): Promise<void>;
   /** Returns `NAME_URL` for each application with a route. The URLs stay valid across restarts of the node. */

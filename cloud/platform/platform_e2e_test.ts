@@ -32,6 +32,7 @@ Deno.test("A cluster deploys, updates, rolls back and moves applications", async
   const app = {
     source: { kind: "folder", path: folder.path },
     command: ["node", "server.cjs"],
+    monitorMs: 0,
   } satisfies Partial<SourcedDeployment>;
   const ask = (name: string) =>
     new Promise<string>((resolve, reject) =>
@@ -196,7 +197,13 @@ Deno.test("A cluster deploys, updates, rolls back and moves applications", async
         PlatformError,
         "drain or stop it first",
       );
-      await platform.failNode("node-3");
+      await platform.deploy([{
+        name: "db",
+        ...app,
+        volumes: [{ name: "data", target: "data" }],
+        constraints: ["name=node-3"],
+      }]);
+      await assertRejects(() => platform.failNode("node-3"), PlatformError, "db-1 waits");
       assertEquals((await replicas("web")).map(({ state, node }) => node !== "node-3" && state), [
         "ready",
         "ready",
@@ -204,6 +211,21 @@ Deno.test("A cluster deploys, updates, rolls back and moves applications", async
       ]);
       await platform.removeNode("node-3");
       assertEquals((await platform.status()).nodes.map(({ name }) => name), ["node-1", "node-2"]);
+    },
+  );
+
+  await t.step(
+    "the volume of a removed node is replaced only once it has been given up",
+    async () => {
+      assertEquals(
+        (await platform.events("node-3")).at(-1)!.message,
+        "Removed on request, with the volumes data",
+      );
+      const move = () => platform.deploy([{ name: "db", constraints: [], timeoutMs: 1 }]);
+      await assertRejects(move, PlatformError, "the volume data is on node-3");
+      await platform.removeVolume("data");
+      await platform.deploy([{ name: "db", constraints: [] }]);
+      assertEquals(await ask("db"), "db-1,,,");
     },
   );
 });

@@ -21,6 +21,8 @@ export interface Artifact {
 export interface HealthCheck {
   /** A path that responds to GET with a status below 400. */
   path?: string;
+  /** The `Host` of the request for `path`. [default: the application's first domain, or else the replica's address] */
+  host?: string;
   /** A command that exits with 0. */
   command?: string[];
   /** Whether the image's `HEALTHCHECK` is left out. */
@@ -91,6 +93,11 @@ export interface ReleaseSettings {
   constraints: string[];
   /** Host names beside `NAME.local` and `NAME.localhost`. */
   domains: string[];
+  /**
+   * Whether other machines reach it as `NAME.local` and at its replicas' own ports. Otherwise they reach only its
+   * `domains` and `ports`. [default: false]
+   */
+  public?: boolean;
   /** Volumes. */
   volumes: VolumeMount[];
   /** When a replica that has exited is started again. [default: `"always"`] */
@@ -135,6 +142,12 @@ export interface Deployment extends Partial<Omit<ReleaseSettings, "env">> {
   timeoutMs?: number;
   /** How long a worker, and the first replica of an update, must stay ready before it is relied on. [default: 1,000] */
   settleMs?: number;
+  /** How long a release must run without a crash once all its replicas serve, or it is rolled back. [default: 5,000] */
+  monitorMs?: number;
+  /** The project that owns the application and its volumes. Those of another project are refused. [default: the application's] */
+  project?: string;
+  /** Whether `project` may take what belongs to another. It is not remembered. */
+  takeOver?: boolean;
   /** Whether settings that are left out return to their defaults, as with a manifest. The replica count still stays. */
   replace?: boolean;
   /** Where it comes from, such as a commit, for the list of releases. */

@@ -212,6 +212,12 @@ export async function readBackup(
   throw refuse(header ? "it is damaged or cut off" : "it is not a backup of a cluster");
 }
 
+/** A backup of version 0.1 does not say which volumes have data, so all are taken to have some. */
+function restored(key: string, value: Buffer): Uint8Array | string {
+  if (!key.startsWith("volumes/")) return value;
+  return JSON.stringify({ ...JSON.parse(value.toString()), isMade: true });
+}
+
 /** Writes a backup's applications to etcd, and its artifacts to a node's folder. */
 export async function loadBackup(
   path: string,
@@ -225,7 +231,9 @@ export async function loadBackup(
       // Not in a transaction, since a page of large releases is more than etcd takes in a request.
       const kept = page.filter(([key]) => !TRANSIENT.test(key));
       await Promise.all(
-        kept.map(([key, value]) => etcd.put(prefix + key, Buffer.from(value, "base64"))),
+        kept.map(([key, value]) =>
+          etcd.put(prefix + key, restored(key, Buffer.from(value, "base64")))
+        ),
       );
     },
     async artifact(name, chunks) {

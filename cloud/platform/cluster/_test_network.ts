@@ -51,7 +51,7 @@ await on(1, "init", "--host=0.0.0.0", `--advertise=${hostOf(1)}`, `--node-timeou
 for (const number of [2, 3]) {
   await on(number, "join", hostOf(1), `--token-file=${folderOf(1)}/join-token`);
 }
-await on(1, "deploy", "shop", "--replicas=3", ...writeApplication(`${root}/app`));
+await on(1, "deploy", "shop", "--replicas=3", "--public", ...writeApplication(`${root}/app`));
 const token = fs.readFileSync(`${folderOf(1)}/token`, "utf8").trim();
 const plain = await fetch(`http://${hostOf(1)}:8443/metrics`, {
   headers: { authorization: `Bearer ${token}` },

@@ -9,6 +9,7 @@ import { Timers } from "./timers.ts";
 import type { World } from "./_test_world.ts";
 
 const NEVER = Infinity;
+const LIFETIMES_MS: Record<string, number> = { "crashes when ready": 300, "crashes later": 4_500 };
 
 /** A replica's program. `KIND` in its variables says whether it works, crashes, or never listens. */
 interface Program {
@@ -106,7 +107,7 @@ export class Machine {
     } else if (state === "backoff") this.#launch(id);
     else if (env.KIND === "crashes" || this.isFull || state === "ready") this.crash(id);
     else if (env.KIND === "hangs") program.nextMs = NEVER;
-    else this.#set(id, { state: "ready" }, env.KIND === "crashes when ready" ? 300 : NEVER);
+    else this.#set(id, { state: "ready" }, LIFETIMES_MS[env.KIND!] ?? NEVER);
   }
 
   #boot(): Agent {
@@ -120,6 +121,7 @@ export class Machine {
       name,
       host: {
         statuses,
+        hasVolume: (name) => world.homes.get(name) === this.name,
         run: (assignment) => {
           if (programs.has(assignment.id)) return;
           programs.set(assignment.id, {

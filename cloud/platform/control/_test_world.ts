@@ -27,6 +27,8 @@ export class World {
   /** Requests in flight at the first node, by application. */
   readonly requests: Record<string, number> = {};
   readonly events: string[] = [];
+  /** The node that has each volume's folder. */
+  readonly homes = new Map<string, string>();
   /** The cores that every replica uses. */
   cpus = 0;
   nowMs = 0;
@@ -35,7 +37,6 @@ export class World {
   /** The share of writes whose sender times out, and that arrive much later or never. */
   lateShare = 0;
   readonly #log: Change[][] = [];
-  readonly #homes = new Map<string, string>();
   readonly #jobs = new Set<string>();
   #later: [atMs: number, run: () => void][] = [];
   #leader: { machine: Machine; term: number; untilMs: number } | undefined;
@@ -229,8 +230,8 @@ export class World {
       `${node.name} runs too much`,
     );
     for (const { name } of settings.volumes) {
-      assertEquals(this.#homes.get(name) ?? node.name, node.name, `the volume ${name} has moved`);
-      this.#homes.set(name, node.name);
+      assertEquals(this.homes.get(name) ?? node.name, node.name, `the volume ${name} has moved`);
+      this.homes.set(name, node.name);
       const users = running.filter(({ settings }) =>
         settings.volumes.some((volume) => volume.name === name)
       );

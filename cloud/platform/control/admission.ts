@@ -4,6 +4,7 @@ import { didYouMean } from "../../../_internal/did_you_mean.ts";
 import { PLATFORM_LIMITS } from "../limits.ts";
 import { PlatformError } from "../platform_error.ts";
 import { DEFAULT_SETTINGS, type Deployment, type ReleaseSettings, type Secret } from "../spec.ts";
+import { checkProject, projectOf } from "./projects.ts";
 import {
   type Action,
   type App,
@@ -22,6 +23,7 @@ const SETTINGS = [
   ...Object.keys(DEFAULT_SETTINGS),
   "command",
   "entrypoint",
+  "public",
 ] as (keyof ReleaseSettings)[];
 
 export interface Request {
@@ -37,6 +39,8 @@ export interface Proposal {
   /** Its number is that of the current release if nothing of it changes. */
   release: Release;
   before?: string[] | undefined;
+  /** Sentences about what changes its project. */
+  takings?: string[];
 }
 
 export function appOf(state: State, name: string): App {
@@ -78,6 +82,7 @@ function mergeSettings(deployment: Deployment, base: Release | undefined): Relea
   );
   for (const key of SETTINGS) Object.assign(settings, { [key]: deployment[key] ?? settings[key] });
   settings.env = Object.fromEntries(env) as Record<string, string>;
+  if (!settings.public) delete settings.public;
   if (!base && deployment.port === undefined) {
     const exposed = artifact?.exposed ?? [];
     if (!exposed.includes(settings.port)) settings.port = exposed[0] ?? settings.port;
@@ -162,6 +167,8 @@ export function propose(state: State, deployment: Deployment, request: Request):
     ...content,
     timeoutMs: deployment.timeoutMs ?? base?.timeoutMs ?? DEFAULT_TIMEOUT_MS,
     settleMs: deployment.settleMs ?? base?.settleMs,
+    monitorMs: deployment.monitorMs ?? base?.monitorMs,
+    project: deployment.project?.toLowerCase() ?? projectOf(state, name),
   };
   const keepsScaling = deployment.autoscaling === undefined && deployment.replicas === undefined &&
     !deployment.replace;
@@ -170,7 +177,12 @@ export function propose(state: State, deployment: Deployment, request: Request):
   const wanted = Math.min(max, Math.max(min, deployment.replicas ?? app?.wanted ?? 1));
   const goal = { release: release.number, wanted, autoscaling };
   checkWhole(release, goal);
-  return { goal, release, before };
+  return {
+    goal,
+    release,
+    before,
+    takings: checkProject(state, release, deployment.takeOver ?? false),
+  };
 }
 
 /** Proposes an earlier release, or the current one, under a new number. */
@@ -182,8 +194,10 @@ export function proposeAgain(state: State, old: Release, note: string, request: 
     note,
     createdMs: request.nowMs,
     request: request.id,
+    project: projectOf(state, old.app),
     failure: undefined,
   };
+  checkProject(state, release, false);
   return { goal: { release: number, wanted, autoscaling }, release };
 }
 
@@ -247,9 +261,11 @@ export function admit(state: State, { goal, release, before }: Proposal): Action
       put("apps", name, { ...app, ...goal, rollout: previous && { ...app.rollout, previous } }),
     ];
     // The digest leaves these out, so they change without an update.
-    const current = state.release(name, number)!, { note, timeoutMs, settleMs } = release;
-    if (note !== current.note || timeoutMs !== current.timeoutMs || settleMs !== current.settleMs) {
-      changes.push(put("releases", `${name}/${number}`, { ...current, note, timeoutMs, settleMs }));
+    const { note, timeoutMs, settleMs, monitorMs, project } = release;
+    const current = state.release(name, number)!;
+    const next = { ...current, note, timeoutMs, settleMs, monitorMs, project };
+    if (canonical(next) !== canonical(current)) {
+      changes.push(put("releases", `${name}/${number}`, next));
     }
     if (goal.wanted === app.wanted) return { changes };
     const message = `Scaled from ${app.wanted} to ${goal.wanted} replicas on request`;

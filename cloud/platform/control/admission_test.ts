@@ -3,6 +3,7 @@ import { seal, unseal } from "../_secrets.ts";
 import { PlatformError } from "../platform_error.ts";
 import { World } from "./_test_world.ts";
 import { wavesOf } from "./checks.ts";
+import { put } from "./state.ts";
 
 function deployed(...deployments: Parameters<World["deploy"]>[0][]): World {
   const world = new World(1, [1_000]);
@@ -88,6 +89,55 @@ Deno.test("a domain, a port and a volume belong to one application, and the clus
     "can't set PORT",
   );
   assertThrows(() => world.deploy({ name: "web", worker: true }), PlatformError, "has no domains");
+});
+
+Deno.test("a project gets no application, volume or domain of another, unless it takes them over", () => {
+  const volumes = [{ name: "data", target: "/d" }], staging = { project: "staging", replace: true };
+  const world = deployed(
+    { name: "site", project: "prod", volumes, domains: ["*.shop.example"] },
+    { name: "site", env: { BY: "hand" } },
+  );
+  const refuses = (deployment: Parameters<World["deploy"]>[0], what: string) =>
+    assertThrows(
+      () => world.deploy(deployment),
+      PlatformError,
+      `${what} belongs to the project prod`,
+    );
+  refuses({ name: "site", ...staging }, "the application site");
+  refuses({ name: "site", project: "staging" }, "the application site");
+  refuses(
+    { name: "other", ...staging, domains: ["www.shop.example"] },
+    "the domain *.shop.example",
+  );
+
+  const site = world.state.apps.get("site")!;
+  world.commit({ guards: [], changes: [put("apps", "site", { ...site, isRemoved: true })] });
+  world.run(20_000);
+  refuses({ name: "site", ...staging, volumes }, "the volume data");
+  world.deploy({ name: "site", ...staging, volumes, takeOver: true });
+  world.run(20_000);
+  assertEquals(world.state.volumes.get("data")!.project, "staging");
+});
+
+Deno.test("an application of version 0.1 belongs to the project in its note, or else to the first that applies it", () => {
+  const world = deployed({ name: "site", note: "prod" }, { name: "db", note: "compose.yaml" });
+  const changes = [...world.state.releases].map(([key, { project: _, ...old }]) =>
+    put("releases", key, old)
+  );
+  world.commit({ guards: [], changes });
+  assertThrows(
+    () => world.deploy({ name: "site", project: "staging" }),
+    PlatformError,
+    "project prod",
+  );
+  world.deploy({ name: "site", project: "prod" });
+  world.deploy({ name: "db", project: "prod" });
+  assertEquals(world.state.releases.size, 2);
+  assertThrows(
+    () => world.deploy({ name: "db", project: "staging" }),
+    PlatformError,
+    "project prod",
+  );
 });
 
 Deno.test("a mistake in a deployment is refused by its field's name", () => {

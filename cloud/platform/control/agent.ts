@@ -6,7 +6,6 @@ import {
   isLeaving,
   nameOf,
   put,
-  type Release,
   type Replica,
   type SealedSecret,
   type State,
@@ -14,7 +13,7 @@ import {
 
 export interface AgentOptions {
   name: string;
-  host: Pick<Host, "statuses" | "run" | "stop" | "forget">;
+  host: Pick<Host, "statuses" | "run" | "stop" | "forget" | "hasVolume">;
   mesh: Pick<Mesh, "update">;
   /** Calls `done` when the proxy has no requests at a replica any more. The function that it returns cancels that. */
   whenIdle(id: string, done: () => void): () => void;
@@ -23,14 +22,18 @@ export interface AgentOptions {
 
 function endpointOf(state: State, replica: Replica, status: ReplicaStatus): Endpoint {
   const { host, addresses: { mesh } } = state.nodes.get(replica.node)!;
-  return {
-    id: replica.id,
-    name: nameOf(replica),
-    node: replica.node,
-    host,
-    mesh,
-    listeners: status.listeners,
-  };
+  const endpoint = { id: replica.id, name: nameOf(replica), node: replica.node, mesh };
+  const { listeners } = status, inner = listeners[0]?.inner;
+  if (!inner || state.nodes.values().some((node) => node.host !== host)) {
+    return { ...endpoint, host, listeners };
+  }
+  // The whole cluster is on one machine, so it needs no way in from others.
+  const direct = listeners.map(({ target, local, inner }) => ({
+    target,
+    local,
+    port: inner!.port,
+  }));
+  return { ...endpoint, host: inner.host, listeners: direct };
 }
 
 /** Returns the routes of all applications that listen. An update's domains and ports count once its first replica serves. */
@@ -51,7 +54,20 @@ export function routesOf(state: State): Route[] {
     if (!settings || settings.worker) return [];
     const { domains, ports, port, expose } = settings;
     const targets = [...new Set([port, ...expose, ...ports.map(({ target }) => target)])];
-    return [{ app: name, domains, targets, ports, endpoints: endpoints.get(name) ?? [] }];
+    const isPublic = settings.public ?? false;
+    return [{ app: name, domains, targets, ports, isPublic, endpoints: endpoints.get(name) ?? [] }];
+  });
+}
+
+/** Returns the actions by which a node that starts becomes the home of volumes whose node has left the cluster. */
+export function adoptVolumes(state: State, node: string, host: Pick<Host, "hasVolume">): Action[] {
+  return [...state.volumes].flatMap(([name, volume]) => {
+    if (volume.node === node || state.nodes.has(volume.node) || !host.hasVolume(name)) return [];
+    const message = `The volume has moved from ${volume.node} to the copy on ${node}`;
+    return {
+      changes: [put("volumes", name, { ...volume, node })],
+      event: { app: "", subject: name, kind: "moved", message },
+    };
   });
 }
 
@@ -74,7 +90,7 @@ export class Agent {
         local.push(endpointOf(state, replica, status));
       }
     }
-    mesh.update(routes, local);
+    mesh.update(routes, local, [...state.nodes.values()].map(({ host }) => host));
     return routes;
   }
 
@@ -95,10 +111,14 @@ export class Agent {
         !(hasStrays && replica.volumes.length > 0)
       ) {
         this.#assigned.add(id);
-        host.run(this.#assignment(replica, state.release(replica.app, replica.release)!));
+        host.run(this.#assignment(state, replica));
       }
       const action = this.#report(state, replica, statuses.get(id));
       if (action) actions.push(action);
+    }
+    for (const [volume, record] of state.volumes) {
+      if (record.node !== name || record.isMade || !host.hasVolume(volume)) continue;
+      actions.push({ changes: [put("volumes", volume, { ...record, isMade: true })] });
     }
     const idle = [...this.#leaving].filter(([, { isIdle }]) => isIdle).map(([id]) => id);
     const reported = new Set(state.reports.get(name)?.idle);
@@ -151,8 +171,9 @@ export class Agent {
     return hasStrays;
   }
 
-  #assignment(replica: Replica, { artifact, settings, secrets, timeoutMs }: Release): Assignment {
+  #assignment(state: State, replica: Replica): Assignment {
     const { id, app, release, job } = replica;
+    const { artifact, settings, secrets, timeoutMs } = state.release(app, release)!;
     const volumes = settings.volumes.map((mount, index) => ({
       ...mount,
       name: replica.volumes[index]!,
@@ -165,6 +186,7 @@ export class Agent {
       artifact,
       settings: { ...settings, volumes, ...job && { command: job.command } },
       secrets: secrets.map(this.#options.unseal),
+      madeVolumes: replica.volumes.filter((name) => state.volumes.get(name)?.isMade),
       isJob: job !== undefined,
       timeoutMs,
     };

@@ -104,6 +104,10 @@ const RULES: OptionRules<Deployment> = {
   dependsOn: "strings",
   timeoutMs: integer(1, DAY_MS),
   settleMs: integer(0, DAY_MS),
+  monitorMs: integer(0, DAY_MS),
+  public: "boolean",
+  project: matching("a name of at most 255 characters", /^.{1,255}$/su),
+  takeOver: "boolean",
   replace: "boolean",
   note: matching("a text of at most 200 characters", /^.{0,200}$/su),
 };
@@ -116,6 +120,7 @@ const ARTIFACT: OptionRules<Artifact> = {
 };
 const HEALTH: OptionRules<HealthCheck> = {
   path: matching("a path that starts with a slash", /^\/[!-~]*$/),
+  host: matching("a host name", /^[\w.:[\]-]{1,260}$/),
   command: COMMAND,
   ignoresImage: "boolean",
   intervalMs: integer(10, DAY_MS),
@@ -181,6 +186,7 @@ export function checkDeployment(
   if (artifact) checkArtifact(artifact);
   if (health) check("health", health, HEALTH);
   if (health?.path && health.command) refuse("health", "has a path or a command, not both");
+  if (health?.host && !health.path) refuse("health", "has a host only with a path");
   if (autoscaling) check("autoscaling", autoscaling, AUTOSCALING, "min", "max");
   if (autoscaling && autoscaling.min > autoscaling.max) {
     refuse("autoscaling", "has a minimum above its maximum");

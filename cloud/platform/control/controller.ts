@@ -4,6 +4,7 @@ import type { VolumeMount } from "../spec.ts";
 import { autoscale } from "./autoscaler.ts";
 import { nodeTimeoutMs } from "./liveness.ts";
 import { Pass } from "./pass.ts";
+import { markVolumes } from "./projects.ts";
 import { ReplicaSet } from "./replica_set.ts";
 import { endRollout, runBefore } from "./rollout.ts";
 import {
@@ -56,14 +57,11 @@ function clear(pass: Pass): void {
   }
 }
 
-/** Deletes what belongs to nodes that were removed. Tells whether there was any. */
+/** Forgets the replicas of nodes that were removed. Tells whether there were any. */
 function clearRemovedNodes(pass: Pass): boolean {
   const { state } = pass;
   for (const replica of state.replicas.values()) {
     if (replica.node && !state.nodes.has(replica.node)) pass.forget(replica);
-  }
-  for (const [name, { node }] of state.volumes) {
-    if (!state.nodes.has(node)) pass.actions.push({ changes: [drop("volumes", name)] });
   }
   return pass.actions.length > 0;
 }
@@ -116,8 +114,11 @@ function tendApp(pass: Pass, app: App, all: readonly Replica[]): void {
     return;
   }
   const set = new ReplicaSet(pass, release, replicas, 1, app.wanted);
-  if (app.rollout && endRollout(pass, app, release, set, replicas)) return;
-  const scaling = !app.rollout && app.autoscaling && autoscale(state, app, replicas, pass.timers);
+  const update = app.rollout && endRollout(pass, app, release, set, replicas);
+  // Also in the pass that ends an update, or the autoscaler's timers would begin again.
+  const scaling = update !== "running" && app.autoscaling &&
+    autoscale(state, app, replicas, pass.timers);
+  if (update === "ended") return;
   if (scaling) pass.actions.push(scaling);
   else set.reconcile();
 }
@@ -145,6 +146,7 @@ export function plan(state: State, { timers, unique, isSilent }: PlanOptions): A
   for (const replica of state.replicas.values()) byApp.get(replica.app)?.push(replica);
   // An update that has stopped a replica to make room comes first, so that it gets that room.
   for (const app of [...state.apps.values()].sort((a, b) => +!a.rollout - +!b.rollout)) {
+    pass.actions.push(...markVolumes(state, app.name, byApp.get(app.name)!));
     tendApp(pass, app, byApp.get(app.name)!);
   }
   prune(pass);

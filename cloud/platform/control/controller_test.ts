@@ -1,6 +1,6 @@
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { MEGABYTE, World } from "./_test_world.ts";
-import { put } from "./state.ts";
+import { drop, put } from "./state.ts";
 
 function cluster(...memories: number[]): World {
   const world = new World(1, memories);
@@ -105,6 +105,31 @@ for (const KIND of ["crashes", "hangs", "crashes when ready"]) {
   });
 }
 
+Deno.test("a release that crashes seconds after it has begun to serve is rolled back", () => {
+  for (const replicas of [1, 2]) {
+    const world = cluster(500, 500);
+    const served = () =>
+      world.state.replicasOf("web").filter((replica) => world.state.isServing(replica))
+        .map(({ release }) => release);
+    deploy(world, { name: "web", replicas });
+    world.deploy({ name: "web", env: { KIND: "crashes later" } });
+    while (!served().includes(2)) world.tick();
+    world.run(30_000);
+    assertEquals(served(), Array(replicas).fill(1));
+    assertEquals(world.state.release("web", 2)!.failure!.reason, "web-1 failed: crashed");
+  }
+});
+
+Deno.test("a replica waits for the volume of a node that has left the cluster", () => {
+  const world = cluster(500, 500, 500);
+  deploy(world, { name: "web", volumes: [{ name: "data", target: "/data" }] });
+  world.machines[0]!.kill(Infinity, true);
+  world.commit({ guards: [], changes: [drop("nodes", "node-1")] });
+  world.run(30_000);
+  assertEquals(placed(world), ["1@!"]);
+  assertMatch(world.state.replicasOf("web")[0]!.waitsFor!, /data is on node-1.*volume remove data/);
+});
+
 Deno.test("a command before an update stops a replica only for a volume that both use", () => {
   const world = cluster(500), volumes = [{ name: "data", target: "/data" }];
   deploy(world, { name: "web" });
@@ -204,7 +229,7 @@ Deno.test("autoscaling by CPU ignores replicas that have just started", () => {
 
 Deno.test("the state keeps a bounded number of events and releases", () => {
   const world = cluster(500);
-  deploy(world, { name: "web" }, 5_000);
+  deploy(world, { name: "web" });
   for (let number = 2; number <= 15; number++) {
     deploy(world, { name: "web", env: { KIND: "crashes", V: `${number}` } }, 5_000);
   }

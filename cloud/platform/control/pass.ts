@@ -69,7 +69,9 @@ export class Pass {
     }
     const placed = { ...replica, node, waitsFor: undefined };
     this.scheduler.reserve(placed);
-    const homes = placed.volumes.map((volume) => put("volumes", volume, { node }));
+    const homes = placed.volumes.map((name) =>
+      put("volumes", name, { ...this.state.volumes.get(name), node })
+    );
     this.#step(
       placed,
       "placed",

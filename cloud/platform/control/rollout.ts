@@ -1,7 +1,10 @@
-/** The end of an update: it succeeds when no older replica is left, and is rolled back at the first failure. */
+/** The end of an update: it succeeds a while after the last older replica has left, and is rolled back at the first failure. */
 import { newReplica, type Pass } from "./pass.ts";
 import type { ReplicaSet } from "./replica_set.ts";
 import { type App, drop, isLeaving, nameOf, put, type Release, type Replica } from "./state.ts";
+
+/** The default of Swarm's `update_config.monitor`. */
+const MONITOR_MS = 5_000;
 
 function rollBack(pass: Pass, app: App, release: Release, replica: Replica, what: string): void {
   const { name, lastRelease } = app, { previous } = app.rollout!;
@@ -65,21 +68,21 @@ export function runBefore(pass: Pass, app: App, release: Release, jobs: readonly
   } else if (!job.node) pass.place(job, release, [], "it precedes the update");
 }
 
-/** Ends an update that has succeeded or failed. Tells whether it has. */
+/** Ends an update that has succeeded or failed. It is `watched` while only the time for a late crash is left. */
 export function endRollout(
   pass: Pass,
   app: App,
   release: Release,
   set: ReplicaSet,
   replicas: readonly Replica[],
-): boolean {
+): "ended" | "watched" | "running" {
   const { state, timers } = pass;
   for (const replica of replicas) {
     const status = state.status.get(replica.id);
     if (replica.release !== release.number || isLeaving(replica) || !status) continue;
     if (status.failures > 0 || state.isFinished(replica) && status.exitCode !== 0) {
       rollBack(pass, app, release, replica, `failed: ${status.reason ?? "it has crashed"}`);
-      return true;
+      return "ended";
     }
   }
   const isProven = app.rollout!.previous.release === 0 ||
@@ -102,13 +105,18 @@ export function endRollout(
         keeper,
         `was not ready within ${release.timeoutMs / 1_000} s${reason ? `: ${reason}` : ""}`,
       );
-      return true;
+      return "ended";
     }
   }
   if (
     !isDone ||
     replicas.some((replica) => replica.release !== release.number && state.isServing(replica))
-  ) return false;
+  ) return "running";
+  const { monitorMs = MONITOR_MS } = release;
+  const isRunning = replicas.some((replica) => state.isServing(replica));
+  if (isRunning && !timers.hasLasted(`updated ${app.name} ${release.number}`, monitorMs)) {
+    return "watched";
+  }
   pass.actions.push({
     changes: [put("apps", app.name, { ...app, rollout: undefined })],
     event: {
@@ -118,5 +126,5 @@ export function endRollout(
       message: `Release ${release.number} is current`,
     },
   });
-  return true;
+  return "ended";
 }

@@ -64,6 +64,14 @@ export class Scheduler {
   ): Placement {
     const gone = stopFirst ? others : [];
     for (const volume of replica.volumes) {
+      const home = this.#state.volumes.get(volume)?.node;
+      if (home !== undefined && !this.#rooms.has(home)) {
+        return {
+          reason:
+            `the volume ${volume} is on ${home}, which is not in the cluster. Start a node that has ` +
+            `a copy in volumes/${volume}, or give up its data with "volume remove ${volume}"`,
+        };
+      }
       const user = this.#volumeUsers.get(volume);
       if (user && !gone.includes(user)) {
         const where = this.#state.isReachable(user) ? user.node : `${user.node}, which is lost`;

@@ -13,7 +13,7 @@
  * | `releases` | `APP/NUMBER`  | the API; the controller adds a failure              |
  * | `replicas` | ID            | the controller; the API adds jobs                   |
  * | `status`   | replica's ID  | its node                                            |
- * | `volumes`  | volume        | the controller                                      |
+ * | `volumes`  | volume        | the controller and its node                         |
  * | `events`   | sorts by time | all                                                 |
  */
 import type { PlatformEvent } from "../api.ts";
@@ -89,6 +89,9 @@ export interface Release {
   secrets: SealedSecret[];
   timeoutMs: number;
   settleMs?: number | undefined;
+  monitorMs?: number | undefined;
+  /** Empty for none. The releases of version 0.1 lack it. */
+  project?: string | undefined;
   failure?: { reason: string; replica: string } | undefined;
 }
 
@@ -112,6 +115,14 @@ export interface Replica extends Resources {
   job?: { kind: "run" | "before"; command: string[] };
 }
 
+/** It outlives its application and its node: only `volume remove` deletes it. */
+export interface Volume {
+  node: string;
+  /** Whether its folder has been seen, after which no node makes an empty one. */
+  isMade?: boolean;
+  project?: string;
+}
+
 interface Tables {
   cluster: ClusterRecord;
   turn: true;
@@ -124,7 +135,7 @@ interface Tables {
   releases: Release;
   replicas: Replica;
   status: ReplicaStatus;
-  volumes: { node: string };
+  volumes: Volume;
   events: PlatformEvent;
 }
 

@@ -1,24 +1,31 @@
 /**
  * A node's place in the machine's container engine, which other nodes and `groundwork container` share. It is in
- * `containers.json`: `{ format: 1, name, subnet, apps }`. Its network has that random name, and its containers
- * and images begin with it. The subnet is a /20 of 10.128.0.0/9: containers have the lower half, and the node has an
- * address in the upper half for each of `apps`, by position.
+ * `containers.json`: `{ format: 1, name, apps }`. Its network has that random name, and its containers and images
+ * begin with it. The engine picks the subnet: containers have the lower half, and the node has an address in the
+ * upper half for each of `apps`, by position.
  */
 import { replaceContents } from "../../../_internal/disk/replace_contents.ts";
 import { EngineClient } from "../../container/_engine_client.ts";
 import { ContainerError } from "../../container/container_error.ts";
-import { formatAddress, parseAddress } from "../../container/network/addresses.ts";
+import {
+  formatAddress,
+  parseSubnet,
+  sizeOf,
+  type Subnet,
+} from "../../container/network/addresses.ts";
+import type { Network } from "../../container/network/networks.ts";
 import { isLoopback } from "../cluster/_dial.ts";
 import type { ContainerNetwork } from "../contract.ts";
 import { textOf } from "./_files.ts";
 import { unlessMissing } from "./_images.ts";
 
-const FIRST = parseAddress("10.128.0.0"), SUBNETS = 2_048, SIZE = 4_096, MAX_APPS = SIZE / 2 - 1;
+const MAX_APPS = 2_047, MAX_TRIES = 20;
 
 export class Bridge implements ContainerNetwork {
   readonly #path: string;
   readonly #isLoopback: boolean;
-  readonly #state: { format: 1; name: string; subnet: number; apps: string[] };
+  readonly #state: { format: 1; name: string; apps: string[] };
+  #subnet: Subnet | undefined;
   #client: Promise<EngineClient> | undefined;
   #isClosed = false;
 
@@ -26,7 +33,7 @@ export class Bridge implements ContainerNetwork {
     this.#isLoopback = isLoopback(host);
     this.#path = `${folder}/containers.json`;
     const text = textOf(this.#path), name = `platform-${crypto.randomUUID().slice(0, 8)}`;
-    this.#state = text ? JSON.parse(text) : { format: 1, name, subnet: 0, apps: [] };
+    this.#state = text ? JSON.parse(text) : { format: 1, name, apps: [] };
     if (this.#state.format !== 1) throw new Error(`A newer version has made ${this.#path}`);
     if (!text) this.#save();
   }
@@ -36,7 +43,7 @@ export class Bridge implements ContainerNetwork {
   }
 
   #address(offset: number): string {
-    return formatAddress(FIRST + this.#state.subnet * SIZE + offset);
+    return formatAddress(this.#subnet!.first + offset);
   }
 
   get name(): string {
@@ -52,17 +59,37 @@ export class Bridge implements ContainerNetwork {
     return this.#isLoopback ? this.gateway : undefined;
   }
 
-  async #createNetwork(client: EngineClient): Promise<void> {
+  async #createNetwork(client: EngineClient, { first, prefix }: Subnet): Promise<void> {
+    const start = formatAddress(first);
+    const pool = { Subnet: `${start}/${prefix}`, IPRange: `${start}/${prefix + 1}` };
+    await client.call("POST", "/networks/create", {
+      json: { Name: this.name, IPAM: { Config: [pool] } },
+    });
+  }
+
+  async #findNetwork(client: EngineClient): Promise<Subnet | undefined> {
+    const network = await client.call<Network>("GET", `/networks/${this.name}`).catch(
+      unlessMissing,
+    );
+    return network && parseSubnet(network.IPAM.Config[0]!.Subnet);
+  }
+
+  /** Keeps the network while containers use it. Otherwise it is made anew, since the machine's routes may have changed. */
+  async #chooseSubnet(client: EngineClient): Promise<Subnet> {
+    await client.call("DELETE", `/networks/${this.name}`).catch(() => {});
+    const used = await this.#findNetwork(client);
+    if (used) return used;
     for (let tries = 1;; tries++) {
-      const pool = { Subnet: `${this.#address(0)}/20`, IPRange: `${this.#address(0)}/21` };
+      // The engine picks a subnet only for a network without a range.
+      await client.call("POST", "/networks/create", { json: { Name: this.name } });
+      const subnet = (await this.#findNetwork(client))!;
+      await client.call("DELETE", `/networks/${this.name}`);
       try {
-        const json = { Name: this.name, IPAM: { Config: [pool] } };
-        return await client.call("POST", "/networks/create", { json });
+        await this.#createNetwork(client, subnet);
+        return subnet;
       } catch (error) {
         const isTaken = error instanceof ContainerError && error.code === "in_use";
-        if (!isTaken || tries === SUBNETS) throw error;
-        this.#state.subnet = (this.#state.subnet + 1) % SUBNETS;
-        this.#save();
+        if (!isTaken || tries === MAX_TRIES) throw error;
       }
     }
   }
@@ -76,10 +103,8 @@ export class Bridge implements ContainerNetwork {
   async #connect(): Promise<EngineClient> {
     const client = await EngineClient.connect(undefined);
     try {
-      const network = await client.call<object>("GET", `/networks/${this.name}`).catch(
-        unlessMissing,
-      );
-      if (!network) await this.#createNetwork(client);
+      this.#subnet ??= await this.#chooseSubnet(client);
+      if (!await this.#findNetwork(client)) await this.#createNetwork(client, this.#subnet);
       await this.#add(client, this.gateway);
     } catch (error) {
       await client[Symbol.asyncDispose]();
@@ -103,14 +128,21 @@ export class Bridge implements ContainerNetwork {
   }
 
   async addressFor(app: string, present: readonly string[]): Promise<string> {
-    const { apps } = this.#state;
+    const client = await this.client(), { apps } = this.#state;
+    const half = sizeOf(this.#subnet!) / 2, room = Math.min(MAX_APPS, half - 1);
+    // The subnet may be smaller than the last one.
+    apps.splice(room);
     if (!apps.includes(app)) {
-      // A cluster has far fewer applications than addresses, so some name is always gone.
-      const isFull = apps.length === MAX_APPS;
-      apps[isFull ? apps.findIndex((name) => !present.includes(name)) : apps.length] = app;
+      const index = apps.length < room
+        ? apps.length
+        : apps.findIndex((name) => !present.includes(name));
+      if (index < 0) {
+        throw new Error(`its subnet has room for ${room} applications: see default-address-pools`);
+      }
+      apps[index] = app;
       this.#save();
     }
-    const client = await this.client(), address = this.#address(SIZE / 2 + apps.indexOf(app));
+    const address = this.#address(half + apps.indexOf(app));
     await this.#add(client, address);
     return address;
   }

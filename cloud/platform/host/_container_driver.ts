@@ -12,6 +12,7 @@ import { Bridge } from "./_bridge.ts";
 import {
   checkDriver,
   type Exit,
+  isShielded,
   type OutputFiles,
   placeVariables,
   type Run,
@@ -48,7 +49,7 @@ const REMOVAL = { query: { force: 1, v: 1 } };
 interface Inspection {
   LogPath: string;
   Config: { StopSignal: string };
-  Mounts: { Source: string; Destination: string }[];
+  Mounts: { Type: string; Source: string; Destination: string }[];
   State: { Status: string; Pid: number };
   NetworkSettings: {
     Ports: Record<string, { HostPort: string }[] | null>;
@@ -59,12 +60,14 @@ interface Inspection {
 interface Handle {
   id: string;
   targets: number[];
+  /** The address of its published ports, if only this machine reaches that. */
+  innerHost?: string | undefined;
   health?: HealthCheck | undefined;
 }
 
 class ContainerRun implements Run {
   readonly handle: Handle;
-  readonly warnings = [];
+  warnings: string[] = [];
   output: OutputFiles = { folder: "", prefix: "log.", decode };
   listeners: Listener[] = [];
   readonly #bridge: Bridge;
@@ -87,14 +90,17 @@ class ContainerRun implements Run {
   async inspect(): Promise<void> {
     this.#inspection = await this.#call<Inspection>("GET", "/json").catch(unlessMissing);
     if (this.#inspection === undefined) return;
-    const { LogPath, NetworkSettings: { Ports, Networks } } = this.#inspection;
+    const { LogPath, Mounts, NetworkSettings: { Ports, Networks } } = this.#inspection;
     const address = Networks[this.#bridge.name]?.IPAddress;
     this.output.folder = posix.dirname(LogPath);
-    this.listeners = !address ? [] : this.handle.targets.map((target) => ({
-      target,
-      local: `${address}:${target}`,
-      port: Number(Ports[`${target}/tcp`]?.[0]?.HostPort ?? 0),
-    }));
+    this.warnings = Mounts.filter(({ Type }) => Type === "volume").map(({ Destination }) =>
+      `The image keeps data in ${Destination}, which every restart empties: give it a volume.`
+    );
+    const { targets, innerHost: host } = this.handle;
+    this.listeners = !address ? [] : targets.map((target) => {
+      const port = Number(Ports[`${target}/tcp`]?.[0]?.HostPort ?? 0);
+      return { target, local: `${address}:${target}`, port, ...host && { inner: { host, port } } };
+    });
   }
 
   async start(): Promise<void> {
@@ -318,6 +324,8 @@ export class ContainerDriver implements Runner {
       Target,
       ReadOnly: true,
     });
+    const innerHost = isShielded(assignment, this.#host) ? network.gateway : undefined;
+    const HostIp = innerHost ?? network.replicaHost ?? this.#host;
     const json = {
       Image: kind === "image" ? source : undefined,
       Entrypoint: settings.entrypoint,
@@ -339,7 +347,7 @@ export class ContainerDriver implements Runner {
         Ulimits: [{ Name: "nofile", Soft: openFilesLimit(), Hard: openFilesLimit() }],
         LogConfig: { Config: { "max-size": "1m", "max-file": "64" } },
         PortBindings: Object.fromEntries(
-          targets.map((port) => [`${port}/tcp`, [{ HostIp: network.replicaHost ?? this.#host }]]),
+          targets.map((port) => [`${port}/tcp`, [{ HostIp }]]),
         ),
         Mounts: [
           ...kind === "folder" ? machineMounts() : [],
@@ -359,7 +367,7 @@ export class ContainerDriver implements Runner {
       if (!statOf(path)) await this.#makeVolume(path, name, { Image, Rootfs }, target);
     }
     const Id = await this.#createContainer(name, json);
-    return new ContainerRun({ id: Id, targets, health }, folder, network);
+    return new ContainerRun({ id: Id, targets, innerHost, health }, folder, network);
   }
 
   async adopt(handle: object, folder: string): Promise<Run> {

@@ -1,5 +1,6 @@
 /** The interface between a host and its driver. */
 import { isWindows } from "../../../_internal/platform.ts";
+import { isLoopback } from "../cluster/_dial.ts";
 import type { Assignment, ContainerNetwork, Driver, Listener } from "../contract.ts";
 import { PlatformError } from "../platform_error.ts";
 import type { HealthCheck, ReleaseSettings, Secret } from "../spec.ts";
@@ -42,6 +43,8 @@ export interface Run {
   /** Resolves when nothing of it runs any more. It rejects only after `detach()`. */
   wait(): Promise<Exit>;
   signal(name: "SIGTERM" | "SIGKILL"): Promise<void>;
+  /** Adds to `warnings` what can only be seen once the program listens. */
+  review?(): Promise<void>;
   /** Runs a health check's command beside the program, and returns its exit code. */
   check(command: string[], signal: AbortSignal): Promise<number>;
   sample(): Promise<Sample>;
@@ -83,6 +86,11 @@ export function checkDriver(driver: Driver | undefined): void {
 export function targetsOf({ isJob, settings }: Pick<Assignment, "isJob" | "settings">): number[] {
   const { worker, port, expose, ports } = settings;
   return isJob || worker ? [] : [...new Set([port, ...expose, ...ports.map((it) => it.target)])];
+}
+
+/** Whether a replica must keep off its node's address, which other machines reach. */
+export function isShielded({ settings }: Assignment, host: string): boolean {
+  return !settings.public && !isLoopback(host) && settings.env.HOST !== host;
 }
 
 /** Returns `PORT`, `PORT_<number>` and `VOLUME_<NAME>`. The `.2` of a second replica's volume is not in the name. */

@@ -3,13 +3,37 @@ import { closeStream, writeAll } from "../../../_internal/net/byte_stream.ts";
 import { dial } from "../../../_internal/net/dial.ts";
 import { onAbort } from "../../../_internal/sync/wait_list.ts";
 import { timeoutSignal } from "../../../_internal/time.ts";
-import type { HealthCheck } from "../spec.ts";
+import type { HealthCheck, ReleaseSettings } from "../spec.ts";
 import type { Run } from "./_driver.ts";
 import { messageOf } from "./_files.ts";
 
 const TIMEOUT_MS = 2_000, MAX_RESPONSE_BYTES = 65_536;
 
-async function probe(local: string, path: string | undefined, signal: AbortSignal) {
+/** The host and scheme by which clients reach an application. Without a host, the replica's address stands in. */
+export interface Origin {
+  host: string | undefined;
+  scheme: "http" | "https";
+}
+
+/** `hasTls` tells whether the cluster gets certificates, which a wildcard does not. */
+export function originOf({ domains, health }: ReleaseSettings, hasTls: boolean): Origin {
+  const exact = domains.find((domain) => !domain.startsWith("*"));
+  const host = health.host ?? exact ?? domains[0]?.replace("*", "www");
+  return { host, scheme: hasTls && exact ? "https" : "http" };
+}
+
+/** Returns the fields that the proxy would send. */
+function fieldsOf(host: string, scheme: string): string {
+  return `host: ${host}\r\nforwarded: host="${host}";proto=${scheme}\r\n` +
+    `x-forwarded-host: ${host}\r\nx-forwarded-proto: ${scheme}\r\n`;
+}
+
+async function probe(
+  local: string,
+  path: string | undefined,
+  { host, scheme }: Origin,
+  signal: AbortSignal,
+): Promise<string | undefined> {
   const at = local.lastIndexOf(":"), hostname = local.slice(0, at).replace(/^\[|\]$/g, "");
   const connection = await dial({ hostname, port: Number(local.slice(at + 1)) }, { signal })
     .catch(() => undefined);
@@ -18,19 +42,27 @@ async function probe(local: string, path: string | undefined, signal: AbortSigna
   try {
     if (path === undefined) return undefined;
     const target = path.replace(/[^!-~]+/g, encodeURI);
-    const head = `GET ${target} HTTP/1.1\r\nhost: ${local}\r\nconnection: close\r\n\r\n`;
+    const head = `GET ${target} HTTP/1.1\r\n${
+      fieldsOf(host ?? local, scheme)
+    }connection: close\r\n\r\n`;
     await writeAll(connection, new TextEncoder().encode(head));
     const buffer = new Uint8Array(4_096);
-    let start = "", status: string | undefined;
+    let response = "";
     // To the end, since servers complain about a client that leaves early.
     for (let total = 0, length; total < MAX_RESPONSE_BYTES; total += length) {
       length = await connection.read(buffer).catch(() => null);
       if (length === null) break;
-      if (status) continue;
-      start += String.fromCharCode(...buffer.subarray(0, length));
-      status = /^HTTP\/1\.[01] ([2-5]\d\d)/m.exec(start)?.[1];
+      response += String.fromCharCode(...buffer.subarray(0, length));
     }
+    const [, status, fields] = /^HTTP\/1\.[01] ([2-5]\d\d)((?:.+|\r?\n(?=.))*)/m.exec(response) ??
+      [];
     if (status === undefined) return `GET ${path} got no response`;
+    // A redirect to HTTPS comes before the application's own code, and so says nothing about it.
+    const location = status.startsWith("3") &&
+      /^location:\s*https:\/\/[^/\s]+(\S*)/im.exec(fields!);
+    if (scheme === "http" && location && (location[1] || "/") === target) {
+      return await probe(local, path, { host, scheme: "https" }, signal);
+    }
     return Number(status) < 400 ? undefined : `GET ${path} returned ${status}`;
   } finally {
     forget();
@@ -42,6 +74,7 @@ async function probe(local: string, path: string | undefined, signal: AbortSigna
 export async function checkHealth(
   run: Run,
   { path, command, timeoutMs = TIMEOUT_MS }: HealthCheck,
+  origin: Origin,
   cancel: AbortSignal,
 ): Promise<string | undefined> {
   using timeout = timeoutSignal(timeoutMs);
@@ -51,7 +84,7 @@ export async function checkHealth(
     const code = command ? await run.check(command, signal) : 0;
     if (code !== 0) return `the health check exited with code ${code}`;
     return main && (path !== undefined || !command)
-      ? await probe(main.local, path, signal)
+      ? await probe(main.local, path, origin, signal)
       : undefined;
   } catch (error) {
     return signal.aborted

@@ -2,7 +2,8 @@
 import { Buffer } from "node:buffer";
 import { allCredentials } from "../../container/_credentials.ts";
 import { EngineClient, type Message } from "../../container/_engine_client.ts";
-import { ContainerError } from "../../container/container_error.ts";
+import { ContainerError, messageOf } from "../../container/container_error.ts";
+import { parseReference } from "../../container/images/reference.ts";
 import type { Host } from "../contract.ts";
 import { PlatformError } from "../platform_error.ts";
 import type { Artifact, HealthCheck } from "../spec.ts";
@@ -10,6 +11,7 @@ import type { Artifacts } from "./_artifacts.ts";
 
 interface Image {
   Id: string;
+  RepoDigests: string[];
   Config: {
     ExposedPorts?: Record<string, object> | null;
     Shell?: string[] | null;
@@ -79,6 +81,32 @@ async function withEngine(
   }
 }
 
+/**
+ * Asks the registry what a tag means now. As in Swarm, this machine's copy will do if the registry fails. An image that
+ * was never in that registry, such as a local build, is not replaced by whatever has its name there.
+ */
+async function resolveTag(
+  client: EngineClient,
+  reference: string,
+  progress: (line: string) => void,
+  signal: AbortSignal,
+): Promise<void> {
+  const pull = () => report(client.transfer("pull", reference, { signal }), progress);
+  const local = await client.call<Image>("GET", `/images/${reference}/json`).catch(unlessMissing);
+  if (local === undefined) return void await pull();
+  const { short, digest } = parseReference(reference);
+  if (digest !== undefined) return;
+  if (!local.RepoDigests.some((name) => name.startsWith(`${short}@`))) {
+    return progress(`Using the node's own image ${reference}, which did not come from a registry`);
+  }
+  await pull().catch((error) => {
+    signal.throwIfAborted();
+    progress(
+      `Warning: using the node's copy of ${reference}, which may be old. ${messageOf(error)}`,
+    );
+  });
+}
+
 export function storeImage(
   artifacts: Artifacts,
   reference: string,
@@ -89,9 +117,7 @@ export function storeImage(
     throw new PlatformError("invalid_argument", `Invalid image name "${reference}"`);
   }
   return withEngine(artifacts, reference, signal, async (client) => {
-    if (!await client.call<Image>("GET", `/images/${reference}/json`).catch(unlessMissing)) {
-      await report(client.transfer("pull", reference, { signal }), progress);
-    }
+    await resolveTag(client, reference, progress, signal);
     return reference;
   });
 }

@@ -5,6 +5,8 @@ import { posix } from "node:path";
 import process from "node:process";
 import { fileURLToPath } from "node:url";
 import { authorityOf } from "../../../_internal/net/address.ts";
+import { closeStream } from "../../../_internal/net/byte_stream.ts";
+import { dial } from "../../../_internal/net/dial.ts";
 import type { Listener as Claim } from "../../../_internal/net/listen.ts";
 import { isWindows } from "../../../_internal/platform.ts";
 import { sleep, systemClock } from "../../../_internal/time.ts";
@@ -13,6 +15,7 @@ import type { Assignment, Listener } from "../contract.ts";
 import type { Artifacts } from "./_artifacts.ts";
 import {
   type Exit,
+  isShielded,
   type OutputFiles,
   placeVariables,
   type Run,
@@ -38,6 +41,9 @@ import { unpack } from "./_unpack.ts";
 const INHERITED =
   /^(?:PATH|HOME|USER|LOGNAME|LANG|LC_\w+|TZ|TMPDIR|DENO_DIR|DENO_CERT|SSL_CERT_(?:FILE|DIR)|SystemRoot|SystemDrive|windir|ComSpec|PATHEXT|TEMP|TMP|USERPROFILE|(?:LOCAL)?APPDATA|ProgramData|ProgramFiles)$/i;
 const WATCH_MS = 1_000, STOPPING_WATCH_MS = 20, TABLE_MS = 500;
+const LOOPBACK = "127.0.0.1";
+const EXPOSED =
+  "The program listens on all addresses, so other machines reach it: make it listen on HOST.";
 
 interface Handle {
   /** The keeper, which leads the process group. */
@@ -45,6 +51,8 @@ interface Handle {
   mark: string;
   env: Record<string, string>;
   listeners: Listener[];
+  /** The node's address, if the program must not listen on it. */
+  outerHost?: string | undefined;
   warnings: string[];
   memoryBytes: number;
 }
@@ -143,6 +151,19 @@ class ProcessRun implements Run {
 
   start(): Promise<void> {
     return new Promise((resolve) => this.#child!.stdin!.end("\n", resolve));
+  }
+
+  async review(): Promise<void> {
+    const { outerHost: hostname, listeners, warnings } = this.handle;
+    if (hostname === undefined) return;
+    for (const { inner } of listeners) {
+      const connection = await dial({ hostname, port: inner!.port }, { timeoutMs: WATCH_MS }).catch(
+        () => undefined,
+      );
+      if (connection === undefined) continue;
+      closeStream(connection);
+      if (!warnings.includes(EXPOSED)) warnings.push(EXPOSED);
+    }
   }
 
   /** Outside Linux the mark costs a program's start, so between signals the process ID must do. */
@@ -276,10 +297,17 @@ export class ProcessDriver implements Runner {
     // Its space is taken now, so that a full disk loses no exit code.
     Deno.writeTextFileSync(`${folder}/output/exit`, " ".repeat(16));
     const command = commandOf(assignment, files), claims: Claim[] = [], listeners: Listener[] = [];
+    const outerHost = isShielded(assignment, this.#host) ? this.#host : undefined;
+    const host = outerHost ? LOOPBACK : this.#host;
     try {
       for (const target of targetsOf(assignment)) {
-        const port = await freePort(this.#host, claims);
-        listeners.push({ target, port, local: authorityOf(this.#host, port) });
+        const port = await freePort(host, claims), local = authorityOf(host, port);
+        // The claim keeps the next port free, and a program that listens on all addresses needs its own.
+        listeners.push(
+          outerHost
+            ? { target, local, port: port + 1, inner: { host, port } }
+            : { target, local, port },
+        );
       }
       const mark = crypto.randomUUID();
       const env = {
@@ -287,15 +315,15 @@ export class ProcessDriver implements Runner {
           Object.entries(Deno.env.toObject()).filter(([name]) => INHERITED.test(name)),
         ),
         ...variables,
-        HOST: this.#host,
+        HOST: host,
         ...settings.env,
-        ...placeVariables(listeners.map(({ target, port }) => [target, port]), volumes),
+        ...placeVariables(listeners.map((it) => [it.target, (it.inner ?? it).port]), volumes),
         INSTANCE: assignment.name,
         SECRETS_DIR: `${folder}/secrets`,
         GROUNDWORK_RUN: mark,
       };
       const { memoryBytes } = settings, warnings = warningsOf(assignment);
-      const handle = { pid: 0, mark, env, listeners, warnings, memoryBytes };
+      const handle = { pid: 0, mark, env, listeners, outerHost, warnings, memoryBytes };
       const child = spawnKeeper(folder, command, handle);
       if (child.pid === undefined) throw (await once(child, "error"))[0];
       this.#lastTable = undefined;
@@ -308,7 +336,7 @@ export class ProcessDriver implements Runner {
 
   async adopt(stored: object, folder: string): Promise<Run> {
     const handle = stored as Handle;
-    const claims = handle.listeners.flatMap(({ port }) => claimPort(port) ?? []);
+    const claims = handle.listeners.flatMap((it) => claimPort((it.inner ?? it).port) ?? []);
     const run = new ProcessRun(handle, folder, claims, this.#table);
     await run.isAlive(true);
     return run;

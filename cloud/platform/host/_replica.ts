@@ -10,7 +10,7 @@ import { deadline, sleep, systemClock } from "../../../_internal/time.ts";
 import type { Assignment, ReplicaStatus, Usage } from "../contract.ts";
 import type { Exit, Run, Runner } from "./_driver.ts";
 import { messageOf } from "./_files.ts";
-import { checkHealth } from "./_health.ts";
+import { checkHealth, originOf } from "./_health.ts";
 import type { Logs } from "./_logs.ts";
 
 export interface ReplicaRecord extends Omit<Assignment, "secrets"> {
@@ -30,6 +30,8 @@ export interface ReplicaRecord extends Omit<Assignment, "secrets"> {
 export interface Surroundings {
   runner: Runner;
   logs: Logs;
+  /** Whether the proxy serves domains over HTTPS. */
+  hasTls: boolean;
   /** Fetches the artifact, and waits until no other replica runs on one of the volumes. */
   prepare(replica: Replica, signal: AbortSignal): Promise<Record<string, string>>;
   onChange(): void;
@@ -222,9 +224,10 @@ export class Replica {
     const health = isJob ? {} : { ...inherited, ...own };
     const { intervalMs = INTERVAL_MS, retries = RETRIES, startPeriodMs = timeoutMs } = health;
     const hasCheck = run.listeners.length > 0 || health.command !== undefined;
-    const startedMs = systemClock.monotonic();
+    const startedMs = systemClock.monotonic(), origin = originOf(settings, this.#host.hasTls);
     for (let wasReady = false, failed = 0; !signal.aborted;) {
-      const problem = hasCheck ? await checkHealth(run, health, signal) : undefined;
+      const problem = hasCheck ? await checkHealth(run, health, origin, signal) : undefined;
+      if (!wasReady && problem === undefined) await run.review?.();
       if (signal.aborted) break;
       const ageMs = systemClock.monotonic() - startedMs;
       wasReady ||= problem === undefined;

@@ -2,8 +2,12 @@
 import { assert, assertEquals, assertMatch, assertNotEquals, assertRejects } from "@std/assert";
 import { analyze, readProfile } from "../../../bench/profile/mod.ts";
 import { serve } from "../../../web/server/mod.ts";
-import { makeRootfs } from "../../container/_test_sandbox.ts";
+import { EngineClient } from "../../container/_engine_client.ts";
+import { addNeighbour, execute, makeRootfs, shell } from "../../container/_test_sandbox.ts";
+import { MEDIA } from "../../container/images/formats.ts";
+import { digestOf } from "../../container/images/image_store.ts";
 import { Discovery } from "../_discovery.ts";
+import { startNode } from "../_test_nodes.ts";
 import { TestMembers } from "../cluster/_test_members.ts";
 import type { Host } from "../contract.ts";
 import { Bridge } from "./_bridge.ts";
@@ -42,7 +46,11 @@ Deno.test("A root file system serves on two nodes of one machine, and is adopted
     }),
   );
   const { listeners: [main] } = await reaches(one, "web-1", "ready");
-  assertEquals(main, { target: 8_080, local: "10.128.0.2:8080", port: main!.port });
+  assertEquals(main, {
+    target: 8_080,
+    local: `${one.network!.gateway.slice(0, -1)}2:8080`,
+    port: main!.port,
+  });
   assertEquals(await get(`${one.network!.replicaHost}:${main!.port}`), "web-1\n");
   assertEquals(await get((await reaches(two, "web-2", "ready")).listeners[0]!.local), "web-2\n");
 
@@ -70,6 +78,7 @@ Deno.test("A node that has given out all its addresses takes back that of a remo
   const bridge = new Bridge(folder, "127.0.0.1"), present = ["app0", "new"];
   try {
     await bridge.client();
+    assertMatch(bridge.gateway, /^172\.(?:1[7-9]|2\d)\.0\.1$/);
     const kept = await bridge.addressFor("app0", present);
     const freed = await bridge.addressFor("app1", present);
     assertEquals(await bridge.addressFor("new", present), freed);
@@ -144,7 +153,113 @@ Deno.test("A container reaches the etcd of a node on the loopback address", asyn
   }
 });
 
+Deno.test("A tag is resolved at every deploy, unless the image is the node's own", async () => {
+  await using hosts = new TestHosts(), engine = await EngineClient.connect(undefined);
+  const host = await hosts.open("one", "container"), lines: string[] = [];
+  let port = 1, isDown = false;
+  await using registry = serve({ port: 0 }, ({ url }) => {
+    if (isDown) return new Response(null, { status: 404 });
+    const config = JSON.stringify({
+      os: "linux",
+      config: { ExposedPorts: { [port]: {} } },
+      rootfs: { diff_ids: [] },
+    });
+    if (url.includes("/blobs/")) return new Response(config);
+    const descriptor = { mediaType: MEDIA.config, digest: digestOf(config), size: config.length };
+    return Response.json({
+      schemaVersion: 2,
+      mediaType: MEDIA.manifest,
+      config: descriptor,
+      layers: [],
+    });
+  });
+  const versionOf = async (name: string) => {
+    const source = { kind: "image", reference: `127.0.0.1:${registry.port}/${name}` } as const;
+    return (await host.store(source, (line) => lines.push(line), signal)).exposed![0];
+  };
+  assertEquals(await versionOf("app:latest"), 1);
+  port = 2;
+  assertEquals(await versionOf("app:latest"), 2);
+  const query = { repo: `127.0.0.1:${registry.port}/own`, tag: "latest" };
+  await engine.call("POST", `/images/127.0.0.1:${registry.port}/app/tag`, { query });
+  port = 3;
+  assertEquals(await versionOf("own"), 2);
+  isDown = true;
+  assertEquals(await versionOf("app:latest"), 2);
+  assertMatch(lines.at(-1)!, /^Warning: using the node's copy/);
+});
+
+const stranger = await addNeighbour("192.0.2"), colleague = await addNeighbour("192.0.3");
+await shell(
+  `${stranger} ip route add default via 192.0.2.1; ${colleague} ip route add default via 192.0.3.1`,
+);
+
 for (const driver of ["process", "container"] as const) {
+  Deno.test(`Other machines reach only what is published, with the ${driver} driver`, async () => {
+    const outer = "192.0.2.1", folder = `${SANDBOX}/${driver}`, lines: string[] = [];
+    await using started = await startNode({
+      folder,
+      hostname: "0.0.0.0",
+      advertise: outer,
+      settings: { driver },
+    });
+    const { member, node: { api, httpUrl } } = started, proxy = new URL(httpUrl).host;
+    const server = (name: string, address = "$HOST:$PORT") => ({
+      name,
+      source: { kind: "rootfs", path: ROOTFS } as const,
+      command: ["/bin/busybox", "sh", "-c", `exec busybox httpd -f -p ${address} -h /etc`],
+      monitorMs: 0,
+    });
+    await api.deploy([
+      server("db"),
+      { ...server("local"), ports: [{ hostname: "127.0.0.1", published: 15_001, target: 8_080 }] },
+      { ...server("site"), domains: ["shop.example"] },
+      { ...server("open"), public: true },
+      server("careless", "$PORT"),
+    ], { progress: (line) => lines.push(line) });
+    const reaches = async (from: string, address: string, host = "x") => {
+      const request = `printf 'GET /passwd HTTP/1.0\\r\\nHost: ${host}\\r\\n\\r\\n'`;
+      const { out } = await execute([
+        "sh",
+        "-c",
+        `${request} | ${from} nc -w 1 ${address.replace(":", " ")}`,
+      ]);
+      return out.includes("root:");
+    };
+    const { apps } = await api.status(), found: Record<string, boolean[]> = {};
+    const addressOf = (app: string) => apps.find(({ name }) => name === app)!.replicas[0]!.address;
+    for (const app of ["db", "local", "site", "open"]) {
+      found[app] = [
+        await reaches("busybox", addressOf(app)),
+        await reaches("busybox", proxy.replace(outer, "127.0.0.1"), `${app}.local`),
+        await reaches(stranger, addressOf(app).replace(/.*:/, `${outer}:`)),
+        await reaches(stranger, proxy, `${app}.local`),
+        await reaches(stranger, proxy, `${app}.LOCALHOST.`),
+      ];
+    }
+    assertEquals(found, {
+      db: [true, true, false, false, false],
+      local: [true, true, false, false, false],
+      site: [true, true, false, true, true],
+      open: [true, true, true, true, true],
+    });
+    assertEquals(await reaches(stranger, addressOf("db")), false);
+    assertEquals(
+      lines.some((line) => line.includes("listens on all addresses")),
+      driver === "process",
+    );
+
+    // With a second machine in the cluster, discovery announces a port that only the two may use.
+    const own = (await member.etcd.list({ prefix: `${member.prefix}nodes/` }))[0]!.json() as object;
+    const other = { ...own, name: "node-2", host: "192.0.3.2", isLost: true };
+    await member.etcd.put(`${member.prefix}nodes/node-2`, JSON.stringify(other));
+    const announced = await until(async () =>
+      (await member.etcd.list({ prefix: `db/http://${outer}` }))[0]?.name.split("//")[1]
+    );
+    await until(() => reaches(colleague, announced));
+    assertEquals(await reaches(stranger, announced), false);
+  });
+
   Deno.test(`A folder runs with the machine's Deno and is profiled, with the ${driver} driver`, async () => {
     await using hosts = new TestHosts();
     const host = await hosts.open("one", driver);

@@ -21,7 +21,7 @@ import { PlatformError } from "../platform_error.ts";
 import type { Artifact, Source } from "../spec.ts";
 import { Artifacts } from "./_artifacts.ts";
 import type { Runner } from "./_driver.ts";
-import { checkName, messageOf, namesIn, removeTree, sizeOfTree, textOf } from "./_files.ts";
+import { checkName, messageOf, namesIn, removeTree, sizeOfTree, statOf, textOf } from "./_files.ts";
 import { Logs } from "./_logs.ts";
 import { mergeLogs } from "./_merge_logs.ts";
 import { ProcessDriver } from "./_process_driver.ts";
@@ -36,6 +36,8 @@ export interface HostOptions {
   /** The node's address. */
   host: string;
   peers: Peers;
+  /** Whether the proxy serves domains over HTTPS, which health checks then claim too. */
+  hasTls?: boolean;
   /** Variables for every replica, asked for at each start. The release's own take precedence. */
   variables: () => Promise<Record<string, string>>;
   /** Called when `statuses` has changed. */
@@ -105,6 +107,7 @@ class NodeHost implements Host {
     const surroundings: Surroundings = {
       runner: this.#runner,
       logs: this.#logs,
+      hasTls: this.#options.hasTls ?? false,
       prepare: (replica, signal) => this.#prepare(replica, signal),
       onChange: () => this.#closing || this.#options.onChange(),
       warn: this.#warn,
@@ -127,8 +130,21 @@ class NodeHost implements Host {
       await sleep(VOLUME_POLL_MS, { signal });
     }
     signal.throwIfAborted();
+    this.#requireVolumes(replica.record);
     replica.holdsVolumes = true;
     return await this.#options.variables();
+  }
+
+  /** A driver makes the volumes that are missing, which must not hide that one was lost. */
+  #requireVolumes({ app, settings, madeVolumes = [], runs }: ReplicaRecord): void {
+    for (const { name } of settings.volumes) {
+      const hasData = runs > 0 || madeVolumes.includes(name);
+      if (!hasData || this.hasVolume(name)) continue;
+      throw new Error(
+        `the volume ${name} is missing from ${this.#folder}/volumes. Put it back, or give up its data: ` +
+          `scale ${app} to 0 and run "volume remove ${name}"`,
+      );
+    }
   }
 
   #serve(): void {
@@ -291,6 +307,10 @@ class NodeHost implements Host {
   profile(node: string, id: string, durationMs: number, signal: AbortSignal): Promise<Uint8Array> {
     const body = JSON.stringify({ durationMs });
     return this.#call(node, `/profile/${checkName(id)}`, { method: "POST", body, signal });
+  }
+
+  hasVolume(name: string): boolean {
+    return statOf(`${this.#folder}/volumes/${checkName(name)}`)?.isDirectory === true;
   }
 
   async removeVolume(node: string, name: string): Promise<void> {

@@ -82,6 +82,22 @@ Deno.test(
   },
 );
 
+Deno.test("A health check names the application's domain", { ignore }, async () => {
+  await using hosts = new TestHosts();
+  const host = await hosts.open();
+  const main = `require("http").createServer(({ headers }, response) =>
+    response.writeHead(headers.host === "shop.example" ? 200 : 400).end()).listen(process.env.PORT, process.env.HOST)`;
+  const settings = {
+    command: ["node", "-e", main],
+    domains: ["shop.example"],
+    health: { path: "/up" },
+  };
+  host.run(assignment("web-1", await hosts.store(host), settings));
+  const status = () => host.statuses.get("web-1")!;
+  await until(() => status().state === "ready" || status().reason?.includes("returned"));
+  assertEquals(status().state, "ready");
+});
+
 Deno.test("A replica ends with its children, also those that ignore SIGTERM or leave its group", {
   ignore,
 }, async () => {

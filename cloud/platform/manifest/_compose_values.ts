@@ -158,11 +158,11 @@ function readResource(limit: Field, reservation: Field, read: (field: Field) => 
 export function readDeploy(
   field: Field,
   restart: Field,
-): Partial<ReleaseSettings> & { replicas?: number } {
+): Partial<ReleaseSettings> & { replicas?: number; monitorMs?: number } {
   const keys = field
     .keys("replicas", "resources", "placement", "restart_policy", "update_config", "mode");
   keys.mode.allow("replicated");
-  const update = keys.update_config.keys("parallelism", "order", "failure_action");
+  const update = keys.update_config.keys("parallelism", "order", "failure_action", "monitor");
   update.parallelism.allow("1");
   update.failure_action.allow("rollback");
   const resources = keys.resources.keys("limits", "reservations");
@@ -176,6 +176,7 @@ export function readDeploy(
   const policy = condition ?? word;
   return defined({
     replicas: keys.replicas.optional((one) => one.integer()),
+    monitorMs: update.monitor.optional((one) => one.durationMs()),
     cpus: readResource(limits.cpus, reserved.cpus, (one) => one.number()),
     memoryBytes: readResource(limits.memory, reserved.memory, (one) => one.bytes()),
     constraints: keys.placement.keys("constraints").constraints

@@ -47,6 +47,7 @@ const SERVICE_KEYS = [
 ] as const;
 const PLATFORM_KEYS = [
   ...["dir", "rootfs", "port", "domains", "health", "autoscaling", "before", "timeout", "settle"],
+  ...["public", "health_host"],
 ] as const;
 
 /** The keys from which a field of a deployment may come. */
@@ -68,6 +69,8 @@ const ORIGINS: { readonly [Name in keyof SourcedDeployment]?: readonly string[] 
   before: ["x-platform.before"],
   timeoutMs: ["x-platform.timeout"],
   settleMs: ["x-platform.settle"],
+  monitorMs: ["deploy.update_config.monitor"],
+  project: [],
 };
 
 function findFolder(field: Field, files: Files): string {
@@ -211,7 +214,10 @@ function readService(service: Field, project: Project): SourcedDeployment {
     env: readEnvironment(service, project),
     expose: targets.filter((target) => target !== port),
     ports,
-    health: readHealth(keys.healthcheck, own.health),
+    health: {
+      ...readHealth(keys.healthcheck, own.health),
+      ...defined({ host: own.health_host.optional((one) => one.text()) }),
+    },
     volumes,
     secrets: keys.secrets.items().map((item) => readSecret(item, project)),
     dependsOn: readDependencies(keys.depends_on).map(([name]) => name),
@@ -227,6 +233,7 @@ function readService(service: Field, project: Project): SourcedDeployment {
       autoscaling: own.autoscaling.optional(readAutoscaling),
       before: own.before.optional(readCommand),
       timeoutMs: own.timeout.optional((one) => one.durationMs()),
+      public: own.public.optional((one) => one.boolean()),
       settleMs: own.settle.optional((one) => one.durationMs()),
     }),
   };
@@ -241,6 +248,7 @@ function checkService(service: Field, deployment: SourcedDeployment): void {
   };
   check({}, []);
   check({ health: { path: health?.path } }, ["x-platform.health"]);
+  check({ health: { path: health?.path, host: health?.host } }, ["x-platform.health_host"]);
   check({ health }, ["healthcheck"]);
   for (const [field, keys] of Object.entries(ORIGINS)) {
     check({ [field]: deployment[field as keyof SourcedDeployment] }, keys);
@@ -343,9 +351,12 @@ export async function readCompose(
   }
   checkDeclarations(project);
   checkDependencies(services);
-  const note = name.optional(() => name.text()) ?? basename(path);
+  const named = name.optional(() => name.text()), note = named ?? basename(path);
+  // The order is Compose's.
+  const owner = scope.get("COMPOSE_PROJECT_NAME") || named || basename(dirname(resolve(path))) ||
+    "default";
   return all.map((service) => {
-    const deployment = { ...readService(service, project), note };
+    const deployment = { ...readService(service, project), note, project: owner };
     checkService(service, deployment);
     return deployment;
   });

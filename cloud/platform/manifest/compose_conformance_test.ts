@@ -85,7 +85,18 @@ function theirs(service: Json, project: Json): Json {
 
 function ours(deployment: SourcedDeployment): Json {
   const { source, port, expose, secrets, ...rest }: Json = deployment;
-  for (const own of ["name", "replace", "note", "worker", "domains", "before", "autoscaling"]) {
+  for (
+    const own of [
+      "name",
+      "replace",
+      "note",
+      "project",
+      "worker",
+      "domains",
+      "before",
+      "autoscaling",
+    ]
+  ) {
     delete rest[own];
   }
   return {

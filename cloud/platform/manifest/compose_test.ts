@@ -31,6 +31,7 @@ Deno.test("`readCompose()` makes a deployment of each service", async () => {
     name: "db",
     replace: true,
     note: "shop",
+    project: "shop",
     source: { kind: "image", reference: "postgres:15" },
     env: {},
     port: 5432,
@@ -46,6 +47,21 @@ Deno.test("`readCompose()` makes a deployment of each service", async () => {
     secrets: [],
     dependsOn: [],
   });
+});
+
+Deno.test("`readCompose()` names the project as Compose does: by the variable, the file or the folder", async () => {
+  using folder = temporaryFolder();
+  const path = join(folder.path, "shop"), services = "services: { web: { image: web } }";
+  const projectOf = async (text: string, env = {}) => {
+    writeTree(folder.path, { "shop/compose.yaml": text });
+    return (await readCompose(path, { env }))[0]!.project;
+  };
+  assertEquals(await projectOf(services), "shop");
+  assertEquals(await projectOf(`name: prod\n${services}`), "prod");
+  assertEquals(
+    await projectOf(`name: prod\n${services}`, { COMPOSE_PROJECT_NAME: "test" }),
+    "test",
+  );
 });
 
 Deno.test("`readCompose()` reads `x-platform`, whose folder wins over the image", async () => {

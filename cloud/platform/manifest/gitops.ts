@@ -80,7 +80,11 @@ export function createGitOps({ folder, api, log }: GitOpsOptions): GitOps {
     try {
       await mkdir(path);
       await checkOut(store, commit, join(root, `${name}.git`), path);
-      const deployments = (await detect(name, path, say)).map((one) => ({ ...one, note }));
+      const deployments = (await detect(name, path, say)).map((one) => ({
+        project: name,
+        ...one,
+        note,
+      }));
       await api.deploy(deployments, { progress: say, signal });
     } finally {
       await rm(path, { recursive: true, force: true });

@@ -1,5 +1,6 @@
 /** Writes an application as manifests for Kubernetes 1.30 or later. */
 import type { AppReport, ReleaseReport } from "../api.ts";
+import { originOf } from "../host/_health.ts";
 import type { Autoscaling, ReleaseSettings } from "../spec.ts";
 
 /** A manifest, and what its user must know or supply. */
@@ -41,13 +42,20 @@ function objectName(name: string): string {
     .slice(0, 63).replace(/-+$/, "");
 }
 
-function probes({ health, worker, port }: ReleaseSettings): object {
+function probes(settings: ReleaseSettings): object {
+  const { health, worker, port } = settings, { host } = originOf(settings, false);
   const action = health.command
     ? { exec: { command: health.command.map(literal) } }
     : worker
     ? undefined
     : health.path
-    ? { httpGet: { path: health.path, port } }
+    ? {
+      httpGet: {
+        path: health.path,
+        port,
+        ...host && { httpHeaders: [{ name: "Host", value: host }] },
+      },
+    }
     : { tcpSocket: { port } };
   if (action === undefined) return {};
   const probe = {

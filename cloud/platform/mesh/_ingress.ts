@@ -12,7 +12,8 @@ import {
   serveConnection,
   type ServeConnectionOptions,
 } from "../../../web/server/mod.ts";
-import type { Member } from "../contract.ts";
+import { isLoopback } from "../cluster/_dial.ts";
+import type { Member, Route } from "../contract.ts";
 import { Certificates, type MeshAcmeOptions } from "./_certificates.ts";
 import type { Forwarding } from "./_ports.ts";
 import type { Protocol, Service } from "./_service.ts";
@@ -31,6 +32,8 @@ interface IngressOptions {
   httpPort: number;
   httpsPort?: number | undefined;
   acme?: MeshAcmeOptions | undefined;
+  /** Whether an address is that of one of this node's containers. */
+  isContainer(address: string): boolean;
   log: Log;
 }
 
@@ -45,6 +48,8 @@ interface Site {
   readonly root: string;
   readonly hostname: string;
   readonly service: Service | undefined;
+  /** Whether the name is only for this machine. */
+  readonly isInternal: boolean;
 }
 
 function notFound(name: string): Response {
@@ -59,6 +64,7 @@ export class Ingress {
   readonly #connections = new Set<Promise<void>>();
   #services: ReadonlyMap<string, Service> = new Map();
   #byHost = new Map<string, Service>();
+  #internalHosts = new Set<string>();
   /** The applications whose address for containers has the number of the HTTP port. */
   #byAddress = new Map<string, string>();
   /** That of the last request, which the next one often shares. */
@@ -99,7 +105,8 @@ export class Ingress {
     const app = this.#byAddress.size > 0 &&
       this.#byAddress.get((info.localAddr as Deno.NetAddr).hostname);
     if (app) return this.#services.get(app)?.fetch(request, info, protocol) ?? notFound(app);
-    const { hostname, service } = this.#siteOf(request.url);
+    const { hostname, service, isInternal } = this.#siteOf(request.url);
+    if (isInternal && !this.#isFromThisMachine(request, info)) return notFound(hostname);
     if (this.#certificates === undefined || info.secure) {
       return service?.fetch(request, info, protocol) ?? notFound(hostname);
     }
@@ -115,11 +122,31 @@ export class Ingress {
     );
   };
 
+  #isFromThisMachine({ headers }: Request, { remoteAddr, localAddr }: ConnectionInfo): boolean {
+    const { httpHostname, isContainer } = this.#options;
+    const peer = (remoteAddr as Deno.NetAddr).hostname;
+    // A proxy on one address cannot be reached over loopback.
+    const isHere = isLoopback(peer) || isContainer(peer.replace(/^::ffff:/, "")) ||
+      !isAnyAddress(httpHostname) && peer === (localAddr as Deno.NetAddr).hostname;
+    // A load balancer on this machine passes on the requests of others.
+    return isHere && !headers.has("x-forwarded-for") && !headers.has("forwarded");
+  }
+
+  /** Whether strangers get no more by an application's own names than by its domains or published ports. */
+  #isOpen({ isPublic, domains, ports, targets }: Route): boolean {
+    const { httpHostname } = this.#options;
+    const isPublished = ports.some(({ target, hostname = httpHostname }) =>
+      target === targets[0] && (isAnyAddress(hostname) || hostname === httpHostname)
+    );
+    const isPlain = domains.some((domain) => !this.#certificates || domain.startsWith("*"));
+    return isPublic || isPublished || isPlain;
+  }
+
   #siteOf(url: string): Site {
     if (this.#lastSite !== undefined && url.startsWith(this.#lastSite.root)) return this.#lastSite;
     const [root, host] = ROOT.exec(url)!, hostname = host!.toLowerCase().replace(/\.$/, "");
     const service = this.#byHost.get(hostname) ?? this.#byHost.get(hostname.replace(/^[^.]+/, "*"));
-    const site = { root, hostname, service };
+    const site = { root, hostname, service, isInternal: this.#internalHosts.has(hostname) };
     // Without its slash, a root is also the start of longer names.
     if (root.endsWith("/")) this.#lastSite = site;
     return site;
@@ -149,8 +176,12 @@ export class Ingress {
       for (const domain of service.route.domains) byHost.set(domain.toLowerCase(), service);
     }
     this.#certificates?.setDomains([...byHost.keys()].filter((domain) => !domain.startsWith("*")));
+    this.#internalHosts = new Set();
     for (const [app, service] of services) {
-      byHost.set(`${app}.local`, service).set(`${app}.localhost`, service);
+      for (const host of [`${app}.local`, `${app}.localhost`]) {
+        byHost.set(host, service);
+        if (!this.#isOpen(service.route)) this.#internalHosts.add(host);
+      }
     }
     this.#services = services;
     this.#byHost = byHost;

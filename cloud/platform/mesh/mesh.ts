@@ -11,6 +11,7 @@ import type { ContainerNetwork, Endpoint, Member, Mesh, Peers, Route } from "../
 import { type Addresses, ContainerAddresses, LoopbackAddresses } from "./_addresses.ts";
 import type { MeshAcmeOptions } from "./_certificates.ts";
 import { DnsServer } from "./_dns_server.ts";
+import { Gates } from "./_gates.ts";
 import { HopClient, HopServer } from "./_hop.ts";
 import { Ingress } from "./_ingress.ts";
 import { type Forwarding, Ports } from "./_ports.ts";
@@ -70,6 +71,7 @@ class NodeMesh implements MeasuredMesh {
   readonly #replicas: Replicas;
   readonly #ingress: Ingress;
   readonly #ports: Ports;
+  readonly #gates: Gates;
   readonly #appAddresses: Addresses;
   readonly #services = new Map<string, Service>();
   /** Those of removed applications, until their last requests have ended. */
@@ -80,6 +82,7 @@ class NodeMesh implements MeasuredMesh {
   #portsSignature = "";
   #dns: DnsServer | undefined;
   #gatewayDns: DnsServer | undefined;
+  #containers: BlockList | undefined;
   #gatewayProblems: string[] = [];
   #ticker: Timer | undefined;
   #ticks = 0;
@@ -92,7 +95,9 @@ class NodeMesh implements MeasuredMesh {
     });
     this.#hopServer = new HopServer(member);
     this.#replicas = new Replicas(peers.name, this.#hopClient);
-    this.#ingress = new Ingress(options);
+    const isContainer = (address: string) => this.#containers?.check(address) ?? false;
+    this.#ingress = new Ingress({ ...options, isContainer });
+    this.#gates = new Gates(isContainer);
     this.#ports = new Ports(async (client, { app, target }) => {
       const find = () => this.#services.get(app);
       await find()?.accept(client, target, (stream) => this.#ingress.serveConnection(stream, find));
@@ -113,7 +118,11 @@ class NodeMesh implements MeasuredMesh {
     this.#ticker = systemClock.every(TICK_MS, () => this.#tick());
   }
 
-  update(routes: readonly Route[], local: readonly Endpoint[]): void {
+  update(
+    routes: readonly Route[],
+    local: readonly Endpoint[],
+    hosts: readonly string[] = [],
+  ): void {
     if (this.#isClosed) return;
     const names = new Set(routes.map(({ app }) => app));
     for (const [app, service] of this.#services) {
@@ -129,6 +138,7 @@ class NodeMesh implements MeasuredMesh {
       service.update(route);
     }
     this.#hopServer.replicas = new Map(local.map((endpoint) => [endpoint.id, endpoint]));
+    this.#gates.update(local, hosts);
     this.#ingress.setServices(this.#services);
     const signature = JSON.stringify(
       routes.map(({ app, targets, ports }) => [app, targets, ports]),
@@ -163,7 +173,7 @@ class NodeMesh implements MeasuredMesh {
     const { network } = this.#options;
     if (network === undefined || this.#gatewayDns !== undefined) return;
     try {
-      const containers = subnetOf(network.gateway);
+      const containers = this.#containers = subnetOf(network.gateway);
       this.#gatewayDns = await DnsServer.start({
         hostname: network.gateway,
         port: 53,
@@ -194,6 +204,7 @@ class NodeMesh implements MeasuredMesh {
     );
     this.#hopServer.tick();
     this.#ingress.tick();
+    if (this.#gates.problems.length > 0) this.#gates.open();
     if (++this.#ticks % RETRY_TICKS === 0 && this.#portProblems().length > 0) this.#changePorts();
   }
 
@@ -228,7 +239,7 @@ class NodeMesh implements MeasuredMesh {
   }
 
   problems(): string[] {
-    return [...this.#portProblems(), ...this.#ingress.problems()];
+    return [...this.#portProblems(), ...this.#gates.problems, ...this.#ingress.problems()];
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -238,7 +249,9 @@ class NodeMesh implements MeasuredMesh {
     await this.#changes.run(() => {});
     await this.#ingress.close();
     await Promise.all(
-      [this.#ports, this.#hopServer, this.#dns, this.#gatewayDns].map((each) => each?.close()),
+      [this.#ports, this.#gates, this.#hopServer, this.#dns, this.#gatewayDns].map((each) =>
+        each?.close()
+      ),
     );
     await Promise.all(
       [...this.#services.values(), ...this.#removed.keys()].map((each) => each.close()),
