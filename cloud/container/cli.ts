@@ -22,6 +22,7 @@ import type { Commands } from "./commands/command.ts";
 import { CONTAINER_COMMANDS } from "./commands/container_commands.ts";
 import { doctor } from "./commands/doctor.ts";
 import { IMAGE_COMMANDS } from "./commands/image_commands.ts";
+import { repair } from "./commands/repair.ts";
 import { ContainerError, messageOf } from "./container_error.ts";
 import { install } from "./runtime/install.ts";
 import { executeSealed } from "./runtime/seal.ts";
@@ -30,6 +31,7 @@ const COMMANDS: Commands = { ...CONTAINER_COMMANDS, ...IMAGE_COMMANDS };
 const OWN_COMMANDS = {
   serve: "--socket PATH  Serve Docker's Engine API on a Unix socket",
   doctor: "  Show what works here, and how to allow the rest",
+  repair: "  Give up what the data folder has lost, so that it can be used again",
   runtime: "COMMAND…  Be an OCI runtime with runc's command line",
 };
 
@@ -67,7 +69,7 @@ async function serve(data: string | undefined, socket: string): Promise<number> 
 }
 
 function runOwn(name: string, args: readonly string[]): Promise<number> {
-  return runCommand(() => {
+  return runCommand(async () => {
     if (name === "runtime") return runtime(args);
     const read = readArguments(args, {
       text: name === "serve" ? ["data", "socket"] : ["data"],
@@ -75,6 +77,10 @@ function runOwn(name: string, args: readonly string[]): Promise<number> {
     });
     if (typeof read === "string") return console.log(read === "help" ? usage() : VERSION) ?? 0;
     if (name === "doctor") return doctor(read.text.data);
+    if (name === "repair") {
+      console.log((await repair(read.text.data)).join("\n") || "Nothing needs repair.");
+      return 0;
+    }
     if (read.text.socket === undefined || /^\w+:\/\//.test(read.text.socket)) {
       throw new UsageError("--socket needs the path of a Unix socket.");
     }

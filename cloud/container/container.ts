@@ -416,7 +416,11 @@ export class Container implements AsyncDisposable {
       if (hasLine && isListening && (!healthy || Health!.Status === "healthy")) return;
       if (Running && !signal.aborted) continue;
       const last = new TextDecoder().decode(
-        await collect(this.#output({ stdout: 1, stderr: 1, tail: 20 }), Infinity, "the log"),
+        await collect(
+          this.#output({ stdout: 1, stderr: 1, tail: 20 }),
+          MAX_OUTPUT_BYTES,
+          "the log",
+        ),
       ).slice(-4_000).trimEnd();
       const reason = Running
         ? `is not ready after ${timeoutMs} ms`

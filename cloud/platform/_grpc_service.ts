@@ -10,7 +10,7 @@ import { PlatformError } from "./platform_error.ts";
 import type { Artifact, SourcedDeployment } from "./spec.ts";
 
 /** Lines that wait for a slow client. Beyond these, it is told how many it has missed. */
-const MAX_WAITING_LINES = 200_000;
+const MAX_WAITING_LINES = 200_000, MAX_WAITING_CHARACTERS = 16 << 20;
 const PROFILE_CHUNK_BYTES = 1 << 20;
 
 interface Context extends Required<ProgressOptions> {
@@ -121,14 +121,18 @@ async function stream(
   run: (context: Context) => Promise<unknown>,
   encode: (value: unknown) => unknown,
 ): Promise<void> {
-  let written = Promise.resolve(), waiting = 0, missed = 0;
+  let written = Promise.resolve(), waiting = 0, characters = 0, missed = 0;
   const send = (progress: unknown) => {
     waiting++;
     return written = written.then(() => call.write(encode(progress))).catch(() => {}).then(() =>
       void waiting--
     );
   };
-  const progress = (line: string) => void (waiting < MAX_WAITING_LINES ? send({ line }) : missed++);
+  const progress = (line: string): void => {
+    if (waiting >= MAX_WAITING_LINES || characters >= MAX_WAITING_CHARACTERS) return void missed++;
+    characters += line.length;
+    send({ line }).then(() => characters -= line.length);
+  };
   try {
     const result = await run({ signal: call.signal, send, progress });
     if (missed > 0) {

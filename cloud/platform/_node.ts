@@ -71,12 +71,12 @@ export class PlatformNode {
   #closed: Promise<void> | undefined;
 
   private constructor(member: ClusterMember, log: Log) {
-    const { etcd, prefix, name } = member, { signal } = this.#closing;
+    const { etcd, name } = member, { signal } = this.#closing;
     this.#member = member;
     this.#settings = checkNodeSettings(member.settings);
     this.#log = log;
     this.finished = this.#end.promise;
-    this.#store = new Store(etcd, prefix, name, signal);
+    this.#store = new Store(member, signal);
     this.#liveness = new Liveness(name);
     this.#registry = new Registry(etcd, name, signal);
     this.#peers = {
@@ -137,6 +137,7 @@ export class PlatformNode {
       host: member.host,
       peers,
       hasTls: acme !== undefined,
+      vanished: () => member.vanished(),
       variables: () =>
         this.#routed.promise.then(async () => ({
           ...await this.#discovery?.variables(),
@@ -167,6 +168,7 @@ export class PlatformNode {
       mesh,
       usage: () => host.usage(),
       status: () => statusReport(store.state, false),
+      vanished: () => member.vanished(),
       appOf: (id) => store.state.replicas.get(id)?.app,
       log,
     });

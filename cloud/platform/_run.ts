@@ -52,7 +52,10 @@ export async function run(
     // All lines are stored by now, also those that were still on their way.
     const signal = options.signal ?? new AbortController().signal;
     const rest = await Array.fromAsync(
-      host.logs({ ...query, sinceMs, follow: false }, signal, follower.print),
+      host.logs({ ...query, sinceMs, follow: false }, signal, (text) => {
+        isCut ||= LEFT_OUT.test(text);
+        follower.print(text);
+      }),
     );
     isCut ||= rest.length >= ALL_LINES;
     rest.slice(printed).forEach(print);

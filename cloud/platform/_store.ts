@@ -2,6 +2,7 @@ import { Mutex } from "../../_internal/sync/mutex.ts";
 import { WaitList } from "../../_internal/sync/wait_list.ts";
 import { immediate, sleep, systemClock, timeoutSignal } from "../../_internal/time.ts";
 import type { Comparison, EtcdClient, KeyValue, Step } from "../../raft/etcd/client.ts";
+import type { Member } from "./contract.ts";
 import { type Action, type Change, put, State, STATE_FORMAT } from "./control/state.ts";
 import { PlatformError } from "./platform_error.ts";
 
@@ -18,15 +19,17 @@ export class Store {
   readonly #etcd: EtcdClient;
   readonly #prefix: string;
   readonly #name: string;
+  readonly #member: Pick<Member, "vanished">;
   readonly #closed: AbortSignal;
   readonly #waiting = new WaitList<void>();
   readonly #updates = new Mutex();
   #arrived: [Change, number][] = [];
 
-  constructor(etcd: EtcdClient, prefix: string, name: string, closed: AbortSignal) {
-    this.#etcd = etcd;
-    this.#prefix = prefix;
-    this.#name = name;
+  constructor(member: Member, closed: AbortSignal) {
+    this.#etcd = member.etcd;
+    this.#prefix = member.prefix;
+    this.#name = member.name;
+    this.#member = member;
     this.#closed = closed;
   }
 
@@ -105,8 +108,10 @@ export class Store {
     while (!this.isFresh || this.state.revision < revision) await this.changed(timeout.signal);
   }
 
-  /** Writes without a guard. */
+  /** Writes without a guard. Every heartbeat and request begins with this, so they end when the folder vanishes. */
   async write({ key, value }: Change, timeoutMs = WRITE_TIMEOUT_MS): Promise<number> {
+    const vanished = this.#member.vanished();
+    if (vanished) throw vanished;
     return Number(
       await this.#etcd.put(this.#prefix + key, JSON.stringify(value), {
         signal: this.#closed,

@@ -4,7 +4,7 @@ import type { Artifact, Autoscaling, ReleaseSettings, SourcedDeployment } from "
 
 /** Options of an operation that takes time. */
 export interface ProgressOptions {
-  /** Receives each step as a line for people to read. */
+  /** Receives each step as a line for people to read. If it throws, the call rejects; a promise that it returns is ignored. */
   progress?: (line: string) => void;
   /** Ends the waiting. A change that has begun goes on. */
   signal?: AbortSignal;

@@ -51,6 +51,8 @@ export interface Member extends AsyncDisposable {
   handle: Peers["handle"];
   /** Whether a certificate of the cluster's authority, by its common name, is of a node that has not been removed. */
   isNode(commonName: string): boolean;
+  /** Returns the error for a folder that was deleted or replaced under the node, which must then write nothing. */
+  vanished(): Error | undefined;
   /** Takes a node out of etcd's members and refuses its certificate from then on. */
   remove(node: string): Promise<void>;
 }

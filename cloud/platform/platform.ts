@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { Log } from "../../_internal/log.ts";
+import { type Log, safeLog } from "../../_internal/log.ts";
 import { checkOptions, integer, type OptionRules, pickOptions } from "../../_internal/options.ts";
 import { PlatformNode } from "./_node.ts";
 import { NODE_RULES } from "./_node_settings.ts";
@@ -78,12 +78,13 @@ export class Platform extends PlatformClient {
 
   /** Starts the nodes `node-1`, `node-2` and so on, in a temporary folder. */
   static async start(options: PlatformOptions = {}): Promise<Platform> {
-    const { nodes = 1, signal, log } = options = checkOptions(
+    const { nodes = 1, signal } = options = checkOptions(
       "Platform.start()",
       options,
       RULES,
       POLICY,
     );
+    const log = safeLog(options.log);
     const settings = { ...pickOptions(options, SETTINGS), httpPort: 0, httpsPort: 0 };
     const folder = mkdtempSync(join(tmpdir(), "groundwork-platform-")), running: Running[] = [];
     try {

@@ -1,5 +1,6 @@
 import { Buffer } from "node:buffer";
 import { basename, resolve } from "node:path";
+import { callSafely } from "../../_internal/call_safely.ts";
 import { checkOptions, checkValue, integer, type OptionRules } from "../../_internal/options.ts";
 import { grpcClient, GrpcError } from "../../rpc/grpc/mod.ts";
 import type { ServiceType } from "../../rpc/protobuf/mod.ts";
@@ -125,8 +126,13 @@ export class PlatformClient implements PlatformApi, AsyncDisposable {
       for await (const message of this.#stub[name]!(sent, { signal })) {
         const step: Progress = plain(output, message);
         if (step.failure) throw new PlatformError(step.failure.code, step.failure.message);
-        if (step.line !== undefined) progress?.(step.line);
-        else yield step;
+        if (step.line === undefined) {
+          yield step;
+          continue;
+        }
+        // What it throws ends the call. Nothing waits for its promise, which must not end the process.
+        const result: unknown = progress?.(step.line);
+        callSafely(() => result);
       }
     } catch (error) {
       throw translate(error, signal);

@@ -134,8 +134,7 @@ export function addContainerRoutes(app: App, engine: Engine, owners: Owners): vo
   });
   route("post", "/rename", (container, c) => {
     const oldName = container.record.Name;
-    container.record.Name = engine.checkName(queryOf(c).name ?? "");
-    container.save();
+    container.save({ Name: engine.checkName(queryOf(c).name ?? "") });
     container.emit("rename", { oldName });
   });
   route("post", "/update", async (container, c) => {

@@ -11,6 +11,7 @@ import {
   messageOf,
   unsupported,
 } from "../container_error.ts";
+import { checkLabels } from "../engine/config.ts";
 import type { Engine } from "../engine/engine.ts";
 import {
   type EngineEvent,
@@ -207,7 +208,9 @@ function addNetworkRoutes(app: App, engine: Engine): void {
   };
   app.get("/networks", (c) => json(find(queryOf(c).filters).map(describe)));
   app.post("/networks/create", async (c) => {
-    const { Id, Name } = networks.create(await bodyOf(c));
+    const request = await bodyOf<Partial<Network>>(c);
+    checkLabels(request.Labels);
+    const { Id, Name } = networks.create(request);
     events.emit("network", "create", Id, { name: Name });
     return json({ Id, Warning: "" }, 201);
   });

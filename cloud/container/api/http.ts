@@ -10,7 +10,7 @@ export type Call = Pick<Context, "req" | "info">;
 
 const MAX_JSON_BYTES = 4 << 20;
 /** A client that is this far behind a stream of messages is dropped. */
-const MAX_QUEUED_MESSAGES = 10_000;
+const MAX_QUEUED_BYTES = 32 << 20, MESSAGE_BYTES = 1_024;
 const encoder = new TextEncoder();
 
 /** As in Go, the first value of a name counts. */
@@ -64,13 +64,13 @@ export function messages(
   const body = new ReadableStream<Uint8Array>({
     start: (controller) => void (output = controller),
     cancel: () => left.abort(),
-  });
+  }, { size: ({ length }) => length + MESSAGE_BYTES });
   const send = (message?: object): void => {
     if (!hasBegun) resolve(new Response(body, { headers: { "content-type": "application/json" } }));
     hasBegun = true;
     if (message === undefined || left.signal.aborted) return;
     output.enqueue(encoder.encode(`${JSON.stringify(message)}\r\n`));
-    if (output.desiredSize! > -MAX_QUEUED_MESSAGES) return;
+    if (output.desiredSize! > -MAX_QUEUED_BYTES) return;
     output.error(new Error("The client reads too slowly"));
     left.abort();
   };

@@ -6,37 +6,30 @@
 import { messageOf } from "../container_error.ts";
 import { CallChain } from "../linux/call_chain.ts";
 import { rootlessMaps, writeIdMaps } from "../linux/id_maps.ts";
-import {
-  NAMESPACE,
-  O,
-  open,
-  pipe,
-  raw,
-  readFile,
-  readText,
-  SIGKILL,
-  writeAll,
-} from "../linux/sys.ts";
+import { NAMESPACE, O, open, pipe, raw, readFile, readText, SIGKILL } from "../linux/sys.ts";
 import { denoArguments, ownEnvironment } from "../runtime/deno_command.ts";
 
 const MARK = "groundwork containers, format 1\n";
 /** What a user may put into the folder before its first use. */
 const SETTINGS = ["daemon.json", "certs.d"];
+/** These show that a folder is the engine's even if its lock file was deleted. */
+const PARTS = ["containers", "images", "networks.json", "scaffold", "volumes"];
 const LOCK_WITHOUT_WAITING = 6;
 
 function boot(data: string): void {
   Deno.mkdirSync(data, { recursive: true, mode: 0o700 });
   // The engine removes what it does not know in its own folder, so it must be sure that this is one.
   const names = [...Deno.readDirSync(data)].map(({ name }) => name);
-  if (names.some((name) => !SETTINGS.includes(name)) && !names.includes("engine.lock")) {
+  const isOurs = names.includes("engine.lock") || PARTS.every((name) => names.includes(name));
+  if (names.some((name) => !SETTINGS.includes(name)) && !isOurs) {
     throw new Error("it has other files in it");
   }
   const lock = open(`${data}/engine.lock`, O.RDWR | O.CREAT);
   if (raw("flock", lock.fd, LOCK_WITHOUT_WAITING) < 0) return;
   Deno.chmodSync(data, 0o700);
   const mark = readText(lock.fd);
-  if (mark === "") writeAll(lock.fd, MARK);
-  else if (mark !== MARK) throw new Error("a newer version has made it");
+  if (!MARK.startsWith(mark)) throw new Error("a newer version has made it");
+  if (mark !== MARK) Deno.writeTextFileSync(`${data}/engine.lock`, MARK);
   const log = open(`${data}/engine.log`, O.WRONLY | O.CREAT | O.TRUNC | O.APPEND),
     nothing = open("/dev/null");
   const [mapped, sayMapped] = pipe(), [ready, sayReady] = pipe();

@@ -247,7 +247,14 @@ export function mergeConfig(given: Config, image: RunConfig): Config {
   }
   if (config.StopSignal) signalNumber(config.StopSignal);
   checkMac(config.MacAddress);
+  checkLabels(given.Labels);
   return config;
+}
+
+/** As in Docker, a label is a string: a number would come back with other digits. */
+export function checkLabels(labels: Record<string, string> = {}): void {
+  const wrong = Object.keys(labels).find((name) => typeof (labels[name] ?? "") !== "string");
+  if (wrong !== undefined) throw invalid(`The label "${wrong}" must be a string`);
 }
 
 export function checkMac(mac: string | undefined): void {

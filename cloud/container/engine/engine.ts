@@ -1,6 +1,7 @@
 /** Everything in one data folder: containers, images, networks and volumes. */
 import { hostname } from "node:os";
 import { discard } from "../_discard.ts";
+import { lossHandler, type OnLoss, readNeeded } from "../_losses.ts";
 import { ContainerError, messageOf, unsupported } from "../container_error.ts";
 import { parseJson } from "../images/formats.ts";
 import { ImageStore, randomId } from "../images/image_store.ts";
@@ -22,7 +23,7 @@ import {
 import { makeScaffold } from "./container_files.ts";
 import type { Launcher } from "./container_process.ts";
 import { Events, nowText } from "./events.ts";
-import { ManagedContainer, type Surroundings } from "./managed_container.ts";
+import { KEPT_FILE, ManagedContainer, type Surroundings } from "./managed_container.ts";
 import { filterOf, resourcesOf } from "./oci_spec.ts";
 import type { ContainerRecord } from "./record.ts";
 import { ANONYMOUS, type Volume, Volumes } from "./volumes.ts";
@@ -50,53 +51,80 @@ export class Engine implements Surroundings {
   readonly networks: Networks;
   readonly volumes: Volumes;
   readonly images: ImageStore;
+  readonly #onLoss: OnLoss;
 
   constructor(folder: string, isRootless: boolean, launcher: Launcher) {
     this.folder = folder;
     this.isRootless = isRootless;
     this.launcher = launcher;
+    const onLoss = this.#onLoss = lossHandler(folder);
     makeScaffold(`${folder}/scaffold`);
-    this.volumes = new Volumes(`${folder}/volumes`, this.events);
+    this.volumes = new Volumes(`${folder}/volumes`, this.events, onLoss);
     this.networks = new Networks(
       folder,
       isRootless,
       ({ Name }) =>
         this.records().flatMap(({ Networks }) => Networks[Name]?.IPAddress ? [Networks[Name]] : []),
       () => this.settings["default-address-pools"],
+      onLoss,
     );
     this.images = new ImageStore(
       `${folder}/images`,
       (id) => this.records().find(({ Image }) => Image === id)?.Id,
+      onLoss,
     );
+  }
+
+  #load(id: string): void {
+    const folder = `${this.folder}/containers/${id}`, path = `${folder}/container.json`;
+    const isKept = !id.startsWith(".") && exists(`${folder}/${KEPT_FILE}`);
+    if (
+      isKept && !readNeeded(path, this.#onLoss, `move the container's files to ${this.folder}/lost`)
+    ) {
+      raw("umount2", `${folder}/view`, MNT_DETACH);
+      Deno.mkdirSync(`${this.folder}/lost`, { recursive: true });
+      return Deno.renameSync(folder, `${this.folder}/lost/${id}`);
+    }
+    // After a power cut, the record of a container that was to be thrown away may be empty.
+    if (!exists(path) || Deno.statSync(path).size === 0) {
+      raw("umount2", `${folder}/view`, MNT_DETACH);
+      return discard(folder);
+    }
+    try {
+      const record: ContainerRecord = JSON.parse(Deno.readTextFileSync(path));
+      // A repair gives the built-in networks new IDs.
+      for (const { Name, Id } of this.networks.list()) {
+        if (Object.hasOwn(record.Networks, Name) && !record.run) {
+          record.Networks[Name]!.NetworkID = Id;
+        }
+      }
+      this.containers.set(id, new ManagedContainer(this, record));
+    } catch (error) {
+      console.error(
+        `Cannot read the container in ${folder}, which is left as it is: ${messageOf(error)}`,
+      );
+    }
+  }
+
+  /** The next container that named a volume which has vanished would make an empty one for all. */
+  #requireVolumes(): void {
+    const names = new Set(
+      this.records().flatMap(({ Mounts }) => Mounts.flatMap(({ Name }) => Name ?? [])),
+    );
+    for (const { Name } of this.volumes.list()) names.delete(Name);
+    for (const name of names) {
+      this.#onLoss(`${this.folder}/volumes/${name} is missing`, "make the volume empty");
+      this.volumes.create(name);
+    }
   }
 
   /** Finds the containers again, and clears away what a kill has left. */
   async recover(): Promise<void> {
     Deno.mkdirSync(`${this.folder}/containers`, { recursive: true });
     for (const { name } of [...Deno.readDirSync(`${this.folder}/containers`)]) {
-      const folder = `${this.folder}/containers/${name}`;
-      // After a power cut, the record of a container that was to be thrown away may be empty.
-      if (
-        exists(`${folder}/container.json`) && Deno.statSync(`${folder}/container.json`).size > 0
-      ) {
-        try {
-          this.containers.set(
-            name,
-            new ManagedContainer(
-              this,
-              JSON.parse(Deno.readTextFileSync(`${folder}/container.json`)),
-            ),
-          );
-        } catch (error) {
-          console.error(
-            `Cannot read the container in ${folder}, which is left as it is: ${messageOf(error)}`,
-          );
-        }
-      } else {
-        raw("umount2", `${folder}/view`, MNT_DETACH);
-        discard(folder);
-      }
+      this.#load(name);
     }
+    this.#requireVolumes();
     await Promise.all(
       [...this.containers.values()].map((container) =>
         container.recover().catch((error) => console.error(messageOf(error)))
@@ -281,6 +309,7 @@ export class Engine implements Surroundings {
           Deno.mkdirSync(`${container.folder}/${part}`, { recursive: true });
         }
         container.save();
+        if (image) await this.images.mend(image);
         await container.files.fillVolumes();
       });
     } catch (error) {
@@ -327,11 +356,12 @@ export class Engine implements Surroundings {
       Networks[network.Name] = this.#endpointOf(network, request);
       try {
         if (container.process) container.network.connect(Networks[network.Name]!);
+        container.save();
       } catch (error) {
+        if (Networks[network.Name]!.IPAddress) this.networks.disconnect(Networks[network.Name]!);
         delete Networks[network.Name];
         throw error;
       }
-      container.save();
       this.events.emit("network", "connect", network.Id, { name: network.Name, container: Id });
     });
   }
@@ -345,10 +375,10 @@ export class Engine implements Surroundings {
           `container ${Id} is not connected to network ${network.Name}, or cannot leave it`,
         );
       }
+      const { [network.Name]: _, ...others } = Networks;
+      container.save({ Networks: others });
       if (endpoint.IPAddress) this.networks.disconnect(endpoint);
-      delete Networks[network.Name];
       if (container.process) container.network.writeFiles();
-      container.save();
       this.events.emit("network", "disconnect", network.Id, { name: network.Name, container: Id });
     });
   }

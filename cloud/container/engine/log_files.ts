@@ -3,12 +3,14 @@
  * record is a format byte (1), the stream, two zeros, the length (32 bits), the time in milliseconds
  * (a double), all little-endian, and then the bytes as they came.
  */
+import { statSync } from "node:fs";
 import { systemClock } from "../../../_internal/time.ts";
 import { parseSize } from "../_flags.ts";
 import { ContainerError } from "../container_error.ts";
 import { AT, exists, type Fd, O, open, raw, stat, writeAll } from "../linux/sys.ts";
 import { invalid } from "./config.ts";
 
+const STDERR = 2;
 const FORMAT = 1, HEAD_BYTES = 16, MAX_RECORD_BYTES = 65_536, BUFFER_BYTES = 4 * MAX_RECORD_BYTES;
 
 export interface LogRecord {
@@ -17,14 +19,18 @@ export interface LogRecord {
   bytes: Uint8Array;
 }
 
+type Piece = LogRecord & { isStart: boolean };
+
 export interface ReadOptions {
   /** Waits for more while this is true. */
   follows(): boolean;
   signal: AbortSignal;
   /** Whether it is an error that the start has been rotated away. */
   isWhole?: boolean;
-  /** Called once all that was stored at first has been read. */
-  onCaughtUp?(): Iterable<LogRecord>;
+  /** The number of the file to begin with. */
+  from?: number;
+  /** Called with each file's number before its records. */
+  onFile?(number: number): void;
 }
 
 /** The records at the start of some bytes, and how many bytes they take. */
@@ -42,6 +48,25 @@ export function decode(bytes: Uint8Array): [LogRecord[], number] {
     at = end;
   }
   return [records, at];
+}
+
+const buffer = new Uint8Array(BUFFER_BYTES);
+
+function decodeAt(file: Fd, offset: number): [LogRecord[], number] {
+  return decode(
+    buffer.slice(0, Math.max(0, raw("pread64", file.fd, buffer, buffer.length, offset))),
+  );
+}
+
+/** Splits a record at the ends of lines. `isMidLine` has the state of each stream. */
+function* piecesOf(record: LogRecord, isMidLine: boolean[]): Generator<Piece> {
+  for (let at = 0; at < record.bytes.length;) {
+    const end = record.bytes.indexOf(10, at) + 1 || record.bytes.length;
+    const isStart = !isMidLine[record.stream];
+    isMidLine[record.stream] = record.bytes[end - 1] !== 10;
+    yield { ...record, bytes: record.bytes.subarray(at, end), isStart };
+    at = end;
+  }
 }
 
 export class LogFiles {
@@ -76,9 +101,45 @@ export class LogFiles {
   /** Continues the last file behind its last whole record. */
   #open(): Fd {
     const file = open(this.path, O.RDWR | O.CREAT | O.APPEND);
-    this.#sizeBytes = stat(file.fd)!.sizeBytes && decode(Deno.readFileSync(this.path))[1];
-    raw("ftruncate", file.fd, this.#sizeBytes);
+    const { sizeBytes } = stat(file.fd)!;
+    for (this.#sizeBytes = 0; this.#sizeBytes < sizeBytes;) {
+      const [, length] = decodeAt(file, this.#sizeBytes);
+      if (length === 0) break;
+      this.#sizeBytes += length;
+    }
+    if (this.#sizeBytes < sizeBytes) {
+      console.error(
+        `Cut off the last ${
+          sizeBytes - this.#sizeBytes
+        } bytes of ${this.path}, which are incomplete`,
+      );
+      raw("ftruncate", file.fd, this.#sizeBytes);
+    }
     return file;
+  }
+
+  /** Returns the size of each file, by its number. */
+  sizes(): Record<string, number> {
+    const sizes: Record<string, number> = {};
+    for (let number = this.#first; number <= this.#last; number++) {
+      const info = statSync(`${this.#folder}/log.${number}`, { throwIfNoEntry: false });
+      if (info) sizes[number] = info.size;
+    }
+    return sizes;
+  }
+
+  /** Adds a line for each file that has less than it had, and tells whether there was any. */
+  noteLosses(before: Readonly<Record<string, number>>): boolean {
+    const now = this.sizes();
+    const short = Object.entries(before).filter(([number, size]) => (now[number] ?? 0) < size);
+    for (const [number, size] of short) {
+      const line = `groundwork: some output is lost: ${this.#folder}/log.${number} has ${
+        now[number] ?? 0
+      } of its ${size} bytes\n`;
+      this.append(STDERR, new TextEncoder().encode(line));
+    }
+    this.close();
+    return short.length > 0;
   }
 
   /** Throws if the disk is full; the record is then lost. */
@@ -117,9 +178,10 @@ export class LogFiles {
     this.#wake();
   }
 
-  async *read({ follows, signal, isWhole, onCaughtUp }: ReadOptions): AsyncGenerator<LogRecord> {
-    let number = isWhole ? 0 : this.#first, offset = 0, file: Fd | undefined, isCaughtUp = false;
-    const buffer = new Uint8Array(BUFFER_BYTES);
+  async *read(
+    { follows, signal, isWhole, from = 0, onFile }: ReadOptions,
+  ): AsyncGenerator<LogRecord> {
+    let number = isWhole ? from : Math.max(from, this.#first), offset = 0, file: Fd | undefined;
     try {
       while (!signal.aborted) {
         if (file === undefined && number < this.#first) {
@@ -130,21 +192,14 @@ export class LogFiles {
         }
         if (file === undefined && exists(`${this.#folder}/log.${number}`)) {
           file = open(`${this.#folder}/log.${number}`);
+          onFile?.(number);
         }
-        const [records, length] = decode(
-          buffer.slice(
-            0,
-            file ? Math.max(0, raw("pread64", file.fd, buffer, buffer.length, offset)) : 0,
-          ),
-        );
+        const [records, length] = file ? decodeAt(file, offset) : [[], 0];
         offset += length;
         if (length > 0) yield* records;
         else if (number < this.#last) {
           file?.close();
           [file, offset, number] = [undefined, 0, number + 1];
-        } else if (!isCaughtUp) {
-          isCaughtUp = true;
-          yield* onCaughtUp?.() ?? [];
         } else if (!follows()) return;
         else {
           const { promise, resolve } = Promise.withResolvers<void>(), wake = (): void => resolve();
@@ -160,31 +215,32 @@ export class LogFiles {
     }
   }
 
-  /** Reads line by line; of what is stored, only the last `tail` lines. */
-  async *lines(
+  /** Finds where the last lines begin. It counts rather than keeps them, since they may be of any size. */
+  async #startOfTail(
     options: ReadOptions,
     tail: number,
-  ): AsyncGenerator<LogRecord & { isStart: boolean }> {
-    type Piece = LogRecord & { isStart: boolean };
-    const isMidLine = [false, false, false],
-      MARK: LogRecord = { stream: 0, timeMs: 0, bytes: new Uint8Array() };
-    let kept: Piece[][] | undefined = tail === Infinity ? undefined : [];
-    for await (const record of this.read({ ...options, onCaughtUp: () => [MARK] })) {
-      if (record === MARK && kept) {
-        yield* kept.slice(Math.max(0, kept.length - tail)).flat();
-        kept = undefined;
-      }
-      for (let at = 0; at < record.bytes.length;) {
-        const end = record.bytes.indexOf(10, at) + 1 || record.bytes.length;
-        const piece = {
-          ...record,
-          bytes: record.bytes.subarray(at, end),
-          isStart: !isMidLine[record.stream],
-        };
-        [at, isMidLine[record.stream]] = [end, record.bytes[end - 1] !== 10];
-        if (kept === undefined) yield piece;
-        else if (!piece.isStart && kept.length > 0) kept.at(-1)!.push(piece);
-        else if (kept.push([piece]) > 2 * tail + 1_000) kept.splice(0, kept.length - tail);
+  ): Promise<{ from: number; skips: number; isMidLine: boolean[] }> {
+    const isMidLine: boolean[] = [], files = [{ from: 0, before: 0, isMidLine: [...isMidLine] }];
+    let count = 0;
+    const onFile = (from: number) => files.push({ from, before: count, isMidLine: [...isMidLine] });
+    for await (const record of this.read({ ...options, follows: () => false, onFile })) {
+      for (const { isStart } of piecesOf(record, isMidLine)) count += Number(isStart);
+    }
+    const skips = Math.max(0, count - tail),
+      file = files.findLast(({ before }) => before <= skips)!;
+    return { ...file, skips: skips - file.before };
+  }
+
+  /** Reads line by line; of what is stored, only the last `tail` lines. */
+  async *lines(options: ReadOptions, tail: number): AsyncGenerator<Piece> {
+    const start = tail === Infinity ? undefined : await this.#startOfTail(options, tail);
+    const { from = 0, isMidLine = [] } = start ?? {};
+    // At -1 the first line that is wanted has begun. Its file may have been rotated away since the count.
+    let skips = start && from >= this.#first ? start.skips : -1;
+    for await (const record of this.read({ ...options, from })) {
+      for (const piece of piecesOf(record, isMidLine)) {
+        if (piece.isStart) skips--;
+        if (skips < 0) yield piece;
       }
     }
   }

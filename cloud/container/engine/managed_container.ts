@@ -10,7 +10,7 @@ import { ARCHITECTURE } from "../images/reference.ts";
 import { resolveUser, type User } from "../images/users.ts";
 import { findProcess, signalNumber } from "../linux/processes.ts";
 import { removeTree } from "../linux/root_folder.ts";
-import { AT, MNT_DETACH, raw, SIGKILL } from "../linux/sys.ts";
+import { AT, exists, MNT_DETACH, raw, SIGKILL } from "../linux/sys.ts";
 import type { TerminalSize } from "../linux/terminal.ts";
 import type { Networks } from "../network/networks.ts";
 import { Cgroup } from "../runtime/cgroup.ts";
@@ -50,6 +50,8 @@ export interface ExecConfig {
   ConsoleSize?: [height: number, width: number] | undefined;
 }
 
+/** An empty file beside a record that has been synced, which tells its loss from a creation that was cut short. */
+export const KEPT_FILE = "kept";
 const STOP_TIMEOUT_SECONDS = 10;
 /** A container that has run this long restarts at once again. */
 const STABLE_MS = 10_000;
@@ -119,11 +121,31 @@ export class ManagedContainer {
     });
   }
 
+  /** Stores the record. `changes` take effect only if that succeeds. */
+  save(changes: Partial<ContainerRecord> = {}): void {
+    this.#write(JSON.stringify({ ...this.record, ...changes }));
+    Object.assign(this.record, changes);
+  }
+
+  get #isKept(): boolean {
+    return !this.record.isOwned && !this.record.HostConfig.AutoRemove;
+  }
+
+  #markAsKept(): void {
+    const path = `${this.folder}/${KEPT_FILE}`;
+    try {
+      if (this.#isKept && !exists(path)) Deno.writeTextFileSync(path, "");
+    } catch (error) {
+      console.error(messageOf(error));
+    }
+  }
+
   /** It survives a power cut, unless the container is one to throw away. */
-  save(): void {
-    const path = `${this.folder}/container.json`, text = JSON.stringify(this.record);
-    if (!this.record.isOwned && !this.record.HostConfig.AutoRemove) {
-      return replaceContents(path, text);
+  #write(text: string): void {
+    const path = `${this.folder}/container.json`;
+    if (this.#isKept) {
+      replaceContents(path, text);
+      return this.#markAsKept();
     }
     Deno.writeTextFileSync(`${path}.new`, text);
     // An exchange, since ext4 writes a file out at once when it replaces another.
@@ -200,6 +222,7 @@ export class ManagedContainer {
         `Cannot run ${Config.Image}: it is for the architecture ${architecture}, and this machine is ${ARCHITECTURE}`,
       );
     }
+    if (!host.Rootfs) await this.#engine.images.mend(this.#engine.images.get(record.Image));
     const user = this.user(), resources = resourcesOf(host), filter = filterOf(host);
     const spec = specOf(
       record,
@@ -378,6 +401,7 @@ export class ManagedContainer {
     this.#process = undefined;
     State.Status = this.#wantsRestart() ? "restarting" : "exited";
     if (State.Health) State.Health.Status = "unhealthy";
+    this.record.logSizes = this.log.sizes();
     this.#saveOrWarn();
     process.close();
     this.log.close();
@@ -407,6 +431,7 @@ export class ManagedContainer {
   async recover(): Promise<void> {
     const { record } = this, { run, State } = record, { launcher, isRootless } = this.#engine;
     raw("umount2", `${this.folder}/view`, MNT_DETACH);
+    this.#markAsKept();
     if (run?.process) {
       // Its terminal has ended with its launcher, and a new user namespace cannot reach into the old.
       const isLost = !launcher.knows(run.tag) && (isRootless || !!record.Config.Tty);
@@ -421,6 +446,7 @@ export class ManagedContainer {
       }
     } else {
       await this.#release();
+      if (this.log.noteLosses(record.logSizes ?? {})) this.save({ logSizes: this.log.sizes() });
       if (State.Status === "restarting") this.#restartLater();
       else if (record.HostConfig.AutoRemove) this.#erase(true);
     }
@@ -512,18 +538,26 @@ export class ManagedContainer {
     return this.lock.run(() => {
       const host = { ...this.record.HostConfig, ...changes };
       checkHostConfig(host);
-      if (this.#process) {
-        const resources = resourcesOf(host);
-        if (changes.PidsLimit !== undefined) resources.pids = { limit: changes.PidsLimit || -1 };
-        if (changes.Memory && !host.MemorySwap && this.cgroup.limitsSwap) {
-          resources.memory!.swap = changes.Memory;
-        }
-        this.cgroup.update(resources);
+      const before = this.record.HostConfig;
+      this.save({ HostConfig: host });
+      try {
+        if (this.#process) this.#applyLimits(changes);
+      } catch (error) {
+        this.save({ HostConfig: before });
+        throw error;
       }
-      this.record.HostConfig = host;
-      this.save();
       this.emit("update");
     });
+  }
+
+  #applyLimits(changes: HostConfig): void {
+    const host = this.record.HostConfig;
+    const resources = resourcesOf(host);
+    if (changes.PidsLimit !== undefined) resources.pids = { limit: changes.PidsLimit || -1 };
+    if (changes.Memory && !host.MemorySwap && this.cgroup.limitsSwap) {
+      resources.memory!.swap = changes.Memory;
+    }
+    this.cgroup.update(resources);
   }
 
   /** Starts another process in the container. The caller runs and closes it. */
@@ -569,7 +603,7 @@ export class ManagedContainer {
     try {
       this.#engine.forget(this.record, withVolumes);
       // Without its record, the next supervisor removes the rest.
-      removeTree(`${this.folder}/container.json`);
+      for (const name of [KEPT_FILE, "container.json"]) removeTree(`${this.folder}/${name}`);
       discard(this.folder);
     } catch (error) {
       console.error(messageOf(error));

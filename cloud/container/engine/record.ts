@@ -61,4 +61,6 @@ export interface ContainerRecord {
   /** Whether a user has stopped it, which a restart policy respects. */
   isStopped: boolean;
   run?: Run | undefined;
+  /** The sizes of its log files when it last ended, by their numbers. */
+  logSizes?: Record<string, number>;
 }

@@ -2,13 +2,14 @@
  * The process that runs a data folder's engine, and answers on `engine.sock` there. The launcher
  * starts it, and it ends a few seconds after its last client and container.
  */
+import { statSync } from "node:fs";
 import { systemClock } from "../../../_internal/time.ts";
 import { type HttpServer, serve } from "../../../web/server/mod.ts";
 import { isDiscarding } from "../_discard.ts";
 import { socketPathOf } from "../_socket_path.ts";
 import type { Owners } from "../api/container_routes.ts";
 import { engineApi } from "../api/engine_api.ts";
-import { queryOf } from "../api/http.ts";
+import { json, queryOf } from "../api/http.ts";
 import { messageOf } from "../container_error.ts";
 import { raw } from "../linux/sys.ts";
 import { Launcher } from "./container_process.ts";
@@ -16,6 +17,9 @@ import { Engine } from "./engine.ts";
 
 const IDLE_CHECK_MS = 1_000, IDLE_CHECKS = 4;
 const DAY_MS = 86_400_000;
+/** The requests that are still served once the data folder has vanished. */
+const ENDS_CONTAINER =
+  /^(?:DELETE \S*\/containers\/[^/]+|POST \S*\/containers\/[^/]+\/(?:stop|kill|wait))$/;
 /** Clients are trusted, and may pause a stream or send an image. */
 const LIMITS = {
   requestLineBytes: 1 << 20,
@@ -42,7 +46,15 @@ async function main([data, lock, ready, mode, link]: string[]): Promise<void> {
   );
   await engine.recover();
   const owners: Owners = new Map();
-  const [app, handler] = engineApi(engine, owners);
+  const [app, api] = engineApi(engine, owners), lockId = Deno.statSync(`/proc/self/fd/${lock}`).ino;
+  const handler: typeof api = (request, info) => {
+    const isThere = statSync(`${data}/engine.lock`, { throwIfNoEntry: false })?.ino === lockId;
+    if (isThere || ENDS_CONTAINER.test(`${request.method} ${new URL(request.url).pathname}`)) {
+      return api(request, info);
+    }
+    const message = `${data} or its engine.lock was deleted or replaced while in use`;
+    return json({ message, code: "failed" }, 500);
+  };
   const listen = (path: string): HttpServer<Deno.UnixAddr> => {
     const before = raw("umask", 0o177);
     try {

@@ -1,13 +1,15 @@
 /** Volumes: `volumes/NAME/_data` with `volume.json` (format 1) beside it, and the mounts of containers. */
 import { posix } from "node:path";
 import { replaceContents } from "../../../_internal/disk/replace_contents.ts";
+import { syncFolder } from "../../../_internal/platform.ts";
 import { discard } from "../_discard.ts";
+import { type OnLoss, readNeeded } from "../_losses.ts";
 import { ContainerError, unsupported } from "../container_error.ts";
 import { randomId } from "../images/image_store.ts";
 
 import { exists } from "../linux/sys.ts";
 import { refuseOthers } from "../runtime/spec.ts";
-import { type Config, type HostConfig, invalid, type MountRequest } from "./config.ts";
+import { checkLabels, type Config, type HostConfig, invalid, type MountRequest } from "./config.ts";
 import { type Events, nowText } from "./events.ts";
 import type { MountPoint } from "./record.ts";
 
@@ -24,23 +26,44 @@ export interface Volume {
   Options: null;
 }
 
+type About = Pick<Volume, "CreatedAt" | "Labels">;
+
+function write(path: string, Labels: Volume["Labels"]): About {
+  const about = { format: 1, CreatedAt: nowText(), Labels };
+  Deno.mkdirSync(`${path}/_data`, { recursive: true });
+  replaceContents(`${path}/volume.json`, JSON.stringify(about));
+  return about;
+}
+
 export class Volumes {
   readonly #folder: string;
   readonly #events: Events;
   readonly #volumes = new Map<string, Volume>();
 
-  constructor(folder: string, events: Events) {
+  constructor(folder: string, events: Events, onLoss: OnLoss) {
     this.#folder = folder;
     this.#events = events;
     Deno.mkdirSync(folder, { recursive: true });
     for (const { name } of [...Deno.readDirSync(folder)]) {
-      const path = `${folder}/${name}/volume.json`;
-      if (exists(path)) this.#add(name, JSON.parse(Deno.readTextFileSync(path)));
-      else discard(`${folder}/${name}`);
+      // A volume gets its name when it is complete, and loses it before anything is deleted.
+      if (name.startsWith(".")) discard(`${folder}/${name}`);
+      else if (name !== "lost+found") this.#load(name, onLoss);
     }
   }
 
-  #add(Name: string, { CreatedAt, Labels }: Pick<Volume, "CreatedAt" | "Labels">): void {
+  #load(name: string, onLoss: OnLoss): void {
+    const path = `${this.#folder}/${name}`;
+    const about = readNeeded<About>(
+      `${path}/volume.json`,
+      onLoss,
+      "keep the volume's data without its labels",
+    );
+    const hasData = exists(`${path}/_data`);
+    if (!hasData) onLoss(`${path}/_data is missing`, "make the volume empty");
+    this.#add(name, about && hasData ? about : write(path, about?.Labels ?? {}));
+  }
+
+  #add(Name: string, { CreatedAt, Labels }: About): void {
     this.#volumes.set(Name, {
       Name,
       Driver: "local",
@@ -69,23 +92,24 @@ export class Volumes {
       throw invalid(`Invalid volume name "${name}"; a folder of the host needs an absolute path`);
     }
     if (!this.#volumes.has(name)) {
-      const about = {
-        format: 1,
-        CreatedAt: nowText(),
-        Labels: given ? labels : { ...labels, [ANONYMOUS]: "" },
-      };
-      Deno.mkdirSync(`${this.#folder}/${name}/_data`, { recursive: true });
-      replaceContents(`${this.#folder}/${name}/volume.json`, JSON.stringify(about));
-      this.#add(name, about);
+      checkLabels(labels);
+      const part = `${this.#folder}/.new-${randomId()}`;
+      try {
+        const about = write(part, given ? labels : { ...labels, [ANONYMOUS]: "" });
+        Deno.renameSync(part, `${this.#folder}/${name}`);
+        syncFolder(this.#folder);
+        this.#add(name, about);
+      } finally {
+        discard(part);
+      }
       this.#events.emit("volume", "create", name, { driver: "local" });
     }
     return this.get(name);
   }
 
   remove({ Name }: Volume): void {
-    Deno.removeSync(`${this.#folder}/${Name}/volume.json`);
-    this.#volumes.delete(Name);
     discard(`${this.#folder}/${Name}`);
+    this.#volumes.delete(Name);
     this.#events.emit("volume", "destroy", Name, { driver: "local" });
   }
 

@@ -3,16 +3,19 @@
  *
  *     blobs/sha256/HEX    manifests, configurations and layers as they came
  *     index.json          an entry for each name of an image, or one without a name
- *     layers/CHAIN/diff   a layer, unpacked on those below it in overlayfs' form; `size` beside it
+ *     layers/CHAIN/diff   a layer, unpacked on those below it in overlayfs' form; `size` and `files` beside it
  *     tmp/                work in progress
  *
  * Blobs and layers are complete and on disk before the index names them. What it does not name is
  * removed when no work is in progress.
  */
 import { createHash } from "node:crypto";
+import { statSync } from "node:fs";
+import { dirname } from "node:path";
 import { replaceContents } from "../../../_internal/disk/replace_contents.ts";
 import { systemClock } from "../../../_internal/time.ts";
 import { discard } from "../_discard.ts";
+import { type OnLoss, readNeeded } from "../_losses.ts";
 import { type Chunks, decompressed, readChunks } from "../_streams.ts";
 import { ContainerError } from "../container_error.ts";
 import { openOverlay } from "../linux/overlay.ts";
@@ -41,9 +44,11 @@ import {
   parseJson,
   type RunConfig,
 } from "./formats.ts";
+import { lostFiles, writeListing } from "./layer_listing.ts";
 import { ARCHITECTURE, DIGEST, parseReference } from "./reference.ts";
 
 const NAME = "org.opencontainers.image.ref.name";
+const LAYOUT = '{"imageLayoutVersion":"1.0.0"}';
 const PARENT = "groundwork.parent", STEP = "groundwork.step";
 
 export interface Image {
@@ -65,6 +70,13 @@ export function digestOf(data: Uint8Array | string): string {
   return `sha256:${createHash("sha256").update(data).digest("hex")}`;
 }
 
+function digestOfFile(path: string): string {
+  using file = Deno.openSync(path);
+  const hash = createHash("sha256"), buffer = new Uint8Array(1 << 20);
+  for (let length; (length = file.readSync(buffer));) hash.update(buffer.subarray(0, length));
+  return `sha256:${hash.digest("hex")}`;
+}
+
 export function randomId(): string {
   return digestOf(crypto.randomUUID()).slice(7);
 }
@@ -78,29 +90,70 @@ export class ImageStore {
   readonly #folder: string;
   readonly #images = new Map<string, Image>();
   readonly #unpacking = new Map<string, Promise<void>>();
+  /** The layers whose files this process has made or looked at. */
+  readonly #checked = new Map<string, Promise<void>>();
   /** Tells the id of a container that needs an image. */
   readonly #userOf: (id: string) => string | undefined;
+  /** The images with their names as the index has them. */
+  #saved: [Image, string[]][] = [];
   #holds = 0;
   #mayHaveGarbage = true;
 
-  constructor(folder: string, userOf: (id: string) => string | undefined) {
+  constructor(folder: string, userOf: (id: string) => string | undefined, onLoss: OnLoss) {
     this.#folder = folder;
     this.#userOf = userOf;
     for (const name of ["blobs/sha256", "layers", "tmp", "empty", "downloads"]) {
       Deno.mkdirSync(`${folder}/${name}`, { recursive: true });
     }
-    if (!exists(`${folder}/oci-layout`)) {
-      replaceContents(`${folder}/oci-layout`, '{"imageLayoutVersion":"1.0.0"}');
+    if (readFile(`${folder}/oci-layout`) !== LAYOUT) {
+      replaceContents(`${folder}/oci-layout`, LAYOUT);
     }
-    const index: Index = exists(`${folder}/index.json`)
-      ? JSON.parse(Deno.readTextFileSync(`${folder}/index.json`))
-      : { manifests: [] };
-    for (const { annotations = {}, ...descriptor } of index.manifests) {
+    const path = `${folder}/index.json`;
+    const isUsed = exists(path) || !Deno.readDirSync(`${folder}/blobs/sha256`).next().done;
+    const index = isUsed ? readNeeded<Index>(path, onLoss, "remove all images") : undefined;
+    let isWhole = index !== undefined;
+    for (const { annotations = {}, ...descriptor } of index?.manifests ?? []) {
+      const problem = this.#problemOf(descriptor);
+      if (problem !== undefined) {
+        onLoss(problem, `remove the image ${annotations[NAME] ?? descriptor.digest}`);
+        isWhole = false;
+        continue;
+      }
       const read = this.#read(descriptor, annotations[PARENT], annotations[STEP]);
       if (!this.#images.has(read.id)) this.#images.set(read.id, read);
       if (annotations[NAME]) this.#images.get(read.id)!.names.add(annotations[NAME]);
     }
+    if (isWhole) this.#remember();
+    else this.#save();
     this.#collect();
+  }
+
+  /** Finds a blob of an image that is missing or short. */
+  #problemOf(descriptor: Descriptor): string | undefined {
+    const check = (blob: Descriptor): string | undefined => {
+      const path = this.blobPath(blob), size = statSync(path, { throwIfNoEntry: false })?.size;
+      if (size === undefined) return `${path} is missing`;
+      // A manifest may overstate a size.
+      if (size >= blob.size || digestOfFile(path) === blob.digest) return undefined;
+      return `${path} has only ${size} of its ${blob.size} bytes`;
+    };
+    const own = check(descriptor);
+    if (own !== undefined) return own;
+    const { config, layers } = checkManifest(this.readJson(descriptor));
+    return [config, ...layers].map(check).find(Boolean);
+  }
+
+  #remember(): void {
+    this.#saved = this.list().map((image) => [image, [...image.names]]);
+  }
+
+  #revert(): void {
+    this.#images.clear();
+    for (const [image, names] of this.#saved) {
+      image.names.clear();
+      for (const name of names) image.names.add(name);
+      this.#images.set(image.id, image);
+    }
   }
 
   #read(descriptor: Descriptor, parent?: string, step?: string): Image {
@@ -125,6 +178,7 @@ export class ImageStore {
     };
   }
 
+  /** A change that cannot be stored is undone. */
   #save(): void {
     const manifests = this.list().flatMap(({ descriptor, names, parent, step }) =>
       (names.size > 0 ? [...names] : [undefined]).map((name) => ({
@@ -132,7 +186,16 @@ export class ImageStore {
         annotations: { [NAME]: name, [PARENT]: parent, [STEP]: step },
       }))
     );
-    replaceContents(`${this.#folder}/index.json`, JSON.stringify({ schemaVersion: 2, manifests }));
+    try {
+      replaceContents(
+        `${this.#folder}/index.json`,
+        JSON.stringify({ schemaVersion: 2, manifests }),
+      );
+    } catch (error) {
+      this.#revert();
+      throw error;
+    }
+    this.#remember();
   }
 
   #collect(): void {
@@ -249,7 +312,9 @@ export class ImageStore {
     });
   }
 
-  async #unpack(chain: readonly string[], blob: Descriptor, diffId: string): Promise<void> {
+  /** Unpacks a layer of an image into a temporary folder, which it returns. */
+  async #extract({ manifest, config }: Image, index: number): Promise<string> {
+    const blob = manifest.layers[index]!, diffId = config.rootfs.diff_ids[index]!;
     const folder = this.temporaryPath(), hash = createHash("sha256");
     async function* hashed(chunks: Chunks): AsyncGenerator<Uint8Array> {
       let size = 0;
@@ -263,7 +328,7 @@ export class ImageStore {
     }
     {
       // Through an overlay, so that links, hard links and whiteouts see the layers below.
-      using root = this.openWritable(this.#foldersOf(chain.slice(0, -1)), folder);
+      using root = this.openWritable(this.#foldersOf(chainIds(config).slice(0, index)), folder);
       const sizeBytes = await extract(
         root,
         readEntries(hashed(decompressed(readChunks(this.blobPath(blob))))),
@@ -275,7 +340,42 @@ export class ImageStore {
       throw damaged(`the layer ${blob.digest} does not unpack to ${diffId}`);
     }
     for (const name of ["work", "merged"]) removeTree(`${folder}/${name}`);
-    Deno.renameSync(folder, `${this.#folder}/layers/${chain.at(-1)}`);
+    return folder;
+  }
+
+  async #unpack(image: Image, index: number, id: string): Promise<void> {
+    const folder = await this.#extract(image, index);
+    await writeListing(folder);
+    Deno.renameSync(folder, `${this.#folder}/layers/${id}`);
+    this.#checked.set(id, Promise.resolve());
+  }
+
+  async #mendLayer(image: Image, index: number, id: string): Promise<void> {
+    const layer = `${this.#folder}/layers/${id}`, isThere = exists(`${layer}/diff`);
+    const lost = isThere ? await lostFiles(layer) : [""];
+    // On a full disk, the next supervisor tries again.
+    if (lost === undefined) return await writeListing(layer).catch(() => {});
+    if (lost.length === 0) return;
+    using _hold = this.hold();
+    const fresh = await this.#extract(image, index);
+    // One file at a time, since containers may run on the layer.
+    for (const path of lost) {
+      Deno.mkdirSync(dirname(`${layer}/diff${path}`), { recursive: true });
+      Deno.renameSync(`${fresh}/diff${path}`, `${layer}/diff${path}`);
+      console.error(`Unpacked ${layer}/diff${path} again, which was missing or short`);
+    }
+  }
+
+  /** Puts back the unpacked files that an image has lost. It looks at each layer once. */
+  async mend(image: Image): Promise<void> {
+    for (const [index, id] of chainIds(image.config).entries()) {
+      const checked = this.#checked.get(id) ?? this.#mendLayer(image, index, id).catch((error) => {
+        this.#checked.delete(id);
+        throw error;
+      });
+      this.#checked.set(id, checked);
+      await checked;
+    }
   }
 
   async #sync(): Promise<void> {
@@ -310,12 +410,7 @@ export class ImageStore {
       // Another image's attempt at the same layer may fail for reasons of its own.
       while (this.#unpacking.has(id)) await this.#unpacking.get(id)!.catch(() => {});
       if (exists(`${this.#folder}/layers/${id}`)) continue;
-      const done = this.#unpack(
-        chain.slice(0, index + 1),
-        image.manifest.layers[index]!,
-        image.config.rootfs.diff_ids[index]!,
-      )
-        .finally(() => this.#unpacking.delete(id));
+      const done = this.#unpack(image, index, id).finally(() => this.#unpacking.delete(id));
       this.#unpacking.set(id, done);
       await done;
       isNew = true;

@@ -4,6 +4,7 @@
  */
 import { replaceContents } from "../../../_internal/disk/replace_contents.ts";
 import { systemClock } from "../../../_internal/time.ts";
+import { type OnLoss, readNeeded } from "../_losses.ts";
 import { ContainerError, unsupported } from "../container_error.ts";
 import { randomId } from "../images/image_store.ts";
 import { createNetworkNamespace } from "../linux/call_chain.ts";
@@ -68,7 +69,7 @@ export class Networks {
   /** The namespace of the bridges, unless it is the host's. */
   readonly #hubPath: string | undefined;
   readonly #path: string;
-  readonly #networks: Network[];
+  #networks: readonly Network[];
   readonly #endpointsOf: (network: Network) => Endpoint[];
   readonly #pools: () => readonly AddressPool[] | undefined;
   readonly #raised = new Set<string>();
@@ -79,17 +80,23 @@ export class Networks {
     isRootless: boolean,
     endpointsOf: (network: Network) => Endpoint[],
     pools: () => readonly AddressPool[] | undefined,
+    onLoss: OnLoss,
   ) {
     this.#pools = pools;
     this.#path = `${folder}/networks.json`;
     this.#hubPath = isRootless ? `${folder}/network.ns` : undefined;
     this.#endpointsOf = endpointsOf;
-    this.#networks = exists(this.#path)
-      ? JSON.parse(Deno.readTextFileSync(this.#path)).networks
-      : [];
+    // The folder of images is made after this file.
+    const stored = exists(this.#path) || exists(`${folder}/images`)
+      ? readNeeded<{ networks: Network[] }>(
+        this.#path,
+        onLoss,
+        "forget the networks that you have created",
+      )
+      : undefined;
+    this.#networks = stored?.networks ?? [];
     if (this.#networks.length > 0) return;
-    this.#networks.push(...Object.entries(BUILT_IN).map(([Name, Driver]) => blank(Name, Driver)));
-    this.#save();
+    this.#save(Object.entries(BUILT_IN).map(([Name, Driver]) => blank(Name, Driver)));
   }
 
   /** The namespace from which containers can be reached. */
@@ -103,8 +110,9 @@ export class Networks {
     return this.#hub = open(this.#hubPath);
   }
 
-  #save(): void {
-    replaceContents(this.#path, JSON.stringify({ format: 1, networks: this.#networks }));
+  #save(networks = this.#networks): void {
+    replaceContents(this.#path, JSON.stringify({ format: 1, networks }));
+    this.#networks = networks;
   }
 
   list(): readonly Network[] {
@@ -213,8 +221,7 @@ export class Networks {
       );
     }
     network.IPAM.Config = [pool];
-    this.#networks.push(network);
-    this.#save();
+    this.#save([...this.#networks, network]);
     return network;
   }
 
@@ -229,8 +236,7 @@ export class Networks {
       throw new ContainerError("denied", `The network ${network.Name} has active endpoints`);
     }
     this.#lower(network);
-    this.#networks.splice(this.#networks.indexOf(network), 1);
-    this.#save();
+    this.#save(this.#networks.filter((other) => other !== network));
   }
 
   #lower(network: Network): void {

@@ -89,7 +89,7 @@ async function findArtifact(
 /** Reads all keys below the prefix at one revision, before a slow reader could let that be compacted. */
 async function readState(
   { etcd, prefix }: Member,
-): Promise<{ pages: Page[]; digests: Set<string>; isStale: boolean }> {
+): Promise<{ pages: Buffer[]; keyCount: number; digests: Set<string>; isStale: boolean }> {
   const probe = (serializable: boolean) => {
     const request = { key: Buffer.from(prefix), serializable };
     return etcd.call("KV", "range", request, { timeoutMs: QUORUM_WAIT_MS }, true);
@@ -98,19 +98,21 @@ async function readState(
   const isStale = current === undefined;
   const { revision } = (current ?? await probe(true)).header;
   const options = { revision, serializable: isStale, limit: PAGE_KEYS };
-  const pages: Page[] = [];
+  // As JSON in buffers, which are not on the heap.
+  const pages: Buffer[] = [];
+  let keyCount = 0;
   const digests = new Set<string>();
   for (let from = prefix;;) {
     // "0" follows the slash that ends the prefix.
     const entries = await etcd.list({ from, to: `${prefix.slice(0, -1)}0` }, options);
-    if (entries.length === 0) return { pages, digests, isStale };
+    if (entries.length === 0) return { pages, keyCount, digests, isStale };
     // A key with a lease stands for a running process. Restored without it, a lock would be held for ever.
-    pages.push(
-      entries.filter(({ lease }) => lease === 0n).map(({ name, value }) => [
-        name.slice(prefix.length),
-        Buffer.from(value).toString("base64"),
-      ]),
-    );
+    const page: Page = entries.filter(({ lease }) => lease === 0n).map(({ name, value }) => [
+      name.slice(prefix.length),
+      Buffer.from(value).toString("base64"),
+    ]);
+    pages.push(Buffer.from(JSON.stringify(page)));
+    keyCount += page.length;
     for (const entry of entries.filter(({ name }) => name.startsWith(`${prefix}releases/`))) {
       digests.add((entry.json() as { artifact: { digest: string } }).artifact.digest);
     }
@@ -123,7 +125,7 @@ export async function streamBackup(
   member: Member,
   { keys, settings, members }: NodeFile,
 ): Promise<ReadableStream<Uint8Array>> {
-  const { pages, digests, isStale } = await readState(member).catch((cause) => {
+  const { pages, keyCount, digests, isStale } = await readState(member).catch((cause) => {
     throw new PlatformError("unavailable", `Cannot read the state: ${cause.message}`, { cause });
   });
   const others = new Map(
@@ -132,7 +134,7 @@ export async function streamBackup(
   );
   const hash = createHash("sha256");
   function json(path: string, value: unknown): Uint8Array {
-    const bytes = Buffer.from(JSON.stringify(value));
+    const bytes = value instanceof Buffer ? value : Buffer.from(JSON.stringify(value));
     if (path !== "end.json") hash.update(bytes);
     return Buffer.concat([headerOf(path, bytes.length), bytes, tarPadding(bytes.length)]);
   }
@@ -156,7 +158,7 @@ export async function streamBackup(
     } finally {
       fs.rmSync(spool, { force: true });
     }
-    const counts = { keys: pages.flat().length, artifacts: digests.size - missing.length };
+    const counts = { keys: keyCount, artifacts: digests.size - missing.length };
     yield json("end.json", { ...counts, missing, isStale, sha256: hash.digest("hex") });
     yield tarEnd();
   }

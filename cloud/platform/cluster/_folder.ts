@@ -2,6 +2,7 @@
  * A node's data folder, version 1.
  *
  *     node.json         {@linkcode NodeFile}, replaced atomically; a folder that has it holds a node
+ *     node.json.spare   its copy
  *     node.lock         locked while the node runs
  *     unfinished        marks a first start that has not written node.json; the next start begins again
  *     etcd/             the log and database of the node's etcd member
@@ -14,6 +15,7 @@ import { lockFile, type StorageLock } from "../../../_internal/disk/lock_file.ts
 import { makePrivateFolder } from "../../../_internal/disk/private_files.ts";
 import { replaceContents } from "../../../_internal/disk/replace_contents.ts";
 import { PlatformError } from "../platform_error.ts";
+import { readSpared, writeSpared } from "../spared_file.ts";
 import type { KeyPair } from "./_certificates.ts";
 
 /** An etcd cluster that exists already. Certificates and the key are PEM text. */
@@ -70,18 +72,18 @@ const TEMPORARY = /^(?:backup-.*|restore)\.temp$|\.temp-[\da-f]{8}$/;
 /** Restored volumes must be there first, since a node starts their replicas as soon as it has joined. */
 const BEFORE_A_NODE = ["node.lock", "node.log", "node.log.1", "lost+found", "volumes"];
 
+function holdsNode(folder: string): boolean {
+  return ["node.json", "node.json.spare"].some((name) => fs.existsSync(`${folder}/${name}`));
+}
+
 /** Returns undefined for a folder without a node. */
 export function readNodeFile(folder: string): NodeFile | undefined {
   const path = `${folder}/node.json`;
-  let file: NodeFile | null;
-  try {
-    file = JSON.parse(fs.readFileSync(path, "utf8"));
-  } catch (error) {
-    if ((error as { code?: string }).code === "ENOENT") return undefined;
-    // The parser's message would quote the keys.
-    const reason = error instanceof SyntaxError ? "it is damaged" : (error as Error).message;
-    throw new PlatformError("failed", `Cannot read ${path}: ${reason}`);
-  }
+  const file = readSpared<NodeFile | null>(
+    path,
+    "Remove the node and join with an empty folder, or restore a backup",
+  );
+  if (file === undefined) return undefined;
   if (file?.version === 1 && file.keys) return file;
   throw new PlatformError(
     "unsupported",
@@ -95,7 +97,7 @@ export function writeIfChanged(path: string, text: string): void {
 }
 
 export function writeNodeFile(folder: string, file: NodeFile): void {
-  writeIfChanged(`${folder}/node.json`, `${JSON.stringify(file, undefined, 2)}\n`);
+  writeSpared(`${folder}/node.json`, `${JSON.stringify(file, undefined, 2)}\n`);
   fs.rmSync(`${folder}/unfinished`, { force: true });
 }
 
@@ -112,7 +114,7 @@ export function diskProblem(folder: string): string | undefined {
 export function prepareFolder(folder: string): void {
   makePrivateFolder(folder);
   const names = fs.readdirSync(folder);
-  if (names.includes("node.json") || names.includes("unfinished")) return;
+  if (holdsNode(folder) || names.includes("unfinished")) return;
   const foreign = names.find((name) => !BEFORE_A_NODE.includes(name));
   if (foreign === undefined) return;
   throw new PlatformError(
@@ -130,7 +132,7 @@ export function ownFolder(folder: string): StorageLock {
     throw new PlatformError("in_use", `Cannot open ${folder}: its node is running as ${holder}`);
   }
   try {
-    if (!fs.existsSync(`${folder}/node.json`)) {
+    if (!holdsNode(folder)) {
       fs.writeFileSync(`${folder}/unfinished`, "", { mode: 0o600 });
       fs.rmSync(`${folder}/etcd`, { recursive: true, force: true });
     }
@@ -154,5 +156,5 @@ export function nodeFolders(folder: string): string[] {
   }
   const numbers = fs.readdirSync(folder).flatMap((name) => /^node-(\d+)$/.exec(name)?.[1] ?? []);
   const others = numbers.sort((a, b) => +a - +b).map((number) => `${folder}/node-${number}`);
-  return [folder, ...others.filter((path) => fs.existsSync(`${path}/node.json`))];
+  return [folder, ...others.filter(holdsNode)];
 }

@@ -76,6 +76,7 @@ export async function runNode(
   const { openMember } = await import("./member.ts");
   await using member = await openMember({ ...options, log });
   isOpen = true;
+  const { id } = readNodeFile(member.folder)!;
   member.handleAdmin("POST /cluster/stop", async ({ url }) => {
     asked.resolve(new URL(url).searchParams.get("replicas") === "leave" ? "leave" : "stop");
     await ended.promise;
@@ -97,7 +98,9 @@ export async function runNode(
       end = error as Error;
     }
     const isRemoved = end instanceof PlatformError && end.code === "unauthorized";
-    await node.close(typeof end === "string" ? end : isRemoved ? "stop" : "leave");
+    // Without their records, no later start could find the replicas.
+    const isErased = member.vanished() && readNodeFile(member.folder)?.id !== id;
+    await node.close(isErased || isRemoved ? "stop" : typeof end === "string" ? end : "leave");
     if (typeof end !== "string") throw end;
     log(logEntry("info", "the node has stopped", { replicas: end }));
     return end;

@@ -48,7 +48,7 @@ export interface ClusterMember extends Member {
   readonly etcdUrls: readonly string[];
   /** The settings of the options, over those that the folder remembers. */
   readonly settings: Readonly<Record<string, unknown>>;
-  /** Resolves if the node can't go on: with `unauthorized` if it was removed, with `failed` if its etcd has stopped. */
+  /** Resolves if the node can't go on: with `unauthorized` if it was removed, with `failed` if its etcd has stopped or its folder has vanished. */
   readonly failure: Promise<PlatformError>;
   /** Merges settings into those that the folder remembers. */
   remember(settings: object): void;
@@ -227,7 +227,7 @@ class FolderMember implements ClusterMember {
   }
 
   #fail(error: PlatformError): void {
-    if (!this.#closing.signal.aborted) this.#failure.resolve(error);
+    if (!this.#closing.signal.aborted) this.#failure.resolve(this.vanished() ?? error);
   }
 
   async #connect(): Promise<void> {
@@ -279,7 +279,17 @@ class FolderMember implements ClusterMember {
     await this.#updateUrls();
   }
 
+  vanished(): PlatformError | undefined {
+    if (!this.#lock.isLost?.()) return undefined;
+    return new PlatformError(
+      "failed",
+      `${this.folder} or its node.lock was deleted or replaced while ${this.name} was running`,
+    );
+  }
+
   #save(): void {
+    const vanished = this.vanished();
+    if (vanished) throw vanished;
     writeNodeFile(this.folder, this.#file);
   }
 
@@ -353,11 +363,13 @@ class FolderMember implements ClusterMember {
     }
   }
 
-  /** Takes up a seat that a removed node has left, and a vote that is due. */
+  /** Watches the folder, and takes up a seat that a removed node has left and a vote that is due. */
   async #tend(): Promise<void> {
     const { signal } = this.#closing;
-    if (this.#file.external) return;
     while (await sleep(TEND_MS, { signal }), !signal.aborted) {
+      const vanished = this.vanished();
+      if (vanished) return this.#fail(vanished);
+      if (this.#file.external) continue;
       try {
         await this.#updateUrls();
         if (this.#lacksMember) await this.#enlist();

@@ -96,7 +96,10 @@ export class Artifacts {
     }
     if (`sha256:${hash.digest("hex")}` === digest) return yield last!;
     await removeTree(path);
-    throw new PlatformError("failed", `The files of ${digest} are damaged on ${this.#peers.name}`);
+    throw new PlatformError(
+      "failed",
+      `The files of ${digest} are damaged on ${this.#peers.name}, in ${path}`,
+    );
   }
 
   read(digest: string): ReadableStream<Uint8Array> {
@@ -144,7 +147,8 @@ export class Artifacts {
     }
     throw new PlatformError(
       "unavailable",
-      `Cannot fetch the files of ${digest}: ${reasons.join("; ") || "no node has them"}`,
+      `Cannot fetch the files of ${digest}: ${reasons.join("; ") || "no node has them"}. ` +
+        `Put ${this.#pathOf(digest)} back, or deploy the files again`,
     );
   }
 

@@ -4,7 +4,6 @@
  * begin with it. The engine picks the subnet: containers have the lower half, and the node has an address in the
  * upper half for each of `apps`, by position.
  */
-import { replaceContents } from "../../../_internal/disk/replace_contents.ts";
 import { EngineClient } from "../../container/_engine_client.ts";
 import { ContainerError } from "../../container/container_error.ts";
 import {
@@ -16,7 +15,7 @@ import {
 import type { Network } from "../../container/network/networks.ts";
 import { isLoopback } from "../cluster/_dial.ts";
 import type { ContainerNetwork } from "../contract.ts";
-import { textOf } from "./_files.ts";
+import { readSpared, writeSpared } from "../spared_file.ts";
 import { unlessMissing } from "./_images.ts";
 
 const MAX_APPS = 2_047, MAX_TRIES = 20;
@@ -32,14 +31,16 @@ export class Bridge implements ContainerNetwork {
   constructor(folder: string, host: string) {
     this.#isLoopback = isLoopback(host);
     this.#path = `${folder}/containers.json`;
-    const text = textOf(this.#path), name = `platform-${crypto.randomUUID().slice(0, 8)}`;
-    this.#state = text ? JSON.parse(text) : { format: 1, name, apps: [] };
+    const advice =
+      "Remove the node's containers, whose names begin with platform-, and delete the file";
+    const name = `platform-${crypto.randomUUID().slice(0, 8)}`;
+    this.#state = readSpared(this.#path, advice) ?? { format: 1, name, apps: [] };
     if (this.#state.format !== 1) throw new Error(`A newer version has made ${this.#path}`);
-    if (!text) this.#save();
+    this.#save();
   }
 
   #save(): void {
-    replaceContents(this.#path, JSON.stringify(this.#state));
+    writeSpared(this.#path, JSON.stringify(this.#state));
   }
 
   #address(offset: number): string {

@@ -130,6 +130,7 @@ export class Logs {
   readonly #folder: string;
   readonly #log: Log;
   readonly #warn: (message: string) => void;
+  readonly #checkFolder: () => void;
   readonly #collectors = new Set<Collector>();
   #store: Promise<LogStore> | undefined;
   #polling: Promise<void> | undefined;
@@ -137,20 +138,22 @@ export class Logs {
   #followers = 0;
   #lastFailure = "";
 
-  constructor(folder: string, log: Log, warn: (message: string) => void) {
+  constructor(folder: string, log: Log, warn: (message: string) => void, checkFolder: () => void) {
+    this.#checkFolder = checkFolder;
     this.#folder = folder;
     this.#log = log;
     this.#warn = warn;
   }
 
   readonly #open = (): Promise<LogStore> =>
-    this.#store ??= import("../../../kv/logs/mod.ts").then(({ LogStore }) =>
-      LogStore.open(this.#folder, {
+    this.#store ??= import("../../../kv/logs/mod.ts").then(({ LogStore }) => {
+      this.#checkFolder();
+      return LogStore.open(this.#folder, {
         ...RETENTION,
         limits: { maxHeadBytes: 4 << 20 },
         log: this.#log,
-      })
-    ).catch((error) => {
+      });
+    }).catch((error) => {
       this.#store = undefined;
       throw error;
     });

@@ -4,10 +4,10 @@
  */
 import { backoffMs } from "../../../_internal/backoff.ts";
 import { makePrivateFolder } from "../../../_internal/disk/private_files.ts";
-import { replaceContents } from "../../../_internal/disk/replace_contents.ts";
 import { onAbort } from "../../../_internal/sync/wait_list.ts";
 import { deadline, sleep, systemClock } from "../../../_internal/time.ts";
 import type { Assignment, ReplicaStatus, Usage } from "../contract.ts";
+import { writeSpared } from "../spared_file.ts";
 import type { Exit, Run, Runner } from "./_driver.ts";
 import { messageOf } from "./_files.ts";
 import { checkHealth, originOf } from "./_health.ts";
@@ -34,6 +34,8 @@ export interface Surroundings {
   hasTls: boolean;
   /** Fetches the artifact, and waits until no other replica runs on one of the volumes. */
   prepare(replica: Replica, signal: AbortSignal): Promise<Record<string, string>>;
+  /** Throws if the node's folder has vanished. */
+  checkFolder(): void;
   onChange(): void;
   warn(message: string): void;
 }
@@ -77,6 +79,8 @@ export class Replica {
   async begin(): Promise<void> {
     const { handle } = this.record;
     this.holdsVolumes = handle !== undefined;
+    // This makes the record or its copy whole again.
+    if (handle) this.#saveOrWarn();
     this.#run = handle && await this.#host.runner.adopt(handle, this.#folder);
     this.finished = this.#live().catch((error) => {
       this.#host.warn(`Cannot run ${this.record.name}: ${messageOf(error)}`);
@@ -104,12 +108,13 @@ export class Replica {
   }
 
   #save(): void {
-    replaceContents(`${this.#folder}/replica.json`, JSON.stringify(this.record));
+    writeSpared(`${this.#folder}/replica.json`, JSON.stringify(this.record));
   }
 
   /** A full disk must not keep a replica from ending. */
   #saveOrWarn(): void {
     try {
+      this.#host.checkFolder();
       makePrivateFolder(this.#folder);
       this.#save();
     } catch (error) {

@@ -12,16 +12,18 @@ import type {
   Driver,
   Host,
   LogQuery,
+  Member,
   Peers,
   ReplicaLine,
   ReplicaStatus,
   Usage,
 } from "../contract.ts";
 import { PlatformError } from "../platform_error.ts";
+import { readSpared } from "../spared_file.ts";
 import type { Artifact, Source } from "../spec.ts";
 import { Artifacts } from "./_artifacts.ts";
 import type { Runner } from "./_driver.ts";
-import { checkName, messageOf, namesIn, removeTree, sizeOfTree, statOf, textOf } from "./_files.ts";
+import { checkName, messageOf, namesIn, removeTree, sizeOfTree, statOf } from "./_files.ts";
 import { Logs } from "./_logs.ts";
 import { mergeLogs } from "./_merge_logs.ts";
 import { ProcessDriver } from "./_process_driver.ts";
@@ -40,6 +42,7 @@ export interface HostOptions {
   hasTls?: boolean;
   /** Variables for every replica, asked for at each start. The release's own take precedence. */
   variables: () => Promise<Record<string, string>>;
+  vanished?: Member["vanished"];
   /** Called when `statuses` has changed. */
   onChange: () => void;
   log: Log;
@@ -71,16 +74,22 @@ class NodeHost implements Host {
       options.peers,
       this.#closed.signal,
     );
-    this.#logs = new Logs(`${this.#folder}/logs`, options.log, this.#warn);
+    this.#logs = new Logs(`${this.#folder}/logs`, options.log, this.#warn, this.#checkFolder);
   }
 
   readonly #warn = (message: string): void => this.#options.log(logEntry("warn", message, {}));
 
+  /** Precedes whatever would make the folder anew, where another node may have begun. */
+  readonly #checkFolder = (): void => {
+    const vanished = this.#options.vanished?.();
+    if (vanished) throw vanished;
+  };
+
   async open(): Promise<void> {
     const { driver, host } = this.#options;
     const found = namesIn(`${this.#folder}/replicas`).map((id) => {
-      const text = textOf(`${this.#folderOf(id)}/replica.json`);
-      const record: ReplicaRecord | undefined = text ? JSON.parse(text) : undefined;
+      const advice = "End that replica's program if it still runs, and delete the file's folder";
+      const record = readSpared<ReplicaRecord>(`${this.#folderOf(id)}/replica.json`, advice);
       if (!record || record.format === 1) return { id, record };
       throw new PlatformError(
         "unsupported",
@@ -110,6 +119,7 @@ class NodeHost implements Host {
       hasTls: this.#options.hasTls ?? false,
       prepare: (replica, signal) => this.#prepare(replica, signal),
       onChange: () => this.#closing || this.#options.onChange(),
+      checkFolder: this.#checkFolder,
       warn: this.#warn,
     };
     const replica = new Replica(this.#folderOf(checkName(record.id)), record, surroundings);
@@ -125,6 +135,7 @@ class NodeHost implements Host {
 
   async #prepare(replica: Replica, signal: AbortSignal): Promise<Record<string, string>> {
     const { artifact, settings } = replica.record;
+    this.#checkFolder();
     await this.#artifacts.ensure(artifact.digest);
     while (!signal.aborted && settings.volumes.some(({ name }) => this.#userOf(name))) {
       await sleep(VOLUME_POLL_MS, { signal });

@@ -11,8 +11,11 @@ interface Document {
   name: string;
   text: string;
   scope: Scope;
+  /** The same tree with every value as a string. */
+  spellings?: unknown;
 }
 
+const DECIMAL = /^-?(?:0|[1-9]\d*)(?:\.\d+)?$/;
 const UNITS_MS = { ns: 1e-6, us: 1e-3, ms: 1, s: 1_000, m: 60_000, h: 3_600_000 };
 /** The parser misreads such a line, or blames another. */
 const ODD_INDENT = /^\t\s*[^\s#]|^ +\t\s*(?:- |[\w-]+:(?: |$))|^[ -]*(?:[\w-]+: *)?\u00a0/;
@@ -30,6 +33,32 @@ function valueAt(tree: unknown, path: Path): unknown {
       Object.hasOwn(Object(value), step) ? (value as Record<string, unknown>)[step] : undefined,
     tree,
   );
+}
+
+/** Like {@linkcode valueAt}, in a tree whose merge keys have not been resolved. */
+function mergedAt(tree: unknown, path: Path): unknown {
+  const get = (value: unknown, step: string | number): unknown => {
+    const own = valueAt(value, [step]);
+    if (own !== undefined || !isMapping(value)) return own;
+    return [value["<<"]].flat().map((merged) => get(merged, step)).find((found) =>
+      found !== undefined
+    );
+  };
+  return path.reduce(get, tree);
+}
+
+/** Returns a decimal number as the file spells it. The parser makes 1.1 of 1.10, and rounds long IDs. */
+function digitsAt(document: Document, path: Path, value: number): string | undefined {
+  try {
+    document.spellings ??= parse(document.text, { schema: "failsafe" });
+    const text = mergedAt(document.spellings, path);
+    return typeof text === "string" && DECIMAL.test(text) && Number(text) === value
+      ? text
+      : undefined;
+  } catch {
+    // A tag such as !!int, which only the full schema knows.
+    document.spellings ??= {};
+  }
 }
 
 /**
@@ -179,6 +208,8 @@ export class Field {
       return this.blame(() => interpolate(value, this.#document.scope));
     }
     if (typeof value === "boolean") return String(value);
+    const digits = typeof value === "number" && digitsAt(this.#document, this.#path, value);
+    if (digits) return digits;
     if (typeof value === "number" && Math.abs(value) <= Number.MAX_SAFE_INTEGER) return `${value}`;
     if (typeof value === "number" || value instanceof Date) {
       this.fail("YAML would change this value; put it in quotes");

@@ -79,7 +79,7 @@ command:
   "environment as a mapping": web(`
 environment:
   TEXT: "a: b # c"
-  NUMBERS: 1.10
+  NUMBERS: 1.25
   OCTAL: 010
   HEX: 0x1f
   BOOLEAN: True

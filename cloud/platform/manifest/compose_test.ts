@@ -3,6 +3,7 @@ import { join } from "@std/path";
 import { Buffer } from "node:buffer";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
 import { PlatformError } from "../platform_error.ts";
+import type { SourcedDeployment } from "../spec.ts";
 import { ENV, PROJECTS, type Tree, web, writeTree } from "./_test_projects.ts";
 import { readCompose } from "./compose.ts";
 
@@ -62,6 +63,25 @@ Deno.test("`readCompose()` names the project as Compose does: by the variable, t
     await projectOf(`name: prod\n${services}`, { COMPOSE_PROJECT_NAME: "test" }),
     "test",
   );
+});
+
+Deno.test("`readCompose()` keeps the digits of numbers, also through anchors and merges", async () => {
+  const [{ env, command }] = await read({
+    "compose.yaml": `
+x-shared: &shared { VERSION: 1.10, PRICE: 10.0 }
+services:
+  web:
+    image: web
+    command: [serve, 3.10]
+    environment: { <<: *shared, PRICE: 2.50, ID: 1234567890123456789, LOW: -9007199254740993 }`,
+  }) as [SourcedDeployment];
+  assertEquals(env, {
+    VERSION: "1.10",
+    PRICE: "2.50",
+    ID: "1234567890123456789",
+    LOW: "-9007199254740993",
+  });
+  assertEquals(command, ["serve", "3.10"]);
 });
 
 Deno.test("`readCompose()` reads `x-platform`, whose folder wins over the image", async () => {
@@ -149,7 +169,7 @@ const MISTAKES: [Tree, string, string][] = [
   [web("command: a && b"), "4: services.web.command:", "sh -c"],
   [web(`command: a "b`), "4: services.web.command:", "not closed"],
   [web("environment:\n  A: 1\n  DAY: 2026-01-01"), "6: services.web.environment.DAY:", "quotes"],
-  [web("environment:\n  ID: 12345678901234567890"), "5: services.web.environment.ID:", "quotes"],
+  [web("environment:\n  ID: 0x12345678901234567890"), "5: services.web.environment.ID:", "quotes"],
   [web("environment:\n  - A: 1"), "5: services.web.environment[0]:", "single value"],
   [web("environment:\n  - A=${ABSENT:?set it}"), "5:", "ABSENT needs a value: set it"],
   [web("environment:\n  A: ${TAG"), "5: services.web.environment.A:", "not closed"],

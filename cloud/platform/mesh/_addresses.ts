@@ -7,10 +7,10 @@
 import { createHash } from "node:crypto";
 import { join } from "@std/path";
 import { makePrivateFolder } from "../../../_internal/disk/private_files.ts";
-import { replaceContents } from "../../../_internal/disk/replace_contents.ts";
 import { startOnFreePort } from "../../../_internal/net/free_port.ts";
 import type { ContainerNetwork, Route } from "../contract.ts";
 import { PLATFORM_LIMITS } from "../limits.ts";
+import { readSpared, writeSpared } from "../spared_file.ts";
 import type { Forwarding, Ports } from "./_ports.ts";
 
 const LOOPBACK = "127.0.0.1";
@@ -135,7 +135,7 @@ export class LoopbackAddresses implements Addresses {
     }
     makePrivateFolder(this.#folder);
     const text = JSON.stringify({ version: 1, ports: Object.fromEntries(this.#assigned) });
-    replaceContents(join(this.#folder, "ports.json"), text);
+    writeSpared(join(this.#folder, "ports.json"), text);
     this.#isSaved = true;
   }
 }
@@ -143,7 +143,7 @@ export class LoopbackAddresses implements Addresses {
 /** Without the file, most applications find their old ports again by their hashes. */
 function readPorts(path: string): Map<string, number> {
   try {
-    const { version, ports } = JSON.parse(Deno.readTextFileSync(path));
+    const { version, ports } = readSpared<{ version: number; ports: object }>(path, "")!;
     return new Map(version === 1 ? Object.entries(ports) : []);
   } catch {
     return new Map();

@@ -4,7 +4,7 @@ import { type Log, logEntry } from "../../../_internal/log.ts";
 import { systemClock, timeoutSignal } from "../../../_internal/time.ts";
 import { ExponentialHistogram, Metrics } from "../../../web/telemetry/mod.ts";
 import type { AppMetrics, StatusReport } from "../api.ts";
-import type { Peers, Usage } from "../contract.ts";
+import type { Member, Peers, Usage } from "../contract.ts";
 import { PlatformError } from "../platform_error.ts";
 import { type Reading, seriesOf, sumOf } from "./_series.ts";
 import type { MeasuredMesh } from "./mesh.ts";
@@ -18,6 +18,7 @@ export interface MetricsOptions {
   status(): StatusReport;
   /** Returns the application of a replica on this node. */
   appOf(id: string): string | undefined;
+  vanished?: Member["vanished"];
   log: Log;
 }
 
@@ -76,6 +77,8 @@ export function openMetrics(options: MetricsOptions): PlatformMetrics {
   /** The database takes memory that a node without applications should not. */
   function openHistory(): Promise<History> {
     return history ??= (async () => {
+      const vanished = options.vanished?.();
+      if (vanished) throw vanished;
       const { createHandler, recordMetrics, TimeSeries } = await import("../../../kv/tsdb/mod.ts");
       const db = await TimeSeries.open(join(folder, "metrics"), { ...RETENTION, log });
       const recorder = recordMetrics(db, registry, { intervalMs: INTERVAL_MS }),

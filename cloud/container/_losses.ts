@@ -1,0 +1,33 @@
+/** Files that a data folder has lost. The engine does not start without them, unless it is told to repair. */
+import { ContainerError } from "./container_error.ts";
+import { exists } from "./linux/sys.ts";
+
+/** While the data folder has this file, a start gives up what is lost. */
+export const REPAIR_FILE = "repair";
+/** Begins each line of `engine.log` that says what a repair has done. */
+export const REPAIRED = "Repaired: ";
+
+/** Throws, or returns if the caller is to apply the remedy: a phrase such as "forget the networks". */
+export type OnLoss = (problem: string, remedy: string) => void;
+
+export function lossHandler(folder: string): OnLoss {
+  const isRepair = exists(`${folder}/${REPAIR_FILE}`);
+  return (problem, remedy) => {
+    if (isRepair) return console.error(`${REPAIRED}${problem}, so it was necessary to ${remedy}`);
+    throw new ContainerError(
+      "failed",
+      `${problem}. Put it back, or run "groundwork container repair" on this folder, which will ${remedy}`,
+    );
+  };
+}
+
+/** Reads a JSON file that must be there. Returns nothing if it is lost and the remedy is due. */
+export function readNeeded<Value>(path: string, onLoss: OnLoss, remedy: string): Value | undefined {
+  if (!exists(path)) return void onLoss(`${path} is missing`, remedy);
+  const text = Deno.readTextFileSync(path);
+  try {
+    return JSON.parse(text);
+  } catch {
+    return void onLoss(`${path} is damaged`, remedy);
+  }
+}
