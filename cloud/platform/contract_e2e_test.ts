@@ -49,7 +49,7 @@ storeContract({
       {
         "damage after close": SLOW,
         "damage after kill": SLOW,
-        "refused write": SLOW,
+
         "bounded reads": SLOW,
       },
   },

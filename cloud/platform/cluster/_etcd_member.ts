@@ -1,6 +1,8 @@
 /** The etcd member inside a node: its start, its way into the cluster and out, and its users. */
 import { randomBytes } from "node:crypto";
 import * as fs from "node:fs";
+import { join } from "node:path";
+import { isDiskFull } from "../../../_internal/disk/disk_full.ts";
 import type { Log } from "../../../_internal/log.ts";
 import { authorityOf } from "../../../_internal/net/address.ts";
 import { deadline, sleep, systemClock } from "../../../_internal/time.ts";
@@ -32,6 +34,8 @@ interface Listed {
   isLearner: boolean;
 }
 
+const WAY_BACK = "Remove the node and join with an empty folder, or restore a backup; " +
+  "either way, copy volumes/ to the new folder";
 const CATCH_UP_MS = 60_000;
 const RETRY_FOR_MS = 10_000;
 const RETRY_MS = 100;
@@ -114,7 +118,7 @@ export async function resumeEtcd(home: EtcdHome): Promise<EtcdServer> {
   if (!fs.existsSync(`${folder}/etcd/member/wal`)) {
     throw new PlatformError(
       "failed",
-      `Cannot start ${file.name}: ${folder}/etcd is gone. Remove the node and join with an empty folder, or restore a backup`,
+      `Cannot start ${file.name}: ${folder}/etcd is gone. ${WAY_BACK}`,
     );
   }
   const [id, clusterId] = [BigInt(file.raft!.id), BigInt(file.raft!.clusterId)];
@@ -123,6 +127,11 @@ export async function resumeEtcd(home: EtcdHome): Promise<EtcdServer> {
     clusterId,
     members: new Map([[id, peerUrlOf(file)]]),
     join: true,
+  }).catch((cause) => {
+    // Which of etcd's files is damaged decides the class of the error, but not what a node's owner can do.
+    if (isDiskFull(cause) || !String(cause?.message).includes(join(folder, "etcd"))) throw cause;
+    const message = `Cannot start ${file.name}. ${WAY_BACK}. Its etcd says: ${cause.message}`;
+    throw new PlatformError("failed", message, { cause });
   });
 }
 
