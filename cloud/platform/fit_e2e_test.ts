@@ -31,7 +31,7 @@ Deno.test("A cluster updates under fake timers, adds no global, and lets its pro
     const { FakeTime } = await import("@std/testing/time");
     new FakeTime(0);
     const platform = await Platform.start({ nodes: 2 });
-    await platform.deploy([{ ...app, settleMs: 50 }]);
+    await platform.deploy([{ ...app, settleMs: 50, monitorMs: 50 }]);
     await platform.restart("web");
     const page = await (await fetch(await platform.urlOf("web"))).text();
     const [{ createdMs }] = await platform.releases("web");

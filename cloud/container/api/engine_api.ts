@@ -123,6 +123,10 @@ function addSystemRoutes(app: App, engine: Engine): void {
       Labels: [],
       ExperimentalBuild: false,
       RegistryConfig: { Mirrors: engine.settings["registry-mirrors"] ?? [] },
+      DefaultAddressPools: engine.settings["default-address-pools"]?.map(({ base, size }) => ({
+        Base: base,
+        Size: size,
+      })),
       Swarm: { LocalNodeState: "inactive" },
       Runtimes: { groundwork: {} },
       DefaultRuntime: "groundwork",

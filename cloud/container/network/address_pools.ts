@@ -1,7 +1,7 @@
 /** The subnets that networks get when they name none. */
+import { existsSync, readFileSync } from "node:fs";
 import { isIPv4 } from "node:net";
 import { ContainerError } from "../container_error.ts";
-import { readFile } from "../linux/sys.ts";
 import { parseAddress, parseSubnet, sizeOf, type Subnet } from "./addresses.ts";
 
 /** An entry of `default-address-pools` in `daemon.json`: a range, and the prefix length of the subnets in it. */
@@ -47,7 +47,9 @@ export function* subnetsOf(pools: readonly AddressPool[] | undefined): Generator
 
 /** Returns the machine's IPv4 name servers, each as a subnet of one address. */
 export function nameServers(): Subnet[] {
-  const text = RESOLVER_FILES.map((path) => readFile(path) ?? "").join("\n");
+  const text = RESOLVER_FILES.filter(existsSync).map((path) => readFileSync(path, "utf8")).join(
+    "\n",
+  );
   return [...text.matchAll(/^\s*nameserver\s+(\S+)/gm)].filter(([, address]) => isIPv4(address!))
     .map(([, address]) => ({ first: parseAddress(address!), prefix: 32 }));
 }

@@ -9,7 +9,7 @@ import { Timers } from "./timers.ts";
 import type { World } from "./_test_world.ts";
 
 const NEVER = Infinity;
-const LIFETIMES_MS: Record<string, number> = { "crashes when ready": 300, "crashes later": 4_500 };
+const LIFETIMES_MS: Record<string, number> = { "crashes when ready": 300, "crashes later": 5_000 };
 
 /** A replica's program. `KIND` in its variables says whether it works, crashes, or never listens. */
 interface Program {

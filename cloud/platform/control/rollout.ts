@@ -5,6 +5,8 @@ import { type App, drop, isLeaving, nameOf, put, type Release, type Replica } fr
 
 /** The default of Swarm's `update_config.monitor`. */
 const MONITOR_MS = 5_000;
+/** The time in which a crash at the very end of that reaches the controller. */
+const REPORT_MS = 500;
 
 function rollBack(pass: Pass, app: App, release: Release, replica: Replica, what: string): void {
   const { name, lastRelease } = app, { previous } = app.rollout!;
@@ -113,8 +115,10 @@ export function endRollout(
     replicas.some((replica) => replica.release !== release.number && state.isServing(replica))
   ) return "running";
   const { monitorMs = MONITOR_MS } = release;
-  const isRunning = replicas.some((replica) => state.isServing(replica));
-  if (isRunning && !timers.hasLasted(`updated ${app.name} ${release.number}`, monitorMs)) {
+  const isWatched = monitorMs > 0 && replicas.some((replica) => state.isServing(replica));
+  if (
+    isWatched && !timers.hasLasted(`updated ${app.name} ${release.number}`, monitorMs + REPORT_MS)
+  ) {
     return "watched";
   }
   pass.actions.push({

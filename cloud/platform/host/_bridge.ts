@@ -1,13 +1,15 @@
 /**
  * A node's place in the machine's container engine, which other nodes and `groundwork container` share. It is in
  * `containers.json`: `{ format: 1, name, apps }`. Its network has that random name, and its containers and images
- * begin with it. The engine picks the subnet: containers have the lower half, and the node has an address in the
+ * begin with it. The subnet is from the engine's pools: containers have the lower half, and the node has an address in the
  * upper half for each of `apps`, by position.
  */
 import { EngineClient } from "../../container/_engine_client.ts";
 import { ContainerError } from "../../container/container_error.ts";
+import { nameServers, subnetsOf } from "../../container/network/address_pools.ts";
 import {
   formatAddress,
+  overlap,
   parseSubnet,
   sizeOf,
   type Subnet,
@@ -18,7 +20,11 @@ import type { ContainerNetwork } from "../contract.ts";
 import { readSpared, writeSpared } from "../spared_file.ts";
 import { unlessMissing } from "./_images.ts";
 
-const MAX_APPS = 2_047, MAX_TRIES = 20;
+const MAX_APPS = 2_047;
+
+interface Info {
+  DefaultAddressPools?: { Base: string; Size: number }[];
+}
 
 export class Bridge implements ContainerNetwork {
   readonly #path: string;
@@ -80,19 +86,23 @@ export class Bridge implements ContainerNetwork {
     await client.call("DELETE", `/networks/${this.name}`).catch(() => {});
     const used = await this.#findNetwork(client);
     if (used) return used;
-    for (let tries = 1;; tries++) {
-      // The engine picks a subnet only for a network without a range.
-      await client.call("POST", "/networks/create", { json: { Name: this.name } });
-      const subnet = (await this.#findNetwork(client))!;
-      await client.call("DELETE", `/networks/${this.name}`);
+    // Not left to the engine, whose supervisor may still be that of an older version.
+    const { DefaultAddressPools } = await client.call<Info>("GET", "/info");
+    const pools = DefaultAddressPools?.map(({ Base, Size }) => ({ base: Base, size: Size }));
+    const reserved = nameServers();
+    // The first is for the engine's default network.
+    for (const subnet of subnetsOf(pools).drop(1)) {
+      if (reserved.some((server) => overlap(server, subnet))) continue;
       try {
         await this.#createNetwork(client, subnet);
         return subnet;
       } catch (error) {
-        const isTaken = error instanceof ContainerError && error.code === "in_use";
-        if (!isTaken || tries === MAX_TRIES) throw error;
+        if (!(error instanceof ContainerError && error.code === "in_use")) throw error;
       }
     }
+    throw new Error(
+      "Cannot find a free subnet for the node: set default-address-pools in the containers' daemon.json",
+    );
   }
 
   #add(client: EngineClient, address: string): Promise<void> {

@@ -88,6 +88,23 @@ Deno.test("A node that has given out all its addresses takes back that of a remo
   }
 });
 
+Deno.test("A node takes its subnet from the engine's pools, and leaves out the machine's name server", async () => {
+  const settings = `${SANDBOX}/data/daemon.json`, pools = [{ base: "10.77.0.0/16", size: 22 }];
+  Deno.writeTextFileSync(settings, JSON.stringify({ "default-address-pools": pools }));
+  Deno.writeTextFileSync("/run/resolv.conf", "nameserver 127.0.0.1\nnameserver 10.77.4.2\n");
+  const bridge = new Bridge(Deno.makeTempDirSync({ dir: SANDBOX }), "127.0.0.1");
+  try {
+    assertEquals([await bridge.addressFor("db", ["db"]), bridge.gateway], [
+      "10.77.10.0",
+      "10.77.8.1",
+    ]);
+  } finally {
+    await bridge.close(false);
+    Deno.removeSync(settings);
+    Deno.writeTextFileSync("/run/resolv.conf", "nameserver 127.0.0.1\n");
+  }
+});
+
 Deno.test("A built image goes to another node, with secrets, volumes and a memory limit", async () => {
   await using hosts = new TestHosts();
   const one = await hosts.open("one", "container"), two = await hosts.open("two", "container");

@@ -47,6 +47,7 @@ Deno.test(
       source: { kind: "folder", path },
       command: [Deno.execPath(), "run", "-A", "main.js"],
       health: { path: "/" },
+      monitorMs: 0,
       replicas: 3,
     }]);
     const { nodes } = await platform.status();
