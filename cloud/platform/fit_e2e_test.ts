@@ -49,7 +49,7 @@ Deno.test("A node lives on a small heap through requests, calls, releases and a 
     const { collectGarbage } = await import(${urlOf("../../_internal/memory.ts")});
     await using platform = await Platform.start();
     await using client = new HttpClient();
-    await platform.deploy([app]);
+    await platform.deploy([{ ...app, monitorMs: 0 }]);
     const flooding = "for (;;) try { require('fs').writeSync(1, 'line\\\\n'.repeat(999)) } catch {}";
     let serial = 0;
     async function ask() {
@@ -58,7 +58,7 @@ Deno.test("A node lives on a small heap through requests, calls, releases and a 
     }
     async function round() {
       const flood = { ...app, name: "flood-" + serial, command: ["node", "-e", flooding], worker: true, settleMs: 0 };
-      await platform.deploy([flood]);
+      await platform.deploy([{ ...flood, monitorMs: 0 }]);
       await Promise.all(Array.from({ length: 10 }, async () => {
         for (let left = 200; left > 0; left--) await ask();
       }));

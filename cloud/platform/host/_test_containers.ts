@@ -261,6 +261,8 @@ for (const driver of ["process", "container"] as const) {
       open: [true, true, true, true, true],
     });
     assertEquals(await reaches(stranger, addressOf("db")), false);
+    const balanced = "db.local\\r\\nX-Forwarded-For: 192.0.2.2";
+    assertEquals(await reaches("busybox", proxy.replace(outer, "127.0.0.1"), balanced), false);
     assertEquals(
       lines.some((line) => line.includes("listens on all addresses")),
       driver === "process",

@@ -177,10 +177,11 @@ export class Ingress {
     }
     this.#certificates?.setDomains([...byHost.keys()].filter((domain) => !domain.startsWith("*")));
     this.#internalHosts = new Set();
+    const isReachable = !isLoopback(this.#options.httpHostname);
     for (const [app, service] of services) {
       for (const host of [`${app}.local`, `${app}.localhost`]) {
         byHost.set(host, service);
-        if (!this.#isOpen(service.route)) this.#internalHosts.add(host);
+        if (isReachable && !this.#isOpen(service.route)) this.#internalHosts.add(host);
       }
     }
     this.#services = services;

@@ -28,16 +28,6 @@ function idleOf(rig: Rig, id: string): { isIdle: boolean; done: Promise<unknown>
   return state;
 }
 
-Deno.test("A load balancer on the node does not open an unpublished application to its clients", async () => {
-  await using rig = await Rig.start(1);
-  const endpoints = [rig.httpReplica("node-1", () => new Response("secret"))];
-  rig.update([routeOf("db", endpoints), routeOf("open", endpoints, { isPublic: true })]);
-  const forwarded = { headers: { "x-forwarded-for": "192.0.2.7" } };
-  assertEquals(await rig.text("db.local"), "200 secret");
-  assertEquals(await rig.text("db.local", forwarded), "404 No application is at db.local\n");
-  assertEquals(await rig.text("open.local", forwarded), "200 secret");
-});
-
 Deno.test("the mesh finds an application by any of its hosts", async () => {
   await using rig = await Rig.start(1);
   rig.update([
