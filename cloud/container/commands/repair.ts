@@ -4,7 +4,7 @@ import { REPAIR_FILE, REPAIRED } from "../_losses.ts";
 import { ContainerError } from "../container_error.ts";
 import { exists, readFile } from "../linux/sys.ts";
 
-/** Returns a sentence for each thing that was given up. */
+/** Returns what it has done, in sentences. */
 export async function repair(given: string | undefined): Promise<string[]> {
   const data = dataFolder(given), marker = `${data}/${REPAIR_FILE}`;
   if (!exists(`${data}/scaffold`)) {
@@ -13,7 +13,11 @@ export async function repair(given: string | undefined): Promise<string[]> {
   await using running = await EngineClient.connect(data, { ifRunning: true }).catch(() =>
     undefined
   );
-  if (running) return [];
+  if (running) {
+    return [
+      "Nothing was repaired: the engine is running, and looks for lost files only when it starts.",
+    ];
+  }
   Deno.writeTextFileSync(marker, "");
   try {
     await using _client = await EngineClient.connect(data);
