@@ -16,7 +16,7 @@ import type { PlatformApi } from "./api.ts";
 import { diskProblem } from "./cluster/_folder.ts";
 import type { ClusterMember } from "./cluster/member.ts";
 import type { Host, Peers, Route } from "./contract.ts";
-import { Agent } from "./control/agent.ts";
+import { adoptVolumes, Agent } from "./control/agent.ts";
 import {
   beatIntervalMs,
   DEFAULT_NODE_TIMEOUT_MS,
@@ -71,12 +71,12 @@ export class PlatformNode {
   #closed: Promise<void> | undefined;
 
   private constructor(member: ClusterMember, log: Log) {
-    const { etcd, prefix, name } = member, { signal } = this.#closing;
+    const { etcd, name } = member, { signal } = this.#closing;
     this.#member = member;
     this.#settings = checkNodeSettings(member.settings);
     this.#log = log;
     this.finished = this.#end.promise;
-    this.#store = new Store(etcd, prefix, name, signal);
+    this.#store = new Store(member, signal);
     this.#liveness = new Liveness(name);
     this.#registry = new Registry(etcd, name, signal);
     this.#peers = {
@@ -136,6 +136,8 @@ export class PlatformNode {
       driver,
       host: member.host,
       peers,
+      hasTls: acme !== undefined,
+      vanished: () => member.vanished(),
       variables: () =>
         this.#routed.promise.then(async () => ({
           ...await this.#discovery?.variables(),
@@ -166,6 +168,7 @@ export class PlatformNode {
       mesh,
       usage: () => host.usage(),
       status: () => statusReport(store.state, false),
+      vanished: () => member.vanished(),
       appOf: (id) => store.state.replicas.get(id)?.app,
       log,
     });
@@ -282,7 +285,8 @@ export class PlatformNode {
         kind: old ? "started" : "joined",
         message: old ? "Started again" : "Joined the cluster",
       };
-      return [{ changes: [put("nodes", name, node), put("cluster", "", cluster(state))], event }];
+      const changes = [put("nodes", name, node), put("cluster", "", cluster(state))];
+      return batch([{ changes, event }, ...adoptVolumes(state, name, this.#host!)]);
     });
     // From now on the cluster's value counts, which another node may change.
     if (nodeTimeoutMs !== undefined) member.remember({ nodeTimeoutMs: null });

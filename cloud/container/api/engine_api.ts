@@ -11,6 +11,7 @@ import {
   messageOf,
   unsupported,
 } from "../container_error.ts";
+import { checkLabels } from "../engine/config.ts";
 import type { Engine } from "../engine/engine.ts";
 import {
   type EngineEvent,
@@ -122,6 +123,10 @@ function addSystemRoutes(app: App, engine: Engine): void {
       Labels: [],
       ExperimentalBuild: false,
       RegistryConfig: { Mirrors: engine.settings["registry-mirrors"] ?? [] },
+      DefaultAddressPools: engine.settings["default-address-pools"]?.map(({ base, size }) => ({
+        Base: base,
+        Size: size,
+      })),
       Swarm: { LocalNodeState: "inactive" },
       Runtimes: { groundwork: {} },
       DefaultRuntime: "groundwork",
@@ -207,7 +212,9 @@ function addNetworkRoutes(app: App, engine: Engine): void {
   };
   app.get("/networks", (c) => json(find(queryOf(c).filters).map(describe)));
   app.post("/networks/create", async (c) => {
-    const { Id, Name } = networks.create(await bodyOf(c));
+    const request = await bodyOf<Partial<Network>>(c);
+    checkLabels(request.Labels);
+    const { Id, Name } = networks.create(request);
     events.emit("network", "create", Id, { name: Name });
     return json({ Id, Warning: "" }, 201);
   });

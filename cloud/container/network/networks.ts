@@ -4,11 +4,13 @@
  */
 import { replaceContents } from "../../../_internal/disk/replace_contents.ts";
 import { systemClock } from "../../../_internal/time.ts";
+import { type OnLoss, readNeeded } from "../_losses.ts";
 import { ContainerError, unsupported } from "../container_error.ts";
 import { randomId } from "../images/image_store.ts";
 import { createNetworkNamespace } from "../linux/call_chain.ts";
 import { exists, type Fd, open, readFile, writeControl } from "../linux/sys.ts";
 import { refuseOthers } from "../runtime/spec.ts";
+import { type AddressPool, nameServers, subnetsOf } from "./address_pools.ts";
 import {
   addressBytes,
   contains,
@@ -67,21 +69,34 @@ export class Networks {
   /** The namespace of the bridges, unless it is the host's. */
   readonly #hubPath: string | undefined;
   readonly #path: string;
-  readonly #networks: Network[];
+  #networks: readonly Network[];
   readonly #endpointsOf: (network: Network) => Endpoint[];
+  readonly #pools: () => readonly AddressPool[] | undefined;
   readonly #raised = new Set<string>();
   #hub: Fd | undefined;
 
-  constructor(folder: string, isRootless: boolean, endpointsOf: (network: Network) => Endpoint[]) {
+  constructor(
+    folder: string,
+    isRootless: boolean,
+    endpointsOf: (network: Network) => Endpoint[],
+    pools: () => readonly AddressPool[] | undefined,
+    onLoss: OnLoss,
+  ) {
+    this.#pools = pools;
     this.#path = `${folder}/networks.json`;
     this.#hubPath = isRootless ? `${folder}/network.ns` : undefined;
     this.#endpointsOf = endpointsOf;
-    this.#networks = exists(this.#path)
-      ? JSON.parse(Deno.readTextFileSync(this.#path)).networks
-      : [];
+    // The folder of images is made after this file.
+    const stored = exists(this.#path) || exists(`${folder}/images`)
+      ? readNeeded<{ networks: Network[] }>(
+        this.#path,
+        onLoss,
+        "forget the networks that you have created",
+      )
+      : undefined;
+    this.#networks = stored?.networks ?? [];
     if (this.#networks.length > 0) return;
-    this.#networks.push(...Object.entries(BUILT_IN).map(([Name, Driver]) => blank(Name, Driver)));
-    this.#save();
+    this.#save(Object.entries(BUILT_IN).map(([Name, Driver]) => blank(Name, Driver)));
   }
 
   /** The namespace from which containers can be reached. */
@@ -95,8 +110,9 @@ export class Networks {
     return this.#hub = open(this.#hubPath);
   }
 
-  #save(): void {
-    replaceContents(this.#path, JSON.stringify({ format: 1, networks: this.#networks }));
+  #save(networks = this.#networks): void {
+    replaceContents(this.#path, JSON.stringify({ format: 1, networks }));
+    this.#networks = networks;
   }
 
   list(): readonly Network[] {
@@ -123,22 +139,39 @@ export class Networks {
     return [...links.routes(), ...ours.map(({ Subnet }) => parseSubnet(Subnet))];
   }
 
-  /** 10.0.0.0/24 is kept for the default network. */
   #freePool(network: Network): Pool {
-    const taken = this.#takenSubnets(network);
-    for (let index = network.Name === "bridge" ? 0 : 1; index < 65_536; index++) {
-      const subnet = { first: parseAddress("10.0.0.0") + index * 256, prefix: 24 };
-      if (!taken.some((other) => overlap(other, subnet))) {
-        return {
-          Subnet: `${formatAddress(subnet.first)}/24`,
-          Gateway: formatAddress(subnet.first + 1),
-        };
-      }
-    }
-    throw new ContainerError(
-      "in_use",
-      "Cannot find a subnet of 10.0.0.0/8 that no route uses: create a network with --subnet",
+    const taken = [...this.#takenSubnets(network), ...nameServers()];
+    const free = subnetsOf(this.#pools()).filter((subnet) =>
+      !taken.some((other) => overlap(other, subnet))
     );
+    const [first, second] = free.take(2);
+    // The first is kept for the default network, which gets its subnet with its first container.
+    const isKept = network.Name !== "bridge" && this.get("bridge").IPAM.Config.length === 0;
+    const subnet = isKept && second || first;
+    if (subnet === undefined) {
+      throw new ContainerError(
+        "in_use",
+        "Cannot find a subnet that no route, name server or network uses: set default-address-pools in daemon.json",
+      );
+    }
+    return {
+      Subnet: `${formatAddress(subnet.first)}/${subnet.prefix}`,
+      Gateway: formatAddress(subnet.first + 1),
+    };
+  }
+
+  /** Whether a bridge that is down can come up with the subnet that it had. */
+  #mayKeep(network: Network, subnet: Subnet): boolean {
+    const isHit = (others: Subnet[]) => others.some((other) => overlap(other, subnet));
+    if (isHit(this.#takenSubnets(network))) return false;
+    // Somebody may have chosen the subnet of another network for a name server in a container.
+    if (!this.isBuiltIn(network)) return true;
+    const pools = this.#pools();
+    const isInPool = !pools?.length ||
+      subnetsOf(pools).some(({ first, prefix }) =>
+        first === subnet.first && prefix === subnet.prefix
+      );
+    return isInPool && !isHit(nameServers());
   }
 
   create(request: Partial<Network> & { EnableIPv6?: boolean; Scope?: string }): Network {
@@ -188,8 +221,7 @@ export class Networks {
       );
     }
     network.IPAM.Config = [pool];
-    this.#networks.push(network);
-    this.#save();
+    this.#save([...this.#networks, network]);
     return network;
   }
 
@@ -204,8 +236,7 @@ export class Networks {
       throw new ContainerError("denied", `The network ${network.Name} has active endpoints`);
     }
     this.#lower(network);
-    this.#networks.splice(this.#networks.indexOf(network), 1);
-    this.#save();
+    this.#save(this.#networks.filter((other) => other !== network));
   }
 
   #lower(network: Network): void {
@@ -232,8 +263,7 @@ export class Networks {
     if (index !== undefined && this.#raised.has(network.Id)) return index;
     if (index === undefined) {
       const [old] = network.IPAM.Config;
-      const isTaken = !old ||
-        this.#takenSubnets(network).some((other) => overlap(other, parseSubnet(old.Subnet)));
+      const isTaken = !old || !this.#mayKeep(network, parseSubnet(old.Subnet));
       if (isTaken && !this.isBuiltIn(network)) {
         throw new ContainerError(
           "in_use",

@@ -4,13 +4,13 @@
  */
 import { backoffMs } from "../../../_internal/backoff.ts";
 import { makePrivateFolder } from "../../../_internal/disk/private_files.ts";
-import { replaceContents } from "../../../_internal/disk/replace_contents.ts";
 import { onAbort } from "../../../_internal/sync/wait_list.ts";
 import { deadline, sleep, systemClock } from "../../../_internal/time.ts";
 import type { Assignment, ReplicaStatus, Usage } from "../contract.ts";
+import { writeSpared } from "../spared_file.ts";
 import type { Exit, Run, Runner } from "./_driver.ts";
 import { messageOf } from "./_files.ts";
-import { checkHealth } from "./_health.ts";
+import { checkHealth, originOf } from "./_health.ts";
 import type { Logs } from "./_logs.ts";
 
 export interface ReplicaRecord extends Omit<Assignment, "secrets"> {
@@ -30,8 +30,12 @@ export interface ReplicaRecord extends Omit<Assignment, "secrets"> {
 export interface Surroundings {
   runner: Runner;
   logs: Logs;
+  /** Whether the proxy serves domains over HTTPS. */
+  hasTls: boolean;
   /** Fetches the artifact, and waits until no other replica runs on one of the volumes. */
   prepare(replica: Replica, signal: AbortSignal): Promise<Record<string, string>>;
+  /** Throws if the node's folder has vanished. */
+  checkFolder(): void;
   onChange(): void;
   warn(message: string): void;
 }
@@ -75,6 +79,8 @@ export class Replica {
   async begin(): Promise<void> {
     const { handle } = this.record;
     this.holdsVolumes = handle !== undefined;
+    // This makes the record or its copy whole again.
+    if (handle) this.#saveOrWarn();
     this.#run = handle && await this.#host.runner.adopt(handle, this.#folder);
     this.finished = this.#live().catch((error) => {
       this.#host.warn(`Cannot run ${this.record.name}: ${messageOf(error)}`);
@@ -102,12 +108,13 @@ export class Replica {
   }
 
   #save(): void {
-    replaceContents(`${this.#folder}/replica.json`, JSON.stringify(this.record));
+    writeSpared(`${this.#folder}/replica.json`, JSON.stringify(this.record));
   }
 
   /** A full disk must not keep a replica from ending. */
   #saveOrWarn(): void {
     try {
+      this.#host.checkFolder();
       makePrivateFolder(this.#folder);
       this.#save();
     } catch (error) {
@@ -222,9 +229,10 @@ export class Replica {
     const health = isJob ? {} : { ...inherited, ...own };
     const { intervalMs = INTERVAL_MS, retries = RETRIES, startPeriodMs = timeoutMs } = health;
     const hasCheck = run.listeners.length > 0 || health.command !== undefined;
-    const startedMs = systemClock.monotonic();
+    const startedMs = systemClock.monotonic(), origin = originOf(settings, this.#host.hasTls);
     for (let wasReady = false, failed = 0; !signal.aborted;) {
-      const problem = hasCheck ? await checkHealth(run, health, signal) : undefined;
+      const problem = hasCheck ? await checkHealth(run, health, origin, signal) : undefined;
+      if (!wasReady && problem === undefined) await run.review?.();
       if (signal.aborted) break;
       const ageMs = systemClock.monotonic() - startedMs;
       wasReady ||= problem === undefined;

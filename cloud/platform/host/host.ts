@@ -12,16 +12,18 @@ import type {
   Driver,
   Host,
   LogQuery,
+  Member,
   Peers,
   ReplicaLine,
   ReplicaStatus,
   Usage,
 } from "../contract.ts";
 import { PlatformError } from "../platform_error.ts";
+import { readSpared } from "../spared_file.ts";
 import type { Artifact, Source } from "../spec.ts";
 import { Artifacts } from "./_artifacts.ts";
 import type { Runner } from "./_driver.ts";
-import { checkName, messageOf, namesIn, removeTree, sizeOfTree, textOf } from "./_files.ts";
+import { checkName, messageOf, namesIn, removeTree, sizeOfTree, statOf } from "./_files.ts";
 import { Logs } from "./_logs.ts";
 import { mergeLogs } from "./_merge_logs.ts";
 import { ProcessDriver } from "./_process_driver.ts";
@@ -36,8 +38,11 @@ export interface HostOptions {
   /** The node's address. */
   host: string;
   peers: Peers;
+  /** Whether the proxy serves domains over HTTPS, which health checks then claim too. */
+  hasTls?: boolean;
   /** Variables for every replica, asked for at each start. The release's own take precedence. */
   variables: () => Promise<Record<string, string>>;
+  vanished?: Member["vanished"];
   /** Called when `statuses` has changed. */
   onChange: () => void;
   log: Log;
@@ -69,16 +74,22 @@ class NodeHost implements Host {
       options.peers,
       this.#closed.signal,
     );
-    this.#logs = new Logs(`${this.#folder}/logs`, options.log, this.#warn);
+    this.#logs = new Logs(`${this.#folder}/logs`, options.log, this.#warn, this.#checkFolder);
   }
 
   readonly #warn = (message: string): void => this.#options.log(logEntry("warn", message, {}));
 
+  /** Precedes whatever would make the folder anew, where another node may have begun. */
+  readonly #checkFolder = (): void => {
+    const vanished = this.#options.vanished?.();
+    if (vanished) throw vanished;
+  };
+
   async open(): Promise<void> {
     const { driver, host } = this.#options;
     const found = namesIn(`${this.#folder}/replicas`).map((id) => {
-      const text = textOf(`${this.#folderOf(id)}/replica.json`);
-      const record: ReplicaRecord | undefined = text ? JSON.parse(text) : undefined;
+      const advice = "End that replica's program if it still runs, and delete the file's folder";
+      const record = readSpared<ReplicaRecord>(`${this.#folderOf(id)}/replica.json`, advice);
       if (!record || record.format === 1) return { id, record };
       throw new PlatformError(
         "unsupported",
@@ -105,8 +116,10 @@ class NodeHost implements Host {
     const surroundings: Surroundings = {
       runner: this.#runner,
       logs: this.#logs,
+      hasTls: this.#options.hasTls ?? false,
       prepare: (replica, signal) => this.#prepare(replica, signal),
       onChange: () => this.#closing || this.#options.onChange(),
+      checkFolder: this.#checkFolder,
       warn: this.#warn,
     };
     const replica = new Replica(this.#folderOf(checkName(record.id)), record, surroundings);
@@ -122,13 +135,27 @@ class NodeHost implements Host {
 
   async #prepare(replica: Replica, signal: AbortSignal): Promise<Record<string, string>> {
     const { artifact, settings } = replica.record;
+    this.#checkFolder();
     await this.#artifacts.ensure(artifact.digest);
     while (!signal.aborted && settings.volumes.some(({ name }) => this.#userOf(name))) {
       await sleep(VOLUME_POLL_MS, { signal });
     }
     signal.throwIfAborted();
+    this.#requireVolumes(replica.record);
     replica.holdsVolumes = true;
     return await this.#options.variables();
+  }
+
+  /** A driver makes the volumes that are missing, which must not hide that one was lost. */
+  #requireVolumes({ app, settings, madeVolumes = [], runs }: ReplicaRecord): void {
+    for (const { name } of settings.volumes) {
+      const hasData = runs > 0 || madeVolumes.includes(name);
+      if (!hasData || this.hasVolume(name)) continue;
+      throw new Error(
+        `the volume ${name} is missing from ${this.#folder}/volumes. Put it back, or give up its data: ` +
+          `scale ${app} to 0 and run "volume remove ${name}"`,
+      );
+    }
   }
 
   #serve(): void {
@@ -291,6 +318,10 @@ class NodeHost implements Host {
   profile(node: string, id: string, durationMs: number, signal: AbortSignal): Promise<Uint8Array> {
     const body = JSON.stringify({ durationMs });
     return this.#call(node, `/profile/${checkName(id)}`, { method: "POST", body, signal });
+  }
+
+  hasVolume(name: string): boolean {
+    return statOf(`${this.#folder}/volumes/${checkName(name)}`)?.isDirectory === true;
   }
 
   async removeVolume(node: string, name: string): Promise<void> {
