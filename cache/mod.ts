@@ -37,3 +37,4 @@ export * from "./sieve.ts";
 export * from "./singleflight.ts";
 export * from "./tiered_cache.ts";
 export * from "./tiny_lfu.ts";
+export { redisStore, type RedisStoreClient, type RedisStoreOptions } from "./redis_store.ts";

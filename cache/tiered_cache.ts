@@ -1,5 +1,6 @@
 import { checkOptions, numeric } from "../_internal/options.ts";
 import type { Cache, Loader, LoadOptions, SetOptions } from "./cache.ts";
+import { redisStore, type RedisStoreClient } from "./redis_store.ts";
 import { Singleflight } from "./singleflight.ts";
 import { ENTRY_RULES } from "./_options.ts";
 
@@ -7,8 +8,10 @@ const RULES = { ...ENTRY_RULES, ttlMs: numeric("nonNegative") };
 
 /** The second tier of a {@linkcode TieredCache}: Redis, a database, a `Map`. Methods may return promises. */
 export interface CacheStore<K, V> {
-  /** Returns the value, or `undefined` where there is none. */
+  /** Returns the value, or `undefined` where there is none. `null` also means none, unless `has()` says otherwise. */
   get(key: K): V | undefined | Promise<V | undefined>;
+  /** Tells whether there is a value. Only a store that can hold `null` needs it. */
+  has?(key: K): boolean | Promise<boolean>;
   /** Stores a value; `ttlMs` is the lifetime that the caller gave, if any. */
   set(key: K, value: V, ttlMs?: number): unknown;
   /** Removes a value. */
@@ -36,10 +39,11 @@ export class TieredCache<K, V> {
   /** Tells a load that its key was written meanwhile. */
   readonly #flights = new Singleflight<K, V>();
 
-  /** Puts a cache in front of a store. */
-  constructor(local: Cache<K, V>, store: CacheStore<K, V>) {
+  /** Puts a cache in front of a store. A Redis client stands for its `redisStore()`. */
+  constructor(local: Cache<K, V>, store: CacheStore<K, V> | RedisStoreClient) {
     this.#local = local;
-    this.#store = store;
+    const isClient = !("delete" in store) && "command" in store;
+    this.#store = isClient ? redisStore(store) as CacheStore<K, V> : store as CacheStore<K, V>;
   }
 
   /** Returns the value from the first tier that has it, or loads it into both. `ttlMs` is for the store. */
@@ -48,7 +52,7 @@ export class TieredCache<K, V> {
     const load: Loader<K, V> = (_, signal, previous) =>
       this.#flights.run(key, async (flight) => {
         const stored = await this.#store.get(key);
-        if (stored !== undefined) return stored;
+        if (stored === null ? await this.#holdsNull(key) : stored !== undefined) return stored as V;
         const value = await loader(key, signal, previous);
         if (!flight.forgotten) await this.#store.set(key, value, ttlMs);
         return value;
@@ -65,6 +69,11 @@ export class TieredCache<K, V> {
   /** Removes a value from both tiers. */
   delete(key: K): Promise<void> {
     return this.#write(key, () => this.#store.delete(key));
+  }
+
+  /** Most clients return `null` for a missing key, so it is a value only where the store says so. */
+  async #holdsNull(key: K): Promise<boolean> {
+    return await this.#store.has?.(key) === true;
   }
 
   /** Loads that began before the write ended store nothing afterwards. */

@@ -1,5 +1,7 @@
 import { assertEquals } from "@std/assert";
-import { LruCache, TieredCache } from "./mod.ts";
+import { LruCache, redisStore, TieredCache } from "./mod.ts";
+import { RedisServer } from "./redis/mod.ts";
+import { RedisClient } from "./redis_client/mod.ts";
 
 const over = (store: Map<string, number>) =>
   new TieredCache(new LruCache<string, number>({ maxEntries: 9 }), store);
@@ -17,4 +19,29 @@ Deno.test("`TieredCache.set()` during a load is not undone by it", async () => {
   const cache = over(store);
   await cache.getOrLoad("a", () => cache.set("a", 2).then(() => 1));
   assertEquals([store.get("a"), await cache.getOrLoad("a", () => 3)], [2, 2]);
+});
+
+Deno.test("`TieredCache` works with Redis, and takes `null` from a store for a miss", async () => {
+  await using server = await RedisServer.start({ port: 0 });
+  await using redis = await RedisClient.connect(server.url);
+  const cacheOn = (store) => new TieredCache(new LruCache({ maxEntries: 9 }), store);
+  const adapter = {
+    get: (key) => redis.get(key),
+    set: (key, value) => redis.set(key, value),
+    delete: (key) => redis.del(key),
+  };
+  for (const store of [adapter, redis, redisStore(redis)]) {
+    await redis.del("k");
+    assertEquals(await cacheOn(store).getOrLoad("k", () => "loaded"), "loaded");
+    assertEquals(await cacheOn(store).getOrLoad("k", () => "again"), "loaded");
+    await cacheOn(store).set("k", "new", { ttlMs: 60_000 });
+    assertEquals(await redis.pttl("k") > 0, store !== adapter);
+    await cacheOn(store).delete("k");
+    assertEquals(await redis.get("k"), null);
+  }
+  // These can tell a stored `null` from none.
+  for (const store of [new Map(), redisStore(redis)]) {
+    await cacheOn(store).getOrLoad("nobody", () => null);
+    assertEquals(await cacheOn(store).getOrLoad("nobody", () => "again"), null);
+  }
 });

@@ -1,4 +1,5 @@
 /** Watches running services: starts again what has died, and notices what refuses work. */
+import { statfsSync } from "node:fs";
 import { backoffMs } from "../_internal/backoff.ts";
 import { deadline, systemClock, type Timer } from "../_internal/time.ts";
 import type { HealthReport, Service } from "./service.ts";
@@ -223,4 +224,17 @@ export class Supervisor {
 
 function messageOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
+}
+
+/** Less room than this is none: databases write more at a time. */
+const LEAST_FREE_BYTES = 8 * 2 ** 20;
+
+/** Whether a folder's disk has no room left; false where the system does not tell. */
+export function hasNoRoom(path: string): boolean {
+  try {
+    const { bavail, bsize } = statfsSync(path);
+    return bavail * bsize < LEAST_FREE_BYTES;
+  } catch {
+    return false;
+  }
 }

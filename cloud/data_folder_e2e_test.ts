@@ -92,6 +92,7 @@ Deno.test("`backup` only reads, names what it leaves out, and holds no password"
     await redis.command("CONFIG", "SET", "maxmemory-policy", "allkeys-lru");
     await redis.command("CONFIG", "REWRITE");
   }
+  assert(!fs.readFileSync(join(data, "redis", "redis.conf"), "utf8").includes(PASSWORD));
   fs.mkdirSync(join(data, "platform"));
   fs.writeFileSync(join(data, "notes.txt"), "");
   await backUp();

@@ -91,6 +91,7 @@ class RedisService extends ManagedService {
           aof: join(dir, APPEND_FILE),
           config,
           configFile,
+          rewriteExcludes: ["requirepass"],
           log: ({ level, timeMs, message }) => {
             if (level === "warning") this.#isSuspect = true;
             if (level !== "notice" && level !== "warning") return;

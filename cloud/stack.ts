@@ -14,9 +14,8 @@ import { formatLogEntry, type Log, type LogEntry } from "./log.ts";
 import { defaultMemoryBytes, shareMemory } from "./_memory.ts";
 import { RequestMetrics } from "./metrics.ts";
 import { PortMemory } from "./ports.ts";
-import { isDiskFull } from "./_process.ts";
 import type { HealthReport, Service, ServiceContext } from "./service.ts";
-import { Supervisor } from "./_supervisor.ts";
+import { hasNoRoom, Supervisor } from "./_supervisor.ts";
 
 /** Options of a {@linkcode Stack}. */
 export interface StackOptions {
@@ -202,7 +201,7 @@ export class Stack implements AsyncDisposable {
         this.#write({ level, service, message });
         this.#tellOperator(`${service}: ${message}`);
       },
-      isDiskFull: () => isDiskFull(dataDir),
+      isDiskFull: () => hasNoRoom(dataDir),
     });
   }
 

@@ -309,6 +309,15 @@ const ALIASES: Record<string, string> = {
   "zset-max-ziplist-value": "zset-max-listpack-value",
 };
 
+/** Returns the current name of a parameter that is written in any case, or by an older name. */
+export function canonicalName(word: string): string {
+  const name = word.toLowerCase().replace(/^slave(?=-|of$)/, "replica").replace(
+    "-slave",
+    "-replica",
+  );
+  return Object.hasOwn(ALIASES, name) ? ALIASES[name]! : name;
+}
+
 /** Limits of output of a class of clients. */
 export interface OutputLimit {
   /** Bytes at which the connection is closed. */
@@ -606,9 +615,7 @@ export class Config {
       if (args === null || args.length === 0) {
         throw new ConfigError(`Line ${at + 1}: quotes do not balance`);
       }
-      // Names from before version 5.
-      const name = args[0]!.toLowerCase().replace(/^slave(?=-|of$)/, "replica")
-        .replace("-slave", "-replica");
+      const name = canonicalName(args[0]!);
       if (name === "user") return void this.users.push({ line: at + 1, words: args });
       if (!this.has(name)) {
         const reason = UNSUPPORTED[name];

@@ -27,6 +27,7 @@ const RULES: OptionRules<RedisServerOptions> = {
   config: "string",
   parameters: RECORD,
   configFile: "string",
+  rewriteExcludes: "strings",
   onLoading: "function",
   log: "log",
   signal: "signal",

@@ -48,6 +48,8 @@ export interface RedisServerOptions {
   parameters?: Record<string, string>;
   /** Path of the file that CONFIG REWRITE writes. */
   configFile?: string;
+  /** Parameters that CONFIG REWRITE leaves as the file has them, such as a `requirepass` that is kept elsewhere. */
+  rewriteExcludes?: readonly string[];
   /** Called with the number of commands before the append-only file is replayed. */
   onLoading?: (commands: number) => void;
   /** Takes the entries of the log. By default warnings go to `console.warn`, and the rest nowhere. */

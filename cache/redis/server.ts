@@ -201,7 +201,7 @@ export class RedisServer implements AsyncDisposable {
     engine: Engine,
     listeners: Listeners,
     persistence: Persistence,
-    { configFile, signal, tls }: RedisServerOptions,
+    { configFile, rewriteExcludes = [], signal, tls }: RedisServerOptions,
   ) {
     this.#engine = engine;
     this.#listeners = listeners;
@@ -209,7 +209,7 @@ export class RedisServer implements AsyncDisposable {
     this.#signal = signal;
     this.#persistence = persistence;
     this.#background = new Background(engine, persistence);
-    engine.host = this.#host(configFile ? absolutePath(configFile) : "");
+    engine.host = this.#host(configFile ? absolutePath(configFile) : "", rewriteExcludes);
     this.#background.start();
     engine.replication.start();
     engine.cluster?.start();
@@ -222,7 +222,7 @@ export class RedisServer implements AsyncDisposable {
   /** A failure to save is logged, and the server ends all the same. */
   readonly #onAbort = (): void => void this[Symbol.asyncDispose]().catch(() => {});
 
-  #host(configFile: string): EngineHost {
+  #host(configFile: string, rewriteExcludes: readonly string[]): EngineHost {
     const engine = this.#engine;
     const persistence = this.#persistence;
     return {
@@ -235,7 +235,7 @@ export class RedisServer implements AsyncDisposable {
       loadAof: () => persistence.reloadAof(),
       checkConfig: (name, value) => this.#checkConfig(name, value),
       configChanged: (name) => this.#configChanged(name),
-      rewriteConfig: () => persistence.rewriteConfig(configFile),
+      rewriteConfig: () => persistence.rewriteConfig(configFile, rewriteExcludes),
       info: () =>
         infoSections(engine, { port: this.port, configFile, persistence: persistence.info() }),
       digest: (keys, db) => persistence.digest(keys, db),

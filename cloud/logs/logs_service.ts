@@ -143,8 +143,9 @@ class LogsService extends ManagedService {
   }
 
   check(): Promise<void> {
-    const isFull = this.#running?.store.stats().isFull;
-    return isFull ? Promise.reject(new Error("the disk is full")) : Promise.resolve();
+    const { isFull, failure } = this.#running?.store.stats() ?? {};
+    const problem = failure ?? (isFull ? "the disk is full" : undefined);
+    return problem === undefined ? Promise.resolve() : Promise.reject(new Error(problem));
   }
 
   stats(): Record<string, number> {

@@ -161,6 +161,7 @@ class PrometheusService extends ManagedService {
   /** A full disk passes. After a failed sync the database must be opened again, which the stack does. */
   async check(): Promise<void> {
     const running = this.#running;
+    const failure = running?.db.stats().failure;
     try {
       await running?.db.flush();
     } catch (error) {
@@ -169,6 +170,7 @@ class PrometheusService extends ManagedService {
       this.ended();
       throw error;
     }
+    if (failure !== undefined) throw new Error(failure);
   }
 
   stats(): Record<string, number> {

@@ -104,6 +104,12 @@ class SearchService extends ManagedService {
     return this.#running;
   }
 
+  async check(): Promise<void> {
+    const response = await this.#open.handler(new Request("http://localhost/_cluster/health"));
+    const { status } = await response.json();
+    if (status === "red") throw new Error("an index is damaged or its folder is gone; see the log");
+  }
+
   stats(): Record<string, number> {
     if (this.#running === undefined) return {};
     const { indexes, searches, documentsWritten } = this.#running.handler.stats();

@@ -14,7 +14,9 @@ import { digestOf, digestOfKey } from "../data/digest.ts";
 import { exists, type Files, reasonOf, SYSTEM_FILES } from "./files.ts";
 import { type ImageHost, type ImageTarget, ImageWriter } from "./image.ts";
 import { fileSpool, memorySpool, type Spool } from "./spool.ts";
+import { rewriteConfig } from "../_config_rewrite.ts";
 import { quote } from "../_quote.ts";
+import { decodeText } from "../../../_internal/text_file.ts";
 import { type RdbSink, readRdb, readRdbInParts } from "../rdb/file.ts";
 import { turn } from "../../../_internal/event_loop.ts";
 import { CommandError } from "../data/values.ts";
@@ -464,18 +466,15 @@ export class Persistence {
   }
 
   /** CONFIG REWRITE. @throws the reply. */
-  rewriteConfig(path: string): void {
+  rewriteConfig(path: string, excluded: readonly string[]): void {
     if (path === "") throw new CommandError("ERR The server is running without a config file");
-    const lines = this.engine.config.entries()
-      .filter(([name, value]) => (value !== "" || name === "save") && !/slave|^primary/.test(name))
-      .map(([name, value]) =>
-        (name === "save" && value !== "") || name === "client-output-buffer-limit" ||
-          name === "replicaof"
-          ? `${name} ${value}`
-          : `${name} ${quote(value)}`
-      );
+    const { engine } = this;
     try {
-      this.files.replaceContents(path, [...lines, ...userLines(this.engine), ""].join("\n"));
+      const old = exists(path) ? decodeText(Deno.readFileSync(path), path).text : "";
+      this.files.replaceContents(
+        path,
+        rewriteConfig(old, engine.config, userLines(engine), excluded),
+      );
     } catch (error) {
       throw new CommandError(`ERR Rewriting config file: ${reasonOf(error)}`);
     }

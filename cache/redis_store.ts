@@ -1,0 +1,59 @@
+import { checkOptions } from "../_internal/options.ts";
+import type { CacheStore } from "./tiered_cache.ts";
+
+/** The part of a `RedisClient` or a `RedisCluster` that {@linkcode redisStore} uses. */
+export interface RedisStoreClient {
+  /** Sends a command and resolves to its reply. */
+  command(name: string, ...args: (string | number)[]): Promise<unknown>;
+}
+
+/** Options of {@linkcode redisStore}. */
+export interface RedisStoreOptions {
+  /** Put before each key, such as `"users:"`. Default: nothing. */
+  prefix?: string;
+}
+
+/**
+ * Makes the second tier of a `TieredCache` that keeps its values in Redis, as JSON.
+ *
+ * @example
+ * ```ts
+ * import { assertEquals } from "@std/assert";
+ * import { LruCache, redisStore, TieredCache } from "@groundwork/std/cache";
+ * import { RedisServer } from "@groundwork/std/cache/redis";
+ * import { RedisClient } from "@groundwork/std/cache/redis_client";
+ *
+ * await using server = await RedisServer.start({ port: 0 });
+ * await using redis = await RedisClient.connect(server.url);
+ * const local = new LruCache<string, { name: string }>({ maxEntries: 100 });
+ * const users = new TieredCache(local, redisStore(redis, { prefix: "users:" }));
+ * await users.getOrLoad("7", () => ({ name: "Ada" }), { ttlMs: 60_000 });
+ * assertEquals(await redis.get("users:7"), '{"name":"Ada"}');
+ * ```
+ *
+ * @throws {TypeError} From the store's methods, for a key that is neither a string nor a number.
+ */
+export function redisStore<K extends string | number, V>(
+  client: RedisStoreClient,
+  options: RedisStoreOptions = {},
+): CacheStore<K, V> {
+  const { prefix = "" } = checkOptions("redisStore()", options, { prefix: "string" });
+  const nameOf = (key: K): string => {
+    if (typeof key === "string" || typeof key === "number") return prefix + key;
+    throw new TypeError(`Cannot use redisStore(): a key must be a string or a number`);
+  };
+  return {
+    async get(key) {
+      const text = await client.command("GET", nameOf(key));
+      return text === null ? undefined : JSON.parse(String(text));
+    },
+    has: async (key) => await client.command("EXISTS", nameOf(key)) === 1,
+    set(key, value, ttlMs = Infinity) {
+      const text = JSON.stringify(value);
+      if (text === undefined || ttlMs === 0) return client.command("DEL", nameOf(key));
+      const expiry = ttlMs === Infinity ? [] : ["PX", Math.ceil(ttlMs)];
+      return client.command("SET", nameOf(key), text, ...expiry);
+    },
+    delete: (key) => client.command("DEL", nameOf(key)),
+  };
+}
