@@ -8,7 +8,8 @@ import {
 } from "../../_internal/command_line.ts";
 import { commandName } from "../../_internal/command_name.ts";
 import { decodeText } from "../../_internal/text_file.ts";
-import { codecs, type CodecTypes, Database } from "../../kv/mod.ts";
+import { type Codec, codecs, type CodecTypes, Database } from "../../kv/mod.ts";
+import { parse } from "../../parser/json/mod.ts";
 import { Engine, type QueryResult, SqlError } from "../../orm/engine/mod.ts";
 import { ShardedClient } from "../../raft/sharded/mod.ts";
 
@@ -52,6 +53,13 @@ function readTable(text: string): [string, Table] {
   }];
 }
 
+/** Other programs may have stored integers that `JSON.parse()` would round. */
+const EXACT_JSON: Codec<unknown> = {
+  name: "json",
+  encode: (value) => codecs.json.encode(value),
+  decode: (bytes) => parse(bytes, { numbers: "bigint" }),
+};
+
 /** Attaches each table when the engine finds it missing, since a store keeps no list of its namespaces. */
 async function query(
   db: Database | ShardedClient,
@@ -72,7 +80,10 @@ async function query(
       attached.add(name);
       const { key, ...encodings } = tables.get(name) ??
         { keyEncoding: "utf8", valueEncoding: "json" };
-      const namespace = db.namespace(name, encodings);
+      const namespace = db.namespace(name, {
+        ...encodings,
+        ...encodings.valueEncoding === "json" && { valueEncoding: EXACT_JSON },
+      });
       using first = namespace.keys({ limit: 1 });
       if ((await first.next()).done) throw new Error(`The namespace "${name}" has no entries`);
       await engine.attach(name, namespace, key ? { key } : {});

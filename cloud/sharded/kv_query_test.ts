@@ -67,3 +67,14 @@ Deno.test("the engine reads only the range of a cluster's namespace that a query
     total: 30,
   }]);
 });
+
+Deno.test("`kv query` keeps the digits of long integers", async () => {
+  using folder = temporaryFolder();
+  await using db = await Database.open(folder.path);
+  const users = db.namespace("users", { keyEncoding: "utf8", valueEncoding: "utf8" });
+  await users.put("ada", '{"id": 1234567890123456789}');
+  assertEquals(
+    await query("--db", folder.path, "SELECT id FROM users"),
+    "0\nid\n1234567890123456789",
+  );
+});
