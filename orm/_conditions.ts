@@ -46,3 +46,21 @@ export function conditionOf(condition: unknown, where: string): Sql {
     : "it is made by eq(), and(), sql`…` and the like";
   throw new DatabaseError("bad_query", `${where} needs a condition: ${hint}`);
 }
+
+/**
+ * Refuses arguments beyond the first `count`: nothing checks types at run time, and a condition
+ * among them would be dropped. The index and the array that `map()` passes are let through.
+ *
+ * @throws {DatabaseError} With code `bad_query`.
+ */
+export function refuseExtra(name: string, given: IArguments, count: number): void {
+  for (let at = count; at < given.length; at++) {
+    if (given[at] === undefined) continue;
+    if (typeof given[1] === "number" && Array.isArray(given[2]) && count === 1) return;
+    const most = count === 0 ? "no arguments" : count === 1 ? "one argument" : `${count} arguments`;
+    throw new DatabaseError(
+      "bad_query",
+      `${name}() takes ${most}: combine conditions with and(), and put lists in an array`,
+    );
+  }
+}

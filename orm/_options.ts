@@ -29,6 +29,7 @@ export const DATABASE_RULES = {
   log: "log",
   slowMs: AMOUNT,
   checkStoredValues: truthy,
+  waitTimeoutMs: integer(0),
 } as const;
 
 /** The rules of the options of SQLite's drivers. */
@@ -36,6 +37,7 @@ export const SQLITE_RULES = {
   readOnly: truthy,
   create: truthy,
   busyTimeoutMs: integer(0),
+  waitTimeoutMs: integer(0),
   foreignKeys: "boolean",
   functions: "object",
 } as const;

@@ -1,3 +1,4 @@
+import { refuseExtra } from "./_conditions.ts";
 import type { Executor } from "./_executor.ts";
 import { fieldsOf, type SelectionFields } from "./_mapper.ts";
 import { type ChangeState, type PreparedChange, RowChange } from "./change.ts";
@@ -17,21 +18,25 @@ export class Delete<T extends TableBase, Row> extends RowChange<Row> {
 
   /** Deletes rows permanently, even if the table uses soft deletes. */
   hard(): Delete<T, Row> {
+    refuseExtra("hard", arguments, 0);
     return this.next({ hard: true });
   }
 
   /** Reads another table for the conditions (`DELETE … USING`). */
   using(source: TableBase): Delete<T, Row> {
+    refuseExtra("using", arguments, 1);
     return this.withSource(source);
   }
 
   /** Deletes only the rows that meet this condition and those given before. */
   override where(condition: Sql): this {
+    refuseExtra("where", arguments, 1);
     return super.where(condition);
   }
 
   /** Deletes every row. */
   override all(): this {
+    refuseExtra("all", arguments, 0);
     return super.all();
   }
 
@@ -46,13 +51,15 @@ export class Delete<T extends TableBase, Row> extends RowChange<Row> {
   }
 
   /** Runs the delete; returns how many rows were deleted. */
-  override run(): Promise<number> {
-    return super.run();
+  override async run(): Promise<number> {
+    refuseExtra("run", arguments, 0);
+    return await super.run();
   }
 
   /** Runs the delete; returns the deleted rows that `returning()` asked for. */
-  override find(): Promise<Row[]> {
-    return super.find();
+  override async find(): Promise<Row[]> {
+    refuseExtra("find", arguments, 0);
+    return await super.find();
   }
 
   /** Gives back the deleted rows. */

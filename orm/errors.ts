@@ -5,7 +5,7 @@
  * - `missing_table`, `missing_column`, `syntax`: the statement does not fit the schema or the language;
  * - `bad_value`: a value cannot be stored in or read from its column without loss;
  * - `bad_query`: the builder was asked for an invalid or unsafe statement;
- * - `busy`: the database is locked by another connection;
+ * - `busy`: the database is locked by another connection, or held by a transaction for too long;
  * - `serialization`: a transaction has to be repeated;
  * - `stale`: the row no longer has the expected version;
  * - `closed`: the database or the transaction has ended;

@@ -1,5 +1,5 @@
 import { checkOptions } from "../_internal/options.ts";
-import { conditionOf, isNothing, negated, nothing } from "./_conditions.ts";
+import { conditionOf, isNothing, negated, nothing, refuseExtra } from "./_conditions.ts";
 import { inFormOf } from "./_foreign_values.ts";
 import { containsSum, isInteger, markSum } from "./_integer_sums.ts";
 import { BAD_QUERY } from "./_options.ts";
@@ -137,26 +137,32 @@ function compare(left: Sql, operator: string, right: unknown): Sql<boolean> {
 
 /** `left = right`. */
 export function eq<T>(left: Sql<T>, right: NoInfer<Operand<T>>): Sql<boolean> {
+  refuseExtra("eq", arguments, 2);
   return compare(left, " = ", right);
 }
 /** `left <> right`. */
 export function ne<T>(left: Sql<T>, right: NoInfer<Operand<T>>): Sql<boolean> {
+  refuseExtra("ne", arguments, 2);
   return compare(left, " <> ", right);
 }
 /** `left < right`. */
 export function lt<T>(left: Sql<T>, right: NoInfer<Operand<T>>): Sql<boolean> {
+  refuseExtra("lt", arguments, 2);
   return compare(left, " < ", right);
 }
 /** `left <= right`. */
 export function lte<T>(left: Sql<T>, right: NoInfer<Operand<T>>): Sql<boolean> {
+  refuseExtra("lte", arguments, 2);
   return compare(left, " <= ", right);
 }
 /** `left > right`. */
 export function gt<T>(left: Sql<T>, right: NoInfer<Operand<T>>): Sql<boolean> {
+  refuseExtra("gt", arguments, 2);
   return compare(left, " > ", right);
 }
 /** `left >= right`. */
 export function gte<T>(left: Sql<T>, right: NoInfer<Operand<T>>): Sql<boolean> {
+  refuseExtra("gte", arguments, 2);
   return compare(left, " >= ", right);
 }
 
@@ -188,6 +194,7 @@ export function or(...conditions: (Sql | undefined)[]): Sql<boolean> {
 }
 /** Negates a condition. */
 export function not(condition: Sql): Sql<boolean> {
+  refuseExtra("not", arguments, 1);
   const { chunks } = conditionOf(condition, "not()");
   const [only] = chunks;
   if (chunks.length === 1 && isNothing(only)) return nothing(!only.holds);
@@ -198,6 +205,7 @@ export function inArray<T>(
   left: Sql<T>,
   right: readonly NoInfer<NonNullable<T>>[] | SqlSource,
 ): Sql<boolean> {
+  refuseExtra("inArray", arguments, 2);
   return membership(left, "IN", "1 = 0", right);
 }
 /** `left NOT IN (…)`; true for an empty list. */
@@ -205,6 +213,7 @@ export function notInArray<T>(
   left: Sql<T>,
   right: readonly NoInfer<NonNullable<T>>[] | SqlSource,
 ): Sql<boolean> {
+  refuseExtra("notInArray", arguments, 2);
   return membership(left, "NOT IN", "1 = 1", right);
 }
 
@@ -236,6 +245,7 @@ const MAX_SEPARATE = 8;
  * Case matters, on every database.
  */
 export function like(left: Sql<string> | Sql<string | null>, pattern: string | Sql): Sql<boolean> {
+  refuseExtra("like", arguments, 2);
   return likeness(left, pattern, false);
 }
 /** Case-insensitive {@linkcode like}. It covers the same letters as {@linkcode lower}. */
@@ -244,6 +254,7 @@ export function ilike(
   pattern: string | Sql,
   options?: CaseOptions,
 ): Sql<boolean> {
+  refuseExtra("ilike", arguments, 3);
   if (!isUnicode("ilike()", options)) return likeness(left, pattern, true);
   return likeness(inUnicode("lower", left), inUnicode("lower", value(pattern, "text")), false);
 }
@@ -263,23 +274,28 @@ export function between<T>(
   low: NoInfer<Operand<T>>,
   high: NoInfer<Operand<T>>,
 ): Sql<boolean> {
+  refuseExtra("between", arguments, 3);
   return sql<boolean>`${comparable(left)} BETWEEN ${operand(left, low)} AND ${operand(left, high)}`
     .reads("boolean");
 }
 /** Whether it is NULL. */
 export function isNull(expression: Sql): Sql<boolean> {
+  refuseExtra("isNull", arguments, 1);
   return sql<boolean>`${expressionOf(expression)} IS NULL`.reads("boolean");
 }
 /** Whether it is not NULL. */
 export function isNotNull(expression: Sql): Sql<boolean> {
+  refuseExtra("isNotNull", arguments, 1);
   return sql<boolean>`${expressionOf(expression)} IS NOT NULL`.reads("boolean");
 }
 /** Whether a query gives a row. */
 export function exists(query: SqlSource): Sql<boolean> {
+  refuseExtra("exists", arguments, 1);
   return sql<boolean>`EXISTS ${value(query)}`.reads("boolean");
 }
 /** Whether a query gives no row. */
 export function notExists(query: SqlSource): Sql<boolean> {
+  refuseExtra("notExists", arguments, 1);
   return sql<boolean>`NOT EXISTS ${value(query)}`.reads("boolean");
 }
 
@@ -365,6 +381,7 @@ export function divide<T>(left: Sql<T>, right: NoInfer<Operand<NonNullable<T>>>)
 }
 /** An aggregate over those rows only that meet a condition. */
 export function filter<T>(expression: Sql<T>, condition: Sql): Sql<T> {
+  refuseExtra("filter", arguments, 2);
   return new Sql<T>(
     [...expression.chunks, " FILTER (WHERE ", ...condition.chunks, ")"],
     expression.kind,

@@ -8,7 +8,7 @@ import {
   fit,
   nextVersion,
 } from "./_assignments.ts";
-import { conditionOf, holdsByNothing } from "./_conditions.ts";
+import { conditionOf, holdsByNothing, refuseExtra } from "./_conditions.ts";
 import { event, type Executor } from "./_executor.ts";
 import { CheckedTemplate } from "./_foreign_values.ts";
 import { fieldsOf, layOut, listOf, type SelectionFields } from "./_mapper.ts";
@@ -105,6 +105,7 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
 
   /** The row, or the rows. They go in together or not at all, however many they are. */
   values(rows: InferInsert<T> | readonly InferInsert<T>[]): Insert<T, Row> {
+    refuseExtra("values", arguments, 1);
     const list = (Array.isArray(rows) ? rows : [rows]) as readonly Record<string, unknown>[];
     if (list.some((row) => typeof row !== "object" || row === null)) {
       throw new DatabaseError("bad_query", "values() takes an object, or an array of objects");
@@ -121,6 +122,7 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
 
   /** Sets how conflicts with existing rows are handled. */
   onConflict(options: ConflictOptions<T> = {}): Insert<T, Row> {
+    refuseExtra("onConflict", arguments, 1);
     options = checkOptions("onConflict()", options, CONFLICT_RULES, BAD_QUERY);
     if (options.where !== undefined) {
       if (holdsByNothing(conditionOf(options.where, "onConflict({ where })"))) {

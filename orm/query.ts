@@ -1,5 +1,5 @@
 import { checkOptions, integer, truthy } from "../_internal/options.ts";
-import { conditionOf } from "./_conditions.ts";
+import { conditionOf, refuseExtra } from "./_conditions.ts";
 import { event, type Executor } from "./_executor.ts";
 import { CheckedTemplate } from "./_foreign_values.ts";
 import {
@@ -252,6 +252,7 @@ export class Select<F, S extends Scope, J extends boolean> extends SqlSource {
 
   /** The table, or the query, to read. */
   from<T extends TableBase>(source: T): Select<F, { [K in NameOf<T>]: RowOfSource<T> }, false> {
+    refuseExtra("from", arguments, 1);
     return this.#next({ source: infoOf(source) });
   }
 
@@ -277,6 +278,7 @@ export class Select<F, S extends Scope, J extends boolean> extends SqlSource {
     source: T,
     on: Sql,
   ): Select<F, S & { [K in NameOf<T>]: RowOfSource<T> }, true> {
+    refuseExtra("innerJoin", arguments, 2);
     return this.#next({ joins: this.#join("INNER JOIN", source, on) });
   }
 
@@ -285,6 +287,7 @@ export class Select<F, S extends Scope, J extends boolean> extends SqlSource {
     source: T,
     on: Sql,
   ): Select<F, S & { [K in NameOf<T>]: RowOfSource<T> | null }, true> {
+    refuseExtra("leftJoin", arguments, 2);
     return this.#next({ joins: this.#join("LEFT JOIN", source, on) });
   }
 
@@ -293,6 +296,7 @@ export class Select<F, S extends Scope, J extends boolean> extends SqlSource {
     source: T,
     on: Sql,
   ): Select<F, Nullable<S> & { [K in NameOf<T>]: RowOfSource<T> }, true> {
+    refuseExtra("rightJoin", arguments, 2);
     return this.#next({ joins: this.#join("RIGHT JOIN", source, on) });
   }
 
@@ -301,6 +305,7 @@ export class Select<F, S extends Scope, J extends boolean> extends SqlSource {
     source: T,
     on: Sql,
   ): Select<F, Nullable<S> & { [K in NameOf<T>]: RowOfSource<T> | null }, true> {
+    refuseExtra("fullJoin", arguments, 2);
     return this.#next({ joins: this.#join("FULL JOIN", source, on) });
   }
 
@@ -308,6 +313,7 @@ export class Select<F, S extends Scope, J extends boolean> extends SqlSource {
   crossJoin<T extends TableBase>(
     source: T,
   ): Select<F, S & { [K in NameOf<T>]: RowOfSource<T> }, true> {
+    refuseExtra("crossJoin", arguments, 1);
     return this.#next({ joins: this.#join("CROSS JOIN", source, undefined) });
   }
 
@@ -316,6 +322,7 @@ export class Select<F, S extends Scope, J extends boolean> extends SqlSource {
     query: T,
     on: Sql = sql`TRUE`,
   ): Select<F, S & { [K in NameOf<T>]: RowOfSource<T> }, true> {
+    refuseExtra("innerJoinLateral", arguments, 2);
     return this.#next({ joins: this.#join("INNER JOIN", query, on, true) });
   }
 
@@ -324,44 +331,52 @@ export class Select<F, S extends Scope, J extends boolean> extends SqlSource {
     query: T,
     on: Sql = sql`TRUE`,
   ): Select<F, S & { [K in NameOf<T>]: RowOfSource<T> | null }, true> {
+    refuseExtra("leftJoinLateral", arguments, 2);
     return this.#next({ joins: this.#join("LEFT JOIN", query, on, true) });
   }
 
   /** Keeps the rows that meet a condition, and those that were given before. */
   where(condition: Sql | undefined): Select<F, S, J> {
+    refuseExtra("where", arguments, 1);
     if (condition === undefined) return this;
     const { where } = this.#state;
     const given = conditionOf(condition, "where()");
     return this.#next({ where: where === undefined ? given : and(where, given) });
   }
 
-  /** One row for each group. */
+  /** Returns one row for each group. Replaces the expressions of an earlier call. */
   groupBy(...expressions: Sql[]): Select<F, S, J> {
     return this.#next({ groupBy: expressions });
   }
 
-  /** Keeps the groups that meet a condition. */
+  /** Keeps the groups that meet this condition and those given before. */
   having(condition: Sql): Select<F, S, J> {
-    return this.#next({ having: conditionOf(condition, "having()") });
+    refuseExtra("having", arguments, 1);
+    const { having } = this.#state;
+    const given = conditionOf(condition, "having()");
+    return this.#next({ having: having === undefined ? given : and(having, given) });
   }
 
-  /** The order. */
+  /** Sorts the rows. Replaces the order of an earlier call. */
   orderBy(...orders: (Sql | Order)[]): Select<F, S, J> {
     return this.#next({ orderBy: orders });
   }
 
   /** The most rows. */
   limit(rows: number | Sql): Select<F, S, J> {
+    refuseExtra("limit", arguments, 1);
     return this.#next({ limit: checkCount("limit", rows) });
   }
 
   /** How many rows to leave out first. */
   offset(rows: number | Sql): Select<F, S, J> {
+    refuseExtra("offset", arguments, 1);
     return this.#next({ offset: checkCount("offset", rows) });
   }
 
   /** Removes duplicate rows. */
   distinct(): Select<F, S, J> {
+    refuseExtra("distinct", arguments, 0);
     return this.#next({ distinct: true });
   }
 
@@ -429,18 +444,22 @@ export class Select<F, S extends Scope, J extends boolean> extends SqlSource {
    * the same names, and otherwise by position.
    */
   union(other: Select<F, S, J> | SqlSource): Select<F, S, J> {
+    refuseExtra("union", arguments, 1);
     return this.#compound("UNION", other);
   }
   /** The rows of both. */
   unionAll(other: Select<F, S, J> | SqlSource): Select<F, S, J> {
+    refuseExtra("unionAll", arguments, 1);
     return this.#compound("UNION ALL", other);
   }
   /** The rows that both have. */
   intersect(other: Select<F, S, J> | SqlSource): Select<F, S, J> {
+    refuseExtra("intersect", arguments, 1);
     return this.#compound("INTERSECT", other);
   }
   /** The rows that the other lacks. */
   except(other: Select<F, S, J> | SqlSource): Select<F, S, J> {
+    refuseExtra("except", arguments, 1);
     return this.#compound("EXCEPT", other);
   }
 
@@ -670,6 +689,7 @@ export class Select<F, S extends Scope, J extends boolean> extends SqlSource {
 
   /** All rows. */
   async find(): Promise<ResultOf<F, S, J>[]> {
+    refuseExtra("find", arguments, 0);
     const { source } = this.#state;
     const before = source && this.#executor.hooks("before", "select", source);
     const after = source && this.#executor.hooks("after", "select", source);
@@ -689,11 +709,13 @@ export class Select<F, S extends Scope, J extends boolean> extends SqlSource {
 
   /** The first row, `undefined` where there is none. */
   async first(): Promise<ResultOf<F, S, J> | undefined> {
+    refuseExtra("first", arguments, 0);
     return (await this.limit(this.#state.limit === 0 ? 0 : 1).find())[0];
   }
 
   /** How many rows there are. */
   async count(): Promise<number> {
+    refuseExtra("count", arguments, 0);
     // Where the fields cannot change the number of rows, their values need no check.
     const { fields, distinct, compounds, primary } = this.#state;
     const isPlain = fields === undefined && !distinct && compounds.length === 0 &&

@@ -1,5 +1,5 @@
 import { checkOptions } from "../_internal/options.ts";
-import { conditionOf } from "./_conditions.ts";
+import { conditionOf, refuseExtra } from "./_conditions.ts";
 import { DETACHED, type Executor } from "./_executor.ts";
 import { fieldsOf } from "./_mapper.ts";
 import { BAD_QUERY } from "./_options.ts";
@@ -261,6 +261,7 @@ export class Schema<T extends TableMap, const R extends RelationMap<T>> {
     relation: RelationNames<R, K>,
     where?: Sql,
   ): Sql<boolean> {
+    refuseExtra("some", arguments, 3);
     return this.#relation(name, relation).link.exists(DETACHED, where);
   }
 
@@ -270,6 +271,7 @@ export class Schema<T extends TableMap, const R extends RelationMap<T>> {
     relation: RelationNames<R, K>,
     where?: Sql,
   ): Sql<boolean> {
+    refuseExtra("none", arguments, 3);
     return not(this.some(name, relation, where));
   }
 
@@ -279,6 +281,7 @@ export class Schema<T extends TableMap, const R extends RelationMap<T>> {
     relation: RelationNames<R, K>,
     where: Sql,
   ): Sql<boolean> {
+    refuseExtra("every", arguments, 3);
     return this.none(
       name,
       relation,

@@ -2,6 +2,7 @@ import { type LogEntry as SharedLogEntry, logEntry } from "../_internal/log.ts";
 import { checkOptions, truthy } from "../_internal/options.ts";
 import { systemClock } from "../_internal/time.ts";
 import { activeSpan } from "../_internal/trace/tracer.ts";
+import { refuseExtra } from "./_conditions.ts";
 import type { Executor, Hook, HookEvent, HookMoment } from "./_executor.ts";
 import { ForeignValues } from "./_foreign_values.ts";
 import type { SelectionFields } from "./_mapper.ts";
@@ -46,6 +47,11 @@ export interface DatabaseOptions {
    * `true` by default. The check reads a column of times once in full.
    */
   checkStoredValues?: boolean;
+  /**
+   * How long a caller waits for one savepoint, or on SQLite for one transaction, to end before it fails
+   * with code `busy`, in milliseconds; 10,000 by default, and 0 for no limit.
+   */
+  waitTimeoutMs?: number;
 }
 
 /** Options of a transaction. */
@@ -245,11 +251,13 @@ export abstract class Session implements Executor {
 
   /** Starts an update. */
   update<T extends TableBase>(table: T): Update<T, never> {
+    refuseExtra("update", arguments, 1);
     return new Update(this, infoOf(table));
   }
 
   /** Starts a delete. */
   delete<T extends TableBase>(table: T): Delete<T, never> {
+    refuseExtra("delete", arguments, 1);
     return new Delete(this, infoOf(table));
   }
 

@@ -13,7 +13,7 @@ import type { CompiledQuery } from "./sql.ts";
 export class Transaction extends Session {
   readonly #connection: DriverConnection;
   readonly #depth: number;
-  readonly #lane = new Lane();
+  readonly #lane: Lane;
   #ended = false;
 
   /** Programs call {@linkcode Session.transaction}. */
@@ -26,6 +26,7 @@ export class Transaction extends Session {
     super(dialect, inherited.options, inherited.hooks);
     this.#connection = connection;
     this.#depth = depth;
+    this.#lane = new Lane(inherited.options.waitTimeoutMs);
   }
 
   /** Refuses what comes after the end, and what a savepoint's function sends past its handle. */
@@ -95,7 +96,7 @@ export class Transaction extends Session {
 
   /** Waits for what the function left running inside a savepoint: it must not outlive the transaction. */
   async #end(): Promise<void> {
-    await this.#lane.acquire();
+    await this.#lane.acquireToClose();
     this.#ended = true;
     this.#lane.release();
   }

@@ -1,4 +1,5 @@
 import { columnOf } from "./_assignments.ts";
+import { refuseExtra } from "./_conditions.ts";
 import type { Executor } from "./_executor.ts";
 import { fieldsOf, type SelectionFields } from "./_mapper.ts";
 import { type ChangeState, type PreparedChange, RowChange } from "./change.ts";
@@ -22,7 +23,10 @@ export class Update<T extends TableBase, Row> extends RowChange<Row> {
   /** The new values, as names and values in turn. */
   set(name: keyof InferUpdate<T> & string, content: unknown, ...more: unknown[]): Update<T, Row>;
   set(first: InferUpdate<T> | string, ...rest: unknown[]): Update<T, Row> {
-    if (typeof first !== "string") return this.next({ set: { ...this.state.set, ...first } });
+    if (typeof first !== "string") {
+      refuseExtra("set", arguments, 1);
+      return this.next({ set: { ...this.state.set, ...first } });
+    }
     const pairs = [first, ...rest];
     if (pairs.length % 2 === 1) throw new DatabaseError("bad_query", "A name has no value");
     const set: Record<string, unknown> = { ...this.state.set };
@@ -37,16 +41,19 @@ export class Update<T extends TableBase, Row> extends RowChange<Row> {
    * rows fit one row here, the database takes any of them.
    */
   from(source: TableBase): Update<T, Row> {
+    refuseExtra("from", arguments, 1);
     return this.withSource(source);
   }
 
   /** Updates only the rows that meet this condition and those given before. */
   override where(condition: Sql): this {
+    refuseExtra("where", arguments, 1);
     return super.where(condition);
   }
 
   /** Updates every row. */
   override all(): this {
+    refuseExtra("all", arguments, 0);
     return super.all();
   }
 
@@ -61,13 +68,15 @@ export class Update<T extends TableBase, Row> extends RowChange<Row> {
   }
 
   /** Runs the update; returns how many rows were updated. */
-  override run(): Promise<number> {
-    return super.run();
+  override async run(): Promise<number> {
+    refuseExtra("run", arguments, 0);
+    return await super.run();
   }
 
   /** Runs the update; returns the updated rows that `returning()` asked for. */
-  override find(): Promise<Row[]> {
-    return super.find();
+  override async find(): Promise<Row[]> {
+    refuseExtra("find", arguments, 0);
+    return await super.find();
   }
 
   /** Gives back the new rows. */

@@ -4,6 +4,7 @@ import { abortError, Lane } from "../_lane.ts";
 import { GUARDS_READ_ONLY, SQLITE_RULES } from "../_options.ts";
 import type { DriverValue } from "../dialect.ts";
 import { nodeSqlite } from "./_node_sqlite.ts";
+import { RowCursor } from "./_row_cursor.ts";
 import { addFunctions } from "./_sqlite_functions.ts";
 import { prepareArrays, readRows } from "./_sqlite_rows.ts";
 import type {
@@ -29,6 +30,11 @@ export interface SqliteOptions {
   create?: boolean;
   /** How long to wait for another process' lock, in milliseconds; 5,000 by default. */
   busyTimeoutMs?: number;
+  /**
+   * How long a caller waits for one transaction of this database to end before it fails with code
+   * `busy`, in milliseconds; 10,000 by default, and 0 for no limit.
+   */
+  waitTimeoutMs?: number;
   /** Whether foreign keys are enforced; `true` by default. */
   foreignKeys?: boolean;
   /** SQL functions by their names. They cannot be passed to `workers`. */
@@ -54,7 +60,9 @@ export class SqliteDriver implements Driver {
   /** {@linkcode sqliteDialect}. */
   readonly dialect: typeof sqliteDialect = sqliteDialect;
   readonly #database: DatabaseSync;
-  readonly #lane = new Lane();
+  readonly #lane: Lane;
+  /** The streams whose statements are still running. */
+  readonly #cursors = new Set<RowCursor>();
   /** The statements by their text, the oldest first; narrow and wide apart. */
   readonly #statements = new Map<string, Prepared>();
   readonly #wideStatements = new Map<string, Prepared>();
@@ -73,6 +81,7 @@ export class SqliteDriver implements Driver {
     options = checkOptions("SqliteDriver", options, SQLITE_RULES, GUARDS_READ_ONLY);
     const { readOnly = false, create = !readOnly, busyTimeoutMs = 5_000, foreignKeys = true } =
       options;
+    this.#lane = new Lane(options.waitTimeoutMs);
     if (!create && path !== ":memory:") refuseMissing(path);
     const { DatabaseSync } = nodeSqlite();
     try {
@@ -160,7 +169,9 @@ export class SqliteDriver implements Driver {
   /** Rolls back what a session leaves open: the next one's writes would never be committed. */
   #settle(): void {
     this.#rolledBack = false;
-    if (!this.#closed && this.#database.isTransaction) this.#database.exec("ROLLBACK");
+    if (this.#closed || !this.#database.isTransaction) return;
+    this.#detachCursors();
+    this.#database.exec("ROLLBACK");
   }
 
   /** Runs one statement, at once where no transaction is in progress. */
@@ -180,10 +191,7 @@ export class SqliteDriver implements Driver {
     }
   }
 
-  /**
-   * Reads rows a batch at a time. Writes that happen between two batches may or may not be seen in
-   * the rows that follow.
-   */
+  /** Reads rows a batch at a time, as they were when the first batch was read. */
   stream(
     query: CompiledQuery,
     options: StreamQueryOptions,
@@ -197,28 +205,40 @@ export class SqliteDriver implements Driver {
     shared: boolean,
   ): AsyncIterableIterator<DriverValue[][]> {
     this.#checkOpen();
-    const iterator = readRows(this.#database, query, options.wide);
-    try {
-      for (let done = false; !done;) {
-        if (shared) await this.#lane.acquire(options.signal);
-        else if (options.signal?.aborted) throw abortError(options.signal);
-        const batch: Rows = [];
-        try {
-          this.#checkOpen();
-          while (batch.length < options.batchRows && !done) {
-            const next = iterator.next();
-            if (next.done) done = true;
-            else batch.push(next.value);
-          }
-        } catch (error) {
-          throw translate(error, query.text);
-        } finally {
-          if (shared) this.#lane.release();
-        }
-        if (batch.length > 0) yield batch;
+    const { signal, batchRows } = options;
+    const cursor = new RowCursor(readRows(this.#database, query, options.wide));
+    const read = () => {
+      if (signal?.aborted) throw abortError(signal);
+      this.#checkOpen();
+      try {
+        return cursor.read(batchRows);
+      } catch (error) {
+        throw translate(error, query.text);
       }
+    };
+    try {
+      let batch: Rows;
+      // Only the start waits for a transaction: one that begins later detaches the cursor.
+      if (shared) await this.#lane.acquire(signal);
+      try {
+        if (mayWrite(query.text)) this.#detachCursors();
+        batch = read();
+        this.#cursors.add(cursor);
+      } finally {
+        if (shared) this.#lane.release();
+      }
+      for (; batch.length > 0; batch = read()) yield batch;
     } finally {
-      if (!this.#closed) iterator.return();
+      this.#cursors.delete(cursor);
+      cursor.close();
+    }
+  }
+
+  /** Keeps what is written next out of the streams that are being read. */
+  #detachCursors(): void {
+    for (const cursor of this.#cursors) {
+      this.#cursors.delete(cursor);
+      cursor.detach();
     }
   }
 
@@ -237,8 +257,9 @@ export class SqliteDriver implements Driver {
   /** Waits for the transaction in progress, then closes the file. */
   async close(): Promise<void> {
     if (this.#closed) return;
-    await this.#lane.acquire();
+    await this.#lane.acquireToClose();
     if (!this.#closed) {
+      for (const cursor of this.#cursors) cursor.close();
       this.#closed = true;
       this.#forget();
       this.#database.close();
@@ -256,6 +277,7 @@ export class SqliteDriver implements Driver {
   }
 
   #script(text: string): void {
+    this.#detachCursors();
     this.#forget();
     try {
       this.#refresh();
@@ -304,6 +326,7 @@ export class SqliteDriver implements Driver {
   #run(query: CompiledQuery, options: DriverQueryOptions): DriverResult {
     const cache = options.wide ? this.#wideStatements : this.#statements;
     const { text } = query;
+    if (this.#cursors.size > 0 && mayWrite(text)) this.#detachCursors();
     let prepared = cache.get(text);
     if (
       prepared?.schemaVersion !== undefined && prepared.schemaVersion !== this.#schemaVersion()
@@ -344,6 +367,12 @@ const ALL_COLUMNS = /(?:^|[^(\s])\s*\*/;
 
 /** Statements that end a transaction, or begin one after it has ended. */
 const ENDS = /^\s*(?:PRAGMA query_only|ROLLBACK|COMMIT|END|BEGIN)\b/i;
+
+/** Whether a statement may change what a query reads; true in case of doubt. */
+function mayWrite(text: string): boolean {
+  if (/^\s*WITH\b/i.test(text)) return /\b(?:INSERT|UPDATE|DELETE|REPLACE)\b/i.test(text);
+  return !/^\s*(?:SELECT|VALUES|EXPLAIN|PRAGMA (?:data|schema)_version$)/i.test(text);
+}
 
 function refuseMissing(path: string): void {
   try {

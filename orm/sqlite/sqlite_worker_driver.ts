@@ -43,6 +43,10 @@ class Client {
   #lost = false;
   /** Whether it may have temporary tables or attached databases. */
   hasPrivateTables = false;
+  #answers = 0;
+  #streams = 0;
+  /** How many requests the writer had answered at the last {@linkcode catchUp}. */
+  #writerAnswers = 0;
 
   constructor() {
     this.#worker = new Worker(new URL("./_sqlite_worker.ts", import.meta.url), {
@@ -51,6 +55,7 @@ class Client {
     this.#worker.onmessage = ({ data }: MessageEvent<WorkerAnswer>) => {
       const waiting = this.#waiting.get(data.id);
       this.#waiting.delete(data.id);
+      this.#answers++;
       if (data.error === undefined) return waiting?.resolve(data.result ?? null);
       const { code, message, details } = data.error;
       waiting?.reject(new DatabaseError(code, message, details));
@@ -71,6 +76,14 @@ class Client {
   /** How many requests are open. */
   get load(): number {
     return this.#waiting.size;
+  }
+
+  /** Lets a reader see what has been committed: an open stream holds it at an older snapshot. */
+  catchUp(writer: Client): void {
+    const isBehind = this.#streams > 0 && this.#writerAnswers !== writer.#answers;
+    this.#writerAnswers = writer.#answers;
+    // A script detaches the streams. If the worker is gone, the next request reports it.
+    if (isBehind) this.call({ op: "script", text: "" }).catch(() => {});
   }
 
   call(request: WorkerRequest): Promise<Result> {
@@ -94,6 +107,7 @@ class Client {
     if (signal?.aborted) throw abortError(signal);
     const stream = await this.call({ op: "stream", text, parameters, wide, batchRows }) as number;
     let ended = false;
+    this.#streams++;
     try {
       for (;;) {
         if (signal?.aborted) throw abortError(signal);
@@ -105,6 +119,7 @@ class Client {
         yield batch;
       }
     } finally {
+      this.#streams--;
       if (!ended && !this.#lost) await this.call({ op: "return", stream });
     }
   }
@@ -132,7 +147,7 @@ export class SqliteWorkerDriver implements Driver {
   readonly #path: string;
   readonly #options: SqliteOptions;
   readonly #count: number;
-  readonly #lane = new Lane();
+  readonly #lane: Lane;
   readonly #clients: Client[] = [];
   #started: Promise<SqliteDriver | undefined> | undefined;
   #closed = false;
@@ -153,6 +168,7 @@ export class SqliteWorkerDriver implements Driver {
     // The workers open it later, when the current folder may be another.
     this.#path = path === ":memory:" || path.startsWith("file:") ? path : resolve(path);
     this.#options = rest;
+    this.#lane = new Lane(rest.waitTimeoutMs);
     // Each connection to :memory: would have a database of its own.
     this.#count = path === ":memory:" ? 1 : workers;
   }
@@ -230,6 +246,7 @@ export class SqliteWorkerDriver implements Driver {
     const fallback = await this.#start();
     if (fallback !== undefined) return await fallback.execute(query, options);
     const reader = this.#reader(query.text);
+    reader?.catchUp(this.#clients[0]!);
     if (reader !== undefined) return await execute(reader, query, options);
     // Without a transaction the worker's own queue keeps the order.
     if (!this.#lane.held) return await execute(this.#clients[0]!, query, options);
@@ -250,12 +267,18 @@ export class SqliteWorkerDriver implements Driver {
     const fallback = await this.#start();
     if (fallback !== undefined) return yield* fallback.stream(query, options);
     const reader = this.#reader(query.text);
+    reader?.catchUp(this.#clients[0]!);
     if (reader !== undefined) return yield* reader.stream(query, options);
     const connection = await this.acquire(options.signal);
+    const batches = connection.stream(query, options);
+    // Only the start needs the session, and the loop may want it for its own statements.
+    const first = await batches.next().finally(() => connection.release());
+    if (first.done) return;
     try {
-      yield* connection.stream(query, options);
+      yield first.value;
+      yield* batches;
     } finally {
-      connection.release();
+      await batches.return?.();
     }
   }
 
@@ -273,7 +296,7 @@ export class SqliteWorkerDriver implements Driver {
     this.#closed = true;
     const fallback = await this.#started?.catch(() => undefined);
     if (fallback !== undefined) return await fallback.close();
-    await this.#lane.acquire();
+    await this.#lane.acquireToClose();
     try {
       await Promise.all(this.#clients.map((client) => client.call({ op: "close" })));
     } finally {
