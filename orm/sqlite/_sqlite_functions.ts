@@ -105,7 +105,7 @@ export function addFunctions(database: DatabaseSync): void {
   functions.function("json_includes", OPTIONS, (x, part) => {
     if (x === null || part === null) return null;
     try {
-      return includes(JSON.parse(String(x)), JSON.parse(String(part)), true) ? 1 : 0;
+      return includes(parseExactly(String(x)), parseExactly(String(part)), true) ? 1 : 0;
     } catch {
       // The text is not JSON, or is nested too deeply for the stack.
       return null;
@@ -213,6 +213,25 @@ function hasInexactNumber(text: string): boolean {
   return numbers.some((number) => String(Number(number)) !== number);
 }
 
+/** Starts a string that stands for a number. It is random, so that no stored string has it. */
+const NUMBER_MARK = crypto.randomUUID();
+const MARKED_NUMBER = new RegExp(`"${NUMBER_MARK}([^"]+)"`, "g");
+const STRING_OR_NUMBER = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;
+const LONG_INTEGER = /^-?\d{16,}$/;
+const ANY_NUMBER = /^[-\d]/;
+
+/**
+ * Parses JSON; numbers that match `kept` and that a double would change become marked strings.
+ * `parser/json` could do it, but loading it would slow the start of every program.
+ */
+function parseExactly(text: string, kept = LONG_INTEGER): unknown {
+  const content: unknown = JSON.parse(text);
+  if (!hasInexactNumber(text)) return content;
+  const mark = (token: string) =>
+    kept.test(token) && String(Number(token)) !== token ? `"${NUMBER_MARK}${token}"` : token;
+  return JSON.parse(text.replace(STRING_OR_NUMBER, mark));
+}
+
 /**
  * One spelling for all JSON texts with the same value, whatever their spacing and order of keys. It is
  * JSON of that value, since `distinct()` and set operations return it.
@@ -233,12 +252,12 @@ function jsonKey(text: string): string {
 
 function jsonPart(content: Argument, path: Argument | undefined): string | null {
   try {
-    let at: unknown = JSON.parse(String(content));
+    let at = parseExactly(String(content), ANY_NUMBER);
     for (const step of JSON.parse(String(path)) as (string | number)[]) {
       if (typeof step === "number") at = Array.isArray(at) ? at.at(step) : undefined;
       else at = isObject(at) && Object.hasOwn(at, step) ? at[step] : undefined;
     }
-    return at === undefined ? null : JSON.stringify(at);
+    return at === undefined ? null : JSON.stringify(at).replace(MARKED_NUMBER, "$1");
   } catch {
     return null;
   }

@@ -96,3 +96,12 @@ Deno.test("The functions bear what is no JSON and no decimal", async () => {
   assertEquals(await ids(jsonContains(odd.data, {})), [5]);
   assertEquals(await db.select({ s: sum(odd.price) }).from(odd).first(), { s: "3.5" });
 });
+
+Deno.test("SQLite's JSON functions keep the digits of 64-bit integers", async () => {
+  await using db = memory();
+  const stored = '{"a":{"id":9007199254740993}}';
+  const rows = await db.query(sql`SELECT json_part(${stored}, '["a"]') AS part,
+    json_includes(${stored}, '{"a":{"id":9007199254740993}}') AS same,
+    json_includes(${stored}, '{"a":{"id":9007199254740992}}') AS neighbour`);
+  assertEquals(rows, [{ part: '{"id":9007199254740993}', same: 1, neighbour: 0 }]);
+});
