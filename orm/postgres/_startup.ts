@@ -1,3 +1,4 @@
+import { callListener } from "./_call_listener.ts";
 import { allocate, type Bytes, malformed, MessageReader } from "./_bytes.ts";
 import { readServerFields } from "./_fields.ts";
 import { MESSAGE } from "./_operations.ts";
@@ -125,11 +126,11 @@ export async function startSession(
         break;
       case 0x53: { // S: ParameterStatus
         const [name, value] = setParameter(parameters, message);
-        options.onParameter?.(name, value);
+        callListener("onParameter", () => options.onParameter?.(name, value));
         break;
       }
       case 0x4e: // N: NoticeResponse
-        options.onNotice?.(readServerFields(message));
+        reportNotice(options, message);
         break;
       case 0x45: // E: ErrorResponse
         throw new PostgresError(readServerFields(message));
@@ -213,7 +214,7 @@ async function authenticate(
     const { type, message } = await stream.next();
     if (type === 0x45) throw new PostgresError(readServerFields(message));
     if (type === 0x4e) {
-      options.onNotice?.(readServerFields(message));
+      reportNotice(options, message);
       continue;
     }
     // NegotiateProtocolVersion: we asked for 3.0 without options, so nothing is missing.
@@ -301,4 +302,10 @@ function chooseBinding(
   const hash = certificate === undefined ? undefined : certificateHash(certificate);
   if (hash === undefined) return { kind: "unsupported" };
   return offered ? { kind: "certificate", hash } : { kind: "unoffered" };
+}
+
+function reportNotice({ onNotice }: ConnectionOptions, message: MessageReader): void {
+  if (onNotice === undefined) return;
+  const fields = readServerFields(message);
+  callListener("onNotice", () => onNotice(fields));
 }

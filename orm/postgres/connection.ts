@@ -6,6 +6,7 @@ import { activeSpan, outsideTrace } from "../../_internal/trace/tracer.ts";
 import { BAD_QUERY } from "../_options.ts";
 import { inStatementSpan, withStatementSpan } from "../_spans.ts";
 import { DatabaseError } from "../errors.ts";
+import { callListener } from "./_call_listener.ts";
 import { allocate, type Bytes, malformed, MessageReader } from "./_bytes.ts";
 import { readServerFields } from "./_fields.ts";
 import {
@@ -124,15 +125,6 @@ function statusAfter(text: string, status: string): string {
 
 /** Tags of commands that may leave something in the session. */
 const TOUCHES = /^(?:SET|RESET|LISTEN|LOAD|PREPARE|DECLARE|CREATE TABLE|SELECT INTO|DISCARD)\b/;
-
-/** Calls what the program gave. An error of it is the program's, not the connection's. */
-function guarded(call: () => void): void {
-  try {
-    call();
-  } catch (error) {
-    reportError(error);
-  }
-}
 
 /** Whether a pooler does not know the setting that the object mapper would like intervals in. */
 function isUnsupportedStyle(error: unknown): boolean {
@@ -908,13 +900,13 @@ export class PostgresConnection implements AsyncDisposable {
       }
       case 0x4e: { // N: NoticeResponse
         const fields = readServerFields(new MessageReader(bytes, start, end));
-        guarded(() => this.#options.onNotice?.(fields));
+        callListener("onNotice", () => this.#options.onNotice?.(fields));
         return;
       }
       case 0x53: { // S: ParameterStatus
         const message = new MessageReader(bytes, start, end);
         const [name, value] = setParameter(this.#session.parameters, message);
-        guarded(() => this.#options.onParameter?.(name, value));
+        callListener("onParameter", () => this.#options.onParameter?.(name, value));
         return;
       }
       case 0x41: { // A: NotificationResponse
@@ -922,7 +914,10 @@ export class PostgresConnection implements AsyncDisposable {
         const processId = message.int32();
         const channel = message.cstring();
         const payload = message.cstring();
-        guarded(() => this.onNotification?.({ channel, payload, processId }));
+        callListener(
+          "onNotification",
+          () => this.onNotification?.({ channel, payload, processId }),
+        );
         return;
       }
       case ANSWER.error: {

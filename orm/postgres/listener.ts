@@ -6,6 +6,7 @@ import { outsideTrace } from "../../_internal/trace/tracer.ts";
 import { AMOUNT, BAD_QUERY } from "../_options.ts";
 import { quote } from "../_sql_tokens.ts";
 import { DatabaseError } from "../errors.ts";
+import { callListener } from "./_call_listener.ts";
 import { RECONNECT_BACKOFF } from "./_hosts.ts";
 import { type Notification, PostgresConnection } from "./connection.ts";
 import { type ConnectionOptions, optionsOf } from "./options.ts";
@@ -219,11 +220,12 @@ export class PostgresListener implements AsyncDisposable {
 
   /** Connects and listens again, until it works or nobody listens any more. */
   async #restore(error: unknown): Promise<void> {
-    this.#hooks.onLost?.(error);
+    callListener("onLost", () => this.#hooks.onLost?.(error));
     for (let attempt = 0; !this.#closed && this.#channels.size > 0; attempt++) {
       const connection = await this.#connect().catch(noop);
       // The end of one that was lost again starts this anew.
-      if (connection) return connection.closed ? undefined : this.#hooks.onRestored?.();
+      if (connection?.closed) return;
+      if (connection) return callListener("onRestored", () => this.#hooks.onRestored?.());
       await sleep(backoffMs(attempt, RECONNECT_BACKOFF), { signal: this.#abort.signal });
     }
   }

@@ -1,5 +1,6 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { delay } from "@std/async";
+import { stub } from "@std/testing/mock";
 import { DatabaseError } from "../errors.ts";
 import { cluster, freePort, postgresTest } from "./_test_cluster.ts";
 import { PostgresListener } from "./listener.ts";
@@ -90,3 +91,37 @@ postgresTest("a listener that cannot connect says so", async () => {
   assertEquals(error.code, "connection");
   assert(await messages.next().then(() => false, () => true));
 });
+
+postgresTest(
+  "Listeners that throw or reject stop neither the process nor reconnecting",
+  async () => {
+    const printed = new Set<string>();
+    using _ = stub(console, "error", (text: string) => printed.add(text.split(" ")[3]!));
+    const fail = () => Promise.reject(new Error("listener"));
+    const restored = Promise.withResolvers<void>();
+    {
+      await using pool = new PostgresPool(cluster.url, {
+        onNotice: fail,
+        onParameter: fail,
+        onClose: fail,
+      });
+      await pool.query("DO $$ BEGIN RAISE WARNING 'careful'; END $$");
+      await using listener = new PostgresListener(`${cluster.url}&application_name=gw_failing`, {
+        onLost: () => {
+          throw new Error("listener");
+        },
+        onRestored: () => {
+          restored.resolve();
+          return fail();
+        },
+      });
+      await listener.listen("failing").ready;
+      await pool.query(
+        "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE application_name = 'gw_failing'",
+      );
+      await restored.promise;
+    }
+    await delay(0);
+    assertEquals(printed, new Set(["onParameter", "onNotice", "onLost", "onRestored", "onClose"]));
+  },
+);

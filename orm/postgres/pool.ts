@@ -10,6 +10,7 @@ import { deadline, systemClock, type Timer } from "../../_internal/time.ts";
 import { outsideTrace } from "../../_internal/trace/tracer.ts";
 import { AMOUNT, BAD_QUERY } from "../_options.ts";
 import { DatabaseError } from "../errors.ts";
+import { callListener } from "./_call_listener.ts";
 import { hasChangedRole } from "./_hosts.ts";
 import { LEAVES } from "./_operations.ts";
 import {
@@ -544,7 +545,7 @@ export class PostgresPool implements Queryable, AsyncDisposable {
     }
     this.#onChange();
     if (this.#waiting.length > 0) this.#serve();
-    this.#options.onClose?.(slot.connection);
+    callListener("onClose", () => this.#options.onClose?.(slot.connection));
   }
 
   /** Closes what was unused for too long. */

@@ -5,6 +5,7 @@ import { outsideTrace } from "../../_internal/trace/tracer.ts";
 import { guarding } from "../_options.ts";
 import { quote, quoteText } from "../_sql_tokens.ts";
 import { DatabaseError } from "../errors.ts";
+import { callListener } from "./_call_listener.ts";
 import { bytesOf, malformed, MessageReader } from "./_bytes.ts";
 import { RECONNECT_BACKOFF } from "./_hosts.ts";
 import { ChangeDecoder, readLetter, type TableChange } from "./_pgoutput.ts";
@@ -192,7 +193,9 @@ class Subscriber implements ChangeStream {
         if (failures > 0) {
           await outsideTrace(() => this.connect());
           failures = 0;
-          onRestored?.();
+          // What it throws ends the iteration; nobody waits for its promise.
+          const result = onRestored?.();
+          callListener("onRestored", () => result);
         }
         yield* this.#read();
       } catch (error) {
