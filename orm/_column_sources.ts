@@ -1,6 +1,8 @@
 import { labelsOf } from "./migrations/_postgres_diff.ts";
 import { affinityOf } from "./sqlite/_sqlite_table.ts";
 import { normalize } from "./_sql_tokens.ts";
+import type { ValueKind } from "./dialect.ts";
+import { elementOf } from "./_encode.ts";
 import type { ColumnDescription, SchemaDescription } from "./migrations/schema_description.ts";
 
 /** How a column's declaration begins: the builder that reads it, and the type if that is another. */
@@ -103,10 +105,11 @@ const MADE: Readonly<Record<string, string>> = {
   dynamic: "",
 };
 
-/** The builder of a column of SQLite's, by what it holds rather than by what its type says. */
+/** The builder of a column of SQLite's, by its recorded kind or else by what it holds. */
 export function sqliteType(
   { type, holds }: ColumnDescription,
   collation: string | undefined,
+  kind: ValueKind | undefined,
 ): TypeSource {
   let builder = promised(type);
   // Decimals that were stored as numbers are read as the digits that they show.
@@ -116,8 +119,13 @@ export function sqliteType(
     builder = HELD[holds] ?? "text()";
     if (affinityOf(type) === "real" && isNumber) builder = "real()";
   }
+  const element = kind && elementOf(kind);
+  if (kind !== undefined) builder = HELD[element ?? kind] ?? `${element ?? kind}()`;
   const word = builder.slice(0, builder.indexOf("("));
   const made = /format: "(?:milli)?seconds"/.test(builder) ? "INTEGER" : MADE[word] ?? "TEXT";
   const own = collation === undefined ? type : `${type} ${collation}`;
+  if (element !== undefined) {
+    return { builder: `${builder}.array()`, databaseType: own === "TEXT" ? undefined : own };
+  }
   return { builder, databaseType: normalize(own) === normalize(made) ? undefined : own };
 }

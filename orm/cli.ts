@@ -42,6 +42,7 @@ import {
   type TableBase,
   writeMigration,
 } from "./mod.ts";
+import type { ValueKind } from "./dialect.ts";
 import { noMigrations, scanMigrations } from "./migrations/migration_files.ts";
 
 const USAGE = `Migrate a database, talk to it, write models from it.
@@ -77,6 +78,8 @@ Options:
   --dir FOLDER       where migrations are kept (default: migrations)
   --rename OLD=NEW   with generate: a table, or TABLE.OLD=NEW for a column;
                      SCHEMA.OLD=SCHEMA.NEW in another schema; may be repeated
+  --was COLUMN=KIND  with generate: the kind that TABLE.COLUMN has held so far,
+                     where SQLite's table does not record it; may be repeated
   --schema NAME      with introspect and adopt: a further schema of PostgreSQL;
                      may be repeated
   --steps N          how many (default: all up, one down)
@@ -162,6 +165,14 @@ function readRenames(words: readonly string[]) {
   return { tables, columns };
 }
 
+function readKinds(words: readonly string[]): Record<string, ValueKind> {
+  return Object.fromEntries(words.map((word) => {
+    const [, column, kind] = /^(.+\..+)=(.+)$/.exec(word) ?? [];
+    if (column === undefined) throw new UsageError(`--was takes TABLE.COLUMN=KIND, not ${word}`);
+    return [column, kind as ValueKind];
+  }));
+}
+
 const SERVER_OPTIONS = [
   "port",
   "host",
@@ -176,7 +187,7 @@ const ENGINE_LIMITS = ["max-query-bytes", "max-database-bytes"] as const;
 const NAMES = {
   text: ["database", "models", "dir", "steps", "locale", ...ENGINE_LIMITS, ...SERVER_OPTIONS],
   flags: ["json", "csv", "allow-loss", "dry-run", "resume"],
-  lists: ["rename", "schema", "allow-loss-of", "folder"],
+  lists: ["rename", "was", "schema", "allow-loss-of", "folder"],
 } as const;
 
 type Given = Exclude<
@@ -193,7 +204,7 @@ type Given = Exclude<
 const LOSSES = ["allow-loss", "allow-loss-of"];
 /** The options of each verb, beside --database, --models and --dir. */
 const VERBS: Readonly<Record<string, readonly string[]>> = {
-  generate: ["rename"],
+  generate: ["rename", "was"],
   up: ["steps", "dry-run", "resume", ...LOSSES],
   down: ["steps", "dry-run", "resume", ...LOSSES],
   status: [],
@@ -236,7 +247,7 @@ async function migrate(words: readonly string[], given: Given): Promise<number> 
   }
   if (verb === "generate") {
     const tables = await readModels(text.models);
-    const renames = readRenames(lists.rename);
+    const renames = { ...readRenames(lists.rename), kinds: readKinds(lists.was) };
     await using server = /^postgres/.test(text.database ?? "")
       ? openDatabase(text.database)
       : undefined;

@@ -1,5 +1,6 @@
 import { fit } from "../_assignments.ts";
 import { namesIn, qualified } from "../_sql_tokens.ts";
+import { kindComment, RECORDS_KINDS } from "./_sqlite_kinds.ts";
 import type { Column, ColumnDefinition, ReferenceOptions } from "../column.ts";
 import type { Dialect, ValueKind } from "../dialect.ts";
 import { Sql } from "../sql.ts";
@@ -71,9 +72,11 @@ function typeOf(
 /** The definition of one column. */
 export function columnSql(dialect: Dialect, column: Column, references: boolean): string {
   const { definition } = column;
+  const type = typeOf(dialect, definition);
   const parts = [
     dialect.identifier(column.name),
-    typeOf(dialect, definition),
+    dialect.name === "sqlite" ? kindComment(definition.kind, type) : "",
+    type,
   ];
   const numbered = (definition.kind === "integer" || definition.kind === "bigint") &&
     (definition.databaseType === undefined || dialect.numbersItself(definition.databaseType));
@@ -131,7 +134,8 @@ export function createTableSql(
     const clause = referenceClause(dialect, key.references(), key.options ?? {});
     lines.push(`FOREIGN KEY (${names(dialect, key.columns)}) ${clause}`);
   }
-  return `CREATE TABLE ${nameText(dialect, info)} (\n  ${lines.join(",\n  ")}\n)`;
+  const mark = dialect.name === "sqlite" ? ` ${RECORDS_KINDS}` : "";
+  return `CREATE TABLE ${nameText(dialect, info)} (${mark}\n  ${lines.join(",\n  ")}\n)`;
 }
 
 /** The statements that add a table's foreign keys. */

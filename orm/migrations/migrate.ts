@@ -12,6 +12,7 @@ import {
   schemasOf,
   within,
 } from "./_schema_diff.ts";
+import { withKinds } from "./_sqlite_kinds.ts";
 import { runStatement, type ScriptStatement, statementsIn } from "../_statements.ts";
 import { declaredIn, diffWithViews } from "../_views.ts";
 import type { Database } from "../database.ts";
@@ -437,11 +438,14 @@ export async function generateMigration(
   const made = { name, up: migrationText(up), down: "" };
   // The way back starts from what the step makes, which keeps what models cannot say.
   const after = await describeMigrations([...migrations, made], db);
+  const before = (db?.dialect.name ?? "sqlite") === "sqlite"
+    ? withKinds(present, renames)
+    : present;
   const down = await diffWithViews(
     after,
     present,
     views,
-    (from) => diffSchemas(from, present, back, db),
+    (from) => diffSchemas(from, before, back, db),
   )
     .catch((error) => {
       if (error instanceof DatabaseError) return noWayBack(error.message);

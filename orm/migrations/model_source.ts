@@ -2,6 +2,7 @@ import { postgresType, sqliteType, type TypeSource } from "../_column_sources.ts
 import { actionOf } from "./_postgres_catalog.ts";
 import { isDeclarable } from "./_postgres_diff.ts";
 import { allTokensOf, tokensOf, unquote } from "../_sql_tokens.ts";
+import type { ValueKind } from "../dialect.ts";
 import { parseTable } from "../sqlite/_sqlite_table.ts";
 import type {
   ColumnDescription,
@@ -54,6 +55,8 @@ interface Reference {
 
 /** What a table has beside its columns' own types and defaults. */
 interface Facts {
+  /** The kinds that a table of SQLite's records. */
+  readonly kinds?: ReadonlyMap<string, ValueKind | undefined>;
   readonly checks: ReadonlyMap<string, string>;
   readonly columnChecks: ReadonlyMap<string, string>;
   readonly uniques: readonly (readonly string[])[];
@@ -175,7 +178,8 @@ function sqliteFacts(table: TableDescription, schema: SchemaDescription): Facts 
       } else if (kind === "collate" && column !== undefined) collations.set(column, written);
     }
   }
-  return { checks, columnChecks, uniques, references, generated, collations };
+  const kinds = new Map(parsed.columns.map(({ name, kind }) => [name, kind]));
+  return { checks, columnChecks, uniques, references, generated, collations, kinds };
 }
 
 function defaultSource(written: string, builder: string): string {
@@ -187,6 +191,7 @@ function defaultSource(written: string, builder: string): string {
   if (isNumber && (builder === "real()" || (builder === "integer()" && !plain.includes(".")))) {
     return plain;
   }
+  if (builder === "bigint()" && /^-?\d+$/.test(content)) return `${BigInt(content)}n`;
   const text = /^'((?:[^']|'')*)'(?:::[\w ."()]+)?$/.exec(plain)?.[1];
   if (text !== undefined && /^(?:text|varchar|enumeration)\(/.test(builder)) {
     return JSON.stringify(text.replaceAll("''", "'"));
@@ -327,7 +332,7 @@ function columnSource(
   variables: ReadonlyMap<string, string>,
 ): string {
   const own: TypeSource = schema.types === undefined
-    ? sqliteType(column, facts.collations.get(column.name))
+    ? sqliteType(column, facts.collations.get(column.name), facts.kinds?.get(column.name))
     : postgresType(column.type, schema);
   const { builder, databaseType } = own;
   const generated = facts.generated.get(column.name);

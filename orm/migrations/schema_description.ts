@@ -105,6 +105,11 @@ export interface Renames {
   tables?: Readonly<Record<string, string>>;
   /** New names of columns by `table.column`, with the table's new name and the column's old one. */
   columns?: Readonly<Record<string, string>>;
+  /**
+   * The kinds that columns have held so far, by `table.column` with the old names: for a table of
+   * SQLite's that does not record them. PostgreSQL ignores them.
+   */
+  kinds?: Readonly<Record<string, ValueKind>>;
 }
 
 /** The way from one schema to another. */

@@ -48,6 +48,11 @@ export function translate(error: unknown, query: string): DatabaseError {
       details,
     );
   }
+  // See conversionSql().
+  const refusal = /JSON path.*?'(Cannot convert [^]*)'$/.exec(message)?.[1];
+  if (refusal !== undefined) {
+    return new DatabaseError("bad_value", refusal.replaceAll("''", "'"), details);
+  }
   // DatabaseSync.exec() gives no result code: there the message decides.
   const kind = /^(UNIQUE|CHECK|NOT NULL|FOREIGN KEY) constraint failed/.exec(message)?.[1];
   const place = /failed: ([^.,]+)\.([^,]+)/.exec(message);

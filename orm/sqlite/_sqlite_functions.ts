@@ -14,6 +14,8 @@ import {
   readMoment,
   writeMoment,
 } from "../_times.ts";
+import type { ValueKind } from "../dialect.ts";
+import { convertKind } from "../migrations/_convert_kind.ts";
 
 /** What a function of SQLite is given: integers come as `bigint`. */
 type Argument = null | number | bigint | string | Uint8Array;
@@ -87,6 +89,12 @@ export function addFunctions(database: DatabaseSync): void {
     const date = readMoment(x, String(format));
     return date === undefined ? x : writeMoment(date, String(format));
   });
+  functions.function(
+    "convert_kind",
+    OPTIONS,
+    (x, from, to) =>
+      x === null ? null : convertKind(x, String(from) as ValueKind, String(to) as ValueKind),
+  );
   functions.function("boolean_key", OPTIONS, (x) => {
     const truth = readBoolean(x);
     return truth === undefined ? x : truth ? 1n : 0n;

@@ -1,10 +1,13 @@
 import type { StatementSync } from "node:sqlite";
 import { nodeSqlite } from "./_node_sqlite.ts";
 import { apply, nameViewColumns } from "./_sqlite_apply.ts";
+import { conversionSql, isWiderKind } from "../migrations/_convert_kind.ts";
 import { createTableSql, indexSql, tablesAmong, viewSql } from "../migrations/_schema_sql.ts";
+import { withKinds } from "../migrations/_sqlite_kinds.ts";
 import { normalize, quote, tokensOf, unquote, writeTokens } from "../_sql_tokens.ts";
 import { portable } from "./_sqlite_portable.ts";
 import {
+  affinityOf,
   type Clause,
   columnNamed,
   isAmong,
@@ -15,11 +18,12 @@ import {
   type ParsedTable,
   parseTable,
   sharedClauses,
+  writeColumn,
 } from "./_sqlite_table.ts";
 import { translate } from "./_sqlite_errors.ts";
 import { addFunctions } from "./_sqlite_functions.ts";
 import { prepareArrays } from "./_sqlite_rows.ts";
-import type { Dialect, DriverValue, SchemaDialect } from "../dialect.ts";
+import type { Dialect, DriverValue, SchemaDialect, ValueKind } from "../dialect.ts";
 import type { DriverConnection } from "../driver.ts";
 import { DatabaseError } from "../errors.ts";
 import {
@@ -226,6 +230,26 @@ function isAddable({ clauses }: ParsedColumn): boolean {
     );
 }
 
+/** The kinds that a column of each affinity can read, where its own kind is not recorded. */
+const WIDEST = {
+  integer: "bigint",
+  real: "real",
+  text: "text",
+  blob: "dynamic",
+  numeric: "dynamic",
+} as const;
+
+/** The kinds between which a column's values are converted; `undefined` if they are copied. */
+function changeOfKind(
+  source: ParsedColumn,
+  target: ParsedColumn,
+): [from: ValueKind, to: ValueKind] | undefined {
+  if (source.kind !== undefined && target.kind !== undefined) return [source.kind, target.kind];
+  const affinity = affinityOf(target.type);
+  if (affinityOf(source.type) === affinity) return undefined;
+  return [source.kind ?? "dynamic", target.kind ?? WIDEST[affinity]];
+}
+
 function diffTable(
   source: TableDescription,
   target: TableDescription,
@@ -238,13 +262,9 @@ function diffTable(
   const indexes = diffIndexes(source, target, sharedClauses(wanted));
   const added = wanted.columns.filter((column) => !has(old, column.name));
   if (isSameTable(old, wanted, indexes.uniques) && added.every(isAddable)) {
-    const statements = added.map((column) => {
-      const item = writeTokens(
-        [column.written, column.type, ...column.clauses.map((one) => one.written)]
-          .filter((part) => part !== ""),
-      );
-      return `ALTER TABLE ${name} ADD COLUMN ${item}`;
-    });
+    const statements = added.map((column) =>
+      `ALTER TABLE ${name} ADD COLUMN ${writeColumn(column)}`
+    );
     return [...statements, ...indexes.statements];
   }
   const copied: string[] = [];
@@ -265,9 +285,13 @@ function diffTable(
     copied.push(quote(to.name));
     // A column that refuses NULL from now on gets its default where there was NULL.
     const filled = to.notNull && !column.notNull && to.default !== null;
-    read.push(filled ? `coalesce(${quote(to.name)}, ${to.default})` : quote(to.name));
+    const kinds = changeOfKind(columnNamed(old, column.name)!, columnNamed(wanted, to.name)!);
+    const value = kinds ? conversionSql(target.name, to.name, ...kinds) : quote(to.name);
+    read.push(filled ? `coalesce(${value}, ${to.default})` : value);
     if (!isWider(column.type, to.type)) {
       losses.push(`type of ${target.name}.${column.name}: ${column.type} to ${to.type}`);
+    } else if (kinds && kinds[0] !== "dynamic" && !isWiderKind(...kinds)) {
+      losses.push(`type of ${target.name}.${column.name}: ${kinds.join(" to ")}`);
     }
   }
   for (const column of target.columns) {
@@ -398,7 +422,7 @@ export const sqliteSchema = (dialect: Dialect): SchemaDialect => ({
     ...viewSql(dialect, models),
   ],
   scratch: (_connection, run) => scratch(run),
-  diff: (_connection, from, to, renames) => diff(dialect, from, to, renames),
+  diff: (_connection, from, to, renames) => diff(dialect, withKinds(from, renames), to, renames),
 
   // The transaction of a step is the lock. Foreign keys cannot be switched off within one.
   async lock(connection) {

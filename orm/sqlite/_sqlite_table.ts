@@ -1,4 +1,11 @@
 import { itemsOf, normalize, tokensOf, unquote, writeTokens } from "../_sql_tokens.ts";
+import type { ValueKind } from "../dialect.ts";
+import {
+  commentedKinds,
+  impliedKind,
+  kindComment,
+  RECORDS_KINDS,
+} from "../migrations/_sqlite_kinds.ts";
 import { portable } from "./_sqlite_portable.ts";
 
 /** Something that a column's definition or a table's says: a part of its text, and what it means. */
@@ -25,6 +32,8 @@ export interface ParsedColumn {
   /** The name as it is written. */
   readonly written: string;
   readonly type: string;
+  /** The kind of its values, where the table records it. */
+  readonly kind: ValueKind | undefined;
   readonly clauses: readonly Clause[];
 }
 
@@ -34,6 +43,8 @@ export interface ParsedTable {
   readonly constraints: readonly Clause[];
   /** What follows the definitions: STRICT, WITHOUT ROWID. */
   readonly tail: string;
+  /** Whether it has the mark `RECORDS_KINDS`. */
+  readonly recordsKinds: boolean;
 }
 
 const STARTS =
@@ -197,11 +208,16 @@ function readClause(reader: Reader, column: string): Clause {
   return done("null", reader.from(start));
 }
 
+/** Generated names are always quoted, which tells them from most that people write. */
+const isQuoted = (written: string) => written.startsWith('"');
+
 const TABLE_CLAUSE = /^(?:CONSTRAINT|PRIMARY|UNIQUE|CHECK|FOREIGN)$/i;
 
 /** Reads a CREATE TABLE as SQLite keeps it. */
 export function parseTable(sql: string): ParsedTable {
   const { written, tail } = itemsOf(sql);
+  const kinds = commentedKinds(sql);
+  const recordsKinds = sql.includes(RECORDS_KINDS);
   const columns: ParsedColumn[] = [];
   const constraints: Clause[] = [];
   for (const item of written) {
@@ -222,9 +238,12 @@ export function parseTable(sql: string): ParsedTable {
     while (reader.at < reader.tokens.length) {
       clauses.push(readClause(reader, unquote(name).toLowerCase()));
     }
-    columns.push({ name: unquote(name), written: name, type, clauses });
+    // A column that was added by hand may hold any kind.
+    const implied = recordsKinds && isQuoted(name) ? impliedKind(type) : undefined;
+    const kind = kinds.get(unquote(name)) ?? implied;
+    columns.push({ name: unquote(name), written: name, type, kind, clauses });
   }
-  return { columns, constraints, tail };
+  return { columns, constraints, tail, recordsKinds };
 }
 
 /** The parts of a table that several columns may share, wherever they are written. */
@@ -271,6 +290,7 @@ function find(column: ParsedColumn, kind: Clause["kind"]): Clause | undefined {
 export function isSameColumn(source: ParsedColumn, target: ParsedColumn, inKey: boolean): boolean {
   const collation = find(target, "collate");
   return normalize(source.type) === normalize(target.type) &&
+    (source.kind ?? target.kind) === (target.kind ?? source.kind) &&
     (inKey ||
       (find(source, "not null") === undefined) === (find(target, "not null") === undefined)) &&
     find(source, "default")?.meaning === find(target, "default")?.meaning &&
@@ -308,14 +328,18 @@ function mergeColumn(
   return writeColumn({ ...target, type, clauses });
 }
 
-function writeColumn({ written, type, clauses }: ParsedColumn): string {
-  return [written, type, ...clauses.map((one) => one.written)].filter((part) => part !== "").join(
+/** The definition of a column. */
+export function writeColumn({ written, type, kind, clauses }: ParsedColumn): string {
+  return [written, kindComment(kind, type), type, ...clauses.map((one) => one.written)].filter((
+    part,
+  ) => part !== "").join(
     " ",
   );
 }
 
-function writeTable(lines: readonly string[], tail: string): string {
-  return `(\n  ${lines.join(",\n  ")}\n) ${tail.toUpperCase()}`.trimEnd();
+function writeTable(lines: readonly string[], tail: string, recordsKinds: boolean): string {
+  const mark = recordsKinds ? ` ${RECORDS_KINDS}` : "";
+  return `(${mark}\n  ${lines.join(",\n  ")}\n) ${tail.toUpperCase()}`.trimEnd();
 }
 
 /**
@@ -348,7 +372,11 @@ export function withDrift(wanted: ParsedTable, known: ParsedTable, present: Pars
     ...[...columns, ...added].map(writeColumn),
     ...constraints.map((one) => one.written),
   ];
-  return writeTable(lines, present.tail === known.tail ? wanted.tail : present.tail);
+  return writeTable(
+    lines,
+    present.tail === known.tail ? wanted.tail : present.tail,
+    wanted.recordsKinds,
+  );
 }
 
 /**
@@ -379,13 +407,22 @@ export function mergeTables(
     kept.push(clause);
     return true;
   };
+  // A table written by hand keeps its text; comments come once a kind is known or a type changes.
+  const isByHand = source.columns.every(({ kind }) => kind === undefined) &&
+    !source.columns.every(({ written }) => isQuoted(written)) &&
+    present.every(({ name, type }) =>
+      normalize(type) === normalize(columnNamed(target, name)!.type)
+    );
   const lines = [
-    ...present.map((column) => mergeColumn(column, columnNamed(target, column.name)!, keeps, adds)),
+    ...present.map((column) => {
+      const one = columnNamed(target, column.name)!;
+      return mergeColumn(column, isByHand ? { ...one, kind: undefined } : one, keeps, adds);
+    }),
     ...added.map((column) => mergeColumn(undefined, column, keeps, adds)),
     ...whole.map(({ written }) => written),
     ...target.constraints.filter(adds).map(({ written }) => written),
   ];
-  return writeTable(lines, source.tail);
+  return writeTable(lines, source.tail, target.recordsKinds && !isByHand);
 }
 
 /** How SQLite treats what is stored in a column of this type (section 3.1 of "Datatypes In SQLite"). */

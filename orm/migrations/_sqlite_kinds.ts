@@ -1,0 +1,88 @@
+/**
+ * SQLite stores many kinds of values in one type, so a table records them in comments, which SQLite
+ * keeps and other programs ignore. `RECORDS_KINDS` follows the table's opening parenthesis, and a
+ * `kindComment()` follows the name of each column whose type does not imply its kind. In a table
+ * without the former, a column without a comment may hold any kind.
+ *
+ * @module
+ */
+import { allTokensOf, unquote } from "../_sql_tokens.ts";
+import type { ValueKind } from "../dialect.ts";
+import { DatabaseError } from "../errors.ts";
+import type { Renames, SchemaDescription } from "./schema_description.ts";
+
+/** Marks a table whose columns record their kinds, with the version of this format. */
+export const RECORDS_KINDS = "/* kinds v1 */";
+
+const KIND_COMMENT = /^\/\* kind: ([a-z]+(?:\[\])?) \*\/$/;
+
+const commentOf = (kind: ValueKind) => `/* kind: ${kind} */`;
+
+const KINDS = ("integer bigint real numeric text boolean timestamp datetime seconds milliseconds " +
+  "instant date time interval uuid blob json dynamic").split(" ");
+
+const IMPLIED: ReadonlyMap<string, ValueKind> = new Map([
+  ["INTEGER", "integer"],
+  ["REAL", "real"],
+  ["TEXT", "text"],
+  ["BLOB", "blob"],
+  ["", "dynamic"],
+]);
+
+/** The kind of a column without a comment, in a table that records kinds. */
+export function impliedKind(type: string): ValueKind | undefined {
+  return IMPLIED.get(type.toUpperCase());
+}
+
+/** The comment that records a column's kind; empty if the kind is unknown or the type implies it. */
+export function kindComment(kind: ValueKind | undefined, type: string): string {
+  return kind === undefined || kind === impliedKind(type) ? "" : commentOf(kind);
+}
+
+/** The kinds in the comments of a CREATE TABLE, by the names of their columns. */
+export function commentedKinds(createTable: string): Map<string, ValueKind> {
+  const tokens = allTokensOf(createTable).filter((token) => token.trim() !== "");
+  return new Map(tokens.flatMap((token, at) => {
+    const kind = KIND_COMMENT.exec(token)?.[1] as ValueKind | undefined;
+    return kind === undefined || at === 0 ? [] : [[unquote(tokens[at - 1]!), kind] as const];
+  }));
+}
+
+/** A CREATE TABLE that records a column's kind; `undefined` if it has no such column. */
+function withKind(createTable: string, column: string, kind: ValueKind): string | undefined {
+  const tokens = allTokensOf(createTable);
+  let depth = 0;
+  let startsItem = false;
+  for (const [at, token] of tokens.entries()) {
+    if (/^(?:\s|--|\/\*)/.test(token)) continue;
+    if (startsItem && unquote(token) === column) {
+      const hasComment = KIND_COMMENT.test(tokens[at + 2] ?? "");
+      return tokens.toSpliced(at + 1, hasComment ? 2 : 0, ` ${commentOf(kind)}`).join("");
+    }
+    if (token === "(") depth++;
+    if (token === ")") depth--;
+    startsItem = depth === 1 && (token === "(" || token === ",");
+  }
+  return undefined;
+}
+
+/**
+ * A description of SQLite's in which columns have the declared kinds.
+ *
+ * @throws {DatabaseError} With code `bad_query` if a column or a kind does not exist.
+ */
+export function withKinds(schema: SchemaDescription, { kinds = {} }: Renames): SchemaDescription {
+  const tables = new Map(schema.tables);
+  for (const [key, kind] of Object.entries(kinds)) {
+    const at = key.lastIndexOf(".");
+    const table = tables.get(key.slice(0, at));
+    const sql = table && withKind(table.sql, key.slice(at + 1), kind);
+    const isKind = KINDS.includes(kind.replace(/\[\]$/, ""));
+    if (table === undefined || sql === undefined || !isKind) {
+      const reason = isKind ? "there is no such column" : `the kinds are ${KINDS.join(", ")}`;
+      throw new DatabaseError("bad_query", `Cannot declare ${key} as ${kind}: ${reason}`);
+    }
+    tables.set(table.name, { ...table, sql });
+  }
+  return { ...schema, tables };
+}
