@@ -9,7 +9,6 @@ import { check, elementOf, safeInteger } from "../_encode.ts";
 import { quote, quoteText } from "../_sql_tokens.ts";
 import { readBoolean, readDay, readInstant, readMoment, writeMoment } from "../_times.ts";
 import type { ValueKind } from "../dialect.ts";
-import { DatabaseError } from "../errors.ts";
 
 type Stored = number | bigint | string | Uint8Array;
 
@@ -52,9 +51,9 @@ export function conversionSql(
 export function convertKind(value: Stored, from: ValueKind, to: ValueKind): Stored | null {
   try {
     return convert(value, from, to) ?? null;
-  } catch (error) {
-    if (error instanceof DatabaseError || error instanceof SyntaxError) return null;
-    throw error;
+  } catch {
+    // Validation throws, and a function that SQLite calls must not.
+    return null;
   }
 }
 
@@ -62,6 +61,9 @@ function convert(value: Stored, from: ValueKind, to: ValueKind): Stored | undefi
   if (elementOf(to) !== undefined) return toList(value, from, elementOf(to)!);
   if (to === "blob" && value instanceof Uint8Array) return value;
   if (EPOCHS.includes(from) && NUMBERS.includes(to)) return convert(value, "bigint", to);
+  if (typeof value === "number" && (to === "integer" || to === "bigint")) {
+    return toNumber(String(roundHalfEven(value)), true, to);
+  }
   const text = textOf(value, from);
   if (text === undefined) return undefined;
   const isNumber = NUMBERS.includes(from) || (from === "dynamic" && typeof value !== "string");
@@ -105,6 +107,12 @@ function textOf(value: Stored, kind: ValueKind): string | undefined {
   if (kind === "instant") return readInstant(value);
   if (kind === "date") return readDay(value);
   return MOMENTS.includes(kind) ? readMoment(value, kind)?.toISOString() : String(value);
+}
+
+/** Rounds a double as PostgreSQL does. */
+function roundHalfEven(value: number): bigint {
+  const nearest = Math.round(value);
+  return BigInt(nearest - value === 0.5 && nearest % 2 !== 0 ? nearest - 1 : nearest);
 }
 
 function toEpoch(text: string, unit: ValueKind): Stored | undefined {

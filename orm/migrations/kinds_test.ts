@@ -104,6 +104,8 @@ Deno.test("A change of kind keeps digits and empty values, and refuses what does
     [orm.text(), orm.blob(), "", new Uint8Array()],
     [orm.text().array(), orm.json(), ['a,"]'], ['a,"]']],
     [orm.json(), orm.text().array(), ['a,"]', ""], ['a,"]', ""]],
+    [orm.real(), orm.integer(), 2.5, 2],
+    [orm.numeric(), orm.integer(), "2.5", 3],
     [orm.real(), orm.integer(), Infinity, undefined],
     [orm.dynamic(), orm.integer(), "abc", undefined],
     [orm.dynamic(), orm.text(), 7n, "7"],
