@@ -33,6 +33,7 @@ Options of redis:
   --aof <file>          Append-only file; its multi-part set lives in appendonlydir beside it.
   --appendfsync <when>  always, everysec or no.                        [default: everysec]
   --dir <folder>        Folder of the snapshot.                     [default: nothing saved]
+  --repair              Make damaged files loadable with the data that is left, and exit.
   --requirepass <text>  Password that clients have to give.
   --replicaof <host> <port>
                         Primary to follow; --masterauth and --masteruser log in there.
@@ -135,7 +136,7 @@ function show(what: "help" | "version"): number {
 }
 
 async function redis(args: readonly string[]): Promise<number> {
-  const parsed = parseRedisArguments(args);
+  const parsed = parseRedisArguments(args.filter((arg) => arg !== "--repair"));
   if (typeof parsed === "string") return show(parsed);
   const { options, configFile } = parsed;
   let { portIsAsked } = parsed;
@@ -144,6 +145,11 @@ async function redis(args: readonly string[]): Promise<number> {
     options.config = decodeText(await Deno.readFile(configFile), configFile).text;
     options.configFile = configFile;
     if (/^\s*port\s/mi.test(options.config)) portIsAsked = true;
+  }
+  if (args.includes("--repair")) {
+    for (const change of RedisServer.repair(options)) console.log(change);
+    console.log("The server can start with the data that is left");
+    return 0;
   }
   options.onLoading = (commands) =>
     loaded = ` (loading ${commands.toLocaleString("en-US")} commands)`;

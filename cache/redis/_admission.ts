@@ -47,6 +47,8 @@ export class Admission {
   saveFailed = "";
   /** Why the append-only file cannot be written, or empty. */
   sinkFault = "";
+  /** Which folder has vanished, or empty. */
+  folderFault = "";
   /** Whether memory was over the limit when the running request began; nothing is evicted inside one. */
   wasFull = false;
   #evictable = false;
@@ -129,6 +131,7 @@ export class Admission {
   }
 
   #diskFault(): string | undefined {
+    if (this.folderFault !== "") return `MISCONF ${this.folderFault}`;
     if (this.saveFailed !== "" && this.engine.config.yes("stop-writes-on-bgsave-error")) {
       return `MISCONF Errors writing snapshots to disk: ${this.saveFailed}. Commands that may modify the data set ` +
         "are disabled until one succeeds (stop-writes-on-bgsave-error).";

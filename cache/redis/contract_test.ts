@@ -1,9 +1,12 @@
 import { assertEquals } from "@std/assert";
 import { join } from "@std/path";
 import { type CommonOptions, serverContract } from "../../_internal/testing/server_contract.ts";
+import { storeContract, type StoreSubject } from "../../_internal/testing/store_contract.ts";
+import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import { until } from "../../_internal/testing/until.ts";
 import { RedisClient } from "../redis_client/mod.ts";
 import { Wire } from "./_test_wire.ts";
-import { encodeRequest, RedisServer } from "./mod.ts";
+import { encodeRequest, RedisServer, type RedisServerOptions } from "./mod.ts";
 
 async function call(server: RedisServer, ...args: string[]): Promise<unknown> {
   using wire = await Wire.to(server);
@@ -39,6 +42,13 @@ serverContract<RedisServer>({
     for (let i = 0; i < 512; i++) await wire.raw(encodeRequest(["GET", "large"]));
     return { [Symbol.asyncDispose]: () => Promise.resolve(wire[Symbol.dispose]()) };
   },
+  notApplicable: { digits: "values are bytes, and cjson has Lua's doubles as in Redis" },
+  async withFailingCallbacks(fail) {
+    using folder = temporaryFolder();
+    const aof = join(folder.path, "appendonly.aof");
+    await using server = await RedisServer.start({ port: 0, aof, onLoading: fail, log: fail });
+    return [String(await call(server, "EVAL", "redis.log(redis.LOG_WARNING, 'hello')", "0"))];
+  },
   startOnFolder: (dir) =>
     RedisServer.start({
       port: 0,
@@ -46,4 +56,81 @@ serverContract<RedisServer>({
       appendfsync: "always",
       log: () => {},
     }),
+});
+
+/** Sends a request, and drops its reply as it arrives. */
+async function drain({ port }: RedisServer, args: string[]): Promise<void> {
+  using conn = await Deno.connect({ hostname: "127.0.0.1", port });
+  for (const request of [args, ["QUIT"]]) {
+    const bytes = encodeRequest(request);
+    for (let at = 0; at < bytes.length;) at += await conn.write(bytes.subarray(at));
+  }
+  const buffer = new Uint8Array(2 ** 20);
+  while (await conn.read(buffer) !== null);
+}
+
+/** A server that keeps its data in the append-only file, or else saves after each write. */
+function store(name: string, appendonly: "yes" | "no"): StoreSubject {
+  const optionsOf = (dir: string): RedisServerOptions => ({ dir, parameters: { appendonly } });
+  return {
+    name,
+    advice: /redis --repair --dir /,
+    repair: (dir) => RedisServer.repair(optionsOf(dir)),
+    tear(dir) {
+      const path = join(dir, "appendonlydir", "appendonly.aof.3.incr.aof");
+      const torn = encodeRequest(["SET", "torn", "value"]).subarray(0, 23);
+      Deno.writeFileSync(path, torn, { append: true, create: false });
+      return { path, sizeBytes: torn.length };
+    },
+    async open(dir, log) {
+      const server = await RedisServer.start({
+        ...optionsOf(dir),
+        port: 0,
+        log: (entry) => log({ ...entry, level: "info" }),
+      });
+      const redis = await RedisClient.connect(server.url, { reconnect: false });
+      const info = async () => String(await call(server, "INFO", "persistence"));
+      const inBackground = async (command: string) => {
+        await call(server, command);
+        await until(command, async () => !/in_progress:1/.test(await info()));
+      };
+      return {
+        async put(key, value) {
+          await redis.set(key, value);
+          if (appendonly === "no") assertEquals(await call(server, "SAVE"), "OK");
+        },
+        get: async (key) => await redis.get(key) ?? undefined,
+        isHealthy: async () => (await info()).includes("aof_last_write_status:ok"),
+        settle: () => inBackground(appendonly === "yes" ? "BGREWRITEAOF" : "BGSAVE"),
+        async readEverything() {
+          const keys = await call(server, "KEYS", "key*") as string[];
+          await drain(server, ["MGET", ...keys, ...keys]);
+          await inBackground("BGSAVE");
+          await inBackground("BGREWRITEAOF");
+          await call(server, "CONFIG", "SET", "appendonly", "no", "save", "");
+          const gather = "for _, key in ipairs(KEYS) do local value = redis.call('GETDEL', key) " +
+            "redis.call('RPUSH', 'list', value) redis.call('HSET', 'hash', key, value) end";
+          await call(server, "EVAL", gather, String(keys.length), ...keys);
+          await drain(server, ["LRANGE", "list", "0", "-1"]);
+          await drain(server, ["HGETALL", "hash"]);
+          await drain(server, ["DUMP", "list"]);
+        },
+        async [Symbol.asyncDispose]() {
+          await redis.destroy();
+          await server.close();
+        },
+      };
+    },
+  };
+}
+
+storeContract(store("`RedisServer` with an append-only file", "yes"));
+
+storeContract({
+  ...store("`RedisServer` with snapshots", "no"),
+  notApplicable: {
+    "torn tail": "a snapshot appears whole or not at all",
+    "refused write": "a write is acknowledged before it is saved",
+    "bounded reads": "the same as with an append-only file",
+  },
 });

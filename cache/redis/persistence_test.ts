@@ -1,5 +1,6 @@
 import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import { until } from "../../_internal/testing/until.ts";
 import { encodeRequest, ReplyParser, RequestParser, type RespValue } from "./resp.ts";
 import { toBytes, toByteString } from "./data/values.ts";
 import { RedisServer, RedisServerError } from "./server.ts";
@@ -112,6 +113,7 @@ Deno.test("`FLUSHALL` replaces the snapshot where snapshots are configured, also
     await Deno.copyFile(`${dir}/dump.rdb`, `${dir}/crash.rdb`);
   }
   assertEquals([...Deno.readDirSync(dir)].map(({ name }) => name).sort(), [
+    "INVENTORY",
     "crash.rdb",
     "dump.rdb",
   ]);
@@ -272,6 +274,9 @@ Deno.test("a torn tail of the append-only file is dropped, damage inside is refu
   const file = `${dir}/appendonlydir/t.aof.1.incr.aof`;
   const good = await Deno.readFile(file);
   await Deno.writeFile(file, good.subarray(0, good.length - 3));
+  // The write was acknowledged. A folder without an inventory, as Redis leaves it, cannot tell.
+  await assertRejects(() => RedisServer.start({ port: 0, aof }), RedisServerError, "has only");
+  await Deno.remove(`${dir}/INVENTORY`);
   {
     await using server = await RedisServer.start({ port: 0, aof });
     assertEquals(await call(server, ["GET", "a"], ["GET", "b"], ["SET", "c", "3"]), [
@@ -405,4 +410,49 @@ Deno.test("commands of the append-only file that fail at the start are logged", 
   assertEquals(logged.filter((line) => line.includes("CRITICAL")), [
     "== CRITICAL == 'incr' of the append-only file failed 2 time(s)",
   ]);
+});
+
+Deno.test("a manifest that is lost or cut at a line is refused without an inventory, and repaired whole", async () => {
+  for (const keptLines of [0, 1, undefined]) {
+    using folder = temporaryFolder();
+    const options = { port: 0, aof: `${folder.path}/t.aof` };
+    const manifest = `${folder.path}/appendonlydir/t.aof.manifest`;
+    {
+      await using server = await RedisServer.start({
+        port: 0,
+        dir: folder.path,
+        parameters: { appendfilename: "t.aof" },
+      });
+      await call(server, ["SET", "a", "1"], ["CONFIG", "SET", "appendonly", "yes"]);
+    }
+    {
+      await using server = await RedisServer.start(options);
+      await call(server, ["SET", "b", "2"]);
+    }
+    Deno.removeSync(`${folder.path}/INVENTORY`);
+    const lines = Deno.readTextFileSync(manifest).split(/(?<=\n)/);
+    if (keptLines === undefined) Deno.removeSync(manifest);
+    else Deno.writeTextFileSync(manifest, lines.slice(0, keptLines).join(""));
+    await assertRejects(() => RedisServer.start(options), RedisServerError, manifest);
+    RedisServer.repair(options);
+    await using server = await RedisServer.start(options);
+    assertEquals(await call(server, ["MGET", "a", "b"]), [["1", "2"]]);
+  }
+});
+
+Deno.test("an incremental file that is deleted while in use is replaced by a rewrite", async () => {
+  using folder = temporaryFolder();
+  const options = { port: 0, aof: `${folder.path}/t.aof`, log: () => {} };
+  {
+    await using server = await RedisServer.start(options);
+    await call(server, ["SET", "a", "1"]);
+    Deno.removeSync(`${folder.path}/appendonlydir/t.aof.1.incr.aof`);
+    await until("a rewrite", async () => {
+      const [info] = await call(server, ["INFO", "persistence"]);
+      return (info as string).includes("aof_rewrites:1");
+    });
+    assertEquals(await call(server, ["SET", "b", "2"]), ["OK"]);
+  }
+  await using server = await RedisServer.start(options);
+  assertEquals(await call(server, ["MGET", "a", "b"]), [["1", "2"]]);
 });

@@ -24,6 +24,7 @@ import { infoSections } from "./_info.ts";
 import { Listeners } from "./_listeners.ts";
 import { isLogged, LogFile, logWarnings } from "./_log.ts";
 import { Persistence } from "./persistence/persistence.ts";
+import { repairFiles } from "./persistence/repair.ts";
 import {
   type RedisReplicaSet,
   type RedisReplicaSetOptions,
@@ -297,6 +298,20 @@ export class RedisServer implements AsyncDisposable {
       if (config.text(name) !== "") config.set(name, utf8(absolutePath(config.path(name))));
     }
     return outsideTrace(() => new RedisServer(engine, listeners, persistence, options));
+  }
+
+  /**
+   * Makes the files of a server that refuses to start loadable again, with the data that is left. A file that
+   * has to be cut is first copied to `NAME.damaged`.
+   *
+   * @param options The options that the server is started with.
+   * @returns A line for each file that was changed.
+   * @throws {RedisServerError} `ERR_CONFIG` if the options name no files, `ERR_LOAD` if a server is using them.
+   */
+  static repair(options: RedisServerOptions): string[] {
+    const config = configuring(() => configure(checkServerOptions(options)));
+    if (isOnDisk(config)) return loading(() => repairFiles(config));
+    throw new RedisServerError("ERR_CONFIG", 'Cannot repair: neither "dir" nor "aof" is given');
   }
 
   /**

@@ -2,7 +2,8 @@
  * The manifest of an append-only set: `<name>.manifest`, a line for each file,
  * `file <name> seq <number> type <b|i|h>` for a base, an increment or one that is to be removed.
  */
-import { exists, type Files } from "./files.ts";
+import { DamageError, exists, type Files } from "./files.ts";
+import { readRdb } from "../rdb/file.ts";
 import { splitArguments } from "../resp.ts";
 
 /** A file of the set. */
@@ -24,13 +25,14 @@ export class AofManifest {
    */
   constructor(readonly system: Files, readonly folder: string, readonly name: string) {}
 
-  get #path(): string {
+  /** Where the manifest is. */
+  get path(): string {
     return `${this.folder}/${this.name}.manifest`;
   }
 
   /** Whether there is one. */
   get exists(): boolean {
-    return exists(this.#path);
+    return exists(this.path);
   }
 
   /** Where a file of the set is. */
@@ -38,19 +40,22 @@ export class AofManifest {
     return `${this.folder}/${file.name}`;
   }
 
-  /** Reads the manifest, and removes what an earlier run had yet to remove. @throws {Error} for a bad line. */
+  /** Reads the manifest, and removes what an earlier run had yet to remove. @throws {DamageError}. */
   read(): void {
     const files: AofFile[] = [];
-    for (const line of Deno.readTextFileSync(this.#path).split("\n")) {
+    for (const line of Deno.readTextFileSync(this.path).split("\n")) {
       if (line.trim() === "" || line.startsWith("#")) continue;
       const [word, name, seq, sequence, type, kind] = splitArguments(line) ?? [];
       if (
         word !== "file" || seq !== "seq" || type !== "type" || !/^[0-9]+$/.test(sequence ?? "") ||
         !/^[bih]$/.test(kind ?? "") || /[/\\]/.test(name!)
       ) {
-        throw new Error(`Cannot load ${this.#path}: bad line "${line}"`);
+        throw new DamageError(`Cannot load ${this.path}: bad line "${line}"`);
       }
       files.push({ name: name!, sequence: Number(sequence), type: kind as AofFile["type"] });
+    }
+    if (files.every((file) => file.type === "h")) {
+      throw new DamageError(`Cannot load ${this.path}: it lists no file`);
     }
     this.files = files.filter((file) => file.type !== "h");
     if (files.length > this.files.length) this.#remove(files.filter((file) => file.type === "h"));
@@ -65,6 +70,50 @@ export class AofManifest {
       const path = `${this.folder}/${name}`;
       if (Deno.statSync(path).size === 0) this.system.remove(path);
     }
+  }
+
+  /** The files of the folder that a manifest which is lost or cut short would have gone on to list, in order. */
+  unlisted(): AofFile[] {
+    const found: AofFile[] = [];
+    for (const { name } of Deno.readDirSync(this.folder)) {
+      if (name === this.name) found.push({ name, sequence: 1, type: "b" });
+      if (!name.startsWith(this.name)) continue;
+      const match = /^\.([0-9]+)\.(base|incr)\.(?:rdb|aof)$/.exec(name.slice(this.name.length));
+      if (match === null) continue;
+      found.push({ name, sequence: Number(match[1]), type: match[2] === "base" ? "b" : "i" });
+    }
+    found.sort((a, b) => a.sequence - b.sequence);
+    // Of two bases the newer one is from a rewrite that has not ended: all increments follow the older one.
+    const bases = this.files.length > 0
+      ? []
+      : found.filter((file) => file.type === "b").slice(0, 1);
+    const last = this.files.findLast((file) => file.type === "i")?.sequence ?? 0;
+    return [...bases, ...found.filter((file) => file.type === "i" && file.sequence > last)];
+  }
+
+  /** Checks that the manifest and the folder agree. @throws {DamageError} */
+  check(): void {
+    const missing = this.files.find((file) => !exists(this.pathOf(file)));
+    if (missing !== undefined) {
+      throw new DamageError(`Cannot load ${this.pathOf(missing)}: the file is missing`);
+    }
+    const stray = this.unlisted().find((file) => this.#holdsData(file));
+    if (stray === undefined) return;
+    const reason = this.exists ? `it does not list ${stray.name}` : "the file is missing";
+    throw new DamageError(`Cannot load ${this.path}: ${reason}`);
+  }
+
+  /** A crash can leave an empty increment or the empty base of a new set, before the manifest lists them. */
+  #holdsData(file: AofFile): boolean {
+    const path = this.pathOf(file);
+    if (!path.endsWith(".rdb")) return Deno.statSync(path).size > 0;
+    let hasKeys = false;
+    try {
+      readRdb(Deno.readFileSync(path), { key: () => void (hasKeys = true) }, false);
+    } catch {
+      return true;
+    }
+    return hasKeys;
   }
 
   /** A file that neither the manifest nor the folder has yet. */
@@ -100,6 +149,6 @@ export class AofManifest {
     const lines = files.map((file) =>
       `file ${quote(file.name)} seq ${file.sequence} type ${file.type}\n`
     );
-    this.system.replaceContents(this.#path, lines.join(""));
+    this.system.replaceContents(this.path, lines.join(""));
   }
 }

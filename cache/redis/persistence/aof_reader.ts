@@ -1,6 +1,7 @@
 /** Reads the files of an append-only set: commands, after an image where there is one. */
 import { Client, type ClientHost } from "../_client.ts";
 import { readRdb } from "../rdb/file.ts";
+import { RdbError } from "../rdb/reader.ts";
 import { RequestParser, RespProtocolError } from "../resp.ts";
 import { CommandError, toByteString } from "../data/values.ts";
 import { type Memory, sizeOfRequest } from "../_memory.ts";
@@ -147,4 +148,22 @@ export function countCommands(bytes: Uint8Array): number {
     // The damage is reported when the file is replayed.
   }
   return count;
+}
+
+/** The length of the part of a file that is well-formed: a whole image, then whole commands and transactions. */
+export function wholeBytes(bytes: Uint8Array): number {
+  let good = 0;
+  try {
+    if (hasPreamble(bytes)) good = readRdb(bytes, { key: () => {} }, true);
+    const cursor = new AofCursor(bytes, good);
+    let isQueued = false;
+    for (let args = cursor.next(); args !== null; args = cursor.next()) {
+      const name = args[0]!.toLowerCase();
+      if (name === "multi" || name === "exec") isQueued = name === "multi";
+      if (!isQueued) good = cursor.at;
+    }
+  } catch (error) {
+    if (!(error instanceof RdbError) && !(error instanceof RespProtocolError)) throw error;
+  }
+  return good;
 }

@@ -7,13 +7,14 @@
  * it succeeds. After a sync that fails nobody knows what the disk holds, so nothing more is written to that file:
  * only a rewrite, which leaves it behind, ends that.
  */
+import { existsSync } from "node:fs";
 import { dirname } from "@std/path";
 import { systemClock } from "../../../_internal/time.ts";
-import { makePrivateFolder } from "../../../_internal/disk/private_files.ts";
 import type { Effect, Effects, EffectSink } from "../_effects.ts";
-import { AofManifest } from "./aof_manifest.ts";
+import type { DataFolder } from "./data_folder.ts";
+import { type AofFile, AofManifest } from "./aof_manifest.ts";
 import { AofError, countCommands, hasPreamble, replayAof, type ReplayHost } from "./aof_reader.ts";
-import { exists, type Files, reasonOf, writeAll } from "./files.ts";
+import { DamageError, exists, type Files, reasonOf, writeAll } from "./files.ts";
 import type { ImageWriter } from "./image.ts";
 import { EffectBuffer } from "../_effect_buffer.ts";
 import type { Config } from "../_config.ts";
@@ -37,7 +38,10 @@ export interface AppendOnlyHost extends ReplayHost {
 export class AppendOnly implements EffectSink {
   readonly progress = { appended: 0, synced: 0 };
   #manifest!: AofManifest;
+  readonly files: Files;
   #fd = -1;
+  /** The path of the file that is written. */
+  #incrementPath = "";
   readonly #pending: EffectBuffer = new EffectBuffer();
   /** Whether effects were added since the last attempt to write. */
   #added = false;
@@ -54,16 +58,18 @@ export class AppendOnly implements EffectSink {
 
   /**
    * @param engine The server's state.
-   * @param files The file system.
+   * @param folder The folder of the server.
    * @param images Writes bases.
    * @param loadImage Reads one; returns the offset after it.
    */
   constructor(
     readonly engine: AppendOnlyHost,
-    readonly files: Files,
+    readonly folder: DataFolder,
     readonly images: ImageWriter,
     readonly loadImage: (bytes: Uint8Array, path: string) => number,
-  ) {}
+  ) {
+    this.files = folder.files;
+  }
 
   /** Whether effects are written. */
   get active(): boolean {
@@ -96,15 +102,20 @@ export class AppendOnly implements EffectSink {
     return `${config.path("dir")}/${config.path("appenddirname")}/${config.path("appendfilename")}`;
   }
 
-  /** Finds the set, makes its folder, and reads its manifest. */
+  /** Finds the set and reads its manifest. */
   prepare(): void {
     const { config } = this.engine;
     const name = config.path("appendfilename");
     const folder = dirname(this.path);
-    makePrivateFolder(folder);
     this.#manifest = new AofManifest(this.files, folder, name);
     if (this.#manifest.exists) this.#manifest.read();
     if (exists(folder)) this.images.removeLeftovers(`${folder}/${name}`);
+  }
+
+  /** Whether loading the set reads this file. */
+  needs(path: string): boolean {
+    const manifest = this.#manifest;
+    return path === manifest.path || manifest.files.some((file) => manifest.pathOf(file) === path);
   }
 
   /** Loads the set and goes on writing it. @throws {Error} for a damaged file. */
@@ -117,11 +128,14 @@ export class AppendOnly implements EffectSink {
       manifest.replace([{ name: manifest.name, sequence: 1, type: "b" }]);
       this.files.syncFolder(dirname(single));
     }
+    manifest.check();
     this.load(onLoading);
     const last = manifest.files.at(-1);
     if (last?.type === "i") {
       this.#fd = this.files.open(manifest.pathOf(last), "append");
-      this.#length = Deno.statSync(manifest.pathOf(last)).size;
+      this.#incrementPath = manifest.pathOf(last);
+      this.#length = Deno.statSync(this.#incrementPath).size;
+      this.#record();
     } else if (last === undefined) this.#begin();
     else this.#openIncrement();
     this.#attach();
@@ -148,7 +162,7 @@ export class AppendOnly implements EffectSink {
         good = replayAof(this.engine, bytes, from, mayBeCut);
       } catch (error) {
         if (!(error instanceof AofError)) throw error;
-        throw new Error(`Cannot load ${path}: ${error.message}`, { cause: error });
+        throw new DamageError(`Cannot load ${path}: ${error.message}`, { cause: error });
       }
       if (good === bytes.length) return;
       this.engine.log(
@@ -160,6 +174,26 @@ export class AppendOnly implements EffectSink {
       Deno.truncateSync(path, good);
     });
     this.#measure();
+  }
+
+  /** Makes these the files of the set. */
+  #replace(files: AofFile[]): void {
+    const manifest = this.#manifest;
+    const old = manifest.files.filter((file) => !files.includes(file));
+    manifest.replace(files);
+    this.folder.forget(old.map((file) => manifest.pathOf(file)));
+    this.#record();
+  }
+
+  /** Enters the set in the inventory. Redis may shorten the manifest, so that only has to exist. */
+  #record(): void {
+    const manifest = this.#manifest;
+    this.folder.record("synced", manifest.path, 0);
+    for (const file of manifest.files) {
+      const path = manifest.pathOf(file);
+      if (!exists(path)) continue;
+      this.folder.record(file.type === "b" ? "synced" : "written", path, Deno.statSync(path).size);
+    }
   }
 
   #measure(): void {
@@ -180,7 +214,7 @@ export class AppendOnly implements EffectSink {
     let fd = -1;
     try {
       fd = this.files.open(manifest.pathOf(increment), "append");
-      manifest.replace([base, increment]);
+      this.#replace([base, increment]);
     } catch (error) {
       if (fd >= 0) this.files.close(fd);
       for (const file of [base, increment]) this.files.remove(manifest.pathOf(file));
@@ -196,7 +230,7 @@ export class AppendOnly implements EffectSink {
     const increment = manifest.next("i");
     const fd = this.files.open(manifest.pathOf(increment), "append");
     try {
-      manifest.replace([...manifest.files, increment]);
+      this.#replace([...manifest.files, increment]);
     } catch (error) {
       this.files.close(fd);
       this.files.remove(manifest.pathOf(increment));
@@ -208,6 +242,7 @@ export class AppendOnly implements EffectSink {
   #use(fd: number): void {
     if (this.#fd >= 0) this.#release(this.#fd);
     this.#fd = fd;
+    this.#incrementPath = this.#manifest.pathOf(this.#manifest.files.at(-1)!);
     this.#length = 0;
     this.#unsynced = false;
     this.#pending.deselect();
@@ -242,6 +277,7 @@ export class AppendOnly implements EffectSink {
     this.#pending.clear();
     this.#length += bytes.length;
     this.#size += bytes.length;
+    this.folder.record("written", this.#incrementPath, this.#length);
     this.#unsynced = true;
     this.#recovered();
     return true;
@@ -258,6 +294,7 @@ export class AppendOnly implements EffectSink {
     }
     this.#unsynced = false;
     this.#lastSync = this.engine.now;
+    this.folder.record("synced", this.#incrementPath, this.#length);
     this.progress.synced = this.progress.appended;
     const ms = systemClock.monotonic() - start;
     if (this.engine.timing.latencyThreshold > 0 && ms >= this.engine.timing.latencyThreshold) {
@@ -302,8 +339,13 @@ export class AppendOnly implements EffectSink {
     this.#unsynced = false;
     const { progress } = this;
     const { appended } = progress;
+    const path = this.#incrementPath;
+    const length = this.#length;
     this.#syncing = this.files.syncSoon(this.#fd)
-      .then(() => void (progress.synced = Math.max(progress.synced, appended)))
+      .then(() => {
+        progress.synced = Math.max(progress.synced, appended);
+        if (path === this.#incrementPath) this.folder.record("synced", path, length);
+      })
       .catch((error) => this.#poison("syncing", error))
       .then(() => {
         this.#syncing = null;
@@ -347,6 +389,12 @@ export class AppendOnly implements EffectSink {
     if (policy === "everysec" && this.engine.now - this.#lastSync >= 1000) this.#syncSoon();
   }
 
+  /** Notices that the file that is written was deleted. The rewrite that follows puts all data back. */
+  checkPresence(): void {
+    if (!this.active || this.#poisoned || existsSync(this.#incrementPath)) return;
+    this.#poison("writing to", `${this.#incrementPath} was deleted while in use`);
+  }
+
   /** Whether the set has grown so much that a rewrite is due. */
   get isOvergrown(): boolean {
     const { config } = this.engine;
@@ -373,7 +421,7 @@ export class AppendOnly implements EffectSink {
     };
     const done = await this.images.write(manifest.pathOf(base), true, onStart, dropped);
     if (!done) return false;
-    manifest.replace([base, ...manifest.files.slice(kept)]);
+    this.#replace([base, ...manifest.files.slice(kept)]);
     this.#measure();
     if (this.#poisoned) {
       this.#poisoned = false;

@@ -143,11 +143,15 @@ Deno.test("a snapshot that fails leaves nothing, says why, and is tried again", 
       rig.call("SET", "k", "2"),
       "MISCONF Errors writing snapshots to disk: no space left",
     );
-    assertEquals([...Deno.readDirSync(dir)].map(({ name }) => name), ["dump.rdb.lock"]);
+    assertEquals([...Deno.readDirSync(dir)].map(({ name }) => name).sort(), [
+      "INVENTORY",
+      "dump.rdb.lock",
+    ]);
     rig.disk.room = Infinity;
     await rig.pass(6000);
     assertEquals(rig.call("SET", "k", "2"), "+OK");
     assertEquals([...Deno.readDirSync(dir)].map(({ name }) => name).sort(), [
+      "INVENTORY",
       "dump.rdb",
       "dump.rdb.lock",
     ]);
@@ -175,6 +179,7 @@ Deno.test("what a killed process left behind is removed at the next start, and n
     await rig.end();
     const names = [...Deno.readDirSync(dir), ...Deno.readDirSync(folder)].map(({ name }) => name);
     assertEquals(names.sort(), [
+      "INVENTORY",
       "appendonly.aof.1.base.rdb",
       "appendonly.aof.1.incr.aof",
       "appendonly.aof.manifest",

@@ -83,3 +83,9 @@ export function reasonOf(error: unknown): string {
   const text = error instanceof Error ? error.message : String(error);
   return text.replace(/^E[A-Z]+: /, "").replace(/, [a-z]+( '.*')?$/, "");
 }
+
+/** A file that is missing, cut short or unreadable, which a repair gets past. */
+export class DamageError extends Error {
+  /** Always `"DamageError"`. */
+  override readonly name = "DamageError";
+}

@@ -5,13 +5,16 @@
  * the file and followed by one of the folder. The names that are written are locked against other servers.
  */
 import { type Clock, systemClock } from "../../../_internal/time.ts";
-import { lockFile, type StorageLock } from "../../../_internal/disk/lock_file.ts";
+import { callSafely } from "../../../_internal/call_safely.ts";
 import { makePrivateFolder } from "../../../_internal/disk/private_files.ts";
 import { type AclFileHost, userLines } from "../acl/file.ts";
 import { AppendOnly, type AppendOnlyHost } from "./append_only.ts";
 import { type Db, sizeOfValue } from "../_db.ts";
 import { digestOf, digestOfKey } from "../data/digest.ts";
-import { exists, type Files, reasonOf, SYSTEM_FILES } from "./files.ts";
+import { DataFolder } from "./data_folder.ts";
+import { repairAdvice } from "./repair.ts";
+import { RdbError } from "../rdb/reader.ts";
+import { DamageError, exists, type Files, reasonOf, SYSTEM_FILES } from "./files.ts";
 import { type ImageHost, type ImageTarget, ImageWriter } from "./image.ts";
 import { fileSpool, memorySpool, type Spool } from "./spool.ts";
 import { rewriteConfig } from "../_config_rewrite.ts";
@@ -30,18 +33,6 @@ import type { Memory } from "../_memory.ts";
 /** How long a job that failed waits before the clock starts it again. */
 const RETRY_MS = 5_000;
 
-/** A lock on a file that the server writes. */
-interface FileLock extends StorageLock {
-  readonly target: string;
-}
-
-/** Locks `<target>.lock`. Like Redis, it goes on where a volume has no locks. @throws {Error} when it is held. */
-function takeLock(target: string): FileLock {
-  const lock = lockFile(`${target}.lock`, { removeOnRelease: true, optional: true });
-  if (typeof lock !== "number") return { target, release: () => lock.release() };
-  throw new Error(`${target} is in use by another server${lock > 0 ? ` (process ${lock})` : ""}`);
-}
-
 /** The parts of the engine that persistence needs. */
 export interface PersistenceHost extends AppendOnlyHost, Omit<ImageHost, "memory"> {
   readonly clock: Clock;
@@ -52,7 +43,7 @@ export interface PersistenceHost extends AppendOnlyHost, Omit<ImageHost, "memory
     restore(fields: ReadonlyMap<string, string>, deletions: readonly Effect[]): void;
   };
   readonly access: Pick<Access, "lfu">;
-  readonly admission: Pick<Admission, "saveFailed" | "sinkFault">;
+  readonly admission: Pick<Admission, "folderFault" | "saveFailed" | "sinkFault">;
   readonly functions: Pick<Functions, "flush" | "load" | "sources">;
   readonly memory: Pick<Memory, "checkLoad" | "used">;
   readonly acl: AclFileHost["acl"] & AppendOnlyHost["acl"];
@@ -64,7 +55,7 @@ export class Persistence {
   lastSave: number;
   readonly #aof: AppendOnly;
   readonly #images: ImageWriter;
-  #locks: FileLock[] = [];
+  readonly #folder: DataFolder;
   #lastStatus = "ok";
   #dirtyAtSave = 0;
   #running: Promise<void> | null = null;
@@ -95,10 +86,11 @@ export class Persistence {
     readonly files: Files = SYSTEM_FILES,
   ) {
     this.lastSave = Math.floor(engine.now / 1000);
-    this.#images = new ImageWriter(engine, files);
+    this.#folder = new DataFolder(files);
+    this.#images = new ImageWriter(engine, this.#folder.files);
     this.#aof = new AppendOnly(
       engine,
-      files,
+      this.#folder,
       this.#images,
       (bytes, path) => this.#loadImage(bytes, path),
     );
@@ -111,15 +103,29 @@ export class Persistence {
   /** Reads what the configuration names. @throws {Error} when a file is damaged or in use. */
   open(onLoading?: (commands: number) => void): void {
     if (!this.enabled) return;
+    const { engine } = this;
+    const warn = (error: unknown) => engine.log("warning", `onLoading failed: ${reasonOf(error)}`);
+    try {
+      this.#load(onLoading && ((commands) => callSafely(() => onLoading(commands), warn)));
+    } catch (error) {
+      if (!(error instanceof DamageError)) throw error;
+      throw new Error(`${error.message}. ${repairAdvice(engine.config)}`, { cause: error });
+    }
+  }
+
+  #load(onLoading?: (commands: number) => void): void {
+    const path = this.#snapshotPath;
+    const warn = (message: string) => this.engine.log("warning", message);
     makePrivateFolder(this.engine.config.path("dir"));
-    this.#locks.push(takeLock(this.#snapshotPath));
-    this.#images.removeLeftovers(this.#snapshotPath);
+    this.#folder.lockSnapshot(path);
+    this.#images.removeLeftovers(path);
     if (this.engine.config.yes("appendonly")) {
       this.#prepareAof();
+      this.#folder.openInventory((each) => this.#aof.needs(each), warn);
       this.#aof.open(onLoading);
       return;
     }
-    const path = this.#snapshotPath;
+    this.#folder.openInventory((each) => each === path, warn);
     if (!exists(path)) return;
     const fields = new Map<string, string>();
     const deletions: Effect[] = [];
@@ -128,15 +134,17 @@ export class Persistence {
     });
     this.#loadImage(Deno.readFileSync(path), path, sink);
     this.engine.replication.restore(fields, deletions);
+    this.#recordSnapshot();
+  }
+
+  /** A snapshot that is cut short does not load, so the inventory only asks that it exists. */
+  #recordSnapshot(): void {
+    this.#folder.record("synced", this.#snapshotPath, 0);
   }
 
   /** Locks the append-only set when it is used for the first time. */
   #prepareAof(): void {
-    if (this.#locks.length < 2) {
-      const { path } = this.#aof;
-      makePrivateFolder(path.slice(0, path.lastIndexOf("/")));
-      this.#locks.push(takeLock(path));
-    }
+    this.#folder.lockSet(this.#aof.path);
     this.#aof.prepare();
   }
 
@@ -177,7 +185,7 @@ export class Persistence {
   /** Returns a place for a primary's snapshot while it arrives. */
   spool(): Spool {
     if (!this.enabled) return memorySpool();
-    return fileSpool(this.files, this.#images.temporary(this.#snapshotPath));
+    return fileSpool(this.#folder.files, this.#images.temporary(this.#snapshotPath));
   }
 
   /**
@@ -223,7 +231,8 @@ export class Persistence {
     try {
       return readRdb(bytes, sink, engine.config.yes("rdbchecksum"));
     } catch (error) {
-      throw new Error(`Cannot load ${path}: ${(error as Error).message}`, { cause: error });
+      const Failure = error instanceof RdbError ? DamageError : Error;
+      throw new Failure(`Cannot load ${path}: ${(error as Error).message}`, { cause: error });
     } finally {
       engine.loading = false;
     }
@@ -234,7 +243,8 @@ export class Persistence {
     const { engine } = this;
     if (!this.enabled) return;
     this.#aof.tick();
-    if (this.#running !== null) return;
+    this.#checkFolder();
+    if (this.#running !== null || engine.admission.folderFault !== "") return;
     if (this.#scheduledRewrite) {
       this.#scheduledRewrite = false;
       this.rewriteAof();
@@ -246,6 +256,16 @@ export class Persistence {
       (this.#rewriteStatus === "ok" || engine.now - this.#lastRewriteTry > RETRY_MS)
     ) this.rewriteAof();
     else if (this.#isSaveDue()) this.backgroundSave(false);
+  }
+
+  #checkFolder(): void {
+    const { admission } = this.engine;
+    const loss = this.#folder.loss(this.#aof.active);
+    if (loss === undefined) this.#aof.checkPresence();
+    else if (admission.folderFault === "") {
+      this.engine.log("warning", `${loss}. Writes are refused.`);
+    }
+    admission.folderFault = loss ?? "";
   }
 
   #isSaveDue(): boolean {
@@ -303,8 +323,12 @@ export class Persistence {
   /** The last snapshot. A folder that somebody has removed needs none. @throws the reply of SAVE. */
   saveAtEnd(): void {
     const dir = this.engine.config.path("dir");
-    if (!this.enabled || exists(dir)) return this.save();
-    this.engine.log("verbose", `Nothing is saved: the folder ${dir} was removed`);
+    if (this.enabled && !this.#folder.isSame) {
+      return this.engine.log("verbose", `Nothing is saved: the folder ${dir} was removed`);
+    }
+    // Only the lock file may be gone.
+    this.#moveLock();
+    this.save();
   }
 
   /** FLUSHALL: where snapshots are configured, one of the empty databases replaces the last at once. */
@@ -323,6 +347,7 @@ export class Persistence {
     this.#dirtyAtSave = dirty;
     this.#lastStatus = "ok";
     this.#saves++;
+    this.#recordSnapshot();
     this.engine.admission.saveFailed = "";
     this.engine.log("notice", "DB saved on disk");
   }
@@ -436,10 +461,7 @@ export class Persistence {
 
   /** Locks the snapshot under its new name. @throws the reply. */
   #moveLock(): void {
-    const [old] = this.#locks;
-    if (old === undefined || old.target === this.#snapshotPath) return;
-    this.#locks[0] = takeLock(this.#snapshotPath);
-    old.release();
+    if (this.enabled) this.#folder.lockSnapshot(this.#snapshotPath);
   }
 
   /** DEBUG RELOAD. @throws the reply. */
@@ -484,6 +506,7 @@ export class Persistence {
   info(): Record<string, string | number> {
     const seconds = Math.round((systemClock.monotonic() - this.#runningSince) / 1000);
     const aof = this.#aof;
+    const { folderFault, sinkFault } = this.engine.admission;
     return {
       rdb_changes_since_last_save: this.engine.dirty - this.#dirtyAtSave,
       rdb_bgsave_in_progress: this.#runningKind === "rdb" ? 1 : 0,
@@ -502,7 +525,7 @@ export class Persistence {
       aof_current_rewrite_time_sec: this.#runningKind === "aof" ? seconds : -1,
       aof_last_bgrewrite_status: this.#rewriteStatus,
       aof_rewrites: this.#rewrites,
-      aof_last_write_status: this.engine.admission.sinkFault === "" ? "ok" : "err",
+      aof_last_write_status: sinkFault === "" && folderFault === "" ? "ok" : "err",
       aof_last_cow_size: 0,
       module_fork_in_progress: 0,
       module_fork_last_cow_size: 0,
@@ -536,6 +559,6 @@ export class Persistence {
   /** Closes the files and gives their locks back. */
   close(): void {
     this.#aof.close();
-    for (const lock of this.#locks.splice(0)) lock.release();
+    this.#folder.close();
   }
 }

@@ -1,0 +1,73 @@
+/** Makes a folder that has lost data loadable again, with what is left. */
+import { commandName } from "../../../_internal/command_name.ts";
+import { Inventory } from "../../../_internal/disk/inventory.ts";
+import { Config } from "../_config.ts";
+import { AofManifest } from "./aof_manifest.ts";
+import { hasPreamble, wholeBytes } from "./aof_reader.ts";
+import { DataFolder } from "./data_folder.ts";
+import { DamageError, exists, SYSTEM_FILES } from "./files.ts";
+
+const PLACE_PARAMETERS = ["dir", "dbfilename", "appendonly", "appenddirname", "appendfilename"];
+
+/** The sentence that ends a refusal to load. */
+export function repairAdvice(config: Config): string {
+  const defaults = new Config();
+  const word = (text: string) => /^[\w./-]+$/.test(text) ? text : JSON.stringify(text);
+  const flags = PLACE_PARAMETERS.filter((name) => config.text(name) !== defaults.text(name))
+    .map((name) => `--${name} ${word(config.path(name))}`);
+  const command = [commandName("cache", "redis"), "--repair", ...flags].join(" ");
+  return `Restore a backup, or keep what is left with RedisServer.repair() or: ${command}`;
+}
+
+/** Cuts a file to its readable part, and keeps the original; false when nothing of it is left. */
+function salvage(path: string, isSnapshot: boolean, changes: string[]): boolean {
+  const bytes = Deno.readFileSync(path);
+  const keptBytes = isSnapshot && !hasPreamble(bytes) ? 0 : wholeBytes(bytes);
+  if (keptBytes === bytes.length && (keptBytes > 0 || !isSnapshot)) return true;
+  let original = `${path}.damaged`;
+  for (let count = 2; exists(original); count++) original = `${path}.damaged-${count}`;
+  Deno.copyFileSync(path, original);
+  if (keptBytes === 0) Deno.removeSync(path);
+  else Deno.truncateSync(path, keptBytes);
+  changes.push(`${path}: kept ${keptBytes} of ${bytes.length} bytes; the original is ${original}`);
+  return keptBytes > 0;
+}
+
+function repairSet(manifest: AofManifest, changes: string[]): void {
+  try {
+    if (manifest.exists) manifest.read();
+  } catch (error) {
+    if (!(error instanceof DamageError)) throw error;
+  }
+  const unlisted = manifest.unlisted();
+  for (const file of unlisted) changes.push(`${manifest.pathOf(file)}: added to the manifest`);
+  const kept = [...manifest.files, ...unlisted].filter((file) => {
+    const path = manifest.pathOf(file);
+    if (exists(path)) return salvage(path, path.endsWith(".rdb"), changes);
+    changes.push(`${path}: missing, so removed from the manifest`);
+    return false;
+  });
+  if (kept.length === 0) SYSTEM_FILES.remove(manifest.path);
+  else manifest.replace(kept);
+}
+
+/** Repairs the files that a server of this configuration would load; returns a line for each change. */
+export function repairFiles(config: Config): string[] {
+  const dir = config.path("dir");
+  const snapshot = `${dir}/${config.path("dbfilename")}`;
+  const setFolder = `${dir}/${config.path("appenddirname")}`;
+  const name = config.path("appendfilename");
+  const changes: string[] = [];
+  const folder = new DataFolder(SYSTEM_FILES);
+  try {
+    folder.lockSnapshot(snapshot);
+    if (config.yes("appendonly")) {
+      folder.lockSet(`${setFolder}/${name}`);
+      repairSet(new AofManifest(SYSTEM_FILES, setFolder, name), changes);
+    } else if (exists(snapshot)) salvage(snapshot, true, changes);
+    Inventory.discard(dir);
+  } finally {
+    folder.close();
+  }
+  return changes;
+}
