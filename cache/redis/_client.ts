@@ -6,7 +6,14 @@ import type { Command } from "./_command.ts";
 import type { Debugger } from "./scripting/debugger.ts";
 import { formatDouble } from "./data/numbers.ts";
 import { RequestParser } from "./resp.ts";
-import { allocate, utf8, writeLatin1 } from "./data/values.ts";
+import {
+  allocate,
+  LARGE_STRING_BYTES,
+  toBytes,
+  toHeapString,
+  utf8,
+  writeLatin1,
+} from "./data/values.ts";
 import type { Stats } from "./_stats.ts";
 import type { Running } from "./_running.ts";
 
@@ -254,9 +261,29 @@ export class Client<Host extends ClientHost = ClientHost> {
     if (this.engine.output.exceedsLimit(this, text.length)) return;
     const bytes = allocate(text.length);
     writeLatin1(bytes, text);
-    this.bytesOut += text.length;
-    this.engine.stats.bytesOut += text.length;
-    this.transport.write(bytes);
+    this.#send(bytes);
+  }
+
+  #send(bytes: Uint8Array): void {
+    this.bytesOut += bytes.length;
+    this.engine.stats.bytesOut += bytes.length;
+    this.transport!.write(bytes);
+  }
+
+  /** Sends a large bulk string without the copy on the heap that joining it to `out` makes; false if it must wait. */
+  #sendBulk(value: string | Uint8Array): boolean {
+    const { output } = this.engine;
+    const length = this.out.length + value.length;
+    if (this.transport === null || !output.maySpill(length)) return false;
+    if (output.exceedsLimit(this, length)) {
+      this.out = "";
+      return true;
+    }
+    this.out += `$${value.length}\r\n`;
+    this.spill();
+    this.#send(typeof value === "string" ? toBytes(value) : value);
+    this.raw("\r\n");
+    return true;
   }
 
   /** `+OK`. */
@@ -280,12 +307,17 @@ export class Client<Host extends ClientHost = ClientHost> {
   }
   /** Bulk string. */
   bulk(text: string): void {
+    if (text.length >= LARGE_STRING_BYTES && this.#sendBulk(text)) return;
     this.raw("$" + text.length + "\r\n" + text + "\r\n");
+  }
+  /** Bulk string, from bytes that are not touched afterwards. */
+  bulkBytes(bytes: Uint8Array): void {
+    if (bytes.length < LARGE_STRING_BYTES || !this.#sendBulk(bytes)) this.bulk(toHeapString(bytes));
   }
   /** Bulk string or null. */
   bulkOrNull(text: string | undefined | null): void {
     if (text === undefined || text === null) this.null();
-    else this.raw("$" + text.length + "\r\n" + text + "\r\n");
+    else this.bulk(text);
   }
   /** Null. */
   null(): void {

@@ -1,4 +1,5 @@
 /** Replies on their way out: when they may leave, and how much of them may wait. */
+import { heapLimitBytes } from "../../_internal/memory.ts";
 import type { Client } from "./_client.ts";
 import type { RedisLogEntry } from "./_log.ts";
 import type { Config } from "./_config.ts";
@@ -9,7 +10,7 @@ import type { Effects } from "./_effects.ts";
 /** Output that may wait in any case. */
 const FREE_BYTES = 65_536;
 /** Output of a write at which it leaves although the write is not in the append-only file yet. */
-const MAX_HELD_CHARS = 64 * 1024 * 1024;
+const MAX_HELD_CHARS = Math.min(64 * 1024 * 1024, heapLimitBytes() / 16);
 
 /** The parts of the engine that output needs. */
 export interface OutputHost {

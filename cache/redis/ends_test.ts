@@ -34,7 +34,10 @@ for (const way of ["close()", "await using", "SHUTDOWN", "SIGTERM"]) {
           await server.finished;
         }
       }
-      assertEquals([...Deno.readDirSync(dir)].map(({ name }) => name), ["dump.rdb"]);
+      assertEquals([...Deno.readDirSync(dir)].map(({ name }) => name).sort(), [
+        "INVENTORY",
+        "dump.rdb",
+      ]);
       assertEquals(await found({ dir }, "k"), way);
     });
   });

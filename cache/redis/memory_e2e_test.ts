@@ -155,3 +155,20 @@ Deno.test("`RedisServer` keeps only the piece of a string that a script stores",
   );
   assertEquals(output, "2001");
 });
+
+Deno.test("`RedisServer` outlives `DUMP` of a value that fills half of the heap", async () => {
+  const output = await withServer(
+    64,
+    {},
+    `for (let i = 0; i < 700; i++) await redis.command("RPUSH", "list", String(i).padEnd(50_000));
+    using conn = await Deno.connect({ hostname: "127.0.0.1", port: server.port });
+    await conn.write(new TextEncoder().encode("DUMP list\\r\\nQUIT\\r\\n"));
+    const buffer = new Uint8Array(2 ** 20);
+    let total = 0;
+    for (let count = 0; count !== null; count = await conn.read(buffer)) total += count;
+    const script = "return #redis.call('DUMP', 'list')";
+    const refusal = await redis.command("EVAL", script, 0).catch((error) => error.code);
+    console.log(Math.floor(total / 50_000), refusal);`,
+  );
+  assertEquals(output, "700 OOM");
+});

@@ -189,6 +189,7 @@ export class NodesFile {
 
   /** Replaces it, atomically and durably. */
   write(topology: Topology): void {
+    if (this.#lock.isLost?.()) throw new Error("its folder was deleted or replaced while in use");
     replaceContents(this.path, toBytes(formatNodes(topology, this.isTls)));
   }
 

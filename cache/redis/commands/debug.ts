@@ -9,7 +9,7 @@ import { TO_FOLLOWERS } from "../_flags.ts";
 import { randomId } from "../replication/history.ts";
 import { parseDouble } from "../data/numbers.ts";
 import { CommandError } from "../data/values.ts";
-import { dumpValue } from "../rdb/dump.ts";
+import { dumpBytes } from "../rdb/dump.ts";
 
 function notAllowed(command: "debug" | "module"): CommandError {
   return new CommandError(
@@ -59,7 +59,7 @@ export function debug(client: Caller, args: string[]): void {
     case "object": {
       const value = db.dict.get(args[2] ?? "");
       if (value === undefined) throw new CommandError("ERR no such key");
-      const length = dumpValue(value).length - 10;
+      const length = dumpBytes(value).length - 10;
       return client.simple(
         `Value at:0x7f0000000000 refcount:1 encoding:${
           encodingOf(client, value)

@@ -7,7 +7,7 @@ import { lfuDecay } from "../_access.ts";
 import { bigInteger, integer } from "./_args.ts";
 import { globMatch, isLiteral } from "../_glob.ts";
 import { INT64_MAX, INT64_MIN, isInt64, parseDouble, parseInteger } from "../data/numbers.ts";
-import { dumpValue, restoreValue } from "../rdb/dump.ts";
+import { dumpBytes, restoreValue } from "../rdb/dump.ts";
 import { parseCursor, scanOptions } from "./_scan.ts";
 import { orderedMembers } from "./set.ts";
 import {
@@ -332,7 +332,7 @@ function touch(client: Caller, args: string[]): void {
 function dump(client: Caller, args: string[]): void {
   const value = client.db.read(args[1]!);
   if (value === undefined) return client.null();
-  client.bulk(dumpValue(value));
+  client.bulkBytes(dumpBytes(value));
 }
 
 function restore(client: Caller, args: string[]): void {

@@ -1,5 +1,6 @@
 /** The types of values, and the errors that commands reply with. */
 import { Buffer } from "node:buffer";
+import { heapGuard } from "../../../_internal/memory.ts";
 import { HashValue } from "./hash.ts";
 import { ListValue } from "./list.ts";
 import { SetValue } from "./set.ts";
@@ -50,6 +51,19 @@ export function viewOf(bytes: Uint8Array): Latin1Buffer {
 /** Bytes as a byte string. */
 export function toByteString(bytes: Uint8Array): string {
   return viewOf(bytes).latin1Slice(0, bytes.length);
+}
+
+/** Strings from this size on are worth a look at the heap, or a way around it. */
+export const LARGE_STRING_BYTES = 1024 * 1024;
+
+/** Like {@linkcode toByteString}, for bytes of any size. @throws the reply when the heap has no room for them. */
+export function toHeapString(bytes: Uint8Array): string {
+  if (bytes.length >= LARGE_STRING_BYTES && heapGuard.excessBytes(bytes.length) > 0) {
+    throw new CommandError(
+      `OOM a value of ${bytes.length} bytes does not fit in the JavaScript heap`,
+    );
+  }
+  return toByteString(bytes);
 }
 
 /** A byte string as bytes. */

@@ -8,24 +8,30 @@ import {
   allocate,
   type Latin1Buffer,
   toByteString,
+  toHeapString,
   type Value,
   writeLatin1,
 } from "../data/values.ts";
 import { writeType, writeValue } from "./write_value.ts";
 
 /** The payload of DUMP: type, value, version, CRC. */
-export function dumpValue(value: Value): string {
+export function dumpBytes(value: Value): Uint8Array {
   const writer = new RdbWriter();
   writeType(writer, value);
   writeValue(writer, value);
   return sealed(writer);
 }
 
+/** The payload of DUMP as a byte string. @throws the reply when the heap has no room for it. */
+export function dumpValue(value: Value): string {
+  return toHeapString(dumpBytes(value));
+}
+
 /** The payload of FUNCTION DUMP: libraries, version, CRC. */
 export function dumpLibraries(sources: readonly string[]): string {
   const writer = new RdbWriter();
   for (const source of sources) writeLibrary(writer, source);
-  return sealed(writer);
+  return toByteString(sealed(writer));
 }
 
 /** The libraries of a payload, or undefined when it is damaged. */
@@ -47,13 +53,13 @@ export function restoreLibraries(payload: string): string[] | undefined {
 }
 
 /** Adds version and CRC. */
-function sealed(writer: RdbWriter): string {
+function sealed(writer: RdbWriter): Uint8Array {
   writer.byte(RDB_VERSION);
   writer.byte(0);
-  const body = writer.take();
   const crc = new Crc64();
-  crc.update(body);
-  return toByteString(body) + toByteString(crc.bytes());
+  crc.update(writer.view());
+  writer.raw(toByteString(crc.bytes()));
+  return writer.take();
 }
 
 /** The value of a DUMP payload, or undefined when it is damaged. */
