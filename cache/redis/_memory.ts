@@ -6,6 +6,7 @@ import { heapGuard } from "../../_internal/memory.ts";
 import { lfuDecay } from "./_access.ts";
 import { type Command, keyPositions } from "./_command.ts";
 import { type Db, KEY_OVERHEAD, sizeOfValue } from "./_db.ts";
+import { RESERVE_BYTES } from "./data/values.ts";
 import type { Config } from "./_config.ts";
 import type { Client } from "./_client.ts";
 import type { Stats } from "./_stats.ts";
@@ -17,8 +18,6 @@ import type { Tracking } from "./_tracking.ts";
 const MAX_EVICTIONS = 10_000;
 /** A cautious ratio of a value's size on the heap to its estimate. */
 const HEAP_PER_ESTIMATE = 2;
-/** How far beyond the heap's limit a script or a load that has begun may go. */
-const RESERVE_BYTES = heapGuard.limitBytes * 0.15;
 /** Small requests are reported to the guard of the heap together, once they have this many bytes. */
 const REPORT_BYTES = 8_192;
 const HEAP_ADVICE = "raise its size with --max-old-space-size";

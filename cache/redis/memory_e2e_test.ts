@@ -156,7 +156,7 @@ Deno.test("`RedisServer` keeps only the piece of a string that a script stores",
   assertEquals(output, "2001");
 });
 
-Deno.test("`RedisServer` outlives `DUMP` of a value that fills half of the heap", async () => {
+Deno.test("`RedisServer` outlives `DUMP` and `GET` of values that its heap cannot hold twice", async () => {
   const output = await withServer(
     64,
     {},
@@ -168,7 +168,9 @@ Deno.test("`RedisServer` outlives `DUMP` of a value that fills half of the heap"
     for (let count = 0; count !== null; count = await conn.read(buffer)) total += count;
     const script = "return #redis.call('DUMP', 'list')";
     const refusal = await redis.command("EVAL", script, 0).catch((error) => error.code);
-    console.log(Math.floor(total / 50_000), refusal);`,
+    await redis.command("DEL", "list");
+    await redis.command("SETRANGE", "bits", 80_000_000, "x");
+    console.log(Math.floor(total / 50_000), refusal, await redis.get("bits").catch((error) => error.code));`,
   );
-  assertEquals(output, "700 OOM");
+  assertEquals(output, "700 OOM OOM");
 });

@@ -7,6 +7,7 @@ import {
   CommandError,
   NOT_INTEGER,
   SYNTAX_ERROR,
+  toHeapString,
   writeLatin1,
 } from "../data/values.ts";
 
@@ -196,12 +197,22 @@ function getex(client: Caller, args: string[]): void {
   }
 }
 
+/** An item of an array, which needs a reply even if the heap has no room for it. */
+function bulkOrError(client: Caller, value: BytesValue): void {
+  try {
+    client.bulk(value.toString());
+  } catch (error) {
+    if (!(error instanceof CommandError)) throw error;
+    client.error(error.message);
+  }
+}
+
 function mget(client: Caller, args: string[]): void {
   client.array(args.length - 1);
   for (let i = 1; i < args.length; i++) {
     const value = client.db.read(args[i]!);
     if (typeof value === "string") client.bulk(value);
-    else if (value instanceof BytesValue) client.bulk(value.toString());
+    else if (value instanceof BytesValue) bulkOrError(client, value);
     else client.null();
   }
 }
@@ -357,7 +368,7 @@ function getrange(client: Caller, args: string[]): void {
   client.bulk(
     typeof value === "string"
       ? value.slice(start, end + 1)
-      : (value as BytesValue).buffer.latin1Slice(start, end + 1),
+      : toHeapString((value as BytesValue).buffer.subarray(start, end + 1)),
   );
 }
 

@@ -56,9 +56,12 @@ export function toByteString(bytes: Uint8Array): string {
 /** Strings from this size on are worth a look at the heap, or a way around it. */
 export const LARGE_STRING_BYTES = 1024 * 1024;
 
+/** How far beyond the heap's limit a read, or a script or a load that has begun, may go. */
+export const RESERVE_BYTES: number = heapGuard.limitBytes * 0.15;
+
 /** Like {@linkcode toByteString}, for bytes of any size. @throws the reply when the heap has no room for them. */
 export function toHeapString(bytes: Uint8Array): string {
-  if (bytes.length >= LARGE_STRING_BYTES && heapGuard.excessBytes(bytes.length) > 0) {
+  if (bytes.length >= LARGE_STRING_BYTES && heapGuard.excessBytes(bytes.length) > RESERVE_BYTES) {
     throw new CommandError(
       `OOM a value of ${bytes.length} bytes does not fit in the JavaScript heap`,
     );
@@ -113,8 +116,14 @@ export class BytesValue {
     this.length = length;
   }
 
-  /** The contents as a byte string. */
+  /** The contents; valid until the next change. */
+  view(): Uint8Array {
+    return this.buffer.subarray(0, this.length);
+  }
+
+  /** The contents as a byte string. @throws the reply when the heap has no room for them. */
   toString(): string {
+    if (this.length >= LARGE_STRING_BYTES) return toHeapString(this.view());
     return this.buffer.latin1Slice(0, this.length);
   }
 }

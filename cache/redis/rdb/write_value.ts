@@ -4,6 +4,7 @@ import { RdbWriter } from "./writer.ts";
 import {
   BytesValue,
   HashValue,
+  LARGE_STRING_BYTES,
   ListValue,
   SetValue,
   type StreamValue,
@@ -31,7 +32,11 @@ const LIST_NODE_BYTES = 8192;
 /** Writes a value without its type. */
 export function writeValue(writer: RdbWriter, value: Value): void {
   if (typeof value === "string") return writer.string(value);
-  if (value instanceof BytesValue) return writer.string(value.toString());
+  if (value instanceof BytesValue) {
+    if (value.length < LARGE_STRING_BYTES) return writer.string(value.toString());
+    writer.size(value.length);
+    return writer.append(value.view());
+  }
   if (value instanceof ListValue) {
     const nodes: (string | string[])[] = [];
     let node: string[] = [];
