@@ -1,6 +1,6 @@
 /** The types of values, and the errors that commands reply with. */
 import { Buffer } from "node:buffer";
-import { heapGuard } from "../../../_internal/memory.ts";
+import { collectGarbage, heapGuard, heapUsedBytes } from "../../../_internal/memory.ts";
 import { HashValue } from "./hash.ts";
 import { ListValue } from "./list.ts";
 import { SetValue } from "./set.ts";
@@ -59,9 +59,18 @@ export const LARGE_STRING_BYTES = 1024 * 1024;
 /** How far beyond the heap's limit a read, or a script or a load that has begun, may go. */
 export const RESERVE_BYTES: number = heapGuard.limitBytes * 0.15;
 
+/** Measures afresh, since the guard's last figure may include what has been freed. */
+function hasHeapRoom(sizeBytes: number): boolean {
+  const allowedBytes = heapGuard.limitBytes + RESERVE_BYTES - sizeBytes;
+  if (allowedBytes < 0) return false;
+  if (heapUsedBytes() <= allowedBytes) return true;
+  collectGarbage();
+  return heapUsedBytes() <= allowedBytes;
+}
+
 /** Like {@linkcode toByteString}, for bytes of any size. @throws the reply when the heap has no room for them. */
 export function toHeapString(bytes: Uint8Array): string {
-  if (bytes.length >= LARGE_STRING_BYTES && heapGuard.excessBytes(bytes.length) > RESERVE_BYTES) {
+  if (bytes.length >= LARGE_STRING_BYTES && !hasHeapRoom(bytes.length)) {
     throw new CommandError(
       `OOM a value of ${bytes.length} bytes does not fit in the JavaScript heap`,
     );

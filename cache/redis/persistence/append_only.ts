@@ -24,6 +24,8 @@ import type { Timing } from "../_timing.ts";
 
 /** Effects that are collected before they are written. */
 const BUFFER_BYTES = 1 << 20;
+/** Writes between two ticks that enter the inventory at once. Entering each doubles the CPU time of a lone SET. */
+const RECORDS_PER_TICK = 32;
 
 /** The parts of the engine that the append-only file needs. */
 export interface AppendOnlyHost extends ReplayHost {
@@ -51,6 +53,8 @@ export class AppendOnly implements EffectSink {
   #syncing: Promise<void> | null = null;
   /** Bytes of the file that is written, all of them whole commands. */
   #length = 0;
+  /** Writes since the last tick. */
+  #writes = 0;
   #size = 0;
   #baseSize = 0;
   /** Whether a sync failed: what the disk holds is unknown. */
@@ -277,10 +281,18 @@ export class AppendOnly implements EffectSink {
     this.#pending.clear();
     this.#length += bytes.length;
     this.#size += bytes.length;
-    this.folder.record("written", this.#incrementPath, this.#length);
+    this.#writes++;
+    // Beyond that number, ever fewer do: the 64th, the 128th and so on.
+    if (this.#writes <= RECORDS_PER_TICK || (this.#writes & this.#writes - 1) === 0) {
+      this.#recordLength();
+    }
     this.#unsynced = true;
     this.#recovered();
     return true;
+  }
+
+  #recordLength(): void {
+    this.folder.record("written", this.#incrementPath, this.#length);
   }
 
   #sync(): boolean {
@@ -383,6 +395,8 @@ export class AppendOnly implements EffectSink {
   /** Runs the periodic work. */
   tick(): void {
     if (this.#fd < 0) return;
+    this.#writes = 0;
+    this.#recordLength();
     const policy = this.engine.config.text("appendfsync");
     if (!this.#write()) return;
     if (policy === "always") this.#sync();

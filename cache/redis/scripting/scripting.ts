@@ -320,7 +320,10 @@ export class Scripting {
     client.begin();
     engine.dispatcher.call(client, command!, args);
     if (running.client.tracking.on) engine.tracking.remember(running.client, command!, args);
-    return client.reply;
+    const { reply } = client;
+    // A large reply must not stay on the heap until the next script.
+    client.reply = undefined;
+    return reply;
   }
 
   /** Why a script may not run a command. */
