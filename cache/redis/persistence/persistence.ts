@@ -493,7 +493,7 @@ export class Persistence {
     const { engine } = this;
     try {
       const old = exists(path) ? decodeText(Deno.readFileSync(path), path).text : "";
-      this.files.replaceContents(
+      this.#folder.files.replaceContents(
         path,
         rewriteConfig(old, engine.config, userLines(engine), excluded),
       );
