@@ -1,3 +1,4 @@
+import { callSafely } from "../call_safely.ts";
 import { systemClock } from "../time.ts";
 import { SAMPLED_FLAG, type TraceContext } from "./trace_context.ts";
 
@@ -136,15 +137,18 @@ export class Span implements TraceContext, Disposable {
 
   /** Ends the span and exports it. Later calls do nothing. */
   end(): void {
-    this.#exporter?.export({
+    const exporter = this.#exporter;
+    if (exporter === undefined) return;
+    this.#exporter = undefined;
+    const finished = {
       ...this.#start,
       startMs: this.#startMs,
       durationMs: systemClock.monotonic() - this.#monotonicStartMs,
       attributes: this.#attributes,
       events: this.#events,
       error: this.#error,
-    });
-    this.#exporter = undefined;
+    };
+    callSafely(() => exporter.export(finished));
   }
 
   /** Ends the span. */

@@ -1,6 +1,7 @@
 /** The one active trace: every client of the package continues it, and every server accepts it. */
 import { AsyncLocalStorage } from "node:async_hooks";
 import { Buffer } from "node:buffer";
+import { callSafely } from "../call_safely.ts";
 import { checkOptions, either, numeric } from "../options.ts";
 import { activeSpan, type ActiveTrace, activeTracer, setTraceStorage } from "./active_trace.ts";
 import { type Attributes, Span, SPAN_OBSERVER, type SpanExporter, type SpanKind } from "./span.ts";
@@ -130,8 +131,12 @@ export class Tracer {
   }
 
   #samples(name: string, traceId: string): boolean {
-    if (typeof this.#sample === "function") return this.#sample(name) === true;
-    return parseInt(traceId.slice(-12), 16) < this.#sample * 2 ** 48;
+    const sample = this.#sample;
+    if (typeof sample === "number") return parseInt(traceId.slice(-12), 16) < sample * 2 ** 48;
+    // A function that fails samples nothing, and does not fail the request.
+    let verdict: unknown;
+    callSafely(() => verdict = sample(name));
+    return verdict === true;
   }
 }
 
