@@ -3,6 +3,8 @@
  *
  * @module
  */
+import { reportCallback } from "./_callbacks.ts";
+import { callSafely } from "../_internal/call_safely.ts";
 import { systemClock } from "../_internal/time.ts";
 import { LIST, ROUTER_RULES } from "./_options.ts";
 import { checkOptions, numeric, type OptionRules, pickOptions } from "../_internal/options.ts";
@@ -190,7 +192,10 @@ export class App<Variables extends object = Record<string, unknown>>
 
   /** Logs an error that became a 500 or broke a stream. */
   reportError(error: unknown, context: Context): void {
-    if (this.#options.logError !== undefined) return this.#options.logError(error, context);
+    const { logError } = this.#options;
+    if (logError !== undefined) {
+      return callSafely(() => logError(error, context), reportCallback("logError"));
+    }
     const { method, path } = context;
     const requestId: string | undefined = context.get("requestId");
     if (this.#options.log !== undefined) {

@@ -125,27 +125,50 @@ interface AnyRequest {
   signal?: AbortSignal;
 }
 
+/** A parameter with the text before it, or the rest at the end. */
+const PLACEHOLDER = /(\/[^/{}:*]*):(\w+)(?:\{(?:[^{}]|\{[^{}]*\})*\})?(\??)|\/\*(\w*)$/g;
+
+/** A segment that a URL resolves, even when it is percent-encoded. */
+const DOT_SEGMENT = /\/\.\.?(?:\/|$)/;
+
 /** Puts values into a pattern; optional segments without one are left out. */
-function fillPattern(
-  pattern: string,
-  params: Readonly<Record<string, string | number>>,
-): string {
+function fillPattern(pattern: string, params: Readonly<Record<string, unknown>>): string {
+  const refusal = (reason: string) => new TypeError(`Cannot ask for "${pattern}": ${reason}`);
   const path = pattern.replace(
-    /(\/[^/{}:*]*):(\w+)(?:\{(?:[^{}]|\{[^{}]*\})*\})?(\??)/g,
-    (_, prefix: string, name: string, optional: string) => {
-      const value = params[name];
-      if (value !== undefined && value !== "") return prefix + encodeURIComponent(value);
-      if (optional === "") throw new TypeError(`Cannot ask for "${pattern}": ${name} is missing`);
+    PLACEHOLDER,
+    (_, prefix: string, name: string, optional: string, rest: string | undefined) => {
+      if (rest !== undefined) {
+        const value = params[rest || "*"];
+        if (value === undefined || value === null) throw refusal("the rest is missing");
+        return `/${textOf(rest || "*", value).split("/").map(encodeURIComponent).join("/")}`;
+      }
+      const text = textOf(name, params[name] ?? "");
+      if (text !== "") return prefix + encodeURIComponent(text);
+      if (optional === "") throw refusal(`${name} is missing`);
       return "";
     },
   );
-  return path.replace(/\/\*(\w*)$/, (_, name: string) => {
-    const value = params[name || "*"];
-    if (value === undefined) {
-      throw new TypeError(`Cannot ask for "${pattern}": the rest is missing`);
-    }
-    return `/${String(value).split("/").map(encodeURIComponent).join("/")}`;
-  }) || "/";
+  if (DOT_SEGMENT.test(path)) throw refusal('"." and ".." would lead to another path');
+  return path || "/";
+}
+
+/** A value as the text of a parameter or a field: a date in ISO 8601. */
+function textOf(name: string, value: unknown): string {
+  if (value instanceof Date) return value.toISOString();
+  if (typeof value !== "object" && typeof value !== "function") return String(value);
+  const { toString } = value as object;
+  const hasText = typeof value === "object" && !Array.isArray(value) &&
+    typeof toString === "function" && toString !== Object.prototype.toString;
+  if (hasText) return String(value);
+  throw new TypeError(`Cannot send "${name}": an object has no text form; send it as JSON`);
+}
+
+/** The headers that have a value. */
+function headersOf(init: HeadersInit = {}): Headers {
+  const pairs = Symbol.iterator in init ? [...init as Iterable<string[]>] : Object.entries(init);
+  return new Headers(
+    pairs.filter(([, value]) => value !== undefined && value !== null) as [string, string][],
+  );
 }
 
 function* pairsOf(record: Readonly<Record<string, unknown>>): Generator<[string, unknown]> {
@@ -162,6 +185,9 @@ function* pairsOf(record: Readonly<Record<string, unknown>>): Generator<[string,
  *
  * The type knows the routes that were registered in one chain: `const app = new App().get(…).post(…)`.
  * For several, such as groups, join the types: `client<typeof users & typeof posts>(url)`.
+ *
+ * A request throws a `TypeError` if a parameter is missing or makes a segment `.` or `..`, and if a
+ * value of `params`, `query` or `form` is an object without a text form.
  *
  * @example
  * ```ts
@@ -192,10 +218,10 @@ export function client<Application>(
     request = checkOptions("a request", request, REQUEST_RULES);
     const target = new URL(base + fillPattern(pattern, request.params ?? {}));
     for (const [key, value] of pairsOf(request.query ?? {})) {
-      target.searchParams.append(key, String(value));
+      target.searchParams.append(key, textOf(key, value));
     }
-    const headers = new Headers(options.headers);
-    new Headers(request.headers).forEach((value, key) => headers.set(key, value));
+    const headers = headersOf(options.headers);
+    headersOf(request.headers).forEach((value, key) => headers.set(key, value));
     let body: BodyInit | undefined;
     if (request.json !== undefined) {
       body = JSON.stringify(request.json);
@@ -206,7 +232,7 @@ export function client<Application>(
       body = new FormData();
       for (const [key, value] of pairsOf(request.form)) {
         if (value instanceof Blob) body.append(key, value);
-        else body.append(key, String(value));
+        else body.append(key, textOf(key, value));
       }
     }
     const init: RequestInit = { method: name, headers };

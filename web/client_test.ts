@@ -52,3 +52,25 @@ Deno.test("`client()` refuses at compile time what no route takes", async () => 
   const wrong = async (): Promise<number> => (await (await ask()).json())[0];
   assertEquals(typeof wrong, "function");
 });
+
+Deno.test("`client()` refuses parameters that would lead to another path", async () => {
+  for (const id of [".", ".."]) {
+    assertThrows(() => api.get("/users/:id/:tab?", { params: { id } }), TypeError, "another path");
+  }
+  for (const path of ["..", "a/../b", "./a", "a/."]) {
+    assertThrows(() => api.get("/files/*path", { params: { path } }), TypeError, "another path");
+  }
+  for (const id of ["...", ".a", "%2e%2e", "*"]) {
+    assertEquals((await (await api.get("/users/:id/:tab?", { params: { id } })).json()).id, id);
+  }
+});
+
+Deno.test("`client()` sends dates in ISO 8601, refuses objects, and omits undefined headers", async () => {
+  const echo = client<typeof app>("http://localhost", {
+    fetch: ({ url, headers }) => Promise.resolve(new Response(`${url} ${headers.has("x-a")}`)),
+  });
+  const headers = { "x-a": undefined as never };
+  const response = await echo.get("/", { query: { at: new Date(0) }, headers });
+  assertEquals(await response.text(), "http://localhost/?at=1970-01-01T00%3A00%3A00.000Z false");
+  assertThrows(() => echo.get("/", { query: { filter: { a: 1 } } }), TypeError, '"filter"');
+});

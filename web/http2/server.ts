@@ -1,4 +1,5 @@
 import { decodeBase64Url } from "@std/encoding";
+import { reportCallback, unawaited } from "../_callbacks.ts";
 import { type Clock, systemClock } from "../../_internal/time.ts";
 import { checkOptions, type OptionRules } from "../../_internal/options.ts";
 import type { ProtocolHost, UpgradedConnection, UpgradedRequest } from "../handler.ts";
@@ -104,12 +105,24 @@ class Owner implements ConnectionOwner {
       this.#running--;
       this.#host.requestEnded();
     };
-    if (this.#onStream?.(stream, this.#bytes)) {
+    if (this.#takes(stream)) {
       stream.closed.then(ended, ended);
       return;
     }
     const handler = handlerFor(stream.request, this.#host);
     new FetchExchange(stream, this.#bytes, this.#host, this.limits).run(handler).then(ended);
+  }
+
+  /** Offers a stream to `onStream`. If that throws, only this stream fails. */
+  #takes(stream: Http2ServerStream): boolean {
+    try {
+      const isTaken: unknown = unawaited(this.#onStream?.(stream, this.#bytes));
+      return Boolean(isTaken) && !(isTaken instanceof Promise);
+    } catch (error) {
+      reportCallback("onStream")(error);
+      stream.cancel("internal_error");
+      return true;
+    }
   }
 
   changed(): void {}

@@ -364,7 +364,7 @@ export function jwtAuth(options: JwtAuthOptions): Middleware {
     ((c: Context): string | undefined =>
       /^Bearer +([\w.-]+)$/i.exec(c.req.headers.get("authorization") ?? "")?.[1]);
   return async (c, next) => {
-    const token = takeToken(c);
+    const token = await takeToken(c);
     if (token === undefined) throw refuse();
     try {
       c.set("jwt", await verifyJwt(token, verifyOptions));

@@ -1,3 +1,5 @@
+import { reportCallback } from "../_callbacks.ts";
+import { callSafely } from "../../_internal/call_safely.ts";
 import { authorityOf } from "../../_internal/net/address.ts";
 import { systemClock } from "../../_internal/time.ts";
 import { checkOptions, type OptionRules } from "../../_internal/options.ts";
@@ -67,6 +69,8 @@ export function formatAccessLog(entry: AccessLogEntry): string {
     (entry.requestId === undefined ? "" : ` - ${escapeControls(entry.requestId)}`);
 }
 
+const reportWrite = reportCallback("write");
+
 function formatAddress(address: Deno.Addr): string {
   if ("hostname" in address) return authorityOf(address.hostname, address.port);
   return "path" in address ? `unix:${escapeControls(address.path ?? "")}` : address.transport;
@@ -126,7 +130,8 @@ export function logger(options: LoggerOptions = {}): Middleware {
         requestId,
       });
       // A server of ours waits for the last lines when it ends; others have console.log.
-      (write ?? (info.closing === undefined ? console.log : writeLine))(line);
+      const print = write ?? (info.closing === undefined ? console.log : writeLine);
+      callSafely(() => print(line), reportWrite);
     }
     return response;
   };

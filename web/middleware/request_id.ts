@@ -1,3 +1,4 @@
+import { unawaited } from "../_callbacks.ts";
 import { checkOptions, type OptionRules, truthy } from "../../_internal/options.ts";
 import type { Middleware } from "../context.ts";
 
@@ -55,7 +56,7 @@ export function requestId(options: RequestIdOptions = {}): Middleware {
   const generate = options.generate ?? (() => crypto.randomUUID());
   return (c, next) => {
     const incoming = options.acceptIncoming === false ? null : c.req.headers.get(header);
-    const id = incoming !== null && ID.test(incoming) ? incoming : generate();
+    const id = incoming !== null && ID.test(incoming) ? incoming : unawaited(generate());
     c.set("requestId", id);
     c.header(header, id);
     return next();

@@ -1,6 +1,7 @@
 import { checkOptions, either, type OptionRules } from "../../_internal/options.ts";
 import type { Context, RouteHandler } from "../context.ts";
 import { HttpError } from "../http_error.ts";
+import { isInternalFailure } from "../is_internal_failure.ts";
 
 const VALIDATOR = either("function", "object");
 const RULES: OptionRules<RequestValidators> = {
@@ -46,7 +47,7 @@ export interface SchemaIssue {
 
 /**
  * A schema, or a function that returns the value in its right form and throws an error whose message
- * tells the client what is wrong.
+ * tells the client what is wrong. A failure of the network, a file or a database is a 500 instead.
  */
 // deno-lint-ignore no-explicit-any
 export type Validator = StandardSchema<any, any> | ((value: any) => any);
@@ -154,17 +155,52 @@ const READERS: Readonly<Record<keyof RequestValidators, (c: Context) => unknown>
 const ENGINES_WORDS =
   /^Cannot (?:destructure|read|convert|use)|^(?:undefined|null|object null) |is not a function/;
 
+/** The asynchronous entry of zod's schemas. */
+interface ZodSchema {
+  safeParseAsync(value: unknown): Promise<
+    { success: true; data: unknown } | { success: false; error: { issues: SchemaIssue[] } }
+  >;
+}
+
+async function checkSchema(
+  schema: StandardSchema & Partial<ZodSchema>,
+  value: unknown,
+): Promise<SchemaResult<unknown>> {
+  if (typeof schema.safeParseAsync !== "function") return await schema["~standard"].validate(value);
+  // zod's standard entry runs an asynchronous check twice, and leaves the first rejection unhandled.
+  const result = await schema.safeParseAsync(value);
+  return result.success ? { value: result.data } : { issues: result.error.issues };
+}
+
+/** A list of one arrives as its item: where the schema asks for a list, it gets one. */
+async function checkFields(schema: StandardSchema, fields: Parts): Promise<SchemaResult<unknown>> {
+  const result = await checkSchema(schema, fields);
+  const lists = (result.issues ?? []).flatMap((issue: SchemaIssue & { expected?: unknown }) => {
+    const name = describePath(issue.path);
+    const isSingle = Object.hasOwn(fields, name) && !Array.isArray(fields[name]);
+    const wantsList = /\b(?:array|tuple)\b/i.test(String(issue.expected ?? issue.message));
+    return isSingle && wantsList ? [[name, [fields[name]]] as const] : [];
+  });
+  if (lists.length === 0) return result;
+  return await checkSchema(schema, { ...fields, ...Object.fromEntries(lists) });
+}
+
 async function check(
   part: keyof RequestValidators,
   validator: Validator,
   value: unknown,
 ): Promise<SchemaResult<unknown>> {
-  if ("~standard" in validator) return await validator["~standard"].validate(value);
+  if ("~standard" in validator) {
+    const hasLists = part === "query" || part === "form";
+    return await (hasLists
+      ? checkFields(validator, value as Parts)
+      : checkSchema(validator, value));
+  }
   try {
     return { value: await validator(value) };
   } catch (error) {
     // One that has a status of its own is meant so; a fault of the function is not the client's.
-    if (error instanceof HttpError || error instanceof ReferenceError) throw error;
+    if (error instanceof HttpError || isInternalFailure(error)) throw error;
     const isTold = error instanceof Error && !ENGINES_WORDS.test(error.message);
     return { issues: [{ message: isTold ? error.message : `not the ${part} that is expected` }] };
   }

@@ -108,3 +108,47 @@ Deno.test("`validate()` refuses a failure without issues, and reports 100 at mos
     assertEquals([response.status, (await response.json()).errors.length], [400, reported]);
   }
 });
+
+Deno.test("`validate()` answers 500 for a failure behind a function, and 400 for its verdict", async () => {
+  const cases: [error: Error, status: number][] = [
+    [new Error("connect ECONNREFUSED postgres://app:secret@db"), 500],
+    [Object.assign(new Error('relation "secret" does not exist'), { code: "42P01" }), 500],
+    [new Error("secret", { cause: new TypeError("fetch failed") }), 500],
+    [new DOMException("secret", "TimeoutError"), 500],
+    [new Error("page must be a number from 1 on"), 400],
+    [Object.assign(new RangeError("the name is taken"), { code: "taken" }), 400],
+  ];
+  for (const [error, status] of cases) {
+    const app = new App({ logError() {} });
+    app.get("/", validate({ query: () => Promise.reject(error) }, (c) => c.text("")));
+    const response = await app.request("/");
+    const isTold = (await response.text()).includes(error.message);
+    assertEquals([response.status, isTold], [status, status === 400], error.message);
+  }
+});
+
+Deno.test("`validate()` runs a zod schema once, through `safeParseAsync()`", async () => {
+  let calls = 0;
+  const lookUp = () => Promise.reject(new Error(`look-up ${++calls} failed`));
+  const twice = () => [lookUp(), lookUp()][1]!;
+  const query = {
+    safeParseAsync: lookUp,
+    "~standard": { version: 1, vendor: "zod", validate: twice },
+  } as const;
+  const app = new App({ logError() {} }).get("/", validate({ query }, (c) => c.text("")));
+  assertEquals([(await app.request("/")).status, calls], [500, 1]);
+});
+
+Deno.test("`validate()` gives a list of one to a schema that asks for a list", async () => {
+  const issues = [{ expected: "array", message: "Invalid input", path: ["tag"] }];
+  const query: StandardSchema = {
+    "~standard": {
+      version: 1,
+      vendor: "test",
+      validate: (value) => Array.isArray((value as { tag: unknown }).tag) ? { value } : { issues },
+    },
+  };
+  const app = new App().get("/", validate({ query }, (c, valid) => c.json(valid.query)));
+  assertEquals(await (await app.request("/?tag=a&page=1")).json(), { tag: ["a"], page: "1" });
+  assertEquals((await app.request("/?page=1")).status, 400);
+});

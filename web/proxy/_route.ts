@@ -1,4 +1,5 @@
 /** One route: which requests are its own, how they are rewritten, and the attempts to forward them. */
+import { unawaited } from "../_callbacks.ts";
 import { mountPrefixOf } from "../_mount.ts";
 import { HttpError } from "../http_error.ts";
 import { HttpClientError } from "../http_client/_error.ts";
@@ -75,7 +76,7 @@ export class Route {
     if (rewrite === undefined) return path;
     const rewritten = typeof rewrite === "string"
       ? replacePrefix(path, prefix, rewrite)
-      : rewrite(path);
+      : unawaited(rewrite(path));
     if (TARGET.test(rewritten)) return rewritten;
     throw new TypeError("rewrite() must return a percent-encoded path that starts with a slash");
   }

@@ -1,5 +1,6 @@
 /** One server behind the proxy: its connections, its load and its health. */
 import { createHash } from "node:crypto";
+import { callSafely } from "../../_internal/call_safely.ts";
 import { outsideTrace } from "../../_internal/trace/tracer.ts";
 import type { Timer } from "../../_internal/time.ts";
 import { Connector, type DialOptions } from "../http_client/_dial.ts";
@@ -102,7 +103,7 @@ export class Upstream implements Candidate {
     const { preserveHost, failureStatuses, requestHeaders } = this.#settings;
     this.#counts.requests++;
     this.#counts.active++;
-    this.#environment.options.onActive?.(this.target.url, 1);
+    callSafely(() => this.#environment.options.onActive?.(this.target.url, 1));
     this.health.started();
     try {
       const host = requestHeaders.host ?? (preserveHost ? request.host : this.target.origin.host);
@@ -157,7 +158,7 @@ export class Upstream implements Candidate {
 
   #ended(error?: unknown): void {
     this.#counts.active--;
-    this.#environment.options.onActive?.(this.target.url, -1);
+    callSafely(() => this.#environment.options.onActive?.(this.target.url, -1));
     // A client that leaves, or sends a broken body, says nothing about the upstream.
     if (error instanceof HttpClientError && !OVERLOAD_CODES.includes(error.code)) {
       this.#record(error.message);

@@ -1,4 +1,5 @@
 import { createHash } from "node:crypto";
+import { unawaited } from "../_callbacks.ts";
 import { checkOptions, type OptionRules } from "../../_internal/options.ts";
 import { quote } from "../_headers.ts";
 import { parseIp } from "../../_internal/net/parse_ip.ts";
@@ -66,14 +67,17 @@ export function rateLimit(limiter: RateLimiter, options: RateLimitOptions = {}):
   const store = new StoreDeadline(timeoutMs);
   return async (c, next) => {
     const key = bounded(await options.key?.(c) || addressKey(c.info.remoteAddr));
-    const cost = options.cost?.(c);
+    const cost = unawaited(options.cost?.(c));
     const taking = allowOnError === undefined || typeof key !== "string"
       ? limiter.take(key, cost)
-      : store.decide(() => limiter.take(key, cost), (error) => allowOnError(error, c) === true);
+      : store.decide(
+        () => limiter.take(key, cost),
+        (error) => unawaited(allowOnError(error, c)) === true,
+      );
     const decision = await Promise.resolve(taking).catch((error) => {
       // A wrong key or cost may be the client's doing, and must not open the limit.
       const isMisuse = error instanceof RangeError || typeof key !== "string";
-      if (isMisuse || allowOnError?.(error, c) !== true) throw error;
+      if (isMisuse || unawaited(allowOnError?.(error, c)) !== true) throw error;
     });
     if (!decision) return await next();
     const { allowed, limit, remaining, resetInMs, retryAfterMs } = decision;

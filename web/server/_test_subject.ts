@@ -1,9 +1,12 @@
 /** The part of the servers' contract that is the same for `serve()`, its workers and `serveTls()`. */
 import { assertEquals } from "@std/assert";
+import { stub } from "@std/testing/mock";
 import { writeAll } from "../../_internal/net/byte_stream.ts";
 import { dial } from "../../_internal/net/dial.ts";
 import type { CommonServer, ServerSubject } from "../../_internal/testing/server_contract.ts";
 import { HttpClient } from "../http_client/mod.ts";
+
+type Fail = () => Promise<never>;
 
 const NO_FOLDER = "it has no data folder";
 
@@ -66,11 +69,28 @@ export function httpSubject(defaultCa?: string): Omit<ServerSubject, "name" | "s
     },
     notApplicable: {
       "web page": "the handler decides, with `csrf()`",
+      "digits": "it passes bodies on as bytes: the handler parses them",
       "two owners": NO_FOLDER,
       "private files": NO_FOLDER,
       "full disk": NO_FOLDER,
     },
   };
+}
+
+/** Starts a server whose handler, `onError` and `onListen` fail, and returns its response. */
+export async function askFailingServer(
+  start: (
+    options: { port: number; onError: Fail; onListen: Fail },
+  ) => CommonServer | Promise<CommonServer>,
+  fail: Fail,
+  ca?: string,
+): Promise<string[]> {
+  using _quiet = stub(console, "error", () => {});
+  await using server = await start({ port: 0, onError: fail, onListen: fail });
+  await using client = new HttpClient(ca === undefined ? {} : { tls: { caCerts: [ca] } });
+  using response = await client.request(`${server.url}/throw`);
+  assertEquals(response.status, 500);
+  return [await response.text()];
 }
 
 /** Sets the timeouts that the cases wait for, unless a case has limits of its own. */

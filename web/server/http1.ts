@@ -1,3 +1,5 @@
+import { reportCallback } from "../_callbacks.ts";
+import { callSafely } from "../../_internal/call_safely.ts";
 import { urlOf } from "../../_internal/net/address.ts";
 import { type Clock, microtask } from "../../_internal/time.ts";
 import { checkOptions, numeric, type OptionRules, truthy } from "../../_internal/options.ts";
@@ -316,7 +318,7 @@ export class HttpServer<Addr extends Deno.Addr = Deno.NetAddr> implements AsyncD
       this.finished.then(() => signal.removeEventListener("abort", onAbort));
     }
     const onListen = options.onListen as ((address: Deno.Addr) => void) | undefined;
-    onListen?.(this.addr);
+    callSafely(() => onListen?.(this.addr), reportCallback("onListen"));
   }
 
   /** Counts so far. */

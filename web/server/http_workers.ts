@@ -1,3 +1,5 @@
+import { reportCallback } from "../_callbacks.ts";
+import { callSafely } from "../../_internal/call_safely.ts";
 import { checkServerTls } from "../../_internal/net/server_tls.ts";
 import { urlOf } from "../../_internal/net/address.ts";
 import { LIST, whole } from "../_options.ts";
@@ -279,6 +281,6 @@ export async function startWorkers(
     signals?.[Symbol.dispose]();
     options.signal?.removeEventListener("abort", stop);
   });
-  options.onListen?.(addr);
+  callSafely(() => options.onListen?.(addr), reportCallback("onListen"));
   return server;
 }

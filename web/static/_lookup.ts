@@ -1,5 +1,6 @@
 /** From the path of a request to names on disk, and whether a file is asked for by its own name. */
 import { basename, join, SEPARATOR } from "@std/path";
+import { unawaited } from "../_callbacks.ts";
 
 const MAX_PATH_SEGMENTS = 256;
 
@@ -12,7 +13,7 @@ export type DotfileRule = boolean | ((name: string) => boolean);
 /** Whether a name may be served and listed, as far as its first character goes. */
 export function isVisible(name: string, rule: DotfileRule): boolean {
   if (!name.startsWith(".")) return true;
-  if (typeof rule === "function") return rule(name) === true;
+  if (typeof rule === "function") return unawaited(rule(name)) === true;
   // RFC 8615: certificates are asked for and security contacts are found there.
   return rule === true ? !VERSION_CONTROL.has(name.toLowerCase()) : name === ".well-known";
 }

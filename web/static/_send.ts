@@ -2,6 +2,7 @@
 import { createHash } from "node:crypto";
 import { contentType } from "@std/media-types";
 import { basename, extname } from "@std/path";
+import { unawaited } from "../_callbacks.ts";
 import { systemClock } from "../../_internal/time.ts";
 import {
   acceptedCodings,
@@ -197,7 +198,7 @@ function cacheControlOf(
   if (rule === false) return undefined;
   if (typeof rule === "string") return rule;
   const name = basename(path);
-  return (rule ?? defaultCacheRule)({ path, name, sizeBytes });
+  return unawaited((rule ?? defaultCacheRule)({ path, name, sizeBytes }));
 }
 
 function typeOf(path: string, types: Readonly<Record<string, string>> | undefined): string {

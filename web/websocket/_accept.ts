@@ -1,4 +1,5 @@
 /** The server's half of the opening handshake: RFC 6455, section 4.2. */
+import { unawaited } from "../_callbacks.ts";
 import { LIMITS } from "../_options.ts";
 import {
   checkLimits,
@@ -119,7 +120,9 @@ export class WebSocketAcceptor {
     const own = new URL(url);
     // A proxy in front may have ended TLS.
     if (origin === own.origin || origin === `https://${own.host}`) return true;
-    return typeof origins === "function" ? origins(origin) === true : origins.includes(origin);
+    return typeof origins === "function"
+      ? unawaited(origins(origin)) === true
+      : origins.includes(origin);
   }
 }
 

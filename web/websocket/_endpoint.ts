@@ -1,5 +1,7 @@
 /** One end of an open WebSocket: what each frame means, the heartbeat, and the closing handshake. */
 import { Buffer } from "node:buffer";
+import { reportCallback } from "../_callbacks.ts";
+import { callSafely } from "../../_internal/call_safely.ts";
 import { outsideTrace } from "../../_internal/trace/tracer.ts";
 import { sleep, systemClock, type Timer } from "../../_internal/time.ts";
 import { turnIfDue } from "../../_internal/event_loop.ts";
@@ -220,7 +222,8 @@ export class Endpoint implements WebSocketConnection {
   fail(error: unknown): void {
     if (!this.isOpen && error instanceof WebSocketError && error.code === "closed") return;
     this.#sendClose(CloseCode.InternalError, "");
-    if (this.#terms.onError !== undefined) this.#terms.onError(error);
+    const { onError } = this.#terms;
+    if (onError !== undefined) callSafely(() => onError(error), reportCallback("onError"));
     else console.error("A WebSocket's handler failed:", error);
   }
 

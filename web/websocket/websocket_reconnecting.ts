@@ -1,3 +1,4 @@
+import { unawaited } from "../_callbacks.ts";
 import { outsideTrace } from "../../_internal/trace/tracer.ts";
 import { backoffMs } from "../../_internal/backoff.ts";
 import { sleep, systemClock } from "../../_internal/time.ts";
@@ -131,7 +132,7 @@ export class ReconnectingWebSocket implements AsyncDisposable {
       try {
         const socket = await connectWebSocket(url, { ...options, signal });
         const closed = await this.#use(socket, onOpen, onMessage);
-        if (!(shouldReconnect?.(closed) ?? closed.code !== CloseCode.Normal)) return;
+        if (!(await shouldReconnect?.(closed) ?? closed.code !== CloseCode.Normal)) return;
         await throwClosed(socket);
       } catch (error) {
         if (signal.aborted) return;
@@ -141,7 +142,7 @@ export class ReconnectingWebSocket implements AsyncDisposable {
           maxMs: maxDelayMs,
           jitter: 0.5,
         });
-        onRetry?.(error, delayMs);
+        unawaited(onRetry?.(error, delayMs));
         await sleep(delayMs, { signal });
       }
     }
