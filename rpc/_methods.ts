@@ -5,8 +5,8 @@ import { RpcError } from "./rpc_error.ts";
 // deno-lint-ignore no-explicit-any -- arguments and results are the service's own affair
 export type Method = (...args: any[]) => unknown;
 
-/** Checks the arguments of a call: returns them, changed or not, or throws. */
-export type ArgumentsSchema = (args: unknown[]) => unknown[];
+/** Checks the arguments of a call: returns them, changed or not, or throws. It may be asynchronous. */
+export type ArgumentsSchema = (args: unknown[]) => unknown[] | PromiseLike<unknown[]>;
 
 /** Options of {@linkcode RpcServer.register} and of an {@linkcode RpcTarget}. */
 export interface RegisterOptions {

@@ -1,6 +1,8 @@
+import { callSafely } from "../_internal/call_safely.ts";
 import type { Clock } from "../_internal/time.ts";
 import { readTraceContext } from "../_internal/trace/trace_context.ts";
 import { inServerSpan, type Tracer } from "../_internal/trace/tracer.ts";
+import { isInternalFailure } from "../web/is_internal_failure.ts";
 import type { ByteReader } from "./_byte_reader.ts";
 import {
   CallFlag,
@@ -54,6 +56,7 @@ export interface ServerHost {
   readonly intercept: ((context: RpcContext, run: () => unknown) => unknown) | undefined;
   readonly mapError: ((error: unknown, context: RpcContext) => unknown) | undefined;
   readonly errorFields: readonly string[] | true;
+  logError(message: string, details: object): void;
   find(service: string, method: string): BoundMethod | undefined;
   /** The figures of a method of an object. */
   latencies(service: string, method: string): Latencies;
@@ -91,6 +94,10 @@ class ServerCall implements RpcContext, Deadline {
   traced: PromiseWithResolvers<void> | undefined;
   /** The class of the object whose method is called, if that is not a service. */
   className: string | undefined;
+  /** The method's own error, where interceptors may throw others. */
+  methodError: unknown;
+  /** The failure of a schema or an interceptor that is not for the client. */
+  hiddenError: unknown;
   #controller: AbortController | undefined;
   #endings: StreamEnd[] | undefined;
 
@@ -143,6 +150,18 @@ class ServerCall implements RpcContext, Deadline {
       return run.apply(target, this.args);
     } finally {
       enterContext(before);
+    }
+  }
+
+  /** Runs the method for an interceptor, and notes its error. */
+  invokeIntercepted(bound: BoundMethod): unknown {
+    try {
+      const result = this.invoke(bound);
+      if (result instanceof Promise) result.catch((error) => this.methodError = error);
+      return result;
+    } catch (error) {
+      this.methodError = error;
+      throw error;
     }
   }
 
@@ -539,18 +558,17 @@ export class ServerConnection implements FrameHandler, StreamHost {
 
   #invoke(call: ServerCall, bound: BoundMethod): void {
     let result: unknown;
-    const { intercept } = this.#host;
     call.startMs = Math.max(this.#endedMs, this.channel.lastReadMs);
     call.latencies = bound.latencies;
     bound.latencies.active++;
     const before = enterContext(call);
     try {
-      if (bound.schema !== undefined) call.args = checkArguments(bound.schema, call);
-      result = intercept === undefined
-        ? call.invoke(bound)
-        : intercept(call, () => call.invoke(bound));
+      const args = bound.schema === undefined ? call.args : checkArguments(bound.schema, call);
+      result = Array.isArray(args)
+        ? this.#run(call, bound, args)
+        : this.#runLater(call, bound, args);
     } catch (error) {
-      this.#fail(call, error);
+      this.#failInvoked(call, error);
       return;
     } finally {
       enterContext(before);
@@ -567,8 +585,45 @@ export class ServerConnection implements FrameHandler, StreamHost {
       this.#finish(call, value);
     }, (error) => {
       this.#unsettled--;
-      this.#fail(call, error);
+      this.#failInvoked(call, error);
     });
+  }
+
+  #run(call: ServerCall, bound: BoundMethod, args: unknown[]): unknown {
+    const { intercept } = this.#host;
+    call.args = args;
+    if (intercept === undefined) return call.invoke(bound);
+    return intercept(call, () => call.invokeIntercepted(bound));
+  }
+
+  /** Runs a call when its asynchronous schema has accepted the arguments. */
+  async #runLater(
+    call: ServerCall,
+    bound: BoundMethod,
+    checked: Promise<unknown[]>,
+  ): Promise<unknown> {
+    const args = await checked;
+    const before = enterContext(call);
+    try {
+      return this.#run(call, bound, args);
+    } finally {
+      enterContext(before);
+    }
+  }
+
+  /** Fails a call with what its schema, an interceptor or its method threw. */
+  #failInvoked(call: ServerCall, error: unknown): void {
+    const isMethods = this.#host.intercept === undefined
+      ? call.started
+      : error === call.methodError;
+    if (!isMethods && !call.ended && !(error instanceof RpcError) && isInternalFailure(error)) {
+      call.hiddenError = error;
+      this.#host.logError("A schema or an interceptor failed", {
+        remoteAddr: this.remoteAddr,
+        error,
+      });
+    }
+    this.#fail(call, error);
   }
 
   #register(call: ServerCall): void {
@@ -610,6 +665,7 @@ export class ServerConnection implements FrameHandler, StreamHost {
       // A rejection that nobody handles would end the process.
       if (error instanceof Promise) error.catch(() => {});
       if (error === undefined || error instanceof Promise) return UNDESCRIBED;
+      if (error === call.hiddenError) return UNDESCRIBED;
       const data = describeError(error);
       if (call.started && error instanceof RpcError) data.fromMethod = true;
       if (errorFields === true || errorFields.length > 0) {
@@ -730,17 +786,34 @@ function checkMetadata(metadata: unknown): Readonly<Record<string, string>> {
   return metadata as Record<string, string>;
 }
 
-function checkArguments(schema: ArgumentsSchema, call: ServerCall): unknown[] {
+function checkArguments(schema: ArgumentsSchema, call: ServerCall): unknown[] | Promise<unknown[]> {
   let args: unknown;
   try {
     args = schema(call.args);
   } catch (cause) {
-    throw new RpcError(
-      "invalid_argument",
-      `${call.service}.${call.method} refuses its arguments: ${(cause as Error).message}`,
-      { cause, notStarted: true },
-    );
+    throw schemaError(call, cause);
   }
+  if (typeof (args as PromiseLike<unknown> | undefined)?.then !== "function") {
+    return returnedArguments(call, args);
+  }
+  return Promise.resolve(args).then(
+    (awaited) => returnedArguments(call, awaited),
+    (cause) => Promise.reject(schemaError(call, cause)),
+  );
+}
+
+function schemaError({ service, method }: ServerCall, cause: unknown): Error {
+  if (isInternalFailure(cause)) {
+    return new Error(`The schema of ${service}.${method} failed`, { cause });
+  }
+  return new RpcError(
+    "invalid_argument",
+    `${service}.${method} refuses its arguments: ${(cause as Error | undefined)?.message}`,
+    { cause, notStarted: true },
+  );
+}
+
+function returnedArguments(call: ServerCall, args: unknown): unknown[] {
   // A schema that forgets to return has checked nothing.
   if (Array.isArray(args)) return args;
   throw new RpcError(
@@ -764,12 +837,6 @@ function discard(value: unknown): void {
 
 function dispose(target: RpcTarget): void {
   const own = target as Partial<Disposable & AsyncDisposable>;
-  try {
-    if (typeof own[Symbol.dispose] === "function") own[Symbol.dispose]!();
-    else if (typeof own[Symbol.asyncDispose] === "function") {
-      void Promise.resolve(own[Symbol.asyncDispose]!()).catch(() => {});
-    }
-  } catch {
-    // There is no caller to report it to.
-  }
+  // There is no caller to report a failure to.
+  callSafely(() => (own[Symbol.dispose] ?? own[Symbol.asyncDispose])?.call(own));
 }

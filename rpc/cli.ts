@@ -14,6 +14,7 @@ import {
 } from "../_internal/command_line.ts";
 import { commandName } from "../_internal/command_name.ts";
 import { onStopSignal } from "../_internal/platform.ts";
+import { parse } from "../parser/json/parse.ts";
 import { runGrpcCommand } from "./grpc/command.ts";
 import {
   createRegistry,
@@ -31,7 +32,8 @@ Usage: ${commandName("rpc")} <command> [options]
 Commands:
   registry [--port 9999] [options]        knows where services run, over HTTP
   call <address> <Service.method> [argument ...]
-                                          calls a method; arguments are JSON, or text
+                                          calls a method; arguments are JSON, or text;
+                                          an integer too large for a number is a bigint
   generate <file.proto ...> [options]     writes TypeScript types beside the files
   grpc list|describe|call ...             talks to gRPC servers; see grpc --help
 
@@ -174,7 +176,7 @@ async function call(args: readonly string[], signal?: AbortSignal): Promise<numb
 /** An argument is JSON where it can be read so, text otherwise: `call … Text.upper hello`. */
 function readValue(text: string): unknown {
   try {
-    return JSON.parse(text);
+    return parse(text, { numbers: "bigint" });
   } catch (error) {
     if (/^\s*[[{"]/.test(text)) {
       throw new UsageError(`The argument is not JSON: ${(error as Error).message}`);

@@ -84,3 +84,11 @@ Deno.test("generate writes types beside the files, and mistakes are usage errors
   assertEquals((await run(["call", "--tiemout", "5"]))[0], 2);
   assert((await run(["--help"]))[1].startsWith("Call services"));
 });
+
+Deno.test("call keeps the digits of 64-bit integers", async () => {
+  const Ids = { show: (id: bigint, { low }: { low: bigint }) => `${id} ${low}` };
+  await using server = await RpcServer.start({ services: { Ids } });
+  const args = ["call", server.url, "Ids.show", "1234567890123456789", '{"low":-9007199254740993}'];
+  assertEquals(await run(args), [0, '"1234567890123456789 -9007199254740993"']);
+  assertEquals((await run([...args, "--json"]))[0], 1);
+});

@@ -1,6 +1,8 @@
 import { assertRejects } from "@std/assert";
 import { serverContract } from "../_internal/testing/server_contract.ts";
-import { RpcClient, RpcError, RpcRegistry, RpcServer } from "./mod.ts";
+import { Tracer } from "../_internal/trace/tracer.ts";
+import { logCalls, RpcClient, RpcError, RpcRegistry, RpcServer } from "./mod.ts";
+import type { RegisterOptions, RpcServerOptions } from "./server.ts";
 
 const NO_DATA = "it stores nothing on disk";
 const WITHOUT_FOLDER = { "two owners": NO_DATA, "private files": NO_DATA, "full disk": NO_DATA };
@@ -70,7 +72,27 @@ serverContract<RpcServer>({
     for (let count = 0; count < 512; count++) client.call("Store.large").catch(() => {});
     return client;
   },
-  notApplicable: WITHOUT_FOLDER,
+  async withFailingCallbacks(fail) {
+    const told: string[] = [];
+    const cases: [RpcServerOptions, RegisterOptions][] = [
+      [{}, { schemas: { get: fail } }],
+      [{ interceptors: [fail] }, {}],
+      [{ interceptors: [async (_call, next) => [await next(), await fail()]] }, {}],
+      [{ interceptors: [logCalls(fail), fail], mapError: fail }, {}],
+      [{ interceptors: [fail], tracer: new Tracer({ sample: fail as never }) }, {}],
+    ];
+    for (const [options, register] of cases) {
+      await using server = await RpcServer.start({ ...options, port: 0, log: fail });
+      server.register("Store", services().Store, register);
+      await using client = await RpcClient.connect(server.url);
+      told.push(Deno.inspect(await assertRejects(() => client.call("Store.get", ["a"]))));
+    }
+    return told;
+  },
+  notApplicable: {
+    ...WITHOUT_FOLDER,
+    "digits": "it carries JavaScript values, not JSON text: a 64-bit integer is a `bigint`",
+  },
 });
 
 serverContract<RpcRegistry>({
@@ -112,5 +134,15 @@ serverContract<RpcRegistry>({
     await connection.write(new TextEncoder().encode(request.repeat(600)));
     return { [Symbol.asyncDispose]: () => Promise.resolve(connection.close()) };
   },
-  notApplicable: { ...WITHOUT_FOLDER, "stale socket": "it listens on ports only" },
+  async withFailingCallbacks(fail) {
+    const tracer = new Tracer({ sample: fail as never });
+    await using registry = await RpcRegistry.start({ port: 0, log: fail, tracer });
+    const body = '{"url":"tcp://a:1"}';
+    return [await (await fetch(`${registry.url}/services/a`, { method: "PUT", body })).text()];
+  },
+  notApplicable: {
+    ...WITHOUT_FOLDER,
+    "stale socket": "it listens on ports only",
+    "digits": "an endpoint's metadata is text, and its only number is a weight",
+  },
 });

@@ -121,3 +121,17 @@ Deno.test("An error keeps all its own properties with `errorFields: true`", asyn
   const error = await client.call("Form.fail").catch((error) => error) as Record<string, unknown>;
   assertEquals([error.status, error.issues, error.retry], [422, [{ path: "a" }], undefined]);
 });
+
+Deno.test("A schema may be asynchronous", async () => {
+  const double = async (args: unknown[]) => {
+    const [value] = await Promise.resolve(args);
+    if (typeof value !== "string") throw new Error("a text, please");
+    return [Number(value)];
+  };
+  await using server = new RpcServer();
+  server.register("Arith", { double: (value: number) => value + value }, { schemas: { double } });
+  await using client = await RpcClient.connect(server);
+  assertEquals(await client.call("Arith.double", ["2"]), 4);
+  const error = await assertRejects(() => client.call("Arith.double", [2]), RpcError, "a text");
+  assertEquals([error.code, error.notStarted], ["invalid_argument", true]);
+});

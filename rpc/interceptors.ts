@@ -1,3 +1,4 @@
+import { callSafely } from "../_internal/call_safely.ts";
 import { type LogEntry, logEntry } from "../_internal/log.ts";
 import { checkValue } from "../_internal/options.ts";
 import { systemClock } from "../_internal/time.ts";
@@ -66,6 +67,7 @@ export function logCalls(
   log: (entry: RpcCallEntry) => void,
 ): (call: RpcContext | RpcClientRequest, next: () => unknown) => Promise<unknown> {
   checkValue("logCalls()", "log", log, "function");
+  const write = (entry: RpcCallEntry) => callSafely(() => log(entry));
   return async (call, next) => {
     const startMs = systemClock.monotonic();
     const { service, method } = call;
@@ -77,7 +79,7 @@ export function logCalls(
       durationMs: systemClock.monotonic() - startMs,
     });
     const onEnd: StreamEnd = (failed, error) =>
-      log(
+      write(
         failed
           ? logEntry("error", "call failed", { ...details(), error })
           : logEntry("info", "call", details()),

@@ -1,3 +1,4 @@
+import { callSafely } from "../_internal/call_safely.ts";
 import { backoffMs } from "../_internal/backoff.ts";
 import { checkOptions } from "../_internal/options.ts";
 import { sleep, systemClock, timeoutSignal } from "../_internal/time.ts";
@@ -113,7 +114,7 @@ export async function registerEndpoint(
       // Three tries within a lease, and not all servers at the same moment.
       await sleep(grantedMs / 3 * (0.8 + Math.random() * 0.2), { signal });
       if (signal.aborted) return;
-      await renew().catch((error) => signal.aborted || onError(error));
+      await renew().catch((error) => signal.aborted || callSafely(() => onError(error)));
     }
   });
   const close = async () => {

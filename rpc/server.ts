@@ -192,6 +192,7 @@ export class RpcServer implements AsyncDisposable {
             (next, interceptor) => () => interceptor(context, next),
             run,
           )(),
+      logError: (message, details) => this.#logError(message, details),
       find: (service, method) => this.#find(service, method),
       latencies: (service, method) => this.#latenciesOf(`${service}.${method}`),
     };

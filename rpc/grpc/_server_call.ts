@@ -1,4 +1,5 @@
 /** One call on its way through a server. */
+import { callSafely } from "../../_internal/call_safely.ts";
 import { type Log, logEntry } from "../../_internal/log.ts";
 import type { Clock, Timer } from "../../_internal/time.ts";
 import type { Span } from "../../_internal/trace/span.ts";
@@ -83,6 +84,8 @@ export class ServerCallCore implements ServerCall<unknown, unknown> {
   #abort: AbortController | undefined;
   #isHeadSent = false;
   #isEnded = false;
+  /** The handler's own error, where interceptors may throw others. */
+  #handlerError: unknown;
   #interruption: GrpcError | undefined;
   #ending: PromiseWithResolvers<void> | undefined;
   /** Rejects with the error that `destroy()` was given. */
@@ -348,7 +351,10 @@ export class ServerCallCore implements ServerCall<unknown, unknown> {
     } catch (error) {
       const failure = toGrpcError(error);
       const isUnexpected = !this.#isEnded && failure !== error && failure.code === status.UNKNOWN;
-      this.#sendStatus(failure);
+      // Only a handler's own message is for the client.
+      const isHidden = isUnexpected && this.#host.interceptors.length > 0 &&
+        error !== this.#handlerError;
+      this.#sendStatus(isHidden ? new GrpcError(status.UNKNOWN, "Unknown Error") : failure);
       if (isUnexpected) this.#logError("a handler failed", { error });
     }
     this.#events?.emit("finish");
@@ -357,7 +363,9 @@ export class ServerCallCore implements ServerCall<unknown, unknown> {
 
   #logError(message: string, details: object): void {
     const { log, clock } = this.#host;
-    log?.(logEntry("error", message, { path: this.getPath(), ...details }, clock));
+    callSafely(() =>
+      log?.(logEntry("error", message, { path: this.getPath(), ...details }, clock))
+    );
   }
 
   #runInSpan(outer: Span | undefined): Promise<void> {
@@ -373,8 +381,17 @@ export class ServerCallCore implements ServerCall<unknown, unknown> {
 
   #intercept(index: number): Promise<void> {
     const interceptor = this.#host.interceptors[index];
-    if (interceptor === undefined) return this.#handle();
-    return interceptor(this, () => this.#intercept(index + 1));
+    if (interceptor === undefined) {
+      const handled = this.#handle();
+      handled.catch((error) => this.#handlerError = error);
+      return handled;
+    }
+    return interceptor(this, () => {
+      const inner = this.#intercept(index + 1);
+      // An interceptor may forget to await it.
+      callSafely(() => inner);
+      return inner;
+    });
   }
 
   #readFields(): void {

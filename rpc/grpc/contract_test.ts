@@ -1,7 +1,7 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import { serverContract } from "../../_internal/testing/server_contract.ts";
 import { parseProto } from "../protobuf/mod.ts";
-import { grpcClient, GrpcError, GrpcServer, status } from "./mod.ts";
+import { grpcClient, GrpcError, GrpcServer, type ServerInterceptor, status } from "./mod.ts";
 
 const { Store } = await parseProto(`
   syntax = "proto3";
@@ -77,5 +77,45 @@ serverContract<GrpcServer>({
     for (let count = 0; count < 8; count++) client.endless({});
     return client;
   },
-  notApplicable: { "two owners": NO_DATA, "private files": NO_DATA, "full disk": NO_DATA },
+  async withFailingCallbacks(fail) {
+    const told: string[] = [];
+    const after: ServerInterceptor = (_call, next) => next().then(fail);
+    for (const interceptor of [fail, after]) {
+      await using server = await new GrpcServer({ interceptors: [interceptor] })
+        .add(Store, { get: () => ({}) })
+        .start({ port: 0, log: fail });
+      await using client = grpcClient(Store, server.url);
+      told.push((await assertRejects(() => client.get({}), GrpcError)).message);
+    }
+    return told;
+  },
+  notApplicable: {
+    "two owners": NO_DATA,
+    "private files": NO_DATA,
+    "full disk": NO_DATA,
+    "digits": "fields have types, so the double 10.0 is 10; 64-bit integers have their own test",
+  },
+});
+
+Deno.test("GrpcServer keeps the digits of 64-bit integers in JSON", async () => {
+  const { Ids } = await parseProto(`
+    syntax = "proto3";
+    message Id { int64 id = 1; }
+    service Ids { rpc Echo(Id) returns (Id); }
+  `);
+  await using server = await new GrpcServer().add(Ids, { echo: ({ request }) => request }).start({
+    port: 0,
+  });
+  const headers = { "content-type": "application/json" };
+  const body = '{"id":1234567890123456789}';
+  const response = await fetch(`${server.url}/Ids/Echo`, { method: "POST", headers, body });
+  assertEquals(await response.json(), { id: "1234567890123456789" });
+});
+
+Deno.test("GrpcServer sends a handler's message through interceptors", async () => {
+  await using server = await new GrpcServer({ interceptors: [(_call, next) => next()] })
+    .add(Store, { get: () => Promise.reject(new Error("no such key")) })
+    .start({ port: 0, log() {} });
+  await using client = grpcClient(Store, server.url);
+  await assertRejects(() => client.get({}), GrpcError, "no such key");
 });
