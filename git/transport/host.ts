@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { callSafely } from "../../_internal/call_safely.ts";
 import {
   checkOptions,
   numeric,
@@ -81,7 +82,7 @@ export interface GitHostOptions {
     command: PushCommand,
     context: PushContext,
   ) => PushVerdict | Promise<PushVerdict>;
-  /** Called after a push. */
+  /** Called after a push. Its failure is printed, and the push succeeds. */
   readonly postReceive?: (
     repository: string,
     commands: readonly PushCommand[],
@@ -327,7 +328,7 @@ export function createGitHost(options: GitHostOptions): (request: Request) => Pr
   const housekeeper = new Housekeeper({
     pushTimeoutMs: timeoutMs,
     signal: options.signal,
-    report: options.onPacked,
+    report: (...outcome) => callSafely(() => options.onPacked?.(...outcome), printFailure),
   });
   let active = 0;
   const begin = (): RequestScope => {
@@ -441,12 +442,15 @@ export function createGitHost(options: GitHostOptions): (request: Request) => Pr
           maxObjectSize: options.maxObjectSize ?? 256 * 1024 ** 2,
           maxCommands: options.maxCommands ?? 100_000,
           signal: scope.signal,
-          ...(preReceive && { preReceive: (list, context) => preReceive(name, list, context) }),
-          ...(update && { update: (command, context) => update(name, command, context) }),
+          ...(preReceive &&
+            { preReceive: (list, context) => runHook(() => preReceive(name, list, context)) }),
+          ...(update &&
+            { update: (command, context) => runHook(() => update(name, command, context)) }),
           postReceive: (list, context) => {
             adoptHead(repository, list);
             housekeeper.afterPush(name, repository);
-            return postReceive?.(name, list, context);
+            // The refs have changed: as in Git, the push succeeds whatever this hook does.
+            return runHook(() => postReceive?.(name, list, context)).catch(printFailure);
           },
         });
       } else {
@@ -480,6 +484,20 @@ export function createGitHost(options: GitHostOptions): (request: Request) => Pr
   };
 }
 
+/** Runs a callback. The message of a `GitError` would go to the client, so such an error is wrapped. */
+async function runHook<Result>(hook: () => Result | Promise<Result>): Promise<Result> {
+  try {
+    return await hook();
+  } catch (error) {
+    if (!(error instanceof GitError)) throw error;
+    throw new Error("A callback of the Git host failed", { cause: error });
+  }
+}
+
+function printFailure(error: unknown): void {
+  console.error("A callback of the Git host failed:", error);
+}
+
 function plain(status: number, text: string, headers: Record<string, string> = {}): Response {
   return new Response(`${text}\n`, {
     status,
@@ -489,7 +507,8 @@ function plain(status: number, text: string, headers: Record<string, string> = {
 
 /** The response to an access that is not allowed. */
 async function refusal(options: GitHostOptions, access: HostAccess): Promise<Response | undefined> {
-  const allowed = options.authorize === undefined || await options.authorize(access);
+  const allowed = options.authorize === undefined ||
+    await runHook(() => options.authorize!(access));
   if (allowed === "challenge") {
     return plain(401, "Authentication required", { "www-authenticate": 'Basic realm="git"' });
   }
@@ -612,7 +631,13 @@ function hideRefs(
   const { hideRef } = options;
   return (own) => {
     if (hideRef === undefined) return own === undefined ? {} : { hideRef: own };
-    return { hideRef: (ref) => hideRef(repository, ref) || (own?.(ref) ?? false) };
+    const hides = (ref: string): boolean => {
+      // A callback that fails, or returns a promise, hides the ref.
+      let verdict: unknown = true;
+      callSafely(() => verdict = hideRef(repository, ref), printFailure);
+      return Boolean(verdict);
+    };
+    return { hideRef: (ref) => hides(ref) || (own?.(ref) ?? false) };
   };
 }
 

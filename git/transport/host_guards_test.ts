@@ -1,4 +1,6 @@
 import { assertEquals, assertRejects } from "@std/assert";
+import { stub } from "@std/testing/mock";
+import { serve } from "../../web/mod.ts";
 import { removeTree, temporaryDirectory, writeFile } from "../_files.ts";
 import { withProcess } from "../_process.ts";
 import { ENV, HAVE_GIT, ourGitHere, realGit } from "../_test_support.ts";
@@ -108,4 +110,32 @@ Deno.test("a host keeps its root after a change of directory, and says when it c
     GitError,
     "cannot store the push",
   );
+});
+
+Deno.test({
+  name: "`createGitHost()` outlives callbacks that fail, and keeps their messages (e2e)",
+  ignore: !HAVE_GIT,
+  async fn() {
+    using _quiet = stub(console, "error", () => {});
+    const root = await Deno.makeTempDir();
+    const fail = (() => Promise.reject(new GitError("io", "hunter2"))) as never;
+    await realGit(root, "init", "-q", "-b", "master", "work");
+    await realGit(`${root}/work`, "commit", "-qm", "first", "--allow-empty");
+    for (const hook of ["authorize", "hideRef", "preReceive", "update", "postReceive"]) {
+      Repository.init(`${root}/${hook}.git`, { bare: true }).close();
+      await using server = serve({ port: 0 }, createGitHost({ root, [hook]: fail }));
+      const { code, err } = await realGit(
+        `${root}/work`,
+        "push",
+        `${server.url}/${hook}.git`,
+        "master",
+      );
+      assertEquals([hook, code === 0, err.includes("hunter2")], [
+        hook,
+        hook === "postReceive",
+        false,
+      ], err);
+    }
+    await Deno.remove(root, { recursive: true });
+  },
 });
