@@ -2,7 +2,7 @@ import { callSafely } from "../_internal/call_safely.ts";
 import type { Clock } from "../_internal/time.ts";
 import { readTraceContext } from "../_internal/trace/trace_context.ts";
 import { inServerSpan, type Tracer } from "../_internal/trace/tracer.ts";
-import { isInternalFailure } from "../web/is_internal_failure.ts";
+import { isInternalFailure } from "../_internal/is_internal_failure.ts";
 import type { ByteReader } from "./_byte_reader.ts";
 import {
   CallFlag,

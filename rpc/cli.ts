@@ -14,7 +14,7 @@ import {
 } from "../_internal/command_line.ts";
 import { commandName } from "../_internal/command_name.ts";
 import { onStopSignal } from "../_internal/platform.ts";
-import { parse } from "../parser/json/parse.ts";
+import { parse } from "../parser/json/mod.ts";
 import { runGrpcCommand } from "./grpc/command.ts";
 import {
   createRegistry,

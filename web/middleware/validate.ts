@@ -1,7 +1,7 @@
 import { checkOptions, either, type OptionRules } from "../../_internal/options.ts";
 import type { Context, RouteHandler } from "../context.ts";
 import { HttpError } from "../http_error.ts";
-import { isInternalFailure } from "../is_internal_failure.ts";
+import { isInternalFailure } from "../../_internal/is_internal_failure.ts";
 
 const VALIDATOR = either("function", "object");
 const RULES: OptionRules<RequestValidators> = {
