@@ -1,4 +1,7 @@
 /** Several projects in one run of Vitest or Jest: each has the services of its own global set-up. */
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { type Descriptors, envOf, PROJECT_VARIABLE, readShared, variablesOf } from "./_shared.ts";
 import { TestServiceError } from "./test_service_error.ts";
 
@@ -13,8 +16,8 @@ export interface Project {
   readonly id: unknown;
   /** Whether the set-up may be that of the whole run, which serves projects without their own. */
   readonly isRoot: boolean;
-  /** Where the runner takes values from that it gives only this project's workers. */
-  readonly workerEnv?: Env;
+  /** Gives variables to this project's workers only, and returns the function that takes them back. */
+  readonly give?: (env: Env) => () => void;
 }
 
 interface VitestProject {
@@ -25,7 +28,6 @@ interface VitestProject {
 interface JestConfig {
   id?: string;
   globalSetup?: string | null;
-  globals?: Env;
   setupFiles?: string[];
 }
 
@@ -36,14 +38,31 @@ export function projectOf([first, second]: readonly unknown[]): Project {
   const vitest = first as Partial<VitestProject> | undefined;
   if (vitest?.config !== undefined) {
     const isRoot = vitest.isRootProject?.() ?? false;
-    return { id: vitest.config, isRoot, ...!isRoot && { workerEnv: vitest.config.env ??= {} } };
+    const own = vitest.config.env ??= {};
+    const give = (env: Env) => override(own, { ...env, ...own });
+    return { id: vitest.config, isRoot, ...!isRoot && { give } };
   }
-  const { id, globals, setupFiles = [] } = second as JestConfig | undefined ?? {};
-  if (globals === undefined) return { id: undefined, isRoot: false };
-  // Jest has no variables for one project: its set-up file copies them from the project's globals.
+  const { id, setupFiles } = second as JestConfig | undefined ?? {};
+  if (setupFiles === undefined) return { id: undefined, isRoot: false };
   const isReached = setupFiles.some((path) => JEST_SETUP_FILE.test(path));
   const isRoot = Boolean((first as JestConfig).globalSetup);
-  return { id, isRoot, ...isReached && { workerEnv: globals } };
+  return { id, isRoot, ...isReached && { give: (env: Env) => prependSetupFile(setupFiles, env) } };
+}
+
+/** Jest has no variables for one project, and projects share their default `globals`. */
+function prependSetupFile(setupFiles: string[], env: Env): () => void {
+  const folder = mkdtempSync(join(tmpdir(), "groundwork-jest-"));
+  const path = join(folder, "env.cjs");
+  writeFileSync(path, `Object.assign(process.env, ${JSON.stringify(env)});\n`);
+  setupFiles.unshift(path);
+  const remove = (): void => rmSync(folder, { recursive: true, force: true });
+  // Jest never calls the teardown.
+  process.once("exit", remove);
+  return () => {
+    process.off("exit", remove);
+    setupFiles.splice(setupFiles.indexOf(path), 1);
+    remove();
+  };
 }
 
 interface SetUp {
@@ -63,7 +82,7 @@ const state: State = (globalThis as { [STATE]?: State })[STATE] ??= { setUps: []
 
 /** @throws {TestServiceError} If a worker could not tell these services from those of an earlier set-up. */
 export function refuseOverlap(project: Project, names: readonly string[]): void {
-  const isToldApart = ({ isRoot, workerEnv }: Project): boolean => isRoot || Boolean(workerEnv);
+  const isToldApart = ({ isRoot, give }: Project): boolean => isRoot || give !== undefined;
   for (const other of state.setUps) {
     const name = names.find((name) => name in other.servers);
     const isOtherProject = other.project.id !== project.id || project.isRoot;
@@ -93,30 +112,35 @@ function setVariables(): void {
   for (const restore of state.restores.splice(0).reverse()) restore();
   if (state.setUps.length === 0) return;
   const common: Descriptors = {};
-  const own = new Map<Env, Descriptors>();
+  const own = new Map<unknown, SetUp>();
   for (const setUp of state.setUps) {
-    const { project: { isRoot, workerEnv }, servers } = setUp;
-    if (workerEnv) own.set(workerEnv, { ...servers, ...own.get(workerEnv) });
+    const { project, servers } = setUp;
+    // A project's own set-up runs before the root's.
+    const earlier = own.get(project.id)?.servers;
+    if (project.give) own.set(project.id, { project, servers: { ...servers, ...earlier } });
     // A project without a set-up gets no service of which several projects have their own.
     const isOnly = (name: string): boolean =>
       state.setUps.every((other) => other === setUp || !(name in other.servers));
-    const offered = Object.entries(servers).filter(([name]) => isRoot || isOnly(name));
+    const offered = Object.entries(servers).filter(([name]) => project.isRoot || isOnly(name));
     Object.assign(common, Object.fromEntries(offered));
   }
   // Those of an enclosing `groundwork run` stay in reach.
-  override(process.env, envOf({ ...readShared(), ...common }));
-  for (const [env, servers] of own) {
-    override(env, { ...variablesOf(servers), ...env, [PROJECT_VARIABLE]: JSON.stringify(servers) });
+  state.restores.push(override(process.env, envOf({ ...readShared(), ...common })));
+  if (state.setUps.length === 1) return;
+  for (const { project, servers } of own.values()) {
+    const env = { ...variablesOf(servers), [PROJECT_VARIABLE]: JSON.stringify(servers) };
+    state.restores.push(project.give!(env));
   }
 }
 
-function override(target: Env, values: Env): void {
+/** Sets variables, and returns the function that restores them. */
+function override(target: Env, values: Env): () => void {
   const before = Object.keys(values).map((name) => [name, target[name]] as const);
   Object.assign(target, values);
-  state.restores.push(() => {
+  return () => {
     for (const [name, value] of before) {
       if (value === undefined) delete target[name];
       else target[name] = value;
     }
-  });
+  };
 }

@@ -47,18 +47,23 @@ Deno.test("globalSetup() gives each project of a run its own services", async ()
   const portIn = (env) => JSON.parse(env[PROJECT_VARIABLE]).redis.port;
   const jestProject = (id: string, setupFiles = ["/std/dist/cloud/testing/jest.js"]) => ({
     id,
-    globals: {},
     setupFiles,
   });
   const [users, orders] = [{ config: {} }, { config: {} }] as { config: { env? } }[];
   const [left, right] = [jestProject("left"), jestProject("right")];
   await using stack = new AsyncDisposableStack();
   stack.defer(await setUp()(users));
-  assertEquals(sharedService("redis").port, portIn(users.config.env));
+  const { port } = sharedService("redis");
   stack.defer(await setUp()(orders));
   stack.defer(await setUp()({}, left));
   stack.defer(await setUp()({}, right));
-  const envs = [users.config.env, orders.config.env, left.globals, right.globals];
+  const envIn = ({ setupFiles: [path] }) => {
+    const worker = { env: {} };
+    new Function("process", Deno.readTextFileSync(path))(worker);
+    return worker.env;
+  };
+  const envs = [users.config.env, orders.config.env, envIn(left), envIn(right)];
+  assertEquals(portIn(envs[0]), port);
   assertEquals(new Set(envs.map(portIn)).size, 4);
   assertEquals(envs.map(({ REDIS_URL }) => Number(new URL(REDIS_URL).port)), envs.map(portIn));
   // A project without a set-up gets none of them.

@@ -4,11 +4,9 @@
  *
  * @module
  */
-import { claimForks, PROJECT_VARIABLE } from "./_shared.ts";
+import { claimForks } from "./_shared.ts";
 
 /** Prepares the worker's services. Jest calls it. */
 export default function setUpWorker(): Promise<void> {
-  const own = (globalThis as Record<string, unknown>)[PROJECT_VARIABLE];
-  if (typeof own === "string") globalThis.process.env[PROJECT_VARIABLE] = own;
   return claimForks("JEST_WORKER_ID");
 }
