@@ -74,6 +74,7 @@ function store(name: string, appendonly: "yes" | "no"): StoreSubject {
   const optionsOf = (dir: string): RedisServerOptions => ({ dir, parameters: { appendonly } });
   return {
     name,
+    smallHeapMib: 192,
     advice: /redis --repair --dir /,
     repair: (dir) => RedisServer.repair(optionsOf(dir)),
     tear(dir) {

@@ -105,7 +105,7 @@ Deno.test("`threadService()` fails the start with the thread's reason", async ()
 
 const ALONE = "`threadService()` starts a service again that fills its heap or forgets an error";
 Deno.test(ALONE, () =>
-  onSmallHeap(ALONE, 96, async () => {
+  onSmallHeap(ALONE, 160, async () => {
     using folder = temporaryFolder();
     const { cells, service } = gate();
     const lines: string[] = [];

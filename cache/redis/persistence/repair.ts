@@ -57,6 +57,7 @@ export function repairFiles(config: Config): string[] {
   const snapshot = `${dir}/${config.path("dbfilename")}`;
   const setFolder = `${dir}/${config.path("appenddirname")}`;
   const name = config.path("appendfilename");
+  if (!exists(dir)) throw new Error(`Cannot repair ${dir}: there is no such folder`);
   const changes: string[] = [];
   const folder = new DataFolder(SYSTEM_FILES);
   try {
