@@ -39,11 +39,11 @@ export function commandName(module: string, subcommand?: string): string {
     return `${invocation.program} ${rest}`.trimEnd();
   }
   const task = TASKS.includes(subcommand ?? "") ? subcommand! : words.replace(
-    /^(?:container|brokers?|logs|ml|parser|platform|sharded|tsdb)$/,
+    /^(?:container|brokers?|logs|ml|parser|platform|search|sharded|tsdb)$/,
     "groundwork $&",
   );
   const folder = module.replace(/^(?:container|platform)$/, "cloud/$&").replace(
-    /^(?:logs|ml|tsdb)$/,
+    /^(?:logs|ml|search|tsdb)$/,
     "kv/$&",
   )
     .replace(/^sharded$/, "raft/$&")

@@ -80,7 +80,7 @@ Deno.test("`repairStore()` keeps what either the log or the rows of a single nod
       await valueAt(node.url, TOKEN, Uint8Array.of(7));
     }
     fs.rmSync(`${folder.path}/${lost}`, { recursive: true });
-    await assertRejects(start, ShardedError, "sharded repair");
+    await assertRejects(start, ShardedError, ` repair ${folder.path}`);
     await repairStore(folder.path);
     await using node = await start();
     assertEquals(await valueAt(node.url, TOKEN), Uint8Array.of(7));
