@@ -44,7 +44,9 @@ export function conversionSql(
   // error, and a path that is NULL, as it is for a NULL in the column, gives NULL.
   const message = quoteText(`Cannot convert ${table}.${column} to ${to}: it holds `);
   const failure = `json_extract('0', ${message} || substr(CAST(${name} AS TEXT), 1, 60))`;
-  return `coalesce(convert_kind(${name}, '${from}', '${to}'), ${failure})`;
+  const converted = `coalesce(convert_kind(${name}, '${from}', '${to}'), ${failure})`;
+  // On Node.js 22, SQLite receives NULL from a function that returns an empty blob.
+  return to === "blob" ? `CASE WHEN length(${name}) = 0 THEN x'' ELSE ${converted} END` : converted;
 }
 
 /** A stored value as another kind stores it; `null` if that kind has no such value. */

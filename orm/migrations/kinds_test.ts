@@ -160,7 +160,7 @@ Deno.test("A table that records no kinds needs no migration until its old kind i
   assertEquals(await db.select().from(seconds).find(), [{ value: MOMENT }]);
 });
 
-Deno.test("`modelSource()` writes the kinds that a table records", async () => {
+Deno.test("`modelSource()` writes the kinds that a table records (Deno)", async () => {
   await using db = memory();
   const columns = Object.entries(KINDS).flatMap((
     [kind, [column]],
