@@ -11,8 +11,6 @@ import { listFiles, readConfig, ROOT } from "./_project.ts";
 
 /** The shared floor: it has no exports, and every module may import any of its files. */
 const FLOOR = "_internal";
-/** The one published part of `bench/`, a module of its own. */
-const PROFILER = "bench/profile";
 /** A module may import the modules before it. */
 const ORDER = [
   FLOOR,
@@ -24,7 +22,6 @@ const ORDER = [
   "cache",
   "orm",
   "git",
-  PROFILER,
   "cloud",
 ];
 
@@ -53,7 +50,6 @@ export function importsOf(source: string, typesToo = true): string[] {
 }
 
 function folderOf(path: string): string {
-  if (path.startsWith(`${PROFILER}/`)) return PROFILER;
   return path.includes("/") ? path.slice(0, path.indexOf("/")) : "";
 }
 

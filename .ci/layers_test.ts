@@ -27,7 +27,7 @@ Deno.test("`checkLayers()` accepts an import of a module to the left through its
 
 Deno.test("`checkLayers()` refuses an import against the order", () => {
   assertEquals(check({ "web/a.ts": `import { a } from "../kv/mod.ts";` }), [
-    "web/a.ts: web may not import kv/mod.ts (order: _internal, parser, web, kv, rpc, raft, cache, orm, git, bench/profile, cloud)",
+    "web/a.ts: web may not import kv/mod.ts (order: _internal, parser, web, kv, rpc, raft, cache, orm, git, cloud)",
   ]);
 });
 

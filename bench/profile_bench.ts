@@ -2,8 +2,8 @@
 import { assertEquals } from "@std/assert";
 import process from "node:process";
 import { temporaryFolder } from "../_internal/testing/folders.ts";
-import { median } from "./profile/_statistics.ts";
-import { readProfile, record } from "./profile/mod.ts";
+import { median } from "../cloud/profile/_statistics.ts";
+import { readProfile, record } from "../cloud/profile/mod.ts";
 
 const ROUNDS = 5;
 const NODES = 400_000;

@@ -1,5 +1,5 @@
 /** The command `group`: one peer of a distributed cache over a slow demonstration store. */
-import { readArguments, readPort, UsageError } from "../_internal/command_line.ts";
+import { readArguments, readPort, UsageError } from "../_internal/cli/command_line.ts";
 import { type HttpServer, serve } from "../web/server/mod.ts";
 import { sleep } from "../_internal/time.ts";
 import { startOnFreePort } from "../_internal/net/free_port.ts";

@@ -1,5 +1,5 @@
 import { assertEquals, assertThrows } from "@std/assert";
-import { UsageError } from "../_internal/command_line.ts";
+import { UsageError } from "../_internal/cli/command_line.ts";
 import { parseGroupArguments, startGroup } from "./_group_cli.ts";
 
 Deno.test("`group` reads its arguments, and names the one that makes no sense", () => {

@@ -9,8 +9,8 @@ import {
   runCommand,
   UsageError,
   VERSION,
-} from "../_internal/command_line.ts";
-import { commandName } from "../_internal/command_name.ts";
+} from "../_internal/cli/command_line.ts";
+import { commandName } from "../_internal/cli/command_name.ts";
 import { decodeText } from "../_internal/text_file.ts";
 import { onStopSignal } from "../_internal/platform.ts";
 import { startOnFreePort } from "../_internal/net/free_port.ts";

@@ -1,7 +1,7 @@
 /** `backup` and `restore`. */
 import { format as formatBytes } from "@std/fmt/bytes";
 import { dirname, join, resolve } from "@std/path";
-import { printable } from "../_internal/command_line.ts";
+import { printable } from "../_internal/cli/command_line.ts";
 import { holdAsReader } from "../_internal/disk/lock_file.ts";
 import { replaceFile } from "../_internal/platform.ts";
 import { PORTS_FILE } from "./ports.ts";

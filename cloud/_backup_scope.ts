@@ -1,7 +1,7 @@
 /** Which entries of a stack's folder a backup holds, and how to read them without changing any. */
 import { join } from "@std/path";
 import { existsSync, readdirSync } from "node:fs";
-import { commandName } from "../_internal/command_name.ts";
+import { commandName } from "../_internal/cli/command_name.ts";
 import { holdAsReader } from "../_internal/disk/lock_file.ts";
 import { BackupError } from "./backup.ts";
 import { CATALOG, type CatalogEntry } from "./_catalog.ts";

@@ -1,7 +1,7 @@
 /** `groundwork.yaml`: the services of a project, with their ports, databases and first-start scripts. */
 import { dirname, resolve } from "@std/path";
 import { parse } from "@std/yaml";
-import { UsageError } from "../_internal/command_line.ts";
+import { UsageError } from "../_internal/cli/command_line.ts";
 import { didYouMean } from "../_internal/did_you_mean.ts";
 import { decodeText } from "../_internal/text_file.ts";
 import { checkSettings, entryOf, type ServiceSettings } from "./load_services.ts";

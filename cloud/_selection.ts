@@ -1,6 +1,6 @@
 /** The services that `start` runs, from its words, its options and the configuration file. */
 import { existsSync } from "node:fs";
-import { UsageError } from "../_internal/command_line.ts";
+import { UsageError } from "../_internal/cli/command_line.ts";
 import { CATALOG, findEntry } from "./_catalog.ts";
 import { needsConsole, type ServiceSettings } from "./load_services.ts";
 import type { StartArguments } from "./_start_arguments.ts";

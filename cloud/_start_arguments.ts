@@ -5,7 +5,7 @@ import {
   readPort,
   readSize,
   UsageError,
-} from "../_internal/command_line.ts";
+} from "../_internal/cli/command_line.ts";
 import { entryOf } from "./load_services.ts";
 import type { LogFormat } from "./log.ts";
 

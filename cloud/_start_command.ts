@@ -1,7 +1,7 @@
 /** `start`: a stack in the foreground, from its first line to "Stopped.". */
 import { join, resolve } from "@std/path";
 import { statSync } from "node:fs";
-import { UsageError } from "../_internal/command_line.ts";
+import { UsageError } from "../_internal/cli/command_line.ts";
 import { decodeText } from "../_internal/text_file.ts";
 import { isWindows, onStopSignal } from "../_internal/platform.ts";
 import { systemClock } from "../_internal/time.ts";

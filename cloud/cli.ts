@@ -10,8 +10,8 @@ import {
   runCommand,
   UsageError,
   VERSION,
-} from "../_internal/command_line.ts";
-import { commandName } from "../_internal/command_name.ts";
+} from "../_internal/cli/command_line.ts";
+import { commandName } from "../_internal/cli/command_name.ts";
 import {
   parseStart,
   readServices,
@@ -19,7 +19,7 @@ import {
   type StartArguments,
 } from "./_start_arguments.ts";
 
-export { UsageError } from "../_internal/command_line.ts";
+export { UsageError } from "../_internal/cli/command_line.ts";
 export { formatServices, type FormatServicesOptions } from "./_services_table.ts";
 export type { StartArguments } from "./_start_arguments.ts";
 

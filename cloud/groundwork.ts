@@ -4,8 +4,8 @@
  *
  * @module
  */
-import { VERSION } from "../_internal/command_line.ts";
-import { launcherOf, setInvocation } from "../_internal/command_name.ts";
+import { VERSION } from "../_internal/cli/command_line.ts";
+import { launcherOf, setInvocation } from "../_internal/cli/command_name.ts";
 import { didYouMean } from "../_internal/did_you_mean.ts";
 import { systemClock } from "../_internal/time.ts";
 
@@ -23,7 +23,7 @@ const MODULES = {
   orm: new URL("../orm/cli.ts", import.meta.url),
   parser: new URL("../parser/cli.ts", import.meta.url),
   platform: new URL("./platform/cli.ts", import.meta.url),
-  profile: new URL("../bench/profile/cli.ts", import.meta.url),
+  profile: new URL("./profile/cli.ts", import.meta.url),
   raft: new URL("../raft/cli.ts", import.meta.url),
   rpc: new URL("../rpc/cli.ts", import.meta.url),
   run: new URL("./testing/cli.ts", import.meta.url),

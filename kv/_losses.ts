@@ -1,6 +1,6 @@
 /** What shows that files of a database were deleted or cut short. */
 import type { InventoryPlace, Loss } from "../_internal/disk/inventory.ts";
-import { commandName } from "../_internal/command_name.ts";
+import { commandName } from "../_internal/cli/command_name.ts";
 import type { FileSystem } from "../_internal/disk/file_system.ts";
 import { CorruptionError } from "./errors.ts";
 

@@ -14,8 +14,8 @@ import {
   readPort,
   UsageError,
   VERSION,
-} from "../_internal/command_line.ts";
-import { commandName, seeHelp } from "../_internal/command_name.ts";
+} from "../_internal/cli/command_line.ts";
+import { commandName, seeHelp } from "../_internal/cli/command_name.ts";
 import { turn } from "../_internal/event_loop.ts";
 import { consoleLog, formatTextLog, type Log } from "../_internal/log.ts";
 import { Utf8Stream } from "../_internal/text_file.ts";

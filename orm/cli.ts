@@ -14,8 +14,8 @@ import {
   runCommand,
   UsageError,
   VERSION,
-} from "../_internal/command_line.ts";
-import { commandName } from "../_internal/command_name.ts";
+} from "../_internal/cli/command_line.ts";
+import { commandName } from "../_internal/cli/command_name.ts";
 import { formatTextLog } from "../_internal/log.ts";
 import { startOnFreePort } from "../_internal/net/free_port.ts";
 import { homeFolder, isWindows, onStopSignal } from "../_internal/platform.ts";

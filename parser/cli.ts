@@ -3,9 +3,9 @@
  *
  * @module
  */
-import { commandName } from "../_internal/command_name.ts";
+import { commandName } from "../_internal/cli/command_name.ts";
 import { Output, writeAll } from "./_output.ts";
-import { VERSION } from "../_internal/command_line.ts";
+import { VERSION } from "../_internal/cli/command_line.ts";
 import { replaceFile } from "../_internal/platform.ts";
 import { type CommandIo, runJsonCommand } from "./json/_cli.ts";
 import { runLuaCommand } from "./lua/_cli.ts";

@@ -17,4 +17,4 @@ export {
   runCommand,
   UsageError,
   VERSION,
-} from "../_internal/command_line.ts";
+} from "../_internal/cli/command_line.ts";

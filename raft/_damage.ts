@@ -1,4 +1,4 @@
-import { commandName } from "../_internal/command_name.ts";
+import { commandName } from "../_internal/cli/command_name.ts";
 import { RaftError } from "./errors.ts";
 
 /** Adds the way to repair to an error that tells of a damaged data directory; returns others as they are. */

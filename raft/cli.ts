@@ -11,8 +11,8 @@ import {
   runCommand,
   UsageError,
   VERSION,
-} from "../_internal/command_line.ts";
-import { commandName } from "../_internal/command_name.ts";
+} from "../_internal/cli/command_line.ts";
+import { commandName } from "../_internal/cli/command_name.ts";
 import { onStopSignal } from "../_internal/platform.ts";
 import { EtcdClient } from "./etcd/client.ts";
 import { defined } from "./_defined.ts";

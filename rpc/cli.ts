@@ -11,8 +11,8 @@ import {
   runCommand,
   UsageError,
   VERSION,
-} from "../_internal/command_line.ts";
-import { commandName } from "../_internal/command_name.ts";
+} from "../_internal/cli/command_line.ts";
+import { commandName } from "../_internal/cli/command_name.ts";
 import { onStopSignal } from "../_internal/platform.ts";
 import { parse } from "../parser/json/mod.ts";
 import { runGrpcCommand } from "./grpc/command.ts";

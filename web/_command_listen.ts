@@ -1,7 +1,7 @@
 /** Where a command's server listens. */
 import { isPortTaken, startOnFreePort } from "../_internal/net/free_port.ts";
 import type { TlsFiles } from "../_internal/net/server_tls.ts";
-import { readPort, UsageError } from "../_internal/command_line.ts";
+import { readPort, UsageError } from "../_internal/cli/command_line.ts";
 import type { ServeArguments } from "./cli.ts";
 
 type Listening = Pick<ServeArguments, "port" | "portIsAsked" | "host" | "tls">;

@@ -1,4 +1,4 @@
-import { UsageError } from "../_internal/command_line.ts";
+import { UsageError } from "../_internal/cli/command_line.ts";
 
 const UNITS_MS = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000 };
 

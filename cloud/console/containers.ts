@@ -1,6 +1,6 @@
 /** The console's page that lists containers, with the usage of each and the log of one. */
 import { stripVTControlCharacters } from "node:util";
-import { commandName } from "../../_internal/command_name.ts";
+import { commandName } from "../../_internal/cli/command_name.ts";
 import { shellWord } from "../_program.ts";
 import { EngineClient } from "../container/_engine_client.ts";
 import { humanSize } from "../container/_format.ts";

@@ -1,5 +1,5 @@
 /** The console's page for logs: live tail, search, a histogram, fields, context and agents. */
-import { commandName } from "../../_internal/command_name.ts";
+import { commandName } from "../../_internal/cli/command_name.ts";
 import type { LogHandler } from "../../kv/logs/mod.ts";
 import { LOGS } from "../_catalog.ts";
 import type { ConsolePage } from "../service.ts";

@@ -1,10 +1,10 @@
 /** The console's page that records the stack's own process and draws the result. */
-import type { Profile } from "../../bench/profile/mod.ts";
+import type { Profile } from "../profile/mod.ts";
 import type { Context } from "../../web/mod.ts";
 import type { ConsolePage } from "../service.ts";
 
 /** Loaded at its first use, since a stack is seldom profiled. */
-const profiler = () => import("../../bench/profile/mod.ts");
+const profiler = () => import("../profile/mod.ts");
 
 /** Answers the requests below `/debug/pprof/`. */
 export async function servePprof(request: Request): Promise<Response> {

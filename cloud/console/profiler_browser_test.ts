@@ -1,7 +1,7 @@
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { Chromium, findChromium } from "../../_internal/testing/browser.ts";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
-import { flameGraph, readProfile, timelinePage } from "../../bench/profile/mod.ts";
+import { flameGraph, readProfile, timelinePage } from "../profile/mod.ts";
 import { RedisClient } from "../../cache/redis_client/mod.ts";
 import { loadServices } from "../load_services.ts";
 import { Stack } from "../stack.ts";

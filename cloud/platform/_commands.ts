@@ -2,7 +2,7 @@
 import { existsSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 import process from "node:process";
-import { printable, readNumber, UsageError } from "../../_internal/command_line.ts";
+import { printable, readNumber, UsageError } from "../../_internal/cli/command_line.ts";
 import { didYouMean } from "../../_internal/did_you_mean.ts";
 import { systemClock } from "../../_internal/time.ts";
 import {

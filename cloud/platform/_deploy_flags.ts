@@ -1,7 +1,12 @@
 /** Reads the options of `deploy`. */
 import { readFileSync, statSync } from "node:fs";
 import process from "node:process";
-import { type Arguments, readNumber, readSize, UsageError } from "../../_internal/command_line.ts";
+import {
+  type Arguments,
+  readNumber,
+  readSize,
+  UsageError,
+} from "../../_internal/cli/command_line.ts";
 import { PLATFORM_LIMITS } from "./limits.ts";
 import type { Autoscaling, HealthCheck, Secret, Source, SourcedDeployment } from "./spec.ts";
 

@@ -1,6 +1,6 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import { writeFileSync } from "node:fs";
-import { readArguments, UsageError } from "../../_internal/command_line.ts";
+import { readArguments, UsageError } from "../../_internal/cli/command_line.ts";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import {
   DEPLOY_OPTIONS,

@@ -1,5 +1,10 @@
 /** The command `crawl`. */
-import { printable, readArguments, readNumber, UsageError } from "../../_internal/command_line.ts";
+import {
+  printable,
+  readArguments,
+  readNumber,
+  UsageError,
+} from "../../_internal/cli/command_line.ts";
 import { onStopSignal } from "../../_internal/platform.ts";
 import { PageIndex } from "../../kv/search/pages/mod.ts";
 import { Crawler } from "../../web/crawler/mod.ts";

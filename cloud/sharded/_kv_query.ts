@@ -5,8 +5,8 @@ import {
   runCommand,
   UsageError,
   VERSION,
-} from "../../_internal/command_line.ts";
-import { commandName } from "../../_internal/command_name.ts";
+} from "../../_internal/cli/command_line.ts";
+import { commandName } from "../../_internal/cli/command_name.ts";
 import { decodeText } from "../../_internal/text_file.ts";
 import { type Codec, codecs, type CodecTypes, Database } from "../../kv/mod.ts";
 import { parse } from "../../parser/json/mod.ts";

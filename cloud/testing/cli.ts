@@ -1,6 +1,11 @@
 /** `groundwork run`: starts services, runs a command that uses them, and stops them. */
-import { readArguments, runCommand, UsageError, VERSION } from "../../_internal/command_line.ts";
-import { commandName } from "../../_internal/command_name.ts";
+import {
+  readArguments,
+  runCommand,
+  UsageError,
+  VERSION,
+} from "../../_internal/cli/command_line.ts";
+import { commandName } from "../../_internal/cli/command_name.ts";
 import { didYouMean } from "../../_internal/did_you_mean.ts";
 import { startShared } from "./_shared.ts";
 import { type PostgresOptions, SERVICE_NAMES } from "./start.ts";

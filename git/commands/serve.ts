@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { readArguments, readPort, UsageError } from "../../_internal/command_line.ts";
+import { readArguments, readPort, UsageError } from "../../_internal/cli/command_line.ts";
 import { decodeText as decodeFileText } from "../../_internal/text_file.ts";
 import { onStopSignal } from "../../_internal/platform.ts";
 import { type HttpServer, ListenError, serve } from "../../web/mod.ts";

@@ -1,5 +1,5 @@
 /** The command `agent`. */
-import { printable, readArguments, UsageError } from "../../_internal/command_line.ts";
+import { printable, readArguments, UsageError } from "../../_internal/cli/command_line.ts";
 import { formatTextLog, type LogEntry } from "../../_internal/log.ts";
 import { collectGarbage } from "../../_internal/memory.ts";
 import { systemClock, type Timer } from "../../_internal/time.ts";

@@ -1,5 +1,5 @@
 /** The commands that talk to a running server. */
-import { readArguments, readNumber, UsageError } from "../../_internal/command_line.ts";
+import { readArguments, readNumber, UsageError } from "../../_internal/cli/command_line.ts";
 import { formatLabels, toLabelList } from "../tsdb/_labels.ts";
 import { readDuration } from "../tsdb/_cli_common.ts";
 import { readSecret } from "../tsdb/scrape/settings.ts";

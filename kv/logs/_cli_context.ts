@@ -1,5 +1,5 @@
 /** The parts that the commands of `cli.ts` share. */
-import { printable } from "../../_internal/command_line.ts";
+import { printable } from "../../_internal/cli/command_line.ts";
 
 /** The surroundings of a command. */
 export interface CommandContext {

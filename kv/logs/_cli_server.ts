@@ -5,7 +5,7 @@ import {
   readPort,
   readSize,
   UsageError,
-} from "../../_internal/command_line.ts";
+} from "../../_internal/cli/command_line.ts";
 import { formatTextLog, type LogEntry } from "../../_internal/log.ts";
 import { authorityOf, isAnyAddress } from "../../_internal/net/address.ts";
 import { systemClock } from "../../_internal/time.ts";

@@ -12,8 +12,8 @@ import {
   runCommand,
   UsageError,
   VERSION,
-} from "../../_internal/command_line.ts";
-import { commandName } from "../../_internal/command_name.ts";
+} from "../../_internal/cli/command_line.ts";
+import { commandName } from "../../_internal/cli/command_name.ts";
 import { replaceContents } from "../../_internal/disk/replace_contents.ts";
 import { learningCurve } from "./learning_curve.ts";
 import { Table, type TableOptions } from "./table.ts";

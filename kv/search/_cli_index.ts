@@ -1,5 +1,5 @@
 /** The command `index`. */
-import { readArguments, UsageError } from "../../_internal/command_line.ts";
+import { readArguments, UsageError } from "../../_internal/cli/command_line.ts";
 import { checkOptions } from "../../_internal/options.ts";
 import { Utf8Stream } from "../../_internal/text_file.ts";
 import {

@@ -1,6 +1,11 @@
 /** The commands `inspect` and `check`. */
 import { format as formatBytes } from "@std/fmt/bytes";
-import { didYouMean, readArguments, readNumber, UsageError } from "../../_internal/command_line.ts";
+import {
+  didYouMean,
+  readArguments,
+  readNumber,
+  UsageError,
+} from "../../_internal/cli/command_line.ts";
 import type { Log } from "../../_internal/log.ts";
 import { checkIndex } from "./_check_index.ts";
 import {

@@ -1,5 +1,5 @@
 /** The command `search`. */
-import { readArguments, readNumber, UsageError } from "../../_internal/command_line.ts";
+import { readArguments, readNumber, UsageError } from "../../_internal/cli/command_line.ts";
 import { type CommandContext, counted, errorLog, existing, openIndex } from "./_cli_common.ts";
 import { parseExact, stringifyExact } from "./_exact_json.ts";
 import { mappingOf } from "./_internals.ts";

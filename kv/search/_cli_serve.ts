@@ -5,7 +5,7 @@ import {
   readPort,
   readSize,
   UsageError,
-} from "../../_internal/command_line.ts";
+} from "../../_internal/cli/command_line.ts";
 import { type CommandContext, errorLog, readText } from "./_cli_common.ts";
 import { DEFAULT_SEARCH_HTTP_LIMITS } from "./http/limits.ts";
 import { SearchServer } from "./http/server.ts";

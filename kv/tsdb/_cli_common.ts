@@ -1,6 +1,6 @@
 /** The parts that the commands of `cli.ts` share. */
 import { join } from "@std/path";
-import { UsageError } from "../../_internal/command_line.ts";
+import { UsageError } from "../../_internal/cli/command_line.ts";
 import { parseDuration } from "./_text.ts";
 import { TimeSeriesError } from "./errors.ts";
 import { TimeSeries } from "./time_series.ts";

@@ -1,7 +1,7 @@
 /** The commands that work on files: `import`, `export`, `check` and `test`. */
 import { existsSync } from "node:fs";
 import { resolve } from "@std/path";
-import { readArguments, UsageError } from "../../_internal/command_line.ts";
+import { readArguments, UsageError } from "../../_internal/cli/command_line.ts";
 import { Utf8Stream } from "../../_internal/text_file.ts";
 import { systemClock } from "../../_internal/time.ts";
 import { type CommandContext, openStorage } from "./_cli_common.ts";

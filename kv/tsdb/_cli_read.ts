@@ -1,6 +1,6 @@
 /** The commands `query` and `stats`. They use the HTTP API, of a server or of a folder in this process. */
 import { Buffer } from "node:buffer";
-import { readArguments, readNumber, UsageError } from "../../_internal/command_line.ts";
+import { readArguments, readNumber, UsageError } from "../../_internal/cli/command_line.ts";
 import { systemClock } from "../../_internal/time.ts";
 import { type CommandContext, openStorage } from "./_cli_common.ts";
 import { formatLabels, METRIC_NAME, toLabelList } from "./_labels.ts";

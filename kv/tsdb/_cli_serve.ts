@@ -5,7 +5,7 @@ import {
   readPort,
   readSize,
   UsageError,
-} from "../../_internal/command_line.ts";
+} from "../../_internal/cli/command_line.ts";
 import { formatTextLog, type LogEntry, logEntry } from "../../_internal/log.ts";
 import { type CommandContext, readDuration } from "./_cli_common.ts";
 import { DEFAULT_TIME_SERIES_HTTP_LIMITS } from "./http/limits.ts";

@@ -9,8 +9,8 @@ import {
   runCommand,
   UsageError,
   VERSION,
-} from "../../_internal/command_line.ts";
-import { commandName } from "../../_internal/command_name.ts";
+} from "../../_internal/cli/command_line.ts";
+import { commandName } from "../../_internal/cli/command_name.ts";
 import { onStopSignal } from "../../_internal/platform.ts";
 import type { CommandContext } from "./_cli_common.ts";
 import { check, exportBlocks, importFiles, test } from "./_cli_files.ts";

@@ -1,7 +1,12 @@
 /** The command line of JSON; everything that it touches comes in, so tests run it in process. */
 import { blue, cyan, dim, green, magenta, yellow } from "@std/fmt/colors";
-import { readArguments, readNumber, UsageError, VERSION } from "../../_internal/command_line.ts";
-import { commandName } from "../../_internal/command_name.ts";
+import {
+  readArguments,
+  readNumber,
+  UsageError,
+  VERSION,
+} from "../../_internal/cli/command_line.ts";
+import { commandName } from "../../_internal/cli/command_name.ts";
 import {
   decodeText,
   encodeText,

@@ -9,8 +9,8 @@ import {
   readSize,
   UsageError,
   VERSION,
-} from "../../_internal/command_line.ts";
-import { commandName, seeHelp } from "../../_internal/command_name.ts";
+} from "../../_internal/cli/command_line.ts";
+import { commandName, seeHelp } from "../../_internal/cli/command_name.ts";
 import { encodeLua, Lua, LuaError, LuaLimitError, type LuaOptions, LuaTable } from "./mod.ts";
 
 const USAGE = `Run programs of Lua 5.1.

@@ -1,6 +1,6 @@
 /** The command line of Monkey; `parser/cli.ts monkey` calls it. */
 import { Buffer } from "node:buffer";
-import { commandName, seeHelp } from "../../_internal/command_name.ts";
+import { commandName, seeHelp } from "../../_internal/cli/command_name.ts";
 import { systemClock } from "../../_internal/time.ts";
 import { writeAll } from "../_output.ts";
 import {
@@ -9,7 +9,7 @@ import {
   readNumber,
   UsageError,
   VERSION,
-} from "../../_internal/command_line.ts";
+} from "../../_internal/cli/command_line.ts";
 import { decodeText, encodeText, SourceText, TextEncodingError, Utf8Stream } from "../mod.ts";
 import { MonkeyDebugger } from "./debugger.ts";
 import { Interrupt } from "./_interrupt.ts";

@@ -9,8 +9,8 @@ import {
   runCommand,
   UsageError,
   VERSION,
-} from "../../_internal/command_line.ts";
-import { commandName } from "../../_internal/command_name.ts";
+} from "../../_internal/cli/command_line.ts";
+import { commandName } from "../../_internal/cli/command_name.ts";
 import { consoleLog } from "../../_internal/log.ts";
 import { runProgram as runBroker } from "../../rpc/broker/cli.ts";
 import { RaftReplication } from "./raft_replication.ts";

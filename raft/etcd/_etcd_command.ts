@@ -1,6 +1,6 @@
 /** `raft etcd`: a member that is started, and logs, like etcd. */
 import { logEntry } from "../../_internal/log.ts";
-import { VERSION } from "../../_internal/command_line.ts";
+import { VERSION } from "../../_internal/cli/command_line.ts";
 import { textOf } from "../_node_lines.ts";
 import type { RaftStreams } from "../cli.ts";
 import { ETCD_USAGE, Flags, serverOptionsOf } from "./_flags.ts";

@@ -2,8 +2,8 @@
 import { Buffer } from "node:buffer";
 import { createPrivateKey, createPublicKey, X509Certificate } from "node:crypto";
 import { formatPem, pemCertificates, pemPrivateKey, readPem } from "../../_internal/pem.ts";
-import { readArguments, readNumber, UsageError } from "../../_internal/command_line.ts";
-import { commandName } from "../../_internal/command_name.ts";
+import { readArguments, readNumber, UsageError } from "../../_internal/cli/command_line.ts";
+import { commandName } from "../../_internal/cli/command_name.ts";
 import { decodeText } from "../../_internal/text_file.ts";
 import type { JwtAlgorithm } from "../../web/middleware/mod.ts";
 import { defined } from "../_defined.ts";

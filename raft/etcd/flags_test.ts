@@ -1,5 +1,5 @@
 import { assertEquals, assertThrows } from "@std/assert";
-import { UsageError } from "../../_internal/command_line.ts";
+import { UsageError } from "../../_internal/cli/command_line.ts";
 import { temporaryFolder } from "../testdata/cluster.ts";
 import { Flags, serverOptionsOf } from "./_flags.ts";
 

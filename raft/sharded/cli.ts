@@ -14,8 +14,8 @@ import {
   runCommand,
   UsageError,
   VERSION,
-} from "../../_internal/command_line.ts";
-import { commandName } from "../../_internal/command_name.ts";
+} from "../../_internal/cli/command_line.ts";
+import { commandName } from "../../_internal/cli/command_name.ts";
 import { consoleLog } from "../../_internal/log.ts";
 import { onStopSignal } from "../../_internal/platform.ts";
 import { decodeText } from "../../_internal/text_file.ts";

@@ -1,6 +1,11 @@
 /** The commands that connect to a running broker. */
 import { concat } from "@std/bytes";
-import { printable, readArguments, readNumber, UsageError } from "../../_internal/command_line.ts";
+import {
+  printable,
+  readArguments,
+  readNumber,
+  UsageError,
+} from "../../_internal/cli/command_line.ts";
 import type { Command, CommandContext } from "./_cli_context.ts";
 import { LIST_QUEUE } from "./amqp/_channel.ts";
 import { AmqpClient } from "./amqp/_client.ts";

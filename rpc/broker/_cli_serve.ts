@@ -5,7 +5,7 @@ import {
   readPort,
   readSize,
   UsageError,
-} from "../../_internal/command_line.ts";
+} from "../../_internal/cli/command_line.ts";
 import { consoleLog } from "../../_internal/log.ts";
 import type { Command } from "./_cli_context.ts";
 import { Broker } from "./broker.ts";

@@ -3,8 +3,8 @@
  *
  * @module
  */
-import { didYouMean, runCommand, UsageError, VERSION } from "../../_internal/command_line.ts";
-import { commandName } from "../../_internal/command_name.ts";
+import { didYouMean, runCommand, UsageError, VERSION } from "../../_internal/cli/command_line.ts";
+import { commandName } from "../../_internal/cli/command_name.ts";
 import { onStopSignal } from "../../_internal/platform.ts";
 import { CLIENT_COMMANDS } from "./_cli_client.ts";
 import { type Command, type CommandContext, processContext } from "./_cli_context.ts";

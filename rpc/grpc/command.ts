@@ -3,8 +3,13 @@
  *
  * @module
  */
-import { didYouMean, printable, readArguments, UsageError } from "../../_internal/command_line.ts";
-import { commandName } from "../../_internal/command_name.ts";
+import {
+  didYouMean,
+  printable,
+  readArguments,
+  UsageError,
+} from "../../_internal/cli/command_line.ts";
+import { commandName } from "../../_internal/cli/command_name.ts";
 import {
   createRegistry,
   EnumType,

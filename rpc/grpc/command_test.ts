@@ -1,5 +1,5 @@
 import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
-import { UsageError } from "../../_internal/command_line.ts";
+import { UsageError } from "../../_internal/cli/command_line.ts";
 import { parseProto } from "../protobuf/mod.ts";
 import { runGrpcCommand } from "./command.ts";
 import { GrpcError, GrpcServer, ReflectionService, type ServerCall, status } from "./mod.ts";

@@ -6,8 +6,8 @@ import {
   readSize,
   UsageError,
   VERSION,
-} from "../../_internal/command_line.ts";
-import { commandName } from "../../_internal/command_name.ts";
+} from "../../_internal/cli/command_line.ts";
+import { commandName } from "../../_internal/cli/command_name.ts";
 import { onStopSignal } from "../../_internal/platform.ts";
 import { asUsage, readDuration } from "../_command_options.ts";
 import { formatEvent, formatProgress, formatSummary } from "./_report.ts";

@@ -8,7 +8,7 @@ import {
   truthy,
 } from "../../_internal/options.ts";
 import { checkDialOptions, DIAL_RULES } from "../http_client/_dial.ts";
-import { VERSION } from "../../_internal/command_line.ts";
+import { VERSION } from "../../_internal/cli/command_line.ts";
 import { absolutePath } from "../../_internal/platform.ts";
 import { IpRanges } from "../_ip_ranges.ts";
 import { productToken } from "./_robots_syntax.ts";

@@ -7,8 +7,8 @@ import {
   readSize,
   UsageError,
   VERSION,
-} from "../../_internal/command_line.ts";
-import { commandName } from "../../_internal/command_name.ts";
+} from "../../_internal/cli/command_line.ts";
+import { commandName } from "../../_internal/cli/command_name.ts";
 import { absolutePath, onStopSignal } from "../../_internal/platform.ts";
 import type { Handler } from "../handler.ts";
 import type { ServeConnectionOptions } from "../server/http1.ts";

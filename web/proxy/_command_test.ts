@@ -1,6 +1,6 @@
 import { Buffer } from "node:buffer";
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
-import { UsageError } from "../../_internal/command_line.ts";
+import { UsageError } from "../../_internal/cli/command_line.ts";
 import { TestAuthority } from "../../_internal/testing/certificates.ts";
 import { HttpClient } from "../http_client/http_client.ts";
 import { command } from "../_test_cli.ts";

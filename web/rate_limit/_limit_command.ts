@@ -6,8 +6,8 @@ import {
   readNumber,
   UsageError,
   VERSION,
-} from "../../_internal/command_line.ts";
-import { commandName } from "../../_internal/command_name.ts";
+} from "../../_internal/cli/command_line.ts";
+import { commandName } from "../../_internal/cli/command_name.ts";
 import { asUsage, readDuration } from "../_command_options.ts";
 import { RATE_LIMITERS } from "./rate_limit.ts";
 

@@ -1,5 +1,5 @@
 /** Makes a folder that has lost data loadable again, with what is left. */
-import { commandName } from "../../../_internal/command_name.ts";
+import { commandName } from "../../../_internal/cli/command_name.ts";
 import { Inventory } from "../../../_internal/disk/inventory.ts";
 import { Config } from "../_config.ts";
 import { AofManifest } from "./aof_manifest.ts";

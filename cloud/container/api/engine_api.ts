@@ -1,6 +1,6 @@
 /** Docker's Engine API, versions 1.41 to 1.44, with the routes of the system, networks and volumes. */
 import { availableParallelism, hostname, release, totalmem } from "node:os";
-import { VERSION } from "../../../_internal/command_line.ts";
+import { VERSION } from "../../../_internal/cli/command_line.ts";
 import { TarError } from "../../../_internal/tar.ts";
 import { sleep, systemClock } from "../../../_internal/time.ts";
 import { App } from "../../../web/app.ts";

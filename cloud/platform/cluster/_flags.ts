@@ -1,6 +1,11 @@
 /** The options of `init`, `join` and `restore`. One that is left out keeps what the folder remembers. */
 import * as fs from "node:fs";
-import { type Arguments, readPort, readSize, UsageError } from "../../../_internal/command_line.ts";
+import {
+  type Arguments,
+  readPort,
+  readSize,
+  UsageError,
+} from "../../../_internal/cli/command_line.ts";
 import { decodeText } from "../../../_internal/text_file.ts";
 import type { MemberOptions } from "./_identity.ts";
 import { folderOf } from "./connection.ts";

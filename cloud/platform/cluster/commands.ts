@@ -4,7 +4,7 @@ import { dirname } from "node:path";
 import process from "node:process";
 import { text as readAll } from "node:stream/consumers";
 import { isDeepStrictEqual } from "node:util";
-import { readNumber, UsageError } from "../../../_internal/command_line.ts";
+import { readNumber, UsageError } from "../../../_internal/cli/command_line.ts";
 
 import { listenErrorOf } from "../../../_internal/net/free_port.ts";
 import { absolutePath, replaceFile, syncFolder } from "../../../_internal/platform.ts";

@@ -1,5 +1,5 @@
 import { assertEquals, assertRejects, assertStringIncludes, assertThrows } from "@std/assert";
-import { readArguments, UsageError } from "../../../_internal/command_line.ts";
+import { readArguments, UsageError } from "../../../_internal/cli/command_line.ts";
 import { type Parsed, readNodeOptions } from "./_flags.ts";
 import { launchdJob, systemdUnit } from "./_install.ts";
 import { clusterCommands } from "./commands.ts";

@@ -1,7 +1,7 @@
 /** How a command reaches a node: by a data folder on this machine, or by an address and a token. */
 import * as fs from "node:fs";
 import process from "node:process";
-import { UsageError } from "../../../_internal/command_line.ts";
+import { UsageError } from "../../../_internal/cli/command_line.ts";
 import { authorityOf, isAnyAddress } from "../../../_internal/net/address.ts";
 import { absolutePath, homeFolder } from "../../../_internal/platform.ts";
 import { decodeText } from "../../../_internal/text_file.ts";

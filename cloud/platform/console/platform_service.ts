@@ -1,5 +1,5 @@
 import { join } from "@std/path";
-import { commandName } from "../../../_internal/command_name.ts";
+import { commandName } from "../../../_internal/cli/command_name.ts";
 import { checkOptions } from "../../../_internal/options.ts";
 import { ManagedService } from "../../_managed_service.ts";
 import { shellWord } from "../../_program.ts";

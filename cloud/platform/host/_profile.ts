@@ -4,7 +4,7 @@
  */
 import process from "node:process";
 import { deadline, sleep, timeoutSignal } from "../../../_internal/time.ts";
-import { readProfile, writeProfile } from "../../../bench/profile/mod.ts";
+import { readProfile, writeProfile } from "../../profile/mod.ts";
 import { connectWebSocket } from "../../../web/websocket/mod.ts";
 import { PlatformError } from "../platform_error.ts";
 import { textOf } from "./_files.ts";

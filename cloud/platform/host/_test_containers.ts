@@ -1,6 +1,6 @@
 /** The container driver's tests, which `containers_e2e_test.ts` runs in the sandbox. */
 import { assert, assertEquals, assertMatch, assertNotEquals, assertRejects } from "@std/assert";
-import { analyze, readProfile } from "../../../bench/profile/mod.ts";
+import { analyze, readProfile } from "../../profile/mod.ts";
 import { serve } from "../../../web/server/mod.ts";
 import { EngineClient } from "../../container/_engine_client.ts";
 import { addNeighbour, execute, makeRootfs, shell } from "../../container/_test_sandbox.ts";

@@ -1,5 +1,5 @@
 /** The way out of damage, as messages name it. */
-import { commandName } from "../../../_internal/command_name.ts";
+import { commandName } from "../../../_internal/cli/command_name.ts";
 
 /** Returns the command that repairs the folder of an index (`--index`) or of a server (`--data`). */
 export function repairCommand(flag: "--index" | "--data", path: string): string {

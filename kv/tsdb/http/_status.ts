@@ -1,5 +1,5 @@
 /** The endpoints that describe the server. */
-import { VERSION } from "../../../_internal/command_line.ts";
+import { VERSION } from "../../../_internal/cli/command_line.ts";
 import { Metrics, type MetricSnapshot, processMetrics } from "../../../web/telemetry/mod.ts";
 import { formatDuration } from "../_text.ts";
 import type { Call } from "./_call.ts";

@@ -1,6 +1,6 @@
 /** Requests with the authentication, headers and TLS settings of a job or a receiver of alerts. */
 import { Buffer } from "node:buffer";
-import { VERSION } from "../../../_internal/command_line.ts";
+import { VERSION } from "../../../_internal/cli/command_line.ts";
 import { dial, type DialTls } from "../../../_internal/net/dial.ts";
 import { timeoutSignal } from "../../../_internal/time.ts";
 import { HttpClient, type HttpClientResponse } from "../../../web/http_client/mod.ts";

@@ -18,7 +18,7 @@
 import { Buffer } from "node:buffer";
 import { resolve } from "node:path";
 import { fileURLToPath } from "node:url";
-import { commandName } from "../../../_internal/command_name.ts";
+import { commandName } from "../../../_internal/cli/command_name.ts";
 import { CorruptionError, Database as Store, KvError, type Operation } from "../../../kv/mod.ts";
 import type { Cluster } from "./cluster.ts";
 import type { Database } from "./database.ts";

@@ -1,4 +1,4 @@
-import { commandName } from "../../../_internal/command_name.ts";
+import { commandName } from "../../../_internal/cli/command_name.ts";
 
 /** The kinds of {@linkcode ShardedError}. */
 export type ShardedErrorCode =

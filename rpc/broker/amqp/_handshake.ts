@@ -1,7 +1,7 @@
 /** The broker's part in opening a connection: its properties, and the check of a login. */
 import { createHash, timingSafeEqual } from "node:crypto";
 import { decodeUtf8Loosely } from "../../../_internal/bytes/utf8.ts";
-import { VERSION } from "../../../_internal/command_line.ts";
+import { VERSION } from "../../../_internal/cli/command_line.ts";
 import { decodeTable } from "./_fields.ts";
 import type { Fields } from "./_methods.ts";
 import { AmqpError } from "./errors.ts";

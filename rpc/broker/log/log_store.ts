@@ -5,7 +5,7 @@ import {
   RealFileSystem,
   type StorageLock,
 } from "../../../_internal/disk/file_system.ts";
-import { commandName } from "../../../_internal/command_name.ts";
+import { commandName } from "../../../_internal/cli/command_name.ts";
 import { Inventory, INVENTORY_FILE } from "../../../_internal/disk/inventory.ts";
 import { type Log, logEntry, safeLog } from "../../../_internal/log.ts";
 import { type Clock, systemClock } from "../../../_internal/time.ts";

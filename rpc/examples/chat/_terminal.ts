@@ -1,5 +1,5 @@
 /** A prompt at the foot of a terminal, and lines that appear above it while somebody types. */
-import { printable } from "../../../_internal/command_line.ts";
+import { printable } from "../../../_internal/cli/command_line.ts";
 
 /** Where a chat is shown and typed. */
 export interface Screen {

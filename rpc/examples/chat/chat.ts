@@ -6,7 +6,12 @@
  *
  * @module
  */
-import { readArguments, runCommand, UsageError, VERSION } from "../../../_internal/command_line.ts";
+import {
+  readArguments,
+  runCommand,
+  UsageError,
+  VERSION,
+} from "../../../_internal/cli/command_line.ts";
 import { PlainScreen, TerminalScreen } from "./_terminal.ts";
 import { runChatSession } from "./chat_session.ts";
 

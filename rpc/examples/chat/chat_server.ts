@@ -12,7 +12,7 @@ import {
   readSize,
   runCommand,
   VERSION,
-} from "../../../_internal/command_line.ts";
+} from "../../../_internal/cli/command_line.ts";
 import { onStopSignal } from "../../../_internal/platform.ts";
 import { GrpcServer, HealthImplementation, ReflectionService } from "../../grpc/mod.ts";
 import { ChatRooms } from "./chat_rooms.ts";

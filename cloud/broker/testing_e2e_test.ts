@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { startBroker } from "../../cloud/testing/mod.ts";
+import { startBroker } from "../testing/mod.ts";
 import { AmqpClient } from "../../rpc/broker/amqp/_client.ts";
 import { KafkaClient } from "../../rpc/broker/client/mod.ts";
 

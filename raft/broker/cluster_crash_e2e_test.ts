@@ -4,7 +4,7 @@ import { IS_SOAK } from "../../rpc/broker/_test_helpers.ts";
 import { freePort, spawnBroker } from "../../rpc/broker/_test_processes.ts";
 import { surviveKills } from "../../rpc/broker/amqp/_test_kills.ts";
 
-const CLI = fromFileUrl(new URL("../../raft/broker/cli.ts", import.meta.url));
+const CLI = fromFileUrl(new URL("./cli.ts", import.meta.url));
 const IDS = [0, 1, 2];
 const [ROUNDS, KILLS] = IS_SOAK ? [20, 10] : [1, 1];
 

@@ -3,9 +3,9 @@ import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { sleep } from "../../_internal/time.ts";
 import { AmqpClient } from "../../rpc/broker/amqp/_client.ts";
 import { KafkaClient } from "../../rpc/broker/client/mod.ts";
-import { loadServices } from "../../cloud/load_services.ts";
-import { Stack } from "../../cloud/stack.ts";
-import { brokerService } from "../../cloud/broker/broker_service.ts";
+import { loadServices } from "../load_services.ts";
+import { Stack } from "../stack.ts";
+import { brokerService } from "./broker_service.ts";
 
 Deno.test("the stack's broker asks for the password, and its backup opens", async () => {
   using first = temporaryFolder();

@@ -6,7 +6,7 @@
  */
 import { parseArgs } from "@std/cli";
 import { seeHelp } from "./command_name.ts";
-import { didYouMean } from "./did_you_mean.ts";
+import { didYouMean } from "../did_you_mean.ts";
 
 export { didYouMean };
 

@@ -24,7 +24,7 @@ function read(...args: string[]) {
 }
 
 Deno.test("VERSION is that of the package (e2e)", async () => {
-  const config = await Deno.readTextFile(new URL("../deno.json", import.meta.url));
+  const config = await Deno.readTextFile(new URL("../../deno.json", import.meta.url));
   assertEquals(VERSION, JSON.parse(config).version);
 });
 

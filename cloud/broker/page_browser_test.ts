@@ -3,10 +3,10 @@ import { Chromium, findChromium } from "../../_internal/testing/browser.ts";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { AmqpClient } from "../../rpc/broker/amqp/_client.ts";
 import { KafkaClient } from "../../rpc/broker/client/mod.ts";
-import { brokerService } from "../../cloud/broker/broker_service.ts";
-import { Stack } from "../../cloud/stack.ts";
-import { CUT_OFF, LOW_CONTRAST } from "../../cloud/testdata/page_checks.ts";
-import { webConsole } from "../../cloud/web_console.ts";
+import { brokerService } from "./broker_service.ts";
+import { Stack } from "../stack.ts";
+import { CUT_OFF, LOW_CONTRAST } from "../testdata/page_checks.ts";
+import { webConsole } from "../web_console.ts";
 
 const executable = findChromium();
 const MARKUP = "<b id=markup>order 7</b>";

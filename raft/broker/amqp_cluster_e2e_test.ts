@@ -3,8 +3,8 @@ import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { bytes, connect, text, until } from "../../rpc/broker/_test_helpers.ts";
 import { decodeProperties } from "../../rpc/broker/amqp/_message.ts";
 import { AmqpError, Broker } from "../../rpc/broker/mod.ts";
-import { freePort } from "../../raft/testdata/real_etcd.ts";
-import { RaftReplication } from "../../raft/broker/mod.ts";
+import { freePort } from "../testdata/real_etcd.ts";
+import { RaftReplication } from "./mod.ts";
 
 const IDS = [0, 1, 2];
 

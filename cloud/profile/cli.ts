@@ -13,8 +13,8 @@ import {
   runCommand,
   UsageError,
   VERSION,
-} from "../../_internal/command_line.ts";
-import { commandName } from "../../_internal/command_name.ts";
+} from "../../_internal/cli/command_line.ts";
+import { commandName } from "../../_internal/cli/command_name.ts";
 import { onStopSignal } from "../../_internal/platform.ts";
 import type { SampleFilter } from "./_call_tree.ts";
 import * as report from "./_report.ts";
