@@ -43,7 +43,8 @@ const BANS: readonly Ban[] = [
 
 /** The floor itself, programs that use the package as its users do, and the console, whose pages
  * hold scripts for the browser. */
-const EXEMPT = /^_internal\/|\/examples\/|^cloud\/console\//;
+const EXEMPT =
+  /^_internal\/|\/examples\/|^cloud\/(?:console\/|services\/\w+\/(?:page|_assets|_view|_profiler)\.ts)/;
 const COMMENT = /^\s*(?:\/\/|\/?\*)/;
 const IGNORE = /\/\/ floor-ignore: \S/;
 

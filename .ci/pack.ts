@@ -32,7 +32,7 @@ export const NEEDS_DENO = /^\.\/(?:cloud|.*\/cli$|cli$)/;
 /** Exports that use `await` at their top level, which CommonJS lacks. */
 const AWAITS = /\/examples\/|\/vitest$/;
 /** Node.js loads one file in less than half the time of the hundreds that it is made of. */
-const BUNDLED = /^cloud\/testing\/_\w+_thread\.ts$/;
+const BUNDLED = /^cloud\/services\/\w+\/testing_thread\.ts$/;
 const STARTER = "cloud/testing/start.js";
 const CACHED_SCRIPT = `${NODE_FOLDER}/cached_script`;
 const IMPORT_MAP = join(ROOT, ".ci", "std_npm.json");

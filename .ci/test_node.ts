@@ -28,7 +28,7 @@ import { buildModules, NEEDS_DENO, writeManifest } from "./pack.ts";
 const BATCH_FILES = 32;
 /** Tests of the project's tools, which are not in the package. */
 const TOOLS = /^\.ci\/|^bench\/(?!profile\/)/;
-const THE_STACK = /^cloud\/(?!testing\/)/;
+const THE_STACK = /^cloud\/(?!testing\/|services\/\w+\/(?:testing|_migrations)_test\.ts)/;
 const WHOLE_FILE = "(the whole file)";
 
 interface Result extends Case {

@@ -7,7 +7,7 @@
  * npm's command is a Node.js process that waits for Deno; its memory is shown apart.
  */
 import { join } from "@std/path";
-import { commandLine } from "../cloud/_test_cli.ts";
+import { commandLine } from "../cloud/stack/_test_cli.ts";
 
 const IDLE_MS = 12_000;
 const CASES = [

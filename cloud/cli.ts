@@ -17,11 +17,11 @@ import {
   readServices,
   START_OPTIONS,
   type StartArguments,
-} from "./_start_arguments.ts";
+} from "./stack/_start_arguments.ts";
 
 export { UsageError } from "../_internal/cli/command_line.ts";
-export { formatServices, type FormatServicesOptions } from "./_services_table.ts";
-export type { StartArguments } from "./_start_arguments.ts";
+export { formatServices, type FormatServicesOptions } from "./stack/_services_table.ts";
+export type { StartArguments } from "./stack/_start_arguments.ts";
 
 const USAGE = `Start the stack, its services and their web console, and look after it.
 
@@ -116,24 +116,24 @@ const COMMANDS: Readonly<Record<string, Command>> = {
   start: async (args) => {
     const options = parseStart(args);
     if (typeof options === "string") return options;
-    return await (await import("./_start_command.ts")).start(options);
+    return await (await import("./stack/_start_command.ts")).start(options);
   },
   status: async (args) => {
     const given = readArguments(args, { text: ["data"], words: [0, 0] });
     if (typeof given === "string") return given;
-    return await (await import("./_operate_commands.ts")).status(given.text.data);
+    return await (await import("./stack/_operate_commands.ts")).status(given.text.data);
   },
   stop: async (args) => {
     const given = readArguments(args, { text: ["data"], words: [0, 0] });
     if (typeof given === "string") return given;
-    return await (await import("./_operate_commands.ts")).stop(given.text.data);
+    return await (await import("./stack/_operate_commands.ts")).stop(given.text.data);
   },
   logs: async (args) => {
     const names = { text: ["data", "lines"], flags: ["follow"], words: [0, 0] } as const;
     const given = readArguments(args, names);
     if (typeof given === "string") return given;
     const lines = readNumber("lines", given.text.lines, 0, 1_000_000);
-    const { logs } = await import("./_operate_commands.ts");
+    const { logs } = await import("./stack/_operate_commands.ts");
     return await logs(given.text.data, lines, given.flags.follow);
   },
   backup: async (args) => {
@@ -141,16 +141,17 @@ const COMMANDS: Readonly<Record<string, Command>> = {
     if (typeof given === "string") return given;
     const [file] = given.words;
     if (file === undefined) throw new UsageError("backup needs the name of a file to write");
-    return await (await import("./_backup_commands.ts")).backup(given.text.data, file);
+    return await (await import("./stack/_backup_commands.ts")).backup(given.text.data, file);
   },
   restore: async (args) => {
     const given = readArguments(args, { text: ["data"], words: [0, 1] });
     if (typeof given === "string") return given;
     const [file] = given.words;
     if (file === undefined) throw new UsageError("restore needs the file of a backup");
-    return await (await import("./_backup_commands.ts")).restore(given.text.data, file);
+    return await (await import("./stack/_backup_commands.ts")).restore(given.text.data, file);
   },
-  crawl: async (args) => await (await import("./search/_crawl_command.ts")).crawl(args),
+  crawl: async (args) =>
+    await (await import("./services/elasticsearch/crawl_command.ts")).crawl(args),
   install: async (args) => {
     const given = readArguments(args, {
       text: START_OPTIONS,
@@ -162,7 +163,7 @@ const COMMANDS: Readonly<Record<string, Command>> = {
       throw new UsageError("install changes nothing by itself: use install --print");
     }
     readServices(given.words);
-    console.log((await import("./_install.ts")).formatInstallation(given.text, given.words));
+    console.log((await import("./stack/_install.ts")).formatInstallation(given.text, given.words));
     return 0;
   },
 };

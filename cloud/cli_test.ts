@@ -1,6 +1,6 @@
 import { assert, assertEquals, assertMatch, assertStringIncludes, assertThrows } from "@std/assert";
 import { temporaryFolder } from "../_internal/testing/folders.ts";
-import { commandLine as arguments_, run } from "./_test_cli.ts";
+import { commandLine as arguments_, run } from "./stack/_test_cli.ts";
 import { formatServices, parseStartArguments, UsageError } from "./cli.ts";
 
 Deno.test("`parseStartArguments()` reads options and refuses others", () => {

@@ -32,7 +32,7 @@ const MODULES = {
   tsdb: new URL("../kv/tsdb/cli.ts", import.meta.url),
   web: new URL("../web/cli.ts", import.meta.url),
 };
-const KV_QUERY = new URL("./sharded/_kv_query.ts", import.meta.url);
+const KV_QUERY = new URL("./services/denokv/kv_query.ts", import.meta.url);
 
 /** A command: a module's whole command line if it has the module's name, otherwise its subcommand of this name. */
 type Command = [name: string, module: keyof typeof MODULES, summary: string];

@@ -1,5 +1,5 @@
 import { assert, assertEquals } from "@std/assert";
-import { renderMarkdown } from "./_markdown.ts";
+import { renderMarkdown } from "./markdown.ts";
 
 const render = (text: string) => renderMarkdown(text, (path) => `/at/${path}`);
 

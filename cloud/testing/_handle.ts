@@ -1,5 +1,5 @@
 import { checkOptions, checkValue, type CustomRule } from "../../_internal/options.ts";
-import { type Descriptor, HOSTNAME, send } from "./_control.ts";
+import { type Descriptor, HOSTNAME, send } from "./control.ts";
 import type { RestartOptions, TestService } from "./test_service.ts";
 import { TestServiceError } from "./test_service_error.ts";
 

@@ -1,4 +1,4 @@
-import type { Backend, Driver } from "./_backend.ts";
+import type { Backend, Driver } from "./backend.ts";
 import { JumpingClock } from "./_jumping_clock.ts";
 import { Relay } from "./_relay.ts";
 

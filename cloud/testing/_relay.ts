@@ -2,7 +2,7 @@ import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { type Listener, listenSockets } from "../../_internal/net/listen.ts";
 import { sleep, systemClock } from "../../_internal/time.ts";
-import { HOSTNAME } from "./_control.ts";
+import { HOSTNAME } from "./control.ts";
 
 /** The delayed bytes of one connection at which the server has to wait. */
 const MAX_DELAYED_BYTES = 4 * 2 ** 20;

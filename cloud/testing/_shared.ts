@@ -1,5 +1,5 @@
 /** Services that several processes use. An environment variable tells those where they are. */
-import { type Descriptor, send } from "./_control.ts";
+import { type Descriptor, send } from "./control.ts";
 import { Handle } from "./_handle.ts";
 import { type PostgresOptions, startService } from "./start.ts";
 import type { ServiceName } from "./test_service.ts";

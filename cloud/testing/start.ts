@@ -2,7 +2,7 @@ import { resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { Worker } from "node:worker_threads";
 import { checkOptions, type CustomRule } from "../../_internal/options.ts";
-import { type PostgresSetup, type Response, send, unwrap } from "./_control.ts";
+import { type PostgresSetup, type Response, send, unwrap } from "./control.ts";
 import { Handle, refuseArguments } from "./_handle.ts";
 import type { ServiceName, TestService } from "./test_service.ts";
 import { TestServiceError } from "./test_service_error.ts";
@@ -40,14 +40,14 @@ const MIGRATIONS: CustomRule = {
 
 /** A file for each server, so that a thread loads no other. */
 const THREADS: Readonly<Record<ServiceName, () => URL>> = {
-  postgres: () => new URL("./_postgres_thread.ts", import.meta.url),
-  redis: () => new URL("./_redis_thread.ts", import.meta.url),
-  etcd: () => new URL("./_etcd_thread.ts", import.meta.url),
-  prometheus: () => new URL("./_prometheus_thread.ts", import.meta.url),
-  elasticsearch: () => new URL("./_elasticsearch_thread.ts", import.meta.url),
-  denokv: () => new URL("./_denokv_thread.ts", import.meta.url),
-  logs: () => new URL("./_logs_thread.ts", import.meta.url),
-  broker: () => new URL("./_broker_thread.ts", import.meta.url),
+  postgres: () => new URL("../services/postgres/testing_thread.ts", import.meta.url),
+  redis: () => new URL("../services/redis/testing_thread.ts", import.meta.url),
+  etcd: () => new URL("../services/etcd/testing_thread.ts", import.meta.url),
+  prometheus: () => new URL("../services/prometheus/testing_thread.ts", import.meta.url),
+  elasticsearch: () => new URL("../services/elasticsearch/testing_thread.ts", import.meta.url),
+  denokv: () => new URL("../services/denokv/testing_thread.ts", import.meta.url),
+  logs: () => new URL("../services/loki/testing_thread.ts", import.meta.url),
+  broker: () => new URL("../services/broker/testing_thread.ts", import.meta.url),
 };
 
 export const SERVICE_NAMES = Object.keys(THREADS) as readonly ServiceName[];

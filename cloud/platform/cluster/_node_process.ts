@@ -8,7 +8,7 @@ import { openPrivateFile } from "../../../_internal/disk/private_files.ts";
 import { formatTextLog, type Log, logEntry } from "../../../_internal/log.ts";
 import { onStopSignal } from "../../../_internal/platform.ts";
 import { sleep, systemClock } from "../../../_internal/time.ts";
-import { denoArguments } from "../../_program.ts";
+import { denoArguments } from "../../stack/program.ts";
 import type { Driver } from "../contract.ts";
 import { PlatformError } from "../platform_error.ts";
 import { callNode, connectNode } from "./_dial.ts";

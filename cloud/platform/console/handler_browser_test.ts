@@ -1,6 +1,6 @@
 import { assert, assertEquals } from "@std/assert";
 import { Chromium, findChromium } from "../../../_internal/testing/browser.ts";
-import { CUT_OFF, LOW_CONTRAST } from "../../testdata/page_checks.ts";
+import { CUT_OFF, LOW_CONTRAST } from "../../console/_test_pages.ts";
 import type { AppReport, NodeReport } from "../api.ts";
 import { DEFAULT_SETTINGS } from "../spec.ts";
 import { consoleHandler } from "./handler.ts";

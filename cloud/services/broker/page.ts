@@ -1,0 +1,258 @@
+/** The console's page of the broker: queues, topics and groups, their messages, and dead letters. */
+import { KafkaError, type TopicInfo } from "../../../rpc/broker/client/mod.ts";
+import { AmqpError, type Broker, type QueueInfo } from "../../../rpc/broker/mod.ts";
+import { BROKER } from "../../stack/catalog.ts";
+import type { ConsolePage } from "../../stack/service.ts";
+import { formatNumber, formatSize } from "../../console/format.ts";
+
+const MAX_ROWS = 200;
+const MAX_MESSAGES = 15;
+const MAX_PARTITIONS = 16;
+const PREVIEW_BYTES = 240;
+const REFRESH_MS = 2_000;
+
+const TEMPLATE = `
+<div class="page-head"><h1>Broker</h1><span class="badge" data-tone="ok" id="broker-state">Live</span></div>
+{{- if .notice}}<p class="panel notice" role="status">{{.notice}}</p>{{end}}
+<div class="stack broker" id="broker">
+{{- if .dead}}
+<section class="panel" id="dead"><h2>Dead letters</h2>
+<div class="table-wrap"><table>
+<thead><tr><th>Queue</th><th class="num">Messages</th><th class="wide">The oldest came from</th><th class="wide">Reason</th><th></th></tr></thead>
+<tbody>{{range .dead}}<tr><td><a href="{{.link}}">{{.name}}</a></td><td class="num">{{.count}}</td><td class="wide">{{.origin}}</td><td class="wide text">{{.reason}}</td>
+<td class="num"><form method="post" action="/broker"><input type="hidden" name="queue" value="{{.name}}"><button class="button" id="redrive-{{.name}}">Send again</button></form></td></tr>{{end}}</tbody>
+</table></div></section>
+{{- end}}
+{{- with .view}}
+<section class="panel" id="messages"><div class="panel-head"><h2>{{.title}}</h2><a href="/broker">Close</a></div>
+{{- if .messages}}
+<div class="table-wrap"><table>
+<thead><tr><th>Key</th><th>Body</th><th class="wide">{{.detailTitle}}</th><th class="num wide">Size</th></tr></thead>
+<tbody>{{range .messages}}<tr><td class="text">{{.key}}</td><td class="text body">{{.body}}</td><td class="wide text muted">{{.detail}}</td><td class="num wide">{{.size}}</td></tr>{{end}}</tbody>
+</table></div>
+{{- else}}<p class="empty">{{.empty}}</p>{{end}}
+</section>
+{{- end}}
+<section class="panel" id="queues"><h2>Queues</h2>
+{{- if .queues}}
+<div class="table-wrap"><table>
+<thead><tr><th>Name</th><th class="num">Ready</th><th class="num">Unacked</th><th class="num wide">Pending</th><th class="num wide">Consumers</th><th class="num">In/s</th><th class="num wide">Acked/s</th></tr></thead>
+<tbody>{{range .queues}}<tr><td class="text"><a href="{{.link}}">{{.name}}</a></td><td class="num">{{.ready}}</td><td class="num">{{.unacknowledged}}</td><td class="num wide">{{.pending}}</td><td class="num wide">{{.consumers}}</td><td class="num">{{.inRate}}</td><td class="num wide">{{.outRate}}</td></tr>{{end}}</tbody>
+</table></div>
+{{- else}}<p class="empty">No queues yet. Try <span class="code">groundwork broker produce --queue jobs hello</span></p>{{end}}
+</section>
+<div class="grid">
+<section class="panel" id="topics"><h2>Topics</h2>
+{{- if .topics}}
+<div class="table-wrap"><table>
+<thead><tr><th>Name</th><th class="num wide">Partitions</th><th class="num">Records</th><th class="num">In/s</th></tr></thead>
+<tbody>{{range .topics}}<tr><td class="text"><a href="{{.link}}">{{.name}}</a></td><td class="num wide">{{.partitions}}</td><td class="num">{{.records}}</td><td class="num">{{.inRate}}</td></tr>{{end}}</tbody>
+</table></div>
+{{- else}}<p class="empty">No topics yet. Try <span class="code">groundwork broker produce --topic clicks hello</span></p>{{end}}
+</section>
+<section class="panel" id="groups"><h2>Consumer groups</h2>
+{{- if .groups}}
+<div class="table-wrap"><table>
+<thead><tr><th>Group</th><th class="wide">State</th><th class="num">Members</th><th class="num">Lag</th></tr></thead>
+<tbody>{{range .groups}}<tr><td class="text">{{.name}}</td><td class="wide">{{.state}}</td><td class="num">{{.members}}</td><td class="num">{{.lag}}</td></tr>{{end}}</tbody>
+</table></div>
+{{- else}}<p class="empty">No group has read a topic yet.</p>{{end}}
+</section>
+</div>
+{{- if .isCut}}<p class="muted small">Each list shows its first ${MAX_ROWS} rows.</p>{{end}}
+</div>
+`;
+
+const STYLE = `
+.broker .text { white-space: normal; overflow-wrap: anywhere; }
+.broker .body { font-family: var(--mono); font-size: 12.5px; }
+.broker td { vertical-align: middle; }
+.broker .grid { align-items: start; }
+`;
+
+/** Replaces the figures unless the user is selecting text, and keeps the keyboard's focus. */
+const SCRIPT = `
+const state = document.getElementById("broker-state");
+async function refresh() {
+  const live = document.getElementById("broker");
+  if (document.hidden || !getSelection().isCollapsed) return;
+  const response = await fetch(location.href);
+  const page = new DOMParser().parseFromString(await response.text(), "text/html");
+  const fresh = page.getElementById("broker");
+  if (!response.ok || !fresh) throw new Error("no page");
+  if (fresh.innerHTML === live.innerHTML) return;
+  const controls = (root) => [...root.querySelectorAll("a, button")];
+  const focused = live.contains(document.activeElement) && document.activeElement.outerHTML;
+  live.replaceWith(fresh);
+  controls(fresh).find((control) => control.outerHTML === focused)?.focus({ preventScroll: true });
+}
+async function loop() {
+  const isLive = await refresh().then(() => true, () => false);
+  state.dataset.tone = isLive ? "ok" : "warn";
+  state.textContent = isLive ? "Live" : "Reconnecting";
+  setTimeout(loop, ${REFRESH_MS});
+}
+setTimeout(loop, ${REFRESH_MS});
+`;
+
+const linkTo = (kind: string, name: string): string =>
+  `/broker?${kind}=${encodeURIComponent(name)}`;
+
+function preview(bytes: Uint8Array | null): string {
+  if (bytes === null) return "";
+  const text = new TextDecoder().decode(bytes.subarray(0, PREVIEW_BYTES), { stream: true });
+  if (/[^\P{Cc}\t\r\n]|\ufffd/u.test(text)) return "(binary)";
+  return bytes.length > PREVIEW_BYTES ? `${text}…` : text;
+}
+
+/** Turns counters into rates between visits that are at least a second apart. */
+class Rates {
+  #samples = new Map<string, { count: number; timeMs: number; rate: string }>();
+  #previous = this.#samples;
+
+  /** Begins a visit, and forgets the counters that the last one did not see. */
+  begin(): void {
+    this.#previous = this.#samples;
+    this.#samples = new Map();
+  }
+
+  of(name: string, count: number): string {
+    const timeMs = performance.now();
+    let sample = this.#previous.get(name);
+    const ageMs = timeMs - (sample?.timeMs ?? -Infinity);
+    if (sample === undefined || ageMs > 10 * REFRESH_MS) sample = { count, timeMs, rate: "–" };
+    else if (ageMs >= 1_000) {
+      const rate = formatNumber(Math.max(0, count - sample.count) * 1_000 / ageMs);
+      sample = { count, timeMs, rate };
+    }
+    this.#samples.set(name, sample);
+    return sample.rate;
+  }
+}
+
+async function deadLetters({ amqp }: Broker, queues: readonly QueueInfo[]) {
+  const rows = [];
+  for (const { name, ready } of queues.filter(({ ready }) => ready > 0).slice(0, MAX_ROWS)) {
+    // It may be exclusive, or gone by now.
+    const death = (await amqp.peek(name, 1).catch(() => []))[0]?.death;
+    if (death === undefined) continue;
+    const [origin, reason] = [death.queue, death.error ?? death.reason];
+    rows.push({ name, link: linkTo("queue", name), count: formatNumber(ready), origin, reason });
+  }
+  return rows;
+}
+
+async function queueView({ amqp }: Broker, name: string) {
+  const messages = (await amqp.peek(name, MAX_MESSAGES)).map(({ routingKey, body, death }) => ({
+    key: routingKey,
+    body: preview(body),
+    detail: death ? `${death.queue}: ${death.error ?? death.reason}` : "",
+    size: formatSize(body.length),
+  }));
+  const detailTitle = messages.some(({ detail }) => detail) ? "Dead letter of" : "";
+  return { title: `Next in ${name}`, detailTitle, messages, empty: "No message is waiting." };
+}
+
+async function topicView({ kafka }: Broker, topic: string) {
+  const [{ partitions }] = await kafka.topics([topic]) as [TopicInfo];
+  const latest = [];
+  for (const { partition, startOffset, endOffset } of partitions.slice(0, MAX_PARTITIONS)) {
+    const offset = Math.max(startOffset, endOffset - MAX_MESSAGES);
+    latest.push(...(await kafka.read({ topic, partition, offset })).records.slice(-MAX_MESSAGES));
+  }
+  latest.sort((a, b) => b.timestamp - a.timestamp || b.offset - a.offset);
+  const messages = latest.slice(0, MAX_MESSAGES).map(({ key, value, partition, offset }) => ({
+    key: preview(key),
+    body: value === null ? "(tombstone)" : preview(value),
+    detail: `${partition} / ${offset}`,
+    size: formatSize(value?.length ?? 0),
+  }));
+  const detailTitle = "Partition / offset";
+  return { title: `Latest in ${topic}`, detailTitle, messages, empty: "It has no records." };
+}
+
+function isRefusal(error: unknown): error is Error {
+  return error instanceof AmqpError || error instanceof KafkaError;
+}
+
+async function viewOf(broker: Broker, query: URLSearchParams) {
+  const [queue, topic] = [query.get("queue"), query.get("topic")];
+  try {
+    return queue ? await queueView(broker, queue) : topic ? await topicView(broker, topic) : null;
+  } catch (error) {
+    if (!isRefusal(error)) throw error;
+    return { title: queue || topic, messages: [], empty: error.message };
+  }
+}
+
+async function pageOf(broker: Broker, query: URLSearchParams, rates: Rates) {
+  const { amqp, kafka } = broker;
+  const lists = await Promise.all([amqp.queues(), kafka.topics(), kafka.groups()]);
+  const [queues, topics, groups] = lists;
+  const [dead, view] = [await deadLetters(broker, queues), await viewOf(broker, query)];
+  const sum = (topic: TopicInfo, field: "startOffset" | "endOffset") =>
+    topic.partitions.reduce((total, partition) => total + partition[field], 0);
+  rates.begin();
+  return {
+    dead,
+    view,
+    isCut: lists.some(({ length }) => length > MAX_ROWS),
+    queues: queues.slice(0, MAX_ROWS).map((queue) => ({
+      name: queue.name,
+      link: linkTo("queue", queue.name),
+      ready: formatNumber(queue.ready),
+      unacknowledged: formatNumber(queue.unacknowledged),
+      pending: formatNumber(queue.pending),
+      consumers: queue.consumers,
+      inRate: rates.of(`in ${queue.name}`, queue.published),
+      outRate: rates.of(`out ${queue.name}`, queue.acknowledged),
+    })),
+    topics: topics.slice(0, MAX_ROWS).map((topic) => ({
+      name: topic.name,
+      link: linkTo("topic", topic.name),
+      partitions: topic.partitions.length,
+      records: formatNumber(sum(topic, "endOffset") - sum(topic, "startOffset")),
+      inRate: rates.of(`topic ${topic.name}`, sum(topic, "endOffset")),
+    })),
+    groups: groups.slice(0, MAX_ROWS).map(({ groupId, state, members, lag }) => (
+      { name: groupId, state, members: members.length, lag: formatNumber(lag) }
+    )),
+  };
+}
+
+function noticeOf(query: URLSearchParams): string {
+  const sent = query.get("sent");
+  if (sent === "failed") return "Not all dead letters could be sent: a queue is full or gone.";
+  if (sent === "0") return "Nothing was sent: the queues that they came from are gone.";
+  if (!/^\d+$/.test(sent ?? "")) return "";
+  return `Sent ${formatNumber(Number(sent))} dead ${sent === "1" ? "letter" : "letters"} again.`;
+}
+
+/** The page `/broker`. */
+export function brokerPage(running: () => Broker | undefined): ConsolePage {
+  return {
+    ...BROKER.page,
+    mount(console) {
+      const rates = new Rates();
+      const styles = [console.asset("broker.css", STYLE)];
+      const scripts = [console.asset("broker.js", SCRIPT)];
+      console.template(TEMPLATE);
+      console.get("/", async (c) => {
+        const [broker, query] = [running(), c.url.searchParams];
+        if (!broker) return c.text("The broker does not run.\n", 503);
+        const page = { ...await pageOf(broker, query, rates), notice: noticeOf(query) };
+        return console.render(c, page, { styles, scripts });
+      });
+      console.post("/", async (c) => {
+        const broker = running();
+        if (!broker) return c.text("The broker does not run.\n", 503);
+        const queue = String((await c.req.formData()).get("queue"));
+        const sent = await broker.amqp.redrive(queue).catch((error) => {
+          if (!isRefusal(error)) throw error;
+          return "failed";
+        });
+        return c.redirect(`/broker?sent=${sent}`, 303);
+      });
+    },
+  };
+}

@@ -1,0 +1,56 @@
+import { assertEquals } from "@std/assert";
+import { Chromium, findChromium } from "../../../_internal/testing/browser.ts";
+import { temporaryFolder } from "../../../_internal/testing/folders.ts";
+import { AmqpClient } from "../../../rpc/broker/amqp/_client.ts";
+import { KafkaClient } from "../../../rpc/broker/client/mod.ts";
+import { brokerService } from "./service.ts";
+import { Stack } from "../../stack/stack.ts";
+import { CUT_OFF, LOW_CONTRAST } from "../../console/_test_pages.ts";
+import { webConsole } from "../console/service.ts";
+
+const executable = findChromium();
+const MARKUP = "<b id=markup>order 7</b>";
+
+Deno.test(
+  "the broker's page follows a topic, shows lag, and sends dead letters again (needs Chromium)",
+  // The WebSocket to the browser ends with the browser.
+  { ignore: executable === undefined, sanitizeOps: false },
+  async () => {
+    await using cleanup = new AsyncDisposableStack();
+    const services = [brokerService({ port: 0 }), webConsole({ port: 0 })];
+    await cleanup.use(new Stack(services, { dataDir: cleanup.use(temporaryFolder()).path }))
+      .start();
+    const [amqpUrl, kafkaUrl] = services[0]!.endpoints.map(({ url }) => url);
+    const amqp = cleanup.use(await AmqpClient.connect(amqpUrl!));
+    const kafka = cleanup.use(await KafkaClient.connect(kafkaUrl!));
+    const dead = { "x-dead-letter-exchange": "", "x-dead-letter-routing-key": "mail.dead" };
+    await amqp.call(1, "queue.declare", { queue: "mail.dead" });
+    await amqp.call(1, "queue.declare", { queue: "mail", arguments: dead });
+    amqp.publish(1, { routingKey: "mail" }, new TextEncoder().encode('{"to":"ada"}'));
+    await amqp.call(1, "basic.get", { queue: "mail" });
+    amqp.send(1, "basic.reject", { deliveryTag: 1 });
+    await kafka.createTopic("orders");
+    await kafka.commit("billing", [{ topic: "orders", partition: 0, offset: 0 }]);
+
+    const browser = cleanup.use(await Chromium.launch(executable!));
+    const page = await browser.open(
+      `${services[1]!.endpoints[0]!.url}broker?topic=orders`,
+      1440,
+      900,
+    );
+    const textOf = (selector: string) => `document.querySelector("${selector}")?.textContent`;
+    await page.waitForValue(textOf("#messages .empty"), "It has no records.");
+    await kafka.producer().send("orders", { key: "eu", value: MARKUP });
+    await page.waitForValue(textOf("#messages .body"), MARKUP);
+    await page.waitForValue(textOf("#groups tbody td:last-child"), "1");
+    await page.waitForValue(textOf("#dead tbody .text"), "rejected");
+    for (const width of [1440, 390]) {
+      await page.resize(width, 900);
+      assertEquals([await page.evaluate(CUT_OFF), await page.evaluate(LOW_CONTRAST)], [[], []]);
+      await page.setDark(true);
+    }
+    await page.evaluate(`document.querySelector("#dead button").click()`);
+    await page.waitForValue(textOf(".notice"), "Sent 1 dead letter again.");
+    assertEquals((await amqp.call(1, "basic.get", { queue: "mail" })).name, "basic.get-ok");
+  },
+);

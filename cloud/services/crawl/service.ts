@@ -1,0 +1,37 @@
+import type { CrawlOptions } from "../../../web/crawler/mod.ts";
+import { CrawlJob } from "./_job.ts";
+import { CRAWLER } from "../../stack/catalog.ts";
+import { ManagedService } from "../../stack/managed_service.ts";
+import { type CrawlControl, crawlPage } from "./page.ts";
+import type { ConsolePage, Service } from "../../stack/service.ts";
+
+/**
+ * A page of the console that runs one crawl at a time, of up to 2,000 URLs, and keeps the last result
+ * in memory. Whoever may use the console can make it fetch any host that the stack can reach.
+ */
+export function crawlService(): Service {
+  return new CrawlService();
+}
+
+class CrawlService extends ManagedService implements CrawlControl {
+  readonly name = CRAWLER.name;
+  readonly title = CRAWLER.title;
+  readonly description = CRAWLER.description;
+  readonly isDemo = CRAWLER.isDemo;
+  readonly page: ConsolePage = crawlPage(this);
+  job: CrawlJob | undefined;
+
+  crawl(url: string, options: CrawlOptions): void {
+    if (this.state !== "running") throw new Error("Cannot crawl: the service is not running");
+    if (this.job?.isRunning) throw new Error("Cannot crawl: stop the running crawl first");
+    this.job = new CrawlJob(url, options);
+  }
+
+  protected override open(): [] {
+    return [];
+  }
+
+  protected override async close(): Promise<void> {
+    await this.job?.stop();
+  }
+}

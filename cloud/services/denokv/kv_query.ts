@@ -1,0 +1,129 @@
+/** `groundwork kv query`: SQL over the namespaces of a folder or a cluster. It is here since `kv` may not import the engine. */
+import {
+  printable,
+  readArguments,
+  runCommand,
+  UsageError,
+  VERSION,
+} from "../../../_internal/cli/command_line.ts";
+import { commandName } from "../../../_internal/cli/command_name.ts";
+import { decodeText } from "../../../_internal/text_file.ts";
+import { type Codec, codecs, type CodecTypes, Database } from "../../../kv/mod.ts";
+import { parse } from "../../../parser/json/mod.ts";
+import { Engine, type QueryResult, SqlError } from "../../../orm/engine/mod.ts";
+import { ShardedClient } from "../../../raft/sharded/mod.ts";
+
+const USAGE =
+  `Query the namespaces of a folder or a sharded cluster with SQL. A namespace is the table of the same
+name: its key, then the properties of its values, or a column "value". Conditions on text and integer
+keys narrow the range that is read.
+
+Usage: ${commandName("kv")} query --db DIR [options] SQL
+       ${commandName("kv")} query --url URL [options] SQL
+
+Options:
+  --db <dir>          The folder, which a program may have open.
+  --url <url>         A node of the cluster; the token is in DENO_KV_ACCESS_TOKEN.
+  --ca <file>         The authority that signed the nodes' certificates.
+  --table <name:keys:values[:columns]>
+                      The encodings of a namespace, and names for the parts of a tuple key:
+                      orders:tuple:json:customer,id. May be repeated.   [default: NAME:utf8:json]
+  --format <form>     text: columns between tabs. json: an object a line.        [default: text]`;
+
+interface Table {
+  keyEncoding: keyof CodecTypes;
+  valueEncoding: keyof CodecTypes;
+  key?: string[] | undefined;
+}
+
+function readTable(text: string): [string, Table] {
+  const [name, keys, values, columns, ...rest] = text.split(":");
+  const [keyEncoding, valueEncoding] = [keys, values].map((encoding = "") => {
+    if (name && rest.length === 0 && Object.hasOwn(codecs, encoding)) {
+      return encoding as keyof CodecTypes;
+    }
+    throw new UsageError(
+      `--table needs NAME:KEYS:VALUES, with encodings among ${Object.keys(codecs).join(", ")}`,
+    );
+  });
+  return [name!, {
+    keyEncoding: keyEncoding!,
+    valueEncoding: valueEncoding!,
+    key: columns?.split(","),
+  }];
+}
+
+/** Other programs may have stored integers that `JSON.parse()` would round. */
+const EXACT_JSON: Codec<unknown> = {
+  name: "json",
+  encode: (value) => codecs.json.encode(value),
+  decode: (bytes) => parse(bytes, { numbers: "bigint" }),
+};
+
+/** Attaches each table when the engine finds it missing, since a store keeps no list of its namespaces. */
+async function query(
+  db: Database | ShardedClient,
+  tables: ReadonlyMap<string, Table>,
+  sql: string,
+  raw: boolean,
+): Promise<QueryResult<object>> {
+  await using engine = await Engine.open();
+  for (const attached = new Set<string>();;) {
+    try {
+      await engine.query("BEGIN READ ONLY");
+      return await engine.query<object>(sql, undefined, { raw });
+    } catch (error) {
+      const name = error instanceof SqlError &&
+        /^relation "(.+)" does not exist$/.exec(error.message)?.[1];
+      if (!name || attached.has(name)) throw error;
+      await engine.query("ROLLBACK");
+      attached.add(name);
+      const { key, ...encodings } = tables.get(name) ??
+        { keyEncoding: "utf8", valueEncoding: "json" };
+      const namespace = db.namespace(name, {
+        ...encodings,
+        ...encodings.valueEncoding === "json" && { valueEncoding: EXACT_JSON },
+      });
+      using first = namespace.keys({ limit: 1 });
+      if ((await first.next()).done) throw new Error(`The namespace "${name}" has no entries`);
+      await engine.attach(name, namespace, key ? { key } : {});
+    }
+  }
+}
+
+async function main(args: readonly string[]): Promise<number> {
+  const parsed = readArguments(args, {
+    text: ["db", "url", "ca", "format"],
+    lists: ["table"],
+    words: [2, 2],
+  });
+  if (typeof parsed === "string") {
+    console.log(parsed === "help" ? USAGE : VERSION);
+    return 0;
+  }
+  const { text: { db: folder, url, ca, format = "text" }, lists, words: [, sql] } = parsed;
+  if ((folder === undefined) === (url === undefined)) {
+    throw new UsageError("Give either --db or --url");
+  }
+  if (ca !== undefined && url === undefined) throw new UsageError("--ca needs --url");
+  if (format !== "text" && format !== "json") {
+    throw new UsageError(`--format takes text or json, not "${format}"`);
+  }
+  const tables = new Map(lists.table.map(readTable));
+  await using db = url === undefined
+    ? await Database.open(folder!, { readOnly: true })
+    : await ShardedClient.connect(url, { ca: ca && decodeText(Deno.readFileSync(ca)).text });
+  const { columns, rows } = await query(db, tables, sql!, format === "text");
+  const withDigits = (_: string, value: unknown) =>
+    typeof value === "bigint" ? String(value) : value;
+  if (format === "text") console.log(printable(columns.map(({ name }) => name).join("\t")));
+  for (const row of rows) {
+    console.log(printable(Array.isArray(row) ? row.join("\t") : JSON.stringify(row, withDigits)));
+  }
+  return 0;
+}
+
+/** Runs the arguments after `groundwork kv`, and returns the exit code. */
+export function runProgram(args: readonly string[]): Promise<number> {
+  return runCommand(() => main(args));
+}

@@ -1,0 +1,99 @@
+/** The console's page for the sharded store: the key space over the stores, and what is moving. */
+import { timeoutSignal } from "../../../_internal/time.ts";
+import { escapeBytes } from "../../../kv/mod.ts";
+import type { ShardedClient, ShardedCluster } from "../../../raft/sharded/mod.ts";
+import { SHARDED } from "../../stack/catalog.ts";
+import type { ConsolePage } from "../../stack/service.ts";
+import { SCRIPT, STYLE, TEMPLATE } from "./_view.ts";
+
+/** The cluster of the stack. */
+export interface OpenSharded {
+  readonly cluster: ShardedCluster;
+  readonly client: ShardedClient;
+  readonly url: string;
+}
+
+const NOT_RUNNING = "The service is not running.";
+const STATUS_MS = 1_500;
+const MAX_STORES = 7;
+const SAMPLE_KEYS = 200;
+const SAMPLE_VALUE_BYTES = 60_000;
+
+async function describe({ cluster, client }: OpenSharded): Promise<object> {
+  using timeout = timeoutSignal(STATUS_MS);
+  const status = await client.admin.status({ signal: timeout.signal }).catch(() => undefined);
+  return {
+    running: cluster.nodes.map(({ id }) => id),
+    status: status && {
+      ...status,
+      rules: undefined,
+      regions: status.regions.map((region) => ({
+        ...region,
+        start: escapeBytes(region.start.subarray(0, 60)),
+        end: undefined,
+      })),
+    },
+  };
+}
+
+async function act(
+  { cluster, client }: OpenSharded,
+  action: string | null,
+  store: number,
+): Promise<unknown> {
+  const sample = client.namespace("sample", { keyEncoding: "utf8" });
+  switch (action) {
+    case "stop":
+      return await cluster.stop(store);
+    case "start":
+      return await cluster.restart(store);
+    case "add":
+      if ((await client.admin.status()).stores.length < MAX_STORES) return await cluster.add();
+      throw new Error(`The stack runs at most ${MAX_STORES} stores.`);
+    case "fill":
+      for (let index = 0; index < SAMPLE_KEYS; index++) {
+        await sample.put(
+          String(index).padStart(3, "0"),
+          crypto.getRandomValues(new Uint8Array(SAMPLE_VALUE_BYTES)),
+        );
+      }
+      return;
+    case "clear":
+      return await sample.clear();
+  }
+  throw new Error("There is no such action.");
+}
+
+/** The page `/sharded` of the cluster that `open` gives, which is undefined while it does not run. */
+export function shardedPage(open: () => OpenSharded | undefined): ConsolePage {
+  return {
+    ...SHARDED.page,
+    mount(console) {
+      console.template(TEMPLATE);
+      const assets = {
+        styles: [console.asset("sharded.css", STYLE)],
+        scripts: [console.asset("sharded.js", SCRIPT)],
+      };
+      console.get(
+        "/",
+        (c) => console.render(c, { command: `await Deno.openKv("${open()?.url ?? ""}")` }, assets),
+      );
+      console.get("/stats", async (c) => {
+        const running = open();
+        if (running === undefined) return c.text(NOT_RUNNING, 503);
+        return c.json(await describe(running), 200, { "cache-control": "no-store" });
+      });
+      console.post("/", async (c) => {
+        const running = open();
+        if (running === undefined) return c.text(NOT_RUNNING, 503);
+        const form = new URLSearchParams(await c.req.text());
+        try {
+          await act(running, form.get("action"), Number(form.get("store")));
+          return new Response(null, { status: 204 });
+        } catch (error) {
+          return c.text((error as Error).message, 400);
+        }
+      });
+    },
+  };
+}

@@ -1,0 +1,77 @@
+/** The package's manual as a search index in memory, with a document for each section. */
+import { SearchIndex } from "../../../kv/search/mod.ts";
+
+/** A part of a page, from one heading to the next. */
+export interface Section {
+  /** The heading's fragment in a URL. */
+  readonly anchor: string;
+  readonly heading: string;
+  readonly markdown: string;
+}
+
+/** The manual, and its index. */
+export interface Manual {
+  /** The sections by the page's name, which is that of its file without `.md`. */
+  readonly pages: ReadonlyMap<string, readonly Section[]>;
+  readonly index: SearchIndex;
+}
+
+const FOLDER = new URL("../../../docs/", import.meta.url);
+const TEXT = { type: "text", analyzer: "english", variants: { words: "text" } } as const;
+
+function sectionsOf(markdown: string): Section[] {
+  const parts: string[][] = [];
+  let isInCode = false;
+  for (const line of markdown.split(/\r?\n/)) {
+    if (/^\s*```/.test(line)) isInCode = !isInCode;
+    if (parts.length === 0 || (!isInCode && /^#{1,4} /.test(line))) parts.push([]);
+    parts.at(-1)!.push(line);
+  }
+  const uses = new Map<string, number>();
+  return parts.map((lines) => {
+    const heading = plainText(lines[0]!.replace(/^#+ /, ""));
+    const slug = heading.toLowerCase().replace(/[^\p{L}\p{N} _-]/gu, "").replaceAll(" ", "-");
+    const count = uses.get(slug) ?? 0;
+    uses.set(slug, count + 1);
+    return { anchor: count === 0 ? slug : `${slug}-${count}`, heading, markdown: lines.join("\n") };
+  });
+}
+
+function plainText(markdown: string): string {
+  return markdown.replace(/^\s*```.*$|^[-|: ]+$|^- |`|\*\*/gm, "")
+    .replace(/\[([^[\]]*)\]\([^()]*\)/g, "$1")
+    .replace(/^\|(.*)\|$/gm, (_, cells: string) => `${cells.replace(/ +\| +/g, " · ").trim()}\n`);
+}
+
+/** Reads and indexes the manual. It is empty if the package came without one, as from JSR. */
+export async function loadManual(): Promise<Manual> {
+  const pages = new Map<string, Section[]>();
+  try {
+    for await (const { name } of FOLDER.protocol === "file:" ? Deno.readDir(FOLDER) : []) {
+      if (name.endsWith(".md")) {
+        pages.set(name.slice(0, -3), sectionsOf(await Deno.readTextFile(new URL(name, FOLDER))));
+      }
+    }
+  } catch (error) {
+    if (!(error instanceof Deno.errors.NotFound)) throw error;
+  }
+  const index = await SearchIndex.open(undefined, {
+    dynamic: false,
+    meta: { searchFields: ["title^2", "text"] },
+    fields: { title: TEXT, text: TEXT, topic: "keyword", page: "keyword" },
+  });
+  await index.putAll(
+    [...pages.keys()].sort().flatMap((name) => {
+      const sections = pages.get(name)!;
+      const page = sections[0]!.heading;
+      return sections.map(({ anchor, heading, markdown }) => ({
+        id: `${name}#${anchor}`,
+        title: heading === page ? page : `${page} › ${heading}`,
+        text: plainText(markdown.slice(markdown.indexOf("\n") + 1)),
+        topic: name.split("_")[0],
+        page,
+      }));
+    }),
+  );
+  return { pages, index };
+}

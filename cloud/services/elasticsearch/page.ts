@@ -1,0 +1,195 @@
+/** The console's page that searches the manual, or any index of the search service, as one types. */
+import { SearchError, type SearchIndex } from "../../../kv/search/mod.ts";
+import { safeHtml } from "../../../web/mod.ts";
+import { SEARCH } from "../../stack/catalog.ts";
+import type { Manual } from "./_manual.ts";
+import type { ConsoleMount, ConsolePage } from "../../stack/service.ts";
+import { renderMarkdown } from "../../console/markdown.ts";
+import { resultsOf, type Search } from "./_results.ts";
+
+/** The running service, as the page sees it. */
+export interface OpenSearch {
+  manual(): Promise<Manual>;
+  /** Lists the service's indexes. */
+  names(): Promise<string[]>;
+  /** Returns one of them. */
+  index(name: string): Promise<SearchIndex>;
+}
+
+const PATH = SEARCH.page.path;
+const MAX_TEXT_LENGTH = 200;
+
+const RESULTS = `
+{{- if .problem}}<p class="banner" role="alert">{{.problem}}</p>{{end}}
+{{- with .results}}
+<div class="found">
+<section class="panel stack">
+<p class="muted small" id="summary">{{.summary}}{{if .clear}} · <a href="{{.clear}}">Clear the filters</a>{{end}}</p>
+{{- range .hits}}
+<article class="hit">
+<h2>{{if .link}}<a href="{{.link}}" rel="noreferrer">{{.title}}</a>{{else}}{{.title}}{{end}}</h2>
+<p>{{.text}}</p>
+{{- if .reason}}<details><summary>Why the score is {{.score}}</summary><pre class="value">{{.reason}}</pre></details>{{end}}
+</article>
+{{- else}}
+<div class="empty"><strong>Nothing matches</strong>{{with .meant}}<p>Did you mean <a id="meant" href="{{.link}}">{{.text}}</a>?</p>{{end}}</div>
+{{- end}}
+{{- if or .previous .next}}
+<p class="row">{{if .previous}}<a class="button" href="{{.previous}}">Previous</a>{{end}}{{if .next}}<a class="button" href="{{.next}}">Next</a>{{end}}</p>
+{{- end}}
+</section>
+<div class="stack">
+{{- range .facets}}
+<section class="panel facet"><h2>{{.name}}</h2>
+{{- range .values}}<a href="{{.link}}" {{if .isChosen}}aria-current="true"{{end}}><span>{{.key}}</span><span class="muted">{{.count}}</span></a>{{end -}}
+</section>
+{{- end}}
+</div>
+</div>
+{{- end}}`;
+
+const TEMPLATE = `
+{{- if .sections}}
+<div class="page-head"><h1>{{.heading}}</h1><a class="button" href="${PATH}">Search the manual</a></div>
+<div class="panel manual">{{range .sections}}<section id="{{.anchor}}">{{.html}}</section>{{end}}</div>
+{{- else}}
+<div class="page-head"><h1>Search</h1><p class="muted small">Finds all of the words, or a phrase in quotes.</p></div>
+<form class="panel row" id="search" role="search" action="${PATH}">
+<input class="field" id="words" type="search" name="q" value="{{.text}}" maxlength="${MAX_TEXT_LENGTH}" aria-label="Words to look for" placeholder="Type to search" autocomplete="off" autofocus>
+<select class="field" name="index" aria-label="Index"><option value="">The manual</option>
+{{- range .indexes}}<option value="{{.name}}" {{if .isChosen}}selected{{end}}>{{.name}}</option>{{end -}}
+</select>
+{{- range .filters}}<input type="hidden" name="filter" value="{{.}}">{{end}}
+</form>
+<div class="stack" id="results" aria-live="polite">${RESULTS}</div>
+{{- end}}`;
+
+const STYLE = `
+#search > #words { flex: 4 1 220px; }
+.found { display: grid; gap: 16px; grid-template-columns: minmax(0, 1fr); align-items: start; }
+@media (min-width: 901px) { .found { grid-template-columns: minmax(0, 1fr) 260px; } }
+.hit { display: grid; gap: 3px; grid-template-columns: minmax(0, 1fr); padding-top: 14px; border-top: 1px solid var(--line); overflow-wrap: anywhere; }
+.hit mark { background: var(--warn-soft); color: var(--text); font-weight: 600; border-radius: 3px; }
+.facet h2 { margin-bottom: 6px; }
+.facet a { display: flex; justify-content: space-between; gap: 12px; margin: 0 -8px; padding: 3px 8px; border-radius: 6px; color: var(--text); text-decoration: none; }
+.facet a span:first-child { overflow-wrap: anywhere; }
+.facet a:hover { background: var(--raised); }
+.facet a[aria-current] { background: var(--accent-soft); font-weight: 600; }
+.manual, .manual section { display: grid; gap: 12px; grid-template-columns: minmax(0, 1fr); overflow-wrap: break-word; }
+.manual section { padding-bottom: 12px; scroll-margin-top: 72px; }
+.manual ul, .manual ol { padding-left: 22px; }
+.manual td { white-space: normal; }
+.manual :is(h3, h4, h5, h6) { margin: 0; font-size: 16px; }
+`;
+
+/** Replaces the results at each key. The response to an earlier key is dropped. */
+const SCRIPT = `
+const form = document.getElementById("search");
+const results = document.getElementById("results");
+const words = document.getElementById("words");
+words.setSelectionRange(words.value.length, words.value.length);
+let running;
+form.addEventListener("input", async ({ target }) => {
+  if (target.name === "index") for (const filter of form.querySelectorAll("[name=filter]")) filter.remove();
+  running?.abort();
+  const { signal } = running = new AbortController();
+  const url = "${PATH}?" + new URLSearchParams(new FormData(form));
+  try {
+    const html = await (await fetch(url, { signal })).text();
+    results.replaceChildren(...new DOMParser().parseFromString(html, "text/html").getElementById("results").childNodes);
+    history.replaceState(null, "", url);
+  } catch {
+    if (!signal.aborted) results.textContent = "The search service cannot be reached.";
+  }
+});
+`;
+
+function linkInManual(path: string): string | undefined {
+  const [, name, fragment = ""] = /^(?:(\w+)\.md)?(#.*)?$/.exec(path) ?? [];
+  return name ? `${PATH}/manual/${name}${fragment}` : fragment || undefined;
+}
+
+function linkOfDocument({ document }: { document: object }): string | undefined {
+  return "url" in document && /^https?:\/\//.test(String(document.url))
+    ? String(document.url)
+    : undefined;
+}
+
+async function contentOf(
+  open: OpenSearch,
+  name: string,
+  search: Search,
+  signal: AbortSignal,
+): Promise<object> {
+  const manual = name === "" ? await open.manual() : undefined;
+  if (manual === undefined && !(await open.names()).includes(name)) {
+    return { problem: `There is no index "${name}".` };
+  }
+  if (manual?.pages.size === 0) {
+    return { problem: "This copy of the package has no manual. Choose another index." };
+  }
+  const linkTo = ({ text, filters, offset }: Search) =>
+    `${PATH}?${new URLSearchParams([
+      ["q", text],
+      ["index", name],
+      ...filters.map((one) => ["filter", one]),
+      ["offset", String(offset)],
+    ])}`;
+  try {
+    const index = manual?.index ?? await open.index(name);
+    const linkOf = manual ? ({ id }: { id: string }) => `${PATH}/manual/${id}` : linkOfDocument;
+    return { results: await resultsOf(index, search, linkTo, linkOf, signal) };
+  } catch (error) {
+    if (!(error instanceof SearchError)) throw error;
+    return { problem: error.message };
+  }
+}
+
+function mount(console: ConsoleMount, opened: () => OpenSearch | undefined): void {
+  const styles = [console.asset("search.css", STYLE)];
+  const scripts = [console.asset("search.js", SCRIPT)];
+  console.template(TEMPLATE);
+  console.get("/", async (c) => {
+    const form = c.url.searchParams;
+    const open = opened();
+    const name = form.get("index") ?? "";
+    const search = {
+      text: form.get("q")?.slice(0, MAX_TEXT_LENGTH) ?? "",
+      filters: form.getAll("filter"),
+      offset: Number(/^\d{1,9}$/.exec(form.get("offset") ?? "")?.[0] ?? 0),
+    };
+    const indexes = (await open?.names() ?? []).map((one) => ({
+      name: one,
+      isChosen: one === name,
+    }));
+    const content = open
+      ? await contentOf(open, name, search, c.req.signal)
+      : { problem: "Search is not running." };
+    return console.render(c, { ...search, indexes, ...content }, {
+      status: open ? 200 : 503,
+      styles,
+      scripts,
+    });
+  });
+  console.get("/manual/:name", async (c) => {
+    const sections = (await opened()?.manual())?.pages.get(c.param("name")!);
+    if (sections === undefined) {
+      return console.render(c, { text: "", problem: "The manual has no such page." }, {
+        status: 404,
+        styles,
+        scripts,
+      });
+    }
+    const { heading } = sections[0]!;
+    const parts = sections.map(({ anchor, markdown }) => ({
+      anchor,
+      html: safeHtml(renderMarkdown(markdown.replace(/^# .*/, ""), linkInManual)),
+    }));
+    return console.render(c, { heading, sections: parts }, { title: heading, styles });
+  });
+}
+
+/** Makes the page. `opened` returns the service while it runs. */
+export function searchPage(opened: () => OpenSearch | undefined): ConsolePage {
+  return { ...SEARCH.page, mount: (console) => mount(console, opened) };
+}

@@ -1,0 +1,138 @@
+/** The thread of `startElasticsearch()`. */
+import type { Duplex } from "node:stream";
+import { dialSocket } from "../../../_internal/net/dial.ts";
+import type { Clock } from "../../../_internal/time.ts";
+import {
+  createHandler,
+  type SearchHandler,
+  type SearchIndex,
+  type SearchRequest,
+  type WriteOperation,
+} from "../../../kv/search/mod.ts";
+import { type HttpServer, serve } from "../../../web/server/mod.ts";
+import type { Backend } from "../../testing/backend.ts";
+import { HOSTNAME } from "../../testing/control.ts";
+import { runThread } from "../../testing/thread.ts";
+
+/** The requests that make a copy of a server, each with the documents of the index that it creates. */
+type Data = { path: string; body: unknown; index?: string; documents?: WriteOperation[] }[];
+
+const READ_PATH =
+  /\/_(?:analyze|count|explain|field_caps|mget|msearch|pit|refresh|search|validate)(?:\/|$)/;
+const CAUSE = {
+  type: "cluster_block_exception",
+  reason: "disk usage exceeded flood-stage watermark",
+};
+const REFUSAL = { error: { root_cause: [CAUSE], ...CAUSE }, status: 429 };
+const PAGE_SIZE = 1_000;
+
+async function call(handler: SearchHandler, path: string, body?: unknown) {
+  const init = body === undefined ? {} : { method: "PUT", body: JSON.stringify(body) };
+  const response = await handler(new Request(`http://localhost/${path}`, init));
+  if (!response.ok) throw new Error(`Cannot copy /${path}: ${await response.text()}`);
+  return await response.json();
+}
+
+async function documentsOf(index: SearchIndex, limit: number): Promise<WriteOperation[]> {
+  index.refresh();
+  using snapshot = index.snapshot();
+  const documents: WriteOperation[] = [];
+  for (let request: SearchRequest = { sort: [{ field: "_doc" }], limit, documents: "text" };;) {
+    const { hits } = await snapshot.search(request);
+    if (hits.length === 0) return documents;
+    for (const { id, version, text } of hits) {
+      documents.push({ type: "put", id, version, document: text! });
+    }
+    request = { ...request, after: hits.at(-1)!.cursor };
+  }
+}
+
+/** The HTTP server outlives each handler, so that a reset closes no connection. */
+class ElasticsearchBackend implements Backend<Data> {
+  readonly #clock: Clock;
+  readonly #server: HttpServer;
+  #handler: SearchHandler | undefined;
+  #isReadOnly = false;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+    // The handler has its own limit on bodies.
+    this.#server = serve(
+      { port: 0, hostname: HOSTNAME, limits: { bodyBytes: Infinity } },
+      (request, info) => {
+        const isRefused = this.#isReadOnly && !/^(?:GET|HEAD)$/.test(request.method) &&
+          !READ_PATH.test(new URL(request.url).pathname);
+        if (!isRefused) return this.#handler!(request, info);
+        return Response.json(REFUSAL, {
+          status: 429,
+          headers: { "x-elastic-product": "Elasticsearch" },
+        });
+      },
+    );
+  }
+
+  connect(): Promise<Duplex> {
+    return dialSocket({ hostname: HOSTNAME, port: this.#server.port });
+  }
+
+  async capture(): Promise<Data> {
+    const handler = this.#handler!;
+    const data: Data = [];
+    for (const index of Object.keys(await call(handler, "_alias"))) {
+      const path = encodeURIComponent(index);
+      const { aliases, mappings, settings } = (await call(handler, path))[index];
+      const { uuid: _1, creation_date: _2, provided_name: _3, version: _4, ...own } =
+        settings.index;
+      const limit = Math.min(PAGE_SIZE, own.max_result_window ?? PAGE_SIZE);
+      const documents = await documentsOf(await handler.index(index), limit);
+      data.push({ path, body: { aliases, mappings, settings: { index: own } }, index, documents });
+    }
+    // Templates come last, or they would apply to the indexes that are older than they are.
+    for (const kind of ["component_template", "index_template"]) {
+      for (const template of (await call(handler, `_${kind}`))[`${kind}s`]) {
+        data.push({ path: `_${kind}/${encodeURIComponent(template.name)}`, body: template[kind] });
+      }
+    }
+    for (const [name, body] of Object.entries(await call(handler, "_template"))) {
+      data.push({ path: `_template/${encodeURIComponent(name)}`, body });
+    }
+    return data;
+  }
+
+  async restore(data: Data): Promise<void> {
+    // A test sees its failures in the responses.
+    const handler = await createHandler({ clock: this.#clock, log: () => {} });
+    for (const { path, body, index: name, documents = [] } of data) {
+      await call(handler, path, body);
+      if (name === undefined) continue;
+      const index = await handler.index(name);
+      for (const result of await index.bulk(documents)) if (result instanceof Error) throw result;
+      index.refresh();
+    }
+    const before = this.#handler;
+    this.#handler = handler;
+    await before?.close();
+  }
+
+  setReadOnly(isReadOnly: boolean): Promise<void> {
+    this.#isReadOnly = isReadOnly;
+    return Promise.resolve();
+  }
+
+  async close(): Promise<void> {
+    await Promise.all([this.#handler?.close(), this.#server.shutdown()]);
+  }
+}
+
+await runThread<Data>({
+  initialData: () => Promise.resolve([]),
+  async start(data, clock) {
+    const backend = new ElasticsearchBackend(clock);
+    await backend.restore(data);
+    return backend;
+  },
+  describe(port) {
+    const url = `http://${HOSTNAME}:${port}`;
+    return { url, env: { ELASTICSEARCH_URL: url } };
+  },
+});

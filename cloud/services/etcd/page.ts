@@ -1,0 +1,140 @@
+/** The console's page for the replicated store: its nodes and their messages, its keys, and their changes. */
+import type { EtcdMember, LocalCluster, LocalNode } from "../../../raft/etcd/mod.ts";
+import type { KeyValue } from "../../../raft/etcd/client.ts";
+import { GrpcError } from "../../../rpc/grpc/mod.ts";
+import { ETCD } from "../../stack/catalog.ts";
+import type { ConsolePage } from "../../stack/service.ts";
+import { SCRIPT, STYLE, TEMPLATE } from "./_view.ts";
+
+/** Counts the messages between nodes. */
+export class MessageCounts {
+  /** By sender and receiver: `"1-2"`. */
+  readonly links: Record<string, number> = {};
+  /** By type: `"MsgApp"`. */
+  readonly kinds: Record<string, number> = {};
+
+  add(from: bigint, to: bigint, kind: string): void {
+    const link = `${from}-${to}`;
+    this.links[link] = (this.links[link] ?? 0) + 1;
+    this.kinds[kind] = (this.kinds[kind] ?? 0) + 1;
+  }
+}
+
+/** The cluster of the stack. */
+export interface OpenRaft {
+  readonly cluster: LocalCluster;
+  readonly messages: MessageCounts;
+  /** A command line that talks to it. */
+  readonly command: string;
+}
+
+const MAX_KEYS = 100;
+const MAX_EVENTS = 15;
+const PREVIEW_BYTES = 200;
+const NOT_RUNNING = "The service is not running.";
+const encoder = new TextEncoder();
+const decoder = new TextDecoder();
+
+function preview(bytes: Uint8Array): string {
+  return decoder.decode(bytes.subarray(0, PREVIEW_BYTES)) +
+    (bytes.length > PREVIEW_BYTES ? "…" : "");
+}
+
+function describeNode({ id, member, isPartitioned }: LocalNode): object {
+  const { role = "stopped", term, lastIndex, commit, applied } = member?.node.status() ?? {};
+  return {
+    id: Number(id),
+    role: role.replace("_", "-"),
+    isPartitioned,
+    term,
+    lastIndex,
+    commit,
+    applied,
+  };
+}
+
+/** The keys and events that one node has, with or without a quorum. */
+async function describeStore(member: EtcdMember, prefix: string): Promise<object> {
+  const key = encoder.encode(prefix || "\0");
+  // UTF-8 has no byte 255, so the last one can be raised. A zero byte stands for no end.
+  const rangeEnd = prefix === "" ? key : key.with(-1, key.at(-1)! + 1);
+  const range = { key, rangeEnd, limit: BigInt(MAX_KEYS), serializable: true };
+  const { kvs, count } = await member.call("KV", "range", range);
+  return {
+    count: Number(count),
+    keys: kvs.map((
+      kv: KeyValue,
+    ) => [
+      preview(kv.key),
+      preview(kv.value),
+      ...[kv.version, kv.createRevision, kv.modRevision].map(Number),
+    ]),
+    events: member.recentEvents(MAX_EVENTS).map((
+      { type, kv },
+    ) => [Number(kv.modRevision), type, preview(kv.key), preview(kv.value)]),
+  };
+}
+
+async function act(cluster: LocalCluster, field: (name: string) => string): Promise<unknown> {
+  const id = /^\d$/.test(field("node")) ? BigInt(field("node")) : 0n;
+  const [key, value] = [encoder.encode(field("key")), encoder.encode(field("value"))];
+  const call = (method: string, request: object) =>
+    cluster.serving?.call("KV", method, request) ?? Promise.reject(new Error("No node is running"));
+  switch (field("action")) {
+    case "stop":
+      return await cluster.stop(id);
+    case "restart":
+      return await cluster.restart(id);
+    case "partition":
+      return cluster.partition(id, true);
+    case "reconnect":
+      return cluster.partition(id, false);
+    case "put":
+      return await call("put", { key, value });
+    case "delete":
+      return await call("deleteRange", { key });
+  }
+  throw new Error("There is no such action");
+}
+
+/** The page `/raft` of the cluster that `open` gives, which is undefined while it does not run. */
+export function raftPage(open: () => OpenRaft | undefined): ConsolePage {
+  return {
+    ...ETCD.page,
+    mount(console) {
+      console.template(TEMPLATE);
+      const assets = {
+        styles: [console.asset("raft.css", STYLE)],
+        scripts: [console.asset("raft.js", SCRIPT)],
+      };
+      console.get(
+        "/",
+        (c) => console.render(c, { command: open()?.command ?? "", ids: [1, 2, 3] }, assets),
+      );
+      console.get("/stats", async (c) => {
+        const { cluster, messages } = open() ?? {};
+        if (cluster === undefined) return c.text(NOT_RUNNING, 503);
+        const { serving, nodes } = cluster;
+        const revision = serving?.stats().revision;
+        const isKnown = c.query("revision", "") === String(revision);
+        const store = serving === undefined || isKnown
+          ? undefined
+          : await describeStore(serving, c.query("prefix", ""));
+        return c.json({ nodes: nodes.map(describeNode), messages, revision, store }, 200, {
+          "cache-control": "no-store",
+        });
+      });
+      console.post("/", async (c) => {
+        const cluster = open()?.cluster;
+        if (cluster === undefined) return c.text(NOT_RUNNING, 503);
+        const form = new URLSearchParams(await c.req.text());
+        try {
+          await act(cluster, (name) => form.get(name) ?? "");
+          return new Response(null, { status: 204 });
+        } catch (error) {
+          return c.text(error instanceof GrpcError ? error.details : (error as Error).message, 400);
+        }
+      });
+    },
+  };
+}

@@ -1,0 +1,210 @@
+import { Buffer } from "node:buffer";
+import { randomBytes } from "node:crypto";
+import { join } from "@std/path";
+import { checkOptions, numeric } from "../../../_internal/options.ts";
+import { systemClock } from "../../../_internal/time.ts";
+import {
+  DEFAULT_ETCD_LIMITS,
+  type EtcdMember,
+  type ExternalAuth,
+  LocalCluster,
+} from "../../../raft/etcd/mod.ts";
+import { GrpcError, type ServerInterceptor, status } from "../../../rpc/grpc/mod.ts";
+import type { HttpServer, RouteHandler } from "../../../web/mod.ts";
+import { http2 } from "../../../web/http2/mod.ts";
+import { Access } from "../../stack/access.ts";
+import { MessageCounts, type OpenRaft, raftPage } from "./page.ts";
+import { ETCD } from "../../stack/catalog.ts";
+import { httpStats, listenHttp, urlOf } from "../../stack/listen.ts";
+import { ManagedService } from "../../stack/managed_service.ts";
+import { serviceApp } from "../../stack/service_app.ts";
+import type { ConsolePage, Endpoint, Service, ServiceContext } from "../../stack/service.ts";
+
+/** Options of {@linkcode raftService}. */
+export interface RaftServiceOptions {
+  /** Port that must be free; without it 2379, or the next free one. 0 for any. */
+  port?: number;
+}
+
+const DEFAULT_PORT = 2_379;
+/** Slower than a node's defaults: an idle stack should idle, and an election should be visible. */
+const TIMING = { heartbeatMs: 200, electionMs: 600 };
+/** Without compaction, the history of a few busy keys would fill the quota. */
+const KEPT_REVISIONS = 10_000;
+/** Memory for each byte of the quota: three copies, each with its index, its caches and its log. */
+const MEMORY_FACTOR = 6;
+/** Paths on which the store asks for the password itself, in the way that etcd's clients expect. */
+const GATEWAY_PATHS = ["/v3/*", "/v3beta/*", "/v3alpha/*", "/version"];
+
+/**
+ * A service that runs a replicated store of three nodes, with etcd's API on one port. Clients give the stack's
+ * password with any user name. Its page in the console shows the nodes, and stops and partitions them.
+ */
+export function raftService(options: RaftServiceOptions = {}): Service {
+  return new RaftService(checkOptions("raftService()", options, { port: numeric("port") }));
+}
+
+class RaftService extends ManagedService {
+  readonly name = ETCD.name;
+  readonly title = ETCD.title;
+  readonly description = ETCD.description;
+  readonly memoryShare = ETCD.memoryShare;
+  readonly page: ConsolePage = raftPage(() => this.#open);
+  readonly #port: number | undefined;
+  #open: OpenRaft | undefined;
+  #listening: HttpServer | undefined;
+
+  constructor(options: RaftServiceOptions) {
+    super();
+    this.#port = options.port;
+  }
+
+  protected override async open(context: ServiceContext): Promise<Endpoint[]> {
+    const { access, hostname, memoryBytes = Infinity } = context;
+    this.#listening = await this.#listen(context);
+    const url = urlOf(this.#listening, hostname).slice(0, -1);
+    const external = access?.password === undefined ? undefined : passwordAuth(access);
+    const command = `etcdctl --endpoints ${url}${external ? " --user root" : ""} put name Alice`;
+    const messages = new MessageCounts();
+    try {
+      const cluster = await LocalCluster.start({
+        ...TIMING,
+        dataDir: join(context.dataDir, this.name),
+        advertiseClientUrls: [url],
+        autoCompaction: { revisions: KEPT_REVISIONS },
+        limits: {
+          quotaBytes: Math.min(
+            DEFAULT_ETCD_LIMITS.quotaBytes,
+            Math.ceil(memoryBytes / MEMORY_FACTOR),
+          ),
+        },
+        interceptors: [recordCalls(context)],
+        ...(external && { auth: { external } }),
+        onMessage: (from, to, kind) => messages.add(from, to, kind),
+        onFailure: () => void this.#fail(),
+        log: ({ level, message }) => level === "error" && context.log(message),
+      });
+      this.#open = { cluster, messages, command };
+    } catch (error) {
+      await this.close();
+      throw error;
+    }
+    return [{ label: "etcd", url, command, hint: "etcdctl, any client" }];
+  }
+
+  #listen(context: ServiceContext): Promise<HttpServer> {
+    const serving = () => this.#open?.cluster.serving;
+    const respond: RouteHandler = (c) =>
+      serving()?.fetch(c.req, c.info) ?? c.text("No node is running\n", 503);
+    const app = serviceApp(context, this.name, {
+      beforePassword: (open) => GATEWAY_PATHS.forEach((path) => open.all(path, respond)),
+    });
+    app.all("/*", respond);
+    return listenHttp(context, {
+      name: this.name,
+      port: this.#port,
+      defaultPort: DEFAULT_PORT,
+      option: "--etcd-port",
+      http2: http2({
+        onStream: (stream, connection) => serving()?.onStream(stream, connection) ?? false,
+        limits: { streams: 1_000, idleTimeoutMs: Infinity },
+      }),
+    }, app.fetch);
+  }
+
+  /** A node has died by itself: the stack starts the whole service again. */
+  async #fail(): Promise<void> {
+    if (this.#open === undefined) return;
+    await this.close();
+    if (this.state === "running") this.ended();
+  }
+
+  get #serving(): EtcdMember {
+    const member = this.#open?.cluster.serving;
+    if (member === undefined) throw new Error("no node is running");
+    return member;
+  }
+
+  async check(): Promise<void> {
+    await this.#serving.check();
+  }
+
+  stats(): Record<string, number> {
+    const { nodes = [], serving } = this.#open?.cluster ?? {};
+    const { keyBytes = 0, ...store } = serving?.stats() ?? {};
+    const running = nodes.filter(({ member }) => member !== undefined).length;
+    return {
+      ...httpStats(this.#listening),
+      ...store,
+      stored_bytes: keyBytes,
+      nodes_running: running,
+    };
+  }
+
+  /** Needs a quorum: a node by itself may lack acknowledged writes. */
+  async backup(folder: string): Promise<void> {
+    const member = this.#serving;
+    await member.node.readIndex().catch((cause) => {
+      throw new Error("there is no quorum; start or reconnect its nodes in the console", { cause });
+    });
+    await LocalCluster.restore(await member.snapshot(), folder);
+  }
+
+  /** Each node has verified its checksums when it started; this compares their keys. */
+  async verify(): Promise<void> {
+    const members = this.#open?.cluster.nodes.flatMap(({ member }) => member ?? []) ?? [];
+    const revision = BigInt(this.#serving.stats().revision);
+    await Promise.all(members.map(({ node }) => node.readIndex()));
+    const hashes = await Promise.all(
+      members.map((member) => member.call("Maintenance", "hashKV", { revision })),
+    );
+    const differs = hashes.some((a) =>
+      hashes.some((b) => a.compactRevision === b.compactRevision && a.hash !== b.hash)
+    );
+    if (differs) throw new Error(`the nodes differ at revision ${revision}`);
+  }
+
+  protected override async close(): Promise<void> {
+    const [open, listening] = [this.#open, this.#listening];
+    this.#open = this.#listening = undefined;
+    await open?.cluster.close();
+    await listening?.shutdown();
+  }
+}
+
+/** etcd's clients trade the password for a token, which lasts until the service stops; others send it as in HTTP. */
+function passwordAuth(access: Access): ExternalAuth {
+  const token = randomBytes(24).toString("hex");
+  const byToken = new Access({ password: token });
+  return {
+    authenticate(password) {
+      const basic = `Basic ${Buffer.from(`:${password}`).toString("base64")}`;
+      return access.authenticate(basic) === undefined ? undefined : token;
+    },
+    verify: (given) =>
+      (byToken.authenticate(`Bearer ${given}`) ?? access.authenticate(given)) !== undefined,
+  };
+}
+
+/** Counts calls as the other services count requests. Streams are left out: they last as long as a client likes. */
+function recordCalls({ metrics }: ServiceContext): ServerInterceptor {
+  return (call, next) => {
+    const [path, start] = [call.getPath(), systemClock.monotonic()];
+    const record = (status: number) =>
+      metrics.record({
+        service: "raft",
+        method: "gRPC",
+        path,
+        status,
+        durationMs: systemClock.monotonic() - start,
+      });
+    const handled = next();
+    if (/\/(?:Watch|LeaseKeepAlive|Observe)$/.test(path)) return handled;
+    handled.then(
+      () => record(200),
+      (error) =>
+        record(error instanceof GrpcError && error.code === status.UNAVAILABLE ? 503 : 400),
+    );
+    return handled;
+  };
+}

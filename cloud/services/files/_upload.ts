@@ -1,0 +1,63 @@
+/** Files that a browser sends to the file host's folder. */
+import { join, SEPARATOR } from "@std/path";
+import { PRIVATE_FILE_MODE } from "../../../_internal/disk/private_files.ts";
+import { HttpError, readMultipart } from "../../../web/mod.ts";
+
+/** Hidden files are not served; the other characters are not portable. */
+const REFUSED_NAME = /^\.|[\p{Cc}/\\:]/u;
+const MAX_NAME_BYTES = 255;
+
+/** Returns the folder that a URL's path names, which must lie in `root` when links are followed. */
+async function folderOf(root: string, path: string): Promise<string> {
+  try {
+    const top = await Deno.realPath(root);
+    const segments = path.split("/").filter(Boolean).map(decodeURIComponent);
+    const folder = await Deno.realPath(join(top, ...segments));
+    const isInside = `${folder}${SEPARATOR}`.startsWith(`${top}${SEPARATOR}`) &&
+      !segments.some((name) => name.startsWith("."));
+    if (isInside && (await Deno.stat(folder)).isDirectory) return folder;
+  } catch {
+    // Whatever the reason, the path does not name a folder.
+  }
+  throw new HttpError(404, "There is no such folder.");
+}
+
+/**
+ * Saves the files of a multipart form in a folder below `root`. Each appears whole or not at all, and
+ * replaces a file of its name.
+ *
+ * @throws {HttpError} For a folder that is not there, a name that cannot be served, or an empty form.
+ */
+export async function saveUploads(request: Request, root: string, path: string): Promise<void> {
+  const folder = await folderOf(root, path);
+  let count = 0;
+  for await (const part of readMultipart(request)) {
+    const name = part.filename;
+    if (!name) continue;
+    if (REFUSED_NAME.test(name) || new TextEncoder().encode(name).length > MAX_NAME_BYTES) {
+      throw new HttpError(400, `A file cannot be named ${JSON.stringify(name)} here.`);
+    }
+    const target = join(folder, name);
+    if (await Deno.lstat(target).then(({ isDirectory }) => isDirectory, () => false)) {
+      throw new HttpError(409, `${JSON.stringify(name)} is a folder.`);
+    }
+    const temporary = join(folder, `.upload-${crypto.randomUUID()}`);
+    try {
+      await write(temporary, part.body);
+      await Deno.rename(temporary, target);
+    } catch (error) {
+      await Deno.remove(temporary).catch(() => {});
+      throw error;
+    }
+    count++;
+  }
+  if (count === 0) throw new HttpError(400, "Choose a file first.");
+}
+
+async function write(path: string, chunks: AsyncIterable<Uint8Array>): Promise<void> {
+  using file = await Deno.open(path, { write: true, createNew: true, mode: PRIVATE_FILE_MODE });
+  for await (const chunk of chunks) {
+    for (let at = 0; at < chunk.length;) at += await file.write(chunk.subarray(at));
+  }
+  await file.sync();
+}

@@ -1,0 +1,75 @@
+/** Stores the entries of the stack's own log, with each service as a source. */
+import { systemClock, type Timer } from "../../../_internal/time.ts";
+import type { LogStore, NewLogLine } from "../../../kv/logs/mod.ts";
+import type { LogEntry } from "../../stack/log.ts";
+import type { ServiceContext } from "../../stack/service.ts";
+
+const INTERVAL_MS = 100;
+/** The successful requests of one interval; storing more would slow a busy service down. */
+const MAX_REQUESTS = 100;
+/** All entries of one interval, or of one slow write. */
+const MAX_ENTRIES = 10_000;
+const MAX_VALUE_LENGTH = 1024;
+
+function toLine({ time, service: _, message, stack, ...details }: LogEntry): NewLogLine {
+  const metadata = Object.entries(details).map(([name, value]) => [
+    name.replace(/[A-Z]/g, "_$&").toLowerCase(),
+    typeof value === "number"
+      ? String(Number(value.toFixed(3)))
+      : String(value).slice(0, MAX_VALUE_LENGTH),
+  ]);
+  return {
+    time,
+    line: stack ? `${message}\n${stack}` : message,
+    metadata: Object.fromEntries(metadata),
+  };
+}
+
+export class StackShipper implements AsyncDisposable {
+  readonly #store: LogStore;
+  readonly #subscription: Disposable | undefined;
+  #entries: LogEntry[] = [];
+  #leftOut = 0;
+  #timer: Timer | undefined;
+  #writing: Promise<void> = Promise.resolve();
+
+  constructor(context: ServiceContext, store: LogStore) {
+    this.#store = store;
+    this.#subscription = context.followLog?.((entry) => this.#add(entry));
+  }
+
+  /** Stores what has been logged so far. */
+  flush(): Promise<void> {
+    return this.#writing = this.#writing.then(() => this.#write());
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#subscription?.[Symbol.dispose]();
+    await this.flush();
+  }
+
+  #add(entry: LogEntry): void {
+    const most = entry.status !== undefined && entry.status < 400 ? MAX_REQUESTS : MAX_ENTRIES;
+    if (this.#entries.length >= most) this.#leftOut++;
+    else this.#entries.push({ time: new Date(systemClock.now()), ...entry });
+    this.#timer ??= systemClock.after(INTERVAL_MS, () => void this.flush());
+  }
+
+  async #write(): Promise<void> {
+    const entries = this.#entries, leftOut = this.#leftOut;
+    this.#timer?.cancel();
+    [this.#entries, this.#leftOut, this.#timer] = [[], 0, undefined];
+    if (leftOut > 0) {
+      const message = `${leftOut} entries were left out here; the stack's log file has them`;
+      entries.push({ level: "warn", service: "logs", message });
+    }
+    const services = new Set(entries.map(({ service }) => service));
+    await Promise.all([...services].map((source) => {
+      const own = entries.filter(({ service }) => service === source);
+      // Logging the failure would make another entry to store.
+      return this.#store.write({ source, job: "groundwork" }, own.map(toLine)).catch(() => {
+        this.#leftOut += own.length;
+      });
+    }));
+  }
+}

@@ -1,0 +1,101 @@
+/** Folders of SQL migrations, in the layouts of the common tools. */
+import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
+import { join } from "node:path";
+import { decodeText } from "../../../_internal/text_file.ts";
+import type { Engine, SqlError } from "../../../orm/engine/mod.ts";
+import { partsOf, placeOf, type ScriptPart } from "./_script.ts";
+import { TestServiceError } from "../../testing/test_service_error.ts";
+
+/** `1_users`, Flyway's `V1.2__users` and `V1_2__users`, and Diesel's `2024-01-31-120000_users`. */
+const VERSION = /^(?:V(\d+(?:[._]\d+)*)__|(\d+(?:[.-]\d+)*))/i;
+/** Down migrations, and Flyway's undo migrations. */
+const UNDO = /\.(?:down|undo)\.(?:.*\.)?sql$|^U\d[\d._]*__/i;
+/** Flyway's repeatable migrations, which run after all others. */
+const REPEATABLE = /^R__/;
+const PROGRAM = /\.(?:[cm]?[jt]s|py|rb|go)$/;
+/** The line at which dbmate, goose, sql-migrate and node-pg-migrate begin the way back. */
+const DOWN_SECTION = /^--\s*(?:migrate:down|\+goose\s+down|\+migrate\s+down|down migration)\b/im;
+/** The files that Prisma and Diesel put into a folder for each migration. */
+const FILES_IN_FOLDER = ["migration.sql", "up.sql"];
+
+export interface Migration {
+  path: string;
+  sql: string;
+}
+
+function versionOf(name: string): bigint[] | undefined {
+  const [, flyway, plain] = VERSION.exec(name) ?? [];
+  return (flyway ?? plain)?.split(/\D/).map(BigInt);
+}
+
+function byVersion(a: string, b: string): number {
+  const [first, second] = [versionOf(a), versionOf(b)];
+  if (first && second) {
+    for (let index = 0; index < Math.max(first.length, second.length); index++) {
+      const difference = (first[index] ?? 0n) - (second[index] ?? 0n);
+      if (difference !== 0n) return Number(difference);
+    }
+  } else if (first || second) return first ? -1 : 1;
+  return a < b ? -1 : 1;
+}
+
+/** Returns the SQL file of a folder's entry. Throws for what looks like a migration and cannot run. */
+function fileOf(folder: string, name: string): string | undefined {
+  if (name.startsWith(".")) return undefined;
+  const path = join(folder, name);
+  const isNumbered = VERSION.test(name);
+  if (statSync(path).isDirectory()) {
+    const file = FILES_IN_FOLDER.map((file) => join(path, file)).find((file) => existsSync(file));
+    if (isNumbered && !file) throw new Error(`${name} has no ${FILES_IN_FOLDER.join(" or ")}`);
+    if (!isNumbered && file) throw new Error(`the name of ${name} does not start with a number`);
+    return file;
+  }
+  if (isNumbered && PROGRAM.test(name)) {
+    throw new Error(`${name} is not an SQL file; give a function that runs your migration tool`);
+  }
+  if (!/\.sql$/i.test(name) || UNDO.test(name)) return undefined;
+  if (isNumbered || REPEATABLE.test(name)) return path;
+  throw new Error(`the name of ${name} does not start with a number`);
+}
+
+/** Reads a folder's migrations in the order of their numbers. */
+export function readMigrations(folder: string): Migration[] {
+  try {
+    if (!existsSync(folder)) throw new Error("the folder does not exist");
+    if (!statSync(folder).isDirectory()) throw new Error("it is not a folder");
+    const paths = readdirSync(folder).sort(byVersion).flatMap((name) => fileOf(folder, name) ?? []);
+    if (paths.length === 0) throw new Error("it has no file such as 001_users.sql");
+    return paths.map((path) => {
+      const { text } = decodeText(readFileSync(path), path);
+      return { path, sql: text.split(DOWN_SECTION, 1)[0]! };
+    });
+  } catch (error) {
+    const message = `Cannot read the migrations in ${folder}: ${(error as Error).message}`;
+    throw new TestServiceError("bad_migrations", message);
+  }
+}
+
+/** Runs each migration in a session of its own, so that none inherits another's settings. */
+export async function migrate(engine: Engine, folder: string): Promise<void> {
+  for (const { path, sql } of readMigrations(folder)) {
+    await using session = engine.session();
+    let part: ScriptPart | undefined;
+    try {
+      for (part of partsOf(sql)) {
+        await session.query(part.sql, [], part.data === undefined ? {} : { copyData: part.data });
+      }
+      part = undefined;
+      // Only a transaction block takes a savepoint. Closing the session would roll that block back.
+      const isOpen = await session.query("SAVEPOINT open").then(() => true, () => false);
+      if (isOpen) throw new Error("it begins a transaction and does not commit it");
+    } catch (error) {
+      const { message, code } = error as SqlError;
+      const reason = code ? `${message} (${code})` : message;
+      const place = placeOf(path, part, error);
+      throw new TestServiceError(
+        "migration_failed",
+        `Cannot run the migration ${place}: ${reason}`,
+      );
+    }
+  }
+}

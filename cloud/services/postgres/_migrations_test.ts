@@ -1,0 +1,42 @@
+import { assertEquals, assertThrows } from "@std/assert";
+import { join } from "@std/path";
+import { readMigrations } from "./_migrations.ts";
+import { folderWith } from "../../testing/_test_folder.ts";
+import { TestServiceError } from "../../testing/test_service_error.ts";
+
+Deno.test("readMigrations() orders each layout by number and leaves out the way back", () => {
+  const layouts: Record<string, string>[] = [
+    {
+      "10_c.sql": "c",
+      "2_b.sql": "b",
+      "1_a.sql": "\ufeffa",
+      "meta/_journal.json": "",
+      ".1.sql": "",
+    },
+    { "1_a.up.sql": "a", "1_a.down.sql": "x", "02_b.up.sql": "b", "3_c.up.sql": "c" },
+    { "9_b/migration.sql": "b", "0_a/migration.sql": "a", "10_c/up.sql": "c", "lock.toml": "" },
+    { "V1.10__b.sql": "b", "V1_9__a.sql": "a", "U1_9__a.sql": "x", "R__c.sql": "c" },
+    { "1.sql": "a\r\n-- migrate:down\r\nx", "2.sql": "b\n-- +goose Down\nx", "3.sql": "c" },
+  ];
+  for (const files of layouts) {
+    using folder = folderWith(files);
+    assertEquals(readMigrations(folder.path).map(({ sql }) => sql.trim()), ["a", "b", "c"]);
+  }
+});
+
+Deno.test("readMigrations() refuses a folder that it would run only in part, or not at all", () => {
+  const cases: [Record<string, string | Uint8Array>, string, string][] = [
+    [{}, "missing", "does not exist"],
+    [{ "1.sql": "" }, "1.sql", "is not a folder"],
+    [{ "README.md": "", "1.down.sql": "" }, "", "has no file such as"],
+    [{ "1.sql": "", "seed.sql": "" }, "", "seed.sql does not start with a number"],
+    [{ "1.sql": "", "2_users.js": "" }, "", "2_users.js is not an SQL file"],
+    [{ "1.sql": "", "2_users/notes.txt": "" }, "", "2_users has no migration.sql"],
+    [{ "1.sql": new Uint8Array([0x63, 0x61, 0x66, 0xe9, 0x20]) }, "", "1.sql"],
+  ];
+  for (const [files, name, message] of cases) {
+    using folder = folderWith(files);
+    const read = () => readMigrations(join(folder.path, name));
+    assertEquals(assertThrows(read, TestServiceError, message).code, "bad_migrations");
+  }
+});

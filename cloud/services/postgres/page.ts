@@ -1,0 +1,193 @@
+/** The console's page for the SQL engine, with plans, sessions and locks. */
+import { timeoutSignal } from "../../../_internal/time.ts";
+import { jsonCell, numberCell } from "../../console/export_rows.ts";
+import { type Engine, SqlError } from "../../../orm/engine/mod.ts";
+import type { PostgresConnection } from "../../../orm/postgres/mod.ts";
+import { connectTo, listDatabases, runText } from "./_session.ts";
+import { POSTGRES } from "../../stack/catalog.ts";
+import type { ConsolePage } from "../../stack/service.ts";
+import {
+  databasePage,
+  type DatabaseView,
+  EXPORT_ROWS,
+  type Grid,
+  type Rows,
+  type RunLimits,
+  type Structure,
+  TIMEOUT_MS,
+} from "../../console/database_page.ts";
+
+/** The names come quoted and qualified, ready for a statement. */
+const TABLES =
+  `SELECT c.oid::regclass::text FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace
+  WHERE relkind IN ('r', 'p', 'm') AND nspname !~ '^(pg_|information_schema$)' ORDER BY 1`;
+const COLUMNS = `SELECT attname AS name, format_type(atttypid, atttypmod) AS type,
+    CASE WHEN attnotnull THEN 'no' ELSE 'yes' END AS nullable,
+    coalesce(pg_get_expr(adbin, adrelid), '') AS default,
+    (SELECT coalesce(string_agg(CASE contype WHEN 'p' THEN 'primary' WHEN 'u' THEN 'unique'
+       WHEN 'f' THEN '→ ' || confrelid::regclass END, ', '), '')
+     FROM pg_constraint WHERE conrelid = attrelid AND attnum = ANY (conkey)) AS key
+  FROM pg_attribute LEFT JOIN pg_attrdef ON (adrelid, adnum) = (attrelid, attnum)
+  WHERE attrelid = $1::text::regclass AND attnum > 0 AND NOT attisdropped ORDER BY attnum`;
+const INDEXES =
+  "SELECT pg_get_indexdef(indexrelid) || ';' FROM pg_index WHERE indrelid = $1::text::regclass";
+const REPORTS = {
+  Sessions: `SELECT pid AS "Process", usename AS "Role", datname AS "Database", state AS "State",
+      array_to_string(pg_blocking_pids(pid), ', ') AS "Waits for", query AS "Statement"
+    FROM pg_stat_activity WHERE pid <> pg_backend_pid() ORDER BY pid`,
+  Locks: `SELECT pid AS "Process", coalesce(relation::regclass::text, locktype) AS "Object",
+      mode AS "Mode", CASE WHEN granted THEN 'held' ELSE 'waiting' END AS "State"
+    FROM pg_locks WHERE pid <> pg_backend_pid() ORDER BY granted, pid LIMIT 200`,
+};
+/** Booleans and integers by OID, which a JSON file holds unquoted. Other types stay text. */
+const READERS = new Map<number, (text: string) => unknown>([
+  [16, (text) => text === "t"],
+  [20, BigInt],
+  [21, Number],
+  [23, Number],
+  [114, jsonCell],
+  [700, numberCell],
+  [701, numberCell],
+  [1700, numberCell],
+  [3802, jsonCell],
+]);
+
+/** A node of `EXPLAIN (ANALYZE, FORMAT JSON)`. */
+interface PlanNode {
+  readonly Plans?: readonly PlanNode[];
+  readonly [property: string]: unknown;
+}
+
+interface Step {
+  readonly ancestors: readonly string[];
+  readonly name: string;
+  readonly detail: string;
+  readonly estimated: number;
+  readonly actual: number;
+  readonly loops: string;
+}
+
+function* stepsOf(node: PlanNode, ancestors: string[]): Generator<Step> {
+  const name = [node["Node Type"], node["Relation Name"]].filter(Boolean).join(" on ");
+  const loops = node["Actual Loops"] ?? 1;
+  yield {
+    ancestors,
+    name,
+    detail: Object.entries(node).filter(([key]) =>
+      /^(?:Index Name|(?:\w+ )?(?:Cond|Filter|Key))$/.test(key)
+    )
+      .map(([key, value]) => `${key}: ${value}`).join("; "),
+    estimated: Number(node["Plan Rows"] ?? 0),
+    actual: Number(node["Actual Rows"] ?? 0),
+    loops: loops === 1 ? "" : ` × ${loops}`,
+  };
+  for (const child of node.Plans ?? []) yield* stepsOf(child, [...ancestors, name]);
+}
+
+async function query(
+  session: PostgresConnection,
+  sql: string,
+): Promise<Grid & { changes: number }> {
+  using timeout = timeoutSignal(TIMEOUT_MS);
+  const { fields: columns, rows, rowCount } = await runText(session, sql, timeout.signal);
+  const readers = columns.map(({ type }) => READERS.get(type) ?? String);
+  return {
+    columns: columns.map(({ name }) => name),
+    rows: rows.map((row) => row.map((text, i) => text === null ? null : readers[i]!(text))),
+    changes: rowCount,
+  };
+}
+
+/** Each request has a session of its own, so nothing that it leaves behind reaches the next. */
+export class EngineView implements DatabaseView {
+  constructor(readonly engine: Engine, readonly database: string, readonly command: string) {}
+
+  /** Opens a session in a transaction that is rolled back. */
+  async #peeking<Result>(read: (session: PostgresConnection) => Promise<Result>): Promise<Result> {
+    await using session = await connectTo(this.engine, this.database);
+    await session.script(`SET statement_timeout = ${TIMEOUT_MS}; SET lock_timeout = 250; BEGIN`);
+    return await read(session);
+  }
+
+  #peek(sql: string): Promise<Grid> {
+    return this.#peeking((session) => query(session, sql));
+  }
+
+  databases(): Promise<string[]> {
+    return listDatabases(this.engine);
+  }
+
+  async tables(): Promise<string[]> {
+    return (await this.#peek(TABLES)).rows.map(String);
+  }
+
+  structure(table: string): Promise<Structure> {
+    return this.#peeking(async (session) => {
+      const { rows } = await session.query<Structure["columns"][number]>(COLUMNS, [table]);
+      const indexes = await session.query(INDEXES, [table], { asArray: true });
+      return { columns: rows, sql: indexes.rows.join("\n") };
+    });
+  }
+
+  slice(table: string, offset: number, limit: number): Promise<Grid> {
+    return this.#peek(`TABLE ${table} LIMIT ${limit} OFFSET ${offset}`);
+  }
+
+  /** Reads a fork, so that a slow download holds no lock. */
+  async *scan(table: string): AsyncGenerator<Rows> {
+    await using fork = this.engine.fork();
+    await using session = await connectTo(fork, this.database);
+    await session.script(`BEGIN; DECLARE download NO SCROLL CURSOR FOR TABLE ${table}`);
+    while (true) {
+      const { rows } = await query(session, `FETCH ${EXPORT_ROWS} FROM download`);
+      if (rows.length === 0) return;
+      yield rows;
+    }
+  }
+
+  async run(statement: string, { maxRows, readOnly }: RunLimits): ReturnType<DatabaseView["run"]> {
+    await using session = await connectTo(this.engine, this.database, maxRows + 1);
+    await session.script(
+      `SET statement_timeout = ${TIMEOUT_MS}; SET default_transaction_read_only = ${readOnly}`,
+    );
+    const result = await query(session, statement);
+    if (session.transactionStatus !== "idle") {
+      throw new SqlError("25001", "the transaction was rolled back because it has no COMMIT");
+    }
+    return { ...result, rows: result.rows.slice(0, maxRows), isCut: result.rows.length > maxRows };
+  }
+
+  async explain(statement: string): ReturnType<DatabaseView["explain"]> {
+    await using fork = this.engine.fork();
+    const view = new EngineView(fork, this.database, this.command);
+    const { columns, rows } = await view.#peek(`EXPLAIN (ANALYZE, FORMAT JSON) ${statement}`);
+    if (columns[0] !== "QUERY PLAN" || !String(rows[0]).startsWith("[")) {
+      return { error: "Explain takes one statement." };
+    }
+    const steps = [...stepsOf(JSON.parse(String(rows[0]))[0].Plan, [])];
+    const most = Math.max(1, ...steps.flatMap(({ estimated, actual }) => [estimated, actual]));
+    return {
+      steps: steps.map((step) => ({ ...step, most })),
+      message: "Rows of each step. The statement ran on a copy of the database.",
+    };
+  }
+
+  async reports(): Promise<(Grid & { title: string })[]> {
+    const reports = [];
+    for (const [title, sql] of Object.entries(REPORTS)) {
+      reports.push({ title, ...await this.#peek(sql) });
+    }
+    return reports;
+  }
+}
+
+/** The page `/sql` of the engine that `current` gives, which is undefined while it is closed. */
+export function sqlPage(
+  current: (database: string | undefined) => EngineView | undefined,
+): ConsolePage {
+  return databasePage({
+    ...POSTGRES.page,
+    example: "CREATE TABLE squares AS SELECT n, n * n AS square FROM generate_series(1, 100) n",
+    hint: "One transaction,",
+  }, current);
+}

@@ -1,0 +1,119 @@
+import {
+  assert,
+  assertEquals,
+  assertMatch,
+  assertRejects,
+  assertStringIncludes,
+} from "@std/assert";
+import { runWithHeap } from "../../../_internal/testing/deno.ts";
+import { Engine } from "../../../orm/engine/mod.ts";
+import { PostgresConnection } from "../../../orm/postgres/mod.ts";
+import { sqlService } from "./service.ts";
+import { Stack } from "../../stack/stack.ts";
+import { webConsole } from "../console/service.ts";
+
+async function start(options: { password?: string; log?: (line: string) => void } = {}) {
+  const resources = new AsyncDisposableStack();
+  const dataDir = await Deno.makeTempDir();
+  resources.defer(() => Deno.remove(dataDir, { recursive: true }));
+  const [service, console] = [sqlService({ port: 0 }), webConsole({ port: 0 })];
+  await resources.use(new Stack([service, console], { dataDir, ...options })).start();
+  const page = `${console.endpoints[0]!.url}sql`;
+  return Object.assign(resources, {
+    service,
+    dataDir,
+    connect: (password = "postgres") =>
+      PostgresConnection.connect(
+        service.endpoints[0]!.url.replace("//", `//postgres:${password}@`),
+      ),
+    get: async (rest = "") => await (await fetch(page + rest)).text(),
+    async post(statement: string, action = "run") {
+      const body = new URLSearchParams({ statement, do: action });
+      return await (await fetch(page, { method: "POST", body })).text();
+    },
+  });
+}
+
+Deno.test("The SQL engine's page runs, explains and exports statements", async () => {
+  await using stack = await start();
+  const made = await stack.post(`CREATE TABLE "<b>" (n int PRIMARY KEY, s text DEFAULT '<i>x');
+    INSERT INTO "<b>" SELECT generate_series(1, 600)`);
+  assertStringIncludes(made, "Done: 600 rows changed.");
+  assert(!made.includes("<b>") && !made.includes("<i>x"));
+  assertStringIncludes(await stack.get("?view=structure"), "CREATE UNIQUE INDEX");
+  assertStringIncludes(await stack.get("?table=pg_authid"), "There is no table pg_authid");
+  assertMatch(
+    await stack.post('DELETE FROM "<b>" WHERE n % 100 = 0', "explain"),
+    /\d estimated[^]*>6 actual/,
+  );
+  assertStringIncludes(
+    await stack.post('SELECT 1; DELETE FROM "<b>"; COMMIT', "explain"),
+    "one statement",
+  );
+  assertStringIncludes(await stack.post('BEGIN; DELETE FROM "<b>"'), "has no COMMIT");
+  assertStringIncludes(await stack.post('DELETE FROM "<b>" RETURNING n', "csv"), "25006");
+  assertStringIncludes(
+    await stack.post(`DELETE FROM "<b>"${" ".repeat(100_000)}WHERE false`),
+    "longer than",
+  );
+  const rows = JSON.parse(await stack.get('/export?format=json&table="<b>"'));
+  assertEquals([rows.length, rows[599]], [600, { n: 600, s: "<i>x" }]);
+});
+
+Deno.test("The SQL engine's page shows who locks a table that it cannot read", async () => {
+  await using stack = await start();
+  await using client = await stack.connect();
+  await client.script("CREATE TABLE jobs ()");
+  await client.script("BEGIN; LOCK jobs");
+  assertMatch(
+    await stack.get(),
+    /55P03[^]*idle in transaction[^]*>jobs<.*AccessExclusiveLock.*held/,
+  );
+});
+
+Deno.test("The SQL service takes the stack's password, and backs up what is committed", async () => {
+  await using stack = await start({ password: "sesame" });
+  assert(!JSON.stringify(stack.service.endpoints).includes("sesame"));
+  await assertRejects(() => stack.connect(), Error, "password authentication failed");
+  await using client = await stack.connect("sesame");
+  await client.script("CREATE TABLE t AS SELECT 1 AS n");
+  await client.script("BEGIN; INSERT INTO t VALUES (2)");
+  const folder = await Deno.makeTempDir({ dir: stack.dataDir });
+  await stack.service.backup!(folder);
+  await using copy = await Engine.open(folder);
+  assertEquals((await copy.query("TABLE t")).rows, [{ n: 1 }]);
+});
+
+Deno.test("The SQL engine's exports keep every column, type and empty text", async () => {
+  await using stack = await start();
+  const select = `SELECT 1 id, 2.5::float8 id, 'NaN'::float8 f, 0.10 n, '{"a":[1]}'::jsonb j`;
+  assertEquals(
+    await stack.post(select, "json"),
+    '[\n{"id":1,"id_2":2.5,"f":"NaN","n":0.10,"j":{"a": [1]}}\n]\n',
+  );
+  const texts = "SELECT '' a, NULL b, '=1+1' c, -1.5 d";
+  assertEquals(await stack.post(texts, "csv"), 'a,b,c,d\r\n"",,=1+1,-1.5\r\n');
+  assertEquals(await stack.post(texts, "spreadsheet"), `a,b,c,d\r\n"",,'=1+1,-1.5\r\n`);
+});
+
+Deno.test("The stack logs a failed login to the SQL engine", async () => {
+  const lines: string[] = [];
+  await using stack = await start({ log: (line) => lines.push(line) });
+  await assertRejects(() => stack.connect("wrong"));
+  assertEquals(lines, ['sql: password authentication failed for user "postgres"']);
+});
+
+Deno.test("The console's SQL page outlives a result that is larger than the heap", async () => {
+  const output = await runWithHeap(
+    64,
+    `import { Engine } from ${JSON.stringify(import.meta.resolve("../../../orm/engine/mod.ts"))};
+    import { EngineView } from ${JSON.stringify(import.meta.resolve("./page.ts"))};
+    await using engine = await Engine.open();
+    const view = new EngineView(engine, "postgres", "");
+    const run = (maxRows) =>
+      view.run("SELECT g || repeat('x', 100000) FROM generate_series(1, 800) g", { maxRows, readOnly: true });
+    const { rows, isCut } = await run(5);
+    console.log(rows.length, isCut, await run(1000).catch(({ message }) => message));`,
+  );
+  assertMatch(output, /^5 true .*use the command line/);
+});

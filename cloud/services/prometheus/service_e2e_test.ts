@@ -1,0 +1,134 @@
+import {
+  assert,
+  assertEquals,
+  assertMatch,
+  assertRejects,
+  assertStringIncludes,
+} from "@std/assert";
+import { join } from "@std/path";
+import { sleep } from "../../../_internal/time.ts";
+import { TimeSeries } from "../../../kv/tsdb/mod.ts";
+import { serve } from "../../../web/server/mod.ts";
+import { readConfigFile } from "../../stack/_config_file.ts";
+import { backup, restore } from "../../stack/_backup_commands.ts";
+import { loadServices, type ServiceSettings } from "../../stack/load_services.ts";
+import { Stack, StackError, type StackOptions } from "../../stack/stack.ts";
+
+const DAY_MS = 86_400_000;
+
+function temporaryFolder() {
+  const path = Deno.makeTempDirSync();
+  return { path, [Symbol.dispose]: () => Deno.removeSync(path, { recursive: true }) };
+}
+
+async function start(settings: ServiceSettings, options: StackOptions) {
+  const services = await loadServices({
+    prometheus: { port: 0, ...settings },
+    console: { port: 0 },
+  });
+  const stack = new Stack(services, options);
+  await stack.start();
+  const [url, console] = services.map(({ endpoints }) => endpoints[0]!.url) as [string, string];
+  const headers = options.password ? { authorization: `Bearer ${options.password}` } : undefined;
+  const send = async (target: string, init: RequestInit = {}) => {
+    const response = await fetch(new URL(target, url), { ...headers && { headers }, ...init });
+    return { status: response.status, text: await response.text() };
+  };
+  const values = async (query: string): Promise<string[]> => {
+    const { text } = await send(`/api/v1/query?${new URLSearchParams({ query })}`);
+    return JSON.parse(text).data.result.map(({ value }: { value: string[] }) => value[1]);
+  };
+  return {
+    send,
+    values,
+    write: (body: string) => send("/api/v1/import/prometheus", { method: "POST", body }),
+    page: async (search: string) => (await send(`${console}prometheus?${search}`)).text,
+    async until(query: string) {
+      while ((await values(query)).length === 0) await sleep(50);
+    },
+    [Symbol.asyncDispose]: () => stack.stop(),
+  };
+}
+
+Deno.test("prometheusService() stores the stack's metrics behind the stack's guards", async () => {
+  using folder = temporaryFolder();
+  await using stack = await start({}, { dataDir: folder.path, password: "open sesame" });
+  await stack.until('up{job="groundwork"} == 1');
+  assertEquals(await stack.values("groundwork_service_up"), ["1", "1"]);
+  assertMatch((await stack.send("/api/v1/metadata")).text, /Whether a service runs/);
+  assertStringIncludes((await stack.send("/api/v1/status/flags")).text, 'time":"15d"');
+
+  for (const path of ["/", "/api/v1/labels", "/api/v1/write", "/federate", "/metrics"]) {
+    assertEquals((await stack.send(path, { headers: {} })).status, 401, path);
+  }
+  assertEquals((await stack.send("/-/ready", { headers: {} })).status, 200);
+  const foreign = { authorization: "Bearer open sesame", origin: "https://other.example" };
+  assertEquals((await stack.send("/api/v1/labels", { headers: foreign })).status, 403);
+
+  assertMatch(await stack.page("view=targets"), /data-tone="ok">up<[^]*services of this stack/);
+  assertStringIncludes(await stack.page("view=rules"), "There are no rules");
+  assertStringIncludes(await stack.page("query=sum("), "parse error");
+  assertStringIncludes(await stack.page("view=table&query=1/0"), "Inf");
+  await stack.write('orders{"<i>"="<i>"} 1\n');
+  for (const search of ["view=cardinality", "view=table&query=orders[1m]", "query=<i>"]) {
+    assert(!(await stack.page(search)).includes("<i>"), search);
+  }
+});
+
+Deno.test("groundwork.yaml gives Prometheus a configuration with targets and rules", async () => {
+  using folder = temporaryFolder();
+  await using app = serve(
+    { port: 0, hostname: "127.0.0.1" },
+    () =>
+      new Response('queue_length{queue="<i>"} 120\n', {
+        headers: { "content-type": "text/plain; version=0.0.4" },
+      }),
+  );
+  const files = {
+    "groundwork.yaml": "services: { prometheus: { config: prometheus.yml, retentionDays: .inf } }",
+    "prometheus.yml": `global: { scrape_interval: 200ms, evaluation_interval: 200ms }
+rule_files: [rules.yml]
+scrape_configs: [{ job_name: shop, static_configs: [{ targets: ["127.0.0.1:${app.port}"] }] }]`,
+  };
+  for (const [name, text] of Object.entries(files)) {
+    Deno.writeTextFileSync(join(folder.path, name), text);
+  }
+  const rules = join(folder.path, "rules.yml");
+  const settings = readConfigFile(join(folder.path, "groundwork.yaml"))["prometheus"]!;
+  const options = { dataDir: join(folder.path, "data"), log: () => {} };
+
+  // A start that fails releases the folder.
+  Deno.writeTextFileSync(
+    rules,
+    "groups: [{ name: queues, rules: [{ alert: Backlog, expr: 'sum(' }] }]",
+  );
+  await assertRejects(() => start(settings, options), StackError, "rules.yml");
+  Deno.writeTextFileSync(
+    rules,
+    "groups: [{ name: queues, rules: [{ alert: Backlog, expr: queue_length }] }]",
+  );
+  await using stack = await start(settings, options);
+  await stack.until('ALERTS{alertstate="firing", job="shop"}');
+  const page = await stack.page("view=rules");
+  assertMatch(page, /data-tone="bad">firing<[^]*Backlog[^]*&lt;i&gt;/);
+  assertStringIncludes(await stack.page("view=targets"), `127.0.0.1:${app.port}/metrics`);
+  assertStringIncludes((await stack.send("/graph?g0.expr=queue_length")).text, 'id="graph"');
+});
+
+Deno.test("a backup of Prometheus keeps samples that are older than the default retention", async () => {
+  using folder = temporaryFolder();
+  const [dataDir, restored, archive] = ["data", "new", "all.tar"]
+    .map((name) => join(folder.path, name)) as [string, string, string];
+  const settings = { retentionDays: 90, scrapeStack: false };
+  {
+    await using stack = await start(settings, { dataDir });
+    const body = `orders 3 ${Date.now() - 60 * DAY_MS}\norders 4\n`;
+    assertEquals((await stack.write(body)).status, 204);
+  }
+  Deno.writeTextFileSync(join(dataDir, "ports.json"), "{}");
+  assertEquals([await backup(dataDir, archive), await restore(restored, archive)], [0, 0]);
+  await using db = await TimeSeries.open(join(restored, "prometheus"));
+  assertEquals(await db.labelValues("__name__"), ["orders"]);
+  const { type, result } = await db.query("sum_over_time(orders[90d])");
+  assertEquals(type === "vector" && result.map(({ value }) => value), [7]);
+});

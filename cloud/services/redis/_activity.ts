@@ -1,0 +1,105 @@
+/** The panels of the Redis page for replicas, loaded functions and slow commands. */
+import { RespErrorReply, type RespValue } from "../../../cache/redis/mod.ts";
+import type { RedisSession } from "./_session.ts";
+import { formatSize } from "../../console/format.ts";
+import { decode } from "./_reply.ts";
+
+export const ACTIVITY_TEMPLATE = `
+{{define "redis activity"}}
+{{- if .peers}}
+<section class="panel" aria-labelledby="replication-title">
+<div class="panel-head"><h2 id="replication-title">Replication</h2></div>
+<div class="table-wrap"><table>
+<thead><tr><th scope="col">Server</th><th scope="col">State</th><th scope="col" class="num">Behind</th><th scope="col" class="num">Lag</th></tr></thead>
+<tbody id="replication">
+{{- range .peers}}
+<tr><td class="code">{{.address}}</td><td class="muted">{{.state}}</td><td class="num">{{.behind}}</td><td class="num muted">{{.heard}}</td></tr>
+{{- end}}
+</tbody></table></div>
+</section>
+{{- end}}
+{{- if .libraries}}
+<section class="panel" aria-labelledby="functions-title">
+<div class="panel-head"><h2 id="functions-title">Functions</h2></div>
+<dl class="redis-functions" id="functions">
+{{- range .libraries}}<div><dt class="muted small">{{.name}}</dt><dd class="code">{{.functions}}</dd></div>{{end -}}
+</dl>
+</section>
+{{- end}}
+{{- if .slow}}
+<section class="panel" aria-labelledby="slow-title">
+<div class="panel-head"><h2 id="slow-title">Slow commands</h2></div>
+<div class="table-wrap"><table>
+<thead><tr><th scope="col">Command</th><th scope="col" class="num wide">When</th><th scope="col" class="num">Took</th></tr></thead>
+<tbody id="slow">
+{{- range .slow}}
+<tr><td class="code redis-cell">{{.command}}</td><td class="num muted wide">{{.when}}</td><td class="num">{{.took}}</td></tr>
+{{- end}}
+</tbody></table></div>
+</section>
+{{- end}}
+{{end}}`;
+
+const SHOWN_COMMANDS = 10;
+const MAX_COMMAND = 160;
+
+/** RESP2 has maps as lists of names and values in turn. */
+function toMap(reply: RespValue): Map<string, RespValue> {
+  const flat = reply as RespValue[];
+  return new Map(
+    Array.from({ length: flat.length / 2 }, (_, i) => [String(flat[2 * i]), flat[2 * i + 1]!]),
+  );
+}
+
+/** Returns a row for the server's primary, if it has one, and for each of its replicas. */
+function peersOf(info: ReadonlyMap<string, string>): Record<string, string>[] {
+  const peers: Record<string, string>[] = [];
+  if (info.has("master_host")) {
+    const isUp = info.get("master_link_status") === "up";
+    peers.push({
+      address: `${info.get("master_host")}:${info.get("master_port")}`,
+      state: isUp ? "Primary" : "Primary, link down",
+      behind: "–",
+      heard: isUp ? `${info.get("master_last_io_seconds_ago")} s` : "–",
+    });
+  }
+  for (let i = 0; info.has(`slave${i}`); i++) {
+    const { ip, port, state, offset, lag } = Object.fromEntries(
+      info.get(`slave${i}`)!.split(",").map((pair) => pair.split("=")),
+    );
+    const isOnline = state === "online";
+    peers.push({
+      address: `${ip}:${port}`,
+      state: isOnline ? "Replica" : "Replica, synchronizing",
+      behind: isOnline ? formatSize(Number(info.get("master_repl_offset")) - Number(offset)) : "–",
+      heard: `${lag} s`,
+    });
+  }
+  return peers;
+}
+
+/** The panels' data. */
+export async function describeActivity(session: RedisSession): Promise<Record<string, unknown>> {
+  const [slow, libraries] = await session.ask([
+    ["SLOWLOG", "GET", String(SHOWN_COMMANDS)],
+    ["FUNCTION", "LIST"],
+  ]);
+  return {
+    peers: peersOf(await session.info("replication")),
+    slow: slow instanceof RespErrorReply ? [] : (slow as RespValue[][]).map((entry) => {
+      const command = (entry[3] as RespValue[]).map(decode).join(" ").replace(/\s+/g, " ");
+      return {
+        command: command.length > MAX_COMMAND ? `${command.slice(0, MAX_COMMAND)}…` : command,
+        when: new Date(Number(entry[1]) * 1_000).toISOString().slice(0, 16).replace("T", " "),
+        took: `${(Number(entry[2]) / 1_000).toFixed(1)} ms`,
+      };
+    }),
+    libraries: libraries instanceof RespErrorReply ? [] : (libraries as RespValue[]).map((one) => {
+      const library = toMap(one);
+      const functions = (library.get("functions") as RespValue[]).map((each) =>
+        decode(toMap(each).get("name"))
+      );
+      return { name: decode(library.get("library_name")), functions: functions.join(", ") };
+    }),
+  };
+}

@@ -1,0 +1,194 @@
+/** The stack's own way to talk to its Redis server: for the console's page, checks and backups. */
+import type { Connection } from "../../../_internal/net/byte_stream.ts";
+import { dial } from "../../../_internal/net/dial.ts";
+import { systemClock, type Timer } from "../../../_internal/time.ts";
+import {
+  encodeRequest,
+  type RedisServerStats,
+  ReplyParser,
+  RespErrorReply,
+  type RespValue,
+  utf8ByteString,
+} from "../../../cache/redis/mod.ts";
+
+/** Where the server is, what it asks for, and what the stack itself has asked it so far. */
+export interface RedisAddress {
+  readonly hostname: string;
+  readonly port: number;
+  readonly password?: string;
+  readonly ownUse: OwnUse;
+}
+
+/** A running server, as its page uses it. Reading `stats()` takes no command. */
+export interface OpenRedis extends RedisAddress {
+  readonly command: string;
+  stats(): RedisServerStats;
+}
+
+const MAX_REPLY_BYTES = 1_048_576;
+const TIMEOUT_MS = 2_000;
+/** Rates are those of about this time. */
+const RATE_MS = 3_000;
+
+/** The stack's own use of its Redis server, which is subtracted from the figures that it shows. */
+export class OwnUse {
+  sessions = 0;
+  commands = 0;
+  hits = 0;
+  misses = 0;
+  #serverCount = 0;
+  #beforeReset = 0;
+  #samples: { timeMs: number; commands: number }[] = [];
+
+  /** Returns the commands of others, given the server's count, which CONFIG RESETSTAT sets back. */
+  commandsOfOthers(serverCount: number): number {
+    if (serverCount < this.#serverCount) this.#beforeReset += this.#serverCount;
+    this.#serverCount = serverCount;
+    return this.#beforeReset + serverCount - this.commands;
+  }
+
+  /** Commands a second by others, from the counts at which this was called. */
+  rateOf(commands: number, timeMs = systemClock.monotonic()): number {
+    const samples = this.#samples;
+    samples.push({ timeMs, commands });
+    while (samples.length > 2 && timeMs - samples[1]!.timeMs >= RATE_MS) samples.shift();
+    const [first] = samples;
+    const seconds = Math.max(1, (timeMs - first!.timeMs) / 1_000);
+    return Math.max(0, (commands - first!.commands) / seconds);
+  }
+}
+
+/** A connection to the server for a few commands at a time. */
+export class RedisSession implements Disposable {
+  readonly #conn: Connection;
+  readonly #ownUse: OwnUse;
+  readonly #timer: Timer;
+  readonly #parser = new ReplyParser({ maxReplyBytes: MAX_REPLY_BYTES, statuses: true });
+  readonly #buffer = new Uint8Array(65_536);
+  #closed = false;
+  #isLate = false;
+
+  private constructor(conn: Connection, ownUse: OwnUse, timeoutMs: number) {
+    this.#conn = conn;
+    this.#ownUse = ownUse;
+    ownUse.sessions++;
+    this.#timer = systemClock.after(timeoutMs, () => {
+      this.#isLate = true;
+      this.#close();
+    });
+  }
+
+  /** Opens a session for the stack's own commands, which the server keeps out of its slow log. */
+  static to(address: RedisAddress, timeoutMs = TIMEOUT_MS): Promise<RedisSession> {
+    return RedisSession.#open(address, timeoutMs, true);
+  }
+
+  /** Opens a session for commands that a user has written. */
+  static forUser(address: RedisAddress, timeoutMs = TIMEOUT_MS): Promise<RedisSession> {
+    return RedisSession.#open(address, timeoutMs, false);
+  }
+
+  static async #open(
+    { hostname, port, password, ownUse }: RedisAddress,
+    timeoutMs: number,
+    isOwn: boolean,
+  ): Promise<RedisSession> {
+    const session = new RedisSession(
+      await dial({ hostname, port }, { timeoutMs }),
+      ownUse,
+      timeoutMs,
+    );
+    try {
+      if (password !== undefined) {
+        const [reply] = await session.ask([["AUTH", utf8ByteString(password)]]);
+        if (reply instanceof RespErrorReply) throw new Error(reply.message);
+      }
+      if (isOwn) await session.ask([["CLIENT", "SETINFO", "LIB-NAME", "groundwork-stack"]]);
+      return session;
+    } catch (error) {
+      session[Symbol.dispose]();
+      throw error;
+    }
+  }
+
+  /** Sends a command of somebody who uses the console. */
+  async run(command: readonly string[]): Promise<RespValue> {
+    const [reply] = await this.#exchange([command]);
+    return reply!;
+  }
+
+  /** Sends commands of the stack's own, and returns their replies in order. */
+  async ask(commands: readonly (readonly string[])[]): Promise<RespValue[]> {
+    this.#ownUse.commands += commands.length;
+    return await this.#exchange(commands);
+  }
+
+  /** Reads keys without leaving a trace in the figures of hits and misses. */
+  async look(commands: readonly (readonly string[])[]): Promise<RespValue[]> {
+    const info = ["INFO", "stats"];
+    const [before, ...replies] = await this.ask([info, ...commands, info]);
+    const after = replies.pop();
+    const difference = (name: string): number =>
+      Number(fieldsOf(after).get(name) ?? 0) - Number(fieldsOf(before).get(name) ?? 0);
+    this.#ownUse.hits += difference("keyspace_hits");
+    this.#ownUse.misses += difference("keyspace_misses");
+    return replies;
+  }
+
+  /** The fields of INFO. */
+  async info(...sections: string[]): Promise<Map<string, string>> {
+    const [text] = await this.ask([["INFO", ...sections]]);
+    if (typeof text !== "string") throw new Error("the server refuses INFO");
+    return fieldsOf(text);
+  }
+
+  async #exchange(commands: readonly (readonly string[])[]): Promise<RespValue[]> {
+    const requests = commands.map((command) => encodeRequest(command));
+    const bytes = new Uint8Array(requests.reduce((sum, { length }) => sum + length, 0));
+    let end = 0;
+    for (const request of requests) {
+      bytes.set(request, end);
+      end += request.length;
+    }
+    const sent = this.#send(bytes);
+    // A reply that is awaited below says more than what cut the sending off.
+    sent.catch(() => {});
+    const replies: RespValue[] = [];
+    while (replies.length < commands.length) {
+      const reply = this.#parser.next();
+      if (reply !== undefined) {
+        replies.push(reply);
+        continue;
+      }
+      const count = await this.#conn.read(this.#buffer).catch((error) => {
+        throw this.#isLate ? new Error("it did not reply in time") : error;
+      });
+      if (count === null) throw new Error("the server closed the connection");
+      this.#parser.feed(this.#buffer.subarray(0, count));
+    }
+    await sent;
+    return replies;
+  }
+
+  async #send(bytes: Uint8Array): Promise<void> {
+    for (let sent = 0; sent < bytes.length;) sent += await this.#conn.write(bytes.subarray(sent));
+  }
+
+  #close(): void {
+    if (this.#closed) return;
+    this.#closed = true;
+    this.#ownUse.sessions--;
+    this.#conn.close();
+  }
+
+  [Symbol.dispose](): void {
+    this.#timer?.cancel();
+    this.#close();
+  }
+}
+
+function fieldsOf(info: RespValue | undefined): Map<string, string> {
+  return new Map(
+    String(info).split("\r\n").map((line) => line.split(":", 2) as [string, string]),
+  );
+}

@@ -1,0 +1,219 @@
+import { join, resolve } from "@std/path";
+import { makePrivateFolder } from "../../../_internal/disk/private_files.ts";
+import { authorityOf, isAnyAddress } from "../../../_internal/net/address.ts";
+import { checkOptions, numeric } from "../../../_internal/options.ts";
+import { sleep } from "../../../_internal/time.ts";
+import { RedisServer, RespErrorReply } from "../../../cache/redis/mod.ts";
+import { linkOrCopy } from "../../stack/copy.ts";
+import { redisPage } from "./page.ts";
+import { reachableAddress } from "../../stack/reachable_address.ts";
+import { REDIS } from "../../stack/catalog.ts";
+import { ManagedService } from "../../stack/managed_service.ts";
+import { PortMemory, portProblemOf } from "../../stack/ports.ts";
+import { type OpenRedis, OwnUse, RedisSession } from "./_session.ts";
+import { runFirstStart } from "../../stack/first_start.ts";
+import { CONFIG_FILE, configOf, removePassword } from "./_config.ts";
+import { fillRedis } from "./_setup.ts";
+import { reportCommands } from "../../stack/traffic.ts";
+import type { ConsolePage, Endpoint, Service, ServiceContext } from "../../stack/service.ts";
+
+/** Options of {@linkcode redisService}. */
+export interface RedisServiceOptions {
+  /** Port that must be free; without it 6379, or the next free one. 0 for any. */
+  port?: number;
+  /** Files with a command on each line, or folders of `.redis` files, that run at the first start. */
+  init?: readonly string[];
+}
+
+const DEFAULT_PORT = 6379;
+const APPEND_FILE = "appendonly.aof";
+const APPEND_FOLDER = "appendonlydir";
+const SNAPSHOT_FILE = "dump.rdb";
+/** Longest that a snapshot for a backup may take. */
+const SNAPSHOT_MS = 600_000;
+const SNAPSHOT_POLL_MS = 50;
+/** A busy server is slow, not broken: who checks has a limit of its own. */
+const CHECK_MS = 30_000;
+
+/**
+ * A service that runs the Redis-compatible server, with an append-only file in the folder `redis` of
+ * the data folder, and as a page of the console.
+ */
+export function redisService(options: RedisServiceOptions = {}): Service {
+  return new RedisService(
+    checkOptions("redisService()", options, { port: numeric("port"), init: "strings" }),
+  );
+}
+
+class RedisService extends ManagedService {
+  readonly name = REDIS.name;
+  readonly title = REDIS.title;
+  readonly description = REDIS.description;
+  readonly memoryShare = REDIS.memoryShare;
+  readonly page: ConsolePage = redisPage(() => this.#address);
+  readonly #port: number | undefined;
+  readonly #init: readonly string[] | undefined;
+  #traffic: Disposable | undefined;
+  /** Whether the server may be unable to write: it has warned since it was last found sound. */
+  #isSuspect = false;
+  #server: RedisServer | undefined;
+  /** Where this machine reaches the server. */
+  #address: OpenRedis | undefined;
+  #folder = "";
+
+  constructor(options: RedisServiceOptions) {
+    super();
+    this.#port = options.port;
+    this.#init = options.init;
+  }
+
+  protected override async open(context: ServiceContext): Promise<Endpoint[]> {
+    const { hostname: listened, dataDir, log, access, record } = context;
+    const dir = this.#folder = resolve(dataDir, this.name);
+    await runFirstStart({
+      folder: dir,
+      init: this.#init,
+      extension: ".redis",
+      fill: (dir, scripts) => fillRedis({ dir, aof: join(dir, APPEND_FILE) }, scripts),
+      log,
+    });
+    makePrivateFolder(dir);
+    const configFile = join(dir, CONFIG_FILE);
+    const config = configOf(dir, context);
+    const ports = context.ports ?? new PortMemory(dataDir, log);
+    const server = this.#server = await ports.claim(
+      { name: this.name, port: this.#port, defaultPort: DEFAULT_PORT, option: "--redis-port" },
+      (port) =>
+        RedisServer.start({
+          port,
+          hostname: listened,
+          dir,
+          aof: join(dir, APPEND_FILE),
+          config,
+          configFile,
+          rewriteExcludes: ["requirepass"],
+          log: ({ level, timeMs, message }) => {
+            if (level === "warning") this.#isSuspect = true;
+            if (level !== "notice" && level !== "warning") return;
+            record?.({
+              time: new Date(timeMs),
+              level: level === "warning" ? "warn" : "info",
+              service: this.name,
+              message,
+            });
+          },
+        }),
+      ({ port }) => port,
+      portProblemOf,
+    );
+    this.#watch(server);
+    const { port } = server;
+    const password = access?.password;
+    const near = isAnyAddress(listened) ? "127.0.0.1" : listened;
+    // Without a password the server lets in nobody from elsewhere.
+    const hostname = password === undefined ? near : reachableAddress(listened);
+    const command = `redis-cli${hostname === "127.0.0.1" ? "" : ` -h ${hostname}`} -p ${port}` +
+      (password === undefined ? "" : " --askpass");
+    const ownUse = new OwnUse();
+    this.#address = {
+      hostname: near,
+      port,
+      ownUse,
+      command,
+      stats: () => server.stats(),
+      ...(password === undefined ? {} : { password }),
+    };
+    const total = () => ownUse.commandsOfOthers(server.stats().commands);
+    this.#traffic = reportCommands(context.metrics, this.name, total);
+    return [{ label: "Redis protocol", url: `redis://${authorityOf(hostname, port)}`, command }];
+  }
+
+  /** A client may end the server, by SHUTDOWN. */
+  async #watch(server: RedisServer): Promise<void> {
+    await server.finished;
+    if (this.#server !== server) return;
+    this.#forget();
+    this.ended();
+  }
+
+  #forget(): void {
+    this.#traffic?.[Symbol.dispose]();
+    this.#server = undefined;
+    this.#address = undefined;
+  }
+
+  async #session(timeoutMs?: number): Promise<RedisSession> {
+    if (this.#address === undefined) throw new Error("the server does not run");
+    return await RedisSession.to(this.#address, timeoutMs);
+  }
+
+  /** A sound server is sent no command, which would show in its SLOWLOG, MONITOR and statistics. */
+  async check(): Promise<void> {
+    if (!this.#isSuspect) return;
+    this.#isSuspect = false;
+    try {
+      using session = await this.#session(CHECK_MS);
+      if ((await session.info("persistence")).get("aof_last_write_status") === "err") {
+        throw new Error("the append-only file cannot be written, so writes are refused");
+      }
+    } catch (error) {
+      this.#isSuspect = true;
+      throw error;
+    }
+  }
+
+  async stats(purpose?: "limits"): Promise<Record<string, number>> {
+    if (this.#server === undefined) throw new Error("the server does not run");
+    const stats = this.#server.stats();
+    const figures = {
+      connections: stats.connections,
+      connections_refused: stats.rejectedConnections,
+      memory_bytes: stats.memoryBytes,
+      commands: stats.commands,
+      evicted_keys: stats.evictedKeys,
+    };
+    if (purpose === "limits") return figures;
+    using session = await this.#session(CHECK_MS);
+    const [limit] = await session.ask([["CONFIG", "GET", "maxmemory"]]);
+    return { ...figures, memory_limit_bytes: Number(Array.isArray(limit) ? limit[1] : 0) };
+  }
+
+  /** A snapshot of now, as the base of a new append-only file: a snapshot alone would not be read. */
+  async backup(folder: string): Promise<void> {
+    await this.#takeSnapshot();
+    const inner = join(folder, APPEND_FOLDER);
+    await Deno.mkdir(inner);
+    const base = `${APPEND_FILE}.1.base.rdb`;
+    const increments = `${APPEND_FILE}.1.incr.aof`;
+    await linkOrCopy(join(this.#folder, SNAPSHOT_FILE), join(inner, base));
+    await Deno.writeTextFile(join(inner, increments), "");
+    await Deno.writeTextFile(
+      join(inner, `${APPEND_FILE}.manifest`),
+      `file ${base} seq 1 type b\nfile ${increments} seq 1 type i\n`,
+    );
+    await linkOrCopy(join(this.#folder, CONFIG_FILE), join(folder, CONFIG_FILE));
+    removePassword(folder);
+  }
+
+  async #takeSnapshot(): Promise<void> {
+    using session = await this.#session(SNAPSHOT_MS);
+    const isSaving = async (): Promise<boolean> =>
+      (await session.info("persistence")).get("rdb_bgsave_in_progress") === "1";
+    // One that runs already may be older than the last write.
+    for (;;) {
+      const [reply] = await session.ask([["BGSAVE"]]);
+      if (!(reply instanceof RespErrorReply)) break;
+      if (!/in progress|can't BGSAVE/i.test(reply.message)) throw new Error(reply.message);
+      await sleep(SNAPSHOT_POLL_MS);
+    }
+    while (await isSaving()) await sleep(SNAPSHOT_POLL_MS);
+    const status = (await session.info("persistence")).get("rdb_last_bgsave_status");
+    if (status !== "ok") throw new Error("the snapshot could not be written");
+  }
+
+  protected override async close(): Promise<void> {
+    const server = this.#server;
+    this.#forget();
+    await server?.close();
+  }
+}

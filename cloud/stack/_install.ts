@@ -1,0 +1,118 @@
+/** What `install --print` prints: a systemd unit and a Dockerfile that start the stack directly. */
+import { resolve } from "@std/path";
+import { denoArguments, IS_LOCAL, shellWord, unitSetting, unitWord } from "./program.ts";
+import { findConfigFile } from "./_selection.ts";
+import { START_OPTIONS } from "./_start_arguments.ts";
+
+/** The command line inside the image, and how it gets there. */
+const PACKAGE = IS_LOCAL ? "/opt/package/cloud/cli.js" : "jsr:@groundwork/std/cloud/cli";
+const FETCH_PACKAGE = IS_LOCAL
+  ? "# The tarball that `deno task pack` makes.\nADD groundwork-std-*.tgz /opt/"
+  : `RUN deno cache ${PACKAGE}`;
+const IMAGE_CONFIG = "/etc/groundwork/groundwork.yaml";
+const DEFAULT_PORTS = {
+  port: 8000,
+  "files-port": 8001,
+  "redis-port": 6379,
+  "grpc-port": 50_051,
+  "etcd-port": 2_379,
+  "sql-port": 5_432,
+  "prometheus-port": 9_090,
+  "search-port": 9_200,
+  "denokv-port": 4_512,
+  "logs-port": 9_000,
+  "amqp-port": 5_672,
+  "kafka-port": 9_092,
+} as const;
+
+type Options = Readonly<Record<typeof START_OPTIONS[number], string | undefined>>;
+
+/** Options of `start` as they were given, but for those that each form sets itself. */
+function passedOn(given: Options): string[] {
+  const own: readonly string[] = ["data", "log", "password", "password-file", "host", "config"];
+  return START_OPTIONS.filter((name) => !own.includes(name)).flatMap((name) => {
+    const value = given[name];
+    return value === undefined ? [] : [`--${name}`, value];
+  });
+}
+
+/**
+ * Both start the stack without `deno task`, whose end would leave it running, log to standard output,
+ * and take the password from a file that only the service can read.
+ */
+export function formatInstallation(given: Options, services: readonly string[]): string {
+  const options = [...services, ...passedOn(given)];
+  const config = findConfigFile(given.config);
+  const configAt = (path: string) => config === undefined ? [] : ["--config", path];
+  const copyConfig = config === undefined
+    ? ""
+    : `# Copy its first-start scripts too.\nCOPY ${JSON.stringify([config, IMAGE_CONFIG])}\n`;
+  const folder = resolve(given.data ?? "/var/lib/groundwork");
+  const host = given.host ?? "127.0.0.1";
+  const command = [
+    Deno.execPath(),
+    ...denoArguments("cloud"),
+    "start",
+    "--data",
+    folder,
+    "--host",
+    host,
+    ...configAt(resolve(config ?? ".")),
+  ];
+  const ports = (Object.keys(DEFAULT_PORTS) as (keyof typeof DEFAULT_PORTS)[]).map((name) =>
+    given[name] ?? DEFAULT_PORTS[name]
+  );
+  const start = [
+    ...command.map(unitWord),
+    "--password-file %d/password --log -",
+    ...options.map(unitWord),
+  ].join(" ");
+  const dockerCommand = ["run", "-A", PACKAGE, "start", "--data", "/data", "--host", "0.0.0.0"];
+  return `# /etc/systemd/system/groundwork.service
+#
+#   useradd --system --home-dir ${shellWord(folder)} groundwork
+#   install -d -o groundwork -g groundwork -m 700 ${shellWord(folder)}
+#   install -m 600 /dev/stdin /etc/groundwork.password    # type the password, then Ctrl-D
+#   systemctl daemon-reload && systemctl enable --now groundwork
+[Unit]
+Description=groundwork stack
+After=network-online.target
+Wants=network-online.target
+
+[Service]
+User=groundwork
+LoadCredential=password:/etc/groundwork.password
+Environment=${unitSetting(`DENO_DIR=${folder}/.deno`)} NO_COLOR=1
+ExecStart=${start}
+ExecReload=/bin/kill -HUP $MAINPID
+Restart=on-failure
+TimeoutStopSec=90
+LimitNOFILE=65536
+NoNewPrivileges=yes
+ProtectSystem=strict
+ReadWritePaths=${unitSetting(folder)}
+PrivateTmp=yes
+
+[Install]
+WantedBy=multi-user.target
+
+# Dockerfile
+#
+#   docker build -t groundwork .
+#   docker run -e GROUNDWORK_PASSWORD -v groundwork:/data ${
+    ports.map((port) => `-p ${port}:${port}`).join(" ")
+  } groundwork
+FROM denoland/deno:${Deno.version.deno}
+ENV NO_COLOR=1
+RUN mkdir /data && chown deno:deno /data
+USER deno
+${FETCH_PACKAGE}
+${copyConfig}VOLUME /data
+EXPOSE ${ports.join(" ")}
+HEALTHCHECK CMD ["deno", "run", "-A", "${PACKAGE}", "status", "--data", "/data"]
+ENTRYPOINT ["deno", ${
+    [...dockerCommand, "--log", "-", ...configAt(IMAGE_CONFIG), ...options].map((word) =>
+      JSON.stringify(word)
+    ).join(", ")
+  }]`;
+}

@@ -1,0 +1,172 @@
+/** The one stack that runs on a data folder: its lock, and how other commands reach it. */
+import { join } from "@std/path";
+import { isLocked, lockFile, type StorageLock } from "../../_internal/disk/lock_file.ts";
+import { makePrivateFolder } from "../../_internal/disk/private_files.ts";
+import { replaceContents } from "../../_internal/disk/replace_contents.ts";
+import { absolutePath } from "../../_internal/platform.ts";
+import { sleep } from "../../_internal/time.ts";
+import { type HttpServer, serve } from "../../web/server/mod.ts";
+import { Access } from "./access.ts";
+import type { HealthReport, ServiceState } from "./service.ts";
+import type { Stack } from "./stack.ts";
+
+export const LOCK_FILE = "stack.lock";
+const INFO_FILE = "stack.json";
+/** Backups are long answers that nobody limits. */
+const CONTROL_STOP_MS = 2_000;
+/** Commands that look whether a stack runs hold the lock for a moment. */
+const ATTEMPTS = 5;
+const ATTEMPT_MS = 20;
+
+/** The file that a running stack leaves in its folder for other commands; only its user may read it. */
+export interface RunningInfo {
+  readonly pid: number;
+  readonly startedAt: string;
+  /** Address of the console, if it has one. */
+  readonly console?: string;
+  /** Path of the log, unless it goes to standard output. */
+  readonly log?: string;
+  /** Where the stack takes commands, and the secret that they show. */
+  readonly control: string;
+  readonly token: string;
+}
+
+/** The data that `status` shows. */
+export interface RunningStatus {
+  readonly uptimeSeconds: number;
+  readonly requests: number;
+  readonly memoryBytes: number;
+  readonly health: HealthReport;
+  readonly services: readonly {
+    readonly name: string;
+    readonly title?: string;
+    readonly isDemo?: boolean;
+    readonly state: ServiceState;
+    readonly endpoints: readonly { label: string; url: string; command?: string; hint?: string }[];
+  }[];
+}
+
+/** Holds a data folder until it is disposed of or the process ends, however that happens. */
+export class FolderLock implements Disposable {
+  readonly #lock: StorageLock;
+  readonly #infoPath: string;
+
+  private constructor(lock: StorageLock, infoPath: string) {
+    this.#lock = lock;
+    this.#infoPath = infoPath;
+  }
+
+  /** Takes the folder, which is made if missing; undefined if another process has it. */
+  static async take(dataDir: string): Promise<FolderLock | undefined> {
+    makePrivateFolder(dataDir);
+    for (let attempt = 0; attempt < ATTEMPTS; attempt++) {
+      const lock = lockFile(absolutePath(join(dataDir, LOCK_FILE)));
+      if (typeof lock === "object") return new FolderLock(lock, join(dataDir, INFO_FILE));
+      await sleep(ATTEMPT_MS);
+    }
+    return undefined;
+  }
+
+  /** Whether the folder or its lock file has been deleted or replaced. */
+  get isLost(): boolean {
+    return this.#lock.isLost?.() ?? false;
+  }
+
+  /** Tells other commands how to reach the stack. */
+  publish(info: RunningInfo): void {
+    replaceContents(this.#infoPath, JSON.stringify(info));
+  }
+
+  [Symbol.dispose](): void {
+    try {
+      if (!this.isLost) Deno.removeSync(this.#infoPath);
+    } catch {
+      // It was never published.
+    }
+    this.#lock.release();
+  }
+}
+
+/** Whether a stack runs on a folder, and what it has published; `"starting"` before that. */
+export function findRunning(dataDir: string): RunningInfo | "starting" | undefined {
+  if (!isLocked(absolutePath(join(dataDir, LOCK_FILE)))) return undefined;
+  try {
+    return JSON.parse(Deno.readTextFileSync(join(dataDir, INFO_FILE)));
+  } catch (error) {
+    if (error instanceof Deno.errors.NotFound) return "starting";
+    throw error;
+  }
+}
+
+/** Takes commands for a stack on a port of its own, from who knows the secret. */
+export class ControlServer implements AsyncDisposable {
+  readonly url: string;
+  readonly token: string;
+  readonly #server: HttpServer;
+
+  constructor(
+    stack: Stack,
+    backup: () => Promise<ReadableStream<Uint8Array<ArrayBuffer>>>,
+    onStop: () => void,
+  ) {
+    this.token = crypto.getRandomValues(new Uint8Array(24)).toHex();
+    const access = new Access({ password: this.token });
+    // Without an `App`, whose code a stack without a console has no other use for.
+    this.#server = serve({ port: 0, shutdownTimeoutMs: CONTROL_STOP_MS }, async (request) => {
+      if (access.authenticate(request.headers.get("authorization")) === undefined) {
+        return new Response("Unauthorized", { status: 401 });
+      }
+      switch (`${request.method} ${new URL(request.url).pathname}`) {
+        case "GET /status":
+          return Response.json(statusOf(stack));
+        case "POST /stop":
+          onStop();
+          return new Response("stopping\n", { status: 202 });
+        case "GET /backup":
+          try {
+            return new Response(await backup(), {
+              headers: { "content-type": "application/x-tar" },
+            });
+          } catch (error) {
+            return new Response((error as Error).message, { status: 500 });
+          }
+        default:
+          return new Response("Not Found", { status: 404 });
+      }
+    });
+    this.url = `http://127.0.0.1:${this.#server.addr.port}`;
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.#server.shutdown();
+  }
+}
+
+function statusOf(stack: Stack): RunningStatus {
+  const { metrics, services } = stack;
+  return {
+    uptimeSeconds: metrics.uptimeSeconds,
+    requests: metrics.summary().totalRequests,
+    memoryBytes: Deno.memoryUsage().rss,
+    health: stack.health(),
+    services: services.map(({ name, title = name, isDemo = false, state, endpoints }) => ({
+      name,
+      title,
+      isDemo,
+      state,
+      endpoints,
+    })),
+  };
+}
+
+/** Sends a command to a running stack. */
+export async function ask(
+  { control, token }: RunningInfo,
+  method: "GET" | "POST",
+  path: string,
+): Promise<Response> {
+  const headers = { authorization: `Bearer ${token}` };
+  const response = await fetch(`${control}${path}`, { method, headers });
+  if (!response.ok) throw new Error((await response.text()).trim() || `status ${response.status}`);
+  return response;
+}

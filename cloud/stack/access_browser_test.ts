@@ -1,0 +1,133 @@
+import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
+import { RedisClient } from "../../cache/redis_client/mod.ts";
+import { serve } from "../../web/mod.ts";
+import { defaultServices } from "../services/default_services.ts";
+import { redisService } from "../services/redis/service.ts";
+import { Stack } from "./stack.ts";
+import { Chromium, findChromium } from "../../_internal/testing/browser.ts";
+import { webConsole } from "../services/console/service.ts";
+
+const executable = findChromium();
+const reason = executable === undefined ? " (ignored: there is no Chromium in PATH)" : "";
+
+Deno.test(`a page under another name reaches no port of the stack${reason}`, {
+  ignore: executable === undefined,
+  // The WebSocket to the browser ends with the browser.
+  sanitizeOps: false,
+}, async (t) => {
+  const dataDir = await Deno.makeTempDir();
+  await Deno.mkdir(`${dataDir}/files`);
+  await Deno.writeTextFile(`${dataDir}/files/secret.txt`, "a secret");
+  const services = defaultServices({ port: 0, filesPort: 0, redisPort: 0 });
+  await using stack = new Stack(services, { dataDir });
+  await stack.start();
+  const files = new URL(stack.services[0]!.endpoints[0]!.url);
+  const console = new URL(stack.services.at(-1)!.endpoints[0]!.url);
+  const denoKv = services.find(({ name }) => name === "sharded")!;
+  const urls = services.filter((service) => service !== denoKv)
+    .flatMap(({ endpoints }) => endpoints.map(({ url }) => url));
+  const ports = [
+    ...new Set(urls.filter((url) => url.startsWith("http:")).map((url) => new URL(url).port)),
+  ];
+  // The other site's own server, on this machine too.
+  await using site = serve(
+    { port: 0 },
+    () => new Response("<title>Other site</title>", { headers: { "content-type": "text/html" } }),
+  );
+  await using browser = await Chromium.launch(executable!, "MAP other.example 127.0.0.1");
+
+  await t.step("as the same origin, once its name points here", async () => {
+    for (
+      const [port, path] of [
+        [files.port, "/secret.txt"],
+        ...ports.map((port) => [port, "/"]),
+        [console.port, "/files/secret.txt"],
+        [console.port, "/api/status"],
+        [console.port, "/git/a.git/info/refs?service=git-upload-pack"],
+      ]
+    ) {
+      const page = await browser.open(`http://other.example:${port}${path}`, 800, 600);
+      const text = await page.evaluate("document.body.textContent");
+      assertStringIncludes(text, "This server answers to names of this machine only", path);
+      const status = await page.evaluate(
+        `fetch("/kv", { method: "POST", body: "a" }).then((response) => response.status)`,
+      );
+      assertEquals(status, 421, path);
+      await browser.send("Target.closeTarget", { targetId: page.targetId });
+    }
+  });
+
+  await t.step("from its own origin", async () => {
+    const page = await browser.open(`http://other.example:${site.addr.port}/`, 800, 600);
+    const paths = ["", "kv", "git/", "services", "v3/kv/put", "grpc.health.v1.Health/Check"];
+    const targets = ports.flatMap((port) =>
+      paths.map((path) => `http://127.0.0.1:${port}/${path}`)
+    );
+    for (const target of targets) {
+      const before = stack.metrics.sequence;
+      for (const method of ["GET", "POST"]) {
+        const options = `{ method: "${method}", mode: "no-cors" }`;
+        await page.evaluate(`fetch("${target}", ${options}).catch(() => {})`);
+        await page.evaluate(`fetch("${target}", { method: "${method}" }).catch(() => {})`);
+      }
+      const statuses = stack.metrics.recent(before).map(({ status }) => status);
+      assert(statuses.length >= 2, `the browser sends them to ${target}`);
+      assertEquals(statuses.filter((status) => status !== 403), [], target);
+    }
+  });
+
+  await t.step("nor Deno KV, whose token is no secret without a password", async () => {
+    const { port } = new URL(denoKv.endpoints[0]!.url);
+    const page = await browser.open(`http://other.example:${port}/`, 800, 600);
+    const options = `{ method: "POST", headers: { authorization: "Bearer groundwork" } }`;
+    assertEquals(await page.evaluate(`fetch("/", ${options}).then(({ status }) => status)`), 403);
+  });
+
+  await t.step("nor Redis, whose port takes no command from a request", async () => {
+    const port = Number(new URL(stack.services[1]!.endpoints[0]!.url).port);
+    const page = await browser.open(`http://other.example:${site.addr.port}/`, 800, 600);
+    const body = JSON.stringify("\r\nSET planted 1\r\nCONFIG SET dir /\r\n".repeat(3));
+    for (const host of ["127.0.0.1", "other.example"]) {
+      const options = `{ method: "POST", mode: "no-cors", body: ${body} }`;
+      const outcome = await page.evaluate(
+        `fetch("http://${host}:${port}/", ${options}).then(() => "sent", () => "refused")`,
+      );
+      assertEquals(outcome, "refused");
+    }
+    await using client = await RedisClient.connect({ port });
+    assertEquals(await client.get("planted"), null);
+    await assertRejects(() => client.configSet({ dir: dataDir }), Error, "protected config");
+  });
+
+  await t.step("while a page of the stack does", async () => {
+    const page = await browser.open(console.href, 800, 600);
+    const secret = await page.evaluate(`fetch("/files/secret.txt").then((r) => r.text())`);
+    assertEquals(secret, "a secret");
+  });
+  await stack.stop();
+  await Deno.remove(dataDir, { recursive: true });
+});
+
+Deno.test(`forms work under the public URL without TLS, where browsers say less${reason}`, {
+  ignore: executable === undefined,
+  // The WebSocket to the browser ends with the browser.
+  sanitizeOps: false,
+}, async () => {
+  const dataDir = await Deno.makeTempDir();
+  const services = [redisService({ port: 0 }), webConsole({ port: 0 })];
+  const publicUrl = "http://stack.example";
+  await using stack = new Stack(services, { dataDir, publicUrl });
+  await stack.start();
+  const [shown, own] = stack.services[1]!.endpoints;
+  assertEquals(shown!.url, `${publicUrl}/`);
+  await using browser = await Chromium.launch(executable!, "MAP stack.example 127.0.0.1");
+  const page = await browser.open(`${publicUrl}:${new URL(own!.url).port}/redis`, 800, 600);
+  await page.evaluate(`(() => {
+    const input = document.getElementById("command");
+    input.value = "SET greeting hello";
+    input.form.submit();
+  })()`);
+  await page.waitFor(`document.getElementById("reply")?.textContent === "OK"`);
+  await stack.stop();
+  await Deno.remove(dataDir, { recursive: true });
+});

@@ -1,0 +1,54 @@
+/** One way of listening for all HTTP services of the stack, and the addresses that are shown for it. */
+import { authorityOf } from "../../_internal/net/address.ts";
+import type { ProtocolHandler } from "../../web/mod.ts";
+import { type Handler, type HttpServer, serve } from "../../web/server/mod.ts";
+import { reachableAddress } from "./reachable_address.ts";
+import { type PortChoice, PortMemory, portProblemOf } from "./ports.ts";
+import type { ServiceContext } from "./service.ts";
+
+/** How an HTTP service listens. */
+export interface HttpChoice extends PortChoice {
+  /** Largest body of a request (bytes); the server's default where it is left out. */
+  readonly bodyBytes?: number;
+  /** What speaks HTTP/2 on the same port. */
+  readonly http2?: ProtocolHandler;
+}
+
+/** Requests that run get this share of the stack's time to stop; the rest is for the other services. */
+const SHUTDOWN_SHARE = 0.8;
+const DEFAULT_STOP_MS = 5_000;
+
+/** Listens on the port that the choice and the folder's memory give. */
+export function listenHttp(
+  context: ServiceContext,
+  choice: HttpChoice,
+  handler: Handler,
+): Promise<HttpServer> {
+  const { hostname, dataDir, log, stopTimeoutMs = DEFAULT_STOP_MS } = context;
+  const { bodyBytes, http2 } = choice;
+  const ports = context.ports ?? new PortMemory(dataDir, log);
+  const options = {
+    hostname,
+    limits: bodyBytes === undefined ? {} : { bodyBytes },
+    shutdownTimeoutMs: stopTimeoutMs * SHUTDOWN_SHARE,
+    ...(http2 === undefined ? {} : { http2 }),
+  };
+  return ports.claim(
+    choice,
+    (port) => serve({ ...options, port }, handler),
+    (server) => server.addr.port,
+    portProblemOf,
+  );
+}
+
+/** Returns the statistics of an HTTP service's server. */
+export function httpStats(server: HttpServer | undefined): Record<string, number> {
+  if (server === undefined) return {};
+  const { connections, active, refused } = server.stats();
+  return { connections, requests_active: active, connections_refused: refused };
+}
+
+/** The URL of a server, as somebody who may reach it would write it. */
+export function urlOf(server: HttpServer, hostname: string): string {
+  return `http://${authorityOf(reachableAddress(hostname), server.addr.port)}/`;
+}

@@ -1,0 +1,37 @@
+/** How the package's command lines are run from any folder, by the way this copy was installed. */
+import { fromFileUrl } from "@std/path";
+
+/** Whether this copy is a clone or an npm package, and not loaded from JSR. */
+export const IS_LOCAL = import.meta.url.startsWith("file:");
+
+const pathOf = (relative: string): string => fromFileUrl(new URL(relative, import.meta.url));
+
+/** Deno's arguments that run the command line of a module. */
+export function denoArguments(module: string): string[] {
+  if (!IS_LOCAL) return ["run", "-A", `jsr:@groundwork/std/${module}/cli`];
+  if (import.meta.url.endsWith(".js")) return ["run", "-A", pathOf(`../../${module}/cli.js`)];
+  const isWithoutJsr = import.meta.resolve("@std/path").startsWith("file:");
+  const map = isWithoutJsr ? [`--import-map=${pathOf("../../.ci/std_npm.json")}`] : [];
+  return ["run", "-A", ...map, pathOf(`../../${module}/cli.ts`)];
+}
+
+/** Quotes a word for a POSIX shell. */
+export function shellWord(word: string): string {
+  return /^[\w./:=@+-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`;
+}
+
+/** A command of a module's command line, to paste into a shell. */
+export function shellCommand(module: string, ...args: string[]): string {
+  return ["deno", ...denoArguments(module), ...args].map(shellWord).join(" ");
+}
+
+/** Quotes a word of a systemd unit's setting, in which `%` begins a specifier. */
+export function unitSetting(text: string): string {
+  const escaped = text.replaceAll("%", "%%");
+  return /^[\w./:=@%+-]+$/.test(text) ? escaped : JSON.stringify(escaped);
+}
+
+/** Quotes a word of a systemd unit's command, in which `$` also begins a variable. */
+export function unitWord(text: string): string {
+  return unitSetting(text.replaceAll("$", "$$$$"));
+}

@@ -1,0 +1,331 @@
+/**
+ * Services composed into one thing that starts, is looked at, and stops.
+ *
+ * @module
+ */
+import { join, resolve } from "@std/path";
+import { existsSync } from "node:fs";
+import { checkOptions, either, numeric, type OptionRules } from "../../_internal/options.ts";
+import { systemClock, type Timer } from "../../_internal/time.ts";
+import type { Metrics } from "../../web/mod.ts";
+import { Access } from "./access.ts";
+import { createBackup } from "./backup.ts";
+import { formatLogEntry, type Log, type LogEntry } from "./log.ts";
+import { defaultMemoryBytes, shareMemory } from "./_memory.ts";
+import { RequestMetrics } from "./metrics.ts";
+import { PortMemory } from "./ports.ts";
+import type { HealthReport, Service, ServiceContext } from "./service.ts";
+import { hasNoRoom, Supervisor } from "./_supervisor.ts";
+
+/** Options of a {@linkcode Stack}. */
+export interface StackOptions {
+  /**
+   * Address that services listen on.
+   *
+   * @default {"127.0.0.1"}
+   */
+  hostname?: string;
+  /**
+   * Password for everything that services offer: the console, files, Git, Redis. Without one, whoever
+   * reaches a port may read and change everything. It cannot be empty.
+   */
+  password?: string;
+  /**
+   * Where browsers reach the console when a proxy is in front of it: `https://stack.example.com`.
+   * Addresses that are shown begin with it, and requests for its name are answered.
+   */
+  publicUrl?: string;
+  /**
+   * Folder for what services keep.
+   *
+   * @default {"data"}
+   */
+  dataDir?: string;
+  /**
+   * Memory that services may fill with what they keep, in bytes; divided among them by their shares.
+   *
+   * @default {half of what the JavaScript engine may use}
+   */
+  memoryBytes?: number;
+  /**
+   * How long all services together may take to stop, in milliseconds, before what still runs is cut
+   * off.
+   *
+   * @default {5000}
+   */
+  stopTimeoutMs?: number;
+  /** Takes lines that an operator should see at once; `console.error` unless given. */
+  log?: (line: string) => void;
+  /** Takes every request, error and change of state. Without it, only `log` is told of the last two. */
+  journal?: Log;
+}
+
+const RULES: OptionRules<StackOptions> = {
+  hostname: "string",
+  password: "any",
+  publicUrl: either("string", "url"),
+  dataDir: "string",
+  memoryBytes: numeric("positive"),
+  stopTimeoutMs: numeric("nonNegative"),
+  log: "log",
+  journal: "object",
+};
+
+/** A stack could not start; the message names the service and why. */
+export class StackError extends Error {
+  /** Always `"StackError"`. */
+  override readonly name = "StackError";
+  /** Always `"ERR_STACK_START"`. */
+  readonly code = "ERR_STACK_START";
+  /** Name of the service that failed. */
+  readonly service: string;
+
+  /** Made by {@linkcode Stack.start}. */
+  constructor(service: string, cause: unknown) {
+    const reason = cause instanceof Error ? cause.message : String(cause);
+    super(`Cannot start ${service}: ${reason}`, { cause });
+    this.service = service;
+  }
+}
+
+/** A URL, since Deno reads all that a literal `import()` leads to before the program starts. */
+const STACK_METRICS = new URL("./stack_metrics.ts", import.meta.url);
+const EXTRA_STOP_MS = 1_000;
+const MAX_UNFOLLOWED = 1_000;
+const OPEN_WARNING =
+  "Warning: everybody who reaches the port can read and change everything. Set a password.";
+
+/**
+ * Starts services in the order given, watches them, and stops them in reverse.
+ *
+ * When one fails to start, those before it are stopped again and nothing is left running. One that
+ * fails later is started again. Stopping has one deadline for all: past it the signal that each `stop`
+ * was given is aborted, and what does not return within another second is left behind and reported.
+ *
+ * @example
+ * ```ts
+ * import { fileHost, Stack, webConsole } from "@groundwork/std/cloud";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const dataDir = await Deno.makeTempDir();
+ * {
+ *   await using stack = new Stack([fileHost({ port: 0 }), webConsole({ port: 0 })], { dataDir });
+ *   await stack.start();
+ *   const [endpoint] = stack.services[0]!.endpoints;
+ *   const response = await fetch(endpoint!.url);
+ *   await response.body?.cancel();
+ *   assertEquals(response.status, 200);
+ * }
+ * await Deno.remove(dataDir, { recursive: true });
+ * ```
+ */
+export class Stack implements AsyncDisposable {
+  /** The services, in the order in which they start. */
+  readonly services: readonly Service[];
+  /** What HTTP services measured. */
+  readonly metrics: RequestMetrics = new RequestMetrics();
+  readonly #context: ServiceContext & { readonly stopTimeoutMs: number };
+  readonly #journal: Log | undefined;
+  readonly #tellOperator: (line: string) => void;
+  readonly #memory: ReadonlyMap<Service, number>;
+  readonly #controller = new AbortController();
+  readonly #started: Service[] = [];
+  readonly #followers = new Set<(entry: LogEntry) => void>();
+  readonly #unfollowed: LogEntry[] = [];
+  readonly #supervisor: Supervisor;
+  #ownMetrics: Metrics | undefined;
+  #starting: Promise<void> | undefined;
+  #stopping: Promise<void> | undefined;
+
+  /**
+   * Composes `services`; nothing runs yet.
+   *
+   * @throws {TypeError} when two services have one name, an option is unknown, the password is empty,
+   * or the public URL is not one.
+   */
+  constructor(services: readonly Service[], options: StackOptions = {}) {
+    const names = new Set<string>();
+    for (const { name } of services) {
+      if (names.has(name)) {
+        throw new TypeError(`Cannot compose a stack: two services are "${name}"`);
+      }
+      names.add(name);
+    }
+    options = checkOptions("Stack", options, RULES);
+    const { hostname = "127.0.0.1", dataDir: folder = "data", publicUrl, journal } = options;
+    // A service that is started again after `Deno.chdir()` must find its data.
+    const dataDir = resolve(folder);
+    this.#tellOperator = options.log ?? console.error;
+    const log = (line: string): void => {
+      this.#write({ level: "warn", service: "stack", message: line });
+      this.#tellOperator(line);
+    };
+    this.services = [...services];
+    this.#journal = journal;
+    this.#memory = shareMemory(services, options.memoryBytes ?? defaultMemoryBytes());
+    this.#context = {
+      hostname,
+      dataDir,
+      log,
+      signal: this.#controller.signal,
+      services: this.services,
+      metrics: this.metrics,
+      access: new Access({
+        hostname,
+        ...("password" in options ? { password: options.password } : {}),
+        ...(publicUrl === undefined ? {} : { publicUrl }),
+      }),
+      ports: new PortMemory(dataDir, log),
+      record: (entry) => this.#record(entry),
+      followLog: (follow) => {
+        this.#followers.add(follow);
+        for (const entry of this.#unfollowed.splice(0)) follow(entry);
+        return { [Symbol.dispose]: () => void this.#followers.delete(follow) };
+      },
+      health: () => this.health(),
+      collectMetrics: async () => {
+        const { stackMetrics } = await import(STACK_METRICS.href);
+        return await (this.#ownMetrics ??= stackMetrics(this.#context, "limits")).collect();
+      },
+      isMemoryChosen: options.memoryBytes !== undefined,
+      stopTimeoutMs: options.stopTimeoutMs ?? 5_000,
+    };
+    this.#supervisor = new Supervisor(this.services, {
+      start: (service) => service.start(this.#contextOf(service)),
+      stop: (service) => this.#stopAll([service]),
+      folderOf: ({ name }) => ({
+        path: join(dataDir, name),
+        exists: existsSync(join(dataDir, name)),
+      }),
+      report: (level, service, message) => {
+        this.#write({ level, service, message });
+        this.#tellOperator(`${service}: ${message}`);
+      },
+      isDiskFull: () => hasNoRoom(dataDir),
+    });
+  }
+
+  /**
+   * Starts everything. A second call returns the first one's promise.
+   *
+   * @throws {StackError} when a service cannot start, or the stack was stopped meanwhile.
+   */
+  start(): Promise<void> {
+    return this.#starting ??= this.#start();
+  }
+
+  async #start(): Promise<void> {
+    if (this.#context.access!.isOpen) this.#context.log(OPEN_WARNING);
+    for (const service of this.services) {
+      try {
+        this.#controller.signal.throwIfAborted();
+        await service.start(this.#contextOf(service));
+        this.#started.push(service);
+      } catch (error) {
+        this.#controller.abort();
+        await this.#stopAll(this.#started);
+        throw new StackError(service.name, error);
+      }
+    }
+    this.#supervisor.start();
+  }
+
+  #contextOf(service: Service): ServiceContext {
+    const memoryBytes = this.#memory.get(service);
+    return memoryBytes === undefined ? this.#context : { ...this.#context, memoryBytes };
+  }
+
+  #write(entry: LogEntry): void {
+    this.#journal?.write(entry);
+    for (const follow of this.#followers) follow(entry);
+    if (this.#followers.size === 0 && this.#unfollowed.length < MAX_UNFOLLOWED) {
+      this.#unfollowed.push({ time: new Date(systemClock.now()), ...entry });
+    }
+  }
+
+  /** Writes an entry to the journal. Warnings and errors that are not about a response also go to the operator. */
+  #record(entry: LogEntry): void {
+    this.#write(entry);
+    if (entry.status !== undefined || entry.level === "info") return;
+    const { service, message, stack } = entry;
+    this.#tellOperator(stack === undefined ? `${service}: ${message}` : formatLogEntry(entry));
+  }
+
+  /** Whether every service runs and can do its work, as last looked at. */
+  health(): HealthReport {
+    return this.#supervisor.health();
+  }
+
+  /** Opens the journal's file again, and starts failed services without waiting any longer. */
+  reload(): void {
+    this.#journal?.reopen();
+    this.#supervisor.retry();
+  }
+
+  /**
+   * Everything that the services keep, as a tar archive, while they work; see {@linkcode createBackup}.
+   *
+   * @throws {BackupError} If a service cannot be copied.
+   */
+  backup(): Promise<ReadableStream<Uint8Array<ArrayBuffer>>> {
+    return createBackup(this.services, this.#context.dataDir);
+  }
+
+  /** Stops everything, in reverse order. A second call returns the first one's promise. */
+  stop(): Promise<void> {
+    return this.#stopping ??= this.#stop();
+  }
+
+  async #stop(): Promise<void> {
+    this.#controller.abort(new DOMException("The stack is stopping", "AbortError"));
+    // A start in progress notices the signal and undoes itself.
+    await this.#starting?.catch(() => {});
+    await this.#supervisor.stop();
+    await this.#stopAll(this.#started);
+  }
+
+  /** Stops services from the last to the first, and takes them out of the list. */
+  async #stopAll(services: Service[]): Promise<void> {
+    const { stopTimeoutMs, log } = this.#context;
+    const deadline = new AbortController();
+    const timer = systemClock.after(
+      stopTimeoutMs,
+      () => deadline.abort(new DOMException("The deadline has passed", "TimeoutError")),
+    );
+    try {
+      while (services.length > 0) {
+        const service = services.pop()!;
+        try {
+          await withGrace(service.stop(deadline.signal), deadline.signal);
+        } catch (error) {
+          const reason = error instanceof Error ? error.message : String(error);
+          log(`Cannot stop ${service.name}: ${reason}`);
+        }
+      }
+    } finally {
+      timer.cancel();
+    }
+  }
+
+  /** Stops everything; the same as {@linkcode Stack.stop}. */
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.stop();
+  }
+}
+
+/** Waits for `promise`, but once `signal` is aborted only a little longer. */
+async function withGrace(promise: Promise<void>, signal: AbortSignal): Promise<void> {
+  const { promise: late, reject } = Promise.withResolvers<never>();
+  let timer: Timer | undefined;
+  const onAbort = (): void => {
+    timer = systemClock.after(EXTRA_STOP_MS, () => reject(new Error("it did not stop in time")));
+  };
+  if (signal.aborted) onAbort();
+  else signal.addEventListener("abort", onAbort, { once: true });
+  try {
+    await Promise.race([promise, late]);
+  } finally {
+    signal.removeEventListener("abort", onAbort);
+    timer?.cancel();
+  }
+}
