@@ -65,6 +65,11 @@ const RULES = {
     expected: "an array of strings",
     test: (value) => Array.isArray(value) && value.every((item) => typeof item === "string"),
   },
+  /** A password or a token. Name it in the policy's `guards` too. */
+  secret: {
+    expected: "a line of text that is not empty",
+    test: (value) => typeof value === "string" && /^\P{Cc}+$/u.test(value),
+  },
   // By tag, since Jest runs tests in a realm with a `Uint8Array` of its own.
   bytes: {
     expected: "a Uint8Array",
@@ -264,6 +269,28 @@ export function checkValue<Value>(
   if (resolved.test(converted)) return converted as Value;
   const fault = resolved.isRange && typeof converted === "number" ? "range" : "type";
   throw refusal(owner, mismatch(name, resolved, value), fault, policy);
+}
+
+/**
+ * Returns the value of an option that has two names, such as `dataDir` and the older `path`. Call it
+ * after {@linkcode checkOptions}, with a rule for each name.
+ *
+ * @throws {TypeError} If both are given, unless the policy says otherwise.
+ */
+export function aliasedOption<
+  Options extends object,
+  Name extends keyof Options & string,
+  Alias extends keyof Options & string,
+>(
+  owner: string,
+  options: Options,
+  name: Name,
+  alias: Alias,
+  policy: OptionPolicy = DEFAULT_POLICY,
+): Options[Name] | Options[Alias] {
+  if (options[name] === undefined) return options[alias];
+  if (options[alias] === undefined) return options[name];
+  throw refusal(owner, `give "${name}" or "${alias}", not both`, "name", policy);
 }
 
 /** Fills in the limits that were not given. Each must be a positive number; `Infinity` is one. */

@@ -1,5 +1,6 @@
 import { assertEquals, assertStrictEquals, assertThrows } from "@std/assert";
 import {
+  aliasedOption,
   checkLimits,
   checkOptions,
   either,
@@ -106,4 +107,17 @@ Deno.test("`checkLimits()` fills in defaults, and `pickOptions()` takes a part",
   assertEquals(checkLimits("f()", { a: 1, b: 2 }, { a: undefined, b: 3 } as never), { a: 1, b: 3 });
   assertThrows(() => checkLimits("f()", { a: 1 }, { a: 0 }), RangeError);
   assertEquals(pickOptions({ a: 1, b: 2 }, { a: "number" }), { a: 1 });
+});
+
+Deno.test("`aliasedOption()` takes either name, but not both", () => {
+  const folderOf = (options: { dataDir?: string | undefined; path?: string }) =>
+    aliasedOption("f()", options, "dataDir", "path");
+  assertEquals(folderOf({}), undefined);
+  assertEquals(folderOf({ dataDir: "a" }), "a");
+  assertEquals(folderOf({ dataDir: undefined, path: "b" }), "b");
+  assertThrows(
+    () => folderOf({ dataDir: "a", path: "a" }),
+    TypeError,
+    'Cannot use f(): give "dataDir" or "path", not both',
+  );
 });

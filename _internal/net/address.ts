@@ -8,6 +8,13 @@ export function isAnyAddress(hostname: string): boolean {
   return hostname === "0.0.0.0" || hostname === "::";
 }
 
+const LOOPBACK = /^(?:(?:[\w-]+\.)*localhost|(?:::ffff:)?127(?:\.\d{1,3}){3}|::1|\[::1\])$/i;
+
+/** Tells whether a name or an address, without a port, can only mean this machine. */
+export function isLoopback(hostname: string): boolean {
+  return LOOPBACK.test(hostname);
+}
+
 /** Writes `host:port`, with an IPv6 address in brackets. */
 export function authorityOf(hostname: string, port: number): string {
   return `${hostname.includes(":") ? `[${hostname}]` : hostname}:${port}`;
