@@ -5,7 +5,7 @@
  * @module
  */
 import { VERSION } from "../_internal/cli/command_line.ts";
-import { launcherOf, setInvocation } from "../_internal/cli/command_name.ts";
+import { programName, setProgramName } from "../_internal/cli/command_name.ts";
 import { didYouMean } from "../_internal/did_you_mean.ts";
 import { systemClock } from "../_internal/time.ts";
 
@@ -141,7 +141,7 @@ function isQuery(args: readonly string[]): boolean {
 async function main([word, ...args]: readonly string[]): Promise<number> {
   const typed = typedCommand();
   if (typed !== undefined) stopWithParent();
-  const program = typed ?? launcherOf("cli", "groundwork");
+  const program = typed ?? programName();
   if (word === "help" && args.length > 0) [word, args] = [args[0], [...args.slice(1), "--help"]];
   if (word === "--version" || word === "--help" || word === "-h" || word === "help") {
     console.log(word === "--version" ? VERSION : usage(program));
@@ -160,7 +160,7 @@ async function main([word, ...args]: readonly string[]): Promise<number> {
     return 2;
   }
   const subcommand = word === module ? undefined : word;
-  setInvocation({ program, word, module, subcommand });
+  setProgramName(program);
   const { runProgram } = await import(
     (word === "kv" && isQuery(args) ? KV_QUERY : MODULES[module]).href
   );

@@ -5,8 +5,8 @@
  * @module
  */
 import { parseArgs } from "@std/cli";
-import { seeHelp } from "./command_name.ts";
 import { didYouMean } from "../did_you_mean.ts";
+import { parseDuration, parseSize } from "./units.ts";
 
 export { didYouMean };
 
@@ -98,10 +98,13 @@ export function readArguments<
 ): Arguments<Text, Flag, List> | "help" | "version" {
   const { text = [], flags = [], lists = [], aliases = {}, mayBeEmpty = [], words } = names;
   const valued: readonly string[] = [...text, ...lists];
-  const known = [...valued, ...flags, "help", "version", ...Object.keys(aliases)];
+  const spellings = Object.keys(aliases);
+  const valuedSpellings = spellings.filter((name) => valued.includes(aliases[name]!));
+  const shorts = spellings.filter((name) => name.length === 1);
+  const known = [...valued, ...flags, "help", "version", ...shorts];
   let problem: UsageError | undefined;
   const parsed: { _: (string | number)[]; [name: string]: unknown } = parseArgs(
-    joinDashes(args, new Set(valued.map(dashed))),
+    joinDashes(args, new Set([...valued, ...valuedSpellings].map(dashed))),
     {
       string: [...valued, "_"],
       boolean: [...flags, "help", "version"],
@@ -171,8 +174,6 @@ export function readPort(option: string, value: string | undefined): number | un
   return readNumber(option, value, 0, 65_535);
 }
 
-const SIZE_UNITS: Readonly<Record<string, number>> = { "": 1, k: 2 ** 10, m: 2 ** 20, g: 2 ** 30 };
-
 /**
  * Reads a size in bytes, such as `512mb`, `64k` or `1G`; `undefined` stays `undefined`.
  *
@@ -180,10 +181,27 @@ const SIZE_UNITS: Readonly<Record<string, number>> = { "": 1, k: 2 ** 10, m: 2 *
  */
 export function readSize(option: string, value: string | undefined): number | undefined {
   if (value === undefined) return undefined;
-  const match = /^(\d{1,12})([kmg]?)(?:i?b)?$/i.exec(value);
-  const bytes = match ? Number(match[1]) * SIZE_UNITS[match[2]!.toLowerCase()]! : NaN;
-  if (Number.isSafeInteger(bytes)) return bytes;
+  const bytes = parseSize(value);
+  if (bytes !== undefined) return bytes;
   throw new UsageError(`--${option} needs a size such as 512mb, not "${value}".`);
+}
+
+/**
+ * Reads a duration in milliseconds, such as `1.5s`, `1h30m` or `15d`; `undefined` stays `undefined`.
+ * A number without a unit is refused, unless the option has a `bareUnit`: `--retention 15` must not
+ * mean seconds.
+ *
+ * @throws {UsageError} For anything else.
+ */
+export function readDuration(
+  option: string,
+  value: string | undefined,
+  bareUnit: "ms" | "s" | "" = "",
+): number | undefined {
+  if (value === undefined) return undefined;
+  const durationMs = parseDuration(/^[\d.]+$/.test(value) ? value + bareUnit : value);
+  if (durationMs !== undefined) return durationMs;
+  throw new UsageError(`--${option} needs a duration such as 30s or 1h30m, not "${value}".`);
 }
 
 /** Whether an error says that nobody reads the output any more. */
@@ -200,6 +218,11 @@ export function printable(text: string): string {
   );
 }
 
+/** Returns the message of a {@linkcode UsageError} with the way to the help. */
+export function withHelpHint(message: string, help: string): string {
+  return `${printable(message).replace(/[^.?]$/, "$&.")} See ${help}`;
+}
+
 /**
  * Runs a command and returns its exit code: what `run` returned; 2 for a {@linkcode UsageError};
  * 0 where the reader of the output has left; 1 for any other error, whose message goes to
@@ -214,7 +237,7 @@ export async function runCommand(
   } catch (error) {
     if (isBrokenPipe(error)) return 0;
     if (error instanceof UsageError) {
-      writeError(`${printable(error.message).replace(/\.$/, "")}; ${seeHelp()}`);
+      writeError(withHelpHint(error.message, "--help"));
       return 2;
     }
     writeError(printable(error instanceof Error ? error.message : String(error)));

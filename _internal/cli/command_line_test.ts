@@ -84,7 +84,7 @@ Deno.test("numbers, ports and sizes are read whole or refused", () => {
   for (const text of ["", "-1", "1e3", "0x10", "65536", "80 ", "８０"]) {
     assertThrows(() => readPort("port", text), UsageError, "--port needs a number from 0 to 65535");
   }
-  for (const text of ["", "lots", "1.5g", "9999999999999g"]) {
+  for (const text of ["", "lots", "1.5.1g", "9999999999999g"]) {
     assertThrows(() => readSize("maxmemory", text), UsageError, "--maxmemory needs a size");
   }
 });
@@ -108,7 +108,7 @@ Deno.test("runCommand() gives the exit codes and one line an error", async () =>
     await run(Object.assign(new Error("write EPIPE"), { code: "EPIPE" })),
   ];
   assertEquals(codes, [3, 2, 1, 0, 0]);
-  assertEquals(lines, ["An argument is missing; see --help", "Cannot read \\x1b[2Jx"]);
+  assertEquals(lines, ["An argument is missing. See --help", "Cannot read \\x1b[2Jx"]);
 });
 
 Deno.test("`readArguments()` takes an empty word after an option as its value", () => {

@@ -1,62 +1,37 @@
-/** The name of the running command as its user typed it, for help and error messages. */
+/** Commands as this user runs them, for help, errors and pages. */
+import process from "node:process";
 
-/** How `groundwork` was called. */
-export interface Invocation {
-  /** The words up to and including `groundwork`: `npx groundwork`. */
-  program: string;
-  /** The word that followed: `redis`. */
-  word: string;
-  /** The module that the word stands for, and its subcommand if it stands for one. */
-  module: string;
-  subcommand: string | undefined;
+let typedProgram: string | undefined;
+
+/** Records the words that ran `groundwork`. A worker thread is told them by its parent. */
+export function setProgramName(words: string): void {
+  typedProgram = words;
 }
 
-let invocation: Invocation | undefined;
-
-/** Records how `groundwork` was called. It must come before the module's command line is loaded. */
-export function setInvocation(given: Invocation): void {
-  invocation = given;
+/** Whether `groundwork` runs this code, rather than a module's own entry point or a user's program. */
+export function isUnderGroundwork(): boolean {
+  return typedProgram !== undefined;
 }
 
-/** Returns the words that run an export of the package, by how this copy was installed. */
-export function launcherOf(entry: string, task: string): string {
-  if (!import.meta.url.startsWith("file:")) return `deno run -A jsr:@groundwork/std/${entry}`;
-  return import.meta.url.endsWith(".js")
-    ? `deno run -A npm:@groundwork/std/${entry}`
-    : `deno task ${task}`;
+/** Returns the words that run `groundwork`: as they were typed, or by how this copy was installed. */
+export function programName(): string {
+  if (typedProgram !== undefined) return typedProgram;
+  if (!import.meta.url.startsWith("file:")) return "deno run -A jsr:@groundwork/std/cli";
+  if (import.meta.url.endsWith(".ts")) return "deno task groundwork";
+  return "deno" in process.versions ? "deno run -A npm:@groundwork/std/cli" : "npx groundwork";
 }
 
-/** Subcommands that have a task of their own in a clone. */
-const TASKS: readonly string[] = ["json", "lua", "monkey", "redis", "serve"];
+/** Returns a command that can be pasted: `npx groundwork redis serve` for `redis serve`. */
+export function commandLine(words: string): string {
+  return `${programName()} ${words}`.trimEnd();
+}
 
-/** Returns the words that run a module's command line, or one of its subcommands. */
+/** @deprecated Use {@linkcode commandLine}. */
 export function commandName(module: string, subcommand?: string): string {
-  const words = subcommand === undefined ? module : `${module} ${subcommand}`;
-  if (invocation !== undefined) {
-    const isTyped = invocation.module === module && invocation.subcommand === subcommand;
-    // The stack's commands stand directly after `groundwork`.
-    const rest = isTyped ? invocation.word : words.replace(/^cloud ?/, "");
-    return `${invocation.program} ${rest}`.trimEnd();
-  }
-  const task = TASKS.includes(subcommand ?? "") ? subcommand! : words.replace(
-    /^(?:container|brokers?|logs|ml|parser|platform|search|sharded|tsdb)$/,
-    "groundwork $&",
-  );
-  const folder = module.replace(/^(?:container|platform)$/, "cloud/$&").replace(
-    /^(?:logs|ml|search|tsdb)$/,
-    "kv/$&",
-  )
-    .replace(/^sharded$/, "raft/$&")
-    .replace(/^broker$/, "rpc/$&").replace(/^brokers$/, "raft/broker");
-  const launcher = launcherOf(`${folder}/cli`, task);
-  return launcher.startsWith("deno task") || subcommand === undefined
-    ? launcher
-    : `${launcher} ${subcommand}`;
+  return commandLine(subcommand ?? module.replace(/^cloud$/, ""));
 }
 
-/** Returns the way to the running command's help, to end an error message: `see groundwork redis --help`. */
+/** @deprecated `runCommands()` adds the hint. */
 export function seeHelp(): string {
-  return invocation === undefined
-    ? "see --help"
-    : `see ${invocation.program} ${invocation.word} --help`;
+  return "see --help";
 }

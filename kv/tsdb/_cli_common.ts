@@ -1,7 +1,6 @@
 /** The parts that the commands of `cli.ts` share. */
 import { join } from "@std/path";
 import { UsageError } from "../../_internal/cli/command_line.ts";
-import { parseDuration } from "./_text.ts";
 import { TimeSeriesError } from "./errors.ts";
 import { TimeSeries } from "./time_series.ts";
 
@@ -15,12 +14,6 @@ export interface CommandContext {
   readonly signal: AbortSignal;
   /** Set by a running server: reads its configuration again. */
   reload?: () => unknown;
-}
-
-export function readDuration(flag: string, text: string | undefined): number | undefined {
-  const durationMs = text === undefined ? undefined : parseDuration(text);
-  if (text === undefined || durationMs !== undefined) return durationMs;
-  throw new UsageError(`--${flag} needs a duration such as 15d or 1h30m, not "${text}".`);
 }
 
 function holdsDatabase(folder: string): boolean {
@@ -39,9 +32,9 @@ export async function openStorage(
   folder: string | undefined,
   { mayCreate = false, advice }: { mayCreate?: boolean; advice: string },
 ): Promise<TimeSeries> {
-  if (folder === undefined) throw new UsageError("--storage is missing.");
+  if (folder === undefined) throw new UsageError("--data is missing.");
   if (!mayCreate && !holdsDatabase(folder)) {
-    throw new Error(`Cannot open ${folder}: it holds no time-series database; check --storage`);
+    throw new Error(`Cannot open ${folder}: it holds no time-series database; check --data`);
   }
   try {
     return await TimeSeries.open(folder);

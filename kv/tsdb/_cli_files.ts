@@ -1,7 +1,8 @@
 /** The commands that work on files: `import`, `export`, `check` and `test`. */
 import { existsSync } from "node:fs";
 import { resolve } from "@std/path";
-import { readArguments, UsageError } from "../../_internal/cli/command_line.ts";
+import { UsageError } from "../../_internal/cli/command_line.ts";
+import { type Command, command } from "../../_internal/cli/commands.ts";
 import { Utf8Stream } from "../../_internal/text_file.ts";
 import { systemClock } from "../../_internal/time.ts";
 import { type CommandContext, openStorage } from "./_cli_common.ts";
@@ -43,64 +44,82 @@ async function* samplesOf(
   parser.end();
 }
 
-export async function importFiles(args: readonly string[], context: CommandContext) {
-  const read = readArguments(args, {
-    text: ["storage", "format"],
-    flags: ["strict"],
-    words: [1, Infinity],
-  });
-  if (typeof read === "string") return read;
-  const { text: { storage, format = "openmetrics" }, flags: { strict }, words: paths } = read;
-  if (format !== "openmetrics" && format !== "prometheus") {
-    throw new UsageError(`--format is openmetrics or prometheus, not "${format}".`);
-  }
-  if (strict && format !== "openmetrics") throw new UsageError("--strict is for OpenMetrics.");
-  const missing = paths.find((path) => path !== "-" && !existsSync(path));
-  if (missing !== undefined) throw new Error(`Cannot import ${missing}: there is no such file`);
-  const advice = "stop its server, or post the text to /api/v1/import/prometheus";
-  await using db = await openStorage(storage, { mayCreate: true, advice });
-  for (const path of paths) {
-    try {
-      const count = await db.import(samplesOf(path, { format, strict }, context));
-      context.print(`${path}: ${count} samples imported`);
-    } catch (error) {
-      const hint = read.text.format ? "" : " (read as OpenMetrics; see --format)";
-      throw new Error(`Cannot import ${path}${hint}: ${messageOf(error)}`);
+export const IMPORT: Command<CommandContext> = command({
+  summary: "Store metrics of any age from text files; - is standard input.",
+  usage: "FILE...",
+  words: [1, Infinity],
+  options: {
+    "--data <folder>": "The data folder.",
+    "--format <name>":
+      "openmetrics (times in seconds) or prometheus (milliseconds). [default: openmetrics]",
+    "--strict": "Enforce OpenMetrics' rules for whole families too.",
+  },
+  details: "Files that end in .gz are unpacked.",
+  examples: ["--data metrics history.txt.gz"],
+  async run({ text, flags: { strict }, words: paths }, context) {
+    const { data, format = "openmetrics" } = text;
+    if (format !== "openmetrics" && format !== "prometheus") {
+      throw new UsageError(`--format is openmetrics or prometheus, not "${format}".`);
     }
-  }
-  return 0;
-}
+    if (strict && format !== "openmetrics") throw new UsageError("--strict is for OpenMetrics.");
+    const missing = paths.find((path) => path !== "-" && !existsSync(path));
+    if (missing !== undefined) throw new Error(`Cannot import ${missing}: there is no such file`);
+    const advice = "stop its server, or post the text to /api/v1/import/prometheus";
+    await using db = await openStorage(data, { mayCreate: true, advice });
+    for (const path of paths) {
+      try {
+        const count = await db.import(samplesOf(path, { format, strict }, context));
+        context.print(`${path}: ${count} samples imported`);
+      } catch (error) {
+        const hint = text.format ? "" : " (read as OpenMetrics; see --format)";
+        throw new Error(`Cannot import ${path}${hint}: ${messageOf(error)}`);
+      }
+    }
+  },
+});
 
-export async function exportBlocks(args: readonly string[], context: CommandContext) {
-  const read = readArguments(args, { text: ["storage"], words: [1, 1] });
-  if (typeof read === "string") return read;
-  await using db = await openStorage(read.text.storage, { advice: "stop its server first" });
-  await db.export(read.words[0]!);
-  context.print(`Exported to ${read.words[0]}`);
-  return 0;
-}
+export const EXPORT: Command<CommandContext> = command({
+  summary: "Write all samples to a new folder that Prometheus opens.",
+  usage: "TARGET",
+  words: [1, 1],
+  options: { "--data <folder>": "The data folder." },
+  examples: ["--data metrics prometheus-data"],
+  async run({ text, words }, context) {
+    await using db = await openStorage(text.data, { advice: "stop its server first" });
+    await db.export(words[0]!);
+    context.print(`Exported to ${words[0]}`);
+  },
+});
 
-export function check(args: readonly string[], context: CommandContext) {
-  const read = readArguments(args, { words: [1, 1] });
-  if (typeof read === "string") return read;
-  const path = read.words[0]!, { jobs, groups, unmatched } = loadConfig({ file: resolve(path) });
-  for (const pattern of unmatched) context.error(`No rule file matches ${pattern}`);
-  const rules = groups.flatMap((group) => group.rules);
-  context.print(`${path} is valid: ${jobs.length} jobs, ${rules.length} rules`);
-  return 0;
-}
+export const CHECK: Command<CommandContext> = command({
+  summary: "Check a prometheus.yml and its rule files.",
+  usage: "FILE",
+  words: [1, 1],
+  examples: ["prometheus.yml"],
+  run({ words }, context) {
+    const path = words[0]!;
+    const { jobs, groups, unmatched } = loadConfig({ file: resolve(path) });
+    for (const pattern of unmatched) context.error(`No rule file matches ${pattern}`);
+    const rules = groups.flatMap((group) => group.rules);
+    context.print(`${path} is valid: ${jobs.length} jobs, ${rules.length} rules`);
+  },
+});
 
-export async function test(args: readonly string[], context: CommandContext) {
-  const read = readArguments(args, { words: [1, Infinity] });
-  if (typeof read === "string") return read;
-  let code = 0;
-  for (const path of read.words) {
-    context.signal.throwIfAborted();
-    const { passed, failures } = await testRules(path)
-      .catch((error) => ({ passed: 0, failures: [messageOf(error)] }));
-    for (const failure of failures) context.error(failure);
-    context.print(`${path}: ${passed} passed, ${failures.length} failed`);
-    if (failures.length > 0) code = 1;
-  }
-  return code;
-}
+export const TEST: Command<CommandContext> = command({
+  summary: "Run unit tests of rules, in promtool's format.",
+  usage: "FILE...",
+  words: [1, Infinity],
+  examples: ["alerts_test.yml"],
+  async run({ words }, context) {
+    let code = 0;
+    for (const path of words) {
+      context.signal.throwIfAborted();
+      const { passed, failures } = await testRules(path)
+        .catch((error) => ({ passed: 0, failures: [messageOf(error)] }));
+      for (const failure of failures) context.error(failure);
+      context.print(`${path}: ${passed} passed, ${failures.length} failed`);
+      if (failures.length > 0) code = 1;
+    }
+    return code;
+  },
+});

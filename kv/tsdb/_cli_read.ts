@@ -1,18 +1,26 @@
 /** The commands `query` and `stats`. They use the HTTP API, of a server or of a folder in this process. */
 import { Buffer } from "node:buffer";
-import { readArguments, readNumber, UsageError } from "../../_internal/cli/command_line.ts";
+import { readNumber, UsageError } from "../../_internal/cli/command_line.ts";
+import { type Command, command, type Given } from "../../_internal/cli/commands.ts";
+import { readSecretFile } from "../../_internal/cli/server_options.ts";
+import { parseDuration } from "../../_internal/cli/units.ts";
 import { systemClock } from "../../_internal/time.ts";
 import { type CommandContext, openStorage } from "./_cli_common.ts";
 import { formatLabels, METRIC_NAME, toLabelList } from "./_labels.ts";
-import { parseDuration } from "./_text.ts";
 import { parseTime } from "./http/_parameters.ts";
 import { createHandler } from "./http/handler.ts";
 import type { QueryPlan } from "./promql/result.ts";
-import { messageOf, readSecret } from "./scrape/settings.ts";
+import { messageOf } from "./scrape/settings.ts";
 import type { Cardinality } from "./stats.ts";
 
-const SOURCE_FLAGS = ["storage", "url", "password-file", "token-file"] as const;
-type Source = Record<typeof SOURCE_FLAGS[number], string | undefined>;
+const SOURCE = {
+  "--data <folder>": "A data folder that no server has open.",
+  "--url <url>": "A running server.",
+  "--password-file <file>": "A file with its password.",
+  "--token-file <file>": "A file with its bearer token.",
+  "--json": "Print the data as the HTTP API has it.",
+} as const;
+type Source = Given<typeof SOURCE>["text"];
 
 interface Reply<Data> {
   readonly status: string;
@@ -23,11 +31,11 @@ interface Reply<Data> {
 }
 
 async function send(source: Source, path: string, signal: AbortSignal): Promise<[number, string]> {
-  const { storage, url, "password-file": passwordFile, "token-file": tokenFile } = source;
-  if (!storage === !url) throw new UsageError("Give either --storage or --url.");
+  const { data, url, "password-file": passwordFile, "token-file": tokenFile } = source;
+  if (!data === !url) throw new UsageError("Give either --data or --url.");
   if (url === undefined) {
     if (passwordFile ?? tokenFile) throw new UsageError("A password or a token needs --url.");
-    await using db = await openStorage(storage, { advice: "ask its server with --url" });
+    await using db = await openStorage(data, { advice: "ask its server with --url" });
     await using handler = createHandler(db);
     const response = await handler(new Request(`http://127.0.0.1${path}`, { signal }));
     return [response.status, await response.text()];
@@ -35,9 +43,9 @@ async function send(source: Source, path: string, signal: AbortSignal): Promise<
   if (!/^https?:\/\//.test(url) || !URL.canParse(url)) {
     throw new UsageError("--url needs a URL such as http://127.0.0.1:9090.");
   }
-  const headers = new Headers(), basic = passwordFile && `:${readSecret(passwordFile)}`;
+  const headers = new Headers(), basic = passwordFile && `:${readSecretFile(passwordFile)}`;
   if (basic) headers.set("authorization", `Basic ${Buffer.from(basic).toString("base64")}`);
-  if (tokenFile) headers.set("authorization", `Bearer ${readSecret(tokenFile)}`);
+  if (tokenFile) headers.set("authorization", `Bearer ${readSecretFile(tokenFile)}`);
   try {
     const response = await fetch(url.replace(/\/+$/, "") + path, { headers, signal });
     return [response.status, await response.text()];
@@ -113,34 +121,40 @@ function planLines({ operation, series, samples, inputs }: QueryPlan, indent = "
   return [indent + operation + work, ...inputs.flatMap((it) => planLines(it, `${indent}  `))];
 }
 
-export async function query(args: readonly string[], context: CommandContext) {
-  const read = readArguments(args, {
-    text: [...SOURCE_FLAGS, "time", "start", "end", "step"],
-    flags: ["json", "explain"],
-    words: [1, 1],
-  });
-  if (typeof read === "string") return read;
-  const { text, flags, words: [expression] } = read, nowMs = systemClock.now();
-  if (text.start ? text.time : text.end ?? text.step) {
-    throw new UsageError(
-      "Give --time for one moment, or --start with --end and --step for a range.",
-    );
-  }
-  const times = text.start
-    ? {
-      start: readTime("start", text.start, nowMs),
-      end: readTime("end", text.end ?? "now", nowMs),
-      step: text.step ?? "1m",
+export const QUERY: Command<CommandContext> = command({
+  summary: "Evaluate PromQL on a data folder or a server.",
+  usage: "EXPRESSION",
+  words: [1, 1],
+  options: {
+    ...SOURCE,
+    "--time <time>": "Seconds, RFC 3339, or a time ago such as -1h. [default: now]",
+    "--start <time>": "The start of a range query.",
+    "--end <time>": "Its end. [default: now]",
+    "--step <duration>": "Its step. [default: 1m]",
+    "--explain": "Print the plan, with the series and samples read.",
+  },
+  examples: ["--url http://127.0.0.1:9090 'rate(http_requests_total[5m])'"],
+  async run({ text, flags, words: [expression] }, context) {
+    const nowMs = systemClock.now();
+    if (text.start ? text.time : text.end ?? text.step) {
+      throw new UsageError(
+        "Give --time for one moment, or --start with --end and --step for a range.",
+      );
     }
-    : { time: readTime("time", text.time, nowMs) };
-  const form = { query: expression, ...times, explain: flags.explain ? "true" : undefined };
-  const data = await ask<QueryData>(text, text.start ? "query_range" : "query", form, context);
-  if (flags.json) context.print(JSON.stringify(data));
-  else {[...linesOf(data), ...data.plan ? ["", ...planLines(data.plan)] : []].forEach((it) =>
-      context.print(it)
-    );}
-  return 0;
-}
+    const times = text.start
+      ? {
+        start: readTime("start", text.start, nowMs),
+        end: readTime("end", text.end ?? "now", nowMs),
+        step: text.step ?? "1m",
+      }
+      : { time: readTime("time", text.time, nowMs) };
+    const form = { query: expression, ...times, explain: flags.explain ? "true" : undefined };
+    const data = await ask<QueryData>(text, text.start ? "query_range" : "query", form, context);
+    if (flags.json) return context.print(JSON.stringify(data));
+    for (const line of linesOf(data)) context.print(line);
+    for (const line of data.plan ? ["", ...planLines(data.plan)] : []) context.print(line);
+  },
+});
 
 const LISTS = {
   labelValueCountByLabelName: "Labels with the most values",
@@ -153,22 +167,20 @@ type StatusData = Pick<Cardinality, keyof typeof LISTS> & {
   readonly headStats: { numSeries: number; numLabelPairs: number; chunkCount: number };
 };
 
-export async function stats(args: readonly string[], context: CommandContext) {
-  const read = readArguments(args, {
-    text: [...SOURCE_FLAGS, "limit"],
-    flags: ["json"],
-    words: [0, 0],
-  });
-  if (typeof read === "string") return read;
-  const limit = String(readNumber("limit", read.text.limit, 1) ?? 10);
-  const data = await ask<StatusData>(read.text, "status/tsdb", { limit }, context);
-  if (read.flags.json) return context.print(JSON.stringify(data)), 0;
-  const { numSeries, numLabelPairs, chunkCount } = data.headStats;
-  context.print(`${numSeries} recent series, ${numLabelPairs} label pairs, ${chunkCount} chunks`);
-  for (const [key, title] of Object.entries(LISTS)) {
-    const list = data[key as keyof typeof LISTS];
-    if (list.length > 0) context.print(`\n${title}`);
-    for (const { name, value } of list) context.print(`${String(value).padStart(10)}  ${name}`);
-  }
-  return 0;
-}
+export const STATS: Command<CommandContext> = command({
+  summary: "Show which labels and metrics make the most series.",
+  options: { ...SOURCE, "--limit <number>": "The length of the lists. [default: 10]" },
+  examples: ["--url http://127.0.0.1:9090 --limit 5"],
+  async run({ text, flags }, context) {
+    const limit = String(readNumber("limit", text.limit, 1) ?? 10);
+    const data = await ask<StatusData>(text, "status/tsdb", { limit }, context);
+    if (flags.json) return context.print(JSON.stringify(data));
+    const { numSeries, numLabelPairs, chunkCount } = data.headStats;
+    context.print(`${numSeries} recent series, ${numLabelPairs} label pairs, ${chunkCount} chunks`);
+    for (const [key, title] of Object.entries(LISTS)) {
+      const list = data[key as keyof typeof LISTS];
+      if (list.length > 0) context.print(`\n${title}`);
+      for (const { name, value } of list) context.print(`${String(value).padStart(10)}  ${name}`);
+    }
+  },
+});

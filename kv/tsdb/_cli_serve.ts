@@ -1,72 +1,61 @@
 /** The command `serve`. */
+import { readDuration, readSize, UsageError } from "../../_internal/cli/command_line.ts";
+import { type Command, command, type Given } from "../../_internal/cli/commands.ts";
 import {
-  readArguments,
-  readNumber,
-  readPort,
-  readSize,
-  UsageError,
-} from "../../_internal/cli/command_line.ts";
-import { formatTextLog, type LogEntry, logEntry } from "../../_internal/log.ts";
-import { type CommandContext, readDuration } from "./_cli_common.ts";
+  limitFlags,
+  readLimitFlags,
+  readSecretFile,
+  readServerFlags,
+  serverFlags,
+} from "../../_internal/cli/server_options.ts";
+import { logEntry } from "../../_internal/log.ts";
+import type { CommandContext } from "./_cli_common.ts";
 import { DEFAULT_TIME_SERIES_HTTP_LIMITS } from "./http/limits.ts";
 import { TimeSeriesServer, type TimeSeriesServerOptions } from "./http/server.ts";
 import { DEFAULT_TIME_SERIES_LIMITS, type RetentionRule } from "./options.ts";
-import { readSecret } from "./scrape/settings.ts";
 
-/** The flag of each limit: `maxHeadBytes` is `--max-head-bytes`, `queryTimeoutMs` is `--query-timeout`. */
-export const LIMIT_FLAGS: ReadonlyMap<string, string> = new Map(
-  [
-    ...Object.keys({ ...DEFAULT_TIME_SERIES_LIMITS, ...DEFAULT_TIME_SERIES_HTTP_LIMITS }),
-    "maxConnections",
-  ]
-    .map((name) => [name.replace(/Ms$/, "").replace(/[A-Z]/g, "-$&").toLowerCase(), name]),
-);
-const FOLDER_FLAGS = ["retention-size", "pack-after", "downsample-5m", "downsample-1h"];
-const TEXT_FLAGS = [
-  ..."port hostname storage config retention late-window max-future lookback".split(" "),
-  ..."password-file token-file tls-cert tls-key external-url".split(" "),
-  ...FOLDER_FLAGS,
-  ...LIMIT_FLAGS.keys(),
+const LIMITS = [
+  ...Object.keys({ ...DEFAULT_TIME_SERIES_LIMITS, ...DEFAULT_TIME_SERIES_HTTP_LIMITS }),
+  "maxConnections",
 ];
+const FOLDER_FLAGS = ["retention-size", "pack-after", "downsample-5m", "downsample-1h"] as const;
+
+const OPTIONS = {
+  ...serverFlags(9_090),
+  "--config <file>": "A prometheus.yml. SIGHUP reads it again.",
+  "--retention <duration>": "The age at which samples go, such as 15d. [default: never]",
+  "--retention-size <size>": "The size beyond which the oldest blocks go, such as 10gb.",
+  "--retain <selector=duration>...": `Another age for some series: '{job="debug"}=1d'.`,
+  "--downsample-5m <duration>": "Keep summaries of five minutes for this long.",
+  "--downsample-1h <duration>": "Keep summaries of one hour for this long.",
+  "--pack-after <duration>": "Compress blocks of this age further; Prometheus needs an export.",
+  "--late-window <duration>": "How late a sample may be. [default: 10m]",
+  "--max-future <duration>": "How far ahead of the clock it may be. [default: 10m]",
+  "--lookback <duration>": "How long it stays the current value. [default: 5m]",
+  "--repair": "Start without the samples of missing or damaged files.",
+  "--sync": "Respond to writes only when they are on disk.",
+  "--admin": "Allow deleting series, snapshots and reloads over HTTP.",
+  "--token-file <file>": "Require the bearer token in this file.",
+  "--external-url <url>": "The URL at which users reach the server.",
+  "--allow-origin <origin>...": "A site whose pages may use the API.",
+  "--peer <url>...": "A server whose series queries see too.",
+  "--replica-label <name>...": "A label that tells replicas apart.",
+} as const;
 
 function retentionRuleOf(text: string): RetentionRule {
-  const [, match, age] = /^(.+)=(\w+)$/s.exec(text) ?? [];
+  const [, match, age] = /^(.+)=([\w.]+)$/s.exec(text) ?? [];
   if (match) return { match, ttlMs: readDuration("retain", age)! };
   throw new UsageError(`--retain needs SELECTOR=DURATION, such as '{job="debug"}=1d'.`);
 }
 
-function limitsOf(text: Record<string, string | undefined>): Record<string, number> {
-  return Object.fromEntries([...LIMIT_FLAGS].flatMap(([flag, name]) => {
-    const read = name.endsWith("Ms")
-      ? readDuration
-      : name.endsWith("Bytes")
-      ? readSize
-      : readNumber;
-    const value = read(flag, text[flag]);
-    if (value === 0) throw new UsageError(`--${flag} must be above 0.`);
-    return value === undefined ? [] : [[name, value]];
-  }));
-}
-
-function optionsOf(args: readonly string[]): TimeSeriesServerOptions | "help" | "version" {
-  const read = readArguments(args, {
-    text: TEXT_FLAGS,
-    flags: ["admin", "sync", "repair"],
-    lists: ["retain", "allow-origin", "peer", "replica-label"],
-    words: [0, 0],
-  });
-  if (typeof read === "string") return read;
-  const { text, flags, lists } = read, duration = (flag: string) => readDuration(flag, text[flag]);
+function optionsOf({ text, flags, lists }: Given<typeof OPTIONS>): TimeSeriesServerOptions {
+  const duration = (flag: keyof typeof text) => readDuration(flag, text[flag]);
   const needy = FOLDER_FLAGS.find((flag) => text[flag]) ?? (flags.repair && "repair");
-  if (needy && !text.storage) throw new UsageError(`--${needy} needs --storage.`);
-  const certFile = text["tls-cert"], keyFile = text["tls-key"];
-  if (!certFile !== !keyFile) throw new UsageError("--tls-cert and --tls-key go together.");
-  const fiveMinutesTtlMs = duration("downsample-5m"), oneHourTtlMs = duration("downsample-1h");
+  if (needy && !text.data) throw new UsageError(`--${needy} needs --data.`);
+  const fiveMinutesTtlMs = duration("downsample-5m");
+  const oneHourTtlMs = duration("downsample-1h");
   const isDownsampled = (fiveMinutesTtlMs ?? oneHourTtlMs) !== undefined;
   return {
-    port: readPort("port", text.port),
-    hostname: text.hostname,
-    ...text.storage && { dataDir: text.storage },
     configFile: text.config,
     retentionMs: duration("retention"),
     retentionBytes: readSize("retention-size", text["retention-size"]),
@@ -77,10 +66,8 @@ function optionsOf(args: readonly string[]): TimeSeriesServerOptions | "help" | 
     maxFutureMs: duration("max-future"),
     lookbackMs: duration("lookback"),
     repair: flags.repair || undefined,
-    limits: limitsOf(text),
-    ...text["password-file"] && { password: readSecret(text["password-file"]) },
-    ...text["token-file"] && { token: readSecret(text["token-file"]) },
-    tls: certFile && keyFile ? { certFile, keyFile } : undefined,
+    limits: readLimitFlags(LIMITS, text),
+    ...text["token-file"] && { token: readSecretFile(text["token-file"]) },
     admin: flags.admin,
     sync: flags.sync,
     externalUrl: text["external-url"],
@@ -90,18 +77,21 @@ function optionsOf(args: readonly string[]): TimeSeriesServerOptions | "help" | 
   };
 }
 
-export async function serve(args: readonly string[], context: CommandContext) {
-  const options = optionsOf(args);
-  if (typeof options === "string") return options;
-  const log = (entry: LogEntry) => context.error(formatTextLog(entry));
-  await using server = await TimeSeriesServer.start({ ...options, log, signal: context.signal });
-  context.reload = () =>
-    server.monitor?.reload().then(
-      () => log(logEntry("info", "configuration reloaded", {})),
-      (error) => log(logEntry("error", "reload failed", { reason: error.message })),
-    );
-  const place = server.db.path ?? "memory; give --storage to keep it";
-  context.print(`Listening on ${server.url}, with the data in ${place}`);
-  await server.finished;
-  return 0;
-}
+export const SERVE: Command<CommandContext> = command({
+  summary: "Run the server; with --config it scrapes and evaluates rules.",
+  options: { ...OPTIONS, ...limitFlags(LIMITS) },
+  examples: ["--data metrics --config prometheus.yml --retention 15d"],
+  async run(given, context) {
+    const common = readServerFlags(given.text, context.error);
+    const { signal } = context;
+    await using server = await TimeSeriesServer.start({ ...common, ...optionsOf(given), signal });
+    context.reload = () =>
+      server.monitor?.reload().then(
+        () => common.log(logEntry("info", "configuration reloaded", {})),
+        (error) => common.log(logEntry("error", "reload failed", { reason: error.message })),
+      );
+    const place = server.db.path ?? "memory; give --data to keep it";
+    context.print(`Listening on ${server.url}, with the data in ${place}`);
+    await server.finished;
+  },
+});

@@ -99,10 +99,10 @@ Deno.test("tsdb refuses wrong arguments and wrong folders", async () => {
   const cases = [
     [["sevre"], 2, 'Did you mean "serve"?'],
     [["serve", "--retention", "15"], 2, "--retention needs a duration"],
-    [["serve", "--pack-after", "1d"], 2, "--pack-after needs --storage"],
+    [["serve", "--pack-after", "1d"], 2, "--pack-after needs --data"],
     [["serve", "--retain", "1d"], 2, "SELECTOR=DURATION"],
     [["serve", "--password-file", folder.write("empty", "\n")], 1, "it is empty"],
-    [["query", "up"], 2, "either --storage or --url"],
+    [["query", "up"], 2, "either --data or --url"],
     [["query", "up", "--storage", folder.path, "--step", "1m"], 2, "--start"],
     [["query", "up", "--storage", folder.path], 1, "holds no time-series database"],
     [["import", "--storage", `${folder.path}/new`, "none.txt"], 1, "no such file"],
