@@ -1,7 +1,7 @@
 /** The time-series database alone: its codec, the memory of 100,000 series, and opening 1,000 blocks. */
 import process from "node:process";
-import { Samples } from "../kv/tsdb/_samples.ts";
 import { TimeSeries } from "../kv/tsdb/mod.ts";
+import { Samples } from "../kv/series/internal.ts";
 import { readChunk, toChunks } from "../kv/tsdb/storage/_chunks.ts";
 
 const SCRAPE_MS = 15_000, HOUR_MS = 3_600_000;

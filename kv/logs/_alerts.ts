@@ -1,12 +1,17 @@
 /** Evaluates alert rules, and tells their webhooks when an alert starts or ends. */
+import { anySignal } from "../../_internal/any_signal.ts";
 import { checkOptions, type OptionRules } from "../../_internal/options.ts";
 import { timeoutSignal, type Timer } from "../../_internal/time.ts";
 import { HttpClient } from "../../web/http_client/mod.ts";
-import { anySignal } from "../tsdb/_any_signal.ts";
-import { type LabelList, labelsKey, toLabelList, toLabelObject } from "../tsdb/_labels.ts";
+import {
+  type LabelList,
+  labelsKey,
+  type Notice,
+  toLabelList,
+  toLabelObject,
+  webhookBody,
+} from "../series/internal.ts";
 import { parseHttpUrl } from "../tsdb/http/_access.ts";
-import { webhookBody } from "../tsdb/rules/_webhook.ts";
-import type { Notice } from "../tsdb/rules/notifier.ts";
 import { parseMetricQuery, queryMetric } from "./_metric_query.ts";
 import { STRING_RECORD } from "./_new_lines.ts";
 import { LogsError } from "./errors.ts";

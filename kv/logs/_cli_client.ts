@@ -1,8 +1,8 @@
 /** The commands that talk to a running server. */
 import { readArguments, readNumber, UsageError } from "../../_internal/cli/command_line.ts";
-import { formatLabels, toLabelList } from "../tsdb/_labels.ts";
+import { readSecret } from "../../_internal/cli/yaml.ts";
+import { formatLabels, toLabelList } from "../series/internal.ts";
 import { readDuration } from "../tsdb/_cli_common.ts";
-import { readSecret } from "../tsdb/scrape/settings.ts";
 import {
   type Command,
   type CommandContext,

@@ -6,11 +6,11 @@ import {
   readSize,
   UsageError,
 } from "../../_internal/cli/command_line.ts";
+import { readSecret, readText, Settings } from "../../_internal/cli/yaml.ts";
 import { formatTextLog, type LogEntry } from "../../_internal/log.ts";
 import { authorityOf, isAnyAddress } from "../../_internal/net/address.ts";
 import { systemClock } from "../../_internal/time.ts";
 import { readDuration } from "../tsdb/_cli_common.ts";
-import { readSecret, readText, Settings } from "../tsdb/scrape/settings.ts";
 import {
   announce,
   type Command,
@@ -18,12 +18,12 @@ import {
   formatCount,
   formatSize,
 } from "./_cli_context.ts";
+import { parseYaml } from "./_yaml.ts";
 import {
   DEFAULT_LOG_HTTP_LIMITS,
   type LogAlertRule,
   type LogServerOptions,
 } from "./http/options.ts";
-import { parseYaml } from "./_yaml.ts";
 import { LogServer } from "./http/server.ts";
 import { DEFAULT_LOG_STORE_LIMITS } from "./options.ts";
 

@@ -1,8 +1,7 @@
 /** Turns the conditions of a search into a scan and a pipeline. */
 import { turnIfDue } from "../../_internal/event_loop.ts";
 import { Re2, Re2Error } from "../../parser/regexp/mod.ts";
-import { getLabel } from "../tsdb/_labels.ts";
-import { matchesAll } from "../tsdb/_matcher.ts";
+import { getLabel, matchesAll } from "../series/internal.ts";
 import { globMatcher } from "./_glob.ts";
 import { LogsError } from "./errors.ts";
 import { type Line, runStages, type Stage } from "./logql/_line.ts";

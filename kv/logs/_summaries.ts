@@ -1,7 +1,7 @@
 /** Counts, histograms and facets of the lines that a filter chooses. */
-import { getLabel } from "../tsdb/_labels.ts";
 import { detach } from "../../_internal/detach.ts";
-import { compareText } from "../tsdb/_text.ts";
+import { compareText } from "../../_internal/go_text.ts";
+import { getLabel } from "../series/internal.ts";
 import { scanLines, scanSome, select, type Selection } from "./_selection.ts";
 import { scanJson, scanLogfmt, toLabelName } from "./logql/_fields.ts";
 import type { Line } from "./logql/_line.ts";

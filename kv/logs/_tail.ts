@@ -7,11 +7,11 @@
  */
 import { Deque } from "@std/data-structures";
 import { turnIfDue } from "../../_internal/event_loop.ts";
-import { isHeapSpent } from "../tsdb/_heap.ts";
+import { isHeapSpent } from "../series/internal.ts";
 import { positionOfId, scanLines, scanSome, type Selection, toLogLine } from "./_selection.ts";
-import type { TailEvent } from "./protocol.ts";
 import { LogsError } from "./errors.ts";
 import { type Line, runStages } from "./logql/_line.ts";
+import type { TailEvent } from "./protocol.ts";
 import { CHUNK_WORK } from "./storage/_contents.ts";
 import {
   type Entry,

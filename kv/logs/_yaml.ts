@@ -1,4 +1,4 @@
-import { toTree, type Tree } from "../tsdb/scrape/settings.ts";
+import { toTree, type Tree } from "../../_internal/cli/yaml.ts";
 import { LogsError } from "./errors.ts";
 
 /** Parses YAML. The parser would misread two invisible mistakes, or blame another line for them. */

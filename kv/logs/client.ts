@@ -1,3 +1,4 @@
+import { anySignal } from "../../_internal/any_signal.ts";
 import { backoffMs } from "../../_internal/backoff.ts";
 import {
   checkOptions,
@@ -13,7 +14,6 @@ import {
   type HttpClientRequestInit,
   type HttpClientResponse,
 } from "../../web/http_client/mod.ts";
-import { anySignal } from "../tsdb/_any_signal.ts";
 import { SECRET } from "../tsdb/http/options.ts";
 import { type ExportOptions, type ExportResult, exportTo } from "./_export.ts";
 import { checkNewLines } from "./_new_lines.ts";

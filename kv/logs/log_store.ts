@@ -3,7 +3,7 @@ import { RealFileSystem } from "../../_internal/disk/file_system.ts";
 import { consoleLog, safeLog } from "../../_internal/log.ts";
 import { checkLimits, checkOptions, checkValue } from "../../_internal/options.ts";
 import { systemClock } from "../../_internal/time.ts";
-import { toLabelList } from "../tsdb/_labels.ts";
+import { toLabelList } from "../series/internal.ts";
 import { register } from "./_internals.ts";
 import { queryMetric } from "./_metric_query.ts";
 import { checkNewLines, refusalError } from "./_new_lines.ts";

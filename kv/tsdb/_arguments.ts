@@ -1,10 +1,14 @@
 /** Checks of what programs pass to a `TimeSeries`. */
 import { checkOptions, integer } from "../../_internal/options.ts";
-import { EMPTY_HISTOGRAM } from "./_histogram_buckets.ts";
-import { type LabelList, toLabelList } from "./_labels.ts";
-import type { Matcher } from "./_matcher.ts";
-import type { HistogramBuckets, NativeHistogram } from "./histogram.ts";
-import { parseSelector } from "./promql/parse.ts";
+import {
+  EMPTY_HISTOGRAM,
+  type HistogramBuckets,
+  type LabelList,
+  type Matcher,
+  type NativeHistogram,
+  toLabelList,
+} from "../series/internal.ts";
+import { parseSelector } from "../series/promql/internal.ts";
 import { MAX_TIME_MS } from "./storage/admission.ts";
 
 export const TIME = integer(-MAX_TIME_MS, MAX_TIME_MS);

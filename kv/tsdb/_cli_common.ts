@@ -1,7 +1,7 @@
 /** The parts that the commands of `cli.ts` share. */
 import { join } from "@std/path";
 import { UsageError } from "../../_internal/cli/command_line.ts";
-import { TimeSeriesError } from "./errors.ts";
+import { TimeSeriesError } from "../series/internal.ts";
 import { TimeSeries } from "./time_series.ts";
 
 /** The surroundings of a command. */

@@ -1,17 +1,17 @@
 /** The commands that work on files: `import`, `export`, `check` and `test`. */
-import { existsSync } from "node:fs";
 import { resolve } from "@std/path";
+import { existsSync } from "node:fs";
 import { UsageError } from "../../_internal/cli/command_line.ts";
 import { type Command, command } from "../../_internal/cli/commands.ts";
+import { messageOf } from "../../_internal/message_of.ts";
 import { Utf8Stream } from "../../_internal/text_file.ts";
 import { systemClock } from "../../_internal/time.ts";
+import { toLabelObject } from "../series/internal.ts";
 import { type CommandContext, openStorage } from "./_cli_common.ts";
-import { toLabelObject } from "./_labels.ts";
 import { loadConfig } from "./_monitor_config.ts";
 import { testRules } from "./rules/test_rules.ts";
 import { type ExpositionOptions, ExpositionParser } from "./scrape/exposition.ts";
 import { LineSplitter } from "./scrape/line_splitter.ts";
-import { messageOf } from "./scrape/settings.ts";
 import type { ImportedSample } from "./time_series.ts";
 
 const PROGRESS_SAMPLES = 1_000_000;

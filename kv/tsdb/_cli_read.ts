@@ -3,14 +3,14 @@ import { Buffer } from "node:buffer";
 import { readNumber, UsageError } from "../../_internal/cli/command_line.ts";
 import { type Command, command, type Given } from "../../_internal/cli/commands.ts";
 import { readSecretFile } from "../../_internal/cli/server_options.ts";
-import { parseDuration } from "../../_internal/cli/units.ts";
+import { parseDuration } from "../../_internal/go_text.ts";
+import { messageOf } from "../../_internal/message_of.ts";
 import { systemClock } from "../../_internal/time.ts";
+import { formatLabels, METRIC_NAME, toLabelList } from "../series/internal.ts";
+import type { QueryPlan } from "../series/promql/internal.ts";
 import { type CommandContext, openStorage } from "./_cli_common.ts";
-import { formatLabels, METRIC_NAME, toLabelList } from "./_labels.ts";
 import { parseTime } from "./http/_parameters.ts";
 import { createHandler } from "./http/handler.ts";
-import type { QueryPlan } from "./promql/result.ts";
-import { messageOf } from "./scrape/settings.ts";
 import type { Cardinality } from "./stats.ts";
 
 const SOURCE = {

@@ -1,8 +1,8 @@
 /** The parts of a database that the server and the monitor use, and that programs do not see. */
 import type { Log } from "../../_internal/log.ts";
 import type { Clock } from "../../_internal/time.ts";
+import type { QueryEngine } from "../series/promql/internal.ts";
 import type { MetadataTable } from "./_metadata.ts";
-import type { QueryEngine } from "./promql/engine.ts";
 import type { Store } from "./storage/store.ts";
 
 export interface Internals {

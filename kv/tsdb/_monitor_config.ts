@@ -1,12 +1,13 @@
 /** `prometheus.yml`, and the rule files that it names. */
 import { dirname } from "@std/path";
 import { stringify } from "@std/yaml";
-import { quote } from "./_text.ts";
+import { loadSettings, readText, Settings, toTree } from "../../_internal/cli/yaml.ts";
+import { quote } from "../../_internal/go_text.ts";
+import { TimeSeriesError, toLabelList } from "../series/internal.ts";
 import { type AlertingSettings, readAlerting } from "./rules/notifier.ts";
 import { readGroups, readRuleFiles } from "./rules/rule_file.ts";
 import type { RuleSettings } from "./rules/rule_manager.ts";
 import { INHERITED_KEYS, type Job, JOB_KEYS, readInherited, readJob } from "./scrape/job.ts";
-import { readText, Settings, toTree } from "./scrape/settings.ts";
 
 /** An absolute path, or YAML text or an object with the folder that its paths start in. */
 export type ConfigSource =
@@ -27,6 +28,10 @@ const GLOBAL_KEYS = `evaluation_interval rule_query_offset external_labels ${INH
 
 /** @throws {TimeSeriesError} With the code `bad_data`, and the file and key in its message. */
 export function loadConfig(source: ConfigSource): MonitorConfig {
+  return loadSettings(() => readConfig(source), TimeSeriesError);
+}
+
+function readConfig(source: ConfigSource): MonitorConfig {
   const origin = "file" in source
     ? { name: source.file, folder: dirname(source.file) }
     : { name: "the configuration", folder: source.folder };
@@ -48,7 +53,7 @@ export function loadConfig(source: ConfigSource): MonitorConfig {
     jobs,
     groups: [...fromFiles, ...readGroups(root, defaults)],
     alerting: readAlerting(root),
-    externalLabels: global.labels("external_labels"),
+    externalLabels: toLabelList(Object.fromEntries(global.pairs("external_labels"))),
     scrapeIntervalMs: Math.max(
       ...(jobs.length > 0 ? jobs : [inherited]).map((it) => it.intervalMs),
     ),

@@ -2,7 +2,7 @@
 import { ManualClock } from "../../_internal/manual_clock.ts";
 import { sleep } from "../../_internal/time.ts";
 import { serve } from "../../web/server/mod.ts";
-import { formatLabels, toLabelList } from "./_labels.ts";
+import { formatLabels, toLabelList } from "../series/internal.ts";
 import { Monitor } from "./monitor.ts";
 import { TimeSeries } from "./time_series.ts";
 

@@ -12,8 +12,8 @@
  *
  * @module
  */
-export { TimeSeriesError, type TimeSeriesErrorCode } from "./errors.ts";
-export type { HistogramBuckets, NativeHistogram } from "./histogram.ts";
+export { TimeSeriesError, type TimeSeriesErrorCode } from "../series/errors.ts";
+export type { HistogramBuckets, NativeHistogram } from "../series/histogram.ts";
 export {
   createHandler,
   type TimeSeriesHandler,
@@ -53,7 +53,7 @@ export {
   type TimeSeriesLimits,
   type TimeSeriesOptions,
 } from "./options.ts";
-export type { QueryLimits } from "./promql/engine.ts";
+export type { QueryLimits } from "../series/promql/engine.ts";
 export type {
   MatrixSeries,
   QueryDetails,
@@ -61,7 +61,7 @@ export type {
   QueryResult,
   QueryValue,
   VectorSample,
-} from "./promql/result.ts";
+} from "../series/promql/result.ts";
 export {
   type MetricsRecorder,
   recordMetrics,

@@ -2,10 +2,10 @@ import { resolve } from "@std/path";
 import { type Log, logEntry, safeLog } from "../../_internal/log.ts";
 import { checkOptions, either, integer, oneOf, type OptionRules } from "../../_internal/options.ts";
 import { Mutex } from "../../_internal/sync/mutex.ts";
+import { TimeSeriesError, toLabelObject } from "../series/internal.ts";
+import { parseSelector } from "../series/promql/internal.ts";
 import { type Internals, internalsOf } from "./_internals.ts";
-import { toLabelObject } from "./_labels.ts";
 import { type ConfigSource, loadConfig, type MonitorConfig } from "./_monitor_config.ts";
-import { TimeSeriesError } from "./errors.ts";
 import type {
   ActiveAlert,
   AlertmanagersStatus,
@@ -16,7 +16,6 @@ import type {
   TargetMetadataFilter,
   TargetsStatus,
 } from "./monitor_status.ts";
-import { parseSelector } from "./promql/parse.ts";
 import { Notifier } from "./rules/notifier.ts";
 import { RuleManager } from "./rules/rule_manager.ts";
 import { ScrapePool } from "./scrape/scrape_pool.ts";

@@ -165,8 +165,3 @@ export interface AlertmanagersStatus {
   /** Those that relabelling has dropped. */
   readonly droppedAlertmanagers: { url: string }[];
 }
-
-/** Go's zero time stands for "never". */
-export function formatApiTime(timeMs: number | undefined): string {
-  return timeMs === undefined ? "0001-01-01T00:00:00Z" : new Date(timeMs).toISOString();
-}

@@ -1,6 +1,6 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
+import { TimeSeriesError } from "../series/internal.ts";
 import { startMonitor } from "./_test_monitor.ts";
-import { TimeSeriesError } from "./errors.ts";
 import { Monitor } from "./monitor.ts";
 import { TimeSeries } from "./time_series.ts";
 

@@ -1,9 +1,12 @@
 import { consoleLog, type Log, safeLog } from "../../_internal/log.ts";
 import { checkLimits, checkOptions, type OptionRules } from "../../_internal/options.ts";
 import { type Clock, systemClock } from "../../_internal/time.ts";
-import type { Matcher } from "./_matcher.ts";
-import { DEFAULT_QUERY_LIMITS, type QueryLimits } from "./promql/engine.ts";
-import { parseSelector } from "./promql/parse.ts";
+import type { Matcher } from "../series/internal.ts";
+import {
+  DEFAULT_QUERY_LIMITS,
+  parseSelector,
+  type QueryLimits,
+} from "../series/promql/internal.ts";
 
 /** The limits of a time-series database. */
 export interface TimeSeriesLimits extends QueryLimits {

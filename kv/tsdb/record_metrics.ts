@@ -8,13 +8,19 @@ import type {
   Metrics,
   MetricSnapshot,
 } from "../../web/telemetry/mod.ts";
+import {
+  CUSTOM_SCHEMA,
+  EMPTY_HISTOGRAM,
+  type HistogramBuckets,
+  METRIC_NAME,
+  type NativeHistogram,
+  setLabel,
+  TimeSeriesError,
+  toLabelList,
+  toSchema,
+} from "../series/internal.ts";
 import { checkLabels } from "./_arguments.ts";
-import { CUSTOM_SCHEMA, EMPTY_HISTOGRAM } from "./_histogram_buckets.ts";
-import { toSchema } from "./_histogram_math.ts";
 import { internalsOf } from "./_internals.ts";
-import { METRIC_NAME, setLabel, toLabelList } from "./_labels.ts";
-import { TimeSeriesError } from "./errors.ts";
-import type { HistogramBuckets, NativeHistogram } from "./histogram.ts";
 import { formatBound, withTargetLabels } from "./scrape/_series_labels.ts";
 import { SeriesWriter } from "./scrape/series_writer.ts";
 import type { TimeSeries } from "./time_series.ts";

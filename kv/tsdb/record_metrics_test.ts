@@ -1,7 +1,7 @@
 import { assertAlmostEquals, assertEquals, assertRejects } from "@std/assert";
 import { Metrics } from "../../web/telemetry/mod.ts";
+import { TimeSeriesError } from "../series/internal.ts";
 import { mockServer, startMonitor, until } from "./_test_monitor.ts";
-import { TimeSeriesError } from "./errors.ts";
 import { recordMetrics } from "./record_metrics.ts";
 import { TimeSeries } from "./time_series.ts";
 

@@ -1,17 +1,19 @@
 import { resolve } from "node:path";
 import { RealFileSystem } from "../../_internal/disk/file_system.ts";
 import { checkOptions, either, integer } from "../../_internal/options.ts";
+import {
+  checkHeap,
+  labelsBytes,
+  type NativeHistogram,
+  Samples,
+  TimeSeriesError,
+  toLabelObject,
+} from "../series/internal.ts";
+import { QueryEngine, type QueryRequest, type QueryResult } from "../series/promql/internal.ts";
 import { checkLabels, checkSelectors, checkTime, checkValue, TIME } from "./_arguments.ts";
-import { checkHeap, labelsBytes } from "./_heap.ts";
 import { INTERNALS, type Internals } from "./_internals.ts";
-import { toLabelObject } from "./_labels.ts";
 import { MetadataTable } from "./_metadata.ts";
-import { Samples } from "./_samples.ts";
-import { TimeSeriesError } from "./errors.ts";
-import type { NativeHistogram } from "./histogram.ts";
 import { type TimeSeriesOptions, toSettings } from "./options.ts";
-import { QueryEngine, type QueryRequest } from "./promql/engine.ts";
-import type { QueryResult } from "./promql/result.ts";
 import type { Cardinality, TimeSeriesStats } from "./stats.ts";
 import { MAX_TIME_MS } from "./storage/admission.ts";
 import { Store } from "./storage/store.ts";

@@ -1,10 +1,15 @@
 /** The agent's configuration file. docs/logs.md describes each key. */
-import { hostname } from "node:os";
 import { dirname, join, resolve } from "@std/path";
+import { hostname } from "node:os";
+import {
+  loadSettings,
+  readText,
+  Settings,
+  toTree,
+  type Tree,
+} from "../../../_internal/cli/yaml.ts";
 import { homeFolder } from "../../../_internal/platform.ts";
 import { Re2, Re2Error } from "../../../parser/regexp/mod.ts";
-import { TimeSeriesError } from "../../tsdb/errors.ts";
-import { readText, Settings, toTree, type Tree } from "../../tsdb/scrape/settings.ts";
 import { parseYaml } from "../_yaml.ts";
 import { LogsError } from "../errors.ts";
 import { stripEscapes } from "../format_line.ts";
@@ -265,7 +270,7 @@ function read(tree: Tree, origin: Settings["origin"]): AgentConfig {
  * @throws {LogsError} `bad_data`, with the key that is wrong.
  */
 export function loadConfig(from: { file: string } | { config: unknown }): AgentConfig {
-  try {
+  return loadSettings(() => {
     if ("file" in from) {
       const origin = { name: from.file, folder: dirname(resolve(from.file)) };
       return read(parseYaml(readText(from.file), from.file), origin);
@@ -273,7 +278,5 @@ export function loadConfig(from: { file: string } | { config: unknown }): AgentC
     const name = "the agent's configuration", { config } = from;
     const tree = typeof config === "string" ? parseYaml(config, name) : toTree(config, name);
     return read(tree, { name, folder: resolve(".") });
-  } catch (error) {
-    throw error instanceof TimeSeriesError ? new LogsError("bad_data", error.message) : error;
-  }
+  }, LogsError);
 }

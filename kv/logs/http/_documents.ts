@@ -3,7 +3,7 @@
  * stored as it was sent, so `| json` finds all its fields.
  */
 import { randomUUID } from "node:crypto";
-import { type LabelList, setLabel } from "../../tsdb/_labels.ts";
+import { type LabelList, setLabel } from "../../series/internal.ts";
 import { findInJson } from "../logql/_fields.ts";
 import type { Entry } from "../storage/_entry.ts";
 import type { Endpoint, Exchange } from "./_context.ts";

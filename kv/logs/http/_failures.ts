@@ -1,5 +1,5 @@
 /** Failures as each protocol's clients expect them. */
-import { TimeSeriesError } from "../../tsdb/errors.ts";
+import { TimeSeriesError } from "../../series/internal.ts";
 import { Failure } from "../../tsdb/http/_failure.ts";
 import { LogsError, type LogsErrorCode } from "../errors.ts";
 import type { ErrorBody } from "../protocol.ts";

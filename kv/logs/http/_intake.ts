@@ -1,10 +1,15 @@
 /** The steps that all ways of sending share. */
 import { Buffer } from "node:buffer";
+import { compareText } from "../../../_internal/go_text.ts";
 import { heapLimitBytes } from "../../../_internal/memory.ts";
 import { JsonNumber, parse, stringify } from "../../../parser/json/mod.ts";
-import { isHeapSpent } from "../../tsdb/_heap.ts";
-import { getLabel, type LabelList, labelsKey, setLabel } from "../../tsdb/_labels.ts";
-import { compareText } from "../../tsdb/_text.ts";
+import {
+  getLabel,
+  isHeapSpent,
+  type LabelList,
+  labelsKey,
+  setLabel,
+} from "../../series/internal.ts";
 import { refusalError } from "../_new_lines.ts";
 import { LogsError } from "../errors.ts";
 import { toLabelName } from "../logql/_fields.ts";

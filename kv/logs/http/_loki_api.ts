@@ -1,6 +1,6 @@
 /** The reading side of Loki's API: https://grafana.com/docs/loki/latest/reference/loki-http-api/ */
-import { compareLabels, getLabel } from "../../tsdb/_labels.ts";
-import { compareText, formatDecimal } from "../../tsdb/_text.ts";
+import { compareText, formatDecimal } from "../../../_internal/go_text.ts";
+import { compareLabels, getLabel } from "../../series/internal.ts";
 import { badParameter, Failure } from "../../tsdb/http/_failure.ts";
 import type { Parameters } from "../../tsdb/http/_parameters.ts";
 import { defaultStepMs } from "../_metric_query.ts";

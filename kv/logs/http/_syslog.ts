@@ -1,6 +1,6 @@
 /** Stores the messages of a syslog listener. */
 import { sleep } from "../../../_internal/time.ts";
-import { labelsKey, toLabelList } from "../../tsdb/_labels.ts";
+import { labelsKey, toLabelList } from "../../series/internal.ts";
 import { LogsError } from "../errors.ts";
 import {
   encodeMetadata,

@@ -1,5 +1,5 @@
 import { detach } from "../../../_internal/detach.ts";
-import { getLabel } from "../../tsdb/_labels.ts";
+import { getLabel } from "../../series/internal.ts";
 import { decodeMetadata, type Entry } from "../storage/_entry.ts";
 
 export const ERROR_LABEL = "__error__", ERROR_DETAILS_LABEL = "__error_details__";

@@ -1,6 +1,6 @@
 /** Parses stream selectors and pipelines, straight into stages. */
-import { Matcher, type MatchOperator } from "../../tsdb/_matcher.ts";
-import { parseFloat64 } from "../../tsdb/_text.ts";
+import { parseFloat64 } from "../../../_internal/go_text.ts";
+import { Matcher, type MatchOperator } from "../../series/internal.ts";
 import { Needle } from "../storage/_needle.ts";
 import { parseJsonPath } from "./_fields.ts";
 import type { Stage } from "./_line.ts";

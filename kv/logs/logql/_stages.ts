@@ -1,7 +1,7 @@
 /** The stages of pipelines: https://grafana.com/docs/loki/latest/query/log_queries/ */
 import { Re2 } from "../../../parser/regexp/mod.ts";
-import type { Matcher } from "../../tsdb/_matcher.ts";
-import { FLOAT_OPERATIONS } from "../../tsdb/promql/_operations.ts";
+import type { Matcher } from "../../series/internal.ts";
+import { FLOAT_OPERATIONS } from "../../series/promql/internal.ts";
 import { stripEscapes } from "../format_line.ts";
 import { Needle, TextFinder } from "../storage/_needle.ts";
 import { findInJson, type JsonPath, scanJson, scanLogfmt, toLabelName } from "./_fields.ts";

@@ -4,21 +4,19 @@
  */
 import {
   type Branch,
+  checkLength,
+  fail,
+  isTrue,
   type Node,
   type Operand,
   type Pipeline,
-  TemplateParser,
-} from "../../tsdb/rules/_template_syntax.ts";
-import {
-  checkLength,
-  isTrue,
   print,
   sortedEntries,
   Struct,
-  TemplateError,
+  TemplateParser,
   typeOf,
   type Value,
-} from "../../tsdb/rules/_template_values.ts";
+} from "../../../parser/go_template/internal.ts";
 import type { Line } from "./_line.ts";
 import { LINE_FUNCTIONS } from "./_template_functions.ts";
 
@@ -34,10 +32,6 @@ type Term = (state: State, args: Value[]) => Value;
 type Step = (state: State) => "break" | "continue" | void;
 
 const MAX_STEPS = 10_000;
-
-function fail(reason: string): never {
-  throw new TemplateError(reason);
-}
 
 function variable({ variables }: State, name: string) {
   return variables.findLast((it) => it.name === name) ?? fail(`undefined variable "${name}"`);

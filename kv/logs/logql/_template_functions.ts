@@ -1,20 +1,23 @@
 /** The functions of templates: https://grafana.com/docs/loki/latest/query/template_functions/ */
 import { Buffer } from "node:buffer";
+import { parseFloat64 } from "../../../_internal/go_text.ts";
 import { systemClock } from "../../../_internal/time.ts";
-import { parse } from "../../../parser/json/mod.ts";
-import { Re2 } from "../../../parser/regexp/mod.ts";
-import { parseFloat64 } from "../../tsdb/_text.ts";
-import { FUNCTIONS } from "../../tsdb/rules/_template_functions.ts";
-import { timeValue } from "../../tsdb/rules/_template_time.ts";
 import {
+  BUILT_IN_FUNCTIONS,
   checkLength,
+  escapeQuery,
+  fail,
   isTrue,
   type Method,
   print,
   Struct,
-  TemplateError,
+  text as asText,
+  timeValue,
+  title,
   type Value,
-} from "../../tsdb/rules/_template_values.ts";
+} from "../../../parser/go_template/internal.ts";
+import { parse } from "../../../parser/json/mod.ts";
+import { Re2 } from "../../../parser/regexp/mod.ts";
 import type { Line } from "./_line.ts";
 import { parseBytes, parseSeconds } from "./_units.ts";
 
@@ -23,10 +26,6 @@ type LineFunction = (this: Line, ...args: Value[]) => Value;
 
 const MAX_CACHED_PATTERNS = 64, MAX_JSON_DEPTH = 64;
 const patterns = new Map<string, Re2>();
-
-function fail(reason: string): never {
-  throw new TemplateError(reason);
-}
 
 function text(value: Value): string {
   return print(value ?? "");
@@ -174,11 +173,9 @@ function toDate(layout: Value, subject: Value): Struct {
 }
 
 /** Go's own functions, which use no context. */
-const BUILT_IN =
-  "not eq ne lt le gt ge len index slice print println printf html js urlquery title";
-
 export const LINE_FUNCTIONS: Readonly<Record<string, LineFunction>> = {
-  ...Object.fromEntries(BUILT_IN.split(" ").map((name) => [name, FUNCTIONS[name] as Method])),
+  ...BUILT_IN_FUNCTIONS,
+  title,
   __line__() {
     return this.text;
   },
@@ -225,7 +222,7 @@ export const LINE_FUNCTIONS: Readonly<Record<string, LineFunction>> = {
   regexReplaceAll: (source, value, by) => replaceMatches(source, value, by, false),
   regexReplaceAllLiteral: (source, value, by) => replaceMatches(source, value, by, true),
   count: (source, value) => BigInt([...regexp(source).matchAll(text(value))].length),
-  urlencode: FUNCTIONS.urlQueryEscape as Method,
+  urlencode: (value) => escapeQuery(asText(value)),
   urldecode: (value) => decodeURIComponent(text(value).replaceAll("+", " ")),
   b64enc: (value) => Buffer.from(text(value)).toString("base64"),
   b64dec: (value) => Buffer.from(text(value), "base64").toString(),

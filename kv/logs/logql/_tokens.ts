@@ -1,5 +1,5 @@
 /** The tokens of LogQL, and the errors that point at them. */
-import { unquote } from "../../tsdb/_text.ts";
+import { unquote } from "../../../_internal/go_text.ts";
 import { LogsError } from "../errors.ts";
 
 export interface Token {

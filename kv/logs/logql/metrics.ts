@@ -1,24 +1,32 @@
 /** Evaluates metric queries: https://grafana.com/docs/loki/latest/query/metric_queries/ */
 import { Buffer } from "node:buffer";
+import { anySignal } from "../../../_internal/any_signal.ts";
 import { detach } from "../../../_internal/detach.ts";
+import { compareText } from "../../../_internal/go_text.ts";
 import { heapLimitBytes } from "../../../_internal/memory.ts";
 import { timeoutSignal } from "../../../_internal/time.ts";
-import { anySignal } from "../../tsdb/_any_signal.ts";
 import {
   formatLabels,
   type LabelList,
   labelsKey,
   setLabel,
+  TimeSeriesError,
   toLabelList,
-} from "../../tsdb/_labels.ts";
-import { compareText } from "../../tsdb/_text.ts";
-import { TimeSeriesError } from "../../tsdb/errors.ts";
-import type { Expr } from "../../tsdb/promql/_ast.ts";
-import { byLabels, Column, type Columns, type Grid } from "../../tsdb/promql/_column.ts";
-import { Evaluation, type EvaluationSettings } from "../../tsdb/promql/_evaluation.ts";
-import { valueOf } from "../../tsdb/promql/_results.ts";
-import type { QueryValue } from "../../tsdb/promql/result.ts";
-import { meanOf, quantileOf, sumOver } from "../../tsdb/promql/sums.ts";
+} from "../../series/internal.ts";
+import {
+  byLabels,
+  Column,
+  type Columns,
+  Evaluation,
+  type EvaluationSettings,
+  type Expr,
+  type Grid,
+  meanOf,
+  quantileOf,
+  type QueryValue,
+  sumOver,
+  valueOf,
+} from "../../series/promql/internal.ts";
 import { scanLines, selectionOf } from "../_selection.ts";
 import { LogsError } from "../errors.ts";
 import type { Contents } from "../storage/_contents.ts";

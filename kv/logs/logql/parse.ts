@@ -10,7 +10,7 @@ import {
   type Expr,
   type Matching,
   SET_OPERATORS,
-} from "../../tsdb/promql/_ast.ts";
+} from "../../series/promql/internal.ts";
 import { LogsError } from "../errors.ts";
 import { type LogQuery, PipelineParser, type Unwrap } from "./_parse_pipeline.ts";
 import { Tokens } from "./_tokens.ts";

@@ -2,7 +2,7 @@
 import { Buffer } from "node:buffer";
 import { detach } from "../../../_internal/detach.ts";
 import type { Clock } from "../../../_internal/time.ts";
-import { formatLabels, type LabelList } from "../../tsdb/_labels.ts";
+import { formatLabels, type LabelList } from "../../series/internal.ts";
 import { LogsError } from "../errors.ts";
 import type { LogStoreLimits } from "../options.ts";
 import { REMEMBERED_BATCHES } from "../protocol.ts";

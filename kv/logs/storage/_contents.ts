@@ -3,7 +3,7 @@ import { isDiskFull } from "../../../_internal/disk/disk_full.ts";
 import { turnIfDue } from "../../../_internal/event_loop.ts";
 import { type Log, logEntry } from "../../../_internal/log.ts";
 import type { Clock } from "../../../_internal/time.ts";
-import { type LabelList, labelsKey } from "../../tsdb/_labels.ts";
+import { type LabelList, labelsKey } from "../../series/internal.ts";
 import { LogsError } from "../errors.ts";
 import type { LogStoreLimits } from "../options.ts";
 import {

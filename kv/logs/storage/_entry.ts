@@ -1,5 +1,5 @@
 /** A line inside the store, and the order of all lines. */
-import { getLabel, type LabelList, labelsKey, toLabelObject } from "../../tsdb/_labels.ts";
+import { getLabel, type LabelList, labelsKey, toLabelObject } from "../../series/internal.ts";
 import { SOURCE_LABELS } from "../protocol.ts";
 
 /** A place in the order of lines: by time, and then by arrival. */

@@ -7,7 +7,7 @@
  */
 import { detach } from "../../../_internal/detach.ts";
 import { turnIfDue } from "../../../_internal/event_loop.ts";
-import { getLabel } from "../../tsdb/_labels.ts";
+import { getLabel } from "../../series/internal.ts";
 import { LogsError } from "../errors.ts";
 import { CHUNK_WORK, type Contents } from "./_contents.ts";
 import {

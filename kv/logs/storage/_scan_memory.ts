@@ -1,6 +1,6 @@
 /** The memory that the scans of one store share for the lines that they have read ahead. */
 import { collectGarbage, heapLimitBytes } from "../../../_internal/memory.ts";
-import { isHeapSpent } from "../../tsdb/_heap.ts";
+import { isHeapSpent } from "../../series/internal.ts";
 import { LogsError } from "../errors.ts";
 
 /** A scan's lines. It reads them again when it needs them after `unload()`. */

@@ -10,7 +10,7 @@
  */
 import { Buffer } from "node:buffer";
 import { deflateRawSync, inflateRawSync } from "node:zlib";
-import type { LabelList } from "../../tsdb/_labels.ts";
+import type { LabelList } from "../../series/internal.ts";
 import { LogsError } from "../errors.ts";
 import { type ChunkInfo, chunkSize, CODECS, decodeChunk, type EncodedChunk } from "./_chunk.ts";
 import type { Entry, Stream } from "./_entry.ts";

@@ -14,7 +14,7 @@ import { Buffer } from "node:buffer";
 import { ByteWriter } from "../../../_internal/bytes/byte_writer.ts";
 import { readVarint, varintEnd } from "../../../_internal/bytes/read_varint.ts";
 import type { StorageFile } from "../../../_internal/disk/file_system.ts";
-import type { LabelList } from "../../tsdb/_labels.ts";
+import type { LabelList } from "../../series/internal.ts";
 import type { Batch, Entry, Run } from "./_entry.ts";
 import { joinFields, splitFields, verified, withChecksum } from "./_framing.ts";
 import { decodePositions, encodePositions } from "./_positions.ts";

@@ -9,7 +9,7 @@ import { logTornTail } from "../../../_internal/log.ts";
 import { heapLimitBytes } from "../../../_internal/memory.ts";
 import { Mutex } from "../../../_internal/sync/mutex.ts";
 import type { Timer } from "../../../_internal/time.ts";
-import { formatLabels, labelsKey } from "../../tsdb/_labels.ts";
+import { formatLabels, labelsKey } from "../../series/internal.ts";
 import { LogsError } from "../errors.ts";
 import type { LogStoreStats } from "../protocol.ts";
 import { Admission, BatchIds, type Refusal } from "./_admission.ts";

@@ -1,6 +1,6 @@
 /** The parts of the database and the server that endpoints use. */
+import type { SeriesSource } from "../../series/internal.ts";
 import type { Internals } from "../_internals.ts";
-import type { SeriesSource } from "../_source.ts";
 import type { Monitor } from "../monitor.ts";
 import type { TimeSeries } from "../time_series.ts";
 import type { Call } from "./_call.ts";

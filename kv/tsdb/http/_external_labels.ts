@@ -1,6 +1,11 @@
 /** The series of this server as other servers see them: with its external labels. */
-import { compareLabels, getLabel, type LabelList, setLabel } from "../_labels.ts";
-import { Matcher } from "../_matcher.ts";
+import {
+  compareLabels,
+  getLabel,
+  type LabelList,
+  Matcher,
+  setLabel,
+} from "../../series/internal.ts";
 import type { Monitor } from "../monitor.ts";
 
 export type ExternalLabels = readonly (readonly [name: string, value: string])[];

@@ -1,5 +1,5 @@
 /** The failures of requests, with the statuses and the `errorType` that Prometheus gives them. */
-import { TimeSeriesError, type TimeSeriesErrorCode } from "../errors.ts";
+import { TimeSeriesError, type TimeSeriesErrorCode } from "../../series/internal.ts";
 
 /** A failure that has a status of its own. */
 export class Failure extends Error {

@@ -1,11 +1,17 @@
 /** The latest sample of each selected series, in the text format, for another server to scrape. */
 import { turnIfDue } from "../../../_internal/event_loop.ts";
-import { checkHeap, labelsBytes } from "../_heap.ts";
-import { getLabel, type LabelList, labelsKey, METRIC_NAME } from "../_labels.ts";
-import type { Matcher } from "../_matcher.ts";
-import { Samples } from "../_samples.ts";
-import type { SelectedSeries } from "../_source.ts";
-import { compareText } from "../_text.ts";
+import { compareText } from "../../../_internal/go_text.ts";
+import {
+  checkHeap,
+  getLabel,
+  type LabelList,
+  labelsBytes,
+  labelsKey,
+  type Matcher,
+  METRIC_NAME,
+  Samples,
+  type SelectedSeries,
+} from "../../series/internal.ts";
 import type { Call } from "./_call.ts";
 import type { Context } from "./_context.ts";
 import { externalLabelsOf, withExternalLabels } from "./_external_labels.ts";

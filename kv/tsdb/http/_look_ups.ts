@@ -1,6 +1,12 @@
 /** The endpoints that list series, labels and metadata. */
-import { compareLabels, filterLabels, labelsKey, toLabelList, toLabelObject } from "../_labels.ts";
-import { compareText } from "../_text.ts";
+import { compareText } from "../../../_internal/go_text.ts";
+import {
+  compareLabels,
+  filterLabels,
+  labelsKey,
+  toLabelList,
+  toLabelObject,
+} from "../../series/internal.ts";
 import { type Call, JSON_TYPE } from "./_call.ts";
 import type { Context } from "./_context.ts";
 import { badData } from "./_failure.ts";

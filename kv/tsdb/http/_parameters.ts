@@ -1,7 +1,7 @@
 /** The parameters of a request, read as Prometheus reads them. An empty one counts as absent. */
-import type { Matcher } from "../_matcher.ts";
-import { MAX_DURATION_MS, parseDuration, parseFloat64, quote } from "../_text.ts";
-import { parseSelector } from "../promql/parse.ts";
+import { MAX_DURATION_MS, parseDuration, parseFloat64, quote } from "../../../_internal/go_text.ts";
+import type { Matcher } from "../../series/internal.ts";
+import { parseSelector } from "../../series/promql/internal.ts";
 import { badData, badParameter, messageOf } from "./_failure.ts";
 
 /** The furthest time from 1970 that a `Date` can hold. It stands for a missing bound. */

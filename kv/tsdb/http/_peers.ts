@@ -3,8 +3,15 @@ import { Buffer } from "node:buffer";
 import { checkOptions } from "../../../_internal/options.ts";
 import { type Clock, timeoutSignal } from "../../../_internal/time.ts";
 import { HttpClient, type HttpClientRequestInit } from "../../../web/http_client/mod.ts";
-import { getLabel, type LabelList, setLabel } from "../_labels.ts";
-import type { SelectedSeries, Selection, SeriesReader, SeriesSource } from "../_source.ts";
+import {
+  getLabel,
+  type LabelList,
+  type SelectedSeries,
+  type Selection,
+  type SeriesReader,
+  type SeriesSource,
+  setLabel,
+} from "../../series/internal.ts";
 import type { Monitor } from "../monitor.ts";
 import { parseHttpUrl } from "./_access.ts";
 import { externalLabelsOf } from "./_external_labels.ts";

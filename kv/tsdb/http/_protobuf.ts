@@ -15,12 +15,20 @@
 import { ProtobufReader } from "../../../_internal/bytes/protobuf_reader.ts";
 import type { ProtobufWriter } from "../../../_internal/bytes/protobuf_writer.ts";
 import { readVarint, varintEnd } from "../../../_internal/bytes/read_varint.ts";
+import { compareText } from "../../../_internal/go_text.ts";
+import {
+  fromSpans,
+  type HistogramBuckets,
+  type LabelList,
+  MAX_BUCKETS,
+  type NativeHistogram,
+  type Samples,
+  type Span,
+  STALE_HIGH,
+  STALE_LOW,
+  toSpans,
+} from "../../series/internal.ts";
 import { snappyBound, snappyCompress, snappyDecompress } from "../../snappy.ts";
-import { fromSpans, MAX_BUCKETS, type Span, toSpans } from "../_histogram_buckets.ts";
-import type { LabelList } from "../_labels.ts";
-import { type Samples, STALE_HIGH, STALE_LOW } from "../_samples.ts";
-import { compareText } from "../_text.ts";
-import type { HistogramBuckets, NativeHistogram } from "../histogram.ts";
 import { badData } from "./_failure.ts";
 
 export const PROTOBUF_TYPE = "application/x-protobuf";

@@ -1,8 +1,6 @@
 /** The endpoints that run PromQL. */
-import { TimeSeriesError } from "../errors.ts";
-import type { QueryRequest } from "../promql/engine.ts";
-import { parseQuery } from "../promql/parse.ts";
-import { prettyQuery } from "../promql/print.ts";
+import { TimeSeriesError } from "../../series/internal.ts";
+import { parseQuery, prettyQuery, type QueryRequest } from "../../series/promql/internal.ts";
 import { type Call, JSON_TYPE } from "./_call.ts";
 import type { Context } from "./_context.ts";
 import { badParameter } from "./_failure.ts";

@@ -15,10 +15,12 @@ import { ByteWriter } from "../../../_internal/bytes/byte_writer.ts";
 import { crc32c } from "../../../_internal/bytes/crc32c.ts";
 import type { ProtobufReader } from "../../../_internal/bytes/protobuf_reader.ts";
 import { ProtobufWriter } from "../../../_internal/bytes/protobuf_writer.ts";
-import type { LabelList } from "../_labels.ts";
-import { Matcher } from "../_matcher.ts";
-import type { Samples } from "../_samples.ts";
-import type { SelectedSeries } from "../_source.ts";
+import {
+  type LabelList,
+  Matcher,
+  type Samples,
+  type SelectedSeries,
+} from "../../series/internal.ts";
 import { readChunk, toChunks } from "../storage/_chunks.ts";
 import { keepInterval, mergeRuns } from "../storage/_sample_edits.ts";
 import { badData, messageOf } from "./_failure.ts";

@@ -1,11 +1,13 @@
 /** Serves remote read. It never asks peers, so servers that name each other do not loop. */
 import { ProtobufWriter } from "../../../_internal/bytes/protobuf_writer.ts";
 import { turnIfDue } from "../../../_internal/event_loop.ts";
-import { checkHeap } from "../_heap.ts";
-import type { LabelList } from "../_labels.ts";
-import { matchesAll } from "../_matcher.ts";
-import { Samples } from "../_samples.ts";
-import type { SeriesReader } from "../_source.ts";
+import {
+  checkHeap,
+  type LabelList,
+  matchesAll,
+  Samples,
+  type SeriesReader,
+} from "../../series/internal.ts";
 import type { Call } from "./_call.ts";
 import type { Context } from "./_context.ts";
 import {

@@ -12,7 +12,7 @@
 import { ByteWriter } from "../../../_internal/bytes/byte_writer.ts";
 import type { ProtobufReader } from "../../../_internal/bytes/protobuf_reader.ts";
 import { turnIfDue } from "../../../_internal/event_loop.ts";
-import { getLabel, METRIC_NAME } from "../_labels.ts";
+import { getLabel, METRIC_NAME } from "../../series/internal.ts";
 import type { SeriesRef } from "../storage/store.ts";
 import { type Call, TEXT_TYPE } from "./_call.ts";
 import type { Context } from "./_context.ts";

@@ -1,7 +1,11 @@
 /** Merges the series that several servers have found for one selector. */
-import { compareLabels, filterLabels, type LabelList } from "../_labels.ts";
-import { Samples } from "../_samples.ts";
-import type { SelectedSeries } from "../_source.ts";
+import {
+  compareLabels,
+  filterLabels,
+  type LabelList,
+  Samples,
+  type SelectedSeries,
+} from "../../series/internal.ts";
 import { copySample, mergeRuns } from "../storage/_sample_edits.ts";
 import { byLabels } from "./_external_labels.ts";
 

@@ -1,7 +1,6 @@
 /** Query results in the JSON of Prometheus' API, a series at a time. */
-import { inclusionOf, listBuckets } from "../_histogram_buckets.ts";
-import type { NativeHistogram } from "../histogram.ts";
-import type { MatrixSeries, QueryResult, QueryValue } from "../promql/result.ts";
+import { inclusionOf, listBuckets, type NativeHistogram } from "../../series/internal.ts";
+import type { MatrixSeries, QueryResult, QueryValue } from "../../series/promql/internal.ts";
 
 export const TRUNCATED = "results truncated due to limit";
 

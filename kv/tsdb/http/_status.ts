@@ -1,7 +1,7 @@
 /** The endpoints that describe the server. */
 import { VERSION } from "../../../_internal/cli/command_line.ts";
+import { formatDuration } from "../../../_internal/go_text.ts";
 import { Metrics, type MetricSnapshot, processMetrics } from "../../../web/telemetry/mod.ts";
-import { formatDuration } from "../_text.ts";
 import type { Call } from "./_call.ts";
 import type { Context } from "./_context.ts";
 import { badParameter } from "./_failure.ts";

@@ -1,10 +1,9 @@
 /** Requests and remote-write bodies for the tests and the benchmark. */
 import { ProtobufWriter } from "../../../_internal/bytes/protobuf_writer.ts";
-import { ManualClock } from "../../../_internal/manual_clock.ts";
 import type { LogEntry } from "../../../_internal/log.ts";
+import { ManualClock } from "../../../_internal/manual_clock.ts";
 import { sleep, systemClock } from "../../../_internal/time.ts";
-import { Samples } from "../_samples.ts";
-import type { NativeHistogram } from "../histogram.ts";
+import { type NativeHistogram, Samples } from "../../series/internal.ts";
 import type { TimeSeriesOptions } from "../options.ts";
 import { TimeSeries } from "../time_series.ts";
 import { compress, writeLabels, writeSamples } from "./_protobuf.ts";

@@ -1,7 +1,7 @@
 /** Takes samples of any age in Prometheus' text format or in OpenMetrics. */
 import { isUtf8 } from "node:buffer";
 import { turnIfDue } from "../../../_internal/event_loop.ts";
-import { formatLabels, type LabelList, setLabel } from "../_labels.ts";
+import { formatLabels, type LabelList, setLabel } from "../../series/internal.ts";
 import { ExpositionParser } from "../scrape/exposition.ts";
 import { Retention } from "../storage/_view.ts";
 import { MAX_TIME_MS } from "../storage/admission.ts";

@@ -1,7 +1,6 @@
 /** The outcome of one request that writes samples. */
 import { logEntry } from "../../../_internal/log.ts";
-import { Samples } from "../_samples.ts";
-import { TimeSeriesError, type TimeSeriesErrorCode } from "../errors.ts";
+import { Samples, TimeSeriesError, type TimeSeriesErrorCode } from "../../series/internal.ts";
 import type { Sender, SeriesRef } from "../storage/store.ts";
 import type { Call } from "./_call.ts";
 import type { Context } from "./_context.ts";

@@ -3,7 +3,7 @@ import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { join } from "@std/path";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
 import { serve } from "../../../web/server/mod.ts";
-import { TimeSeriesError } from "../errors.ts";
+import { TimeSeriesError } from "../../series/internal.ts";
 import { eventually } from "./_test_client.ts";
 import { ask } from "./_test_programs.ts";
 import { TimeSeriesServer } from "./server.ts";

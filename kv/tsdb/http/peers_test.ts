@@ -1,8 +1,7 @@
 /** Remote read, as a server and as the client of peers. */
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { serve } from "../../../web/server/mod.ts";
-import { Matcher } from "../_matcher.ts";
-import { Samples } from "../_samples.ts";
+import { Matcher, Samples } from "../../series/internal.ts";
 import { compress, uncompress } from "./_protobuf.ts";
 import {
   CHUNKED_TYPE,

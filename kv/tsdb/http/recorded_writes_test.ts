@@ -1,7 +1,7 @@
 /** Request bodies that Prometheus 2.42 and vmagent 1.79 have sent. */
 import { assertEquals } from "@std/assert";
 import { ManualClock } from "../../../_internal/manual_clock.ts";
-import { formatLabels, toLabelList } from "../_labels.ts";
+import { formatLabels, toLabelList } from "../../series/internal.ts";
 import { snappyLength } from "./_protobuf.ts";
 import { testApi } from "./_test_client.ts";
 

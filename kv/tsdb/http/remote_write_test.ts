@@ -1,7 +1,7 @@
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { ProtobufWriter } from "../../../_internal/bytes/protobuf_writer.ts";
 import { runWithHeap } from "../../../_internal/testing/deno.ts";
-import { EMPTY_HISTOGRAM } from "../_histogram_buckets.ts";
+import { EMPTY_HISTOGRAM } from "../../series/internal.ts";
 import { compress, uncompress, writeInt64 } from "./_protobuf.ts";
 import { SeriesCache } from "./_series_cache.ts";
 import { NOW_MS, testApi, writeBody, writeSeries } from "./_test_client.ts";

@@ -1,21 +1,22 @@
 /** The life of alerts: pending, firing, resolved. It is recorded in `ALERTS` and `ALERTS_FOR_STATE`. */
 import { turnIfDue } from "../../../_internal/event_loop.ts";
+import { formatDecimal } from "../../../_internal/go_text.ts";
 import {
+  formatApiTime,
   getLabel,
   type LabelList,
   labelsKey,
   METRIC_NAME,
+  type NativeHistogram,
   NO_LABELS,
+  type Notice,
   setLabel,
   toLabelList,
   toLabelObject,
-} from "../_labels.ts";
-import { formatDecimal } from "../_text.ts";
-import type { NativeHistogram } from "../histogram.ts";
-import { type ActiveAlert, type AlertingRuleStatus, formatApiTime } from "../monitor_status.ts";
+} from "../../series/internal.ts";
+import type { ActiveAlert, AlertingRuleStatus } from "../monitor_status.ts";
 import { queryVector, type Round, Rule, type RuleContext } from "./_rule.ts";
 import { queryLink } from "./_template_functions.ts";
-import type { Notice } from "./notifier.ts";
 import type { AlertDefinition, Templates } from "./rule_file.ts";
 
 export const ALERTS = "ALERTS", FOR_STATE = "ALERTS_FOR_STATE";

@@ -1,9 +1,14 @@
 /** The state of rules before a restart, read from the series that they have written. */
 import { turnIfDue } from "../../../_internal/event_loop.ts";
-import { type LabelList, labelsKey, METRIC_NAME, setLabel } from "../_labels.ts";
-import { Matcher } from "../_matcher.ts";
-import { Samples } from "../_samples.ts";
-import type { SeriesSource } from "../_source.ts";
+import {
+  type LabelList,
+  labelsKey,
+  Matcher,
+  METRIC_NAME,
+  Samples,
+  type SeriesSource,
+  setLabel,
+} from "../../series/internal.ts";
 import { ALERT_STATE, ALERTS, FOR_STATE } from "./_alerting_rule.ts";
 import type { RuleDefinition } from "./rule_file.ts";
 

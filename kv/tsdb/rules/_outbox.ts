@@ -1,10 +1,9 @@
 /** The notices that wait for one receiver. A slow or dead receiver holds back no other. */
 import { backoffMs } from "../../../_internal/backoff.ts";
+import { messageOf } from "../../../_internal/message_of.ts";
 import { type Clock, deadline, sleep } from "../../../_internal/time.ts";
-import { labelsKey } from "../_labels.ts";
+import { labelsKey, type Notice } from "../../series/internal.ts";
 import type { Endpoint } from "../scrape/endpoint.ts";
-import { messageOf } from "../scrape/settings.ts";
-import type { Notice } from "./notifier.ts";
 
 export interface Receiver {
   readonly url: URL;

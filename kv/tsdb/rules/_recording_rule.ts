@@ -1,8 +1,14 @@
 import { turnIfDue } from "../../../_internal/event_loop.ts";
-import { type LabelList, labelsKey, METRIC_NAME, setLabel, toLabelList } from "../_labels.ts";
-import type { NativeHistogram } from "../histogram.ts";
+import {
+  type LabelList,
+  labelsKey,
+  METRIC_NAME,
+  type NativeHistogram,
+  setLabel,
+  toLabelList,
+} from "../../series/internal.ts";
+import type { MatrixSeries } from "../../series/promql/internal.ts";
 import type { RecordingRuleStatus } from "../monitor_status.ts";
-import type { MatrixSeries } from "../promql/result.ts";
 import { queryVector, type Round, Rule, type RuleContext } from "./_rule.ts";
 
 /** Evaluations at even steps, in the time of the data. */

@@ -1,8 +1,7 @@
 /** The parts that recording and alerting rules share. */
-import { type LabelList, toLabelObject } from "../_labels.ts";
-import { type CommonRuleStatus, formatApiTime } from "../monitor_status.ts";
-import type { QueryEngine } from "../promql/engine.ts";
-import type { VectorSample } from "../promql/result.ts";
+import { formatApiTime, type LabelList, toLabelObject } from "../../series/internal.ts";
+import type { QueryEngine, VectorSample } from "../../series/promql/internal.ts";
+import type { CommonRuleStatus } from "../monitor_status.ts";
 import { SeriesWriter } from "../scrape/series_writer.ts";
 import type { Store } from "../storage/store.ts";
 import { labelsOf, type RuleDefinition } from "./rule_file.ts";

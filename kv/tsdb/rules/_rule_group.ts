@@ -1,6 +1,6 @@
+import { messageOf } from "../../../_internal/message_of.ts";
 import { systemClock } from "../../../_internal/time.ts";
-import { labelsKey } from "../_labels.ts";
-import { messageOf } from "../scrape/settings.ts";
+import { labelsKey } from "../../series/internal.ts";
 import type { Store } from "../storage/store.ts";
 import { AlertingRule } from "./_alerting_rule.ts";
 import { RecordingRule } from "./_recording_rule.ts";

@@ -1,14 +1,19 @@
 /** The contents of a file of unit tests for rules. */
-import { type LabelList, setLabel } from "../_labels.ts";
-import { parseFloat64 } from "../_text.ts";
-import type { NativeHistogram } from "../histogram.ts";
-import { parseTime } from "../http/_parameters.ts";
+import { Settings } from "../../../_internal/cli/yaml.ts";
+import { parseFloat64 } from "../../../_internal/go_text.ts";
+import { messageOf } from "../../../_internal/message_of.ts";
+import {
+  type LabelList,
+  type NativeHistogram,
+  setLabel,
+  toLabelList,
+} from "../../series/internal.ts";
 import {
   type NotedValue,
   parseSeriesLabels,
   parseSeriesValues,
-} from "../promql/series_notation.ts";
-import { messageOf, Settings } from "../scrape/settings.ts";
+} from "../../series/promql/internal.ts";
+import { parseTime } from "../http/_parameters.ts";
 import { ALERT_NAME } from "./_alerting_rule.ts";
 import { type GroupDefinition, readRuleFiles } from "./rule_file.ts";
 
@@ -82,8 +87,8 @@ function readSample(settings: Settings): ExpectedSample {
 function readAlertCase(settings: Settings): AlertCase {
   const name = settings.text("alertname");
   const expected = settings.children("exp_alerts", "exp_labels exp_annotations").map((it) => ({
-    labels: setLabel(it.labels("exp_labels"), ALERT_NAME, name),
-    annotations: it.labels("exp_annotations"),
+    labels: setLabel(toLabelList(Object.fromEntries(it.pairs("exp_labels"))), ALERT_NAME, name),
+    annotations: toLabelList(Object.fromEntries(it.pairs("exp_annotations"))),
   }));
   return { atMs: settings.durationMs("eval_time"), name, expected };
 }
@@ -97,7 +102,7 @@ function readScenario(settings: Settings, index: number, stepMs: number): Scenar
       labels: parsed(it, "series", parseSeriesLabels),
       values: parsed(it, "values", parseSeriesValues),
     })),
-    externalLabels: settings.labels("external_labels"),
+    externalLabels: toLabelList(Object.fromEntries(settings.pairs("external_labels"))),
     externalUrl: settings.text("external_url", ""),
     alertCases: settings.children("alert_rule_test", "eval_time alertname exp_alerts")
       .map(readAlertCase),
@@ -109,7 +114,7 @@ function readScenario(settings: Settings, index: number, stepMs: number): Scenar
   };
 }
 
-/** @throws {TimeSeriesError} With the code `bad_data`. */
+/** @throws {SettingsError} */
 export function readScenarios(path: string): Suite {
   const file = Settings.fromFile(path, KEYS), order = file.texts("group_eval_order");
   const stepMs = file.durationMs("evaluation_interval") || 60_000;

@@ -2,27 +2,35 @@
  * The functions of Go's templates and those that Prometheus adds:
  * https://prometheus.io/docs/prometheus/latest/configuration/template_reference/
  */
-import { Buffer } from "node:buffer";
 import { isIP } from "node:net";
-import { Re2 } from "../../../parser/regexp/mod.ts";
-import { formatHistogram } from "../_histogram_buckets.ts";
-import { type LabelList, toLabelList } from "../_labels.ts";
-import { compareText, parseDuration, parseFloat64, quote } from "../_text.ts";
-import type { NativeHistogram } from "../histogram.ts";
-import type { VectorSample } from "../promql/result.ts";
-import { durationValue, timeValue } from "./_template_time.ts";
+import { parseDuration, quote } from "../../../_internal/go_text.ts";
 import {
+  BUILT_IN_FUNCTIONS,
   checkLength,
+  compare,
+  durationValue,
+  escapeQuery,
+  fail,
+  float,
   formatFloat,
-  isTrue,
-  mapOf,
+  index,
+  list,
   print,
-  printf,
   Struct,
-  TemplateError,
-  typeOf,
+  text,
+  timeValue,
+  title,
   type Value,
-} from "./_template_values.ts";
+  wrongType,
+} from "../../../parser/go_template/internal.ts";
+import { Re2 } from "../../../parser/regexp/mod.ts";
+import {
+  formatHistogram,
+  type LabelList,
+  type NativeHistogram,
+  toLabelList,
+} from "../../series/internal.ts";
+import type { VectorSample } from "../../series/promql/internal.ts";
 
 /** The world of a template, beside its sample. */
 export interface TemplateContext {
@@ -36,76 +44,21 @@ type Result = Value | Promise<Value>;
 /** A function needs as many arguments as it names, and takes more only if it names none. */
 type TemplateFunction = (this: TemplateContext, ...args: Value[]) => Result;
 
-function fail(reason: string): never {
-  throw new TemplateError(reason);
-}
-
-function wrongType(expected: string, value: Value): never {
-  fail(`wrong type for value; expected ${expected}; got ${typeOf(value)}`);
-}
-
-function text(value: Value): string {
-  return typeof value === "string" ? value : wrongType("string", value);
-}
-
-function list(value: Value): Value[] {
-  return Array.isArray(value) ? value : wrongType("the result of a query", value);
-}
-
-function float(value: Value): number {
-  if (typeof value === "number" || typeof value === "bigint") return Number(value);
-  if (value instanceof Struct && value.type === "time.Duration") {
-    return value.members.Seconds as number;
-  }
-  return parseFloat64(text(value)) ?? fail(`${quote(text(value))} is not a number`);
-}
-
 function member(sample: Value, name: "Labels" | "Value"): Value {
   const isSample = sample instanceof Struct && sample.type === "sample";
   return isSample ? sample.members[name] as Value : wrongType("sample", sample);
+}
+
+export function mapOf(labels: LabelList): Map<string, Value> {
+  const map = new Map<string, Value>();
+  for (let i = 0; i < labels.length; i += 2) map.set(labels[i]!, labels[i + 1]);
+  return map;
 }
 
 export function sampleValue(value: number | NativeHistogram): Value {
   if (typeof value === "number") return value;
   const members = { Count: value.count, Sum: value.sum };
   return new Struct("histogram", members, () => formatHistogram(value));
-}
-
-function index(item: Value, key: Value): Value {
-  if (item instanceof Map) return item.get(text(key)) ?? "";
-  const items = typeof item === "string" ? Array.from(Buffer.from(item), BigInt) : list(item);
-  if (typeof key !== "bigint") wrongType("int", key);
-  return key >= 0 && key < items.length ? items[Number(key)] : fail(`index out of range: ${key}`);
-}
-
-function slice(item: Value, ...bounds: Value[]): Value {
-  const items = typeof item === "string" ? Buffer.from(item) : list(item);
-  const [start = 0, end = items.length] = bounds.map(float);
-  if (!(start >= 0 && start <= end && end <= items.length)) fail("slice index out of range");
-  return Array.isArray(items) ? items.slice(start, end) : items.toString("utf8", start, end);
-}
-
-/** NaN if the two are unordered. Go refuses to compare an int with a float; that is allowed here. */
-function compare(a: Value, b: Value): number {
-  if (typeof a === "string" && typeof b === "string") return compareText(a, b);
-  if (typeof a === "boolean" && typeof b === "boolean") return a === b ? 0 : NaN;
-  if (a === undefined || b === undefined) return a === b ? 0 : NaN;
-  if (![a, b].every((it) => typeof it === "number" || typeof it === "bigint")) {
-    fail(`incompatible types for comparison: ${typeOf(a)} and ${typeOf(b)}`);
-  }
-  return Number(a) === Number(b) ? 0 : Number(a) - Number(b);
-}
-
-/** Go's `Sprint`, which puts a space between two values unless one is a string. */
-function joined(args: Value[]): string {
-  const isSpaced = (i: number) =>
-    i > 0 && typeof args[i] !== "string" && typeof args[i - 1] !== "string";
-  return args.map((arg, i) => (isSpaced(i) ? " " : "") + print(arg)).join("");
-}
-
-function escapeQuery(plain: string): string {
-  return encodeURIComponent(plain.toWellFormed()).replaceAll("%20", "+")
-    .replace(/[!'()*]/g, (char) => `%${char.charCodeAt(0).toString(16).toUpperCase()}`);
 }
 
 /** The path at which Prometheus' own pages show a query. */
@@ -146,35 +99,8 @@ function splitHost(address: string): [host: string, port: string] {
   return match ? [match[1] ?? match[2]!, match[3]!] : [address, ""];
 }
 
-const HTML: Readonly<Record<string, string>> = { "&": "amp", "<": "lt", ">": "gt" };
-
-/** `and` and `or` stop at the first argument that decides, so the interpreter has them. */
 export const FUNCTIONS: Readonly<Record<string, TemplateFunction>> = {
-  not: (value) => !isTrue(value),
-  eq: (...[first, ...rest]) =>
-    rest.length > 0 ? rest.some((it) => compare(first, it) === 0) : fail("missing argument"),
-  ne: (a, b) => compare(a, b) !== 0,
-  lt: (a, b) => compare(a, b) < 0,
-  le: (a, b) => compare(a, b) <= 0,
-  gt: (a, b) => compare(a, b) > 0,
-  ge: (a, b) => compare(a, b) >= 0,
-  len(value) {
-    if (typeof value === "string") return BigInt(Buffer.byteLength(value));
-    return BigInt(value instanceof Map ? value.size : list(value).length);
-  },
-  index: (...[item, ...keys]) => keys.reduce(index, item),
-  slice: (...[item, ...bounds]) => slice(item, ...bounds),
-  print: (...args) => joined(args),
-  println: (...args) => `${args.map(print).join(" ")}\n`,
-  printf: (...[format, ...args]) => printf(text(format), args),
-  html: (...args) =>
-    joined(args).replace(/[&<>"']/g, (char) => `&${HTML[char] ?? `#${char.charCodeAt(0)}`};`),
-  js: (...args) =>
-    joined(args).replace(/[\\'"]/g, "\\$&").replace(
-      /[<>&=\p{Cc}\p{Zl}\p{Zp}]/gu,
-      (char) => `\\u${char.charCodeAt(0).toString(16).toUpperCase().padStart(4, "0")}`,
-    ),
-  urlquery: (...args) => escapeQuery(joined(args)),
+  ...BUILT_IN_FUNCTIONS,
 
   async query(query) {
     return (await this.query(text(query))).map(({ labels, value }) => {
@@ -214,7 +140,7 @@ export const FUNCTIONS: Readonly<Record<string, TemplateFunction>> = {
     return this.timeMs / 1000;
   },
 
-  title: (value) => text(value).replace(/(?<![\p{L}\p{N}_])\p{Ll}/gu, (it) => it.toUpperCase()),
+  title,
   toUpper: (value) => text(value).toUpperCase(),
   toLower: (value) => text(value).toLowerCase(),
   safeHtml: (value) => text(value),

@@ -1,27 +1,24 @@
 /** Sends alerts to the Alertmanagers and webhooks of the key `alerting`. */
+import type { Settings } from "../../../_internal/cli/yaml.ts";
 import { logEntry } from "../../../_internal/log.ts";
+import { messageOf } from "../../../_internal/message_of.ts";
 import type { Timer } from "../../../_internal/time.ts";
+import {
+  formatApiTime,
+  getLabel,
+  type LabelList,
+  type Notice,
+  Repetitions,
+  toLabelObject,
+  webhookBody,
+} from "../../series/internal.ts";
 import type { Internals } from "../_internals.ts";
-import { getLabel, type LabelList, toLabelObject } from "../_labels.ts";
-import { type AlertmanagersStatus, formatApiTime } from "../monitor_status.ts";
+import type { AlertmanagersStatus } from "../monitor_status.ts";
 import { withTargetLabels } from "../scrape/_series_labels.ts";
 import { ADDRESS, Discovery, DISCOVERY_KEYS } from "../scrape/discovery.ts";
 import { Endpoint, ENDPOINT_KEYS, urlOf } from "../scrape/endpoint.ts";
 import { readRelabeller, type Relabeller } from "../scrape/relabel.ts";
-import { messageOf, type Settings } from "../scrape/settings.ts";
 import { Outbox, type Receiver } from "./_outbox.ts";
-import { Repetitions, webhookBody } from "./_webhook.ts";
-
-/** An alert that fires or has been resolved. */
-export interface Notice {
-  readonly labels: LabelList;
-  readonly annotations: LabelList;
-  readonly isResolved: boolean;
-  readonly startMs: number;
-  /** For a firing alert, the time at which a receiver may resolve it unless it is sent again. */
-  readonly endMs: number;
-  readonly generatorUrl: string;
-}
 
 interface Destination {
   readonly endpoint: Endpoint;

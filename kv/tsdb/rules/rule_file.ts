@@ -1,10 +1,10 @@
 /** Rule files: https://prometheus.io/docs/prometheus/latest/configuration/recording_rules/ */
-import { type LabelList, METRIC_NAME, toLabelList } from "../_labels.ts";
-import { quote } from "../_text.ts";
-import { TYPE_NAMES } from "../promql/_ast.ts";
-import { parseQuery } from "../promql/parse.ts";
-import { printQuery } from "../promql/print.ts";
-import { findFiles, isPattern, messageOf, Settings } from "../scrape/settings.ts";
+import { Settings } from "../../../_internal/cli/yaml.ts";
+import { quote } from "../../../_internal/go_text.ts";
+import { messageOf } from "../../../_internal/message_of.ts";
+import { type LabelList, METRIC_NAME, toLabelList } from "../../series/internal.ts";
+import { parseQuery, printQuery, TYPE_NAMES } from "../../series/promql/internal.ts";
+import { findFiles, isPattern } from "../scrape/find_files.ts";
 import { Template } from "./template.ts";
 
 const GROUP_KEYS = "name interval query_offset limit labels rules";

@@ -1,19 +1,23 @@
 /** Evaluates groups of rules on their schedules, over reloads and restarts. */
 import { setMaxListeners } from "node:events";
 import { logEntry } from "../../../_internal/log.ts";
+import { messageOf } from "../../../_internal/message_of.ts";
+import {
+  formatApiTime,
+  type LabelList,
+  labelsKey,
+  matchesAll,
+  type Notice,
+} from "../../series/internal.ts";
+import { parseSelector } from "../../series/promql/internal.ts";
 import type { Internals } from "../_internals.ts";
-import { type LabelList, labelsKey } from "../_labels.ts";
-import { matchesAll } from "../_matcher.ts";
-import { formatApiTime, type RuleFilter, type RuleGroupStatus } from "../monitor_status.ts";
-import { parseSelector } from "../promql/parse.ts";
+import type { RuleFilter, RuleGroupStatus } from "../monitor_status.ts";
 import { Schedule } from "../scrape/schedule.ts";
-import { messageOf } from "../scrape/settings.ts";
 import { AlertingRule } from "./_alerting_rule.ts";
 import { lastRecordedMs, recordedAlerts } from "./_history.ts";
 import { RecordingRule } from "./_recording_rule.ts";
 import type { RuleContext } from "./_rule.ts";
 import { type AnyRule, createRule, identityOf, RuleGroup } from "./_rule_group.ts";
-import type { Notice } from "./notifier.ts";
 import { type GroupDefinition, labelsOf } from "./rule_file.ts";
 
 export interface RuleManagerOptions {

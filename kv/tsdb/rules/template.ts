@@ -1,26 +1,22 @@
 /** The templates in the labels and annotations of alerts. */
-import type { LabelList } from "../_labels.ts";
-import type { NativeHistogram } from "../histogram.ts";
-import { messageOf } from "../scrape/settings.ts";
-import { FUNCTIONS, sampleValue, type TemplateContext } from "./_template_functions.ts";
+import { messageOf } from "../../../_internal/message_of.ts";
 import {
   type Branch,
+  checkLength,
+  fail,
+  isTrue,
   type Node,
   type Operand,
   type Pipeline,
-  TemplateParser,
-} from "./_template_syntax.ts";
-import {
-  checkLength,
-  isTrue,
-  mapOf,
   print,
   sortedEntries,
   Struct,
-  TemplateError,
+  TemplateParser,
   typeOf,
   type Value,
-} from "./_template_values.ts";
+} from "../../../parser/go_template/internal.ts";
+import type { LabelList, NativeHistogram } from "../../series/internal.ts";
+import { FUNCTIONS, mapOf, sampleValue, type TemplateContext } from "./_template_functions.ts";
 
 const VARIABLES = {
   $labels: "Labels",
@@ -78,10 +74,6 @@ export class Template {
 
 function isLogical(name: string): boolean {
   return name === "and" || name === "or";
-}
-
-function fail(reason: string): never {
-  throw new TemplateError(reason);
 }
 
 function entriesOf(value: Value): [key: Value, item: Value][] {

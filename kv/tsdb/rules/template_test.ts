@@ -1,6 +1,6 @@
 /** The usual templates are in `_test_cases.ts`, where promtool checks them too. */
 import { assertEquals, assertStringIncludes, assertThrows } from "@std/assert";
-import { TemplateError } from "./_template_values.ts";
+import { TemplateError } from "../../../parser/go_template/internal.ts";
 import { Template } from "./template.ts";
 
 const CONTEXT = { timeMs: 90_000, externalLabels: [], externalUrl: "", query: () => [] };

@@ -1,15 +1,22 @@
 /** Unit tests of rules: https://prometheus.io/docs/prometheus/latest/configuration/unit_testing_rules/ */
+import { loadSettings } from "../../../_internal/cli/yaml.ts";
 import { turnIfDue } from "../../../_internal/event_loop.ts";
+import { formatDuration, formatGeneral, quote } from "../../../_internal/go_text.ts";
 import { ManualClock } from "../../../_internal/manual_clock.ts";
+import { messageOf } from "../../../_internal/message_of.ts";
 import { checkValue } from "../../../_internal/options.ts";
-import { formatHistogram } from "../_histogram_buckets.ts";
+import {
+  compareLabels,
+  formatHistogram,
+  formatLabels,
+  type LabelList,
+  type NativeHistogram,
+  Samples,
+  TimeSeriesError,
+  toLabelList,
+} from "../../series/internal.ts";
+import { QueryEngine } from "../../series/promql/internal.ts";
 import { internalsOf } from "../_internals.ts";
-import { compareLabels, formatLabels, type LabelList, toLabelList } from "../_labels.ts";
-import { Samples } from "../_samples.ts";
-import { formatDuration, formatGeneral, quote } from "../_text.ts";
-import type { NativeHistogram } from "../histogram.ts";
-import { QueryEngine } from "../promql/engine.ts";
-import { messageOf } from "../scrape/settings.ts";
 import type { Store } from "../storage/store.ts";
 import { TimeSeries } from "../time_series.ts";
 import { AlertingRule } from "./_alerting_rule.ts";
@@ -152,7 +159,8 @@ async function runScenario(
  * @throws {TimeSeriesError} With the code `bad_data`, if it or a rule file is missing or malformed.
  */
 export async function testRules(path: string): Promise<RuleTestResult> {
-  const suite = readScenarios(checkValue("testRules()", "path", path, "string"));
+  checkValue("testRules()", "path", path, "string");
+  const suite = loadSettings(() => readScenarios(path), TimeSeriesError);
   const failures: string[] = [];
   let passed = 0;
   for (const scenario of suite.scenarios) {

@@ -1,6 +1,6 @@
 import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
+import { TimeSeriesError } from "../../series/internal.ts";
 import { tempFolder } from "../_test_monitor.ts";
-import { TimeSeriesError } from "../errors.ts";
 import { missing } from "../http/_test_programs.ts";
 import { MISTAKES, writeCase } from "./_test_cases.ts";
 import { testRules } from "./test_rules.ts";

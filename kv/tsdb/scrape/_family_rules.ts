@@ -1,6 +1,12 @@
 /** OpenMetrics' rules beyond the single line: names, order, and the values that each type allows. */
-import { getLabel, type LabelList, labelsKey, METRIC_NAME, setLabel } from "../_labels.ts";
-import { parseFloat64, quote } from "../_text.ts";
+import { parseFloat64, quote } from "../../../_internal/go_text.ts";
+import {
+  getLabel,
+  type LabelList,
+  labelsKey,
+  METRIC_NAME,
+  setLabel,
+} from "../../series/internal.ts";
 
 const SUFFIXES: Readonly<Record<string, readonly string[]>> = {
   counter: ["_total", "_created"],

@@ -1,6 +1,6 @@
 /** The body of a scrape, as lines. */
+import { quote } from "../../../_internal/go_text.ts";
 import type { HttpClientResponse } from "../../../web/http_client/mod.ts";
-import { quote } from "../_text.ts";
 import type { ExpositionFormat } from "./exposition.ts";
 import { LineSplitter } from "./line_splitter.ts";
 

@@ -3,16 +3,16 @@ import { detach } from "../../../_internal/detach.ts";
 import { turnIfDue } from "../../../_internal/event_loop.ts";
 import { logEntry } from "../../../_internal/log.ts";
 import { heapGuard } from "../../../_internal/memory.ts";
+import { messageOf } from "../../../_internal/message_of.ts";
 import type { HttpClientResponse } from "../../../web/http_client/mod.ts";
+import { type LabelList, METRIC_NAME, setLabel } from "../../series/internal.ts";
 import type { Internals } from "../_internals.ts";
-import { type LabelList, METRIC_NAME, setLabel } from "../_labels.ts";
 import { formatOf, linesOf } from "./_response.ts";
 import { checkSeries, withCanonicalBound, withTargetLabels } from "./_series_labels.ts";
 import { type ExpositionMetadata, ExpositionParser, type ExpositionSample } from "./exposition.ts";
 import type { Job, Target } from "./job.ts";
 import { Schedule } from "./schedule.ts";
 import { SeriesWriter, type WrittenSeries } from "./series_writer.ts";
-import { messageOf } from "./settings.ts";
 
 /** The fate of a series as the target writes it. Without labels, relabelling has dropped it. */
 interface CacheEntry {

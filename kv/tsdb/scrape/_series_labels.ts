@@ -1,7 +1,7 @@
 /** From the labels that a target exposes to those that are stored. */
 import { Buffer } from "node:buffer";
-import { getLabel, type LabelList, METRIC_NAME, setLabel } from "../_labels.ts";
-import { formatGeneral, parseFloat64 } from "../_text.ts";
+import { formatGeneral, parseFloat64 } from "../../../_internal/go_text.ts";
+import { getLabel, type LabelList, METRIC_NAME, setLabel } from "../../series/internal.ts";
 import type { Job } from "./job.ts";
 
 /** A bucket's bound or a quantile as Prometheus 3 stores it, whichever way a client writes it: `1.0`. */

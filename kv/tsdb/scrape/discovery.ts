@@ -1,8 +1,10 @@
 /** The targets of `static_configs` and `file_sd_configs`. */
 import { dirname } from "@std/path";
+import { readText, Settings, toTree } from "../../../_internal/cli/yaml.ts";
+import { messageOf } from "../../../_internal/message_of.ts";
 import { JsonNumber, parse } from "../../../parser/json/mod.ts";
-import { type LabelList, setLabel } from "../_labels.ts";
-import { findFiles, messageOf, readText, Settings, toTree } from "./settings.ts";
+import { type LabelList, setLabel, toLabelList } from "../../series/internal.ts";
+import { findFiles } from "./find_files.ts";
 
 export const DISCOVERY_KEYS = "static_configs file_sd_configs";
 export const ADDRESS = "__address__";
@@ -11,7 +13,7 @@ const POLL_MS = 5000;
 
 function targetsOf(settings: Settings, key: string): LabelList[] {
   return settings.children(key, "targets labels").flatMap((group) => {
-    const labels = group.labels("labels");
+    const labels = toLabelList(Object.fromEntries(group.pairs("labels")));
     return group.texts("targets").map((address) => setLabel(labels, ADDRESS, address));
   });
 }

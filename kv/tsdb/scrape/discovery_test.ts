@@ -1,8 +1,8 @@
 import { assertEquals } from "@std/assert";
+import { Settings } from "../../../_internal/cli/yaml.ts";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
-import { getLabel } from "../_labels.ts";
+import { getLabel } from "../../series/internal.ts";
 import { Discovery, DISCOVERY_KEYS } from "./discovery.ts";
-import { Settings } from "./settings.ts";
 
 Deno.test("Discovery keeps the digits of numbers in a JSON file's labels", () => {
   using folder = temporaryFolder();

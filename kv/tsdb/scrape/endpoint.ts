@@ -1,12 +1,12 @@
 /** Requests with the authentication, headers and TLS settings of a job or a receiver of alerts. */
 import { Buffer } from "node:buffer";
+import { anySignal } from "../../../_internal/any_signal.ts";
 import { VERSION } from "../../../_internal/cli/command_line.ts";
+import { readSecret, type Settings } from "../../../_internal/cli/yaml.ts";
+import { formatDuration, quote } from "../../../_internal/go_text.ts";
 import { dial, type DialTls } from "../../../_internal/net/dial.ts";
 import { timeoutSignal } from "../../../_internal/time.ts";
 import { HttpClient, type HttpClientResponse } from "../../../web/http_client/mod.ts";
-import { anySignal } from "../_any_signal.ts";
-import { formatDuration, quote } from "../_text.ts";
-import { readSecret, type Settings } from "./settings.ts";
 
 export const ENDPOINT_KEYS = "basic_auth authorization bearer_token bearer_token_file " +
   "tls_config http_headers follow_redirects enable_http2";

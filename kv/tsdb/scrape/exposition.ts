@@ -3,9 +3,8 @@
  * https://prometheus.io/docs/specs/om/open_metrics_spec/. Both may quote names that are not ASCII.
  */
 import { detach } from "../../../_internal/detach.ts";
-import { type LabelList, METRIC_NAME } from "../_labels.ts";
-import { compareText, parseFloat64, quote } from "../_text.ts";
-import { TimeSeriesError } from "../errors.ts";
+import { compareText, parseFloat64, quote } from "../../../_internal/go_text.ts";
+import { type LabelList, METRIC_NAME, TimeSeriesError } from "../../series/internal.ts";
 import { FamilyRules } from "./_family_rules.ts";
 
 export type ExpositionFormat = "prometheus" | "openmetrics";

@@ -1,6 +1,6 @@
 /** The parser tests of the OpenMetrics project. */
 import { assert, assertEquals } from "@std/assert";
-import { TimeSeriesError } from "../errors.ts";
+import { TimeSeriesError } from "../../series/internal.ts";
 import { parseExposition } from "./exposition.ts";
 
 const SUITES = Deno.env.get("GROUNDWORK_SUITES") ??

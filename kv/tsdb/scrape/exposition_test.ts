@@ -1,6 +1,5 @@
 import { assertEquals, assertThrows } from "@std/assert";
-import { formatLabels } from "../_labels.ts";
-import { TimeSeriesError } from "../errors.ts";
+import { formatLabels, TimeSeriesError } from "../../series/internal.ts";
 import { parseExposition } from "./exposition.ts";
 
 function read(text, format = "prometheus") {

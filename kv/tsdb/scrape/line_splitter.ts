@@ -1,4 +1,4 @@
-import { TimeSeriesError } from "../errors.ts";
+import { TimeSeriesError } from "../../series/internal.ts";
 
 const MAX_LINE_LENGTH = 1 << 20;
 

@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
-import { toLabelList, toLabelObject } from "../_labels.ts";
+import { Settings, toTree } from "../../../_internal/cli/yaml.ts";
+import { toLabelList, toLabelObject } from "../../series/internal.ts";
 import { readRelabeller } from "./relabel.ts";
-import { Settings, toTree } from "./settings.ts";
 
 Deno.test("Each relabelling action does what Prometheus documents", () => {
   const given = { a: "Foo", b: "x\ny", c: "baz" };

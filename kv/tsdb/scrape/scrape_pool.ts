@@ -1,14 +1,19 @@
 /** The targets of one job, as discovery finds and loses them. */
+import { formatDuration } from "../../../_internal/go_text.ts";
 import { logEntry } from "../../../_internal/log.ts";
+import { messageOf } from "../../../_internal/message_of.ts";
 import type { Timer } from "../../../_internal/time.ts";
+import {
+  formatApiTime,
+  type LabelList,
+  type Matcher,
+  matchesAll,
+  toLabelObject,
+} from "../../series/internal.ts";
 import type { Internals } from "../_internals.ts";
-import { type LabelList, toLabelObject } from "../_labels.ts";
-import { type Matcher, matchesAll } from "../_matcher.ts";
-import { formatDuration } from "../_text.ts";
-import { type ActiveTarget, formatApiTime, type TargetMetadata } from "../monitor_status.ts";
+import type { ActiveTarget, TargetMetadata } from "../monitor_status.ts";
 import { ScrapeLoop } from "./_scrape_loop.ts";
 import { type Job, type Target, targetOf, withDefaults } from "./job.ts";
-import { messageOf } from "./settings.ts";
 
 export class ScrapePool {
   /** The labels of dropped targets, up to the job's limit. */

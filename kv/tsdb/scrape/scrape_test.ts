@@ -1,7 +1,7 @@
 import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { gzipSync } from "node:zlib";
+import { TimeSeriesError } from "../../series/internal.ts";
 import { mockServer, startMonitor, tempFolder, until } from "../_test_monitor.ts";
-import { TimeSeriesError } from "../errors.ts";
 
 const text = (body, headers) => () => new Response(body, { headers });
 

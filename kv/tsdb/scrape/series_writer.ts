@@ -1,8 +1,11 @@
 /** Writes the series of a target or a rule round by round, and marks those stale that have gone. */
-import { type LabelList, labelsKey } from "../_labels.ts";
-import { Samples } from "../_samples.ts";
-import type { TimeSeriesErrorCode } from "../errors.ts";
-import type { NativeHistogram } from "../histogram.ts";
+import {
+  type LabelList,
+  labelsKey,
+  type NativeHistogram,
+  Samples,
+  type TimeSeriesErrorCode,
+} from "../../series/internal.ts";
 import type { Store } from "../storage/store.ts";
 
 /** A series of a writer. It stays valid for as long as it is written in every round. */

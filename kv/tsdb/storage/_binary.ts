@@ -2,7 +2,7 @@
 import { ByteWriter } from "../../../_internal/bytes/byte_writer.ts";
 import { crc32c } from "../../../_internal/bytes/crc32c.ts";
 import { decodeUtf8Loosely } from "../../../_internal/bytes/utf8.ts";
-import { TimeSeriesError } from "../errors.ts";
+import { TimeSeriesError } from "../../series/internal.ts";
 import { unzigzag, zigzag } from "./_bits.ts";
 
 const HALF = 2 ** 32;

@@ -6,11 +6,14 @@
  */
 import type { FileSystem } from "../../../_internal/disk/file_system.ts";
 import { heapGuard } from "../../../_internal/memory.ts";
-import { checkHeap, checkHeapAfterChunk } from "../_heap.ts";
-import type { Matcher } from "../_matcher.ts";
-import type { Samples } from "../_samples.ts";
-import type { Summary } from "../_source.ts";
-import { TimeSeriesError } from "../errors.ts";
+import {
+  checkHeap,
+  checkHeapAfterChunk,
+  type Matcher,
+  type Samples,
+  type Summary,
+  TimeSeriesError,
+} from "../../series/internal.ts";
 import type { FieldReader } from "./_binary.ts";
 import { readChunk } from "./_chunks.ts";
 import { type FileCache, readFile, removeFolder, replaceFile, sizeOf } from "./_files.ts";

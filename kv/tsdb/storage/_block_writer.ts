@@ -8,7 +8,7 @@
 import type { FileSystem, StorageFile } from "../../../_internal/disk/file_system.ts";
 import { turnIfDue } from "../../../_internal/event_loop.ts";
 import { systemClock } from "../../../_internal/time.ts";
-import type { LabelList } from "../_labels.ts";
+import type { LabelList } from "../../series/internal.ts";
 import { FieldWriter } from "./_binary.ts";
 import {
   type BlockMeta,

@@ -1,5 +1,5 @@
-import { METRIC_NAME } from "../_labels.ts";
-import { compareText } from "../_text.ts";
+import { compareText } from "../../../_internal/go_text.ts";
+import { METRIC_NAME } from "../../series/internal.ts";
 import type { Cardinality, Ranked } from "../stats.ts";
 import type { Head } from "./_head.ts";
 

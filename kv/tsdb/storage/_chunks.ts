@@ -1,7 +1,5 @@
 /** Cuts samples into Prometheus' chunks, and reads those. */
-import type { Samples } from "../_samples.ts";
-import { TimeSeriesError } from "../errors.ts";
-import type { NativeHistogram } from "../histogram.ts";
+import { type NativeHistogram, type Samples, TimeSeriesError } from "../../series/internal.ts";
 import { BitWriter } from "./_bits.ts";
 import {
   continuesChunk,

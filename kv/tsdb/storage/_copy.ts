@@ -1,6 +1,6 @@
 /** Copies of a database in other folders. */
 import type { FileSystem } from "../../../_internal/disk/file_system.ts";
-import { TimeSeriesError } from "../errors.ts";
+import { TimeSeriesError } from "../../series/internal.ts";
 import { writeBlock } from "./_block_writer.ts";
 import { type Folder, namesIn, PACKED } from "./_folder.ts";
 import type { Head } from "./_head.ts";

@@ -13,8 +13,7 @@
 import type { FileSystem, StorageLock } from "../../../_internal/disk/file_system.ts";
 import { Inventory } from "../../../_internal/disk/inventory.ts";
 import { logEntry } from "../../../_internal/log.ts";
-import { TimeSeriesError } from "../errors.ts";
-import type { Matcher } from "../_matcher.ts";
+import { type Matcher, TimeSeriesError } from "../../series/internal.ts";
 import type { Settings } from "../options.ts";
 import {
   Block,

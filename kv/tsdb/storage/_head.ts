@@ -1,8 +1,11 @@
 /** The series of the last hours, in memory. */
 import { detach } from "../../../_internal/detach.ts";
-import { compareLabels, type LabelList } from "../_labels.ts";
-import type { Matcher } from "../_matcher.ts";
-import type { Samples } from "../_samples.ts";
+import {
+  compareLabels,
+  type LabelList,
+  type Matcher,
+  type Samples,
+} from "../../series/internal.ts";
 import { HeadSeries } from "./_head_series.ts";
 import { findCandidates, labelsTest, type PostingsIndex } from "./_postings.ts";
 import type { Interval } from "./_sample_edits.ts";

@@ -1,8 +1,10 @@
 /** The recent samples of one series. Its floats are in XOR chunks that each fill a slot. */
-import { checkHeapAfterChunk } from "../_heap.ts";
-import { sameHistogram } from "../_histogram_math.ts";
-import type { LabelList } from "../_labels.ts";
-import { Samples } from "../_samples.ts";
+import {
+  checkHeapAfterChunk,
+  type LabelList,
+  sameHistogram,
+  Samples,
+} from "../../series/internal.ts";
 import { readChunk, toChunks } from "./_chunks.ts";
 import {
   copySample,

@@ -9,10 +9,20 @@
  * Whole counts are written as deltas of deltas, and each bucket as its difference from the one before.
  * Other counts are written as XORs. A counter's chunk has no reset after its first sample.
  */
-import { CUSTOM_SCHEMA, fromSpans, isCustom, type Span, toSpans } from "../_histogram_buckets.ts";
-import { differInBounds, isReset } from "../_histogram_math.ts";
-import { type Samples, STALE_HIGH, STALE_LOW } from "../_samples.ts";
-import type { HistogramBuckets, NativeHistogram } from "../histogram.ts";
+import {
+  CUSTOM_SCHEMA,
+  differInBounds,
+  fromSpans,
+  type HistogramBuckets,
+  isCustom,
+  isReset,
+  type NativeHistogram,
+  type Samples,
+  type Span,
+  STALE_HIGH,
+  STALE_LOW,
+  toSpans,
+} from "../../series/internal.ts";
 import { BitReader, type BitWriter, HISTOGRAM_WIDTHS as WIDTHS, XorState } from "./_bits.ts";
 
 export const HISTOGRAM_ENCODING = 2, FLOAT_HISTOGRAM_ENCODING = 3;

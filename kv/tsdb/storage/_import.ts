@@ -1,13 +1,17 @@
 /** Samples in any order, collected for blocks. */
 import { heapGuard } from "../../../_internal/memory.ts";
-import { histogramBytes } from "../_heap.ts";
-import { sameHistogram } from "../_histogram_math.ts";
-import { compareLabels, type LabelList, labelsKey } from "../_labels.ts";
-import { Samples } from "../_samples.ts";
-import type { NativeHistogram } from "../histogram.ts";
-import { type Refusal, refusal } from "./admission.ts";
+import {
+  compareLabels,
+  histogramBytes,
+  type LabelList,
+  labelsKey,
+  type NativeHistogram,
+  sameHistogram,
+  Samples,
+} from "../../series/internal.ts";
 import type { Readable } from "./_maintenance.ts";
 import { copySample, findTime } from "./_sample_edits.ts";
+import { type Refusal, refusal } from "./admission.ts";
 
 const BATCH_BYTES = Math.min(96 * 2 ** 20, heapGuard.limitBytes / 4);
 const SAMPLE_BYTES = 24, SERIES_BYTES = 2000;

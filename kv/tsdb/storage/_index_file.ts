@@ -10,10 +10,8 @@
  */
 import type { StorageFile } from "../../../_internal/disk/file_system.ts";
 import { turnIfDue } from "../../../_internal/event_loop.ts";
-import type { LabelList } from "../_labels.ts";
-import { compareText } from "../_text.ts";
-import { checkHeap } from "../_heap.ts";
-import { TimeSeriesError } from "../errors.ts";
+import { compareText } from "../../../_internal/go_text.ts";
+import { checkHeap, type LabelList, TimeSeriesError } from "../../series/internal.ts";
 import { type FieldReader, FieldWriter } from "./_binary.ts";
 import type { FileCache } from "./_files.ts";
 import type { PostingsIndex } from "./_postings.ts";

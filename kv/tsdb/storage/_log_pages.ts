@@ -12,8 +12,8 @@ import { ByteWriter } from "../../../_internal/bytes/byte_writer.ts";
 import { crc32c } from "../../../_internal/bytes/crc32c.ts";
 import type { StorageFile } from "../../../_internal/disk/file_system.ts";
 import * as zlib from "node:zlib";
+import { TimeSeriesError } from "../../series/internal.ts";
 import { snappyDecompress } from "../../snappy.ts";
-import { TimeSeriesError } from "../errors.ts";
 import { damage, FieldReader } from "./_binary.ts";
 
 const PAGE_BYTES = 32_768, HEADER_BYTES = 7, SECTOR_BYTES = 512;

@@ -7,11 +7,18 @@
  * tombstones: for each: number (8 bytes), first and last time
  * ```
  */
-import { CUSTOM_SCHEMA, fromSpans, isCustom, toSpans } from "../_histogram_buckets.ts";
-import type { LabelList } from "../_labels.ts";
-import { Samples, STALE_HIGH, STALE_LOW } from "../_samples.ts";
-import { TimeSeriesError } from "../errors.ts";
-import type { NativeHistogram } from "../histogram.ts";
+import {
+  CUSTOM_SCHEMA,
+  fromSpans,
+  isCustom,
+  type LabelList,
+  type NativeHistogram,
+  Samples,
+  STALE_HIGH,
+  STALE_LOW,
+  TimeSeriesError,
+  toSpans,
+} from "../../series/internal.ts";
 import { type FieldReader, FieldWriter } from "./_binary.ts";
 import type { Interval } from "./_sample_edits.ts";
 

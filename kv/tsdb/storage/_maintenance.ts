@@ -1,9 +1,7 @@
 /** The work on blocks: cutting them from the head, downsampling, retention, merging and packing. */
 import { turnIfDue } from "../../../_internal/event_loop.ts";
 import { heapGuard } from "../../../_internal/memory.ts";
-import { WRITING_BYTES } from "../_heap.ts";
-import type { LabelList } from "../_labels.ts";
-import { Samples } from "../_samples.ts";
+import { type LabelList, Samples, WRITING_BYTES } from "../../series/internal.ts";
 import type { Settings } from "../options.ts";
 import { type Block, overlaps } from "./_block.ts";
 import type { BlockContent } from "./_block_writer.ts";

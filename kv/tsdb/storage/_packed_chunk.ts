@@ -14,10 +14,8 @@
  */
 import { Buffer } from "node:buffer";
 import * as zlib from "node:zlib";
-import type { Samples } from "../_samples.ts";
-import type { Summary } from "../_source.ts";
-import { TimeSeriesError } from "../errors.ts";
 import { FieldReader, FieldWriter } from "./_binary.ts";
+import { type Samples, type Summary, TimeSeriesError } from "../../series/internal.ts";
 import { type Chunk, toChunks } from "./_chunks.ts";
 
 export const PACKED_ENCODING = 128, SUMMARY_ENCODING = 129;

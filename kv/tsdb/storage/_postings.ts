@@ -1,6 +1,5 @@
 /** Finds the series that match, in an index from labels to ascending lists of series. */
-import { getLabel, type LabelList } from "../_labels.ts";
-import type { Matcher } from "../_matcher.ts";
+import { getLabel, type LabelList, type Matcher } from "../../series/internal.ts";
 
 export interface PostingsIndex {
   /** The values of a label, or at least those with a prefix. */

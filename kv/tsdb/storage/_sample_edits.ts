@@ -1,5 +1,5 @@
 /** Changes to buffers of samples that keep every bit of a value. */
-import { Samples } from "../_samples.ts";
+import { Samples } from "../../series/internal.ts";
 
 /** A period with both ends. */
 export type Interval = readonly [minMs: number, maxMs: number];

@@ -1,6 +1,5 @@
-import type { Samples } from "../_samples.ts";
-import type { Summary } from "../_source.ts";
-import { lostInSum } from "../promql/sums.ts";
+import type { Samples, Summary } from "../../series/internal.ts";
+import { lostInSum } from "../../series/promql/internal.ts";
 
 /** Summarizes floats, period by period. */
 export function summarize(samples: Samples, resolutionMs: number): Summary[] {

@@ -1,5 +1,5 @@
 /** Takes samples out of the head again, which the log could not store. */
-import { Samples } from "../_samples.ts";
+import { Samples } from "../../series/internal.ts";
 import { FieldReader } from "./_binary.ts";
 import type { Head } from "./_head.ts";
 import { type RecordBatch, replayRecord } from "./_log_records.ts";

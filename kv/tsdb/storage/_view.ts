@@ -1,11 +1,21 @@
 /** The series of the head and of some blocks, as one. */
 import { turnIfDue } from "../../../_internal/event_loop.ts";
-import { checkHeap, labelsBytes } from "../_heap.ts";
-import { compareLabels, getLabel, type LabelList, labelsKey } from "../_labels.ts";
-import { type Matcher, matchesAll } from "../_matcher.ts";
-import { Samples } from "../_samples.ts";
-import type { SelectedSeries, Selection, SeriesReader, Summary } from "../_source.ts";
-import { compareText } from "../_text.ts";
+import { compareText } from "../../../_internal/go_text.ts";
+import {
+  checkHeap,
+  compareLabels,
+  getLabel,
+  type LabelList,
+  labelsBytes,
+  labelsKey,
+  type Matcher,
+  matchesAll,
+  Samples,
+  type SelectedSeries,
+  type Selection,
+  type SeriesReader,
+  type Summary,
+} from "../../series/internal.ts";
 import type { Settings } from "../options.ts";
 import { type Block, type BlockSeries, joinIntervals, overlaps } from "./_block.ts";
 import type { Head } from "./_head.ts";

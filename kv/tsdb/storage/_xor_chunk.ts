@@ -6,7 +6,7 @@
  * for each further sample: delta of the time delta, value XOR
  * ```
  */
-import type { Samples } from "../_samples.ts";
+import type { Samples } from "../../series/internal.ts";
 import { BitReader, type BitWriter, TIME_WIDTHS, unzigzag, XorState, zigzag } from "./_bits.ts";
 
 export const XOR_ENCODING = 1;

@@ -1,9 +1,16 @@
 /** The reasons for which a series or a sample is not stored. */
-import { isCustom, MAX_BUCKETS } from "../_histogram_buckets.ts";
-import { formatLabels, getLabel, type LabelList, METRIC_NAME } from "../_labels.ts";
-import { compareText, quote } from "../_text.ts";
-import type { TimeSeriesErrorCode } from "../errors.ts";
-import type { HistogramBuckets, NativeHistogram } from "../histogram.ts";
+import { compareText, quote } from "../../../_internal/go_text.ts";
+import {
+  formatLabels,
+  getLabel,
+  type HistogramBuckets,
+  isCustom,
+  type LabelList,
+  MAX_BUCKETS,
+  METRIC_NAME,
+  type NativeHistogram,
+  type TimeSeriesErrorCode,
+} from "../../series/internal.ts";
 import type { TimeSeriesLimits } from "../options.ts";
 import type { Head } from "./_head.ts";
 

@@ -1,12 +1,11 @@
 /** Two blocks that promtool 2.42 made of `testdata/input.om.gz`. */
-import { gunzipSync } from "node:zlib";
 import { assertEquals } from "@std/assert";
 import { fromFileUrl } from "@std/path";
+import { gunzipSync } from "node:zlib";
 import { RealFileSystem } from "../../../_internal/disk/file_system.ts";
-import { labelsKey } from "../_labels.ts";
-import { Samples } from "../_samples.ts";
-import { parseFloat64 } from "../_text.ts";
-import { parseSeriesLabels } from "../promql/series_notation.ts";
+import { parseFloat64 } from "../../../_internal/go_text.ts";
+import { labelsKey, Samples } from "../../series/internal.ts";
+import { parseSeriesLabels } from "../../series/promql/internal.ts";
 import { Block } from "./_block.ts";
 import { readChunk, toChunks } from "./_chunks.ts";
 import { FileCache } from "./_files.ts";

@@ -3,9 +3,8 @@ import { assertEquals, assertRejects } from "@std/assert";
 import * as fs from "node:fs";
 import { MemoryFileSystem } from "../../../_internal/disk/memory_file_system.ts";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
-import { Matcher } from "../_matcher.ts";
-import { Samples } from "../_samples.ts";
 import { TimeSeries, TimeSeriesError } from "../mod.ts";
+import { Matcher, Samples } from "../../series/internal.ts";
 import { toSettings } from "../options.ts";
 import { Store } from "./store.ts";
 

@@ -3,12 +3,9 @@ import { assert, assertAlmostEquals, assertEquals } from "@std/assert";
 import { MemoryFileSystem } from "../../../_internal/disk/memory_file_system.ts";
 import { ManualClock } from "../../../_internal/manual_clock.ts";
 import { rounds } from "../../../_internal/testing/depth.ts";
-import { formatHistogram } from "../_histogram_buckets.ts";
-import { Matcher } from "../_matcher.ts";
-import { Samples } from "../_samples.ts";
+import { formatHistogram, Matcher, Samples } from "../../series/internal.ts";
+import { parseSeriesValues, QueryEngine } from "../../series/promql/internal.ts";
 import { toSettings } from "../options.ts";
-import { QueryEngine } from "../promql/engine.ts";
-import { parseSeriesValues } from "../promql/series_notation.ts";
 import { Store } from "./store.ts";
 
 const HOUR = 3_600_000, ALL = [-Infinity, Infinity];

@@ -4,13 +4,18 @@ import type { FileSystem } from "../../../_internal/disk/file_system.ts";
 import { turnIfDue } from "../../../_internal/event_loop.ts";
 import { logEntry } from "../../../_internal/log.ts";
 import { microtask, type Timer } from "../../../_internal/time.ts";
-import { HeapAllowance, histogramBytes, WRITING_BYTES } from "../_heap.ts";
-import type { LabelList } from "../_labels.ts";
-import type { Matcher } from "../_matcher.ts";
-import type { Samples } from "../_samples.ts";
-import type { SeriesSource } from "../_source.ts";
-import { TimeSeriesError, type TimeSeriesErrorCode } from "../errors.ts";
-import type { NativeHistogram } from "../histogram.ts";
+import {
+  HeapAllowance,
+  histogramBytes,
+  type LabelList,
+  type Matcher,
+  type NativeHistogram,
+  type Samples,
+  type SeriesSource,
+  TimeSeriesError,
+  type TimeSeriesErrorCode,
+  WRITING_BYTES,
+} from "../../series/internal.ts";
 import type { Settings } from "../options.ts";
 import type { Cardinality, TimeSeriesStats } from "../stats.ts";
 import { overlaps } from "./_block.ts";

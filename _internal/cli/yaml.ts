@@ -1,0 +1,253 @@
+/** Checked access to YAML files of settings, in the style of Prometheus. A key that nothing reads is an error. */
+import { dirname, resolve } from "@std/path";
+import { parse } from "@std/yaml";
+import { didYouMean } from "../did_you_mean.ts";
+import { parseDuration, quote } from "../go_text.ts";
+import { messageOf } from "../message_of.ts";
+import { decodeText } from "../text_file.ts";
+
+/** Scalars stay text until their key says what they are, so that the label value `1.0` is not `1`. */
+export type Tree = string | null | Tree[] | Mapping;
+type Mapping = { [key: string]: Tree };
+
+/** Aliases can make a small file very large. */
+const MAX_NODES = 2_000_000, MAX_DEPTH = 50;
+
+/** Settings that cannot be used. */
+export class SettingsError extends Error {
+  override readonly name = "SettingsError";
+}
+
+/** Reads settings at a library's entrance, which throws its own class in place of `SettingsError`. */
+export function loadSettings<Result>(
+  load: () => Result,
+  Refusal: new (code: "bad_data", message: string) => Error,
+): Result {
+  try {
+    return load();
+  } catch (error) {
+    throw error instanceof SettingsError ? new Refusal("bad_data", error.message) : error;
+  }
+}
+
+function refuse(place: string, reason: string): never {
+  throw new SettingsError(`Cannot load ${place}: ${reason}`);
+}
+
+export function readText(path: string): string {
+  try {
+    return decodeText(Deno.readFileSync(path), "it").text;
+  } catch (error) {
+    const isMissing = error instanceof Deno.errors.NotFound;
+    refuse(path, isMissing ? "there is no such file" : messageOf(error));
+  }
+}
+
+/** Reads a password, a token or a key, which must not be empty. */
+export function readSecret(path: string): string {
+  return readText(path).trim() || refuse(path, "it is empty");
+}
+
+function isMapping(tree: Tree | undefined): tree is Mapping {
+  return typeof tree === "object" && tree !== null && !Array.isArray(tree);
+}
+
+/** Copies YAML text or an object, with `<<` merged. */
+export function toTree(source: unknown, name: string): Tree {
+  let nodes = 0;
+  const copy = (value: unknown, depth: number): Tree => {
+    if (++nodes > MAX_NODES || depth > MAX_DEPTH) refuse(name, "it is too large or too deep");
+    if (value === null || value === undefined) return null;
+    if (/^(?:string|number|boolean)$/.test(typeof value)) return String(value);
+    if (Array.isArray(value)) return value.map((item) => copy(item, depth + 1));
+    const type = Object.prototype.toString.call(value).slice(8, -1);
+    if (type !== "Object") refuse(name, `it holds a value of the type ${type}`);
+    const entries = Object.entries(value).map(([key, item]) => [key, copy(item, depth + 1)]);
+    const { "<<": bases = [], ...own }: Mapping = Object.fromEntries(entries);
+    return (Array.isArray(bases) ? bases : [bases]).reduce<Mapping>(
+      (all, base) => isMapping(base) ? { ...base, ...all } : refuse(name, '"<<" needs a mapping'),
+      own,
+    );
+  };
+  if (typeof source !== "string") return copy(source, 0);
+  let parsed;
+  try {
+    // Generated files often end in a separator, which would begin a second, empty document.
+    parsed = parse(source.trimEnd().endsWith("\n---") ? source.trimEnd().slice(0, -3) : source, {
+      schema: "failsafe",
+    });
+  } catch (error) {
+    // The rest of the message quotes the file, which may hold a password.
+    refuse(name, messageOf(error).split("\n")[0]!.replace(/:$/, ""));
+  }
+  return copy(parsed, 0);
+}
+
+/** Where settings come from: a name for messages, and the folder that relative paths start in. */
+export interface Origin {
+  readonly name: string;
+  readonly folder: string;
+}
+
+/** One mapping of a file. All methods throw a `SettingsError`. */
+export class Settings {
+  readonly origin: Origin;
+  readonly #path: string;
+  readonly #values: Mapping;
+
+  /** @param keys The keys that it may have, with spaces between them; any if `undefined`. */
+  constructor(tree: Tree | undefined, keys: string | undefined, origin: Origin, path = "") {
+    this.origin = origin;
+    this.#path = path;
+    this.#values = isMapping(tree) ? tree : {};
+    if (!isMapping(tree) && !isNull(tree)) this.fail("", "expected a mapping");
+    const known = keys?.split(" ");
+    for (const key of Object.keys(this.#values)) {
+      if (!known || known.includes(key)) continue;
+      const hint = didYouMean(key, known) || ` The keys here are ${known.join(", ")}.`;
+      this.fail("", `the key ${quote(key)} is not supported.${hint}`);
+    }
+  }
+
+  static fromFile(path: string, keys: string): Settings {
+    const origin = { name: path, folder: dirname(resolve(path)) };
+    return new Settings(toTree(readText(path), path), keys, origin);
+  }
+
+  fail(key: string, reason: string): never {
+    const path = this.#pathOf(key);
+    refuse(this.origin.name, path === "" ? reason : `${path}: ${reason}`);
+  }
+
+  keys(): string[] {
+    return Object.keys(this.#values);
+  }
+
+  /** Whether the key is written, even without a value. */
+  mentions(key: string): boolean {
+    return Object.hasOwn(this.#values, key);
+  }
+
+  has(key: string): boolean {
+    return !isNull(this.#get(key));
+  }
+
+  /** Without a fallback, the key is required and cannot be empty. */
+  text(key: string, fallback?: string): string {
+    const value = this.#get(key) ?? fallback;
+    if (fallback === undefined && !value) this.fail(key, "a value is required");
+    return typeof value === "string" ? value.toWellFormed() : this.fail(key, "expected a string");
+  }
+
+  /** Reads a required text, and hides it in the tree. */
+  secret(key: string): string {
+    const text = this.text(key);
+    this.#values[key] = "<secret>";
+    return text;
+  }
+
+  /** Like `texts()`, and hides them in the tree. */
+  secrets(key: string): string[] {
+    const texts = this.texts(key);
+    if (texts.length > 0) this.#values[key] = texts.map(() => "<secret>");
+    return texts;
+  }
+
+  path(key: string): string {
+    return resolve(this.origin.folder, this.text(key));
+  }
+
+  paths(key: string): string[] {
+    return this.texts(key).map((path) => resolve(this.origin.folder, path));
+  }
+
+  /** Converts a scalar with a function that returns `undefined` for anything but the `expected`. */
+  value<Value>(
+    key: string,
+    fallback: Value,
+    expected: string,
+    convert: (text: string) => Value | undefined,
+  ): Value {
+    if (!this.has(key)) return fallback;
+    const text = this.text(key, "");
+    return convert(text) ?? this.fail(key, `expected ${expected}, got ${quote(text)}`);
+  }
+
+  /** The first choice is the default. */
+  choice<Choice extends string>(key: string, choices: readonly Choice[]): Choice {
+    const find = (text: string) => choices.find((it) => it.toLowerCase() === text.toLowerCase());
+    return this.value(key, choices[0]!, choices.join(" or "), find);
+  }
+
+  flag(key: string, fallback: boolean): boolean {
+    return this.value(key, fallback, "true or false", (text) => {
+      if (/^(?:true|yes|on)$/i.test(text)) return true;
+      return /^(?:false|no|off)$/i.test(text) ? false : undefined;
+    });
+  }
+
+  count(key: string, fallback = 0): number {
+    const convert = (text: string) => /^\d{1,15}$/.test(text) ? Number(text) : undefined;
+    return this.value(key, fallback, "a whole number", convert);
+  }
+
+  durationMs(key: string, fallbackMs = 0): number {
+    return this.value(key, fallbackMs, "a duration such as 1m30s", parseDuration);
+  }
+
+  sizeBytes(key: string): number {
+    return this.value(key, 0, "a size such as 10MB", (text) => {
+      const [, number, unit] = /^(\d+(?:\.\d+)?)(?:([KMGT])i?)?B$/.exec(text) ?? [];
+      if (number === undefined) return text === "0" ? 0 : undefined;
+      return Math.floor(Number(number) * 1024 ** " KMGT".indexOf(unit ?? " "));
+    });
+  }
+
+  texts(key: string): string[] {
+    return this.#list(key).map((item) =>
+      typeof item === "string" ? item.toWellFormed() : this.fail(key, "expected a list of strings")
+    );
+  }
+
+  /** A mapping of strings, in which values may be empty. */
+  pairs(key: string): [name: string, value: string][] {
+    const child = this.child(key, undefined);
+    return child.keys().map((name) => {
+      if (name === "" || !name.isWellFormed()) this.fail(key, `${quote(name)} is not a valid name`);
+      return [name, child.text(name, "")];
+    });
+  }
+
+  child(key: string, keys: string | undefined): Settings {
+    return new Settings(this.#get(key), keys, this.origin, this.#pathOf(key));
+  }
+
+  children(key: string, keys: string): Settings[] {
+    const path = this.#pathOf(key);
+    return this.#list(key).map((item, i) => new Settings(item, keys, this.origin, `${path}[${i}]`));
+  }
+
+  /** Refuses more than one of some keys. */
+  atMostOne(...keys: string[]): void {
+    const given = keys.filter((key) => this.mentions(key));
+    if (given.length > 1) this.fail("", `only one of ${given.join(" and ")} can be set`);
+  }
+
+  #get(key: string): Tree | undefined {
+    return this.mentions(key) ? this.#values[key] : undefined;
+  }
+
+  #list(key: string): Tree[] {
+    const value = this.#get(key);
+    if (isNull(value)) return [];
+    return Array.isArray(value) ? value : this.fail(key, "expected a list");
+  }
+
+  #pathOf(key: string): string {
+    return [this.#path, key].filter((part) => part !== "").join(".");
+  }
+}
+
+function isNull(tree: Tree | undefined): boolean {
+  return tree === undefined || tree === null || tree === "null" || tree === "~";
+}

@@ -1,0 +1,82 @@
+/** Alerts for a webhook, as an Alertmanager would send them: version 4 of its format. */
+import { Buffer } from "node:buffer";
+import { getLabel, type LabelList, labelsKey, toLabelObject } from "./labels.ts";
+
+/** An alert that fires or has been resolved. */
+export interface Notice {
+  readonly labels: LabelList;
+  readonly annotations: LabelList;
+  readonly isResolved: boolean;
+  readonly startMs: number;
+  /** For a firing alert, the time at which a receiver may resolve it unless it is sent again. */
+  readonly endMs: number;
+  readonly generatorUrl: string;
+}
+
+/** Go's zero time stands for "never". */
+export function formatApiTime(timeMs: number | undefined): string {
+  return timeMs === undefined ? "0001-01-01T00:00:00Z" : new Date(timeMs).toISOString();
+}
+
+/** Prometheus' fingerprint of labels: FNV-1a with 64 bits, and 255 after each string. */
+function fingerprintOf(labels: LabelList): string {
+  let hash = 0xcbf2_9ce4_8422_2325n;
+  for (const byte of labels.flatMap((text) => [...Buffer.from(text), 255])) {
+    hash = BigInt.asUintN(64, (hash ^ BigInt(byte)) * 0x100_0000_01b3n);
+  }
+  return hash.toString(16).padStart(16, "0");
+}
+
+function commonOf(lists: readonly LabelList[]): Record<string, string> {
+  const isShared = (_: string, i: number, first: LabelList) =>
+    lists.every((list) => getLabel(list, first[i & ~1]!) === first[i | 1]);
+  return toLabelObject(lists[0]!.filter(isShared));
+}
+
+export function webhookBody(notices: readonly Notice[], externalUrl: string): unknown {
+  return {
+    version: "4",
+    receiver: "webhook",
+    status: notices.every(({ isResolved }) => isResolved) ? "resolved" : "firing",
+    alerts: notices.map((notice) => ({
+      status: notice.isResolved ? "resolved" : "firing",
+      labels: toLabelObject(notice.labels),
+      annotations: toLabelObject(notice.annotations),
+      startsAt: formatApiTime(notice.startMs),
+      endsAt: formatApiTime(notice.isResolved ? notice.endMs : undefined),
+      generatorURL: notice.generatorUrl,
+      fingerprint: fingerprintOf(notice.labels),
+    })),
+    groupKey: "{}:{}",
+    groupLabels: {},
+    commonLabels: commonOf(notices.map(({ labels }) => labels)),
+    commonAnnotations: commonOf(notices.map(({ annotations }) => annotations)),
+    externalURL: externalUrl,
+    truncatedAlerts: 0,
+  };
+}
+
+/** Longer than the time between two notices of an alert in any usual group. */
+const FORGET_AFTER_MS = 3_600_000;
+
+/** Rules repeat their alerts every minute. A webhook gets only the changes, and rare reminders. */
+export class Repetitions {
+  /** In the order in which they were last seen. */
+  readonly #known = new Map<string, { isResolved: boolean; sentMs: number; untilMs: number }>();
+
+  filter(notices: readonly Notice[], nowMs: number, repeatMs: number): Notice[] {
+    for (const [key, { untilMs }] of this.#known) {
+      if (untilMs > nowMs) break;
+      this.#known.delete(key);
+    }
+    return notices.filter(({ labels, isResolved, endMs }) => {
+      const key = labelsKey(labels), last = this.#known.get(key);
+      const isNews = last?.isResolved !== isResolved ||
+        (!isResolved && nowMs - last.sentMs >= repeatMs);
+      const untilMs = Math.max(endMs, nowMs + FORGET_AFTER_MS);
+      this.#known.delete(key);
+      this.#known.set(key, { isResolved, sentMs: isNews ? nowMs : last.sentMs, untilMs });
+      return isNews;
+    });
+  }
+}
