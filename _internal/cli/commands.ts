@@ -7,6 +7,7 @@
  *
  * A `cli.ts` exports its table as `COMMANDS`, marked `@ignore`, and `cloud/groundwork.ts` names it.
  */
+import { isUnderGroundwork } from "./command_name.ts";
 
 /** Options, each with its help. `null` keeps one out of the help. */
 export type Options = Readonly<Record<string, string | null>>;
@@ -39,7 +40,10 @@ export type Outcome = number | void | "help" | "version";
 interface Named {
   /** One sentence that starts with a verb. */
   readonly summary: string;
-  /** The words after `groundwork` that reach it, unless they are its parent's and its name. */
+  /**
+   * The word after `groundwork` that reaches it. An entry inside a group has one only if it stands
+   * directly after `groundwork` too, whose help then leaves it out of the group.
+   */
   readonly name?: string;
   /** Older names. They work, and the help does not show them. */
   readonly oldNames?: readonly string[];
@@ -140,7 +144,8 @@ export function aliasesOf(
 
 /** Returns the entries that a group's help shows. */
 export function shownEntries<Context>(group: Group<Context>): [string, Entry<Context>][] {
-  return Object.entries(group.commands).filter(([, { isHidden }]) => !isHidden);
+  return Object.entries(group.commands)
+    .filter(([, { name, isHidden }]) => !isHidden && !(name && isUnderGroundwork()));
 }
 
 /** Returns an entry with its code loaded. */
