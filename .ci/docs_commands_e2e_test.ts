@@ -24,9 +24,12 @@ function readCommands(page: string): string[] {
     .filter((line) => line !== "" && !NOT_RUN.test(line));
 }
 
+/** `groundwork` where a command begins, also after variables. */
+const GROUNDWORK = /(?<=^(?:exec env )?(?:\w+=\S+ )*|[|;&(] ?|\| (?:\w+=\S+ )+)groundwork\b/g;
+
 /** `deno task` would run in the clone: this is the task's command for any folder. */
 function expandTasks(command: string): string {
-  return command.replaceAll(
+  return command.replaceAll(GROUNDWORK, "deno task groundwork").replaceAll(
     /deno task ([\w-]+)/g,
     (_, name: string) =>
       tasks[name]!.replace("deno run", `"${Deno.execPath()}" run --no-check`).replace(
@@ -66,7 +69,8 @@ class Terminal implements AsyncDisposable {
 
   async hasProgramOf(command: string): Promise<boolean> {
     const program = /^(?:\w+=\S+ )*(\S+)/.exec(command)![1];
-    return program === "deno" || (await this.#spawn(`command -v ${program}`).output()).success;
+    return program === "deno" || program === "groundwork" ||
+      (await this.#spawn(`command -v ${program}`).output()).success;
   }
 
   /** Resolves when the server has printed something. */
