@@ -47,9 +47,12 @@ export function setMutation(key: string, value: string, expiresAt?: number): Mes
 export class ConnectClient implements AsyncDisposable {
   readonly #url: string;
   readonly #agent: http.Agent;
+  readonly #token: string;
 
-  constructor(url: string, ca?: string) {
+  /** An empty token sends none. */
+  constructor(url: string, ca?: string, token: string = TOKEN) {
     this.#url = url;
+    this.#token = token;
     this.#agent = ca === undefined ? new http.Agent({ keepAlive: true }) : new https.Agent({ ca });
   }
 
@@ -59,7 +62,7 @@ export class ConnectClient implements AsyncDisposable {
     body: Message | string | Uint8Array,
     more: Record<string, string> = {},
   ): Promise<http.IncomingMessage> {
-    const headers = { authorization: `Bearer ${TOKEN}`, ...more };
+    const headers = { ...this.#token && { authorization: `Bearer ${this.#token}` }, ...more };
     const { request } = this.#url.startsWith("https:") ? https : http;
     return new Promise((resolve, reject) => {
       request(this.#url + path, { method: "POST", headers, agent: this.#agent }, resolve)

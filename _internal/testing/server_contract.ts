@@ -43,6 +43,8 @@ interface Case {
   title: string;
   /** The member of the subject without which the case cannot run. */
   needs?: keyof ServerSubject;
+  /** The member of the subject without which the case does not apply. */
+  onlyWith?: keyof ServerSubject;
   /** Why this machine cannot run the case, if so. */
   obstacle?(): string | false;
   run(subject: Required<ServerSubject>, testName: string): Promise<void>;
@@ -100,6 +102,17 @@ async function postFromPage(
   using connection = await Deno.connect({ ...LOCAL, port });
   await connection.write(new Uint8Array([...encoder.encode(head), ...body]));
   await deadline(connection.read(new Uint8Array(4_096)).catch(() => null), 2_000, () => null);
+}
+
+/** Returns the status of a request whose `Host` and `Sec-Fetch-*` fields `fetch()` would not send. */
+async function statusOf(port: number, line: string, fields: object): Promise<number> {
+  const all = { host: `127.0.0.1:${port}`, "content-length": 0, ...fields };
+  const head = Object.entries(all).map(([name, value]) => `${name}: ${value}\r\n`).join("");
+  using connection = await Deno.connect({ ...LOCAL, port });
+  await connection.write(new TextEncoder().encode(`${line} HTTP/1.1\r\n${head}\r\n`));
+  const response = new Uint8Array(4_096);
+  await connection.read(response);
+  return Number(new TextDecoder().decode(response).split(" ")[1]);
 }
 
 function liveBytes(): number {
@@ -248,6 +261,93 @@ const CASES: Record<CaseName, Case> = {
       }
       await using client = await subject.connect(server.url);
       assertEquals(await client.get("forged"), undefined);
+    },
+  },
+  "names": {
+    title: "answers to the names of this machine, and to no stranger's",
+    onlyWith: "readablePath",
+    async run(subject) {
+      await using open = await subject.start(LOCAL);
+      const get = `GET ${subject.readablePath}`;
+      for (const host of ["localhost", "app.localhost:80", "[::1]", "host.docker.internal:80"]) {
+        assertEquals(await statusOf(open.port, get, { host }), 200, host);
+      }
+      for (const host of ["page.example", "localhost.page.example", "127.0.0.1.page.example"]) {
+        assertEquals(await statusOf(open.port, get, { host }), 421, host);
+      }
+      if (subject.login === undefined) return;
+      await using guarded = await subject.start({ ...LOCAL, password: SECRET });
+      const status = await statusOf(guarded.port, get, { host: "page.example" });
+      assert(status === 401 || status === 421, `A stranger's name gets ${status}`);
+      const fields = { host: "host.docker.internal", authorization: `Bearer ${SECRET}` };
+      assertEquals(await statusOf(guarded.port, get, fields), 200);
+    },
+  },
+  "sites": {
+    title: "refuses other sites all but a link, even with a password that the browser remembers",
+    onlyWith: "readablePath",
+    async run(subject) {
+      const other = { "sec-fetch-site": "cross-site", "sec-fetch-mode": "navigate" };
+      const cases: [method: string, fields: object, status: number][] = [
+        ["GET", { "sec-fetch-site": "none", "sec-fetch-dest": "document" }, 200],
+        ["GET", { ...other, "sec-fetch-dest": "document" }, subject.refusesLinks ? 403 : 200],
+        ["GET", { ...other, "sec-fetch-dest": "iframe" }, 403],
+        ["GET", { "sec-fetch-site": "same-site", "sec-fetch-dest": "script" }, 403],
+        ["POST", { ...other, "sec-fetch-dest": "document" }, 403],
+        ["POST", { origin: "http://page.example" }, 403],
+        ["POST", { origin: "null" }, 403],
+      ];
+      for (const password of subject.login === undefined ? [undefined] : [undefined, SECRET]) {
+        await using server = await subject.start({ ...LOCAL, ...password && { password } });
+        const login = password && { authorization: `Bearer ${password}` };
+        for (const [method, fields, expected] of cases) {
+          const line = `${method} ${subject.readablePath}`;
+          const status = await statusOf(server.port, line, { ...fields, ...login });
+          assertEquals(status, expected, JSON.stringify([method, fields, password]));
+        }
+      }
+    },
+  },
+  "password": {
+    title: "takes `password`, and serves only the clients that present it",
+    onlyWith: "login",
+    async run(subject) {
+      await using server = await subject.start({ ...LOCAL, password: SECRET });
+      for (const password of [undefined, "hunter", `${SECRET}3`]) {
+        for (const action of ["put", "get"] as const) {
+          await assertRejects(async () => {
+            await using stranger = await subject.login(server.url, password);
+            await stranger[action]("forged", "yes");
+          });
+        }
+      }
+      await using client = await subject.login(server.url, SECRET);
+      await client.put("greeting", "hello");
+      assertEquals([await client.get("greeting"), await client.get("forged")], [
+        "hello",
+        undefined,
+      ]);
+      // An unset variable must not open the server.
+      for (const password of ["", undefined]) {
+        const error = await refusal(() => subject.start({ ...LOCAL, password } as CommonOptions));
+        assertMatch(error.message, /password/);
+      }
+    },
+  },
+  "data folder": {
+    title: "takes `dataDir`, and finds its data there after a restart",
+    onlyWith: "login",
+    async run(subject) {
+      if (subject.startOnFolder === undefined) return;
+      using folder = temporaryFolder();
+      const options = { ...LOCAL, dataDir: join(folder.path, "data") };
+      {
+        await using first = await subject.start(options);
+        await roundTrip(subject, first.url);
+      }
+      await using next = await subject.start(options);
+      await using client = await subject.connect(next.url);
+      assertEquals(await client.get("greeting"), "hello");
     },
   },
   "fake timers": {
@@ -431,8 +531,10 @@ const CASES: Record<CaseName, Case> = {
 
 /** Registers a test for each case. One that does not apply is reported as skipped, with the reason. */
 export function serverContract<Server extends CommonServer>(subject: ServerSubject<Server>): void {
-  for (const [name, { title, needs, obstacle, run }] of Object.entries(CASES)) {
-    const reason = subject.notApplicable?.[name as CaseName] ?? (obstacle?.() || undefined);
+  for (const [name, { title, needs, onlyWith, obstacle, run }] of Object.entries(CASES)) {
+    const isApplicable = onlyWith === undefined || subject[onlyWith] !== undefined;
+    const reason = subject.notApplicable?.[name as CaseName] ??
+      (isApplicable ? obstacle?.() || undefined : `its subject has no \`${onlyWith}\``);
     const testName = `${subject.name} ${title}${reason === undefined ? "" : ` (${reason})`}`;
     Deno.test(testName, { ignore: reason !== undefined }, async () => {
       assert(needs === undefined || subject[needs] !== undefined, `The subject lacks "${needs}"`);

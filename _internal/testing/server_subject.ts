@@ -6,6 +6,8 @@ import type { Clock } from "../time.ts";
 export interface CommonOptions {
   port: number;
   hostname?: string;
+  dataDir?: string;
+  password?: string;
   signal?: AbortSignal;
   tls?: { cert: string; key: string };
   limits?: Record<string, number>;
@@ -42,6 +44,10 @@ export type CaseName =
   | "stale socket"
   | "options"
   | "web page"
+  | "names"
+  | "sites"
+  | "password"
+  | "data folder"
   | "fake timers"
   | "clock"
   | "slow reader"
@@ -61,6 +67,15 @@ export interface ServerSubject<Server extends CommonServer = CommonServer> {
   start(options: CommonOptions): Server | Promise<Server>;
   /** Connects to a `url` of the server, or to one with another port; `ca` is given for TLS. */
   connect(url: string, ca?: string): SubjectClient | Promise<SubjectClient>;
+  /**
+   * Connects to a server that was started with `password`, and presents this one, or none at all. The
+   * refusal may come at once, or with the first request.
+   */
+  login?(url: string, password: string | undefined): SubjectClient | Promise<SubjectClient>;
+  /** For a server of an HTTP API: a path whose `GET` succeeds, given the password as a bearer token. */
+  readablePath?: string;
+  /** Whether it refuses a link from another site too. */
+  refusesLinks?: boolean;
   /** Limits under which a `put()` of 1 KB succeeds and one of 1 MB is refused. */
   smallLimits?: Record<string, number>;
   /** Makes a server that was started with `log` write at least one entry, if starting does not. */

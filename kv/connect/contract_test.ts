@@ -13,7 +13,9 @@ import { KvConnectServer } from "./mod.ts";
 serverContract<KvConnectServer>({
   ...connectSubject,
   name: "KvConnectServer",
-  start: (options) => KvConnectServer.start({ token: TOKEN, ...options }),
+  start: (options) =>
+    KvConnectServer.start("password" in options ? options : { token: TOKEN, ...options }),
+  login: (url, password) => new ConnectClient(url, undefined, password ?? ""),
   startOnFolder: (path) =>
     KvConnectServer.start({ token: TOKEN, port: 0, path, limits: { valueBytes: 200_000 } }),
   async startMinute({ url }) {

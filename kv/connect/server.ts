@@ -1,5 +1,10 @@
 import { MemoryFileSystem } from "../../_internal/disk/memory_file_system.ts";
-import { checkOptions, type OptionRules, pickOptions } from "../../_internal/options.ts";
+import {
+  aliasedOption,
+  checkOptions,
+  type OptionRules,
+  pickOptions,
+} from "../../_internal/options.ts";
 import { systemClock } from "../../_internal/time.ts";
 import { http2 } from "../../web/http2/mod.ts";
 import { type HttpServer, serve, type TlsOptions } from "../../web/server/mod.ts";
@@ -14,8 +19,14 @@ import {
 } from "./handler.ts";
 
 /** Options of {@linkcode KvConnectServer.start}. */
-export interface KvConnectServerOptions extends KvConnectOptions {
+export interface KvConnectServerOptions extends Omit<KvConnectOptions, "token"> {
+  /** The access token that clients must present: their `DENO_KV_ACCESS_TOKEN`. It is required. */
+  password?: string;
+  /** Another name for `password`. */
+  token?: string;
   /** The folder of a `kv` database, which is created if it is missing. Default: in memory. */
+  dataDir?: string;
+  /** Another name for `dataDir`. */
   path?: string;
   /** An open database to serve in place of a folder. It stays open when the server closes. */
   database?: Database;
@@ -29,6 +40,8 @@ export interface KvConnectServerOptions extends KvConnectOptions {
   signal?: AbortSignal;
 }
 
+const OWNER = "KvConnectServer.start()";
+const POLICY = { guards: ["dataDir", "path", "database"] };
 const LISTEN_RULES = {
   port: "port",
   hostname: "string",
@@ -40,11 +53,16 @@ const LISTEN_RULES = {
 const RULES: OptionRules<KvConnectServerOptions> = {
   ...HANDLER_RULES,
   ...LISTEN_RULES,
+  password: HANDLER_RULES.token,
+  dataDir: "string",
   path: "string",
   database: "object",
 };
 
-async function openDatabase({ path, log, clock = systemClock }: KvConnectServerOptions) {
+async function openDatabase(
+  path: string | undefined,
+  { log, clock = systemClock }: KvConnectServerOptions,
+) {
   if (path === undefined) {
     return await Database.open("memory", { ttl: true, clock, fileSystem: new MemoryFileSystem() });
   }
@@ -67,7 +85,7 @@ export class KvConnectServer implements AsyncDisposable {
   readonly #server: HttpServer;
   readonly #handler: KvConnectHandler;
 
-  private constructor(db: Database, options: KvConnectServerOptions) {
+  private constructor(db: Database, options: KvConnectServerOptions & KvConnectOptions) {
     const backend = new FolderBackend(db, options.clock ?? systemClock);
     const handler = new KvConnectHandler(backend, pickOptions(options, HANDLER_RULES));
     const { log, clock, ...place } = pickOptions(options, LISTEN_RULES);
@@ -92,18 +110,17 @@ export class KvConnectServer implements AsyncDisposable {
    * @throws {ListenError} If the port is taken.
    */
   static async start(options: KvConnectServerOptions): Promise<KvConnectServer> {
-    options = checkOptions("KvConnectServer.start()", options, RULES, {
-      required: ["token"],
-      guards: ["path", "database"],
-    });
-    if (options.database && options.path !== undefined) {
-      throw new TypeError(
-        `Cannot use KvConnectServer.start(): give "path" or "database", not both`,
-      );
+    options = checkOptions(OWNER, options, RULES, POLICY);
+    const token = aliasedOption(OWNER, options, "password", "token");
+    const dataDir = aliasedOption(OWNER, options, "dataDir", "path");
+    if (token === undefined) {
+      throw new TypeError(`Cannot use ${OWNER}: "password" or "token" is required`);
     }
-    const db = options.database ?? await openDatabase(options);
+    // A folder and an open database exclude each other.
+    aliasedOption(OWNER, options, "path" in options ? "path" : "dataDir", "database");
+    const db = options.database ?? await openDatabase(dataDir, options);
     try {
-      return new KvConnectServer(db, options);
+      return new KvConnectServer(db, { ...options, token });
     } catch (error) {
       if (db !== options.database) await db.close();
       throw error;

@@ -29,10 +29,12 @@ export class Tokens {
   /** The agent's name by the digest of its token, so that a look-up's time reveals nothing. */
   readonly #names = new Map<string, string | undefined>();
 
-  constructor(owner: string, { token, agentTokens }: LogApiOptions) {
+  constructor(owner: string, { password, token, agentTokens }: LogApiOptions) {
     const refuse = (reason: string) => new TypeError(`Cannot use ${owner}: ${reason}`);
-    if (token !== undefined) this.#names.set(digest(token), undefined);
-    else if (agentTokens) {
+    for (const secret of [password, token]) {
+      if (secret !== undefined) this.#names.set(digest(secret), undefined);
+    }
+    if (agentTokens && this.#names.size === 0) {
       throw refuse('"agentTokens" needs a "token" too, or anyone could read the logs');
     }
     for (const [name, secret] of Object.entries(agentTokens ?? {})) {

@@ -7,8 +7,11 @@ import { storeContract } from "../../../_internal/testing/store_contract.ts";
 import { EFFORT, texts } from "../_test_helpers.ts";
 import { LogClient, LogServer } from "../mod.ts";
 
-async function connect(url: string, ca?: string) {
-  const client = await LogClient.connect(url, ca === undefined ? {} : { tls: { caCerts: [ca] } });
+async function connect(url: string, ca?: string, token?: string) {
+  const client = await LogClient.connect(url, {
+    ...ca && { tls: { caCerts: [ca] } },
+    ...token && { token },
+  });
   return {
     put: (key: string, value: string) => client.write({ source: key }, [value]),
     get: async (key: string) =>
@@ -22,6 +25,8 @@ serverContract({
   start: (options) =>
     LogServer.start({ log() {}, retentionMsBySource: { brief: 60_000 }, ...options }),
   connect,
+  login: (url, password) => connect(url, undefined, password),
+  readablePath: "/loki/api/v1/labels",
   smallLimits: { maxBodyBytes: 100_000 },
   provokeLog: ({ store }) => store.write({}, ["no labels"]).catch(() => {}),
   forgery: { path: "/logs/v1/lines?source=forged", body: "yes" },

@@ -47,8 +47,10 @@ export interface LogAlertRule {
 /** The options that the handler and the server share. */
 export interface LogApiOptions {
   /** Requires this secret, as a bearer token or as the password of Basic authentication. */
+  password?: string;
+  /** The same. With a password too, either is enough. */
   token?: string;
-  /** A token for each agent, by its name. It can only send lines, and they get that name as `source`. Needs `token`. */
+  /** A token for each agent, by its name. It can only send lines, and they get that name as `source`. Needs `password` or `token`. */
   agentTokens?: Readonly<Record<string, string>>;
   /** Allows deleting lines. Default: false. */
   admin?: boolean | undefined;
@@ -75,6 +77,7 @@ export interface LogHandlerOptions extends LogApiOptions {
 }
 
 export const API_RULES: OptionRules<LogApiOptions> = {
+  password: SECRET,
   token: SECRET,
   agentTokens: {
     expected: "a plain object",
@@ -85,7 +88,7 @@ export const API_RULES: OptionRules<LogApiOptions> = {
   allowedOrigins: "strings",
   alerts: "array",
 };
-export const SECRETS: readonly string[] = ["token", "agentTokens"];
+export const SECRETS: readonly string[] = ["password", "token", "agentTokens"];
 
 /** The limits of a server: those of its store, of the API, and on connections. */
 export interface LogServerLimits extends LogStoreLimits, LogHttpLimits {

@@ -41,7 +41,6 @@ const POLICY = {
     storage: "dataDir",
     path: "dataDir",
     host: "hostname",
-    password: "token",
     tokens: "agentTokens",
   },
 };

@@ -12,10 +12,12 @@ import { SearchIndex } from "../search_index.ts";
 import { Client } from "./_test_client.ts";
 import { SearchServer } from "./server.ts";
 
-function connect(url: string, ca?: string) {
+function connect(url: string, ca?: string, password?: string) {
+  const headers = password ? { authorization: `Bearer ${password}` } : {};
   const client = new HttpClient(ca ? { tls: { caCerts: [ca] } } : {});
   const send = async (method: string, path: string, body?: object) => {
-    using response = await client.request(url + path, { method, body: JSON.stringify(body) });
+    const init = { method, headers, body: JSON.stringify(body) };
+    using response = await client.request(url + path, init);
     const text = new TextDecoder().decode(await response.bytes());
     if (response.status >= 400 && response.status !== 404) throw new Error(text);
     return JSON.parse(text);
@@ -39,6 +41,9 @@ serverContract({
   name: "SearchServer",
   start: (options) => SearchServer.start(options),
   connect,
+  login: (url, password) => connect(url, undefined, password),
+  readablePath: "/_cat/indices",
+  refusesLinks: true,
   smallLimits: { maxBodyBytes: 100_000 },
   forgery: { path: "/notes/_doc/forged", body: '{"value":"yes"}', contentType: "application/json" },
   async waitOnServer(server) {

@@ -1,6 +1,11 @@
 import { concat } from "@std/bytes";
 import { consoleLog, type Log, logEntry, safeLog } from "../../../_internal/log.ts";
-import { checkLimits, checkOptions, checkValue } from "../../../_internal/options.ts";
+import {
+  aliasedOption,
+  checkLimits,
+  checkOptions,
+  checkValue,
+} from "../../../_internal/options.ts";
 import { systemClock } from "../../../_internal/time.ts";
 import type { ConnectionInfo } from "../../../web/server/mod.ts";
 import { parseExact, requireRoomForJson, stringifyExact } from "../_exact_json.ts";
@@ -127,6 +132,8 @@ async function indexOf(name: string, context: Context): Promise<SearchIndex> {
  */
 export async function createHandler(options: SearchHandlerOptions = {}): Promise<SearchHandler> {
   options = { ...checkOptions(OWNER, options, HANDLER_RULES, HANDLER_POLICY) };
+  const token = aliasedOption(OWNER, options, "token", "apiKey");
+  if (token !== undefined) options.apiKey = token;
   const limits = checkLimits(OWNER, DEFAULT_SEARCH_HTTP_LIMITS, options.limits);
   const { clock = systemClock } = options, access = new Access(options);
   const log = safeLog(options.log ?? failureLog());

@@ -16,7 +16,9 @@ export interface SearchHandlerOptions {
   sync?: boolean | undefined;
   /** Requires this password: by Basic authentication with any user, or as a bearer token. */
   password?: string;
-  /** Requires `Authorization: ApiKey` with this key. With a password too, either is enough. */
+  /** Requires this token, as `Authorization: ApiKey` or as a bearer token. With a password too, either is enough. */
+  token?: string;
+  /** Another name for `token`. */
   apiKey?: string;
   /** The URL at which users reach the server, if that is through a proxy or a name. */
   externalUrl?: string | undefined;
@@ -42,8 +44,8 @@ const SECRET: CustomRule = {
 };
 
 export const HANDLER_POLICY = {
-  guards: ["password", "apiKey", "dataDir"],
-  aliases: { path: "dataDir", data: "dataDir", host: "hostname", token: "apiKey", peers: "nodes" },
+  guards: ["password", "token", "apiKey", "dataDir"],
+  aliases: { path: "dataDir", data: "dataDir", host: "hostname", peers: "nodes" },
 };
 
 export const HANDLER_RULES: OptionRules<SearchHandlerOptions> = {
@@ -51,6 +53,7 @@ export const HANDLER_RULES: OptionRules<SearchHandlerOptions> = {
   indexes: "object",
   sync: "boolean",
   password: SECRET,
+  token: SECRET,
   apiKey: SECRET,
   externalUrl: "string",
   allowedOrigins: "strings",

@@ -20,17 +20,17 @@ function bodyOf(key, value) {
   return writeBody([[["__name__", "stored", "key", key]].concat(points)]);
 }
 
-function connect(url, ca) {
+function connect(url, ca, headers = {}) {
   const client = new HttpClient(ca === undefined ? {} : { tls: { caCerts: [ca] } });
   return {
     async put(key, value) {
-      const init = { method: "POST", body: bodyOf(key, value) };
+      const init = { method: "POST", headers, body: bodyOf(key, value) };
       using response = await client.request(`${url}/api/v1/write`, init);
       assertEquals(response.status, 204);
     },
     async get(key) {
       const form = formOf({ query: `stored{key="${key}"}[1h]` });
-      using response = await client.request(`${url}/api/v1/query?${form}`);
+      using response = await client.request(`${url}/api/v1/query?${form}`, { headers });
       const [series] = (await response.json()).data.result;
       const words = series && Uint32Array.from(series.values, ([, word]) => Number(word));
       return words && decoder.decode(words).replaceAll("\0", "");
@@ -60,6 +60,9 @@ serverContract({
   name: "TimeSeriesServer",
   start: (options) => TimeSeriesServer.start({ log() {}, ...options }),
   connect,
+  login: (url, password) =>
+    connect(url, undefined, password && { authorization: `Bearer ${password}` }),
+  readablePath: "/api/v1/labels",
   smallLimits: { maxBodyBytes: 100_000 },
   async provokeLog({ url }) {
     await using client = connect(url);
