@@ -1,6 +1,7 @@
 import { timingSafeEqual } from "@std/crypto";
 import { createHash } from "node:crypto";
 import { backoffMs } from "../_internal/backoff.ts";
+import { messageOf } from "../_internal/message_of.ts";
 import {
   checkOptions,
   either,
@@ -362,7 +363,7 @@ export class PeerPool implements PeerDirectory {
       if (error instanceof PeerError && error.code === "limit") {
         return new Response("Key too long\n", { status: 414 });
       }
-      return new Response(`${error instanceof Error ? error.message : error}\n`, { status: 500 });
+      return new Response(`${messageOf(error)}\n`, { status: 500 });
     }
     const headers = new Headers({ "content-type": MESSAGE_TYPE });
     if (answer.expiresAtMs !== Infinity) headers.set(EXPIRES_HEADER, String(answer.expiresAtMs));

@@ -1,3 +1,5 @@
+import { messageOf } from "../_internal/message_of.ts";
+
 /** Stable codes of the errors that this module throws. */
 export type KvErrorCode =
   | "KV_CHANGES_GONE"
@@ -150,8 +152,7 @@ export class WriteError extends KvError {
 
   /** Makes the error; `cause` is the file system's. */
   constructor(what: string, cause: unknown) {
-    const reason = cause instanceof Error ? cause.message : String(cause);
-    super(`Cannot write: ${what} failed and was undone: ${reason}`, { cause });
+    super(`Cannot write: ${what} failed and was undone: ${messageOf(cause)}`, { cause });
   }
 }
 
@@ -169,7 +170,7 @@ export class ReadOnlyError extends KvError {
 
   /** Makes the error; `cause` is the failure that ended writing, undefined where it was not to be written from the start. */
   constructor(what: string, cause: unknown) {
-    const reason = cause instanceof Error ? cause.message : String(cause);
+    const reason = messageOf(cause);
     super(
       cause === undefined
         ? `Cannot do ${what}: the database was opened with \`readOnly: true\``

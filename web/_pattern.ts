@@ -11,6 +11,7 @@
  * `/%3Aid` is a literal colon. A parameter may stand behind literal text, as in `/@:user`; the text of
  * the pattern itself still matches first, so `/users:list` and `/users:batchGet` are two routes.
  */
+import { messageOf } from "../_internal/message_of.ts";
 
 /** Longest pattern in UTF-16 units. */
 export const MAX_PATTERN_LENGTH = 2048;
@@ -114,7 +115,7 @@ function parseParam(pattern: string, segment: string): {
     try {
       new RegExp(`^(?:${constraint})$`, "u");
     } catch (error) {
-      throw invalid(pattern, error instanceof Error ? error.message : String(error));
+      throw invalid(pattern, messageOf(error));
     }
   }
   checkName(pattern, rest);

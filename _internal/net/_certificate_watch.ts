@@ -1,4 +1,5 @@
 import { createHash } from "node:crypto";
+import { messageOf } from "../message_of.ts";
 import { systemClock, type Timer } from "../time.ts";
 import { loadCertificates, type TlsFiles } from "./server_tls.ts";
 
@@ -7,10 +8,6 @@ export type Warn = (message: string, details: Record<string, unknown>) => void;
 
 const CHECK_INTERVAL_MS = 60_000;
 const EXPIRES_SOON_MS = 7 * 86_400_000;
-
-export function reasonOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
-}
 
 /** Notices when the files of a certificate change, and warns of its expiry. */
 export class CertificateWatch {
@@ -45,7 +42,7 @@ export class CertificateWatch {
       }
       return true;
     } catch (error) {
-      this.#warn("the changed certificate is not used", { reason: reasonOf(error) });
+      this.#warn("the changed certificate is not used", { reason: messageOf(error) });
       return false;
     }
   }

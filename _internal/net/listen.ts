@@ -6,10 +6,11 @@
 import { once } from "node:events";
 import { chmodSync, rmSync } from "node:fs";
 import { type AddressInfo, createServer, isIP, type Socket } from "node:net";
+import { messageOf } from "../message_of.ts";
 import { absolutePath } from "../platform.ts";
 import { type Clock, sleep, systemClock } from "../time.ts";
 import { outsideTrace } from "../trace/tracer.ts";
-import { CertificateWatch, reasonOf, type Warn } from "./_certificate_watch.ts";
+import { CertificateWatch, type Warn } from "./_certificate_watch.ts";
 import { removeStaleSocket, removeStaleSocketSync } from "./_stale_socket.ts";
 import { closeStream, completeHandshake, type Connection, NodeStream } from "./byte_stream.ts";
 import { ListenError } from "./listen_error.ts";
@@ -192,7 +193,7 @@ class ConnListener extends BaseListener {
           error instanceof Deno.errors.Interrupted;
         if (isEnd || this.isClosed) return;
         // A client that left at once, or no file descriptor: neither may end the server.
-        const reason = reasonOf(error);
+        const reason = messageOf(error);
         if (/reset|abort/i.test(reason)) continue;
         this.warn("connections cannot be accepted", { reason, error });
         await sleep(ACCEPT_RETRY_MS);
@@ -258,7 +259,7 @@ class NodeListener extends BaseListener implements SocketListener {
     try {
       if (!this.isClosed && this.#watch?.hasChanged()) this.setTls(this.#tls!);
     } catch (error) {
-      this.warn("the changed certificate is not used", { reason: reasonOf(error) });
+      this.warn("the changed certificate is not used", { reason: messageOf(error) });
     }
     return Promise.resolve();
   }

@@ -1,5 +1,6 @@
 /** The `tls` option of every server: its shape, its check, and the reading of its certificates. */
 import { createPrivateKey, X509Certificate } from "node:crypto";
+import { messageOf } from "../message_of.ts";
 import { checkOptions, type CustomRule, either, type OptionPolicy } from "../options.ts";
 import { pemCertificates, pemPrivateKey } from "../pem.ts";
 import { absolutePath } from "../platform.ts";
@@ -181,8 +182,7 @@ function readFile(file: string | URL, what: string): string {
   try {
     return decodeText(Deno.readFileSync(file)).text;
   } catch (error) {
-    const reason = error instanceof Error ? error.message : String(error);
-    const message = `Cannot read the ${what} "${file}": ${reason}`;
+    const message = `Cannot read the ${what} "${file}": ${messageOf(error)}`;
     throw new CertificateError("not_readable", message, { cause: error });
   }
 }

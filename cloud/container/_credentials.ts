@@ -1,7 +1,8 @@
 /** The logins in Docker's `config.json`, and those of the helpers that it names. */
 import { Buffer } from "node:buffer";
+import { messageOf } from "../../_internal/message_of.ts";
 import { homeFolder } from "../../_internal/platform.ts";
-import { ContainerError, messageOf } from "./container_error.ts";
+import { ContainerError } from "./container_error.ts";
 import { DOCKER_HUB, hostOf } from "./images/reference.ts";
 import type { Credentials } from "./images/registry.ts";
 

@@ -1,6 +1,6 @@
 /** Removes large folders without holding up the ports and logs of containers. */
+import { messageOf } from "../../_internal/message_of.ts";
 import { sleep } from "../../_internal/time.ts";
-import { messageOf } from "./container_error.ts";
 import { nameOf, parentOf } from "./linux/paths.ts";
 import { removalSteps } from "./linux/root_folder.ts";
 import { exists, O, open } from "./linux/sys.ts";

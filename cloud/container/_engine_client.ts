@@ -2,6 +2,7 @@
 import { Buffer } from "node:buffer";
 import { resolve } from "node:path";
 import { backoffMs } from "../../_internal/backoff.ts";
+import { messageOf } from "../../_internal/message_of.ts";
 import { closeStream, type Connection, writeAll } from "../../_internal/net/byte_stream.ts";
 import { dial } from "../../_internal/net/dial.ts";
 import { homeFolder } from "../../_internal/platform.ts";
@@ -13,12 +14,7 @@ import {
 } from "../../web/http_client/mod.ts";
 import { credentialsFor } from "./_credentials.ts";
 import { socketPathOf } from "./_socket_path.ts";
-import {
-  ContainerError,
-  type ContainerErrorCode,
-  messageOf,
-  unsupported,
-} from "./container_error.ts";
+import { ContainerError, type ContainerErrorCode, unsupported } from "./container_error.ts";
 import { parseReference } from "./images/reference.ts";
 import { denoArguments, WITHOUT_JSR } from "./runtime/deno_command.ts";
 

@@ -15,6 +15,7 @@ import {
   VERSION,
 } from "../../_internal/cli/command_line.ts";
 import { commandName } from "../../_internal/cli/command_name.ts";
+import { messageOf } from "../../_internal/message_of.ts";
 import { onStopSignal } from "../../_internal/platform.ts";
 import { EngineClient } from "./_engine_client.ts";
 import { FlagError, Flags, table } from "./_flags.ts";
@@ -23,7 +24,7 @@ import { CONTAINER_COMMANDS } from "./commands/container_commands.ts";
 import { doctor } from "./commands/doctor.ts";
 import { IMAGE_COMMANDS } from "./commands/image_commands.ts";
 import { repair } from "./commands/repair.ts";
-import { ContainerError, messageOf } from "./container_error.ts";
+import { ContainerError } from "./container_error.ts";
 import { install } from "./runtime/install.ts";
 import { executeSealed } from "./runtime/seal.ts";
 

@@ -26,11 +26,6 @@ export class ContainerError extends Error {
   }
 }
 
-/** Returns the message of whatever was thrown. */
-export function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
-}
-
 /** Returns the error for a feature that is left out. */
 export function unsupported(feature: string): ContainerError {
   return new ContainerError("unsupported", `Not supported: ${feature}`);

@@ -2,6 +2,7 @@
 import { join, resolve } from "@std/path";
 import { statSync } from "node:fs";
 import { UsageError } from "../../_internal/cli/command_line.ts";
+import { messageOf } from "../../_internal/message_of.ts";
 import { decodeText } from "../../_internal/text_file.ts";
 import { isWindows, onStopSignal } from "../../_internal/platform.ts";
 import { systemClock } from "../../_internal/time.ts";
@@ -217,7 +218,7 @@ export async function start(options: StartArguments): Promise<number> {
 
 /** An error that nobody handled: the state of the program is unknown, so it ends, but in order. */
 function reportFatal(journal: Log, lines: ReturnType<typeof openSink>, error: unknown): void {
-  const message = error instanceof Error ? error.message : String(error);
+  const message = messageOf(error);
   const entry = {
     level: "error",
     service: "stack",

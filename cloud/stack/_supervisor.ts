@@ -1,6 +1,7 @@
 /** Watches running services: starts again what has died, and notices what refuses work. */
 import { statfsSync } from "node:fs";
 import { backoffMs } from "../../_internal/backoff.ts";
+import { messageOf } from "../../_internal/message_of.ts";
 import { deadline, systemClock, type Timer } from "../../_internal/time.ts";
 import type { HealthReport, Service } from "./service.ts";
 import type { LogLevel } from "./log.ts";
@@ -220,10 +221,6 @@ export class Supervisor {
       );
     }
   }
-}
-
-function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }
 
 /** Less room than this is none: databases write more at a time. */

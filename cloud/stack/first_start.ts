@@ -2,6 +2,7 @@
 import { existsSync, readdirSync, readFileSync, renameSync, rmSync, statSync } from "node:fs";
 import { dirname, join } from "@std/path";
 import { makePrivateFolder } from "../../_internal/disk/private_files.ts";
+import { messageOf } from "../../_internal/message_of.ts";
 import { decodeText } from "../../_internal/text_file.ts";
 
 export interface Script {
@@ -55,9 +56,8 @@ function syncFolder(path: string): void {
 
 /** Returns the error for a script that has failed. */
 export function scriptError(place: string, cause: unknown): Error {
-  const reason = cause instanceof Error ? cause.message : String(cause);
   return new Error(
-    `${place}: ${reason}\nNothing was kept; the next start runs all scripts again.`,
+    `${place}: ${messageOf(cause)}\nNothing was kept; the next start runs all scripts again.`,
     {
       cause,
     },

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { messageOf } from "../../_internal/message_of.ts";
 import { checkOptions } from "../../_internal/options.ts";
 import { systemClock } from "../../_internal/time.ts";
 import { App, type Context, type Middleware, recovery, requestId } from "../../web/mod.ts";
@@ -117,7 +118,7 @@ function aboutClient(c: Context): { requestId?: string; remoteAddress?: string; 
 }
 
 function logError(context: ServiceContext, service: string, error: unknown, c: Context): void {
-  const message = error instanceof Error ? error.message : String(error);
+  const message = messageOf(error);
   const stack = error instanceof Error ? error.stack : undefined;
   const line = `Cannot answer ${c.method} ${c.path}: ${message}`;
   if (context.record === undefined) return context.log(line);

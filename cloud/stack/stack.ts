@@ -5,6 +5,7 @@
  */
 import { join, resolve } from "@std/path";
 import { existsSync } from "node:fs";
+import { messageOf } from "../../_internal/message_of.ts";
 import { checkOptions, either, numeric, type OptionRules } from "../../_internal/options.ts";
 import { systemClock, type Timer } from "../../_internal/time.ts";
 import type { Metrics } from "../../web/mod.ts";
@@ -82,8 +83,7 @@ export class StackError extends Error {
 
   /** Made by {@linkcode Stack.start}. */
   constructor(service: string, cause: unknown) {
-    const reason = cause instanceof Error ? cause.message : String(cause);
-    super(`Cannot start ${service}: ${reason}`, { cause });
+    super(`Cannot start ${service}: ${messageOf(cause)}`, { cause });
     this.service = service;
   }
 }
@@ -298,8 +298,7 @@ export class Stack implements AsyncDisposable {
         try {
           await withGrace(service.stop(deadline.signal), deadline.signal);
         } catch (error) {
-          const reason = error instanceof Error ? error.message : String(error);
-          log(`Cannot stop ${service.name}: ${reason}`);
+          log(`Cannot stop ${service.name}: ${messageOf(error)}`);
         }
       }
     } finally {

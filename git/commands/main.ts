@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { messageOf } from "../../_internal/message_of.ts";
 import { type ByteString, decodeText, encodeText, joinLines, toByteString } from "../_bytes.ts";
 import { nativePath } from "../_files.ts";
 import { currentProcess, type ProcessOptions, withProcess } from "../_process.ts";
@@ -240,7 +241,7 @@ function report(cli: Cli | undefined, error: unknown): number {
     say(`fatal: ${error.message}\n`);
     return 128;
   }
-  const known = error instanceof Error ? error.message : String(error);
+  const known = messageOf(error);
   if (
     error instanceof Deno.errors.PermissionDenied || error instanceof Deno.errors.NotFound ||
     error instanceof Deno.errors.AlreadyExists

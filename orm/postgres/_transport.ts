@@ -1,5 +1,6 @@
 import type { Socket } from "node:net";
 import type { TLSSocket } from "node:tls";
+import { messageOf } from "../../_internal/message_of.ts";
 import { writeAll } from "../../_internal/net/byte_stream.ts";
 import { dial, dialSocket, startTls } from "../../_internal/net/dial.ts";
 import { ConnectError } from "./errors.ts";
@@ -236,7 +237,7 @@ async function secure(
     }, { signal });
     return new NodeTransport(secured, secured.getPeerCertificate().raw, true);
   } catch (cause) {
-    const reason = cause instanceof Error ? cause.message : String(cause);
+    const reason = messageOf(cause);
     throw new TlsError(`Cannot connect to ${placeOf(options)} with TLS: ${reason}`, { cause });
   }
 }

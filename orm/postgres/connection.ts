@@ -1,4 +1,5 @@
 import { Deque } from "@std/data-structures";
+import { messageOf } from "../../_internal/message_of.ts";
 import { checkOptions, integer, oneOf, truthy } from "../../_internal/options.ts";
 import { microtask, sleep, systemClock, timeoutSignal, type Timer } from "../../_internal/time.ts";
 import type { Attributes } from "../../_internal/trace/span.ts";
@@ -406,8 +407,7 @@ export class PostgresConnection implements AsyncDisposable {
       transport?.close();
       attempt.signal.throwIfAborted();
       if (error instanceof DatabaseError) throw error;
-      const message = error instanceof Error ? error.message : String(error);
-      throw new ConnectError(`Cannot connect to ${place}: ${message}`, { cause: error });
+      throw new ConnectError(`Cannot connect to ${place}: ${messageOf(error)}`, { cause: error });
     } finally {
       timer.cancel();
       signal?.removeEventListener("abort", abort);
@@ -1008,13 +1008,12 @@ export class PostgresConnection implements AsyncDisposable {
     const maybeCommitted = sent && mayHaveRun &&
       (inCommit || (status === "I" && !READS.test(text)));
     const cause = this.#lost;
-    const message = cause instanceof Error ? cause.message : String(cause);
     const outcome = !sent
       ? "the statement was not sent"
       : maybeCommitted
       ? "the statement may have taken effect"
       : "the statement had no effect";
-    return new ConnectionLostError(`The connection was lost (${message}): ${outcome}`, {
+    return new ConnectionLostError(`The connection was lost (${messageOf(cause)}): ${outcome}`, {
       sent,
       inCommit,
       maybeCommitted,

@@ -1,3 +1,4 @@
+import { messageOf } from "../../_internal/message_of.ts";
 import { DatabaseError, type DatabaseErrorCode } from "../errors.ts";
 
 const CONSTRAINTS: Record<string, DatabaseErrorCode> = {
@@ -20,11 +21,6 @@ const RESULT_CODES: readonly (readonly [start: string, code: number])[] = [
   ["NOT NULL constraint", 1299],
   ["UNIQUE constraint", 2067],
 ];
-
-/** Returns an error's message. */
-export function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
-}
 
 /** Turns an error of `node:sqlite` into a {@linkcode DatabaseError}. */
 export function translate(error: unknown, query: string): DatabaseError {

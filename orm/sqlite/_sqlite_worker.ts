@@ -4,6 +4,7 @@
  * Requests come as `{ id, op, … }` and are answered, in their order, by `{ id, result }` or
  * `{ id, error }`.
  */
+import { messageOf } from "../../_internal/message_of.ts";
 import type { DriverValue } from "../dialect.ts";
 import type { DriverConnection, DriverResult } from "../driver.ts";
 import { DatabaseError, type DatabaseErrorCode, type DatabaseErrorDetails } from "../errors.ts";
@@ -91,7 +92,7 @@ async function answer(id: number, request: WorkerRequest): Promise<WorkerAnswer>
 }
 
 function failure(id: number, error: unknown): WorkerAnswer {
-  const message = error instanceof Error ? error.message : String(error);
+  const message = messageOf(error);
   const code = error instanceof DatabaseError ? error.code : "other";
   const { table, column, constraint, sqlState, query } = error instanceof DatabaseError
     ? error

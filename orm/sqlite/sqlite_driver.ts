@@ -1,4 +1,5 @@
 import type { DatabaseSync, StatementSync } from "node:sqlite";
+import { messageOf } from "../../_internal/message_of.ts";
 import { checkOptions } from "../../_internal/options.ts";
 import { abortError, Lane } from "../_lane.ts";
 import { GUARDS_READ_ONLY, SQLITE_RULES } from "../_options.ts";
@@ -14,7 +15,7 @@ import type {
   DriverResult,
   StreamQueryOptions,
 } from "../driver.ts";
-import { messageOf, translate } from "./_sqlite_errors.ts";
+import { translate } from "./_sqlite_errors.ts";
 import { DatabaseError } from "../errors.ts";
 import type { CompiledQuery } from "../sql.ts";
 import { sqliteDialect } from "./sqlite_dialect.ts";

@@ -1,4 +1,5 @@
 /** Calls of the host's functions, and waiting for those that return a promise. */
+import { messageOf } from "../../_internal/message_of.ts";
 import { systemClock, type Timer } from "../../_internal/time.ts";
 import type { Runtime } from "./_runtime.ts";
 import { MonkeyError } from "./errors.ts";
@@ -47,8 +48,7 @@ export class PendingCall extends MonkeyError {
 /** Turns an exception of the host into an error of the program, with the exception as its `cause`. */
 export function hostFailure(prefix: string, cause: unknown): MonkeyError {
   if (cause instanceof MonkeyError) return cause;
-  const reason = cause instanceof Error ? cause.message : String(cause);
-  return new MonkeyError(`${prefix}: ${reason}`, "runtime", undefined, { cause });
+  return new MonkeyError(`${prefix}: ${messageOf(cause)}`, "runtime", undefined, { cause });
 }
 
 /** Wraps a function of the host for programs to call. */

@@ -1,3 +1,4 @@
+import { messageOf } from "../../_internal/message_of.ts";
 import type { Operation, Schedule, Step } from "./_schedule.ts";
 import { VirtualTimer } from "./_virtual_time.ts";
 import { ExploreError } from "./explore_error.ts";
@@ -36,7 +37,7 @@ export function errorOf(schedule: Schedule, context: string): ExploreError {
   const replay = choices.slice(0, choices.findLastIndex((choice) => choice > 0) + 1).join(".") ||
     "0";
   const headline = {
-    failed: `The test fails ${context}: ${error instanceof Error ? error.message : String(error)}`,
+    failed: `The test fails ${context}: ${messageOf(error)}`,
     deadlock: `The test deadlocks ${context}:`,
     too_long: `The test has not ended after ${steps.length} steps ${context}:`,
   }[code];

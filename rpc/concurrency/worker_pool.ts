@@ -1,5 +1,6 @@
 import { availableParallelism } from "node:os";
 import { MessageChannel, type Transferable, Worker } from "node:worker_threads";
+import { messageOf } from "../../_internal/message_of.ts";
 import { checkOptions, either, integer, oneOf } from "../../_internal/options.ts";
 import { absolutePath } from "../../_internal/platform.ts";
 import {
@@ -174,8 +175,7 @@ export class WorkerPool<Service extends object> implements AsyncDisposable {
       });
     } catch (cause) {
       this.#terminate(thread);
-      const reason = cause instanceof Error ? cause.message : String(cause);
-      throw unavailable(`Cannot start the worker ${this.#path}: ${reason}`, true, cause);
+      throw unavailable(`Cannot start the worker ${this.#path}: ${messageOf(cause)}`, true, cause);
     }
   }
 

@@ -1,4 +1,5 @@
 /** The status that a client makes of a response, or of its absence. */
+import { messageOf } from "../../_internal/message_of.ts";
 import {
   type HeaderField,
   Http2Error,
@@ -57,6 +58,6 @@ export function localError(cause: unknown, fallback: StatusCode = status.INTERNA
     : cause.unprocessed
     ? status.UNAVAILABLE
     : CODES[cause.code];
-  const details = cause instanceof Error ? cause.message : String(cause);
+  const details = messageOf(cause);
   return new GrpcError(code ?? fallback, details, undefined, { cause });
 }

@@ -1,6 +1,7 @@
 /** One call on its way through a server. */
 import { callSafely } from "../../_internal/call_safely.ts";
 import { type Log, logEntry } from "../../_internal/log.ts";
+import { messageOf } from "../../_internal/message_of.ts";
 import type { Clock, Timer } from "../../_internal/time.ts";
 import type { Span } from "../../_internal/trace/span.ts";
 import { readTraceContext } from "../../_internal/trace/trace_context.ts";
@@ -320,8 +321,7 @@ export class ServerCallCore implements ServerCall<unknown, unknown> {
     try {
       return this.#method.definition.requestDeserialize(bytes);
     } catch (error) {
-      const reason = error instanceof Error ? error.message : String(error);
-      throw new GrpcError(status.INTERNAL, `Cannot read the request: ${reason}`);
+      throw new GrpcError(status.INTERNAL, `Cannot read the request: ${messageOf(error)}`);
     }
   }
 

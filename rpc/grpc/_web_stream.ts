@@ -4,6 +4,7 @@
  */
 import { concat } from "@std/bytes";
 import { decodeBase64 } from "@std/encoding";
+import { messageOf } from "../../_internal/message_of.ts";
 import {
   type HeaderField,
   Http2Error,
@@ -186,7 +187,7 @@ export class WebStream implements Http2ServerStream {
         input.fromJsonString(decoder.decode(body) || "{}", { ignoreUnknown: true }),
       );
     } catch (error) {
-      const reason = error instanceof Error ? error.message : String(error);
+      const reason = messageOf(error);
       throw new GrpcError(status.INVALID_ARGUMENT, reason);
     }
   }

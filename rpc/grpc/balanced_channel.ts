@@ -1,3 +1,4 @@
+import { messageOf } from "../../_internal/message_of.ts";
 import { checkOptions, pickOptions } from "../../_internal/options.ts";
 import { sleep } from "../../_internal/time.ts";
 import type { Http2Client } from "../../web/http2/mod.ts";
@@ -225,8 +226,7 @@ export class BalancedChannel implements Connector, AsyncDisposable {
       await this.#resolution.start(this.#options.refreshMs);
     } catch (error) {
       this.#resolving = undefined;
-      const reason = error instanceof Error ? error.message : String(error);
-      throw new GrpcError(status.UNAVAILABLE, `Cannot find the service: ${reason}`);
+      throw new GrpcError(status.UNAVAILABLE, `Cannot find the service: ${messageOf(error)}`);
     }
   }
 

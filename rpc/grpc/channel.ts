@@ -1,4 +1,5 @@
 import { backoffMs } from "../../_internal/backoff.ts";
+import { messageOf } from "../../_internal/message_of.ts";
 import { hostnameOf } from "../../_internal/net/address.ts";
 import { dial } from "../../_internal/net/dial.ts";
 import { checkOptions } from "../../_internal/options.ts";
@@ -158,10 +159,9 @@ export class GrpcChannel implements Connector, AsyncDisposable {
       this.#failures = 0;
       return connection;
     } catch (error) {
-      const why = error instanceof Error ? error.message : String(error);
       this.#failure = new GrpcError(
         status.UNAVAILABLE,
-        `No connection established to ${this.getTarget()}: ${why}`,
+        `No connection established to ${this.getTarget()}: ${messageOf(error)}`,
         undefined,
         { cause: error },
       );

@@ -1,4 +1,5 @@
 /** Deno's QUIC, as far as HTTP/3 needs it. */
+import { messageOf } from "../../_internal/message_of.ts";
 import { errorCodeOf, Http3Error } from "./http3_error.ts";
 import type { Http3Limits } from "./http3_limits.ts";
 
@@ -34,7 +35,7 @@ export function transportOf(limits: Http3Limits, isServer: boolean): Deno.QuicTr
 /** Translates the failure of a stream or connection. The peer's code shows only in the message. */
 export function transportError(cause: unknown): Http3Error {
   if (cause instanceof Http3Error) return cause;
-  const text = cause instanceof Error ? cause.message : String(cause);
+  const text = messageOf(cause);
   const number = /by peer: error (\d+)/.exec(text)?.[1];
   if (number === undefined) {
     return new Http3Error("connection_lost", `The connection was lost: ${text}`, { cause });

@@ -2,12 +2,13 @@
 import { lookup } from "node:dns/promises";
 import { isIP } from "node:net";
 import { abortable } from "@std/async";
+import { messageOf } from "../../_internal/message_of.ts";
 import { hostnameOf } from "../../_internal/net/address.ts";
 import { sleep, systemClock } from "../../_internal/time.ts";
 import { checkOptions, type OptionRules } from "../../_internal/options.ts";
 import { CLIENT_TLS_RULES, dial } from "../../_internal/net/dial.ts";
 import { type ByteStream, closeStream } from "../../_internal/net/byte_stream.ts";
-import { HttpClientError, type HttpClientErrorCode, messageOf } from "./_error.ts";
+import { HttpClientError, type HttpClientErrorCode } from "./_error.ts";
 
 /** Looks up the IP addresses of a host name, the preferred one first. */
 export type Resolver = (hostname: string) => readonly string[] | Promise<readonly string[]>;

@@ -37,8 +37,3 @@ export class HttpClientError extends Error {
     this.unprocessed = options.unprocessed ?? false;
   }
 }
-
-/** The message of whatever was thrown. */
-export function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
-}

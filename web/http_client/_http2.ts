@@ -1,10 +1,11 @@
 /** The HTTP/2 connections to one origin: another is opened when all streams of the others are taken. */
 import { abortable } from "@std/async";
+import { messageOf } from "../../_internal/message_of.ts";
 import { systemClock, type Timer } from "../../_internal/time.ts";
 import type { ByteStream } from "../../_internal/net/byte_stream.ts";
 import { Http2Client } from "../http2/client.ts";
 import type { Connector } from "./_dial.ts";
-import { HttpClientError, messageOf } from "./_error.ts";
+import { HttpClientError } from "./_error.ts";
 import type { HttpClientLimits } from "./_limits.ts";
 import type { IncomingResponse, OutgoingRequest } from "./_message.ts";
 import type { HttpClientStats, Transport } from "./_pool.ts";

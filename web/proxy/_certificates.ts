@@ -1,6 +1,7 @@
 /** The certificates of a configuration's sites, kept current from their files and by ACME. */
 import { X509Certificate } from "node:crypto";
 import { type Log, logEntry } from "../../_internal/log.ts";
+import { messageOf } from "../../_internal/message_of.ts";
 import { CertificateWatch } from "../../_internal/net/_certificate_watch.ts";
 import {
   loadCertificates,
@@ -12,7 +13,6 @@ import { pemCertificates } from "../../_internal/pem.ts";
 import type { Handler } from "../handler.ts";
 import { makePlaceholder } from "../http2/_csr.ts";
 import { AcmeClient } from "../http2/acme.ts";
-import { messageOf } from "../http_client/_error.ts";
 import type { ProxyConfig } from "./_config.ts";
 
 /** The place of one certificate. */

@@ -1,5 +1,6 @@
 /** The command `proxy`. */
 import process from "node:process";
+import { messageOf } from "../../_internal/message_of.ts";
 import { systemClock } from "../../_internal/time.ts";
 import {
   readArguments,
@@ -23,7 +24,6 @@ import { ProxyServer } from "./_server.ts";
 import type { ReverseProxyOptions } from "./options.ts";
 import { readListening } from "../_command_listen.ts";
 import { readDuration } from "../_command_options.ts";
-import { messageOf } from "../http_client/_error.ts";
 import { linesWritten, writeLine } from "../../_internal/line_writer.ts";
 import { pathOf } from "../_path.ts";
 

@@ -1,11 +1,11 @@
 /** The configuration file of the command: the options of `ReverseProxy`, plus sites and listeners. */
 import { dirname, resolve } from "@std/path";
+import { messageOf } from "../../_internal/message_of.ts";
 import type { TlsFiles } from "../../_internal/net/server_tls.ts";
 import { checkOptions, either, oneOf, type OptionRules } from "../../_internal/options.ts";
 import { decodeText } from "../../_internal/text_file.ts";
 import { type JsonSyntaxError, parse } from "../../parser/json/mod.ts";
 import type { AcmeOptions } from "../http2/acme.ts";
-import { messageOf } from "../http_client/_error.ts";
 import { withRemovals } from "./_fields.ts";
 import { LOCAL, normalHost, PROXY_RULES, ROUTE_POLICY, ROUTE_RULES } from "./_settings.ts";
 import type { ProxyRoute, ReverseProxyOptions } from "./options.ts";

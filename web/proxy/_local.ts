@@ -1,7 +1,7 @@
 /** Routes that respond themselves: with files, a redirect or a fixed response. */
+import { messageOf } from "../../_internal/message_of.ts";
 import { checkOptions, integer } from "../../_internal/options.ts";
 import { encodeLocation } from "../_path.ts";
-import { messageOf } from "../http_client/_error.ts";
 import { staticFiles } from "../static/static.ts";
 import type { Call } from "./_call.ts";
 import { contextOf } from "./_layers.ts";

@@ -1,10 +1,11 @@
 /** One server behind the proxy: its connections, its load and its health. */
 import { createHash } from "node:crypto";
 import { callSafely } from "../../_internal/call_safely.ts";
+import { messageOf } from "../../_internal/message_of.ts";
 import { outsideTrace } from "../../_internal/trace/tracer.ts";
 import type { Timer } from "../../_internal/time.ts";
 import { Connector, type DialOptions } from "../http_client/_dial.ts";
-import { HttpClientError, messageOf } from "../http_client/_error.ts";
+import { HttpClientError } from "../http_client/_error.ts";
 import { Http2Pool } from "../http_client/_http2.ts";
 import {
   discard,

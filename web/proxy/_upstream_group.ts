@@ -1,10 +1,10 @@
 /** The upstreams of a route, as their names resolve from time to time. */
 import { isIP } from "node:net";
 
+import { messageOf } from "../../_internal/message_of.ts";
 import { hostnameOf } from "../../_internal/net/address.ts";
 import { deadline, type Timer } from "../../_internal/time.ts";
 import { resolveBySystem } from "../http_client/_dial.ts";
-import { messageOf } from "../http_client/_error.ts";
 import { STRATEGIES } from "./_balancer.ts";
 import type { Environment } from "./_environment.ts";
 import type { RouteSettings, Target } from "./_settings.ts";

@@ -1,4 +1,5 @@
 /** One thread of a server: loads the module with the handler, and listens beside the others. */
+import { messageOf } from "../../_internal/message_of.ts";
 import { ListenError } from "../../_internal/net/listen_error.ts";
 import { listen, type Listener } from "../../_internal/net/listen.ts";
 import { describeError } from "../../_internal/log_text.ts";
@@ -52,7 +53,7 @@ channel.onmessage = ({ data }) => {
     start(data).catch((error: unknown) => {
       const reason = error instanceof ListenError ? error.cause : error;
       const code = reason === error ? undefined : (reason as { code?: string }).code;
-      const message = reason instanceof Error ? reason.message : String(reason);
+      const message = messageOf(reason);
       channel.postMessage({ type: "failed", code, message });
     });
   } else if (data.type === "stats" && host !== undefined) {

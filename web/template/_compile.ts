@@ -3,6 +3,7 @@
  * escaper of that context bound in, so running a template chooses nothing.
  */
 import { Buffer } from "node:buffer";
+import { messageOf } from "../../_internal/message_of.ts";
 import {
   type Context,
   ContextError,
@@ -584,7 +585,7 @@ function executionError(
   name?: string,
 ): TemplateError {
   if (error instanceof TemplateError) return error;
-  const message = error instanceof Error ? error.message : String(error);
+  const message = messageOf(error);
   return new TemplateError(
     "ERR_TEMPLATE_EXECUTION",
     name === undefined ? message : `${name}: ${message}`,

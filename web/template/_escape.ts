@@ -1,4 +1,5 @@
 /** Escapers for each context, and the values that are known to be safe in one. */
+import { messageOf } from "../../_internal/message_of.ts";
 import { type Context, isSafeAttributeName } from "./_context.ts";
 
 /** In which context a {@linkcode SafeContent} is trusted. */
@@ -68,7 +69,7 @@ function toJson(value: unknown): string {
     return JSON.stringify(value) ?? "null";
   } catch (error) {
     throw new TypeError(
-      `this value has no JSON form: ${error instanceof Error ? error.message : error}`,
+      `this value has no JSON form: ${messageOf(error)}`,
     );
   }
 }

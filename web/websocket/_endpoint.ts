@@ -1,5 +1,6 @@
 /** One end of an open WebSocket: what each frame means, the heartbeat, and the closing handshake. */
 import { Buffer } from "node:buffer";
+import { messageOf } from "../../_internal/message_of.ts";
 import { reportCallback } from "../_callbacks.ts";
 import { callSafely } from "../../_internal/call_safely.ts";
 import { outsideTrace } from "../../_internal/trace/tracer.ts";
@@ -8,7 +9,6 @@ import { turnIfDue } from "../../_internal/event_loop.ts";
 import { type ByteStream, closeStream } from "../../_internal/net/byte_stream.ts";
 import type { WebSocketClosed, WebSocketConnection } from "./websocket_connection.ts";
 import { Input } from "../server/_http1_input.ts";
-import { messageOf } from "../http_client/_error.ts";
 import { MessageDeflate } from "./_deflate.ts";
 import { formatExtension, type WebSocketCompression } from "./_extension.ts";
 import { Inbox } from "./_inbox.ts";

@@ -11,6 +11,7 @@ import {
 } from "node:fs";
 import { openPrivateFile, replaceKeepingMode } from "../../../_internal/disk/private_files.ts";
 import { replaceContents } from "../../../_internal/disk/replace_contents.ts";
+import { messageOf } from "../../../_internal/message_of.ts";
 import { syncFolder } from "../../../_internal/platform.ts";
 
 /** The file system operations that persistence needs. */
@@ -80,7 +81,7 @@ export function exists(path: string): boolean {
 
 /** The text of an error of the system without the call that it names, `No space left on device` say. */
 export function reasonOf(error: unknown): string {
-  const text = error instanceof Error ? error.message : String(error);
+  const text = messageOf(error);
   return text.replace(/^E[A-Z]+: /, "").replace(/, [a-z]+( '.*')?$/, "");
 }
 

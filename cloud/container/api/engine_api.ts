@@ -1,16 +1,12 @@
 /** Docker's Engine API, versions 1.41 to 1.44, with the routes of the system, networks and volumes. */
 import { availableParallelism, hostname, release, totalmem } from "node:os";
 import { VERSION } from "../../../_internal/cli/command_line.ts";
+import { messageOf } from "../../../_internal/message_of.ts";
 import { TarError } from "../../../_internal/tar.ts";
 import { sleep, systemClock } from "../../../_internal/time.ts";
 import { App } from "../../../web/app.ts";
 import type { ConnectionInfo } from "../../../web/server/mod.ts";
-import {
-  ContainerError,
-  type ContainerErrorCode,
-  messageOf,
-  unsupported,
-} from "../container_error.ts";
+import { ContainerError, type ContainerErrorCode, unsupported } from "../container_error.ts";
 import { checkLabels } from "../engine/config.ts";
 import type { Engine } from "../engine/engine.ts";
 import {

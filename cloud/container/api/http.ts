@@ -1,7 +1,7 @@
 /** Helpers for the routes of the Engine API. */
+import { messageOf } from "../../../_internal/message_of.ts";
 import type { Context } from "../../../web/app.ts";
 import { collect } from "../_streams.ts";
-import { messageOf } from "../container_error.ts";
 import { parseJson } from "../images/formats.ts";
 import type { Progress } from "../images/transfer.ts";
 

@@ -1,10 +1,10 @@
 /** The shape of a command, and the ways in which commands print. */
+import { messageOf } from "../../../_internal/message_of.ts";
 import { writeAll } from "../../../_internal/net/byte_stream.ts";
 import type { EngineClient, Message } from "../_engine_client.ts";
 import { FlagError, type Flags, table } from "../_flags.ts";
 import { humanSize } from "../_format.ts";
 import type { Chunks } from "../_streams.ts";
-import { messageOf } from "../container_error.ts";
 import { splitPair } from "../images/dockerfile.ts";
 
 export interface Command {

@@ -1,7 +1,8 @@
 /** Tries what containers need, and says how to allow what is missing. */
+import { messageOf } from "../../../_internal/message_of.ts";
 import { EngineClient } from "../_engine_client.ts";
 import { table } from "../_flags.ts";
-import { ContainerError, messageOf } from "../container_error.ts";
+import { ContainerError } from "../container_error.ts";
 import { rootlessMaps } from "../linux/id_maps.ts";
 import { readFile } from "../linux/sys.ts";
 import { isCgroupV2 } from "../runtime/cgroup.ts";

@@ -3,8 +3,8 @@
  * lock, and ends once its supervisor listens. Without root both live in a user namespace.
  */
 
-import { messageOf } from "../container_error.ts";
 import { CallChain } from "../linux/call_chain.ts";
+import { messageOf } from "../../../_internal/message_of.ts";
 import { rootlessMaps, writeIdMaps } from "../linux/id_maps.ts";
 import { NAMESPACE, O, open, pipe, raw, readFile, readText, SIGKILL } from "../linux/sys.ts";
 import { denoArguments, ownEnvironment } from "../runtime/deno_command.ts";

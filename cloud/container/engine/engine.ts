@@ -1,8 +1,9 @@
 /** Everything in one data folder: containers, images, networks and volumes. */
 import { hostname } from "node:os";
+import { messageOf } from "../../../_internal/message_of.ts";
 import { discard } from "../_discard.ts";
 import { lossHandler, type OnLoss, readNeeded } from "../_losses.ts";
-import { ContainerError, messageOf, unsupported } from "../container_error.ts";
+import { ContainerError, unsupported } from "../container_error.ts";
 import { parseJson } from "../images/formats.ts";
 import { ImageStore, randomId } from "../images/image_store.ts";
 import type { RegistrySettings } from "../images/registry.ts";

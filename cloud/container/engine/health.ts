@@ -1,6 +1,6 @@
 /** Runs a container's health check. */
+import { messageOf } from "../../../_internal/message_of.ts";
 import { sleep, systemClock } from "../../../_internal/time.ts";
-import { messageOf } from "../container_error.ts";
 import type { RunConfig } from "../images/formats.ts";
 import { SIGKILL } from "../linux/sys.ts";
 import type { ContainerProcess } from "./container_process.ts";

@@ -4,7 +4,8 @@
  * supervisor, which it starts when one dies.
  */
 import { backoffMs } from "../../../_internal/backoff.ts";
-import { ContainerError, type ContainerErrorCode, messageOf } from "../container_error.ts";
+import { messageOf } from "../../../_internal/message_of.ts";
+import { ContainerError, type ContainerErrorCode } from "../container_error.ts";
 import { CallChain } from "../linux/call_chain.ts";
 import { Channel } from "../linux/channel.ts";
 import { findProcess, identify, type ProcessIdentity, reap } from "../linux/processes.ts";

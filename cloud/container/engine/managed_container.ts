@@ -1,10 +1,11 @@
 /** The life cycle of one container. Whatever changes its state takes its turn in `lock`. */
 import { backoffMs } from "../../../_internal/backoff.ts";
 import { replaceContents } from "../../../_internal/disk/replace_contents.ts";
+import { messageOf } from "../../../_internal/message_of.ts";
 import { deadline, sleep, systemClock } from "../../../_internal/time.ts";
 import { discard } from "../_discard.ts";
 import { Mutex } from "../_streams.ts";
-import { ContainerError, messageOf } from "../container_error.ts";
+import { ContainerError } from "../container_error.ts";
 import { type ImageStore, randomId } from "../images/image_store.ts";
 import { ARCHITECTURE } from "../images/reference.ts";
 import { resolveUser, type User } from "../images/users.ts";

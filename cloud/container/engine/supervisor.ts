@@ -3,6 +3,7 @@
  * starts it, and it ends a few seconds after its last client and container.
  */
 import { statSync } from "node:fs";
+import { messageOf } from "../../../_internal/message_of.ts";
 import { systemClock } from "../../../_internal/time.ts";
 import { type HttpServer, serve } from "../../../web/server/mod.ts";
 import { isDiscarding } from "../_discard.ts";
@@ -10,7 +11,6 @@ import { socketPathOf } from "../_socket_path.ts";
 import type { Owners } from "../api/container_routes.ts";
 import { engineApi } from "../api/engine_api.ts";
 import { json, queryOf } from "../api/http.ts";
-import { messageOf } from "../container_error.ts";
 import { raw } from "../linux/sys.ts";
 import { Launcher } from "./container_process.ts";
 import { Engine } from "./engine.ts";

@@ -1,6 +1,7 @@
 /** A client of one repository in a registry (OCI's distribution-spec 1.1). */
 import { createHash } from "node:crypto";
 import { backoffMs } from "../../../_internal/backoff.ts";
+import { messageOf } from "../../../_internal/message_of.ts";
 import { sleep } from "../../../_internal/time.ts";
 import {
   HttpClient,
@@ -8,7 +9,7 @@ import {
   type HttpClientResponse,
 } from "../../../web/http_client/mod.ts";
 import { collect, readChunks } from "../_streams.ts";
-import { ContainerError, messageOf } from "../container_error.ts";
+import { ContainerError } from "../container_error.ts";
 import { exists, O, open, SystemError, writeAll } from "../linux/sys.ts";
 import { damaged, type Descriptor, MAX_MANIFEST_BYTES, MEDIA, parseJson } from "./formats.ts";
 import { digestOf } from "./image_store.ts";

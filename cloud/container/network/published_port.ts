@@ -1,7 +1,8 @@
 /** A published port: an ordinary listening socket whose connections are relayed into a container. */
+import { messageOf } from "../../../_internal/message_of.ts";
 import { closeStream, type Connection, writeAll } from "../../../_internal/net/byte_stream.ts";
 import { type Listener, listenSync } from "../../../_internal/net/listen.ts";
-import { ContainerError, messageOf } from "../container_error.ts";
+import { ContainerError } from "../container_error.ts";
 import { socketIn } from "../linux/call_chain.ts";
 import { AsyncFd } from "../linux/poller.ts";
 import { E, type Fd, raw } from "../linux/sys.ts";

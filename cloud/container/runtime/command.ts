@@ -1,7 +1,8 @@
 /** runc's command line. It is started through `seal.ts`. */
+import { messageOf } from "../../../_internal/message_of.ts";
 import { systemClock } from "../../../_internal/time.ts";
 import { FlagError, Flags, table } from "../_flags.ts";
-import { ContainerError, messageOf, unsupported } from "../container_error.ts";
+import { ContainerError, unsupported } from "../container_error.ts";
 import { sendDescriptor } from "../linux/channel.ts";
 import { AsyncFd } from "../linux/poller.ts";
 import { reap, signalNumber } from "../linux/processes.ts";

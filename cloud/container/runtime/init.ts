@@ -2,7 +2,8 @@
  * The life of a container's process from its creation to `execve()`. It may run in a cloned child,
  * which has no event loop and no other threads: only `sys.ts` and plain JavaScript are safe here.
  */
-import { ContainerError, type ContainerErrorCode, messageOf } from "../container_error.ts";
+import { messageOf } from "../../../_internal/message_of.ts";
+import { ContainerError, type ContainerErrorCode } from "../container_error.ts";
 import { Channel } from "../linux/channel.ts";
 import type { Overlay } from "../linux/overlay.ts";
 import { resetSignals } from "../linux/processes.ts";

@@ -2,8 +2,9 @@
  * A container of the runtime's command line. Its folder holds `state.json` (a {@linkcode Stored},
  * format 1) and, until it is started, the FIFO on which its process waits.
  */
+import { messageOf } from "../../../_internal/message_of.ts";
 import { systemClock } from "../../../_internal/time.ts";
-import { ContainerError, messageOf } from "../container_error.ts";
+import { ContainerError } from "../container_error.ts";
 import { findProcess, identify, type ProcessIdentity, signalProcess } from "../linux/processes.ts";
 import { removeTree } from "../linux/root_folder.ts";
 import { resolvePath } from "../linux/paths.ts";

@@ -4,13 +4,14 @@
  */
 import { createHash } from "node:crypto";
 import { isDiskFull } from "../../../_internal/disk/disk_full.ts";
+import { messageOf } from "../../../_internal/message_of.ts";
 import { replaceFile, syncFolder } from "../../../_internal/platform.ts";
 import { systemClock } from "../../../_internal/time.ts";
 import type { Peers } from "../contract.ts";
 import { PLATFORM_LIMITS } from "../limits.ts";
 import { PlatformError } from "../platform_error.ts";
 import type { Artifact } from "../spec.ts";
-import { messageOf, namesIn, removeTree, statOf, writeAllSync } from "./_files.ts";
+import { namesIn, removeTree, statOf, writeAllSync } from "./_files.ts";
 
 const CHUNK_BYTES = 262_144;
 /** An upload is younger than this when its release is written. */

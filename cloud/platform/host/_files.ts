@@ -4,10 +4,6 @@ import { PlatformError } from "../platform_error.ts";
 
 export const PRIVATE_FOLDER = { recursive: true, mode: 0o700 } as const;
 
-export function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
-}
-
 /** Returns a name that is to be one part of a path. */
 export function checkName(name: string): string {
   if (/^(?!\.+$)[\w.-]{1,255}$/.test(name)) return name;

@@ -1,11 +1,11 @@
 /** One health check of a run. */
+import { messageOf } from "../../../_internal/message_of.ts";
 import { closeStream, writeAll } from "../../../_internal/net/byte_stream.ts";
 import { dial } from "../../../_internal/net/dial.ts";
 import { onAbort } from "../../../_internal/sync/wait_list.ts";
 import { timeoutSignal } from "../../../_internal/time.ts";
 import type { HealthCheck, ReleaseSettings } from "../spec.ts";
 import type { Run } from "./_driver.ts";
-import { messageOf } from "./_files.ts";
 
 const TIMEOUT_MS = 2_000, MAX_RESPONSE_BYTES = 65_536;
 

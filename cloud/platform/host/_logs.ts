@@ -4,12 +4,13 @@
  * `position.json` in the replica's folder is a copy for when retention has deleted that line.
  */
 import type { Log } from "../../../_internal/log.ts";
+import { messageOf } from "../../../_internal/message_of.ts";
 import { Mutex } from "../../../_internal/sync/mutex.ts";
 import { sleep, systemClock } from "../../../_internal/time.ts";
 import type { LogStore } from "../../../kv/logs/mod.ts";
 import type { LogQuery, ReplicaLine } from "../contract.ts";
 import type { OutputFiles } from "./_driver.ts";
-import { messageOf, removeTree, statOf, textOf } from "./_files.ts";
+import { removeTree, statOf, textOf } from "./_files.ts";
 import { numbersIn, type Position, readOutput } from "./_output.ts";
 
 const RETENTION = { retentionMs: 7 * 86_400_000, retentionBytes: 2 ** 30 };

@@ -1,8 +1,8 @@
 /** Reads the logs of all nodes as one. Each node responds with a {@linkcode LogGroup} a line, as JSON. */
 import { heapLimitBytes } from "../../../_internal/memory.ts";
+import { messageOf } from "../../../_internal/message_of.ts";
 import { deadline, sleep, systemClock } from "../../../_internal/time.ts";
 import type { LogQuery, Peers, ReplicaLine } from "../contract.ts";
-import { messageOf } from "./_files.ts";
 import type { LogGroup } from "./_logs.ts";
 
 const MAX_TAIL = 100_000;

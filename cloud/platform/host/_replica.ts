@@ -4,12 +4,12 @@
  */
 import { backoffMs } from "../../../_internal/backoff.ts";
 import { makePrivateFolder } from "../../../_internal/disk/private_files.ts";
+import { messageOf } from "../../../_internal/message_of.ts";
 import { onAbort } from "../../../_internal/sync/wait_list.ts";
 import { deadline, sleep, systemClock } from "../../../_internal/time.ts";
 import type { Assignment, ReplicaStatus, Usage } from "../contract.ts";
 import { writeSpared } from "../spared_file.ts";
 import type { Exit, Run, Runner } from "./_driver.ts";
-import { messageOf } from "./_files.ts";
 import { checkHealth, originOf } from "./_health.ts";
 import type { Logs } from "./_logs.ts";
 

@@ -4,6 +4,7 @@
  */
 import { makePrivateFolder } from "../../../_internal/disk/private_files.ts";
 import { type Log, logEntry } from "../../../_internal/log.ts";
+import { messageOf } from "../../../_internal/message_of.ts";
 import { absolutePath } from "../../../_internal/platform.ts";
 import { sleep, systemClock } from "../../../_internal/time.ts";
 import type {
@@ -23,7 +24,7 @@ import { readSpared } from "../spared_file.ts";
 import type { Artifact, Source } from "../spec.ts";
 import { Artifacts } from "./_artifacts.ts";
 import type { Runner } from "./_driver.ts";
-import { checkName, messageOf, namesIn, removeTree, sizeOfTree, statOf } from "./_files.ts";
+import { checkName, namesIn, removeTree, sizeOfTree, statOf } from "./_files.ts";
 import { Logs } from "./_logs.ts";
 import { mergeLogs } from "./_merge_logs.ts";
 import { ProcessDriver } from "./_process_driver.ts";

@@ -2,6 +2,7 @@
 import type { Buffer } from "node:buffer";
 import { createSocket, type Socket } from "node:dgram";
 import { once } from "node:events";
+import { messageOf } from "../../../_internal/message_of.ts";
 import { closeStream, type Connection } from "../../../_internal/net/byte_stream.ts";
 import { listen, type Listener } from "../../../_internal/net/listen.ts";
 import { ListenError } from "../../../_internal/net/listen_error.ts";
@@ -153,7 +154,7 @@ export class SyslogListener implements AsyncDisposable {
     try {
       if (messages.length > 0) await this.#options.receive(messages);
     } catch (error) {
-      const reason = error instanceof Error ? error.message : String(error);
+      const reason = messageOf(error);
       this.#options.warn?.("syslog messages are dropped", { dropped: messages.length, reason });
     }
   }

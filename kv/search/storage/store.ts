@@ -7,6 +7,7 @@
 import { ByteWriter } from "../../../_internal/bytes/byte_writer.ts";
 import { isDiskFull } from "../../../_internal/disk/disk_full.ts";
 import type { Inventory } from "../../../_internal/disk/inventory.ts";
+import { messageOf } from "../../../_internal/message_of.ts";
 import { systemClock } from "../../../_internal/time.ts";
 import { stringifyExact } from "../_exact_json.ts";
 import { SearchError } from "../errors.ts";
@@ -56,7 +57,7 @@ export function storageError(error: unknown): unknown {
 export function writeError(error: unknown): SearchError {
   const known = storageError(error);
   if (known instanceof SearchError) return known;
-  const reason = error instanceof Error ? error.message : String(error);
+  const reason = messageOf(error);
   return new SearchError("unavailable", `Cannot write to the index: ${reason}`, { cause: error });
 }
 

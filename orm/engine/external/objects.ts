@@ -1,4 +1,5 @@
 // JavaScript objects as the rows of a table.
+import { messageOf } from "../../../_internal/message_of.ts";
 import { assignValue } from "../analyzer/coercion.ts";
 import { baseType } from "../plan/expr.ts";
 import { SqlError } from "../sql_error.ts";
@@ -24,7 +25,7 @@ const TYPES: Record<string, string> = {
 export function hostError({ client }: ExternalContext, error: unknown): SqlError {
   if (error instanceof SqlError) return error;
   const message = client.conceal?.(error) ??
-    (error instanceof Error ? error.message : String(error));
+    (messageOf(error));
   return Object.assign(new SqlError("38000", message), { cause: error });
 }
 

@@ -9,6 +9,7 @@ import { concat } from "@std/bytes";
 import { crc32c } from "../../../_internal/bytes/crc32c.ts";
 import { isDiskFull } from "../../../_internal/disk/disk_full.ts";
 import type { FileSystem, StorageFile } from "../../../_internal/disk/file_system.ts";
+import { messageOf } from "../../../_internal/message_of.ts";
 import { BrokerLogError } from "./log_error.ts";
 import { int32At, setInt32 } from "./record_batch.ts";
 
@@ -21,7 +22,7 @@ export type Disk = Omit<FileSystem, "link" | "lock">;
 /** Gives an error of the file system a code. */
 export function diskError(action: string, cause: unknown): BrokerLogError {
   if (cause instanceof BrokerLogError) return cause;
-  const message = `Cannot ${action}: ${cause instanceof Error ? cause.message : cause}`;
+  const message = `Cannot ${action}: ${messageOf(cause)}`;
   return new BrokerLogError(isDiskFull(cause) ? "disk_full" : "io_error", message, { cause });
 }
 
