@@ -175,6 +175,21 @@ export function readPort(option: string, value: string | undefined): number | un
 }
 
 /**
+ * Reads the value of an option that is one of some words; `undefined` stays `undefined`.
+ *
+ * @throws {UsageError} For anything else.
+ */
+export function readChoice<const Choice extends string>(
+  option: string,
+  value: string | undefined,
+  choices: readonly Choice[],
+): Choice | undefined {
+  if (value === undefined || choices.includes(value as Choice)) return value as Choice | undefined;
+  const listed = `${choices.slice(0, -1).join(", ")} or ${choices.at(-1)}`;
+  throw new UsageError(`--${option} needs ${listed}, not "${value}".`);
+}
+
+/**
  * Reads a size in bytes, such as `512mb`, `64k` or `1G`; `undefined` stays `undefined`.
  *
  * @throws {UsageError} For anything else.

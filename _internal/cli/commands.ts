@@ -120,6 +120,17 @@ export function optionsOf({ options = {} }: Pick<Command<never>, "options">): Op
   });
 }
 
+/** Returns options of which the help shows some, for commands that accept each other's options. */
+export function showOnly<Table extends Options>(
+  options: Table,
+  names: readonly LongName<keyof Table>[],
+): Record<keyof Table, string | null> {
+  const shown = new Set<string>(names);
+  return Object.fromEntries(
+    optionsOf({ options }).map(({ spec, name, help }) => [spec, shown.has(name) ? help : null]),
+  ) as Record<keyof Table, string | null>;
+}
+
 /** Spellings that work for every command with the option, unless it gives them another meaning. */
 const COMMON_ALIASES = {
   hostname: "host",

@@ -69,14 +69,21 @@ export function groupHelp(name: string, group: Group<never>): string {
 export async function optionIndex(group: Group<never>): Promise<string> {
   const rows: [string, string][] = [];
   const older = new Set<string>();
+  const hidden = new Set<string>();
   for await (const [path, entry] of walkCommands(group)) {
     if ("commands" in entry) continue;
-    const names = optionsOf(entry).map(({ name }) => `--${name}`);
+    const names: string[] = [];
+    for (const { name, help } of optionsOf(entry)) {
+      if (help === null) hidden.add(`--${name}`);
+      else names.push(`--${name}`);
+    }
     if (names.length > 0) rows.push([path.join(" "), names.join(" ")]);
     for (const [old, name] of Object.entries(aliasesOf(entry))) {
       if (old.length > 1) older.add(`--${old} for --${name}`);
     }
   }
+  const shown = new Set(rows.flatMap(([, names]) => names.split(" ")));
+  for (const name of hidden) if (!shown.has(name)) older.add(name);
   return paragraphs(
     formatTerms("Options of the commands (each also takes --help and --version)", rows),
     older.size > 0 ? wrap(`Older spellings still work: ${[...older].join(", ")}.`, 2) : "",

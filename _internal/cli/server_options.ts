@@ -88,7 +88,7 @@ function flagOf(limit: string): string {
 /** Returns an option for each of a server's limits. */
 export function limitFlags(limits: readonly string[]): Record<`--${string} <${string}>`, string> {
   return Object.fromEntries(limits.map((limit) => {
-    const unit = limit.endsWith("Ms") ? "duration" : limit.endsWith("Bytes") ? "size" : "number";
+    const unit = limit.endsWith("Ms") ? "duration" : limit.includes("Bytes") ? "size" : "number";
     return [`--${flagOf(limit)} <${unit}>`, `The limit ${limit}.`];
   }));
 }
@@ -103,7 +103,7 @@ export function readLimitFlags(
     const flag = flagOf(limit);
     const value = limit.endsWith("Ms")
       ? readDuration(flag, text[flag], bareUnit)
-      : (limit.endsWith("Bytes") ? readSize : readNumber)(flag, text[flag]);
+      : (limit.includes("Bytes") ? readSize : readNumber)(flag, text[flag]);
     if (value === 0) throw new UsageError(`--${flag} must be above 0.`);
     return value === undefined ? [] : [[limit, value]];
   }));
