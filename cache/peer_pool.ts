@@ -1,7 +1,6 @@
-import { timingSafeEqual } from "@std/crypto";
-import { createHash } from "node:crypto";
 import { backoffMs } from "../_internal/backoff.ts";
 import { messageOf } from "../_internal/message_of.ts";
+import { isSameSecret } from "../_internal/net/secret.ts";
 import {
   checkOptions,
   either,
@@ -243,7 +242,7 @@ export class PeerPool implements PeerDirectory {
   readonly #options: PeerOptions;
   readonly #ringOptions: HashRingOptions;
   readonly #groups = new Map<string, Group>();
-  readonly #secretHash: Uint8Array | undefined;
+  readonly #secret: string | undefined;
   readonly #tracer: Tracer | undefined;
   #ring: HashRing;
   #peers = new Map<string, HttpPeer>();
@@ -268,7 +267,7 @@ export class PeerPool implements PeerDirectory {
       fetch: options.fetch ?? ((request) => fetch(request)),
     };
     this.#ringOptions = pickOptions(options, RING_RULES);
-    if (options.secret) this.#secretHash = digest(`Bearer ${options.secret}`);
+    this.#secret = options.secret;
     this.#ring = new HashRing([], this.#ringOptions);
     this.setPeers(options.peers ?? []);
   }
@@ -317,7 +316,10 @@ export class PeerPool implements PeerDirectory {
   readonly fetch = async (request: Request): Promise<Response> => {
     const { pathname } = new URL(request.url);
     if (!pathname.startsWith(BASE_PATH)) return new Response("Not found\n", { status: 404 });
-    if (!this.#isAuthorized(request)) return new Response("Unauthorized\n", { status: 401 });
+    const authorization = request.headers.get("authorization") ?? "";
+    if (this.#secret && !isSameSecret(authorization, `Bearer ${this.#secret}`)) {
+      return new Response("Unauthorized\n", { status: 401 });
+    }
     const [groupText = "", keyText, ...rest] = pathname.slice(BASE_PATH.length).split("/");
     let name: string;
     let key: string;
@@ -369,16 +371,6 @@ export class PeerPool implements PeerDirectory {
     if (answer.expiresAtMs !== Infinity) headers.set(EXPIRES_HEADER, String(answer.expiresAtMs));
     return new Response(encodeGetResponse(answer), { headers });
   }
-
-  #isAuthorized(request: Request): boolean {
-    if (this.#secretHash === undefined) return true;
-    return timingSafeEqual(this.#secretHash, digest(request.headers.get("authorization") ?? ""));
-  }
-}
-
-/** Hashed first, so that comparing takes the same time whatever the length. */
-function digest(text: string): Uint8Array {
-  return createHash("sha256").update(text).digest();
 }
 
 function baseUrl(text: string): string {

@@ -113,6 +113,7 @@ serverContract<RpcRegistry>({
       [Symbol.asyncDispose]: () => Promise.resolve(client.close()),
     };
   },
+  readablePath: "/services",
   smallLimits: { endpointBytes: 10_000 },
   forgery: { path: "/services/forged", body: '{"url":"tcp://a:1","version":"1"}' },
   async waitOnServer({ url }) {

@@ -2,6 +2,7 @@ import { detach } from "../_internal/detach.ts";
 import { type Log, logEntry } from "../_internal/log.ts";
 import { heapGuard } from "../_internal/memory.ts";
 import { authorityOf } from "../_internal/net/address.ts";
+import { SiteGuard } from "../_internal/net/site_guard.ts";
 import { checkOptions, numeric, pickOptions } from "../_internal/options.ts";
 import { type Clock, systemClock, timeoutSignal } from "../_internal/time.ts";
 import { readTraceContext } from "../_internal/trace/trace_context.ts";
@@ -10,7 +11,6 @@ import { App, type Context } from "../web/app.ts";
 import { bearerAuth, bodyLimit } from "../web/middleware/mod.ts";
 import { type HttpServer, serve, type ServeOptions } from "../web/server/mod.ts";
 import { type Deadline, Deadlines } from "./_deadlines.ts";
-import { hasForeignHost } from "./_loopback.ts";
 import { limitsOf, TRACER } from "./_options.ts";
 import { checkEndpoint, type Endpoint } from "./endpoint.ts";
 
@@ -170,7 +170,8 @@ export class RpcRegistry implements AsyncDisposable {
       const { method } = c.req;
       return inServerSpan(tracer, caller, method, { "http.request.method": method }, () => next());
     });
-    app.use((c, next) => refuseBrowsers(c) ?? next());
+    const guard = new SiteGuard({ browsers: "refused" });
+    app.use((c, next) => guard.refuse(c.req, c.info) ?? next());
     if (token !== undefined) app.use(bearerAuth({ token }));
     app.use(bodyLimit({ maxBytes: this.#limits.endpointBytes }));
     app.get("/services", (c) => c.json(this.services()));
@@ -377,12 +378,4 @@ export class RpcRegistry implements AsyncDisposable {
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
   }
-}
-
-/** Programs talk to a registry, web pages have no business here: neither those of other sites nor names that point to this machine. */
-function refuseBrowsers(c: Context): Response | undefined {
-  if (c.req.headers.has("origin")) return c.text("Web pages may not use the registry\n", 403);
-  return hasForeignHost(c.req, c.info.localAddr)
-    ? c.text("This name is not served here\n", 421)
-    : undefined;
 }

@@ -1,5 +1,6 @@
 import { Buffer } from "node:buffer";
-import { createHmac, timingSafeEqual } from "node:crypto";
+import { createHmac } from "node:crypto";
+import { isSameDigest } from "../_internal/net/secret.ts";
 import {
   checkOptions,
   oneOf,
@@ -226,8 +227,7 @@ export class Signer {
     const given = Buffer.from(signed.slice(dot + 1), "base64url");
     let isValid = false;
     for (const key of this.#keys) {
-      const expected = mac(key, purpose, text);
-      if (given.length === expected.length) isValid = timingSafeEqual(given, expected) || isValid;
+      isValid = isSameDigest(given, mac(key, purpose, text)) || isValid;
     }
     return isValid ? text : undefined;
   }

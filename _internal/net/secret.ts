@@ -6,7 +6,7 @@ import { createHash, timingSafeEqual } from "node:crypto";
 export const BASIC_CHALLENGE = 'Basic realm="groundwork", charset="UTF-8"';
 
 /** The SHA-256 of a secret: of one length for all, so that comparing reveals nothing of the length. */
-export function digestOf(secret: string | Uint8Array): Uint8Array {
+export function digestOf(secret: string | Uint8Array): Buffer {
   return createHash("sha256").update(secret).digest();
 }
 

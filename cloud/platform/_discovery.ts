@@ -1,7 +1,7 @@
 /** The way from a node's containers to the etcd members on its loopback address. */
-import { hostnameOf } from "../../_internal/net/address.ts";
+import { hostnameOf, isLoopback } from "../../_internal/net/address.ts";
 import { dial } from "../../_internal/net/dial.ts";
-import { ANY_NODE, isLoopback } from "./cluster/_dial.ts";
+import { ANY_NODE } from "./cluster/_dial.ts";
 import type { ContainerNetwork, Member } from "./contract.ts";
 import { Ports } from "./mesh/_ports.ts";
 import { splice } from "./mesh/_streams.ts";

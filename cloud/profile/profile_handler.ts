@@ -1,6 +1,7 @@
 import { Session } from "node:inspector";
 import process from "node:process";
 import { RELAY_CHANNEL } from "../../_internal/inspector_relay.ts";
+import { SiteGuard } from "../../_internal/net/site_guard.ts";
 import { checkOptions } from "../../_internal/options.ts";
 import { sleep } from "../../_internal/time.ts";
 import { Inspector } from "./_inspector.ts";
@@ -88,13 +89,14 @@ async function recordThisProcess(
   }
 }
 
+/** Names are the business of the server that mounts the handler. A `GET` starts a recording. */
+const GUARD = new SiteGuard({ hasSecret: true, refusesLinks: true });
+
 async function respond(request: Request, maxDurationMs: number): Promise<Response> {
   const { pathname, searchParams } = new URL(request.url);
   const [path, name] = /\/debug\/pprof(?:\/([^/]*))?$/.exec(pathname) ?? [];
   if (path === undefined) return refusal(404, "Profiles are below /debug/pprof/");
-  if (/^(?:cross|same)-site$/.test(request.headers.get("sec-fetch-site") ?? "")) {
-    return refusal(403, "A page of another site cannot ask for profiles");
-  }
+  if (GUARD.check(request)) return refusal(403, "A page of another site cannot ask for profiles");
   // Profiles have their symbols, so there are none to look up.
   if (name === "symbol") return answer("num_symbols: 0\n", "text/plain");
   if (request.method !== "GET") return refusal(405, "Use GET", { allow: "GET" });

@@ -3,8 +3,8 @@
  *
  * @module
  */
-import { nodeCrypto } from "../_builtins.ts";
-import { decodeText, fromHex } from "../_bytes.ts";
+import { digestOf, isSameDigest, readAuthorization } from "../../_internal/net/secret.ts";
+import { fromHex } from "../_bytes.ts";
 import { splitWords } from "../_program.ts";
 import { GitError } from "../errors.ts";
 import { wildmatch } from "../wildmatch.ts";
@@ -20,25 +20,14 @@ interface Rule {
 const authenticated = new WeakMap<Request, string>();
 
 function credentialOf(request: Request): { name?: string; secret: string } | undefined {
-  const [, scheme, value] =
-    /^(basic|bearer) +(\S+)$/i.exec(request.headers.get("authorization") ?? "") ?? [];
-  if (value === undefined) return undefined;
-  if (scheme!.toLowerCase() === "bearer") return { secret: value };
-  try {
-    const [name = "", ...secret] = decodeText(atob(value)).split(":");
-    return { name, secret: secret.join(":") };
-  } catch {
-    return undefined;
-  }
+  const given = readAuthorization(request.headers.get("authorization"));
+  if (given?.scheme === "basic") return { name: given.username, secret: given.secret };
+  return given?.scheme === "bearer" ? { secret: given.secret } : undefined;
 }
 
 /** The user behind a request: the one whom the rules recognised, else the one it names. */
 export function userOf(request: Request): string {
   return authenticated.get(request) ?? credentialOf(request)?.name ?? "anonymous";
-}
-
-function digestOf(secret: string): string {
-  return nodeCrypto().createHash("sha256").update(secret).digest("hex");
 }
 
 function parseRule(line: string, at: number): Rule[] {
@@ -57,7 +46,9 @@ function parseRule(line: string, at: number): Rule[] {
   }
   return [{
     name,
-    digest: name === "*" ? undefined : /^sha256:(.*)/.exec(secret)?.[1] ?? digestOf(secret),
+    digest: name === "*"
+      ? undefined
+      : /^sha256:(.*)/.exec(secret)?.[1] ?? digestOf(secret).toString("hex"),
     write: access === "write",
     patterns,
   }];
@@ -81,9 +72,9 @@ export function accessRules(text: string): (access: HostAccess) => boolean | "ch
   const rules = text.split("\n").flatMap(parseRule);
   return ({ repository, write, request }) => {
     const credential = credentialOf(request);
-    const digest = fromHex(digestOf(credential?.secret ?? ""));
+    const digest = digestOf(credential?.secret ?? "");
     const own = rules.filter((rule) =>
-      credential && rule.digest && nodeCrypto().timingSafeEqual(fromHex(rule.digest), digest) &&
+      credential && rule.digest && isSameDigest(fromHex(rule.digest), digest) &&
       (credential.name ?? rule.name) === rule.name
     );
     authenticated.set(request, own[0]?.name ?? "anonymous");

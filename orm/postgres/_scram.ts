@@ -1,5 +1,6 @@
-import { createHash, createHmac, timingSafeEqual } from "node:crypto";
+import { createHash, createHmac } from "node:crypto";
 import { decodeBase64, encodeBase64 } from "@std/encoding";
+import { digestOf, isSameDigest } from "../../_internal/net/secret.ts";
 import { preparePassword } from "./_saslprep.ts";
 import { ConnectError } from "./errors.ts";
 
@@ -15,10 +16,6 @@ type Bytes = Uint8Array<ArrayBuffer>;
 
 function hmac(key: Uint8Array, data: Uint8Array | string): Uint8Array {
   return createHmac("sha256", key).update(data).digest();
-}
-
-function sha256(data: Uint8Array): Uint8Array {
-  return createHash("sha256").update(data).digest();
 }
 
 /** How the exchange is bound to the TLS channel. */
@@ -94,7 +91,7 @@ export class ScramClient {
     const withoutProof = `c=${encodeBase64(channel)},r=${nonce}`;
     const message = `${this.#firstBare},${serverFirst},${withoutProof}`;
     const clientKey = hmac(salted, "Client Key");
-    const signature = hmac(sha256(clientKey), message);
+    const signature = hmac(digestOf(clientKey), message);
     const proof = new Uint8Array(clientKey.length);
     for (let i = 0; i < proof.length; i++) proof[i] = clientKey[i]! ^ signature[i]!;
     this.#serverSignature = hmac(hmac(salted, "Server Key"), message);
@@ -118,7 +115,7 @@ export class ScramClient {
       // Not base64: as good as a wrong signature.
     }
     const right = expected !== undefined && bytes !== undefined &&
-      bytes.length === expected.length && timingSafeEqual(bytes, expected);
+      isSameDigest(bytes, expected);
     if (!right) {
       throw new ConnectError("The server does not know the password: its SCRAM signature is wrong");
     }

@@ -1,6 +1,5 @@
 /** etcd's passwords are hashed with bcrypt, so users move in and out with a backup. */
-import { Buffer } from "node:buffer";
-import { timingSafeEqual } from "node:crypto";
+import { isSameSecret } from "../../_internal/net/secret.ts";
 import { immediate } from "../../_internal/time.ts";
 import { bcryptSalt, bcryptSteps } from "../../_internal/bcrypt.ts";
 
@@ -19,7 +18,6 @@ export function hashPassword(password: string, cost: number): Promise<string> {
 
 /** Whether a password has a hash; false for anything that is not a hash. */
 export async function verifyPassword(password: string, hash: string): Promise<boolean> {
-  const [actual, expected] = [Buffer.from(await digest(password, hash)), Buffer.from(hash)];
-  return actual.length > 0 && actual.length === expected.length &&
-    timingSafeEqual(actual, expected);
+  const actual = await digest(password, hash);
+  return actual !== "" && isSameSecret(actual, hash);
 }

@@ -1,6 +1,6 @@
 /** The accepting side of `_peer_client.ts`: decides who counts as a member. */
-import { createHash, timingSafeEqual } from "node:crypto";
 import { isIP } from "node:net";
+import { isSameSecret } from "../../_internal/net/secret.ts";
 import { clientCertificateOf, type ConnectionInfo } from "../../web/http2/mod.ts";
 import type { RpcTransport } from "../rpc_transport.ts";
 import { isIssuedFor } from "./_certificate_names.ts";
@@ -10,11 +10,7 @@ import type { EtcdMember } from "./member.ts";
 import type { EtcdPeerTls } from "./server.ts";
 
 function hasSecret(request: Request, secret: string): boolean {
-  const digest = (text: string) => createHash("sha256").update(text).digest();
-  return timingSafeEqual(
-    digest(request.headers.get("authorization") ?? ""),
-    digest(authorizationOf(secret)),
-  );
+  return isSameSecret(request.headers.get("authorization") ?? "", authorizationOf(secret));
 }
 
 function hasAllowedName(

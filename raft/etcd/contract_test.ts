@@ -28,6 +28,7 @@ serverContract<EtcdServer>({
   },
   smallLimits: { maxRequestBytes: 10_000 },
   startOnSocket: (path) => EtcdServer.start({ listenClientUrls: [`unix://${path}`] }),
+  readablePath: "/version",
   forgery: {
     path: "/v3/kv/put",
     body: JSON.stringify({ key: btoa("forged"), value: btoa("yes") }),

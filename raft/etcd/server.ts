@@ -5,6 +5,7 @@
  */
 import { type LogEntry, logEntry } from "../../_internal/log.ts";
 import { authorityOf, urlOf } from "../../_internal/net/address.ts";
+import { SiteGuard } from "../../_internal/net/site_guard.ts";
 import { pickOptions } from "../../_internal/options.ts";
 import { outsideTrace } from "../../_internal/trace/tracer.ts";
 import type { RpcStream } from "../../rpc/mod.ts";
@@ -67,27 +68,7 @@ export interface EtcdServerOptions extends EtcdOptions {
   signal?: AbortSignal;
 }
 
-/** Names of this machine, with or without a port. */
-const LOOPBACK = /^(?:localhost|(?:::ffff:)?127(?:\.\d{1,3}){3}|\[?::1\]?)(?::\d+)?$/i;
 const MONITORING_PATH = /^\/(?:metrics|health|(?:livez|readyz)(?:\/\w+)?)$/;
-
-/** Refuses web pages, and foreign names that were pointed at this machine (DNS rebinding). */
-function refuseBrowsers(
-  { headers }: Request,
-  { localAddr, secure }: ConnectionInfo,
-  ownUrls: readonly string[],
-): Response | undefined {
-  if (headers.has("origin")) {
-    return new Response("Web pages may not use the store\n", { status: 403 });
-  }
-  const host = headers.get("host");
-  const isLocal = localAddr !== undefined && "hostname" in localAddr &&
-    LOOPBACK.test(localAddr.hostname);
-  return !isLocal || secure || host === null || LOOPBACK.test(host) ||
-      ownUrls.includes(`http://${host}`)
-    ? undefined
-    : new Response("This name is not served here\n", { status: 421 });
-}
 
 /**
  * A member of a replicated key-value store that speaks etcd's API (version 3.4): gRPC, the JSON
@@ -111,7 +92,7 @@ export class EtcdServer implements AsyncDisposable {
   readonly #options: EtcdServerOptions;
   readonly #listeners: Listener[] = [];
   readonly #refusals = new Set<string>();
-  #ownUrls: string[] = [];
+  #guard = new SiteGuard({ browsers: "refused" });
   #member: EtcdMember | undefined;
   #transport!: RpcTransport;
   #finished!: Promise<void>;
@@ -202,7 +183,7 @@ export class EtcdServer implements AsyncDisposable {
       }
       const serve = route(new URL(request.url).pathname);
       if (!serve) return new Response("404 page not found\n", { status: 404 });
-      return refuseBrowsers(request, info, this.#ownUrls) ?? serve(request, info);
+      return this.#guard.refuse(request, info) ?? serve(request, info);
     };
     const first = this.#listeners.length;
     const options = { tls, clock: this.#options.clock, http2Options };
@@ -217,7 +198,9 @@ export class EtcdServer implements AsyncDisposable {
     const { id = 1n, clusterId = 1n, members = new Map([[id, peers.join(",")]]) } = options;
     const address = members.get(id) ?? peers.join(",");
     const { advertiseClientUrls = peers === clients ? urlsOf(address) : clients } = options;
-    this.#ownUrls = [...clients, ...advertiseClientUrls, ...urlsOf(address)];
+    const names = [...clients, ...advertiseClientUrls, ...urlsOf(address)]
+      .flatMap((url) => URL.parse(url)?.hostname ?? []);
+    this.#guard = new SiteGuard({ browsers: "refused", names });
     const transport = this.#transport = new RpcTransport({
       id,
       clusterId,

@@ -12,12 +12,13 @@
  * Nonces have 16 bytes and greetings are JSON. A proof is the HMAC-SHA-256 of the side's name, both
  * nonces and the side's greeting, so the secret never travels. Only TLS protects what follows.
  */
-import { createHmac, timingSafeEqual } from "node:crypto";
+import { createHmac } from "node:crypto";
 import { concat } from "@std/bytes";
 import { ByteWriter } from "../../_internal/bytes/byte_writer.ts";
 import { hostnameOf } from "../../_internal/net/address.ts";
 import { type ByteStream, closeStream, writeAll } from "../../_internal/net/byte_stream.ts";
 import { type ClientTls, dial } from "../../_internal/net/dial.ts";
+import { isSameDigest } from "../../_internal/net/secret.ts";
 import { systemClock } from "../../_internal/time.ts";
 import { RaftError } from "../errors.ts";
 import { jsonBytes, parseJson } from "./_reader.ts";
@@ -151,10 +152,6 @@ function proofOf(key: string, side: string, nonces: Uint8Array, greeting: Uint8A
   return createHmac("sha256", key).update(side).update(nonces).update(greeting).digest();
 }
 
-function isSame(proof: Uint8Array, expected: Uint8Array): boolean {
-  return proof.length === expected.length && timingSafeEqual(proof, expected);
-}
-
 function newNonce(): Uint8Array {
   return crypto.getRandomValues(new Uint8Array(NONCE_BYTES));
 }
@@ -207,7 +204,7 @@ export class TcpNetwork implements Network {
     channel.send(proofOf(key, "dialler", nonces, ours));
     const answer = await channel.next(MAX_GREETING_BYTES);
     const theirs = answer.subarray(PROOF_BYTES);
-    if (!isSame(answer.subarray(0, PROOF_BYTES), proofOf(key, "listener", nonces, theirs))) {
+    if (!isSameDigest(answer.subarray(0, PROOF_BYTES), proofOf(key, "listener", nonces, theirs))) {
       const what = greeting.isPeer ? "cluster secret" : "access token";
       throw new CallError("unauthorized", `Cannot connect to ${address}: it has another ${what}`);
     }
@@ -228,7 +225,7 @@ export class TcpNetwork implements Network {
       channel.send(nonce);
       const proof = await channel.next(PROOF_BYTES);
       const key = this.#keyFor(remote);
-      if (key === undefined || !isSame(proof, proofOf(key, "dialler", nonces, theirs))) {
+      if (key === undefined || !isSameDigest(proof, proofOf(key, "dialler", nonces, theirs))) {
         channel.send(new Uint8Array(0));
         await channel.flushed();
         throw new CallError("unauthorized", "A connection was refused: wrong token or secret");

@@ -7,10 +7,10 @@ import {
   UsageError,
 } from "../../_internal/cli/command_line.ts";
 import { consoleLog } from "../../_internal/log.ts";
+import { isLoopback } from "../../_internal/net/address.ts";
 import type { Command } from "./_cli_context.ts";
 import { Broker } from "./broker.ts";
 import type { SyncMode } from "./log/mod.ts";
-import { isLoopback } from "./options.ts";
 
 const PASSWORD = "BROKER_PASSWORD";
 

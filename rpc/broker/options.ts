@@ -1,5 +1,5 @@
 import type { Log } from "../../_internal/log.ts";
-import { isAnyAddress } from "../../_internal/net/address.ts";
+import { isAnyAddress, isLoopback } from "../../_internal/net/address.ts";
 import { checkServerTls, type ServerTls } from "../../_internal/net/server_tls.ts";
 import {
   checkLimits,
@@ -101,10 +101,6 @@ const POLICY = {
   guards: ["users"],
   aliases: { amqpPort: "port", host: "hostname", data: "path", password: "users" },
 };
-
-export function isLoopback(hostname: string): boolean {
-  return /^(?:localhost|(?:::ffff:)?127(?:\.\d{1,3}){3}|::1)$/i.test(hostname);
-}
 
 export function checkBrokerOptions(given: BrokerOptions): BrokerOptions & { limits: BrokerLimits } {
   const options = checkOptions(OWNER, given, RULES, POLICY);

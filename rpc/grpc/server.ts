@@ -1,4 +1,5 @@
 import { urlOf } from "../../_internal/net/address.ts";
+import { SiteGuard } from "../../_internal/net/site_guard.ts";
 import { checkOptions, either, pickOptions } from "../../_internal/options.ts";
 import { onStopSignal } from "../../_internal/platform.ts";
 import { type Clock, systemClock } from "../../_internal/time.ts";
@@ -23,7 +24,6 @@ import {
 import type { MessageInit, ServiceType } from "../protobuf/mod.ts";
 import { debugPage } from "../_debug_page.ts";
 import { Latencies } from "../_latencies.ts";
-import { hasForeignHost } from "../_loopback.ts";
 import { FUNCTIONS, limitsOf, TRACER } from "../_options.ts";
 import type { RpcServerStats } from "../server.ts";
 import type { Compression } from "./_compression.ts";
@@ -430,14 +430,17 @@ export class GrpcServer implements AsyncDisposable {
 /** The headers that gRPC-Web clients read. */
 const EXPOSED = ["grpc-status", "grpc-message", "grpc-status-details-bin"];
 
+/** Only its names count: other origins are the business of `cors`. */
+const GUARD = new SiteGuard({ browsers: "expected" });
+
 /**
  * Tells whether a call comes from a page that may have pointed its own name at this machine. Such a
  * page names the server's own port, which one behind a reverse proxy does not, and cannot pass TLS.
  */
-function mayBeRebound(request: Request, { localAddr, secure }: ConnectionInfo): boolean {
+function mayBeRebound(request: Request, info: ConnectionInfo): boolean {
   const origin = request.headers.get("origin");
-  return origin !== null && !secure && hasForeignHost(request, localAddr) &&
-    Number(URL.parse(origin)?.port || 80) === (localAddr as Deno.NetAddr).port;
+  return origin !== null && !info.secure && GUARD.hasUnknownName(request, info) &&
+    Number(URL.parse(origin)?.port || 80) === (info.localAddr as Deno.NetAddr).port;
 }
 
 /** Asks the CORS middleware of `calls`, if there is any, as a browser would for another site. */

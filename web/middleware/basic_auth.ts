@@ -1,6 +1,6 @@
 import { decodeBase64 } from "@std/encoding";
+import { digestOf, isSameDigest } from "../../_internal/net/secret.ts";
 import { checkOptions, type OptionRules } from "../../_internal/options.ts";
-import { digest, isSameDigest } from "./_credentials.ts";
 import { quote } from "../_headers.ts";
 import type { Context, Middleware } from "../context.ts";
 import { HttpError } from "../http_error.ts";
@@ -80,11 +80,11 @@ function verifierOf(
     if (username.includes(":")) {
       throw new TypeError(`Cannot use the name "${username}": it has a colon in it`);
     }
-    return { username: digest(username), password: digest(password) };
+    return { username: digestOf(username), password: digestOf(password) };
   });
   return (username, password) => {
-    const name = digest(username);
-    const secret = digest(password);
+    const name = digestOf(username);
+    const secret = digestOf(password);
     let isValid = false;
     for (const user of known) {
       const isUser = isSameDigest(user.username, name);

@@ -1,5 +1,5 @@
+import { digestOf, isSameDigest } from "../../_internal/net/secret.ts";
 import { checkOptions, either, type OptionRules } from "../../_internal/options.ts";
-import { digest, isSameDigest } from "./_credentials.ts";
 import { quote } from "../_headers.ts";
 import type { Context, Middleware } from "../context.ts";
 import { HttpError } from "../http_error.ts";
@@ -84,9 +84,9 @@ function verifierOf(token: string | readonly string[] | undefined): (token: stri
   if (tokens.length === 0 || tokens.some((entry) => typeof entry !== "string" || entry === "")) {
     throw new TypeError("Cannot authenticate: there is no token, or an empty one");
   }
-  const digests = tokens.map(digest);
+  const digests = tokens.map(digestOf);
   return (candidate) => {
-    const given = digest(candidate);
+    const given = digestOf(candidate);
     let isValid = false;
     for (const known of digests) isValid = isSameDigest(known, given) || isValid;
     return isValid;

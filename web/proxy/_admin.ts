@@ -1,19 +1,20 @@
 /** The handler of the command's admin port: metrics, statistics and purging. */
+import { SiteGuard } from "../../_internal/net/site_guard.ts";
 import { App } from "../app.ts";
 import type { Middleware } from "../context.ts";
 import type { Handler } from "../handler.ts";
 import { HttpError } from "../http_error.ts";
 import { bearerAuth } from "../middleware/bearer_auth.ts";
 import type { Metrics } from "../telemetry/metrics.ts";
-import { type AdminConfig, isLoopback } from "./_config.ts";
+import type { AdminConfig } from "./_config.ts";
 import type { ReverseProxy } from "./proxy.ts";
 
 /** @throws {TypeError} If the token is unusable. */
 export function adminGuard({ token }: AdminConfig): Middleware {
   if (token !== undefined) return bearerAuth({ token });
+  const guard = new SiteGuard({ browsers: "refused", hostname: "127.0.0.1" });
   return (c, next) => {
-    // A web page sends `Origin` with a POST, and its own name if it has rebound that to this address.
-    if (isLoopback(c.url.hostname) && !c.req.headers.has("origin")) return next();
+    if (guard.check(c.req) === undefined) return next();
     throw new HttpError(403, "The admin port takes no requests from web pages");
   };
 }

@@ -1,6 +1,7 @@
 /** The configuration file of the command: the options of `ReverseProxy`, plus sites and listeners. */
 import { dirname, resolve } from "@std/path";
 import { messageOf } from "../../_internal/message_of.ts";
+import { isLoopback } from "../../_internal/net/address.ts";
 import type { TlsFiles } from "../../_internal/net/server_tls.ts";
 import { checkOptions, either, oneOf, type OptionRules } from "../../_internal/options.ts";
 import { decodeText } from "../../_internal/text_file.ts";
@@ -242,8 +243,4 @@ function adminOf(entry: AdminConfig): AdminConfig {
     throw new TypeError(`Cannot use admin: on ${admin.hostname} it needs a "token"`);
   }
   return admin;
-}
-
-export function isLoopback(hostname: string): boolean {
-  return /^(?:localhost|127(?:\.\d+){3}|::1|\[::1\])$/.test(hostname);
 }

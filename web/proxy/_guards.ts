@@ -1,11 +1,11 @@
 /** The rate limits and logins of routes, as middleware. */
 import { bcryptSteps } from "../../_internal/bcrypt.ts";
 import { turnIfDue } from "../../_internal/event_loop.ts";
+import { digestOf, isSameDigest } from "../../_internal/net/secret.ts";
 import { checkOptions, oneOf, type OptionRules } from "../../_internal/options.ts";
 import { whole } from "../_options.ts";
 import type { Middleware } from "../context.ts";
 import { HttpError } from "../http_error.ts";
-import { digest, isSameDigest } from "../middleware/_credentials.ts";
 import { basicAuth } from "../middleware/basic_auth.ts";
 import { RATE_LIMITERS } from "../rate_limit/rate_limit.ts";
 import { rateLimit } from "../rate_limit/rate_limit_middleware.ts";
@@ -99,20 +99,20 @@ class Passwords {
       if (typeof secret !== "string" || secret === "") throw refuse("the password is not a text");
       if (BCRYPT.test(secret)) this.#hashes.set(user, secret);
       else if (ANY_HASH.test(secret)) throw refuse("a hash must be bcrypt with a cost up to 16");
-      else this.#known.set(user, digest(secret));
+      else this.#known.set(user, digestOf(secret));
     }
   }
 
   /** @throws {HttpError} 503 while too many passwords are being hashed. */
   async verify(user: string, password: string): Promise<boolean> {
-    const given = digest(password);
+    const given = digestOf(password);
     const known = this.#known.get(user);
     if (isSameDigest(known ?? given, given) && known !== undefined) return true;
     const own = this.#hashes.get(user);
     // An unknown name takes as long as a wrong password.
     const hash = own ?? this.#hashes.values().next().value;
     if (hash === undefined) return false;
-    const isRight = isSameDigest(digest(await this.#hash(password, hash)), digest(hash));
+    const isRight = isSameDigest(digestOf(await this.#hash(password, hash)), digestOf(hash));
     if (!isRight || own === undefined) return false;
     this.#known.set(user, given);
     return true;

@@ -1,5 +1,6 @@
 /** A user: its passwords and selectors, and the rules of ACL SETUSER that change them. */
-import { createHash, timingSafeEqual } from "node:crypto";
+import { createHash } from "node:crypto";
+import { isSameDigest } from "../../../_internal/net/secret.ts";
 import { AclError, type Denial, Selector, SEPARATORS } from "./selector.ts";
 import type { Command, CommandTable } from "../_command.ts";
 import { toBytes } from "../data/values.ts";
@@ -110,7 +111,7 @@ export class User {
   /** Whether it may log in with a password. */
   accepts(password: string): boolean {
     const given = toBytes(sha256(password));
-    const isKnown = [...this.hashes].some((hash) => timingSafeEqual(toBytes(hash), given));
+    const isKnown = [...this.hashes].some((hash) => isSameDigest(toBytes(hash), given));
     return this.isEnabled && (this.noPassword || isKnown);
   }
 

@@ -2,11 +2,12 @@
  * A node's one port for gRPC, HTTP and calls between nodes. A connection's first byte tells TLS from plain text, which
  * only this machine may use. Every request is checked here before a service sees it.
  */
-import { Buffer } from "node:buffer";
 import type { Socket } from "node:net";
 import { type Log, logEntry } from "../../../_internal/log.ts";
-import { hostnameOf } from "../../../_internal/net/address.ts";
+import { isLoopback } from "../../../_internal/net/address.ts";
 import { connectionOf, listenSockets } from "../../../_internal/net/listen.ts";
+import { Secrets } from "../../../_internal/net/secret.ts";
+import { SiteGuard } from "../../../_internal/net/site_guard.ts";
 import { TlsAcceptor } from "../../../_internal/net/tls_acceptor.ts";
 import { systemClock } from "../../../_internal/time.ts";
 import { GRPC_HTTP2_LIMITS, type GrpcServer, status } from "../../../rpc/grpc/mod.ts";
@@ -15,8 +16,7 @@ import { type ConnectionInfo, type Handler, serveConnection } from "../../../web
 import type * as contract from "../contract.ts";
 import { PLATFORM_LIMITS } from "../limits.ts";
 import { PlatformError } from "../platform_error.ts";
-import { isLoopback, STATUS_OF } from "./_dial.ts";
-import { isSameToken } from "./_tokens.ts";
+import { STATUS_OF } from "./_dial.ts";
 
 /** The services behind the admin token. */
 export interface Services {
@@ -46,23 +46,15 @@ const STARTING = "The node is starting";
 const NEEDS_TLS = "HTTP/1.1 400 Bad Request\r\nConnection: close\r\n\r\n" +
   "Other machines must connect with TLS\n";
 
+const PLAIN_GUARD = new SiteGuard({ hostname: "127.0.0.1" });
+/** The certificate keeps a name that was pointed at this machine from working, and so does the token. */
+const TLS_GUARD = new SiteGuard({ hasSecret: true });
+
 const refuse = (status: number, reason: string, headers: HeadersInit = {}) =>
   new Response(`${reason}\n`, { status, headers });
 
 function hasToken(authorization: string | null | undefined, token: string): boolean {
-  const [, scheme, value = ""] = /^(bearer|basic) +(\S+)$/i.exec(authorization ?? "") ?? [];
-  const given = scheme?.toLowerCase() === "basic"
-    ? Buffer.from(value, "base64").toString().replace(/^[^:]*:/, "")
-    : value;
-  return isSameToken(given, token);
-}
-
-/** A browser adds a password that it remembers to the requests of any site. A link may be followed. */
-function isFromOtherSite({ headers, method }: Request, { host }: URL): boolean {
-  const origin = headers.get("origin");
-  if (origin !== null) return URL.parse(origin)?.host !== host;
-  const isLink = method === "GET" && headers.get("sec-fetch-dest") === "document";
-  return /^(?:cross|same)-site$/.test(headers.get("sec-fetch-site") ?? "") && !isLink;
+  return new Secrets(token).authenticate(authorization) !== undefined;
 }
 
 export class ApiPort {
@@ -171,14 +163,10 @@ export class ApiPort {
   }
 
   async #route(request: Request, info: ConnectionInfo): Promise<Response> {
-    const url = new URL(request.url);
-    const { pathname } = url;
+    const { pathname } = new URL(request.url);
     const route = `${request.method} ${pathname}`;
-    // With TLS, the certificate keeps a name that was pointed at this machine from working.
-    if (!info.secure && !isLoopback(hostnameOf(url))) {
-      return refuse(421, "This name is not served here");
-    }
-    if (isFromOtherSite(request, url)) return refuse(403, "Other sites may not use the API");
+    const refusal = (info.secure ? TLS_GUARD : PLAIN_GUARD).refuse(request, info);
+    if (refusal) return refusal;
     if (route === "GET /cluster/authority") return new Response(this.#guard.tls.ca);
     const authorization = request.headers.get("authorization");
     const subject = this.#subjects.get(info.remoteAddr);

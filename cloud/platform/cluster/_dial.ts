@@ -15,10 +15,6 @@ const CONNECT_TIMEOUT_MS = 10_000;
 const MAX_AUTHORITY_BYTES = 8_192;
 const LIMITS = { keepaliveMs: 5_000, keepaliveTimeoutMs: 10_000, connectionWindowBytes: 2 ** 28 };
 
-export function isLoopback(host: string): boolean {
-  return /^(?:localhost|(?:::ffff:)?127(?:\.\d{1,3}){3}|::1)$/i.test(host);
-}
-
 /** Reads `host`, `host:port` or a URL. Whatever the scheme, the connection uses TLS. */
 export function parseServer(server: string): { hostname: string; port: number } {
   const authority = /^(?:https?:\/\/)?([^/@?#\s]+)\/?$/.exec(server)?.[1];

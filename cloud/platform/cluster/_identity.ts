@@ -1,14 +1,14 @@
 /** Who a node is: what its folder remembers, what its options change, and for a new node what the cluster tells it. */
 import { randomBytes } from "node:crypto";
 import { isIP } from "node:net";
-import { isAnyAddress } from "../../../_internal/net/address.ts";
+import { isAnyAddress, isLoopback } from "../../../_internal/net/address.ts";
 import { checkOptions, type OptionRules } from "../../../_internal/options.ts";
 import type { Log } from "../../../_internal/log.ts";
 import { timeoutSignal } from "../../../_internal/time.ts";
 import type { EtcdClient } from "../../../raft/etcd/client.ts";
 import { PlatformError } from "../platform_error.ts";
 import { createAuthority } from "./_certificates.ts";
-import { callNode, connectNode, DEFAULT_PORT, fetchAuthority, isLoopback } from "./_dial.ts";
+import { callNode, connectNode, DEFAULT_PORT, fetchAuthority } from "./_dial.ts";
 import type { ClusterKeys, ExternalEtcd, NodeFile } from "./_folder.ts";
 import { lastingPort, onLastingPort, probePort } from "./_lasting_ports.ts";
 import { type Applicant, checkNodeName, present } from "./_roster.ts";

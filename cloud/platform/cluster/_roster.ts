@@ -2,10 +2,10 @@
  * The list of nodes in etcd. `<prefix>members/<name>` holds a {@linkcode MemberRecord} as JSON. Every change also writes
  * `<prefix>members/` itself, whose revision orders concurrent changes.
  */
+import { isLoopback } from "../../../_internal/net/address.ts";
 import type { EtcdClient, RequestOptions } from "../../../raft/etcd/client.ts";
 import { PLATFORM_LIMITS } from "../limits.ts";
 import { PlatformError } from "../platform_error.ts";
-import { isLoopback } from "./_dial.ts";
 import type { MemberRecord } from "./_folder.ts";
 
 export type Members = Record<string, MemberRecord>;

@@ -2,17 +2,15 @@
  * A token is `<kind>.<fingerprint>.<secret>`. The fingerprint is the SHA-256 of the authority's certificate, so whoever
  * has a token can verify a node before sending it the secret. Both parts are Base64 for URLs.
  */
-import { createHash, randomBytes, timingSafeEqual } from "node:crypto";
+import { createHash, randomBytes } from "node:crypto";
 import { readPem } from "../../../_internal/pem.ts";
 import { PlatformError } from "../platform_error.ts";
 
 type Kind = "admin" | "join";
 
-const sha256 = (data: string | Uint8Array) => createHash("sha256").update(data).digest();
-
 /** Returns the fingerprint of a text's first certificate. */
 export function fingerprintOf(cert: string): string {
-  return sha256(readPem(cert)[0]?.bytes ?? "").toString("base64url");
+  return createHash("sha256").update(readPem(cert)[0]?.bytes ?? "").digest("base64url");
 }
 
 export function createToken(kind: Kind, authority: string): string {
@@ -30,8 +28,4 @@ export function fingerprintIn(token: string, kind: Kind): string {
       kind === "join" ? " --join" : ""
     }" on a node prints the ${kind} token`,
   );
-}
-
-export function isSameToken(given: string, expected: string): boolean {
-  return timingSafeEqual(sha256(given), sha256(expected));
 }

@@ -2,12 +2,12 @@
 import * as fs from "node:fs";
 import process from "node:process";
 import { UsageError } from "../../../_internal/cli/command_line.ts";
-import { authorityOf, isAnyAddress } from "../../../_internal/net/address.ts";
+import { authorityOf, isAnyAddress, isLoopback } from "../../../_internal/net/address.ts";
 import { absolutePath, homeFolder } from "../../../_internal/platform.ts";
 import { decodeText } from "../../../_internal/text_file.ts";
 import { sleep } from "../../../_internal/time.ts";
 import { PlatformError } from "../platform_error.ts";
-import { ANY_NODE, connectNode, fetchAuthority, isLoopback, parseServer } from "./_dial.ts";
+import { ANY_NODE, connectNode, fetchAuthority, parseServer } from "./_dial.ts";
 import { type NodeFile, nodeFolders, readNodeFile } from "./_folder.ts";
 import { fingerprintIn } from "./_tokens.ts";
 

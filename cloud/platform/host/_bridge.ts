@@ -4,6 +4,7 @@
  * begin with it. The subnet is from the engine's pools: containers have the lower half, and the node has an address in the
  * upper half for each of `apps`, by position.
  */
+import { isLoopback } from "../../../_internal/net/address.ts";
 import { EngineClient } from "../../container/_engine_client.ts";
 import { ContainerError } from "../../container/container_error.ts";
 import { nameServers, subnetsOf } from "../../container/network/address_pools.ts";
@@ -15,7 +16,6 @@ import {
   type Subnet,
 } from "../../container/network/addresses.ts";
 import type { Network } from "../../container/network/networks.ts";
-import { isLoopback } from "../cluster/_dial.ts";
 import type { ContainerNetwork } from "../contract.ts";
 import { readSpared, writeSpared } from "../spared_file.ts";
 import { unlessMissing } from "./_images.ts";

@@ -1,6 +1,6 @@
 /** The interface between a host and its driver. */
+import { isLoopback } from "../../../_internal/net/address.ts";
 import { isWindows } from "../../../_internal/platform.ts";
-import { isLoopback } from "../cluster/_dial.ts";
 import type { Assignment, ContainerNetwork, Driver, Listener } from "../contract.ts";
 import { PlatformError } from "../platform_error.ts";
 import type { HealthCheck, ReleaseSettings, Secret } from "../spec.ts";

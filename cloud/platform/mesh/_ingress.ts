@@ -1,6 +1,6 @@
 /** A node's HTTP and HTTPS ports, which find a request's application by its host. */
 import type { Log } from "../../../_internal/log.ts";
-import { isAnyAddress } from "../../../_internal/net/address.ts";
+import { isAnyAddress, isLoopback } from "../../../_internal/net/address.ts";
 import type { ByteStream } from "../../../_internal/net/byte_stream.ts";
 import { Mutex } from "../../../_internal/sync/mutex.ts";
 import { http2, serveTls, type TlsServer } from "../../../web/http2/mod.ts";
@@ -12,7 +12,6 @@ import {
   serveConnection,
   type ServeConnectionOptions,
 } from "../../../web/server/mod.ts";
-import { isLoopback } from "../cluster/_dial.ts";
 import type { Member, Route } from "../contract.ts";
 import { Certificates, type MeshAcmeOptions } from "./_certificates.ts";
 import type { Forwarding } from "./_ports.ts";

@@ -1,7 +1,7 @@
 // The methods by which a client proves who it is (PostgreSQL 15, chapter 21).
-import { Buffer } from "node:buffer";
-import { createHash, randomBytes, timingSafeEqual } from "node:crypto";
+import { createHash, randomBytes } from "node:crypto";
 import type { TLSSocket } from "node:tls";
+import { isSameSecret } from "../../../_internal/net/secret.ts";
 import type { TlsAcceptor } from "../../../_internal/net/tls_acceptor.ts";
 import { certificateHash } from "../../postgres/_scram.ts";
 import type { Cluster } from "../session/cluster.ts";
@@ -26,11 +26,6 @@ type Secret = ScramVerifier | string;
 
 function md5(text: string, salt: string | Uint8Array): string {
   return `md5${createHash("md5").update(text).update(salt).digest("hex")}`;
-}
-
-function isSame(given: string, expected: string): boolean {
-  const [a, b] = [Buffer.from(given), Buffer.from(expected)];
-  return a.length === b.length && timingSafeEqual(a, b);
 }
 
 function methodFor(rules: readonly Rule[], attempt: LoginAttempt): Method {
@@ -60,13 +55,13 @@ function secretOf(
 async function verifyCleartext(channel: Channel, secret: Secret, user: string): Promise<boolean> {
   const password = (await challenge(channel, CLEARTEXT)).string();
   return typeof secret === "string"
-    ? isSame(md5(password, user), secret)
+    ? isSameSecret(md5(password, user), secret)
     : secret.matches(password);
 }
 
 async function verifyMd5(channel: Channel, secret: string): Promise<boolean> {
   const salt = randomBytes(4);
-  return isSame((await challenge(channel, MD5, salt)).string(), md5(secret.slice(3), salt));
+  return isSameSecret((await challenge(channel, MD5, salt)).string(), md5(secret.slice(3), salt));
 }
 
 /** Throws unless the client satisfies the first rule that matches it. */

@@ -1,6 +1,7 @@
 // The server's side of SCRAM-SHA-256 (RFC 5802, RFC 7677), with channel binding (RFC 5929).
 import { Buffer } from "node:buffer";
-import { createHash, createHmac, randomBytes, timingSafeEqual } from "node:crypto";
+import { createHmac, randomBytes } from "node:crypto";
+import { digestOf, isSameDigest } from "../../../_internal/net/secret.ts";
 import { ITERATIONS, scramSecret } from "../commands/passwords.ts";
 import { type Channel, type Message, protocolViolation } from "./channel.ts";
 
@@ -12,10 +13,6 @@ const SASL = 10, SASL_CONTINUE = 11, SASL_FINAL = 12;
 
 function hmac(key: Uint8Array, text: string): Buffer {
   return createHmac("sha256", key).update(text).digest();
-}
-
-function sha256(bytes: Uint8Array): Buffer {
-  return createHash("sha256").update(bytes).digest();
 }
 
 export function sendAuthentication(
@@ -71,7 +68,7 @@ export class ScramVerifier {
 
   matches(password: string): boolean {
     const given = ScramVerifier.of(password, this.salt, this.iterations);
-    return timingSafeEqual(given.storedKey, this.storedKey);
+    return isSameDigest(given.storedKey, this.storedKey);
   }
 
   /** Whether the client proves that it knows the password. */
@@ -94,7 +91,7 @@ export class ScramVerifier {
     const transcript = `${first[2]},${serverFirst},${withoutProof}`;
     const signature = hmac(this.storedKey, transcript);
     const clientKey = Buffer.from(proof, "base64").map((byte, i) => byte ^ signature[i]!);
-    if (!timingSafeEqual(sha256(clientKey), this.storedKey)) return false;
+    if (!isSameDigest(digestOf(clientKey), this.storedKey)) return false;
     sendAuthentication(
       channel,
       SASL_FINAL,

@@ -1,7 +1,7 @@
 /** The broker's part in opening a connection: its properties, and the check of a login. */
-import { createHash, timingSafeEqual } from "node:crypto";
 import { decodeUtf8Loosely } from "../../../_internal/bytes/utf8.ts";
 import { VERSION } from "../../../_internal/cli/command_line.ts";
+import { isSameSecret } from "../../../_internal/net/secret.ts";
 import { decodeTable } from "./_fields.ts";
 import type { Fields } from "./_methods.ts";
 import { AmqpError } from "./errors.ts";
@@ -32,8 +32,6 @@ export const START: Fields<"connection.start"> = {
   locales: new TextEncoder().encode("en_US"),
 };
 
-const digest = (text: string): Uint8Array => createHash("sha256").update(text).digest();
-
 function credentialsOf({ mechanism, response }: Fields<"connection.start-ok">): unknown[] {
   if (mechanism === "PLAIN") {
     const parts = decodeUtf8Loosely(response, 0, response.length).split("\0");
@@ -53,7 +51,7 @@ export function logIn(
 ): string {
   const [user, password] = credentialsOf(login);
   if (typeof user === "string" && typeof password === "string") {
-    const isRight = timingSafeEqual(digest(password), digest(users.get(user) ?? ""));
+    const isRight = isSameSecret(password, users.get(user) ?? "");
     if (isRight && users.has(user)) return user;
   }
   const message = `Login was refused using authentication mechanism ${login.mechanism}`;

@@ -1,7 +1,8 @@
 /** Both sides of SASL's PLAIN (RFC 4616) and SCRAM (RFC 5802), which Kafka uses without SASLprep. */
 import { Buffer } from "node:buffer";
-import { createHash, createHmac, pbkdf2, randomBytes, timingSafeEqual } from "node:crypto";
+import { createHash, createHmac, pbkdf2, randomBytes } from "node:crypto";
 import { promisify } from "node:util";
+import { isSameSecret } from "../../../../_internal/net/secret.ts";
 import { refusal } from "./kafka_error.ts";
 
 /** A way to log in. */
@@ -16,9 +17,6 @@ const ITERATIONS = 4096;
 const MAX_ITERATIONS = 1_000_000;
 let saltSecret: Buffer | undefined;
 
-const sha256 = (data: string | Uint8Array): Buffer => createHash("sha256").update(data).digest();
-const isEqual = (a: string | Uint8Array, b: string | Uint8Array): boolean =>
-  timingSafeEqual(sha256(a), sha256(b));
 const attribute = (message: string, name: string): string =>
   message.split(",").find((part) => part.startsWith(`${name}=`))?.slice(2) ?? "";
 
@@ -55,7 +53,7 @@ export async function* acceptLogin(
   if (mechanism === "PLAIN") {
     const [actAs, user = "", given = "", ...rest] = first.split("\0");
     const password = passwordOf(user, mechanism);
-    const isRight = isEqual(given, password ?? "") && rest.length === 0;
+    const isRight = isSameSecret(given, password ?? "") && rest.length === 0;
     if (!isRight || !password || actAs !== "" && actAs !== user) throw failure;
     return "";
   }
@@ -73,7 +71,7 @@ export async function* acceptLogin(
   // librdkafka before 2.6.1 repeats its own nonce before the combined one.
   const isFresh = attribute(final, "r").endsWith(nonce) &&
     attribute(final, "c") === Buffer.from(prefix).toString("base64");
-  if (!isEqual(attribute(final, "p"), proof) || !isFresh || !password) throw failure;
+  if (!isSameSecret(attribute(final, "p"), proof) || !isFresh || !password) throw failure;
   return `v=${signature}`;
 }
 
@@ -93,5 +91,7 @@ export async function* logIn(
   if (!isSound || !attribute(challenge, "r").startsWith(nonce)) throw failure;
   const final = `c=biws,r=${attribute(challenge, "r")}`;
   const signed = await sign(mechanism, password, challenge, `${bare},${challenge},${final}`);
-  if (!isEqual(attribute(yield `${final},p=${signed.proof}`, "v"), signed.signature)) throw failure;
+  if (!isSameSecret(attribute(yield `${final},p=${signed.proof}`, "v"), signed.signature)) {
+    throw failure;
+  }
 }
