@@ -1,24 +1,27 @@
 /** The command `agent`. */
-import { printable, readArguments, UsageError } from "../../_internal/cli/command_line.ts";
+import { printable, UsageError } from "../../_internal/cli/command_line.ts";
+import type { Given } from "../../_internal/cli/commands.ts";
 import { formatTextLog, type LogEntry } from "../../_internal/log.ts";
 import { collectGarbage } from "../../_internal/memory.ts";
 import { systemClock, type Timer } from "../../_internal/time.ts";
-import { announce, type Command, type CommandContext, formatLines } from "./_cli_context.ts";
+import { announce, type CommandContext, formatLines, type LazyCommand } from "./_cli_context.ts";
 import { LogAgent, type LogAgentOptions } from "./agent/log_agent.ts";
 import { DEFAULT_PORT } from "./protocol.ts";
 
-const HELP = `--config <file> [--once]
-   or: ... agent [options] <path or pattern>...      (- is standard input)
+const OPTIONS = {
+  "--config <file>": "A YAML file with the sources, labels, aggregators and limits.",
+  "--once": "Send what is there, and exit.",
+  "--repair": "Start without the missing or shortened files of the state.",
+  "--url <url>": `The server. [default: GROUNDWORK_LOGS_URL, or 127.0.0.1:${DEFAULT_PORT}]`,
+  "--password-file <file>": "The file with its token. [default: GROUNDWORK_LOGS_TOKEN]",
+  "--name <name>": "The source that the lines show. [default: the host name]",
+  "--state-dir <folder>":
+    "The folder for offsets. [default: ~/.local/state/groundwork/log-agent/NAME]",
+} as const;
 
-  --config <file>      A YAML file with the sources, labels, aggregators and limits.
-  --once               Send what is there, and exit.
-  --repair             Start without the missing or shortened files of the state.
-
-In place of --config:
-  --url <url>          The server.     [default: GROUNDWORK_LOGS_URL, or 127.0.0.1:${DEFAULT_PORT}]
-  --token-file <file>  The file with its token.           [default: GROUNDWORK_LOGS_TOKEN]
-  --name <name>        The source that the lines show.            [default: the host name]
-  --state-dir <dir>    Where offsets are kept. [default: ~/.local/state/groundwork/log-agent/NAME]
+const DETAILS =
+  `A path may be a pattern; - is standard input. --config takes the place of the paths, --url,
+--password-file, --name and --state-dir.
 
 A configuration:
   name: web-01
@@ -29,7 +32,7 @@ A configuration:
       exclude: ["debug-*.log"]
       multiline: { start: '^\\d{4}-' }`;
 
-const SHORT_FLAGS = ["url", "token-file", "name", "state-dir"] as const;
+const SHORT_FLAGS = ["url", "password-file", "name", "state-dir"] as const;
 const TARGET_BYTES = 77e6, MEMORY_CHECK_MS = 500, SHORT_PAUSE_CHECKS = 6, LONG_PAUSE_CHECKS = 20;
 const STATES = { streaming: "streaming", watching: "watching for new files" } as const;
 
@@ -44,7 +47,7 @@ function optionsOf(
     return { configFile: text.config };
   }
   if (words.length === 0) throw new UsageError("Give --config, or the files to follow.");
-  const token = env("GROUNDWORK_LOGS_TOKEN"), tokenFile = text["token-file"];
+  const token = env("GROUNDWORK_LOGS_TOKEN"), tokenFile = text["password-file"];
   const aggregator = {
     url: text.url ?? env("GROUNDWORK_LOGS_URL") ?? "127.0.0.1",
     ...tokenFile ? { token_file: tokenFile } : token !== undefined && { token },
@@ -73,9 +76,7 @@ function keepMemorySmall(): Timer {
   }).unref();
 }
 
-async function run(args: readonly string[], context: CommandContext) {
-  const read = readArguments(args, { text: ["config", ...SHORT_FLAGS], flags: ["once", "repair"] });
-  if (typeof read === "string") return read;
+async function run(read: Given<typeof OPTIONS>, context: CommandContext): Promise<number> {
   const { signal } = context, listed = Promise.withResolvers<void>();
   let isStreaming = false;
   const log = (entry: LogEntry) =>
@@ -113,4 +114,12 @@ async function run(args: readonly string[], context: CommandContext) {
   return 0;
 }
 
-export const COMMANDS: Record<string, Command> = { agent: { help: HELP, run } };
+export const AGENT: LazyCommand<typeof OPTIONS> = {
+  usage: "[PATH...]",
+  words: [0, Infinity],
+  options: OPTIONS,
+  aliases: { "token-file": "password-file" },
+  details: DETAILS,
+  examples: ["--url logs.example.com:9000 '/var/log/app/*.log'", "--config /etc/logagent.yaml"],
+  run,
+};

@@ -1,16 +1,21 @@
 /** The commands that talk to a running server. */
-import { readArguments, readNumber, UsageError } from "../../_internal/cli/command_line.ts";
-import { readSecret } from "../../_internal/cli/yaml.ts";
-import { formatLabels, toLabelList } from "../series/internal.ts";
-import { readDuration } from "../tsdb/_cli_common.ts";
 import {
-  type Command,
+  readChoice,
+  readDuration,
+  readNumber,
+  UsageError,
+} from "../../_internal/cli/command_line.ts";
+import type { Given, Options } from "../../_internal/cli/commands.ts";
+import { readSecretFile } from "../../_internal/cli/server_options.ts";
+import { formatLabels, toLabelList } from "../series/internal.ts";
+import {
   type CommandContext,
   formatCount,
   formatLines,
   formatSize,
+  type LazyCommand,
 } from "./_cli_context.ts";
-import { formatTable, formatTime, linePrinter, toJson } from "./_cli_output.ts";
+import { formatTime, linePrinter, tableText, toJson } from "./_cli_output.ts";
 import type { ExportResult } from "./_export.ts";
 import { parseServerUrl } from "./_server_url.ts";
 import { LogClient } from "./client.ts";
@@ -18,35 +23,29 @@ import { LogsError } from "./errors.ts";
 import { parseTime } from "./parse_time.ts";
 import type { LogFilter } from "./protocol.ts";
 
-const FILTER_HELP = `
-Filters, all of which a line must meet:
-  --pattern <regexp>    A regular expression (RE2); also without the flag, as with grep.
-  --text <text>         Text as it is.
-  -i, --ignore-case     For both of these.
-  --source <name>       With * and ?. Repeatable.
-  --query <logql>       Such as '{filename=~".*access.log"} | json | status >= 500'.
-  --from <time>         "1h ago", "yesterday", "2025-01-10 14:32" or RFC 3339.`;
-const TO_HELP = `
-  --to <time>           The first time that no longer counts.`;
-const SERVER_HELP = `
-The server:
-  --url <url>           [default: GROUNDWORK_LOGS_URL, or 127.0.0.1:9000]
-  --token-file <file>   [default: GROUNDWORK_LOGS_TOKEN]
-  --ca-file <file>      A certificate authority to trust.`;
-const UTC_HELP = `
-  --utc                 Read and print times in UTC, not in this machine's zone.`;
-const LINES_HELP = `
-  --json                Print a JSON object for each line, with its labels and fields.
-  --raw                 Print the text alone.${UTC_HELP}`;
-
-const ALIASES = { i: "ignore-case", n: "limit", C: "context", A: "after", B: "before", c: "count" };
+const FILTER = {
+  "--pattern <regexp>": "A regular expression (RE2); also without the flag, as with grep.",
+  "--text <text>": "Text as it is.",
+  "-i, --ignore-case": "Ignore case in both of these.",
+  "--source <name>...": "A source, with * and ?.",
+  "--query <logql>": `LogQL, such as '{filename=~".*access.log"} | json | status >= 500'.`,
+  "--from <time>": '"1h ago", "yesterday", "2025-01-10 14:32" or RFC 3339.',
+};
+const TO = { "--to <time>": "The first time that no longer counts." };
+const LINES = {
+  "--json": "Print a JSON object for each line, with its labels and fields.",
+  "--raw": "Print the text alone.",
+};
+const COMMON = {
+  "--utc": "Read and print times in UTC, not in this machine's zone.",
+  "--url <url>": "The server. [default: GROUNDWORK_LOGS_URL, or 127.0.0.1:9000]",
+  "--password-file <file>": "The file with its token. [default: GROUNDWORK_LOGS_TOKEN]",
+  "--ca-file <file>": "A certificate authority to trust.",
+};
 const DAY_MS = 86_400_000;
 
 /** The arguments of a command, and its connection. */
-interface Call {
-  readonly text: Readonly<Record<string, string | undefined>>;
-  readonly flags: Readonly<Record<string, boolean>>;
-  readonly words: readonly string[];
+interface Call extends Given {
   readonly context: CommandContext;
   /** Whether times are in this machine's zone. */
   readonly local: boolean;
@@ -54,13 +53,9 @@ interface Call {
   connect(): Promise<LogClient>;
 }
 
-interface Definition {
-  readonly help: string;
-  /** The options with a value, and those without, with spaces between them. */
-  readonly text?: string;
-  readonly flags?: string;
+interface Definition extends Omit<LazyCommand, "run"> {
+  readonly options: Options;
   readonly hasFilter?: boolean;
-  readonly words?: readonly [least: number, most: number];
   run(call: Call): Promise<number | void>;
 }
 
@@ -85,37 +80,28 @@ function readDay(text: string, local: boolean): { from: number; to: number } {
 function connect(text: Call["text"], { env }: CommandContext): Promise<LogClient> {
   const url = parseServerUrl(text.url ?? env("GROUNDWORK_LOGS_URL") ?? "127.0.0.1");
   if (url === undefined) throw new UsageError("--url needs HOST:PORT, or an HTTP or HTTPS URL.");
-  const token = text["token-file"] ? readSecret(text["token-file"]) : env("GROUNDWORK_LOGS_TOKEN");
-  const tls = text["ca-file"] && { caCerts: [readSecret(text["ca-file"])] };
+  const tokenFile = text["password-file"];
+  const token = tokenFile ? readSecretFile(tokenFile) : env("GROUNDWORK_LOGS_TOKEN");
+  const tls = text["ca-file"] && { caCerts: [readSecretFile(text["ca-file"])] };
   return LogClient.connect(url, { ...token && { token }, ...tls && { tls } });
 }
 
 const HINTS: Readonly<Record<string, string>> = {
   unavailable: "is the server running? --url names another",
-  unauthorized: "give its token by --token-file or GROUNDWORK_LOGS_TOKEN",
+  unauthorized: "give its token by --password-file or GROUNDWORK_LOGS_TOKEN",
 };
 
-function define({ help, hasFilter, run, ...names }: Definition): Command {
-  const split = (...lists: (string | false | undefined)[]) =>
-    lists.flatMap((it) => it ? it.split(" ") : []);
-  const text = split("url token-file ca-file", hasFilter && "pattern text query from", names.text);
-  const flags = split(hasFilter && "ignore-case", names.flags);
-  const aliases = Object.entries(ALIASES).filter(([, name]) => [...text, ...flags].includes(name));
+function define({ hasFilter, run, ...definition }: Definition): LazyCommand {
   return {
-    help: `${help}\n${
-      hasFilter ? `${FILTER_HELP}${text.includes("to") ? TO_HELP : ""}\n` : ""
-    }${SERVER_HELP}`,
-    async run(args, context) {
-      const read = readArguments(args, {
-        text,
-        flags,
-        lists: hasFilter ? ["source"] : [],
-        aliases: Object.fromEntries(aliases),
-        words: names.words ?? [0, hasFilter ? 1 : 0],
-      });
-      if (typeof read === "string") return read;
-      const given = read.text, local = flags.includes("utc") && !read.flags.utc;
-      const word = hasFilter ? read.words[0] : undefined, { source = [] } = read.lists;
+    ...hasFilter && { usage: "[PATTERN]", words: [0, 1], details: "A line must meet all filters." },
+    ...definition,
+    options: { ...hasFilter && FILTER, ...definition.options, ...COMMON },
+    aliases: { "token-file": "password-file" },
+    async run(read, context) {
+      const given = read.text;
+      const local = !read.flags.utc;
+      const word = hasFilter ? read.words[0] : undefined;
+      const { source = [] } = read.lists;
       if (word !== undefined && given.pattern) {
         throw new UsageError(`Unexpected argument "${word}".`);
       }
@@ -164,22 +150,24 @@ async function count(call: Call): Promise<number> {
     "total",
     counts.lines,
   ]]);
-  const table = formatTable(rows.map(([source, lines]) => [formatCount(lines), source]), [0]);
+  const table = tableText(rows.map(([source, lines]) => [formatCount(lines), source]), [0]);
   await call.context.write(call.flags.json ? `${toJson(counts)}\n` : table);
   return warn(call.context, counts.warnings);
 }
 
-const search = define({
-  help: `[pattern] [options]
-
-  -n, --limit <number>  The most matches.                                    [default: all]
-  --newest-first        Start with the newest line.
-  -C, --context <n>     Also print n lines of the same file around each match, marked by "- ".
-  -B, --before <n>      Only those before it; -A, --after <n> those after it.
-  -c, --count           Print the number of matches for each source.${LINES_HELP}`,
-  text: "to limit context before after",
-  flags: "newest-first count json raw utc",
+export const SEARCH: LazyCommand = define({
   hasFilter: true,
+  options: {
+    ...TO,
+    "-n, --limit <number>": "The most matches. [default: all]",
+    "--newest-first": "Start with the newest line.",
+    "-C, --context <lines>": 'Also print lines of the same file around each match, marked by "- ".',
+    "-B, --before <lines>": "Only those before it.",
+    "-A, --after <lines>": "Only those after it.",
+    "-c, --count": "Print the number of matches for each source.",
+    ...LINES,
+  },
+  examples: ["ERROR --source 'web-*' --from '1h ago'"],
   async run(call) {
     if (call.flags.count) return await count(call);
     const { text, flags, filter } = call, print = printerOf(call);
@@ -200,13 +188,13 @@ const search = define({
   },
 });
 
-const tail = define({
-  help: `[pattern] [options]
-
-  -n, --limit <number>  Start with this many of the newest matches, or with all since --from.${LINES_HELP}`,
-  text: "limit",
-  flags: "json raw utc",
+export const TAIL: LazyCommand = define({
   hasFilter: true,
+  options: {
+    "-n, --limit <number>": "Start with this many of the newest matches, or with all since --from.",
+    ...LINES,
+  },
+  examples: ["ERROR -n 10"],
   async run(call) {
     const print = printerOf(call), last = readNumber("limit", call.text.limit) || undefined;
     try {
@@ -219,21 +207,20 @@ const tail = define({
   },
 });
 
-const exportLines = define({
-  help: `--output <file.gz> [pattern] [options]
-
-  --output <file>       Compressed if it ends in .gz. The same command continues an interrupted one.
-  --date <day>          One day, such as 2025-01-09 or yesterday.
-  --format <name>       text ([source] time line), json or raw.             [default: text]${UTC_HELP}`,
-  text: "to output date format",
-  flags: "utc",
+export const EXPORT: LazyCommand = define({
   hasFilter: true,
+  options: {
+    ...TO,
+    "--output <file>":
+      "The file, compressed if it ends in .gz. The same command continues an interrupted one.",
+    "--date <day>": "One day, such as 2025-01-09 or yesterday.",
+    "--format <name>": "text ([source] time line), json or raw. [default: text]",
+  },
+  examples: ["--date yesterday --output yesterday.gz"],
   async run({ text, filter, context, local, connect }) {
-    const { output, date, format = "text" } = text;
+    const { output, date } = text;
     if (output === undefined) throw new UsageError("--output is missing.");
-    if (format !== "text" && format !== "json" && format !== "raw") {
-      throw new UsageError(`--format needs text, json or raw, not "${format}".`);
-    }
+    const format = readChoice("format", text.format, ["text", "json", "raw"]) ?? "text";
     if (date && (text.from ?? text.to)) throw new UsageError("--date excludes --from and --to.");
     // As they were typed, so that "1h ago" names the same export when it is continued.
     const period = date ? readDay(date, local) : { from: text.from, to: text.to };
@@ -250,18 +237,17 @@ const exportLines = define({
   },
 });
 
-const patterns = define({
-  help: `[pattern] [options]
-
-It looks at the last 24 hours. A pattern is new if the 24 hours before --from lack it.
-
-  --new                 Print only the new patterns.
-  --baseline-from <time>  The start of the earlier period.
-  -n, --limit <number>  The most patterns.                                   [default: 100]
-  --json                Print a JSON object for each, with an example.${UTC_HELP}`,
-  text: "to limit baseline-from",
-  flags: "new json utc",
+export const PATTERNS: LazyCommand = define({
   hasFilter: true,
+  options: {
+    ...TO,
+    "--new": "Print only the new patterns.",
+    "--baseline-from <time>": "The start of the earlier period.",
+    "-n, --limit <number>": "The most patterns. [default: 100]",
+    "--json": "Print a JSON object for each, with an example.",
+  },
+  details: "It looks at the last 24 hours. A pattern is new if the 24 hours before --from lack it.",
+  examples: ["--new"],
   async run({ text, flags, filter, context, local, connect }) {
     const options = {
       ...filter,
@@ -274,22 +260,22 @@ It looks at the last 24 hours. A pattern is new if the 24 hours before --from la
       { lines, isNew, pattern },
     ) => [formatCount(lines), isNew ? "new" : "", pattern]);
     await context.write(
-      flags.json ? found.map((it) => `${toJson(it)}\n`).join("") : formatTable(rows, [0]),
+      flags.json ? found.map((it) => `${toJson(it)}\n`).join("") : tableText(rows, [0]),
     );
   },
 });
 
-const query = define({
-  help: `<expression> [options]
-
-An example: 'quantile_over_time(0.99, {source="api"} | json | unwrap ms [5m]) by (path)'
-
-  --time <time>         The time of the evaluation.                          [default: now]
-  --from <time>         Evaluate at each --step <duration> from then until --to <time>.
-  --json                Print the result as JSON.${UTC_HELP}`,
-  text: "time from to step",
-  flags: "json utc",
+export const QUERY: LazyCommand = define({
+  usage: "EXPRESSION",
   words: [1, 1],
+  options: {
+    "--time <time>": "The time of the evaluation. [default: now]",
+    "--from <time>": "Evaluate at each step from this time on.",
+    "--to <time>": "The end of the steps.",
+    "--step <duration>": "The time between steps.",
+    "--json": "Print the result as JSON.",
+  },
+  examples: [`'quantile_over_time(0.99, {source="api"} | json | unwrap ms [5m]) by (path)'`],
   async run({ text, flags, words, filter: { from, to, signal }, context, local, connect }) {
     const options = {
       from,
@@ -306,16 +292,14 @@ An example: 'quantile_over_time(0.99, {source="api"} | json | unwrap ms [5m]) by
         String(value),
       ])
     );
-    await context.write(flags.json ? `${toJson(answer)}\n` : formatTable(rows));
+    await context.write(flags.json ? `${toJson(answer)}\n` : tableText(rows));
     return warn(context, answer.warnings);
   },
 });
 
-const status = define({
-  help: `[options]
-
-  --json                Print all figures as JSON.${UTC_HELP}`,
-  flags: "json utc",
+export const STATUS: LazyCommand = define({
+  options: { "--json": "Print all figures as JSON." },
+  examples: ["--url 127.0.0.1:9000"],
   async run({ flags, context, local, connect }) {
     const client = await connect();
     const [stats, agents, alerts] = await Promise.all([
@@ -331,7 +315,7 @@ const status = define({
       stats.damagedChunks > 0 && `Damaged chunks: ${formatCount(stats.damagedChunks)}`,
     ].filter((note) => note !== false).map((note) => `${note}\n`);
     const table = (head: string, rows: string[][], numbers?: number[]) =>
-      rows.length === 0 ? "" : `\n${formatTable([head.split(","), ...rows], numbers)}`;
+      rows.length === 0 ? "" : `\n${tableText([head.split(","), ...rows], numbers)}`;
     const agentRows = agents.map(({ name, isConnected, address, lines, lagBytes, lastSeenMs }) => [
       ...[name, isConnected ? "connected" : "away", address],
       ...[formatCount(lines), formatSize(lagBytes), formatTime(lastSeenMs, local)],
@@ -348,15 +332,11 @@ const status = define({
   },
 });
 
-const deleteLines = define({
-  help: `[pattern] [options]
-
-The server must run with --admin.
-
-  --yes                 Delete the lines. Without it, they are only counted.${UTC_HELP}`,
-  text: "to",
-  flags: "yes utc",
+export const DELETE: LazyCommand = define({
   hasFilter: true,
+  options: { ...TO, "--yes": "Delete the lines. Without it, they are only counted." },
+  details: "A line must meet all filters. The server must run with --admin.",
+  examples: ["--text sk_live_123 --yes"],
   async run({ flags, filter, context, connect }) {
     const { signal: _, ignoreCase: __, ...conditions } = filter;
     if (Object.values(conditions).every((value) => value === undefined)) {
@@ -373,13 +353,3 @@ The server must run with --admin.
     return warn(context, warnings);
   },
 });
-
-export const COMMANDS: Record<string, Command> = {
-  search,
-  tail,
-  export: exportLines,
-  patterns,
-  query,
-  status,
-  delete: deleteLines,
-};

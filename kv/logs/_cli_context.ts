@@ -1,5 +1,6 @@
 /** The parts that the commands of `cli.ts` share. */
 import { printable } from "../../_internal/cli/command_line.ts";
+import type { Command, Options } from "../../_internal/cli/commands.ts";
 
 /** The surroundings of a command. */
 export interface CommandContext {
@@ -15,11 +16,11 @@ export interface CommandContext {
   readonly signal: AbortSignal;
 }
 
-export interface Command {
-  /** The arguments, and then the options. */
-  readonly help: string;
-  run(args: readonly string[], context: CommandContext): Promise<number | "help" | "version">;
-}
+/** A command whose summary is in the table of `cli.ts`. */
+export type LazyCommand<Table extends Options = Options> = Omit<
+  Command<CommandContext, Table>,
+  "summary"
+>;
 
 /** The surroundings that this process has. */
 export function processContext(signal: AbortSignal): CommandContext {

@@ -1,4 +1,5 @@
 /** The output of the commands that read logs. Nothing in it can control a terminal. */
+import { formatTable } from "../../_internal/cli/table.ts";
 import { type CommandContext, formatLines } from "./_cli_context.ts";
 import { formatLine, toSafeText } from "./format_line.ts";
 import type { LogLine, TailEvent } from "./protocol.ts";
@@ -24,20 +25,10 @@ export function formatTime(timeMs: number, local: boolean): string {
   return new Date(timeMs - shiftMs).toISOString().slice(0, 19).replace("T", " ");
 }
 
-/** @param numbers The columns that are aligned to the right. */
-export function formatTable(rows: readonly string[][], numbers: readonly number[] = []): string {
-  const cells = rows.map((row) => row.map((cell) => toSafeText(cell).replaceAll("\n", " ")));
-  const widths = cells.reduce<number[]>(
-    (widths, row) => row.map((cell, i) => Math.max(cell.length, widths[i] ?? 0)),
-    [],
-  );
-  const pad = (cell: string, i: number, row: string[]) =>
-    numbers.includes(i)
-      ? cell.padStart(widths[i]!)
-      : i < row.length - 1
-      ? cell.padEnd(widths[i]!)
-      : cell;
-  return cells.map((row) => `${row.map(pad).join("  ").trimEnd()}\n`).join("");
+/** Returns a table as lines. The columns in `numbers` are aligned to the right. */
+export function tableText(rows: readonly string[][], numbers?: readonly number[]): string {
+  if (rows.length === 0) return "";
+  return `${formatTable(rows.map((row) => row.map(toSafeText)), numbers)}\n`;
 }
 
 /** Returns a function that prints the events of a search or a tail; notices go to standard error. */

@@ -3,10 +3,11 @@
  *
  * @module
  */
-import { didYouMean, runCommand, UsageError, VERSION } from "../../_internal/cli/command_line.ts";
-import { commandName } from "../../_internal/cli/command_name.ts";
+import { commandLine } from "../../_internal/cli/command_name.ts";
+import type { Group, Lazy } from "../../_internal/cli/commands.ts";
+import { runCommands } from "../../_internal/cli/run_commands.ts";
 import { onStopSignal } from "../../_internal/platform.ts";
-import { type Command, type CommandContext, processContext } from "./_cli_context.ts";
+import { type CommandContext, processContext } from "./_cli_context.ts";
 
 export type { CommandContext };
 
@@ -15,58 +16,44 @@ const AGENT = new URL("./_cli_agent.ts", import.meta.url);
 const SERVER = new URL("./_cli_server.ts", import.meta.url);
 const CLIENT = new URL("./_cli_client.ts", import.meta.url);
 
-/** Each command, with the file that has it in its own `COMMANDS`. */
-const COMMANDS = new Map<string, [file: URL, summary: string]>([
-  ["agent", [AGENT, "Follow log files, and send their lines to a server."]],
-  ["server", [SERVER, "Run the aggregator, which stores and searches the lines."]],
-  ["search", [CLIENT, "Print the lines that match, merged by time."]],
-  ["tail", [CLIENT, "Print them as they arrive."]],
-  ["export", [CLIENT, "Write them to a gzip file."]],
-  ["patterns", [CLIENT, "Group similar lines, and show which kinds are new."]],
-  ["query", [CLIENT, "Evaluate a LogQL metric query."]],
-  ["status", [CLIENT, "Show the storage, the agents with their lag, and the alerts."]],
-  ["delete", [CLIENT, "Delete the lines that match."]],
-]);
-
-function usage(): string {
-  const name = commandName("logs");
-  return `tail -f and grep over all your servers.
-
-Usage: ${name} <command> [options]
-
-Commands:
-${[...COMMANDS].map(([name, [, summary]]) => `  ${name.padEnd(10)}${summary}`).join("\n")}
-
-${name} <command> --help shows a command's options. Without a command,
-groundwork logs [--follow] [--lines <number>] [--data <folder>] prints the log of the stack.
-
-Exit codes: 0; 1 for a failure; 2 for wrong arguments.
-Permissions: --allow-net, --allow-read, --allow-write, --allow-env and --allow-sys (or -A).`;
+/** Returns the entry of a command that `file` exports as `name`. */
+function lazy(file: URL, name: string, summary: string): Lazy<CommandContext> {
+  return { summary, load: async () => (await import(file.href))[name] };
 }
 
-async function dispatch([name, ...args]: readonly string[], context: CommandContext) {
-  if (name === undefined) throw new UsageError("A command is missing.");
-  if (name === "help" && args.length > 0) [name, args] = [args[0]!, ["--help"]];
-  if (name === "--help" || name === "-h" || name === "help") return usage();
-  if (name === "--version") return VERSION;
-  const [file, summary] = COMMANDS.get(name) ?? [];
-  if (file === undefined) {
-    throw new UsageError(`Unknown command "${name}".${didYouMean(name, [...COMMANDS.keys()])}`);
-  }
-  const command: Command = (await import(file.href)).COMMANDS[name];
-  const outcome = await command.run(args, context);
-  if (outcome !== "help") return outcome === "version" ? VERSION : outcome;
-  return `${summary}\n\nUsage: ${commandName("logs")} ${name} ${command.help}`;
-}
+/**
+ * The table of the commands.
+ *
+ * @ignore
+ */
+export const COMMANDS: Group<CommandContext> = {
+  name: "loki",
+  summary: "Collect and search logs: tail -f and grep over all your servers, with Loki's API.",
+  commands: {
+    serve: {
+      ...lazy(SERVER, "SERVE", "Run the aggregator, which stores and searches the lines."),
+      oldNames: ["server"],
+    },
+    agent: lazy(AGENT, "AGENT", "Follow log files, and send their lines to a server."),
+    search: lazy(CLIENT, "SEARCH", "List the lines that match, merged by time."),
+    tail: lazy(CLIENT, "TAIL", "Show the lines that match as they arrive."),
+    export: lazy(CLIENT, "EXPORT", "Write the lines that match to a file."),
+    patterns: lazy(CLIENT, "PATTERNS", "List groups of similar lines, and which of them are new."),
+    query: lazy(CLIENT, "QUERY", "Evaluate a LogQL metric query."),
+    status: lazy(CLIENT, "STATUS", "Show the storage, the agents with their lag, and the alerts."),
+    delete: lazy(CLIENT, "DELETE", "Delete the lines that match."),
+  },
+  details: `${
+    commandLine("logs")
+  } [--follow] [--lines <number>] [--data <folder>] prints the stack's log.
+
+Permissions: --allow-net, --allow-read, --allow-write, --allow-env and --allow-sys (or -A).`,
+};
 
 /** Runs a command line, and returns the exit code: 0, 1 for a failure, 2 for wrong arguments. */
 export function main(args: readonly string[], context: CommandContext): Promise<number> {
-  return runCommand(async () => {
-    const outcome = await dispatch(args, context);
-    if (typeof outcome === "number") return outcome;
-    await context.write(`${outcome}\n`);
-    return 0;
-  }, context.error);
+  const print = (text: string) => context.write(`${text}\n`);
+  return runCommands(COMMANDS, args, context, { print, error: context.error });
 }
 
 /** Runs the command line as this process's program, and returns the exit code. */

@@ -65,7 +65,7 @@ Deno.test("the reading commands print counts, context, JSON, patterns and metric
 
   const refused = await start(["search", "--url", server.url]).ended;
   assertEquals(refused.code, 1);
-  assertStringIncludes(refused.err, "--token-file");
+  assertStringIncludes(refused.err, "--password-file");
 });
 
 Deno.test("`server` reads tokens and alerts from files, and `agent --once` sends with one", async () => {
