@@ -19,6 +19,9 @@ export interface CommandContext {
 }
 
 export const DEFAULT_FOLDER = "search-index";
+export const INDEX_OPTION = {
+  "--index <folder>": `The folder of the index. [default: ${DEFAULT_FOLDER}]`,
+} as const;
 
 export function counted(count: number, noun: string): string {
   return `${count.toLocaleString("en-US")} ${noun}${count === 1 ? "" : "s"}`;

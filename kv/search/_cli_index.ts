@@ -1,5 +1,6 @@
 /** The command `index`. */
-import { readArguments, UsageError } from "../../_internal/cli/command_line.ts";
+import { UsageError } from "../../_internal/cli/command_line.ts";
+import { type Command, command, type Given } from "../../_internal/cli/commands.ts";
 import { checkOptions } from "../../_internal/options.ts";
 import { Utf8Stream } from "../../_internal/text_file.ts";
 import {
@@ -7,6 +8,7 @@ import {
   counted,
   DEFAULT_FOLDER,
   errorLog,
+  INDEX_OPTION,
   openIndex,
   readText,
 } from "./_cli_common.ts";
@@ -19,6 +21,13 @@ import type { WriteOperation } from "./write.ts";
 /** The size of the lines that are written together, with one fsync. */
 const BATCH_LENGTH = 4 * 2 ** 20;
 const MAX_REPORTED = 20;
+
+const OPTIONS = {
+  ...INDEX_OPTION,
+  "--id <field>": "The field with the id. Documents without it get a new one. [default: id]",
+  "--analyzer <name>": "The analyzer of a new index's texts, such as english.",
+  "--schema <file>": 'JSON with "fields" and "analysis". Other fields are added as they come.',
+} as const;
 
 /** Reads the lines of a file, in batches. */
 async function* linesOf(path: string): AsyncGenerator<string[]> {
@@ -92,9 +101,7 @@ function readSchema(path: string | undefined, analyzer: string | undefined): Sch
   };
 }
 
-export async function indexFiles(args: readonly string[], context: CommandContext) {
-  const read = readArguments(args, { text: ["index", "id", "analyzer", "schema"] });
-  if (typeof read === "string") return read;
+async function indexFiles(read: Given<typeof OPTIONS>, context: CommandContext): Promise<number> {
   const { text: { index: folder = DEFAULT_FOLDER, id, analyzer, schema }, words: paths } = read;
   if (paths.length === 0) throw new UsageError("A file is missing; - is standard input.");
   for (const path of paths) {
@@ -149,3 +156,12 @@ export async function indexFiles(args: readonly string[], context: CommandContex
   }
   return refused > 0 ? 1 : 0;
 }
+
+export const INDEX: Command<CommandContext> = command({
+  summary: "Add or replace documents, one JSON object a line; - is standard input.",
+  usage: "FILE...",
+  words: [0, Infinity],
+  options: OPTIONS,
+  examples: ["teas.jsonl --analyzer english"],
+  run: indexFiles,
+});

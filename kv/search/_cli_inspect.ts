@@ -1,11 +1,8 @@
 /** The commands `inspect` and `check`. */
 import { format as formatBytes } from "@std/fmt/bytes";
-import {
-  didYouMean,
-  readArguments,
-  readNumber,
-  UsageError,
-} from "../../_internal/cli/command_line.ts";
+import { didYouMean, readNumber, UsageError } from "../../_internal/cli/command_line.ts";
+import { type Command, command } from "../../_internal/cli/commands.ts";
+import { formatTable } from "../../_internal/cli/table.ts";
 import type { Log } from "../../_internal/log.ts";
 import { checkIndex } from "./_check_index.ts";
 import {
@@ -14,6 +11,7 @@ import {
   errorLog,
   existing,
   explainLock,
+  INDEX_OPTION,
   openIndex,
 } from "./_cli_common.ts";
 import { stringifyExact } from "./_exact_json.ts";
@@ -22,16 +20,13 @@ import { checkFolder } from "./http/_check_folder.ts";
 import { isDataFolder } from "./http/_data_folder.ts";
 import type { SearchIndex } from "./search_index.ts";
 
-function table(rows: (string | number)[][]): string[] {
-  const cells = rows.map((row) => row.map((cell) => cell.toLocaleString("en-US")));
-  const widths = cells[0]!.map((_, column) =>
-    cells.reduce((most, row) => Math.max(most, row[column]!.length), 0)
-  );
-  return cells.map((row) =>
-    row.map((cell, column) =>
-      column === 0 ? cell.padEnd(widths[0]!) : cell.padStart(widths[column]!)
-    ).join("  ")
-  );
+function table(rows: (string | number)[][]): string {
+  return formatTable(rows.map((row) => row.map((cell) => cell.toLocaleString("en-US"))), [
+    1,
+    2,
+    3,
+    4,
+  ]);
 }
 
 function overview(index: SearchIndex): string[] {
@@ -46,7 +41,7 @@ function overview(index: SearchIndex): string[] {
   return [
     `${counted(documents, "document")}, ${deleted} deleted, ${formatBytes(sizeBytes)}`,
     "",
-    ...table([
+    table([
       ["segment", "documents", "deleted", "stored", "size"],
       ...segments.map((
         one,
@@ -59,7 +54,7 @@ function overview(index: SearchIndex): string[] {
       ]),
     ]),
     "",
-    ...table([["field", "type", "terms in segments", "size"], ...fields]),
+    table([["field", "type", "terms in segments", "size"], ...fields]),
   ];
 }
 
@@ -81,32 +76,35 @@ function commonestTerms(index: SearchIndex, field: string, prefix: string, limit
   return terms;
 }
 
-export async function inspect(args: readonly string[], context: CommandContext) {
-  const read = readArguments(args, {
-    text: ["index", "prefix", "limit"],
-    flags: ["json"],
-    words: [0, 1],
-  });
-  if (typeof read === "string") return read;
-  const { text, flags, words: [field] } = read;
-  if (field === undefined && (text.prefix ?? text.limit)) {
-    throw new UsageError("--prefix and --limit need a field.");
-  }
-  const limit = readNumber("limit", text.limit, 1) ?? 20;
-  await using index = await openIndex(existing(text.index), { log: errorLog(context) });
-  const terms = field === undefined
-    ? undefined
-    : commonestTerms(index, field, text.prefix ?? "", limit);
-  if (flags.json) {
-    context.print(stringifyExact(terms ?? { ...index.stats(), schema: index.schema() }));
-  } else if (terms === undefined) context.print(overview(index).join("\n"));
-  else {context.print(
-      table([["term", "documents"], ...terms.map(({ term, documents }) => [term, documents])]).join(
-        "\n",
-      ),
-    );}
-  return 0;
-}
+export const INSPECT: Command<CommandContext> = command({
+  summary: "Show the segments and the fields' sizes, or a field's commonest terms.",
+  usage: "[FIELD]",
+  words: [0, 1],
+  options: {
+    ...INDEX_OPTION,
+    "--prefix <text>": "List only the terms that begin so.",
+    "--limit <number>": "The number of terms. [default: 20]",
+    "--json": "Print the result as JSON.",
+  },
+  examples: ["", "title --prefix se"],
+  async run({ text, flags, words: [field] }, context) {
+    if (field === undefined && (text.prefix ?? text.limit)) {
+      throw new UsageError("--prefix and --limit need a field.");
+    }
+    const limit = readNumber("limit", text.limit, 1) ?? 20;
+    await using index = await openIndex(existing(text.index), { log: errorLog(context) });
+    const terms = field === undefined
+      ? undefined
+      : commonestTerms(index, field, text.prefix ?? "", limit);
+    if (flags.json) {
+      context.print(stringifyExact(terms ?? { ...index.stats(), schema: index.schema() }));
+    } else if (terms === undefined) context.print(overview(index).join("\n"));
+    else {
+      const rows = terms.map(({ term, documents }) => [term, documents]);
+      context.print(table([["term", "documents"], ...rows]));
+    }
+  },
+});
 
 async function checkServer(path: string, repair: boolean, log: Log, context: CommandContext) {
   if (!isDataFolder(path)) {
@@ -122,29 +120,36 @@ async function checkServer(path: string, repair: boolean, log: Log, context: Com
   return 0;
 }
 
-export async function check(args: readonly string[], context: CommandContext) {
-  const read = readArguments(args, { text: ["index", "data"], flags: ["repair"], words: [0, 0] });
-  if (typeof read === "string") return read;
-  const log = errorLog(context);
-  const { index: folder, data } = read.text;
-  if (folder !== undefined && data !== undefined) {
-    throw new UsageError("--index and --data do not go together.");
-  }
-  if (data !== undefined || folder !== undefined && isDataFolder(folder)) {
-    return await checkServer(data ?? folder!, read.flags.repair, log, context);
-  }
-  const { problems, documents, segments } = await checkIndex(
-    existing(folder),
-    read.flags.repair,
-    log,
-  )
-    .catch(explainLock);
-  for (const problem of problems) context.error(problem);
-  if (problems.length > 0) {
-    throw new Error("The index is damaged; check --repair rebuilds what it can");
-  }
-  context.print(
-    `No damage in ${counted(documents, "document")} and ${counted(segments, "segment")}`,
-  );
-  return 0;
-}
+export const CHECK: Command<CommandContext> = command({
+  summary: "Read everything, and name what is damaged.",
+  options: {
+    ...INDEX_OPTION,
+    "--data <folder>": "Check a server's folder with all its indexes, in place of --index.",
+    "--repair": "Rebuild what can be, give up the rest, and say how much is lost.",
+  },
+  examples: ["--index search-index --repair"],
+  async run(read, context) {
+    const log = errorLog(context);
+    const { index: folder, data } = read.text;
+    if (folder !== undefined && data !== undefined) {
+      throw new UsageError("--index and --data do not go together.");
+    }
+    if (data !== undefined || folder !== undefined && isDataFolder(folder)) {
+      return await checkServer(data ?? folder!, read.flags.repair, log, context);
+    }
+    const { problems, documents, segments } = await checkIndex(
+      existing(folder),
+      read.flags.repair,
+      log,
+    )
+      .catch(explainLock);
+    for (const problem of problems) context.error(problem);
+    if (problems.length > 0) {
+      throw new Error("The index is damaged; check --repair rebuilds what it can");
+    }
+    context.print(
+      `No damage in ${counted(documents, "document")} and ${counted(segments, "segment")}`,
+    );
+    return 0;
+  },
+});

@@ -1,6 +1,14 @@
 /** The command `search`. */
-import { readArguments, readNumber, UsageError } from "../../_internal/cli/command_line.ts";
-import { type CommandContext, counted, errorLog, existing, openIndex } from "./_cli_common.ts";
+import { readNumber, UsageError } from "../../_internal/cli/command_line.ts";
+import { type Command, command, type Given } from "../../_internal/cli/commands.ts";
+import {
+  type CommandContext,
+  counted,
+  errorLog,
+  existing,
+  INDEX_OPTION,
+  openIndex,
+} from "./_cli_common.ts";
 import { parseExact, stringifyExact } from "./_exact_json.ts";
 import { mappingOf } from "./_internals.ts";
 import type { FacetResult } from "./facet.ts";
@@ -10,6 +18,17 @@ import type { SearchDocument } from "./schema.ts";
 import type { SearchIndex } from "./search_index.ts";
 
 const PREVIEW_LENGTH = 160;
+
+const OPTIONS = {
+  ...INDEX_OPTION,
+  "--field <name>...": "A field to search, with an optional boost: title^3.",
+  "--any": "Find documents with any of the words, not only those with all.",
+  "--limit <number>": "The number of hits. [default: 10]",
+  "--sort <field>...": "Order by a field; with a leading - downwards.",
+  "--facet <field>...": "Count the commonest values among the matches.",
+  "--explain": "Print the reason for each score.",
+  "--json": "Print the result as JSON.",
+} as const;
 
 function oneLine(text: string): string {
   return text.replace(/\s+/g, " ");
@@ -65,13 +84,7 @@ async function correctionOf(index: SearchIndex, text: string): Promise<string | 
   return field && (await index.didYouMean({ field: field.name, text, limit: 1 }))[0]?.text;
 }
 
-export async function search(args: readonly string[], context: CommandContext) {
-  const read = readArguments(args, {
-    text: ["index", "limit"],
-    flags: ["any", "explain", "json"],
-    lists: ["field", "sort", "facet"],
-  });
-  if (typeof read === "string") return read;
+async function search(read: Given<typeof OPTIONS>, context: CommandContext): Promise<number> {
   const { text, flags, lists } = read;
   const words = read.words.join(" ");
   if (words.trim() === "") {
@@ -121,3 +134,12 @@ export async function search(args: readonly string[], context: CommandContext) {
   if (result.timedOut) throw new Error("The search ran out of time, so its result is partial");
   return 0;
 }
+
+export const SEARCH: Command<CommandContext> = command({
+  summary: 'List the best hits. Takes "phrases", +must, -not, prefix* and field:word.',
+  usage: "WORDS...",
+  words: [0, Infinity],
+  options: OPTIONS,
+  examples: ["'leaves -black' --facet origin"],
+  run: search,
+});

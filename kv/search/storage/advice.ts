@@ -1,10 +1,10 @@
 /** The way out of damage, as messages name it. */
-import { commandName } from "../../../_internal/cli/command_name.ts";
+import { commandLine } from "../../../_internal/cli/command_name.ts";
 
 /** Returns the command that repairs the folder of an index (`--index`) or of a server (`--data`). */
 export function repairCommand(flag: "--index" | "--data", path: string): string {
   const word = /^[\w./:\\@+-]+$/.test(path) ? path : `'${path.replaceAll("'", "'\\''")}'`;
-  return `${commandName("search")} check --repair ${flag} ${word}`;
+  return commandLine(`elasticsearch check --repair ${flag} ${word}`);
 }
 
 /** Returns a sentence that ends in `purpose`, such as "to rebuild it". */
