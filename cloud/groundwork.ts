@@ -133,7 +133,8 @@ function usage(program: string): string {
 
 /** Whether the command of `kv` is `query`. */
 function isQuery(args: readonly string[]): boolean {
-  const isValue = (index: number) => /^--(?:db|url|ca|table|format)$/.test(args[index - 1] ?? "");
+  const isValue = (index: number) =>
+    /^--(?:data|db|url|ca|table|format)$/.test(args[index - 1] ?? "");
   const command = args.findIndex((arg, index) => !arg.startsWith("-") && !isValue(index));
   return args[command] === "query";
 }

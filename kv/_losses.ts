@@ -1,6 +1,6 @@
 /** What shows that files of a database were deleted or cut short. */
 import type { InventoryPlace, Loss } from "../_internal/disk/inventory.ts";
-import { commandName } from "../_internal/cli/command_name.ts";
+import { commandLine } from "../_internal/cli/command_name.ts";
 import type { FileSystem } from "../_internal/disk/file_system.ts";
 import { CorruptionError } from "./errors.ts";
 
@@ -37,7 +37,7 @@ export function errorOfLoss({ path, foundBytes, reason }: Loss): CorruptionError
 export function withAdvice(error: unknown, folder: string): unknown {
   if (error instanceof CorruptionError) {
     error.message += `. Restore the folder from a backup, or keep what can be read with ` +
-      `"${commandName("kv")} --db ${folder} repair"`;
+      `"${commandLine("kv repair")} --data ${folder}"`;
   }
   return error;
 }

@@ -6,18 +6,27 @@
 import { format as formatBytes } from "@std/fmt/bytes";
 import { systemClock } from "../_internal/time.ts";
 import {
-  didYouMean,
   isBrokenPipe,
-  printable,
-  readArguments,
+  readChoice,
+  readDuration,
   readNumber,
-  readPort,
+  readSize,
   UsageError,
-  VERSION,
 } from "../_internal/cli/command_line.ts";
-import { commandName, seeHelp } from "../_internal/cli/command_name.ts";
+import { commandLine } from "../_internal/cli/command_name.ts";
+import {
+  type Command,
+  command,
+  type Given,
+  type Group,
+  showOnly,
+} from "../_internal/cli/commands.ts";
+import { runCommands } from "../_internal/cli/run_commands.ts";
+import { readServerFlags, serverFlags } from "../_internal/cli/server_options.ts";
+import { formatTable } from "../_internal/cli/table.ts";
 import { turn } from "../_internal/event_loop.ts";
-import { consoleLog, formatTextLog, type Log } from "../_internal/log.ts";
+import { writeLine } from "../_internal/line_writer.ts";
+import { formatTextLog, type Log } from "../_internal/log.ts";
 import { Utf8Stream } from "../_internal/text_file.ts";
 import { onStopSignal } from "../_internal/platform.ts";
 import { DEFAULT_WORKLOADS, type Workload, WORKLOADS } from "./_workloads.ts";
@@ -38,58 +47,33 @@ import {
   toJsonLine,
 } from "./mod.ts";
 
-const USAGE = `Read, write, check and copy a database.
-
-Usage: ${commandName("kv")} --db DIR <command> [options]
-
-Commands:
-  --db DIR get KEY                   Print the value; exit 1 where there is none.
-  --db DIR set KEY VALUE             Set a key; creates the database if it is missing.
-  --db DIR del KEY...                Remove keys.
-  --db DIR scan                      Print the entries of a range.
-  --db DIR stats                     Print levels, sizes and counters.
-  --db DIR verify                    Check every file; exit 1 where something is damaged.
-  --db DIR compact                   Merge the tables of a range, or all.
-  --db DIR backup TARGET             Copy the database to a new folder.
-  --db DIR repair                    Rebuild a damaged database from what can be read.
-  --db DIR export [FILE]             Write entries as JSON Lines, to standard output without FILE.
-  --db DIR import [FILE]             Read JSON Lines, from standard input without FILE.
-  --db DIR bench [WORKLOAD...]       Measure db_bench's workloads in the new folder DIR.
-  --db DIR serve                     Serve the folder to Deno.openKv(url), with the token in
-                                     DENO_KV_ACCESS_TOKEN.
-  --db DIR query SQL                 Query namespaces with SQL; see "groundwork kv query --help".
-
-Options:
-  --db <dir>          The folder of the database.
-  --hex               Keys and values of the command line are in hexadecimal.
-  --format <form>     text: as they are; in a scan a tab between them, and \\xNN for bytes that are
-                      not printable. hex: hexadecimal. json: as export does.    [default: text]
-  --from <key>        The first key of a range.
-  --to <key>          The end of a range, not part of it.
-  --prefix <key>      What keys begin with.
-  --limit <number>    The most entries.
-  --reverse           From the greatest key to the smallest.
-  --sync              Writes are on disk before the command ends. Closing sees to that too.
-  --ttl <ms>          set: the entry's lifetime in milliseconds. A database that was not made with
-                      --ttl takes none.
-  --lifetimes         import: makes a missing database one whose entries may have lifetimes.
-                      repair: it was made so, where its manifest cannot tell any more.
-  --num <number>      bench: entries.                                        [default: 100000]
-  --value-size <n>    bench: bytes of a value.                                  [default: 100]
-  --port <number>     serve: the port.                                         [default: 4512]
-  --host <address>    serve: the address to listen on.                    [default: 127.0.0.1]
-  --help              Show this.
-
-Arguments that begin with a dash stand behind "--". A line of export is {"key": "text", "value":
-"text"}; bytes that are not UTF-8 are an object, {"base64": "/wA="}, in the place of the text, and an
-entry whose life ends has "expires" in milliseconds since the epoch. import takes {"hex": "ff00"} too.
-
-Exit codes: 0; 1 when it failed; 2 for arguments that make no sense.
-get, scan, stats, verify, backup and export take no lock: a program may have the database open.
-
-Permissions: --allow-read for DIR; --allow-write for DIR where it is changed, for TARGET and FILE;
-serve also needs --allow-net and --allow-env
-`;
+/** Every command accepts all of these, and shows those that it uses. */
+const OPTIONS = {
+  "--data <folder>": "The folder of the database.",
+  "--hex": "Keys and values of the command line are in hexadecimal.",
+  "--format <form>":
+    "text: as they are; in a scan a tab between them, and \\xNN for bytes that are not printable. " +
+    "hex: hexadecimal. json: as export does. [default: text]",
+  "--json": "Print JSON.",
+  "--from <key>": "The first key of the range.",
+  "--to <key>": "The end of the range, not part of it.",
+  "--prefix <key>": "Only keys that begin so.",
+  "--limit <number>": "The most entries.",
+  "--reverse": "From the greatest key to the smallest.",
+  "--sync": "Writes are on disk before the command ends. Closing sees to that too.",
+  "--ttl <duration>":
+    "The entry's lifetime; a number is milliseconds. A database that was not made with --ttl takes none.",
+  "--lifetimes": "The database is one whose entries may have lifetimes.",
+  "--num <number>": "The number of entries. [default: 100000]",
+  "--value-size <size>": "The size of a value. [default: 100]",
+  "--port <number>": null,
+  "--host <address>": null,
+} as const;
+const RANGE = ["hex", "from", "to", "prefix"] as const;
+const LINE_FORMAT =
+  `A line is {"key": "text", "value": "text"}. Bytes that are not UTF-8 are an object in the place of
+the text, {"base64": "/wA="}; import takes {"hex": "ff00"} too. An entry whose life ends has "expires"
+in milliseconds since the epoch.`;
 
 export { UsageError };
 
@@ -107,7 +91,12 @@ export interface CommandStreams {
 
 type Format = "text" | "hex" | "json";
 
-interface Command {
+interface Context {
+  readonly streams: CommandStreams;
+  readonly signal: AbortSignal;
+}
+
+interface Settings {
   readonly db: string;
   readonly args: string[];
   readonly hex: boolean;
@@ -118,27 +107,7 @@ interface Command {
   readonly lifetimes: boolean;
   readonly num: number;
   readonly valueSize: number;
-  readonly port: number;
-  readonly hostname: string;
 }
-
-const FORMATS = ["text", "hex", "json"];
-/** How many arguments each command takes. */
-const ARITY: Record<string, readonly [least: number, most: number]> = {
-  get: [1, 1],
-  set: [2, 2],
-  del: [1, Infinity],
-  scan: [0, 0],
-  stats: [0, 0],
-  verify: [0, 0],
-  compact: [0, 0],
-  backup: [1, 1],
-  repair: [0, 0],
-  export: [0, 1],
-  import: [0, 1],
-  bench: [0, Infinity],
-  serve: [0, 0],
-};
 
 function parseBytes(text: string, hex: boolean): Uint8Array {
   try {
@@ -148,46 +117,9 @@ function parseBytes(text: string, hex: boolean): Uint8Array {
   }
 }
 
-function parse(args: readonly string[]): { name: string; command: Command } | "help" | "version" {
-  const read = readArguments(args, {
-    text: [
-      "db",
-      "format",
-      "from",
-      "to",
-      "prefix",
-      "limit",
-      "ttl",
-      "num",
-      "value-size",
-      "port",
-      "host",
-    ],
-    flags: ["hex", "lifetimes", "reverse", "sync"],
-    mayBeEmpty: ["from", "to", "prefix"],
-  });
-  if (typeof read === "string") return read;
-  const { text, flags } = read;
-  const number = (name: "limit" | "ttl" | "num" | "value-size") => readNumber(name, text[name]);
-  const [name, ...rest] = read.words;
-  const commands = Object.keys(ARITY);
-  if (name === undefined) {
-    throw new UsageError(`No command is given; there are ${commands.join(", ")}`);
-  }
-  // The SQL engine is in a module that this one may not import.
-  if (name === "query") {
-    throw new UsageError(`"query" needs the SQL engine: run "groundwork kv query"`);
-  }
-  const arity = Object.hasOwn(ARITY, name) ? ARITY[name] : undefined;
-  if (!arity) throw new UsageError(`Unknown command "${name}".${didYouMean(name, commands)}`);
-  if (rest.length < arity[0] || rest.length > arity[1]) {
-    throw new UsageError(`"${name}" does not take ${rest.length} arguments; ${seeHelp()}`);
-  }
-  if (!text.db) throw new UsageError(`--db needs the folder of the database; ${seeHelp()}`);
-  const format = text.format ?? "text";
-  if (!FORMATS.includes(format)) {
-    throw new UsageError(`--format takes text, hex or json, not "${format}"`);
-  }
+function settingsOf({ text, flags, words }: Given<typeof OPTIONS>): Settings {
+  if (!text.data) throw new UsageError("--data needs the folder of the database.");
+  const format = readChoice("format", text.format, ["text", "hex", "json"]) ?? "text";
   const { hex } = flags;
   const key = (name: "from" | "to" | "prefix") => {
     const value = text[name];
@@ -197,25 +129,20 @@ function parse(args: readonly string[]): { name: string; command: Command } | "h
     from: key("from"),
     to: key("to"),
     prefix: key("prefix"),
-    limit: number("limit"),
+    limit: readNumber("limit", text.limit),
     reverse: flags.reverse,
   };
   return {
-    name,
-    command: {
-      db: text.db,
-      args: rest,
-      hex,
-      format: format as Format,
-      range,
-      sync: flags.sync,
-      ttl: number("ttl"),
-      lifetimes: flags.lifetimes,
-      num: number("num") ?? 100_000,
-      valueSize: number("value-size") ?? 100,
-      port: readPort("port", text.port) ?? 4512,
-      hostname: text.host ?? "127.0.0.1",
-    },
+    db: text.data,
+    args: words,
+    hex,
+    format: flags.json ? "json" : format,
+    range,
+    sync: flags.sync,
+    ttl: readDuration("ttl", text.ttl, "ms"),
+    lifetimes: flags.lifetimes,
+    num: readNumber("num", text.num) ?? 100_000,
+    valueSize: readSize("value-size", text["value-size"]) ?? 100,
   };
 }
 
@@ -230,32 +157,30 @@ function formatEntry(db: Database, format: Format, key: Uint8Array, value: Uint8
 
 function formatStats(stats: DatabaseStats): string {
   const size = (bytes: number) => formatBytes(bytes, { binary: true });
-  const lines = ["level  tables        size  score"];
-  for (const { level, tables, sizeBytes, score } of stats.levels) {
-    if (tables === 0 && level > 0) continue;
-    const columns = [`${tables}`.padStart(6), size(sizeBytes).padStart(10), score.toFixed(2)];
-    lines.push(`${`${level}`.padEnd(5)}  ${columns.join("  ")}`);
-  }
+  const levels = stats.levels.filter(({ level, tables }) => tables > 0 || level === 0)
+    .map((
+      { level, tables, sizeBytes, score },
+    ) => [level, tables, size(sizeBytes), score.toFixed(2)]);
   const { memtable, compaction, blockCache, counters } = stats;
-  lines.push(
+  return [
+    formatTable([["level", "tables", "size", "score"], ...levels], [1, 2, 3]),
     `memtable     ${memtable.entries.toLocaleString("en-US")} entries, ${size(memtable.sizeBytes)}`,
     `log          ${size(stats.logBytes)}`,
     `block cache  ${size(blockCache.sizeBytes)} of ${size(blockCache.limitBytes)}`,
     `compactions  ${compaction.jobs} jobs, ${compaction.moves} moves, ` +
-      `${size(compaction.readBytes)} read, ${size(compaction.writtenBytes)} written`,
+    `${size(compaction.readBytes)} read, ${size(compaction.writtenBytes)} written`,
     `sequence     ${stats.sequence}`,
     `since open   ${counters.gets} gets, ${counters.operations} writes, ${counters.syncs} syncs`,
-  );
-  return lines.join("\n");
+  ].join("\n");
 }
 
 /** What one run of the program works with. */
 class Run {
-  #command: Command;
+  #command: Settings;
   #streams: CommandStreams;
   #signal: AbortSignal;
 
-  constructor(command: Command, streams: CommandStreams, signal: AbortSignal) {
+  constructor(command: Settings, { streams, signal }: Context) {
     this.#command = command;
     this.#streams = streams;
     this.#signal = signal;
@@ -427,27 +352,6 @@ class Run {
     return 0;
   }
 
-  async serve(): Promise<number> {
-    const { db: path, port, hostname } = this.#command;
-    const token = Deno.env.get("DENO_KV_ACCESS_TOKEN");
-    if (!token) {
-      throw new UsageError("Set DENO_KV_ACCESS_TOKEN to the token that clients must know");
-    }
-    const { KvConnectServer } = await import("./connect/mod.ts");
-    const log = consoleLog({ format: "text" });
-    const server = await KvConnectServer.start({
-      path,
-      token,
-      port,
-      hostname,
-      log,
-      signal: this.#signal,
-    });
-    this.#print(`Listening on ${server.url}`);
-    await server.finished;
-    return 0;
-  }
-
   async bench(): Promise<number> {
     const { db: root, args, num, valueSize } = this.#command;
     const names = args.length > 0 ? args : DEFAULT_WORKLOADS;
@@ -460,7 +364,7 @@ class Run {
     });
     await Deno.mkdir(root, { recursive: true });
     for await (const _ of Deno.readDir(root)) {
-      throw new Error(`Cannot measure in ${root}: it is not empty; name a new folder with --db`);
+      throw new Error(`Cannot measure in ${root}: it is not empty; name a new folder with --data`);
     }
     this.#print(`${num} entries, keys of 16 bytes, values of ${valueSize} bytes`);
     const path = `${root}/bench`;
@@ -504,7 +408,7 @@ function explain(error: unknown): string {
     return `${message}; close it there first`;
   }
   if (error instanceof DatabaseNotFoundError) {
-    return `Cannot open database ${error.path}: it does not exist; check --db, or make it with "set" or "import"`;
+    return `Cannot open database ${error.path}: it does not exist; check --data, or make it with "set" or "import"`;
   }
   if (error instanceof DatabaseExistsError) return `${message}; name a new folder`;
   // An error of opening has its own advice.
@@ -522,6 +426,168 @@ function explain(error: unknown): string {
   }
   return message;
 }
+
+/** Runs a command, and adds advice to its failure. */
+async function withAdvice(signal: AbortSignal, run: () => Promise<number>): Promise<number> {
+  try {
+    return await run();
+  } catch (cause) {
+    if (cause instanceof UsageError || isBrokenPipe(cause)) throw cause;
+    throw new Error(signal.aborted ? "Stopped" : explain(cause), { cause });
+  }
+}
+
+async function serve(text: Given["text"], { streams, signal }: Context): Promise<number> {
+  const settings = readServerFlags(text, writeLine);
+  const password = settings.password ?? Deno.env.get("DENO_KV_ACCESS_TOKEN");
+  if (!password) {
+    throw new UsageError(
+      "Give --password-file, or set DENO_KV_ACCESS_TOKEN to the token that clients must know.",
+    );
+  }
+  const { KvConnectServer } = await import("./connect/mod.ts");
+  const server = await KvConnectServer.start({ ...settings, password, signal });
+  const place = text.data === undefined ? ", with the data in memory; give --data to keep it" : "";
+  streams.output(encoder.encode(`Listening on ${server.url}${place}\n`));
+  await server.finished;
+  return 0;
+}
+
+/** Defines the command that a method of {@linkcode Run} carries out. */
+function define(
+  method: keyof Run,
+  shown: Parameters<typeof showOnly<typeof OPTIONS>>[1],
+  definition: Omit<Command<Context>, "run" | "options">,
+): Command<Context> {
+  return command({
+    ...definition,
+    options: showOnly(OPTIONS, ["data", ...shown]),
+    aliases: { db: "data" },
+    mayBeEmpty: ["from", "to", "prefix"],
+    run: (given, context) =>
+      withAdvice(context.signal, () => new Run(settingsOf(given), context)[method]()),
+  });
+}
+
+/**
+ * The table of the commands.
+ *
+ * @ignore
+ */
+export const COMMANDS: Group<Context> = {
+  name: "kv",
+  summary: "Read, write, query, serve and copy a key-value store.",
+  commands: {
+    get: define("get", ["hex", "format", "json"], {
+      summary: "Show the value of a key; exit with 1 if there is none.",
+      usage: "KEY",
+      words: [1, 1],
+      examples: ["--data data user:1"],
+    }),
+    set: define("set", ["hex", "sync", "ttl"], {
+      summary: "Set a key; create the database if it is missing.",
+      usage: "KEY VALUE",
+      words: [2, 2],
+      examples: ["--data data user:1 ada", "--data sessions --ttl 30m s:1 ada"],
+    }),
+    del: define("del", ["hex", "sync"], {
+      summary: "Remove keys.",
+      usage: "KEY...",
+      words: [1, Infinity],
+      examples: ["--data data user:1"],
+    }),
+    scan: define("scan", [...RANGE, "limit", "reverse", "format", "json"], {
+      summary: "List the entries of a range.",
+      examples: ["--data data --prefix user: --limit 10"],
+    }),
+    query: command({
+      summary: "Query the namespaces of a folder or a sharded cluster with SQL.",
+      usage: "SQL",
+      words: [1, 1],
+      options: {
+        "--data <folder>": "The folder, which a program may have open.",
+        "--url <url>": "A node of the cluster; the token is in DENO_KV_ACCESS_TOKEN.",
+        "--ca <file>": "The authority that signed the nodes' certificates.",
+        "--table <name:keys:values[:columns]>...":
+          "The encodings of a namespace, and names for the parts of a tuple key: " +
+          "orders:tuple:json:customer,id. [default: NAME:utf8:json]",
+        "--format <form>": "text: columns between tabs. json: an object a line. [default: text]",
+        "--json": "Print JSON.",
+      },
+      aliases: { db: "data" },
+      details:
+        `A namespace is the table of the same name: its key, then the properties of its values, or a column
+"value". Conditions on text and integer keys narrow the range that is read.`,
+      examples: [`--data data "SELECT key, born FROM users WHERE key >= 'a'"`],
+      // The SQL engine is in a module that this one may not import; `groundwork` runs the query.
+      run() {
+        throw new UsageError(`"query" needs the SQL engine: run "${commandLine("kv query")}".`);
+      },
+    }),
+    stats: define("stats", ["json"], {
+      summary: "Show levels, sizes and counters.",
+      examples: ["--data data"],
+    }),
+    verify: define("verify", [], {
+      summary: "Check every file; exit with 1 if something is damaged.",
+      examples: ["--data data"],
+    }),
+    compact: define("compact", RANGE, {
+      summary: "Merge the tables of a range, or all.",
+      examples: ["--data data"],
+    }),
+    backup: define("backup", [], {
+      summary: "Copy the database to a new folder.",
+      usage: "TARGET",
+      words: [1, 1],
+      examples: ["--data data data-copy"],
+    }),
+    repair: define("repair", ["lifetimes"], {
+      summary: "Rebuild a damaged database from what can be read.",
+      details: "--lifetimes is needed only if the manifest cannot tell any more.",
+      examples: ["--data data"],
+    }),
+    export: define("export", [...RANGE, "limit", "reverse"], {
+      summary: "Write entries as JSON Lines, to a file or to standard output.",
+      usage: "[FILE]",
+      words: [0, 1],
+      details: LINE_FORMAT,
+      examples: ["--data data entries.jsonl"],
+    }),
+    import: define("import", ["lifetimes"], {
+      summary:
+        "Read JSON Lines from a file or standard input; create the database if it is missing.",
+      usage: "[FILE]",
+      words: [0, 1],
+      details: LINE_FORMAT,
+      examples: ["--data copy entries.jsonl"],
+    }),
+    bench: define("bench", ["num", "value-size"], {
+      summary: "Measure db_bench's workloads in a new folder.",
+      usage: "[WORKLOAD...]",
+      words: [0, Infinity],
+      choices: Object.keys(WORKLOADS),
+      examples: ["--data scratch fillseq readrandom"],
+    }),
+    serve: command({
+      summary: "Serve the folder to Deno.openKv(url).",
+      options: {
+        ...showOnly(OPTIONS, []),
+        ...serverFlags(4_512),
+        "--password-file <file>": "Require the token in this file. [default: DENO_KV_ACCESS_TOKEN]",
+      },
+      aliases: { db: "data" },
+      examples: ["--data data --password-file token"],
+      run: (given, context) => withAdvice(context.signal, () => serve(given.text, context)),
+    }),
+  },
+  details:
+    `Arguments that begin with a dash stand behind "--". get, scan, query, stats, verify, backup and export
+take no lock: a program may have the database open.
+
+Permissions: --allow-read for the folder; --allow-write where it is changed, and for TARGET and FILE;
+serve also needs --allow-net and --allow-env.`,
+};
 
 /** The program's own streams. Progress is shown on terminals alone. */
 export function processStreams(): CommandStreams {
@@ -547,29 +613,15 @@ export function processStreams(): CommandStreams {
  * Runs a command line; returns the exit code: 0, 1 when it failed, 2 for arguments that make no sense.
  * `signal` ends what takes long, with the state of before or of a part of it.
  */
-export async function main(
+export function main(
   args: readonly string[],
   streams: CommandStreams = processStreams(),
   signal: AbortSignal = new AbortController().signal,
 ): Promise<number> {
-  try {
-    if (args.length === 0) {
-      streams.error(USAGE);
-      return 2;
-    }
-    const parsed = parse(args);
-    if (typeof parsed === "string") {
-      streams.output(encoder.encode(parsed === "help" ? USAGE : `${VERSION}\n`));
-      return 0;
-    }
-    const run = new Run(parsed.command, streams, signal);
-    return await run[parsed.name as keyof Run]();
-  } catch (error) {
-    // Whoever read the output has seen enough, as `head` does.
-    if (isBrokenPipe(error)) return 0;
-    streams.error(signal.aborted ? "Stopped" : printable(explain(error)));
-    return error instanceof UsageError ? 2 : 1;
-  }
+  return runCommands(COMMANDS, args, { streams, signal }, {
+    print: (text) => streams.output(encoder.encode(`${text}\n`)),
+    error: (line) => streams.error(line),
+  });
 }
 
 /** Runs the command line as this process's program, and returns the exit code. */

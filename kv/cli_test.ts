@@ -113,7 +113,7 @@ Deno.test("`kv stats`, `verify`, `compact` and `backup` show and do what their n
     assertEquals([levels.length, sequence], [7, 1]);
     assertMatch(
       (await db("stats")).output,
-      /^level {2}tables {8}size {2}score\n0 .*\n[^]*sequence {5}1\n/,
+      /^level {2}tables +size {2}score\n0 .*\n[^]*sequence {5}1\n/,
     );
     assertEquals((await db("compact")).code, 0);
     assertMatch((await db("verify")).output, /^Sound: 1 table, 1 version of keys, /);
@@ -155,12 +155,12 @@ Deno.test("`kv verify` names what is damaged, and `kv repair` keeps the rest", (
 Deno.test("`kv set --ttl` makes a database whose entries end", () =>
   withFolder(async (db, path, any) => {
     assertEquals((await db("set", "--ttl", "1", "a", "1")).code, 0);
-    assertEquals((await db("set", "--ttl", "999999", "b", "1")).code, 0);
+    assertEquals((await db("set", "--ttl", "15m", "b", "1")).code, 0);
     await new Promise((resolve) => setTimeout(resolve, 5));
     assertEquals((await db("scan")).output, "b\t1\n");
     const { output } = await db("export");
     assertMatch(output, /^{"key":"b","value":"1","expires":\d+}\n$/);
-    assertEquals((await db("get", "b", "--format", "json")).output, output);
+    assertEquals((await db("get", "b", "--json")).output, output);
     const copy = `${path}-copy`;
     const plain = await any(["--db", copy, "import"], bytes(output));
     assertEquals(plain.code, 1);
@@ -184,7 +184,7 @@ Deno.test("`kv` says what is wrong with a database that is missing or no databas
     ) {
       const result = await db(...command);
       assertEquals([result.code, result.output], [1, ""]);
-      assertStringIncludes(result.errors[0]!, "it does not exist; check --db");
+      assertStringIncludes(result.errors[0]!, "it does not exist; check --data");
     }
     await Deno.mkdir(path, { recursive: true });
     await Deno.writeTextFile(`${path}/CURRENT`, "nothing\n");
@@ -224,17 +224,17 @@ Deno.test("`kv bench` runs workloads by name in a new folder, and leaves nothing
 for (
   const [args, message] of [
     [["--db", "x", "nope"], 'Unknown command "nope"'],
-    [["get", "a"], "--db needs"],
-    [["--db", "x"], "No command"],
-    [["--db", "x", "get"], '"get" does not take 0'],
-    [["--db", "x", "get", "a", "b"], '"get" does not take 2'],
+    [["get", "a"], "--data needs"],
+    [["--db", "x"], "A command is missing"],
+    [["--db", "x", "get"], "An argument is missing"],
+    [["--db", "x", "get", "a", "b"], 'Unexpected argument "b"'],
     [["--db", "x", "scan", "--format", "xml"], "--format"],
     [["--db", "x", "scan", "--limit", "many"], "--limit needs"],
     [["--db", "x", "scan", "--nope"], 'Unknown option "--nope"'],
     [["--db", "x", "get", "--hex", "xy"], "hexadecimal"],
     [["--db", "x", "toString"], "Unknown command"],
     [["--db", "x/y", "bench", "nope"], "Unknown workload"],
-    [[], "Usage:"],
+    [[], "A command is missing"],
   ] as [string[], string][]
 ) {
   Deno.test(`\`kv ${args.join(" ")}\` exits with 2`, () =>
@@ -249,7 +249,7 @@ Deno.test("`kv --help` states commands and permissions", () =>
   withFolder(async (_db, _path, any) => {
     const { code, output } = await any(["--help"]);
     assertEquals(code, 0);
-    assertStringIncludes(output, "Permissions: --allow-read for DIR");
+    assertStringIncludes(output, "Permissions: --allow-read for the folder");
   }));
 
 Deno.test("`kv` names the permissions that it lacks", { permissions: "none" }, async () => {

@@ -37,7 +37,7 @@ async function command(folder: string, name: string): Promise<boolean> {
 }
 
 const upkeep: Omit<StoreSubject, "name" | "open"> = {
-  advice: /kv --db \S+ repair/,
+  advice: /kv repair --data /,
   repair: async (folder) => assert(await command(folder, "repair")),
   verify: (folder) => command(folder, "verify"),
   tear(folder) {

@@ -1,4 +1,5 @@
 import { MemoryFileSystem } from "../../_internal/disk/memory_file_system.ts";
+import type { TlsFiles } from "../../_internal/net/server_tls.ts";
 import {
   aliasedOption,
   checkOptions,
@@ -34,8 +35,8 @@ export interface KvConnectServerOptions extends Omit<KvConnectOptions, "token"> 
   port?: number;
   /** Default: 127.0.0.1. */
   hostname?: string;
-  /** A certificate and its key, as PEM text. */
-  tls?: TlsOptions;
+  /** A certificate and its key, as PEM text or as files. */
+  tls?: TlsOptions | TlsFiles;
   /** Closes the server when it aborts. */
   signal?: AbortSignal;
 }

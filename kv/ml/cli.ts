@@ -4,16 +4,9 @@
  * @module
  */
 import { extname, resolve } from "node:path";
-import {
-  didYouMean,
-  printable,
-  readArguments,
-  readNumber,
-  runCommand,
-  UsageError,
-  VERSION,
-} from "../../_internal/cli/command_line.ts";
-import { commandName } from "../../_internal/cli/command_name.ts";
+import { printable, readChoice, readNumber, UsageError } from "../../_internal/cli/command_line.ts";
+import { command, type Given, type Group } from "../../_internal/cli/commands.ts";
+import { runCommands } from "../../_internal/cli/run_commands.ts";
 import { replaceContents } from "../../_internal/disk/replace_contents.ts";
 import { learningCurve } from "./learning_curve.ts";
 import { Table, type TableOptions } from "./table.ts";
@@ -27,40 +20,30 @@ export interface CommandContext {
   error(text: string): void;
 }
 
-const USAGE = `Trains boosted trees on a CSV or TSV table, and applies them.
-
-Usage: ${commandName("ml")} train TABLE --target COLUMN --output FILE [options]
-       ${commandName("ml")} predict --model FILE TABLE [options]
-
-A TABLE of - is standard input.
-
-train prints the quality on held-out rows beside that of a constant guess:
-  --target <column>     The column to predict.
-  --output <file>       The model to write, as safetensors.
-  --curve <file>        The learning curve to write.       [default: the model's name with .svg]
-  --task <name>         classification or regression. [default: regression for over two numbers]
-  --ignore <column>     Leave a column out, such as an id. Repeatable.
-  --category <column>   Read a column of numbers as categories. Repeatable.
-  --rounds <number>     The most rounds of boosting.                              [default: 500]
-  --depth <number>      The depth of the trees.                                     [default: 5]
-  --seed <number>       The seed that divides the rows.                             [default: 0]
-
-predict prints one prediction for each row:
-  --model <file>        A model that train wrote.
-  --probability         Add a tab and the probability of the predicted class.
-  --json                Print objects, with the row's line and the probability of each class.
-
-Both:
-  --delimiter <name>    comma, semicolon, tab or pipe.                       [default: inferred]
-  --decimal <name>      point or comma.                                      [default: inferred]
-
-Exit codes: 0; 1 for a failure; 2 for wrong arguments.
-Permissions: --allow-read, and --allow-write for train.`;
-
-type Outcome = number | "help" | "version";
 type Texts = Readonly<Record<string, string | undefined>>;
 
-const FORMAT = ["delimiter", "decimal"] as const;
+const FORMAT = {
+  "--delimiter <name>": "comma, semicolon, tab or pipe. [default: inferred]",
+  "--decimal <name>": "point or comma. [default: inferred]",
+} as const;
+const TRAIN = {
+  "--target <column>": "The column to predict.",
+  "--output <file>": "The model to write, as safetensors.",
+  "--curve <file>": "The learning curve to write. [default: the model's name with .svg]",
+  "--task <name>": "classification or regression. [default: regression for over two numbers]",
+  "--ignore <column>...": "Leave a column out, such as an id.",
+  "--category <column>...": "Read a column of numbers as categories.",
+  "--rounds <number>": "The most rounds of boosting. [default: 500]",
+  "--depth <number>": "The depth of the trees. [default: 5]",
+  "--seed <number>": "The seed that divides the rows. [default: 0]",
+  ...FORMAT,
+} as const;
+const PREDICT = {
+  "--model <file>": "A model that train wrote.",
+  "--probability": "Add a tab and the probability of the predicted class.",
+  "--json": "Print objects, with the row's line and the probability of each class.",
+  ...FORMAT,
+} as const;
 
 function required(text: Texts, option: string): string {
   const value = text[option];
@@ -136,21 +119,19 @@ function summarize(model: TableModel, { rows, quality, history }: TrainingReport
   ];
 }
 
-async function train(args: readonly string[], context: CommandContext): Promise<Outcome> {
-  const read = readArguments(args, {
-    text: ["target", "output", "curve", "task", "rounds", "depth", "seed", ...FORMAT],
-    lists: ["ignore", "category"],
-    words: [1, 1],
-  });
-  if (typeof read === "string") return read;
-  const { text, lists } = read, path = read.words[0]!;
-  const target = required(text, "target"), output = required(text, "output");
+async function train(
+  { text, lists, words }: Given<typeof TRAIN>,
+  context: CommandContext,
+): Promise<void> {
+  const path = words[0]!;
+  const target = required(text, "target");
+  const output = required(text, "output");
   const curve = text.curve ?? `${output.slice(0, output.length - extname(output).length)}.svg`;
   if (new Set([path, output, curve].map((file) => resolve(file))).size < 3) {
     throw new UsageError("The table, the model and the curve need three different files.");
   }
   const options = defined({
-    task: choice(text, "task", { classification: "classification", regression: "regression" }),
+    task: readChoice("task", text.task, ["classification", "regression"]),
     rounds: readNumber("rounds", text.rounds, 1),
     maxDepth: readNumber("depth", text.depth, 1, 16),
     seed: readNumber("seed", text.seed),
@@ -173,22 +154,19 @@ async function train(args: readonly string[], context: CommandContext): Promise<
   await withFile("write", output, () => replaceContents(output, model.save()));
   await withFile("write", curve, () => Deno.writeTextFile(curve, picture));
   context.print([...summarize(model, report), `Wrote ${output} and ${curve}`].join("\n"));
-  return 0;
 }
 
-async function predict(args: readonly string[], context: CommandContext): Promise<Outcome> {
-  const read = readArguments(args, {
-    text: ["model", ...FORMAT],
-    flags: ["probability", "json"],
-    words: [1, 1],
-  });
-  if (typeof read === "string") return read;
-  const { text, flags } = read, path = required(text, "model"), format = formatOf(text);
+async function predict(
+  { text, flags, words }: Given<typeof PREDICT>,
+  context: CommandContext,
+): Promise<void> {
+  const path = required(text, "model");
+  const format = formatOf(text);
   const model = await withFile("load", path, () => TableModel.load(Deno.readFileSync(path)));
   if (flags.probability && model.classes.length === 0) {
     throw new UsageError("--probability needs a model of classes, and this one predicts a number.");
   }
-  const table = await readTable(read.words[0]!, format, model.columns.map(({ name }) => name));
+  const table = await readTable(words[0]!, format, model.columns.map(({ name }) => name));
   const lines = model.predict(table).map((prediction, row) => {
     const { value, probabilities } = prediction;
     if (flags.json) return JSON.stringify({ line: table.lines[row], ...prediction });
@@ -203,25 +181,42 @@ async function predict(args: readonly string[], context: CommandContext): Promis
     context.error(`The column "${name}" is new to the model, and is ignored.`);
   }
   context.print(lines.join("\n"));
-  return 0;
 }
 
-function dispatch([name, ...args]: readonly string[], context: CommandContext) {
-  if (name === undefined) throw new UsageError("A command is missing.");
-  if (name === "--help" || name === "-h" || name === "help") return "help";
-  if (name === "--version") return "version";
-  if (name === "train" || name === "predict") return { train, predict }[name](args, context);
-  throw new UsageError(`Unknown command "${name}".${didYouMean(name, ["train", "predict"])}`);
-}
+/**
+ * The table of the commands.
+ *
+ * @ignore
+ */
+export const COMMANDS: Group<CommandContext> = {
+  name: "ml",
+  summary: "Train boosted trees on a CSV or TSV table, and predict with them.",
+  commands: {
+    train: command({
+      summary: "Train a model, and compare it with a constant guess on held-out rows.",
+      usage: "TABLE",
+      words: [1, 1],
+      options: TRAIN,
+      details: "--target and --output are required. A TABLE of - is standard input.",
+      examples: ["customers.csv --target churned --output churn.safetensors"],
+      run: train,
+    }),
+    predict: command({
+      summary: "Print one prediction for each row.",
+      usage: "TABLE",
+      words: [1, 1],
+      options: PREDICT,
+      details: "--model is required. A TABLE of - is standard input.",
+      examples: ["new.csv --model churn.safetensors --probability"],
+      run: predict,
+    }),
+  },
+  details: "Permissions: --allow-read, and --allow-write for train.",
+};
 
 /** Runs a command line, and returns the exit code: 0, 1 for a failure, 2 for wrong arguments. */
 export function main(args: readonly string[], context: CommandContext): Promise<number> {
-  return runCommand(async () => {
-    const outcome = await dispatch(args, context);
-    if (typeof outcome === "number") return outcome;
-    context.print(outcome === "help" ? USAGE : VERSION);
-    return 0;
-  }, context.error);
+  return runCommands(COMMANDS, args, context, context);
 }
 
 /** Runs the command line as this process's program, and returns the exit code. */

@@ -1,34 +1,13 @@
 /** `groundwork kv query`: SQL over the namespaces of a folder or a cluster. It is here since `kv` may not import the engine. */
-import {
-  printable,
-  readArguments,
-  runCommand,
-  UsageError,
-  VERSION,
-} from "../../../_internal/cli/command_line.ts";
-import { commandName } from "../../../_internal/cli/command_name.ts";
+import { printable, readChoice, UsageError } from "../../../_internal/cli/command_line.ts";
+import type { Command, Given } from "../../../_internal/cli/commands.ts";
+import { runCommands } from "../../../_internal/cli/run_commands.ts";
 import { decodeText } from "../../../_internal/text_file.ts";
+import { COMMANDS } from "../../../kv/cli.ts";
 import { type Codec, codecs, type CodecTypes, Database } from "../../../kv/mod.ts";
 import { parse } from "../../../parser/json/mod.ts";
 import { Engine, type QueryResult, SqlError } from "../../../orm/engine/mod.ts";
 import { ShardedClient } from "../../../raft/sharded/mod.ts";
-
-const USAGE =
-  `Query the namespaces of a folder or a sharded cluster with SQL. A namespace is the table of the same
-name: its key, then the properties of its values, or a column "value". Conditions on text and integer
-keys narrow the range that is read.
-
-Usage: ${commandName("kv")} query --db DIR [options] SQL
-       ${commandName("kv")} query --url URL [options] SQL
-
-Options:
-  --db <dir>          The folder, which a program may have open.
-  --url <url>         A node of the cluster; the token is in DENO_KV_ACCESS_TOKEN.
-  --ca <file>         The authority that signed the nodes' certificates.
-  --table <name:keys:values[:columns]>
-                      The encodings of a namespace, and names for the parts of a tuple key:
-                      orders:tuple:json:customer,id. May be repeated.   [default: NAME:utf8:json]
-  --format <form>     text: columns between tabs. json: an object a line.        [default: text]`;
 
 interface Table {
   keyEncoding: keyof CodecTypes;
@@ -91,25 +70,16 @@ async function query(
   }
 }
 
-async function main(args: readonly string[]): Promise<number> {
-  const parsed = readArguments(args, {
-    text: ["db", "url", "ca", "format"],
-    lists: ["table"],
-    words: [2, 2],
-  });
-  if (typeof parsed === "string") {
-    console.log(parsed === "help" ? USAGE : VERSION);
-    return 0;
-  }
-  const { text: { db: folder, url, ca, format = "text" }, lists, words: [, sql] } = parsed;
+async function run({ text, flags, lists, words: [sql] }: Given): Promise<void> {
+  const { data: folder, url, ca } = text;
   if ((folder === undefined) === (url === undefined)) {
-    throw new UsageError("Give either --db or --url");
+    throw new UsageError("Give either --data or --url");
   }
   if (ca !== undefined && url === undefined) throw new UsageError("--ca needs --url");
-  if (format !== "text" && format !== "json") {
-    throw new UsageError(`--format takes text or json, not "${format}"`);
-  }
-  const tables = new Map(lists.table.map(readTable));
+  const format = flags.json
+    ? "json"
+    : readChoice("format", text.format, ["text", "json"]) ?? "text";
+  const tables = new Map(lists.table!.map(readTable));
   await using db = url === undefined
     ? await Database.open(folder!, { readOnly: true })
     : await ShardedClient.connect(url, { ca: ca && decodeText(Deno.readFileSync(ca)).text });
@@ -120,10 +90,10 @@ async function main(args: readonly string[]): Promise<number> {
   for (const row of rows) {
     console.log(printable(Array.isArray(row) ? row.join("\t") : JSON.stringify(row, withDigits)));
   }
-  return 0;
 }
 
 /** Runs the arguments after `groundwork kv`, and returns the exit code. */
 export function runProgram(args: readonly string[]): Promise<number> {
-  return runCommand(() => main(args));
+  const query = { ...COMMANDS.commands.query as Command<never>, run };
+  return runCommands({ ...COMMANDS, commands: { query } }, args, undefined);
 }
