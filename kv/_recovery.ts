@@ -2,6 +2,7 @@
  * Opening: the manifest says which tables there are and which logs are not in them yet; those are
  * replayed. What a crash leaves behind is cut or removed, damage that no crash explains is an error.
  */
+import { replaceContents } from "../_internal/disk/replace_contents.ts";
 import { visitBatch } from "./_batch_format.ts";
 import type { Engine } from "./_engine.ts";
 import { Flush, type FlushHost } from "./_flush.ts";
@@ -359,15 +360,7 @@ export function writeManifest(
     writer.file.sync();
     fs.syncDirectory(path);
     const temporary = `${path}/${String(number).padStart(6, "0")}.dbtmp`;
-    const current = fs.create(temporary);
-    try {
-      current.append(new TextEncoder().encode(`${name}\n`));
-      current.sync();
-    } finally {
-      current.close();
-    }
-    fs.rename(temporary, `${path}/CURRENT`);
-    fs.syncDirectory(path);
+    replaceContents(`${path}/CURRENT`, `${name}\n`, fs, { temporary });
   } catch (error) {
     writer.file.close();
     throw error;

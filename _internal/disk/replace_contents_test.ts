@@ -3,7 +3,7 @@ import { isWindows } from "../platform.ts";
 import { isDiskFull } from "./disk_full.ts";
 import { RealFileSystem } from "./file_system.ts";
 import { MemoryFileSystem } from "./memory_file_system.ts";
-import { replaceContents } from "./replace_contents.ts";
+import { prepareContents, replaceContents } from "./replace_contents.ts";
 
 const textOf = (disk: MemoryFileSystem) => new TextDecoder().decode(disk.contents("/data/file"));
 
@@ -34,6 +34,17 @@ Deno.test("`replaceContents()` changes nothing on a full disk, which `isDiskFull
   ];
   assertEquals(full.map(isDiskFull), [true, true, true]);
   assertEquals([new Error("EIO"), undefined].map(isDiskFull), [false, false]);
+});
+
+Deno.test("`prepareContents()` changes nothing before its commit, and overwrites a leftover", async () => {
+  const disk = new MemoryFileSystem();
+  disk.makeDirectory("/data");
+  replaceContents("/data/file", "old", disk);
+  await prepareContents("/data/file", "abandoned", disk);
+  const commit = await prepareContents("/data/file", "new", disk);
+  assertEquals(textOf(disk), "old");
+  commit();
+  assertEquals([textOf(disk.crash(() => 0)), disk.list("/data")], ["new", ["file"]]);
 });
 
 Deno.test("New folders and files are private, and existing ones keep their mode", {

@@ -7,7 +7,7 @@ import { extname, resolve } from "node:path";
 import { printable, readChoice, readNumber, UsageError } from "../../_internal/cli/command_line.ts";
 import { command, type Given, type Group } from "../../_internal/cli/commands.ts";
 import { runCommands } from "../../_internal/cli/run_commands.ts";
-import { replaceContents } from "../../_internal/disk/replace_contents.ts";
+import { replaceSharedContents } from "../../_internal/disk/replace_contents.ts";
 import { learningCurve } from "./learning_curve.ts";
 import { Table, type TableOptions } from "./table.ts";
 import { TableModel, type TrainingReport } from "./table_model.ts";
@@ -151,7 +151,7 @@ async function train(
     xLabel: "round",
     yLabel: model.classes.length > 0 ? "log loss" : "mean squared error",
   });
-  await withFile("write", output, () => replaceContents(output, model.save()));
+  await withFile("write", output, () => replaceSharedContents(output, model.save()));
   await withFile("write", curve, () => Deno.writeTextFile(curve, picture));
   context.print([...summarize(model, report), `Wrote ${output} and ${curve}`].join("\n"));
 }

@@ -18,7 +18,7 @@ export interface TimeSeriesStats {
   readonly appendedSamples: number;
   /** The samples that were refused. */
   readonly refusedSamples: number;
-  /** Set when the folder was deleted or replaced while in use. All writes fail from then on. */
+  /** Set when the folder was deleted or replaced while in use, or an fsync failed. All writes fail from then on. */
   readonly failure?: string;
 }
 

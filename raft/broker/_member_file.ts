@@ -5,6 +5,8 @@
 import { randomUUID } from "node:crypto";
 import type { FileSystem } from "../../_internal/disk/file_system.ts";
 import { Inventory } from "../../_internal/disk/inventory.ts";
+import { readContents } from "../../_internal/disk/read_contents.ts";
+import { replaceContents } from "../../_internal/disk/replace_contents.ts";
 import type { ReplicaState } from "../../rpc/broker/log/mod.ts";
 import { RaftError } from "../errors.ts";
 import type { GroupState } from "../multi/machine.ts";
@@ -28,15 +30,7 @@ export interface MemberFile {
 }
 
 export function saveMemberFile(disk: FileSystem, folder: string, contents: MemberFile): void {
-  const file = disk.create(`${folder}/member.json.tmp`);
-  try {
-    file.append(new TextEncoder().encode(JSON.stringify(contents)));
-    file.sync();
-  } finally {
-    file.close();
-  }
-  disk.rename(`${folder}/member.json.tmp`, `${folder}/member.json`);
-  disk.syncDirectory(folder);
+  replaceContents(`${folder}/member.json`, JSON.stringify(contents), disk);
 }
 
 /** Reads the file, or makes it. `hasLogs` tells that the folder holds records. */
@@ -58,16 +52,12 @@ export function openMemberFile(
     saveMemberFile(disk, folder, made);
     return made;
   }
-  const file = disk.open(`${folder}/member.json`);
+  const bytes = readContents(disk, `${folder}/member.json`);
   let found: MemberFile;
   try {
-    const bytes = new Uint8Array(file.size());
-    file.read(bytes, 0);
     found = JSON.parse(new TextDecoder().decode(bytes));
   } catch (cause) {
     throw new RaftError("corrupted", `Cannot read ${folder}/member.json: it is damaged`, { cause });
-  } finally {
-    file.close();
   }
   if (found.version !== 1) throw refuse("it is from a newer version");
   if (found.id !== id && !fromCopy || `${found.members}` !== `${members}`) {

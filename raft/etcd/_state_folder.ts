@@ -3,13 +3,16 @@
  * one in use. A snapshot is received into the next, so a crash leaves the old state or the new one.
  */
 import { type FileSystem, RealFileSystem } from "../../_internal/disk/file_system.ts";
+import { readContents } from "../../_internal/disk/read_contents.ts";
+import { prepareContents } from "../../_internal/disk/replace_contents.ts";
 import { turnIfDue } from "../../_internal/event_loop.ts";
 import { RaftError } from "../errors.ts";
-import { fromText, toText } from "./_mvcc_store.ts";
+import { toText } from "./_mvcc_store.ts";
 
 export class StateFolder {
   readonly path: string;
   readonly fileSystem: FileSystem;
+  #commit: (() => void) | undefined;
 
   constructor(dataDir: string, fileSystem: FileSystem = new RealFileSystem()) {
     this.path = `${dataDir}/member/state`;
@@ -19,10 +22,7 @@ export class StateFolder {
   /** The number of the database in use; undefined before the first. */
   current(): number | undefined {
     if (!this.fileSystem.list(this.path).includes("CURRENT")) return undefined;
-    const file = this.fileSystem.open(`${this.path}/CURRENT`);
-    using _file = { [Symbol.dispose]: () => file.close() };
-    const bytes = new Uint8Array(16);
-    const text = toText(bytes.subarray(0, file.read(bytes, 0)));
+    const text = toText(readContents(this.fileSystem, `${this.path}/CURRENT`));
     if (!/^\d+\n$/.test(text)) throw new RaftError("corrupted", `${this.path}/CURRENT is damaged`);
     return Number(text);
   }
@@ -42,16 +42,12 @@ export class StateFolder {
 
   /** Writes the number of a complete database, for {@linkcode commit}. */
   async prepare(number: number): Promise<void> {
-    const file = this.fileSystem.create(`${this.path}/CURRENT.tmp`);
-    using _file = { [Symbol.dispose]: () => file.close() };
-    file.append(fromText(`${number}\n`));
-    await file.syncLater();
+    this.#commit = await prepareContents(`${this.path}/CURRENT`, `${number}\n`, this.fileSystem);
   }
 
   /** Puts the prepared database in use. After an exception it is not known which one a start would find. */
   commit(): void {
-    this.fileSystem.rename(`${this.path}/CURRENT.tmp`, `${this.path}/CURRENT`);
-    this.fileSystem.syncDirectory(this.path);
+    this.#commit!();
   }
 
   /** Removes the other databases, which must be closed. */

@@ -11,7 +11,7 @@
 import { X509Certificate } from "node:crypto";
 import { resolve } from "@std/path";
 import { makePrivateFolder } from "../../_internal/disk/private_files.ts";
-import { replaceContents } from "../../_internal/disk/replace_contents.ts";
+import { replaceSharedContents } from "../../_internal/disk/replace_contents.ts";
 import { loadCertificates, type TlsCertificate } from "../../_internal/net/server_tls.ts";
 import { pemCertificates, pemPrivateKey } from "../../_internal/pem.ts";
 import { decodeText } from "../../_internal/text_file.ts";
@@ -87,7 +87,7 @@ export class AcmeFolder {
 
   #write(file: string, text: string): void {
     makePrivateFolder(this.#path);
-    replaceContents(`${this.#path}/${file}`, text);
+    replaceSharedContents(`${this.#path}/${file}`, text);
   }
 }
 

@@ -1,7 +1,7 @@
 /** Users in files: lines `user <name> <rule>...`, either in redis.conf or in the file that `aclfile` names. */
 import { resolve } from "@std/path";
 import { decodeText } from "../../../_internal/text_file.ts";
-import { replaceContents } from "../../../_internal/disk/replace_contents.ts";
+import { replaceSharedContents } from "../../../_internal/disk/replace_contents.ts";
 import { AclError } from "./selector.ts";
 import { splitRules } from "./user.ts";
 import { reasonOf } from "../persistence/files.ts";
@@ -61,7 +61,7 @@ export function loadAclFile(engine: AclFileHost): void {
 /** Writes the users to the ACL file. @throws {AclError} */
 export function saveAclFile(engine: AclFileHost): void {
   const bytes = toBytes(engine.acl.all().join("\n") + "\n");
-  withAclFile(engine, "save", (path) => replaceContents(path, bytes));
+  withAclFile(engine, "save", (path) => replaceSharedContents(path, bytes));
 }
 
 /** The `user` lines of CONFIG REWRITE. A default user that `requirepass` describes needs none. */

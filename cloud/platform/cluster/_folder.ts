@@ -68,7 +68,7 @@ export interface NodeFile extends Omit<MemberRecord, "hasSeat" | "state"> {
 }
 
 const MIN_FREE_BYTES = 2 ** 20;
-const TEMPORARY = /^(?:backup-.*|restore)\.temp$|\.temp-[\da-f]{8}$/;
+const TEMPORARY = /^(?:backup-.*|restore)\.temp$|\.(?:tmp|temp-[\da-f]{8})$/;
 /** Restored volumes must be there first, since a node starts their replicas as soon as it has joined. */
 const BEFORE_A_NODE = ["node.lock", "node.log", "node.log.1", "lost+found", "volumes"];
 

@@ -79,7 +79,7 @@ export class Journal {
   constructor(folder: string, repair = false) {
     const path = this.path = join(folder, NAME);
     for (const name of fs.readdirSync(folder)) {
-      if (name.startsWith(`${NAME}.temp-`)) fs.rmSync(join(folder, name));
+      if (name === `${NAME}.tmp` || name.startsWith(`${NAME}.temp-`)) fs.rmSync(join(folder, name));
     }
     const bytes = fs.existsSync(path) ? fs.readFileSync(path) : Buffer.from(HEADER);
     const header = bytes.toString("latin1", 0, HEADER.length);

@@ -13,10 +13,14 @@
 import { Buffer } from "node:buffer";
 import type { FileSystem, StorageFile, StorageLock } from "../../../_internal/disk/file_system.ts";
 import { Inventory, type Loss } from "../../../_internal/disk/inventory.ts";
+import { LogWriter } from "../../../_internal/disk/log_writer.ts";
+import { OpenFiles } from "../../../_internal/disk/open_files.ts";
+import { readContents } from "../../../_internal/disk/read_contents.ts";
+import { prepareContents } from "../../../_internal/disk/replace_contents.ts";
 import { type Log, logEntry } from "../../../_internal/log.ts";
+import { guardFiles } from "../../../_internal/disk/guard_files.ts";
 import { LogsError } from "../errors.ts";
 import type { SegmentFiles } from "./_segment.ts";
-import { WalWriter } from "./_wal.ts";
 
 const FORMAT = "groundwork logs 1\n";
 const MAX_OPEN_FILES = 32;
@@ -36,8 +40,7 @@ export class Folder implements SegmentFiles {
   readonly #fs: FileSystem;
   readonly #lock: StorageLock;
   #inventory: Inventory | undefined;
-  /** Open segments, the least recently used first. */
-  readonly #open = new Map<number, StorageFile>();
+  readonly #segments = new OpenFiles<number, StorageFile>(MAX_OPEN_FILES);
 
   private constructor(fs: FileSystem, readonly path: string, lock: StorageLock) {
     this.#fs = fs;
@@ -76,7 +79,7 @@ export class Folder implements SegmentFiles {
       if (format !== FORMAT) {
         const reason = "the file is missing or incomplete";
         if (hasLines && !repair) throw folder.#lossError({ path: `${path}/FORMAT`, reason });
-        await folder.#replace("FORMAT", Buffer.from(FORMAT), () => {});
+        await folder.#replace("FORMAT", Buffer.from(FORMAT));
       }
       folder.#openInventory(repair, log);
       for (const name of fs.list(path)) if (name.endsWith(".tmp")) fs.remove(`${path}/${name}`);
@@ -134,51 +137,27 @@ export class Folder implements SegmentFiles {
   }
 
   #readAll(path: string): Buffer {
-    const file = this.#fs.open(path);
-    try {
-      const bytes = Buffer.alloc(file.size());
-      return bytes.subarray(0, file.read(bytes, 0));
-    } finally {
-      file.close();
-    }
+    const { buffer, byteOffset, length } = readContents(this.#fs, path);
+    return Buffer.from(buffer, byteOffset, length);
   }
 
-  async #replace(name: string, bytes: Uint8Array, adopt: () => void): Promise<void> {
-    this.checkPresent();
-    const path = `${this.path}/${name}`,
-      temporary = `${path}.tmp`,
-      file = this.#fs.create(temporary);
+  async #replace(name: string, bytes: Uint8Array, adopt?: () => void): Promise<void> {
+    const files = guardFiles(this.#fs, () => this.checkPresent());
     try {
-      try {
-        file.append(bytes);
-        await file.syncLater();
-      } finally {
-        file.close();
-      }
+      const commit = await prepareContents(`${this.path}/${name}`, bytes, files);
       this.checkPresent();
       this.#inventory?.shrink(name, bytes.length);
-      this.#fs.rename(temporary, path);
+      commit(adopt);
     } catch (error) {
       this.checkPresent();
-      this.#fs.remove(temporary);
       throw error;
     }
-    adopt();
-    this.#fs.syncDirectory(this.path);
     this.#inventory?.synced(name, bytes.length);
   }
 
   #segment(number: number): StorageFile {
-    const file = this.#open.get(number) ?? this.#fs.open(this.nameOf(number));
-    this.#open.delete(number);
-    this.#open.set(number, file);
-    if (this.#open.size > MAX_OPEN_FILES) this.#forget(this.#open.keys().next().value!);
-    return file;
-  }
-
-  #forget(number: number): void {
-    this.#open.get(number)?.close();
-    this.#open.delete(number);
+    return this.#segments.get(number) ??
+      this.#segments.add(number, this.#fs.open(this.nameOf(number)));
   }
 
   sizeOf(number: number): number {
@@ -187,7 +166,7 @@ export class Folder implements SegmentFiles {
 
   write(number: number, bytes: Uint8Array, adopt: () => void): Promise<void> {
     return this.#replace(fileName(number, "seg"), bytes, () => {
-      this.#forget(number);
+      this.#segments.close(number);
       adopt();
     });
   }
@@ -206,7 +185,7 @@ export class Folder implements SegmentFiles {
   remove(number: number): void {
     this.checkPresent();
     this.#inventory!.forget([fileName(number, "seg")]);
-    this.#forget(number);
+    this.#segments.close(number);
     if (this.list("seg").includes(number)) this.#fs.remove(this.nameOf(number));
     this.#fs.syncDirectory(this.path);
   }
@@ -216,12 +195,12 @@ export class Folder implements SegmentFiles {
   }
 
   /** Goes on with a log whose whole records end at `sizeBytes`. */
-  async continueWal(number: number, sizeBytes: number): Promise<WalWriter> {
+  continueWal(number: number, sizeBytes: number): LogWriter {
     this.#inventory!.shrink(fileName(number, "wal"), sizeBytes);
     const wal = this.#openWal(number, sizeBytes);
     try {
-      // A killed process may have left records unsynced, whose repetitions are now acknowledged.
-      await wal.write([]);
+      // It cuts a torn tail, and syncs what a killed process left, whose repetitions are now acknowledged.
+      wal.rollBack();
     } catch (error) {
       wal.close();
       throw error;
@@ -229,8 +208,8 @@ export class Folder implements SegmentFiles {
     return wal;
   }
 
-  async createWal(number: number, checkpoint: Uint8Array): Promise<WalWriter> {
-    await this.#replace(fileName(number, "wal"), checkpoint, () => {});
+  async createWal(number: number, checkpoint: Uint8Array): Promise<LogWriter> {
+    await this.#replace(fileName(number, "wal"), checkpoint);
     return this.#openWal(number, checkpoint.length);
   }
 
@@ -239,8 +218,8 @@ export class Folder implements SegmentFiles {
     this.#inventory!.synced(fileName(number, "wal"), sizeBytes);
   }
 
-  #openWal(number: number, sizeBytes: number): WalWriter {
-    return new WalWriter(this.#fs.openToAppend(this.nameOf(number, "wal")), sizeBytes);
+  #openWal(number: number, sizeBytes: number): LogWriter {
+    return new LogWriter().open(this.#fs.openToAppend(this.nameOf(number, "wal")), sizeBytes);
   }
 
   removeWalsUpTo(last: number): void {
@@ -255,7 +234,7 @@ export class Folder implements SegmentFiles {
   }
 
   close(): void {
-    for (const number of [...this.#open.keys()]) this.#forget(number);
+    this.#segments.closeAll();
     this.#inventory?.close();
     this.#lock.release();
   }

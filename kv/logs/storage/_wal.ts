@@ -13,7 +13,7 @@
 import { Buffer } from "node:buffer";
 import { ByteWriter } from "../../../_internal/bytes/byte_writer.ts";
 import { readVarint, varintEnd } from "../../../_internal/bytes/read_varint.ts";
-import type { StorageFile } from "../../../_internal/disk/file_system.ts";
+import type { LogWriter } from "../../../_internal/disk/log_writer.ts";
 import type { LabelList } from "../../series/internal.ts";
 import type { Batch, Entry, Run } from "./_entry.ts";
 import { joinFields, splitFields, verified, withChecksum } from "./_framing.ts";
@@ -99,37 +99,14 @@ export function replay(
   return { end, damaged };
 }
 
-export class WalWriter {
-  readonly #file: StorageFile;
-  /** Whether the file may have bytes after `sizeBytes`, from a write that failed. */
-  #isTorn: boolean;
-
-  constructor(file: StorageFile, public sizeBytes: number) {
-    this.#file = file;
-    this.#isTorn = file.size() > sizeBytes;
-  }
-
-  /** Resolves when the records are durable. After a failure, it takes them back. */
-  async write(records: readonly Uint8Array[]): Promise<void> {
-    try {
-      this.#trim();
-      this.#isTorn = true;
-      for (const record of records) this.#file.append(record);
-      await this.#file.syncLater();
-    } catch (error) {
-      this.#trim();
-      throw error;
-    }
-    this.#isTorn = false;
-    for (const record of records) this.sizeBytes += record.length;
-  }
-
-  #trim(): void {
-    if (this.#isTorn) this.#file.truncate?.(this.sizeBytes);
-    this.#isTorn = false;
-  }
-
-  close(): void {
-    this.#file.close();
+/** Resolves when the records are durable. After a failure, it takes them back. */
+export async function writeRecords(wal: LogWriter, records: readonly Uint8Array[]): Promise<void> {
+  if (wal.failure) wal.rollBack();
+  try {
+    for (const record of records) wal.append(record);
+    await wal.syncLater();
+  } catch (error) {
+    wal.rollBack();
+    throw error;
   }
 }

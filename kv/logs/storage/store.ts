@@ -5,6 +5,7 @@
  */
 import { isDiskFull } from "../../../_internal/disk/disk_full.ts";
 import type { FileSystem } from "../../../_internal/disk/file_system.ts";
+import type { LogWriter } from "../../../_internal/disk/log_writer.ts";
 import { logTornTail } from "../../../_internal/log.ts";
 import { heapLimitBytes } from "../../../_internal/memory.ts";
 import { Mutex } from "../../../_internal/sync/mutex.ts";
@@ -19,7 +20,7 @@ import { type Batch, type Run, sourceOf } from "./_entry.ts";
 import { Folder, REPAIR_ADVICE } from "./_folder.ts";
 import { Head } from "./_head.ts";
 import { MemorySegments, Segment } from "./_segment.ts";
-import { encodeBatch, encodeCheckpoint, replay, type WalWriter } from "./_wal.ts";
+import { encodeBatch, encodeCheckpoint, replay, writeRecords } from "./_wal.ts";
 
 export interface Receipt {
   readonly lines: number;
@@ -56,7 +57,7 @@ export class Store {
   readonly #pendingStreams = new Set<string>();
   readonly #pendingBySource = new Map<string, number>();
   #group: { batches: Batch[]; done: Promise<void> } | undefined;
-  #wal: WalWriter | undefined;
+  #wal: LogWriter | undefined;
   #walNumber = 1;
   /** Higher than the durable one after a failed write, whose lines a crash could still bring back. */
   #lastSequence = 0;
@@ -134,9 +135,9 @@ export class Store {
     this.#lastSequence = contents.sequence;
     this.#walNumber = logs.at(-1) ?? flushed + 1;
     this.#wal = logs.length > 0
-      ? await folder.continueWal(this.#walNumber, lastBytes)
+      ? folder.continueWal(this.#walNumber, lastBytes)
       : await folder.createWal(this.#walNumber, this.#checkpoint());
-    folder.noteWal(this.#walNumber, this.#wal.sizeBytes);
+    folder.noteWal(this.#walNumber, this.#wal.size());
   }
 
   #checkpoint(): Uint8Array {
@@ -266,7 +267,7 @@ export class Store {
     const sizeOf = (head: Head) => this.#folder ? head.closedWalBytes : head.memoryBytes;
     return heads.reduce(
       (sum, head) => sum + sizeOf(head),
-      segmentBytes + (this.#wal?.sizeBytes ?? 0),
+      segmentBytes + (this.#wal?.size() ?? 0),
     );
   }
 
@@ -297,8 +298,8 @@ export class Store {
     }
     if (this.#wal) {
       const records = batches.map(encodeBatch);
-      await this.contents.withRoom(() => this.#wal!.write(records));
-      this.#folder!.noteWal(this.#walNumber, this.#wal.sizeBytes);
+      await this.contents.withRoom(() => writeRecords(this.#wal!, records));
+      this.#folder!.noteWal(this.#walNumber, this.#wal.size());
     }
     for (const batch of batches) this.#apply(batch);
     const lines = this.#lastSequence - before, second = this.#second;
@@ -323,7 +324,7 @@ export class Store {
       const next = await contents.withRoom(() =>
         folder.createWal(this.#walNumber + 1, this.#checkpoint())
       );
-      contents.head.closedWalBytes += this.#wal!.sizeBytes;
+      contents.head.closedWalBytes += this.#wal!.size();
       this.#wal!.close();
       this.#wal = next;
     }

@@ -15,8 +15,11 @@ import { decodeBase64, encodeBase64 } from "@std/encoding";
 import { crc32c } from "../../../_internal/bytes/crc32c.ts";
 import type { FileSystem, StorageFile, StorageLock } from "../../../_internal/disk/file_system.ts";
 import { Inventory, type Loss } from "../../../_internal/disk/inventory.ts";
+import { readContents } from "../../../_internal/disk/read_contents.ts";
+import { replaceContents } from "../../../_internal/disk/replace_contents.ts";
 import { type Log, logEntry } from "../../../_internal/log.ts";
 import { snappyBound, snappyCompress, snappyDecompress } from "../../snappy.ts";
+import { guardFiles } from "../../../_internal/disk/guard_files.ts";
 import { parseExact, stringifyExact } from "../_exact_json.ts";
 import { SearchError } from "../errors.ts";
 import { repairAdvice } from "./advice.ts";
@@ -191,14 +194,7 @@ export class Folder {
   }
 
   #read(name: string): Uint8Array | undefined {
-    if (!this.has(name)) return undefined;
-    const file = this.open(name);
-    try {
-      const bytes = new Uint8Array(file.size());
-      return bytes.subarray(0, file.read(bytes, 0));
-    } finally {
-      file.close();
-    }
+    return this.has(name) ? readContents(this.#files, `${this.path}/${name}`) : undefined;
   }
 
   #hasData(): boolean {
@@ -246,10 +242,11 @@ export class Folder {
   }
 
   #replaceManifest(bytes: Uint8Array): void {
-    this.write(`${MANIFEST}.new`, bytes);
-    this.#files.syncDirectory(this.path);
-    this.#files.rename(`${this.path}/${MANIFEST}.new`, `${this.path}/${MANIFEST}`);
-    this.#files.syncDirectory(this.path);
+    const path = `${this.path}/${MANIFEST}`;
+    const files = guardFiles(this.#files, () => this.requirePresent());
+    // The files that it names must be durable first.
+    files.syncDirectory(this.path);
+    replaceContents(path, bytes, files, { temporary: `${path}.new` });
   }
 
   /** Makes the manifest's copy current. It is not synced, since only a second fault needs it. */

@@ -6,8 +6,15 @@
  */
 import { ByteWriter, writeFixed32 } from "../../../_internal/bytes/byte_writer.ts";
 import type { StorageFile } from "../../../_internal/disk/file_system.ts";
+import { LogWriter } from "../../../_internal/disk/log_writer.ts";
 import { readFixed64, writeFixed64 } from "../../_bytes.ts";
-import { BATCH_HEADER, isMark, LogWriter, provesLoss, readLog } from "../../_log.ts";
+import {
+  BATCH_HEADER,
+  isMark,
+  LogWriter as RecordWriter,
+  provesLoss,
+  readLog,
+} from "../../_log.ts";
 import { ByteCursor } from "./_packing.ts";
 
 export const PUT = 1;
@@ -46,18 +53,19 @@ export function replayLog(file: StorageFile, replay: Replay, limitBytes?: number
 }
 
 export class WriteLog {
-  readonly #file: StorageFile;
-  readonly #writer: LogWriter;
+  readonly #file = new LogWriter(() => {
+    const covered = this.#written;
+    return () => this.#mark(covered);
+  });
+  readonly #writer: RecordWriter;
   #batch = new ByteWriter();
   #written = 0;
   #durable = 0;
-  #syncing: Promise<void> | undefined;
-  #isClosed = false;
 
   /** Continues a log without batches. */
   constructor(file: StorageFile) {
-    this.#file = file;
-    this.#writer = new LogWriter(file, file.size());
+    this.#file.open(file, file.size());
+    this.#writer = new RecordWriter(this.#file, this.#file.size());
   }
 
   get sizeBytes(): number {
@@ -100,8 +108,7 @@ export class WriteLog {
   /** Removes the records behind a size, as far as the disk allows. The log must then be replaced. */
   cutBack(sizeBytes: number): void {
     try {
-      this.#writer.cutBack(sizeBytes);
-      this.#file.sync();
+      this.#file.rollBack(sizeBytes);
     } catch {
       // The next manifest drops the whole file.
     }
@@ -109,23 +116,13 @@ export class WriteLog {
 
   /** Resolves once what was written is durable. Concurrent callers share one fsync. */
   async sync(): Promise<void> {
-    for (const wanted = this.#written; this.#durable < wanted && !this.#isClosed;) {
-      await (this.#syncing ??= this.#syncOnce());
-    }
-  }
-
-  /** A failure stays in `#syncing`, since a later fsync would not report the lost pages again. */
-  async #syncOnce(): Promise<void> {
-    const covered = this.#written;
-    await this.#file.syncLater();
-    this.#durable = covered;
-    if (!this.#isClosed) this.#mark(covered);
-    this.#syncing = undefined;
+    if (this.#durable < this.#written) await this.#file.syncLater();
   }
 
   /** The writes are durable by now, so a mark for which there is no room must not get them refused. */
   #mark(durable: number): void {
     const { sizeBytes } = this.#writer;
+    this.#durable = durable;
     try {
       this.#writer.mark(durable);
       this.#writer.drain();
@@ -134,9 +131,8 @@ export class WriteLog {
     }
   }
 
-  /** Closes the file. Callers that still wait for an fsync are released, so a manifest must cover their writes. */
+  /** Closes the file. Callers that still wait for an fsync may be refused, so a manifest must cover their writes. */
   close(): void {
-    this.#isClosed = true;
     this.#file.close();
   }
 }

@@ -36,6 +36,7 @@ function probe(state: string): Route {
     if (store.folder?.failure()) {
       throw failureOf("closed", "the data folder was deleted or replaced");
     }
+    if (store.syncFailure) throw failureOf("closed", store.syncFailure);
     return call.whole(TEXT_TYPE, `Prometheus Server is ${state}.\n`);
   };
   return { methods: ["GET", "HEAD"], endpoint, access: "open" };

@@ -5,6 +5,8 @@
  * in its place, so that what a crash leaves behind can be told from a damaged block.
  */
 import type { FileSystem } from "../../../_internal/disk/file_system.ts";
+import { readContents } from "../../../_internal/disk/read_contents.ts";
+import { replaceContents } from "../../../_internal/disk/replace_contents.ts";
 import { heapGuard } from "../../../_internal/memory.ts";
 import {
   checkHeap,
@@ -16,7 +18,7 @@ import {
 } from "../../series/internal.ts";
 import type { FieldReader } from "./_binary.ts";
 import { readChunk } from "./_chunks.ts";
-import { type FileCache, readFile, removeFolder, replaceFile, sizeOf } from "./_files.ts";
+import { type FileCache, removeFolder, sizeOf } from "./_files.ts";
 import { type IndexedSeries, IndexReader } from "./_index_file.ts";
 import { PACKED_ENCODING, readPackedChunk, readSummaryChunk } from "./_packed_chunk.ts";
 import { findCandidates, labelsTest } from "./_postings.ts";
@@ -95,7 +97,7 @@ export class Block {
     this.#caches = caches;
     this.#files = caches.files.files;
     this.path = `${parent}/${name}`;
-    const text = new TextDecoder().decode(readFile(this.#files, `${this.path}/${META}`));
+    const text = new TextDecoder().decode(readContents(this.#files, `${this.path}/${META}`));
     try {
       const { version, minTime, maxTime, compaction } = this.meta = JSON.parse(text) as BlockMeta;
       if (version !== 1 || !(minTime < maxTime) || !compaction) {
@@ -127,7 +129,7 @@ export class Block {
   get tombstones(): Tombstones {
     const path = `${this.path}/tombstones`;
     return this.#tombstones ??= this.#files.list(this.path).includes("tombstones")
-      ? decodeTombstones(readFile(this.#files, path), path)
+      ? decodeTombstones(readContents(this.#files, path), path)
       : new Map();
   }
 
@@ -219,7 +221,7 @@ export class Block {
     }
     const bytes = encodeTombstones(tombstones);
     prepare?.(bytes.length);
-    replaceFile(this.#files, this.path, "tombstones", bytes);
+    replaceContents(`${this.path}/tombstones`, bytes, this.#files);
     this.#tombstones = tombstones;
     return bytes.length;
   }

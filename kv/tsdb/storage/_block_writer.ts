@@ -6,6 +6,7 @@
  * ```
  */
 import type { FileSystem, StorageFile } from "../../../_internal/disk/file_system.ts";
+import { replaceContents } from "../../../_internal/disk/replace_contents.ts";
 import { turnIfDue } from "../../../_internal/event_loop.ts";
 import { systemClock } from "../../../_internal/time.ts";
 import type { LabelList } from "../../series/internal.ts";
@@ -19,7 +20,6 @@ import {
   UNFINISHED,
 } from "./_block.ts";
 import type { Chunk } from "./_chunks.ts";
-import { replaceFile } from "./_files.ts";
 import { type IndexedSeries, writeIndex } from "./_index_file.ts";
 import type { Interval } from "./_sample_edits.ts";
 import { encodeTombstones } from "./_tombstones.ts";
@@ -128,11 +128,14 @@ async function writeFiles(
   } finally {
     index.close();
   }
-  replaceFile(files, path, "tombstones", encodeTombstones(new Map()));
+  replaceContents(`${path}/tombstones`, encodeTombstones(new Map()), files);
   const [minTime, lastTime] = content.interval ?? [minMs, maxMs];
   const compaction = { sources: [ulid], ...content.compaction };
   const meta: BlockMeta = { ulid, minTime, maxTime: lastTime + 1, stats, compaction, version: 1 };
-  replaceFile(files, path, META, JSON.stringify(meta, null, "\t"));
+  // The temporary file is what marks the block as unfinished.
+  replaceContents(`${path}/${META}`, JSON.stringify(meta, null, "\t"), files, {
+    keepsTemporary: true,
+  });
   return true;
 }
 

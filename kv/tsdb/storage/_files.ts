@@ -1,19 +1,10 @@
 /** Whole files, and parts of large ones. */
 import type { FileSystem, StorageFile } from "../../../_internal/disk/file_system.ts";
+import { OpenFiles } from "../../../_internal/disk/open_files.ts";
 import { FieldReader } from "./_binary.ts";
 
 const READ_AHEAD_BYTES = 32_768;
 const MAX_OPEN_FILES = 64;
-
-export function readFile(files: FileSystem, path: string): Uint8Array {
-  const file = files.open(path);
-  try {
-    const bytes = new Uint8Array(file.size());
-    return bytes.subarray(0, file.read(bytes, 0));
-  } finally {
-    file.close();
-  }
-}
 
 export function sizeOf(files: FileSystem, path: string): number {
   const file = files.open(path);
@@ -22,24 +13,6 @@ export function sizeOf(files: FileSystem, path: string): number {
   } finally {
     file.close();
   }
-}
-
-/** Replaces a file in one durable step, by way of `NAME.tmp`. */
-export function replaceFile(
-  files: FileSystem,
-  folder: string,
-  name: string,
-  content: Uint8Array | string,
-): void {
-  const path = `${folder}/${name}`, file = files.create(`${path}.tmp`);
-  try {
-    file.append(typeof content === "string" ? new TextEncoder().encode(content) : content);
-    file.sync();
-  } finally {
-    file.close();
-  }
-  files.rename(`${path}.tmp`, path);
-  files.syncDirectory(folder);
 }
 
 /** Removes a folder of files, if it exists. */
@@ -56,23 +29,26 @@ interface OpenFile {
   bytes: Uint8Array;
   offset: number;
   length: number;
+  close(): void;
 }
 
 /** Keeps a few files open, each with the part that was read last. */
 export class FileCache {
-  readonly #open = new Map<string, OpenFile>();
+  readonly #open = new OpenFiles<string, OpenFile>(MAX_OPEN_FILES);
 
   constructor(readonly files: FileSystem) {}
 
   #find(path: string): OpenFile {
-    let open = this.#open.get(path);
-    if (!open) {
-      if (this.#open.size >= MAX_OPEN_FILES) this.close(this.#open.keys().next().value!);
-      const file = this.files.open(path);
-      open = { file, sizeBytes: file.size(), bytes: new Uint8Array(0), offset: 0, length: 0 };
-      this.#open.set(path, open);
-    }
-    return open;
+    const known = this.#open.get(path);
+    if (known) return known;
+    const file = this.files.open(path);
+    const window = { bytes: new Uint8Array(0), offset: 0, length: 0 };
+    return this.#open.add(path, {
+      file,
+      sizeBytes: file.size(),
+      ...window,
+      close: () => file.close(),
+    });
   }
 
   sizeOf(path: string): number {
@@ -101,8 +77,6 @@ export class FileCache {
 
   /** Closes the files whose paths begin with a text. */
   close(prefix = ""): void {
-    for (const [path, { file }] of this.#open) {
-      if (path.startsWith(prefix) && this.#open.delete(path)) file.close();
-    }
+    this.#open.closeAll((path) => path.startsWith(prefix));
   }
 }

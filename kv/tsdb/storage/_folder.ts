@@ -12,6 +12,8 @@
  */
 import type { FileSystem, StorageLock } from "../../../_internal/disk/file_system.ts";
 import { Inventory } from "../../../_internal/disk/inventory.ts";
+import { readContents } from "../../../_internal/disk/read_contents.ts";
+import { replaceContents } from "../../../_internal/disk/replace_contents.ts";
 import { logEntry } from "../../../_internal/log.ts";
 import { type Matcher, TimeSeriesError } from "../../series/internal.ts";
 import type { Settings } from "../options.ts";
@@ -24,8 +26,8 @@ import {
   UNFINISHED,
 } from "./_block.ts";
 import { type BlockContent, writeBlock } from "./_block_writer.ts";
-import { FileCache, readFile, removeFolder, replaceFile, sizeOf } from "./_files.ts";
-import { guardFiles } from "./_guarded_files.ts";
+import { FileCache, removeFolder, sizeOf } from "./_files.ts";
+import { guardFiles } from "../../../_internal/disk/guard_files.ts";
 import type { Interval } from "./_sample_edits.ts";
 import { encodeTombstones } from "./_tombstones.ts";
 
@@ -180,7 +182,7 @@ export class Folder {
     const { files } = this, names = files.list(path), name = path.slice(path.lastIndexOf("/") + 1);
     if (!files.list(path.slice(0, -name.length - 1)).includes(name)) return;
     if (damagedFile === "tombstones" && names.includes(META)) {
-      return replaceFile(files, path, damagedFile, encodeTombstones(new Map()));
+      return replaceContents(`${path}/${damagedFile}`, encodeTombstones(new Map()), files);
     }
     files.makeDirectory(this.pathOf(DAMAGED));
     files.rename(path, `${this.pathOf(DAMAGED)}/${name}`);
@@ -214,7 +216,7 @@ export class Folder {
 
   #readState(): { headMinMs: number | null } | undefined {
     const path = `${this.path}/${STATE}`,
-      text = new TextDecoder().decode(readFile(this.files, path));
+      text = new TextDecoder().decode(readContents(this.files, path));
     let state;
     try {
       state = JSON.parse(text);
@@ -287,12 +289,8 @@ export class Folder {
   }
 
   setHeadMin(headMinMs: number): void {
-    replaceFile(
-      this.files,
-      this.path,
-      STATE,
-      `${JSON.stringify({ version: VERSION, headMinMs })}\n`,
-    );
+    const state = JSON.stringify({ version: VERSION, headMinMs });
+    replaceContents(this.pathOf(STATE), `${state}\n`, this.files);
     this.headMinMs = headMinMs;
   }
 

@@ -4,12 +4,14 @@
  * have only series, except after a repair.
  */
 import { ByteWriter } from "../../../_internal/bytes/byte_writer.ts";
-import type { FileSystem, StorageFile } from "../../../_internal/disk/file_system.ts";
+import type { FileSystem } from "../../../_internal/disk/file_system.ts";
 import type { Inventory } from "../../../_internal/disk/inventory.ts";
+import { LogWriter } from "../../../_internal/disk/log_writer.ts";
+import { replaceContents } from "../../../_internal/disk/replace_contents.ts";
 import { turnIfDue } from "../../../_internal/event_loop.ts";
 import { Samples, TimeSeriesError } from "../../series/internal.ts";
 import { damage, FieldReader } from "./_binary.ts";
-import { removeFolder, replaceFile, sizeOf } from "./_files.ts";
+import { removeFolder, sizeOf } from "./_files.ts";
 import type { HeadSeries } from "./_head_series.ts";
 import { frameRecord, readRecords } from "./_log_pages.ts";
 import { RecordBatch, type RecordHandler, replayRecord } from "./_log_records.ts";
@@ -40,15 +42,11 @@ export class WriteAheadLog {
   /** The latest time in each segment. The checkpoint counts as the segment of its number. */
   #segments = new Map<number, number>();
   #number = -1;
-  #file: StorageFile | undefined;
-  #sizeBytes = 0;
-  /** Set while the file may end in a part of a write that failed. */
-  #needsCut = false;
-  #isDirty = false;
-  #syncing: Promise<void> = Promise.resolve();
-  #nextSync: Promise<void> | undefined;
-  /** After a failed sync nobody knows what is on disk, so nothing more is acknowledged. */
-  #failure: unknown;
+  readonly #writer: LogWriter = new LogWriter(() => {
+    const path = this.#pathOf(this.#number);
+    const sizeBytes = this.#writer.size();
+    return () => this.#record("synced", path, sizeBytes);
+  });
 
   /** @param owner Records the files of `wal/`. Prometheus' `wbl/`, which is only read, has none. */
   constructor(
@@ -155,35 +153,21 @@ export class WriteAheadLog {
 
   /** Hands the batch to the operating system. After a failure the batch is kept, and this can be called again. */
   write(): void {
-    if (this.#failure) throw this.#failure;
+    const writer = this.#writer;
+    if (writer.failure) throw writer.failure;
     const { records, maxMs } = this.batch;
     if (records.length === 0) return;
-    if (this.#sizeBytes >= SEGMENT_BYTES) this.endSegment();
-    const file = this.#file ??= this.#createSegment();
-    if (this.#needsCut) file.truncate!(this.#sizeBytes);
+    if (writer.size() >= SEGMENT_BYTES) this.endSegment();
+    if (!writer.isOpen) this.#startSegment();
     this.#out.clear();
-    for (const record of records) frameRecord(this.#out, this.#sizeBytes, record);
-    this.#needsCut = this.#isDirty = true;
-    file.append(this.#out.view());
-    this.#needsCut = false;
-    this.#sizeBytes += this.#out.length;
+    for (const record of records) frameRecord(this.#out, writer.size(), record);
+    writer.append(this.#out.view());
     this.#segments.set(this.#number, Math.max(this.#segments.get(this.#number)!, maxMs));
     this.batch.clear();
-    this.#record("written", this.#pathOf(this.#number), this.#sizeBytes);
+    this.#record("written", this.#pathOf(this.#number), writer.size());
   }
 
-  /** Drops the batch after a failed `write()`, and whatever that has left of it in the file. */
-  discard(): void {
-    this.batch.clear();
-    try {
-      if (this.#needsCut) this.#file!.truncate!(this.#sizeBytes);
-      this.#needsCut = false;
-    } catch {
-      // The next write tries again.
-    }
-  }
-
-  #createSegment(): StorageFile {
+  #startSegment(): void {
     this.files.makeDirectory(this.folder);
     const file = this.files.create(this.#pathOf(this.#number + 1));
     try {
@@ -193,47 +177,32 @@ export class WriteAheadLog {
       throw error;
     }
     this.#segments.set(++this.#number, -Infinity);
+    this.#writer.open(file, 0);
     this.#record("synced", this.#pathOf(this.#number), 0);
-    return file;
   }
 
-  /** Resolves when all that was written is on disk. Calls that wait at the same time share one sync. */
-  sync(): Promise<void> {
-    return this.#nextSync ??= this.#syncing.then(() => {
-      this.#nextSync = undefined;
-      const isDirty = this.#isDirty;
-      this.#isDirty = false;
-      if (isDirty) {
-        const path = this.#pathOf(this.#number), sizeBytes = this.#sizeBytes;
-        return this.#syncing = this.#file!.syncLater().then(() => {
-          // A segment that has ended meanwhile may be gone.
-          if (path === this.#pathOf(this.#number)) this.#record("synced", path, sizeBytes);
-        }, (error) => void (this.#failure = error));
-      }
-    }).then(() => {
-      if (this.#failure) throw this.#failure;
-    });
+  /** The error of a failed fsync, after which nothing more is acknowledged. */
+  get failure(): unknown {
+    return this.#writer.failure;
+  }
+
+  /** Resolves when all that was written is on disk. */
+  async sync(): Promise<void> {
+    // The other writes of this turn share the fsync.
+    await Promise.resolve();
+    await this.#writer.syncLater();
   }
 
   /** Makes the current segment durable. The next write begins another. */
   endSegment(): void {
-    const file = this.#file;
-    if (!file) return;
-    if (this.#needsCut) file.truncate!(this.#sizeBytes);
-    try {
-      file.sync();
-    } catch (error) {
-      throw this.#failure = error;
-    }
-    this.#record("synced", this.#pathOf(this.#number), this.#sizeBytes);
+    if (!this.#writer.isOpen) return;
+    this.#writer.sync();
+    this.#record("synced", this.#pathOf(this.#number), this.#writer.size());
     this.close();
   }
 
   close(): void {
-    this.#file?.close();
-    this.#file = undefined;
-    this.#sizeBytes = 0;
-    this.#needsCut = this.#isDirty = false;
+    this.#writer.close();
   }
 
   /** Removes the first segments whose samples are all before a time. */
@@ -257,7 +226,7 @@ export class WriteAheadLog {
     const { files, folder } = this, name = `checkpoint.${nameOf(last)}`;
     const batch = new RecordBatch(), out = new ByteWriter(), samples = new Samples();
     // Prometheus expects the segment after a checkpoint.
-    this.#file = this.#createSegment();
+    this.#startSegment();
     let maxMs = -Infinity;
     const frame = () => {
       for (const record of batch.records) frameRecord(out, 0, record);
@@ -275,7 +244,7 @@ export class WriteAheadLog {
     files.makeDirectory(`${folder}/${name}`);
     const path = `${folder}/${name}/${nameOf(0)}`;
     this.#record("shrink", path, out.length);
-    replaceFile(files, `${folder}/${name}`, nameOf(0), out.view());
+    replaceContents(path, out.view(), files);
     this.#record("synced", path, out.length);
     const isObsolete = (file: string) =>
       file.startsWith("wal/checkpoint.")

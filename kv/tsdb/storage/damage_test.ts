@@ -1,5 +1,5 @@
 /** Losses and refusals that the contract for stores does not reach. */
-import { assertEquals, assertRejects } from "@std/assert";
+import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import * as fs from "node:fs";
 import { MemoryFileSystem } from "../../../_internal/disk/memory_file_system.ts";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
@@ -96,4 +96,18 @@ Deno.test("a full disk leaves nothing of a sender's samples or of a deletion", a
   const reopened = await Store.open(files, "/db", settings);
   assertEquals(await contents(reopened), ["new 6", "old 2,4"]);
   await reopened.close();
+});
+
+Deno.test("a failed fsync ends all writes, and the statistics say so", async () => {
+  const files = new MemoryFileSystem();
+  const store = await Store.open(files, "/db", toSettings(QUIET, true));
+  const samples = new Samples();
+  samples.push(1, 1);
+  store.append({ labels: ["__name__", "up"] }, samples);
+  files.fail = ({ name }) => name === "syncLater" ? "EIO" : undefined;
+  await assertRejects(() => store.sync(), Error, "EIO");
+  files.fail = undefined;
+  await assertRejects(() => store.sync(), Error, "EIO");
+  assertMatch(store.stats().failure ?? "", /^cannot sync the write-ahead log: EIO/);
+  await assertRejects(() => store.close(), Error, "EIO");
 });

@@ -3,6 +3,7 @@ import { isDiskFull } from "../../../_internal/disk/disk_full.ts";
 import type { FileSystem } from "../../../_internal/disk/file_system.ts";
 import { turnIfDue } from "../../../_internal/event_loop.ts";
 import { logEntry } from "../../../_internal/log.ts";
+import { messageOf } from "../../../_internal/message_of.ts";
 import { microtask, type Timer } from "../../../_internal/time.ts";
 import {
   HeapAllowance,
@@ -297,7 +298,7 @@ export class Store implements SeriesSource, Host {
     const before = sender.undoneFloats + sender.undoneHistograms, log = this.#log!;
     if (log.batch.sizeBytes === 0) return;
     undoBatch(this.head, log.batch, sender);
-    log.discard();
+    log.batch.clear();
     sender.failure = failure;
     const count = sender.undoneFloats + sender.undoneHistograms - before;
     this.#appendedSamples -= count;
@@ -372,7 +373,7 @@ export class Store implements SeriesSource, Host {
         try {
           this.#log?.write();
         } catch (error) {
-          this.#log!.discard();
+          this.#log!.batch.clear();
           throw error;
         }
         for (const series of found) series.remove(interval);
@@ -476,9 +477,15 @@ export class Store implements SeriesSource, Host {
     for (const { inHead } of late) inHead!.hasLateSamples = false;
   }
 
+  /** Set after a failed fsync. Nothing is acknowledged until the database is opened again. */
+  get syncFailure(): string | undefined {
+    const error = this.#log?.failure;
+    return error ? `cannot sync the write-ahead log: ${messageOf(error)}` : undefined;
+  }
+
   stats(): TimeSeriesStats {
     const { series, sizeBytes, minMs, maxMs } = this.head, blocks = this.folder?.blocks ?? [];
-    const failure = this.folder?.failure();
+    const failure = this.folder?.failure() ?? this.syncFailure;
     return {
       headSeries: series.size,
       headChunks: [...series.values()].reduce((sum, { chunkCount }) => sum + chunkCount, 0),

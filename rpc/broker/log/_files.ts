@@ -9,6 +9,9 @@ import { concat } from "@std/bytes";
 import { crc32c } from "../../../_internal/bytes/crc32c.ts";
 import { isDiskFull } from "../../../_internal/disk/disk_full.ts";
 import type { FileSystem, StorageFile } from "../../../_internal/disk/file_system.ts";
+import { OpenFiles } from "../../../_internal/disk/open_files.ts";
+import { readContents } from "../../../_internal/disk/read_contents.ts";
+import { replaceContents } from "../../../_internal/disk/replace_contents.ts";
 import { messageOf } from "../../../_internal/message_of.ts";
 import { BrokerLogError } from "./log_error.ts";
 import { int32At, setInt32 } from "./record_batch.ts";
@@ -38,8 +41,8 @@ export function readJson<Value>(files: Files, path: string): Value | undefined {
 
 export class Files {
   disk: Disk;
-  /** Oldest first. A sync covers a file's writes through any descriptor, so any may be closed. */
-  readonly #open = new Map<string, { file: StorageFile; onClose: (() => void) | undefined }>();
+  /** A sync covers a file's writes through any descriptor, so any may be closed. */
+  readonly #open = new OpenFiles<string, { file: StorageFile; close(): void }>(MAX_OPEN_FILES);
 
   constructor(disk: Disk) {
     this.disk = disk;
@@ -50,22 +53,17 @@ export class Files {
     const key = mode + path;
     const known = this.#open.get(key);
     if (known !== undefined) return known.file;
-    if (this.#open.size >= MAX_OPEN_FILES) this.#close(this.#open.keys().next().value!);
     const file = mode === "read" ? this.disk.open(path) : this.disk.openToAppend(path);
-    this.#open.set(key, { file, onClose });
-    return file;
-  }
-
-  #close(key: string): void {
-    const entry = this.#open.get(key);
-    this.#open.delete(key);
-    entry?.file.close();
-    entry?.onClose?.();
+    const close = () => {
+      file.close();
+      onClose?.();
+    };
+    return this.#open.add(key, { file, close }).file;
   }
 
   close(path: string): void {
-    this.#close(`read${path}`);
-    this.#close(`append${path}`);
+    this.#open.close(`read${path}`);
+    this.#open.close(`append${path}`);
   }
 
   /** Removes a file if it exists. */
@@ -83,14 +81,7 @@ export class Files {
     const bytes = concat([new Uint8Array(8), contents]);
     setInt32(bytes, 0, MAGIC);
     setInt32(bytes, 4, crc32c(contents));
-    const file = this.disk.create(`${path}.tmp`);
-    try {
-      file.append(bytes);
-      file.sync();
-    } finally {
-      file.close();
-    }
-    this.disk.rename(`${path}.tmp`, path);
+    replaceContents(path, bytes, this.disk, { syncsFolder: false });
   }
 
   /** Reads a small file; `undefined` if it is missing, damaged or of another version. */
@@ -103,17 +94,11 @@ export class Files {
 
   /** Reads a file; one that is missing is empty. */
   readWhole(path: string): Uint8Array {
-    let file: StorageFile | undefined;
     try {
-      file = this.disk.open(path);
-      const bytes = new Uint8Array(file.size());
-      file.read(bytes, 0);
-      return bytes;
+      return readContents(this.disk, path);
     } catch (error) {
       if ((error as { code?: string }).code === "ENOENT") return new Uint8Array(0);
       throw error;
-    } finally {
-      file?.close();
     }
   }
 }

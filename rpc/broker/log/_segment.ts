@@ -14,6 +14,7 @@
  * a missing one is rebuilt.
  */
 import type { StorageFile } from "../../../_internal/disk/file_system.ts";
+import { replaceContents } from "../../../_internal/disk/replace_contents.ts";
 import type { Files } from "./_files.ts";
 import { BrokerLogError } from "./log_error.ts";
 import {
@@ -81,15 +82,7 @@ export class Segment {
 
   /** Creates the file, which is durable before it has its name. */
   create(): void {
-    const { disk } = this.#files;
-    const file = disk.create(`${this.path}.tmp`);
-    try {
-      file.append(SEGMENT_HEADER);
-      file.sync();
-    } finally {
-      file.close();
-    }
-    disk.rename(`${this.path}.tmp`, this.path);
+    replaceContents(this.path, SEGMENT_HEADER, this.#files.disk, { syncsFolder: false });
     this.syncedBytes = this.sizeBytes;
   }
 
