@@ -33,7 +33,6 @@ export const NEEDS_DENO = /^\.\/(?:cloud|.*\/cli$|cli$)/;
 const AWAITS = /\/examples\/|\/vitest$/;
 /** Node.js loads one file in less than half the time of the hundreds that it is made of. */
 const BUNDLED = /^cloud\/services\/\w+\/testing_thread\.ts$/;
-const STARTER = "cloud/testing/start.js";
 const CACHED_SCRIPT = `${NODE_FOLDER}/cached_script`;
 const IMPORT_MAP = join(ROOT, ".ci", "std_npm.json");
 
@@ -179,12 +178,15 @@ async function bundleInPlace(out: string, path: string): Promise<void> {
   Deno.removeSync(join(out, path));
 }
 
-/** Bundles the threads of `testing`, and points the file that starts them at the bundles. */
+/** Bundles the threads of `testing`, and points their services' definitions at the bundles. */
 async function bundleThreads(out: string, paths: string[]): Promise<void> {
   await Promise.all(paths.map((path) => bundleInPlace(out, path.replace(/ts$/, "js"))));
   const read = (path: string) => Deno.readTextFileSync(join(out, path));
   writeFile(join(out, `${CACHED_SCRIPT}.cjs`), compileCommonJs(read(`${CACHED_SCRIPT}.js`)));
-  writeFile(join(out, STARTER), read(STARTER).replaceAll('_thread.js"', '_thread.cjs"'));
+  for (const path of paths) {
+    const definition = join(dirname(path), "definition.js");
+    writeFile(join(out, definition), read(definition).replace('_thread.js"', '_thread.cjs"'));
+  }
 }
 
 /** Writes the package's ES modules, which are all that runs unless a program uses `require()`. */

@@ -11,9 +11,9 @@ import { commandLine } from "../cloud/stack/_test_cli.ts";
 
 const IDLE_MS = 12_000;
 const CASES = [
-  { name: "start redis", args: ["redis", "--redis-port=0"], goal: "90 MB" },
-  { name: "start postgres redis", args: ["postgres", "redis", "--redis-port=0"], goal: "" },
-  { name: "start", args: ["--port=0", "--files-port=0", "--redis-port=0"], goal: "250 MB, 3 s" },
+  { name: "start redis", args: ["redis", "--port=0"], goal: "90 MB" },
+  { name: "start postgres redis", args: ["postgres", "redis", "--port=0"], goal: "" },
+  { name: "start", args: ["--port=0"], goal: "250 MB, 3 s" },
 ];
 
 function residentMb(pid: number): number {

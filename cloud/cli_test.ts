@@ -61,15 +61,23 @@ Deno.test("`formatServices()` aligns what has several endpoints or none", () => 
       { name: "wide 字", state: "failed", endpoints: [] },
     ]),
     [
-      "┌─────────┬─────────┬───────────┬────────────┐",
-      "│ Service │ State   │ Where     │ Talk to it │",
-      "├─────────┼─────────┼───────────┼────────────┤",
-      "│ a       │ running │ http://h/ │ open it    │",
-      "│         │         │ tcp://h:1 │ nc h 1     │",
-      "│ wide 字 │ failed  │           │            │",
-      "└─────────┴─────────┴───────────┴────────────┘",
+      "Service  State    Where      Talk to it",
+      "a        running  http://h/  open it",
+      "                  tcp://h:1  nc h 1",
+      "wide 字  failed",
     ].join("\n"),
   );
+});
+
+Deno.test("`formatServices()` shortens nothing in a narrow table", () => {
+  const loginUrl = "postgres://postgres:postgres@h:1";
+  const endpoints = [{ label: "x", url: "postgres://h:1", loginUrl, command: `psql ${loginUrl}` }];
+  const service = { name: "sql", displayName: "postgres", state: "running", endpoints } as const;
+  assertEquals(formatServices([service], { columns: 40 }).split("\n"), [
+    "Service   State    Where, and how to talk to it",
+    `postgres  running  ${loginUrl}`,
+    `                     psql ${loginUrl}`,
+  ]);
 });
 
 Deno.test("the command line says how it is used (e2e)", async () => {
@@ -83,23 +91,16 @@ Deno.test("the command line says how it is used (e2e)", async () => {
   ]);
   assertEquals(help.code, 0);
   assertStringIncludes(help.stdout, "Permissions: --allow-net --allow-read --allow-write");
-  assertEquals([none.code, none.stderr], [2, "A command is missing: start; see --help\n"]);
-  assertEquals([unknown.code, unknown.stderr], [
-    2,
-    'Unknown command "statsu". Did you mean "status"?; see --help\n',
-  ]);
-  assertEquals([operand.code, operand.stderr], [
-    2,
-    "backup needs the name of a file to write; see --help\n",
-  ]);
-  assertEquals([misspelt.code, misspelt.stderr], [
-    2,
-    'Unknown option "--password-flie". Did you mean "--password-file"?; see --help\n',
-  ]);
-  assertEquals(
-    [bad.code, bad.stderr],
-    [2, '--port needs a number from 0 to 65535, not "many"; see --help\n'],
-  );
+  const mistakes = [
+    [none, "A command is missing: start, status"],
+    [unknown, 'Unknown command "statsu". Did you mean "status"? See '],
+    [operand, "backup needs the name of a file to write. See "],
+    [misspelt, 'Unknown option "--password-flie". Did you mean "--password-file"? See '],
+    [bad, '--port needs a number from 0 to 65535, not "many". See deno task groundwork start --help'],
+  ] as const;
+  for (const [{ code, stderr }, message] of mistakes) {
+    assertEquals([code, stderr.slice(0, message.length)], [2, message]);
+  }
 });
 
 Deno.test("`install --print` gives a unit and a Dockerfile that start the stack directly (e2e)", async () => {
@@ -136,10 +137,10 @@ Deno.test("`start` takes the password from a file or a variable, and no empty on
   await Deno.remove(folder, { recursive: true });
   assertEquals(results.map(({ code }) => code), [2, 2, 2, 2, 2]);
   const [empty, missing, variable, both, url] = results.map(({ stderr }) => stderr);
-  assertEquals(empty, `The password file ${file} is empty; see --help\n`);
+  assertStringIncludes(empty!, `The password file ${file} is empty. See `);
   assertMatch(missing!, /^Cannot read the password file: No such file/);
-  assertEquals(variable, "GROUNDWORK_PASSWORD is set but empty; see --help\n");
-  assertEquals(both, "--password and --password-file exclude each other; see --help\n");
+  assertStringIncludes(variable!, "GROUNDWORK_PASSWORD is set but empty. See ");
+  assertStringIncludes(both!, "--password and --password-file exclude each other. See ");
   assertMatch(url!, /^Cannot use the public URL "stack.example.com"/);
 });
 
@@ -149,11 +150,9 @@ Deno.test("`start` fails in one line when its port is taken (e2e)", async () => 
   const data = await Deno.makeTempDir();
   const { code, stderr, stdout } = await run([
     "start",
-    "--port",
+    "--console-port",
     String(port),
-    "--files-port",
-    "0",
-    "--redis-port",
+    "--port",
     "0",
     "--data",
     data,
@@ -162,7 +161,7 @@ Deno.test("`start` fails in one line when its port is taken (e2e)", async () => 
   assertEquals([code, stdout], [1, ""]);
   assertEquals(
     stderr,
-    `Cannot start console: port ${port} is taken; choose another with --port, ` +
+    `Cannot start console: port ${port} is taken; choose another with --console-port, ` +
       "or stop what listens there\n",
   );
 });
@@ -176,10 +175,6 @@ Deno.test("`start` prints what runs where, and stops cleanly on a signal (e2e)",
       args: arguments_([
         "start",
         "--port",
-        "0",
-        "--files-port",
-        "0",
-        "--redis-port",
         "0",
         "--data",
         data,
@@ -195,7 +190,7 @@ Deno.test("`start` prints what runs where, and stops cleanly on a signal (e2e)",
       assert(!done, text);
       text += value;
     }
-    const url = /│ Console +│ running +│ (http:\/\/127\.0\.0\.1:\d+\/) /.exec(text)![1]!;
+    const url = /^console +running +(http:\/\/127\.0\.0\.1:\d+\/) /m.exec(text)![1]!;
     const page = await fetch(url);
     assertStringIncludes(await page.text(), "Overview");
     // A browser that stays connected must not hold the shutdown up.

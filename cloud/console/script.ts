@@ -263,7 +263,7 @@ function row(request, isFresh) {
     element("td", { class: "when wide" }, [clock.format(request.timeMs)]),
     element("td", { class: "method" }, [request.method]),
     element("td", { class: "path", title: request.path }, [request.path]),
-    element("td", { class: "wide muted" }, [request.service]),
+    element("td", { class: "wide muted" }, [$("state-" + request.service)?.dataset.name ?? request.service]),
     element("td", { class: "num" }, [element("span", { class: "badge", "data-tone": tone }, [String(request.status)])]),
     element("td", { class: "num" }, [plainMs(request.durationMs)]),
   ]);

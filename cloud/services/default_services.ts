@@ -1,25 +1,12 @@
 import { checkOptions, numeric } from "../../_internal/options.ts";
-import { brokerService } from "./broker/service.ts";
-import { containersService } from "./containers/service.ts";
-import { crawlService } from "./crawl/service.ts";
-import { fileHost } from "./files/service.ts";
-import { gitService } from "./git/service.ts";
-import { kvService } from "./kv/service.ts";
-import { limiterService } from "./limiter/service.ts";
-import { logsService } from "./loki/service.ts";
-import { ormService } from "./sqlite/service.ts";
-import { platformService } from "./platform/service.ts";
-import { playgroundService } from "./playground/service.ts";
-import { prometheusService } from "./prometheus/service.ts";
-import { proxyService } from "./proxy/service.ts";
-import { raftService } from "./etcd/service.ts";
-import { redisService } from "./redis/service.ts";
-import { rpcService } from "./grpc/service.ts";
-import { searchService } from "./elasticsearch/service.ts";
+import { portsOf } from "../stack/defined_service.ts";
+import type { Settings } from "../stack/definition.ts";
 import type { Service } from "../stack/service.ts";
-import { shardedService } from "./denokv/service.ts";
-import { sqlService } from "./postgres/service.ts";
-import { webConsole } from "./console/service.ts";
+import { CATALOG } from "./catalog.ts";
+import * as factories from "./mod.ts";
+
+/** If one of these options is 0, so are all others that are left out, but for these. */
+const LEADING = ["port", "filesPort", "redisPort"];
 
 /** Ports of {@linkcode defaultServices}; each that is left out has a default that may move. */
 export interface DefaultServicesOptions {
@@ -54,54 +41,17 @@ export interface DefaultServicesOptions {
  * they start. {@linkcode loadServices} loads only some, and gives the busy ones threads.
  */
 export function defaultServices(options: DefaultServicesOptions = {}): Service[] {
-  const rule = numeric("port");
-  options = checkOptions("defaultServices()", options, {
-    port: rule,
-    filesPort: rule,
-    redisPort: rule,
-    grpcPort: rule,
-    etcdPort: rule,
-    sqlPort: rule,
-    prometheusPort: rule,
-    searchPort: rule,
-    logsPort: rule,
-    denokvPort: rule,
-    amqpPort: rule,
-    kafkaPort: rule,
+  const optionOf = (field: string): string => field === "consolePort" ? "port" : field;
+  const names = CATALOG.flatMap(portsOf).map(({ field }) => optionOf(field));
+  const rules = Object.fromEntries(names.map((name) => [name, numeric("port")]));
+  const ports = checkOptions("defaultServices()", options as Settings, rules);
+  const otherwise = LEADING.some((name) => ports[name] === 0) ? 0 : undefined;
+  return CATALOG.flatMap((definition) => {
+    const settings = portsOf(definition).map(({ field, setting }) => {
+      const follows = setting === "port" && !LEADING.includes(optionOf(field));
+      return [setting, ports[optionOf(field)] ?? (follows ? otherwise : undefined)];
+    });
+    const create = Reflect.get(factories, definition.factory);
+    return create?.(settings.length > 0 ? Object.fromEntries(settings) : undefined) ?? [];
   });
-  const { port, filesPort, redisPort } = options;
-  const isAnywhere = port === 0 || filesPort === 0 || redisPort === 0;
-  const grpcPort = options.grpcPort ?? (isAnywhere ? 0 : undefined);
-  const etcdPort = options.etcdPort ?? (isAnywhere ? 0 : undefined);
-  const sqlPort = options.sqlPort ?? (isAnywhere ? 0 : undefined);
-  const prometheusPort = options.prometheusPort ?? (isAnywhere ? 0 : undefined);
-  const denokvPort = options.denokvPort ?? (isAnywhere ? 0 : undefined);
-  const logsPort = options.logsPort ?? (isAnywhere ? 0 : undefined);
-  const searchPort = options.searchPort ?? (isAnywhere ? 0 : undefined);
-  const { amqpPort = isAnywhere ? 0 : undefined, kafkaPort } = options;
-  return [
-    fileHost(filesPort === undefined ? {} : { port: filesPort }),
-    redisService(redisPort === undefined ? {} : { port: redisPort }),
-    kvService(),
-    ormService(),
-    sqlService(sqlPort === undefined ? {} : { port: sqlPort }),
-    gitService(),
-    proxyService(),
-    rpcService(grpcPort === undefined ? {} : { port: grpcPort }),
-    raftService(etcdPort === undefined ? {} : { port: etcdPort }),
-    shardedService(denokvPort === undefined ? {} : { port: denokvPort }),
-    prometheusService(prometheusPort === undefined ? {} : { port: prometheusPort }),
-    logsService(logsPort === undefined ? {} : { port: logsPort }),
-    searchService(searchPort === undefined ? {} : { port: searchPort }),
-    brokerService({
-      ...amqpPort !== undefined && { port: amqpPort },
-      ...kafkaPort !== undefined && { kafkaPort },
-    }),
-    containersService(),
-    platformService(),
-    limiterService(),
-    crawlService(),
-    playgroundService(),
-    webConsole(port === undefined ? {} : { port }),
-  ];
 }

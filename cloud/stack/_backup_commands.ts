@@ -6,26 +6,22 @@ import { holdAsReader } from "../../_internal/disk/lock_file.ts";
 import { replaceFile } from "../../_internal/platform.ts";
 import { PORTS_FILE } from "./ports.ts";
 import { BackupError, createBackup, restoreBackup, type RestoreReport } from "./backup.ts";
-import { describeLeftOut, holdStore, keptIn, leftOutOf, PLAIN_FOLDERS } from "./_backup_scope.ts";
+import { describeLeftOut, holdStore, keptIn, leftOutOf } from "./_backup_scope.ts";
 import { copyFolder, copyIfThere, linkOrCopy } from "./copy.ts";
-import { loadServices, type ServiceSettings } from "./load_services.ts";
+import { findService } from "../services/catalog.ts";
+import { idOf } from "./defined_service.ts";
+import { loadSelection, type Selection } from "./load_services.ts";
 import { ask, findRunning, FolderLock, LOCK_FILE } from "./_running.ts";
 import { Stack, StackError } from "./stack.ts";
 
 const DEFAULT_DATA = "data";
-/** The folder does not say which retention it is used with, so the default must not remove anything. */
-const UNTOUCHED: Readonly<Record<string, ServiceSettings>> = {
-  prometheus: { retentionDays: Infinity, scrapeStack: false },
-  logs: { retentionDays: Infinity, retentionBytes: Infinity, shipStack: false },
-};
 
 /** The services that keep something, on ports and with a password that nobody knows. */
 async function quietStack(dataDir: string): Promise<Stack> {
-  const wanted = keptIn(dataDir).map((
-    { name, portOption },
-  ) => [name, { ...(portOption && { port: 0 }), ...UNTOUCHED[name] }]);
-  const services = wanted.length === 0 ? [] : await loadServices(Object.fromEntries(wanted));
-  return new Stack(services.filter(({ name }) => name !== "console"), {
+  const selection: Selection = new Map(
+    keptIn(dataDir).map((one) => [one, { ...one.ports && { port: 0 }, ...one.backup?.settings }]),
+  );
+  return new Stack(await loadSelection(selection), {
     dataDir,
     password: crypto.randomUUID(),
     log: (line) => console.error(line),
@@ -101,10 +97,11 @@ async function copyStopped(dataDir: string, copy: string): Promise<void> {
   const lock = holdAsReader(join(dataDir, LOCK_FILE));
   if (lock === undefined) throw new BackupError(`Another stack has just taken ${dataDir}`);
   try {
-    for (const { name } of keptIn(dataDir)) {
-      using _store = holdStore(dataDir, name);
+    for (const definition of keptIn(dataDir)) {
+      const name = idOf(definition);
+      using _store = holdStore(dataDir, definition);
       await Deno.mkdir(join(copy, name));
-      const copyFile = PLAIN_FOLDERS.includes(name) ? linkOrCopy : copyIfThere;
+      const copyFile = definition.backup?.isPlain ? linkOrCopy : copyIfThere;
       await copyFolder(join(dataDir, name), join(copy, name), undefined, copyFile);
     }
   } catch (error) {
@@ -171,12 +168,15 @@ export function restore(dataDir = DEFAULT_DATA, file: string): Promise<number> {
     await withQuietStack(dataDir, async ({ services }) => {
       for (const service of services) {
         await service.verify?.().catch((error) => {
-          throw new BackupError(`${service.name} is damaged: ${error.message}`, { cause: error });
+          throw new BackupError(`${service.displayName} is damaged: ${error.message}`, {
+            cause: error,
+          });
         });
       }
     });
     const { services, files, sizeBytes, createdAt, leftOut = [] } = restored;
-    return `Restored ${services.join(", ")} to ${dataDir}: ${files} files, ` +
+    const names = services.map((id) => findService(id)?.name ?? printable(id));
+    return `Restored ${names.join(", ")} to ${dataDir}: ${files} files, ` +
       `${formatBytes(sizeBytes, { binary: true })}, as of ${createdAt.toISOString()}; all checked` +
       (leftOut.length === 0
         ? ""

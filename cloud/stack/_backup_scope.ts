@@ -1,10 +1,12 @@
 /** Which entries of a stack's folder a backup holds, and how to read them without changing any. */
 import { join } from "@std/path";
 import { existsSync, readdirSync } from "node:fs";
-import { commandName } from "../../_internal/cli/command_name.ts";
+import { programName } from "../../_internal/cli/command_name.ts";
 import { holdAsReader } from "../../_internal/disk/lock_file.ts";
 import { BackupError } from "./backup.ts";
-import { CATALOG, type CatalogEntry } from "./catalog.ts";
+import { CATALOG } from "../services/catalog.ts";
+import { idOf } from "./defined_service.ts";
+import type { ServiceDefinition } from "./definition.ts";
 import { shellWord } from "./program.ts";
 
 /** What the stack makes anew, or keeps only for a moment. */
@@ -12,25 +14,15 @@ const TRANSIENT = /^(?:stack\.(?:lock|json|log)|ports\.json|\.backup-|lost\+foun
 const LOCK_NAME = /^LOCK$|\.lock$/;
 /** A store's lock is in its folder, or in that of one of its nodes. */
 const LOCK_DEPTH = 2;
-/** Their files are users' own, whatever their names, and are never changed in place. */
-export const PLAIN_FOLDERS: readonly string[] = ["files", "git"];
-
-/** The services that the stack only shows, each with the way to save its folder. */
-const FOREIGN: Readonly<Record<string, (folder: string) => string>> = {
-  platform: (folder) =>
-    `"${commandName("platform")} backup FILE --data ${shellWord(folder)}" saves the cluster; ` +
-    "volumes must be copied by hand",
-  containers: () => `"${commandName("container")} save" saves images; copy volumes by hand`,
-};
 
 /** Returns the services that have a folder which backups hold. */
-export function keptIn(dataDir: string): CatalogEntry[] {
-  return CATALOG.filter(({ name }) => !(name in FOREIGN) && existsSync(join(dataDir, name)));
+export function keptIn(dataDir: string): ServiceDefinition[] {
+  return CATALOG.filter((one) => one.backup && existsSync(join(dataDir, idOf(one))));
 }
 
 /** Returns the names of the entries that no backup holds. */
 export function leftOutOf(dataDir: string): string[] {
-  const kept = keptIn(dataDir).map(({ name }) => name);
+  const kept = keptIn(dataDir).map(idOf);
   return readdirSync(dataDir).filter((name) => !kept.includes(name) && !TRANSIENT.test(name))
     .sort();
 }
@@ -38,7 +30,9 @@ export function leftOutOf(dataDir: string): string[] {
 /** Says that an entry is not in a backup, and how to save it. */
 export function describeLeftOut(dataDir: string, name: string): string {
   const path = join(dataDir, name);
-  const advice = Object.hasOwn(FOREIGN, name) ? FOREIGN[name]!(path) : "copy it by hand";
+  const site = { folder: path, program: programName(), quote: shellWord };
+  const advice = CATALOG.find((one) => idOf(one) === name)?.backupAdvice?.(site) ??
+    "copy it by hand";
   return `Not in the backup: ${path}; ${advice}`;
 }
 
@@ -47,7 +41,7 @@ export function describeLeftOut(dataDir: string, name: string): string {
  *
  * @throws {BackupError} If one has it open.
  */
-export function holdStore(dataDir: string, name: string): Disposable {
+export function holdStore(dataDir: string, definition: ServiceDefinition): Disposable {
   using held = new DisposableStack();
   const visit = (folder: string, depth: number): void => {
     for (const entry of readdirSync(folder, { withFileTypes: true })) {
@@ -59,6 +53,6 @@ export function holdStore(dataDir: string, name: string): Disposable {
       held.defer(() => lock.release());
     }
   };
-  if (!PLAIN_FOLDERS.includes(name)) visit(join(dataDir, name), 0);
+  if (!definition.backup?.isPlain) visit(join(dataDir, idOf(definition)), 0);
   return held.move();
 }

@@ -4,10 +4,12 @@ import { parse } from "@std/yaml";
 import { UsageError } from "../../_internal/cli/command_line.ts";
 import { didYouMean } from "../../_internal/did_you_mean.ts";
 import { decodeText } from "../../_internal/text_file.ts";
-import { checkSettings, entryOf, type ServiceSettings } from "./load_services.ts";
+import { serviceNamed } from "../services/catalog.ts";
+import type { Settings } from "./definition.ts";
+import { readSelection, type Selection } from "./load_services.ts";
 
-/** Returns the settings by service name. Paths start in the file's folder. */
-export function readConfigFile(path: string): Record<string, ServiceSettings> {
+/** Returns the services with their settings. Paths start in the file's folder. */
+export function readConfigFile(path: string): Selection {
   try {
     return servicesOf(parseYaml(decodeText(Deno.readFileSync(path), path).text), dirname(path));
   } catch (error) {
@@ -33,7 +35,7 @@ function isMapping(value: unknown): value is Record<string, unknown> {
   return typeof value === "object" && value !== null && value.constructor === Object;
 }
 
-function servicesOf(document: unknown, folder: string): Record<string, ServiceSettings> {
+function servicesOf(document: unknown, folder: string): Selection {
   if (!isMapping(document)) throw new Error('it must begin with "services:"');
   const { services, ...rest } = document;
   for (const key of Object.keys(rest)) {
@@ -44,26 +46,21 @@ function servicesOf(document: unknown, folder: string): Record<string, ServiceSe
     ? services.map((word) => [typeof word === "string" ? word : JSON.stringify(word), null])
     : Object.entries(isMapping(services) ? services : {});
   if (named.length === 0) throw new Error('"services" must name at least one service');
-  const result: Record<string, ServiceSettings> = {};
-  for (const [word, given] of named) {
-    const entry = entryOf(word);
-    if (entry.name in result) throw new Error(`the service ${entry.word} is named twice`);
-    if (given !== null && !isMapping(given)) {
-      throw new Error(`the settings of ${word} must be keys with values, such as "port: 5000"`);
-    }
-    const settings = checkSettings(entry, withLists(given ?? {}));
-    const init = settings.init?.map((script) => resolve(folder, script));
-    const config = settings.config && resolve(folder, settings.config);
-    result[entry.name] = { ...settings, ...(init && { init }), ...(config && { config }) };
-  }
-  return result;
+  return readSelection(named.map(([word, given]) => [word, settingsOf(word, given ?? {}, folder)]));
 }
 
-/** A single name stands for a list of one. */
-function withLists(settings: Record<string, unknown>): ServiceSettings {
-  const isSingle = (key: string, value: unknown) =>
-    (key === "init" || key === "databases") && typeof value === "string";
-  return Object.fromEntries(
-    Object.entries(settings).map(([key, value]) => [key, isSingle(key, value) ? [value] : value]),
-  );
+/** A single text stands for a list of one. What is of the wrong type is left for the check. */
+function settingsOf(word: string, given: unknown, folder: string): Settings {
+  const { settings } = serviceNamed(word);
+  if (!isMapping(given)) {
+    throw new Error(`the settings of ${word} must be keys with values, such as "port: 5000"`);
+  }
+  const entries = Object.entries(given).map(([key, value]) => {
+    const { rule, isPath } = settings?.[key] ?? {};
+    const read = (one: unknown): unknown =>
+      isPath && typeof one === "string" && one !== "" ? resolve(folder, one) : one;
+    const whole = rule === "strings" && typeof value === "string" ? [value] : value;
+    return [key, Array.isArray(whole) ? whole.map(read) : read(whole)];
+  });
+  return Object.fromEntries(entries);
 }

@@ -1,8 +1,11 @@
 /** What `install --print` prints: a systemd unit and a Dockerfile that start the stack directly. */
 import { resolve } from "@std/path";
+import { existsSync } from "node:fs";
+import type { Given } from "../../_internal/cli/commands.ts";
 import { denoArguments, IS_LOCAL, shellWord, unitSetting, unitWord } from "./program.ts";
-import { findConfigFile } from "./_selection.ts";
-import { START_OPTIONS } from "./_start_arguments.ts";
+import { portChoices } from "./defined_service.ts";
+import { findConfigFile, selectServices } from "./_selection.ts";
+import { readStart } from "./_start_arguments.ts";
 
 /** The command line inside the image, and how it gets there. */
 const PACKAGE = IS_LOCAL ? "/opt/package/cloud/cli.js" : "jsr:@groundwork/std/cloud/cli";
@@ -10,38 +13,28 @@ const FETCH_PACKAGE = IS_LOCAL
   ? "# The tarball that `deno task pack` makes.\nADD groundwork-std-*.tgz /opt/"
   : `RUN deno cache ${PACKAGE}`;
 const IMAGE_CONFIG = "/etc/groundwork/groundwork.yaml";
-const DEFAULT_PORTS = {
-  port: 8000,
-  "files-port": 8001,
-  "redis-port": 6379,
-  "grpc-port": 50_051,
-  "etcd-port": 2_379,
-  "sql-port": 5_432,
-  "prometheus-port": 9_090,
-  "search-port": 9_200,
-  "denokv-port": 4_512,
-  "logs-port": 9_000,
-  "amqp-port": 5_672,
-  "kafka-port": 9_092,
-} as const;
-
-type Options = Readonly<Record<typeof START_OPTIONS[number], string | undefined>>;
 
 /** Options of `start` as they were given, but for those that each form sets itself. */
-function passedOn(given: Options): string[] {
+function passedOn(given: Given["text"]): string[] {
   const own: readonly string[] = ["data", "log", "password", "password-file", "host", "config"];
-  return START_OPTIONS.filter((name) => !own.includes(name)).flatMap((name) => {
-    const value = given[name];
-    return value === undefined ? [] : [`--${name}`, value];
-  });
+  return Object.entries(given)
+    .flatMap(([name, value]) =>
+      value === undefined || own.includes(name) ? [] : [`--${name}`, value]
+    );
 }
 
 /**
  * Both start the stack without `deno task`, whose end would leave it running, log to standard output,
  * and take the password from a file that only the service can read.
  */
-export function formatInstallation(given: Options, services: readonly string[]): string {
-  const options = [...services, ...passedOn(given)];
+export async function formatInstallation(typed: Given): Promise<string> {
+  const { text: given, words } = typed;
+  const { config: named, ...wanted } = readStart(typed);
+  // The file may exist only on the server.
+  const selection = await selectServices(
+    named && existsSync(named) ? { ...wanted, config: named } : wanted,
+  );
+  const options = [...words, ...passedOn(given)];
   const config = findConfigFile(given.config);
   const configAt = (path: string) => config === undefined ? [] : ["--config", path];
   const copyConfig = config === undefined
@@ -59,9 +52,10 @@ export function formatInstallation(given: Options, services: readonly string[]):
     host,
     ...configAt(resolve(config ?? ".")),
   ];
-  const ports = (Object.keys(DEFAULT_PORTS) as (keyof typeof DEFAULT_PORTS)[]).map((name) =>
-    given[name] ?? DEFAULT_PORTS[name]
-  );
+  const ports = [...selection].flatMap(([definition, settings]) =>
+    portChoices(definition, settings)
+  )
+    .map(({ port, defaultPort }) => port ?? defaultPort).filter((port) => port !== 0);
   const start = [
     ...command.map(unitWord),
     "--password-file %d/password --log -",

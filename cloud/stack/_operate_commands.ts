@@ -3,10 +3,9 @@ import { join } from "@std/path";
 import { format as formatBytes } from "@std/fmt/bytes";
 import { sleep } from "../../_internal/time.ts";
 import { ask, findRunning, type RunningInfo, type RunningStatus } from "./_running.ts";
-import { formatServices } from "./_services_table.ts";
+import { formatForTerminal } from "./_services_table.ts";
 
 const DEFAULT_DATA = "data";
-const TABLE_COLUMNS = 80;
 const POLL_MS = 100;
 /** Longest that `stop` waits; a stack that was given longer for its requests may need it. */
 const STOP_MS = 90_000;
@@ -24,7 +23,7 @@ function findOrSay(dataDir: string): RunningInfo | undefined {
 }
 
 /** Exit code 0 if all is well, else 1. */
-export async function status(dataDir = DEFAULT_DATA): Promise<number> {
+export async function status(dataDir = DEFAULT_DATA, isJson = false): Promise<number> {
   const running = findOrSay(dataDir);
   if (running === undefined) return 1;
   let report: RunningStatus;
@@ -37,9 +36,14 @@ export async function status(dataDir = DEFAULT_DATA): Promise<number> {
     return 1;
   }
   const { services, health, uptimeSeconds, requests, memoryBytes } = report;
-  console.log(formatServices([...services].reverse(), { columns: TABLE_COLUMNS }));
+  if (isJson) {
+    console.log(JSON.stringify({ pid: running.pid, ...report }, null, 2));
+    return health.ok ? 0 : 1;
+  }
+  console.log(formatForTerminal(services));
   for (const { name, problem } of health.services) {
-    if (problem !== undefined) console.log(`${name}: ${problem}`);
+    const { displayName = name } = services.find((service) => service.name === name) ?? {};
+    if (problem !== undefined) console.log(`${displayName}: ${problem}`);
   }
   console.log(
     `Process ${running.pid}, up ${formatUptime(uptimeSeconds)}, ` +

@@ -7,8 +7,9 @@ import { absolutePath } from "../../_internal/platform.ts";
 import { sleep } from "../../_internal/time.ts";
 import { type HttpServer, serve } from "../../web/server/mod.ts";
 import { Access } from "./access.ts";
-import type { HealthReport, ServiceState } from "./service.ts";
+import type { HealthReport } from "./service.ts";
 import type { Stack } from "./stack.ts";
+import { type ServiceSummary, summarize } from "./_services_table.ts";
 
 export const LOCK_FILE = "stack.lock";
 const INFO_FILE = "stack.json";
@@ -37,13 +38,7 @@ export interface RunningStatus {
   readonly requests: number;
   readonly memoryBytes: number;
   readonly health: HealthReport;
-  readonly services: readonly {
-    readonly name: string;
-    readonly title?: string;
-    readonly isDemo?: boolean;
-    readonly state: ServiceState;
-    readonly endpoints: readonly { label: string; url: string; command?: string; hint?: string }[];
-  }[];
+  readonly services: readonly ServiceSummary[];
 }
 
 /** Holds a data folder until it is disposed of or the process ends, however that happens. */
@@ -149,13 +144,7 @@ function statusOf(stack: Stack): RunningStatus {
     requests: metrics.summary().totalRequests,
     memoryBytes: Deno.memoryUsage().rss,
     health: stack.health(),
-    services: services.map(({ name, title = name, isDemo = false, state, endpoints }) => ({
-      name,
-      title,
-      isDemo,
-      state,
-      endpoints,
-    })),
+    services: summarize(services),
   };
 }
 

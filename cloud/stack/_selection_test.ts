@@ -1,20 +1,58 @@
-import { assertEquals, assertRejects, assertThrows } from "@std/assert";
+import { assertEquals, assertRejects } from "@std/assert";
 import { join } from "@std/path";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { parseStartArguments, type StartArguments, UsageError } from "../cli.ts";
 import { defaultServices } from "../services/default_services.ts";
 import { selectServices } from "./_selection.ts";
 
-const select = (...args: string[]) => selectServices(parseStartArguments(args) as StartArguments);
+async function select(...args: string[]): Promise<Record<string, object>> {
+  const selection = await selectServices(parseStartArguments(args) as StartArguments);
+  return Object.fromEntries([...selection].map(([{ name }, settings]) => [name, settings]));
+}
 
 Deno.test("`start` runs all services with samples, or the named ones without", async () => {
   const all = await select();
-  assertEquals(Object.keys(all), defaultServices().map(({ name }) => name));
-  assertEquals([all["kv"], all["orm"]], [{ samples: true }, { samples: true }]);
-  assertEquals(await select("postgres", "redis", "sql"), { sql: {}, redis: {} });
-  assertEquals(await select("sqlite", "--port=1"), { orm: {}, console: { port: 1 } });
-  assertThrows(() => select("postgress"), UsageError, 'Did you mean "postgres"?');
+  assertEquals(Object.keys(all), defaultServices().map(({ displayName }) => displayName));
+  assertEquals([all["kv"], all["sqlite"]], [{ samples: true }, { samples: true }]);
+  assertEquals(await select("postgres", "redis", "sql"), { postgres: {}, redis: {} });
+  assertEquals(await select("kafka", "rabbitmq", "search"), { broker: {}, elasticsearch: {} });
+  assertEquals(await select("sqlite", "--port=1"), { sqlite: {}, console: { port: 1 } });
+  await assertRejects(() => select("postgress"), UsageError, 'Did you mean "postgres"?');
+  await assertRejects(() => select("kafak"), UsageError, 'Did you mean "kafka"?');
   await assertRejects(() => select("redis", "--port=1"), UsageError, "port of console, which");
+});
+
+Deno.test("`--port 0` moves every port that is not set, and no other option does", async () => {
+  assertEquals(await select("redis", "files", "etcd", "broker", "--port=0", "--etcd-port=7"), {
+    redis: { port: 0 },
+    files: { port: 0 },
+    etcd: { port: 7 },
+    broker: { port: 0, kafkaPort: 0 },
+  });
+  assertEquals(await select("redis", "etcd", "console", "--redis-port=0", "--console-port=0"), {
+    redis: { port: 0 },
+    etcd: {},
+    console: { port: 0 },
+  });
+});
+
+Deno.test("a port's option has its service's name, and the earlier ones work", async () => {
+  const spellings = [
+    ["postgres", "postgres", "sql"],
+    ["elasticsearch", "elasticsearch", "search"],
+    ["loki", "loki", "logs"],
+    ["broker", "rabbitmq", "amqp", "broker"],
+  ];
+  for (const [service, ...names] of spellings) {
+    for (const name of names) {
+      assertEquals(await select(service!, `--${name}-port`, "7"), { [service!]: { port: 7 } });
+    }
+  }
+  const { sqlPort, services } = parseStartArguments([
+    "postgres",
+    "--postgres-port=7",
+  ]) as StartArguments;
+  assertEquals([sqlPort, services], [7, ["sql"]]);
 });
 
 Deno.test("`start` reads a configuration file, which words and options override", async () => {
@@ -27,9 +65,13 @@ Deno.test("`start` reads a configuration file, which words and options override"
   const text = '\ufeffservices:\r\n  postgres:\r\n    port: "5433"\r\n    databases: app\r\n' +
     "    init: [a b.sql]\r\n  redis:\r\n";
   const sql = { port: 5433, databases: ["app"], init: [join(folder.path, "a b.sql")] };
-  assertEquals(await read(text), { sql, redis: {} });
-  assertEquals(await read(text, "postgres", "--sql-port=1"), { sql: { ...sql, port: 1 } });
-  assertEquals(await read("services: [etcd, redis]"), { raft: {}, redis: {} });
+  assertEquals(await read(text), { postgres: sql, redis: {} });
+  assertEquals(await read(text, "postgres", "--sql-port=1"), { postgres: { ...sql, port: 1 } });
+  assertEquals(await read("services: [etcd, redis]"), { etcd: {}, redis: {} });
+  assertEquals(await read("services: { kafka: { port: 1 }, rabbitmq: { port: 2 }, logs: }"), {
+    broker: { kafkaPort: 1, port: 2 },
+    loki: {},
+  });
   for (
     const [text, message] of [
       ["", 'begin with "services:"'],

@@ -1,14 +1,25 @@
 /** The table of what runs where. */
 import { unicodeWidth } from "@std/cli";
 import { SEPARATOR } from "@std/path";
+import { formatTable } from "../../_internal/cli/table.ts";
 import { checkOptions, numeric } from "../../_internal/options.ts";
-import type { Endpoint, Service } from "./service.ts";
+import { consoleUrlOf } from "./defined_service.ts";
+import type { Service } from "./service.ts";
+
+/** The members of a service that a table shows. */
+export type ServiceSummary = Pick<
+  Service,
+  "name" | "displayName" | "title" | "isDemo" | "state" | "endpoints"
+>;
+
+/** The columns of output that goes to a file or to another program. */
+const PIPED_COLUMNS = 250;
 
 /** Options of {@linkcode formatServices}. */
 export interface FormatServicesOptions {
   /**
    * Columns that the table may take. In a bounded one, details are left out, paths start from the current
-   * folder, and the way to talk to a service is shown where it fits.
+   * folder, and if the rows are too long, the way to talk to a service stands below its address.
    *
    * @default {Infinity}
    */
@@ -16,7 +27,8 @@ export interface FormatServicesOptions {
 }
 
 /**
- * A table of what runs where and how to talk to it. Demonstrations are named in a line below it.
+ * A table of what runs where and how to talk to it. Nothing is shortened, so that all of it can be
+ * pasted. Demonstrations are named in a line below it.
  *
  * @example
  * ```ts
@@ -28,80 +40,63 @@ export interface FormatServicesOptions {
  * assertEquals(
  *   formatServices([files]),
  *   [
- *     "┌─────────┬─────────┬────────────────────────┬────────────┐",
- *     "│ Service │ State   │ Where                  │ Talk to it │",
- *     "├─────────┼─────────┼────────────────────────┼────────────┤",
- *     "│ files   │ running │ http://127.0.0.1:8001/ │ curl …     │",
- *     "└─────────┴─────────┴────────────────────────┴────────────┘",
+ *     "Service  State    Where                   Talk to it",
+ *     "files    running  http://127.0.0.1:8001/  curl …",
  *   ].join("\n"),
  * );
  * ```
  */
 export function formatServices(
-  services: readonly Pick<Service, "name" | "title" | "isDemo" | "state" | "endpoints">[],
+  services: readonly Pick<
+    Service,
+    "name" | "displayName" | "title" | "isDemo" | "state" | "endpoints"
+  >[],
   options: FormatServicesOptions = {},
 ): string {
   options = checkOptions("formatServices()", options, { columns: numeric("nonNegative") });
   const { columns = Infinity } = options;
-  const heads = ["Service", "State", "Where"];
+  const isBounded = columns !== Infinity;
+  const nameOf = ({ name, displayName, title }: ServiceSummary) => displayName ?? title ?? name;
   const rows: string[][] = [];
-  const ways: (Endpoint | undefined)[] = [];
-  for (const { name, title, isDemo, state, endpoints } of services) {
-    if (isDemo) continue;
-    const isBounded = columns !== Infinity;
-    const listed = isBounded ? endpoints.filter(({ isDetail }) => !isDetail) : endpoints;
-    if (listed.length === 0) {
-      rows.push([title ?? name, state, ""]);
-      ways.push(undefined);
+  for (const service of services.filter(({ isDemo }) => !isDemo)) {
+    const listed = service.endpoints.filter(({ isDetail }) => !(isBounded && isDetail));
+    const head = [nameOf(service), service.state];
+    if (listed.length === 0) rows.push(head);
+    for (const [index, { url, loginUrl = url, command, hint = "" }] of listed.entries()) {
+      const where = isBounded ? loginUrl.replace(`${Deno.cwd()}${SEPARATOR}`, "") : loginUrl;
+      rows.push([...index === 0 ? head : ["", ""], where, command ?? hint]);
     }
-    listed.forEach((endpoint, index) => {
-      const url = isBounded ? endpoint.url.replace(`${Deno.cwd()}${SEPARATOR}`, "") : endpoint.url;
-      rows.push([index === 0 ? title ?? name : "", index === 0 ? state : "", url]);
-      ways.push(endpoint);
-    });
   }
-  const widthOf = (index: number): number =>
-    Math.max(...[heads, ...rows].map((row) => unicodeWidth(row[index]!)));
-  // Each column has a space on both sides and a line to its left; one more line ends the table.
-  const taken = (count: number): number => 3 * count + 1;
-  const roomForWhere = columns - widthOf(0) - widthOf(1) - taken(3);
-  for (const row of rows) row[2] = shortenStart(row[2]!, Math.max(roomForWhere, 10));
-  const room = columns - widthOf(0) - widthOf(1) - widthOf(2) - taken(4);
-  const shown = ways.map((way) =>
-    [way?.command, way?.hint].find((text) => text !== undefined && unicodeWidth(text) <= room) ?? ""
-  );
-  const title = "Talk to it";
-  if (room >= title.length && (columns === Infinity || shown.some((text) => text !== ""))) {
-    heads.push(title);
-    rows.forEach((row, index) => row.push(shown[index]!));
+  let table = formatTable([["Service", "State", "Where", "Talk to it"], ...rows]);
+  if (table.split("\n").some((line) => unicodeWidth(line) > columns)) {
+    const folded = rows.flatMap(([name, state, where, way]) => [
+      [name, state, where],
+      ...way ? [["", "", `  ${way}`]] : [],
+    ]);
+    table = formatTable([["Service", "State", "Where, and how to talk to it"], ...folded]);
   }
-  const demos = services.filter(({ isDemo }) => isDemo).map(({ name, title = name, state }) =>
-    state === "running" ? title : `${title} (${state})`
-  );
+  const demos = services.filter(({ isDemo }) => isDemo)
+    .map((demo) => demo.state === "running" ? nameOf(demo) : `${nameOf(demo)} (${demo.state})`);
   const below = demos.length === 0 ? "" : `\nDemonstrations in the console: ${demos.join(", ")}`;
-  return drawTable(heads, rows) + below;
+  return table + below;
 }
 
-/** The end of a text that is too long, as the names in a path's end tell most. */
-function shortenStart(text: string, width: number): string {
-  return unicodeWidth(text) <= width ? text : `…${[...text].slice(1 - width).join("")}`;
+/** Returns services as plain data. One that runs without an endpoint gets that of its page. */
+export function summarize(services: readonly Service[]): ServiceSummary[] {
+  const consoleUrl = consoleUrlOf(services);
+  return services.map((service) => {
+    const { name, displayName = name, title = name, isDemo = false, state, page } = service;
+    let { endpoints } = service;
+    if (endpoints.length === 0 && state === "running" && page && consoleUrl) {
+      const url = new URL(page.path, consoleUrl).href;
+      endpoints = [{ label: "Web page", url, hint: "open it in a browser" }];
+    }
+    return { name, displayName, title, isDemo, state, endpoints };
+  });
 }
 
-function drawTable(heads: readonly string[], rows: readonly (readonly string[])[]): string {
-  const widths = heads.map((head, column) =>
-    Math.max(...[head, ...rows.map((row) => row[column]!)].map((cell) => unicodeWidth(cell)))
-  );
-  const rule = (left: string, middle: string, right: string): string =>
-    left + widths.map((width) => "─".repeat(width + 2)).join(middle) + right;
-  const line = (row: readonly string[]): string =>
-    `│ ${
-      row.map((cell, column) => cell + " ".repeat(widths[column]! - unicodeWidth(cell))).join(" │ ")
-    } │`;
-  return [
-    rule("┌", "┬", "┐"),
-    line(heads),
-    rule("├", "┼", "┤"),
-    ...rows.map(line),
-    rule("└", "┴", "┘"),
-  ].join("\n");
+/** Returns the table for standard output, with the console first. */
+export function formatForTerminal(services: readonly ServiceSummary[]): string {
+  const columns = Deno.stdout.isTerminal() ? Deno.consoleSize().columns : PIPED_COLUMNS;
+  return formatServices(services.toReversed(), { columns });
 }

@@ -1,12 +1,8 @@
 /** The arguments of `start`. */
-import {
-  readArguments,
-  readNumber,
-  readPort,
-  readSize,
-  UsageError,
-} from "../../_internal/cli/command_line.ts";
-import { entryOf } from "./load_services.ts";
+import { readDuration, readPort, readSize, UsageError } from "../../_internal/cli/command_line.ts";
+import type { Given, Options } from "../../_internal/cli/commands.ts";
+import { CATALOG, serviceNamed, wordsOf } from "../services/catalog.ts";
+import { idOf, portsOf } from "./defined_service.ts";
 import type { LogFormat } from "./log.ts";
 
 /** The parsed arguments of `start`. */
@@ -15,8 +11,10 @@ export interface StartArguments {
   services?: string[];
   /** The configuration file, if one was named. */
   config?: string;
-  /** Port of the console, if asked for. */
+  /** `--port`: that of the console, or 0 to give every service any. */
   port: number | undefined;
+  /** Port of the console alone, if asked for. */
+  consolePort?: number;
   /** Port of the file host, if asked for. */
   filesPort: number | undefined;
   /** Port of the Redis server. */
@@ -59,45 +57,58 @@ export interface StartArguments {
   logFormat?: LogFormat;
 }
 
-/** The options of `start` that have a value. */
-export const START_OPTIONS = [
-  "port",
-  "files-port",
-  "redis-port",
-  "grpc-port",
-  "etcd-port",
-  "sql-port",
-  "prometheus-port",
-  "search-port",
-  "logs-port",
-  "denokv-port",
-  "amqp-port",
-  "kafka-port",
-  "host",
-  "config",
-  "data",
-  "password",
-  "password-file",
-  "public-url",
-  "maxmemory",
-  "stop-timeout",
-  "log",
-  "log-format",
-] as const;
+const PORTS = CATALOG.flatMap(portsOf);
+const MAX_STOP_MS = 86_400_000;
 
-/** Returns the names of the services that the words stand for. */
+/** The option of every command that has a stack's folder. */
+export const DATA_OPTION = { "--data <folder>": "The data folder. [default: data]" } as const;
+
+/** The options of `start`, and of `install`, which passes them on. */
+export const START_OPTIONS: Options = {
+  ...DATA_OPTION,
+  "--config <file>":
+    "Services, ports, databases and first-start scripts. [default: groundwork.yaml, if there is one]",
+  "--host <address>": "The address to listen on. [default: 127.0.0.1]",
+  "--password-file <file>": "Require the password in this file for every service. " +
+    "Without one, anyone who reaches a port can change everything.",
+  "--password <text>": "The same as an argument, which other users can see.",
+  "--public-url <url>": "Where browsers reach the console through a proxy.",
+  "--maxmemory <size>":
+    "Memory for what the databases keep: 512mb, 2gb. [default: half of the JavaScript engine's limit]",
+  "--stop-timeout <duration>": "The time that running requests get at the end. [default: 5s]",
+  "--log <file>":
+    "Where requests, errors and changes go; - for standard output. [default: stack.log in --data]",
+  "--log-format <format>": "text or json. [default: text]",
+  "--port <number>": "The console's port. 0 picks a free port for every service whose port " +
+    "neither its own option nor the configuration file sets.",
+  ...Object.fromEntries(PORTS.map(({ name, flag, defaultPort }) => [
+    `--${flag} <number>`,
+    `The port of ${name}. [default: ${defaultPort}]`,
+  ])),
+};
+
+/** The other spellings of the ports' options: `--sql-port` for `--postgres-port`. */
+export const PORT_ALIASES: Readonly<Record<string, string>> = Object.fromEntries(
+  CATALOG.flatMap((definition) => {
+    const [first] = portsOf(definition);
+    if (first === undefined) return [];
+    const names = [...wordsOf(definition), definition.ports![0]!.oldName ?? first.name];
+    return names.filter((name) => !PORTS.some((port) => port.name === name))
+      .map((name) => [`${name}-port`, first.flag]);
+  }),
+);
+
+/** Returns the names in JSON of the services that the words stand for. */
 export function readServices(words: readonly string[]): string[] {
   try {
-    return [...new Set(words.map((word) => entryOf(word).name))];
+    return [...new Set(words.map((word) => idOf(serviceNamed(word))))];
   } catch (error) {
     throw new UsageError((error as Error).message);
   }
 }
 
-export function parseStart(args: readonly string[]): StartArguments | "help" | "version" {
-  const given = readArguments(args, { text: START_OPTIONS, words: [0, Infinity] });
-  if (typeof given === "string") return given;
-  const { text } = given;
+/** @throws {UsageError} For an unknown service or a bad value. */
+export function readStart({ text, words }: Given): StartArguments {
   const { password, "password-file": passwordFile, "log-format": logFormat } = text;
   if (password !== undefined && passwordFile !== undefined) {
     throw new UsageError("--password and --password-file exclude each other");
@@ -107,31 +118,26 @@ export function parseStart(args: readonly string[]): StartArguments | "help" | "
   }
   const memoryBytes = readSize("maxmemory", text.maxmemory);
   if (memoryBytes === 0) throw new UsageError("--maxmemory needs a size above 0");
-  const seconds = readNumber("stop-timeout", text["stop-timeout"], 1, 86_400);
+  const stopTimeoutMs = readDuration("stop-timeout", text["stop-timeout"], "s");
+  if (stopTimeoutMs !== undefined && !(stopTimeoutMs > 0 && stopTimeoutMs <= MAX_STOP_MS)) {
+    throw new UsageError("--stop-timeout needs a duration above 0 and of at most a day");
+  }
   const options = {
-    services: given.words.length === 0 ? undefined : readServices(given.words),
+    services: words.length === 0 ? undefined : readServices(words),
     config: text.config,
-    grpcPort: readPort("grpc-port", text["grpc-port"]),
-    etcdPort: readPort("etcd-port", text["etcd-port"]),
-    sqlPort: readPort("sql-port", text["sql-port"]),
-    prometheusPort: readPort("prometheus-port", text["prometheus-port"]),
-    searchPort: readPort("search-port", text["search-port"]),
-    denokvPort: readPort("denokv-port", text["denokv-port"]),
-    logsPort: readPort("logs-port", text["logs-port"]),
-    amqpPort: readPort("amqp-port", text["amqp-port"]),
-    kafkaPort: readPort("kafka-port", text["kafka-port"]),
+    ...Object.fromEntries(PORTS.map(({ field, flag }) => [field, readPort(flag, text[flag])])),
     password,
     passwordFile,
     publicUrl: text["public-url"],
     memoryBytes,
-    stopTimeoutMs: seconds === undefined ? undefined : seconds * 1_000,
+    stopTimeoutMs,
     log: text.log,
     logFormat,
   };
   return {
     port: readPort("port", text.port),
-    filesPort: readPort("files-port", text["files-port"]),
-    redisPort: readPort("redis-port", text["redis-port"]),
+    filesPort: undefined,
+    redisPort: undefined,
     hostname: text.host ?? "127.0.0.1",
     dataDir: text.data ?? "data",
     ...Object.fromEntries(Object.entries(options).filter(([, value]) => value !== undefined)),

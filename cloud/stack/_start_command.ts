@@ -2,29 +2,30 @@
 import { join, resolve } from "@std/path";
 import { statSync } from "node:fs";
 import { UsageError } from "../../_internal/cli/command_line.ts";
+import { commandLine } from "../../_internal/cli/command_name.ts";
 import { messageOf } from "../../_internal/message_of.ts";
 import { decodeText } from "../../_internal/text_file.ts";
 import { isWindows, onStopSignal } from "../../_internal/platform.ts";
 import { systemClock } from "../../_internal/time.ts";
 import { createBackup } from "./backup.ts";
 import { holdStore, keptIn, leftOutOf } from "./_backup_scope.ts";
-import { REDIS } from "./catalog.ts";
-import { removePassword } from "../services/redis/_config.ts";
-import { copyFolder } from "./copy.ts";
-import { loadServices } from "./load_services.ts";
+import { copyFolder, removeLines } from "./copy.ts";
+import { consoleUrlOf, idOf } from "./defined_service.ts";
+import type { ServiceDefinition } from "./definition.ts";
+import { loadSelection } from "./load_services.ts";
 import { formatLogEntry, Log } from "./log.ts";
 import { openSink } from "./_log_sink.ts";
+import { shellWord } from "./program.ts";
 import { ControlServer, findRunning, FolderLock, LOCK_FILE } from "./_running.ts";
 import { selectServices } from "./_selection.ts";
 import type { Service } from "./service.ts";
-import { formatServices } from "./_services_table.ts";
+import { formatForTerminal, summarize } from "./_services_table.ts";
 import { Stack, StackError } from "./stack.ts";
 import type { StartArguments } from "./_start_arguments.ts";
 
 /** The variable that holds the password where no option names one. */
 const PASSWORD_VARIABLE = "GROUNDWORK_PASSWORD";
 const LOG_FILE = "stack.log";
-const TABLE_COLUMNS = 80;
 const LOCK_CHECK_MS = 500;
 /** Ends the process when somebody insists. */
 const FORCED_EXIT = 130;
@@ -102,20 +103,31 @@ function isExposed(dataDir: string, services: readonly Service[]): boolean {
 /** A backup also holds the services that were not started: they are copied as they lie. */
 function backUpFolder(services: readonly Service[], dataDir: string): ReturnType<Stack["backup"]> {
   const resting = keptIn(dataDir)
-    .filter(({ name }) => !services.some((service) => service.name === name))
-    .map(({ name }) => ({ name, backup: (to: string) => copyResting(dataDir, name, to) }));
+    .map((definition) => ({
+      name: idOf(definition),
+      displayName: definition.name,
+      backup: (to: string) => copyResting(dataDir, definition, to),
+    }))
+    .filter(({ name }) => !services.some((service) => service.name === name));
   return createBackup([...services, ...resting], dataDir, leftOutOf(dataDir));
 }
 
-async function copyResting(dataDir: string, name: string, to: string): Promise<void> {
-  using _store = holdStore(dataDir, name);
-  await copyFolder(join(dataDir, name), to);
-  if (name === REDIS.name) removePassword(to);
+async function copyResting(
+  dataDir: string,
+  definition: ServiceDefinition,
+  to: string,
+): Promise<void> {
+  using _store = holdStore(dataDir, definition);
+  await copyFolder(join(dataDir, idOf(definition)), to);
+  for (const [file, lines] of Object.entries(definition.backup?.secrets ?? {})) {
+    removeLines(join(to, file), lines);
+  }
 }
 
 function describeRunning(dataDir: string): string {
   const running = findRunning(dataDir);
-  const remedy = `stop it with "stop --data ${dataDir}", or choose another folder with --data`;
+  const stop = commandLine(`stop --data ${shellWord(dataDir)}`);
+  const remedy = `stop it with "${stop}", or choose another folder with --data`;
   if (running === undefined || running === "starting") {
     return `Another stack starts or stops on ${dataDir} right now; try again, or ${remedy}`;
   }
@@ -128,7 +140,7 @@ function describeRunning(dataDir: string): string {
 export async function start(options: StartArguments): Promise<number> {
   const { dataDir } = options;
   const password = await readPassword(options);
-  const services = await loadServices(await selectServices(options));
+  const services = await loadSelection(await selectServices(options));
   const target = options.log ?? join(resolve(dataDir), LOG_FILE);
   const isOnOutput = target === "-";
   const { promise: ended, resolve: end } = Promise.withResolvers<number>();
@@ -152,7 +164,11 @@ export async function start(options: StartArguments): Promise<number> {
       return 1;
     }
     if (isExposed(dataDir, services)) {
-      log(`Warning: other users of this machine can read the data. Run: chmod go= ${dataDir}`);
+      log(
+        `Warning: other users of this machine can read the data. Run: chmod go= ${
+          shellWord(dataDir)
+        }`,
+      );
     }
     const say = (line: string): void => {
       if (isOnOutput) journal.write({ level: "info", service: "stack", message: line });
@@ -177,7 +193,7 @@ export async function start(options: StartArguments): Promise<number> {
       () => backUpFolder(services, resolve(dataDir)),
       () => end(0),
     );
-    const page = services.find(({ name }) => name === "console")?.endpoints[0]?.url;
+    const page = consoleUrlOf(services);
     lock.publish({
       pid: Deno.pid,
       startedAt: new Date(systemClock.now()).toISOString(),
@@ -187,11 +203,11 @@ export async function start(options: StartArguments): Promise<number> {
       token: control.token,
     });
     if (isOnOutput) {
-      for (const { name, endpoints } of services) {
-        for (const { url } of endpoints) say(`${name} runs at ${url}`);
+      for (const { name, displayName = name, endpoints } of services) {
+        for (const { url, loginUrl = url } of endpoints) say(`${displayName} runs at ${loginUrl}`);
       }
     } else {
-      console.log(formatServices([...services].reverse(), { columns: TABLE_COLUMNS }));
+      console.log(formatForTerminal(summarize(services)));
       console.log(`Data is kept in ${dataDir}. Ctrl-C stops everything.`);
     }
     // Without its lock file, `stop` would not find the stack, and a second one could start.

@@ -32,9 +32,8 @@ export class StartedStack {
   output = "";
 
   /** Starts it on ports of its own; `shell` runs before it in a shell that it replaces. */
-  constructor(dataDir: string, args: readonly string[] = [], shell = "") {
-    const ports = ["--port", "0", "--files-port", "0", "--redis-port", "0"];
-    const command = commandLine(["start", ...ports, "--data", dataDir, ...args]);
+  constructor(dataDir: string, args: readonly string[] = [], shell = "", program = CLI) {
+    const command = commandLine(["start", "--port", "0", "--data", dataDir, ...args], program);
     const options = {
       env: { NO_COLOR: "1" },
       stdin: "null",

@@ -52,7 +52,7 @@ export interface RestoreReport {
  * @throws {BackupError} If a service cannot be copied.
  */
 export async function createBackup(
-  services: readonly Pick<Service, "name" | "backup">[],
+  services: readonly Pick<Service, "name" | "displayName" | "backup">[],
   dataDir: string,
   leftOut: readonly string[] = [],
 ): Promise<ReadableStream<Uint8Array<ArrayBuffer>>> {
@@ -67,7 +67,8 @@ export async function createBackup(
       try {
         await service.backup!(own);
       } catch (error) {
-        throw new BackupError(`Cannot copy ${service.name}: ${(error as Error).message}`, {
+        const name = service.displayName ?? service.name;
+        throw new BackupError(`Cannot copy ${name}: ${(error as Error).message}`, {
           cause: error,
         });
       }

@@ -1,5 +1,7 @@
 /** Copies of folders for backups: files are linked where that works, which takes neither time nor room. */
 import { join } from "@std/path";
+import { existsSync, readFileSync } from "node:fs";
+import { replaceContents } from "../../_internal/disk/replace_contents.ts";
 
 /** Which entries of a folder are copied, by their path below it with slashes. */
 export type EntryFilter = (path: string, entry: Deno.DirEntry) => boolean;
@@ -58,4 +60,13 @@ export async function copyIfThere(from: string, to: string): Promise<void> {
   } catch (error) {
     if (!(error instanceof Deno.errors.NotFound)) throw error;
   }
+}
+
+/** Takes lines out of a file, if it is there, and returns the rest. */
+export function removeLines(path: string, lines: RegExp): string {
+  const text = existsSync(path) ? readFileSync(path, "utf8") : "";
+  const rest = text.replace(lines, "");
+  // A new file, since the one in a backup is a link to the original.
+  if (rest !== text) replaceContents(path, rest);
+  return rest;
 }

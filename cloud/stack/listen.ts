@@ -1,8 +1,6 @@
 /** One way of listening for all HTTP services of the stack, and the addresses that are shown for it. */
-import { authorityOf } from "../../_internal/net/address.ts";
 import type { ProtocolHandler } from "../../web/mod.ts";
 import { type Handler, type HttpServer, serve } from "../../web/server/mod.ts";
-import { reachableAddress } from "./reachable_address.ts";
 import { type PortChoice, PortMemory, portProblemOf } from "./ports.ts";
 import type { ServiceContext } from "./service.ts";
 
@@ -46,9 +44,4 @@ export function httpStats(server: HttpServer | undefined): Record<string, number
   if (server === undefined) return {};
   const { connections, active, refused } = server.stats();
   return { connections, requests_active: active, connections_refused: refused };
-}
-
-/** The URL of a server, as somebody who may reach it would write it. */
-export function urlOf(server: HttpServer, hostname: string): string {
-  return `http://${authorityOf(reachableAddress(hostname), server.addr.port)}/`;
 }

@@ -1,5 +1,5 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
-import { listenHttp, urlOf } from "./listen.ts";
+import { listenHttp } from "./listen.ts";
 import { reachableAddress } from "./reachable_address.ts";
 import { RequestMetrics } from "./metrics.ts";
 import type { ServiceContext } from "./service.ts";
@@ -22,10 +22,7 @@ Deno.test("`listenHttp()` moves a default port that is taken, says so, and remem
   const server = await listenHttp(context, { ...choice, port: undefined }, handler);
   const moved = server.addr.port;
   assertEquals(lines, [`Port ${port} is taken: console is on port ${moved}`]);
-  assertEquals(urlOf(server, "127.0.0.1"), `http://127.0.0.1:${moved}/`);
-  assertEquals(urlOf(server, "0.0.0.0"), `http://${reachableAddress("0.0.0.0")}:${moved}/`);
-  assertEquals(urlOf(server, "::1"), `http://[::1]:${moved}/`);
-  assertEquals(await (await fetch(urlOf(server, "127.0.0.1"))).text(), "hello");
+  assertEquals(await (await fetch(`http://127.0.0.1:${moved}/`)).text(), "hello");
   await assertRejects(
     () => listenHttp(context, { ...choice, name: "other", port }, handler),
     Error,

@@ -1,7 +1,12 @@
-import { didYouMean } from "../../_internal/did_you_mean.ts";
-import { checkOptions, numeric } from "../../_internal/options.ts";
-import { CATALOG, type CatalogEntry, findEntry } from "./catalog.ts";
+import { existsSync, readdirSync } from "node:fs";
+import { join } from "@std/path";
+import { INVENTORY_FILE } from "../../_internal/disk/inventory.ts";
+import { CATALOG, serviceNamed } from "../services/catalog.ts";
+import { CONSOLE } from "../services/console/definition.ts";
+import { checkSettings, idOf, outlineOf, portChoices, portsOf, siteOf } from "./defined_service.ts";
+import type { ServiceDefinition, Settings } from "./definition.ts";
 import type { Service } from "./service.ts";
+import type { FirstUse } from "./thread/thread_service.ts";
 
 /** The settings of one service, as in the configuration file. */
 export interface ServiceSettings {
@@ -20,7 +25,7 @@ export interface ServiceSettings {
   /** Prometheus: the path of a `prometheus.yml`, with targets to scrape and rule files. */
   config?: string;
   /**
-   * Prometheus and the logs: how many days samples or lines are kept.
+   * Prometheus and Loki: how many days samples or lines are kept.
    *
    * @default {15}
    */
@@ -32,13 +37,13 @@ export interface ServiceSettings {
    */
   scrapeStack?: boolean;
   /**
-   * The logs: the size beyond which the oldest lines go.
+   * Loki: the size beyond which the oldest lines go.
    *
    * @default {1073741824}
    */
   retentionBytes?: number;
   /**
-   * The logs: whether the stack's own log is stored.
+   * Loki: whether the stack's own log is stored.
    *
    * @default {true}
    */
@@ -48,18 +53,9 @@ export interface ServiceSettings {
 }
 
 const THREAD_SERVICE = new URL("./thread/thread_service.ts", import.meta.url);
-const RULES = {
-  port: numeric("port"),
-  databases: "strings",
-  init: "strings",
-  samples: "boolean",
-  config: "string",
-  retentionDays: "positive",
-  scrapeStack: "boolean",
-  retentionBytes: "positive",
-  shipStack: "boolean",
-  kafkaPort: numeric("port"),
-} as const;
+
+/** Services, each with its settings. */
+export type Selection = Map<ServiceDefinition, Settings>;
 
 /**
  * Loads the named services and no others, in the order in which a stack starts them. The console is
@@ -80,53 +76,92 @@ const RULES = {
 export async function loadServices(
   wanted: Readonly<Record<string, ServiceSettings>>,
 ): Promise<Service[]> {
-  const chosen = new Map<CatalogEntry, ServiceSettings>();
-  for (const [word, settings] of Object.entries(wanted)) {
-    const entry = entryOf(word);
-    if (chosen.has(entry)) throw new TypeError(`The service ${entry.word} is named twice`);
-    chosen.set(entry, checkSettings(entry, settings));
-  }
-  if (chosen.size === 0) throw new TypeError("Cannot load services: none is named");
-  const console = findEntry("console")!;
-  if (!chosen.has(console) && needsConsole([...chosen.keys()])) chosen.set(console, {});
-  return await Promise.all(
-    CATALOG.filter((entry) => chosen.has(entry))
-      .map((entry) => load(entry, chosen.get(entry)!, chosen.size === 1)),
-  );
+  const selection = readSelection(Object.entries(wanted));
+  if (selection.size === 0) throw new TypeError("Cannot load services: none is named");
+  if (!selection.has(CONSOLE) && needsConsole(selection)) selection.set(CONSOLE, {});
+  return await loadSelection(selection);
 }
 
 /** Whether one of the services is reached through the console. */
-export function needsConsole(entries: readonly CatalogEntry[]): boolean {
-  return entries.some(({ portOption }) => portOption === undefined);
+export function needsConsole(selection: Selection): boolean {
+  return selection.keys().some(({ ports }) => ports === undefined);
 }
 
-/** Returns the entry of a service that a user has named. Throws a `TypeError` if there is none. */
-export function entryOf(word: string): CatalogEntry {
-  const entry = findEntry(word);
-  if (entry !== undefined) return entry;
-  const words = CATALOG.map(({ word }) => word);
-  const hint = didYouMean(word, words) || ` The services are ${words.join(", ")}.`;
-  throw new TypeError(`Unknown service ${JSON.stringify(word)}.${hint}`);
+/**
+ * Returns the services that words stand for, with their settings checked. Below the name of a second
+ * port, such as `kafka`, `port` is that port. The names of two ports may both be given.
+ *
+ * @throws {TypeError} For an unknown service or setting, or a service that is named twice.
+ */
+export function readSelection(named: readonly [word: string, settings: object][]): Selection {
+  const selection: Selection = new Map();
+  const taken = new Set<string>();
+  for (const [word, given] of named) {
+    const definition = serviceNamed(word);
+    const { name } = definition;
+    const { port, ...settings } =
+      checkSettings(definition, given as Settings, `the settings of ${name}`) ?? {};
+    const { setting = "port" } = portsOf(definition).find(({ name }) => name === word) ?? {};
+    if (taken.has(`${name} ${setting}`)) throw new TypeError(`The service ${name} is named twice`);
+    taken.add(`${name} ${setting}`);
+    const own = port === undefined ? settings : { ...settings, [setting]: port };
+    selection.set(definition, { ...selection.get(definition), ...own });
+  }
+  return selection;
 }
 
-/** Returns the settings if the service takes them. Throws a `TypeError` otherwise. */
-export function checkSettings(entry: CatalogEntry, settings: ServiceSettings): ServiceSettings {
-  const names = [...(entry.portOption ? ["port" as const] : []), ...entry.settings ?? []];
-  const rules = Object.fromEntries(names.map((name) => [name, RULES[name]])) as typeof RULES;
-  return checkOptions(`the settings of ${entry.word}`, settings, rules);
+/** Returns the settings that have a `default`, or those that have a value for a `demo`. */
+export function presetOf({ settings = {} }: ServiceDefinition, kind: "default" | "demo"): Settings {
+  const preset = Object.entries(settings).filter(([, setting]) => kind in setting);
+  return Object.fromEntries(preset.map(([name, setting]) => [name, setting[kind]]));
+}
+
+/** Loads services in the order in which they start. */
+export function loadSelection(selection: Selection): Promise<Service[]> {
+  return Promise.all(
+    CATALOG.filter((definition) => selection.has(definition))
+      .map((definition) => load(definition, selection.get(definition)!, selection.size === 1)),
+  );
 }
 
 async function load(
-  { name, module, factory, portOption, settings, thread }: CatalogEntry,
-  given: ServiceSettings,
+  definition: ServiceDefinition,
+  given: Settings,
   isAlone: boolean,
 ): Promise<Service> {
-  const all = { ...(settings?.includes("samples") && { samples: false }), ...given };
-  const options = Object.keys(all).length > 0 ? all : undefined;
+  const { factory, thread, page, backup } = definition;
+  const module = definition.module();
+  const settings = { ...presetOf(definition, "default"), ...given };
+  const options = Object.keys(settings).length > 0 ? settings : undefined;
   if (thread === undefined || isAlone) return (await import(module.href))[factory](options);
-  const { defaultPort, secondPort, endpoints, hasWork } = thread.firstUse ?? {};
-  const port = defaultPort && { name, port: given.port, defaultPort, option: `--${portOption}` };
   const { threadService } = await import(THREAD_SERVICE.href);
-  const firstUse = thread.firstUse && { port, secondPort: secondPort?.(given), endpoints, hasWork };
-  return threadService({ ...thread.outline, module, factory, options, firstUse });
+  return threadService({
+    ...outlineOf(definition),
+    page,
+    keepsData: backup !== undefined,
+    module,
+    factory,
+    options,
+    firstUse: thread === "at first use" ? firstUseOf(definition, settings) : undefined,
+  });
+}
+
+function firstUseOf(definition: ServiceDefinition, settings: Settings): FirstUse {
+  const [port, secondPort] = portChoices(definition, settings);
+  return {
+    ...port && { port },
+    ...secondPort && { secondPort },
+    endpoints: (context, ...ports) =>
+      definition.endpoints?.(siteOf(definition, context, settings, ports)) ?? [],
+    hasWork({ dataDir }) {
+      const folder = join(dataDir, idOf(definition));
+      if (definition.hasWork === undefined || !existsSync(folder)) return false;
+      try {
+        return definition.hasWork(readdirSync(folder).filter((name) => name !== INVENTORY_FILE));
+      } catch {
+        // The service reports the problem with its folder.
+        return true;
+      }
+    },
+  };
 }

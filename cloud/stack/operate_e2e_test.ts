@@ -24,7 +24,7 @@ Deno.test("a running stack is looked at, reloaded, backed up and stopped by othe
   const folder = await Deno.makeTempDir();
   const data = `${folder}/data`;
   const stack = new StartedStack(data, ["--log-format", "json"]);
-  const [, url] = await stack.until(/│ Console +│ running +│ (http:\S+) [^]*Ctrl-C/);
+  const [, url] = await stack.until(/console +running +(http:\S+) [^]*Ctrl-C/);
   const log = `${data}/stack.log`;
 
   await t.step("the table fits a terminal", () => {
@@ -34,7 +34,7 @@ Deno.test("a running stack is looked at, reloaded, backed up and stopped by othe
 
   await t.step("services have their usual names, and demonstrations stand apart", () => {
     for (const name of ["PostgreSQL", "SQLite", "etcd", "Redis"]) {
-      assertMatch(stack.output, new RegExp(`│ ${name} +│ running`));
+      assertMatch(stack.output, new RegExp(`\\n${name} +running`));
     }
     assertStringIncludes(
       stack.output,
@@ -125,13 +125,13 @@ Deno.test("a running stack is looked at, reloaded, backed up and stopped by othe
       run(["backup", `${folder}/a.tar.gz`, "--data", data]),
     ]);
     assertEquals([status.code, status.stderr], [0, ""]);
-    assertMatch(status.stdout, /│ Redis +│ running[^]*Process \d+, up .* requests, .*MiB\n$/);
+    assertMatch(status.stdout, /\nredis +running[^]*Process \d+, up .* requests, .*MiB\n$/);
     assertEquals(logs.stdout.split("\n").length, 2, logs.stdout);
     assertMatch(backup.stderr, /^Backup written to .*a\.tar\.gz: [\d.]+ kiB\n$/i);
     const restore = await run(["restore", `${folder}/a.tar.gz`, "--data", `${folder}/b`]);
     assertMatch(
       restore.stderr,
-      /^Restored files, redis, kv, orm, sql, git, rpc, raft, sharded, prometheus, logs, search, broker to .*; all checked\n$/,
+      /^Restored files, redis, kv, sqlite, postgres, git, grpc, etcd, denokv, prometheus, loki, elasticsearch, broker to .*; all checked\n$/,
     );
     const again = await run(["restore", `${folder}/a.tar.gz`, "--data", `${folder}/b`]);
     assertEquals(again.code, 1);

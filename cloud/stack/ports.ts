@@ -11,8 +11,10 @@ import { sleep, systemClock } from "../../_internal/time.ts";
 
 /** How a service chooses its port. */
 export interface PortChoice {
-  /** A name for the port, unique in the stack; also for messages. */
+  /** A name for the port, unique in the stack. */
   readonly name: string;
+  /** Its name in messages; `name` unless given. */
+  readonly displayName?: string;
   /** The port that was asked for; 0 for any, undefined for the last one or the default. */
   readonly port: number | undefined;
   /** The port to begin with where none is known. */
@@ -67,7 +69,7 @@ export class PortMemory {
     portOf: (server: Server) => number,
     problemOf: (error: unknown) => PortProblem | undefined,
   ): Promise<Server> {
-    const { name, option } = choice;
+    const { name, displayName = name, option } = choice;
     const saved = this.#read();
     const known = this.#current.get(name) ?? (choice.port === undefined ? saved[name] : undefined);
     const first = known ?? choice.port ?? choice.defaultPort;
@@ -83,7 +85,7 @@ export class PortMemory {
           tries: mayMove ? undefined : 1,
           isTaken,
         });
-        if (port !== first) this.#log(`Port ${first} is taken: ${name} is on port ${port}`);
+        if (port !== first) this.#log(`Port ${first} is taken: ${displayName} is on port ${port}`);
         this.#current.set(name, portOf(server));
         if (choice.port !== 0 && saved[name] !== port) this.#save({ ...saved, [name]: port });
         return server;
@@ -97,7 +99,7 @@ export class PortMemory {
           );
         }
         if (systemClock.monotonic() >= endMs) {
-          const was = known === undefined ? "" : `, which ${name} had here before`;
+          const was = known === undefined ? "" : `, which ${displayName} had here before`;
           throw new Error(
             `port ${port} is taken${was}; choose another with ${option}, or stop what listens there`,
             { cause: error },

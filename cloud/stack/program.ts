@@ -20,11 +20,6 @@ export function shellWord(word: string): string {
   return /^[\w./:=@+-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`;
 }
 
-/** A command of a module's command line, to paste into a shell. */
-export function shellCommand(module: string, ...args: string[]): string {
-  return ["deno", ...denoArguments(module), ...args].map(shellWord).join(" ");
-}
-
 /** Quotes a word of a systemd unit's setting, in which `%` begins a specifier. */
 export function unitSetting(text: string): string {
   const escaped = text.replaceAll("%", "%%");

@@ -4,17 +4,17 @@
  * ## A service
  *
  * A {@linkcode Service} is an object with a name, `start`, `stop`, `state` and `endpoints`; nothing
- * has to be inherited. It joins `start` with one entry in `cloud/stack/catalog.ts`.
+ * has to be inherited. One of this package also has a definition; see `cloud/stack/definition.ts`.
  *
  * ## A page of the console
  *
- * A page is one file in `cloud/console/` that exports a {@linkcode ConsolePage}, and the service
+ * A page is a file in the service's folder that exports a {@linkcode ConsolePage}, and the service
  * that it belongs to names it as its `page`. It shares the console's layout, navigation, styles and
  * live connection:
  *
  * ```ts ignore
- * // cloud/console/clock.ts
- * import type { ConsolePage } from "../service.ts";
+ * // cloud/services/clock/page.ts
+ * import type { ConsolePage } from "../../stack/service.ts";
  *
  * export const clockPage: ConsolePage = {
  *   path: "/clock",
@@ -49,6 +49,8 @@ export interface Endpoint {
   readonly label: string;
   /** Its address: `http://127.0.0.1:8001/`. */
   readonly url: string;
+  /** The address with the user, and with the password unless that is a secret, if clients need them. */
+  readonly loginUrl?: string;
   /** A command line that talks to it. */
   readonly command?: string;
   /** A short hint on its use, if there is no command line. */
@@ -122,8 +124,10 @@ export interface ServiceHealth {
  * half a minute at last. What is optional here is used where it is there.
  */
 export interface Service {
-  /** A short name, unique in the stack. */
+  /** A short name, unique in the stack. Its folder, JSON and metrics have it. */
   readonly name: string;
+  /** Its name in commands, messages and the log, such as `"postgres"` for `"sql"`; `name` unless given. */
+  readonly displayName?: string;
   /** The name that people know it by, such as `"PostgreSQL"`; `name` unless given. */
   readonly title?: string;
   /** Whether it only demonstrates a module. Such services are shown apart from the others. */

@@ -82,8 +82,8 @@ export class StackError extends Error {
   readonly service: string;
 
   /** Made by {@linkcode Stack.start}. */
-  constructor(service: string, cause: unknown) {
-    super(`Cannot start ${service}: ${messageOf(cause)}`, { cause });
+  constructor(service: string, cause: unknown, displayName: string = service) {
+    super(`Cannot start ${displayName}: ${messageOf(cause)}`, { cause });
     this.service = service;
   }
 }
@@ -128,6 +128,7 @@ export class Stack implements AsyncDisposable {
   readonly #journal: Log | undefined;
   readonly #tellOperator: (line: string) => void;
   readonly #memory: ReadonlyMap<Service, number>;
+  readonly #displayNames = new Map<string, string>();
   readonly #controller = new AbortController();
   readonly #started: Service[] = [];
   readonly #followers = new Set<(entry: LogEntry) => void>();
@@ -144,12 +145,11 @@ export class Stack implements AsyncDisposable {
    * or the public URL is not one.
    */
   constructor(services: readonly Service[], options: StackOptions = {}) {
-    const names = new Set<string>();
-    for (const { name } of services) {
-      if (names.has(name)) {
+    for (const { name, displayName = name } of services) {
+      if (this.#displayNames.has(name)) {
         throw new TypeError(`Cannot compose a stack: two services are "${name}"`);
       }
-      names.add(name);
+      this.#displayNames.set(name, displayName);
     }
     options = checkOptions("Stack", options, RULES);
     const { hostname = "127.0.0.1", dataDir: folder = "data", publicUrl, journal } = options;
@@ -199,7 +199,7 @@ export class Stack implements AsyncDisposable {
       }),
       report: (level, service, message) => {
         this.#write({ level, service, message });
-        this.#tellOperator(`${service}: ${message}`);
+        this.#tellOperator(`${this.#displayNames.get(service) ?? service}: ${message}`);
       },
       isDiskFull: () => hasNoRoom(dataDir),
     });
@@ -224,7 +224,7 @@ export class Stack implements AsyncDisposable {
       } catch (error) {
         this.#controller.abort();
         await this.#stopAll(this.#started);
-        throw new StackError(service.name, error);
+        throw new StackError(service.name, error, service.displayName);
       }
     }
     this.#supervisor.start();
@@ -235,17 +235,21 @@ export class Stack implements AsyncDisposable {
     return memoryBytes === undefined ? this.#context : { ...this.#context, memoryBytes };
   }
 
-  #write(entry: LogEntry): void {
-    this.#journal?.write(entry);
+  /** Returns the entry that was written, which names its service as people do. JSON keeps `name`. */
+  #write(given: LogEntry): LogEntry {
+    const service = this.#displayNames.get(given.service) ?? given.service;
+    const entry = service === given.service ? given : { ...given, service };
+    this.#journal?.write(this.#journal.format === "json" ? given : entry);
     for (const follow of this.#followers) follow(entry);
     if (this.#followers.size === 0 && this.#unfollowed.length < MAX_UNFOLLOWED) {
       this.#unfollowed.push({ time: new Date(systemClock.now()), ...entry });
     }
+    return entry;
   }
 
   /** Writes an entry to the journal. Warnings and errors that are not about a response also go to the operator. */
-  #record(entry: LogEntry): void {
-    this.#write(entry);
+  #record(given: LogEntry): void {
+    const entry = this.#write(given);
     if (entry.status !== undefined || entry.level === "info") return;
     const { service, message, stack } = entry;
     this.#tellOperator(stack === undefined ? `${service}: ${message}` : formatLogEntry(entry));
@@ -298,7 +302,7 @@ export class Stack implements AsyncDisposable {
         try {
           await withGrace(service.stop(deadline.signal), deadline.signal);
         } catch (error) {
-          log(`Cannot stop ${service.name}: ${messageOf(error)}`);
+          log(`Cannot stop ${service.displayName ?? service.name}: ${messageOf(error)}`);
         }
       }
     } finally {

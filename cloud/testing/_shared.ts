@@ -1,8 +1,8 @@
 /** Services that several processes use. An environment variable tells those where they are. */
+import type { ServiceDefinition } from "../stack/definition.ts";
 import { type Descriptor, send } from "./control.ts";
 import { Handle } from "./_handle.ts";
-import { type PostgresOptions, startService } from "./start.ts";
-import type { ServiceName } from "./test_service.ts";
+import { startService } from "./start.ts";
 import { TestServiceError } from "./test_service_error.ts";
 
 // Importing `node:process` would open the standard streams, which takes 5 ms.
@@ -13,7 +13,8 @@ const VARIABLE = "GROUNDWORK_TEST_SERVICES";
 /** The services of one project of a run, which come before the others. */
 export const PROJECT_VARIABLE = "GROUNDWORK_TEST_PROJECT_SERVICES";
 
-export type Descriptors = Partial<Record<ServiceName, Descriptor>>;
+/** Servers by the names of their services. */
+export type Descriptors = Record<string, Descriptor>;
 
 /** Running services, and the environment variables that lead to them. */
 export interface SharedServices {
@@ -47,10 +48,12 @@ export function notStartedError(name: string): TestServiceError {
 
 /** Starts services side by side. If one fails, the others are stopped. */
 export async function startShared(
-  names: readonly ServiceName[],
-  options: PostgresOptions,
+  wanted: ReadonlyMap<ServiceDefinition, object>,
 ): Promise<SharedServices> {
-  const results = await Promise.allSettled(names.map((name) => startService(name, options)));
+  const names = [...wanted.keys()].map(({ name }) => name);
+  const results = await Promise.allSettled(
+    [...wanted].map(([definition, options]) => startService(definition, options)),
+  );
   const handles = results.flatMap((one) => one.status === "fulfilled" ? [one.value] : []);
   const stop = async () => void await Promise.all(handles.map((handle) => handle.stop()));
   for (const result of results) {

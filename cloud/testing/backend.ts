@@ -19,12 +19,10 @@ export interface Backend<Data> {
   close(): Promise<void>;
 }
 
-/** A kind of server. A new one needs a driver, and a line in `start.ts` and in `global_setup.ts`. */
+/** A kind of server. A service's definition names the module that runs it. */
 export interface Driver<Data> {
   /** Returns the data of the first server. */
   initialData(): Promise<Data>;
   /** Starts a server that clients reach through `port`. */
   start(data: Data, clock: Clock, port: number): Promise<Backend<Data>>;
-  /** Returns the URL and the environment variables for clients. */
-  describe(port: number): { url: string; env: Record<string, string> };
 }

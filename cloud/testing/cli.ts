@@ -1,52 +1,39 @@
 /** `groundwork run`: starts services, runs a command that uses them, and stops them. */
-import {
-  readArguments,
-  runCommand,
-  UsageError,
-  VERSION,
-} from "../../_internal/cli/command_line.ts";
-import { commandName } from "../../_internal/cli/command_name.ts";
-import { didYouMean } from "../../_internal/did_you_mean.ts";
+import { UsageError } from "../../_internal/cli/command_line.ts";
+import { type Command, command, type Given, type Options } from "../../_internal/cli/commands.ts";
+import { formatTerms } from "../../_internal/cli/help.ts";
+import { runCommands } from "../../_internal/cli/run_commands.ts";
+import { wordsOf } from "../services/catalog.ts";
+import type { ServiceDefinition } from "../stack/definition.ts";
 import { startShared } from "./_shared.ts";
-import { type PostgresOptions, SERVICE_NAMES } from "./start.ts";
-import type { ServiceName } from "./test_service.ts";
+import { testableNamed, testableServices } from "./start.ts";
 
-const POSTGRES_FLAGS = ["migrations", "database", "user"] as const;
 const IS_WINDOWS = Deno.build.os === "windows";
 const SIGNALS: readonly Deno.Signal[] = IS_WINDOWS
   ? ["SIGINT"]
   : ["SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT"];
 
-function usage(): string {
-  return `Usage: ${commandName("run")} <service>... [options] -- <command> [arguments]
+/** The options of all services, each with its service. */
+const SERVICE_OPTIONS = testableServices().flatMap((service) =>
+  Object.entries(service.testing!.options ?? {}).map(([name, option]) => ({
+    ...option,
+    name,
+    service,
+  }))
+);
 
-Starts services in memory on free ports, runs the command, and stops them.
-
-Services, and the environment variables that the command gets:
-  postgres       DATABASE_URL, PGHOST, PGPORT, PGUSER, PGPASSWORD, PGDATABASE, PGSSLMODE
-  redis          REDIS_URL, REDIS_HOST, REDIS_PORT
-  etcd           ETCD_ENDPOINTS, ETCDCTL_ENDPOINTS
-  prometheus     PROMETHEUS_URL
-  elasticsearch  ELASTICSEARCH_URL
-  logs           GROUNDWORK_LOGS_URL, LOKI_URL
-  denokv         DENO_KV_URL, DENO_KV_ACCESS_TOKEN
-  broker         AMQP_URL, KAFKA_URL, KAFKA_BROKERS
-
-Options:
-  --migrations FOLDER  Run the numbered SQL files of this folder first
-  --database NAME      Name PostgreSQL's database, and refuse unknown names
-  --user NAME          Name PostgreSQL's superuser, and refuse unknown names
-
-Signals are passed on to the command. The exit code is the command's; 128 plus the number of a
-signal that ended it; 127 if it is not found; 126 if it cannot be run. Needs all permissions (-A).`;
+function variablesOf({ name, testing }: ServiceDefinition): [name: string, variables: string] {
+  const { env } = testing!.describe({ hostname: "", port: 0, address: "", settings: {} });
+  return [name, Object.keys(env).join(", ")];
 }
 
-function readService(word: string): ServiceName {
-  const name = SERVICE_NAMES.find((name) => name === word);
-  if (name !== undefined) return name;
-  const hint = didYouMean(word, SERVICE_NAMES) ||
-    ` The services are ${SERVICE_NAMES.join(", ")}, and the command follows "--".`;
-  throw new UsageError(`Unknown service ${JSON.stringify(word)}.${hint}`);
+function readService(word: string): ServiceDefinition {
+  try {
+    return testableNamed(word);
+  } catch (error) {
+    const { message } = error as Error;
+    throw new UsageError(message.endsWith("?") ? message : `${message} The command follows "--".`);
+  }
 }
 
 /** Runs a command, passes signals on to it, and returns its exit code as a shell would. */
@@ -80,34 +67,54 @@ function passOn(signal: Deno.Signal, child: Deno.ChildProcess | undefined): void
   }
 }
 
-async function main(args: readonly string[]): Promise<number> {
-  const end = args.includes("--") ? args.indexOf("--") : args.length;
-  const read = readArguments(args.slice(0, end), { lists: POSTGRES_FLAGS });
-  if (typeof read === "string") {
-    console.log(read === "help" ? usage() : VERSION);
-    return 0;
+async function run({ args, words, text }: Given): Promise<number> {
+  const own = args.includes("--") ? args.slice(0, args.indexOf("--")) : args;
+  const child = args.slice(own.length + 1);
+  const named = words.slice(0, words.length - child.length);
+  const wanted = new Map<ServiceDefinition, object>(named.map((word) => [readService(word), {}]));
+  if (wanted.size === 0) throw new UsageError("A service is missing.");
+  if (!child[0]) throw new UsageError('A command is missing after "--".');
+  for (const { name, service } of SERVICE_OPTIONS) {
+    if (text[name] === undefined) continue;
+    const uses = own.filter((arg) => arg.split("=")[0] === `--${name}`);
+    if (uses.length > 1) throw new UsageError(`--${name} can be given only once.`);
+    if (!wanted.has(service)) throw new UsageError(`--${name} needs the service ${service.name}.`);
+    wanted.set(service, { ...wanted.get(service), [name]: text[name] });
   }
-  const names = [...new Set(read.words.map(readService))];
-  const command = args.slice(end + 1);
-  if (names.length === 0) throw new UsageError("A service is missing.");
-  if (!command[0]) throw new UsageError('A command is missing after "--".');
-  const options: PostgresOptions = {};
-  for (const flag of POSTGRES_FLAGS) {
-    const [value, another] = read.lists[flag];
-    if (value === undefined) continue;
-    if (another !== undefined) throw new UsageError(`--${flag} can be given only once.`);
-    if (!names.includes("postgres")) throw new UsageError(`--${flag} needs the service postgres.`);
-    options[flag] = value;
-  }
-  const services = await startShared(names, options);
+  const services = await startShared(wanted);
   try {
-    return await runChild(command, services.env);
+    return await runChild(child, services.env);
   } finally {
     await services.stop();
   }
 }
 
+/** @ignore */
+export const COMMANDS: Command<void> = command<void, Options>({
+  name: "run",
+  summary: "Run a command with fresh services, in memory and on free ports.",
+  usage: "SERVICE... -- COMMAND [ARGUMENT...]",
+  words: [0, Infinity],
+  choices: testableServices().flatMap(wordsOf),
+  options: Object.fromEntries(
+    SERVICE_OPTIONS.map((
+      { name, value, help, service },
+    ) => [`--${name} <${value}>`, `${service.name}: ${help}`]),
+  ),
+  details: `${
+    formatTerms(
+      "Services, and the environment variables that the command gets",
+      testableServices().map(variablesOf),
+    )
+  }
+
+Signals are passed on to the command. The exit code is the command's; 128 plus the number of a
+signal that ended it; 127 if it is not found; 126 if it cannot be run. Needs all permissions (-A).`,
+  examples: ["postgres redis -- npm test", "postgres --migrations db/migrations -- npm run dev"],
+  run,
+});
+
 /** Runs the command line, and returns its exit code. */
 export function runProgram(args: readonly string[]): Promise<number> {
-  return runCommand(() => main(args));
+  return runCommands(COMMANDS, args, undefined);
 }

@@ -63,12 +63,3 @@ export async function send(target: Descriptor, command: Command): Promise<Descri
   });
   return unwrap(JSON.parse(line));
 }
-
-/** The options of `startPostgres()` as its thread gets them. */
-export interface PostgresSetup {
-  database?: string | undefined;
-  user?: string | undefined;
-  migrationsFolder?: string | undefined;
-  /** Whether a function will run the migrations through the server's port. */
-  awaitsMigrations?: boolean;
-}

@@ -1,40 +1,38 @@
-import { checkOptions, checkValue, either, oneOf } from "../../_internal/options.ts";
+import { checkOptions, checkValue, either } from "../../_internal/options.ts";
+import { CATALOG, wordsOf } from "../services/catalog.ts";
+import type { ServiceDefinition, Settings } from "../stack/definition.ts";
 import { Handle } from "./_handle.ts";
 import { projectOf, publish, refuseOverlap } from "./_projects.ts";
 import { notStartedError, readShared, startShared } from "./_shared.ts";
-import { type PostgresOptions, SERVICE_NAMES } from "./start.ts";
+import { type PostgresOptions, testableNamed } from "./start.ts";
 import type { ServiceName, TestService } from "./test_service.ts";
 
-/** The services that {@linkcode globalSetup} starts; at least one. */
-export interface GlobalSetupOptions {
+/** The services that {@linkcode globalSetup} starts, by name or alias; at least one. */
+export interface GlobalSetupOptions
+  extends Partial<Record<Exclude<ServiceName, "postgres" | "postgresql" | "sql">, boolean>> {
   /** Starts PostgreSQL, with these options if any. */
   postgres?: boolean | PostgresOptions;
-  /** Starts Redis. */
-  redis?: boolean;
-  /** Starts etcd. */
-  etcd?: boolean;
-  /** Starts Prometheus. */
-  prometheus?: boolean;
-  /** Starts Elasticsearch. */
-  elasticsearch?: boolean;
-  /** Starts the log server, which shippers take for Loki. */
-  logs?: boolean;
-  /** Starts a server for `Deno.openKv(url)`. */
-  denokv?: boolean;
-  /** Starts the broker, for the clients of RabbitMQ and Kafka. */
-  broker?: boolean;
+  /** The same as `postgres`. */
+  postgresql?: boolean | PostgresOptions;
+  /** The same as `postgres`. */
+  sql?: boolean | PostgresOptions;
 }
 
-const RULES = {
-  postgres: either("boolean", "object"),
-  redis: "boolean",
-  etcd: "boolean",
-  prometheus: "boolean",
-  elasticsearch: "boolean",
-  logs: "boolean",
-  denokv: "boolean",
-  broker: "boolean",
-} as const;
+/** Returns the services that the options name, each with its own options. */
+function readWanted(options: GlobalSetupOptions): Map<ServiceDefinition, object> {
+  const rules = CATALOG.flatMap((definition) => {
+    const rule = definition.testing?.options ? either("boolean", "object") : "boolean";
+    return wordsOf(definition).map((word) => [word, rule] as const);
+  });
+  const checked = checkOptions("globalSetup()", options as Settings, Object.fromEntries(rules));
+  const wanted = new Map<ServiceDefinition, object>();
+  for (const [word, value] of Object.entries(checked ?? {})) {
+    if (!value) continue;
+    const definition = testableNamed(word);
+    wanted.set(definition, { ...wanted.get(definition), ...typeof value === "object" && value });
+  }
+  return wanted;
+}
 
 /**
  * Returns the global set-up for Vitest or Jest. It starts the services, migrates once, sets their
@@ -45,19 +43,18 @@ const RULES = {
  * @throws {TypeError} For an option that is unknown or of the wrong type, or if no service is named.
  */
 export function globalSetup(options: GlobalSetupOptions): () => Promise<() => Promise<void>> {
-  const checked = checkOptions("globalSetup()", options, RULES);
-  const names = SERVICE_NAMES.filter((name) => checked?.[name]);
+  const wanted = readWanted(options);
+  const names = [...wanted.keys()].map(({ name }) => name);
   if (names.length === 0) {
     throw new TypeError("Cannot use globalSetup(): name a service, as in { postgres: true }");
   }
-  const postgres = typeof checked.postgres === "object" ? checked.postgres : {};
   const tearDowns = new Map<unknown, () => Promise<void>>();
   return async (...runner: unknown[]) => {
     const project = projectOf(runner);
     // Jest ignores the teardown, and in watch mode sets up again for each run.
     await tearDowns.get(project.id)?.();
     refuseOverlap(project, names);
-    const { servers, stop } = await startShared(names, postgres);
+    const { servers, stop } = await startShared(wanted);
     const withdraw = publish(project, servers);
     const tearDown = (): Promise<void> => {
       tearDowns.delete(project.id);
@@ -76,8 +73,8 @@ export function globalSetup(options: GlobalSetupOptions): () => Promise<() => Pr
  * @throws {TestServiceError} With code `not_started` if there is none.
  */
 export function sharedService(name: ServiceName): TestService {
-  checkValue("sharedService()", "name", name, oneOf(...SERVICE_NAMES));
-  const server = readShared()[name];
-  if (server === undefined) throw notStartedError(name);
+  const definition = testableNamed(checkValue("sharedService()", "name", name, "string"));
+  const server = readShared()[definition.name];
+  if (server === undefined) throw notStartedError(definition.name);
   return new Handle(server);
 }

@@ -30,5 +30,5 @@ export {
   startPrometheus,
   startRedis,
 } from "./start.ts";
-export type { RestartOptions, ServiceName, TestService } from "./test_service.ts";
+export type { RestartOptions, ServiceAlias, ServiceName, TestService } from "./test_service.ts";
 export { TestServiceError, type TestServiceErrorCode } from "./test_service_error.ts";

@@ -1,10 +1,12 @@
 import { resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { Worker } from "node:worker_threads";
-import { checkOptions, type CustomRule } from "../../_internal/options.ts";
-import { type PostgresSetup, type Response, send, unwrap } from "./control.ts";
+import { checkOptions } from "../../_internal/options.ts";
+import { CATALOG, serviceNamed } from "../services/catalog.ts";
+import type { ServiceDefinition, Settings } from "../stack/definition.ts";
+import { type Response, send, unwrap } from "./control.ts";
 import { Handle, refuseArguments } from "./_handle.ts";
-import type { ServiceName, TestService } from "./test_service.ts";
+import type { TestService } from "./test_service.ts";
 import { TestServiceError } from "./test_service_error.ts";
 
 /** Options of {@linkcode startPostgres}. */
@@ -23,38 +25,32 @@ export interface PostgresOptions {
   user?: string;
 }
 
-const MAX_NAME_BYTES = 63;
-const NAME: CustomRule = {
-  expected: `a name of 1 to ${MAX_NAME_BYTES} bytes`,
-  test: (value) =>
-    typeof value === "string" && value !== "" &&
-    new TextEncoder().encode(value).length <= MAX_NAME_BYTES,
-};
+/** Returns the services that tests can start. */
+export function testableServices(): ServiceDefinition[] {
+  return CATALOG.filter(({ testing }) => testing !== undefined);
+}
 
-const MIGRATIONS: CustomRule = {
-  expected: "the path or file URL of a folder, or a function",
-  test: (value) =>
-    typeof value === "function" || (typeof value === "string" && value !== "") ||
-    (value as URL).protocol === "file:",
-};
+/**
+ * Returns the service that a name or an alias stands for.
+ *
+ * @throws {TypeError} If there is none, or tests cannot start it.
+ */
+export function testableNamed(word: string): ServiceDefinition {
+  const testable = testableServices();
+  const definition = serviceNamed(word, testable);
+  if (definition.testing !== undefined) return definition;
+  const names = testable.map(({ name }) => name).join(", ");
+  throw new TypeError(
+    `${definition.name} runs only in a stack. The services for tests are ${names}.`,
+  );
+}
 
-/** A file for each server, so that a thread loads no other. */
-const THREADS: Readonly<Record<ServiceName, () => URL>> = {
-  postgres: () => new URL("../services/postgres/testing_thread.ts", import.meta.url),
-  redis: () => new URL("../services/redis/testing_thread.ts", import.meta.url),
-  etcd: () => new URL("../services/etcd/testing_thread.ts", import.meta.url),
-  prometheus: () => new URL("../services/prometheus/testing_thread.ts", import.meta.url),
-  elasticsearch: () => new URL("../services/elasticsearch/testing_thread.ts", import.meta.url),
-  denokv: () => new URL("../services/denokv/testing_thread.ts", import.meta.url),
-  logs: () => new URL("../services/loki/testing_thread.ts", import.meta.url),
-  broker: () => new URL("../services/broker/testing_thread.ts", import.meta.url),
-};
-
-export const SERVICE_NAMES = Object.keys(THREADS) as readonly ServiceName[];
-
-async function startThread(name: ServiceName, setup: PostgresSetup = {}): Promise<Handle> {
+async function startThread(
+  { name, testing }: ServiceDefinition,
+  workerData: Settings,
+): Promise<Handle> {
   // The runner's flags would load its transpiler and its mocks into the thread.
-  const worker = new Worker(THREADS[name](), { workerData: setup, execArgv: [] });
+  const worker = new Worker(testing!.thread(), { workerData, execArgv: [] });
   let hasStarted = false;
   try {
     const response = await new Promise<Response>((resolve, reject) => {
@@ -80,24 +76,40 @@ async function startThread(name: ServiceName, setup: PostgresSetup = {}): Promis
   }
 }
 
-/** Starts a service by its name. Only PostgreSQL reads the options. */
-export async function startService(name: ServiceName, options: PostgresOptions): Promise<Handle> {
-  if (name !== "postgres") return await startThread(name);
-  const rules = { migrations: MIGRATIONS, database: NAME, user: NAME };
-  const { migrations, ...names } = checkOptions("startPostgres()", options, rules);
-  if (typeof migrations !== "function") {
-    const path = typeof migrations === "object" ? fileURLToPath(migrations.href) : migrations;
-    return await startThread(name, { ...names, migrationsFolder: path && resolve(path) });
+/** Starts a service that tests can start. `owner` is the function that took the options, for errors. */
+export async function startService(
+  definition: ServiceDefinition,
+  options: object = {},
+  owner = definition.name,
+): Promise<Handle> {
+  const known = definition.testing!.options ?? {};
+  const rules = Object.fromEntries(Object.entries(known).map(([name, { rule }]) => [name, rule]));
+  const setup: Record<string, unknown> = {};
+  const preparations: ((url: string) => unknown)[] = [];
+  for (const [name, value] of Object.entries(checkOptions(owner, options as Settings, rules))) {
+    if (value === undefined) continue;
+    if (typeof value === "function") {
+      preparations.push(value as (url: string) => unknown);
+      setup[name] = true;
+    } else if (known[name]!.isPath) {
+      setup[name] = resolve(typeof value === "string" ? value : fileURLToPath((value as URL).href));
+    } else setup[name] = value;
   }
-  const service = await startThread(name, { ...names, awaitsMigrations: true });
+  const service = await startThread(definition, setup);
+  if (preparations.length === 0) return service;
   try {
-    await migrations(service.url);
+    for (const prepare of preparations) await prepare(service.url);
     await send(Handle.descriptorOf(service), { name: "keepAsBaseline" });
     return service;
   } catch (error) {
     await service.stop();
     throw error;
   }
+}
+
+function startPlain(name: string, owner: string, none: readonly unknown[]): Promise<Handle> {
+  refuseArguments(owner, none);
+  return startService(serviceNamed(name));
 }
 
 /**
@@ -109,7 +121,7 @@ export async function startService(name: ServiceName, options: PostgresOptions):
  * @throws {TypeError} For an option that is unknown or of the wrong type.
  */
 export function startPostgres(options: PostgresOptions = {}): Promise<TestService> {
-  return startService("postgres", options);
+  return startService(serviceNamed("postgres"), options, "startPostgres()");
 }
 
 /**
@@ -117,8 +129,7 @@ export function startPostgres(options: PostgresOptions = {}): Promise<TestServic
  * the process alive.
  */
 export async function startRedis(...none: []): Promise<TestService> {
-  refuseArguments("startRedis()", none);
-  return await startThread("redis");
+  return await startPlain("redis", "startRedis()", none);
 }
 
 /**
@@ -126,8 +137,7 @@ export async function startRedis(...none: []): Promise<TestService> {
  * the process alive.
  */
 export async function startEtcd(...none: []): Promise<TestService> {
-  refuseArguments("startEtcd()", none);
-  return await startThread("etcd");
+  return await startPlain("etcd", "startEtcd()", none);
 }
 
 /**
@@ -135,8 +145,7 @@ export async function startEtcd(...none: []): Promise<TestService> {
  * remote write and text import, scrapes nothing, and does not keep the process alive.
  */
 export async function startPrometheus(...none: []): Promise<TestService> {
-  refuseArguments("startPrometheus()", none);
-  return await startThread("prometheus");
+  return await startPlain("prometheus", "startPrometheus()", none);
 }
 
 /**
@@ -144,8 +153,7 @@ export async function startPrometheus(...none: []): Promise<TestService> {
  * token is in `env`. It does not keep the process alive.
  */
 export async function startDenoKv(...none: []): Promise<TestService> {
-  refuseArguments("startDenoKv()", none);
-  return await startThread("denokv");
+  return await startPlain("denokv", "startDenoKv()", none);
 }
 
 /**
@@ -153,8 +161,7 @@ export async function startDenoKv(...none: []): Promise<TestService> {
  * Elasticsearch, and `LogClient` searches it. It does not keep the process alive.
  */
 export async function startLogs(...none: []): Promise<TestService> {
-  refuseArguments("startLogs()", none);
-  return await startThread("logs");
+  return await startPlain("loki", "startLogs()", none);
 }
 
 /**
@@ -162,8 +169,7 @@ export async function startLogs(...none: []): Promise<TestService> {
  * RabbitMQ and Kafka. It does not keep the process alive.
  */
 export async function startBroker(...none: []): Promise<TestService> {
-  refuseArguments("startBroker()", none);
-  return await startThread("broker");
+  return await startPlain("broker", "startBroker()", none);
 }
 
 /**
@@ -171,6 +177,5 @@ export async function startBroker(...none: []): Promise<TestService> {
  * not keep the process alive.
  */
 export async function startElasticsearch(...none: []): Promise<TestService> {
-  refuseArguments("startElasticsearch()", none);
-  return await startThread("elasticsearch");
+  return await startPlain("elasticsearch", "startElasticsearch()", none);
 }

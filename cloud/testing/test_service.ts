@@ -1,4 +1,4 @@
-/** The name of a service. */
+/** The name of a service, or one of its aliases. */
 export type ServiceName =
   | "postgres"
   | "redis"
@@ -6,8 +6,21 @@ export type ServiceName =
   | "prometheus"
   | "elasticsearch"
   | "denokv"
+  | "loki"
+  | "broker"
+  | ServiceAlias;
+
+/** Another word for a service: `kafka` and `rabbitmq` both stand for `broker`. */
+export type ServiceAlias =
+  | "postgresql"
+  | "sql"
+  | "raft"
+  | "tsdb"
+  | "search"
+  | "sharded"
   | "logs"
-  | "broker";
+  | "kafka"
+  | "rabbitmq";
 
 /** Options of {@linkcode TestService.restart}. */
 export interface RestartOptions {

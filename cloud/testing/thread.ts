@@ -1,7 +1,8 @@
 /** The thread of a service: it runs the first server and all forks, and serves the control port. */
 import type { Socket } from "node:net";
-import { parentPort } from "node:worker_threads";
+import { parentPort, workerData } from "node:worker_threads";
 import { listenSockets } from "../../_internal/net/listen.ts";
+import type { TestingDefinition } from "../stack/definition.ts";
 import type { Driver } from "./backend.ts";
 import {
   type Command,
@@ -35,6 +36,7 @@ async function respond(run: () => Promise<Descriptor | void>): Promise<Response>
 }
 
 class ServiceThread<Data> {
+  readonly #definition: TestingDefinition;
   readonly #driver: Driver<Data>;
   readonly #token = crypto.randomUUID();
   readonly #entries = new Map<number, Entry<Data>>();
@@ -43,7 +45,8 @@ class ServiceThread<Data> {
   /** Commands run one at a time, so that none sees half of another. */
   #last: Promise<unknown> = Promise.resolve();
 
-  constructor(driver: Driver<Data>) {
+  constructor(definition: TestingDefinition, driver: Driver<Data>) {
+    this.#definition = definition;
     this.#driver = driver;
   }
 
@@ -68,7 +71,8 @@ class ServiceThread<Data> {
   #describe(id: number): Descriptor {
     const { port } = this.#instance(id).relay;
     const control = { controlPort: this.#controlPort, token: this.#token };
-    return { ...control, id, port, ...this.#driver.describe(port) };
+    const site = { hostname: HOSTNAME, port, address: `${HOSTNAME}:${port}`, settings: workerData };
+    return { ...control, id, port, ...this.#definition.describe(site) };
   }
 
   #serve(socket: Socket): void {
@@ -147,6 +151,9 @@ class ServiceThread<Data> {
 }
 
 /** Starts the first server, and tells the parent thread where it is or why it has failed. */
-export async function runThread<Data>(driver: Driver<Data>): Promise<void> {
-  parentPort!.postMessage(await respond(() => new ServiceThread(driver).start()));
+export async function runThread<Data>(
+  { testing }: { testing: TestingDefinition },
+  driver: Driver<Data>,
+): Promise<void> {
+  parentPort!.postMessage(await respond(() => new ServiceThread(testing, driver).start()));
 }

@@ -1,8 +1,8 @@
 /** The console's page of the broker: queues, topics and groups, their messages, and dead letters. */
 import { KafkaError, type TopicInfo } from "../../../rpc/broker/client/mod.ts";
 import { AmqpError, type Broker, type QueueInfo } from "../../../rpc/broker/mod.ts";
-import { BROKER } from "../../stack/catalog.ts";
-import type { ConsolePage } from "../../stack/service.ts";
+import { BROKER } from "./definition.ts";
+import type { ConsolePage, Endpoint } from "../../stack/service.ts";
 import { formatNumber, formatSize } from "../../console/format.ts";
 
 const MAX_ROWS = 200;
@@ -39,7 +39,7 @@ const TEMPLATE = `
 <thead><tr><th>Name</th><th class="num">Ready</th><th class="num">Unacked</th><th class="num wide">Pending</th><th class="num wide">Consumers</th><th class="num">In/s</th><th class="num wide">Acked/s</th></tr></thead>
 <tbody>{{range .queues}}<tr><td class="text"><a href="{{.link}}">{{.name}}</a></td><td class="num">{{.ready}}</td><td class="num">{{.unacknowledged}}</td><td class="num wide">{{.pending}}</td><td class="num wide">{{.consumers}}</td><td class="num">{{.inRate}}</td><td class="num wide">{{.outRate}}</td></tr>{{end}}</tbody>
 </table></div>
-{{- else}}<p class="empty">No queues yet. Try <span class="code">groundwork broker produce --queue jobs hello</span></p>{{end}}
+{{- else}}<p class="empty">No queues yet. Try <span class="code">{{.tryQueue}}</span></p>{{end}}
 </section>
 <div class="grid">
 <section class="panel" id="topics"><h2>Topics</h2>
@@ -48,7 +48,7 @@ const TEMPLATE = `
 <thead><tr><th>Name</th><th class="num wide">Partitions</th><th class="num">Records</th><th class="num">In/s</th></tr></thead>
 <tbody>{{range .topics}}<tr><td class="text"><a href="{{.link}}">{{.name}}</a></td><td class="num wide">{{.partitions}}</td><td class="num">{{.records}}</td><td class="num">{{.inRate}}</td></tr>{{end}}</tbody>
 </table></div>
-{{- else}}<p class="empty">No topics yet. Try <span class="code">groundwork broker produce --topic clicks hello</span></p>{{end}}
+{{- else}}<p class="empty">No topics yet. Try <span class="code">{{.tryTopic}}</span></p>{{end}}
 </section>
 <section class="panel" id="groups"><h2>Consumer groups</h2>
 {{- if .groups}}
@@ -229,7 +229,10 @@ function noticeOf(query: URLSearchParams): string {
 }
 
 /** The page `/broker`. */
-export function brokerPage(running: () => Broker | undefined): ConsolePage {
+export function brokerPage(
+  running: () => Broker | undefined,
+  endpoints: () => readonly Endpoint[],
+): ConsolePage {
   return {
     ...BROKER.page,
     mount(console) {
@@ -240,7 +243,13 @@ export function brokerPage(running: () => Broker | undefined): ConsolePage {
       console.get("/", async (c) => {
         const [broker, query] = [running(), c.url.searchParams];
         if (!broker) return c.text("The broker does not run.\n", 503);
-        const page = { ...await pageOf(broker, query, rates), notice: noticeOf(query) };
+        const [amqp, kafka] = endpoints().map(({ command }) => command);
+        const page = {
+          ...await pageOf(broker, query, rates),
+          notice: noticeOf(query),
+          tryQueue: amqp?.replace(" broker queues ", " broker produce --queue jobs hello "),
+          tryTopic: kafka?.replace(" broker topics ", " broker produce --topic clicks hello "),
+        };
         return console.render(c, page, { styles, scripts });
       });
       console.post("/", async (c) => {

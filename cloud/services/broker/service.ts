@@ -3,21 +3,14 @@ import { join, resolve } from "@std/path";
 import { turnIfDue } from "../../../_internal/event_loop.ts";
 import { type ByteStream, closeStream } from "../../../_internal/net/byte_stream.ts";
 import { listen } from "../../../_internal/net/listen.ts";
-import { checkOptions, numeric } from "../../../_internal/options.ts";
 import { LogStore, standalone } from "../../../rpc/broker/log/mod.ts";
 import { Broker } from "../../../rpc/broker/mod.ts";
-import {
-  AMQP_PORT,
-  BROKER,
-  BROKER_USER,
-  brokerEndpoints,
-  kafkaPortOf,
-} from "../../stack/catalog.ts";
-import { ManagedService } from "../../stack/managed_service.ts";
+import { DefinedService } from "../../stack/defined_service.ts";
 import { logOf } from "../../stack/service_log.ts";
 import { brokerPage } from "./page.ts";
 import { type PortChoice, PortMemory, portProblemOf } from "../../stack/ports.ts";
 import type { ConsolePage, Endpoint, Service, ServiceContext } from "../../stack/service.ts";
+import { BROKER, BROKER_USER } from "./definition.ts";
 
 /** Options of {@linkcode brokerService}. */
 export interface BrokerServiceOptions {
@@ -32,8 +25,7 @@ export interface BrokerServiceOptions {
  * data folder. If the stack has a password, clients log in with it as `admin`.
  */
 export function brokerService(options: BrokerServiceOptions = {}): Service {
-  const rules = { port: numeric("port"), kafkaPort: numeric("port") };
-  return new BrokerService(checkOptions("brokerService()", options, rules));
+  return new BrokerService(BROKER, options);
 }
 
 /** A client that connected while the ports were being chosen. */
@@ -57,18 +49,9 @@ async function choosePorts(
   return chosen;
 }
 
-class BrokerService extends ManagedService {
-  readonly name = BROKER.name;
-  readonly title = BROKER.title;
-  readonly description = BROKER.description;
-  readonly page: ConsolePage = brokerPage(() => this.#running?.broker);
-  readonly #options: BrokerServiceOptions;
+class BrokerService extends DefinedService<BrokerServiceOptions> {
+  readonly page: ConsolePage = brokerPage(() => this.#running?.broker, () => this.endpoints);
   #running: { folder: string; store: LogStore; broker: Broker } | undefined;
-
-  constructor(options: BrokerServiceOptions) {
-    super();
-    this.#options = { ...options };
-  }
 
   protected override async open(context: ServiceContext): Promise<Endpoint[]> {
     const { hostname, access: { password } = {} } = context;
@@ -77,10 +60,9 @@ class BrokerService extends ManagedService {
     const store = LogStore.open(folder, { log });
     const early: EarlyClient[] = [];
     try {
-      const { name } = this;
       const [port, kafkaPort] = await choosePorts(context, [
-        ["amqp", { name, port: this.#options.port, defaultPort: AMQP_PORT, option: "--amqp-port" }],
-        ["kafka", kafkaPortOf(this.#options)],
+        ["amqp", this.portChoice()],
+        ["kafka", this.portChoice(1)],
       ], early) as [number, number];
       // Without a password, the stack has decided whether its address may be open.
       const login = password ? { users: { [BROKER_USER]: password } } : { allowAnonymous: true };
@@ -88,7 +70,7 @@ class BrokerService extends ManagedService {
       const broker = await Broker.start(options);
       this.#running = { folder, store, broker };
       for (const client of early) void broker.serve(...client);
-      return brokerEndpoints(context, port, kafkaPort);
+      return this.endpointsAt(context, port, kafkaPort);
     } catch (error) {
       for (const [, stream] of early) closeStream(stream);
       await store.close();

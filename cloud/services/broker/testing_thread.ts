@@ -10,6 +10,7 @@ import { Broker } from "../../../rpc/broker/mod.ts";
 import type { Backend } from "../../testing/backend.ts";
 import { HOSTNAME } from "../../testing/control.ts";
 import { runThread } from "../../testing/thread.ts";
+import { BROKER } from "./definition.ts";
 
 /** The files of each log. */
 type Data = [folder: string, files: [name: string, bytes: Uint8Array][]][];
@@ -127,16 +128,11 @@ class BrokerBackend implements Backend<Data> {
   }
 }
 
-await runThread<Data>({
+await runThread<Data>(BROKER, {
   initialData: () => Promise.resolve([]),
   async start(data, clock, port) {
     const backend = new BrokerBackend(clock, port);
     await backend.restore(data);
     return backend;
-  },
-  describe(port) {
-    const address = `${HOSTNAME}:${port}`;
-    const url = `amqp://${address}`;
-    return { url, env: { AMQP_URL: url, KAFKA_URL: `kafka://${address}`, KAFKA_BROKERS: address } };
   },
 });

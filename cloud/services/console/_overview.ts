@@ -1,5 +1,6 @@
 /** The first page of the console: services, traffic, requests as they come. */
 import type { ConsolePage, Service } from "../../stack/service.ts";
+import { CONSOLE } from "./definition.ts";
 
 const TEMPLATE = `
 <div class="page-head">
@@ -47,7 +48,7 @@ const TEMPLATE = `
 {{- range .services}}
 <section class="service">
 <h3>{{if .page}}<a href="{{.page}}">{{.title}}</a>{{else}}{{.title}}{{end}}</h3>
-<span class="badge" id="state-{{.name}}" data-tone="{{.tone}}">{{.state}}</span>
+<span class="badge" id="state-{{.name}}" data-name="{{.displayName}}" data-tone="{{.tone}}">{{.state}}</span>
 <p class="muted small">{{.description}}</p>
 {{- if .problem}}<p class="banner">{{.problem}}</p>{{end}}
 {{- range .endpoints}}
@@ -73,6 +74,7 @@ const TONES: Readonly<Record<string, string>> = {
 function describe(service: Service, problem: string | undefined): Record<string, unknown> {
   return {
     name: service.name,
+    displayName: service.displayName ?? service.name,
     title: service.title ?? service.name,
     description: service.description,
     state: service.state,
@@ -88,9 +90,7 @@ function describe(service: Service, problem: string | undefined): Record<string,
 
 /** The overview, at `/`. */
 export const overviewPage: ConsolePage = {
-  path: "/",
-  title: "Overview",
-  icon: "M4 4h7v7H4zM13 4h7v7h-7zM4 13h7v7H4zM13 13h7v7h-7z",
+  ...CONSOLE.page,
   mount(console) {
     const { services, metrics, dataDir, health } = console.context;
     console.template(TEMPLATE);

@@ -1,4 +1,3 @@
-import { checkOptions, numeric } from "../../../_internal/options.ts";
 import { systemClock } from "../../../_internal/time.ts";
 import {
   type App,
@@ -8,8 +7,8 @@ import {
   type SseStream,
   TemplateSet,
 } from "../../../web/mod.ts";
-import { httpStats, listenHttp, urlOf } from "../../stack/listen.ts";
-import { ManagedService } from "../../stack/managed_service.ts";
+import { httpStats, listenHttp } from "../../stack/listen.ts";
+import { DefinedService, siteOf } from "../../stack/defined_service.ts";
 import { ICON, LAYOUT, NOT_FOUND } from "../../console/layout.ts";
 import { assetUrl, pageRoutes } from "../../console/mounting.ts";
 import { overviewPage } from "./_overview.ts";
@@ -27,6 +26,7 @@ import type {
   ServiceContext,
   ServiceState,
 } from "../../stack/service.ts";
+import { CONSOLE } from "./definition.ts";
 
 /** Options of {@linkcode webConsole}. */
 export interface WebConsoleOptions {
@@ -36,7 +36,6 @@ export interface WebConsoleOptions {
 
 /** What the Git host takes in a push; every page reads far less of a body than this. */
 const MAX_PUSH_BYTES = 2 * 1024 ** 3;
-const DEFAULT_PORT = 8000;
 /** Browsers keep one connection a page; more than this are refused. */
 const MAX_LIVE_CONNECTIONS = 64;
 /** Probes, files of pages, and figures that they poll: they say nothing about use. */
@@ -62,7 +61,7 @@ const CONTENT_TYPES: Readonly<Record<string, string>> = {
  * (`/events`); `/api/status` has the same as JSON once. {@linkcode Access} says who may use it.
  */
 export function webConsole(options: WebConsoleOptions = {}): Service {
-  return new WebConsole(checkOptions("webConsole()", options, { port: numeric("port") }));
+  return new WebConsole(CONSOLE, options);
 }
 
 interface Asset {
@@ -70,40 +69,18 @@ interface Asset {
   readonly text: string;
 }
 
-class WebConsole extends ManagedService {
-  readonly name = "console";
-  readonly title = "Console";
-  readonly description = "This page: services, traffic and requests, live.";
+class WebConsole extends DefinedService<WebConsoleOptions> {
   readonly page: ConsolePage = overviewPage;
-  readonly #port: number | undefined;
   #server: HttpServer | undefined;
-
-  constructor(options: WebConsoleOptions) {
-    super();
-    this.#port = options.port;
-  }
 
   protected override async open(context: ServiceContext): Promise<Endpoint[]> {
     const choice = {
-      name: this.name,
-      port: this.#port,
-      defaultPort: DEFAULT_PORT,
-      option: "--port",
+      ...this.portChoice(),
       bodyBytes: MAX_PUSH_BYTES,
     };
     this.#server = await listenHttp(context, choice, createConsoleApp(context).fetch);
-    const own = urlOf(this.#server, context.hostname);
-    const url = context.access?.publicUrl ?? own;
-    return [
-      { label: "Web page", url, hint: "open it in a browser" },
-      ...(url === own ? [] : [{ label: "Without the proxy", url: own, hint: "what a proxy asks" }]),
-      {
-        label: "Status as JSON",
-        url: `${url}api/status`,
-        command: `curl ${url}api/status`,
-        isDetail: true,
-      },
-    ];
+    const site = siteOf(CONSOLE, context, {}, [this.#server.addr.port]);
+    return CONSOLE.endpoints({ ...site, consoleUrl: context.access?.publicUrl });
   }
 
   stats(): Record<string, number> {
@@ -122,7 +99,7 @@ class WebConsole extends ManagedService {
  * @throws {TypeError} when two services have pages at one path.
  */
 export function createConsoleApp(context: ServiceContext): App {
-  const app = serviceApp(context, "console", {
+  const app = serviceApp(context, CONSOLE.name, {
     around: securityHeaders,
     isQuiet: (path) => QUIET.test(path),
     trafficOf: (path) =>

@@ -1,12 +1,13 @@
 /** The console's page that lists containers, with the usage of each and the log of one. */
 import { stripVTControlCharacters } from "node:util";
-import { commandName } from "../../../_internal/cli/command_name.ts";
+import { commandLine } from "../../../_internal/cli/command_name.ts";
 import { shellWord } from "../../stack/program.ts";
 import { EngineClient } from "../../container/_engine_client.ts";
 import { humanSize } from "../../container/_format.ts";
 import { collect, unframe } from "../../container/_streams.ts";
 import type { Described } from "../../container/commands/command.ts";
 import type { ConsolePage } from "../../stack/service.ts";
+import { CONTAINERS } from "./definition.ts";
 
 const LOG_LINES = 200, MAX_LOG_LENGTH = 200_000;
 const TONES: Readonly<Record<string, string>> = {
@@ -69,7 +70,7 @@ async function logOf(client: EngineClient, id: string): Promise<string> {
 }
 
 async function viewOf(data: string, id: string | null): Promise<object> {
-  const command = `${commandName("container")} run --data ${shellWord(data)} -d IMAGE`;
+  const command = commandLine(`container run --data ${shellWord(data)} -d IMAGE`);
   // Looking at the page makes no data folder.
   if (!await Deno.stat(`${data}/engine.lock`).catch(() => false)) {
     return { command, rows: [], chosen: "" };
@@ -89,9 +90,7 @@ async function viewOf(data: string, id: string | null): Promise<object> {
 /** The page `/containers`. */
 export function containersPage(data: () => string): ConsolePage {
   return {
-    path: "/containers",
-    title: "Containers",
-    icon: "M12 3l8 4.5v9L12 21l-8-4.5v-9zM4 7.5l8 4.5 8-4.5M12 12v9",
+    ...CONTAINERS.page,
     mount(console) {
       console.template(TEMPLATE);
       console.get(

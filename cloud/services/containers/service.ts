@@ -1,8 +1,9 @@
 import { join } from "@std/path";
 import { checkOptions } from "../../../_internal/options.ts";
-import { ManagedService } from "../../stack/managed_service.ts";
+import { DefinedService } from "../../stack/defined_service.ts";
 import { containersPage } from "./page.ts";
 import type { Service, ServiceContext } from "../../stack/service.ts";
+import { CONTAINERS } from "./definition.ts";
 
 /** Options of {@linkcode containersService}. */
 export interface ContainersServiceOptions {
@@ -14,10 +15,7 @@ export interface ContainersServiceOptions {
 export function containersService(options: ContainersServiceOptions = {}): Service {
   const { data } = checkOptions("containersService()", options, { data: "string" });
   let folder = "";
-  return new class extends ManagedService {
-    readonly name = "containers";
-    readonly title = "Containers";
-    readonly description = "Containers with their logs and usage.";
+  return new class extends DefinedService {
     readonly page = containersPage(() => folder);
 
     protected override open(context: ServiceContext): [] {
@@ -27,5 +25,5 @@ export function containersService(options: ContainersServiceOptions = {}): Servi
     }
 
     protected override close(): void {}
-  }();
+  }(CONTAINERS);
 }

@@ -2,7 +2,7 @@
 import { type CrawlOptions, formatCrawlResult } from "../../../web/crawler/mod.ts";
 import type { Context } from "../../../web/mod.ts";
 import type { CrawlJob } from "./_job.ts";
-import { CRAWLER } from "../../stack/catalog.ts";
+import { CRAWL } from "./definition.ts";
 import type { ConsoleMount, ConsolePage } from "../../stack/service.ts";
 import { FIELDS_STYLE, NUMBER_INPUTS, readNumbers } from "../../console/number_fields.ts";
 
@@ -159,7 +159,7 @@ function mount(console: ConsoleMount, control: CrawlControl): void {
 /** The page `/crawl`. */
 export function crawlPage(control: CrawlControl): ConsolePage {
   return {
-    ...CRAWLER.page,
+    ...CRAWL.page,
     mount: (console) => mount(console, control),
   };
 }

@@ -1,23 +1,19 @@
 import type { CrawlOptions } from "../../../web/crawler/mod.ts";
 import { CrawlJob } from "./_job.ts";
-import { CRAWLER } from "../../stack/catalog.ts";
-import { ManagedService } from "../../stack/managed_service.ts";
+import { DefinedService } from "../../stack/defined_service.ts";
 import { type CrawlControl, crawlPage } from "./page.ts";
 import type { ConsolePage, Service } from "../../stack/service.ts";
+import { CRAWL } from "./definition.ts";
 
 /**
  * A page of the console that runs one crawl at a time, of up to 2,000 URLs, and keeps the last result
  * in memory. Whoever may use the console can make it fetch any host that the stack can reach.
  */
 export function crawlService(): Service {
-  return new CrawlService();
+  return new CrawlService(CRAWL);
 }
 
-class CrawlService extends ManagedService implements CrawlControl {
-  readonly name = CRAWLER.name;
-  readonly title = CRAWLER.title;
-  readonly description = CRAWLER.description;
-  readonly isDemo = CRAWLER.isDemo;
+class CrawlService extends DefinedService implements CrawlControl {
   readonly page: ConsolePage = crawlPage(this);
   job: CrawlJob | undefined;
 

@@ -2,7 +2,7 @@
 import { timeoutSignal } from "../../../_internal/time.ts";
 import { escapeBytes } from "../../../kv/mod.ts";
 import type { ShardedClient, ShardedCluster } from "../../../raft/sharded/mod.ts";
-import { SHARDED } from "../../stack/catalog.ts";
+import { DENOKV } from "./definition.ts";
 import type { ConsolePage } from "../../stack/service.ts";
 import { SCRIPT, STYLE, TEMPLATE } from "./_view.ts";
 
@@ -67,7 +67,7 @@ async function act(
 /** The page `/sharded` of the cluster that `open` gives, which is undefined while it does not run. */
 export function shardedPage(open: () => OpenSharded | undefined): ConsolePage {
   return {
-    ...SHARDED.page,
+    ...DENOKV.page,
     mount(console) {
       console.template(TEMPLATE);
       const assets = {

@@ -3,13 +3,12 @@ import type { Socket } from "node:net";
 import { join } from "@std/path";
 import { dialSocket } from "../../../_internal/net/dial.ts";
 import { listenSockets } from "../../../_internal/net/listen.ts";
-import { checkOptions, numeric } from "../../../_internal/options.ts";
 import { type ShardedClient, ShardedCluster } from "../../../raft/sharded/mod.ts";
-import { OPEN_TOKEN, SHARDED, SHARDED_PORT, shardedEndpoints } from "../../stack/catalog.ts";
-import { ManagedService } from "../../stack/managed_service.ts";
+import { DefinedService } from "../../stack/defined_service.ts";
 import { shardedPage } from "./page.ts";
 import { PortMemory, portProblemOf } from "../../stack/ports.ts";
 import type { ConsolePage, Endpoint, Service, ServiceContext } from "../../stack/service.ts";
+import { DENOKV, OPEN_TOKEN } from "./definition.ts";
 
 /** Options of {@linkcode shardedService}. */
 export interface ShardedServiceOptions {
@@ -37,7 +36,7 @@ const MAX_SOCKETS = 20_000;
  * `groundwork` without one.
  */
 export function shardedService(options: ShardedServiceOptions = {}): Service {
-  return new ShardedService(checkOptions("shardedService()", options, { port: numeric("port") }));
+  return new ShardedService(DENOKV, options);
 }
 
 interface Running {
@@ -47,19 +46,10 @@ interface Running {
   readonly parts: AsyncDisposableStack;
 }
 
-class ShardedService extends ManagedService {
-  readonly name = SHARDED.name;
-  readonly title = SHARDED.title;
-  readonly description = SHARDED.description;
+class ShardedService extends DefinedService<ShardedServiceOptions> {
   readonly page: ConsolePage = shardedPage(() => this.#running);
-  readonly #port: number | undefined;
   readonly #sockets = new Set<Socket>();
   #running: Running | undefined;
-
-  constructor(options: ShardedServiceOptions) {
-    super();
-    this.#port = options.port;
-  }
 
   protected override async open(context: ServiceContext): Promise<Endpoint[]> {
     const { hostname, dataDir, log, access } = context;
@@ -83,7 +73,7 @@ class ShardedService extends ManagedService {
       await Deno.remove(backup);
     }
     const listener = await (context.ports ?? new PortMemory(dataDir, log)).claim(
-      { name: this.name, port: this.#port, defaultPort: SHARDED_PORT, option: "--denokv-port" },
+      this.portChoice(),
       (port) =>
         listenSockets(
           { hostname, port },
@@ -96,7 +86,7 @@ class ShardedService extends ManagedService {
       for (const socket of this.#sockets) socket.destroy();
       return listener.close();
     });
-    const endpoints = shardedEndpoints(context, listener.port);
+    const endpoints = this.endpointsAt(context, listener.port);
     this.#running = { cluster, client, url: endpoints[0]!.url, parts: parts.move() };
     return endpoints;
   }

@@ -5,14 +5,14 @@ import { Database, MemoryFileSystem } from "../../../kv/mod.ts";
 import type { Backend } from "../../testing/backend.ts";
 import { HOSTNAME } from "../../testing/control.ts";
 import { runThread } from "../../testing/thread.ts";
+import { DENOKV, TEST_TOKEN } from "./definition.ts";
 
 type Entries = [key: Uint8Array, value: Uint8Array][];
 
-const TOKEN = "test-token";
 /** The counter of versionstamps sorts after all entries. A reset leaves it, so that no versionstamp comes twice. */
 const COUNTER = new TextEncoder().encode("!deno!version");
 
-await runThread<Entries>({
+await runThread<Entries>(DENOKV, {
   initialData: () => Promise.resolve([]),
   async start(data, clock) {
     const fileSystem = new MemoryFileSystem({ record: false });
@@ -20,7 +20,7 @@ await runThread<Entries>({
     const puts = (entries: Entries) =>
       entries.map(([key, value]) => ({ type: "put", key, value } as const));
     await database.write(puts(data));
-    const server = await KvConnectServer.start({ port: 0, token: TOKEN, database, clock });
+    const server = await KvConnectServer.start({ port: 0, token: TEST_TOKEN, database, clock });
     return {
       connect: () => dialSocket({ hostname: HOSTNAME, port: server.port }),
       capture: () => Array.fromAsync(database.iterator()),
@@ -37,9 +37,5 @@ await runThread<Entries>({
       },
       close: () => server.close().then(() => database.close()),
     } satisfies Backend<Entries>;
-  },
-  describe(port) {
-    const url = `http://${HOSTNAME}:${port}`;
-    return { url, env: { DENO_KV_URL: url, DENO_KV_ACCESS_TOKEN: TOKEN } };
   },
 });

@@ -1,10 +1,11 @@
 /** The command `crawl`. */
 import {
   printable,
-  readArguments,
+  readDuration,
   readNumber,
   UsageError,
 } from "../../../_internal/cli/command_line.ts";
+import { type Command, command, type Given } from "../../../_internal/cli/commands.ts";
 import { onStopSignal } from "../../../_internal/platform.ts";
 import { PageIndex } from "../../../kv/search/pages/mod.ts";
 import { Crawler } from "../../../web/crawler/mod.ts";
@@ -16,20 +17,36 @@ const ENDINGS = {
   limit_reached: "; the crawl reached a limit",
 };
 
-export async function crawl(args: readonly string[]): Promise<number | "help" | "version"> {
-  const read = readArguments(args, {
-    text: ["index", "depth", "delay-ms", "max-urls", "analyzer", "user-agent"],
-    flags: ["sitemaps"],
-    lists: ["include", "exclude", "host", "allow-address"],
-    words: [0, 1],
-  });
-  if (typeof read === "string") return read;
-  const { text, flags, lists, words: [url] } = read;
+const OPTIONS = {
+  "--index <folder>": "The index. [default: search-index]",
+  "--depth <number>": "The most links from the first page. [default: 3]",
+  "--analyzer <name>": "The language of a new index. [default: english]",
+  "--delay <duration>": "The time between requests to one host. [default: 100ms]",
+  "--max-urls <number>": "The most URLs to visit. [default: 100000]",
+  "--sitemaps": "Crawl the pages in the site's sitemaps too.",
+  "--include <regex>...": "Crawl only pages whose URL matches.",
+  "--exclude <regex>...": "Crawl no page whose URL matches.",
+  "--host <host>...": "Crawl this host too.",
+  "--allow-address <range>...": "Connect to these private addresses too.",
+  "--user-agent <text>": "The crawler's name, also for robots.txt.",
+} as const;
+
+export const CRAWL_COMMAND: Command<void> = command({
+  summary: "Put a web site into a search index, or bring it up to date.",
+  usage: "URL",
+  words: [0, 1],
+  options: OPTIONS,
+  aliases: { "delay-ms": "delay" },
+  examples: ["https://example.com/docs/ --index docs"],
+  run: crawl,
+});
+
+async function crawl({ text, flags, lists, words: [url] }: Given<typeof OPTIONS>): Promise<number> {
   if (url === undefined) throw new UsageError("crawl needs the URL of the first page");
   const urls = readNumber("max-urls", text["max-urls"], 1);
   const options = {
     depth: readNumber("depth", text.depth),
-    delayMs: readNumber("delay-ms", text["delay-ms"]),
+    delayMs: readDuration("delay", text.delay, "ms"),
     userAgent: text["user-agent"],
     sitemaps: flags.sitemaps,
     include: lists.include,

@@ -1,7 +1,7 @@
 /** The console's page that searches the manual, or any index of the search service, as one types. */
 import { SearchError, type SearchIndex } from "../../../kv/search/mod.ts";
 import { safeHtml } from "../../../web/mod.ts";
-import { SEARCH } from "../../stack/catalog.ts";
+import { ELASTICSEARCH } from "./definition.ts";
 import type { Manual } from "./_manual.ts";
 import type { ConsoleMount, ConsolePage } from "../../stack/service.ts";
 import { renderMarkdown } from "../../console/markdown.ts";
@@ -16,7 +16,7 @@ export interface OpenSearch {
   index(name: string): Promise<SearchIndex>;
 }
 
-const PATH = SEARCH.page.path;
+const PATH = ELASTICSEARCH.page.path;
 const MAX_TEXT_LENGTH = 200;
 
 const RESULTS = `
@@ -53,7 +53,7 @@ const TEMPLATE = `
 <div class="page-head"><h1>{{.heading}}</h1><a class="button" href="${PATH}">Search the manual</a></div>
 <div class="panel manual">{{range .sections}}<section id="{{.anchor}}">{{.html}}</section>{{end}}</div>
 {{- else}}
-<div class="page-head"><h1>Search</h1><p class="muted small">Finds all of the words, or a phrase in quotes.</p></div>
+<div class="page-head"><h1>Elasticsearch</h1><p class="muted small">Finds all of the words, or a phrase in quotes.</p></div>
 <form class="panel row" id="search" role="search" action="${PATH}">
 <input class="field" id="words" type="search" name="q" value="{{.text}}" maxlength="${MAX_TEXT_LENGTH}" aria-label="Words to look for" placeholder="Type to search" autocomplete="off" autofocus>
 <select class="field" name="index" aria-label="Index"><option value="">The manual</option>
@@ -191,5 +191,5 @@ function mount(console: ConsoleMount, opened: () => OpenSearch | undefined): voi
 
 /** Makes the page. `opened` returns the service while it runs. */
 export function searchPage(opened: () => OpenSearch | undefined): ConsolePage {
-  return { ...SEARCH.page, mount: (console) => mount(console, opened) };
+  return { ...ELASTICSEARCH.page, mount: (console) => mount(console, opened) };
 }

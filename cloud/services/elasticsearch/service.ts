@@ -1,21 +1,20 @@
 import { constants, copyFileSync, readdirSync } from "node:fs";
 import { join, resolve } from "@std/path";
 import { makePrivateFolder } from "../../../_internal/disk/private_files.ts";
-import { checkOptions, numeric } from "../../../_internal/options.ts";
 import {
   createHandler,
   DEFAULT_SEARCH_HTTP_LIMITS,
   type SearchHandler,
 } from "../../../kv/search/mod.ts";
 import type { HttpServer } from "../../../web/mod.ts";
-import { SEARCH, SEARCH_PORT, searchEndpoints } from "../../stack/catalog.ts";
 import { httpStats, listenHttp } from "../../stack/listen.ts";
-import { ManagedService } from "../../stack/managed_service.ts";
+import { DefinedService } from "../../stack/defined_service.ts";
 import { logOf } from "../../stack/service_log.ts";
 import { type OpenSearch, searchPage } from "./page.ts";
 import type { ConsolePage, Endpoint, Service, ServiceContext } from "../../stack/service.ts";
 import { serviceApp } from "../../stack/service_app.ts";
 import { loadManual, type Manual } from "./_manual.ts";
+import { ELASTICSEARCH } from "./definition.ts";
 
 /** Options of {@linkcode searchService}. */
 export interface SearchServiceOptions {
@@ -29,7 +28,7 @@ export interface SearchServiceOptions {
  * password with any user name.
  */
 export function searchService(options: SearchServiceOptions = {}): Service {
-  return new SearchService(checkOptions("searchService()", options, { port: numeric("port") }));
+  return new SearchService(ELASTICSEARCH, options);
 }
 
 interface Running extends OpenSearch {
@@ -54,18 +53,9 @@ function copyFolder(from: string, to: string): void {
   }
 }
 
-class SearchService extends ManagedService {
-  readonly name = SEARCH.name;
-  readonly title = SEARCH.title;
-  readonly description = SEARCH.description;
+class SearchService extends DefinedService<SearchServiceOptions> {
   readonly page: ConsolePage = searchPage(() => this.#running);
-  readonly #port: number | undefined;
   #running: Running | undefined;
-
-  constructor({ port }: SearchServiceOptions) {
-    super();
-    this.#port = port;
-  }
 
   protected override async open(context: ServiceContext): Promise<Endpoint[]> {
     await using parts = new AsyncDisposableStack();
@@ -77,10 +67,7 @@ class SearchService extends ManagedService {
     // The stack's rules decide who comes in, so the handler gets neither the password nor the address.
     app.all("/*", (c) => handler(c.req));
     const server = await listenHttp(context, {
-      name: this.name,
-      port: this.#port,
-      defaultPort: SEARCH_PORT,
-      option: "--search-port",
+      ...this.portChoice(),
       // The handler has the exact limit, and responds in the API's format.
       bodyBytes: 4 * DEFAULT_SEARCH_HTTP_LIMITS.maxBodyBytes,
     }, app.fetch);
@@ -96,7 +83,7 @@ class SearchService extends ManagedService {
       names: () => namesIn(handler),
       index: (name) => handler.index(name),
     };
-    return searchEndpoints(context, server.addr.port);
+    return this.endpointsAt(context, server.addr.port);
   }
 
   get #open(): Running {

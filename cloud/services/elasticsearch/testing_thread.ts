@@ -13,6 +13,7 @@ import { type HttpServer, serve } from "../../../web/server/mod.ts";
 import type { Backend } from "../../testing/backend.ts";
 import { HOSTNAME } from "../../testing/control.ts";
 import { runThread } from "../../testing/thread.ts";
+import { ELASTICSEARCH } from "./definition.ts";
 
 /** The requests that make a copy of a server, each with the documents of the index that it creates. */
 type Data = { path: string; body: unknown; index?: string; documents?: WriteOperation[] }[];
@@ -124,15 +125,11 @@ class ElasticsearchBackend implements Backend<Data> {
   }
 }
 
-await runThread<Data>({
+await runThread<Data>(ELASTICSEARCH, {
   initialData: () => Promise.resolve([]),
   async start(data, clock) {
     const backend = new ElasticsearchBackend(clock);
     await backend.restore(data);
     return backend;
-  },
-  describe(port) {
-    const url = `http://${HOSTNAME}:${port}`;
-    return { url, env: { ELASTICSEARCH_URL: url } };
   },
 });

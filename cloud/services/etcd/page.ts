@@ -2,7 +2,7 @@
 import type { EtcdMember, LocalCluster, LocalNode } from "../../../raft/etcd/mod.ts";
 import type { KeyValue } from "../../../raft/etcd/client.ts";
 import { GrpcError } from "../../../rpc/grpc/mod.ts";
-import { ETCD } from "../../stack/catalog.ts";
+import { ETCD } from "./definition.ts";
 import type { ConsolePage } from "../../stack/service.ts";
 import { SCRIPT, STYLE, TEMPLATE } from "./_view.ts";
 

@@ -1,7 +1,6 @@
 import { Buffer } from "node:buffer";
 import { randomBytes } from "node:crypto";
 import { join } from "@std/path";
-import { checkOptions, numeric } from "../../../_internal/options.ts";
 import { systemClock } from "../../../_internal/time.ts";
 import {
   DEFAULT_ETCD_LIMITS,
@@ -14,11 +13,11 @@ import type { HttpServer, RouteHandler } from "../../../web/mod.ts";
 import { http2 } from "../../../web/http2/mod.ts";
 import { Access } from "../../stack/access.ts";
 import { MessageCounts, type OpenRaft, raftPage } from "./page.ts";
-import { ETCD } from "../../stack/catalog.ts";
-import { httpStats, listenHttp, urlOf } from "../../stack/listen.ts";
-import { ManagedService } from "../../stack/managed_service.ts";
+import { httpStats, listenHttp } from "../../stack/listen.ts";
+import { DefinedService } from "../../stack/defined_service.ts";
 import { serviceApp } from "../../stack/service_app.ts";
 import type { ConsolePage, Endpoint, Service, ServiceContext } from "../../stack/service.ts";
+import { ETCD } from "./definition.ts";
 
 /** Options of {@linkcode raftService}. */
 export interface RaftServiceOptions {
@@ -26,7 +25,6 @@ export interface RaftServiceOptions {
   port?: number;
 }
 
-const DEFAULT_PORT = 2_379;
 /** Slower than a node's defaults: an idle stack should idle, and an election should be visible. */
 const TIMING = { heartbeatMs: 200, electionMs: 600 };
 /** Without compaction, the history of a few busy keys would fill the quota. */
@@ -41,30 +39,20 @@ const GATEWAY_PATHS = ["/v3/*", "/v3beta/*", "/v3alpha/*", "/version"];
  * password with any user name. Its page in the console shows the nodes, and stops and partitions them.
  */
 export function raftService(options: RaftServiceOptions = {}): Service {
-  return new RaftService(checkOptions("raftService()", options, { port: numeric("port") }));
+  return new RaftService(ETCD, options);
 }
 
-class RaftService extends ManagedService {
-  readonly name = ETCD.name;
-  readonly title = ETCD.title;
-  readonly description = ETCD.description;
-  readonly memoryShare = ETCD.memoryShare;
+class RaftService extends DefinedService<RaftServiceOptions> {
   readonly page: ConsolePage = raftPage(() => this.#open);
-  readonly #port: number | undefined;
   #open: OpenRaft | undefined;
   #listening: HttpServer | undefined;
 
-  constructor(options: RaftServiceOptions) {
-    super();
-    this.#port = options.port;
-  }
-
   protected override async open(context: ServiceContext): Promise<Endpoint[]> {
-    const { access, hostname, memoryBytes = Infinity } = context;
+    const { access, memoryBytes = Infinity } = context;
     this.#listening = await this.#listen(context);
-    const url = urlOf(this.#listening, hostname).slice(0, -1);
+    const endpoints = this.endpointsAt(context, this.#listening.addr.port);
+    const { url, command = "" } = endpoints[0]!;
     const external = access?.password === undefined ? undefined : passwordAuth(access);
-    const command = `etcdctl --endpoints ${url}${external ? " --user root" : ""} put name Alice`;
     const messages = new MessageCounts();
     try {
       const cluster = await LocalCluster.start({
@@ -89,7 +77,7 @@ class RaftService extends ManagedService {
       await this.close();
       throw error;
     }
-    return [{ label: "etcd", url, command, hint: "etcdctl, any client" }];
+    return endpoints;
   }
 
   #listen(context: ServiceContext): Promise<HttpServer> {
@@ -101,10 +89,7 @@ class RaftService extends ManagedService {
     });
     app.all("/*", respond);
     return listenHttp(context, {
-      name: this.name,
-      port: this.#port,
-      defaultPort: DEFAULT_PORT,
-      option: "--etcd-port",
+      ...this.portChoice(),
       http2: http2({
         onStream: (stream, connection) => serving()?.onStream(stream, connection) ?? false,
         limits: { streams: 1_000, idleTimeoutMs: Infinity },
@@ -192,7 +177,7 @@ function recordCalls({ metrics }: ServiceContext): ServerInterceptor {
     const [path, start] = [call.getPath(), systemClock.monotonic()];
     const record = (status: number) =>
       metrics.record({
-        service: "raft",
+        service: ETCD.id,
         method: "gRPC",
         path,
         status,

@@ -5,6 +5,7 @@ import { EtcdServer } from "../../../raft/etcd/server.ts";
 import type { Backend } from "../../testing/backend.ts";
 import { HOSTNAME } from "../../testing/control.ts";
 import { runThread } from "../../testing/thread.ts";
+import { ETCD } from "./definition.ts";
 
 interface EtcdData {
   leases: { ID: bigint; TTL: bigint }[];
@@ -78,16 +79,12 @@ class EtcdBackend implements Backend<EtcdData> {
 
 const urlOf = (port: number) => `http://${HOSTNAME}:${port}`;
 
-await runThread<EtcdData>({
+await runThread<EtcdData>(ETCD, {
   initialData: () => Promise.resolve({ leases: [], keys: [] }),
   async start(data, clock, port) {
     const server = await EtcdServer.start({ port: 0, clock, advertiseClientUrls: [urlOf(port)] });
     const backend = new EtcdBackend(server);
     await backend.restore(data);
     return backend;
-  },
-  describe(port) {
-    const url = urlOf(port);
-    return { url, env: { ETCD_ENDPOINTS: url, ETCDCTL_ENDPOINTS: url } };
   },
 });

@@ -3,6 +3,7 @@ import { type Context, type Listing, staticFiles } from "../../../web/mod.ts";
 import type { ConsolePage } from "../../stack/service.ts";
 import { formatSize } from "../../console/format.ts";
 import { saveUploads } from "./_upload.ts";
+import { FILES } from "./definition.ts";
 
 const TEMPLATE = `
 <div class="page-head">
@@ -52,11 +53,9 @@ export function filesPage(
   folder: () => string,
   endpoint: () => string | undefined,
 ): ConsolePage {
-  const path = "/files";
+  const { path } = FILES.page;
   return {
-    path,
-    title: "Files",
-    icon: "M3 7a2 2 0 0 1 2-2h4l2 2.500h8a2 2 0 0 1 2 2V17a2 2 0 0 1-2 2H5a2 2 0 0 1-2-2z",
+    ...FILES.page,
     mount(console) {
       console.template(TEMPLATE);
       const answer = (c: Context): Promise<Response> =>

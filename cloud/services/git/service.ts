@@ -5,9 +5,9 @@ import { createGitHost } from "../../../git/transport/host.ts";
 import { Repository } from "../../../git/mod.ts";
 import { copyRepositories } from "./_copy_repositories.ts";
 import { gitPage, listRepositories } from "./page.ts";
-import { GIT, gitEndpoints } from "../../stack/catalog.ts";
-import { ManagedService } from "../../stack/managed_service.ts";
+import { DefinedService } from "../../stack/defined_service.ts";
 import type { ConsolePage, Endpoint, Service, ServiceContext } from "../../stack/service.ts";
+import { GIT } from "./definition.ts";
 
 /** Options of {@linkcode gitService}. */
 export interface GitServiceOptions {
@@ -28,10 +28,7 @@ export function gitService(options: GitServiceOptions = {}): Service {
   return new GitService(checkOptions("gitService()", options, { create: "boolean" }));
 }
 
-class GitService extends ManagedService {
-  readonly name = GIT.name;
-  readonly title = GIT.title;
-  readonly description = GIT.description;
+class GitService extends DefinedService {
   readonly page: ConsolePage = gitPage(() => this.#host, () => this.endpoints[0]?.url);
   readonly #create: boolean;
   #context: ServiceContext | undefined;
@@ -40,13 +37,13 @@ class GitService extends ManagedService {
     | undefined;
 
   constructor(options: GitServiceOptions) {
-    super();
+    super(GIT);
     this.#create = options.create ?? true;
   }
 
   /** Known once the console, which starts last, listens. */
   override get endpoints(): readonly Endpoint[] {
-    return this.state === "running" ? gitEndpoints(this.#context!) : [];
+    return this.state === "running" ? this.endpointsAt(this.#context!) : [];
   }
 
   protected override open(context: ServiceContext): Endpoint[] {

@@ -20,6 +20,7 @@ import {
 import type { RpcRegistry } from "../../../rpc/mod.ts";
 import type { Context } from "../../../web/mod.ts";
 import type { ConsolePage, ServiceContext } from "../../stack/service.ts";
+import { GRPC } from "./definition.ts";
 
 const TEMPLATE = `
 <div class="page-head">
@@ -90,6 +91,8 @@ export interface OpenRpc {
   readonly registry: RpcRegistry;
   /** Where this machine reaches it. */
   readonly address: string;
+  /** A command line that talks to it. */
+  readonly command: string;
 }
 
 const TIMEOUT_MS = 5_000;
@@ -234,9 +237,7 @@ async function call(
 /** The page `/rpc` of the server that `open` gives, which is undefined while it does not run. */
 export function rpcPage(open: () => OpenRpc | undefined): ConsolePage {
   return {
-    path: "/rpc",
-    title: "gRPC",
-    icon: "M4 8h13l-3.500-3.500M20 16H7l3.500 3.500",
+    ...GRPC.page,
     mount(console) {
       console.template(TEMPLATE);
       const options = { styles: [console.asset("rpc.css", STYLE)] };
@@ -252,7 +253,7 @@ export function rpcPage(open: () => OpenRpc | undefined): ConsolePage {
         const instances = describeInstances(current, console.context);
         const data: Record<string, unknown> = {
           server,
-          command: `grpcurl -plaintext ${current.address} list`,
+          command: current.command,
           count: instances.length > MAX_INSTANCES
             ? `${MAX_INSTANCES} of ${instances.length}`
             : `${instances.length}`,

@@ -1,7 +1,6 @@
 import { join } from "@std/path";
 import { makePrivateFolder } from "../../../_internal/disk/private_files.ts";
 import { authorityOf, isAnyAddress } from "../../../_internal/net/address.ts";
-import { checkOptions, numeric } from "../../../_internal/options.ts";
 import { systemClock, type Timer } from "../../../_internal/time.ts";
 import { RpcRegistry } from "../../../rpc/mod.ts";
 import {
@@ -16,13 +15,13 @@ import {
 import { ChatRooms } from "../../../rpc/examples/chat/chat_server.ts";
 import type { HttpServer } from "../../../web/mod.ts";
 import { http2 } from "../../../web/http2/mod.ts";
-import { rpcPage } from "./page.ts";
+import { type OpenRpc, rpcPage } from "./page.ts";
 import { copyFolder } from "../../stack/copy.ts";
 import { httpStats, listenHttp } from "../../stack/listen.ts";
-import { reachableAddress } from "../../stack/reachable_address.ts";
-import { ManagedService } from "../../stack/managed_service.ts";
+import { DefinedService } from "../../stack/defined_service.ts";
 import { serviceApp } from "../../stack/service_app.ts";
 import type { ConsolePage, Endpoint, Service, ServiceContext } from "../../stack/service.ts";
+import { GRPC } from "./definition.ts";
 
 /** Options of {@linkcode rpcService}. */
 export interface RpcServiceOptions {
@@ -30,7 +29,6 @@ export interface RpcServiceOptions {
   port?: number;
 }
 
-const DEFAULT_PORT = 50_051;
 /** How often the registry and the health service learn what runs, and how long that holds. */
 const REPORT_MS = 1_000;
 const LEASE_MS = 15_000;
@@ -41,26 +39,15 @@ const LEASE_MS = 15_000;
  * shows both, and calls any method.
  */
 export function rpcService(options: RpcServiceOptions = {}): Service {
-  return new RpcService(checkOptions("rpcService()", options, { port: numeric("port") }));
+  return new RpcService(GRPC, options);
 }
 
-class RpcService extends ManagedService {
-  readonly name = "rpc";
-  readonly title = "gRPC";
-  readonly description = "gRPC with health, reflection and a chat, and a registry of services.";
+class RpcService extends DefinedService<RpcServiceOptions> {
   readonly page: ConsolePage = rpcPage(() => this.#open);
-  readonly #port: number | undefined;
-  #open:
-    | { readonly server: GrpcServer; readonly registry: RpcRegistry; readonly address: string }
-    | undefined;
+  #open: OpenRpc | undefined;
   #listening: HttpServer | undefined;
   #timer: Timer | undefined;
   #folder = "";
-
-  constructor(options: RpcServiceOptions) {
-    super();
-    this.#port = options.port;
-  }
 
   protected override async open(context: ServiceContext): Promise<Endpoint[]> {
     this.#folder = join(context.dataDir, this.name);
@@ -78,10 +65,7 @@ class RpcService extends ManagedService {
     // What is left are calls by gRPC-Web and Connect.
     app.post("/*", (c) => server.fetch(c.req, c.info));
     const choice = {
-      name: this.name,
-      port: this.#port,
-      defaultPort: DEFAULT_PORT,
-      option: "--grpc-port",
+      ...this.portChoice(),
       http2: http2({
         onStream: server.onStream,
         limits: GRPC_HTTP2_LIMITS,
@@ -90,25 +74,13 @@ class RpcService extends ManagedService {
     const listening = this.#listening = await listenHttp(context, choice, app.fetch);
     const { port } = listening.addr;
     const near = isAnyAddress(context.hostname) ? "127.0.0.1" : context.hostname;
-    this.#open = { server, registry, address: authorityOf(near, port) };
+    const endpoints = this.endpointsAt(context, port);
+    const command = endpoints[0]!.command!;
+    this.#open = { server, registry, address: authorityOf(near, port), command };
     const report = (): void => reportServices(context, registry, health);
     report();
     this.#timer = systemClock.every(REPORT_MS, report);
-    const shown = authorityOf(reachableAddress(context.hostname), port);
-    return [
-      {
-        label: "gRPC",
-        url: `grpc://${shown}`,
-        command: `grpcurl -plaintext ${shown} list`,
-        hint: "grpcurl, any client",
-      },
-      {
-        label: "Registry",
-        url: `http://${shown}/services`,
-        command: `curl http://${shown}/services`,
-        isDetail: true,
-      },
-    ];
+    return endpoints;
   }
 
   stats(): Record<string, number> {
@@ -148,7 +120,7 @@ function guard({ access, metrics }: ServiceContext): ServerInterceptor {
       throw error;
     } finally {
       metrics.record({
-        service: "rpc",
+        service: GRPC.id,
         method: "gRPC",
         path: call.getPath(),
         status: code,

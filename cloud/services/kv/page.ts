@@ -12,6 +12,7 @@ import { type Context, HttpError } from "../../../web/mod.ts";
 import type { ConsolePage } from "../../stack/service.ts";
 import { formatNumber, formatSize } from "../../console/format.ts";
 import { listNamespaces, nameOf, rootOf } from "./_names.ts";
+import { KV } from "./definition.ts";
 
 const TEMPLATE = `
 <div class="page-head">
@@ -386,9 +387,7 @@ async function fill(db: Database): Promise<string> {
 /** The page `/kv` of the store that `open` gives, which is undefined while it does not run. */
 export function kvPage(open: () => OpenStore | undefined): ConsolePage {
   return {
-    path: "/kv",
-    title: "Key-value",
-    icon: "M5 4h14v5H5zM5 9.500h14v5H5zM5 15h14v5H5zM8 6.500h2M8 12h2M8 17.500h2",
+    ...KV.page,
     mount(console) {
       console.template(TEMPLATE);
       const script = console.asset("kv.js", SCRIPT);

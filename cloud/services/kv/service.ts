@@ -1,10 +1,10 @@
 import { join, resolve } from "@std/path";
-import { checkOptions } from "../../../_internal/options.ts";
 import { Database, DatabaseLockedError } from "../../../kv/mod.ts";
 import { kvPage } from "./page.ts";
-import { ManagedService } from "../../stack/managed_service.ts";
+import { DefinedService } from "../../stack/defined_service.ts";
 import { logOf } from "../../stack/service_log.ts";
 import type { ConsolePage, Endpoint, Service, ServiceContext } from "../../stack/service.ts";
+import { KV } from "./definition.ts";
 
 /** Options of {@linkcode kvService}. */
 export interface KvServiceOptions {
@@ -21,23 +21,12 @@ export interface KvServiceOptions {
  * begin with, and as a page of the console. While it runs, no other program can write to the store.
  */
 export function kvService(options: KvServiceOptions = {}): Service {
-  const { samples = true } = checkOptions("kvService()", options, { samples: "boolean" });
-  return new KvService(samples);
+  return new KvService(KV, options);
 }
 
-class KvService extends ManagedService {
-  readonly name = "kv";
-  readonly title = "Key-value";
-  readonly description = "A key-value store in LevelDB's format, with a page for keys and levels.";
+class KvService extends DefinedService<KvServiceOptions> {
   readonly page: ConsolePage = kvPage(() => this.#open);
-  readonly memoryShare = 1;
-  readonly #hasSamples: boolean;
   #open: { db: Database; path: string } | undefined;
-
-  constructor(samples: boolean) {
-    super();
-    this.#hasSamples = samples;
-  }
 
   protected override async open(context: ServiceContext): Promise<Endpoint[]> {
     const path = join(resolve(context.dataDir), this.name);
@@ -56,17 +45,13 @@ class KvService extends ManagedService {
       throw error;
     }
     try {
-      if (this.#hasSamples) await fill(db);
+      if (this.options.samples ?? true) await fill(db);
     } catch (error) {
       await db.close();
       throw error;
     }
     this.#open = { db, path };
-    return [{
-      label: "LevelDB folder",
-      url: path,
-      hint: "Other programs may read it; stop the stack to write to it.",
-    }];
+    return this.endpointsAt(context);
   }
 
   /** After a failed sync the store takes no writes until it is opened again, which the stack does. */

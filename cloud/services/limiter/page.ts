@@ -2,6 +2,7 @@
 import { RATE_LIMITERS, type RateLimiterFactory, type RateSetting } from "../../../web/mod.ts";
 import type { ConsolePage } from "../../stack/service.ts";
 import { FIELDS_STYLE, NUMBER_INPUTS, readNumbers } from "../../console/number_fields.ts";
+import { LIMITER } from "./definition.ts";
 
 const SECONDS = 6;
 const BAR_MS = 100;
@@ -121,9 +122,7 @@ function viewOf(form: URLSearchParams) {
 
 /** The page `/limiter`. */
 export const limiterPage: ConsolePage = {
-  path: "/limiter",
-  title: "Rate limits",
-  icon: "M5 19a9 9 0 1 1 14 0M12 14l4-5",
+  ...LIMITER.page,
   mount(console) {
     const styles = [console.asset("limiter.css", STYLE)];
     console.template(TEMPLATE);

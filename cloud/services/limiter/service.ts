@@ -1,14 +1,11 @@
-import { ManagedService } from "../../stack/managed_service.ts";
+import { DefinedService } from "../../stack/defined_service.ts";
 import { limiterPage } from "./page.ts";
 import type { Service } from "../../stack/service.ts";
+import { LIMITER } from "./definition.ts";
 
 /** A page of the console that compares the rate limiters on simulated traffic. It has no port. */
 export function limiterService(): Service {
-  return new class extends ManagedService {
-    readonly name = "limiter";
-    readonly title = "Rate limits";
-    readonly isDemo = true;
-    readonly description = "Compares six rate limiting algorithms on the same traffic.";
+  return new class extends DefinedService {
     readonly page = limiterPage;
 
     protected override open(): [] {
@@ -16,5 +13,5 @@ export function limiterService(): Service {
     }
 
     protected override close(): void {}
-  }();
+  }(LIMITER);
 }

@@ -1,7 +1,7 @@
 /** The template, styles and script of the logs page. The script uses the log server's own API. */
 
 export const TEMPLATE: string = `
-<div class="page-head"><h1>Logs</h1><p class="muted small">Times are UTC</p></div>
+<div class="page-head"><h1>Loki</h1><p class="muted small">Times are UTC</p></div>
 <form class="panel stack" id="search" role="search">
 <div class="row">
 <input class="field code" id="text" name="text" aria-label="Text, /pattern/ or LogQL" placeholder='Text, /pattern/ or {source="files"} | status >= 500' autocomplete="off" spellcheck="false">

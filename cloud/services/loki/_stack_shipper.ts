@@ -3,6 +3,7 @@ import { systemClock, type Timer } from "../../../_internal/time.ts";
 import type { LogStore, NewLogLine } from "../../../kv/logs/mod.ts";
 import type { LogEntry } from "../../stack/log.ts";
 import type { ServiceContext } from "../../stack/service.ts";
+import { LOKI } from "./definition.ts";
 
 const INTERVAL_MS = 100;
 /** The successful requests of one interval; storing more would slow a busy service down. */
@@ -61,7 +62,7 @@ export class StackShipper implements AsyncDisposable {
     [this.#entries, this.#leftOut, this.#timer] = [[], 0, undefined];
     if (leftOut > 0) {
       const message = `${leftOut} entries were left out here; the stack's log file has them`;
-      entries.push({ level: "warn", service: "logs", message });
+      entries.push({ level: "warn", service: LOKI.name, message });
     }
     const services = new Set(entries.map(({ service }) => service));
     await Promise.all([...services].map((source) => {

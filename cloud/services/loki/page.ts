@@ -1,7 +1,7 @@
 /** The console's page for logs: live tail, search, a histogram, fields, context and agents. */
-import { commandName } from "../../../_internal/cli/command_name.ts";
+import { commandLine } from "../../../_internal/cli/command_name.ts";
 import type { LogHandler } from "../../../kv/logs/mod.ts";
-import { LOGS } from "../../stack/catalog.ts";
+import { LOKI } from "./definition.ts";
 import type { ConsolePage } from "../../stack/service.ts";
 import { SCRIPT, STYLE, TEMPLATE } from "./_assets.ts";
 
@@ -17,13 +17,13 @@ const READS = ["search", "tail", "histogram", "facets", "context", "agents"];
 /** The page `/logs`. `opened` returns the service while it runs. */
 export function logsPage(opened: () => OpenLogs | undefined): ConsolePage {
   return {
-    ...LOGS.page,
+    ...LOKI.page,
     mount(console) {
       const styles = [console.asset("logs.css", STYLE)],
         scripts = [console.asset("logs.js", SCRIPT)];
       console.template(TEMPLATE);
       console.get("/", (c) => {
-        const command = `${commandName("logs")} agent --url ${opened()?.url ?? "URL"} app.log`;
+        const command = commandLine(`logs agent --url ${opened()?.url ?? "URL"} app.log`);
         return console.render(c, { command }, { styles, scripts });
       });
       for (const name of READS) {

@@ -1,5 +1,4 @@
 import { join, resolve } from "@std/path";
-import { checkOptions, numeric } from "../../../_internal/options.ts";
 import {
   createHandler,
   DEFAULT_LOG_HTTP_LIMITS,
@@ -10,13 +9,13 @@ import type { HttpServer, RouteHandler } from "../../../web/mod.ts";
 import { upgradeWebSocket } from "../../../web/websocket/mod.ts";
 import { logsPage } from "./page.ts";
 import { copyFolder } from "../../stack/copy.ts";
-import { LOGS } from "../../stack/catalog.ts";
-import { httpStats, listenHttp, urlOf } from "../../stack/listen.ts";
-import { ManagedService } from "../../stack/managed_service.ts";
+import { httpStats, listenHttp } from "../../stack/listen.ts";
+import { consoleUrlOf, DefinedService } from "../../stack/defined_service.ts";
 import type { ConsolePage, Endpoint, Service, ServiceContext } from "../../stack/service.ts";
 import { serviceApp } from "../../stack/service_app.ts";
 import { logOf } from "../../stack/service_log.ts";
 import { StackShipper } from "./_stack_shipper.ts";
+import { LOKI } from "./definition.ts";
 
 /** Options of {@linkcode logsService}. */
 export interface LogsServiceOptions {
@@ -42,8 +41,8 @@ export interface LogsServiceOptions {
   shipStack?: boolean;
 }
 
-const DEFAULT_PORT = 9_000;
-const DEFAULT_RETENTION_DAYS = 15, DEFAULT_RETENTION_BYTES = 2 ** 30;
+const DEFAULT_RETENTION_DAYS = 15;
+const DEFAULT_RETENTION_BYTES = 2 ** 30;
 const DAY_MS = 86_400_000;
 const PROBE = "/ready";
 /** A line for each batch would outnumber the lines of a quiet agent. */
@@ -56,12 +55,7 @@ const WITHOUT_CONSOLE = "Loki's API is below /loki/api/v1/. Start the console to
  * with any user name, or as a bearer token.
  */
 export function logsService(options: LogsServiceOptions = {}): Service {
-  return new LogsService(checkOptions("logsService()", options, {
-    port: numeric("port"),
-    retentionDays: "positive",
-    retentionBytes: "positive",
-    shipStack: "boolean",
-  }));
+  return new LogsService(LOKI, options);
 }
 
 interface Running {
@@ -74,27 +68,18 @@ interface Running {
   readonly parts: AsyncDisposableStack;
 }
 
-class LogsService extends ManagedService {
-  readonly name = LOGS.name;
-  readonly title = LOGS.title;
-  readonly description = LOGS.description;
+class LogsService extends DefinedService<LogsServiceOptions> {
   readonly page: ConsolePage = logsPage(() => this.#running);
-  readonly #options: LogsServiceOptions;
   #running: Running | undefined;
 
-  constructor(options: LogsServiceOptions) {
-    super();
-    this.#options = { ...options };
-  }
-
   protected override async open(context: ServiceContext): Promise<Endpoint[]> {
-    const { retentionDays = DEFAULT_RETENTION_DAYS, shipStack = true } = this.#options;
+    const { retentionDays = DEFAULT_RETENTION_DAYS, shipStack = true } = this.options;
     const folder = join(resolve(context.dataDir), this.name);
     await using parts = new AsyncDisposableStack();
     const store = parts.use(
       await LogStore.open(folder, {
         retentionMs: retentionDays * DAY_MS,
-        retentionBytes: this.#options.retentionBytes ?? DEFAULT_RETENTION_BYTES,
+        retentionBytes: this.options.retentionBytes ?? DEFAULT_RETENTION_BYTES,
         log: logOf(context, this.name),
       }),
     );
@@ -107,11 +92,10 @@ class LogsService extends ManagedService {
     });
     // Tails end first, or the shutdown would wait for them.
     parts.defer(async () => void await Promise.all([handler.close(), server.shutdown()]));
-    const url = urlOf(server, context.hostname).slice(0, -1);
+    const endpoints = this.endpointsAt(context, server.addr.port);
+    const { url } = endpoints[0]!;
     this.#running = { folder, url, store, handler, server, shipper, parts: parts.move() };
-    const login = context.access?.password === undefined ? "" : "-u admin ";
-    const command = `curl ${login}'${url}/logs/v1/search?format=text'`;
-    return [{ label: "Logs", url, command, hint: "agents, Grafana, Loki's clients" }];
+    return endpoints;
   }
 
   #listen(context: ServiceContext, respond: RouteHandler): Promise<HttpServer> {
@@ -122,17 +106,12 @@ class LogsService extends ManagedService {
     // Elasticsearch's clients ask for the same path, but not for a page.
     app.get("/", (c) => {
       if (!c.req.headers.get("accept")?.includes("text/html")) return respond(c);
-      const console = context.services.find(({ page }) => page?.path === "/")?.endpoints[0];
-      return console
-        ? c.redirect(new URL(this.page.path, console.url).href)
-        : c.text(WITHOUT_CONSOLE);
+      const console = consoleUrlOf(context.services);
+      return console ? c.redirect(new URL(this.page.path, console).href) : c.text(WITHOUT_CONSOLE);
     });
     app.all("/*", respond);
     return listenHttp(context, {
-      name: this.name,
-      port: this.#options.port,
-      defaultPort: DEFAULT_PORT,
-      option: "--logs-port",
+      ...this.portChoice(),
       bodyBytes: DEFAULT_LOG_HTTP_LIMITS.maxBodyBytes,
     }, app.fetch);
   }

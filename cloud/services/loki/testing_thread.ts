@@ -8,6 +8,7 @@ import { upgradeWebSocket } from "../../../web/websocket/mod.ts";
 import type { Backend } from "../../testing/backend.ts";
 import { HOSTNAME } from "../../testing/control.ts";
 import { runThread } from "../../testing/thread.ts";
+import { LOKI } from "./definition.ts";
 
 /** Loki's queries are the only reads that may be posted. */
 const QUERY_PATH = /^\/loki\/api\/v1\/(?!push)/;
@@ -72,15 +73,11 @@ class LogsBackend implements Backend<LogLine[]> {
   }
 }
 
-await runThread<LogLine[]>({
+await runThread<LogLine[]>(LOKI, {
   initialData: () => Promise.resolve([]),
   async start(data, clock) {
     const backend = new LogsBackend(clock);
     await backend.restore(data);
     return backend;
-  },
-  describe(port) {
-    const url = `http://${HOSTNAME}:${port}`;
-    return { url, env: { GROUNDWORK_LOGS_URL: url, LOKI_URL: url } };
   },
 });

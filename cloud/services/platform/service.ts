@@ -1,11 +1,12 @@
 import { join } from "@std/path";
-import { commandName } from "../../../_internal/cli/command_name.ts";
+import { commandLine } from "../../../_internal/cli/command_name.ts";
 import { checkOptions } from "../../../_internal/options.ts";
-import { ManagedService } from "../../stack/managed_service.ts";
+import { DefinedService } from "../../stack/defined_service.ts";
 import { shellWord } from "../../stack/program.ts";
 import type { ConsolePage, Service, ServiceContext } from "../../stack/service.ts";
 import type { PlatformClient } from "../../platform/platform_client.ts";
 import { PlatformError } from "../../platform/platform_error.ts";
+import { PLATFORM } from "./definition.ts";
 
 /** A URL, since Deno reads all that a literal `import()` leads to before the program starts. */
 const CLIENT = new URL("../../platform/platform_client.ts", import.meta.url);
@@ -39,7 +40,7 @@ export interface PlatformServiceOptions {
 
 /** The stack's console may have no password, so it shows neither the cluster's token nor its logs. */
 async function viewOf(data: string): Promise<object> {
-  const command = (verb: string) => `${commandName("platform")} ${verb} --data ${shellWord(data)}`;
+  const command = (verb: string) => commandLine(`platform ${verb} --data ${shellWord(data)}`);
   const stopped = { summary: "", command: command("init") };
   if (!await Deno.stat(join(data, "node.json")).catch(() => false)) return stopped;
   const module: { PlatformClient: typeof PlatformClient } = await import(CLIENT.href);
@@ -63,18 +64,13 @@ export function platformService(options: PlatformServiceOptions = {}): Service {
   const { data } = checkOptions("platformService()", options, { data: "string" });
   let folder = "";
   const page: ConsolePage = {
-    path: "/platform",
-    title: "Platform",
-    icon: "M4 4h6v6H4zM14 4h6v6h-6zM3 15h18v5H3zM7 10v5M17 10v5",
+    ...PLATFORM.page,
     mount(console) {
       console.template(TEMPLATE);
       console.get("/", async (c) => console.render(c, await viewOf(folder)));
     },
   };
-  return new class extends ManagedService {
-    readonly name = "platform";
-    readonly title = "Platform";
-    readonly description = "The applications of a cluster.";
+  return new class extends DefinedService {
     readonly page = page;
 
     protected override open(context: ServiceContext): [] {
@@ -84,5 +80,5 @@ export function platformService(options: PlatformServiceOptions = {}): Service {
     }
 
     protected override close(): void {}
-  }();
+  }(PLATFORM);
 }

@@ -1,6 +1,7 @@
 /** The console's page to try JSON and Monkey on. */
+import { programName } from "../../../_internal/cli/command_name.ts";
 import type { Context } from "../../../web/mod.ts";
-import { PLAYGROUND } from "../../stack/catalog.ts";
+import { PLAYGROUND } from "./definition.ts";
 import type { ConsolePage } from "../../stack/service.ts";
 
 const JSON_SAMPLE = `{
@@ -25,7 +26,7 @@ fib(18)`;
 const TEMPLATE = `
 <div class="page-head">
 <h1>Playground</h1>
-<p class="muted small"><span class="code">deno task json</span> and <span class="code">deno task monkey</span> do the same in a terminal</p>
+<p class="muted small"><span class="code">{{.program}} json</span> and <span class="code">{{.program}} monkey</span> do the same in a terminal</p>
 </div>
 <noscript><p class="banner">The playground needs JavaScript.</p></noscript>
 <section class="panel" aria-labelledby="json-title">
@@ -296,11 +297,14 @@ export function playgroundPage(
       console.template(TEMPLATE);
       const script = console.asset("playground.js", SCRIPT);
       const style = console.asset("playground.css", STYLE);
-      console.get("/", (c) =>
-        console.render(c, { json: JSON_SAMPLE, monkey: MONKEY_SAMPLE }, {
-          scripts: [script],
-          styles: [style],
-        }));
+      console.get(
+        "/",
+        (c) =>
+          console.render(c, { json: JSON_SAMPLE, monkey: MONKEY_SAMPLE, program: programName() }, {
+            scripts: [script],
+            styles: [style],
+          }),
+      );
       const answer = async (c: Context, kind: "json" | "monkey"): Promise<Response> => {
         try {
           return c.json(await ask(kind, await c.req.text()));

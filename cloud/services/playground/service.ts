@@ -1,9 +1,9 @@
 import { systemClock, type Timer } from "../../../_internal/time.ts";
-import { PLAYGROUND } from "../../stack/catalog.ts";
 import { describeJson, describeMonkey } from "./_playground.ts";
 import { playgroundPage } from "./page.ts";
-import { ManagedService } from "../../stack/managed_service.ts";
+import { DefinedService } from "../../stack/defined_service.ts";
 import type { ConsolePage, Endpoint, Service } from "../../stack/service.ts";
+import { PLAYGROUND } from "./definition.ts";
 
 /** How long a thread may work on one question before it is ended; engines stop themselves far earlier. */
 const DEADLINE_MS = 30_000;
@@ -19,7 +19,7 @@ const MAX_WAITING = 16;
  * the stack's own thread with the same limits.
  */
 export function playgroundService(): Service {
-  return new PlaygroundService();
+  return new PlaygroundService(PLAYGROUND);
 }
 
 /** The language of a request from the page. */
@@ -38,11 +38,7 @@ interface Waiting {
   readonly reject: (error: Error) => void;
 }
 
-class PlaygroundService extends ManagedService {
-  readonly name = PLAYGROUND.name;
-  readonly title = PLAYGROUND.title;
-  readonly isDemo = PLAYGROUND.isDemo;
-  readonly description = PLAYGROUND.description;
+class PlaygroundService extends DefinedService {
   readonly page: ConsolePage = playgroundPage((kind, text) => this.#ask(kind, text));
   readonly #waiting: Waiting[] = [];
   #worker: Worker | undefined;

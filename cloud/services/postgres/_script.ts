@@ -1,4 +1,5 @@
 /** Cuts a file of SQL into the queries that PostgreSQL can take. Most files are one query. */
+import { statementsIn } from "../../../orm/_statements.ts";
 
 /** One query of a script. */
 export interface ScriptPart {
@@ -15,22 +16,11 @@ const DUMPED =
 /** The comments with which sqlx, this package, goose, sql-migrate and dbmate turn transactions off. */
 const NO_TRANSACTION =
   /^--\s*(?:(?:\+goose\s+)?no[ -]transaction|\+migrate\s+up\s+notransaction|migrate:up\s.*transaction:false)\s*$/im;
-/** A semicolon, or a piece of text in which semicolons end nothing. */
-const SEMICOLON =
-  /;|--.*|\/\*[^]*?\*\/|\be'(?:[^'\\]|\\[^]|'')*'|'[^']*'|"[^"]*"|(?<!\w)(\$(?!\d)\w*\$)[^]*?\1|\bbegin\s+atomic\b[^]*?;\s*end\b/gi;
 
 function countLineBreaks(text: string): number {
   let count = 0;
   for (let at = text.indexOf("\n"); at >= 0; at = text.indexOf("\n", at + 1)) count++;
   return count;
-}
-
-function* statementsOf(sql: string): Generator<string> {
-  let start = 0;
-  for (const { 0: token, index } of sql.matchAll(SEMICOLON)) {
-    if (token === ";") yield sql.slice(start, start = index + 1);
-  }
-  yield sql.slice(start);
 }
 
 /**
@@ -41,10 +31,15 @@ export function* partsOf(script: string): Generator<ScriptPart> {
   const isSplit = NO_TRANSACTION.test(script);
   let line = 1;
   function* queriesOf(text: string): Generator<ScriptPart> {
-    for (const sql of isSplit ? statementsOf(text) : [text]) {
+    let end = 0;
+    for (const { text: sql } of isSplit ? statementsIn(text, "postgres") : [{ text }]) {
+      const at = text.indexOf(sql, end);
+      line += countLineBreaks(text.slice(end, at));
       if (sql.trim() !== "") yield { sql, line };
       line += countLineBreaks(sql);
+      end = at + sql.length;
     }
+    line += countLineBreaks(text.slice(end));
   }
   let start = 0;
   for (const { 0: whole, 1: sql, 2: data, index } of script.matchAll(DUMPED)) {

@@ -42,6 +42,7 @@ Deno.test("partsOf() yields each statement of a script that turns transactions o
   ];
   for (const comment of comments) {
     const parts = [...partsOf(comment + statements.join(""))];
-    assertEquals(parts.map(({ sql }) => sql.replace(comment, "")), statements);
+    assertEquals(parts.map(({ sql }) => sql), statements.map((sql) => sql.trim()));
+    assertEquals(parts.map(({ line }) => line), [2, 3, 3, 3]);
   }
 });

@@ -4,7 +4,7 @@ import { jsonCell, numberCell } from "../../console/export_rows.ts";
 import { type Engine, SqlError } from "../../../orm/engine/mod.ts";
 import type { PostgresConnection } from "../../../orm/postgres/mod.ts";
 import { connectTo, listDatabases, runText } from "./_session.ts";
-import { POSTGRES } from "../../stack/catalog.ts";
+import { POSTGRES } from "./definition.ts";
 import type { ConsolePage } from "../../stack/service.ts";
 import {
   databasePage,

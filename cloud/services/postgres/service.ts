@@ -1,20 +1,16 @@
 import { resolve } from "@std/path";
-import { authorityOf } from "../../../_internal/net/address.ts";
-import { checkOptions, numeric } from "../../../_internal/options.ts";
 import type { Span } from "../../../_internal/trace/span.ts";
 import { Tracer } from "../../../_internal/trace/tracer.ts";
 import { Engine, type EngineOptions, EngineServer } from "../../../orm/engine/mod.ts";
-import { reachableAddress } from "../../stack/reachable_address.ts";
-import { POSTGRES } from "../../stack/catalog.ts";
-import { ManagedService } from "../../stack/managed_service.ts";
+import { DefinedService, siteOf } from "../../stack/defined_service.ts";
 import { EngineView, sqlPage } from "./page.ts";
 import { PortMemory, portProblemOf } from "../../stack/ports.ts";
 import { runFirstStart } from "../../stack/first_start.ts";
-import { shellWord } from "../../stack/program.ts";
 import { FIRST_DATABASE } from "./_session.ts";
 import { createDatabases, fillEngine } from "./_setup.ts";
 import { reportCommands } from "../../stack/traffic.ts";
 import type { ConsolePage, Endpoint, Service, ServiceContext } from "../../stack/service.ts";
+import { LOCAL_PASSWORD, POSTGRES } from "./definition.ts";
 
 /** Options of {@linkcode sqlService}. */
 export interface SqlServiceOptions {
@@ -26,22 +22,13 @@ export interface SqlServiceOptions {
   init?: readonly string[];
 }
 
-const DEFAULT_PORT = 5432;
-const LOCAL_PASSWORD = "postgres";
-
 /**
  * A service that runs the PostgreSQL-compatible engine in the folder `sql` of the data folder, and as a
  * page of the console. The role `postgres` has the stack's password. In a stack without one its password
  * is `postgres`, and the engine listens on 127.0.0.1 only.
  */
 export function sqlService(options: SqlServiceOptions = {}): Service {
-  return new SqlService(
-    checkOptions("sqlService()", options, {
-      port: numeric("port"),
-      databases: "strings",
-      init: "strings",
-    }),
-  );
+  return new SqlService(POSTGRES, options);
 }
 
 interface Open {
@@ -66,26 +53,16 @@ class StatementCounter extends Tracer {
   readonly #span = this.startSpan("statement", { parent: null });
 }
 
-class SqlService extends ManagedService {
-  readonly name = POSTGRES.name;
-  readonly title = POSTGRES.title;
-  readonly description = POSTGRES.description;
-  readonly memoryShare = POSTGRES.memoryShare;
+class SqlService extends DefinedService<SqlServiceOptions> {
   readonly page: ConsolePage = sqlPage((database) => this.#open?.viewOf(database));
-  readonly #options: SqlServiceOptions;
   #open: Open | undefined;
-
-  constructor(options: SqlServiceOptions) {
-    super();
-    this.#options = options;
-  }
 
   protected override async open(context: ServiceContext): Promise<Endpoint[]> {
     const { dataDir, log, memoryBytes, ports = new PortMemory(dataDir, log) } = context;
     const secret = context.access?.password;
     const hostname = secret === undefined ? "127.0.0.1" : context.hostname;
     const limits = memoryBytes === undefined ? {} : { maxDatabaseBytes: memoryBytes };
-    const { port, init, databases = [] } = this.#options;
+    const { init, databases = [] } = this.options;
     const folder = resolve(dataDir, this.name);
     await runFirstStart({
       folder,
@@ -114,7 +91,7 @@ class SqlService extends ManagedService {
     resources.use(reportCommands(context.metrics, this.name, () => tracer.count));
     const server = resources.use(
       await ports.claim(
-        { name: this.name, port, defaultPort: DEFAULT_PORT, option: "--sql-port" },
+        this.portChoice(),
         (port) =>
           EngineServer.start({
             engine,
@@ -134,19 +111,13 @@ class SqlService extends ManagedService {
         portProblemOf,
       ),
     );
-    const authority = authorityOf(reachableAddress(hostname), server.port);
-    const login = secret === undefined ? `postgres:${LOCAL_PASSWORD}` : "postgres";
-    const commandOf = (database?: string) =>
-      `psql ${
-        shellWord(
-          `postgres://${login}@${authority}${database ? `/${encodeURIComponent(database)}` : ""}`,
-        )
-      }`;
-    const command = commandOf(databases[0]);
-    const viewOf = (database = databases[0] ?? FIRST_DATABASE) =>
-      new EngineView(engine, database, commandOf(database));
+    const local = { ...context, hostname };
+    const viewOf = (database = databases[0] ?? FIRST_DATABASE): EngineView => {
+      const site = siteOf(POSTGRES, local, { databases: [database] }, [server.port]);
+      return new EngineView(engine, database, POSTGRES.endpoints(site)[0]!.command);
+    };
     this.#open = { engine, viewOf, server, resources: resources.move() };
-    return [{ label: "PostgreSQL protocol", url: `postgres://${authority}`, command }];
+    return this.endpointsAt(local, server.port);
   }
 
   get #engine(): Engine {

@@ -5,12 +5,11 @@ import { workerData } from "node:worker_threads";
 import { type Clock, systemClock } from "../../../_internal/time.ts";
 import { Engine } from "../../../orm/engine/mod.ts";
 import type { Backend } from "../../testing/backend.ts";
-import { HOSTNAME, type PostgresSetup } from "../../testing/control.ts";
 import { migrate } from "./_migrations.ts";
 import { PostgresSession, type SessionHost } from "./_testing_session.ts";
 import { runThread } from "../../testing/thread.ts";
+import { DEFAULT_NAME, POSTGRES, type PostgresSetup } from "./definition.ts";
 
-const DEFAULT_NAME = "postgres";
 const setup: PostgresSetup = workerData;
 const { user = DEFAULT_NAME, database = user } = setup;
 const isNamed = (setup.user ?? setup.database) !== undefined;
@@ -75,22 +74,15 @@ class PostgresBackend implements Backend<Engine>, SessionHost {
   }
 }
 
-await runThread<Engine>({
+await runThread<Engine>(POSTGRES, {
   async initialData() {
     const names = isNamed ? { user, database } : {};
     const engine = await Engine.open(undefined, { ...names, clock: SHARED_CLOCK });
     // Tools connect to it to create and drop other databases.
     if (database !== DEFAULT_NAME) await engine.query(`CREATE DATABASE ${DEFAULT_NAME}`);
-    if (setup.migrationsFolder) await migrate(engine, setup.migrationsFolder);
-    if (isNamed || !setup.awaitsMigrations) engine.separateDatabases();
+    if (typeof setup.migrations === "string") await migrate(engine, setup.migrations);
+    if (isNamed || setup.migrations !== true) engine.separateDatabases();
     return engine;
   },
   start: (template, clock) => Promise.resolve(new PostgresBackend(template, clock)),
-  describe(port) {
-    const [role, path] = [user, database].map(encodeURIComponent);
-    const url = `postgres://${role}:postgres@${HOSTNAME}:${port}/${path}`;
-    const login = { PGUSER: user, PGPASSWORD: "postgres", PGDATABASE: database };
-    const address = { PGHOST: HOSTNAME, PGPORT: String(port), PGSSLMODE: "disable" };
-    return { url, env: { DATABASE_URL: url, ...address, ...login } };
-  },
 });

@@ -10,7 +10,7 @@ import {
   type TimeSeries,
   TimeSeriesError,
 } from "../../../kv/tsdb/mod.ts";
-import { PROMETHEUS } from "../../stack/catalog.ts";
+import { PROMETHEUS } from "./definition.ts";
 import type { ConsolePage } from "../../stack/service.ts";
 import { COLORS, SCRIPT, STYLE } from "./_assets.ts";
 import { TEMPLATE } from "./_template.ts";

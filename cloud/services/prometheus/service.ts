@@ -1,5 +1,4 @@
 import { join, resolve } from "@std/path";
-import { checkOptions, numeric } from "../../../_internal/options.ts";
 import { systemClock } from "../../../_internal/time.ts";
 import {
   createHandler,
@@ -13,13 +12,13 @@ import {
 } from "../../../kv/tsdb/mod.ts";
 import type { HttpServer, RouteHandler } from "../../../web/mod.ts";
 import { type OpenPrometheus, prometheusPage } from "./page.ts";
-import { PROMETHEUS } from "../../stack/catalog.ts";
-import { httpStats, listenHttp, urlOf } from "../../stack/listen.ts";
-import { ManagedService } from "../../stack/managed_service.ts";
+import { httpStats, listenHttp } from "../../stack/listen.ts";
+import { consoleUrlOf, DefinedService } from "../../stack/defined_service.ts";
 import type { ConsolePage, Endpoint, Service, ServiceContext } from "../../stack/service.ts";
 import { serviceApp } from "../../stack/service_app.ts";
 import { logOf } from "../../stack/service_log.ts";
 import { StackScraper } from "./_stack_scraper.ts";
+import { PROMETHEUS } from "./definition.ts";
 
 /** Options of {@linkcode prometheusService}. */
 export interface PrometheusServiceOptions {
@@ -41,7 +40,6 @@ export interface PrometheusServiceOptions {
   scrapeStack?: boolean;
 }
 
-const DEFAULT_PORT = 9_090;
 const DEFAULT_RETENTION_DAYS = 15;
 const DAY_MS = 86_400_000;
 const PROBES = ["/-/healthy", "/-/ready"];
@@ -58,15 +56,7 @@ const MIN_MEMORY_BYTES = 4 * 2 ** 20;
  * bearer token.
  */
 export function prometheusService(options: PrometheusServiceOptions = {}): Service {
-  return new PrometheusService(checkOptions("prometheusService()", options, {
-    port: numeric("port"),
-    config: {
-      expected: "the path of a file",
-      test: (path) => typeof path === "string" && path !== "",
-    },
-    retentionDays: "positive",
-    scrapeStack: "boolean",
-  }));
+  return new PrometheusService(PROMETHEUS, options);
 }
 
 interface Running extends OpenPrometheus {
@@ -74,23 +64,14 @@ interface Running extends OpenPrometheus {
   readonly parts: AsyncDisposableStack;
 }
 
-class PrometheusService extends ManagedService {
-  readonly name = PROMETHEUS.name;
-  readonly title = PROMETHEUS.title;
-  readonly description = PROMETHEUS.description;
-  readonly memoryShare = PROMETHEUS.memoryShare;
+class PrometheusService extends DefinedService<PrometheusServiceOptions> {
   readonly page: ConsolePage = prometheusPage(() => this.#running);
-  readonly #options: PrometheusServiceOptions;
+  /** Absolute, since a restart after `Deno.chdir()` must find the file. */
+  readonly #configFile = this.options.config && resolve(this.options.config);
   #running: Running | undefined;
 
-  constructor(options: PrometheusServiceOptions) {
-    super();
-    // A restart after `Deno.chdir()` must find the file.
-    this.#options = { ...options, ...options.config && { config: resolve(options.config) } };
-  }
-
   protected override async open(context: ServiceContext): Promise<Endpoint[]> {
-    const { config, retentionDays = DEFAULT_RETENTION_DAYS, scrapeStack = true } = this.#options;
+    const { retentionDays = DEFAULT_RETENTION_DAYS, scrapeStack = true } = this.options;
     await using parts = new AsyncDisposableStack();
     const db = parts.use(
       await TimeSeries.open(join(resolve(context.dataDir), this.name), {
@@ -107,10 +88,11 @@ class PrometheusService extends ManagedService {
     );
     // Live queries end first, or the shutdown would wait for them.
     parts.defer(async () => void await Promise.all([handler?.close(), server.shutdown()]));
-    const url = urlOf(server, context.hostname).slice(0, -1);
-    const monitor = config === undefined
+    const endpoints = this.endpointsAt(context, server.addr.port);
+    const { url } = endpoints[0]!;
+    const monitor = this.#configFile === undefined
       ? undefined
-      : parts.use(await Monitor.start(db, { configFile: config, externalUrl: url }));
+      : parts.use(await Monitor.start(db, { configFile: this.#configFile, externalUrl: url }));
     handler = createHandler(db, { monitor, admin: true });
     const scraper = scrapeStack ? parts.use(new StackScraper(context, db)) : undefined;
     this.#running = {
@@ -123,9 +105,7 @@ class PrometheusService extends ManagedService {
         ...monitor?.targets({ state: "active" }).activeTargets ?? [],
       ],
     };
-    const login = context.access?.password === undefined ? "" : "-u admin ";
-    const command = `curl ${login}${url}/api/v1/query -d query=up`;
-    return [{ label: "Prometheus", url, command, hint: "Grafana, any client" }];
+    return endpoints;
   }
 
   #listen(context: ServiceContext, respond: RouteHandler): Promise<HttpServer> {
@@ -135,20 +115,17 @@ class PrometheusService extends ManagedService {
     });
     // Alerts link to `/graph?g0.expr=…`, as Prometheus' do.
     const toPage: RouteHandler = (c) => {
-      const console = context.services.find(({ page }) => page?.path === "/")?.endpoints[0];
+      const console = consoleUrlOf(context.services);
       if (console === undefined) return c.text(WITHOUT_CONSOLE);
-      const target = new URL(this.page.path, console.url),
-        query = c.url.searchParams.get("g0.expr");
+      const target = new URL(this.page.path, console);
+      const query = c.url.searchParams.get("g0.expr");
       if (query) target.searchParams.set("query", query);
       return c.redirect(target.href);
     };
     for (const path of ["/", "/graph", "/query"]) app.get(path, toPage);
     app.all("/*", respond);
     return listenHttp(context, {
-      name: this.name,
-      port: this.#options.port,
-      defaultPort: DEFAULT_PORT,
-      option: "--prometheus-port",
+      ...this.portChoice(),
       bodyBytes: DEFAULT_TIME_SERIES_HTTP_LIMITS.maxBodyBytes,
     }, app.fetch);
   }

@@ -13,6 +13,7 @@ import { type HttpServer, serve } from "../../../web/server/mod.ts";
 import type { Backend } from "../../testing/backend.ts";
 import { HOSTNAME } from "../../testing/control.ts";
 import { runThread } from "../../testing/thread.ts";
+import { PROMETHEUS } from "./definition.ts";
 
 const WRITE_PATH = /^\/api\/v1\/(?:write$|import\/|admin\/tsdb\/delete_series$)/;
 const REFUSAL = { status: "error", errorType: "unavailable", error: "the disk is full" };
@@ -79,15 +80,11 @@ class PrometheusBackend implements Backend<MatrixSeries[]> {
   }
 }
 
-await runThread<MatrixSeries[]>({
+await runThread<MatrixSeries[]>(PROMETHEUS, {
   initialData: () => Promise.resolve([]),
   async start(data, clock) {
     const backend = new PrometheusBackend(clock);
     await backend.restore(data);
     return backend;
-  },
-  describe(port) {
-    const url = `http://${HOSTNAME}:${port}`;
-    return { url, env: { PROMETHEUS_URL: url } };
   },
 });

@@ -1,4 +1,5 @@
 /** The console's page for a reverse proxy: its upstreams, their health and their ejections. */
+import { commandLine } from "../../../_internal/cli/command_name.ts";
 import {
   type BalanceStrategy,
   HttpError,
@@ -12,6 +13,7 @@ import {
   sendBurst,
 } from "./_sample_upstreams.ts";
 import type { ConsolePage } from "../../stack/service.ts";
+import { PROXY } from "./definition.ts";
 
 const TEMPLATE = `
 <div class="page-head"><h1>Proxy</h1></div>
@@ -44,7 +46,7 @@ const TEMPLATE = `
 {{- end}}
 </div>
 <p><button class="button primary" type="submit">Apply and send ${BURST_REQUESTS} requests</button></p>
-<p class="muted small">For servers of your own: <code class="code proxy-command">deno task web proxy --help</code></p>
+<p class="muted small">For servers of your own: <code class="code proxy-command">{{.command}}</code></p>
 </form>
 {{- end}}
 `;
@@ -136,9 +138,7 @@ export function proxyPage(
   samples?: SampleUpstreams,
 ): ConsolePage {
   return {
-    path: "/proxy",
-    title: "Proxy",
-    icon: "M3 12h18M8 12c4 0 3-7 8-7h5M8 12c4 0 3 7 8 7h5",
+    ...PROXY.page,
     mount(console) {
       console.template(TEMPLATE);
       const assets = {
@@ -149,6 +149,7 @@ export function proxyPage(
         const stats = (await open()).stats();
         return console.render(c, {
           ...viewOf(stats),
+          command: commandLine("proxy --help"),
           choices: samples ? choicesOf(samples, stats) : [],
         }, assets);
       });

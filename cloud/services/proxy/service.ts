@@ -4,10 +4,11 @@
  * @module
  */
 import { HttpError, ReverseProxy } from "../../../web/mod.ts";
-import { ManagedService } from "../../stack/managed_service.ts";
+import { DefinedService } from "../../stack/defined_service.ts";
 import { SampleUpstreams } from "./_sample_upstreams.ts";
 import { proxyPage } from "./page.ts";
 import type { ConsolePage, Endpoint, Service } from "../../stack/service.ts";
+import { PROXY } from "./definition.ts";
 
 /**
  * A service that shows a proxy's upstreams, their health and their ejections in the console.
@@ -19,17 +20,14 @@ export function proxyService(proxy?: ReverseProxy): Service {
   return new ProxyService(proxy);
 }
 
-class ProxyService extends ManagedService {
-  readonly name = "proxy";
-  readonly title = "Proxy";
+class ProxyService extends DefinedService {
   readonly isDemo: boolean;
-  readonly description = "A load balancer's upstreams, their health and their ejections.";
   readonly page: ConsolePage;
   /** Started at the first visit: an idle stack runs no health checks. */
   #own: Promise<ReverseProxy> | undefined;
 
   constructor(given: ReverseProxy | undefined) {
-    super();
+    super(PROXY);
     this.isDemo = given === undefined;
     const samples = new SampleUpstreams();
     this.page = given ? proxyPage(() => given) : proxyPage(() => {

@@ -1,20 +1,14 @@
 /** The `redis.conf` in which the stack's Redis keeps what CONFIG REWRITE has saved. */
 import { join } from "@std/path";
-import { existsSync, readFileSync } from "node:fs";
-import { replaceContents } from "../../../_internal/disk/replace_contents.ts";
 import type { ServiceContext } from "../../stack/service.ts";
+import { removeLines } from "../../stack/copy.ts";
+import { REDIS } from "./definition.ts";
 
 export const CONFIG_FILE = "redis.conf";
-const PASSWORD_LINE = /^[ \t]*requirepass[ \t].*\n?/gim;
 
 /** Takes the stack's password, which earlier versions wrote there, out of a folder's file. Returns the rest. */
 export function removePassword(folder: string): string {
-  const path = join(folder, CONFIG_FILE);
-  const text = existsSync(path) ? readFileSync(path, "utf8") : "";
-  const rest = text.replace(PASSWORD_LINE, "");
-  // A new file, since the one in a backup is a link to the original.
-  if (rest !== text) replaceContents(path, rest);
-  return rest;
+  return removeLines(join(folder, CONFIG_FILE), REDIS.backup.secrets[CONFIG_FILE]);
 }
 
 /**

@@ -8,7 +8,7 @@ import {
 } from "../../../cache/redis/mod.ts";
 import type { Context } from "../../../web/mod.ts";
 import { type OpenRedis, RedisSession } from "./_session.ts";
-import { REDIS } from "../../stack/catalog.ts";
+import { REDIS } from "./definition.ts";
 import type { ConsolePage } from "../../stack/service.ts";
 import { formatNumber, formatSize } from "../../console/format.ts";
 import { ACTIVITY_TEMPLATE, describeActivity } from "./_activity.ts";

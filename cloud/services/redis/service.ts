@@ -1,14 +1,11 @@
 import { join, resolve } from "@std/path";
 import { makePrivateFolder } from "../../../_internal/disk/private_files.ts";
-import { authorityOf, isAnyAddress } from "../../../_internal/net/address.ts";
-import { checkOptions, numeric } from "../../../_internal/options.ts";
+import { isAnyAddress } from "../../../_internal/net/address.ts";
 import { sleep } from "../../../_internal/time.ts";
 import { RedisServer, RespErrorReply } from "../../../cache/redis/mod.ts";
 import { linkOrCopy } from "../../stack/copy.ts";
 import { redisPage } from "./page.ts";
-import { reachableAddress } from "../../stack/reachable_address.ts";
-import { REDIS } from "../../stack/catalog.ts";
-import { ManagedService } from "../../stack/managed_service.ts";
+import { DefinedService } from "../../stack/defined_service.ts";
 import { PortMemory, portProblemOf } from "../../stack/ports.ts";
 import { type OpenRedis, OwnUse, RedisSession } from "./_session.ts";
 import { runFirstStart } from "../../stack/first_start.ts";
@@ -16,6 +13,7 @@ import { CONFIG_FILE, configOf, removePassword } from "./_config.ts";
 import { fillRedis } from "./_setup.ts";
 import { reportCommands } from "../../stack/traffic.ts";
 import type { ConsolePage, Endpoint, Service, ServiceContext } from "../../stack/service.ts";
+import { REDIS } from "./definition.ts";
 
 /** Options of {@linkcode redisService}. */
 export interface RedisServiceOptions {
@@ -25,7 +23,6 @@ export interface RedisServiceOptions {
   init?: readonly string[];
 }
 
-const DEFAULT_PORT = 6379;
 const APPEND_FILE = "appendonly.aof";
 const APPEND_FOLDER = "appendonlydir";
 const SNAPSHOT_FILE = "dump.rdb";
@@ -40,19 +37,11 @@ const CHECK_MS = 30_000;
  * the data folder, and as a page of the console.
  */
 export function redisService(options: RedisServiceOptions = {}): Service {
-  return new RedisService(
-    checkOptions("redisService()", options, { port: numeric("port"), init: "strings" }),
-  );
+  return new RedisService(REDIS, options);
 }
 
-class RedisService extends ManagedService {
-  readonly name = REDIS.name;
-  readonly title = REDIS.title;
-  readonly description = REDIS.description;
-  readonly memoryShare = REDIS.memoryShare;
+class RedisService extends DefinedService<RedisServiceOptions> {
   readonly page: ConsolePage = redisPage(() => this.#address);
-  readonly #port: number | undefined;
-  readonly #init: readonly string[] | undefined;
   #traffic: Disposable | undefined;
   /** Whether the server may be unable to write: it has warned since it was last found sound. */
   #isSuspect = false;
@@ -61,18 +50,12 @@ class RedisService extends ManagedService {
   #address: OpenRedis | undefined;
   #folder = "";
 
-  constructor(options: RedisServiceOptions) {
-    super();
-    this.#port = options.port;
-    this.#init = options.init;
-  }
-
   protected override async open(context: ServiceContext): Promise<Endpoint[]> {
     const { hostname: listened, dataDir, log, access, record } = context;
     const dir = this.#folder = resolve(dataDir, this.name);
     await runFirstStart({
       folder: dir,
-      init: this.#init,
+      init: this.options.init,
       extension: ".redis",
       fill: (dir, scripts) => fillRedis({ dir, aof: join(dir, APPEND_FILE) }, scripts),
       log,
@@ -82,7 +65,7 @@ class RedisService extends ManagedService {
     const config = configOf(dir, context);
     const ports = context.ports ?? new PortMemory(dataDir, log);
     const server = this.#server = await ports.claim(
-      { name: this.name, port: this.#port, defaultPort: DEFAULT_PORT, option: "--redis-port" },
+      this.portChoice(),
       (port) =>
         RedisServer.start({
           port,
@@ -111,21 +94,20 @@ class RedisService extends ManagedService {
     const password = access?.password;
     const near = isAnyAddress(listened) ? "127.0.0.1" : listened;
     // Without a password the server lets in nobody from elsewhere.
-    const hostname = password === undefined ? near : reachableAddress(listened);
-    const command = `redis-cli${hostname === "127.0.0.1" ? "" : ` -h ${hostname}`} -p ${port}` +
-      (password === undefined ? "" : " --askpass");
+    const hostname = password === undefined ? near : listened;
+    const endpoints = this.endpointsAt({ ...context, hostname }, port);
     const ownUse = new OwnUse();
     this.#address = {
       hostname: near,
       port,
       ownUse,
-      command,
+      command: endpoints[0]!.command!,
       stats: () => server.stats(),
       ...(password === undefined ? {} : { password }),
     };
     const total = () => ownUse.commandsOfOthers(server.stats().commands);
     this.#traffic = reportCommands(context.metrics, this.name, total);
-    return [{ label: "Redis protocol", url: `redis://${authorityOf(hostname, port)}`, command }];
+    return endpoints;
   }
 
   /** A client may end the server, by SHUTDOWN. */

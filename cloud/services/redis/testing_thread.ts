@@ -14,6 +14,7 @@ import {
 import type { Backend } from "../../testing/backend.ts";
 import { HOSTNAME } from "../../testing/control.ts";
 import { runThread } from "../../testing/thread.ts";
+import { REDIS } from "./definition.ts";
 
 /** The commands that fill an empty server. */
 type RedisData = readonly string[][];
@@ -140,15 +141,11 @@ async function pipeline(connection: Connection, commands: string[][]): Promise<R
   return replies;
 }
 
-await runThread<RedisData>({
+await runThread<RedisData>(REDIS, {
   initialData: () => Promise.resolve([]),
   async start(data, clock) {
     const backend = new RedisBackend(await RedisServer.start({ port: 0, clock }));
     if (data.length > 0) await backend.restore(data);
     return backend;
-  },
-  describe(port) {
-    const url = `redis://${HOSTNAME}:${port}`;
-    return { url, env: { REDIS_URL: url, REDIS_HOST: HOSTNAME, REDIS_PORT: String(port) } };
   },
 });

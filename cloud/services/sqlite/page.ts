@@ -19,6 +19,7 @@ import {
   type Structure,
   TIMEOUT_MS,
 } from "../../console/database_page.ts";
+import { SQLITE } from "./definition.ts";
 
 /** The database, and its file. */
 interface Open {
@@ -111,10 +112,7 @@ function viewOf({ db, path }: Open): DatabaseView {
 /** The page `/orm` of the database that `current` gives, which is undefined while it is closed. */
 export function ormPage(current: () => Open | undefined): ConsolePage {
   return databasePage({
-    path: "/orm",
-    title: "SQLite",
-    icon:
-      "M12 3c4.500 0 7.500 1.300 7.500 3S16.500 9 12 9 4.500 7.700 4.500 6 7.500 3 12 3zM4.500 6v6c0 1.700 3 3 7.500 3s7.500-1.300 7.500-3V6M4.500 12v6c0 1.700 3 3 7.500 3s7.500-1.300 7.500-3v-6",
+    ...SQLITE.page,
     example:
       "SELECT name, count(*) FROM artists JOIN albums ON artist_id = artists.id GROUP BY name",
     hint: "One statement,",

@@ -2,13 +2,12 @@ import { join, resolve } from "@std/path";
 import { statSync } from "node:fs";
 import { Inventory, type Loss } from "../../../_internal/disk/inventory.ts";
 import { makePrivateFolder } from "../../../_internal/disk/private_files.ts";
-import { checkOptions } from "../../../_internal/options.ts";
 import { type Column, type Database, integer, sql, sqlite, table, text } from "../../../orm/mod.ts";
 import { ormPage } from "./page.ts";
 import { runFirstStart, type Script, scriptError } from "../../stack/first_start.ts";
-import { ManagedService } from "../../stack/managed_service.ts";
-import { shellCommand } from "../../stack/program.ts";
+import { DefinedService } from "../../stack/defined_service.ts";
 import type { ConsolePage, Endpoint, Service, ServiceContext } from "../../stack/service.ts";
+import { FILE_NAME, SQLITE } from "./definition.ts";
 
 const artists = table("artists", {
   id: integer().primaryKey(),
@@ -22,8 +21,6 @@ const albums = table("albums", {
     onDelete: "cascade",
   }),
 }, (t) => ({ indexes: [{ columns: [t.artistId] }] }));
-
-const FILE_NAME = "stack.db";
 
 const SAMPLE_ARTISTS = ["Nina Simone", "Kraftwerk", "Miriam Makeba", "Django Reinhardt"];
 const SAMPLE_ALBUMS: readonly (readonly [title: string, year: number, artistId: number])[] = [
@@ -49,27 +46,16 @@ export interface OrmServiceOptions {
  * may use the file meanwhile.
  */
 export function ormService(options: OrmServiceOptions = {}): Service {
-  return new OrmService(
-    checkOptions("ormService()", options, { samples: "boolean", init: "strings" }),
-  );
+  return new OrmService(SQLITE, options);
 }
 
-class OrmService extends ManagedService {
-  readonly name = "orm";
-  readonly title = "SQLite";
-  readonly description = "A SQLite database, with a page for its tables and for statements.";
+class OrmService extends DefinedService<OrmServiceOptions> {
   readonly page: ConsolePage = ormPage(() => this.#open);
-  readonly #options: OrmServiceOptions;
   #open: { db: Database; path: string } | undefined;
-
-  constructor(options: OrmServiceOptions) {
-    super();
-    this.#options = options;
-  }
 
   protected override async open(context: ServiceContext): Promise<Endpoint[]> {
     const folder = resolve(context.dataDir, this.name);
-    const { init, samples = true } = this.#options;
+    const { init, samples = true } = this.options;
     await runFirstStart({ folder, init, extension: ".sql", fill: runScripts, log: context.log });
     makePrivateFolder(folder);
     const path = join(folder, FILE_NAME);
@@ -89,11 +75,7 @@ class OrmService extends ManagedService {
       throw error;
     }
     this.#open = { db, path };
-    return [{
-      label: "SQLite",
-      url: `sqlite:${path}`,
-      command: shellCommand("orm", "shell", `sqlite:${path}`),
-    }];
+    return this.endpointsAt(context);
   }
 
   async check(): Promise<void> {

@@ -15,6 +15,8 @@ export interface Launch extends
   readonly module: string;
   readonly factory: string;
   readonly options: unknown;
+  /** The words that run `groundwork` for this user. */
+  readonly program: string;
   readonly access: AccessOptions;
   readonly services: readonly ServiceSnapshot[];
 }

@@ -1,5 +1,6 @@
 /** A service's thread, as the stack drives it. */
 import type { Worker } from "node:worker_threads";
+import { programName } from "../../../_internal/cli/command_name.ts";
 import { startThread } from "./_heap.ts";
 import type { PortChoice, PortMemory, PortProblem } from "../ports.ts";
 import type { Endpoint, ServiceContext } from "../service.ts";
@@ -70,6 +71,7 @@ export class ServiceThread {
     await this.#ready.promise;
     return await this.channel.call("start", {
       ...source,
+      program: programName(),
       hostname,
       dataDir,
       ...(memoryBytes !== undefined && { memoryBytes }),

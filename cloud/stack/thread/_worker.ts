@@ -1,6 +1,7 @@
 /** The thread of one service: it gives the service a context whose effects reach the stack. */
 import process from "node:process";
 import { parentPort } from "node:worker_threads";
+import { setProgramName } from "../../../_internal/cli/command_name.ts";
 import { profileWorker } from "../../../_internal/inspector_relay.ts";
 import { watchHeap } from "./_heap.ts";
 import { systemClock } from "../../../_internal/time.ts";
@@ -8,7 +9,7 @@ import { Access } from "../access.ts";
 import type { LogEntry } from "../log.ts";
 import { RequestMetrics } from "../metrics.ts";
 import { type PortChoice, PortMemory, type PortProblem } from "../ports.ts";
-import type { Service, ServiceContext } from "../service.ts";
+import type { Endpoint, Service, ServiceContext } from "../service.ts";
 import { Channel, portable } from "./_channel.ts";
 import type { PageHost } from "./_page_host.ts";
 import type { Launch, ServiceSnapshot, StackMethods, ThreadMethods } from "./_protocol.ts";
@@ -44,7 +45,7 @@ class ForwardedMetrics extends RequestMetrics {
 /** The stack chooses and remembers the port; this thread listens on it. */
 class ForwardedPorts extends PortMemory {
   override async claim<Server>(
-    { name, port, defaultPort, option }: PortChoice,
+    { name, displayName = name, port, defaultPort, option }: PortChoice,
     listen: (port: number) => Server | Promise<Server>,
     portOf: (server: Server) => number,
     problemOf: (error: unknown) => PortProblem | undefined,
@@ -57,7 +58,7 @@ class ForwardedPorts extends PortMemory {
         return problemOf(error) ?? Promise.reject(error);
       }
     });
-    await stack.call("claim", claims.length - 1, { name, port, defaultPort, option });
+    await stack.call("claim", claims.length - 1, { name, displayName, port, defaultPort, option });
     return server!;
   }
 }
@@ -73,7 +74,9 @@ function updateNeighbors(snapshots: readonly ServiceSnapshot[]): void {
   }
 }
 
-async function start({ module, factory, options, access, services, ...settings }: Launch) {
+async function start(launch: Launch): Promise<readonly Endpoint[]> {
+  const { module, factory, options, program, access, services, ...settings } = launch;
+  setProgramName(program);
   const create = (await import(module))[factory];
   if (typeof create !== "function") throw new Error(`${module} exports no function "${factory}"`);
   service = create(options);

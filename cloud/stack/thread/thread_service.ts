@@ -9,7 +9,8 @@ import { ServiceThread } from "./_thread.ts";
 
 /** The parts of a service that the stack shows and plans with before its code is loaded. */
 export interface ServiceOutline
-  extends Pick<Service, "name" | "description" | "title" | "isDemo" | "memoryShare"> {
+  extends
+    Pick<Service, "name" | "displayName" | "description" | "title" | "isDemo" | "memoryShare"> {
   /** Its entry in the console's navigation, if it has a page. */
   readonly page?: Omit<ConsolePage, "mount">;
   /** Whether it has a `backup()` method. */
@@ -62,6 +63,7 @@ const GRACE_MS = 900;
 export function threadService(options: ThreadServiceOptions): Service {
   options = checkOptions("threadService()", options, {
     name: "string",
+    displayName: "string",
     description: "string",
     title: "string",
     isDemo: "boolean",
@@ -73,9 +75,10 @@ export function threadService(options: ThreadServiceOptions): Service {
     options: "any",
     firstUse: "object",
   }, { required: ["name", "description", "module", "factory"] });
-  const { title, isDemo, memoryShare, page, keepsData } = options;
+  const { displayName, title, isDemo, memoryShare, page, keepsData } = options;
   const service = new ThreadService(options);
   return Object.assign(service, {
+    ...(displayName !== undefined && { displayName }),
     ...(title !== undefined && { title }),
     ...(isDemo !== undefined && { isDemo }),
     ...(memoryShare !== undefined && { memoryShare }),

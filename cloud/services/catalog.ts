@@ -1,0 +1,71 @@
+/** The list of all services, without their code. `cloud/stack/definition.ts` says how one joins it. */
+import { didYouMean } from "../../_internal/did_you_mean.ts";
+import type { ServiceDefinition } from "../stack/definition.ts";
+import { BROKER } from "./broker/definition.ts";
+import { CONSOLE } from "./console/definition.ts";
+import { CONTAINERS } from "./containers/definition.ts";
+import { CRAWL } from "./crawl/definition.ts";
+import { DENOKV } from "./denokv/definition.ts";
+import { ELASTICSEARCH } from "./elasticsearch/definition.ts";
+import { ETCD } from "./etcd/definition.ts";
+import { FILES } from "./files/definition.ts";
+import { GIT } from "./git/definition.ts";
+import { GRPC } from "./grpc/definition.ts";
+import { KV } from "./kv/definition.ts";
+import { LIMITER } from "./limiter/definition.ts";
+import { LOKI } from "./loki/definition.ts";
+import { PLATFORM } from "./platform/definition.ts";
+import { PLAYGROUND } from "./playground/definition.ts";
+import { POSTGRES } from "./postgres/definition.ts";
+import { PROMETHEUS } from "./prometheus/definition.ts";
+import { PROXY } from "./proxy/definition.ts";
+import { REDIS } from "./redis/definition.ts";
+import { SQLITE } from "./sqlite/definition.ts";
+
+/** In the order in which they start: the console comes last, so that it shows the others running. */
+export const CATALOG: readonly ServiceDefinition[] = [
+  FILES,
+  REDIS,
+  KV,
+  SQLITE,
+  POSTGRES,
+  GIT,
+  PROXY,
+  GRPC,
+  ETCD,
+  DENOKV,
+  PROMETHEUS,
+  LOKI,
+  ELASTICSEARCH,
+  BROKER,
+  CONTAINERS,
+  PLATFORM,
+  LIMITER,
+  CRAWL,
+  PLAYGROUND,
+  CONSOLE,
+];
+
+/** Returns a service's name, followed by all other words that stand for it. */
+export function wordsOf({ name, id, aliases = [] }: ServiceDefinition): string[] {
+  return [name, ...aliases, ...id === undefined ? [] : [id]];
+}
+
+/** Returns the service that a word stands for. */
+export function findService(word: string): ServiceDefinition | undefined {
+  return CATALOG.find((definition) => wordsOf(definition).includes(word));
+}
+
+/**
+ * Returns the service that a user has named.
+ *
+ * @param among The services that a suggestion may name.
+ * @throws {TypeError} If there is none.
+ */
+export function serviceNamed(word: string, among = CATALOG): ServiceDefinition {
+  const definition = findService(word);
+  if (definition !== undefined) return definition;
+  const hint = didYouMean(word, among.flatMap(wordsOf)) ||
+    ` The services are ${among.map(({ name }) => name).join(", ")}.`;
+  throw new TypeError(`Unknown service ${JSON.stringify(word)}.${hint}`);
+}

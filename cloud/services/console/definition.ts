@@ -1,0 +1,25 @@
+import type { ServiceDefinition } from "../../stack/definition.ts";
+
+export const CONSOLE = {
+  name: "console",
+  title: "Console",
+  description: "This page: services, traffic and requests, live.",
+  page: {
+    path: "/",
+    title: "Overview",
+    icon: "M4 4h7v7H4zM13 4h7v7h-7zM4 13h7v7H4zM13 13h7v7h-7z",
+  },
+  ports: [{ default: 8_000 }],
+  module: () => new URL("./service.ts", import.meta.url),
+  factory: "webConsole",
+  endpoints({ address, consoleUrl, curl }) {
+    const own = `http://${address}/`;
+    const url = consoleUrl ?? own;
+    const status = `${url}api/status`;
+    return [
+      { label: "Web page", url, hint: "open it in a browser" },
+      ...url === own ? [] : [{ label: "Without the proxy", url: own, hint: "what a proxy asks" }],
+      { label: "Status as JSON", url: status, command: `${curl} ${status}`, isDetail: true },
+    ];
+  },
+} as const satisfies ServiceDefinition;

@@ -1,0 +1,40 @@
+import type { ServiceDefinition } from "../../stack/definition.ts";
+
+/** The access token in a stack without a password: the protocol needs one. */
+export const OPEN_TOKEN = "groundwork";
+/** The access token of a server for tests. */
+export const TEST_TOKEN = "test-token";
+
+export const DENOKV = {
+  name: "denokv",
+  id: "sharded",
+  title: "Deno KV",
+  description: "A sharded key-value store on four nodes, for Deno.openKv().",
+  page: {
+    path: "/sharded",
+    title: "Deno KV",
+    icon: "M4 5h16v14H4zM9.300 5v14M14.700 5v14M4 12h16",
+  },
+  ports: [{ default: 4_512 }],
+  module: () => new URL("./service.ts", import.meta.url),
+  factory: "shardedService",
+  thread: "at first use",
+  endpoints({ address, hasPassword, program }) {
+    const url = `http://${address}`;
+    const token = hasPassword ? '"$GROUNDWORK_PASSWORD"' : OPEN_TOKEN;
+    return [{
+      label: "Deno KV",
+      url,
+      command: `DENO_KV_ACCESS_TOKEN=${token} ${program} sharded status --url ${url}`,
+      hint: `Deno.openKv(); the token is ${hasPassword ? "the password" : `"${OPEN_TOKEN}"`}`,
+    }];
+  },
+  backup: {},
+  testing: {
+    thread: () => new URL("./testing_thread.ts", import.meta.url),
+    describe({ address }) {
+      const url = `http://${address}`;
+      return { url, env: { DENO_KV_URL: url, DENO_KV_ACCESS_TOKEN: TEST_TOKEN } };
+    },
+  },
+} as const satisfies ServiceDefinition;

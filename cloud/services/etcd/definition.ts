@@ -1,0 +1,32 @@
+import type { ServiceDefinition } from "../../stack/definition.ts";
+
+export const ETCD = {
+  name: "etcd",
+  id: "raft",
+  title: "etcd",
+  description: "A replicated key-value store on three nodes, with etcd's API.",
+  page: {
+    path: "/raft",
+    title: "etcd",
+    icon:
+      "M9.500 6a2.500 2.500 0 1 0 5 0a2.500 2.500 0 1 0-5 0M3 18a2.500 2.500 0 1 0 5 0a2.500 2.500 0 1 0-5 0M16 18a2.500 2.500 0 1 0 5 0a2.500 2.500 0 1 0-5 0M10.700 8.400l-4 7.200M13.300 8.400l4 7.200M8 18h8",
+  },
+  memoryShare: 1,
+  ports: [{ default: 2_379 }],
+  module: () => new URL("./service.ts", import.meta.url),
+  factory: "raftService",
+  thread: "at start",
+  endpoints({ address, hasPassword }) {
+    const url = `http://${address}`;
+    const command = `etcdctl --endpoints ${url}${hasPassword ? " --user root" : ""} put name Alice`;
+    return [{ label: "etcd", url, command, hint: "etcdctl, any client" }];
+  },
+  backup: {},
+  testing: {
+    thread: () => new URL("./testing_thread.ts", import.meta.url),
+    describe({ address }) {
+      const url = `http://${address}`;
+      return { url, env: { ETCD_ENDPOINTS: url, ETCDCTL_ENDPOINTS: url } };
+    },
+  },
+} as const satisfies ServiceDefinition;

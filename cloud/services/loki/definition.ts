@@ -1,0 +1,32 @@
+import type { ServiceDefinition } from "../../stack/definition.ts";
+
+export const LOKI = {
+  name: "loki",
+  id: "logs",
+  title: "Loki",
+  description: "Search and tail over the logs of the stack and of your servers.",
+  page: { path: "/logs", title: "Loki", icon: "M4 6h2M9 6h11M4 12h2M9 12h8M4 18h2M9 18h10" },
+  ports: [{ default: 9_000, oldName: "logs" }],
+  settings: {
+    retentionDays: { rule: "positive" },
+    retentionBytes: { rule: "positive" },
+    shipStack: { rule: "boolean" },
+  },
+  module: () => new URL("./service.ts", import.meta.url),
+  factory: "logsService",
+  thread: "at start",
+  endpoints({ address, curl }) {
+    const url = `http://${address}`;
+    const command = `${curl} '${url}/logs/v1/search?format=text'`;
+    return [{ label: "Logs", url, command, hint: "agents, Grafana, Loki's clients" }];
+  },
+  // The folder does not say which retention it is used with.
+  backup: { settings: { retentionDays: Infinity, retentionBytes: Infinity, shipStack: false } },
+  testing: {
+    thread: () => new URL("./testing_thread.ts", import.meta.url),
+    describe({ address }) {
+      const url = `http://${address}`;
+      return { url, env: { GROUNDWORK_LOGS_URL: url, LOKI_URL: url } };
+    },
+  },
+} as const satisfies ServiceDefinition;

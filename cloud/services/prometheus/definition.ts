@@ -1,0 +1,38 @@
+import type { ServiceDefinition } from "../../stack/definition.ts";
+
+const FILE = {
+  expected: "the path of a file",
+  test: (path: unknown) => typeof path === "string" && path !== "",
+};
+
+export const PROMETHEUS = {
+  name: "prometheus",
+  aliases: ["tsdb"],
+  title: "Prometheus",
+  description: "A time-series database with PromQL, which holds the stack's own metrics.",
+  page: { path: "/prometheus", title: "Prometheus", icon: "M4 4v16h16M7 15l4-5 3 3 6-7" },
+  memoryShare: 1,
+  ports: [{ default: 9_090 }],
+  settings: {
+    config: { rule: FILE, isPath: true },
+    retentionDays: { rule: "positive" },
+    scrapeStack: { rule: "boolean" },
+  },
+  module: () => new URL("./service.ts", import.meta.url),
+  factory: "prometheusService",
+  thread: "at start",
+  endpoints({ address, curl }) {
+    const url = `http://${address}`;
+    const command = `${curl} ${url}/api/v1/query -d query=up`;
+    return [{ label: "Prometheus", url, command, hint: "Grafana, any client" }];
+  },
+  // The folder does not say which retention it is used with.
+  backup: { settings: { retentionDays: Infinity, scrapeStack: false } },
+  testing: {
+    thread: () => new URL("./testing_thread.ts", import.meta.url),
+    describe({ address }) {
+      const url = `http://${address}`;
+      return { url, env: { PROMETHEUS_URL: url } };
+    },
+  },
+} as const satisfies ServiceDefinition;

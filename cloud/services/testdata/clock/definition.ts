@@ -1,0 +1,23 @@
+import type { ServiceDefinition } from "../../../stack/definition.ts";
+
+export const CLOCK = {
+  name: "clock",
+  id: "time",
+  aliases: ["watch"],
+  title: "Clock",
+  description: "Tells its zone.",
+  ports: [{ default: 8_013 }],
+  settings: { zone: { rule: "string", default: "UTC" } },
+  module: () => new URL("./service.ts", import.meta.url),
+  factory: "clockService",
+  thread: "at first use",
+  endpoints: ({ address, curl }) => [
+    { label: "HTTP", url: `http://${address}/`, command: `${curl} http://${address}/` },
+  ],
+  backup: {},
+  testing: {
+    thread: () => new URL("./testing_thread.ts", import.meta.url),
+    options: { zone: { rule: "string", value: "name", help: "The time zone." } },
+    describe: ({ address }) => ({ url: `http://${address}`, env: { CLOCK_ADDRESS: address } }),
+  },
+} as const satisfies ServiceDefinition;

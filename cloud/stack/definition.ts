@@ -1,0 +1,144 @@
+/**
+ * The definition of a service: all that `start`, `run`, `groundwork.yaml`, the test helpers, backups and
+ * the console know of it without loading its code.
+ *
+ * A service is a folder of `cloud/services/` and an entry in `catalog.ts` there. The folder holds:
+ *
+ * - `definition.ts`. Every command and every test run loads all of these, also on Node.js, so one imports
+ *   only types and does not use `Deno`.
+ * - `service.ts`, the service in a stack, with its health check, backup and verification.
+ * - `page.ts`, its page in the console.
+ * - `testing_thread.ts`, the server in memory for tests, with its fork and reset.
+ *
+ * @module
+ */
+import type { Rule } from "../../_internal/options.ts";
+import type { ConsolePage, Endpoint } from "./service.ts";
+
+/** The values of a service's settings, by name. */
+export type Settings = Readonly<Record<string, unknown>>;
+
+/** A port of a service. */
+export interface Port {
+  /** The port of a new data folder, if it is free. */
+  readonly default: number;
+  /**
+   * For a service with several ports, the alias that stands for this one. The option is `--NAME-port`,
+   * the setting is `port` for the first and `NAMEPort` for the others.
+   *
+   * @default {the service's name}
+   */
+  readonly name?: string;
+  /** The name in its earlier option, and in its field of `StartArguments`: `sql` for `sqlPort`. */
+  readonly oldName?: string;
+}
+
+/** A setting of a service. */
+export interface Setting {
+  readonly rule: Rule;
+  /** Whether it holds paths, which start in the configuration file's folder or else in the current one. */
+  readonly isPath?: boolean;
+  /** Its value if the service is named without it. */
+  readonly default?: unknown;
+  /** Its value in a `start` of all services, which shows what they can do. */
+  readonly demo?: unknown;
+}
+
+/** A running service of a stack, as its users reach it. */
+export interface Site {
+  readonly hostname: string;
+  readonly port: number;
+  /** `host:port` for the first port. */
+  readonly address: string;
+  /** `host:port` for the second port. */
+  readonly secondAddress: string;
+  /** The absolute path of the service's folder. */
+  readonly folder: string;
+  readonly settings: Settings;
+  /** Whether the stack has a password. That is the user's secret, and is never printed. */
+  readonly hasPassword: boolean;
+  /** The console's URL with a slash at its end, once the console listens. */
+  readonly consoleUrl: string | undefined;
+  /** The words that run `groundwork` for this user. */
+  readonly program: string;
+  /** The words that run curl, so that it asks for the password if there is one. */
+  readonly curl: string;
+  /** Quotes a word for a shell. */
+  quote(word: string): string;
+}
+
+/** How backups treat a service's folder. */
+export interface BackupDefinition {
+  /** Whether its files are users' own, whatever their names, and are never changed in place. */
+  readonly isPlain?: boolean;
+  /** Files, each with the lines that a copy must not have. */
+  readonly secrets?: Readonly<Record<string, RegExp>>;
+  /** The settings with which it opens its folder without changing what is kept there. */
+  readonly settings?: Settings;
+}
+
+/** The server of a service for tests. */
+export interface TestingDefinition {
+  /** The module that calls `runThread()`. It finds the options in `workerData`. */
+  thread(): URL;
+  /**
+   * Its options. One that is given as a function prepares the server: the thread sees `true`, the function
+   * is called with the URL, and `reset()` returns to the state after it.
+   */
+  readonly options?: Readonly<Record<string, TestingOption>>;
+  /** Returns the URL and the environment variables for clients. */
+  describe(
+    site: Pick<Site, "hostname" | "port" | "address" | "settings">,
+  ): { url: string; env: Record<string, string> };
+}
+
+/** An option of a server for tests, which is also one of `run`. */
+export interface TestingOption extends Pick<Setting, "rule" | "isPath"> {
+  /** The word for its value in the help: `folder`. */
+  readonly value: string;
+  readonly help: string;
+}
+
+/** A service that the stack can run. */
+export interface ServiceDefinition {
+  /** Its one name, in commands, the configuration file, messages and the log. */
+  readonly name: string;
+  /**
+   * Its name in the data folder, in archives, in JSON and in metrics. It is also an alias.
+   *
+   * @default {its name}
+   */
+  readonly id?: string;
+  /** Other words that stand for it wherever its name does. */
+  readonly aliases?: readonly string[];
+  /** Its name as its makers write it: `PostgreSQL`. */
+  readonly title: string;
+  /** One sentence: what it is for. */
+  readonly description: string;
+  /** Whether it only demonstrates a module. */
+  readonly isDemo?: boolean;
+  /** Its part of the stack's memory, in relation to the others' parts. */
+  readonly memoryShare?: number;
+  /** Its entry in the console's navigation. */
+  readonly page?: Omit<ConsolePage, "mount">;
+  /** Its one or two ports. A service without any is reached through the console. */
+  readonly ports?: readonly Port[];
+  /** Its settings, other than those of its ports. */
+  readonly settings?: Readonly<Record<string, Setting>>;
+  /** Its code. A URL, since Deno reads all that a literal `import()` leads to before the program starts. */
+  module(): URL;
+  /** The function of that module that takes the settings and returns the service. */
+  readonly factory: string;
+  /** When it gets a thread of its own, unless it is the only service. By default it has none. */
+  readonly thread?: "at start" | "at first use";
+  /** Returns whether its folder, which has these entries, needs it before its first use. */
+  hasWork?(entries: readonly string[]): boolean;
+  /** Returns how to talk to it. */
+  endpoints?(site: Site): Endpoint[];
+  /** Present if it keeps data that backups hold. */
+  readonly backup?: BackupDefinition;
+  /** For a folder that backups do not hold: returns how to save it. */
+  backupAdvice?(site: Pick<Site, "folder" | "program" | "quote">): string;
+  /** Present if tests can start it. */
+  readonly testing?: TestingDefinition;
+}
