@@ -62,7 +62,7 @@ export async function withStack(
   env: Environment = {},
 ): Promise<void> {
   const stack = new Deno.Command(program[0]!, {
-    args: [...program.slice(1), "start", "--port=0", "--files-port=0", "--redis-port=0"],
+    args: [...program.slice(1), "start", "--port=0"],
     cwd,
     stdout: "piped",
     stderr: "inherit",

@@ -96,7 +96,10 @@ Deno.test("the command line says how it is used (e2e)", async () => {
     [unknown, 'Unknown command "statsu". Did you mean "status"? See '],
     [operand, "backup needs the name of a file to write. See "],
     [misspelt, 'Unknown option "--password-flie". Did you mean "--password-file"? See '],
-    [bad, '--port needs a number from 0 to 65535, not "many". See deno task groundwork start --help'],
+    [
+      bad,
+      '--port needs a number from 0 to 65535, not "many". See deno task groundwork start --help',
+    ],
   ] as const;
   for (const [{ code, stderr }, message] of mistakes) {
     assertEquals([code, stderr.slice(0, message.length)], [2, message]);

@@ -3,8 +3,9 @@
  *
  * @module
  */
-import { Buffer } from "node:buffer";
-import { createHash, timingSafeEqual } from "node:crypto";
+import { isLoopback } from "../../_internal/net/address.ts";
+import { BASIC_CHALLENGE, Secrets } from "../../_internal/net/secret.ts";
+import { SiteGuard } from "../../_internal/net/site_guard.ts";
 import { checkOptions, either } from "../../_internal/options.ts";
 import type { Context, Middleware } from "../../web/mod.ts";
 
@@ -22,16 +23,12 @@ export interface AccessOptions {
   publicUrl?: string;
 }
 
-/** An authority (`name:port`) that only this machine can mean. */
-const LOOPBACK = /^(?:localhost|[\w-]+\.localhost|127(?:\.\d{1,3}){3}|\[::1\])(?::\d+)?$/i;
-const CHALLENGE = 'Basic realm="groundwork", charset="UTF-8"';
+const REFUSALS = {
+  403: "This request comes from another site\n",
+  421: "This server answers to names of this machine only: open it as http://127.0.0.1 with its " +
+    "port, or start the stack with --public-url and the address that you use\n",
+};
 const PRINTABLE = /^[^\p{Cc}]+$/u;
-
-/** Whether an address belongs to this machine alone. */
-export function isLoopback(hostname: string): boolean {
-  const address = hostname.replace(/^::ffff:/i, "");
-  return LOOPBACK.test(address.includes(":") ? `[${address}]` : address);
-}
 
 /**
  * The rules by which every HTTP server of the stack lets requests in. A service that serves HTTP puts
@@ -40,7 +37,8 @@ export function isLoopback(hostname: string): boolean {
  * - **Names.** A web page can point a name of its own at this machine (DNS rebinding) and then counts
  *   as same-origin. So a server on a loopback address answers to loopback names and the name in
  *   `publicUrl` only, with 421 otherwise. A server on all addresses does the same for connections over
- *   loopback, unless there is a password, which such a page does not know.
+ *   loopback, unless there is a password, which such a page does not know. Programs other than
+ *   browsers may also use IP addresses and names such as `host.docker.internal`.
  * - **Origins.** Requests that a browser makes for a page of another site get 403, except links that
  *   are followed. Other ports of the same host may embed what is here.
  * - **Password.** Where there is one, HTTP Basic authentication asks for it, with any user name;
@@ -66,9 +64,8 @@ export class Access {
   /** The public URL with a slash at its end, if there is one. */
   readonly publicUrl: string | undefined;
   readonly #hostname: string;
-  readonly #publicOrigin: string | undefined;
-  readonly #names: ReadonlySet<string>;
-  readonly #expected: Uint8Array | undefined;
+  readonly #guard: SiteGuard;
+  readonly #secrets: Secrets;
 
   /**
    * Makes the rules.
@@ -93,13 +90,15 @@ export class Access {
       );
     }
     this.password = password;
-    this.#expected = password === undefined ? undefined : digest(password);
+    this.#secrets = new Secrets(password);
     const url = options.publicUrl === undefined ? undefined : parsePublicUrl(options.publicUrl);
     this.publicUrl = url?.href;
-    this.#publicOrigin = url?.origin;
-    this.#names = new Set(
-      [url?.hostname, this.#hostname.toLowerCase()].filter((name) => name !== undefined),
-    );
+    this.#guard = new SiteGuard({
+      browsers: "expected",
+      hostname: this.#hostname,
+      hasSecret: password !== undefined && !isLoopback(this.#hostname),
+      origins: url === undefined ? [] : [url],
+    });
   }
 
   /** Whether anybody who reaches a port may do everything. */
@@ -114,7 +113,7 @@ export class Access {
       checks.push((c, next) => {
         const username = this.authenticate(c.req.headers.get("authorization"));
         if (username === undefined) {
-          return c.text("Unauthorized", 401, { "www-authenticate": CHALLENGE });
+          return c.text("Unauthorized", 401, { "www-authenticate": BASIC_CHALLENGE });
         }
         c.set("username", username);
         return next();
@@ -130,65 +129,13 @@ export class Access {
    * @returns The user name, empty if there is none; undefined where the password is missing or wrong.
    */
   authenticate(authorization: string | null | undefined): string | undefined {
-    if (this.#expected === undefined) return "";
-    const [, scheme, credentials] = /^(Basic|Bearer) +(\S.{0,4095})$/i.exec(authorization ?? "") ??
-      [];
-    if (credentials === undefined) return undefined;
-    let username = "";
-    let password = credentials;
-    if (scheme!.toLowerCase() === "basic") {
-      const text = Buffer.from(credentials, "base64").toString("utf8");
-      const colon = text.indexOf(":");
-      if (colon < 0) return undefined;
-      username = text.slice(0, colon);
-      password = text.slice(colon + 1);
-    }
-    return timingSafeEqual(digest(password), this.#expected) ? username : undefined;
+    return this.#secrets.authenticate(authorization);
   }
 
   #refusal(c: Context): Response | undefined {
-    const host = c.req.headers.get("host") ?? c.url.host;
-    if (this.#isForOwnNames(c) && !this.#isOwnName(host)) {
-      return c.text(
-        "This server answers to names of this machine only: open it as http://127.0.0.1 with its " +
-          "port, or start the stack with --public-url and the address that you use\n",
-        421,
-      );
-    }
-    return this.#isOfAnotherSite(c, host)
-      ? c.text("This request comes from another site\n", 403)
-      : undefined;
+    const { status } = this.#guard.check(c.req, c.info) ?? {};
+    return status && c.text(REFUSALS[status], status);
   }
-
-  #isForOwnNames(c: Context): boolean {
-    if (isLoopback(this.#hostname)) return true;
-    const local = c.info.localAddr;
-    return this.password === undefined && local !== undefined && "hostname" in local &&
-      isLoopback(local.hostname);
-  }
-
-  #isOwnName(host: string): boolean {
-    return LOOPBACK.test(host) || this.#names.has(host.replace(/:\d+$/, "").toLowerCase());
-  }
-
-  #isOfAnotherSite(c: Context, host: string): boolean {
-    const { headers } = c.req;
-    const site = headers.get("sec-fetch-site");
-    const origin = headers.get("origin");
-    if (site === null) {
-      return origin !== null && origin !== this.#publicOrigin &&
-        origin.replace(/^https?:\/\//, "") !== host;
-    }
-    if (site === "same-origin" || site === "none") return false;
-    if (c.method !== "GET" && c.method !== "HEAD") return true;
-    const isFollowedLink = headers.get("sec-fetch-mode") === "navigate" &&
-      headers.get("sec-fetch-dest") === "document";
-    return !isFollowedLink && (site !== "same-site" || origin !== null);
-  }
-}
-
-function digest(secret: string): Uint8Array {
-  return createHash("sha256").update(secret, "utf8").digest();
 }
 
 function parsePublicUrl(text: string): URL {

@@ -163,3 +163,12 @@ Deno.test("`Access` takes a password with spaces as a bearer token", () => {
   assertEquals(access.authenticate("Bearer open sesame"), "");
   assertEquals(access.authenticate("Bearer open"), undefined);
 });
+
+Deno.test("`Access` lets a program in a container use the host's name, but no browser", async () => {
+  const app = new App();
+  app.use(...new Access().middleware());
+  app.get("/", (c) => c.text("hello"));
+  const url = "http://host.docker.internal:8000/";
+  assertEquals((await app.request(url)).status, 200);
+  assertEquals((await app.request(url, { headers: { "user-agent": "Mozilla/5.0" } })).status, 421);
+});

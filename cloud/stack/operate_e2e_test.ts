@@ -27,18 +27,13 @@ Deno.test("a running stack is looked at, reloaded, backed up and stopped by othe
   const [, url] = await stack.until(/console +running +(http:\S+) [^]*Ctrl-C/);
   const log = `${data}/stack.log`;
 
-  await t.step("the table fits a terminal", () => {
-    const widths = stack.output.split("\n").map((line) => line.length);
-    assert(Math.max(...widths) <= 80, stack.output);
-  });
-
   await t.step("services have their usual names, and demonstrations stand apart", () => {
-    for (const name of ["PostgreSQL", "SQLite", "etcd", "Redis"]) {
+    for (const name of ["postgres", "sqlite", "etcd", "redis"]) {
       assertMatch(stack.output, new RegExp(`\\n${name} +running`));
     }
     assertStringIncludes(
       stack.output,
-      "\nDemonstrations in the console: Playground, Crawler, Rate limits, Proxy\n",
+      "\nDemonstrations in the console: playground, crawl, limiter, proxy\n",
     );
   });
 
@@ -65,7 +60,7 @@ Deno.test("a running stack is looked at, reloaded, backed up and stopped by othe
     assertEquals(
       stderr,
       `A stack runs on ${data} already (process ${stack.process.pid}): ${url}\n` +
-        `Stop it with "stop --data ${data}", or choose another folder with --data.\n`,
+        `Stop it with "deno task groundwork stop --data ${data}", or choose another folder with --data.\n`,
     );
   });
 

@@ -1,5 +1,4 @@
-import { isAnyAddress } from "../../_internal/net/address.ts";
-import { isLoopback } from "./access.ts";
+import { isAnyAddress, isLoopback } from "../../_internal/net/address.ts";
 
 /** Interfaces that lead to containers and virtual machines, not to other people. */
 const VIRTUAL = /^(?:docker|br-|veth|virbr|vmnet|cni|flannel|utun)/;
