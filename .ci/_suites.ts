@@ -1,5 +1,6 @@
 /** Published test data: which there is, by the table in `docs/conformance.md`, and what is missing. */
-import { join, resolve } from "@std/path";
+import { join } from "@std/path";
+import { SUITES } from "../_internal/testing/suites.ts";
 import { ROOT } from "./_project.ts";
 
 export interface Suite {
@@ -10,12 +11,6 @@ export interface Suite {
   /** The test or benchmark that reads it. */
   usedBy: string;
 }
-
-/** Where the suites are. */
-export const SUITES_FOLDER: string = resolve(
-  ROOT,
-  Deno.env.get("GROUNDWORK_SUITES") ?? "../shared/suites",
-);
 
 export function readSuites(): Suite[] {
   const page = Deno.readTextFileSync(join(ROOT, "docs", "conformance.md"));
@@ -29,7 +24,7 @@ export function readSuites(): Suite[] {
 
 function isThere(folder: string): boolean {
   try {
-    return Deno.statSync(join(SUITES_FOLDER, folder)).isDirectory;
+    return Deno.statSync(join(SUITES, folder)).isDirectory;
   } catch {
     return false;
   }

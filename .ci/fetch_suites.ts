@@ -5,9 +5,9 @@
 import { dirname, join } from "@std/path";
 import { createHash } from "node:crypto";
 import { cpSync, existsSync, mkdirSync, renameSync, rmSync } from "node:fs";
+import { SUITES } from "../_internal/testing/suites.ts";
 import { run } from "./_installed.ts";
 import { type Source, SOURCES } from "./_suite_sources.ts";
-import { SUITES_FOLDER } from "./_suites.ts";
 
 /** Checks out only the paths that are needed, since some repositories hold gigabytes. */
 async function checkOut({ origin, paths }: Source, folder: string): Promise<string> {
@@ -37,7 +37,7 @@ async function unpack({ origin, integrity }: Source, folder: string): Promise<st
 
 /** The suite's folder appears complete or not at all. */
 async function download(source: Source): Promise<void> {
-  const target = join(SUITES_FOLDER, source.folder);
+  const target = join(SUITES, source.folder);
   const work = Deno.makeTempDirSync({ prefix: "groundwork-suite-" });
   const partial = `${target}.partial`;
   try {
@@ -65,7 +65,7 @@ for (
     ? SOURCES
     : Deno.args.flatMap((name) => SOURCES.filter(isIn(name)))
 ) {
-  const isThere = existsSync(join(SUITES_FOLDER, source.folder));
+  const isThere = existsSync(join(SUITES, source.folder));
   try {
     if (!isThere) await download(source);
     console.log(`${isThere ? "kept   " : "fetched"} ${source.folder}`);
@@ -74,4 +74,4 @@ for (
     Deno.exitCode = 1;
   }
 }
-console.log(`The suites are in ${SUITES_FOLDER}`);
+console.log(`The suites are in ${SUITES}`);

@@ -2,7 +2,7 @@
  * Fails on private copies of what `_internal/` has, and names the replacement. A line that needs the
  * original, such as one that runs in a browser, follows a comment `// floor-ignore: <reason>`.
  */
-import { listPublished, ROOT } from "./_project.ts";
+import { listFiles, listPublished, ROOT } from "./_project.ts";
 
 type Ban = [pattern: RegExp, replacement: string];
 
@@ -41,6 +41,26 @@ const BANS: readonly Ban[] = [
   [/\bnew AsyncLocalStorage<[^>]*[sS]pan/, "the active trace of _internal/trace/tracer.ts"],
 ];
 
+/** Tests may use real timers and sockets, but share these helpers. */
+const TEST_BANS: readonly Ban[] = [
+  [
+    /\b(?:1_?103_?515_?245\b|1_?664_?525\b|48_?271\b|0x6d2b79f5)/i,
+    "`Random` in _internal/random.ts, or _internal/testing/random.ts",
+  ],
+  [
+    /\bfunction (?:until|eventually)[(<](?!world)|\bconst (?:until|eventually) = async \(\w+: \(\)/,
+    "`until()` or `eventually()` in _internal/testing/until.ts",
+  ],
+  [/\bget\("GROUNDWORK_SUITES"\)/, "`SUITES` in _internal/testing/suites.ts"],
+  [
+    /\bget\("PATH"\).*\.split\(|command -v \$|\bfunction (?:findProgram|isInstalled)\(/,
+    "`findProgram()` or `isInstalled()` in _internal/testing/programs.ts",
+  ],
+];
+const TEST_CODE = /_test\.ts$|\/_test_[^/]*$|\/testdata\/|\/conformance\//;
+/** The gate's own tests quote what it bans. */
+const EXEMPT_TESTS = /^\.ci\//;
+
 /** The floor itself, programs that use the package as its users do, and the console, whose pages
  * hold scripts for the browser. */
 const EXEMPT =
@@ -50,10 +70,12 @@ const IGNORE = /\/\/ floor-ignore: \S/;
 
 /** Returns a line for each private copy in a file. */
 export function findCopies(path: string, source: string): string[] {
-  if (EXEMPT.test(path)) return [];
+  const isTest = TEST_CODE.test(path);
+  if ((isTest ? EXEMPT_TESTS : EXEMPT).test(path)) return [];
+  const bans = isTest ? TEST_BANS : BANS;
   const lines = source.split("\n");
   return lines.flatMap((line, index) =>
-    COMMENT.test(line) || IGNORE.test(lines[index - 1] ?? "") ? [] : BANS
+    COMMENT.test(line) || IGNORE.test(lines[index - 1] ?? "") ? [] : bans
       .filter(([pattern]) => pattern.test(line))
       .map(([pattern, use]) =>
         `${path}:${index + 1}: instead of \`${pattern.exec(line)![0]}\` use ${use}`
@@ -62,7 +84,8 @@ export function findCopies(path: string, source: string): string[] {
 }
 
 if (import.meta.main) {
-  const problems = listPublished().filter((path) => path.endsWith(".ts"))
+  const problems = [...listPublished(), ...listFiles().filter((path) => TEST_CODE.test(path))]
+    .filter((path) => path.endsWith(".ts"))
     .flatMap((path) => findCopies(path, Deno.readTextFileSync(`${ROOT}/${path}`)));
   for (const problem of problems) console.error(problem);
   Deno.exit(problems.length === 0 ? 0 : 1);

@@ -1,12 +1,12 @@
 import { assertStringIncludes } from "@std/assert";
 import { join } from "@std/path";
 import { existsSync } from "node:fs";
+import { SUITES } from "../_internal/testing/suites.ts";
 import { checkPages, EXAMPLES, run, withStack } from "./_installed.ts";
 import { ROOT } from "./_project.ts";
-import { SUITES_FOLDER } from "./_suites.ts";
 
 for (const name of ["windows.ts", "caseless.ts"]) {
-  const layer = join(SUITES_FOLDER, "..", "portability", name);
+  const layer = join(SUITES, "..", "portability", name);
   const ignore = Deno.build.os !== "linux" || !existsSync(layer);
   const reason = ignore ? " (ignored: needs Linux and `portability/` beside the suites)" : "";
 

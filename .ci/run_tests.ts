@@ -8,8 +8,9 @@
  * Other arguments are files and folders, or flags of `deno test` with their value after `=`.
  */
 import { join } from "@std/path";
+import { SUITES } from "../_internal/testing/suites.ts";
 import { ROOT } from "./_project.ts";
-import { findSuites, SUITES_FOLDER } from "./_suites.ts";
+import { findSuites } from "./_suites.ts";
 import { DEADLINES_MS, type Kind } from "./_test_kinds.ts";
 import { type Batch, planTests } from "./_test_plan.ts";
 import { type Case, count, line, readReport } from "./_test_report.ts";
@@ -36,7 +37,7 @@ async function runBatch(kind: Kind, flags: string[], batch: Batch): Promise<Case
     stdout: "piped",
     stderr: "piped",
     env: {
-      GROUNDWORK_SUITES: SUITES_FOLDER,
+      GROUNDWORK_SUITES: SUITES,
       ...(kind === "soak" && { GROUNDWORK_SOAK: "1" }),
     },
   }).spawn();

@@ -6,12 +6,12 @@ import { readSuites } from "./_suites.ts";
 Deno.test("docs/conformance.md lists the suite of every test that reads one, and no other", () => {
   const readers = listFiles().filter((path) =>
     /_conformance_test\.ts$/.test(path) &&
-    /GROUNDWORK_SUITES|\bSUITE\b|suites\.ts"|_test_cranfield\.ts"/.test(
+    /\bSUITE\b|suites\.ts"|_test_cranfield\.ts"/.test(
       Deno.readTextFileSync(new URL(`../${path}`, import.meta.url)),
     )
   );
   const listed = readSuites().map(({ usedBy }) => usedBy).filter((path) =>
-    !/^bench\/(?!profile\/)/.test(path)
+    !path.startsWith("bench/")
   );
   assertEquals([...new Set(listed)].sort(), readers.sort());
 });

@@ -13,11 +13,11 @@
  */
 import { join } from "@std/path";
 import { dirname, join as joinPosix } from "@std/path/posix";
+import { SUITES } from "../_internal/testing/suites.ts";
 import { examplesOf } from "./_examples.ts";
 import { findNode, NODE_VERSIONS, run } from "./_installed.ts";
 import { addTests } from "./_node_tree.ts";
 import { readConfig, ROOT } from "./_project.ts";
-import { SUITES_FOLDER } from "./_suites.ts";
 import { DEADLINES_MS } from "./_test_kinds.ts";
 import { planTests, selectFiles } from "./_test_plan.ts";
 import { type Case, count, line } from "./_test_report.ts";
@@ -27,7 +27,7 @@ import { buildModules, NEEDS_DENO, writeManifest } from "./pack.ts";
 /** The files of one process share their modules, and the code that V8 has optimized. */
 const BATCH_FILES = 32;
 /** Tests of the project's tools, which are not in the package. */
-const TOOLS = /^\.ci\/|^bench\/(?!profile\/)/;
+const TOOLS = /^\.ci\/|^bench\//;
 const THE_STACK = /^cloud\/(?!testing\/|services\/\w+\/(?:testing|_migrations)_test\.ts)/;
 const WHOLE_FILE = "(the whole file)";
 
@@ -71,7 +71,7 @@ async function runBatch(node: string, tree: string, files: string[]): Promise<Re
     signal: AbortSignal.timeout(3 * DEADLINES_MS.unit),
     env: {
       ...Deno.args.includes("--brief") && { GROUNDWORK_BRIEF: "1" },
-      GROUNDWORK_SUITES: SUITES_FOLDER,
+      GROUNDWORK_SUITES: SUITES,
       GROUNDWORK_TEST_FILTER: flag("filter") ?? "",
       NODE_COMPILE_CACHE: join(tree, "compile_cache"),
       NO_COLOR: "1",

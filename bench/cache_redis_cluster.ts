@@ -6,9 +6,10 @@
  */
 import { STD_FLAGS } from "../_internal/testing/deno.ts";
 import { temporaryFolder } from "../_internal/testing/folders.ts";
+import { until } from "../_internal/testing/until.ts";
 import { untilInfo } from "../cache/redis/cluster/_test_cluster.ts";
 import { RedisServer } from "../cache/redis/mod.ts";
-import { call, until } from "../cache/redis/replication/_test_nodes.ts";
+import { call } from "../cache/redis/replication/_test_nodes.ts";
 import { freePort } from "../cache/redis_client/servers_test.ts";
 
 const CLI = import.meta.resolve("../cache/cli.ts");

@@ -5,8 +5,9 @@
  * Run: `deno task script bench/cache_redis_replication.ts`
  */
 import { STD_FLAGS } from "../_internal/testing/deno.ts";
+import { until } from "../_internal/testing/until.ts";
 import { RedisServer } from "../cache/redis/mod.ts";
-import { call, until } from "../cache/redis/replication/_test_nodes.ts";
+import { call } from "../cache/redis/replication/_test_nodes.ts";
 import { freePort } from "../cache/redis_client/servers_test.ts";
 
 const CLI = import.meta.resolve("../cache/cli.ts");

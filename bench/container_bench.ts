@@ -5,16 +5,16 @@
  * It prints one row of `deno task bench` for each figure.
  */
 import { STD_FLAGS } from "../_internal/testing/deno.ts";
+import { isInstalled } from "../_internal/testing/programs.ts";
+import { until } from "../_internal/testing/until.ts";
 import { EngineClient } from "../cloud/container/_engine_client.ts";
 import {
   CLI,
   execute,
-  has,
   inSandbox,
   makeRootfs,
   obstacle,
   shell,
-  until,
 } from "../cloud/container/_test_sandbox.ts";
 import { Container } from "../cloud/container/mod.ts";
 
@@ -133,7 +133,7 @@ if (Deno.args[0] === "inside" && sandbox !== undefined) {
   await measure(sandbox);
   Deno.exit();
 }
-const hasPeers = (await Promise.all(["runc", "dockerd", "docker", "docker-registry"].map(has)))
+const hasPeers = ["runc", "dockerd", "docker", "docker-registry"].map(isInstalled)
   .every(Boolean);
 const reason = await obstacle() ??
   (hasPeers ? undefined : "needs runc, dockerd, docker and docker-registry");

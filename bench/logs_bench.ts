@@ -7,8 +7,8 @@
 import { join } from "@std/path";
 import { STD_FLAGS } from "../_internal/testing/deno.ts";
 import { temporaryFolder } from "../_internal/testing/folders.ts";
+import { randomIntegers } from "../_internal/testing/random.ts";
 import { sleep } from "../_internal/time.ts";
-import { randomFrom } from "../kv/logs/_test_helpers.ts";
 import { LogClient } from "../kv/logs/mod.ts";
 import { freePort, missing, startProgram } from "../kv/tsdb/http/_test_programs.ts";
 import { HttpClient } from "../web/http_client/mod.ts";
@@ -28,7 +28,7 @@ const SEARCHES = {
 
 /** A host's lines, a few milliseconds apart. The stored times are finer than those in the text. */
 function makeLines(host: number): [timeNs: string, line: string][] {
-  const random = randomFrom(host + 1), pick = (items: string[]) => items[random(items.length)];
+  const random = randomIntegers(host + 1), pick = (items: string[]) => items[random(items.length)];
   let timeMs = Date.UTC(2025, 0, 10);
   return Array.from({ length: LINES / HOSTS }, (_, i) => {
     const status = random(20) > 0 ? "200" : pick(["304", "404", "500", "503"]);

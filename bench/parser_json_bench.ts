@@ -2,6 +2,7 @@
  * Whole documents: `parse()` against the engine's own parser and npm parsers that do not call it. The
  * documents are those that simdjson measures itself with.
  */
+import { SUITES } from "../_internal/testing/suites.ts";
 import { parse, stringify } from "../parser/json/mod.ts";
 import { JSONParser as StreamParser } from "npm:@streamparser/json@0.0.22";
 import { parse as parseJsonc } from "npm:jsonc-parser@3.3.1";
@@ -10,9 +11,6 @@ import JsonBigint from "npm:json-bigint@1.0.0";
 import clarinet from "npm:clarinet@0.12.6";
 import json5 from "npm:json5@2.2.3";
 import JsonParse from "npm:jsonparse@1.3.1";
-
-const SUITES = Deno.env.get("GROUNDWORK_SUITES") ??
-  new URL("../../shared/suites", import.meta.url).pathname;
 
 /** Builds the value from the events of clarinet, which only tokenizes. */
 function parseClarinet(text: string): unknown {

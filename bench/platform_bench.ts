@@ -14,10 +14,10 @@ import { generateKeyPairSync } from "node:crypto";
 import { STD_FLAGS } from "../_internal/testing/deno.ts";
 import { temporaryFolder } from "../_internal/testing/folders.ts";
 import { freePorts } from "../_internal/testing/pebble.ts";
+import { isInstalled } from "../_internal/testing/programs.ts";
 import { sleep } from "../_internal/time.ts";
 import {
   execute,
-  has,
   inSandbox,
   makeRootfs,
   obstacle,
@@ -420,6 +420,6 @@ if (Deno.args[0] === "inside" && sandbox !== undefined) {
 for (const [name, [measure, ...programs]] of Object.entries(PARTS)) {
   if (Deno.args.length > 0 && !Deno.args.includes(name)) continue;
   using folder = temporaryFolder();
-  if ((await Promise.all(programs.map(has))).every(Boolean)) await measure(folder.path);
+  if (programs.every(isInstalled)) await measure(folder.path);
   else console.error(`Skipped: ${name} needs ${programs.join(" and ")}`);
 }

@@ -6,10 +6,11 @@
  * Without `etcd` in the usual folders only ours takes part.
  */
 import { TOKEN } from "../_internal/testing/kv_connect.ts";
+import { eventually } from "../_internal/testing/until.ts";
 import { EtcdClient } from "../raft/etcd/client.ts";
 import { ShardedClient } from "../raft/sharded/mod.ts";
 import { SHARDED_COMMAND } from "../raft/sharded/testdata/node_process.ts";
-import { eventually, spawn } from "../raft/testdata/processes.ts";
+import { spawn } from "../raft/testdata/processes.ts";
 import { etcdPath, freePort } from "../raft/testdata/real_etcd.ts";
 
 const VALUE = new Uint8Array(256).fill(120);

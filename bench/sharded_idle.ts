@@ -3,10 +3,11 @@
  * It reads processor time from `/proc`, so it needs Linux.
  */
 import { TOKEN } from "../_internal/testing/kv_connect.ts";
+import { eventually } from "../_internal/testing/until.ts";
 import { sleep } from "../_internal/time.ts";
 import { ShardedClient, ShardedCluster } from "../raft/sharded/mod.ts";
 import { SHARDED_COMMAND } from "../raft/sharded/testdata/node_process.ts";
-import { eventually, spawn } from "../raft/testdata/processes.ts";
+import { spawn } from "../raft/testdata/processes.ts";
 import { freePort } from "../raft/testdata/real_etcd.ts";
 
 const REGIONS = 1_000;

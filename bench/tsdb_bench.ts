@@ -7,9 +7,9 @@
 import { join } from "@std/path";
 import { ProtobufWriter } from "../_internal/bytes/protobuf_writer.ts";
 import { temporaryFolder } from "../_internal/testing/folders.ts";
+import { until } from "../_internal/testing/until.ts";
 import { sleep } from "../_internal/time.ts";
 import { compress, writeInt64, writeLabels } from "../kv/tsdb/http/_protobuf.ts";
-import { eventually } from "../kv/tsdb/http/_test_client.ts";
 import {
   ask,
   freePort,
@@ -110,7 +110,7 @@ async function text({ url }: Program, path: string): Promise<string> {
 
 /** Waits until a server has done its work in the background. */
 async function settle(server: Program): Promise<void> {
-  await eventually("an idle server", async () => {
+  await until("an idle server", async () => {
     const before = cpuSeconds(server);
     await sleep(500);
     return cpuSeconds(server) - before < 0.025;

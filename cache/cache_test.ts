@@ -6,6 +6,7 @@ import {
   assertStrictEquals,
   assertThrows,
 } from "@std/assert";
+import { randomFractions } from "../_internal/testing/random.ts";
 import {
   type BoundedCache,
   type CacheOptions,
@@ -21,20 +22,10 @@ import {
 const CACHES = { LruCache, FifoCache, SieveCache, LfuCache, S3FifoCache, TinyLfuCache };
 type Make = new <K, V>(options: CacheOptions<K, V>) => BoundedCache<K, V>;
 
-/** A repeatable source of numbers in [0, 1) (mulberry32). */
-function random(seed: number): () => number {
-  return () => {
-    seed = (seed + 0x6d2b79f5) | 0;
-    let bits = Math.imul(seed ^ (seed >>> 15), 1 | seed);
-    bits = (bits + Math.imul(bits ^ (bits >>> 7), 61 | bits)) ^ bits;
-    return ((bits ^ (bits >>> 14)) >>> 0) / 2 ** 32;
-  };
-}
-
 for (const [name, CacheClass] of Object.entries(CACHES) as [string, Make][]) {
   Deno.test(`\`${name}\` holds what a map holds, within its bounds, over random operations`, () => {
     const seed = Math.floor(Math.random() * 2 ** 32);
-    const next = random(seed);
+    const next = randomFractions(seed);
     const model = new Map<number, { value: number; sizeBytes: number }>();
     const cache = new CacheClass<number, number>({
       maxEntries: 50,
@@ -102,7 +93,7 @@ for (const [name, CacheClass] of Object.entries(CACHES) as [string, Make][]) {
 }
 
 Deno.test("`LfuCache` keeps what was used most, over random operations, as a sorted model does", () => {
-  const next = random(7);
+  const next = randomFractions(7);
   const cache = new LfuCache<number, number>({ maxEntries: 20 });
   const uses = new Map<number, { count: number; turn: number }>();
   for (let turn = 0; turn < 20_000; turn++) {
@@ -219,7 +210,7 @@ Deno.test("Entries expire by the cache's time or their own, and leave without be
 });
 
 Deno.test("Deadlines from milliseconds to years are met by the timer wheel", () => {
-  const next = random(11);
+  const next = randomFractions(11);
   let nowMs = 12_345;
   const deadlines = new Map<number, number>();
   const late: number[] = [];

@@ -1,4 +1,5 @@
 import { assertEquals, assertLess } from "@std/assert";
+import { SUITES } from "../_internal/testing/suites.ts";
 import { type Cache, FifoCache, LruCache, SieveCache, TinyLfuCache } from "./mod.ts";
 
 const MEBIBYTE = 2 ** 20;
@@ -17,9 +18,7 @@ interface Trace {
   sizes: Uint32Array;
 }
 
-const suites = Deno.env.get("GROUNDWORK_SUITES") ??
-  new URL("../../shared/suites", import.meta.url).pathname;
-const path = `${suites}/cache_traces/cloudPhysicsIO.oracleGeneral.bin`;
+const path = `${SUITES}/cache_traces/cloudPhysicsIO.oracleGeneral.bin`;
 
 function readTrace(): Trace | undefined {
   let bytes: Uint8Array<ArrayBuffer>;

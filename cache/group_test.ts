@@ -1,4 +1,5 @@
 import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
+import { randomIntegers } from "../_internal/testing/random.ts";
 import { Group, type GroupLoader, PeerError, PeerPool } from "./mod.ts";
 import { decodeGetResponse, encodeGetResponse } from "./_peer_message.ts";
 
@@ -224,13 +225,9 @@ Deno.test("`decodeGetResponse()` reads what `encodeGetResponse()` writes, and gr
 });
 
 Deno.test("`decodeGetResponse()` meets hostile bytes with a `PeerError` and nothing else", () => {
-  let seed = 99;
+  const random = randomIntegers(99);
   for (let round = 0; round < 20_000; round++) {
-    const bytes = new Uint8Array(round % 24);
-    for (let index = 0; index < bytes.length; index++) {
-      seed = (Math.imul(seed, 1_103_515_245) + 12_345) >>> 0;
-      bytes[index] = seed >>> 16;
-    }
+    const bytes = Uint8Array.from({ length: round % 24 }, () => random(256));
     try {
       assert(decodeGetResponse(bytes).value.length <= bytes.length);
     } catch (error) {

@@ -4,10 +4,11 @@
  * @module
  */
 import { assert } from "@std/assert";
+import { isInstalled } from "../_internal/testing/programs.ts";
 import { encodeText, fromByteString, toByteString } from "./_bytes.ts";
 import { makeDirectories, realPath, temporaryDirectory } from "./_files.ts";
 import { withProcess } from "./_process.ts";
-import { runChild, runProgram, shellCommand } from "./_program.ts";
+import { runProgram, shellCommand } from "./_program.ts";
 import { ENV, type Ran } from "./_test_support.ts";
 import { runCommand } from "./commands/main.ts";
 import { formatHunks } from "./diff/diff_format.ts";
@@ -103,19 +104,6 @@ function describeDifference(expected: string, actual: string): string {
     /^@@.*\n/gm,
     "",
   );
-}
-
-const installed = new Map<string, boolean>();
-
-/** Whether a program is in `PATH`. */
-export function isInstalled(program: string): boolean {
-  if (!installed.has(program)) {
-    installed.set(
-      program,
-      runChild(shellCommand("command -v", program), { stdout: "capture" }) === 0,
-    );
-  }
-  return installed.get(program)!;
 }
 
 /** A repository in which `main` and `side` changed `f` differently; `side` also added `d/new`. */

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { randomFractions } from "../_internal/testing/random.ts";
 import type { DiskState } from "./_test_disk_state.ts";
 
 const SETTINGS = `core.autocrlf true|core.autocrlf input|core.fileMode false|merge.ff false
@@ -124,13 +125,8 @@ export function* randomSteps(
   length: number,
   currentState: () => DiskState,
 ): Generator<string> {
-  let bits = Math.imul(seed, 0x9e3779b1), words = 0;
-  const random = () => {
-    let mixed = bits = (bits + 0x6d2b79f5) | 0;
-    mixed = Math.imul(mixed ^ (mixed >>> 16), 0x85ebca6b);
-    mixed = Math.imul(mixed ^ (mixed >>> 13), 0xc2b2ae35);
-    return ((mixed ^ (mixed >>> 16)) >>> 0) / 2 ** 32;
-  };
+  let words = 0;
+  const random = randomFractions(seed);
   const pick = (items: readonly string[]) => items[Math.floor(random() * items.length)] ?? "none";
   const below = (prefix: string) =>
     [...currentState().keys()].filter((key) => key.startsWith(prefix))

@@ -1,4 +1,5 @@
 import { assertEquals, assertThrows } from "@std/assert";
+import { Random } from "../_internal/random.ts";
 import { fromByteString } from "./_bytes.ts";
 import { GitError } from "./errors.ts";
 import type { ObjectId } from "./objects/hash_algorithm.ts";
@@ -6,17 +7,6 @@ import { formatTree, isGitlinkMode, isTreeMode, type TreeEntry } from "./objects
 import { MemoryObjectStore, readTree } from "./objects/object_store.ts";
 import { walkObjects } from "./rev_list.ts";
 import { TreeWalk } from "./_tree_walk.ts";
-
-class Random {
-  #state: number;
-  constructor(seed: number) {
-    this.#state = seed;
-  }
-  below(n: number): number {
-    this.#state = (Math.imul(this.#state, 1664525) + 1013904223) >>> 0;
-    return Math.floor(this.#state / 2 ** 32 * n);
-  }
-}
 
 /** A tree that changes a little from commit to commit. */
 class Folder {

@@ -1,5 +1,6 @@
 import { TextLineStream } from "@std/streams";
 import { assert, assertEquals, assertRejects } from "@std/assert";
+import { randomIntegers } from "../_internal/testing/random.ts";
 import { concatBytes } from "./_bytes.ts";
 import { ourGitHere } from "./_test_support.ts";
 
@@ -73,15 +74,6 @@ async function watch(inputs: string[], maxMs = MAX_MS): Promise<Totals> {
   return totals;
 }
 
-/** A generator of whole numbers below a bound, the same for each seed. */
-function numbers(seed: number): (below: number) => number {
-  let state = seed >>> 0;
-  return (below) => {
-    state = (Math.imul(state, 1_664_525) + 1_013_904_223) >>> 0;
-    return Math.floor(state / 2 ** 32 * below);
-  };
-}
-
 /** Bytes changed, cut off, repeated or put in at a few places. */
 function mutate(data: Uint8Array, next: (below: number) => number): Uint8Array {
   let out: Uint8Array = data.slice();
@@ -150,7 +142,7 @@ Deno.test("damaged files: every parser throws `GitError` or succeeds, in time an
     for (const kind of ["index", "multi-pack-index", "packed-refs", "config", "all.bundle"]) {
       assert(kinds.includes(kind), `no ${kind} among ${kinds.join(", ")}`);
     }
-    const next = numbers(seed);
+    const next = randomIntegers(seed);
     const inputs: string[] = [];
     for (let i = 0; i < MUTATIONS; i++) {
       const sample = samples[i % samples.length]!;

@@ -6,6 +6,7 @@
 import { assert, assertEquals, assertStringIncludes, assertThrows } from "@std/assert";
 import { deflateSync } from "node:zlib";
 import { rounds } from "../_internal/testing/depth.ts";
+import { randomIntegers } from "../_internal/testing/random.ts";
 import { concatBytes, encodeText, fromByteString, fromHex, toByteString } from "./_bytes.ts";
 import { BINARY_PARSERS, removeScratch, runParsers, withChecksum } from "./_test_fuzz.ts";
 import { ourGitHere, type Ran } from "./_test_support.ts";
@@ -970,8 +971,7 @@ Deno.test("files of every kind that are cut short or changed anywhere give typed
   const parsers = isSoak
     ? BINARY_PARSERS
     : BINARY_PARSERS.filter(([name]) => name !== "receive-pack");
-  let seed = 20231;
-  const random = (n: number): number => (seed = (seed * 48271) % 0x7fffffff) % n;
+  const random = randomIntegers(20231);
   for (const algorithm of [SHA1, SHA256]) {
     for (const [name, data] of wholeFiles(algorithm)) {
       if (data.length === 0) continue;

@@ -1,4 +1,5 @@
 import { assertEquals } from "@std/assert";
+import { randomIntegers } from "../_internal/testing/random.ts";
 import { Attributes } from "./attributes.ts";
 import { IgnoreRules, parseIgnore } from "./ignore.ts";
 import { HAVE_GIT } from "./_test_support.ts";
@@ -44,8 +45,7 @@ Deno.test({
     const cwd = await Deno.makeTempDir();
     try {
       await new Deno.Command("git", { args: ["init", "-q"], cwd }).output();
-      let seed = 7;
-      const random = (n: number): number => (seed = (seed * 48271) % 0x7fffffff) % n;
+      const random = randomIntegers(7);
       const word = (letters: string, length: number): string =>
         Array.from({ length: 1 + random(length) }, () => letters[random(letters.length)]).join("");
       const patterns = Array.from({ length: 60 }, () => word("abc*?/!\\[] ", 7));

@@ -1,4 +1,5 @@
 import { assert, assertEquals } from "@std/assert";
+import { randomIntegers } from "../_internal/testing/random.ts";
 import { wildmatch } from "./wildmatch.ts";
 
 Deno.test("`wildmatch()` knows stars, double stars, classes and escapes", () => {
@@ -52,8 +53,7 @@ function slowly(pattern: string, text: string, p = 0, t = 0): boolean {
 }
 
 Deno.test("`wildmatch()` agrees with trying everything", () => {
-  let seed = 1;
-  const random = (n: number): number => (seed = (seed * 48271) % 0x7fffffff) % n;
+  const random = randomIntegers(1);
   const word = (letters: string, length: number): string =>
     Array.from({ length: random(length) }, () => letters[random(letters.length)]).join("");
   for (let i = 0; i < 30_000; i++) {

@@ -1,12 +1,9 @@
 import { assertEquals } from "@std/assert";
+import { randomIntegers } from "../_internal/testing/random.ts";
 import { SortedList } from "./_sorted_list.ts";
 
 Deno.test("`SortedList` agrees with a sorted array, and its cursors with the state that they had", () => {
-  let seed = 7;
-  const next = (limit: number) => {
-    seed = Math.imul(seed, 1664525) + 1013904223 | 0;
-    return Math.floor((seed >>> 8) / 2 ** 24 * limit);
-  };
+  const next = randomIntegers(7);
   const name = () => String(next(5000)).padStart(4, "0");
   const list = new SortedList<{ text: string; value: number }>();
   const model = new Map<string, number>();

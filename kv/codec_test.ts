@@ -1,14 +1,8 @@
 import { assertEquals, assertThrows } from "@std/assert";
+import { randomIntegers } from "../_internal/testing/random.ts";
 import { compareBytes } from "./_bytes.ts";
 import { codecOf, codecs, type Tuple, type TupleElement } from "./codec.ts";
 import { EncodingError } from "./errors.ts";
-
-function random(seed: number): (limit: number) => number {
-  return (limit) => {
-    seed = Math.imul(seed, 1664525) + 1013904223 | 0;
-    return (seed >>> 8) % limit;
-  };
-}
 
 /** Asserts that the values are in order as bytes, and come back. */
 function inOrder<T>(
@@ -59,7 +53,7 @@ Deno.test("`codecs.number` refuses NaN, in both directions, and what is no numbe
 });
 
 Deno.test("`codecs.number` agrees with the order of 20,000 random doubles", () => {
-  const next = random(7);
+  const next = randomIntegers(7);
   const view = new DataView(new ArrayBuffer(8));
   const values: number[] = [];
   while (values.length < 20_000) {
@@ -210,7 +204,7 @@ function compareTuples(a: Tuple, b: Tuple): number {
 
 Deno.test("`codecs.tuple` agrees with the order of random tuples, pair by pair", () => {
   for (const seed of [1, 2, 3]) {
-    const next = random(seed);
+    const next = randomIntegers(seed);
     const element = (depth: number): TupleElement => {
       switch (next(depth > 3 ? 6 : 7)) {
         case 0:
@@ -267,7 +261,7 @@ Deno.test("`codecs.tuple` refuses hostile bytes and elements with its own error"
   for (const bytes of hostile) {
     assertThrows(() => codecs.tuple.decode(new Uint8Array(bytes)), EncodingError);
   }
-  const next = random(11);
+  const next = randomIntegers(11);
   for (let i = 0; i < 5000; i++) {
     const bytes = Uint8Array.from(
       { length: next(20) },

@@ -1,4 +1,5 @@
 import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
+import { randomIntegers } from "../_internal/testing/random.ts";
 import {
   CorruptionError,
   Database,
@@ -12,13 +13,6 @@ import {
 const bytes = (text: string) => new TextEncoder().encode(text);
 const text = (value: Uint8Array) => new TextDecoder().decode(value);
 
-function random(seed: number): (limit: number) => number {
-  return (limit) => {
-    seed = Math.imul(seed, 1664525) + 1013904223 | 0;
-    return (seed >>> 8) % limit;
-  };
-}
-
 function same(db: Database, model: Map<string, string>): void {
   const sorted = [...model].sort(([a], [b]) => a < b ? -1 : 1);
   const read = (reverse: boolean) =>
@@ -30,7 +24,7 @@ function same(db: Database, model: Map<string, string>): void {
 for (const seed of [1, 2, 3]) {
   Deno.test(`\`Database\` agrees with a sorted map over reopening, seed ${seed}`, async () => {
     const path = await Deno.makeTempDir();
-    const next = random(seed);
+    const next = randomIntegers(seed);
     const model = new Map<string, string>();
     for (let round = 0; round < 4; round++) {
       await using db = await Database.open(path, { memtableBytes: 20_000 });
@@ -209,7 +203,7 @@ Deno.test("`Database.write()` shares one sync among all who wait, and the next a
 Deno.test("`Database.write()` makes writers pay for compaction that falls behind", async () => {
   const fileSystem = new MemoryFileSystem();
   await using db = await Database.open("/db", { fileSystem, memtableBytes: 20_000 });
-  const next = random(9);
+  const next = randomIntegers(9);
   let most = 0;
   // Nobody waits, and the loop never lets an idle moment come.
   const writes: Promise<void>[] = [];

@@ -1,4 +1,5 @@
 import { assertEquals, assertThrows } from "@std/assert";
+import { randomIntegers } from "../_internal/testing/random.ts";
 import { EncodingError, escapeBytes, unescapeBytes } from "./mod.ts";
 
 const bytes = (text: string) => new TextEncoder().encode(text);
@@ -12,11 +13,10 @@ Deno.test("`escapeBytes()` leaves printable text and escapes what could do harm"
 });
 
 Deno.test("`unescapeBytes()` takes back what `escapeBytes()` gave, for any bytes", () => {
-  let seed = 3;
+  const random = randomIntegers(3);
   for (let round = 0; round < 2000; round++) {
     const value = Uint8Array.from({ length: round % 40 }, () => {
-      seed = Math.imul(seed, 1664525) + 1013904223 | 0;
-      return [seed >>> 24, 0x5c, 0x78, 0x61, 0xc3, 0xbc][(seed >>> 8) % 6]!;
+      return [random(256), 0x5c, 0x78, 0x61, 0xc3, 0xbc][random(6)]!;
     });
     const text = escapeBytes(value);
     assertEquals(unescapeBytes(text), value);

@@ -1,5 +1,6 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { crc32c, maskCrc } from "../_internal/bytes/crc32c.ts";
+import { randomIntegers } from "../_internal/testing/random.ts";
 import { readFixed32, writeFixed32 } from "./_bytes.ts";
 import { snappyDecompress } from "./snappy.ts";
 import {
@@ -14,14 +15,6 @@ import {
 const soak = Deno.env.get("GROUNDWORK_SOAK") === "1";
 const bytes = (text: string) => new TextEncoder().encode(text);
 const text = (value: Uint8Array) => new TextDecoder().decode(value);
-
-function random(seed: number): (limit: number) => number {
-  let state = Math.imul(seed, 0x9e3779b1) ^ 0x5bd1e995;
-  return (limit) => {
-    state = Math.imul(state, 1664525) + 1013904223 | 0;
-    return Math.floor((state >>> 8) / 2 ** 24 * limit);
-  };
-}
 
 interface Files {
   readonly values: Map<string, string>;
@@ -83,7 +76,7 @@ Deno.test("`Database` answers bit flips and truncations with `CorruptionError` o
   const first = soak ? Date.now() % 1e9 : 7;
   let refused = 0;
   for (let run = 0; run < (soak ? 20_000 : 250); run++) {
-    const next = random(first + run);
+    const next = randomIntegers(first + run);
     const { name, data } = origin.files[next(origin.files.length)]!;
     const damaged = data.slice(0, next(3) === 0 ? next(data.length) : data.length);
     if (damaged.length > 0 && next(4) > 0) damaged[next(damaged.length)]! ^= 1 << next(8);
@@ -138,7 +131,7 @@ Deno.test("`Database` answers forged records and blocks with values or `Corrupti
   const first = soak ? Date.now() % 1e9 : 3;
   const targets = origin.files.filter(({ name }) => name !== "CURRENT");
   for (let run = 0; run < (soak ? 10_000 : 100); run++) {
-    const next = random(first + run);
+    const next = randomIntegers(first + run);
     const { name, data } = targets[next(targets.length)]!;
     try {
       await readAll(restore(origin, name, forge(name, data, next)), true);
@@ -152,7 +145,7 @@ Deno.test("`Database.repair()` makes something that opens of any damage", async 
   const origin = await sample();
   const first = soak ? Date.now() % 1e9 : 5;
   for (let run = 0; run < (soak ? 3000 : 40); run++) {
-    const next = random(first + run);
+    const next = randomIntegers(first + run);
     const { name, data } = origin.files[next(origin.files.length)]!;
     const damaged = next(2) === 0 ? forge(name, data, next) : data.slice(0, next(data.length));
     const fileSystem = restore(origin, name, damaged);

@@ -1,16 +1,9 @@
 import { assertEquals } from "@std/assert";
 import { ClassicLevel } from "npm:classic-level@3.0.0";
+import { randomIntegers } from "../_internal/testing/random.ts";
 import { Database, type Operation } from "./mod.ts";
 
 const soak = Deno.env.get("GROUNDWORK_SOAK") === "1";
-
-function random(seed: number): (limit: number) => number {
-  let state = Math.imul(seed, 0x9e3779b1) ^ 0x5bd1e995;
-  return (limit) => {
-    state = Math.imul(state, 1664525) + 1013904223 | 0;
-    return Math.floor((state >>> 8) / 2 ** 24 * limit);
-  };
-}
 
 type Model = Map<string, Uint8Array>;
 const hex = (bytes: Uint8Array) => bytes.toHex();
@@ -95,7 +88,7 @@ Deno.test("`Database` and classic-level read each other's databases, closed and 
   for (let run = 0; run < (soak ? 50 : 1); run++) {
     const seed = first + run;
     try {
-      const next = random(seed);
+      const next = randomIntegers(seed);
       const shape = next(6);
       const model: Model = new Map();
       const path = await Deno.makeTempDir();

@@ -1,4 +1,5 @@
 import { assertEquals, assertRejects, assertThrows } from "@std/assert";
+import { randomIntegers } from "../_internal/testing/random.ts";
 import {
   Database,
   EncodingError,
@@ -69,11 +70,7 @@ for (
 
 Deno.test("`exportJsonLines()` and `importJsonLines()` carry every byte over", () =>
   withDatabases(async (a, b) => {
-    let seed = 5;
-    const next = (limit: number) => {
-      seed = Math.imul(seed, 1664525) + 1013904223 | 0;
-      return (seed >>> 8) % limit;
-    };
+    const next = randomIntegers(5);
     for (let i = 0; i < 3000; i++) {
       const key = Uint8Array.from({ length: next(9) }, () => next(3) ? 97 + next(3) : next(256));
       await a.put(key, Uint8Array.from({ length: next(200) }, () => next(2) ? 98 : next(256)));

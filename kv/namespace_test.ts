@@ -1,4 +1,5 @@
 import { assertEquals, assertRejects, assertThrows } from "@std/assert";
+import { randomIntegers } from "../_internal/testing/random.ts";
 import {
   type Codec,
   codecs,
@@ -201,11 +202,7 @@ Deno.test("`Database.namespace()` refuses names that could meet another's, and `
 Deno.test("`Namespace` shares no entry with others under random operations", () =>
   withDatabase(async (db) => {
     for (const first of [1, 2, 3]) {
-      let seed = first;
-      const next = (limit: number) => {
-        seed = Math.imul(seed, 1664525) + 1013904223 | 0;
-        return (seed >>> 8) % limit;
-      };
+      const next = randomIntegers(first);
       const names = ["a", "a=", "ab", `${first}`];
       const open = (parent: Database | Namespace<Uint8Array, Uint8Array>, name: string) =>
         parent.namespace(name);

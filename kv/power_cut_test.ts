@@ -1,5 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { rounds } from "../_internal/testing/depth.ts";
+import { randomIntegers } from "../_internal/testing/random.ts";
 import {
   Database,
   DatabaseClosedError,
@@ -12,14 +13,6 @@ import {
 const soak = Deno.env.get("GROUNDWORK_SOAK") === "1";
 const bytes = (text: string) => new TextEncoder().encode(text);
 const text = (value: Uint8Array) => new TextDecoder().decode(value);
-
-function random(seed: number): (limit: number) => number {
-  let state = Math.imul(seed, 0x9e3779b1) ^ 0x5bd1e995;
-  return (limit) => {
-    state = Math.imul(state, 1664525) + 1013904223 | 0;
-    return Math.floor((state >>> 8) / 2 ** 24 * limit);
-  };
-}
 
 /** What a workload did: the state after each batch, and when which of them was durable. */
 interface History {
@@ -42,7 +35,7 @@ async function work(
   onError: (error: unknown) => void,
   failure: { struck: boolean } = { struck: false },
 ): Promise<History> {
-  const next = random(seed);
+  const next = randomIntegers(seed);
   const history: History = {
     states: [new Map()],
     acknowledged: [{ changes: 0, batches: 0 }],
@@ -202,7 +195,7 @@ Deno.test("`Database` opens after any power cut with every durable batch and no 
     const history = await work(fileSystem, seed, 120, (error) => {
       throw new Error(`seed ${seed}`, { cause: error });
     });
-    const next = random(seed + 1e6);
+    const next = randomIntegers(seed + 1e6);
     for (let cut = 0; cut < cuts; cut++) {
       const changes = next(fileSystem.changes + 1);
       const choices: number[] = [];
@@ -239,7 +232,7 @@ Deno.test("`Database` keeps readers alive and loses nothing when any call fails"
         failure.struck = true;
         return kind;
       };
-      const next = random(index);
+      const next = randomIntegers(index);
       try {
         const history = await work(fileSystem, seed, steps, () => {}, failure);
         fileSystem.fail = undefined;

@@ -1,4 +1,5 @@
 import { assertEquals, assertRejects, assertThrows } from "@std/assert";
+import { randomIntegers } from "../_internal/testing/random.ts";
 import {
   Database,
   DatabaseClosedError,
@@ -503,11 +504,7 @@ Deno.test("`Database.transaction()` keeps the sum of accounts under concurrent t
     const accounts = db.namespace("accounts", { keyEncoding: "number", valueEncoding: "number" });
     for (let id = 0; id < 8; id++) await accounts.put(id, 100);
     const sum = (rows: Iterable<number>) => [...rows].reduce((a, b) => a + b, 0);
-    let seed = 42;
-    const next = (limit: number) => {
-      seed = Math.imul(seed, 1664525) + 1013904223 | 0;
-      return (seed >>> 8) % limit;
-    };
+    const next = randomIntegers(42);
     const transfer = async () => {
       for (let i = 0; i < 40; i++) {
         await db.transaction({ retries: 1000 }, async (tx) => {
@@ -572,11 +569,7 @@ for (const isolation of ["serializable", "snapshot"] as const) {
       const rounds = Deno.env.get("GROUNDWORK_SOAK") === "1" ? 500 : 60;
       for (let seed = 1; seed <= rounds; seed++) {
         await db.deleteRange(bytes(""), bytes("~"));
-        let state = seed * 7919;
-        const next = (limit: number) => {
-          state = Math.imul(state, 1664525) + 1013904223 | 0;
-          return (state >>> 8) % limit;
-        };
+        const next = randomIntegers(seed * 7919);
         const key = () => `k${next(12).toString(16)}`;
         const attempts = new Map<string, { steps: Step[]; begin: number }>();
         /** States by the sequence number at which they began, the commits' marks left out. */

@@ -1,5 +1,6 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import { DatabaseSync } from "node:sqlite";
+import { randomIntegers } from "../_internal/testing/random.ts";
 import { calculateDecimals, decimalKey } from "./_decimal.ts";
 import { portableKey } from "./sqlite/_sqlite_portable.ts";
 import {
@@ -150,8 +151,7 @@ Deno.test("A file with checks of decimals is written by other programs, too", as
 });
 
 Deno.test("`portableKey()` sorts as `decimalKey()` does", () => {
-  let seed = 15;
-  const random = (below: number) => (seed = seed * 48_271 % 2_147_483_647) % below;
+  const random = randomIntegers(15);
   const values = ["0", "0.5", "-0.5", "1.0", "1.00", "10", "9.99", "-10", "-9.99"];
   for (let count = 0; count < 200; count++) {
     const scale = random(4);

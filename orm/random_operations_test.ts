@@ -3,12 +3,12 @@
  * against a plain model. Soak tests run 100,000 operations on each database.
  */
 import { assertArrayIncludes, assertEquals } from "@std/assert";
+import { randomIntegers } from "../_internal/testing/random.ts";
 import { type Database, DatabaseError, open, type Session } from "./mod.ts";
 import { databaseTest } from "./testdata/databases.ts";
 import { CHANGES } from "./testdata/model_changes.ts";
 import { QUERIES } from "./testdata/model_queries.ts";
 import { clock, DELETED, Generator, keyOf, Model, TABLES } from "./testdata/model_tables.ts";
-import { numbers } from "./testdata/sample_data.ts";
 
 const OPERATIONS_PER_SEED = 250;
 const SEEDS = Deno.env.get("GROUNDWORK_SOAK") ? 400 : 1;
@@ -32,7 +32,7 @@ class Sequence {
   kind = "";
 
   constructor(seed: number) {
-    this.#random = new Generator(numbers(seed));
+    this.#random = new Generator(randomIntegers(seed));
   }
 
   /** Runs an operation; `depth` is the number of open transactions. */

@@ -4,6 +4,7 @@
  */
 import { existsSync } from "node:fs";
 import { assertEquals, assertNotEquals } from "@std/assert";
+import { SUITES } from "../_internal/testing/suites.ts";
 import {
   adoptDatabase,
   checkSchema,
@@ -21,7 +22,7 @@ import {
 import { cluster, postgresTest } from "./postgres/_test_cluster.ts";
 import { modelsIn, roundTrip, sourceOf } from "./testdata/round_trip.ts";
 
-const SUITE = `${Deno.env.get("GROUNDWORK_SUITES") ?? "../shared/suites"}/sample_databases`;
+const SUITE = `${SUITES}/sample_databases`;
 
 /** Rows for the schemas that are published without any. */
 const ROWS: Readonly<Record<string, string>> = {

@@ -1,6 +1,6 @@
 /** PostgreSQL behind a pooler, and beside replicas. */
-import { existsSync } from "node:fs";
 import { assertEquals } from "@std/assert";
+import { findProgram } from "../_internal/testing/programs.ts";
 import {
   blob,
   eq,
@@ -16,9 +16,7 @@ import {
 import { cluster, freePort, identityOf, postgresTest } from "./postgres/_test_cluster.ts";
 import { PostgresPool } from "./postgres/mod.ts";
 
-const PGBOUNCER = [...Deno.env.get("PATH")?.split(":") ?? [], "/usr/sbin"].map((folder) =>
-  `${folder}/pgbouncer`
-).find(existsSync);
+const PGBOUNCER = findProgram("pgbouncer");
 
 async function startPgBouncer(mode: string): Promise<{ url: string } & AsyncDisposable> {
   const url = new URL(await cluster.createDatabase());

@@ -3,9 +3,10 @@
  * be linearizable, and what was acknowledged must be there in the end. `GROUNDWORK_SOAK` makes it 200 rounds.
  */
 import { assert, assertEquals } from "@std/assert";
+import { eventually } from "../_internal/testing/until.ts";
 import { EtcdClient } from "./etcd/client.ts";
 import { RaftError } from "./errors.ts";
-import { eventually, pause, RAFT_COMMAND, spawn } from "./testdata/processes.ts";
+import { pause, RAFT_COMMAND, spawn } from "./testdata/processes.ts";
 import { freePort } from "./testdata/real_etcd.ts";
 import { type Command, registerModel } from "./simulation/_register_machine.ts";
 import { checkLinearizability, type Operation } from "./simulation/linearizability.ts";

@@ -1,11 +1,12 @@
 import { Buffer } from "node:buffer";
 import { assert, assertEquals } from "@std/assert";
+import { findProgram } from "../_internal/testing/programs.ts";
+import { eventually } from "../_internal/testing/until.ts";
 import { main } from "./cli.ts";
-import { eventually } from "./testdata/processes.ts";
 import { Flags, serverOptionsOf } from "./etcd/_flags.ts";
 import { EtcdServer } from "./etcd/mod.ts";
 import { enableAuth, temporaryFolder } from "./testdata/cluster.ts";
-import { findProgram, freePort } from "./testdata/real_etcd.ts";
+import { freePort } from "./testdata/real_etcd.ts";
 
 async function run(
   ...args: string[]

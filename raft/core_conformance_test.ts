@@ -6,6 +6,7 @@
  * (or, where the output has some, between two doubled separators).
  */
 import { assert, assertEquals } from "@std/assert";
+import { SUITES } from "../_internal/testing/suites.ts";
 import {
   changeOne,
   describeConfiguration,
@@ -33,9 +34,6 @@ import {
   type Message,
   type Snapshot,
 } from "./types.ts";
-
-const SUITES = Deno.env.get("GROUNDWORK_SUITES") ??
-  new URL("../../shared/suites", import.meta.url).pathname;
 
 interface Directive {
   line: number;

@@ -1,10 +1,10 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import { temporaryFolder } from "../_internal/testing/folders.ts";
+import { eventually } from "../_internal/testing/until.ts";
 import { RaftError } from "./errors.ts";
 import { EtcdMember, LocalCluster, restoreBackup } from "./etcd/mod.ts";
 import type { RaftNode } from "./node.ts";
 import { encode, Group } from "./testdata/group.ts";
-import { eventually } from "./testdata/processes.ts";
 import type { MemberId } from "./types.ts";
 
 const PATIENT = { timeoutMs: 60_000 };

@@ -1,10 +1,10 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { temporaryFolder } from "../_internal/testing/folders.ts";
+import { eventually } from "../_internal/testing/until.ts";
 import { RaftError } from "./errors.ts";
 import { RaftNode } from "./node.ts";
 import type { StateMachine } from "./state_machine.ts";
 import { decode, encode, type Extra, Group, Journal } from "./testdata/group.ts";
-import { eventually } from "./testdata/processes.ts";
 import { freePort } from "./testdata/real_etcd.ts";
 import type { MemberId } from "./types.ts";
 

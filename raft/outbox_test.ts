@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
+import { eventually } from "../_internal/testing/until.ts";
 import { Outbox } from "./_outbox.ts";
-import { eventually } from "./testdata/processes.ts";
 import { createMessage, type Entry, type MessageType } from "./types.ts";
 
 Deno.test("Outbox holds back a commit only while nobody waits for it", async () => {

@@ -1,9 +1,10 @@
 /** The files of real etcd and ours: each reads the other's. Needs Debian's `etcd`, `etcdctl` and, for some, `etcd-dump-logs`. */
 import { assert, assertEquals } from "@std/assert";
+import { findProgram } from "../_internal/testing/programs.ts";
 import { RealDisk } from "./disk.ts";
 import { decodeConfChange } from "./conf_change.ts";
 import { RaftNode } from "./node.ts";
-import { etcdPath, findProgram, RealEtcd } from "./testdata/real_etcd.ts";
+import { etcdPath, RealEtcd } from "./testdata/real_etcd.ts";
 import { MemoryNetwork } from "./transport.ts";
 import { type WalContents, WriteAheadLog } from "./_wal.ts";
 

@@ -1,8 +1,8 @@
 import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
+import { eventually } from "../_internal/testing/until.ts";
 import { RpcClient } from "../rpc/mod.ts";
 import { RpcTransport, type RpcTransportOptions } from "./rpc_transport.ts";
 import { temporaryFolder } from "./testdata/cluster.ts";
-import { eventually } from "./testdata/processes.ts";
 
 /** A transport that records the first byte of whatever it is told of. */
 class Peer implements AsyncDisposable {

@@ -4,8 +4,9 @@
  */
 import { assertEquals } from "@std/assert";
 import { temporaryFolder } from "../_internal/testing/folders.ts";
+import { eventually } from "../_internal/testing/until.ts";
 import { EtcdClient } from "./etcd/client.ts";
-import { eventually, RAFT_COMMAND, spawn } from "./testdata/processes.ts";
+import { RAFT_COMMAND, spawn } from "./testdata/processes.ts";
 import { freePort } from "./testdata/real_etcd.ts";
 
 const PREVIOUS = Deno.env.get("GROUNDWORK_PREVIOUS");

@@ -1,4 +1,5 @@
 import { assert, assertEquals, assertThrows } from "@std/assert";
+import { randomFractions } from "../_internal/testing/random.ts";
 import {
   backoffMs,
   type BalancePolicy,
@@ -14,14 +15,6 @@ import {
   weighted,
   zoneAware,
 } from "./mod.ts";
-
-/** Numbers that look random and are the same in each run. */
-function seeded(seed: number): () => number {
-  return () => {
-    seed = (Math.imul(seed, 1_664_525) + 1_013_904_223) >>> 0;
-    return seed / 0x1_0000_0000;
-  };
-}
 
 function candidates(...names: (string | Partial<Candidate["endpoint"]>)[]): Candidate[] {
   return names.map((name) => ({
@@ -42,7 +35,7 @@ function count(policy: BalancePolicy, from: Candidate[], calls: number): Record<
 Deno.test("roundRobin() takes turns, random() gives each about the same", () => {
   const from = candidates("a", "b", "c");
   assertEquals(count(roundRobin(), from, 30), { a: 10, b: 10, c: 10 });
-  for (const calls of Object.values(count(random(seeded(1)), from, 3_000))) {
+  for (const calls of Object.values(count(random(randomFractions(1)), from, 3_000))) {
     assert(calls > 900 && calls < 1_100, `${calls}`);
   }
 });
@@ -61,7 +54,7 @@ Deno.test("weighted() mixes evenly, and leaves out a weight of 0", () => {
 
 Deno.test("leastLoaded() and powerOfTwo() keep the load even", () => {
   for (const make of [leastLoaded, powerOfTwo]) {
-    const policy = make(seeded(3));
+    const policy = make(randomFractions(3));
     const from = candidates("a", "b", "c", "d").map((candidate) => ({ ...candidate }));
     for (let i = 0; i < 400; i++) (policy(from, {}) as { active: number }).active++;
     const loads = from.map(({ active }) => active);

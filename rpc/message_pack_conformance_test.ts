@@ -1,7 +1,7 @@
 /** kawanet/msgpack-test-suite, in `$GROUNDWORK_SUITES/msgpack`. */
 import { assert, assertEquals } from "@std/assert";
 import { decodeHex, encodeHex } from "@std/encoding";
-import { conformanceTest } from "./_test_suites.ts";
+import { conformanceTest } from "../_internal/testing/suites.ts";
 import { decodeMessagePack, encodeMessagePack, MessagePackExtension } from "./mod.ts";
 
 interface MessagePackCase {

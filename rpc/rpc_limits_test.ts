@@ -1,5 +1,6 @@
 /** Bad input and too much of it: the connection or call at fault ends with a reason, others go on. */
 import { assert, assertEquals, assertRejects } from "@std/assert";
+import { randomIntegers } from "../_internal/testing/random.ts";
 import { RpcClient, RpcError, type RpcLogEntry, RpcServer, type RpcServerOptions } from "./mod.ts";
 
 const HELLO = new Uint8Array([
@@ -106,11 +107,7 @@ Deno.test("a connection that speaks another protocol, or breaks this one, ends a
 
 Deno.test("random frames end a connection or get an error, and harm no other", async () => {
   await using rpc = await start();
-  let seed = 23;
-  const random = (below: number) => {
-    seed = (Math.imul(seed, 1_103_515_245) + 12_345) >>> 0;
-    return (seed >>> 8) % below;
-  };
+  const random = randomIntegers(23);
   for (let run = 0; run < 300; run++) {
     const frames = Array.from(
       { length: 5 },

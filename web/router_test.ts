@@ -1,5 +1,6 @@
 import { assert, assertEquals, assertInstanceOf, assertThrows } from "@std/assert";
 import { rounds } from "../_internal/testing/depth.ts";
+import { randomIntegers } from "../_internal/testing/random.ts";
 import { CompiledMatcher, MAX_COMPILED_NODES } from "./_compiled_matcher.ts";
 import { decodeSegments, joinWildcard } from "./_path.ts";
 import { parsePattern, type PatternSegment, shapeOf } from "./_pattern.ts";
@@ -537,16 +538,6 @@ function compareScores(a: number[], b: number[]): number {
   return a.length - b.length;
 }
 
-function createRandom(seed: number): (below: number) => number {
-  let state = seed >>> 0;
-  return (below) => {
-    state = (state + 0x6d2b79f5) >>> 0;
-    let mixed = Math.imul(state ^ (state >>> 15), 1 | state);
-    mixed = (mixed + Math.imul(mixed ^ (mixed >>> 7), 61 | mixed)) ^ mixed;
-    return ((mixed ^ (mixed >>> 14)) >>> 0) % below;
-  };
-}
-
 const PATTERN_SEGMENTS = [
   "a",
   "b",
@@ -572,7 +563,7 @@ Deno.test("`Router.match()` agrees with a naive matcher on random route sets", (
   const isSoak = Deno.env.get("GROUNDWORK_SOAK") === "1";
   const sets = isSoak ? 100_000 : rounds(300);
   const seed = Number(Deno.env.get("GROUNDWORK_SEED") ?? 1_234_567);
-  const random = createRandom(seed);
+  const random = randomIntegers(seed);
   const pick = <V>(values: readonly V[]): V => values[random(values.length)]!;
   let matched = 0;
   for (let set = 0; set < sets; set++) {

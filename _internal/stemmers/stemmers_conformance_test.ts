@@ -1,7 +1,6 @@
 import { assertEquals } from "@std/assert";
+import { SUITES } from "../testing/suites.ts";
 
-const SUITES = Deno.env.get("GROUNDWORK_SUITES") ??
-  new URL("../../../shared/suites", import.meta.url).pathname;
 const WORD_COUNTS = {
   english: 29417,
   french: 20805,

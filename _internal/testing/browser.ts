@@ -1,19 +1,12 @@
 /** Drives a headless Chromium over the DevTools protocol, for tests. */
 
+import { findProgram } from "./programs.ts";
+
 const NAMES = ["chromium", "chromium-browser", "google-chrome", "google-chrome-stable"];
 
 /** Path of a Chromium on this machine, or undefined. */
 export function findChromium(): string | undefined {
-  for (const folder of (Deno.env.get("PATH") ?? "").split(":")) {
-    for (const name of NAMES) {
-      try {
-        if (Deno.statSync(`${folder}/${name}`).isFile) return `${folder}/${name}`;
-      } catch {
-        // Not in this folder.
-      }
-    }
-  }
-  return undefined;
+  return NAMES.map(findProgram).find(Boolean);
 }
 
 interface Message {

@@ -5,8 +5,9 @@
  * `--keys=200000` shortens the run.
  */
 import { STD_FLAGS } from "../../_internal/testing/deno.ts";
+import { until } from "../../_internal/testing/until.ts";
 import { sleep } from "../../_internal/time.ts";
-import { call, field, until } from "../../cache/redis/replication/_test_nodes.ts";
+import { call, field } from "../../cache/redis/replication/_test_nodes.ts";
 import { freePort } from "../../cache/redis_client/servers_test.ts";
 
 const KEYS = Number(Deno.args.find((each) => each.startsWith("--keys="))?.slice(7) ?? 1_000_000);

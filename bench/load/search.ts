@@ -4,8 +4,9 @@
  * returns the best ten with their documents. OpenSearch's cache of whole responses is turned off.
  */
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import { findProgram } from "../../_internal/testing/programs.ts";
 import { Client } from "../../kv/search/http/_test_client.ts";
-import { findProgram, startOpenSearch } from "../../kv/search/http/_test_programs.ts";
+import { startOpenSearch } from "../../kv/search/http/_test_programs.ts";
 import { type Description, readDescriptions, wordPairs } from "../_debian_descriptions.ts";
 import { startSubject, type Subject } from "./_load.ts";
 import { compare, OURS } from "./_rounds.ts";

@@ -1,5 +1,6 @@
 /** `measure.ts SYSTEM basics|tpch` measures one system, and prints a line of JSON for each figure. */
 import process from "node:process";
+import { SUITES } from "../../_internal/testing/suites.ts";
 import { parseRecords } from "../../orm/engine/conformance/logic_records.ts";
 import { type Database, SYSTEMS } from "./systems.ts";
 import { type Row, TpchData } from "./tpch_data.ts";
@@ -15,7 +16,7 @@ export interface Figure {
 
 const USERS = 10_000;
 const SCALE = Number(Deno.env.get("GROUNDWORK_TPCH_SCALE") ?? 0.1);
-const TPCH = `${Deno.env.get("GROUNDWORK_SUITES") ?? "../shared/suites"}/sql/tpch`;
+const TPCH = `${SUITES}/sql/tpch`;
 /** With the primary keys of the schema, these keep a system without hash joins from quadratic plans. */
 const INDEXES = [
   "lineitem (l_orderkey)",

@@ -2,7 +2,8 @@
  * Rows for the TPC-H schema, with the sizes, domains and correlations of section 4.2 of its specification.
  * The random numbers and the filler text are not those of `dbgen`, so neither are the answers.
  */
-import { numbers } from "../../orm/testdata/sample_data.ts";
+
+import { randomIntegers } from "../../_internal/testing/random.ts";
 
 export type Row = (string | number)[];
 
@@ -39,7 +40,7 @@ const label = (kind: string, key: number) => `${kind}#${String(key).padStart(9, 
 const retailCents = (part: number) => 90_000 + Math.floor(part / 10) % 20_001 + 100 * (part % 1000);
 
 export class TpchData {
-  readonly #below = numbers(1);
+  readonly #below = randomIntegers(1);
   /** The size of every other table is a multiple of it. */
   readonly #suppliers: number;
   readonly #filler = Array.from({ length: 100_000 }, () => this.#pick(WORDS)).join(" ");

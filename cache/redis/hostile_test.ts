@@ -1,5 +1,6 @@
 /** What hostile and careless clients do: the server stays small, answers others, and never fails itself. */
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
+import { randomIntegers } from "../../_internal/testing/random.ts";
 import { encodeRequest, ReplyParser, RespErrorReply, type RespValue } from "./resp.ts";
 import { RedisServer } from "./server.ts";
 
@@ -46,14 +47,6 @@ class Wire implements Disposable {
   [Symbol.dispose](): void {
     this.conn.close();
   }
-}
-
-function randomFrom(seed: number): (below: number) => number {
-  let state = seed;
-  return (below) => {
-    state = (Math.imul(state, 1_664_525) + 1_013_904_223) >>> 0;
-    return Math.floor(state / 2 ** 32 * below);
-  };
 }
 
 /** A server in a process of its own, so that its memory can be told from ours. */
@@ -194,7 +187,7 @@ Deno.test("every command answers random arguments, and none fails in the server 
   await using peer = await RedisServer.start({ port: 0 });
   await using server = await RedisServer.start({ port: 0 });
   const seed = Math.floor(Math.random() * 2 ** 31);
-  const random = randomFrom(seed);
+  const random = randomIntegers(seed);
   using first = await Wire.to(server.port);
   const names = await first.call("COMMAND", "LIST") as string[];
   const waits =
@@ -316,7 +309,7 @@ Deno.test("every command answers random arguments, and none fails in the server 
 Deno.test("random requests, cut and spliced anywhere, are answered or refused", async () => {
   await using server = await RedisServer.start({ port: 0 });
   const seed = Math.floor(Math.random() * 2 ** 31);
-  const random = randomFrom(seed);
+  const random = randomIntegers(seed);
   for (let round = 0; round < (SOAK ? 5_000 : 80); round++) {
     using wire = await Wire.to(server.port);
     const parts: Uint8Array[] = [];

@@ -1,5 +1,6 @@
 import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import { randomIntegers } from "../../_internal/testing/random.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { encodeRequest, ReplyParser, RequestParser, type RespValue } from "./resp.ts";
 import { toBytes, toByteString } from "./data/values.ts";
@@ -326,11 +327,7 @@ Deno.test("no acknowledged write is lost when the process is killed, with append
       `console.log(server.port);`,
   );
   const seed = Math.floor(Math.random() * 2 ** 31);
-  let state = seed;
-  const random = (below: number): number => {
-    state = (Math.imul(state, 1_103_515_245) + 12_345) >>> 0;
-    return Math.floor(state / 2 ** 32 * below);
-  };
+  const random = randomIntegers(seed);
   const writers = 4;
   const acknowledged = new Array<number>(writers).fill(0);
   for (let round = 0; round < (SOAK ? 100 : 2); round++) {

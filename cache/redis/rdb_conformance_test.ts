@@ -1,10 +1,9 @@
 import { assertEquals } from "@std/assert";
+import { SUITES } from "../../_internal/testing/suites.ts";
 import { readRdb } from "./rdb/file.ts";
 import { RdbError } from "./rdb/reader.ts";
 
-const suites = Deno.env.get("GROUNDWORK_SUITES") ??
-  new URL("../../../shared/suites", import.meta.url).pathname;
-const folder = `${suites}/rdb/dumps`;
+const folder = `${SUITES}/rdb/dumps`;
 
 function present(path: string): boolean {
   try {

@@ -1,11 +1,10 @@
 /** Files that Redis 7 and this server exchange; ignored where the programs of Redis are not installed. */
 import { assertEquals, assertMatch } from "@std/assert";
+import { SUITES } from "../../_internal/testing/suites.ts";
 import { encodeRequest, ReplyParser, type RespValue } from "./resp.ts";
 import { RedisServer } from "./server.ts";
 
-const suites = Deno.env.get("GROUNDWORK_SUITES") ??
-  new URL("../../../shared/suites", import.meta.url).pathname;
-const dumps = `${suites}/rdb/dumps`;
+const dumps = `${SUITES}/rdb/dumps`;
 
 /** What a program says of its version, or undefined when it is not there. */
 function versionOf(program: string): string | undefined {

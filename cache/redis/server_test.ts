@@ -1,6 +1,7 @@
 import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import Redis from "npm:ioredis@5.4.2";
 import { createClient } from "npm:redis@4.7.0";
+import { randomFractions } from "../../_internal/testing/random.ts";
 import { RedisServer, RedisServerError } from "./server.ts";
 import { encodeRequest, RespErrorReply, type RespPush, type RespValue } from "./resp.ts";
 import { message, Wire } from "./_test_wire.ts";
@@ -275,11 +276,7 @@ Deno.test("`GEOSEARCH` by its cells finds what a look at every member finds", as
   await using server = await RedisServer.start({ port: 0 });
   using wire = await Wire.to(server);
   const seed = Math.floor(Math.random() * 2 ** 31);
-  let state = seed;
-  const random = (): number => {
-    state = (Math.imul(state, 1_103_515_245) + 12_345) >>> 0;
-    return state / 2 ** 32;
-  };
+  const random = randomFractions(seed);
   const points: [number, number][] = [];
   const add = ["GEOADD", "g"];
   for (let i = 0; i < 2_000; i++) {
@@ -431,8 +428,7 @@ Deno.test("a subscriber that never reads is closed at its limit, others are unaf
 Deno.test("random bytes are answered with an error or nothing, and the server lives on", async () => {
   await using server = await RedisServer.start({ port: 0 });
   const seed = Date.now() % 100_000;
-  let state = seed;
-  const random = (): number => (state = (state * 1103515245 + 12345) & 0x7fffffff) / 0x7fffffff;
+  const random = randomFractions(seed);
   for (let round = 0; round < (SOAK ? 2000 : 60); round++) {
     using wire = await Wire.to(server);
     const alphabet = "*$+-:\r\n0123456789abSETGET \"'\\\x00\xff";

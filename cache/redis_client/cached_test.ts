@@ -1,4 +1,5 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
+import { until } from "../../_internal/testing/until.ts";
 import { RedisClient, RedisReplyError, RedisUsageError } from "./mod.ts";
 import {
   HAS_REDIS,
@@ -11,14 +12,6 @@ import {
 } from "./servers_test.ts";
 
 const delay = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
-
-async function until(condition: () => boolean | Promise<boolean>): Promise<void> {
-  for (let i = 0; i < 1_000; i++) {
-    if (await condition()) return;
-    await delay(2);
-  }
-  throw new Error("it did not happen");
-}
 
 const SERVERS: [string, boolean, () => Promise<TestServer>][] = [
   ["our own server", true, startOwn],

@@ -1,4 +1,5 @@
 import { assert, assertEquals, assertInstanceOf, assertRejects } from "@std/assert";
+import { eventually, until } from "../../_internal/testing/until.ts";
 import { crc16, keySlot } from "../_key_slot.ts";
 import { redirection, slotsReply } from "./_slots.ts";
 import {
@@ -22,14 +23,6 @@ import {
 const SOAK = Deno.env.get("GROUNDWORK_SOAK") === "1";
 const delay = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 const encode = (text: string): Uint8Array => new TextEncoder().encode(text);
-
-async function until(condition: () => boolean | Promise<boolean>): Promise<void> {
-  for (let i = 0; i < 1_000; i++) {
-    if (await condition()) return;
-    await delay(10);
-  }
-  throw new Error("it did not happen");
-}
 
 Deno.test("`RedisCluster.slotOf()` gives the specification's values", () => {
   assertEquals(crc16(encode("123456789")), 0x31c3);
@@ -292,9 +285,9 @@ interface RealCluster extends AsyncDisposable {
 }
 
 function freeClusterPort(): number {
-  // The bus listens 10,000 above.
+  // The bus listens 10,000 above. Both stay below the ports that outgoing connections get.
   for (;;) {
-    const port = 20_000 + Math.floor(Math.random() * 30_000);
+    const port = 12_000 + Math.floor(Math.random() * 10_000);
     try {
       Deno.listen({ port, hostname: "127.0.0.1" }).close();
       Deno.listen({ port: port + 10_000, hostname: "127.0.0.1" }).close();
@@ -318,10 +311,15 @@ async function startCluster(): Promise<RealCluster> {
       "1",
     ],
   ];
-  const servers: TestServer[] = [];
-  for (let i = 0; i < 4; i++) servers.push(await startReal({ args, port: freeClusterPort() }));
-  const ports = servers.map(({ port }) => port);
-  const clients = await Promise.all(ports.map((port) => RedisClient.connect({ port })));
+  await using servers = new AsyncDisposableStack();
+  await using connections = new AsyncDisposableStack();
+  const ports: number[] = [];
+  const clients: RedisClient[] = [];
+  for (let i = 0; i < 4; i++) {
+    const { port } = servers.use(await startReal({ args, port: freeClusterPort() }));
+    ports.push(port);
+    clients.push(connections.use(await RedisClient.connect({ port })));
+  }
   const [first, , , replica] = clients as [RedisClient, RedisClient, RedisClient, RedisClient];
   for (const [i, client] of clients.entries()) {
     await client.command("CLUSTER", "SET-CONFIG-EPOCH", i + 1);
@@ -341,20 +339,20 @@ async function startCluster(): Promise<RealCluster> {
     }
   });
   for (const client of clients) {
-    await until(async () => {
+    await eventually(async () => {
       const slots = await client.command("CLUSTER", "SLOTS") as unknown[][];
-      return slots.length === 3 && slots.some((range) => range.length === 4) &&
+      const isFormed = slots.length === 3 && slots.some((range) => range.length === 4) &&
         String(await client.command("CLUSTER", "INFO")).includes("cluster_state:ok");
+      if (!isFormed) throw new Error(String(await client.command("CLUSTER", "NODES")));
+      return true;
     });
   }
   await until(async () => (await replica.info("replication")).includes("master_link_status:up"));
-  await Promise.all(clients.map((client) => client.close()));
+  const running = servers.move();
   return {
     ports: ports.slice(0, 3),
     replica: ports[3]!,
-    async [Symbol.asyncDispose]() {
-      for (const server of servers) await server[Symbol.asyncDispose]();
-    },
+    [Symbol.asyncDispose]: () => running.disposeAsync(),
   };
 }
 

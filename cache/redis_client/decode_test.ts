@@ -1,4 +1,5 @@
 import { assert, assertEquals, assertThrows } from "@std/assert";
+import { randomFractions } from "../../_internal/testing/random.ts";
 import { INCOMPLETE, Push, ReplyReader } from "./_decode.ts";
 import { RedisProtocolError, RedisReplyError } from "./errors.ts";
 import type { RedisReply } from "./reply.ts";
@@ -246,11 +247,7 @@ function randomReply(random: () => number, depth: number): [string, RedisReply] 
 
 Deno.test("`ReplyReader` gives the same values however the bytes are split", () => {
   const seed = Math.floor(Math.random() * 2 ** 32);
-  let state = seed;
-  const random = (): number => {
-    state = (Math.imul(state, 1_664_525) + 1_013_904_223) >>> 0;
-    return state / 2 ** 32;
-  };
+  const random = randomFractions(seed);
   for (let round = 0; round < (SOAK ? 2_000 : 60); round++) {
     const replies = Array.from({ length: 3 }, () => randomReply(random, 3));
     const wire = replies.map(([bytes]) => bytes).join("");
@@ -277,11 +274,7 @@ Deno.test("`ReplyReader` gives the same values however the bytes are split", () 
 
 Deno.test("`ReplyReader` answers random bytes with values or its typed error", () => {
   const seed = Math.floor(Math.random() * 2 ** 32);
-  let state = seed;
-  const random = (): number => {
-    state = (Math.imul(state, 1_664_525) + 1_013_904_223) >>> 0;
-    return state / 2 ** 32;
-  };
+  const random = randomFractions(seed);
   const alphabet = "$*%~>|:+-_#,(=!0123456789\r\n\r\n\r\ntfx";
   for (let round = 0; round < (SOAK ? 200_000 : 5_000); round++) {
     let text = "";

@@ -8,6 +8,7 @@
  * an empty string. Left out too are what Valkey 8 itself changed, such as BITCOUNT with a start only.
  */
 import { assertEquals } from "@std/assert";
+import { randomIntegers } from "../../_internal/testing/random.ts";
 import { RedisClient, type RedisReply, RedisReplyError } from "./mod.ts";
 import { HAS_REDIS, startOwn, startReal, WITHOUT_REDIS } from "./servers_test.ts";
 
@@ -30,15 +31,10 @@ const UNORDERED = new Set([
 ]);
 
 class Generator {
-  #state: number;
+  readonly number: (below: number) => number;
 
   constructor(seed: number) {
-    this.#state = seed;
-  }
-
-  number(below: number): number {
-    this.#state = (Math.imul(this.#state, 1_664_525) + 1_013_904_223) >>> 0;
-    return Math.floor(this.#state / 2 ** 32 * below);
+    this.number = randomIntegers(seed);
   }
 
   pick<T>(from: readonly T[]): T {

@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { until } from "../redis/replication/_test_nodes.ts";
+import { until } from "../../_internal/testing/until.ts";
 import { RedisServer } from "../redis/server.ts";
 import { withKeyPrefix } from "./_key_prefix.ts";
 import { RedisClient } from "./client.ts";

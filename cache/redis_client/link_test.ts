@@ -1,6 +1,8 @@
 /** Connections that break: nothing is lost or repeated without a word. */
 import { assert, assertEquals, assertInstanceOf, assertRejects } from "@std/assert";
 import { backoffMs } from "../../_internal/backoff.ts";
+import { randomFractions } from "../../_internal/testing/random.ts";
+import { until } from "../../_internal/testing/until.ts";
 import {
   RedisClient,
   type RedisClientOptions,
@@ -18,14 +20,6 @@ const SOAK = Deno.env.get("GROUNDWORK_SOAK") === "1";
 const delay = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 const HELLO = "-ERR unknown command\r\n";
 const QUICK: RedisClientOptions = { reconnect: { baseMs: 1, maxMs: 5 } };
-
-async function until(condition: () => boolean | Promise<boolean>): Promise<void> {
-  for (let i = 0; i < 1_000; i++) {
-    if (await condition()) return;
-    await delay(2);
-  }
-  throw new Error("it did not happen");
-}
 
 /** What became of each of a number of increments of a counter. */
 async function outcomes(
@@ -89,11 +83,7 @@ Deno.test("`RedisClient` neither loses nor repeats a write through a storm of cu
   await using server = await startOwn();
   await using control = await RedisClient.connect({ port: server.port });
   const seed = Math.floor(Math.random() * 2 ** 32);
-  let state = seed;
-  const random = (): number => {
-    state = (Math.imul(state, 1_664_525) + 1_013_904_223) >>> 0;
-    return state / 2 ** 32;
-  };
+  const random = randomFractions(seed);
   await using proxy = new Proxy(server.port);
   await using redis = await RedisClient.connect({
     port: proxy.port,

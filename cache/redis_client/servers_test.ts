@@ -1,4 +1,5 @@
 /** Servers that the tests of this folder talk to: our own, Debian's, and proxies that misbehave. */
+import { isInstalled } from "../../_internal/testing/programs.ts";
 import { RedisServer, type RedisServerOptions, RequestParser } from "../redis/mod.ts";
 
 /** A server that a test started. */
@@ -9,23 +10,8 @@ export interface TestServer extends AsyncDisposable {
 /** The reference server: Debian's, or another that speaks its protocol, such as Valkey's. */
 const SERVER = Deno.env.get("GROUNDWORK_REDIS_SERVER") ?? "redis-server";
 
-/** Whether a program is installed. */
-async function installed(program: string): Promise<boolean> {
-  try {
-    const command = new Deno.Command(program, {
-      args: ["--version"],
-      stdout: "null",
-      stderr: "null",
-    });
-    return (await command.output()).success;
-  } catch (error) {
-    if (error instanceof Deno.errors.NotFound) return false;
-    throw error;
-  }
-}
-
 /** Whether the reference server is there. */
-export const HAS_REDIS: boolean = await installed(SERVER);
+export const HAS_REDIS: boolean = isInstalled(SERVER);
 /** What to append to the name of a test that needs it. */
 export const WITHOUT_REDIS: string = HAS_REDIS ? "" : " (ignored: redis-server is not installed)";
 

@@ -8,12 +8,13 @@ import {
 } from "@std/assert";
 import { createSocket } from "node:dgram";
 import { STD_FLAGS } from "../../_internal/testing/deno.ts";
+import { until } from "../../_internal/testing/until.ts";
 import { sleep } from "../../_internal/time.ts";
 import { Stack } from "../stack/stack.ts";
 import { webConsole } from "../services/console/service.ts";
 import { containersService } from "../services/containers/service.ts";
 import { EngineClient } from "./_engine_client.ts";
-import { addNeighbour, CLI, execute, makeRootfs, shell, until } from "./_test_sandbox.ts";
+import { addNeighbour, CLI, execute, makeRootfs, shell } from "./_test_sandbox.ts";
 import type { Described } from "./commands/command.ts";
 import { Container, ContainerError, type ContainerOptions } from "./mod.ts";
 

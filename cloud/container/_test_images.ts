@@ -4,10 +4,13 @@ import { Buffer } from "node:buffer";
 import { gzipSync, zstdCompressSync } from "node:zlib";
 import type { TarHeader } from "../../_internal/tar.ts";
 import { makeCertificates } from "../../_internal/testing/certificates.ts";
+import { isInstalled } from "../../_internal/testing/programs.ts";
+import { randomIntegers } from "../../_internal/testing/random.ts";
+import { until } from "../../_internal/testing/until.ts";
 import { serve } from "../../web/server/mod.ts";
 import { EngineClient } from "./_engine_client.ts";
 import { collect } from "./_streams.ts";
-import { CLI, execute, has, makeRootfs, shell, until } from "./_test_sandbox.ts";
+import { CLI, execute, makeRootfs, shell } from "./_test_sandbox.ts";
 import type { Described } from "./commands/command.ts";
 import { type Entry, readEntries } from "./images/extract.ts";
 import { MEDIA } from "./images/formats.ts";
@@ -21,7 +24,7 @@ const SANDBOX = Deno.env.get("SANDBOX")!, DATA = `${SANDBOX}/data`;
 await makeRootfs(`${SANDBOX}/rootfs`);
 await shell(`tar -C rootfs -c . | ${CLI.join(" ")} import - base`, SANDBOX);
 await EngineClient.connect(undefined);
-const hasUmoci = await has("umoci");
+const hasUmoci = isInstalled("umoci");
 
 function entry(
   path: string,
@@ -118,8 +121,7 @@ async function treeOf(client: EngineClient, Image: string): Promise<string[]> {
 
 /** Layers that add, replace, link and delete in a small tree, with whiteouts before and after additions. */
 function randomLayers(seed: number): Entry[][] {
-  const random = (bound: number) =>
-    Math.floor((seed = (seed * 48_271 + 11) % 2_147_483_647) / 7) % bound;
+  const random = randomIntegers(seed);
   const about = () => ({
     uid: random(3),
     gid: random(3),

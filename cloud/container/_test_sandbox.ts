@@ -1,7 +1,7 @@
 /** Runs programs in namespaces and cgroups of their own, so that containers never touch the machine's. */
 import { STD_FLAGS } from "../../_internal/testing/deno.ts";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
-import { sleep } from "../../_internal/time.ts";
+import { isInstalled } from "../../_internal/testing/programs.ts";
 import { Cgroup, isCgroupV2 } from "./runtime/cgroup.ts";
 import { keepLibc } from "./linux/sys.ts";
 
@@ -47,22 +47,14 @@ export async function shell(script: string, cwd = "."): Promise<string> {
   return out;
 }
 
-export async function has(program: string): Promise<boolean> {
-  return (await execute(["sh", "-c", `command -v ${program}`])).code === 0;
-}
-
 /** Why containers cannot be tested here, if they cannot. */
 export async function obstacle(): Promise<string | undefined> {
   if (Deno.build.os !== "linux" || Deno.uid() !== 0) return "needs root on Linux";
-  if (!await has(BUSYBOX) || (await execute(["ldd", BUSYBOX])).code === 0) {
+  if (!isInstalled(BUSYBOX) || (await execute(["ldd", BUSYBOX])).code === 0) {
     return "needs busybox-static";
   }
   const probe = await execute(["sh", "-c", "unshare -Cmnpuif true && test -w /sys/fs/cgroup"]);
   return probe.code === 0 ? undefined : "needs namespaces and writable cgroups";
-}
-
-export async function until(condition: () => unknown): Promise<void> {
-  while (!await condition()) await sleep(25);
 }
 
 /** Makes a root file system of BusyBox, with the user `app`. */

@@ -1,10 +1,8 @@
 import { assertEquals } from "@std/assert";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import { SUITES } from "../../_internal/testing/suites.ts";
 import { goTop, HAS_GO, NEEDS_GO } from "./_test_go.ts";
 import { analyze, type PerfAnnotation, readProfile, writeProfile } from "./mod.ts";
-
-const SUITES = Deno.env.get("GROUNDWORK_SUITES") ??
-  new URL("../../../shared/suites", import.meta.url).pathname;
 
 function filesOf(suite: string): string[] {
   try {

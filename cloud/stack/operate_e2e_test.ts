@@ -1,5 +1,6 @@
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { exposedPaths } from "../../_internal/testing/folders.ts";
+import { until } from "../../_internal/testing/until.ts";
 import { run, StartedStack } from "./_test_cli.ts";
 
 const isWindows = Deno.build.os === "windows";
@@ -8,14 +9,6 @@ async function get(url: string): Promise<{ status: number; text: string; id: str
   const response = await fetch(url);
   const id = response.headers.get("x-request-id");
   return { status: response.status, text: await response.text(), id };
-}
-
-async function until<Value>(look: () => Promise<Value | undefined | false>): Promise<Value> {
-  for (;;) {
-    const value = await look();
-    if (value) return value;
-    await new Promise((resolve) => setTimeout(resolve, 50));
-  }
 }
 
 Deno.test("a running stack is looked at, reloaded, backed up and stopped by other commands", {

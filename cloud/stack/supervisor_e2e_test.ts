@@ -1,4 +1,5 @@
 import { assert, assertEquals } from "@std/assert";
+import { until } from "../../_internal/testing/until.ts";
 import { Log } from "./log.ts";
 import { ManagedService } from "./managed_service.ts";
 import type { Endpoint } from "./service.ts";
@@ -35,10 +36,6 @@ class Fragile extends ManagedService {
   break(): void {
     this.ended();
   }
-}
-
-async function until(condition: () => boolean): Promise<void> {
-  while (!condition()) await new Promise((resolve) => setTimeout(resolve, 20));
 }
 
 Deno.test("`Stack` starts again what has ended by itself, and says so", async () => {

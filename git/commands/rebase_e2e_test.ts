@@ -1,3 +1,4 @@
+import { randomIntegers } from "../../_internal/testing/random.ts";
 import { compare, type Step } from "../_test_compare.ts";
 
 const START = `sh git init -qb main; c() { echo $1 >$1; git add $1; git commit -qm $1; }; c A`;
@@ -19,7 +20,7 @@ compare("`rebase --rebase-merges` moves every branch, once", [
 
 /** A script that commits, forks, merges and cherry-picks at random on `main` and three branches. */
 function randomHistory(seed: number): string {
-  const below = (limit: number) => (seed = seed * 48271 % 0x7fffffff) % limit;
+  const below = randomIntegers(seed);
   const names = ["main", "topic", "x", "y"];
   const lines = [START, "git branch topic; git branch x; git branch y"];
   for (let i = 0; i < 16; i++) {

@@ -1,4 +1,5 @@
 import { assertEquals, assertThrows } from "@std/assert";
+import { randomIntegers } from "../../_internal/testing/random.ts";
 import { fromByteString } from "../_bytes.ts";
 import { HAVE_GIT } from "../_test_support.ts";
 import { breakRewrites, mergeBroken } from "./break_rewrites.ts";
@@ -45,11 +46,7 @@ function bodyOf(text: string): string {
 }
 
 Deno.test("`LineDiff` agrees with itself however the common ends are found", () => {
-  let seed = 7;
-  const random = (n: number): number => {
-    seed = (Math.imul(seed, 1103515245) + 12345) & 0x7fffffff;
-    return seed % n;
-  };
+  const random = randomIntegers(7);
   for (let round = 0; round < 300; round++) {
     const lines = Array.from({ length: random(30) }, () => `${"ab c"[random(4)]}\n`);
     const other = lines.filter(() => random(5) > 0);
@@ -269,11 +266,7 @@ Deno.test({
   fn() {
     const directory = Deno.makeTempDirSync();
     try {
-      let seed = 3;
-      const random = (n: number): number => {
-        seed = (Math.imul(seed, 1103515245) + 12345) & 0x7fffffff;
-        return (seed >> 8) % n;
-      };
+      const random = randomIntegers(3);
       const words = ["", "{", "}", "  return;", "\tif (a)", "int f(void)", "x", "y"];
       for (let round = 0; round < 12; round++) {
         const before = Array.from({ length: 120 }, () => `${words[random(words.length)]}\n`);

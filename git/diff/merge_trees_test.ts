@@ -1,4 +1,5 @@
 import { assertEquals } from "@std/assert";
+import { randomIntegers } from "../../_internal/testing/random.ts";
 import { type ByteString, fromByteString, toByteString } from "../_bytes.ts";
 import { HAVE_GIT } from "../_test_support.ts";
 import { mergeBases } from "../merge_base.ts";
@@ -11,17 +12,6 @@ const SOAK = Deno.env.get("GROUNDWORK_SOAK") === "1";
 const WHO = "Ada <ada@example.com> 1700000000 +0000";
 
 // Random histories, merged by real git and by ours.
-
-/** A small generator of numbers, so that a failure can be repeated. */
-function random(seed: number): (below: number) => number {
-  let state = seed >>> 0;
-  return (below) => {
-    state = (state + 0x6d2b79f5) >>> 0;
-    let t = Math.imul(state ^ (state >>> 15), 1 | state);
-    t = (t + Math.imul(t ^ (t >>> 7), 61 | t)) ^ t;
-    return ((t ^ (t >>> 14)) >>> 0) % below;
-  };
-}
 
 interface File {
   mode: string;
@@ -41,7 +31,7 @@ class History {
   commits = 0;
 
   constructor(seed: number) {
-    this.next = random(seed);
+    this.next = randomIntegers(seed);
     this.name = `h${seed}`;
   }
 

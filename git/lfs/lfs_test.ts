@@ -1,7 +1,7 @@
 import { assertEquals, assertMatch, assertRejects, assertThrows } from "@std/assert";
+import { isInstalled } from "../../_internal/testing/programs.ts";
 import { toByteString } from "../_bytes.ts";
 import { makeDirectories, readTextIfAny, temporaryDirectory, writeFile } from "../_files.ts";
-import { isInstalled } from "../_test_compare.ts";
 import { ENV } from "../_test_support.ts";
 import { GitError } from "../errors.ts";
 import { Git } from "../git.ts";

@@ -1,16 +1,13 @@
 import { assertEquals } from "@std/assert";
+import { randomIntegers } from "../../_internal/testing/random.ts";
 import { IdMap } from "./_id_map.ts";
 import { toHex } from "../_bytes.ts";
 
 Deno.test("`IdMap` numbers ids in the order they come and finds them again", () => {
   for (const rawSize of [20, 32]) {
     const map = new IdMap(rawSize, 1);
-    const data = new Uint8Array(5000 * rawSize + 3);
-    let state = 1;
-    for (let i = 0; i < data.length; i++) {
-      state = (Math.imul(state, 1103515245) + 12345) >>> 0;
-      data[i] = state >>> 16;
-    }
+    const random = randomIntegers(1);
+    const data = Uint8Array.from({ length: 5000 * rawSize + 3 }, () => random(256));
     // Many ids that differ in nothing but their last byte, too.
     for (let i = 0; i < 200; i++) {
       data.fill(9, 3 + i * rawSize, 3 + (i + 1) * rawSize);

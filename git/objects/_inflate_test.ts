@@ -1,15 +1,12 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import { constants, deflateSync, inflateSync } from "node:zlib";
+import { randomIntegers } from "../../_internal/testing/random.ts";
 import { inflate, inflated, inflateInto } from "./_inflate.ts";
 import { GitError } from "../errors.ts";
 
 /** Bytes that compress in different ways; `seed` makes them reproducible. */
 function* samples(seed: number): Generator<Uint8Array> {
-  let state = seed;
-  const random = (n: number): number => {
-    state = (Math.imul(state, 1664525) + 1013904223) >>> 0;
-    return Math.floor(state / 2 ** 32 * n);
-  };
+  const random = randomIntegers(seed);
   for (const size of [0, 1, 2, 60, 257, 300, 900, 1024, 1025, 5000, 70_000]) {
     yield Uint8Array.from({ length: size }, () => random(256));
     yield Uint8Array.from({ length: size }, () => 97 + random(4));

@@ -1,5 +1,6 @@
 import { assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { deflateSync } from "node:zlib";
+import { randomIntegers } from "../../_internal/testing/random.ts";
 import { zlib } from "../_builtins.ts";
 import { concatBytes, fromByteString } from "../_bytes.ts";
 import { GitError } from "../errors.ts";
@@ -14,12 +15,9 @@ import { writePack } from "./pack_writer.ts";
 /** Pieces of a blob that nobody has as a whole. */
 function* made(size: number): Generator<Uint8Array> {
   const piece = new Uint8Array(PIECE_SIZE);
-  let state = 1;
+  const random = randomIntegers(1);
   for (let at = 0; at < size; at += piece.length) {
-    for (let i = 0; i < piece.length; i++) {
-      state = (Math.imul(state, 1103515245) + 12345) >>> 0;
-      piece[i] = state >>> 28;
-    }
+    for (let i = 0; i < piece.length; i++) piece[i] = random(16);
     yield piece.slice(0, Math.min(piece.length, size - at));
   }
 }

@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
+import { isInstalled } from "../../_internal/testing/programs.ts";
 import { readTextIfAny, temporaryDirectory, writeFile } from "../_files.ts";
 import { runChild, shellCommand } from "../_program.ts";
-import { isInstalled } from "../_test_compare.ts";
 import { ENV } from "../_test_support.ts";
 import { runCommand } from "../commands/main.ts";
 import { Repository } from "../repository.ts";

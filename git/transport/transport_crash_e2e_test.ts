@@ -1,4 +1,5 @@
 import { assert, assertEquals } from "@std/assert";
+import { randomFractions } from "../../_internal/testing/random.ts";
 import { listen, makeHistory, makeRepository } from "../_test_history.ts";
 import { HAVE_GIT, ourGitHere, realGit } from "../_test_support.ts";
 import { Repository } from "../repository.ts";
@@ -8,15 +9,6 @@ import { createGitHost } from "./host.ts";
 const SOAK = Deno.env.get("GROUNDWORK_SOAK") === "1";
 const KILLS = SOAK ? 100 : 1;
 const COMMITS = SOAK ? 600 : 60;
-
-/** Numbers between 0 and 1, the same for the same seed. */
-function random(seed: number): () => number {
-  let state = seed >>> 0 || 1;
-  return () => {
-    state = (Math.imul(state, 1664525) + 1013904223) >>> 0;
-    return state / 2 ** 32;
-  };
-}
 
 function start(cwd: string, ...args: string[]): Deno.ChildProcess {
   return new Deno.Command(Deno.execPath(), {
@@ -93,7 +85,7 @@ async function timed(child: Deno.ChildProcess): Promise<number> {
 
 Deno.test("a client that is killed while it fetches or pushes leaves both sides sound", async () => {
   const seed = SOAK ? Date.now() % 2 ** 31 : 7;
-  const next = random(seed);
+  const next = randomFractions(seed);
   const root = await Deno.makeTempDir();
   await using server = listen(createGitHost({ root }));
   try {
@@ -147,7 +139,7 @@ Deno.test("a client that is killed while it fetches or pushes leaves both sides 
 
 Deno.test("a host that is killed during a push is sound, and gc removes what was left", async () => {
   const seed = SOAK ? Date.now() % 2 ** 31 : 11;
-  const next = random(seed);
+  const next = randomFractions(seed);
   const root = await Deno.makeTempDir();
   const serving = async (): Promise<{ child: Deno.ChildProcess; url: string }> => {
     const child = start(root, "serve", "--root", root, "--port", "0");

@@ -60,11 +60,3 @@ export function linesIn(events: readonly TailEvent[]): string[] {
 export function numbered(count: number, start = 0): string[] {
   return Array.from({ length: count }, (_, i) => `line ${start + i}`);
 }
-
-/** Returns a generator of whole numbers below a bound, which depends only on the seed. */
-export function randomFrom(seed: number): (bound: number) => number {
-  return (bound) => {
-    seed = Math.imul(seed, 1_664_525) + 1_013_904_223 >>> 0;
-    return Math.floor(seed / 2 ** 32 * bound);
-  };
-}

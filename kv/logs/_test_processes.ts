@@ -1,13 +1,8 @@
 /** The command line as child processes, for tests and benchmarks. */
 import { STD_FLAGS } from "../../_internal/testing/deno.ts";
-import { sleep } from "../../_internal/time.ts";
+import { until } from "../../_internal/testing/until.ts";
 
 const CLI = import.meta.resolve("./cli.ts");
-
-/** Polls a condition. The test's own deadline ends a wait in vain. */
-export async function until(condition: () => unknown): Promise<void> {
-  while (!await condition()) await sleep(10);
-}
 
 /** A running program, whose output is collected. Disposing of it kills it. */
 export class Child implements AsyncDisposable {

@@ -2,7 +2,8 @@ import { assertEquals, assertMatch } from "@std/assert";
 import * as fs from "node:fs";
 import { gunzipSync } from "node:zlib";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
-import { Child, until } from "./_test_processes.ts";
+import { until } from "../../_internal/testing/until.ts";
+import { Child } from "./_test_processes.ts";
 import { LogClient } from "./client.ts";
 
 Deno.test("three agents, a server, search, tail and export print what the manual shows", async () => {

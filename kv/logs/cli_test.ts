@@ -1,8 +1,8 @@
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import * as fs from "node:fs";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import { until } from "../../_internal/testing/until.ts";
 import { formatSize } from "./_cli_context.ts";
-import { until } from "./_test_processes.ts";
 import { main } from "./cli.ts";
 import { LogServer } from "./mod.ts";
 

@@ -5,6 +5,7 @@ import {
   assertStringIncludes,
   assertThrows,
 } from "@std/assert";
+import { randomIntegers } from "../../_internal/testing/random.ts";
 import {
   EFFORT,
   found,
@@ -12,7 +13,6 @@ import {
   NOW,
   numbered,
   openStore,
-  randomFrom,
   readUntil,
   surroundings,
   texts,
@@ -84,7 +84,7 @@ Deno.test("`LogStore` agrees with a list under random writes, flushes, deletions
     "😀{2}",
   ];
   for (let seed = 1; seed <= 2 * EFFORT; seed++) {
-    const random = randomFrom(seed), message = `seed ${seed}`;
+    const random = randomIntegers(seed), message = `seed ${seed}`;
     await using logs = await openStore({
       limits: { maxHeadBytes: 6_000 },
       compression: seed % 2 ? undefined : "deflate",
@@ -163,7 +163,7 @@ Deno.test("`LogStore.search()` goes on where it was when its files are replaced 
 
 Deno.test("`LogStore.search()` opens only the chunks whose filter has a rare word, an ID or a field", async () => {
   await using logs = await openStore();
-  const random = randomFrom(7),
+  const random = randomIntegers(7),
     id = () => Array.from({ length: 16 }, () => random(16).toString(16)).join("");
   const ids = Array.from({ length: 30 }, id);
   for (const [i, own] of ids.entries()) {

@@ -1,13 +1,9 @@
 /** Seeded documents and queries for the tests of the index. */
 
+import { randomFractions } from "../../_internal/testing/random.ts";
+
 export function randomFrom(seed) {
-  let state = Math.imul(seed + 1, 0x9e3779b1);
-  const next = () => {
-    state = state + 0x6d2b79f5 | 0;
-    let mixed = Math.imul(state ^ state >>> 15, 1 | state);
-    mixed = mixed + Math.imul(mixed ^ mixed >>> 7, 61 | mixed) ^ mixed;
-    return ((mixed ^ mixed >>> 14) >>> 0) / 2 ** 32;
-  };
+  const next = randomFractions(seed);
   const below = (count) => Math.floor(next() * count);
   const pick = (items) => items[below(items.length)];
   const many = (least, most, make) => Array.from({ length: least + below(most - least + 1) }, make);

@@ -1,6 +1,8 @@
 /** The Cranfield collection: Cleverdon's 1,400 abstracts and 225 queries, with their judgements. */
 
-const FOLDER = `${Deno.env.get("GROUNDWORK_SUITES")}/search/cranfield`;
+import { SUITES } from "../../_internal/testing/suites.ts";
+
+const FOLDER = `${SUITES}/search/cranfield`;
 
 export function hasCranfield() {
   try {

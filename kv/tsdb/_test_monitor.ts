@@ -1,20 +1,12 @@
 /** A monitor on a manual clock, with servers for it to talk to. */
 import { ManualClock } from "../../_internal/manual_clock.ts";
-import { sleep } from "../../_internal/time.ts";
+import { until } from "../../_internal/testing/until.ts";
 import { serve } from "../../web/server/mod.ts";
 import { formatLabels, toLabelList } from "../series/internal.ts";
 import { Monitor } from "./monitor.ts";
 import { TimeSeries } from "./time_series.ts";
 
 export const START_MS = 1_700_000_000_000;
-
-export async function until(holds) {
-  for (let i = 0; i < 60_000; i++) {
-    if (await holds()) return;
-    await sleep(1);
-  }
-  throw new Error(`never came true: ${holds}`);
-}
 
 /** A server whose `respond` can be replaced, and that keeps its requests. */
 export function mockServer(respond = () => new Response("")) {

@@ -1,6 +1,7 @@
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { gzipSync } from "node:zlib";
-import { tempFolder, until } from "./_test_monitor.ts";
+import { until } from "../../_internal/testing/until.ts";
+import { tempFolder } from "./_test_monitor.ts";
 import { main } from "./cli.ts";
 import { writeCase } from "./rules/_test_cases.ts";
 

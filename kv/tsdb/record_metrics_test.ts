@@ -1,7 +1,8 @@
 import { assertAlmostEquals, assertEquals, assertRejects } from "@std/assert";
+import { until } from "../../_internal/testing/until.ts";
 import { Metrics } from "../../web/telemetry/mod.ts";
 import { TimeSeriesError } from "../series/internal.ts";
-import { mockServer, startMonitor, until } from "./_test_monitor.ts";
+import { mockServer, startMonitor } from "./_test_monitor.ts";
 import { recordMetrics } from "./record_metrics.ts";
 import { TimeSeries } from "./time_series.ts";
 

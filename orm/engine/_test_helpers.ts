@@ -32,11 +32,6 @@ export async function untilBlocked(engine: Engine): Promise<void> {
   throw new Error("No session waits for a lock");
 }
 
-/** Returns a seeded source of integers below a bound. */
-export function randomIntegers(seed: number): (bound: number) => number {
-  return (bound) => (seed = seed * 48271 % 0x7fffffff) % bound;
-}
-
 /** A message of the protocol. The startup message has no type. */
 export function frame(type: string, body = ""): Buffer {
   const bytes = Buffer.from(`${type}    ${body}`, "latin1");

@@ -1,7 +1,7 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import { toFileUrl } from "@std/path";
+import { randomIntegers } from "../../_internal/testing/random.ts";
 import { fillModels, randomModels } from "../testdata/random_models.ts";
-import { numbers } from "../testdata/sample_data.ts";
 import {
   checkSchema,
   type Database,
@@ -158,7 +158,7 @@ postgresTest(
     const module = new URL("../mod.ts", import.meta.url).href;
     try {
       for (let seed = 1; seed <= (soak ? 200 : 5); seed++) {
-        const schema = await describeModels(randomModels(numbers(seed)), db);
+        const schema = await describeModels(randomModels(randomIntegers(seed)), db);
         const source = modelSource(schema).replace("@groundwork/std/orm", module);
         const file = `${folder}/models_${seed}.ts`;
         await Deno.writeTextFile(file, source);
@@ -186,7 +186,7 @@ postgresTest(
   async () => {
     await using db = open(await cluster.createDatabase());
     for (let seed = 1; seed <= PAIRS; seed++) {
-      const pick = numbers(seed);
+      const pick = randomIntegers(seed);
       const [before, after] = [randomModels(pick), randomModels(pick)];
       await fillModels(db, before);
       const source = await introspect(db);
@@ -211,7 +211,7 @@ postgresTest(
   async () => {
     const url = await cluster.createDatabase();
     for (let seed = 1; seed <= KILLED_PAIRS; seed++) {
-      const pick = numbers(seed * 31);
+      const pick = randomIntegers(seed * 31);
       const [before, after] = [randomModels(pick), randomModels(pick)];
       await using db = open(url);
       await fillModels(db, before);

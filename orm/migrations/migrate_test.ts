@@ -1,4 +1,4 @@
-import { numbers } from "../testdata/sample_data.ts";
+import { randomIntegers } from "../../_internal/testing/random.ts";
 import { fillModels, randomModels } from "../testdata/random_models.ts";
 import { toFileUrl } from "@std/path";
 import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
@@ -249,7 +249,7 @@ export const posts = table("posts", {
 Deno.test("Random pairs of schemas: apply the difference, and the schema is the target's", async () => {
   const pairs = soak ? 2_000 : 60;
   for (let seed = 1; seed <= pairs; seed++) {
-    const pick = numbers(seed);
+    const pick = randomIntegers(seed);
     const [before, after] = [randomModels(pick), randomModels(pick)];
     await using db = memory();
     await fillModels(db, before);
@@ -278,7 +278,7 @@ Deno.test("A process that is killed at any statement of a migration leaves it do
   const [start, path] = ["start.db", "a.db"].map((name) => `${folder}/${name}`);
   try {
     for (let seed = 1; seed <= pairs; seed++) {
-      const pick = numbers(seed * 104_729);
+      const pick = randomIntegers(seed * 104_729);
       const [before, after] = [randomModels(pick), randomModels(pick)];
       await using seeded = sqlite(start!);
       await fillModels(seeded, before);
@@ -332,7 +332,7 @@ Deno.test("`modelSource()` writes models that make the schema they were read fro
   const module = new URL("../mod.ts", import.meta.url).href;
   try {
     for (let seed = 1; seed <= (soak ? 200 : 8); seed++) {
-      const schema = await describeModels(randomModels(numbers(seed)));
+      const schema = await describeModels(randomModels(randomIntegers(seed)));
       const source = modelSource(schema).replace("@groundwork/std/orm", module);
       const file = `${folder}/models_${seed}.ts`;
       await Deno.writeTextFile(file, source);

@@ -1,4 +1,5 @@
 import { assertEquals, assertInstanceOf, assertThrows } from "@std/assert";
+import { randomIntegers } from "../../_internal/testing/random.ts";
 import { DatabaseError } from "../errors.ts";
 import { type Bytes, bytesOf } from "./_bytes.ts";
 import { readArrayText, readRangeText, readRecordText } from "./_readers.ts";
@@ -16,11 +17,7 @@ function readableTypes(): number[] {
 
 Deno.test("random bytes and texts read as some value or as a `DatabaseError`, for every type", () => {
   const seed = Number(Deno.env.get("GROUNDWORK_SEED") ?? Math.floor(Math.random() * 1e9));
-  let state = seed;
-  const random = (below: number) => {
-    state = (Math.imul(state, 1_103_515_245) + 12_345) >>> 0;
-    return Math.floor(state / 0x100000000 * below);
-  };
+  const random = randomIntegers(seed);
   const catalog = catalogOf(new TypeRegistry());
   const alphabet = '{}[](),"\\ 0123456789-+:.TZPYMDHSNULinfytaxBC/;';
   const attempt = (what: string, run: () => unknown) => {

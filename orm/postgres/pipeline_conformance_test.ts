@@ -6,6 +6,7 @@
  * compared line by line.
  */
 import { assertEquals } from "@std/assert";
+import { SUITES } from "../../_internal/testing/suites.ts";
 import { bytesOf, MessageReader } from "./_bytes.ts";
 import {
   MESSAGE,
@@ -342,9 +343,8 @@ async function converse(steps: readonly Step[]): Promise<string[]> {
 
 /** The traces themselves, if they are at hand. */
 async function readTrace(name: string): Promise<string[] | undefined> {
-  const suites = Deno.env.get("GROUNDWORK_SUITES") ?? "../shared/suites";
   try {
-    return normalize(await Deno.readTextFile(`${suites}/libpq_pipeline/${name}.trace`));
+    return normalize(await Deno.readTextFile(`${SUITES}/libpq_pipeline/${name}.trace`));
   } catch {
     return undefined;
   }

@@ -5,9 +5,10 @@
 import { assertEquals } from "@std/assert";
 import { Buffer } from "node:buffer";
 import process from "node:process";
+import { SUITES } from "../../_internal/testing/suites.ts";
 import { cluster, freePort, onEngine, postgresTest, unavailable } from "./_test_cluster.ts";
 
-const SUITE = `${Deno.env.get("GROUNDWORK_SUITES") ?? "../shared/suites"}/porsager_postgres`;
+const SUITE = `${SUITES}/porsager_postgres`;
 
 interface Case {
   name: string;

@@ -1,6 +1,7 @@
 import { assert, assertEquals, assertInstanceOf, assertRejects } from "@std/assert";
 import { delay } from "@std/async";
 import { rounds } from "../../_internal/testing/depth.ts";
+import { randomIntegers } from "../../_internal/testing/random.ts";
 import { DatabaseError } from "../errors.ts";
 import { fakeServer, join, message, WELCOME } from "./_test_server.ts";
 import { PostgresConnection } from "./connection.ts";
@@ -284,11 +285,7 @@ Deno.test("a loss tells whether the statement was sent, was a commit, and may ha
 
 Deno.test("random damage to a server's bytes gives errors of the database and nothing else", async () => {
   const seed = Number(Deno.env.get("GROUNDWORK_SEED") ?? Math.floor(Math.random() * 1e9));
-  let state = seed;
-  const random = (below: number) => {
-    state = (Math.imul(state, 1_103_515_245) + 12_345) >>> 0;
-    return Math.floor(state / 0x100000000 * below);
-  };
+  const random = randomIntegers(seed);
   const rows = join(...Array.from({ length: 20 }, () => ROW));
   const whole = join(WELCOME, DESCRIPTION, rows, COMPLETE, READY);
   const outcomes = new Set<string>();

@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
+import { randomIntegers } from "../../_internal/testing/random.ts";
 import { decimalKey, DecimalSum, writeDecimal } from "../_decimal.ts";
-import { numbers } from "../testdata/sample_data.ts";
 import { like } from "./_sqlite_functions.ts";
 import { integer, json, jsonContains, memory, numeric, sql, sum, table } from "../mod.ts";
 
@@ -26,7 +26,7 @@ Deno.test("`writeDecimal()` writes decimals as PostgreSQL prints them", () => {
 });
 
 Deno.test("`decimalKey()` sorts as the numbers do, and is the same for equal ones", () => {
-  const pick = numbers(7);
+  const pick = randomIntegers(7);
   const digits = (count: number) => Array.from({ length: count }, () => pick(10)).join("");
   const decimals = Array.from({ length: 400 }, () => {
     const whole = digits(pick(25));

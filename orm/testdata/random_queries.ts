@@ -1,4 +1,5 @@
 /** Random queries on the sample's tables: the same for the same seed, whatever the database. */
+import { randomIntegers } from "../../_internal/testing/random.ts";
 import {
   and,
   asc,
@@ -30,7 +31,7 @@ import {
   type Sql,
   sum,
 } from "../mod.ts";
-import { categories, numbers, products, suppliers } from "./sample_data.ts";
+import { categories, products, suppliers } from "./sample_data.ts";
 
 type Pick = (below: number) => number;
 type AnySelect = Select<SelectionFields, Scope, boolean>;
@@ -106,7 +107,7 @@ function joined(pick: Pick, query: Select<SelectionFields, Scope, false>): AnySe
 
 /** Makes the query of a seed: rows, groups or windows over joins. */
 export function randomQuery(db: Database, seed: number): AnySelect {
-  const pick = numbers(seed);
+  const pick = randomIntegers(seed);
   const unique = [asc(products.id), asc(suppliers.id)];
   const select = (fields: SelectionFields) => {
     const query = joined(pick, db.select(fields));

@@ -2,6 +2,7 @@
  * Models and seeded rows of the shapes of two well-known sample databases, a trader's (Northwind)
  * and a music shop's (Chinook), for tests. All of it is made up.
  */
+import { randomIntegers } from "../../_internal/testing/random.ts";
 import {
   bigint,
   blob,
@@ -167,18 +168,6 @@ export const sampleSchema = new Schema({
   },
 });
 
-/** Whole numbers below a bound, the same for the same seed. */
-export function numbers(seed: number): (below: number) => number {
-  let state = seed >>> 0;
-  return (below) => {
-    // Mulberry32.
-    state = (state + 0x6d2b79f5) >>> 0;
-    let mixed = Math.imul(state ^ (state >>> 15), state | 1);
-    mixed ^= mixed + Math.imul(mixed ^ (mixed >>> 7), mixed | 61);
-    return Math.floor(((mixed ^ (mixed >>> 14)) >>> 0) / 2 ** 32 * below);
-  };
-}
-
 const WORDS =
   "Amber Birch Cedar Dune Ember Fjord Grove Harbor Iris Juniper Kestrel Lumen Moor Nimbus"
     .split(" ");
@@ -186,7 +175,7 @@ const COUNTRIES = ["Brazil", "Finland", "Germany", "Österreich", "日本", "USA
 
 /** Makes the tables and fills them; `size` customers, and all else in proportion. */
 export async function fillSample(db: Session, seed: number, size = 30): Promise<void> {
-  const pick = numbers(seed);
+  const pick = randomIntegers(seed);
   const word = () => WORDS[pick(WORDS.length)]!;
   const day = (from: number) => new Date(Date.UTC(2020 + from, pick(12), 1 + pick(28), pick(24)));
   await db.createTables(...sampleTables);

@@ -1,4 +1,5 @@
 import { assertEquals, assertThrows } from "@std/assert";
+import { randomIntegers } from "../../_internal/testing/random.ts";
 import { JsonDocument } from "./document.ts";
 import { edit, editAll, type EditOptions } from "./edit.ts";
 import { JsonSyntaxError } from "./error.ts";
@@ -104,9 +105,7 @@ Deno.test("`edit()` writes the value that it was given, or refuses it", () => {
 
 Deno.test("`edit()` gives the text of the edited value, on random edits", () => {
   const seed = Number(Deno.env.get("GROUNDWORK_SEED") ?? Date.now() % 1e9);
-  let state = seed;
-  const random = (below: number) =>
-    Math.floor((state = (state * 1103515245 + 12345) % 2147483648) / 2147483648 * below);
+  const random = randomIntegers(seed);
   for (let round = 0; round < 60; round++) {
     let text = [CONFIG, '{"a":[1,2,{"b":3}],"c":{}}', "[\n\t[1], // x\n\t{}\n]"][round % 3]!;
     for (let step = 0; step < 15; step++) {

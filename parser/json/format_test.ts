@@ -1,4 +1,5 @@
 import { assert, assertEquals, assertThrows } from "@std/assert";
+import { randomIntegers } from "../../_internal/testing/random.ts";
 import { JsonSyntaxError } from "./error.ts";
 import { format } from "./format.ts";
 import { parse } from "./parse.ts";
@@ -54,9 +55,7 @@ Deno.test("`format()` gives plain texts as `stringify()` does, and refuses what 
 });
 
 Deno.test("`format()` loses no comment and changes no value, on random texts", () => {
-  let state = 3;
-  const random = (below: number) =>
-    Math.floor((state = (state * 1103515245 + 12345) % 2147483648) / 2147483648 * below);
+  const random = randomIntegers(3);
   let count = 0;
   const gap = () =>
     ["", " ", "\n", `/* ${++count} */`, ` // ${++count}\n`, `\n/* ${++count}\n x */ `][random(9)] ??

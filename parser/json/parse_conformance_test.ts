@@ -1,13 +1,12 @@
 /** nst/JSONTestSuite: every file whole, and streamed in two pieces cut at every byte. */
 import { assertEquals } from "@std/assert";
+import { SUITES } from "../../_internal/testing/suites.ts";
 import { BytePush } from "./_push.ts";
 import { Builder } from "./_builder.ts";
 import { JsonSyntaxError } from "./error.ts";
 import { parse } from "./parse.ts";
 import { stringify } from "./stringify.ts";
 
-const SUITES = Deno.env.get("GROUNDWORK_SUITES") ??
-  new URL("../../../shared/suites", import.meta.url).pathname;
 const FOLDER = `${SUITES}/json/test_parsing`;
 
 function exists(path: string): boolean {

@@ -1,5 +1,6 @@
 import { assert, assertEquals, assertInstanceOf, assertThrows } from "@std/assert";
 import { DEEP, rounds } from "../../_internal/testing/depth.ts";
+import { randomFractions, randomIntegers } from "../../_internal/testing/random.ts";
 import { equal } from "./equal.ts";
 import { JsonSyntaxError } from "./error.ts";
 import { parse, type ParseOptions, validate } from "./parse.ts";
@@ -22,8 +23,7 @@ Deno.test("`parse()` reads every kind of value", () => {
 
 Deno.test("`parse()` agrees with the engine on random numbers", () => {
   const seed = Number(Deno.env.get("GROUNDWORK_SEED") ?? Date.now() % 1e9);
-  let state = seed;
-  const random = () => (state = (state * 1103515245 + 12345) % 2147483648) / 2147483648;
+  const random = randomFractions(seed);
   const view = new DataView(new ArrayBuffer(8));
   const count = Deno.env.get("GROUNDWORK_SOAK") === "1" ? 5_000_000 : rounds(15_000);
   for (let i = 0; i < count; i++) {
@@ -282,9 +282,7 @@ Deno.test("`parse()` calls a reviver like `JSON.parse`", () => {
 
 Deno.test("`parse()` agrees with `JSON.parse` on mutated documents", () => {
   const seed = Number(Deno.env.get("GROUNDWORK_SEED") ?? Date.now() % 1e9);
-  let state = seed;
-  const random = (below: number) =>
-    Math.floor((state = (state * 1103515245 + 12345) % 2147483648) / 2147483648 * below);
+  const random = randomIntegers(seed);
   const base = '{"name":"Gö \\u00e9\\n","n":[1,-2.5e-3,0,123456789012],"t":true,"f":false,' +
     '"z":null,"o":{"a":{"b":[]}},"日":"😀"}';
   const alphabet = '{}[]",:0123456789.eE+-tfn\\u \n\té😀';

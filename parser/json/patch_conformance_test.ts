@@ -1,9 +1,9 @@
 /** json-patch/json-patch-tests: every case that the suite does not disable. */
 import { assertEquals, assertThrows } from "@std/assert";
 import { existsSync } from "node:fs";
+import { SUITES } from "../../_internal/testing/suites.ts";
 import { applyPatch, diff, JsonPatchError } from "./patch.ts";
 
-const SUITES = Deno.env.get("GROUNDWORK_SUITES") ?? `${import.meta.dirname}/../../../shared/suites`;
 const ROOT = `${SUITES}/json/patch`;
 const ignore = !existsSync(ROOT);
 const note = ignore ? " (ignored: the suite json/patch is absent)" : "";

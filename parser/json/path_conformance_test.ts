@@ -1,5 +1,6 @@
 /** jsonpath-compliance-test-suite: 703 cases, values and normalized paths. */
 import { assert, assertEquals, assertThrows } from "@std/assert";
+import { SUITES } from "../../_internal/testing/suites.ts";
 import { equal } from "./equal.ts";
 import { JsonPath, JsonPathError } from "./path.ts";
 import { stringify } from "./stringify.ts";
@@ -15,9 +16,6 @@ interface Case {
   results_paths?: string[][];
   invalid_selector?: boolean;
 }
-
-const SUITES = Deno.env.get("GROUNDWORK_SUITES") ??
-  new URL("../../../shared/suites", import.meta.url).pathname;
 
 function readCases(): Case[] {
   try {

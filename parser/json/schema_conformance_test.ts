@@ -1,5 +1,6 @@
 /** JSON-Schema-Test-Suite (json-schema-org), draft 2020-12: every required case. */
 import { assertEquals } from "@std/assert";
+import { SUITES } from "../../_internal/testing/suites.ts";
 import { parse } from "./parse.ts";
 import { JsonSchema } from "./schema.ts";
 
@@ -9,8 +10,6 @@ interface Group {
   readonly tests: readonly { description: string; data: unknown; valid: boolean }[];
 }
 
-const SUITES = Deno.env.get("GROUNDWORK_SUITES") ??
-  new URL("../../../shared/suites", import.meta.url).pathname;
 const ROOT = `${SUITES}/json/schema`;
 
 function filesIn(folder: string): string[] {

@@ -1,5 +1,6 @@
 import { assert, assertEquals, assertInstanceOf, assertRejects, assertThrows } from "@std/assert";
 import { DEEP, rounds } from "../../_internal/testing/depth.ts";
+import { randomIntegers } from "../../_internal/testing/random.ts";
 import { JsonSyntaxError } from "./error.ts";
 import { JsonLinesParseStream, JsonLinesStringifyStream } from "./lines.ts";
 import { parse } from "./parse.ts";
@@ -245,9 +246,7 @@ Deno.test("`validateStream()` accepts and refuses without building", async () =>
 
 Deno.test("`JsonParseStream` agrees with `parse()` on mutated documents cut at random", async () => {
   const seed = Number(Deno.env.get("GROUNDWORK_SEED") ?? Date.now() % 1e9);
-  let state = seed;
-  const random = (below: number) =>
-    Math.floor((state = (state * 1103515245 + 12345) % 2147483648) / 2147483648 * below);
+  const random = randomIntegers(seed);
   const base = '[{"name":"Gö \\u00e9\\n","n":[1,-2.5e-3,0]},{"日":"😀","o":{"a":{"b":[]}}},' +
     '\r\n[[true,[{}]],false],{"name":"x","n":[null]}]';
   const alphabet = '{}[]",:0123.e-tfn\\u \n\té😀';

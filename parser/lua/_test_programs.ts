@@ -1,5 +1,7 @@
 /** Random Lua programs that end, print what they compute, and meet the dark corners of the language. */
 
+import { randomIntegers } from "../../_internal/testing/random.ts";
+
 const NAMES = ["a", "b", "c", "d", "t", "u", "f", "g"];
 /** Calls and operators; an `@` stands for an argument. */
 const LIBRARY = [
@@ -72,19 +74,12 @@ const TEXT_ITEMS = ["a", "a", "b", "c", "1", " ", "(", ")", "^"];
 
 /** Programs of one seed. */
 export class ProgramGenerator {
-  #state: number;
+  readonly #number: (below: number) => number;
   #depth = 0;
   #loops = 0;
 
   constructor(seed: number) {
-    // Neighbouring seeds must not begin alike.
-    const mixed = Math.imul(seed, 0x9e3779b1);
-    this.#state = Math.imul(mixed ^ mixed >>> 15, 0x85ebca6b) >>> 0;
-  }
-
-  #number(below: number): number {
-    this.#state = (Math.imul(this.#state, 1_664_525) + 1_013_904_223) >>> 0;
-    return Math.floor(this.#state / 2 ** 32 * below);
+    this.#number = randomIntegers(seed);
   }
 
   #pick<T>(from: readonly T[]): T {

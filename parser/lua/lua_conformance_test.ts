@@ -1,10 +1,9 @@
 import { assertEquals } from "@std/assert";
 import { existsSync } from "node:fs";
+import { SUITES } from "../../_internal/testing/suites.ts";
 import { encodeLua, Lua } from "./mod.ts";
 
-const suites = Deno.env.get("GROUNDWORK_SUITES") ??
-  new URL("../../../shared/suites", import.meta.url).pathname;
-const folder = `${suites}/lua`;
+const folder = `${SUITES}/lua`;
 const isMissing = !existsSync(folder);
 
 /** The other files of the official suite test the C API, hooks, files or the garbage collector. */

@@ -1,22 +1,11 @@
 import { assertEquals } from "@std/assert";
 import { rounds } from "../../_internal/testing/depth.ts";
+import { randomFractions } from "../../_internal/testing/random.ts";
 import { inspect, Monkey, type MonkeyEngine, MonkeyError, MonkeySyntaxError } from "./mod.ts";
 
 const SOAK = Deno.env.get("GROUNDWORK_SOAK") === "1";
 const PROGRAMS = Number(Deno.env.get("MONKEY_PROGRAMS") ?? (SOAK ? 100_000 : rounds(80)));
 const ENGINES: MonkeyEngine[] = ["eval", "vm", "jit", "wasm", "auto"];
-
-/** A small generator with a period long enough for this (mulberry32). */
-function randomSource(seed: number): () => number {
-  let state = seed >>> 0;
-  return () => {
-    state = (state + 0x6d2b79f5) >>> 0;
-    let t = state;
-    t = Math.imul(t ^ (t >>> 15), t | 1);
-    t ^= t + Math.imul(t ^ (t >>> 7), t | 61);
-    return ((t ^ (t >>> 14)) >>> 0) / 4294967296;
-  };
-}
 
 const INTEGERS = [
   "0",
@@ -47,7 +36,7 @@ class ProgramWriter {
   #inLoop = false;
 
   constructor(seed: number) {
-    this.#random = randomSource(seed);
+    this.#random = randomFractions(seed);
   }
 
   program(): string {

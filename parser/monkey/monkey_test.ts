@@ -1,4 +1,5 @@
 import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
+import { randomIntegers } from "../../_internal/testing/random.ts";
 import {
   inspect,
   Monkey,
@@ -646,8 +647,7 @@ Deno.test("hostile sources end in a syntax error and nothing else", () => {
 Deno.test("random bytes and broken programs never crash the parser", () => {
   const good =
     'let f = fn(x, y) { if (x < y) { [x, {"k": "a${y}b"}] } else { while (x) { x -= 1; break } } }; f(1, 2)[0]';
-  let state = 12345;
-  const next = (limit: number) => (state = (Math.imul(state, 1103515245) + 12345) >>> 0) % limit;
+  const next = randomIntegers(12345);
   for (let i = 0; i < 3000; i++) {
     const chars = [...good];
     for (let k = next(6); k >= 0; k--) chars[next(chars.length)] = '(){}[];,"$+-=fn 1xé'[next(19)]!;

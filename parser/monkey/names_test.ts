@@ -4,6 +4,7 @@
  */
 import { assert, assertEquals } from "@std/assert";
 import { rounds } from "../../_internal/testing/depth.ts";
+import { randomIntegers } from "../../_internal/testing/random.ts";
 import {
   type BlockNode,
   type Expression,
@@ -186,18 +187,11 @@ function observed(source: string, engine: MonkeyEngine): string {
 
 /** Writes programs in which few names mean many things. */
 class Writer {
-  #seed: number;
+  readonly below: (limit: number) => number;
   #loops = 0;
 
   constructor(seed: number) {
-    this.#seed = seed;
-  }
-
-  below(limit: number): number {
-    this.#seed = this.#seed + 0x6d2b79f5 | 0;
-    let x = Math.imul(this.#seed ^ this.#seed >>> 15, 1 | this.#seed);
-    x = x + Math.imul(x ^ x >>> 7, 61 | x) ^ x;
-    return ((x ^ x >>> 14) >>> 0) % limit;
+    this.below = randomIntegers(seed);
   }
 
   /** A name for a number, or for a function of one parameter; seldom for the other. */

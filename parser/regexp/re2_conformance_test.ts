@@ -1,9 +1,7 @@
 /** The tables of Go's `regexp/testdata`: RE2's search log, and AT&T's testregex as edited for RE2. */
 import { assertEquals } from "@std/assert";
+import { SUITES } from "../../_internal/testing/suites.ts";
 import { Re2, Re2Error, type Re2Match } from "./mod.ts";
-
-const SUITES = Deno.env.get("GROUNDWORK_SUITES") ??
-  new URL("../../../shared/suites", import.meta.url).pathname;
 
 function readLines(name: string): string[] {
   try {

@@ -1,9 +1,6 @@
 import { assertEquals, assertThrows } from "@std/assert";
+import { randomIntegers } from "../../_internal/testing/random.ts";
 import { Re2, Re2Error } from "./mod.ts";
-
-function numbers(seed: number): (below: number) => number {
-  return (below) => ((seed = Math.imul(seed, 1103515245) + 12345 >>> 0) >>> 8) % below;
-}
 
 Deno.test("`Re2` reads flags, escapes and classes as RE2 does", () => {
   const cases: [pattern: string, text: string, found: string | undefined][] = [
@@ -120,7 +117,7 @@ Deno.test("`Re2` finishes where backtracking or a search from each start would n
 });
 
 Deno.test("`Re2` stays correct when an expression has more states than its cache holds", () => {
-  const below = numbers(1);
+  const below = randomIntegers(1);
   const text = Array.from({ length: 120_000 }, () => "aя"[below(2)]).join("");
   const expression = new Re2("a[aя]{16}[cd]");
   assertEquals(expression.test(`${text}${"я".repeat(17)}c`), false);
@@ -130,7 +127,7 @@ Deno.test("`Re2` stays correct when an expression has more states than its cache
 Deno.test("`Re2` agrees with JavaScript on random patterns", () => {
   const atoms = ["a", "b", "🙂", ".", "[^a]", "\\w", "(?:a\\b)", "(?:^b)", "(?:b$)"];
   for (let seed = 1; seed <= 2_000; seed++) {
-    const below = numbers(seed);
+    const below = randomIntegers(seed);
     const pick = (choices: string[]) => choices[below(choices.length)]!;
     // The two differ by design on repeated groups and on loops over what can be empty.
     const branch = (depth: number): string =>
@@ -153,7 +150,7 @@ Deno.test("`Re2` agrees with JavaScript on random patterns", () => {
 Deno.test("`Re2` throws only `Re2Error` for random text as a pattern", () => {
   const pieces = [..."()[]{}\\^$|*+?-:<>,.Pp1xQEia🙂\ud800", "(?", "[:", ":]", "\\p{", "\\x{"];
   for (let seed = 1; seed <= 5_000; seed++) {
-    const below = numbers(seed);
+    const below = randomIntegers(seed);
     const pattern = Array.from({ length: 1 + below(7) }, () => pieces[below(pieces.length)]).join(
       "",
     );

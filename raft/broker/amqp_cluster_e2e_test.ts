@@ -1,6 +1,7 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
-import { bytes, connect, text, until } from "../../rpc/broker/_test_helpers.ts";
+import { until } from "../../_internal/testing/until.ts";
+import { bytes, connect, text } from "../../rpc/broker/_test_helpers.ts";
 import { decodeProperties } from "../../rpc/broker/amqp/_message.ts";
 import { AmqpError, Broker } from "../../rpc/broker/mod.ts";
 import { freePort } from "../testdata/real_etcd.ts";

@@ -1,7 +1,8 @@
 import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { cpSync } from "node:fs";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
-import { deadline, sleep } from "../../_internal/time.ts";
+import { until } from "../../_internal/testing/until.ts";
+import { deadline } from "../../_internal/time.ts";
 import {
   BrokerLogError,
   type LogReader,
@@ -16,13 +17,6 @@ const IDS = [0, 1, 2];
 const record = (text: string) => [{ value: new TextEncoder().encode(text) }];
 const contents = (log: LogReader) =>
   [...log.records(0)].map(({ value }) => new TextDecoder().decode(value!.subarray(0, 8)).trim());
-
-async function until<Result>(find: () => Result | undefined | Promise<Result | undefined>) {
-  for (;; await sleep(5)) {
-    const found = await find();
-    if (found) return found;
-  }
-}
 
 async function startCluster(logBytes?: number) {
   const folder = temporaryFolder();

@@ -1,8 +1,9 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
+import { eventually } from "../../_internal/testing/until.ts";
 import { GrpcError } from "../../rpc/grpc/mod.ts";
 import { EtcdClient, type WatchEvent } from "./client.ts";
 import { RaftError } from "../errors.ts";
-import { eventually, pause } from "../testdata/processes.ts";
+import { pause } from "../testdata/processes.ts";
 import { etcdPath, RealEtcd } from "../testdata/real_etcd.ts";
 
 const note = etcdPath === undefined ? " (ignored: no etcd)" : "";

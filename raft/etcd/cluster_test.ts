@@ -1,12 +1,14 @@
 import { cpSync } from "node:fs";
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { ManualClock } from "../../_internal/manual_clock.ts";
+import { findProgram } from "../../_internal/testing/programs.ts";
+import { eventually } from "../../_internal/testing/until.ts";
 import { GrpcError } from "../../rpc/grpc/mod.ts";
 import { type DiskFile, RealDisk } from "../disk.ts";
 import { RaftError } from "../errors.ts";
 import { bytes, connect, temporaryFolder, TestCluster, withServer } from "../testdata/cluster.ts";
-import { eventually, pause, RAFT_COMMAND } from "../testdata/processes.ts";
-import { findProgram, freePort } from "../testdata/real_etcd.ts";
+import { pause, RAFT_COMMAND } from "../testdata/processes.ts";
+import { freePort } from "../testdata/real_etcd.ts";
 import { Flags, serverOptionsOf } from "./_flags.ts";
 import { EtcdClient } from "./client.ts";
 import { LocalCluster } from "./local_cluster.ts";

@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
+import { eventually } from "../../_internal/testing/until.ts";
 import { BalancedClient, RpcServer } from "../../rpc/mod.ts";
 import { withServer } from "../testdata/cluster.ts";
-import { eventually } from "../testdata/processes.ts";
 
 const start = (name: string) => RpcServer.start({ services: { Who: { name: () => name } } });
 

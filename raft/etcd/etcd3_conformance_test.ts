@@ -1,8 +1,8 @@
 /** The tests of microsoft/etcd3, over TLS with its certificates. The suite is that repository, built. */
 import { assertEquals } from "@std/assert";
+import { findProgram } from "../../_internal/testing/programs.ts";
+import { findSuite } from "../../_internal/testing/suites.ts";
 import { temporaryFolder } from "../testdata/cluster.ts";
-import { findProgram } from "../testdata/real_etcd.ts";
-import { findSuite } from "../testdata/suites.ts";
 import { EtcdServer } from "./server.ts";
 
 const suite = findProgram("node") && findSuite("etcd3");

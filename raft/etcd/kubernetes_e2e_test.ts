@@ -1,9 +1,11 @@
 /** Needs `kube-apiserver` in `PATH`; conda-forge has it in `kubernetes-server`. */
 import { assert, assertEquals } from "@std/assert";
 import { generateKeyPairSync } from "node:crypto";
+import { findProgram } from "../../_internal/testing/programs.ts";
+import { eventually } from "../../_internal/testing/until.ts";
 import { ProcessCluster } from "../testdata/process_cluster.ts";
-import { eventually, spawn } from "../testdata/processes.ts";
-import { findProgram, freePort } from "../testdata/real_etcd.ts";
+import { spawn } from "../testdata/processes.ts";
+import { freePort } from "../testdata/real_etcd.ts";
 
 const program = findProgram("kube-apiserver");
 const obstacle = program === undefined

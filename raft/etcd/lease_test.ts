@@ -1,7 +1,8 @@
 import { assert, assertEquals } from "@std/assert";
+import { eventually } from "../../_internal/testing/until.ts";
 import { systemClock } from "../../_internal/time.ts";
 import { bytes, connect, enableAuth, temporaryFolder, withServer } from "../testdata/cluster.ts";
-import { eventually, pause } from "../testdata/processes.ts";
+import { pause } from "../testdata/processes.ts";
 import { EtcdMember } from "./member.ts";
 
 const LEASES = Deno.env.has("GROUNDWORK_SOAK") ? 100_000 : 3000;

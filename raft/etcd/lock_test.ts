@@ -1,10 +1,10 @@
 import { assertEquals, assertRejects } from "@std/assert";
+import { findProgram } from "../../_internal/testing/programs.ts";
+import { eventually } from "../../_internal/testing/until.ts";
 import { GrpcError } from "../../rpc/grpc/mod.ts";
 import { main } from "../cli.ts";
 import { RaftError } from "../errors.ts";
 import { temporaryFolder, withServer } from "../testdata/cluster.ts";
-import { eventually } from "../testdata/processes.ts";
-import { findProgram } from "../testdata/real_etcd.ts";
 
 Deno.test("a key without a lease neither blocks a lock for ever nor leads an election", () =>
   withServer({}, async (client) => {

@@ -1,8 +1,9 @@
 import { assert, assertEquals, assertLess } from "@std/assert";
 import { randomFillSync } from "node:crypto";
+import { findProgram } from "../../_internal/testing/programs.ts";
+import { eventually } from "../../_internal/testing/until.ts";
 import { ProcessCluster } from "../testdata/process_cluster.ts";
-import { eventually, pause, RAFT_COMMAND, spawn } from "../testdata/processes.ts";
-import { findProgram } from "../testdata/real_etcd.ts";
+import { pause, RAFT_COMMAND, spawn } from "../testdata/processes.ts";
 import { EtcdClient } from "./client.ts";
 
 const DATA_BYTES = 1e9;

@@ -1,10 +1,12 @@
 /** Patroni with two PostgreSQL servers on three `raft node` processes, by the JSON gateway. It takes minutes. */
 import { assertEquals } from "@std/assert";
 import { dirname } from "@std/path";
+import { findProgram } from "../../_internal/testing/programs.ts";
+import { eventually } from "../../_internal/testing/until.ts";
 import { EtcdClient } from "./client.ts";
 import { temporaryFolder } from "../testdata/cluster.ts";
-import { eventually, pause, RAFT_COMMAND, spawn } from "../testdata/processes.ts";
-import { findProgram, freePort } from "../testdata/real_etcd.ts";
+import { pause, RAFT_COMMAND, spawn } from "../testdata/processes.ts";
+import { freePort } from "../testdata/real_etcd.ts";
 
 const [patroni, initdb] = [findProgram("patroni"), findProgram("initdb")];
 const isRun = patroni !== undefined && initdb !== undefined && Deno.env.has("GROUNDWORK_SOAK");

@@ -1,12 +1,13 @@
 import { once } from "node:events";
 import { connect as connectHttp2 } from "node:http2";
 import { assert, assertEquals, assertRejects } from "@std/assert";
+import { findProgram } from "../../_internal/testing/programs.ts";
+import { eventually } from "../../_internal/testing/until.ts";
 import { GrpcError } from "../../rpc/grpc/mod.ts";
 import { EtcdClient } from "./client.ts";
-import { etcdPath, findProgram, RealEtcd } from "../testdata/real_etcd.ts";
+import { etcdPath, RealEtcd } from "../testdata/real_etcd.ts";
 import { restoreBackup } from "./restore.ts";
 import { bytes, connect, enableAuth, TestCluster, withServer } from "../testdata/cluster.ts";
-import { eventually } from "../testdata/processes.ts";
 import { bootstrap } from "./bootstrap.ts";
 
 Deno.test("EtcdServer decides nested conditions before any write", () =>

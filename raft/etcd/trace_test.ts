@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
+import { eventually } from "../../_internal/testing/until.ts";
 import type { FinishedSpan } from "../../_internal/trace/span.ts";
 import { activeSpan, Tracer } from "../../_internal/trace/tracer.ts";
-import { eventually } from "../testdata/processes.ts";
 import { EtcdClient } from "./client.ts";
 import { EtcdServer } from "./server.ts";
 

@@ -1,10 +1,10 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
+import { eventually } from "../../_internal/testing/until.ts";
 import { grpcClient } from "../../rpc/grpc/mod.ts";
 import { etcdApi } from "./_etcd_api.ts";
 import { EtcdClient } from "./client.ts";
 import { RaftError } from "../errors.ts";
 import { bytes, TestCluster, withServer } from "../testdata/cluster.ts";
-import { eventually } from "../testdata/processes.ts";
 import type { AnyMessage } from "./_messages.ts";
 import type { EtcdServer } from "./server.ts";
 

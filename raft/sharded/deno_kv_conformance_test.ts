@@ -2,8 +2,8 @@
 import { assertEquals } from "@std/assert";
 import { fromFileUrl, join, toFileUrl } from "@std/path";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import { findSuite } from "../../_internal/testing/suites.ts";
 import { KvConnectServer } from "../../kv/connect/mod.ts";
-import { findSuite } from "../testdata/suites.ts";
 import { ShardedCluster } from "./mod.ts";
 
 const suite = findSuite("deno_kv");

@@ -1,7 +1,7 @@
 /** Servers of one process on real ports, and what tests do with them. */
+import { eventually } from "../../_internal/testing/until.ts";
 import { EtcdClient, type EtcdClientOptions } from "../etcd/client.ts";
 import { EtcdServer, type EtcdServerOptions } from "../etcd/mod.ts";
-import { eventually } from "./processes.ts";
 import { freePort } from "./real_etcd.ts";
 
 export const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);

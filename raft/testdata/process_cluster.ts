@@ -1,11 +1,9 @@
 /** Three members as processes of `raft etcd`. */
+import { eventually } from "../../_internal/testing/until.ts";
 import { EtcdClient } from "../etcd/client.ts";
 import { temporaryFolder } from "./cluster.ts";
-import { eventually, RAFT_COMMAND, spawn } from "./processes.ts";
+import { RAFT_COMMAND, spawn } from "./processes.ts";
 import { freePort } from "./real_etcd.ts";
-
-/** A member may have to load or receive a gigabyte first, on a busy machine. */
-const READY_TIMEOUT_MS = 1_200_000;
 
 const freeUrls = () => [0, 1, 2].map(() => `http://127.0.0.1:${freePort()}`);
 
@@ -37,7 +35,7 @@ export class ProcessCluster implements AsyncDisposable {
         const response = await fetch(`${this.urls[i]}/readyz`);
         await response.body?.cancel();
         return response.ok;
-      }, READY_TIMEOUT_MS);
+      });
     }
   }
 

@@ -24,20 +24,3 @@ export function spawn([program, ...args]: readonly string[]): Deno.ChildProcess 
 
 export const pause = (ms: number): Promise<void> =>
   new Promise((resolve) => setTimeout(resolve, ms));
-
-/** Tries until the result is truthy; errors count as not yet, by default for two minutes. */
-export async function eventually<T>(
-  attempt: () => T | Promise<T>,
-  timeoutMs = 120_000,
-): Promise<NonNullable<T>> {
-  let cause: unknown;
-  for (const end = performance.now() + timeoutMs; performance.now() < end; await pause(20)) {
-    try {
-      const result = await attempt();
-      if (result) return result;
-    } catch (error) {
-      cause = error;
-    }
-  }
-  throw new Error(`It never came true: ${attempt}`, { cause });
-}

@@ -1,21 +1,6 @@
 /** Debian's etcd as a peer in tests. */
 
-/** Finds a program in the usual folders. */
-export function findProgram(program: string): string | undefined {
-  const folders = [
-    "/usr/bin",
-    "/usr/local/bin",
-    "/usr/lib/postgresql/15/bin",
-    ...(Deno.env.get("PATH") ?? "").split(":"),
-  ];
-  return folders.map((folder) => `${folder}/${program}`).find((path) => {
-    try {
-      return Deno.statSync(path).isFile;
-    } catch {
-      return false;
-    }
-  });
-}
+import { findProgram } from "../../_internal/testing/programs.ts";
 
 export const etcdPath = findProgram("etcd");
 

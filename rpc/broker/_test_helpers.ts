@@ -1,7 +1,6 @@
 /** AMQP clients without a socket, and a broker on a simulated disk. */
 import type { FileSystem } from "../../_internal/disk/file_system.ts";
 import { streamPair } from "../../_internal/net/byte_stream.ts";
-import { sleep } from "../../_internal/time.ts";
 import { AmqpClient, type Received } from "./amqp/_client.ts";
 import type { FieldTable } from "./amqp/_fields.ts";
 import { decodeProperties, type MessageProperties } from "./amqp/_message.ts";
@@ -22,10 +21,6 @@ export function seeded(seed: number): (below: number) => number {
     mixed = Math.imul(mixed ^ mixed >>> 15, 0x735a2d97);
     return ((mixed ^ mixed >>> 15) >>> 0) % below;
   };
-}
-
-export async function until(holds: () => unknown): Promise<void> {
-  while (!await holds()) await sleep(5);
 }
 
 /** A client with shorthands for channel 1. */

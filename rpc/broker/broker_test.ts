@@ -1,7 +1,8 @@
 import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { ManualClock } from "../../_internal/manual_clock.ts";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
-import { bytes, connect, text, until } from "./_test_helpers.ts";
+import { until } from "../../_internal/testing/until.ts";
+import { bytes, connect, text } from "./_test_helpers.ts";
 import { KafkaClient } from "./client/mod.ts";
 import { AmqpError, Broker, type BrokerOptions } from "./mod.ts";
 

@@ -1,5 +1,6 @@
 import { assertEquals, assertMatch } from "@std/assert";
-import { bytes, text, until } from "./_test_helpers.ts";
+import { until } from "../../_internal/testing/until.ts";
+import { bytes, text } from "./_test_helpers.ts";
 import { main } from "./cli.ts";
 import { Broker } from "./mod.ts";
 

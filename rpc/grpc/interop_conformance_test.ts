@@ -5,11 +5,10 @@
  * `lodash`, `minimist` and `google-auth-library`.
  */
 import { assert, assertEquals } from "@std/assert";
+import { SUITES } from "../../_internal/testing/suites.ts";
 import { INTEROP_CASES, runInteropCase, startInteropServer } from "./_test_interop.ts";
 
-const suites = Deno.env.get("GROUNDWORK_SUITES") ??
-  new URL("../../../shared/suites", import.meta.url).pathname;
-const folder = `${suites}/grpc-node`;
+const folder = `${SUITES}/grpc-node`;
 
 let hasSuite = true;
 try {

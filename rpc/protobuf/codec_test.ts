@@ -1,5 +1,6 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import { decodeHex, encodeHex } from "@std/encoding";
+import { randomIntegers } from "../../_internal/testing/random.ts";
 import { generalDecoder, generalEncoder } from "./_codec.ts";
 import { attachUnknown, createReader } from "./_reader.ts";
 import { ProtobufWriter } from "../../_internal/bytes/protobuf_writer.ts";
@@ -228,11 +229,7 @@ Deno.test("an encoder that runs inside another one does not disturb it", () => {
 });
 
 Deno.test("random messages come back equal, and random bytes give a ProtobufError or a message", () => {
-  let seed = 17;
-  const random = (below: number) => {
-    seed = (Math.imul(seed, 1_103_515_245) + 12_345) >>> 0;
-    return (seed >>> 8) % below;
-  };
+  const random = randomIntegers(17);
   for (let run = 0; run < 2_000; run++) {
     const bytes = Uint8Array.from({ length: random(40) }, () => random(256));
     let message;
@@ -260,11 +257,7 @@ Deno.test("generated code and the general encoder and decoder agree", async () =
     enum Kind { NONE = 0; SOME = 1; }
   `) as { Every: MessageType };
   const general = { encode: generalEncoder(Every), decode: generalDecoder(Every) };
-  let seed = 5;
-  const random = (below: number) => {
-    seed = (Math.imul(seed, 1_103_515_245) + 12_345) >>> 0;
-    return (seed >>> 8) % below;
-  };
+  const random = randomIntegers(5);
   const list = <T>(make: () => T) => Array.from({ length: random(4) }, make);
   const build = (depth: number): ProtoMessage => {
     const text = () => "aé🙂".repeat(random(8));

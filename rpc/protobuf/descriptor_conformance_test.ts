@@ -1,6 +1,6 @@
 /** Descriptors against those of `protoc`, and of `buf` for editions, for the files of Google's conformance suite. */
 import { assert, assertEquals } from "@std/assert";
-import { conformanceTest } from "../_test_suites.ts";
+import { conformanceTest } from "../../_internal/testing/suites.ts";
 import { loadProto, wellKnownTypes } from "./mod.ts";
 
 const ORACLES = {

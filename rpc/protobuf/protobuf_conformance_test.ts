@@ -5,7 +5,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { fromFileUrl } from "@std/path";
 import { existsSync } from "node:fs";
-import { conformanceTest } from "../_test_suites.ts";
+import { conformanceTest } from "../../_internal/testing/suites.ts";
 
 const LEVELS = [
   { name: "proto2 and proto3", flags: [], cases: ["2779", "434"] },

@@ -3,7 +3,7 @@
  * are compared, parse errors are not. The 4 `xmlViolationTests` describe another mode and are not run.
  */
 import { assertEquals } from "@std/assert";
-import { suiteTest } from "./_test_suites.ts";
+import { conformanceTest } from "../../_internal/testing/suites.ts";
 import { type HtmlTextState, HtmlTokenizer } from "./html_tokenizer.ts";
 
 interface Case {
@@ -51,7 +51,9 @@ function check({ description, input, output, initialStates = ["Data"], lastStart
   }
 }
 
-suiteTest("`HtmlTokenizer` gives the tokens of html5lib-tests", "html5lib/tokenizer", (folder) => {
+conformanceTest("`HtmlTokenizer` gives the tokens of html5lib-tests", {
+  suite: "html5lib/tokenizer",
+}, (folder) => {
   const cases = [...Deno.readDirSync(folder)].filter(({ name }) => name.endsWith(".test"))
     .flatMap(({ name }): Case[] =>
       JSON.parse(Deno.readTextFileSync(`${folder}/${name}`)).tests ?? []

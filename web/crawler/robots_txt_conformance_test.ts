@@ -5,8 +5,8 @@
 import { assertEquals } from "@std/assert";
 import { Buffer } from "node:buffer";
 import { runInNewContext } from "node:vm";
+import { conformanceTest } from "../../_internal/testing/suites.ts";
 import { pathAndQuery, productToken, readDirectives } from "./_robots_syntax.ts";
-import { suiteTest } from "./_test_suites.ts";
 import { RobotsTxt } from "./robots_txt.ts";
 
 const bytes = (text: string) => Buffer.from(text, "latin1");
@@ -36,26 +36,30 @@ function report(text: string) {
   };
 }
 
-suiteTest("`RobotsTxt` passes the tests of google/robotstxt", "robotstxt", (folder) => {
-  const source = Buffer.from(Deno.readFileSync(`${folder}/robots_test.cc`)).toString("latin1");
-  let checks = 0;
-  for (const [, name, body] of source.matchAll(/^TEST\(\w+, (\w+)\) (\{$.*?^\})/gms)) {
-    const expect = (wanted: unknown, actual: unknown) =>
-      assertEquals(actual, wanted, `${name}, check ${++checks}`);
-    runInNewContext(toJavaScript(body!), {
-      EXPECT_EQ: expect,
-      EXPECT_TRUE: (actual: boolean) => expect(true, actual),
-      EXPECT_FALSE: (actual: boolean) => expect(false, actual),
-      StrCat: (...parts: string[]) => parts.join(""),
-      IsUserAgentAllowed: (text: string, agent: string, url: string) =>
-        new RobotsTxt(bytes(text), agent).allows(url),
-      IsValidUserAgentToObey: (agent: string) => productToken(agent) === agent,
-      ParseRobotsTxt: (text: string, target: object) => Object.assign(target, report(text)),
-      TestPath: (url: string, path: string) => expect(path, pathAndQuery(url)),
-      TestEscape: (pattern: string, escaped: string) =>
-        expect(escaped, readDirectives(bytes(`allow: ${pattern}`))[0]!.value),
-    });
-  }
-  // The file has 180 assertions, of which two are in helpers that are called 23 times.
-  assertEquals(checks, 201);
-});
+conformanceTest(
+  "`RobotsTxt` passes the tests of google/robotstxt",
+  { suite: "robotstxt" },
+  (folder) => {
+    const source = Buffer.from(Deno.readFileSync(`${folder}/robots_test.cc`)).toString("latin1");
+    let checks = 0;
+    for (const [, name, body] of source.matchAll(/^TEST\(\w+, (\w+)\) (\{$.*?^\})/gms)) {
+      const expect = (wanted: unknown, actual: unknown) =>
+        assertEquals(actual, wanted, `${name}, check ${++checks}`);
+      runInNewContext(toJavaScript(body!), {
+        EXPECT_EQ: expect,
+        EXPECT_TRUE: (actual: boolean) => expect(true, actual),
+        EXPECT_FALSE: (actual: boolean) => expect(false, actual),
+        StrCat: (...parts: string[]) => parts.join(""),
+        IsUserAgentAllowed: (text: string, agent: string, url: string) =>
+          new RobotsTxt(bytes(text), agent).allows(url),
+        IsValidUserAgentToObey: (agent: string) => productToken(agent) === agent,
+        ParseRobotsTxt: (text: string, target: object) => Object.assign(target, report(text)),
+        TestPath: (url: string, path: string) => expect(path, pathAndQuery(url)),
+        TestEscape: (pattern: string, escaped: string) =>
+          expect(escaped, readDirectives(bytes(`allow: ${pattern}`))[0]!.value),
+      });
+    }
+    // The file has 180 assertions, of which two are in helpers that are called 23 times.
+    assertEquals(checks, 201);
+  },
+);

@@ -1,13 +1,10 @@
 /** summerwind/h2spec, in strict mode. Its program must be in `PATH`. */
 import { assert, assertEquals } from "@std/assert";
-import { delimiter, join } from "node:path";
-import { existsSync } from "node:fs";
 import { makeCertificates } from "../../_internal/testing/certificates.ts";
+import { isInstalled } from "../../_internal/testing/programs.ts";
 import { startTestServer } from "./_test_server.ts";
 
-const ignore = !Deno.env.get("PATH")?.split(delimiter).some((path) =>
-  existsSync(join(path, "h2spec"))
-);
+const ignore = !isInstalled("h2spec");
 
 for (const isSecure of [false, true]) {
   const name = `h2spec passes over ${isSecure ? "TLS" : "h2c"}`;

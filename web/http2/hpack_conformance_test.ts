@@ -4,19 +4,17 @@
  */
 import { assert, assertEquals } from "@std/assert";
 import { decodeHex, encodeHex } from "@std/encoding";
+import { SUITES } from "../../_internal/testing/suites.ts";
 import { type HeaderField, HpackDecoder, HpackEncoder } from "./hpack.ts";
 
 interface Story {
   cases: { wire?: string; header_table_size?: number; headers: Record<string, string>[] }[];
 }
 
-const suites = Deno.env.get("GROUNDWORK_SUITES") ??
-  new URL("../../../shared/suites", import.meta.url).pathname;
-
 function readStories(folder: string): Map<string, Story> {
   const stories = new Map<string, Story>();
-  for (const { name } of Deno.readDirSync(`${suites}/hpack/${folder}`)) {
-    const text = Deno.readTextFileSync(`${suites}/hpack/${folder}/${name}`);
+  for (const { name } of Deno.readDirSync(`${SUITES}/hpack/${folder}`)) {
+    const text = Deno.readTextFileSync(`${SUITES}/hpack/${folder}/${name}`);
     stories.set(name, JSON.parse(text) as Story);
   }
   return stories;
@@ -28,7 +26,7 @@ function fieldsOf(headers: Record<string, string>[]): HeaderField[] {
 
 let hasSuite = true;
 try {
-  Deno.statSync(`${suites}/hpack`);
+  Deno.statSync(`${SUITES}/hpack`);
 } catch {
   hasSuite = false;
 }

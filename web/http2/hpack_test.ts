@@ -1,5 +1,6 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import { decodeHex, encodeHex } from "@std/encoding";
+import { randomIntegers } from "../../_internal/testing/random.ts";
 import { type HeaderField, HpackDecoder, HpackEncoder, secretField } from "./hpack.ts";
 import { Http2Error } from "./http2_error.ts";
 
@@ -71,11 +72,7 @@ Deno.test("HpackDecoder.decode() spends no memory on a bomb of indexes", () => {
 
 Deno.test("HpackEncoder and HpackDecoder agree on any fields, table sizes and order", () => {
   for (let seed = 1; seed <= 60; seed++) {
-    let state = seed * 2_654_435_761 % 2 ** 32;
-    const random = (below: number) => {
-      state = (Math.imul(state, 1_664_525) + 1_013_904_223) >>> 0;
-      return Math.floor(state / 2 ** 32 * below);
-    };
+    const random = randomIntegers(seed * 2_654_435_761 % 2 ** 32);
     const text = (most: number, from: number, to: number) =>
       String.fromCharCode(...Array.from({ length: random(most) }, () => from + random(to - from)));
     const encoder = new HpackEncoder(16_384);

@@ -2,15 +2,6 @@
 import { join } from "@std/path";
 import { delay } from "@std/async";
 
-/** Whether a program can be started. */
-export function isInstalled(program: string, argument: string): boolean {
-  try {
-    return new Deno.Command(program, { args: [argument] }).outputSync().success;
-  } catch {
-    return false;
-  }
-}
-
 /** Runs `gtlsclient`, and returns its log. */
 export async function gtlsclient(port: number, path: string, ...flags: string[]): Promise<string> {
   const url = `https://localhost:${port}${path}`;

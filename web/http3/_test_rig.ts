@@ -1,5 +1,4 @@
 /** A server with a client, and a peer that writes frames by hand. */
-import { delay } from "@std/async";
 import { concat } from "@std/bytes";
 import { ByteWriter } from "../../_internal/bytes/byte_writer.ts";
 import { makeCertificates } from "../../_internal/testing/certificates.ts";
@@ -33,10 +32,6 @@ export async function start(handler, { limits, ...options } = {}) {
       await server.close();
     },
   };
-}
-
-export async function until(condition) {
-  while (!condition()) await delay(5);
 }
 
 export function frame(type, payload = []) {

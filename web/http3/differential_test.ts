@@ -3,10 +3,10 @@ import { assertEquals } from "@std/assert";
 import { join } from "@std/path";
 import { Buffer } from "node:buffer";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import { randomIntegers } from "../../_internal/testing/random.ts";
 import { Http2Client } from "../http2/client.ts";
 import { http2 } from "../http2/server.ts";
 import { FIELDS, makeHandler, PATHS, QUERIES } from "../testdata/handlers.ts";
-import { randomFrom } from "../testdata/random.ts";
 import { ca, encode, quicTest, start } from "./_test_rig.ts";
 
 const REQUESTS = Deno.env.get("GROUNDWORK_SOAK") === "1" ? 10_000 : 80;
@@ -68,7 +68,7 @@ quicTest(`all three versions of HTTP answer ${REQUESTS} seeded requests alike`, 
   await using rig = await start(makeHandler(folder.path), { http2: http2() });
   await using second = await Http2Client.connect(rig.server.url, { tls: { caCerts: [ca] } });
   using client = Deno.createHttpClient({ caCerts: [ca], http2: false });
-  const pick = randomFrom(SEED);
+  const pick = randomIntegers(SEED);
   for (let sent = 0; sent < REQUESTS; sent++) {
     const [target, init] = makeRequest(pick);
     const expected = await summary(await fetch(rig.server.url + target, { ...init(), client }));

@@ -6,10 +6,11 @@ import { createHash, randomBytes, X509Certificate } from "node:crypto";
 import { Chromium, findChromium } from "../../_internal/testing/browser.ts";
 import { STD_FLAGS } from "../../_internal/testing/deno.ts";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import { succeeds } from "../../_internal/testing/programs.ts";
 import { command } from "../_test_cli.ts";
 import { createShop } from "../examples/shop.ts";
 import { serve } from "../server/http1.ts";
-import { gtlsclient, isInstalled, startCaddy } from "./_test_peers.ts";
+import { gtlsclient, startCaddy } from "./_test_peers.ts";
 import { ca, encode, start, tls } from "./_test_rig.ts";
 import { Http3Client } from "./mod.ts";
 
@@ -48,7 +49,7 @@ Deno.test("`Http3Client` fetches and uploads a large body", async () => {
   await assertTransfers(rig.client);
 });
 
-testWith("Caddy", isInstalled("caddy", "version"), "`Http3Client` talks to Caddy", async () => {
+testWith("Caddy", succeeds("caddy", "version"), "`Http3Client` talks to Caddy", async () => {
   using folder = temporaryFolder();
   await using upstream = serve({ port: 0, log() {} }, transfers);
   await using caddy = await startCaddy(
@@ -66,7 +67,7 @@ testWith("Caddy", isInstalled("caddy", "version"), "`Http3Client` talks to Caddy
 
 testWith(
   "gtlsclient",
-  isInstalled("gtlsclient", "--help"),
+  succeeds("gtlsclient", "--help"),
   "gtlsclient fetches and uploads, and sees a failure",
   async () => {
     using folder = temporaryFolder();

@@ -1,7 +1,8 @@
 /** The server against a peer that breaks the rules of RFC 9114. */
 import { assertEquals } from "@std/assert";
+import { until } from "../../_internal/testing/until.ts";
 import { FRAME } from "./_frames.ts";
-import { encode, frame, head, headers, quicTest, RawPeer, start, until } from "./_test_rig.ts";
+import { encode, frame, head, headers, quicTest, RawPeer, start } from "./_test_rig.ts";
 import { errorCodeOf } from "./http3_error.ts";
 
 const echo = async (request) => new Response(`<${await request.text()}>`);

@@ -1,7 +1,7 @@
 import { assertEquals, assertInstanceOf, assertRejects, assertThrows } from "@std/assert";
 import { decodeHex, encodeHex } from "@std/encoding";
 import { ByteWriter } from "../../_internal/bytes/byte_writer.ts";
-import { randomFrom } from "../testdata/random.ts";
+import { randomIntegers } from "../../_internal/testing/random.ts";
 import { QpackDecoder } from "./_qpack_decoder.ts";
 import { encodeSection } from "./_qpack_encoder.ts";
 import { STATIC_TABLE } from "./_qpack_static_table.ts";
@@ -69,7 +69,7 @@ Deno.test("`QpackDecoder` refuses what is invalid with the protocol's code", () 
 });
 
 Deno.test("`encodeSection()` round-trips, and damaged sections throw only `Http3Error`", () => {
-  const pick = randomFrom(9_204);
+  const pick = randomIntegers(9_204);
   const text = () =>
     String.fromCharCode(...Array.from({ length: pick(200) }, () => pick(2) ? 97 : pick(256)));
   for (let round = 0; round < 300; round++) {

@@ -1,11 +1,12 @@
 import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { delay } from "@std/async";
 import { TestAuthority } from "../../_internal/testing/certificates.ts";
+import { until } from "../../_internal/testing/until.ts";
 import { Http2Client } from "../http2/client.ts";
 import { http2 } from "../http2/server.ts";
 import { serveTls } from "../http2/tls_server.ts";
 import { ListenError, serve } from "../server/http1.ts";
-import { ca, encode, quicTest, start, tls, until } from "./_test_rig.ts";
+import { ca, encode, quicTest, start, tls } from "./_test_rig.ts";
 import { http3, Http3Client, Http3Error } from "./mod.ts";
 
 const trusting = { tls: { caCerts: [ca] } };

@@ -2,10 +2,11 @@ import { Buffer } from "node:buffer";
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { UsageError } from "../../_internal/cli/command_line.ts";
 import { TestAuthority } from "../../_internal/testing/certificates.ts";
+import { until } from "../../_internal/testing/until.ts";
 import { HttpClient } from "../http_client/http_client.ts";
 import { command } from "../_test_cli.ts";
 import { proxyCommand } from "./_command.ts";
-import { startServer, until } from "./_test_rig.ts";
+import { startServer } from "./_test_rig.ts";
 
 Deno.test("`proxy` names what is wrong with its arguments", async () => {
   await assertRejects(() => proxyCommand([]), UsageError, "--upstream or --config");

@@ -1,5 +1,4 @@
 /** A proxy between servers and a client, all on free ports of 127.0.0.1. */
-import { delay } from "@std/async";
 import type { Handler } from "../handler.ts";
 import { serve } from "../server/http1.ts";
 import { http2 } from "../http2/server.ts";
@@ -28,11 +27,4 @@ export async function startRig(options: ReverseProxyOptions, http2 = false) {
       for (const each of [client, server, proxy]) await each[Symbol.asyncDispose]();
     },
   };
-}
-
-export async function until(holds: () => boolean): Promise<void> {
-  for (let turn = 0; !holds(); turn++) {
-    if (turn > 6_000) throw new Error(`Never true: ${holds}`);
-    await delay(10);
-  }
 }

@@ -1,9 +1,10 @@
 /** http-tests/cache-tests, unmodified: its server behind the caching proxy, its client before it. */
 import { assertEquals } from "@std/assert";
 import { join, resolve, toFileUrl } from "@std/path";
+import { SUITES } from "../../_internal/testing/suites.ts";
 import { startRig } from "./_test_rig.ts";
 
-const SUITE = resolve(Deno.env.get("GROUNDWORK_SUITES") ?? "../shared/suites", "cache-tests");
+const SUITE = resolve(SUITES, "cache-tests");
 const isMissing = await Deno.stat(SUITE).then(() => false, () => true);
 /** The suite's server has no setting for its address, and would listen on all. */
 const ON_LOOPBACK = `data:text/javascript,import { Server } from "node:net";

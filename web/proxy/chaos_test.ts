@@ -1,7 +1,8 @@
 /** Clients that leave, origins that break off and reloads, all at once. */
 import { assert, assertEquals } from "@std/assert";
 import { delay } from "@std/async";
-import { startRig, startServer, until } from "./_test_rig.ts";
+import { until } from "../../_internal/testing/until.ts";
+import { startRig, startServer } from "./_test_rig.ts";
 
 const REQUESTS = Deno.env.get("GROUNDWORK_SOAK") ? 3_000 : 200;
 const bodyOf = (id: number) => `${id},`.repeat([1, 500, 30_000][id % 3]!);

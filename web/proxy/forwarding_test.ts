@@ -1,10 +1,11 @@
 /** The fields and paths that upstreams receive, and who shares a cached response. */
 import { assertEquals, assertRejects } from "@std/assert";
 import { writeAll } from "../../_internal/net/byte_stream.ts";
+import { until } from "../../_internal/testing/until.ts";
 import { App } from "../app.ts";
 import type { Handler } from "../handler.ts";
 import { Http2Client } from "../http2/client.ts";
-import { startRig, startServer, until } from "./_test_rig.ts";
+import { startRig, startServer } from "./_test_rig.ts";
 import { ReverseProxy } from "./proxy.ts";
 
 const mirror: Handler = ({ headers }) => Response.json(Object.fromEntries(headers));

@@ -1,12 +1,13 @@
 import { gzipSync } from "node:zlib";
 import { assert, assertEquals, assertRejects } from "@std/assert";
+import { until } from "../../_internal/testing/until.ts";
 import { App } from "../app.ts";
 import { streamPair } from "../../_internal/net/byte_stream.ts";
 import type { Handler } from "../handler.ts";
 import { serve, serveConnection } from "../server/http1.ts";
 import { type Dialer, HttpClientError } from "../http_client/http_client.ts";
 import { ReverseProxy, type ReverseProxyOptions } from "./proxy.ts";
-import { startRig, startServer, until } from "./_test_rig.ts";
+import { startRig, startServer } from "./_test_rig.ts";
 import type { FinishedSpan } from "../../_internal/trace/span.ts";
 import { Tracer } from "../../_internal/trace/tracer.ts";
 import { trace } from "../telemetry/trace.ts";

@@ -3,11 +3,12 @@ import { assertEquals, assertRejects, assertStringIncludes, assertThrows } from 
 import { gunzipSync } from "node:zlib";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { ManualClock } from "../../_internal/manual_clock.ts";
+import { until } from "../../_internal/testing/until.ts";
 import { App } from "../app.ts";
 import { connectWebSocket } from "../websocket/websocket.ts";
 import type { ConnectionInfo } from "../handler.ts";
 import { Metrics } from "../telemetry/metrics.ts";
-import { startRig, startServer, until } from "./_test_rig.ts";
+import { startRig, startServer } from "./_test_rig.ts";
 import { ReverseProxy, type ReverseProxyOptions } from "./proxy.ts";
 
 /** The hash of `lovelace`, by libxcrypt. */

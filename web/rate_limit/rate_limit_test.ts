@@ -1,5 +1,6 @@
 import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { FakeTime } from "@std/testing/time";
+import { randomIntegers } from "../../_internal/testing/random.ts";
 import {
   App,
   FixedWindow,
@@ -13,7 +14,6 @@ import {
   SlidingWindow,
   TokenBucket,
 } from "../mod.ts";
-import { randomFrom } from "../testdata/random.ts";
 
 const EVENTS = Deno.env.get("GROUNDWORK_SOAK") === "1" ? 1_000_000 : 20_000;
 
@@ -61,7 +61,7 @@ function modelOf(name: string, { rate, burst, windowMs }: RateSetting): Model {
 }
 
 function compareWithModel(name: string, seed: number, events: number): void {
-  const pick = randomFrom(seed);
+  const pick = randomIntegers(seed);
   const scale = name !== "sliding-log" && pick(4) === 0 ? 100_003 : 1;
   const windowMs = [1, 7, 1_000, 3_001, 86_400_000][pick(5)]!;
   const setting = { rate: (1 + pick(13)) * scale, burst: 1 + pick(9), windowMs };

@@ -7,9 +7,9 @@ import { assertEquals } from "@std/assert";
 import { delay } from "@std/async";
 import { Buffer } from "node:buffer";
 import { join } from "@std/path";
+import { randomIntegers } from "../../_internal/testing/random.ts";
 import { serve } from "./http1.ts";
 import { FIELDS, makeHandler, PATHS, QUERIES } from "../testdata/handlers.ts";
-import { randomFrom } from "../testdata/random.ts";
 
 const REQUESTS = Deno.env.get("GROUNDWORK_SOAK") === "1" ? 10_000 : 400;
 const SEED = Number(Deno.env.get("SEED") ?? 20_250_110);
@@ -187,7 +187,7 @@ Deno.test(`\`serve()\` and \`Deno.serve()\` answer ${REQUESTS} seeded requests a
   const onError = () => new Response("failed", { status: 500 });
   const ours = serve({ port: 0, onError }, handler);
   const theirs = Deno.serve({ port: 0, hostname: "127.0.0.1", onListen() {}, onError }, handler);
-  const pick = randomFrom(SEED);
+  const pick = randomIntegers(SEED);
   try {
     for (let sent = 0; sent < REQUESTS;) {
       const batches = Array.from({ length: 8 }, (): Batch => {

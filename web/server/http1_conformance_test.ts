@@ -7,6 +7,7 @@
  */
 import { assertEquals } from "@std/assert";
 import { Buffer } from "node:buffer";
+import { SUITES } from "../../_internal/testing/suites.ts";
 import { HttpError } from "../http_error.ts";
 import { DEFAULT_HTTP1_LIMITS } from "./http1_limits.ts";
 import { type ByteBuffer, ChunkDecoder, HeadParser, type RequestHead } from "./_http1_parser.ts";
@@ -52,9 +53,7 @@ const LEFT_OUT: Record<string, string> = {
     OTHER_CODING,
 };
 
-const suites = Deno.env.get("GROUNDWORK_SUITES") ??
-  new URL("../../../shared/suites", import.meta.url).pathname;
-const folder = `${suites}/llhttp/request`;
+const folder = `${SUITES}/llhttp/request`;
 
 function readFixtures(): Fixture[] | undefined {
   let names: string[];

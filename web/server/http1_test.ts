@@ -10,6 +10,7 @@ import {
 import { delay } from "@std/async";
 import { Buffer } from "node:buffer";
 import { rounds } from "../../_internal/testing/depth.ts";
+import { randomIntegers } from "../../_internal/testing/random.ts";
 import type { ConnectionInfo, Handler } from "../handler.ts";
 import { type HttpServer, ListenError, serve, type ServeOptions } from "./http1.ts";
 import { DEFAULT_HTTP1_LIMITS } from "./http1_limits.ts";
@@ -954,11 +955,7 @@ Deno.test("`readResponse()` says what the public interface says", async () => {
 
 Deno.test("Random mutations of valid requests neither crash the server nor leak a connection", async () => {
   const seed = Math.floor(Math.random() * 2 ** 32);
-  let state = seed;
-  const random = (below: number) => {
-    state = (Math.imul(state, 1_664_525) + 1_013_904_223) >>> 0;
-    return Math.floor((state / 2 ** 32) * below);
-  };
+  const random = randomIntegers(seed);
   const valid = [
     `GET /a?b=c HTTP/1.1\r\n${HOST}Accept: */*\r\n\r\n`,
     `POST / HTTP/1.1\r\n${HOST}Content-Length: 5\r\n\r\nhello`,

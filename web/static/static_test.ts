@@ -6,6 +6,7 @@ import {
   assertStringIncludes,
 } from "@std/assert";
 import { join } from "@std/path";
+import { randomIntegers } from "../../_internal/testing/random.ts";
 import { App } from "../app.ts";
 import { serve } from "../server/http1.ts";
 import { isHashedName } from "./cache_rule.ts";
@@ -201,11 +202,7 @@ Deno.test("`staticFiles()` never leaves the root whatever the path is made of", 
     "~",
   );
   const seed = 7_031;
-  let state = seed;
-  const random = (limit: number): number => {
-    state = (Math.imul(state, 1_664_525) + 1_013_904_223) >>> 0;
-    return (state >>> 8) % limit;
-  };
+  const random = randomIntegers(seed);
   for (let round = 0; round < 2_000; round++) {
     let path = "/";
     for (let i = random(8); i >= 0; i--) {

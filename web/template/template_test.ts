@@ -1,5 +1,6 @@
 import { assert, assertEquals, assertStringIncludes, assertThrows } from "@std/assert";
 import { join } from "@std/path";
+import { randomIntegers } from "../../_internal/testing/random.ts";
 import {
   loadTemplates,
   safeAttribute,
@@ -365,11 +366,7 @@ Deno.test("`TemplateSet.render()` stays usable after an error", () => {
 
 Deno.test("`TemplateSet` never throws anything but `TemplateError` on damaged templates", () => {
   const seed = 20_250_110;
-  let state = seed;
-  const random = (limit: number) => {
-    state = (Math.imul(state, 1_664_525) + 1_013_904_223) >>> 0;
-    return state % limit;
-  };
+  const random = randomIntegers(seed);
   const pieces = [
     ...INJECTIONS.map(([template]) => template),
     "{{if .}}",

@@ -1,8 +1,9 @@
 /** Helpers for the tests of cluster mode. */
 import { assertEquals } from "@std/assert";
+import { until } from "../../../_internal/testing/until.ts";
 import { words } from "../_test_beside.ts";
 import { Wire } from "../_test_wire.ts";
-import { type Node, until } from "../replication/_test_nodes.ts";
+import type { Node } from "../replication/_test_nodes.ts";
 import { RespErrorReply, type RespValue } from "../resp.ts";
 
 /** Runs commands, written as they are typed, on one new connection. Errors come as `-CODE text`. */

@@ -1,10 +1,11 @@
 import { assertEquals, assertMatch, assertNotEquals } from "@std/assert";
 import { makeCertificates } from "../../../_internal/testing/certificates.ts";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
+import { until } from "../../../_internal/testing/until.ts";
 import { RedisCluster } from "../../redis_client/cluster.ts";
 import { RedisClient } from "../../redis_client/client.ts";
 import { freePort } from "../../redis_client/servers_test.ts";
-import { assertInSync, field, startNode, until } from "../replication/_test_nodes.ts";
+import { assertInSync, field, startNode } from "../replication/_test_nodes.ts";
 import { RedisServer } from "../server.ts";
 import { ask, idOf, meet, session, tell, untilInfo, viewOf } from "./_test_cluster.ts";
 

@@ -3,7 +3,7 @@ import { assertEquals } from "@std/assert";
 import { Queue, Worker } from "npm:bullmq@6.2.0";
 import { Cluster } from "npm:ioredis@5.4.2";
 import { createCluster } from "npm:redis@6.3.1";
-import { until } from "../replication/_test_nodes.ts";
+import { until } from "../../../_internal/testing/until.ts";
 import { RedisServer } from "../server.ts";
 import { ask } from "./_test_cluster.ts";
 import type { RedisServerCluster } from "./server_cluster.ts";

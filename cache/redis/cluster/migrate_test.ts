@@ -1,13 +1,7 @@
 import { assert, assertEquals, assertMatch } from "@std/assert";
+import { until } from "../../../_internal/testing/until.ts";
 import { Wire } from "../_test_wire.ts";
-import {
-  assertInSync,
-  call,
-  field,
-  replicaOf,
-  startNode,
-  until,
-} from "../replication/_test_nodes.ts";
+import { assertInSync, call, field, replicaOf, startNode } from "../replication/_test_nodes.ts";
 import { ask, session, tell } from "./_test_cluster.ts";
 
 Deno.test("`MIGRATE` moves keys with their TTLs, and the source's replica drops them too", async () => {

@@ -1,5 +1,6 @@
 /** `redis-cli --cluster` on our nodes, and on a cluster that mixes them with those of the installed Redis. */
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
+import { until } from "../../../_internal/testing/until.ts";
 import { RedisCluster } from "../../redis_client/cluster.ts";
 import {
   freePort,
@@ -9,7 +10,7 @@ import {
   WITHOUT_REDIS,
 } from "../../redis_client/servers_test.ts";
 import { Wire } from "../_test_wire.ts";
-import { assertInSync, field, startNode, until } from "../replication/_test_nodes.ts";
+import { assertInSync, field, startNode } from "../replication/_test_nodes.ts";
 import { ask, idOf, meet, session, tell, untilInfo, viewOf } from "./_test_cluster.ts";
 
 const PARAMETERS = {

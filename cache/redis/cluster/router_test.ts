@@ -1,6 +1,7 @@
 import { assertEquals, assertMatch } from "@std/assert";
+import { until } from "../../../_internal/testing/until.ts";
 import { Wire } from "../_test_wire.ts";
-import { assertInSync, field, until } from "../replication/_test_nodes.ts";
+import { assertInSync, field } from "../replication/_test_nodes.ts";
 import { RedisServer } from "../server.ts";
 import { ask, idOf, plain, session, tell } from "./_test_cluster.ts";
 

@@ -1,4 +1,5 @@
 import { assert, assertEquals } from "@std/assert";
+import { randomIntegers } from "../../../_internal/testing/random.ts";
 import { HashValue, SetValue, ZSetValue } from "./values.ts";
 
 const ROUNDS = Deno.env.get("GROUNDWORK_SOAK") ? 2_000 : 24;
@@ -14,8 +15,7 @@ interface Round {
 /** Runs rounds that stay compact, and rounds that outgrow it by entries, by an item or by bytes. */
 function rounds(run: (round: Round) => { table: unknown }): void {
   const seed = Date.now() % 2 ** 31 || 1;
-  let state = seed;
-  const random = (limit: number): number => (state = state * 48_271 % 2_147_483_647) % limit;
+  const random = randomIntegers(seed);
   const compact: boolean[] = [];
   for (let round = 0; round < ROUNDS; round++) {
     const [count, length] = [[12, 3], [2_000, 1], [12, 30], [120, 2]][round % 4]!;

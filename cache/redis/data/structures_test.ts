@@ -1,4 +1,5 @@
 import { assert, assertEquals } from "@std/assert";
+import { randomIntegers } from "../../../_internal/testing/random.ts";
 import { Dict } from "./dict.ts";
 import { globMatch } from "../_glob.ts";
 import { ListValue } from "./list.ts";
@@ -10,18 +11,9 @@ import { writeLatin1 } from "./values.ts";
 const SOAK = Deno.env.get("GROUNDWORK_SOAK") === "1";
 const ROUNDS = SOAK ? 1_000_000 : 20_000;
 
-/** Numbers in [0, limit) from a seed that the failure message names. */
-function generator(seed: number): (limit: number) => number {
-  let state = seed >>> 0;
-  return (limit) => {
-    state = (Math.imul(state, 1664525) + 1013904223) >>> 0;
-    return Math.floor(state / 2 ** 32 * limit);
-  };
-}
-
 Deno.test("`Dict` agrees with a Map under random changes", () => {
   const seed = Date.now() >>> 0;
-  const random = generator(seed);
+  const random = randomIntegers(seed);
   const dict = new Dict<number>();
   const model = new Map<string, number>();
   for (let i = 0; i < ROUNDS; i++) {
@@ -40,7 +32,7 @@ Deno.test("`Dict` agrees with a Map under random changes", () => {
 
 Deno.test("`writeLatin1()` writes one byte a character, wherever characters above 127 are", () => {
   const seed = Date.now() >>> 0;
-  const random = generator(seed);
+  const random = randomIntegers(seed);
   for (let round = 0; round < 500; round++) {
     const codes = Array.from(
       { length: random(80) },
@@ -57,7 +49,7 @@ Deno.test("`writeLatin1()` writes one byte a character, wherever characters abov
 
 Deno.test("`Dict` of many entries agrees with a Map while it grows, splits and is emptied", () => {
   const seed = Date.now() >>> 0;
-  const random = generator(seed);
+  const random = randomIntegers(seed);
   const dict = new Dict<number>(true);
   const model = new Map<string, number>();
   const count = SOAK ? 400_000 : 60_000;
@@ -79,7 +71,7 @@ Deno.test("`Dict` of many entries agrees with a Map while it grows, splits and i
 
 Deno.test("`OrderTree` agrees with a sorted array under random changes", () => {
   const seed = Date.now() >>> 0;
-  const random = generator(seed);
+  const random = randomIntegers(seed);
   const tree = new OrderTree();
   const model = new Map<string, number>();
   for (let i = 0; i < ROUNDS; i++) {
@@ -114,7 +106,7 @@ Deno.test("`OrderTree` agrees with a sorted array under random changes", () => {
 
 Deno.test("`ListValue` agrees with an array under random changes", () => {
   const seed = Date.now() >>> 0;
-  const random = generator(seed);
+  const random = randomIntegers(seed);
   const list = new ListValue();
   let model: string[] = [];
   for (let i = 0; i < ROUNDS / 4; i++) {
@@ -160,7 +152,7 @@ Deno.test("`ListValue` agrees with an array under random changes", () => {
 
 Deno.test("`SortedMap` agrees with a sorted array under random changes", () => {
   const seed = Date.now() >>> 0;
-  const random = generator(seed);
+  const random = randomIntegers(seed);
   const map = new SortedMap<number>();
   const model = new Map<bigint, number>();
   for (let i = 0; i < ROUNDS; i++) {

@@ -1,6 +1,6 @@
 /** Helpers for the tests of replication. */
 import { assertEquals } from "@std/assert";
-import { sleep } from "../../../_internal/time.ts";
+import { until } from "../../../_internal/testing/until.ts";
 import { Wire } from "../_test_wire.ts";
 import type { RedisServerOptions } from "../options.ts";
 import type { RespValue } from "../resp.ts";
@@ -34,13 +34,6 @@ export async function call(node: Node, ...args: string[]): Promise<RespValue> {
 /** Returns a field of INFO. */
 export async function field(node: Node, name: string): Promise<string | undefined> {
   return new RegExp(`^${name}:(.*)\r$`, "m").exec(String(await call(node, "info")))?.[1];
-}
-
-/** Polls until a condition holds. */
-export async function until(what: string, isDone: () => unknown): Promise<void> {
-  for (const deadline = Date.now() + 60_000; !await isDone(); await sleep(5)) {
-    if (Date.now() > deadline) throw new Error(`Timed out waiting until ${what}`);
-  }
 }
 
 /** Waits until replicas have all of a primary's stream, and asserts that their data is equal. */

@@ -2,9 +2,10 @@
 import { assertEquals } from "@std/assert";
 import { Redis } from "npm:ioredis@5.4.2";
 import { createSentinel } from "npm:redis@6.3.1";
+import { until } from "../../../_internal/testing/until.ts";
 import { sleep } from "../../../_internal/time.ts";
 import { RedisServer } from "../server.ts";
-import { call, until } from "./_test_nodes.ts";
+import { call } from "./_test_nodes.ts";
 import type { RedisReplicaSet } from "./replica_set.ts";
 
 // The drivers leave timers and sockets to end after they have been closed.

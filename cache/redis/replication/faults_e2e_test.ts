@@ -2,8 +2,10 @@
 import { assert, assertEquals } from "@std/assert";
 import { STD_FLAGS } from "../../../_internal/testing/deno.ts";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
+import { randomIntegers } from "../../../_internal/testing/random.ts";
+import { until } from "../../../_internal/testing/until.ts";
 import { Wire } from "../_test_wire.ts";
-import { assertInSync, call, field, type Node, until } from "./_test_nodes.ts";
+import { assertInSync, call, field, type Node } from "./_test_nodes.ts";
 
 const FAULTS = Deno.env.get("GROUNDWORK_SOAK") ? 500 : 6;
 const CLI = import.meta.resolve("../../cli.ts");
@@ -68,8 +70,7 @@ class ServerProcess implements AsyncDisposable {
 
 Deno.test(`a replica holds every write that WAIT counted, through ${FAULTS} faults`, async () => {
   const seed = Date.now() % 2 ** 31;
-  let state = seed || 1;
-  const random = (count: number): number => (state = state * 48_271 % 2_147_483_647) % count;
+  const random = randomIntegers(seed || 1);
   await using first = new ServerProcess();
   await using second = new ServerProcess();
   let [primary, replica] = [first, second];

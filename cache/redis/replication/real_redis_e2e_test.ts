@@ -1,16 +1,9 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
+import { until } from "../../../_internal/testing/until.ts";
 import { freePort, HAS_REDIS, startReal, WITHOUT_REDIS } from "../../redis_client/servers_test.ts";
 import { message, Wire } from "../_test_wire.ts";
 import { RedisServer } from "../server.ts";
-import {
-  assertInSync,
-  call,
-  field,
-  type Node,
-  replicaOf,
-  startNode,
-  until,
-} from "./_test_nodes.ts";
+import { assertInSync, call, field, type Node, replicaOf, startNode } from "./_test_nodes.ts";
 import { RedisClient } from "../../redis_client/client.ts";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
 

@@ -4,11 +4,12 @@ import { dial } from "../../../_internal/net/dial.ts";
 import { TestAuthority } from "../../../_internal/testing/certificates.ts";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
 import { startRelay } from "../../../_internal/testing/relay.ts";
+import { until } from "../../../_internal/testing/until.ts";
 import { RedisClient } from "../../redis_client/client.ts";
 import { freePort } from "../../redis_client/servers_test.ts";
 import { message, Wire } from "../_test_wire.ts";
 import { RedisServer } from "../server.ts";
-import { assertInSync, call, field, replicaOf, startNode, until } from "./_test_nodes.ts";
+import { assertInSync, call, field, replicaOf, startNode } from "./_test_nodes.ts";
 import { History } from "./history.ts";
 
 Deno.test("`History.since()` returns the stream's end while the ring grows, wraps and shrinks", () => {

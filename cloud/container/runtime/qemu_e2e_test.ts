@@ -4,12 +4,13 @@
  */
 import { assertStringIncludes } from "@std/assert";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
-import { has, makeRootfs, obstacle, shell } from "../_test_sandbox.ts";
+import { isInstalled } from "../../../_internal/testing/programs.ts";
+import { makeRootfs, obstacle, shell } from "../_test_sandbox.ts";
 
 const kernel = Deno.env.get("GROUNDWORK_KERNEL");
 const isPossible = Deno.env.has("GROUNDWORK_SOAK") && kernel !== undefined &&
   await obstacle() === undefined &&
-  await has("qemu-system-x86_64") && await has("apparmor_parser") && await has("cpio");
+  isInstalled("qemu-system-x86_64") && isInstalled("apparmor_parser") && isInstalled("cpio");
 const NEEDS = " (needs soak, GROUNDWORK_KERNEL, QEMU, apparmor_parser and cpio)";
 
 // pivot_root() cannot leave an initramfs, so a mount of it becomes the root first.

@@ -1,6 +1,5 @@
 /** Members in a temporary folder, on free ports. */
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
-import { sleep } from "../../../_internal/time.ts";
 import { type ClusterMember, type MemberOptions, openMember } from "./member.ts";
 
 export class TestMembers implements AsyncDisposable {
@@ -26,9 +25,4 @@ export class TestMembers implements AsyncDisposable {
     await Promise.all(this.#opened.map((member) => member.close()));
     this.#root[Symbol.dispose]();
   }
-}
-
-/** Waits until a check is true. One that throws counts as false. */
-export async function until(check: () => unknown): Promise<void> {
-  while (!await Promise.resolve().then(check).catch(() => false)) await sleep(50);
 }

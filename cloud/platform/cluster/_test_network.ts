@@ -6,12 +6,12 @@ import { assert, assertEquals, assertMatch } from "@std/assert";
 import * as fs from "node:fs";
 import { get } from "node:http";
 import { text } from "node:stream/consumers";
+import { eventually } from "../../../_internal/testing/until.ts";
 import { sleep, systemClock } from "../../../_internal/time.ts";
 import type { StatusReport } from "../api.ts";
 import { PlatformClient } from "../platform_client.ts";
 import { isRunning } from "./_node_process.ts";
 import { CLI, output, writeApplication } from "./_test_commands.ts";
-import { until } from "./_test_members.ts";
 
 const [root, timeout] = Deno.args as [string, string];
 const NUMBERS = [1, 2, 3];
@@ -32,7 +32,7 @@ await ip("link add switch up type bridge");
 await ip("address add 10.77.0.254/24 dev switch");
 for (const number of NUMBERS) {
   const { pid } = new Deno.Command("unshare", { args: ["--net", "sleep", "3600"] }).spawn();
-  await until(() =>
+  await eventually(() =>
     fs.readlinkSync(`/proc/${pid}/ns/net`) !== fs.readlinkSync("/proc/self/ns/net")
   );
   const enter = ["nsenter", `--net=/proc/${pid}/ns/net`];
@@ -67,7 +67,7 @@ async function withClient<Result>(
 }
 
 function waitFor(number: number, check: (status: StatusReport) => boolean): Promise<void> {
-  return withClient(number, (client) => until(async () => check(await client.status())));
+  return withClient(number, (client) => eventually(async () => check(await client.status())));
 }
 
 /** Returns the name and process ID of the replica that a node's proxy picks. */
@@ -144,7 +144,7 @@ for (const role of ["controller", "etcd leader", "follower"] as const) {
     withClient(failing % 3 + 1, (it) => it.failNode(`node-${failing}`, { progress }));
   await timeRestoration(`node failure of the ${role}`, failing, fail);
   assertMatch(lines.at(-1)!, /Service restored in/);
-  await until(() => !isRunning(folderOf(failing)));
+  await eventually(() => !isRunning(folderOf(failing)));
   await recover();
 }
 

@@ -3,12 +3,12 @@ import * as fs from "node:fs";
 import { exposedPaths, temporaryFolder } from "../../../_internal/testing/folders.ts";
 import { succeeds } from "../../../_internal/testing/programs.ts";
 import { listenSync } from "../../../_internal/net/listen.ts";
+import { eventually } from "../../../_internal/testing/until.ts";
 import { Http2Client } from "../../../web/http2/mod.ts";
 import { PlatformClient } from "../platform_client.ts";
 import { readNodeFile } from "./_folder.ts";
 import { isRunning } from "./_node_process.ts";
 import { CLI, execute, FREE_PORTS, output, writeApplication } from "./_test_commands.ts";
-import { until } from "./_test_members.ts";
 
 const IS_SOAK = Boolean(Deno.env.get("GROUNDWORK_SOAK"));
 const platform = (...args: string[]) => output(...CLI, ...args);
@@ -34,7 +34,7 @@ async function replicaOf(data: string): Promise<() => Promise<unknown[]>> {
   await using client = await PlatformClient.connect({ data });
   const ready = async () =>
     (await client.status()).apps[0]?.replicas.find(({ state }) => state === "ready");
-  await until(ready);
+  await eventually(ready);
   const { address } = (await ready())!;
   return async () => {
     await using replica = await Http2Client.connect(`http://${address}`);
@@ -116,11 +116,11 @@ Deno.test({
   assertEquals(await ask(), first);
   assertMatch(await platform("init", "--data", data), /^Started node-1\./);
   Deno.kill(pidOf(data), "SIGTERM");
-  await until(() => !isRunning(data));
+  await eventually(() => !isRunning(data));
   await platform("init", "--data", data);
   assertEquals(await (await replicaOf(data))(), first);
   Deno.kill(pidOf(data), "SIGKILL");
-  await until(() => !isRunning(data));
+  await eventually(() => !isRunning(data));
   // The ID of a process that has ended may be anybody's by now.
   fs.writeFileSync(`${data}/node.lock`, `${Deno.pid}\n`);
   assertEquals(
@@ -144,17 +144,17 @@ Deno.test({ name: "init --nodes 3 starts the dead ones again", ignore: !IS_SOAK 
     /node-2.*node-3/s,
   );
   await platform("node", "failure", "node-1", "--data", data);
-  await until(() => !isRunning(data));
+  await eventually(() => !isRunning(data));
   const states = async () => {
     await using client = await PlatformClient.connect({ data });
     return (await client.status()).nodes.map(({ state }) => state).join();
   };
   assertEquals(await states(), "lost,healthy,healthy");
   assertMatch(await platform("init", "--data", data), /^Started node-1\.\n/);
-  await until(async () => await states() === "healthy,healthy,healthy");
+  await eventually(async () => await states() === "healthy,healthy,healthy");
   const { settings } = readNodeFile(data)!;
   Deno.kill(pidOf(`${data}/node-3`), "SIGKILL");
-  await until(() => !isRunning(`${data}/node-3`));
+  await eventually(() => !isRunning(`${data}/node-3`));
   assertMatch(
     await platform("init", "--data", data, "--nodes=3", ...FREE_PORTS),
     /^node-1 is running already\.\nStarted node-3/,
@@ -162,14 +162,14 @@ Deno.test({ name: "init --nodes 3 starts the dead ones again", ignore: !IS_SOAK 
   assertMatch(await platform("stop", "--data", data), /^(?:Stopped node-\d\.\n){3}$/);
   await platform("init", "--data", data, ...FREE_PORTS);
   assertEquals(readNodeFile(data)!.settings, settings);
-  await until(async () => await states() === "healthy,healthy,healthy");
+  await eventually(async () => await states() === "healthy,healthy,healthy");
 
   await platform("node", "drain", "node-1", "--data", data);
   await platform("node", "remove", "node-1", "--data", data);
-  await until(() => !isRunning(data));
+  await eventually(() => !isRunning(data));
   await platform("stop", "--data", data);
   await platform("init", "--data", data);
-  await until(async () => await states() === "healthy,healthy");
+  await eventually(async () => await states() === "healthy,healthy");
 });
 
 const WITH_ETCD = needing("etcd", "--version", "nodes keep their state in a real etcd");

@@ -8,12 +8,13 @@ import {
   onSmallDisk,
 } from "../../../_internal/testing/folders.ts";
 import { startRelay } from "../../../_internal/testing/relay.ts";
+import { eventually } from "../../../_internal/testing/until.ts";
 import { systemClock } from "../../../_internal/time.ts";
 import { EtcdClient } from "../../../raft/etcd/client.ts";
 import { EtcdServer } from "../../../raft/etcd/server.ts";
 import { PlatformError } from "../platform_error.ts";
 import { callNode, connectNode } from "./_dial.ts";
-import { TestMembers, until } from "./_test_members.ts";
+import { TestMembers } from "./_test_members.ts";
 import type { ClusterMember } from "./member.ts";
 
 const IS_SOAK = Boolean(Deno.env.get("GROUNDWORK_SOAK"));
@@ -91,7 +92,7 @@ Deno.test("members join, vote from the third on, outlive the first and can be re
   const second = await members.open({ folder: two.folder });
   await refused(members.join(one, { name: "node-2" }), "in_use", "it is taken");
   const three = await members.join(second);
-  await until(async () => (await votesOf(three)).join() === "node-1,node-2,node-3");
+  await eventually(async () => (await votesOf(three)).join() === "node-1,node-2,node-3");
   assertEquals([three.token, three.secretKey], [one.token, one.secretKey]);
 
   three.handle("/echo/", (request) => new Response(request.body));
@@ -204,14 +205,18 @@ Deno.test({
   all.push(...await Promise.all([2, 3, 4, 5].map(() => members.join(all[0]!))));
   all.push(await members.join(all.at(-1)!));
   const [one, six] = [all[0]!, all[5]!];
-  await until(async () => (await votesOf(six)).join() === "node-1,node-2,node-3,node-4,node-5");
+  await eventually(async () =>
+    (await votesOf(six)).join() === "node-1,node-2,node-3,node-4,node-5"
+  );
   assertEquals(six.etcdUrls.length, 5);
   await one.close();
-  await until(() => six.etcd.put("without", "node-1"));
+  await eventually(() => six.etcd.put("without", "node-1"));
   await six.remove("node-1");
   const returned = await members.open({ folder: one.folder });
   assertEquals((await returned.failure).code, "unauthorized");
-  await until(async () => (await votesOf(six)).join() === "node-2,node-3,node-4,node-5,node-6");
+  await eventually(async () =>
+    (await votesOf(six)).join() === "node-2,node-3,node-4,node-5,node-6"
+  );
   assertEquals(six.etcdUrls.length, 1);
 });
 
@@ -244,15 +249,15 @@ Deno.test(
       const [two] = [await members.join(one), await members.join(one)];
       {
         using _full = fillDisk(disk);
-        await until(async () => {
+        await eventually(async () => {
           await two.etcd.put("large", new Uint8Array(2 ** 20));
           return one.etcdUrls.join() !== own;
         });
-        await until(() => one.etcd.put("while", "full"));
+        await eventually(() => one.etcd.put("while", "full"));
         await one.close();
         one = await members.open({ folder: one.folder });
       }
-      await until(() => one.etcdUrls.join() === own);
+      await eventually(() => one.etcdUrls.join() === own);
       assertEquals((await one.etcd.get("while"))?.text(), "full");
     }),
 );

@@ -1,5 +1,6 @@
 /** The container driver's tests, which `containers_e2e_test.ts` runs in the sandbox. */
 import { assert, assertEquals, assertMatch, assertNotEquals, assertRejects } from "@std/assert";
+import { until } from "../../../_internal/testing/until.ts";
 import { analyze, readProfile } from "../../profile/mod.ts";
 import { serve } from "../../../web/server/mod.ts";
 import { EngineClient } from "../../container/_engine_client.ts";
@@ -11,7 +12,7 @@ import { startNode } from "../_test_nodes.ts";
 import { TestMembers } from "../cluster/_test_members.ts";
 import type { Host } from "../contract.ts";
 import { Bridge } from "./_bridge.ts";
-import { assignment, linesOf, reaches, TestHosts, until } from "./_test_hosts.ts";
+import { assignment, linesOf, reaches, TestHosts } from "./_test_hosts.ts";
 
 const SANDBOX = Deno.env.get("SANDBOX")!, ROOTFS = `${SANDBOX}/rootfs`;
 const { signal } = new AbortController(), JOB = { isJob: true };

@@ -1,18 +1,9 @@
 /** Hosts that call each other in one process, for tests. */
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
-import { sleep } from "../../../_internal/time.ts";
+import { until } from "../../../_internal/testing/until.ts";
 import type { Assignment, Driver, Handler, Host, LogQuery, ReplicaStatus } from "../contract.ts";
 import { type Artifact, DEFAULT_SETTINGS, type ReleaseSettings } from "../spec.ts";
 import { openHost } from "./host.ts";
-
-export async function until<Value>(
-  find: () => Value | Promise<Value>,
-): Promise<NonNullable<Value>> {
-  for (;; await sleep(10)) {
-    const value = await find();
-    if (value) return value;
-  }
-}
 
 export function reaches(
   host: Host,

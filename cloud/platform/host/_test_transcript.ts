@@ -2,10 +2,10 @@
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { fromFileUrl } from "@std/path";
 import { STD_FLAGS } from "../../../_internal/testing/deno.ts";
+import { until } from "../../../_internal/testing/until.ts";
 import { HttpClient } from "../../../web/http_client/mod.ts";
 import { execute, makeRootfs } from "../../container/_test_sandbox.ts";
 import type { StatusReport } from "../api.ts";
-import { until } from "./_test_hosts.ts";
 
 export interface TranscriptOptions {
   driver?: "process" | "container";

@@ -7,11 +7,12 @@ import {
   onSmallDisk,
   temporaryFolder,
 } from "../../../_internal/testing/folders.ts";
+import { until } from "../../../_internal/testing/until.ts";
 import { send } from "./_process_table.ts";
 import { namesIn, statOf, textOf } from "./_files.ts";
 import { keeperScript } from "./_keeper.ts";
 import { diskProblem } from "../cluster/_folder.ts";
-import { assignment, linesOf, reaches, TestHosts, until } from "./_test_hosts.ts";
+import { assignment, linesOf, reaches, TestHosts } from "./_test_hosts.ts";
 
 const ignore = Deno.build.os !== "linux";
 const sh = (script: string, worker = true) => ({ command: ["sh", "-c", script], worker });

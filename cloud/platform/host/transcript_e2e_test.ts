@@ -2,14 +2,16 @@ import { assertEquals } from "@std/assert";
 import { fromFileUrl, resolve } from "@std/path";
 import { STD_FLAGS } from "../../../_internal/testing/deno.ts";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
-import { execute, has, inSandbox, obstacle, shell } from "../../container/_test_sandbox.ts";
+import { isInstalled } from "../../../_internal/testing/programs.ts";
+import { SUITES } from "../../../_internal/testing/suites.ts";
+import { execute, inSandbox, obstacle, shell } from "../../container/_test_sandbox.ts";
 import { statOf } from "./_files.ts";
 import { runTranscript } from "./_test_transcript.ts";
 
 const ROOT = fromFileUrl(new URL("../../..", import.meta.url)).replace(/\/$/, "");
 const LAYERS = resolve(
   ROOT,
-  Deno.env.get("GROUNDWORK_SUITES") ?? "../shared/suites",
+  SUITES,
   "../portability",
 );
 const ONLY_IN_SOAK = Deno.env.has("GROUNDWORK_SOAK") ? undefined : "runs under GROUNDWORK_SOAK";
@@ -39,7 +41,7 @@ test("with containers", ONLY_IN_SOAK ?? await obstacle(), async () => {
   assertEquals(code, 0, out + err);
 });
 
-const canChangeUser = Deno.uid() === 0 && await has("setpriv");
+const canChangeUser = Deno.uid() === 0 && isInstalled("setpriv");
 test(
   "without root",
   ONLY_IN_SOAK ?? (canChangeUser ? undefined : "needs root and setpriv"),

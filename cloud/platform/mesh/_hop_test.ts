@@ -1,9 +1,10 @@
 import { assertEquals } from "@std/assert";
 import { type ByteStream, closeStream, writeAll } from "../../../_internal/net/byte_stream.ts";
 import { dial } from "../../../_internal/net/dial.ts";
+import { eventually } from "../../../_internal/testing/until.ts";
 import { HopClient } from "./_hop.ts";
 import { readSome } from "./_streams.ts";
-import { portOf, Rig, routeOf, until } from "./_test_rig.ts";
+import { portOf, Rig, routeOf } from "./_test_rig.ts";
 
 Deno.test("a node that falls silent is avoided, then its tunnels are closed, until it is back", async () => {
   await using rig = await Rig.start(1);
@@ -37,7 +38,7 @@ Deno.test("a node that falls silent is avoided, then its tunnels are closed, unt
     tick(6);
     assertEquals((await readSome(tunnel)).length, 0);
     isCut = false;
-    await until(() => tick(1) && suspicions.length > 1);
+    await eventually(() => tick(1) && suspicions.length > 1);
     assertEquals(suspicions[1], false);
   } finally {
     hop.close();

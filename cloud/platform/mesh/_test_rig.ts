@@ -1,6 +1,4 @@
 /** Meshes and replicas in this process, all on 127.0.0.1. */
-import { retry } from "@std/async";
-import { assert } from "@std/assert";
 import { type ByteStream, closeStream } from "../../../_internal/net/byte_stream.ts";
 import { listen } from "../../../_internal/net/listen.ts";
 import { TestAuthority } from "../../../_internal/testing/certificates.ts";
@@ -15,11 +13,6 @@ import { openMetrics, type PlatformMetrics } from "./metrics.ts";
 
 export function portOf(authority: string): number {
   return Number(authority.split(":").at(-1));
-}
-
-export async function until(holds: () => unknown): Promise<void> {
-  const patiently = { minTimeout: 20, maxTimeout: 20, jitter: 0, maxAttempts: 3_000 };
-  await retry(async () => assert(await holds(), `Never true: ${holds}`), patiently);
 }
 
 export function freePort(): number {

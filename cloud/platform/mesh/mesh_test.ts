@@ -2,10 +2,11 @@ import { assert, assertEquals, assertMatch, assertNotEquals, assertRejects } fro
 import { type ByteStream, closeStream, writeAll } from "../../../_internal/net/byte_stream.ts";
 import { dial } from "../../../_internal/net/dial.ts";
 import { listen } from "../../../_internal/net/listen.ts";
+import { eventually } from "../../../_internal/testing/until.ts";
 import { HttpClient } from "../../../web/http_client/mod.ts";
 import { connectWebSocket, upgradeWebSocket } from "../../../web/websocket/mod.ts";
 import { readSome } from "./_streams.ts";
-import { freePort, portOf, Rig, routeOf, until } from "./_test_rig.ts";
+import { freePort, portOf, Rig, routeOf } from "./_test_rig.ts";
 
 const NEVER = new AbortController().signal;
 const say = (text: string) => () => new Response(text);
@@ -162,7 +163,7 @@ Deno.test("a node that accepts and then says nothing is avoided until it respond
   await wall.close();
   await rig.mesh("node-2")[Symbol.asyncDispose]();
   (await rig.open("node-2", { meshPort: port })).update([], [far]);
-  await until(async () => await rig.text("app.local") === "200 far");
+  await eventually(async () => await rig.text("app.local") === "200 far");
 });
 
 Deno.test("idle() waits for a streamed response and for a WebSocket", async () => {
@@ -241,7 +242,7 @@ Deno.test("a published port carries any protocol, and one that is taken is a pro
   assertEquals(await next(client), "hello");
   rig.mesh().update([], []);
   const idle = idleOf(rig, replica.id);
-  await until(() => rig.mesh("node-2").problems().length === 0);
+  await eventually(() => rig.mesh("node-2").problems().length === 0);
   assertEquals(idle.isIdle, false);
   await send(client, "half closed");
   await client.closeWrite();
@@ -256,7 +257,7 @@ Deno.test("an HTTP client that is silent at first is still balanced by request",
   const old = await rig.tcpReplica("node-1", (client) => (connections++, rest(client)));
   rig.update([routeOf("app", [old])]);
   const client = await dialPort(portOf((await rig.mesh().variables()).APP_URL!));
-  await until(() => connections === 1);
+  await eventually(() => connections === 1);
   rig.update([routeOf("app", [rig.httpReplica("node-1", say("new"))])]);
   await send(client, "GET / HTTP/1.1\r\nHost: any\r\n\r\n");
   assertMatch(await next(client), /^HTTP\/1.1 200.*new$/s);
@@ -305,7 +306,7 @@ Deno.test("inFlight() reports the requests that entered here", async () => {
   const release = Promise.withResolvers<void>();
   rig.update([routeOf("app", [rig.httpReplica("node-2", () => release.promise.then(say("ok")))])]);
   const texts = [1, 2, 3].map(() => rig.text("app.local"));
-  await until(() => rig.mesh().inFlight().app! > 2);
+  await eventually(() => rig.mesh().inFlight().app! > 2);
   assert(rig.mesh().inFlight().app! < 3.001);
   assertEquals(rig.mesh("node-2").inFlight(), { app: 0 });
   release.resolve();

@@ -2,11 +2,12 @@
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { hasPebble, Pebble } from "../../../_internal/testing/pebble.ts";
 import { succeeds } from "../../../_internal/testing/programs.ts";
+import { eventually } from "../../../_internal/testing/until.ts";
 import { EtcdClient } from "../../../raft/etcd/client.ts";
 import { EtcdServer } from "../../../raft/etcd/server.ts";
 import { HttpClient } from "../../../web/http_client/mod.ts";
 import { execute } from "../../container/_test_sandbox.ts";
-import { freePort, portOf, Rig, routeOf, until } from "./_test_rig.ts";
+import { freePort, portOf, Rig, routeOf } from "./_test_rig.ts";
 
 function testWith(program: string, isThere: boolean, name: string, run: () => Promise<void>): void {
   Deno.test(isThere ? name : `${name} (ignored: needs ${program})`, { ignore: !isThere }, run);
@@ -68,7 +69,7 @@ testWith(
     const routes = [routeOf("shop", [replica], { domains: ["shop.test", "not_valid.test"] })];
     rig.mesh("node-2").update(routes, [replica]);
     const stored = async () => (await etcd.get("/test/acme/domains/shop.test"))?.text();
-    await until(stored);
+    await eventually(stored);
     const first = (await stored())!;
     assertMatch(first, /^\{"version":1,"cert":"-----BEGIN CERTIFICATE/);
     assert(!first.includes("PRIVATE KEY") && !atob(JSON.parse(first).key).includes("PRIVATE KEY"));
@@ -76,7 +77,7 @@ testWith(
     rig.update(routes);
     await using client = new HttpClient({ resolve: () => ["127.0.0.1"], tls: { caCerts: [root] } });
     for (const port of httpsPorts) {
-      await until(async () =>
+      await eventually(async () =>
         await (await client.request(`https://shop.test:${port}/`)).text() === "https"
       );
     }
@@ -86,11 +87,13 @@ testWith(
       "https://shop.test/a?b",
     ]);
     assertEquals(await rig.text("shop.local"), "200 http");
-    await until(() =>
+    await eventually(() =>
       rig.mesh().problems()[0]?.startsWith("Cannot get a certificate for not_valid.test")
     );
-    await until(async () => (await etcd.list({ prefix: "/test/acme/challenges/" })).length === 0);
+    await eventually(async () =>
+      (await etcd.list({ prefix: "/test/acme/challenges/" })).length === 0
+    );
     if (!Deno.env.has("GROUNDWORK_SOAK")) return;
-    await until(async () => JSON.parse((await stored())!).cert !== JSON.parse(first).cert);
+    await eventually(async () => JSON.parse((await stored())!).cert !== JSON.parse(first).cert);
   },
 );

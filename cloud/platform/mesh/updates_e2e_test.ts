@@ -1,9 +1,9 @@
 /** No request fails while `wrk` posts to an application that dies at once on SIGTERM. */
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
-import { has } from "../../container/_test_sandbox.ts";
+import { isInstalled } from "../../../_internal/testing/programs.ts";
+import { eventually } from "../../../_internal/testing/until.ts";
 import { Platform, PlatformError } from "../mod.ts";
-import { until } from "./_test_rig.ts";
 
 const [UPDATES, BROKEN_RELEASES] = Deno.env.has("GROUNDWORK_SOAK") ? [20, 5] : [1, 1];
 /** Some requests take longer than the way from the controller to a SIGTERM, also on a busy machine. */
@@ -29,7 +29,7 @@ function startWrk(url: string, script: string): { stop(): Promise<string> } {
   };
 }
 
-const ignore = !await has("wrk");
+const ignore = !isInstalled("wrk");
 
 Deno.test(
   `no POST fails in updates, broken releases, scaling and a drain${
@@ -54,7 +54,7 @@ Deno.test(
     const loads = nodes.map(({ url }) => startWrk(url, `${path}/post.lua`));
     let reports: string[];
     try {
-      await until(async () => (await platform.metrics("app"))[0]!.requestsPerSecond > 0);
+      await eventually(async () => (await platform.metrics("app"))[0]!.requestsPerSecond > 0);
       for (let update = 1; update <= UPDATES; update++) {
         await platform.deploy([{ name: "app", env: { VERSION: `${update}` } }]);
       }

@@ -1,17 +1,13 @@
 import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { onSmallHeap } from "../../../_internal/testing/deno.ts";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
-import { sleep } from "../../../_internal/time.ts";
+import { until } from "../../../_internal/testing/until.ts";
 import { Stack, StackError } from "../stack.ts";
 import { GATE_PORT, IS_OPEN, IS_WAITING, STARTS } from "../testdata/gate_service.ts";
 import { webConsole } from "../../services/console/service.ts";
 import { threadService, type ThreadServiceOptions } from "./thread_service.ts";
 
 const text = async (url: string) => await (await fetch(url)).text();
-
-async function until(condition: () => boolean): Promise<void> {
-  while (!condition()) await sleep(5);
-}
 
 function gate(more: Partial<ThreadServiceOptions> = {}) {
   const cells = new Int32Array(new SharedArrayBuffer(12));

@@ -4,8 +4,9 @@ import * as fs from "node:fs";
 import { gunzipSync } from "node:zlib";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
 import { startRelay } from "../../../_internal/testing/relay.ts";
+import { until } from "../../../_internal/testing/until.ts";
 import { sleep } from "../../../_internal/time.ts";
-import { Child, until } from "../_test_processes.ts";
+import { Child } from "../_test_processes.ts";
 import { LogClient } from "../client.ts";
 
 /** The size of a run. */
@@ -19,12 +20,8 @@ export interface Scale {
 export const FULL_SCALE: Scale = { lines: 1_000_000, kills: 10, writeIntervalMs: 1 };
 const LINES_PER_WRITE = 100, ROTATE_INTERVAL_MS = 700;
 
-function find(name: string): string | undefined {
-  return [...Deno.env.get("PATH")?.split(":") ?? [], "/usr/sbin"]
-    .map((folder) => `${folder}/${name}`).find((path) => fs.existsSync(path));
-}
-export const logrotate = find("logrotate");
-const rsyslogd = find("rsyslogd");
+export const logrotate = findProgram("logrotate");
+const rsyslogd = findProgram("rsyslogd");
 
 /** Counts how often each number arrived. */
 class Tally {

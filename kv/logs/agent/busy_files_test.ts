@@ -2,7 +2,7 @@ import { assertEquals } from "@std/assert";
 import { Buffer } from "node:buffer";
 import * as fs from "node:fs";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
-import { until } from "../_test_processes.ts";
+import { until } from "../../../_internal/testing/until.ts";
 import { BusyFiles } from "./_busy_files.ts";
 import { statusOf } from "./_content.ts";
 import { FollowedFile } from "./_followed_file.ts";

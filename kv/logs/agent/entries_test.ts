@@ -2,8 +2,9 @@
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { Buffer } from "node:buffer";
 import * as fs from "node:fs";
-import { found, randomFrom } from "../_test_helpers.ts";
-import { until } from "../_test_processes.ts";
+import { randomIntegers } from "../../../_internal/testing/random.ts";
+import { until } from "../../../_internal/testing/until.ts";
+import { found } from "../_test_helpers.ts";
 import { LogServer } from "../mod.ts";
 import { findTime } from "./_line_time.ts";
 import { setUp } from "./_test_rig.ts";
@@ -190,7 +191,7 @@ Deno.test("LogAgent marks Docker's pieces that exceed max_line_size or lack thei
 });
 
 Deno.test("LogAgent neither loses nor doubles a line of streams that keep overlapping", async () => {
-  const random = randomFrom(1), texts = { stdout: "", stderr: "" };
+  const random = randomIntegers(1), texts = { stdout: "", stderr: "" };
   const records = Array.from({ length: 6000 }, (_, i) => {
     const stream = random(2) ? "stdout" : "stderr";
     const log = `${random(3) ? " at" : "2025-"} ${i}${random(5) || i > 5900 ? "\n" : ""}`;
@@ -249,7 +250,7 @@ Deno.test("LogAgent keeps the digits of JSON's numbers", async () => {
 });
 
 Deno.test("LogAgent skips a binary file with a warning, and sends text with odd bytes", async () => {
-  const random = randomFrom(2),
+  const random = randomIntegers(2),
     noise = Buffer.from(Array.from({ length: 99_000 }, () => random(256)));
   const record = Buffer.concat([
     Buffer.from("\x10\x20\x30\x65pts/0"),

@@ -5,6 +5,7 @@ import { gzipSync } from "node:zlib";
 import { ManualClock } from "../../../_internal/manual_clock.ts";
 import { rounds } from "../../../_internal/testing/depth.ts";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
+import { randomIntegers } from "../../../_internal/testing/random.ts";
 import { FileReader, type FileReaderOptions, type ReadRules } from "./_file_reader.ts";
 import type { Position } from "./_followed_file.ts";
 
@@ -287,8 +288,7 @@ function* rotate(rig: Rig, generation: number, copies: boolean, delays: boolean)
 
 Deno.test("FileReader reads each line once, whenever it looks or restarts during rotations", async () => {
   for (let seed = 1; seed <= rounds(24); seed++) {
-    let state = seed * 7919;
-    const random = (below: number) => (state = state * 48_271 % 2_147_483_647) % below;
+    const random = randomIntegers(seed * 7919);
     using rig = new Rig(seed % 3 === 0 ? "app.log*" : "app.log", {}, {
       maxOpenFiles: 1 + random(6),
     });

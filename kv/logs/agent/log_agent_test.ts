@@ -9,7 +9,7 @@ import {
   fillDisk,
   onSmallDisk,
 } from "../../../_internal/testing/folders.ts";
-import { until } from "../_test_processes.ts";
+import { until } from "../../../_internal/testing/until.ts";
 import { LogServer } from "../mod.ts";
 import { JournalExportParser } from "./_journal_export.ts";
 import { findTime } from "./_line_time.ts";

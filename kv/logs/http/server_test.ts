@@ -5,9 +5,9 @@ import { gunzipSync } from "node:zlib";
 import { writeAll } from "../../../_internal/net/byte_stream.ts";
 import { dial } from "../../../_internal/net/dial.ts";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
+import { until } from "../../../_internal/testing/until.ts";
 import { serve } from "../../../web/server/mod.ts";
 import { connectWebSocket } from "../../../web/websocket/mod.ts";
-import { eventually } from "../../tsdb/http/_test_client.ts";
 import {
   found,
   linesIn,
@@ -182,19 +182,19 @@ Deno.test("an alert fires after `forMs` and resolves, and a webhook that was dow
   await server.store.write({ source: "web" }, ["ERROR", "ERROR"]);
   const state = async () => (await client.alerts())[0]!;
   await clock.advance(1_000);
-  await eventually("pending", async () => (await state()).state === "pending");
+  await until("pending", async () => (await state()).state === "pending");
   await clock.advance(1_000);
   assertEquals((await state()).state, "pending");
-  await eventually("firing", async () => {
+  await until("firing", async () => {
     await server.store.write({ source: "web" }, ["ERROR", "ERROR"]);
     return (await state()).state === "firing" || await clock.advance(1_000);
   });
-  await eventually(
+  await until(
     "a failure",
     async () => (await state()).error === "the webhook responded with 500",
   );
   status = 200;
-  await eventually("both notices", () => clock.advance(1_000).then(() => heard.length >= 2));
+  await until("both notices", () => clock.advance(1_000).then(() => heard.length >= 2));
   assertEquals(heard, ["firing Errors,web", "resolved Errors,web"]);
   await assertRejects(
     () => LogServer.start({ port: 0, alerts: [{ ...rule, query: "{}" }] }),

@@ -3,7 +3,7 @@ import { assertEquals } from "@std/assert";
 import { join } from "@std/path";
 import { STD_FLAGS } from "../../../_internal/testing/deno.ts";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
-import { eventually } from "../../tsdb/http/_test_client.ts";
+import { until } from "../../../_internal/testing/until.ts";
 import { found, numbered } from "../_test_helpers.ts";
 import { LogServer } from "../mod.ts";
 
@@ -45,7 +45,7 @@ async function receive(server: LogServer, command: string, args: string[]) {
     errors = text
   );
   try {
-    await eventually("all lines", () => {
+    await until("all lines", () => {
       if (server.stats().lines >= LINES.length) return true;
       if (errors !== undefined) throw new Error(`${command} has ended: ${errors}`);
     });

@@ -1,10 +1,8 @@
 /** The expressions of Grafana's LogQL grammar. A warning sign in a tree marks one that is malformed. */
 import { assertEquals } from "@std/assert";
+import { SUITES } from "../../../_internal/testing/suites.ts";
 import { LogsError } from "../errors.ts";
 import { parseQuery } from "./parse.ts";
-
-const SUITES = Deno.env.get("GROUNDWORK_SUITES") ??
-  new URL("../../../../shared/suites", import.meta.url).pathname;
 
 function readCases(): string[] {
   try {

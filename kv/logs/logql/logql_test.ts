@@ -1,6 +1,7 @@
 import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
+import { randomIntegers } from "../../../_internal/testing/random.ts";
 import { Re2 } from "../../../parser/regexp/mod.ts";
-import { EFFORT, found, NOW, openStore, randomFrom, texts } from "../_test_helpers.ts";
+import { EFFORT, found, NOW, openStore, texts } from "../_test_helpers.ts";
 import { LogsError, type LogStore } from "../mod.ts";
 import { literalsOf } from "./_literals.ts";
 import { parseQuery } from "./parse.ts";
@@ -228,7 +229,7 @@ Deno.test("LogQL's metric queries aggregate over windows that leave out their st
 
 Deno.test("a range query has the values of the instant queries at its steps", async () => {
   await using logs = await openStore();
-  const random = randomFrom(3), times = Array.from({ length: 200 }, () => NOW - random(100));
+  const random = randomIntegers(3), times = Array.from({ length: 200 }, () => NOW - random(100));
   await logs.write({ app: "a" }, times.map((time) => ({ time, line: "" })));
   for (const [rangeMs, stepMs] of [[7, 7], [3, 10], [25, 4], [500, 9]] as const) {
     const [series] = (await logs.query(`count_over_time({}[${rangeMs}ms])`, {
@@ -345,7 +346,7 @@ Deno.test("the literals of a regular expression are in every text that it matche
     "\\Qa|\\E",
     "]",
   ];
-  const random = randomFrom(1),
+  const random = randomIntegers(1),
     pick = (items: readonly string[], most: number) =>
       Array.from({ length: 1 + random(most) }, () => items[random(items.length)]).join("");
   for (let round = 0; round < 500 * EFFORT; round++) {

@@ -1,5 +1,6 @@
 import { assertEquals } from "@std/assert";
-import { EFFORT, randomFrom } from "../_test_helpers.ts";
+import { randomIntegers } from "../../../_internal/testing/random.ts";
+import { EFFORT } from "../_test_helpers.ts";
 import { decodeChunk, defaultCodec, encodeChunk } from "./_chunk.ts";
 import { Entry, Stream } from "./_entry.ts";
 import { verified } from "./_framing.ts";
@@ -26,7 +27,8 @@ const PIECES = [
 
 Deno.test("a chunk gives back its lines, and no shortcut hides a line that has a needle", () => {
   for (let seed = 1; seed <= 10 * EFFORT; seed++) {
-    const random = randomFrom(Math.imul(seed, 0x9e37_79b1)), stream = new Stream(["source", "a"]);
+    const random = randomIntegers(Math.imul(seed, 0x9e37_79b1)),
+      stream = new Stream(["source", "a"]);
     const text = () =>
       Array.from({ length: random(8) }, () => PIECES[random(PIECES.length)]).join("");
     const entries = Array.from({ length: 1 + random(seed % 5 === 0 ? 400 : 30) }, () => {

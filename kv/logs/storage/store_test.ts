@@ -1,6 +1,7 @@
 import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { Buffer } from "node:buffer";
 import { MemoryFileSystem } from "../../../_internal/disk/memory_file_system.ts";
+import { randomIntegers } from "../../../_internal/testing/random.ts";
 import { runtimeHas } from "../../_table_builder.ts";
 import { storeOf } from "../_internals.ts";
 import {
@@ -9,7 +10,6 @@ import {
   NOW,
   numbered,
   openStore,
-  randomFrom,
   surroundings,
   texts,
 } from "../_test_helpers.ts";
@@ -45,7 +45,7 @@ Deno.test("a power cut at any step loses no acknowledged batch, and a repeated o
   for (let at = 0; at <= fileSystem.changes; at++) {
     for (let seed = EFFORT * at; seed < EFFORT * (at + 1); seed++) {
       const after = fileSystem.crash(
-          seed % 3 === 0 ? () => 0 : randomFrom(Math.imul(seed, 0x9e37_79b1)),
+          seed % 3 === 0 ? () => 0 : randomIntegers(Math.imul(seed, 0x9e37_79b1)),
           at,
         ),
         message = `cut at ${at}, seed ${seed}`;
@@ -140,7 +140,7 @@ Deno.test("a deletion frees a full disk", async () => {
 });
 
 Deno.test("`retentionBytes` bounds the files, or refuses lines until some are deleted", async () => {
-  const random = randomFrom(1),
+  const random = randomIntegers(1),
     noise = () => Array.from({ length: 100 }, () => random(2 ** 30).toString(36)).join("");
   const fileSystem = new MemoryFileSystem();
   await using logs = await openStore({ fileSystem, retentionBytes: 10_000 }, "/logs");

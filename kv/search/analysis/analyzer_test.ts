@@ -1,4 +1,5 @@
 import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
+import { randomIntegers } from "../../../_internal/testing/random.ts";
 import { SearchError } from "../errors.ts";
 import { type AnalysisChain, type AnalysisSettings, loadAnalysis } from "./analyzer.ts";
 
@@ -156,9 +157,8 @@ Deno.test("any text gives well-formed terms at positions that never decrease", a
   const pieces = [..."aZ9 _.'-&<>İΣß東カ́‍️🍵🇩ไ\ud800", "\udc00", "the ", "<b>", "&amp;"];
   const filters =
     "lowercase asciifolding reverse ngram shingle cjk_bigram word_delimiter_graph flatten_graph stop snowball";
-  let state = 1;
-  const pick = <Item>(items: Item[]) =>
-    items[(state = state * 48_271 % 0x7fffffff) % items.length]!;
+  const random = randomIntegers(1);
+  const pick = <Item>(items: Item[]) => items[random(items.length)]!;
   for (let round = 0; round < 500; round++) {
     const text = Array.from({ length: 12 }, () => pick(pieces)).join("");
     const chain = {

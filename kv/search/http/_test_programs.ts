@@ -1,6 +1,7 @@
 /** Finds and starts OpenSearch and other programs, each on 127.0.0.1. */
 import { dirname, join } from "@std/path";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
+import { findProgram } from "../../../_internal/testing/programs.ts";
 import { sleep } from "../../../_internal/time.ts";
 
 export interface Program extends AsyncDisposable {
@@ -16,11 +17,6 @@ function exists(path: string): boolean {
   } catch {
     return false;
   }
-}
-
-export function findProgram(name: string): string | undefined {
-  return [...(Deno.env.get("PATH") ?? "").split(":"), "/usr/sbin"]
-    .map((folder) => join(folder, name)).find(exists);
 }
 
 export function freePort(): number {

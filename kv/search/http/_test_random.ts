@@ -1,4 +1,5 @@
 /** Seeded documents and searches, and the comparison of two servers' responses to them. */
+import { randomFractions } from "../../../_internal/testing/random.ts";
 import type { Client } from "./_test_client.ts";
 
 // deno-lint-ignore no-explicit-any
@@ -41,19 +42,11 @@ export const OPENSEARCH_INDEX = {
 };
 
 export class Generator {
-  #state: number;
+  readonly next: () => number;
 
   /** Without `expands`, it leaves out the queries whose terms depend on a shard's dictionary. */
   constructor(seed: number, readonly expands = true) {
-    this.#state = Math.imul(seed + 1, 0x9e3779b1);
-  }
-
-  /** Mulberry32. */
-  next(): number {
-    let bits = this.#state = this.#state + 0x6d2b79f5 | 0;
-    bits = Math.imul(bits ^ bits >>> 15, bits | 1);
-    bits ^= bits + Math.imul(bits ^ bits >>> 7, bits | 61);
-    return ((bits ^ bits >>> 14) >>> 0) / 2 ** 32;
+    this.next = randomFractions(seed);
   }
 
   int(from: number, to: number): number {

@@ -7,9 +7,9 @@ import { Client as OpenSearch } from "npm:@opensearch-project/opensearch@3.9.0";
 import Searchkit from "npm:@searchkit/api@4.14.0";
 import pinoElasticsearch from "npm:pino-elasticsearch@9.0.0";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
+import { findProgram } from "../../../_internal/testing/programs.ts";
 import { sleep } from "../../../_internal/time.ts";
 import { Client } from "./_test_client.ts";
-import { findProgram } from "./_test_programs.ts";
 import { SearchServer } from "./server.ts";
 
 const BOOKS = [

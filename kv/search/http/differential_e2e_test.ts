@@ -1,7 +1,8 @@
 /** Random queries, sorts and aggregations over the same documents here and in OpenSearch. */
 import { assertEquals } from "@std/assert";
+import { findProgram } from "../../../_internal/testing/programs.ts";
 import { Client, open } from "./_test_client.ts";
-import { findProgram, startOpenSearch } from "./_test_programs.ts";
+import { startOpenSearch } from "./_test_programs.ts";
 import { compareSearches, makeDocuments, MAPPINGS, OPENSEARCH_INDEX } from "./_test_random.ts";
 
 const obstacle = !Deno.env.get("GROUNDWORK_SOAK")

@@ -1,12 +1,11 @@
 /** Quickwit's scenarios of Elasticsearch's API, without the steps that are marked as its own. */
 import { assertEquals } from "@std/assert";
-import { fromFileUrl, join, parse as parsePath } from "@std/path";
+import { join, parse as parsePath } from "@std/path";
 import { parse as parseYaml } from "@std/yaml";
+import { SUITES } from "../../../_internal/testing/suites.ts";
 import { HttpClient } from "../../../web/http_client/mod.ts";
 import { SearchServer } from "./server.ts";
 
-const SUITES = Deno.env.get("GROUNDWORK_SUITES") ??
-  fromFileUrl(new URL("../../../../shared/suites", import.meta.url));
 const ROOT = join(SUITES, "search", "elasticsearch");
 /**
  * These expect Quickwit's dynamic mapping, in which one string field is both `keyword` and `text`.

@@ -1,14 +1,11 @@
 import { assert, assertAlmostEquals, assertEquals, assertRejects, assertThrows } from "@std/assert";
+import { randomFractions } from "../../../_internal/testing/random.ts";
 import { TimeSeriesError } from "../errors.ts";
 import { Matcher } from "../matcher.ts";
 import { ArraySource } from "./_test_source.ts";
 import { DEFAULT_QUERY_LIMITS, QueryEngine } from "./engine.ts";
 import { parseQuery } from "./parse.ts";
 import { prettyQuery } from "./print.ts";
-
-function random(seed) {
-  return () => (seed = Math.imul(seed, 1_103_515_245) + 12_345 >>> 0) / 2 ** 32;
-}
 
 function sourceOf(seriesCount, sampleCount, valueOf = (i) => i) {
   const source = new ArraySource();
@@ -23,7 +20,7 @@ function sourceOf(seriesCount, sampleCount, valueOf = (i) => i) {
 const limited = (limits) => new QueryEngine({ limits: { ...DEFAULT_QUERY_LIMITS, ...limits } });
 
 Deno.test("a window that slides gives what each step gives alone", async () => {
-  const next = random(7), odd = [NaN, Infinity, -Infinity, 1e30, "stale", undefined];
+  const next = randomFractions(7), odd = [NaN, Infinity, -Infinity, 1e30, "stale", undefined];
   const source = sourceOf(
     2,
     200,
@@ -113,7 +110,7 @@ Deno.test("malformed queries get Prometheus' messages", () => {
 });
 
 Deno.test("any sequence of tokens is evaluated or refused with a typed error", async () => {
-  const next = random(11), engine = new QueryEngine(), source = sourceOf(2, 5);
+  const next = randomFractions(11), engine = new QueryEngine(), source = sourceOf(2, 5);
   const words =
     'x x x 1 "s" ( ) ) [5s] [5s:] [ ] {s="0"} , + - </ == bool or on(s) group_left @ offset 1m smoothed ' +
     "sum( topk( rate( scalar( vector( info( label_join( histogram_quantile( step() by";

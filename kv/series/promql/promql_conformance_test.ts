@@ -1,6 +1,7 @@
 /** The scripts of Prometheus' `promqltest`. Instant queries also run as the middle step of a range. */
 import { assert, assertEquals } from "@std/assert";
 import { parseDuration, parseFloat64, unquote } from "../../../_internal/go_text.ts";
+import { SUITES } from "../../../_internal/testing/suites.ts";
 import { Re2 } from "../../../parser/regexp/mod.ts";
 import { TimeSeriesError } from "../errors.ts";
 import { CUSTOM_SCHEMA, EMPTY_HISTOGRAM, listBuckets } from "../histogram_buckets.ts";
@@ -11,8 +12,6 @@ import { parseQuery } from "./parse.ts";
 import { printQuery } from "./print.ts";
 import { parseSeriesLabels, parseSeriesValues } from "./series_notation.ts";
 
-const SUITES = Deno.env.get("GROUNDWORK_SUITES") ??
-  new URL("../../../../shared/suites", import.meta.url).pathname;
 /** The number of evaluations in each script, and the lines of those that are known to differ. */
 const SCRIPTS = {
   aggregators: [160],

@@ -2,7 +2,6 @@
 import { ProtobufWriter } from "../../../_internal/bytes/protobuf_writer.ts";
 import type { LogEntry } from "../../../_internal/log.ts";
 import { ManualClock } from "../../../_internal/manual_clock.ts";
-import { sleep, systemClock } from "../../../_internal/time.ts";
 import { type NativeHistogram, Samples } from "../../series/internal.ts";
 import type { TimeSeriesOptions } from "../options.ts";
 import { TimeSeries } from "../time_series.ts";
@@ -38,12 +37,6 @@ export function formOf(form: Form): URLSearchParams {
   return new URLSearchParams(
     Object.entries(form).flatMap(([name, value]) => [value].flat().map((one) => [name, `${one}`])),
   );
-}
-
-export async function eventually(what: string, holds: () => unknown): Promise<void> {
-  for (const endMs = systemClock.monotonic() + 120_000; !await holds(); await sleep(20)) {
-    if (systemClock.monotonic() > endMs) throw new Error(`Never happened: ${what}`);
-  }
 }
 
 /** A handler on a database in memory whose clock stands at {@linkcode NOW_MS}. */

@@ -1,21 +1,13 @@
 /** Starts Prometheus, its relatives and our server as programs of their own, each on 127.0.0.1. */
 import { join } from "@std/path";
 import { STD_FLAGS } from "../../../_internal/testing/deno.ts";
-import { eventually, type Form, formOf } from "./_test_client.ts";
+import { isInstalled } from "../../../_internal/testing/programs.ts";
+import { until } from "../../../_internal/testing/until.ts";
+import { type Form, formOf } from "./_test_client.ts";
 
 export interface Program extends AsyncDisposable {
   readonly url: string;
   readonly pid: number;
-}
-
-function isInstalled(name: string): boolean {
-  return (Deno.env.get("PATH") ?? "").split(":").some((folder) => {
-    try {
-      return Deno.statSync(join(folder, name)).isFile;
-    } catch {
-      return false;
-    }
-  });
 }
 
 /** The end of the name of a test that needs these programs: empty, unless one is missing. */
@@ -46,7 +38,7 @@ export async function startProgram(
     await Promise.all([ended, errors]);
   };
   try {
-    await eventually(`the start of ${command}`, async () => {
+    await until(`the start of ${command}`, async () => {
       if (hasEnded) throw new Error(`${command} has ended: ${(await errors).slice(-2_000)}`);
       const response = await fetch(url + readyPath).catch(() => undefined);
       await response?.body?.cancel();

@@ -3,7 +3,8 @@ import { assertEquals, assertRejects } from "@std/assert";
 import { PrometheusDriver } from "npm:prometheus-query@3.5.1";
 import { pushTimeseries } from "npm:prometheus-remote-write@0.5.1";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
-import { eventually, writeBody } from "./_test_client.ts";
+import { until } from "../../../_internal/testing/until.ts";
+import { writeBody } from "./_test_client.ts";
 import { ask, missing, send, startPrometheus } from "./_test_programs.ts";
 import { TimeSeriesServer } from "./server.ts";
 
@@ -49,7 +50,7 @@ Deno.test(`Prometheus reads from us by remote read and federation, and we read f
   }
 
   const federated = 'federated{job="federation"}';
-  await eventually("a scrape", async () => (await dataOf(prometheus, federated)).length > 0);
+  await until("a scrape", async () => (await dataOf(prometheus, federated)).length > 0);
   const [{ metric, value }] = await dataOf(prometheus, federated);
   assertEquals([metric.path, value[1]], ['a"\\', "1e-07"]);
 

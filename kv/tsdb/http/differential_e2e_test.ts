@@ -4,6 +4,7 @@
  */
 import { assert, assertEquals } from "@std/assert";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
+import { randomFractions } from "../../../_internal/testing/random.ts";
 import { writeBody } from "./_test_client.ts";
 import { ask, missing, send, startPrometheus } from "./_test_programs.ts";
 import { TimeSeriesServer } from "./server.ts";
@@ -15,8 +16,8 @@ const TOLERANCE = 1e-5;
 
 /** Counters with resets, gauges and classic histograms, with jitter, a gap and a target that goes. */
 function makeSeries() {
-  let seed = 1;
-  const random = () => (seed = seed * 48_271 % 2_147_483_647) / 2_147_483_647, all = [];
+  const random = randomFractions(1);
+  const all = [];
   for (let host = 0; host < 6; host++) {
     const job = host < 4 ? "api" : "db", target = ["instance", `host-${host}:80`, "job", job];
     const times = Array.from(

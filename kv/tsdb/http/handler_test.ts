@@ -2,8 +2,9 @@ import { assert, assertEquals, assertMatch, assertRejects, assertThrows } from "
 import { join } from "@std/path";
 import { gunzipSync, gzipSync } from "node:zlib";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
+import { until } from "../../../_internal/testing/until.ts";
 import { TimeSeries } from "../time_series.ts";
-import { eventually, formOf, NOW_MS, testApi } from "./_test_client.ts";
+import { formOf, NOW_MS, testApi } from "./_test_client.ts";
 import { createHandler } from "./handler.ts";
 import { TimeSeriesServer } from "./server.ts";
 
@@ -143,11 +144,11 @@ Deno.test("A query ends at its `timeout`, and when its client leaves", async () 
   const late = await ask({ query: ENDLESS, timeout: "1ms" });
   assertEquals([late.status, (await late.json()).errorType], [503, "timeout"]);
   const leaving = new AbortController(), left = ask({ query: ENDLESS }, leaving.signal);
-  await eventually("the request", () => server.stats().requests === 2);
+  await until("the request", () => server.stats().requests === 2);
   leaving.abort();
   await assertRejects(() => left);
   const metrics = async () => await (await fetch(`${server.url}/metrics`)).text();
-  await eventually("the cancellation", async () => (await metrics()).includes('code="499"'));
+  await until("the cancellation", async () => (await metrics()).includes('code="499"'));
   assertEquals((await (await ask({ query: "2", time: 1 })).json()).data.result, [1, "2"]);
 });
 
@@ -207,7 +208,7 @@ Deno.test("Bodies are bounded: plain, compressed, without a length, and all toge
     start: (controller) => (sender = controller).enqueue(blank(900)),
   });
   const slow = api.send(IMPORT, { method: "POST", body, duplex: "half" });
-  await eventually("a full server", async () => await status(blank(900)) === 503);
+  await until("a full server", async () => await status(blank(900)) === 503);
   sender.close();
   assertEquals([(await slow).status, await status(blank(900))], [204, 204]);
 });

@@ -2,9 +2,9 @@
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { join } from "@std/path";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
+import { until } from "../../../_internal/testing/until.ts";
 import { serve } from "../../../web/server/mod.ts";
 import { TimeSeriesError } from "../../series/internal.ts";
-import { eventually } from "./_test_client.ts";
 import { ask } from "./_test_programs.ts";
 import { TimeSeriesServer } from "./server.ts";
 
@@ -36,7 +36,7 @@ Deno.test("The API shows the rules, alerts and targets of a configuration, and r
   Deno.writeTextFileSync(join(folder.path, "rules.yml"), JSON.stringify({ groups: GROUPS }));
   await using server = await TimeSeriesServer.start({ port: 0, configFile, admin: true, log() {} });
   const data = async (path, form) => (await ask(server, path, form)).data;
-  await eventually("an alert", async () => (await data("alerts")).alerts[0]?.state === "firing");
+  await until("an alert", async () => (await data("alerts")).alerts[0]?.state === "firing");
 
   const names = async (form) =>
     (await data("rules", form)).groups.flatMap(({ rules }) => rules.map(({ name }) => name));

@@ -1,5 +1,6 @@
 /** Remote read, as a server and as the client of peers. */
 import { assert, assertEquals, assertMatch } from "@std/assert";
+import { until } from "../../../_internal/testing/until.ts";
 import { serve } from "../../../web/server/mod.ts";
 import { Matcher, Samples } from "../../series/internal.ts";
 import { compress, uncompress } from "./_protobuf.ts";
@@ -11,7 +12,7 @@ import {
   SAMPLES,
   STREAMED_CHUNKS,
 } from "./_read_messages.ts";
-import { eventually, NOW_MS, testApi, writeBody } from "./_test_client.ts";
+import { NOW_MS, testApi, writeBody } from "./_test_client.ts";
 import { TimeSeriesServer } from "./server.ts";
 
 const HISTOGRAM = { count: 3, sum: 4, negative: { indexes: [2], counts: [3] } };
@@ -156,7 +157,7 @@ Deno.test("A peer that is dead, silent or confused gives a warning beside the pa
     api.db.append({ __name__: "m" }, NOW_MS, 2);
     const asked = valuesOf(api, "m + m offset -1s");
     if (url.endsWith("silent")) {
-      await eventually("the request", () => waiting > 0);
+      await until("the request", () => waiting > 0);
       await api.clock.advance(10_000);
     } else assertEquals((await api.get("labels")).warnings.length, 1);
     const [values, warnings] = await asked;

@@ -2,9 +2,9 @@
 import { assert, assertEquals } from "@std/assert";
 import { join } from "@std/path";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
+import { until } from "../../../_internal/testing/until.ts";
 import { sleep } from "../../../_internal/time.ts";
 import { serve } from "../../../web/server/mod.ts";
-import { eventually } from "./_test_client.ts";
 import {
   ask,
   freePort,
@@ -65,7 +65,7 @@ Deno.test(`Prometheus and vmagent write through ${KILLS} kills without a gap${no
 
   /** Waits until a server has samples of both senders from after a time. */
   const caughtUp = (server, timeMs) =>
-    eventually("new samples of both senders", async () => {
+    until("new samples of both senders", async () => {
       const query = `min by (job) (timestamp(scrapes)) > ${timeMs / 1000}`;
       await sleep(100);
       return (await ask(server, "query", { query })).data.result.length === SENDERS.length;
@@ -74,7 +74,7 @@ Deno.test(`Prometheus and vmagent write through ${KILLS} kills without a gap${no
     await Promise.all([caughtUp(victim, Date.now()), sleep(BETWEEN_MS)]);
     await victim[Symbol.asyncDispose]();
     const before = scrapes;
-    await eventually("scrapes while the server is down", () => scrapes >= before + 6);
+    await until("scrapes while the server is down", () => scrapes >= before + 6);
     victim = await startOurs(dataDir, port);
   }
   const endMs = Date.now(), form = { query: "scrapes[1h]", time: endMs / 1000 };

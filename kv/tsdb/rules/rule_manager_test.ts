@@ -1,5 +1,6 @@
 import { assertEquals, assertMatch } from "@std/assert";
-import { mockServer, START_MS, startMonitor, tempFolder, until } from "../_test_monitor.ts";
+import { until } from "../../../_internal/testing/until.ts";
+import { mockServer, START_MS, startMonitor, tempFolder } from "../_test_monitor.ts";
 
 const configOf = (rules, rest = {}) => ({
   groups: [{ name: "main", interval: "10s", rules }],

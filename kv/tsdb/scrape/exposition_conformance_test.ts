@@ -1,10 +1,8 @@
 /** The parser tests of the OpenMetrics project. */
 import { assert, assertEquals } from "@std/assert";
+import { SUITES } from "../../../_internal/testing/suites.ts";
 import { TimeSeriesError } from "../../series/internal.ts";
 import { parseExposition } from "./exposition.ts";
-
-const SUITES = Deno.env.get("GROUNDWORK_SUITES") ??
-  new URL("../../../../shared/suites", import.meta.url).pathname;
 
 function parses(text, strict) {
   try {

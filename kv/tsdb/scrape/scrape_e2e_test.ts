@@ -2,9 +2,9 @@ import { assertEquals, assertMatch } from "@std/assert";
 import client from "npm:prom-client@15.1.3";
 import { TestAuthority } from "../../../_internal/testing/certificates.ts";
 import { runWithHeap } from "../../../_internal/testing/deno.ts";
+import { until } from "../../../_internal/testing/until.ts";
 import { serveTls } from "../../../web/http2/mod.ts";
 import { mockServer, startMonitor, tempFolder } from "../_test_monitor.ts";
-import { eventually } from "../http/_test_client.ts";
 import { ask, missing, startPrometheus } from "../http/_test_programs.ts";
 import { TimeSeriesServer } from "../http/server.ts";
 
@@ -141,7 +141,7 @@ Deno.test({
           { labels, annotations },
         ) => [labels.job, { labels, annotations }]),
       );
-    await eventually(
+    await until(
       "the alerts",
       () => [theirManager, ourManager].every((it) => Object.keys(told(it)).length === 2),
     );
@@ -155,7 +155,7 @@ Deno.test({
         ),
       );
     // A scrape can miss its 200 ms on a busy machine.
-    await eventually("equal series", async () => {
+    await until("equal series", async () => {
       const [a, b] = [await seriesOf(ours), await seriesOf(theirs)];
       return a.size === 15 && b.size === 15 && [...a].every((it) => b.has(it));
     });

@@ -1,7 +1,8 @@
 import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { gzipSync } from "node:zlib";
+import { until } from "../../../_internal/testing/until.ts";
 import { TimeSeriesError } from "../../series/internal.ts";
-import { mockServer, startMonitor, tempFolder, until } from "../_test_monitor.ts";
+import { mockServer, startMonitor, tempFolder } from "../_test_monitor.ts";
 
 const text = (body, headers) => () => new Response(body, { headers });
 

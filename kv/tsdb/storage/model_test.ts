@@ -3,6 +3,7 @@ import { assert, assertAlmostEquals, assertEquals } from "@std/assert";
 import { MemoryFileSystem } from "../../../_internal/disk/memory_file_system.ts";
 import { ManualClock } from "../../../_internal/manual_clock.ts";
 import { rounds } from "../../../_internal/testing/depth.ts";
+import { randomIntegers } from "../../../_internal/testing/random.ts";
 import { formatHistogram, Matcher, Samples } from "../../series/internal.ts";
 import { parseSeriesValues, QueryEngine } from "../../series/promql/internal.ts";
 import { toSettings } from "../options.ts";
@@ -69,9 +70,8 @@ async function compareSummaries(store, nowMs) {
 }
 
 async function run(seed) {
-  let state = seed, nowMs = 0, files = new MemoryFileSystem();
-  const pick = (count) =>
-    Math.floor((state = Math.imul(state, 1_103_515_245) + 12_345 >>> 0) / 2 ** 32 * count);
+  let nowMs = 0, files = new MemoryFileSystem();
+  const pick = randomIntegers(seed);
   const options = {
     clock: new ManualClock(),
     maxFutureMs: Infinity,

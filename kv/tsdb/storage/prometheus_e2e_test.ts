@@ -1,7 +1,7 @@
 /** Prometheus and its tools read our folders, and we read theirs. */
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
-import { sleep } from "../../../_internal/time.ts";
+import { eventually } from "../../../_internal/testing/until.ts";
 import { TimeSeries } from "../time_series.ts";
 
 const MINUTE = 60_000, HOUR = 60 * MINUTE;
@@ -27,13 +27,6 @@ async function testWith(programs, name, fn) {
   });
 }
 
-async function until(attempt) {
-  for (let tries = 0; !await attempt().catch(() => false); tries++) {
-    if (tries === 2000) throw new Error(`It never came true: ${attempt}`);
-    await sleep(50);
-  }
-}
-
 async function start(program, argsFor) {
   const probe = Deno.listen({ hostname: "127.0.0.1", port: 0 }),
     address = `127.0.0.1:${probe.addr.port}`;
@@ -48,7 +41,7 @@ async function start(program, argsFor) {
     JSON.parse(await get(`/api/v1/query?query=${encodeURIComponent(text)}&time=${timeMs / 1000}`))
       .data.result
       .map(({ value }) => Number(value[1]));
-  await until(() => query("vector(1)", 1000));
+  await eventually(() => query("vector(1)", 1000));
   return {
     address,
     get,
@@ -132,7 +125,7 @@ await testWith(
     // Its progress bar needs a terminal.
     const flags = `--prom-snapshot='${copy}' --vm-addr=http://${victoria.address}`;
     await run("script", "-qec", `vmctl prometheus -s ${flags}`, "/dev/null");
-    await until(
+    await eventually(
       async () => (await victoria.get("/internal/force_flush"),
         (await victoria.query("sum(count_over_time(heat[7h]))", END))[0] >= 780),
     );
@@ -153,9 +146,9 @@ await testWith(["prometheus"], "we open the folder of a Prometheus that was kill
     await using prometheus = await startPrometheus(folder.path, config);
     const scrapesSince = async (sinceMs) =>
       (await prometheus.query(`count_over_time(up[${Date.now() - sinceMs}ms])`, Date.now()))[0];
-    await until(async () => await scrapesSince(START) >= 2);
+    await eventually(async () => await scrapesSince(START) >= 2);
     timeMs = Date.now();
-    await until(async () => await scrapesSince(timeMs) >= 2);
+    await eventually(async () => await scrapesSince(timeMs) >= 2);
     expected = await prometheus.query(query, timeMs);
     assertEquals(
       (await TimeSeries.open(`${folder.path}/db`).catch((error) => error)).code,
@@ -183,7 +176,7 @@ await testWith(
         undefined,
         "--storage.tsdb.retention.time=1h",
       );
-      await until(() => Promise.resolve(blocks() < before));
+      await eventually(() => Promise.resolve(blocks() < before));
     }
     await using db = await TimeSeries.open(path);
     assertEquals(

@@ -8,11 +8,12 @@
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { cpSync } from "node:fs";
 import { makeCertificates } from "../../../_internal/testing/certificates.ts";
+import { SUITES } from "../../../_internal/testing/suites.ts";
 import { run } from "../../testdata/run.ts";
 import { valuesOf } from "../_test_helpers.ts";
 import { Engine, EngineServer } from "../mod.ts";
 
-const SUITE = `${Deno.env.get("GROUNDWORK_SUITES") ?? "../shared/suites"}/porsager_postgres`;
+const SUITE = `${SUITES}/porsager_postgres`;
 const INSTALL = "npm install --prefix . --silent pg@8.16.3";
 
 /** Runs a command in the working folder, and returns all that it prints. */

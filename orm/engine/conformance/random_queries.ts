@@ -1,6 +1,6 @@
 /** Random queries whose results, as sets of rows, do not depend on the plan. */
+import { randomIntegers } from "../../../_internal/testing/random.ts";
 import { PostgresConnection, PostgresError } from "../../postgres/mod.ts";
-import { numbers } from "../../testdata/sample_data.ts";
 import type { LocalSession } from "../local_session.ts";
 import { Engine } from "../mod.ts";
 import { PLANNER_METHODS, PLANNER_RULES } from "../state/planner_settings.ts";
@@ -36,7 +36,7 @@ class QueryGenerator {
   #budget: number;
 
   constructor(seed: number) {
-    this.#below = numbers(seed);
+    this.#below = randomIntegers(seed);
     this.#budget = seed % 50 === 0 ? 4 : seed % 5 === 0 ? 2 : 1;
   }
 

@@ -1,4 +1,5 @@
 /** Runs a published SQL suite and prints how many of its cases pass. */
+import { SUITES } from "../../../_internal/testing/suites.ts";
 import { systemClock } from "../../../_internal/time.ts";
 import { runDuckdb, runSqlite, runTpch } from "./logic.ts";
 import { runIsolation, runRegression } from "./regression.ts";
@@ -27,7 +28,7 @@ if (runner === undefined || names.some((name) => name.startsWith("-"))) {
   Deno.exit(2);
 }
 const url = Deno.args.find((argument) => argument.startsWith("--url="))?.slice("--url=".length);
-const folder = Deno.realPathSync(`${Deno.env.get("GROUNDWORK_SUITES") ?? "../shared/suites"}/sql`);
+const folder = Deno.realPathSync(`${SUITES}/sql`);
 const open = () => url === undefined ? openEngine(folder) : openDatabase(url);
 const start = systemClock.monotonic();
 let passed = 0;

@@ -1,14 +1,16 @@
 /** A part of each SQL suite; `run.ts` runs them in full. */
 import { assert, assertEquals } from "@std/assert";
 import { existsSync } from "node:fs";
-import { delimiter, resolve } from "node:path";
+import { resolve } from "node:path";
+import { isInstalled } from "../../../_internal/testing/programs.ts";
+import { SUITES } from "../../../_internal/testing/suites.ts";
 import { runDuckdb, runSqlite, runTpch } from "./logic.ts";
 import { runRegression } from "./regression.ts";
 import type { Runner } from "./suite.ts";
 import { openEngine } from "./targets.ts";
 
-const folder = resolve(Deno.env.get("GROUNDWORK_SUITES") ?? "../shared/suites", "sql");
-const hasPsql = Deno.env.get("PATH")?.split(delimiter).some((path) => existsSync(`${path}/psql`));
+const folder = resolve(SUITES, "sql");
+const hasPsql = isInstalled("psql");
 
 const PARTS: [string, Runner, string[]][] = [
   ["TPC-H", runTpch, []],

@@ -1,8 +1,8 @@
 /** Calls the built-in types, casts, operators and functions beside PostgreSQL's, on seeded inputs. */
 import { assert } from "@std/assert";
+import { randomIntegers } from "../../../_internal/testing/random.ts";
 import { cluster, postgresTest } from "../../postgres/_test_cluster.ts";
 import { PostgresConnection } from "../../postgres/mod.ts";
-import { numbers } from "../../testdata/sample_data.ts";
 import { SqlError } from "../sql_error.ts";
 import { keyOf } from "../types/identity.ts";
 import { memoize } from "../types/memoize.ts";
@@ -130,7 +130,7 @@ function parseValid(type: t.Type, texts: string[]): Input[] {
 const validInputs = memoize((type: t.Type) => parseValid(type, SAMPLES[type.name] ?? []));
 
 function picker(): <T>(choices: readonly T[]) => T {
-  const below = numbers(SEED);
+  const below = randomIntegers(SEED);
   return (choices) => choices[below(choices.length)]!;
 }
 

@@ -1,5 +1,5 @@
 import { assert, assertEquals, assertThrows } from "@std/assert";
-import { numbers } from "../../testdata/sample_data.ts";
+import { randomIntegers } from "../../../_internal/testing/random.ts";
 import { SqlError } from "../sql_error.ts";
 import * as t from "../types/mod.ts";
 import { testContext } from "./_test_context.ts";
@@ -48,7 +48,7 @@ Deno.test("excessive sizes are refused with an SQLSTATE", () => {
 });
 
 Deno.test("mutated text and binary input is either read or refused with an `SqlError`", () => {
-  const below = numbers(7);
+  const below = randomIntegers(7);
   const attempt = (label: string, run: () => unknown) => {
     try {
       run();

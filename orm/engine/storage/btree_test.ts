@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { randomIntegers } from "../_test_helpers.ts";
+import { randomIntegers } from "../../../_internal/testing/random.ts";
 import { collect, Cursor, newBatch, type Tree, update } from "./btree.ts";
 
 Deno.test("every version of a B-tree keeps matching a sorted set (seed 7)", () => {

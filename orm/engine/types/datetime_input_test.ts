@@ -1,5 +1,6 @@
 import { assertEquals } from "@std/assert";
-import { randomIntegers, valuesOf } from "../_test_helpers.ts";
+import { randomIntegers } from "../../../_internal/testing/random.ts";
+import { valuesOf } from "../_test_helpers.ts";
 import { Engine } from "../mod.ts";
 
 Deno.test("ISO timestamps are read as the general parser reads them", async () => {

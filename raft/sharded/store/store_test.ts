@@ -1,6 +1,6 @@
 /** Stores on real sockets and folders. */
 import { assert, assertEquals, assertRejects } from "@std/assert";
-import { sleep } from "../../../_internal/time.ts";
+import { until } from "../../../_internal/testing/until.ts";
 import { bytes, LISTS, read, write } from "./_test_lists.ts";
 import { Router } from "./router.ts";
 import { ShardedError } from "./sharded_error.ts";
@@ -32,10 +32,6 @@ async function serve(options: Partial<StoreOptions> = {}) {
 function folder() {
   const path = Deno.makeTempDirSync();
   return { path, [Symbol.dispose]: () => Deno.removeSync(path, { recursive: true }) };
-}
-
-async function until(holds: () => unknown) {
-  while (!await holds()) await sleep(10);
 }
 
 Deno.test("a large region reaches new stores as a snapshot, and outlives the first store", async () => {

@@ -1,5 +1,5 @@
 /** Reads the histories of github.com/anishathalye/porcupine (its folder `test_data`). */
-import { findSuite } from "../../testdata/suites.ts";
+import { findSuite } from "../../../_internal/testing/suites.ts";
 import { checkLinearizability, type Model, type Operation } from "../linearizability.ts";
 
 export const SUITE = findSuite("porcupine");

@@ -1,7 +1,8 @@
 /** Publishes and consumes while brokers are killed, and checks that nothing confirmed is lost. */
 import { assertEquals } from "@std/assert";
+import { until } from "../../../_internal/testing/until.ts";
 import { sleep } from "../../../_internal/time.ts";
-import { bytes, seeded, text, until } from "../_test_helpers.ts";
+import { bytes, seeded, text } from "../_test_helpers.ts";
 import { LIST_QUEUE } from "./_channel.ts";
 import { AmqpClient } from "./_client.ts";
 import type { QueueInfo } from "./_core.ts";

@@ -1,7 +1,8 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { ManualClock } from "../../../_internal/manual_clock.ts";
 import { streamPair, writeAll } from "../../../_internal/net/byte_stream.ts";
-import { bytes, connect, headersOf, seeded, TestClient, text, until } from "../_test_helpers.ts";
+import { until } from "../../../_internal/testing/until.ts";
+import { bytes, connect, headersOf, seeded, TestClient, text } from "../_test_helpers.ts";
 import { AmqpError, Broker, type BrokerOptions, type FieldTable } from "../mod.ts";
 import { changeProperties, decodeProperties, NO_PROPERTIES } from "./_message.ts";
 import { PROTOCOL_HEADER } from "./_methods.ts";

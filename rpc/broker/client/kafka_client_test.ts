@@ -1,8 +1,9 @@
 import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { makeCertificates } from "../../../_internal/testing/certificates.ts";
 import { startRelay } from "../../../_internal/testing/relay.ts";
+import { until } from "../../../_internal/testing/until.ts";
 import { codecs } from "../../../kv/mod.ts";
-import { bytes, readAll, testBroker, text, until } from "../kafka/_test_broker.ts";
+import { bytes, readAll, testBroker, text } from "../kafka/_test_broker.ts";
 import { Broker } from "../mod.ts";
 import { KafkaClient, KafkaError } from "./mod.ts";
 

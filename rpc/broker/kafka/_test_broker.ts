@@ -3,7 +3,6 @@ import type { FileSystem } from "../../../_internal/disk/file_system.ts";
 import type { LogEntry } from "../../../_internal/log.ts";
 import { streamPair, writeAll } from "../../../_internal/net/byte_stream.ts";
 import { listen, type ListenOptions } from "../../../_internal/net/listen.ts";
-import { sleep } from "../../../_internal/time.ts";
 import type { KafkaClient, KafkaRecord } from "../client/mod.ts";
 import { LogStore, standalone } from "../log/mod.ts";
 import { int32At } from "../log/record_batch.ts";
@@ -13,10 +12,6 @@ import { decodeResponse, encodeRequest, PieceReader } from "./protocol/frames.ts
 
 export const bytes = (text: string) => new TextEncoder().encode(text);
 export const text = (data: Uint8Array | null) => data && new TextDecoder().decode(data);
-
-export async function until(condition: () => unknown): Promise<void> {
-  while (!await condition()) await sleep(5);
-}
 
 /** Returns the committed records of a topic, partition after partition. */
 export async function readAll(client: KafkaClient, topic: string): Promise<KafkaRecord[]> {

@@ -1,6 +1,7 @@
 import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
 import * as zlib from "node:zlib";
 import { MemoryFileSystem } from "../../../_internal/disk/memory_file_system.ts";
+import { randomIntegers } from "../../../_internal/testing/random.ts";
 import { systemClock } from "../../../_internal/time.ts";
 import { compact, retain } from "./cleaner.ts";
 import { COMPRESSIONS } from "./compression.ts";
@@ -20,13 +21,6 @@ const fileOf = (disk: MemoryFileSystem, ending: string) => {
   const folder = `data/${disk.list("data").find((name) => /-[\da-f]{24}$/.test(name))}`;
   return `${folder}/${disk.list(folder).sort().find((name) => name.endsWith(ending))}`;
 };
-
-function seeded(seed: number): (bound: number) => number {
-  return (bound) => {
-    seed = Math.imul(seed, 1664525) + 1013904223 >>> 0;
-    return Math.floor(seed / 2 ** 32 * bound);
-  };
-}
 
 Deno.test("a log finds every record by offset and by time, across segments and a restart", async () => {
   const options = { fileSystem: new MemoryFileSystem(), segmentBytes: 20_000 };
@@ -49,7 +43,7 @@ Deno.test("a log finds every record by offset and by time, across segments and a
 });
 
 Deno.test("batches survive each compression, and bombs are stopped", () => {
-  const random = seeded(1);
+  const random = randomIntegers(1);
   const records = Array.from({ length: 300 }, (_, offset) => ({
     offset,
     timestamp: 1e12 - offset,
@@ -270,7 +264,7 @@ Deno.test("a replica ignores the commands that follow a lost one, also when it a
 
 Deno.test("no power cut loses an acknowledged record, or brings back what was dropped", async () => {
   for (let seed = 1; seed <= (SOAK ? 500 : 10); seed++) {
-    const random = seeded(seed);
+    const random = randomIntegers(seed);
     const fileSystem = new MemoryFileSystem();
     const store = LogStore.open("data", { fileSystem, segmentBytes: 3000 });
     const log = store.log("t");

@@ -1,7 +1,8 @@
 import { assertEquals, assertRejects } from "@std/assert";
+import { until } from "../../../_internal/testing/until.ts";
 import { codecs, Database, MemoryFileSystem } from "../../../kv/mod.ts";
 import type { KafkaClient } from "../client/mod.ts";
-import { bytes, readAll, testBroker, text, until } from "../kafka/_test_broker.ts";
+import { bytes, readAll, testBroker, text } from "../kafka/_test_broker.ts";
 import { StreamJob, Topology } from "./mod.ts";
 
 const newState = () => Database.open("/state", { fileSystem: new MemoryFileSystem() });

@@ -1,5 +1,6 @@
 import { assertEquals, assertNotEquals } from "@std/assert";
-import { assertFails, randomIntegers, valuesOf } from "../../_test_helpers.ts";
+import { randomIntegers } from "../../../../_internal/testing/random.ts";
+import { assertFails, valuesOf } from "../../_test_helpers.ts";
 import { engineWithFiles } from "../_test_files.ts";
 
 const FILES = ["arrow_snappy", "arrow_gzip", "duckdb_zstd"];
