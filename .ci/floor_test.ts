@@ -24,3 +24,18 @@ Deno.test("`findCopies()` passes over the floor, comments and lines with a reaso
   );
   assertEquals(findCopies("kv/a.ts", "// floor-ignore:\nDate.now()").length, 1);
 });
+
+Deno.test("`findCopies()` finds a test's own helpers, and lets it use real timers", () => {
+  for (
+    const line of [
+      "seed = seed * 48_271 % 0x7fffffff;",
+      "async function until(holds) {",
+      'const folder = Deno.env.get("GROUNDWORK_SUITES");',
+      'const folders = (Deno.env.get("PATH") ?? "").split(":");',
+    ]
+  ) {
+    assertEquals(findCopies("kv/a_test.ts", line).length, 1, line);
+    assertEquals(findCopies("kv/_test_rig.ts", line).length, 1, line);
+  }
+  assertEquals(findCopies("kv/a_test.ts", "setTimeout(done, 5);"), []);
+});

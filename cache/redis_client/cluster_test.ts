@@ -11,14 +11,7 @@ import {
   RedisProtocolError,
   RedisReplyError,
 } from "./mod.ts";
-import {
-  HAS_REDIS,
-  ScriptedServer,
-  startOwn,
-  startReal,
-  type TestServer,
-  WITHOUT_REDIS,
-} from "./servers_test.ts";
+import { HAS_REDIS, ScriptedServer, startOwn, startReal, WITHOUT_REDIS } from "./servers_test.ts";
 
 const SOAK = Deno.env.get("GROUNDWORK_SOAK") === "1";
 const delay = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));

@@ -1,4 +1,5 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
+import { until } from "../../_internal/testing/until.ts";
 import { RedisClient } from "../../cache/redis_client/mod.ts";
 import { sql, sqlite } from "../../orm/mod.ts";
 import { Database } from "../../kv/mod.ts";
@@ -186,9 +187,6 @@ Deno.test("a backup under write load has every write that was acknowledged befor
         }
       })(),
     ];
-    const until = async (isSo: () => boolean): Promise<void> => {
-      while (!isSo()) await new Promise((resolve) => setTimeout(resolve, 5));
-    };
     await until(() => acknowledged.redis > 5 && acknowledged.sql > 5);
     const before = { ...acknowledged };
     const archive = await stack.backup();

@@ -9,7 +9,9 @@
  *
  * @module
  */
+import { dirname } from "@std/path";
 import { TestAuthority } from "../../_internal/testing/certificates.ts";
+import { findProgram } from "../../_internal/testing/programs.ts";
 import { denoRun } from "../testdata/deno_run.ts";
 import { run } from "../testdata/run.ts";
 
@@ -109,7 +111,8 @@ function findPrograms(): string | undefined {
   } catch {
     // Not a Debian system.
   }
-  candidates.push(...(Deno.env.get("PATH") ?? "").split(":"));
+  const initdb = findProgram("initdb");
+  if (initdb !== undefined) candidates.push(dirname(initdb));
   return candidates.find((folder) => {
     try {
       return Deno.statSync(`${folder}/initdb`).isFile && Deno.statSync(`${folder}/postgres`).isFile;
