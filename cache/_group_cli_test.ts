@@ -1,32 +1,21 @@
-import { assertEquals, assertThrows } from "@std/assert";
-import { UsageError } from "../_internal/cli/command_line.ts";
-import { parseGroupArguments, startGroup } from "./_group_cli.ts";
+import { assertEquals } from "@std/assert";
+import type { LogEntry } from "../_internal/log.ts";
+import { startGroup } from "./_group_cli.ts";
 
-Deno.test("`group` reads its arguments, and names the one that makes no sense", () => {
-  assertEquals(parseGroupArguments(["--port", "8003", "--peers", "http://a:1,http://b:2"]), {
-    port: 8003,
-    host: "127.0.0.1",
-    peers: ["http://a:1", "http://b:2"],
-    secret: "",
-  });
-  assertThrows(() => parseGroupArguments(["--port", "x"]), UsageError, "--port needs");
-  assertThrows(() => parseGroupArguments(["--peers", "a:1"]), UsageError, "--peers wants URLs");
-  assertThrows(() => parseGroupArguments(["--what"]), UsageError, '"--what"');
-  assertThrows(() => parseGroupArguments(["--secret="]), UsageError, "--secret needs a value");
-});
-
-Deno.test("`group`: two peers give one answer and load it once", async () => {
-  const lines: string[] = [];
-  const log = (line: string) => void lines.push(line);
-  const options = { host: "127.0.0.1", secret: "s", port: 0 };
-  await using one = await startGroup({ ...options, peers: [] }, log);
-  const peers = [`http://127.0.0.1:${one.addr.port}`];
-  await using two = await startGroup({ ...options, peers }, log);
-  const ask = async (port: number) =>
-    await (await fetch(`http://127.0.0.1:${port}/api?key=Tom`)).text();
-  const first = await ask(two.addr.port);
-  assertEquals(await ask(two.addr.port), first);
-  assertEquals(lines.filter((line) => line.startsWith("Loading")).length, 1);
-  const stats = await (await fetch(`http://127.0.0.1:${two.addr.port}/stats`)).json();
+Deno.test("`cache serve`: two peers give one answer, load it once, and require the password", async () => {
+  const entries: LogEntry[] = [];
+  const options = { password: "s", port: 0, log: (entry: LogEntry) => void entries.push(entry) };
+  const one = await startGroup({ ...options, peers: [] });
+  await using _one = one.server;
+  const two = await startGroup({ ...options, peers: [one.self] });
+  await using _two = two.server;
+  const ask = async (path: string, password = "s") =>
+    await (await fetch(two.self + path, { headers: { authorization: `Bearer ${password}` } }))
+      .text();
+  const first = await ask("/api?key=Tom");
+  assertEquals(await ask("/api?key=Tom"), first);
+  assertEquals(await ask("/api?key=Tom", "wrong"), "The password is missing or wrong\n");
+  assertEquals(entries.filter(({ key }) => key === "Tom").length, 1);
+  const stats = JSON.parse(await ask("/stats"));
   assertEquals([stats.gets, stats.peers.length], [2, 1]);
 });

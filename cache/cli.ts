@@ -3,61 +3,16 @@
  *
  * @module
  */
-import {
-  readArguments,
-  readPort,
-  runCommand,
-  UsageError,
-  VERSION,
-} from "../_internal/cli/command_line.ts";
-import { commandName } from "../_internal/cli/command_name.ts";
+import { readChoice, UsageError } from "../_internal/cli/command_line.ts";
+import { command, type Given, type Group } from "../_internal/cli/commands.ts";
+import { readCommand, runCommands } from "../_internal/cli/run_commands.ts";
+import { readLog, readServerFlags, serverFlags } from "../_internal/cli/server_options.ts";
+import type { LogEntry } from "../_internal/log.ts";
 import { decodeText } from "../_internal/text_file.ts";
 import { onStopSignal } from "../_internal/platform.ts";
 import { startOnFreePort } from "../_internal/net/free_port.ts";
-import { parseGroupArguments, startGroup } from "./_group_cli.ts";
 import { Config } from "./redis/_config.ts";
 import { formatLogEntry, RedisServer, type RedisServerOptions } from "./redis/mod.ts";
-
-const USAGE = `Run the servers of cache.
-
-Usage:
-  ${commandName("cache", "redis")} [--port 6379] [--aof FILE] [--dir DIR] [options] [redis.conf]
-  ${
-  commandName("cache", "group")
-} [--port 8001] [--peers URL,URL,...] [options]   one peer of a distributed cache (a demo store)
-
-Options of redis:
-  --port <number>       Port to listen on; 0 for any. A default port that is taken moves to the
-                        next free one.                                      [default: 6379]
-  --host <address>      Address to listen on.                          [default: 127.0.0.1]
-  --aof <file>          Append-only file; its multi-part set lives in appendonlydir beside it.
-  --appendfsync <when>  always, everysec or no.                        [default: everysec]
-  --dir <folder>        Folder of the snapshot.                     [default: nothing saved]
-  --repair              Make damaged files loadable with the data that is left, and exit.
-  --requirepass <text>  Password that clients have to give.
-  --replicaof <host> <port>
-                        Primary to follow; --masterauth and --masteruser log in there.
-  --unixsocket <path>   Unix socket to listen on too; --unixsocketperm sets its mode.
-  --tls-port <number>   Port for TLS; with --port 0 it is the only one. As in redis.conf, it goes
-                        with --tls-cert-file, --tls-key-file, --tls-key-file-pass,
-                        --tls-ca-cert-file, --tls-auth-clients, --tls-replication,
-                        --tls-client-cert-file and --tls-client-key-file.
-  --cluster-enabled yes Run as a node of a cluster; --dir keeps its nodes.conf. As in redis.conf,
-                        it goes with --cluster-config-file, --cluster-node-timeout, --cluster-port,
-                        --cluster-announce-ip, --cluster-announce-hostname, --cluster-announce-port,
-                        --cluster-announce-bus-port and --tls-cluster.
-  --<parameter> <value> Any other parameter of redis.conf. Quote a value of several words.
-  --help                Show this.
-
-Options of group:
-  --port <number>       Port to listen on; a default port that is taken moves to the next free one.
-                                                                             [default: 8001]
-  --host <address>      Address to listen on.                          [default: 127.0.0.1]
-  --peers <urls>        Base URLs of all peers, parted by commas.
-  --secret <text>       What peers have to present to each other.
-
-Permissions: --allow-net; --allow-read --allow-write with --aof, --dir or redis.conf
-`;
 
 const DEFAULT_PORT = 6379;
 
@@ -73,8 +28,22 @@ export interface RedisArguments {
   configFile: string | undefined;
 }
 
-const SYNC_MODES = ["always", "everysec", "no"] as const;
-const OPTION_FLAGS = ["port", "host", "aof", "dir", "appendfsync", "requirepass"];
+const OPTION_FLAGS = ["port", "dir", "appendfsync", "requirepass"];
+const PARAMETER_FLAGS = new Config().entries().map(([name]) => name)
+  .filter((name) => !OPTION_FLAGS.includes(name));
+
+/** The options of both commands: a repair is given those that the server is started with. */
+const REDIS_OPTIONS: Readonly<Record<string, string | null>> = {
+  ...serverFlags(DEFAULT_PORT),
+  "--data <folder>": "Keep every acknowledged write in this folder: turns on appendonly, with " +
+    "appendfsync always. [default: in memory]",
+  "--dir <folder>": "As in redis.conf: the folder of the snapshot, without an append-only file.",
+  "--aof <file>": "The append-only file; its multi-part set lives in appendonlydir beside it.",
+  "--appendfsync <when>": "always, everysec or no. [default: everysec; always with --data]",
+  "--requirepass <text>": null,
+  ...Object.fromEntries(PARAMETER_FLAGS.map((name) => [`--${name} <value>`, null])),
+};
+const MAY_BE_EMPTY = ["save", "logfile", "notify-keyspace-events"];
 
 /** Makes one word of the host and the port after `--replicaof`, which redis-server takes as two. */
 function joinPrimary(args: readonly string[]): readonly string[] {
@@ -83,124 +52,159 @@ function joinPrimary(args: readonly string[]): readonly string[] {
   return args.toSpliced(at, 2, `${args[at]} ${args[at + 1]}`);
 }
 
+function readRedisArguments({ text, words }: Given): RedisArguments {
+  const { log: _, ...common } = readServerFlags(text, console.error);
+  const options: RedisServerOptions = common;
+  const appendfsync = readChoice("appendfsync", text.appendfsync, ["always", "everysec", "no"]);
+  if (text.data && (text.dir || text.aof)) {
+    throw new UsageError("--data goes with neither --dir nor --aof.");
+  }
+  if (options.password !== undefined) {
+    if (text.requirepass) throw new UsageError("Give --password-file or --requirepass, not both.");
+    options.rewriteExcludes = ["requirepass"];
+  }
+  for (const name of PARAMETER_FLAGS) {
+    const value = text[name];
+    if (value !== undefined) (options.parameters ??= {})[name] = value;
+  }
+  // As with redis-server, this must not leave a port without TLS open.
+  if (options.port === 0 && options.parameters?.["tls-port"]) {
+    options.parameters.port = "0";
+    delete options.port;
+  }
+  if (appendfsync !== undefined) options.appendfsync = appendfsync;
+  if (text.aof !== undefined) options.aof = text.aof;
+  if (text.dir !== undefined) options.dir = text.dir;
+  if (text.requirepass !== undefined) options.password = text.requirepass;
+  return { options, portIsAsked: text.port !== undefined, configFile: words[0] };
+}
+
 /**
- * Reads the arguments after `redis`.
+ * Reads the arguments after `redis serve`.
  *
  * @throws {UsageError} for an unknown option or a bad value.
  */
 export function parseRedisArguments(args: readonly string[]): RedisArguments | "help" | "version" {
-  const parameterFlags = new Config().entries().map(([name]) => name)
-    .filter((name) => !OPTION_FLAGS.includes(name));
-  const parsed = readArguments(joinPrimary(args), {
-    text: [...OPTION_FLAGS, ...parameterFlags],
-    mayBeEmpty: ["save", "logfile", "notify-keyspace-events"],
-    words: [0, 1],
-  });
-  if (typeof parsed === "string") return parsed;
-  const { host, aof, dir, requirepass: password } = parsed.text;
-  const port = readPort("port", parsed.text.port);
-  const appendfsync = SYNC_MODES.find((mode) => mode === parsed.text.appendfsync);
-  if (appendfsync === undefined && parsed.text.appendfsync !== undefined) {
-    throw new UsageError(
-      `--appendfsync needs always, everysec or no, not "${parsed.text.appendfsync}"`,
-    );
-  }
-  const options: RedisServerOptions = {};
-  for (const name of parameterFlags) {
-    const value = parsed.text[name];
-    if (value !== undefined) (options.parameters ??= {})[name] = value;
-  }
-  // As with redis-server, this must not leave a port without TLS open.
-  if (port === 0 && options.parameters?.["tls-port"]) options.parameters.port = "0";
-  else if (port !== undefined) options.port = port;
-  if (appendfsync !== undefined) options.appendfsync = appendfsync;
-  if (host !== undefined) options.hostname = host;
-  if (aof !== undefined) options.aof = aof;
-  if (dir !== undefined) options.dir = dir;
-  if (password !== undefined) options.password = password;
-  return { options, portIsAsked: port !== undefined, configFile: parsed.words[0] };
+  const given = readCommand(SERVE, joinPrimary(args));
+  return typeof given === "string" ? given : readRedisArguments(given);
 }
 
-async function group(args: readonly string[]): Promise<number> {
-  const parsed = parseGroupArguments(args);
-  if (typeof parsed === "string") return show(parsed);
-  const server = await startGroup(parsed, (line) => console.log(line));
-  using _ = onStopSignal(() => void server.shutdown(), { stopNow: () => Deno.exit(1) });
-  await server.finished;
-  return 0;
+/** Returns the options of the server, with the text of its redis.conf. */
+function redisOptionsOf(given: Given): RedisServerOptions {
+  const { options, configFile } = readRedisArguments(given);
+  if (configFile === undefined) return options;
+  const config = decodeText(Deno.readFileSync(configFile), configFile).text;
+  return { ...options, config, configFile };
 }
 
-function show(what: "help" | "version"): number {
-  console.log(what === "help" ? USAGE : VERSION);
-  return 0;
+function repair(given: Given): void {
+  for (const change of RedisServer.repair(redisOptionsOf(given))) console.log(change);
+  console.log("The server can start with the data that is left");
 }
 
-async function redis(args: readonly string[]): Promise<number> {
-  const parsed = parseRedisArguments(args.filter((arg) => arg !== "--repair"));
-  if (typeof parsed === "string") return show(parsed);
-  const { options, configFile } = parsed;
-  let { portIsAsked } = parsed;
+async function serve(given: Given): Promise<void> {
+  const options = redisOptionsOf(given);
+  const portIsAsked = given.text.port !== undefined || /^\s*port\s/mi.test(options.config ?? "");
   let loaded = "";
-  if (configFile !== undefined) {
-    options.config = decodeText(await Deno.readFile(configFile), configFile).text;
-    options.configFile = configFile;
-    if (/^\s*port\s/mi.test(options.config)) portIsAsked = true;
-  }
-  if (args.includes("--repair")) {
-    for (const change of RedisServer.repair(options)) console.log(change);
-    console.log("The server can start with the data that is left");
-    return 0;
-  }
   options.onLoading = (commands) =>
     loaded = ` (loading ${commands.toLocaleString("en-US")} commands)`;
   const logfile = options.parameters?.logfile;
   const isLoggedToFile = logfile === undefined
     ? /^\s*logfile\s+(?!""|'')\S/mi.test(options.config ?? "")
     : logfile !== "";
+  const jsonLog = given.text["log-format"] === "json" && readLog("json", console.error);
   options.log = (entry) => {
-    if (!isLoggedToFile) console.error(formatLogEntry(entry, Deno.pid));
+    if (jsonLog) jsonLog(entry as object as LogEntry);
+    else if (!isLoggedToFile) console.error(formatLogEntry(entry, Deno.pid));
   };
-  console.log("MiniRedis server starting...");
   const server = portIsAsked
     ? await RedisServer.start(options)
     : await startOnFreePort(DEFAULT_PORT, (port) => RedisServer.start({ ...options, port }));
+  using _ = onStopSignal((signal) => {
+    // A server that cannot save has logged why, and goes on.
+    server.closeOnSignal(signal === "SIGINT" ? signal : "SIGTERM").catch(() => {});
+  }, { stopNow: () => Deno.exit(1) });
+  console.log(`Listening on ${server.url}`);
   if (!portIsAsked && server.port !== DEFAULT_PORT) {
     console.log(`  Port ${DEFAULT_PORT} is taken; using the next free one`);
   }
   console.log(server.port === 0 ? `  Socket: ${server.hostname}` : `  Port: ${server.port}`);
   if (server.tlsPort !== 0) console.log(`  TLS port: ${server.tlsPort}`);
   if (options.aof !== undefined) console.log(`  AOF: ${options.aof}${loaded}`);
+  if (options.dataDir !== undefined) console.log(`  Data: ${options.dataDir}${loaded}`);
   console.log("Ready to accept connections");
-  using _ = onStopSignal((signal) => {
-    // A server that cannot save has logged why, and goes on.
-    server.closeOnSignal(signal === "SIGINT" ? signal : "SIGTERM").catch(() => {});
-  }, { stopNow: () => Deno.exit(1) });
   await server.finished;
-  return 0;
 }
+
+const SERVE = command<void, typeof REDIS_OPTIONS>({
+  summary: "Run the server.",
+  usage: "[redis.conf]",
+  words: [0, 1],
+  options: {
+    ...REDIS_OPTIONS,
+    "--replicaof <value>":
+      "Follow a primary: HOST PORT. --masterauth and --masteruser log in there.",
+    "--unixsocket <value>": "Also listen on this Unix socket; --unixsocketperm sets its mode.",
+    "--tls-port <value>": "A second port, for TLS; with --port 0 it is the only one. As in " +
+      "redis.conf, it goes with --tls-cert-file, --tls-key-file, --tls-key-file-pass, " +
+      "--tls-ca-cert-file, --tls-auth-clients, --tls-replication, --tls-client-cert-file and " +
+      "--tls-client-key-file.",
+    "--cluster-enabled <value>": "yes runs a node of a cluster, with its nodes.conf in the data " +
+      "folder. It goes with --cluster-config-file, --cluster-node-timeout, --cluster-port, " +
+      "--cluster-announce-ip, --cluster-announce-hostname, --cluster-announce-port, " +
+      "--cluster-announce-bus-port and --tls-cluster.",
+    "--repair": null,
+  },
+  mayBeEmpty: MAY_BE_EMPTY,
+  details: `Every other parameter of redis.conf is an option too; quote a value of several words.
+If the default port is taken, the next free one is used.
+Needs --allow-net, and for files --allow-read and --allow-write.`,
+  examples: ["--data cache --maxmemory 512mb", "--port 6380 --replicaof '127.0.0.1 6379'"],
+  run: (given) => given.flags.repair ? repair(given) : serve(given),
+});
+
+const REPAIR = command<void, typeof REDIS_OPTIONS>({
+  summary: "Make damaged files loadable with the data that is left.",
+  usage: "[redis.conf]",
+  words: [0, 1],
+  options: {
+    ...Object.fromEntries(Object.keys(REDIS_OPTIONS).map((spec) => [spec, null])),
+    "--data <folder>": "The data folder.",
+  },
+  mayBeEmpty: MAY_BE_EMPTY,
+  details: "Give it the options that the server is started with.",
+  examples: ["--data cache", "--dir data --appendonly yes"],
+  run: repair,
+});
+
+/**
+ * The table of the commands.
+ *
+ * @ignore
+ */
+export const COMMANDS: Group<void> = {
+  name: "cache",
+  summary: "Run the servers of the cache module.",
+  commands: {
+    redis: {
+      name: "redis",
+      summary: "Run a Redis server, or repair its files.",
+      commands: { serve: SERVE, repair: REPAIR },
+      fallback: "serve",
+    },
+    serve: {
+      summary: "Run one peer of a distributed cache, over a demonstration store.",
+      oldNames: ["group"],
+      load: async () => (await import("./_group_cli.ts")).SERVE_GROUP,
+    },
+  },
+};
 
 /**
  * Runs a command line; returns the exit code: 0, 1 when it failed, 2 for arguments that make no sense.
  */
-export async function main(args: readonly string[]): Promise<number> {
-  const [command, ...rest] = args;
-  return await runCommand(() => {
-    switch (command) {
-      case "redis":
-        return redis(rest);
-      case "group":
-        return group(rest);
-      case "--help":
-      case "-h":
-      case "help":
-        return show("help");
-      case "--version":
-        return show("version");
-    }
-    throw new UsageError(
-      command === undefined ? "Choose redis or group" : `Unknown command "${command}"`,
-    );
-  });
+export function main(args: readonly string[]): Promise<number> {
+  return runCommands(COMMANDS, joinPrimary(args), undefined);
 }
 
 export { main as runProgram };

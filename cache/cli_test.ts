@@ -26,11 +26,18 @@ Deno.test("`main()` exits with 2 for a command that does not exist", async () =>
   const lines: string[] = [];
   console.error = (line: string) => lines.push(line);
   try {
-    assertEquals(await main(["nope"]), 2);
+    for (const args of ["nope", "redis serv", "group --peers a:1", "serve --data x"]) {
+      assertEquals(await main(args.split(" ")), 2);
+    }
   } finally {
     console.error = error;
   }
-  assertEquals(lines, ['Unknown command "nope"; see --help']);
+  assertEquals(lines.map((line) => line.replace(/ See .*/, "")), [
+    'Unknown command "nope".',
+    'Unknown command "serv". Did you mean "serve"? For a path, write ./serv.',
+    '--peers needs URLs, not "a:1".',
+    "--data does not apply here: a peer holds only copies, in memory.",
+  ]);
 });
 
 Deno.test("a redis.conf in UTF-16 is read as text", async () => {

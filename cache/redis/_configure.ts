@@ -2,6 +2,7 @@
 import { basename, dirname } from "@std/path";
 import { checkServerTls } from "../../_internal/net/server_tls.ts";
 import {
+  aliasedOption,
   checkLimits,
   checkOptions,
   type CustomRule,
@@ -20,6 +21,7 @@ export const RECORD: CustomRule = {
 const RULES: OptionRules<RedisServerOptions> = {
   port: numeric("port"),
   hostname: "string",
+  dataDir: "string",
   dir: "string",
   aof: "string",
   appendfsync: "string",
@@ -47,6 +49,8 @@ const LIMIT_PARAMETERS: Record<keyof RedisLimits, [string, number]> = {
 /** Returns the options to go on with. @throws {Error} for one that is unknown or of the wrong type. */
 export function checkServerOptions(given: RedisServerOptions): RedisServerOptions {
   const options = checkOptions("RedisServer.start()", given, RULES, { guards: ["password"] });
+  aliasedOption("RedisServer.start()", options, "dataDir", "dir");
+  aliasedOption("RedisServer.start()", options, "dataDir", "aof");
   checkLimits("RedisServer.start({ limits })", DEFAULT_REDIS_LIMITS, options.limits);
   if (options.tls === undefined) return options;
   return { ...options, tls: checkServerTls("RedisServer.start({ tls })", options.tls) };
@@ -78,6 +82,11 @@ export function configure(options: RedisServerOptions): Config {
   if (options.config !== undefined) config.load(options.config);
   if (options.port !== undefined) config.give("port", String(options.port));
   if (options.dir !== undefined) config.give("dir", options.dir);
+  if (options.dataDir !== undefined) {
+    config.give("dir", options.dataDir);
+    if (!config.isGiven("appendonly")) config.give("appendonly", "yes");
+    if (!config.isGiven("appendfsync")) config.give("appendfsync", "always");
+  }
   if ("password" in options) config.give("requirepass", secret("password", options.password));
   if (options.appendfsync !== undefined) config.give("appendfsync", options.appendfsync);
   for (const [name, value] of Object.entries(options.parameters ?? {})) {

@@ -1,6 +1,10 @@
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertRejects } from "@std/assert";
 import { join } from "@std/path";
-import { type CommonOptions, serverContract } from "../../_internal/testing/server_contract.ts";
+import {
+  type CommonOptions,
+  serverContract,
+  type SubjectClient,
+} from "../../_internal/testing/server_contract.ts";
 import { storeContract, type StoreSubject } from "../../_internal/testing/store_contract.ts";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { until } from "../../_internal/testing/until.ts";
@@ -13,19 +17,22 @@ async function call(server: RedisServer, ...args: string[]): Promise<unknown> {
   return await wire.call(...args);
 }
 
+async function connect(url: string, ca?: string): Promise<SubjectClient> {
+  const tls = ca === undefined ? false : { caCerts: [ca] };
+  const redis = await RedisClient.connect(url, { tls, reconnect: false });
+  return {
+    put: (key, value) => redis.set(key, value),
+    get: async (key) => await redis.get(key) ?? undefined,
+    [Symbol.asyncDispose]: () => redis.destroy(),
+  };
+}
+
 serverContract<RedisServer>({
   name: "`RedisServer`",
   // The levels of its log keep Redis' names.
   start: (options) => RedisServer.start(options as Omit<CommonOptions, "log">),
-  async connect(url, ca) {
-    const tls = ca === undefined ? false : { caCerts: [ca] };
-    const redis = await RedisClient.connect(url, { tls, reconnect: false });
-    return {
-      put: (key, value) => redis.set(key, value),
-      get: async (key) => await redis.get(key) ?? undefined,
-      [Symbol.asyncDispose]: () => redis.destroy(),
-    };
-  },
+  connect,
+  login: (url, password) => connect(password ? url.replace("//", `//:${password}@`) : url),
   smallLimits: { maxBulkBytes: 10_000 },
   provokeLog: (server) => call(server, "EVAL", "redis.log(redis.LOG_WARNING, 'hello')", "0"),
   startOnSocket: (unixsocket) => RedisServer.start({ parameters: { unixsocket, port: "0" } }),
@@ -49,13 +56,28 @@ serverContract<RedisServer>({
     await using server = await RedisServer.start({ port: 0, aof, onLoading: fail, log: fail });
     return [String(await call(server, "EVAL", "redis.log(redis.LOG_WARNING, 'hello')", "0"))];
   },
-  startOnFolder: (dir) =>
-    RedisServer.start({
-      port: 0,
-      aof: join(dir, "appendonly.aof"),
-      appendfsync: "always",
-      log: () => {},
-    }),
+  startOnFolder: (dataDir) => RedisServer.start({ port: 0, dataDir, log: () => {} }),
+});
+
+Deno.test("`RedisServer` with `dataDir` syncs every write, and never ignores the snapshot of `dir`", async () => {
+  using folder = temporaryFolder();
+  {
+    await using first = await RedisServer.start({ port: 0, dir: folder.path });
+    await call(first, "SET", "saved", "1");
+  }
+  await assertRejects(
+    () => RedisServer.start({ port: 0, dataDir: folder.path }),
+    Error,
+    "snapshot",
+  );
+  {
+    await using second = await RedisServer.start({ port: 0, dir: folder.path });
+    await call(second, "CONFIG", "SET", "appendonly", "yes");
+  }
+  await using next = await RedisServer.start({ port: 0, dataDir: folder.path });
+  assertEquals(await call(next, "GET", "saved"), "1");
+  assertEquals(await call(next, "CONFIG", "GET", "appendonly"), ["appendonly", "yes"]);
+  assertEquals(await call(next, "CONFIG", "GET", "appendfsync"), ["appendfsync", "always"]);
 });
 
 /** Sends a request, and drops its reply as it arrives. */
@@ -75,7 +97,7 @@ function store(name: string, appendonly: "yes" | "no"): StoreSubject {
   return {
     name,
     smallHeapMib: 192,
-    advice: /redis --repair --dir /,
+    advice: /redis repair --dir /,
     repair: (dir) => RedisServer.repair(optionsOf(dir)),
     tear(dir) {
       const path = join(dir, "appendonlydir", "appendonly.aof.3.incr.aof");

@@ -29,13 +29,18 @@ export interface RedisServerOptions {
   /** Address to listen on. Default `127.0.0.1`, or what `bind` says in `config`. */
   hostname?: string;
   /**
+   * A folder that keeps every acknowledged write: `dir` with `appendonly` on and `appendfsync` set to
+   * `always`, unless those are given. It goes with neither `dir` nor `aof`.
+   */
+  dataDir?: string;
+  /**
    * Folder of the snapshot and the append-only files. A server that is given no folder, no file and no `save`
    * stays in memory: it reads and writes nothing.
    */
   dir?: string;
   /** Append-only file. Its multi-part set lives in a folder beside it. Turns `appendonly` on. */
   aof?: string;
-  /** When the append-only file is synced. Default `everysec`. */
+  /** When the append-only file is synced. Default `everysec`, and `always` with `dataDir`. */
   appendfsync?: "always" | "everysec" | "no";
   /**
    * Password that clients have to give. Leave it out for none: an empty one, or `undefined` from a variable

@@ -286,7 +286,7 @@ export class RedisServer implements AsyncDisposable {
     try {
       listeners = await listen(engine, options);
       loading(() => {
-        persistence.open(options.onLoading);
+        persistence.open(options.onLoading, options.dataDir !== undefined);
         engine.cluster?.open();
       });
     } catch (error) {

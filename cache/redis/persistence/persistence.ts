@@ -101,9 +101,17 @@ export class Persistence {
   }
 
   /** Reads what the configuration names. @throws {Error} when a file is damaged or in use. */
-  open(onLoading?: (commands: number) => void): void {
+  open(onLoading?: (commands: number) => void, refusesLoneSnapshot = false): void {
     if (!this.enabled) return;
     const { engine } = this;
+    if (refusesLoneSnapshot && this.#hasLoneSnapshot) {
+      throw new Error(
+        `Cannot use ${
+          engine.config.path("dir")
+        } as a data folder: it has a snapshot and no append-only ` +
+          `file. Start with "dir" (--dir) once, and send CONFIG SET appendonly yes`,
+      );
+    }
     const warn = (error: unknown) => engine.log("warning", `onLoading failed: ${reasonOf(error)}`);
     try {
       this.#load(onLoading && ((commands) => callSafely(() => onLoading(commands), warn)));
@@ -111,6 +119,14 @@ export class Persistence {
       if (!(error instanceof DamageError)) throw error;
       throw new Error(`${error.message}. ${repairAdvice(engine.config)}`, { cause: error });
     }
+  }
+
+  /** Whether the data is only in a snapshot, which `appendonly` ignores, as in Redis, and then overwrites. */
+  get #hasLoneSnapshot(): boolean {
+    const { config } = this.engine;
+    const isThere = (name: string) => exists(`${config.path("dir")}/${config.path(name)}`);
+    return config.yes("appendonly") && isThere("dbfilename") && !isThere("appenddirname") &&
+      !isThere("appendfilename");
   }
 
   #load(onLoading?: (commands: number) => void): void {

@@ -1,5 +1,5 @@
 /** Makes a folder that has lost data loadable again, with what is left. */
-import { commandName } from "../../../_internal/cli/command_name.ts";
+import { commandLine } from "../../../_internal/cli/command_name.ts";
 import { Inventory } from "../../../_internal/disk/inventory.ts";
 import { Config } from "../_config.ts";
 import { AofManifest } from "./aof_manifest.ts";
@@ -15,7 +15,7 @@ export function repairAdvice(config: Config): string {
   const word = (text: string) => /^[\w./-]+$/.test(text) ? text : JSON.stringify(text);
   const flags = PLACE_PARAMETERS.filter((name) => config.text(name) !== defaults.text(name))
     .map((name) => `--${name} ${word(config.path(name))}`);
-  const command = [commandName("cache", "redis"), "--repair", ...flags].join(" ");
+  const command = [commandLine("redis repair"), ...flags].join(" ");
   return `Restore a backup, or keep what is left with RedisServer.repair() or: ${command}`;
 }
 
