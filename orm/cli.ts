@@ -6,24 +6,19 @@
 import process from "node:process";
 import { createInterface } from "node:readline";
 import { join, resolve, toFileUrl } from "@std/path";
-import {
-  didYouMean,
-  readArguments,
-  readNumber,
-  readPort,
-  runCommand,
-  UsageError,
-  VERSION,
-} from "../_internal/cli/command_line.ts";
-import { commandName } from "../_internal/cli/command_name.ts";
-import { formatTextLog } from "../_internal/log.ts";
+import { readNumber, readSize, UsageError } from "../_internal/cli/command_line.ts";
+import { type Command, command, type Given, type Group } from "../_internal/cli/commands.ts";
+import { runCommands } from "../_internal/cli/run_commands.ts";
+import { readLog, readServerFlags, serverFlags } from "../_internal/cli/server_options.ts";
+import { formatTable } from "../_internal/cli/table.ts";
+import { type Log, logEntry } from "../_internal/log.ts";
 import { startOnFreePort } from "../_internal/net/free_port.ts";
 import { homeFolder, isWindows, onStopSignal } from "../_internal/platform.ts";
 import { decodeText, Utf8Stream } from "../_internal/text_file.ts";
 import { printable } from "./_box.ts";
 import { inputLines } from "./_input_lines.ts";
 import { TypeAhead } from "./_type_ahead.ts";
-import type { EngineOptions, EngineServerOptions } from "./engine/mod.ts";
+import type { Engine } from "./engine/mod.ts";
 import {
   adoptDatabase,
   checkSchema,
@@ -33,6 +28,7 @@ import {
   introspect,
   migrateDown,
   migrateUp,
+  type Migration,
   migrationStatus,
   modelSource,
   open,
@@ -45,83 +41,23 @@ import {
 import type { ValueKind } from "./dialect.ts";
 import { noMigrations, scanMigrations } from "./migrations/migration_files.ts";
 
-const USAGE = `Migrate a database, talk to it, write models from it.
+const POSTGRES_PORT = 5432;
+const URL_HELP = "URL is sqlite:PATH, sqlite::memory: or postgres://USER:PASSWORD@HOST/DATABASE.";
+const HISTORY_HELP = "The shell keeps what was typed in ~/.groundwork_sql_history.";
 
-Usage: ${commandName("orm")} <command> [options]
-       ${commandName("orm", "sql")} [serve] [PATH] [options]
-
-Commands:
-  shell URL                    statements on stdin, or at a prompt
-  sql [PATH]                   the shell of the built-in PostgreSQL engine, on a
-                               database in the folder PATH or in memory
-  sql serve [PATH]             serve that database to PostgreSQL clients
-  sql repair PATH              save what can be read of a damaged folder
-  introspect URL               models of the tables that are there, on stdout
-  migrate generate TITLE       write the next migration: what the models have
-                               and the migrations so far do not make
-  migrate up|down|status|check go forward or back; say where the database stands;
-                               fail unless it has what the models say
-  migrate adopt [TITLE]        take a database that is there under migrations:
-                               write a baseline, or note those that are there
-                               as applied
-  migrate push                 bring a development database straight to what
-                               the models say, without migrations
-
-URL is sqlite:PATH, sqlite::memory: or postgres://USER:PASSWORD@HOST/DATABASE.
-
-Options:
-  --database URL     the database of migrate; for generate a PostgreSQL one,
-                     where a schema is made and rolled back (without it:
-                     migrations for SQLite)
-  --models FILE      the module that exports the tables, for generate, check
-                     and push
-  --dir FOLDER       where migrations are kept (default: migrations)
-  --rename OLD=NEW   with generate: a table, or TABLE.OLD=NEW for a column;
-                     SCHEMA.OLD=SCHEMA.NEW in another schema; may be repeated
-  --was COLUMN=KIND  with generate: the kind that TABLE.COLUMN has held so far,
-                     where SQLite's table does not record it; may be repeated
-  --schema NAME      with introspect and adopt: a further schema of PostgreSQL;
-                     may be repeated
-  --steps N          how many (default: all up, one down)
-  --allow-loss       allow whatever loses data
-  --allow-loss-of X  allow this loss alone, in the words in which it is named
-                     ("column users.age"); may be repeated
-  --dry-run          run everything, then roll back
-  --resume           continue a migration that is dirty: it runs without a
-                     transaction, and stopped partway
-  --json, --csv      with sql: print only rows, in this format
-  --folder FOLDER    with sql and sql serve: let foreign tables and COPY read the
-                     files under it; may be repeated
-  --locale NAME      with sql and sql serve: the order of text, such as
-                     en_US.UTF-8 (default: C)
-  --max-query-bytes N, --max-database-bytes N
-                     with sql and sql serve: the memory of one statement and of
-                     one database (default: 12.5 % and 70 % of the heap)
-  --help, --version
-
-Options of sql serve:
-  --port N           the port (default: 5432, or the next free one)
-  --host ADDRESS     the address to listen on (default: 127.0.0.1)
-  --password TEXT    the password of postgres (default: $POSTGRES_PASSWORD, or a
-                     random one)
-  --socket-dir DIR   also listen on a Unix socket in this folder
-  --tls-cert FILE, --tls-key FILE
-                     require TLS, with this certificate and its key
-  --tls-ca FILE      the authority of clients' certificates
-  --hba FILE         who may log in and how, as in pg_hba.conf
-
-A migration is a file NUMBER_TITLE.up.sql; NUMBER_TITLE.down.sql, if there is
-one, reverts it. Migrations run in the order of their numbers.
-
-A migration whose first line is "-- no transaction" runs a statement at a time,
-each by itself: for what a transaction refuses, CREATE INDEX CONCURRENTLY for one.
-
-The shell keeps what was typed in ~/.groundwork_sql_history.
-
-Permissions: --allow-read --allow-write for the database and the folder,
---allow-net for a server, --allow-env for its settings and the home folder;
---models runs that module with them.
-`;
+/** Defines a command whose errors from the database end with their code. */
+const databaseCommand: typeof command = (definition) =>
+  command({
+    ...definition,
+    async run(given, context) {
+      try {
+        return await definition.run(given, context);
+      } catch (error) {
+        if (!(error instanceof DatabaseError)) throw error;
+        throw new Error(`${error.message} (${error.code})`, { cause: error });
+      }
+    },
+  });
 
 function openDatabase(url: string | undefined, create = false): Database {
   if (url === undefined || !/^(?:sqlite:.|postgres(?:ql)?:\/\/)/s.test(url)) {
@@ -173,151 +109,181 @@ function readKinds(words: readonly string[]): Record<string, ValueKind> {
   }));
 }
 
-const SERVER_OPTIONS = [
-  "port",
-  "host",
-  "password",
-  "socket-dir",
-  "tls-cert",
-  "tls-key",
-  "tls-ca",
-  "hba",
-] as const;
-const ENGINE_LIMITS = ["max-query-bytes", "max-database-bytes"] as const;
-const NAMES = {
-  text: ["database", "models", "dir", "steps", "locale", ...ENGINE_LIMITS, ...SERVER_OPTIONS],
-  flags: ["json", "csv", "allow-loss", "dry-run", "resume"],
-  lists: ["rename", "was", "schema", "allow-loss-of", "folder"],
+const MIGRATE_OPTIONS = {
+  "--database <url>": "The database.",
+  "--models <file>": null,
+  "--dir <folder>": "The folder of the migrations. [default: migrations]",
+} as const;
+const MODELS_OPTION = { "--models <file>": "The module that exports the tables." } as const;
+const SCHEMA_OPTION = { "--schema <name>...": "A further schema of PostgreSQL." } as const;
+const CHANGE_OPTIONS = {
+  ...MIGRATE_OPTIONS,
+  "--allow-loss": "Allow whatever loses data.",
+  "--allow-loss-of <loss>...": 'Allow this loss alone, as it is named: "column users.age".',
+  "--dry-run": "Run everything, then roll back.",
 } as const;
 
-type Given = Exclude<
-  ReturnType<
-    typeof readArguments<
-      typeof NAMES.text[number],
-      typeof NAMES.flags[number],
-      typeof NAMES.lists[number]
-    >
-  >,
-  string
->;
-
-const LOSSES = ["allow-loss", "allow-loss-of"];
-/** The options of each verb, beside --database, --models and --dir. */
-const VERBS: Readonly<Record<string, readonly string[]>> = {
-  generate: ["rename", "was"],
-  up: ["steps", "dry-run", "resume", ...LOSSES],
-  down: ["steps", "dry-run", "resume", ...LOSSES],
-  status: [],
-  check: [],
-  adopt: ["schema"],
-  push: ["dry-run", ...LOSSES],
-};
-
-/** Refuses options that the command does not take: one that protects must not be passed over. */
-function refuseOthers(
-  { text, flags, lists }: Given,
-  command: string,
-  own: readonly string[],
-): void {
-  const given = [
-    ...Object.entries(text).filter(([, value]) => value !== undefined),
-    ...Object.entries(flags).filter(([, value]) => value),
-    ...Object.entries(lists).filter(([, value]) => value.length > 0),
-  ].map(([name]) => name);
-  const other = given.find((name) => !own.includes(name));
-  if (other !== undefined) throw new UsageError(`${command} does not take --${other}`);
+function changeOptionsOf({ flags, lists }: Given<typeof CHANGE_OPTIONS>) {
+  return { allowLoss: flags["allow-loss"] || lists["allow-loss-of"], dryRun: flags["dry-run"] };
 }
 
-async function migrate(words: readonly string[], given: Given): Promise<number> {
-  const [verb, title, ...rest] = words;
-  if (verb === undefined || !Object.hasOwn(VERBS, verb)) {
-    throw new UsageError(`migrate takes ${Object.keys(VERBS).join(", ")}`);
-  }
-  const isTitled = verb === "generate" || verb === "adopt";
-  if (rest.length > 0 || (title !== undefined && !isTitled)) throw new UsageError("Too many words");
-  refuseOthers(given, `migrate ${verb}`, ["database", "models", "dir", ...VERBS[verb]!]);
-  const { text, flags, lists } = given;
-  if (isTitled && !/^\w+$/.test(title ?? (verb === "adopt" ? "baseline" : ""))) {
-    throw new UsageError("Give a title made of letters, digits and _");
-  }
+function checkTitle(title: string): string {
+  if (/^\w+$/.test(title)) return title;
+  throw new UsageError("Give a title made of letters, digits and _");
+}
+
+/**
+ * Reads the folder of the migrations. A wrong folder must fail where success would let a deployment
+ * go on without its schema; other commands are also used before the first migration is written.
+ */
+async function readMigrations(
+  { text }: Given<typeof MIGRATE_OPTIONS>,
+  ifWrongFolder?: "fail" | "warn",
+): Promise<{ folder: string; migrations: Migration[] }> {
   const folder = text.dir ?? "migrations";
   const { migrations, misnamed, entries } = await scanMigrations(folder);
   for (const file of misnamed) {
-    console.error(`orm: skipped ${folder}/${file}: a migration needs a file named NAME.up.sql`);
+    console.error(`skipped ${folder}/${file}: a migration needs a file named NAME.up.sql`);
   }
-  if (verb === "generate") {
-    const tables = await readModels(text.models);
-    const renames = { ...readRenames(lists.rename), kinds: readKinds(lists.was) };
-    await using server = /^postgres/.test(text.database ?? "")
-      ? openDatabase(text.database)
-      : undefined;
-    const made = await generateMigration(migrations, tables, title!, renames, server);
-    if (made === undefined) {
-      console.log("Nothing to do: the migrations make what the models say.");
-      return 0;
-    }
-    await writeMigration(folder, made);
-    console.log(
-      `Wrote ${folder}/${made.name}.up.sql and .down.sql: read them before you apply them.`,
-    );
-    return 0;
+  if (migrations.length === 0 && entries?.length !== 0 && text.database !== undefined) {
+    if (ifWrongFolder === "fail") throw noMigrations(folder, entries);
+    if (ifWrongFolder === "warn") console.error(noMigrations(folder, entries).message);
   }
-  const steps = readNumber("steps", text.steps, 1, Number.MAX_SAFE_INTEGER);
-  const options = {
-    allowLoss: flags["allow-loss"] || lists["allow-loss-of"],
-    dryRun: flags["dry-run"],
-  };
-  const isWrongFolder = migrations.length === 0 && entries?.length !== 0;
-  if (isWrongFolder && text.database !== undefined) {
-    const error = noMigrations(folder, entries);
-    // Success would let a deployment go on without its schema. The other commands are also used
-    // before the first migration is written.
-    if (verb === "up" || (verb === "check" && text.models === undefined)) throw error;
-    if (verb === "status" || verb === "down") console.error(`orm: ${error.message}`);
-  }
-  const writes = (verb === "up" || verb === "push") && !options.dryRun;
-  await using db = writes
-    ? openDatabase(text.database, true)
-    : lookAt(text.database, verb === "adopt");
-  if (verb === "adopt") {
-    const adopted = await adoptDatabase(db, migrations, title, { schemas: lists.schema });
-    if (migrations.length === 0) await writeMigration(folder, adopted[0]!);
-    for (const { name } of adopted) console.log(`adopted ${name}`);
-    return 0;
-  }
-  if (verb === "push") {
-    const statements = await pushSchema(db, await readModels(text.models), options);
-    for (const statement of statements) console.log(`${statement};`);
-    if (statements.length === 0) console.log("Nothing to do.");
-    return 0;
-  }
-  if (verb === "up" || verb === "down") {
-    const run = verb === "up" ? migrateUp : migrateDown;
-    const done = await run(db, migrations, {
-      ...options,
-      resume: flags.resume,
-      ...(steps === undefined ? {} : { steps }),
-    });
-    const what = verb === "up" ? "applied" : "took back";
-    for (const name of done) console.log(`${options.dryRun ? "would have " : ""}${what} ${name}`);
-    if (done.length === 0) console.log("Nothing to do.");
-    return 0;
-  }
-  const list = await migrationStatus(db, migrations);
-  if (verb === "status") {
-    for (const { name, state } of list) console.log(`${state.padEnd(8)} ${name}`);
-    return 0;
-  }
-  const behind = list.filter(({ state }) => state !== "applied");
-  for (const { name, state } of behind) console.error(`orm: migration ${name} is ${state}`);
-  const { statements } = text.models === undefined
-    ? { statements: [] }
-    : await checkSchema(db, await readModels(text.models));
-  for (const statement of statements) console.error(`orm: the database lacks ${statement}`);
-  if (behind.length + statements.length > 0) return 1;
-  console.log("The database is as the migrations and the models say.");
-  return 0;
+  return { folder, migrations };
 }
+
+function stepCommand(direction: "up" | "down"): Command<void> {
+  const isUp = direction === "up";
+  return databaseCommand({
+    summary: isUp ? "Apply the pending migrations." : "Revert the last migration.",
+    options: {
+      ...CHANGE_OPTIONS,
+      "--steps <number>": `How many. [default: ${isUp ? "all" : 1}]`,
+      "--resume": "Continue a dirty migration: one without a transaction that stopped partway.",
+    },
+    examples: ["--database sqlite:app.db"],
+    async run(given) {
+      const { text, flags } = given;
+      const steps = readNumber("steps", text.steps, 1);
+      const { migrations } = await readMigrations(given, isUp ? "fail" : "warn");
+      const options = { ...changeOptionsOf(given), resume: flags.resume, ...steps && { steps } };
+      await using db = isUp && !options.dryRun
+        ? openDatabase(text.database, true)
+        : lookAt(text.database, false);
+      const done = await (isUp ? migrateUp : migrateDown)(db, migrations, options);
+      const what = isUp ? "applied" : "took back";
+      for (const name of done) console.log(`${options.dryRun ? "would have " : ""}${what} ${name}`);
+      if (done.length === 0) console.log("Nothing to do.");
+    },
+  });
+}
+
+const MIGRATE: Group<void> = {
+  summary: "Write, apply and check migrations.",
+  details: `${URL_HELP}
+
+A migration is a file NUMBER_TITLE.up.sql; NUMBER_TITLE.down.sql, if there is one, reverts it.
+Migrations run in the order of their numbers. One whose first line is "-- no transaction" runs a
+statement at a time, for what a transaction refuses, such as CREATE INDEX CONCURRENTLY.`,
+  commands: {
+    generate: databaseCommand({
+      summary: "Write the next migration: what the models have and the migrations do not make.",
+      usage: "TITLE",
+      words: [1, 1],
+      options: {
+        ...MIGRATE_OPTIONS,
+        ...MODELS_OPTION,
+        "--database <url>": "A PostgreSQL database, where a schema is made and rolled back. " +
+          "[default: migrations for SQLite]",
+        "--rename <old=new>...": "A renamed table; TABLE.OLD=NEW for a column, and " +
+          "SCHEMA.OLD=SCHEMA.NEW in another schema.",
+        "--was <column=kind>...": "The kind that TABLE.COLUMN has held so far, where SQLite's " +
+          "table does not record it.",
+      },
+      examples: ["add_tags --models models.ts"],
+      async run(given) {
+        const { text, lists } = given;
+        const title = checkTitle(given.words[0]!);
+        const { folder, migrations } = await readMigrations(given);
+        const tables = await readModels(text.models);
+        const renames = { ...readRenames(lists.rename), kinds: readKinds(lists.was) };
+        await using server = /^postgres/.test(text.database ?? "")
+          ? openDatabase(text.database)
+          : undefined;
+        const made = await generateMigration(migrations, tables, title, renames, server);
+        if (made === undefined) {
+          return console.log("Nothing to do: the migrations make what the models say.");
+        }
+        await writeMigration(folder, made);
+        console.log(
+          `Wrote ${folder}/${made.name}.up.sql and .down.sql: read them before you apply them.`,
+        );
+      },
+    }),
+    up: stepCommand("up"),
+    down: stepCommand("down"),
+    status: databaseCommand({
+      summary: "List the migrations, each with its state in the database.",
+      options: { ...MIGRATE_OPTIONS, "--json": "Print JSON." },
+      examples: ["--database sqlite:app.db"],
+      async run(given) {
+        const { migrations } = await readMigrations(given, "warn");
+        await using db = lookAt(given.text.database, false);
+        const list = await migrationStatus(db, migrations);
+        if (given.flags.json) return console.log(JSON.stringify(list));
+        if (list.length > 0) console.log(formatTable(list.map(({ state, name }) => [state, name])));
+      },
+    }),
+    check: databaseCommand({
+      summary: "Fail unless the database is as the migrations and the models say.",
+      options: { ...MIGRATE_OPTIONS, ...MODELS_OPTION },
+      examples: ["--database sqlite:app.db --models models.ts"],
+      async run(given) {
+        const { database, models } = given.text;
+        const { migrations } = await readMigrations(given, models ? undefined : "fail");
+        await using db = lookAt(database, false);
+        const list = await migrationStatus(db, migrations);
+        const behind = list.filter(({ state }) => state !== "applied");
+        for (const { name, state } of behind) console.error(`The migration ${name} is ${state}`);
+        const statements = models
+          ? (await checkSchema(db, await readModels(models))).statements
+          : [];
+        for (const statement of statements) console.error(`The database lacks ${statement}`);
+        if (behind.length + statements.length > 0) return 1;
+        console.log("The database is as the migrations and the models say.");
+        return 0;
+      },
+    }),
+    adopt: databaseCommand({
+      summary: "Put an existing database under migrations: write a baseline, or mark them applied.",
+      usage: "[TITLE]",
+      words: [0, 1],
+      options: { ...MIGRATE_OPTIONS, ...SCHEMA_OPTION },
+      examples: ["--database sqlite:app.db"],
+      async run(given) {
+        const title = checkTitle(given.words[0] ?? "baseline");
+        const { folder, migrations } = await readMigrations(given);
+        await using db = lookAt(given.text.database, true);
+        const adopted = await adoptDatabase(db, migrations, title, { schemas: given.lists.schema });
+        if (migrations.length === 0) await writeMigration(folder, adopted[0]!);
+        for (const { name } of adopted) console.log(`adopted ${name}`);
+      },
+    }),
+    push: databaseCommand({
+      summary: "Bring a development database straight to what the models say, without migrations.",
+      options: { ...CHANGE_OPTIONS, ...MODELS_OPTION, "--dir <folder>": null },
+      examples: ["--database sqlite:dev.db --models models.ts"],
+      async run(given) {
+        const { database, models } = given.text;
+        const options = changeOptionsOf(given);
+        await using db = options.dryRun ? lookAt(database, false) : openDatabase(database, true);
+        const statements = await pushSchema(db, await readModels(models), options);
+        for (const statement of statements) console.log(`${statement};`);
+        if (statements.length === 0) console.log("Nothing to do.");
+      },
+    }),
+  },
+};
 
 const HISTORY_LINES = 1_000;
 
@@ -393,14 +359,6 @@ async function talk(session: Conversation, prompt: string, continuation: string)
   }
 }
 
-async function shell(url: string | undefined): Promise<number> {
-  await using db = openDatabase(url, true);
-  await using session = new Shell(db);
-  if (!Deno.stdin.isTerminal()) return await runInput(session);
-  console.log("\\? for help, \\q to leave");
-  return await talk(session, "sql> ", "...> ");
-}
-
 async function runInput(session: Conversation): Promise<number> {
   let failed = 0;
   const print = (result: { output: string; failed: number }) => {
@@ -417,133 +375,184 @@ async function runInput(session: Conversation): Promise<number> {
   return failed === 0 ? 0 : 1;
 }
 
-function engineOptions({ text, lists }: Given): EngineOptions {
-  const [maxQueryBytes, maxDatabaseBytes] = ENGINE_LIMITS.map((name) =>
-    readNumber(name, text[name], 1, Number.MAX_SAFE_INTEGER)
-  );
-  return {
+const ENGINE_OPTIONS = {
+  "--data <folder>": "The data folder. [default: in memory]",
+  "--folder <folder>...": "Let foreign tables and COPY read the files under this folder.",
+  "--locale <name>": "The order of text, such as en_US.UTF-8. [default: C]",
+  "--max-query-bytes <size>": "The memory of one statement. [default: 12.5 % of the heap]",
+  "--max-database-bytes <size>": "The memory of one database. [default: 70 % of the heap]",
+} as const;
+
+/** The data folder: `--data`, or the only word. */
+function folderOf({ text, words }: Given<{ "--data <folder>": string }>): string | undefined {
+  if (text.data && words.length > 0) throw new UsageError(`Unexpected argument "${words[0]}".`);
+  return text.data ?? words[0];
+}
+
+/** The engine is imported only when it is needed: the other commands start faster without it. */
+async function openEngine(given: Given<typeof ENGINE_OPTIONS>, log: Log): Promise<Engine> {
+  const { text, lists } = given;
+  const limit = (name: "max-query-bytes" | "max-database-bytes") => {
+    const bytes = readSize(name, text[name]);
+    if (bytes === 0) throw new UsageError(`--${name} must be above 0.`);
+    return bytes;
+  };
+  const maxQueryBytes = limit("max-query-bytes");
+  const maxDatabaseBytes = limit("max-database-bytes");
+  const { Engine } = await import("./engine/mod.ts");
+  return await Engine.open(folderOf(given), {
     readableFolders: lists.folder,
-    log: (entry) => console.error(`orm: ${formatTextLog(entry)}`),
+    log,
     ...text.locale !== undefined && { locale: text.locale },
     ...maxQueryBytes && { maxQueryBytes },
     ...maxDatabaseBytes && { maxDatabaseBytes },
-  };
+  });
 }
 
-function serverOptions(text: Given["text"]): Partial<EngineServerOptions> {
-  const read = (path: string) => decodeText(Deno.readFileSync(path), path).text;
-  const {
-    host,
-    hba,
-    "socket-dir": socketDirectory,
-    "tls-cert": cert,
-    "tls-key": key,
-    "tls-ca": ca,
-  } = text;
-  const password = text.password ?? Deno.env.get("POSTGRES_PASSWORD");
-  if ((cert || key || ca) && !(cert && key)) {
-    throw new UsageError("TLS needs both --tls-cert and --tls-key");
-  }
-  return {
-    ...host && { hostname: host },
-    ...password !== undefined && { password },
-    ...socketDirectory && { socketDirectory },
-    ...hba && { hba: read(hba) },
-    ...cert && { tls: { cert: read(cert), key: read(key!), ...ca && { ca: read(ca) } } },
-    log: ({ address, message }) => console.error(printable(`orm: ${address}: ${message}`)),
-  };
-}
+const POSTGRES: Group<void> = {
+  name: "postgres",
+  oldNames: ["sql", "postgresql"],
+  summary: "Serve, query and repair a PostgreSQL-compatible database.",
+  fallback: "shell",
+  commands: {
+    serve: databaseCommand({
+      summary: "Serve the database to PostgreSQL clients.",
+      words: [0, 1],
+      options: {
+        ...serverFlags(POSTGRES_PORT),
+        "--password-file <file>": "The password of the role postgres. " +
+          "[default: $POSTGRES_PASSWORD, or a random one that is printed]",
+        "--password <text>": null,
+        "--tls-ca <file>": "The authority of clients' certificates.",
+        "--socket-dir <folder>": "Also listen on a Unix socket in this folder.",
+        "--hba <file>": "Who may log in and how, as in pg_hba.conf.",
+        ...ENGINE_OPTIONS,
+      },
+      details: "If the default port is taken, the next free one is used.",
+      examples: ["--data db"],
+      async run(given) {
+        const { text } = given;
+        const read = (path: string) => decodeText(Deno.readFileSync(path), path).text;
+        const { port, dataDir: _, tls, ...common } = readServerFlags(text, console.error);
+        if (text["tls-ca"] && !tls) {
+          throw new UsageError("--tls-ca needs --tls-cert and --tls-key.");
+        }
+        if (text.password && common.password) {
+          throw new UsageError("Give --password-file or --password, not both.");
+        }
+        const password = common.password ?? text.password ?? Deno.env.get("POSTGRES_PASSWORD");
+        const options = {
+          ...common,
+          ...password !== undefined && { password },
+          ...text["socket-dir"] && { socketDirectory: text["socket-dir"] },
+          ...text.hba && { hba: read(text.hba) },
+          ...tls && { tls: { ...tls, ...text["tls-ca"] && { ca: read(text["tls-ca"]) } } },
+        };
+        await using engine = await openEngine(given, common.log);
+        const { EngineServer } = await import("./engine/mod.ts");
+        const start = (port: number) => EngineServer.start({ ...options, engine, port });
+        const onTaken = (port: number) =>
+          common.log(logEntry("warn", "the port is taken; trying the next", { port }));
+        await using server = await (port !== undefined
+          ? start(port)
+          : startOnFreePort(POSTGRES_PORT, start, { onTaken }));
+        const stopped = Promise.withResolvers();
+        using _signals = onStopSignal(stopped.resolve);
+        console.log(`Listening on ${password ? server.url.replace(/:[^:]*@/, "@") : server.url}`);
+        await stopped.promise;
+      },
+    }),
+    shell: databaseCommand({
+      summary: "Run statements from standard input or at a prompt, without a server.",
+      usage: "[FOLDER]",
+      words: [0, 1],
+      options: {
+        ...ENGINE_OPTIONS,
+        "--json": "Print only rows, as JSON.",
+        "--csv": "Print only rows, as CSV.",
+      },
+      details: HISTORY_HELP,
+      examples: ["--data db", "--data db --json"],
+      async run(given) {
+        const { json, csv } = given.flags;
+        if (json && csv) throw new UsageError("Give either --json or --csv");
+        await using engine = await openEngine(given, readLog("text", console.error));
+        const { EngineShell } = await import("./engine/shell/engine_shell.ts");
+        const format = json ? "json" : csv ? "csv" : "table";
+        await using session = new EngineShell(engine, format, console);
+        if (format === "table") {
+          console.log(`groundwork postgres, with the data in ${folderOf(given) ?? "memory"}`);
+          console.log('Type "help" for commands, "exit" to quit.\n');
+        }
+        return await (Deno.stdin.isTerminal() ? talk(session, "> ", "  ") : runInput(session));
+      },
+    }),
+    repair: databaseCommand({
+      summary: "Save what can be read of a damaged folder.",
+      usage: "[FOLDER]",
+      words: [0, 1],
+      options: { "--data <folder>": "The data folder." },
+      examples: ["db"],
+      async run(given) {
+        const folder = folderOf(given);
+        if (folder === undefined) throw new UsageError("The folder is missing.");
+        const { Engine } = await import("./engine/mod.ts");
+        for (const message of await Engine.repair(folder)) console.log(printable(message));
+        console.log(
+          "The folder opens again. Check it for rows that are missing, or were deleted before.",
+        );
+      },
+    }),
+  },
+};
 
-async function serveEngine(path: string | undefined, given: Given): Promise<number> {
-  const { text } = given;
-  const options = serverOptions(text);
-  const port = readPort("port", text.port);
-  const { Engine, EngineServer } = await import("./engine/mod.ts");
-  await using engine = await Engine.open(path, engineOptions(given));
-  const start = (port: number) => EngineServer.start({ ...options, engine, port });
-  await using server = await (port !== undefined ? start(port) : startOnFreePort(5432, start, {
-    onTaken: (taken) => console.error(`orm: port ${taken} is taken; trying the next`),
-  }));
-  const stopped = Promise.withResolvers();
-  using _signals = onStopSignal(stopped.resolve);
-  console.log(
-    `Listening on ${options.password ? server.url.replace(/:[^:]*@/, "@") : server.url}`,
-  );
-  await stopped.promise;
-  return 0;
-}
-
-/** The engine is imported only here: the other commands start faster without it. */
-async function repairEngine(path: string, given: Given): Promise<number> {
-  refuseOthers(given, "sql repair", []);
-  const { Engine } = await import("./engine/mod.ts");
-  for (const message of await Engine.repair(path)) console.log(printable(message));
-  console.log(
-    "The folder opens again. Check it for rows that are missing, or were deleted before.",
-  );
-  return 0;
-}
-
-async function sql(words: readonly string[], given: Given): Promise<number> {
-  if (words[0] === "repair" && words.length === 2) return await repairEngine(words[1]!, given);
-  const serves = words[0] === "serve";
-  const [path, ...rest] = words.slice(Number(serves));
-  if (rest.length > 0) throw new UsageError("Too many words");
-  refuseOthers(
-    given,
-    serves ? "sql serve" : "sql",
-    ["folder", "locale", ...ENGINE_LIMITS, ...serves ? SERVER_OPTIONS : ["json", "csv"]],
-  );
-  if (serves) return await serveEngine(path, given);
-  const { json, csv } = given.flags;
-  if (json && csv) throw new UsageError("Give either --json or --csv");
-  const { Engine } = await import("./engine/mod.ts");
-  const { EngineShell } = await import("./engine/shell/engine_shell.ts");
-  await using engine = await Engine.open(path, engineOptions(given));
-  await using session = new EngineShell(engine, json ? "json" : csv ? "csv" : "table", console);
-  if (!json && !csv) console.log('MiniSQL v1.0\nType "help" for commands, "exit" to quit.\n');
-  return await (Deno.stdin.isTerminal() ? talk(session, "> ", "  ") : runInput(session));
-}
-
-async function run(args: readonly string[]): Promise<number> {
-  const given = readArguments(args, NAMES);
-  if (given === "help" || given === "version") {
-    console.log(given === "help" ? USAGE.trimEnd() : VERSION);
-    return 0;
-  }
-  const [command, ...words] = given.words;
-  if (command === "sql") return await sql(words, given);
-  if (command === "migrate") return await migrate(words, given);
-  if (command !== "shell" && command !== "introspect") {
-    const known = ["shell", "introspect", "migrate", "sql"];
-    throw new UsageError(
-      command === undefined
-        ? "Give a command"
-        : `There is no command ${command}.${didYouMean(command, known)}`,
-    );
-  }
-  if (words.length > 1) throw new UsageError("Too many words");
-  refuseOthers(given, command, command === "shell" ? [] : ["schema"]);
-  if (command === "shell") return await shell(words[0]);
-  await using db = openDatabase(words[0]);
-  const schema = await introspect(db, { values: true, schemas: given.lists.schema });
-  console.log(modelSource(schema).trimEnd());
-  return 0;
-}
+/**
+ * The table of the commands.
+ *
+ * @ignore
+ */
+export const COMMANDS: Group<void> = {
+  name: "orm",
+  summary: "Migrate a database, talk to it, and write models from it.",
+  details:
+    `Needs --allow-read and --allow-write for the database and the folder, --allow-net for a server, and
+--allow-env for its settings and the home folder. The module of the models runs with them.`,
+  commands: {
+    migrate: MIGRATE,
+    shell: databaseCommand({
+      summary: "Run statements from standard input or at a prompt.",
+      usage: "URL",
+      words: [1, 1],
+      details: `${URL_HELP}\n${HISTORY_HELP}`,
+      examples: ["sqlite:app.db"],
+      async run({ words }) {
+        await using db = openDatabase(words[0], true);
+        await using session = new Shell(db);
+        if (!Deno.stdin.isTerminal()) return await runInput(session);
+        console.log("\\? for help, \\q to leave");
+        return await talk(session, "sql> ", "...> ");
+      },
+    }),
+    introspect: databaseCommand({
+      summary: "Write the models of a database's tables to standard output.",
+      usage: "URL",
+      words: [1, 1],
+      options: SCHEMA_OPTION,
+      details: URL_HELP,
+      examples: ["sqlite:app.db"],
+      async run({ words, lists }) {
+        await using db = openDatabase(words[0]);
+        const schema = await introspect(db, { values: true, schemas: lists.schema });
+        console.log(modelSource(schema).trimEnd());
+      },
+    }),
+    postgres: POSTGRES,
+  },
+};
 
 /** Runs the command line; returns the exit code: 0, 1 for a failure, 2 for a wrong command line. */
 export function main(args: readonly string[]): Promise<number> {
-  return runCommand(
-    async () => {
-      try {
-        return await run(args);
-      } catch (error) {
-        if (!(error instanceof DatabaseError)) throw error;
-        throw new Error(`${error.message} (${error.code})`, { cause: error });
-      }
-    },
-    (line) => console.error(`orm: ${line}`),
-  );
+  return runCommands(COMMANDS, args, undefined);
 }
 
 export { main as runProgram };

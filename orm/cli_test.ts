@@ -48,6 +48,8 @@ Deno.test("`main()` gives 2 for a wrong command line and 1 for a failure", async
     const args of [
       [],
       ["fly"],
+      ["sql", "serv"],
+      ["postgres", "serv"],
       ["--nope"],
       ["shell"],
       ["shell", "mysql://x"],

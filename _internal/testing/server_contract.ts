@@ -328,7 +328,7 @@ const CASES: Record<CaseName, Case> = {
         undefined,
       ]);
       // An unset variable must not open the server.
-      for (const password of ["", undefined]) {
+      for (const password of subject.hasRandomPassword ? [""] : ["", undefined]) {
         const error = await refusal(() => subject.start({ ...LOCAL, password } as CommonOptions));
         assertMatch(error.message, /password/);
       }

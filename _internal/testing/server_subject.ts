@@ -72,6 +72,8 @@ export interface ServerSubject<Server extends CommonServer = CommonServer> {
    * refusal may come at once, or with the first request.
    */
   login?(url: string, password: string | undefined): SubjectClient | Promise<SubjectClient>;
+  /** Whether it makes up a password when it is given none. */
+  hasRandomPassword?: boolean;
   /** For a server of an HTTP API: a path whose `GET` succeeds, given the password as a bearer token. */
   readablePath?: string;
   /** Whether it refuses a link from another site too. */

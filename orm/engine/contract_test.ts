@@ -1,7 +1,7 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import { appendFileSync, readdirSync } from "node:fs";
 import { join } from "node:path";
-import { serverContract } from "../../_internal/testing/server_contract.ts";
+import { serverContract, type SubjectClient } from "../../_internal/testing/server_contract.ts";
 import { storeContract } from "../../_internal/testing/store_contract.ts";
 import { Database } from "../../kv/mod.ts";
 import { PostgresConnection } from "../postgres/connection.ts";
@@ -10,20 +10,13 @@ import { parseConnectionUrl } from "../postgres/options.ts";
 import { clusters } from "./engine.ts";
 import { Engine, EngineServer, type EngineServerOptions } from "./mod.ts";
 
-/** Starts a server that closes its engine with it. Its engine has the same clock. */
-async function start(options: Omit<EngineServerOptions, "engine">, folder?: string) {
-  const engine = await Engine.open(folder, options.clock?.after && { clock: options.clock });
-  try {
-    await engine.query("CREATE TABLE IF NOT EXISTS pairs (key text PRIMARY KEY, value text)");
-    const server = await EngineServer.start({ ...options, engine });
-    // After a failed write, closing reports that failure again.
-    const finished = server.finished.then(() => engine.close().catch(() => {}));
-    const closeServer = server.close.bind(server);
-    return Object.assign(server, { close: () => closeServer().then(() => finished) });
-  } catch (error) {
-    await engine.close();
-    throw error;
-  }
+/** Starts a server with an engine of its own, and a table. */
+async function start(options: EngineServerOptions): Promise<EngineServer> {
+  const server = await EngineServer.start(options);
+  await server.engine.query("CREATE TABLE IF NOT EXISTS pairs (key text PRIMARY KEY, value text)");
+  const close = server.close.bind(server);
+  // After a failed write, closing reports that failure again.
+  return Object.assign(server, { close: () => close().catch(() => {}) });
 }
 
 function connect(url: string, ca?: string): Promise<PostgresConnection> {
@@ -31,25 +24,29 @@ function connect(url: string, ca?: string): Promise<PostgresConnection> {
   return PostgresConnection.connect({ ...parseConnectionUrl(url), ...trust });
 }
 
+async function connectClient(url: string, ca?: string): Promise<SubjectClient> {
+  const connection = await connect(url, ca);
+  return {
+    put: (key, value) =>
+      connection.query(
+        "INSERT INTO pairs VALUES ($1, $2) ON CONFLICT (key) DO UPDATE SET value = $2",
+        [key, value],
+      ),
+    async get(key) {
+      const text = "SELECT value FROM pairs WHERE key = $1";
+      return (await connection.query<{ value: string }>(text, [key])).rows[0]?.value;
+    },
+    [Symbol.asyncDispose]: () => connection.close(),
+  };
+}
+
 serverContract<EngineServer>({
   name: "EngineServer",
-  start: (options) => start(options),
-  startOnFolder: (folder) => start({}, folder),
-  async connect(url, ca) {
-    const connection = await connect(url, ca);
-    return {
-      put: (key, value) =>
-        connection.query(
-          "INSERT INTO pairs VALUES ($1, $2) ON CONFLICT (key) DO UPDATE SET value = $2",
-          [key, value],
-        ),
-      async get(key) {
-        const text = "SELECT value FROM pairs WHERE key = $1";
-        return (await connection.query<{ value: string }>(text, [key])).rows[0]?.value;
-      },
-      [Symbol.asyncDispose]: () => connection.close(),
-    };
-  },
+  start,
+  startOnFolder: (dataDir) => start({ dataDir }),
+  connect: connectClient,
+  login: (url, password) => connectClient(url.replace(/:\w+@/, password ? `:${password}@` : "@")),
+  hasRandomPassword: true,
   smallLimits: { maxMessageBytes: 100_000 },
   provokeLog: (server) => connect(server.url.replace(/:\w+@/, ":wrong@")).catch(() => {}),
   forgery: { path: "/", body: "INSERT INTO pairs VALUES ('forged', 'yes');" },
@@ -136,7 +133,7 @@ storeContract({
     };
   },
   smallHeapMib: 192,
-  advice: /sql repair \S+$/,
+  advice: /postgres repair \S+$/,
   repair: (_, refusal) => Engine.repair(refusal.split(" ").at(-1)!),
   async verify(folder) {
     // Opening the engine would cut off a torn tail.

@@ -7,10 +7,16 @@ import { type Listener, type ListenOptions, listenSockets } from "../../_interna
 import { ListenError } from "../../_internal/net/listen_error.ts";
 import { checkServerTls, type ServerTls } from "../../_internal/net/server_tls.ts";
 import { TlsAcceptor } from "../../_internal/net/tls_acceptor.ts";
-import { checkLimits, checkOptions, numeric, type OptionRules } from "../../_internal/options.ts";
+import {
+  aliasedOption,
+  checkLimits,
+  checkOptions,
+  numeric,
+  type OptionRules,
+} from "../../_internal/options.ts";
 import { type Clock, systemClock } from "../../_internal/time.ts";
 import type { Tracer } from "../../_internal/trace/tracer.ts";
-import { clusters, type Engine } from "./engine.ts";
+import { clusters, Engine } from "./engine.ts";
 import { checkLimit, POLICY } from "./options.ts";
 import { DEFAULT_ENGINE_SERVER_LIMITS, type EngineServerLimits } from "./server_limits.ts";
 import type { Backend } from "./session/backend.ts";
@@ -32,8 +38,13 @@ export interface EngineServerLogEntry extends LogEntry {
 
 /** Options of {@linkcode EngineServer.start}. */
 export interface EngineServerOptions {
-  /** The engine to serve, with all its databases. Closing the server leaves it open. */
-  engine: Engine;
+  /**
+   * The engine to serve, with all its databases. Closing the server leaves it open. Without one, the
+   * server opens an engine of its own, and closes it.
+   */
+  engine?: Engine;
+  /** The folder of the server's own engine; by default its data is in memory. */
+  dataDir?: string;
   /** 0, any free port, by default. */
   port?: number;
   /** `127.0.0.1` by default. */
@@ -74,6 +85,7 @@ export interface EngineServerOptions {
 const OWNER = "EngineServer.start()";
 const RULES: OptionRules<EngineServerOptions> = {
   engine: "any",
+  dataDir: "string",
   port: numeric("port"),
   hostname: "string",
   socketDirectory: "string",
@@ -100,9 +112,8 @@ function limitsOf(options: EngineServerOptions): EngineServerLimits {
   return checkLimits(`the limits of ${OWNER}`, defaults, options.limits, POLICY);
 }
 
-function withDefaults(given: EngineServerOptions) {
-  const options = checkOptions(OWNER, given, RULES, { ...POLICY, guards: ["tls", "hba"] });
-  const cluster = clusters.get(options?.engine);
+function withDefaults(options: EngineServerOptions, engine: Engine) {
+  const cluster = clusters.get(engine);
   if (!cluster) throw new TypeError(`${OWNER} needs an Engine`);
   const tls = options.tls && checkServerTls(`the tls of ${OWNER}`, options.tls, POLICY);
   const {
@@ -114,7 +125,7 @@ function withDefaults(given: EngineServerOptions) {
   } = options;
   if (!password || !hostname) throw new TypeError("The password and the hostname cannot be empty");
   const limits = limitsOf(options);
-  return { ...options, cluster, port, hostname, password, hba, tls, limits, clock };
+  return { ...options, engine, cluster, port, hostname, password, hba, tls, limits, clock };
 }
 
 /** Gives a failure to listen the system's code and fields, such as `EADDRINUSE`, which callers test. */
@@ -134,10 +145,12 @@ export class EngineServer implements AsyncDisposable {
   readonly #sessions = new Map<Socket, Backend>();
   readonly #options: ReturnType<typeof withDefaults>;
   readonly #onAbort = () => void this.close();
+  readonly #ownsEngine: boolean;
   #isClosing = false;
 
-  private constructor(options: EngineServerOptions) {
-    this.#options = withDefaults(options);
+  private constructor(options: EngineServerOptions, engine: Engine) {
+    this.#options = withDefaults(options, engine);
+    this.#ownsEngine = options.engine === undefined;
     this.finished = this.#finish.promise;
   }
 
@@ -147,18 +160,31 @@ export class EngineServer implements AsyncDisposable {
    * @throws {Error} With the system's code, such as `EADDRINUSE`, and a `ListenError` as its cause, if it
    * cannot listen. It also rejects if an option, the certificate or a rule is unusable.
    */
-  static async start(options: EngineServerOptions): Promise<EngineServer> {
-    const server = new EngineServer(options);
-    const { signal } = server.#options;
+  static async start(options: EngineServerOptions = {}): Promise<EngineServer> {
+    if ("engine" in Object(options) && !options.engine) {
+      throw new TypeError(`${OWNER} needs an Engine`);
+    }
+    options = checkOptions(OWNER, options, RULES, { ...POLICY, guards: ["tls", "hba"] });
+    aliasedOption(OWNER, options, "engine", "dataDir", POLICY);
+    const { dataDir, clock, signal } = options;
+    const engine = options.engine ?? await Engine.open(dataDir, clock && { clock });
+    let server: EngineServer | undefined;
     try {
+      server = new EngineServer(options, engine);
       await server.#listen();
       signal?.throwIfAborted();
     } catch (error) {
-      await server.close();
+      await server?.close();
+      if (options.engine === undefined) await engine.close();
       throw withSystemCode(error);
     }
     signal?.addEventListener("abort", server.#onAbort);
     return server;
+  }
+
+  /** The engine that it serves. */
+  get engine(): Engine {
+    return this.#options.engine;
   }
 
   /** The address that it listens on. */
@@ -192,7 +218,10 @@ export class EngineServer implements AsyncDisposable {
     const released = this.#listeners.map((listener) => listener.close());
     for (const socket of [...this.#pending, ...this.#sessions.keys()]) socket.destroy();
     for (const backend of this.#sessions.values()) backend.close();
-    this.#finish.resolve(Promise.all([...released, ...this.#clients]).then(() => {}));
+    const disconnected = Promise.all([...released, ...this.#clients]);
+    this.#finish.resolve(
+      disconnected.then(() => this.#ownsEngine ? this.engine.close() : undefined),
+    );
     return this.finished;
   }
 

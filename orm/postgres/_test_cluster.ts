@@ -200,7 +200,7 @@ async function startEngine(folder: string, programs: string): Promise<number> {
   // A job started with `&` would ignore the watcher's SIGINT.
   const launch =
     `setsid -f sh -c 'echo $$ >data/postmaster.pid; exec "$@"' sh "$@" ${serve} </dev/null >log 2>&1
-    until grep -qE 'Listening|orm:|error' log; do sleep 0.1; done; cat log; grep -q Listening log`;
+    until grep -qE 'Listening|Cannot|See |error' log; do sleep 0.1; done; cat log; grep -q Listening log`;
   await run("sh", ["-c", launch, "sh", ...denoRun("../cli.ts", import.meta)], { cwd: folder });
   await describe(folder, port, programs).psql(SETUP);
   return port;

@@ -18,7 +18,7 @@
 import { Buffer } from "node:buffer";
 import { resolve } from "node:path";
 import { fileURLToPath } from "node:url";
-import { commandName } from "../../../_internal/cli/command_name.ts";
+import { commandLine } from "../../../_internal/cli/command_name.ts";
 import { CorruptionError, Database as Store, KvError, type Operation } from "../../../kv/mod.ts";
 import type { Cluster } from "./cluster.ts";
 import type { Database } from "./database.ts";
@@ -49,8 +49,8 @@ function adviceFor(path: string | URL): string {
   const folder = resolve(path instanceof URL ? fileURLToPath(path) : path);
   const word = /^[\w./:\\-]+$/.test(folder) ? folder : `'${folder.replaceAll("'", `'\\''`)}'`;
   return `Restore a backup, or save what can be read with: ${
-    commandName("orm", "sql")
-  } repair ${word}`;
+    commandLine("postgres repair")
+  } ${word}`;
 }
 
 /** Adds the way to repair to an error that damage has caused. */
