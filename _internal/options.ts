@@ -306,10 +306,10 @@ export function checkLimits<Limits extends Record<keyof Limits, number>>(
   return { ...defaults, ...Object.fromEntries(entries) };
 }
 
-/** Returns the options that are meant for another component, by that component's rules. */
+/** Returns the options that are meant for another component, by that component's rules or defaults. */
 export function pickOptions<Options extends object, Name extends keyof Options>(
   options: Options,
-  rules: Readonly<Record<Name, Rule>>,
+  rules: Readonly<Record<Name, unknown>>,
 ): Pick<Options, Name> {
   const names = (Object.keys(rules) as Name[]).filter((name) => name in options);
   return Object.fromEntries(names.map((name) => [name, options[name]])) as Pick<Options, Name>;

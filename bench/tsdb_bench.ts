@@ -9,7 +9,8 @@ import { ProtobufWriter } from "../_internal/bytes/protobuf_writer.ts";
 import { temporaryFolder } from "../_internal/testing/folders.ts";
 import { until } from "../_internal/testing/until.ts";
 import { sleep } from "../_internal/time.ts";
-import { compress, writeInt64, writeLabels } from "../kv/tsdb/http/_protobuf.ts";
+import { compress } from "../kv/series/http/internal.ts";
+import { writeInt64, writeLabels } from "../kv/tsdb/http/_protobuf.ts";
 import {
   ask,
   freePort,

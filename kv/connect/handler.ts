@@ -1,5 +1,7 @@
-import { createHash, timingSafeEqual } from "node:crypto";
+import { createHash } from "node:crypto";
 import { type Log, logEntry } from "../../_internal/log.ts";
+import { Secrets } from "../../_internal/net/secret.ts";
+import { SiteGuard } from "../../_internal/net/site_guard.ts";
 import { checkLimits, checkOptions, type OptionRules } from "../../_internal/options.ts";
 import { type Clock, deadline, systemClock } from "../../_internal/time.ts";
 import { compareBytes, concatBytes } from "../_bytes.ts";
@@ -52,6 +54,7 @@ export const HANDLER_RULES: OptionRules<KvConnectOptions> = {
   log: "log",
   clock: "clock",
 };
+const GUARD = new SiteGuard({ browsers: "refused", hasSecret: true });
 const DATA_PATH = /^(?:\/([^/]+))?\/data\/(snapshot_read|atomic_write|watch)$/;
 const METADATA_PATH = /^\/([^/]*)\/?$/;
 const METADATA_TTL_MS = 3_600_000;
@@ -64,10 +67,6 @@ const FRAMING_BYTES = 64;
 const SMALL_RESPONSE_BYTES = 2 ** 20;
 const STATUSES = { invalid_argument: 400, too_large: 413, disk_full: 422, unavailable: 503 };
 const PROTOBUF = { headers: { "content-type": "application/x-protobuf" } };
-
-function sha256(text: string): Uint8Array {
-  return createHash("sha256").update(text).digest();
-}
 
 function refusal(status: number, message: string): Response {
   return new Response(message, { status });
@@ -108,7 +107,7 @@ function chooseVersion(body: Uint8Array): number {
 export class KvConnectHandler {
   readonly #backend: KvConnectBackend;
   readonly #token: string;
-  readonly #authorization: Uint8Array;
+  readonly #secrets: Secrets;
   readonly #limits: KvConnectLimits;
   readonly #log: Log | undefined;
   readonly #clock: Clock;
@@ -123,7 +122,7 @@ export class KvConnectHandler {
     options = checkOptions("KvConnectHandler", options, HANDLER_RULES, { required: ["token"] });
     this.#backend = backend;
     this.#token = options.token;
-    this.#authorization = sha256(`Bearer ${options.token}`);
+    this.#secrets = new Secrets(options.token);
     this.#limits = checkLimits("the limits", DEFAULT_KV_CONNECT_LIMITS, options.limits);
     this.#log = options.log;
     this.#clock = options.clock ?? systemClock;
@@ -132,7 +131,7 @@ export class KvConnectHandler {
 
   /** Tells whether the value of an `Authorization` header holds the token. */
   isAuthorized(header: string): boolean {
-    if (timingSafeEqual(sha256(header), this.#authorization)) return true;
+    if (this.#secrets.authenticate(header) !== undefined) return true;
     if (this.#clock.monotonic() - this.#warnedAtMs >= WARN_INTERVAL_MS) {
       this.#warnedAtMs = this.#clock.monotonic();
       this.#log?.(logEntry("warn", "refused a request without the access token", {}, this.#clock));
@@ -144,7 +143,8 @@ export class KvConnectHandler {
   readonly fetch = async (request: Request): Promise<Response> => {
     const { headers, method } = request;
     const url = new URL(request.url);
-    if (headers.has("origin")) return refusal(403, "Web pages may not use the store");
+    const refused = GUARD.refuse(request);
+    if (refused) return refused;
     if (method === "GET" && url.pathname === "/health") {
       const isHealthy = this.#backend.failure?.() === undefined;
       return isHealthy ? new Response("ok\n") : refusal(503, "The store takes no more writes\n");

@@ -1,14 +1,10 @@
 import { MemoryFileSystem } from "../../_internal/disk/memory_file_system.ts";
 import type { TlsFiles } from "../../_internal/net/server_tls.ts";
-import {
-  aliasedOption,
-  checkOptions,
-  type OptionRules,
-  pickOptions,
-} from "../../_internal/options.ts";
+import { aliasedOption, checkOptions, type OptionRules } from "../../_internal/options.ts";
 import { systemClock } from "../../_internal/time.ts";
+import { ApiServer, LISTEN_RULES } from "../../web/api/internal.ts";
 import { http2 } from "../../web/http2/mod.ts";
-import { type HttpServer, serve, type TlsOptions } from "../../web/server/mod.ts";
+import type { TlsOptions } from "../../web/server/mod.ts";
 import { Database } from "../database.ts";
 import { DatabaseNotFoundError } from "../errors.ts";
 import { FolderBackend } from "./_folder_backend.ts";
@@ -43,14 +39,6 @@ export interface KvConnectServerOptions extends Omit<KvConnectOptions, "token"> 
 
 const OWNER = "KvConnectServer.start()";
 const POLICY = { guards: ["dataDir", "path", "database"] };
-const LISTEN_RULES = {
-  port: "port",
-  hostname: "string",
-  tls: "object",
-  signal: "signal",
-  log: "log",
-  clock: "clock",
-} as const;
 const RULES: OptionRules<KvConnectServerOptions> = {
   ...HANDLER_RULES,
   ...LISTEN_RULES,
@@ -83,25 +71,14 @@ export class KvConnectServer implements AsyncDisposable {
   readonly port: number;
   /** Resolves once the server has stopped and the folder is closed. */
   readonly finished: Promise<void>;
-  readonly #server: HttpServer;
+  readonly #server: ApiServer;
   readonly #handler: KvConnectHandler;
 
-  private constructor(db: Database, options: KvConnectServerOptions & KvConnectOptions) {
-    const backend = new FolderBackend(db, options.clock ?? systemClock);
-    const handler = new KvConnectHandler(backend, pickOptions(options, HANDLER_RULES));
-    const { log, clock, ...place } = pickOptions(options, LISTEN_RULES);
-    const server = serve(
-      { port: 4512, ...place, ...log && { log }, ...clock && { clock }, http2: http2() },
-      handler,
-    );
-    [this.#server, this.#handler] = [server, handler];
-    [this.url, this.hostname, this.port] = [server.url, server.hostname, server.port];
-    const endWatches = () => handler.endWatches();
-    options.signal?.addEventListener("abort", endWatches);
-    this.finished = server.finished.then(() => {
-      options.signal?.removeEventListener("abort", endWatches);
-      if (db !== options.database) return db.close();
-    });
+  private constructor(server: object, handler: KvConnectHandler) {
+    this.#server = server as ApiServer;
+    this.#handler = handler;
+    ({ url: this.url, hostname: this.hostname, port: this.port } = this.#server.http);
+    this.finished = this.#server.finished;
   }
 
   /**
@@ -119,13 +96,17 @@ export class KvConnectServer implements AsyncDisposable {
     }
     // A folder and an open database exclude each other.
     aliasedOption(OWNER, options, "path" in options ? "path" : "dataDir", "database");
-    const db = options.database ?? await openDatabase(dataDir, options);
-    try {
-      return new KvConnectServer(db, { ...options, token });
-    } catch (error) {
-      if (db !== options.database) await db.close();
-      throw error;
-    }
+    const { limits, log, clock = systemClock } = options;
+    return await ApiServer.start(options, async (server) => {
+      const db = options.database ?? await openDatabase(dataDir, options);
+      if (!options.database) server.closeLast(() => db.close());
+      const backend = new FolderBackend(db, clock);
+      const handler = new KvConnectHandler(backend, { token, limits, log, clock });
+      server.closeFirst(() => handler.endWatches());
+      const settings = { defaultPort: 4512, log, clock, http2: http2(), isPatient: true };
+      await server.listen(settings, handler.fetch);
+      return new KvConnectServer(server, handler);
+    });
   }
 
   /** Returns the counters of requests. */
@@ -134,10 +115,8 @@ export class KvConnectServer implements AsyncDisposable {
   }
 
   /** Ends watches, lets other requests finish, and closes the folder. */
-  async close(): Promise<void> {
-    this.#handler.endWatches();
-    await this.#server.close();
-    await this.finished;
+  close(): Promise<void> {
+    return this.#server.close();
   }
 
   /** Calls {@linkcode KvConnectServer.close}. */

@@ -2,6 +2,7 @@
 import { anySignal } from "../../_internal/any_signal.ts";
 import { checkOptions, type OptionRules } from "../../_internal/options.ts";
 import { timeoutSignal, type Timer } from "../../_internal/time.ts";
+import { parseHttpUrl } from "../../web/api/internal.ts";
 import { HttpClient } from "../../web/http_client/mod.ts";
 import {
   type LabelList,
@@ -11,7 +12,6 @@ import {
   toLabelObject,
   webhookBody,
 } from "../series/internal.ts";
-import { parseHttpUrl } from "../tsdb/http/_access.ts";
 import { parseMetricQuery, queryMetric } from "./_metric_query.ts";
 import { STRING_RECORD } from "./_new_lines.ts";
 import { LogsError } from "./errors.ts";

@@ -14,7 +14,6 @@ import {
   type HttpClientRequestInit,
   type HttpClientResponse,
 } from "../../web/http_client/mod.ts";
-import { SECRET } from "../tsdb/http/options.ts";
 import { type ExportOptions, type ExportResult, exportTo } from "./_export.ts";
 import { checkNewLines } from "./_new_lines.ts";
 import { FORMATS } from "./_output.ts";
@@ -132,7 +131,7 @@ export class LogClient implements AsyncDisposable {
   static async connect(url: string | URL, options: LogClientOptions = {}): Promise<LogClient> {
     const owner = "LogClient.connect()",
       text = url instanceof URL ? url.href : checkValue(owner, "url", url, "string");
-    options = checkOptions(owner, options, { token: SECRET, tls: "object", signal: "signal" });
+    options = checkOptions(owner, options, { token: "secret", tls: "object", signal: "signal" });
     const full = text.includes("://") ? text : `http://${text}`,
       parsed = URL.canParse(full) ? new URL(full) : undefined;
     if (

@@ -6,10 +6,10 @@ import { readSecretFile } from "../../_internal/cli/server_options.ts";
 import { parseDuration } from "../../_internal/go_text.ts";
 import { messageOf } from "../../_internal/message_of.ts";
 import { systemClock } from "../../_internal/time.ts";
+import { parseTime } from "../series/http/internal.ts";
 import { formatLabels, METRIC_NAME, toLabelList } from "../series/internal.ts";
 import type { QueryPlan } from "../series/promql/internal.ts";
 import { type CommandContext, openStorage } from "./_cli_common.ts";
-import { parseTime } from "./http/_parameters.ts";
 import { createHandler } from "./http/handler.ts";
 import type { Cardinality } from "./stats.ts";
 

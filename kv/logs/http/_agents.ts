@@ -1,57 +1,44 @@
 /** The senders: their tokens and their state. */
-import { Buffer } from "node:buffer";
-import { createHash } from "node:crypto";
 import { detach } from "../../../_internal/detach.ts";
+import { digestOf, readAuthorization } from "../../../_internal/net/secret.ts";
 import { checkValue } from "../../../_internal/options.ts";
 import type { Clock } from "../../../_internal/time.ts";
-import type { Call } from "../../tsdb/http/_call.ts";
-import { SECRET } from "../../tsdb/http/options.ts";
+import type { Call } from "../../series/http/internal.ts";
 import { LogsError } from "../errors.ts";
 import { AGENT_TIMEOUT_MS, type AgentStatus, HEADERS } from "../protocol.ts";
 import type { LogApiOptions } from "./options.ts";
 
 const MAX_AGENTS = 4_096;
 
-function digest(secret: string): string {
-  return createHash("sha256").update(secret).digest("hex");
+function keyOf(token: string): string {
+  return digestOf(token).toString("hex");
 }
 
-/** A bearer token, Elasticsearch's API key, or the password of Basic authentication. */
-function secretOf(authorization: string): string {
-  const [, scheme = "", value = ""] = /^(\w+) +(.*)$/.exec(authorization) ?? [];
-  if (/^(?:bearer|apikey)$/i.test(scheme)) return value;
-  return /^basic$/i.test(scheme)
-    ? Buffer.from(value, "base64").toString().replace(/^[^:]*:/, "")
-    : "";
-}
-
-export class Tokens {
+/** The tokens that can only send. */
+export class AgentTokens {
   /** The agent's name by the digest of its token, so that a look-up's time reveals nothing. */
-  readonly #names = new Map<string, string | undefined>();
+  readonly #names = new Map<string, string>();
 
   constructor(owner: string, { password, token, agentTokens }: LogApiOptions) {
     const refuse = (reason: string) => new TypeError(`Cannot use ${owner}: ${reason}`);
-    for (const secret of [password, token]) {
-      if (secret !== undefined) this.#names.set(digest(secret), undefined);
-    }
-    if (agentTokens && this.#names.size === 0) {
+    if (agentTokens && password === undefined && token === undefined) {
       throw refuse('"agentTokens" needs a "token" too, or anyone could read the logs');
     }
     for (const [name, secret] of Object.entries(agentTokens ?? {})) {
-      const key = digest(checkValue(owner, `agentTokens.${name}`, secret, SECRET));
-      if (name === "" || this.#names.has(key)) {
+      const key = keyOf(checkValue(owner, `agentTokens.${name}`, secret, "secret"));
+      if (name === "" || this.#names.has(key) || secret === password || secret === token) {
         throw refuse(`the agent "${name}" needs a name and a token of its own`);
       }
       this.#names.set(key, name);
     }
   }
 
-  /** Returns the agent's name if the token is one that can only send. */
-  check(call: Call): string | undefined {
+  /** Returns the name of the agent whose token a request has, if it has one. */
+  nameOf(call: Call): string | undefined {
     if (this.#names.size === 0) return undefined;
-    const key = digest(secretOf(call.header("authorization")));
-    if (this.#names.has(key)) return this.#names.get(key);
-    throw new LogsError("unauthorized", "the token is missing or wrong");
+    const given = readAuthorization(call.header("authorization"));
+    const isKnownScheme = given && /^(?:basic|bearer|apikey)$/.test(given.scheme);
+    return isKnownScheme ? this.#names.get(keyOf(given.secret)) : undefined;
   }
 }
 

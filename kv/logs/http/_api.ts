@@ -1,6 +1,7 @@
 /** The endpoints that Loki does not have. `protocol.ts` describes them. */
 import { gzipSync } from "node:zlib";
 import { checkOptions, oneOf, type Rule } from "../../../_internal/options.ts";
+import { type Parts, type Quota, respondInParts, UNBUFFERED } from "../../../web/api/internal.ts";
 import { formatAs, FORMATS, toJson } from "../_output.ts";
 import { POLICY, RULES } from "../_rules.ts";
 import { select } from "../_selection.ts";
@@ -10,7 +11,6 @@ import type { LogFormat, SearchOptions, TailEvent, TailOptions } from "../protoc
 import type { Endpoint, Exchange } from "./_context.ts";
 import { INTERNAL_FAILURE, toErrorBody, toFailure } from "./_failures.ts";
 import { toJsonBytes } from "./_json_body.ts";
-import { respondInParts } from "./_streaming.ts";
 
 const JSON_LINES = { "content-type": "application/x-ndjson" };
 const TEXT = { "content-type": "text/plain; charset=utf-8" };
@@ -98,10 +98,23 @@ function searchOptionsOf(exchange: Exchange) {
   });
 }
 
+/** With heartbeats, the last event tells a complete response from one that was stopped. */
+function respondSlowly(
+  { call, closing, store }: Exchange,
+  options: { headers: Record<string, string>; hasHeartbeat: boolean; quota?: Quota },
+  start: (signal: AbortSignal) => Parts,
+): Promise<Response> {
+  const { hasHeartbeat: mayStop, quota } = options;
+  const headers = { ...options.headers, ...UNBUFFERED };
+  const heartbeat = mayStop ? store.settings.clock : undefined;
+  return respondInParts(call.request, { headers, closing, quota, mayStop, heartbeat }, start);
+}
+
 const search: Endpoint = (exchange) => {
   const { format = "json", ...options } = searchOptionsOf(exchange), isJson = format === "json";
   const headers = isJson ? JSON_LINES : TEXT;
-  return respondInParts(exchange, { headers, hasHeartbeat: isJson, isCounted: true }, (signal) => {
+  const quota = exchange.longResponses;
+  return respondSlowly(exchange, { headers, hasHeartbeat: isJson, quota }, (signal) => {
     const groups = exchange.logs.search({ ...options, signal });
     async function* parts() {
       for await (const events of groups) yield toJsonLines(events);
@@ -132,7 +145,8 @@ const exportLines: Endpoint = (exchange) => {
     "content-type": "application/gzip",
     "content-disposition": 'attachment; filename="logs.gz"',
   };
-  return respondInParts(exchange, { headers, hasHeartbeat: false, isCounted: true }, (signal) => (
+  const quota = exchange.longResponses;
+  return respondSlowly(exchange, { headers, hasHeartbeat: false, quota }, (signal) => (
     gzipMembers(formatted(exchange.logs.search({ ...options, signal }), format))
   ));
 };
@@ -143,9 +157,9 @@ const follow: Endpoint = (exchange) => {
     ...RULES.tail,
     cursors: "boolean",
   });
-  return respondInParts(
+  return respondSlowly(
     exchange,
-    { headers: JSON_LINES, hasHeartbeat: true, isCounted: false },
+    { headers: JSON_LINES, hasHeartbeat: true },
     (signal) => {
       const groups = tail(store, select(store.contents, { ...options, signal }), options);
       async function* parts() {

@@ -1,7 +1,7 @@
 /** The state that the endpoints share. */
+import type { Quota } from "../../../web/api/internal.ts";
 import type { ConnectionInfo } from "../../../web/server/mod.ts";
-import type { Call } from "../../tsdb/http/_call.ts";
-import type { Quota } from "../../tsdb/http/_failure.ts";
+import type { Call } from "../../series/http/internal.ts";
 import type { Alerts } from "../_alerts.ts";
 import type { LogStore } from "../log_store.ts";
 import type { Store } from "../storage/store.ts";

@@ -1,6 +1,6 @@
 /** Failures as each protocol's clients expect them. */
+import { Failure } from "../../../web/api/internal.ts";
 import { TimeSeriesError } from "../../series/internal.ts";
-import { Failure } from "../../tsdb/http/_failure.ts";
 import { LogsError, type LogsErrorCode } from "../errors.ts";
 import type { ErrorBody } from "../protocol.ts";
 
@@ -33,7 +33,7 @@ export function toFailure(error: unknown): Failure | undefined {
   if (error instanceof LogsError) {
     return new Failure(STATUSES[error.code], error.code, error.message);
   }
-  // The readers of bodies and parameters are those of the time-series server.
+  // The readers of bodies and parameters are shared with the time-series server.
   if (error instanceof TimeSeriesError) return new Failure(400, "bad_data", error.message);
   if (!(error instanceof Failure)) return undefined;
   return error.status === 413 ? new Failure(413, "too_large", error.message) : error;
@@ -52,7 +52,6 @@ export function toErrorBody({ type, message }: Failure): ErrorBody {
 export function failureResponse(failure: Failure, dialect: Dialect): Response {
   const { status, message } = failure, headers = new Headers(failure.headers);
   if (status === 429) headers.set("retry-after", "1");
-  if (status === 401) headers.set("www-authenticate", 'Basic realm="groundwork", charset="UTF-8"');
   if (dialect === "loki") return new Response(`${message}\n`, { status, headers });
   const cause = { type: ELASTICSEARCH_TYPES[status] ?? "exception", reason: message };
   const bodies = {

@@ -1,8 +1,8 @@
 /** The reading side of Loki's API: https://grafana.com/docs/loki/latest/reference/loki-http-api/ */
 import { compareText, formatDecimal } from "../../../_internal/go_text.ts";
+import { Failure } from "../../../web/api/internal.ts";
+import { badParameter, type Parameters } from "../../series/http/internal.ts";
 import { compareLabels, getLabel } from "../../series/internal.ts";
-import { badParameter, Failure } from "../../tsdb/http/_failure.ts";
-import type { Parameters } from "../../tsdb/http/_parameters.ts";
 import { defaultStepMs } from "../_metric_query.ts";
 import { parseLogQuery, scanLines, type Selection, selectionOf } from "../_selection.ts";
 import { tail } from "../_tail.ts";
@@ -155,7 +155,7 @@ async function respondWithLines(
       found.push(line);
       sizeBytes += sizeOf(line.entry) + line.text.length;
     }
-    call.account(sizeBytes);
+    call.hold(sizeBytes);
     if (found.length === limit) break;
   }
   const flags = isCategorized && { encodingFlags: [CATEGORIZED] };

@@ -1,13 +1,13 @@
 /** Loki's push: https://grafana.com/docs/loki/latest/reference/loki-http-api/#ingest-logs */
+import { tooLarge } from "../../../web/api/internal.ts";
 import {
   readerOf,
   readFields,
-  readInt64,
   readMessage,
   snappyLength,
   uncompress,
-} from "../../tsdb/http/_protobuf.ts";
-import { tooLarge } from "../../tsdb/http/_failure.ts";
+} from "../../series/http/internal.ts";
+import { readInt64 } from "../../tsdb/http/_protobuf.ts";
 import { parseLabels } from "../logql/parse.ts";
 import { restamp } from "../storage/_admission.ts";
 import { type Entry, parseNanoseconds, positionAt } from "../storage/_entry.ts";
@@ -143,7 +143,7 @@ export const push: Endpoint = async (exchange) => {
       readJson(textOf(body), intake);
     } else {
       if (snappyLength(body) > limits.maxBodyBytes) throw tooLarge(limits.maxBodyBytes);
-      call.account(snappyLength(body));
+      call.hold(snappyLength(body));
       readProtobuf(uncompress(body), intake);
     }
   }

@@ -1,6 +1,6 @@
 /** OpenTelemetry's logs, as JSON or protobuf: https://opentelemetry.io/docs/specs/otlp/#otlphttp */
-import { Failure } from "../../tsdb/http/_failure.ts";
-import { PROTOBUF_TYPE } from "../../tsdb/http/_protobuf.ts";
+import { Failure } from "../../../web/api/internal.ts";
+import { PROTOBUF_TYPE } from "../../series/http/internal.ts";
 import { refusalError } from "../_new_lines.ts";
 import { toLabelName } from "../logql/_fields.ts";
 import { parseNanoseconds } from "../storage/_entry.ts";

@@ -3,7 +3,7 @@ import { Buffer } from "node:buffer";
 import type { ProtobufReader } from "../../../_internal/bytes/protobuf_reader.ts";
 import { ProtobufWriter } from "../../../_internal/bytes/protobuf_writer.ts";
 import { heapLimitBytes } from "../../../_internal/memory.ts";
-import { readerOf, readFields, readMessage } from "../../tsdb/http/_protobuf.ts";
+import { readerOf, readFields, readMessage } from "../../series/http/internal.ts";
 import { LogsError } from "../errors.ts";
 import { checkHeap, type Json, malformed } from "./_intake.ts";
 

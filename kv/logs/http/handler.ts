@@ -1,16 +1,15 @@
 import { setMaxListeners } from "node:events";
 import { unescape } from "node:querystring";
 import { checkLimits, checkOptions } from "../../../_internal/options.ts";
+import { Access, Quota } from "../../../web/api/internal.ts";
 import type { ConnectionInfo } from "../../../web/server/mod.ts";
-import { Access } from "../../tsdb/http/_access.ts";
-import { Call } from "../../tsdb/http/_call.ts";
-import { Failure, Quota } from "../../tsdb/http/_failure.ts";
+import { Call } from "../../series/http/internal.ts";
 import { Alerts } from "../_alerts.ts";
 import { storeOf } from "../_internals.ts";
 import { LogsError } from "../errors.ts";
 import type { LogStore } from "../log_store.ts";
 import type { AgentStatus } from "../protocol.ts";
-import { Agents, Tokens } from "./_agents.ts";
+import { Agents, AgentTokens } from "./_agents.ts";
 import type { Context } from "./_context.ts";
 import { failureResponse, INTERNAL_FAILURE, toFailure } from "./_failures.ts";
 import { type Route, ROUTES } from "./_routes.ts";
@@ -28,10 +27,6 @@ export interface LogHandler extends AsyncDisposable {
 
 const OWNER = "createHandler()";
 const RULES = { ...API_RULES, limits: "object", upgrade: "function" } as const;
-const PREFLIGHT = {
-  "access-control-allow-methods": "GET, POST, PUT",
-  "access-control-allow-headers": "authorization, content-encoding, content-type",
-};
 
 /**
  * Makes a fetch handler that takes lines in the protocols of Loki, Elasticsearch and OpenTelemetry,
@@ -56,7 +51,7 @@ export function createHandler(logs: LogStore, options: LogHandlerOptions = {}): 
   options = { ...checkOptions(OWNER, options, RULES, { guards: SECRETS }) };
   const limits = checkLimits(OWNER, DEFAULT_LOG_HTTP_LIMITS, options.limits), store = storeOf(logs);
   const access = new Access(options),
-    tokens = new Tokens(OWNER, options),
+    tokens = new AgentTokens(OWNER, options),
     closing = new AbortController();
   setMaxListeners(0, closing.signal);
   const longResponses = new Quota("maxLongResponses", limits.maxLongResponses);
@@ -79,20 +74,13 @@ export function createHandler(logs: LogStore, options: LogHandlerOptions = {}): 
   };
 
   const dispatch = (call: Call, route: Route | undefined, info: ConnectionInfo | undefined) => {
-    const { method } = call.request;
-    access.checkSite(call, info);
-    if (method === "OPTIONS" && access.allowedOrigin(call)) {
-      return new Response(null, { status: 204, headers: PREFLIGHT });
-    }
-    const tokenName = route?.access === "open" ? undefined : tokens.check(call);
+    const tokenName = route?.access === "open" ? undefined : tokens.nameOf(call);
+    if (route?.access !== "open" && tokenName === undefined) access.checkSecret(call.request);
     if (!route) throw new LogsError("not_found", "there is no such path");
     if (route.access === "read" && tokenName !== undefined) {
       throw new LogsError("forbidden", "an agent's token can only send");
     }
-    if (!route.methods.includes(method)) {
-      const allow = route.methods.join(", ");
-      throw new Failure(405, "bad_data", `the method must be one of ${allow}`, { allow });
-    }
+    call.allowMethods(route.methods);
     if (closing.signal.aborted) throw new LogsError("closed", "the server is shutting down");
     const name = route.path.exec(call.url.pathname)![1];
     return route.endpoint({ ...context, call, info, tokenName, name: name && unescape(name) });
@@ -100,23 +88,24 @@ export function createHandler(logs: LogStore, options: LogHandlerOptions = {}): 
   const handle = async (request: Request, info?: ConnectionInfo) => {
     using call = new Call(request, callLimits);
     const { pathname } = call.url, route = ROUTES.find(({ path }) => path.test(pathname));
-    let response: Response;
-    try {
-      response = await dispatch(call, route, info);
-    } catch (error) {
+    const describe = (error: unknown) => {
       const failure = toFailure(error);
       if (!failure && !request.signal.aborted) {
         store.contents.report("error", "cannot handle a request", { path: pathname, error });
       }
-      response = failureResponse(failure ?? INTERNAL_FAILURE, route?.dialect ?? "own");
-    }
+      return failureResponse(failure ?? INTERNAL_FAILURE, route?.dialect ?? "own");
+    };
+    const response = await access.respond(
+      request,
+      info,
+      () => dispatch(call, route, info),
+      describe,
+    );
     if (response.status === 101) return response;
-    const { headers } = response, origin = access.allowedOrigin(call);
+    const { headers } = response;
     headers.set("x-content-type-options", "nosniff");
     // Elasticsearch's clients refuse a server without it.
     if (route?.dialect === "elasticsearch") headers.set("x-elastic-product", "Elasticsearch");
-    if (origin) headers.set("access-control-allow-origin", origin);
-    if (origin) headers.append("vary", "origin");
     return response;
   };
   const close = () => {

@@ -8,7 +8,7 @@ import {
 import { Buffer } from "node:buffer";
 import { gunzipSync, gzipSync } from "node:zlib";
 import { ByteWriter } from "../../../_internal/bytes/byte_writer.ts";
-import { compress } from "../../tsdb/http/_protobuf.ts";
+import { compress } from "../../series/http/internal.ts";
 import { found, NOW, numbered, openStore, surroundings, texts } from "../_test_helpers.ts";
 import { createHandler, type LogHandlerOptions, type LogStoreOptions } from "../mod.ts";
 

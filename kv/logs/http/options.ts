@@ -1,8 +1,8 @@
 import type { TlsFiles } from "../../../_internal/net/server_tls.ts";
 import type { OptionRules } from "../../../_internal/options.ts";
+import { ACCESS_RULES } from "../../../web/api/internal.ts";
 import type { ConnectionInfo, TlsOptions } from "../../../web/server/mod.ts";
 import type { WebSocketConnection } from "../../../web/websocket/mod.ts";
-import { SECRET } from "../../tsdb/http/options.ts";
 import type { LogStoreLimits, LogStoreOptions } from "../options.ts";
 
 /** The limits of the HTTP API. */
@@ -77,15 +77,12 @@ export interface LogHandlerOptions extends LogApiOptions {
 }
 
 export const API_RULES: OptionRules<LogApiOptions> = {
-  password: SECRET,
-  token: SECRET,
+  ...ACCESS_RULES,
   agentTokens: {
     expected: "a plain object",
     test: (value) => Object.prototype.toString.call(value) === "[object Object]",
   },
   admin: "boolean",
-  externalUrl: "string",
-  allowedOrigins: "strings",
   alerts: "array",
 };
 export const SECRETS: readonly string[] = ["password", "token", "agentTokens"];

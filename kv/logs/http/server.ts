@@ -1,6 +1,5 @@
-import { setMaxListeners } from "node:events";
 import { checkLimits, checkOptions, pickOptions } from "../../../_internal/options.ts";
-import type { HttpServer } from "../../../web/server/mod.ts";
+import { ApiServer, DEFAULT_MAX_CONNECTIONS, LISTEN_RULES } from "../../../web/api/internal.ts";
 import { storeOf } from "../_internals.ts";
 import { LogStore } from "../log_store.ts";
 import { DEFAULT_LOG_STORE_LIMITS, LOG_STORE_RULES } from "../options.ts";
@@ -28,10 +27,7 @@ const OWNER = "LogServer.start()";
 const RULES = {
   ...API_RULES,
   ...LOG_STORE_RULES,
-  port: "port",
-  hostname: "string",
-  signal: "signal",
-  tls: "object",
+  ...LISTEN_RULES,
   dataDir: "string",
   syslogPort: "port",
 } as const;
@@ -47,36 +43,54 @@ const POLICY = {
 const DEFAULT_LIMITS: LogServerLimits = {
   ...DEFAULT_LOG_STORE_LIMITS,
   ...DEFAULT_LOG_HTTP_LIMITS,
-  maxConnections: 4_096,
+  maxConnections: DEFAULT_MAX_CONNECTIONS,
 };
 /** Queries come in URLs, where most of their characters take three bytes. */
 const REQUEST_LINE_BYTES = 128 * 1024;
-/** Requests that run get this long at a shutdown. Senders repeat a batch that is cut off. */
-const SHUTDOWN_TIMEOUT_MS = 2_000;
 
-/** The parts of a server, each from the moment at which it has started. */
-class Parts {
-  readonly closing = new AbortController();
-  handler?: LogHandler;
-  http?: HttpServer;
-  syslog?: SyslogListener;
+interface Parts {
+  server: ApiServer;
+  logs: LogStore;
+  handler: LogHandler;
+  syslog: SyslogListener | undefined;
+}
 
-  constructor(readonly logs: LogStore) {
-    setMaxListeners(0, this.closing.signal);
-  }
-
-  async close(): Promise<void> {
-    this.closing.abort();
-    try {
-      await Promise.all([
-        this.handler?.close(),
-        this.http?.[Symbol.asyncDispose](),
-        this.syslog?.close(),
-      ]);
-    } finally {
-      await this.logs.close();
-    }
-  }
+async function assemble(
+  server: ApiServer,
+  options: LogServerOptions,
+  limits: LogServerLimits,
+): Promise<Parts> {
+  const { hostname = "127.0.0.1", syslogPort } = options;
+  const { upgradeWebSocket: upgrade } = await import("../../../web/websocket/mod.ts");
+  const logs = await LogStore.open(options.dataDir, {
+    ...pickOptions(options, LOG_STORE_RULES),
+    limits: pickOptions(limits, DEFAULT_LOG_STORE_LIMITS),
+  });
+  server.closeLast(() => logs.close());
+  const store = storeOf(logs);
+  const { clock, log } = store.settings;
+  const handler = createHandler(logs, {
+    ...pickOptions(options, API_RULES),
+    limits: pickOptions(limits, DEFAULT_LOG_HTTP_LIMITS),
+    upgrade,
+  });
+  server.closeFirst(handler.close);
+  const httpLimits = {
+    connections: limits.maxConnections,
+    requestLineBytes: REQUEST_LINE_BYTES,
+    // The handler has its own limit, and responds in each protocol's format.
+    bodyBytes: Infinity,
+  };
+  await server.listen({ defaultPort: DEFAULT_PORT, log, clock, limits: httpLimits }, handler);
+  const syslog = syslogPort === undefined ? undefined : await SyslogListener.start({
+    port: syslogPort,
+    hostname,
+    clock,
+    receive: (messages) => storeSyslog(store, messages, server.closing),
+    warn: (message, details) => store.contents.report("warn", message, details),
+  });
+  server.closeFirst(() => syslog?.close());
+  return { server, logs, handler, syslog };
 }
 
 /**
@@ -106,23 +120,14 @@ export class LogServer implements AsyncDisposable {
   /** Resolves when the server has closed. */
   readonly finished: Promise<void>;
   readonly #parts: Parts;
-  /** Aborting it closes the server. */
-  readonly #stop = new AbortController();
 
-  private constructor(started: object, signal: AbortSignal | undefined) {
-    const parts = this.#parts = started as Parts, stop = () => this.#stop.abort();
-    ({ url: this.url, hostname: this.hostname, port: this.port } = parts.http!);
-    this.syslogPort = parts.syslog?.port;
-    this.store = parts.logs;
-    this.finished = new Promise((resolve) =>
-      this.#stop.signal.addEventListener("abort", () => {
-        signal?.removeEventListener("abort", stop);
-        resolve(parts.close());
-      })
-    );
-    this.finished.catch(() => {});
-    signal?.addEventListener("abort", stop);
-    if (signal?.aborted) stop();
+  private constructor(parts: object) {
+    this.#parts = parts as Parts;
+    const { server, logs, syslog } = this.#parts;
+    ({ url: this.url, hostname: this.hostname, port: this.port } = server.http);
+    this.syslogPort = syslog?.port;
+    this.store = logs;
+    this.finished = server.finished;
   }
 
   /**
@@ -134,76 +139,27 @@ export class LogServer implements AsyncDisposable {
    */
   static async start(options: LogServerOptions = {}): Promise<LogServer> {
     options = checkOptions(OWNER, options, RULES, POLICY);
-    const { port = DEFAULT_PORT, hostname = "127.0.0.1", tls, signal, syslogPort } = options;
     const limits = checkLimits(OWNER, DEFAULT_LIMITS, options.limits);
-    const limitsLike = (defaults: object) =>
-      Object.fromEntries(Object.entries(limits).filter(([name]) => name in defaults));
-    signal?.throwIfAborted();
-    // A program that only opens a store does not load the HTTP server.
-    const { serve } = await import("../../../web/server/mod.ts");
-    const { upgradeWebSocket: upgrade } = await import("../../../web/websocket/mod.ts");
-    const storeOptions = {
-      ...pickOptions(options, LOG_STORE_RULES),
-      limits: limitsLike(DEFAULT_LOG_STORE_LIMITS),
-    };
-    const parts = new Parts(await LogStore.open(options.dataDir, storeOptions));
-    try {
-      const store = storeOf(parts.logs), { clock, log } = store.settings;
-      const apiOptions = {
-        ...pickOptions(options, API_RULES),
-        limits: limitsLike(DEFAULT_LOG_HTTP_LIMITS),
-        upgrade,
-      };
-      parts.handler = createHandler(parts.logs, apiOptions);
-      // The handler has its own limit on bodies, and responds in each protocol's format.
-      const httpLimits = {
-        connections: limits.maxConnections,
-        requestLineBytes: REQUEST_LINE_BYTES,
-        bodyBytes: Infinity,
-      };
-      parts.http = serve(
-        {
-          port,
-          hostname,
-          log,
-          clock,
-          ...tls && { tls },
-          limits: httpLimits,
-          shutdownTimeoutMs: SHUTDOWN_TIMEOUT_MS,
-        },
-        parts.handler,
-      );
-      if (syslogPort !== undefined) {
-        parts.syslog = await SyslogListener.start({
-          port: syslogPort,
-          hostname,
-          clock,
-          receive: (messages) => storeSyslog(store, messages, parts.closing.signal),
-          warn: (message, details) => store.contents.report("warn", message, details),
-        });
-      }
-    } catch (error) {
-      await parts.close();
-      throw error;
-    }
-    return new LogServer(parts, signal);
+    return new LogServer(
+      await ApiServer.start(options, (server) => assemble(server, options, limits)),
+    );
   }
 
   /** Counts the store's contents and the server's work so far. */
   stats(): LogServerStats {
-    const { handler, http, syslog } = this.#parts, stats = this.store.stats();
+    const { handler, server, syslog } = this.#parts;
+    const stats = this.store.stats();
     return {
       ...stats,
       linesRefused: stats.linesRefused + (syslog?.dropped ?? 0),
-      connectedAgents: handler!.agents().filter(({ isConnected }) => isConnected).length,
-      connections: http!.stats().connections,
+      connectedAgents: handler.agents().filter(({ isConnected }) => isConnected).length,
+      connections: server.http.stats().connections,
     };
   }
 
   /** Stops listening, ends tails, gives running requests two seconds, and closes the store. */
   close(): Promise<void> {
-    this.#stop.abort();
-    return this.finished;
+    return this.#parts.server.close();
   }
 
   /** Closes the server. */

@@ -129,9 +129,9 @@ class Bulk {
   }
 
   async #carryOut({ actions, sizeBytes }: Batch): Promise<void> {
-    const { counts, limits } = this.#context;
+    const { pendingBytes } = this.#context;
     this.#call.hasTakenEffect = true;
-    if (counts.pendingBytes - sizeBytes > limits.maxPendingBytes) {
+    if (pendingBytes.used - sizeBytes > pendingBytes.size) {
       const { json } = overLimit("maxPendingBytes");
       for (const action of actions) action.outcome ??= json;
     }

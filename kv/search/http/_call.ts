@@ -4,10 +4,11 @@ import { pipeline, Readable } from "node:stream";
 import { createUnzip } from "node:zlib";
 import { heapGuard } from "../../../_internal/memory.ts";
 import type { Clock } from "../../../_internal/time.ts";
+import { ApiCall, type Quota } from "../../../web/api/internal.ts";
 import { stringifyExact } from "../_exact_json.ts";
 import type { Catalog } from "./_catalog.ts";
 import type { Cluster } from "./_cluster.ts";
-import { Failure, illegal, messageOf, overLimit, unsupported } from "./_failure.ts";
+import { Failure, illegal, overLimit, unsupported } from "./_failure.ts";
 import { resolve, type Target } from "./_names.ts";
 import { dictionary, type Json, parseObject, Reader } from "./_reader.ts";
 import type { SearchHttpLimits } from "./limits.ts";
@@ -18,7 +19,8 @@ export interface Context {
   readonly cluster: Cluster;
   readonly limits: SearchHttpLimits;
   readonly clock: Clock;
-  readonly counts: { searches: number; documentsWritten: number; pendingBytes: number };
+  readonly counts: { searches: number; documentsWritten: number };
+  readonly pendingBytes: Quota;
 }
 
 /** A response whose body is written already, or whose status is not 200. */
@@ -68,22 +70,20 @@ export function decodeText(bytes: Uint8Array): string {
   }
 }
 
-export class Call implements Disposable {
+export class Call extends ApiCall {
   readonly parameters: Reader;
   /** The variable parts of the path, by the names that its route gives them. */
   path: { index?: string; id?: string; name?: string } = {};
-  /** The body's limit. */
-  maxBytes: number;
-  /** Set once it has changed something. From then on it is not refused for lack of room. */
-  hasTakenEffect = false;
   readonly #context: Context;
   readonly #startMs: number;
-  #heldBytes = 0;
 
-  constructor(readonly request: Request, readonly url: URL, context: Context) {
-    const parameters = url.search === "" ? {} : dictionary(url.searchParams);
+  constructor(request: Request, context: Context) {
+    super(request, {
+      maxBodyBytes: context.limits.maxBodyBytes,
+      pendingBytes: context.pendingBytes,
+    });
+    const parameters = this.url.search === "" ? {} : dictionary(this.url.searchParams);
     this.parameters = new Reader("parameters", parameters, "illegal_argument_exception");
-    this.maxBytes = context.limits.maxBodyBytes;
     this.#context = context;
     this.#startMs = context.clock.monotonic();
   }
@@ -100,66 +100,28 @@ export class Call implements Disposable {
     return this.targets().map(({ index }) => index);
   }
 
-  /** Counts memory against what all requests may hold, until it is given back or the request ends. */
-  hold(sizeBytes: number): void {
-    const { counts, limits } = this.#context;
-    const isOver = sizeBytes > 0 && counts.pendingBytes + sizeBytes > limits.maxPendingBytes;
-    if (isOver && !this.hasTakenEffect) {
-      throw overLimit("maxPendingBytes");
-    }
-    counts.pendingBytes += sizeBytes;
-    this.#heldBytes += sizeBytes;
-  }
-
-  #checkSize(sizeBytes: number): void {
-    if (!(sizeBytes > this.maxBytes)) return;
-    const reason = `the body is larger than maxBodyBytes, ${this.maxBytes} bytes`;
-    throw new Failure(413, "content_too_long_exception", reason);
-  }
-
   /** Whether the body is short, plain and of a known length. */
   #isSimple(): boolean {
     const { headers } = this.request, length = Number(headers.get("content-length") ?? NaN);
-    this.#checkSize(length);
+    this.checkSize(length);
     return length <= WHOLE_BYTES && !headers.has("content-encoding");
-  }
-
-  async #whole(): Promise<Uint8Array> {
-    try {
-      return new Uint8Array(await this.request.arrayBuffer());
-    } catch (error) {
-      throw unreadable(error);
-    }
-  }
-
-  async *#limited(source: AsyncIterable<Uint8Array> | Uint8Array[]): AsyncGenerator<Uint8Array> {
-    let sizeBytes = 0;
-    try {
-      for await (const chunk of source) {
-        this.#checkSize(sizeBytes += chunk.length);
-        this.hold(chunk.length);
-        yield chunk;
-      }
-    } catch (error) {
-      throw unreadable(error);
-    }
   }
 
   /** The body as it arrives. Its bytes are held until the reader gives them back with `hold()`. */
   async *chunks(): AsyncGenerator<Uint8Array> {
     const { request } = this, encoding = request.headers.get("content-encoding") ?? "identity";
     // The body of a GET has no stream.
-    const sent = this.#limited(!this.#isSimple() && request.body || [await this.#whole()]);
+    const sent = this.limited(!this.#isSimple() && request.body || [await this.readAtOnce()]);
     if (/^identity$/i.test(encoding)) return yield* sent;
     if (!/^(?:gzip|deflate)$/i.test(encoding)) throw unsupported(`Content-Encoding [${encoding}]`);
     const source = Readable.from(sent, { objectMode: false });
-    yield* this.#limited(pipeline(source, createUnzip(), () => {}));
+    yield* this.limited(pipeline(source, createUnzip(), () => {}));
   }
 
   async text(): Promise<string> {
     if (!this.#isSimple()) return decodeJson(concat(await Array.fromAsync(this.chunks())));
-    const bytes = await this.#whole();
-    this.#checkSize(bytes.length);
+    const bytes = await this.readAtOnce();
+    this.checkSize(bytes.length);
     return decodeJson(bytes);
   }
 
@@ -167,10 +129,6 @@ export class Call implements Disposable {
   async json(): Promise<Json> {
     const text = await this.text();
     return text.trim() === "" ? {} : parseObject(text);
-  }
-
-  [Symbol.dispose](): void {
-    this.hold(-this.#heldBytes);
   }
 }
 
@@ -193,11 +151,4 @@ export async function* linesOf(
   if (open.some((part) => part.some((byte) => byte > 32))) {
     throw illegal("The request must be terminated by a newline [\\n]");
   }
-}
-
-function unreadable(error: unknown): Failure {
-  if (error instanceof Failure) return error;
-  const { status = 400 } = error as { status?: number };
-  const type = status === 413 ? "content_too_long_exception" : "parse_exception";
-  return new Failure(status, type, `cannot read the body: ${messageOf(error)}`);
 }

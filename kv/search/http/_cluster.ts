@@ -2,10 +2,10 @@
 import { Buffer } from "node:buffer";
 import { crc32c } from "../../../_internal/bytes/crc32c.ts";
 import { type Clock, timeoutSignal } from "../../../_internal/time.ts";
+import { parseHttpUrl } from "../../../web/api/internal.ts";
 import { HttpClient } from "../../../web/http_client/mod.ts";
 import { parseExact, requireRoomForJson, stringifyExact } from "../_exact_json.ts";
 import { CHARACTER_BYTES, NoRoom, requireRoom } from "../_room.ts";
-import { parseHttpUrl } from "./_access.ts";
 import type { Change } from "./_catalog.ts";
 import { Failure, type FailureJson, illegal, messageOf, toFailure } from "./_failure.ts";
 import { Shards } from "./_shards.ts";
@@ -108,11 +108,11 @@ export class Cluster {
   }
 
   async #send(node: number, name: Method, argument: unknown, signal?: AbortSignal) {
-    const { password, apiKey, nodeTls: tls } = this.#options;
+    const { password, token, nodeTls: tls } = this.#options;
     this.#client ??= new HttpClient({ ...tls && { tls }, limits: { bodyBytes: 2 ** 29 } });
-    const secret = apiKey === undefined
+    const secret = token === undefined
       ? password && `Basic ${Buffer.from(`node:${password}`).toString("base64")}`
-      : `ApiKey ${apiKey}`;
+      : `ApiKey ${token}`;
     const isWrite = WRITE_METHODS.includes(name);
     const timeoutMs = this.#timeoutMs * (isWrite ? 10 : 1);
     using timeout = timeoutSignal(timeoutMs, this.#clock);

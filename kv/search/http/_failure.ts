@@ -1,5 +1,6 @@
 /** Errors in Elasticsearch's form. */
 import { isDiskFull } from "../../../_internal/disk/disk_full.ts";
+import { Failure as SharedFailure } from "../../../web/api/internal.ts";
 import { NoRoom } from "../_room.ts";
 import { SearchError, type SearchErrorCode } from "../errors.ts";
 
@@ -59,8 +60,21 @@ export function messageOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }
 
+/** The statuses and types that Elasticsearch has for the failures that all APIs share. */
+const SHARED_KINDS: Readonly<Record<number, [status: number, type: string]>> = {
+  401: [401, "security_exception"],
+  403: [403, "security_exception"],
+  413: [413, "content_too_long_exception"],
+  421: [421, "security_exception"],
+  503: [429, "circuit_breaking_exception"],
+};
+
 export function toFailure(error: unknown): Failure {
   if (error instanceof Failure) return error;
+  if (error instanceof SharedFailure) {
+    const [status, type] = SHARED_KINDS[error.status] ?? [error.status, "parse_exception"];
+    return new Failure(status, type, error.message);
+  }
   if (error instanceof NoRoom) return new Failure(429, "circuit_breaking_exception", error.message);
   if (error instanceof SearchError) return new Failure(...KINDS[error.code], error.message);
   if (isDiskFull(error)) return new Failure(...KINDS.full, "the disk is full");

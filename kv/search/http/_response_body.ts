@@ -48,12 +48,12 @@ export class ResponseBody {
 /** Sends parts, each of which counts against `maxPendingBytes` until the connection has taken it. */
 export function countedStream(
   parts: Uint8Array[],
-  { counts }: Context,
+  { pendingBytes }: Context,
 ): ReadableStream<Uint8Array> {
   const release = (taken: Uint8Array[]): void => {
-    for (const { length } of taken) counts.pendingBytes -= length;
+    for (const { length } of taken) pendingBytes.used -= length;
   };
-  for (const { length } of parts) counts.pendingBytes += length;
+  for (const { length } of parts) pendingBytes.used += length;
   return new ReadableStream({
     pull(controller): void {
       const taken = parts.splice(0, 1);

@@ -7,12 +7,12 @@ import {
   checkValue,
 } from "../../../_internal/options.ts";
 import { systemClock } from "../../../_internal/time.ts";
+import { Access, parseHttpUrl, Quota } from "../../../web/api/internal.ts";
 import type { ConnectionInfo } from "../../../web/server/mod.ts";
 import { parseExact, requireRoomForJson, stringifyExact } from "../_exact_json.ts";
 import { CHARACTER_BYTES, requireRoom } from "../_room.ts";
 import { SearchError } from "../errors.ts";
 import type { SearchIndex } from "../search_index.ts";
-import { Access } from "./_access.ts";
 import { Call, type Context, decodeText, Reply, SMALL_JSON_BYTES } from "./_call.ts";
 import { Catalog } from "./_catalog.ts";
 import { Cluster, placeOf } from "./_cluster.ts";
@@ -58,11 +58,8 @@ export interface SearchHandler extends AsyncDisposable {
 }
 
 const OWNER = "createHandler()";
+const CHALLENGE = 'Basic realm="groundwork", ApiKey';
 const COMPATIBLE = "application/vnd.elasticsearch+json;compatible-with=8";
-const PREFLIGHT = {
-  "access-control-allow-methods": "GET, HEAD, POST, PUT, DELETE",
-  "access-control-allow-headers": "authorization, content-encoding, content-type, *",
-};
 
 /** Applies `pretty` and `filter_path`, at the price of parsing the response. */
 function reshaped(reply: Reply, call: Call): Reply["body"] {
@@ -85,6 +82,27 @@ function reshaped(reply: Reply, call: Call): Reply["body"] {
     if (mustRespond && toFailure(error).status === 429) return body;
     throw error;
   }
+}
+
+/**
+ * @param served The context, if a server asks: it reads or cancels every stream, whereas a program
+ *   that calls the handler may do neither.
+ */
+function toResponse(reply: Reply, call: Call, served: Context | undefined): Response {
+  const body = reshaped(reply, call);
+  const jsonType = call.header("accept").includes("compatible-with")
+    ? COMPATIBLE
+    : "application/json";
+  const headers: Record<string, string> = {
+    "x-elastic-product": "Elasticsearch",
+    "content-type": reply.isJson ? jsonType : "text/plain; charset=UTF-8",
+  };
+  const init = { status: reply.status, headers };
+  if (call.request.method === "HEAD") return new Response(null, init);
+  if (typeof body === "string") return new Response(body, init);
+  if (served === undefined) return new Response(concat(body), init);
+  headers["content-length"] = `${body.reduce((sum, { length }) => sum + length, 0)}`;
+  return new Response(countedStream(body, served), init);
 }
 
 /** Without a log of the caller's, failures go to the console. */
@@ -133,58 +151,46 @@ async function indexOf(name: string, context: Context): Promise<SearchIndex> {
 export async function createHandler(options: SearchHandlerOptions = {}): Promise<SearchHandler> {
   options = { ...checkOptions(OWNER, options, HANDLER_RULES, HANDLER_POLICY) };
   const token = aliasedOption(OWNER, options, "token", "apiKey");
-  if (token !== undefined) options.apiKey = token;
+  if (token !== undefined) options.token = token;
   const limits = checkLimits(OWNER, DEFAULT_SEARCH_HTTP_LIMITS, options.limits);
-  const { clock = systemClock } = options, access = new Access(options);
+  const { clock = systemClock, nodes = [] } = options;
+  const names = nodes.map((url) => parseHttpUrl("nodes", url).hostname);
+  // A `GET` can refresh, flush and open a scroll.
+  const access = new Access(options, { names, refusesLinks: true });
   const log = safeLog(options.log ?? failureLog());
   const catalog = await Catalog.open({ ...options, place: placeOf(options), limits, log, clock })
     .catch(asSearchError);
   const shards = new Shards(catalog, limits, clock);
   const cluster = new Cluster(shards, options, limits, clock);
-  const counts = { requests: 0, searches: 0, documentsWritten: 0, pendingBytes: 0 };
-  const context: Context = { catalog, cluster, limits, clock, counts };
+  const counts = { requests: 0, searches: 0, documentsWritten: 0 };
+  const pendingBytes = new Quota("maxPendingBytes", limits.maxPendingBytes);
+  const context: Context = { catalog, cluster, limits, clock, counts, pendingBytes };
   let closed: Promise<void> | undefined;
 
   const handle = async (request: Request, info?: ConnectionInfo) => {
-    using call = new Call(request, new URL(request.url), context);
-    const origin = access.allowedOrigin(request.headers);
-    const headers: Record<string, string> = { "x-elastic-product": "Elasticsearch" };
-    if (origin) Object.assign(headers, { "access-control-allow-origin": origin, vary: "origin" });
+    using call = new Call(request, context);
     counts.requests++;
-    if (origin && request.method === "OPTIONS") {
-      return new Response(null, { status: 204, headers: { ...headers, ...PREFLIGHT } });
-    }
-    let reply: Reply, body: Reply["body"];
-    try {
-      access.checkSite(request.headers, call.url, info);
-      access.checkSecret(request.headers);
+    const answer = async () => {
+      access.checkSecret(request);
       if (closed) throw new Failure(503, "node_closed_exception", "the server is closing");
       const result = await route(call)(call, context);
-      body = reshaped(reply = result instanceof Reply ? result : Reply.of(result, 200), call);
-    } catch (error) {
-      const failure = toFailure(error), { status } = failure;
+      const reply = result instanceof Reply ? result : Reply.of(result, 200);
+      return toResponse(reply, call, info && context);
+    };
+    const describe = (error: unknown) => {
+      const failure = toFailure(error);
+      const { status } = failure;
       if (status === 500 && !request.signal.aborted) {
         log(
           logEntry("error", "cannot handle a request", { path: call.url.pathname, error }, clock),
         );
       }
-      if (status === 401) headers["www-authenticate"] = 'Basic realm="groundwork", ApiKey';
-      if (status === 405) headers.allow = `${failure.error.allowed}`;
-      body = reshaped(reply = Reply.of(failure, status), call);
-    }
-    const isVersioned = request.headers.get("accept")?.includes("compatible-with");
-    headers["content-type"] = !reply.isJson
-      ? "text/plain; charset=UTF-8"
-      : isVersioned
-      ? COMPATIBLE
-      : "application/json";
-    const init = { status: reply.status, headers };
-    if (request.method === "HEAD") return new Response(null, init);
-    if (typeof body === "string") return new Response(body, init);
-    // A server reads or cancels every stream. A program that calls the handler may do neither.
-    if (info === undefined) return new Response(concat(body), init);
-    headers["content-length"] = `${body.reduce((sum, { length }) => sum + length, 0)}`;
-    return new Response(countedStream(body, context), init);
+      const response = toResponse(Reply.of(failure, status), call, info && context);
+      if (status === 401) response.headers.set("www-authenticate", CHALLENGE);
+      if (status === 405) response.headers.set("allow", `${failure.error.allowed}`);
+      return response;
+    };
+    return await access.respond(request, info, answer, describe);
   };
   const close = () => closed ??= cluster.close().finally(() => catalog.close());
   return Object.assign(handle, {

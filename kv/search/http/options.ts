@@ -1,6 +1,7 @@
 import type { Log } from "../../../_internal/log.ts";
-import { type CustomRule, integer, type OptionRules } from "../../../_internal/options.ts";
+import { integer, type OptionRules } from "../../../_internal/options.ts";
 import type { Clock } from "../../../_internal/time.ts";
+import { ACCESS_RULES } from "../../../web/api/internal.ts";
 import type { ClientTlsOptions } from "../../../web/http_client/mod.ts";
 import type { SearchIndex } from "../search_index.ts";
 import type { SearchHttpLimits } from "./limits.ts";
@@ -16,7 +17,7 @@ export interface SearchHandlerOptions {
   sync?: boolean | undefined;
   /** Requires this password: by Basic authentication with any user, or as a bearer token. */
   password?: string;
-  /** Requires this token, as `Authorization: ApiKey` or as a bearer token. With a password too, either is enough. */
+  /** Requires this token, in the same ways or as `Authorization: ApiKey`. With a password too, either is enough. */
   token?: string;
   /** Another name for `token`. */
   apiKey?: string;
@@ -38,11 +39,6 @@ export interface SearchHandlerOptions {
   clock?: Clock | undefined;
 }
 
-const SECRET: CustomRule = {
-  expected: "a line of text that is not empty",
-  test: (value) => typeof value === "string" && /^\P{Cc}+$/u.test(value),
-};
-
 export const HANDLER_POLICY = {
   guards: ["password", "token", "apiKey", "dataDir"],
   aliases: { path: "dataDir", data: "dataDir", host: "hostname", peers: "nodes" },
@@ -52,11 +48,8 @@ export const HANDLER_RULES: OptionRules<SearchHandlerOptions> = {
   dataDir: "string",
   indexes: "object",
   sync: "boolean",
-  password: SECRET,
-  token: SECRET,
-  apiKey: SECRET,
-  externalUrl: "string",
-  allowedOrigins: "strings",
+  ...ACCESS_RULES,
+  apiKey: "secret",
   nodes: "strings",
   node: integer(0),
   nodeTls: "object",

@@ -1,7 +1,8 @@
 import { safeLog } from "../../../_internal/log.ts";
 import type { TlsFiles } from "../../../_internal/net/server_tls.ts";
 import { checkLimits, checkOptions, pickOptions } from "../../../_internal/options.ts";
-import type { HttpServer, TlsOptions } from "../../../web/server/mod.ts";
+import { ApiServer, DEFAULT_MAX_CONNECTIONS, LISTEN_RULES } from "../../../web/api/internal.ts";
+import type { TlsOptions } from "../../../web/server/mod.ts";
 import type { SearchIndex } from "../search_index.ts";
 import {
   createHandler,
@@ -39,16 +40,11 @@ export interface SearchServerStats extends SearchHandlerStats {
 }
 
 const OWNER = "SearchServer.start()";
-const RULES = {
-  ...HANDLER_RULES,
-  port: "port",
-  hostname: "string",
-  signal: "signal",
-  tls: "object",
-} as const;
-const DEFAULT_LIMITS: SearchServerLimits = { ...DEFAULT_SEARCH_HTTP_LIMITS, maxConnections: 4_096 };
-/** Requests that run get this long at a shutdown. */
-const SHUTDOWN_TIMEOUT_MS = 2_000;
+const RULES = { ...HANDLER_RULES, ...LISTEN_RULES };
+const DEFAULT_LIMITS: SearchServerLimits = {
+  ...DEFAULT_SEARCH_HTTP_LIMITS,
+  maxConnections: DEFAULT_MAX_CONNECTIONS,
+};
 
 /**
  * A server that Elasticsearch's and OpenSearch's clients can use.
@@ -73,24 +69,14 @@ export class SearchServer implements AsyncDisposable {
   readonly port: number;
   /** Resolves when the server has closed. */
   readonly finished: Promise<void>;
-  readonly #http: HttpServer;
+  readonly #server: ApiServer;
   readonly #handler: SearchHandler;
-  readonly #stop: () => void;
 
-  private constructor(http: HttpServer, handler: SearchHandler, signal: AbortSignal | undefined) {
-    ({ url: this.url, hostname: this.hostname, port: this.port } = http);
-    this.#http = http;
+  private constructor(server: object, handler: SearchHandler) {
+    this.#server = server as ApiServer;
     this.#handler = handler;
-    const { promise: stopped, resolve } = Promise.withResolvers<void>();
-    const stop = this.#stop = () => resolve();
-    this.finished = stopped.then(async () => {
-      signal?.removeEventListener("abort", stop);
-      await using _handler = handler;
-      await http[Symbol.asyncDispose]();
-    });
-    this.finished.catch(() => {});
-    if (signal?.aborted) stop();
-    else signal?.addEventListener("abort", stop);
+    ({ url: this.url, hostname: this.hostname, port: this.port } = this.#server.http);
+    this.finished = this.#server.finished;
   }
 
   /**
@@ -102,29 +88,17 @@ export class SearchServer implements AsyncDisposable {
    */
   static async start(options: SearchServerOptions = {}): Promise<SearchServer> {
     options = checkOptions(OWNER, options, RULES, HANDLER_POLICY);
-    const { port = 9200, hostname = "127.0.0.1", tls, signal, clock } = options;
+    const { clock } = options;
     const { maxConnections, ...limits } = checkLimits(OWNER, DEFAULT_LIMITS, options.limits);
-    signal?.throwIfAborted();
-    // A program that only opens an index does not load the HTTP server.
-    const { serve } = await import("../../../web/server/mod.ts");
     const log = safeLog(options.log ?? failureLog());
-    const handler = await createHandler({ ...pickOptions(options, HANDLER_RULES), limits, log });
-    try {
-      const http = serve({
-        port,
-        hostname,
-        log,
-        ...clock && { clock },
-        ...tls && { tls },
-        shutdownTimeoutMs: SHUTDOWN_TIMEOUT_MS,
-        // The handler has the exact limit, and responds in the API's format. This one bounds a GET.
-        limits: { connections: maxConnections, bodyBytes: 4 * limits.maxBodyBytes },
-      }, handler);
-      return new SearchServer(http, handler, signal);
-    } catch (error) {
-      await handler.close();
-      throw error;
-    }
+    return await ApiServer.start(options, async (server) => {
+      const handler = await createHandler({ ...pickOptions(options, HANDLER_RULES), limits, log });
+      server.closeLast(handler.close);
+      // The handler has the exact limit, and responds in the API's format. This one bounds a GET.
+      const httpLimits = { connections: maxConnections, bodyBytes: 4 * limits.maxBodyBytes };
+      await server.listen({ defaultPort: 9200, log, clock, limits: httpLimits }, handler);
+      return new SearchServer(server, handler);
+    });
   }
 
   /**
@@ -138,13 +112,12 @@ export class SearchServer implements AsyncDisposable {
 
   /** Counts its work so far. Each index has its own `stats()`. */
   stats(): SearchServerStats {
-    return { ...this.#handler.stats(), connections: this.#http.stats().connections };
+    return { ...this.#handler.stats(), connections: this.#server.http.stats().connections };
   }
 
   /** Stops listening, gives running requests two seconds, and closes the indexes that it has opened. */
   close(): Promise<void> {
-    this.#stop();
-    return this.finished;
+    return this.#server.close();
   }
 
   /** Closes the server. */

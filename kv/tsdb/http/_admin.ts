@@ -1,8 +1,9 @@
 /** The endpoints that delete, copy and reload. They exist only with the option `admin`. */
 import { join } from "@std/path";
-import type { Call } from "./_call.ts";
+import { messageOf } from "../../../_internal/message_of.ts";
+import { Failure } from "../../../web/api/internal.ts";
+import { badData, badParameter, type Call } from "../../series/http/internal.ts";
 import type { Context } from "./_context.ts";
-import { badData, badParameter, Failure, messageOf } from "./_failure.ts";
 
 export async function deleteSeries(call: Call, { db }: Context): Promise<Response> {
   const parameters = await call.parameters();

@@ -1,10 +1,10 @@
 /** The parts of the database and the server that endpoints use. */
+import type { Quota } from "../../../web/api/internal.ts";
+import type { Call } from "../../series/http/internal.ts";
 import type { SeriesSource } from "../../series/internal.ts";
 import type { Internals } from "../_internals.ts";
 import type { Monitor } from "../monitor.ts";
 import type { TimeSeries } from "../time_series.ts";
-import type { Call } from "./_call.ts";
-import type { Quota } from "./_failure.ts";
 import type { Peers } from "./_peers.ts";
 import type { SeriesCache } from "./_series_cache.ts";
 import type { TimeSeriesHttpLimits } from "./limits.ts";

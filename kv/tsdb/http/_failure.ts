@@ -1,21 +1,6 @@
 /** The failures of requests, with the statuses and the `errorType` that Prometheus gives them. */
+import { Failure } from "../../../web/api/internal.ts";
 import { TimeSeriesError, type TimeSeriesErrorCode } from "../../series/internal.ts";
-
-/** A failure that has a status of its own. */
-export class Failure extends Error {
-  constructor(
-    readonly status: number,
-    readonly type: string,
-    message: string,
-    readonly headers: Record<string, string> = status === 503 ? { "retry-after": "1" } : {},
-  ) {
-    super(message);
-  }
-
-  toJSON(): object {
-    return { status: "error", errorType: this.type, error: this.message };
-  }
-}
 
 /** Senders repeat a write for ever after a 5xx, so only what can succeed later has one. */
 const KINDS: Record<TimeSeriesErrorCode, readonly [status: number, type: string]> = {
@@ -43,37 +28,6 @@ export function toFailure(error: unknown): Failure {
   return new Failure(500, "internal", "internal error; the server's log has the details");
 }
 
-export function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
-}
-
-export function badData(message: string): TimeSeriesError {
-  return new TimeSeriesError("bad_data", message);
-}
-
-export function badParameter(name: string, reason: string): TimeSeriesError {
-  return badData(`invalid parameter "${name}": ${reason}`);
-}
-
-export function tooLarge(limitBytes: number): Failure {
-  return new Failure(413, "bad_data", `the body is larger than maxBodyBytes, ${limitBytes} bytes`);
-}
-
-/** A number of things, such as bytes or streams, that requests share. */
-export class Quota {
-  used = 0;
-
-  constructor(readonly name: string, readonly size: number) {}
-
-  /** Returns a function that gives the amount back, once. */
-  take(amount = 1): () => void {
-    if (this.used + amount > this.size) {
-      throw new Failure(503, "unavailable", `the server is at its limit ${this.name}`);
-    }
-    this.used += amount;
-    return () => {
-      this.used -= amount;
-      amount = 0;
-    };
-  }
+export function failureJson({ type, message }: Failure): string {
+  return JSON.stringify({ status: "error", errorType: type, error: message });
 }

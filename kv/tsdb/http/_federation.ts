@@ -1,6 +1,7 @@
 /** The latest sample of each selected series, in the text format, for another server to scrape. */
 import { turnIfDue } from "../../../_internal/event_loop.ts";
 import { compareText } from "../../../_internal/go_text.ts";
+import type { Call } from "../../series/http/internal.ts";
 import {
   checkHeap,
   getLabel,
@@ -12,7 +13,6 @@ import {
   Samples,
   type SelectedSeries,
 } from "../../series/internal.ts";
-import type { Call } from "./_call.ts";
 import type { Context } from "./_context.ts";
 import { externalLabelsOf, withExternalLabels } from "./_external_labels.ts";
 import { formatValue } from "./_result_json.ts";

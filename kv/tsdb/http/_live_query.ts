@@ -1,8 +1,9 @@
 /** An instant query that is evaluated again at every step, as server-sent events. */
 import { sleep } from "../../../_internal/time.ts";
-import type { Call } from "./_call.ts";
+import { type Parts, respondInParts, UNBUFFERED } from "../../../web/api/internal.ts";
+import { badParameter, type Call } from "../../series/http/internal.ts";
 import type { Context } from "./_context.ts";
-import { badParameter, toFailure } from "./_failure.ts";
+import { failureJson, toFailure } from "./_failure.ts";
 import { prepareQuery } from "./_queries.ts";
 
 const DEFAULT_STEP_MS = 5_000, MIN_STEP_MS = 10;
@@ -10,31 +11,24 @@ const DEFAULT_STEP_MS = 5_000, MIN_STEP_MS = 10;
 const HEARTBEAT_MS = 15_000;
 /** The most missed steps that a client gets after a pause, a reconnection or a jump of the clock. */
 const MAX_MISSED_STEPS = 1_000;
-const HEADERS = {
-  "content-type": "text/event-stream",
-  "cache-control": "no-store",
-  "x-accel-buffering": "no",
-};
-const encoder = new TextEncoder();
+const HEADERS = { "content-type": "text/event-stream", ...UNBUFFERED };
 
 /** An event's id is its time. Nothing is evaluated while the client has not taken the event before. */
-export async function liveQuery(call: Call, context: Context): Promise<Response> {
-  const { clock, closing } = context, parameters = call.query, ended = new AbortController();
+export function liveQuery(call: Call, context: Context): Promise<Response> {
+  const { closing, liveQueries: quota } = context;
+  const options = { headers: HEADERS, closing, quota, mayStop: true };
+  return respondInParts(call.request, options, (signal) => startEvents(call, context, signal));
+}
+
+async function startEvents(call: Call, context: Context, signal: AbortSignal): Promise<Parts> {
+  const { clock } = context;
+  const parameters = call.query;
   const stepMs = parameters.stepMs(DEFAULT_STEP_MS), lastId = call.header("last-event-id");
   if (stepMs < MIN_STEP_MS) throw badParameter("step", `it must be at least ${MIN_STEP_MS}ms`);
-  const run = prepareQuery(parameters, context, ended.signal);
+  const run = prepareQuery(parameters, context, signal);
   let nextMs = /^\d{1,15}$/.test(lastId)
     ? Number(lastId) + stepMs
     : parameters.timeMs("start") ?? clock.now();
-
-  const release = context.liveQueries.take(), signals = [closing, call.request.signal];
-  const end = () => {
-    for (const signal of signals) signal.removeEventListener("abort", end);
-    release();
-    ended.abort();
-  };
-  for (const signal of signals) signal.addEventListener("abort", end);
-  if (signals.some(({ aborted }) => aborted)) end();
 
   const resultAt = async (startMs: number) =>
     `event: result\nid: ${startMs}\ndata: ${[...await run({ startMs })].join("")}\n\n`;
@@ -47,34 +41,19 @@ export async function liveQuery(call: Call, context: Context): Promise<Response>
   };
   const nextEvent = async () => {
     const delayMs = Math.min(waitMs(), HEARTBEAT_MS);
-    if (delayMs > 0) await sleep(delayMs, { clock, signal: ended.signal });
+    if (delayMs > 0) await sleep(delayMs, { clock, signal });
     if (waitMs() > 0) return ":\n\n";
     return await resultAt((nextMs += stepMs) - stepMs).catch((error) =>
-      `event: failure\ndata: ${JSON.stringify(toFailure(error))}\n\n`
+      `event: failure\ndata: ${failureJson(toFailure(error))}\n\n`
     );
   };
 
   // A query that fails from the start gets a status, after which browsers do not reconnect.
-  let first: string | undefined;
-  try {
-    if (waitMs() <= 0) first = await resultAt((nextMs += stepMs) - stepMs);
-    else first = await resultAt(clock.now()).then(() => ":\n\n");
-  } catch (error) {
-    end();
-    throw error;
+  const first = waitMs() <= 0
+    ? await resultAt((nextMs += stepMs) - stepMs)
+    : await resultAt(clock.now()).then(() => ":\n\n");
+  async function* events(): Parts {
+    for (let event = first; !signal.aborted; event = await nextEvent()) yield event;
   }
-  let isCancelled = false;
-  const body = new ReadableStream<Uint8Array>({
-    async pull(controller) {
-      const event = first ?? await nextEvent();
-      first = undefined;
-      if (!ended.signal.aborted) controller.enqueue(encoder.encode(event));
-      else if (!isCancelled) controller.close();
-    },
-    cancel() {
-      isCancelled = true;
-      end();
-    },
-  }, { highWaterMark: 0 });
-  return new Response(body, { headers: HEADERS });
+  return events();
 }

@@ -1,5 +1,6 @@
 /** The endpoints that list series, labels and metadata. */
 import { compareText } from "../../../_internal/go_text.ts";
+import { badData, type Call, JSON_TYPE, type Parameters } from "../../series/http/internal.ts";
 import {
   compareLabels,
   filterLabels,
@@ -7,10 +8,7 @@ import {
   toLabelList,
   toLabelObject,
 } from "../../series/internal.ts";
-import { type Call, JSON_TYPE } from "./_call.ts";
 import type { Context } from "./_context.ts";
-import { badData } from "./_failure.ts";
-import type { Parameters } from "./_parameters.ts";
 import { listJson } from "./_result_json.ts";
 
 type Labels = Record<string, string>;

@@ -1,5 +1,5 @@
 /** The endpoints about rules and targets. Without a monitor their lists are empty. */
-import type { Call } from "./_call.ts";
+import type { Call } from "../../series/http/internal.ts";
 import type { Context } from "./_context.ts";
 
 export async function rules(call: Call, { monitor }: Context): Promise<Response> {

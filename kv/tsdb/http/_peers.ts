@@ -1,8 +1,11 @@
 /** Other servers whose series a query sees beside the local ones. */
 import { Buffer } from "node:buffer";
+import { messageOf } from "../../../_internal/message_of.ts";
 import { checkOptions } from "../../../_internal/options.ts";
 import { type Clock, timeoutSignal } from "../../../_internal/time.ts";
+import { parseHttpUrl } from "../../../web/api/internal.ts";
 import { HttpClient, type HttpClientRequestInit } from "../../../web/http_client/mod.ts";
+import { PROTOBUF_TYPE, snappyLength, uncompress } from "../../series/http/internal.ts";
 import {
   getLabel,
   type LabelList,
@@ -13,20 +16,17 @@ import {
   setLabel,
 } from "../../series/internal.ts";
 import type { Monitor } from "../monitor.ts";
-import { parseHttpUrl } from "./_access.ts";
 import { externalLabelsOf } from "./_external_labels.ts";
-import { messageOf } from "./_failure.ts";
-import { PROTOBUF_TYPE, snappyLength, uncompress } from "./_protobuf.ts";
 import { decodeReadResponse, encodeReadRequest } from "./_read_messages.ts";
 import { mergeSeries } from "./_replicas.ts";
 import type { TimeSeriesHttpLimits } from "./limits.ts";
-import { SECRET, SECRETS, type TimeSeriesHandlerOptions, type TimeSeriesPeer } from "./options.ts";
+import { SECRETS, type TimeSeriesHandlerOptions, type TimeSeriesPeer } from "./options.ts";
 
 const PEER_RULES = {
   url: "string",
   username: "string",
-  password: SECRET,
-  token: SECRET,
+  password: "secret",
+  token: "secret",
   tls: "object",
 } as const;
 const READ_HEADERS = {

@@ -12,10 +12,10 @@
  * BucketSpan  1 offset, 2 length
  * ```
  */
-import { ProtobufReader } from "../../../_internal/bytes/protobuf_reader.ts";
+import type { ProtobufReader } from "../../../_internal/bytes/protobuf_reader.ts";
 import type { ProtobufWriter } from "../../../_internal/bytes/protobuf_writer.ts";
-import { readVarint, varintEnd } from "../../../_internal/bytes/read_varint.ts";
 import { compareText } from "../../../_internal/go_text.ts";
+import { badData, enter, readMessage } from "../../series/http/internal.ts";
 import {
   fromSpans,
   type HistogramBuckets,
@@ -28,62 +28,12 @@ import {
   STALE_LOW,
   toSpans,
 } from "../../series/internal.ts";
-import { snappyBound, snappyCompress, snappyDecompress } from "../../snappy.ts";
-import { badData } from "./_failure.ts";
 
-export const PROTOBUF_TYPE = "application/x-protobuf";
 export const LABEL_TAG = 10, SAMPLE_TAG = 18, HISTOGRAM_TAG = 34;
 /** No series with more labels is decoded, whatever the database would take. */
 export const MAX_LABELS = 4_096;
 const RESET_HINTS = ["unknown", "reset", "not_reset", "gauge"] as const;
 const HALF = 2 ** 32;
-
-/** The length that a Snappy block claims to have once it is decompressed. */
-export function snappyLength(bytes: Uint8Array): number {
-  const length = readVarint(bytes, 0, Math.min(bytes.length, 5));
-  // Three bytes can stand for 64 at the most.
-  if (varintEnd < 0 || length > 22 * bytes.length) throw badData("snappy: corrupt input");
-  return length;
-}
-
-export function uncompress(bytes: Uint8Array): Uint8Array {
-  const plain = snappyDecompress(bytes, 0, bytes.length);
-  if (plain === undefined) throw badData("snappy: corrupt input");
-  return plain;
-}
-
-export function compress(bytes: Uint8Array): Uint8Array<ArrayBuffer> {
-  const output = new Uint8Array(snappyBound(bytes.length));
-  return output.subarray(0, snappyCompress(bytes, 0, bytes.length, output));
-}
-
-/** Throws a `TimeSeriesError` with the code `bad_data` for malformed input. */
-export function readerOf(bytes: Uint8Array): ProtobufReader {
-  return new ProtobufReader(bytes, 0, (_, message) => badData(`invalid protobuf: ${message}`));
-}
-
-/** Narrows the reader to the field at its position. Returns the `end` to restore afterwards. */
-export function enter(input: ProtobufReader): number {
-  const outer = input.end, length = input.length();
-  input.end = input.pos + length;
-  return outer;
-}
-
-/** Calls `read` with the tag of each field that is left. A field that it does not read is skipped. */
-export function readFields(input: ProtobufReader, read: (tag: number) => unknown): void {
-  while (input.pos < input.end) {
-    const tag = input.tag(), { pos } = input;
-    read(tag);
-    if (input.pos === pos) input.skip(tag);
-  }
-}
-
-/** Does the same for the nested message at the reader's position. */
-export function readMessage(input: ProtobufReader, read: (tag: number) => unknown): void {
-  const outer = enter(input);
-  readFields(input, read);
-  input.end = outer;
-}
 
 /** Reads a field of repeated numbers, packed or not. */
 export function readRepeated(

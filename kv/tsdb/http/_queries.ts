@@ -1,10 +1,8 @@
 /** The endpoints that run PromQL. */
+import { badParameter, type Call, JSON_TYPE, type Parameters } from "../../series/http/internal.ts";
 import { TimeSeriesError } from "../../series/internal.ts";
 import { parseQuery, prettyQuery, type QueryRequest } from "../../series/promql/internal.ts";
-import { type Call, JSON_TYPE } from "./_call.ts";
 import type { Context } from "./_context.ts";
-import { badParameter } from "./_failure.ts";
-import type { Parameters } from "./_parameters.ts";
 import { resultJson } from "./_result_json.ts";
 
 type Times = Pick<QueryRequest, "startMs" | "endMs" | "stepMs">;

@@ -15,6 +15,15 @@ import { ByteWriter } from "../../../_internal/bytes/byte_writer.ts";
 import { crc32c } from "../../../_internal/bytes/crc32c.ts";
 import type { ProtobufReader } from "../../../_internal/bytes/protobuf_reader.ts";
 import { ProtobufWriter } from "../../../_internal/bytes/protobuf_writer.ts";
+import { messageOf } from "../../../_internal/message_of.ts";
+import {
+  badData,
+  clampTime,
+  compress,
+  readerOf,
+  readFields,
+  readMessage,
+} from "../../series/http/internal.ts";
 import {
   type LabelList,
   Matcher,
@@ -23,19 +32,13 @@ import {
 } from "../../series/internal.ts";
 import { readChunk, toChunks } from "../storage/_chunks.ts";
 import { keepInterval, mergeRuns } from "../storage/_sample_edits.ts";
-import { badData, messageOf } from "./_failure.ts";
-import { clampTime } from "./_parameters.ts";
 import {
-  compress,
   HISTOGRAM_TAG,
   LABEL_TAG,
   type Pairs,
-  readerOf,
-  readFields,
   readHistogram,
   readInt64,
   readLabel,
-  readMessage,
   readRepeated,
   readSample,
   SAMPLE_TAG,

@@ -1,6 +1,7 @@
 /** Serves remote read. It never asks peers, so servers that name each other do not loop. */
 import { ProtobufWriter } from "../../../_internal/bytes/protobuf_writer.ts";
 import { turnIfDue } from "../../../_internal/event_loop.ts";
+import { badData, type Call, compress, PROTOBUF_TYPE } from "../../series/http/internal.ts";
 import {
   checkHeap,
   type LabelList,
@@ -8,7 +9,6 @@ import {
   Samples,
   type SeriesReader,
 } from "../../series/internal.ts";
-import type { Call } from "./_call.ts";
 import type { Context } from "./_context.ts";
 import {
   byLabels,
@@ -16,8 +16,7 @@ import {
   storedMatchers,
   withExternalLabels,
 } from "./_external_labels.ts";
-import { badData } from "./_failure.ts";
-import { compress, PROTOBUF_TYPE, writeLabels, writeSamples } from "./_protobuf.ts";
+import { writeLabels, writeSamples } from "./_protobuf.ts";
 import {
   CHUNKED_TYPE,
   decodeReadRequest,
@@ -78,7 +77,7 @@ async function wholeResponse(queries: readonly ReadQuery[], call: Call, context:
       if (out.length > maxReadBytes) {
         throw badData(`the response is larger than maxReadBytes, ${maxReadBytes} bytes`);
       }
-      call.account(out.length - before);
+      call.hold(out.length - before);
     }
     out.finish(start);
   }

@@ -12,22 +12,26 @@
 import { ByteWriter } from "../../../_internal/bytes/byte_writer.ts";
 import type { ProtobufReader } from "../../../_internal/bytes/protobuf_reader.ts";
 import { turnIfDue } from "../../../_internal/event_loop.ts";
+import { Failure, tooLarge } from "../../../web/api/internal.ts";
+import {
+  badData,
+  type Call,
+  enter,
+  readerOf,
+  readFields,
+  readMessage,
+  TEXT_TYPE,
+} from "../../series/http/internal.ts";
 import { getLabel, METRIC_NAME } from "../../series/internal.ts";
 import type { SeriesRef } from "../storage/store.ts";
-import { type Call, TEXT_TYPE } from "./_call.ts";
 import type { Context } from "./_context.ts";
-import { badData, Failure, tooLarge } from "./_failure.ts";
 import {
-  enter,
   HISTOGRAM_TAG,
   LABEL_TAG,
   MAX_LABELS,
   type Pairs,
-  readerOf,
-  readFields,
   readHistogram,
   readLabel,
-  readMessage,
   readRepeated,
   readSample,
   SAMPLE_TAG,

@@ -1,6 +1,6 @@
 /** The paths of the API, with the methods and the rights that each needs. */
+import { TEXT_TYPE } from "../../series/http/internal.ts";
 import { cleanTombstones, deleteSeries, reload, snapshot } from "./_admin.ts";
-import { TEXT_TYPE } from "./_call.ts";
 import type { Endpoint } from "./_context.ts";
 import { failureOf } from "./_failure.ts";
 import { federate } from "./_federation.ts";

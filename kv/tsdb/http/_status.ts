@@ -2,9 +2,8 @@
 import { VERSION } from "../../../_internal/cli/command_line.ts";
 import { formatDuration } from "../../../_internal/go_text.ts";
 import { Metrics, type MetricSnapshot, processMetrics } from "../../../web/telemetry/mod.ts";
-import type { Call } from "./_call.ts";
+import { badParameter, type Call } from "../../series/http/internal.ts";
 import type { Context } from "./_context.ts";
-import { badParameter } from "./_failure.ts";
 
 /** The release whose API and PromQL are followed. Clients choose their requests by it. */
 const PROMETHEUS_VERSION = "3.14.0";

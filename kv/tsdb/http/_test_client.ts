@@ -2,10 +2,11 @@
 import { ProtobufWriter } from "../../../_internal/bytes/protobuf_writer.ts";
 import type { LogEntry } from "../../../_internal/log.ts";
 import { ManualClock } from "../../../_internal/manual_clock.ts";
+import { compress } from "../../series/http/internal.ts";
 import { type NativeHistogram, Samples } from "../../series/internal.ts";
 import type { TimeSeriesOptions } from "../options.ts";
 import { TimeSeries } from "../time_series.ts";
-import { compress, writeLabels, writeSamples } from "./_protobuf.ts";
+import { writeLabels, writeSamples } from "./_protobuf.ts";
 import { createHandler } from "./handler.ts";
 import type { TimeSeriesHandlerOptions } from "./options.ts";
 

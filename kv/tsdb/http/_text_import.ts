@@ -1,14 +1,13 @@
 /** Takes samples of any age in Prometheus' text format or in OpenMetrics. */
 import { isUtf8 } from "node:buffer";
 import { turnIfDue } from "../../../_internal/event_loop.ts";
+import { badData, badParameter, type Call } from "../../series/http/internal.ts";
 import { formatLabels, type LabelList, setLabel } from "../../series/internal.ts";
 import { ExpositionParser } from "../scrape/exposition.ts";
 import { Retention } from "../storage/_view.ts";
 import { MAX_TIME_MS } from "../storage/admission.ts";
 import type { SeriesRef } from "../storage/store.ts";
-import type { Call } from "./_call.ts";
 import type { Context } from "./_context.ts";
-import { badData, badParameter } from "./_failure.ts";
 import { MAX_MALFORMED, Writing } from "./_writing.ts";
 
 type OldSample = [labels: LabelList, timeMs: number, value: number];

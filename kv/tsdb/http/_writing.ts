@@ -1,10 +1,11 @@
 /** The outcome of one request that writes samples. */
 import { logEntry } from "../../../_internal/log.ts";
+import type { Failure } from "../../../web/api/internal.ts";
+import type { Call } from "../../series/http/internal.ts";
 import { Samples, TimeSeriesError, type TimeSeriesErrorCode } from "../../series/internal.ts";
 import type { Sender, SeriesRef } from "../storage/store.ts";
-import type { Call } from "./_call.ts";
 import type { Context } from "./_context.ts";
-import { type Failure, failureOf } from "./_failure.ts";
+import { failureOf } from "./_failure.ts";
 
 /** Each malformed series costs an exception, so a request that has little else is given up. */
 export const MAX_MALFORMED = 10_000;

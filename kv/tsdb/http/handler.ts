@@ -1,12 +1,13 @@
+import { setMaxListeners } from "node:events";
 import { logEntry, safeLog } from "../../../_internal/log.ts";
 import { checkLimits, checkOptions } from "../../../_internal/options.ts";
+import { Access, Failure, Quota } from "../../../web/api/internal.ts";
 import type { ConnectionInfo } from "../../../web/server/mod.ts";
+import { Call, JSON_TYPE } from "../../series/http/internal.ts";
 import { internalsOf } from "../_internals.ts";
 import type { TimeSeries } from "../time_series.ts";
-import { Access } from "./_access.ts";
-import { Call, JSON_TYPE } from "./_call.ts";
 import type { Context } from "./_context.ts";
-import { Failure, failureOf, Quota, toFailure } from "./_failure.ts";
+import { failureJson, failureOf, toFailure } from "./_failure.ts";
 import { Peers } from "./_peers.ts";
 import { routeName, ROUTES } from "./_routes.ts";
 import { SeriesCache } from "./_series_cache.ts";
@@ -39,22 +40,12 @@ export interface TimeSeriesHandler extends AsyncDisposable {
 }
 
 const RULES = { ...API_RULES, monitor: "object", limits: "object", log: "log" } as const;
-const PREFLIGHT = {
-  "access-control-allow-methods": "GET, POST, PUT",
-  "access-control-allow-headers": "authorization, content-encoding, content-type, last-event-id",
-};
 
 function dispatch(call: Call, name: string | undefined, access: Access, context: Context) {
-  const { method } = call.request, route = ROUTES.get(name ?? "");
-  if (method === "OPTIONS" && access.allowedOrigin(call)) {
-    return new Response(null, { status: 204, headers: PREFLIGHT });
-  }
-  if (route?.access !== "open") access.checkSecret(call);
+  const route = ROUTES.get(name ?? "");
+  if (route?.access !== "open") access.checkSecret(call.request);
   if (!route) throw new Failure(404, "not_found", "there is no such path");
-  if (!route.methods.includes(method)) {
-    const allow = route.methods.join(", ");
-    throw new Failure(405, "bad_data", `the method must be one of ${allow}`, { allow });
-  }
+  call.allowMethods(route.methods);
   if (route.access === "admin" && !context.options.admin) {
     throw new Failure(403, "unavailable", "admin APIs disabled");
   }
@@ -89,6 +80,7 @@ export function createHandler(
     log = safeLog(options.log) ?? internals.log;
   const access = new Access(options), peers = new Peers(options, limits, clock);
   const closing = new AbortController();
+  setMaxListeners(0, closing.signal);
   const counts = { requests: 0, samplesWritten: 0, samplesRefused: 0 };
   const liveQueries = new Quota("maxLiveQueries", limits.maxLiveQueries);
   const parts = {
@@ -121,25 +113,19 @@ export function createHandler(
       log(logEntry("error", "cannot handle a request", { path: url.pathname, error }, clock));
     }
     const headers = { ...failure.headers, "content-type": JSON_TYPE };
-    return new Response(JSON.stringify(failure), { status: failure.status, headers });
+    return new Response(failureJson(failure), { status: failure.status, headers });
   };
   const handle = async (request: Request, info?: ConnectionInfo) => {
     using call = new Call(request, callLimits);
     const name = routeName(call.url.pathname), startedAt = clock.monotonic();
-    let response: Response;
     counts.requests++;
-    try {
-      access.checkSite(call, info);
-      response = await dispatch(call, name, access, context);
-    } catch (error) {
-      response = responseTo(error, call);
-    }
+    const response = await access.respond(
+      request,
+      info,
+      () => dispatch(call, name, access, context),
+      (error) => responseTo(error, call),
+    );
     metrics.record(name ?? "other", response.status, clock.monotonic() - startedAt);
-    const origin = access.allowedOrigin(call);
-    if (origin) {
-      response.headers.set("access-control-allow-origin", origin);
-      response.headers.append("vary", "origin");
-    }
     return response;
   };
   const close = () => {

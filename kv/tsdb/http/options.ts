@@ -1,5 +1,6 @@
 import type { Log } from "../../../_internal/log.ts";
-import type { CustomRule, OptionRules } from "../../../_internal/options.ts";
+import type { OptionRules } from "../../../_internal/options.ts";
+import { ACCESS_RULES } from "../../../web/api/internal.ts";
 import type { ClientTlsOptions } from "../../../web/http_client/mod.ts";
 import type { Monitor } from "../monitor.ts";
 import type { TimeSeriesHttpLimits } from "./limits.ts";
@@ -22,7 +23,7 @@ export interface TimeSeriesPeer {
 export interface TimeSeriesApiOptions {
   /** Requires this password: by Basic authentication with any user, or as a bearer token. */
   password?: string;
-  /** Requires this bearer token. With a password too, either is enough. */
+  /** Requires this token, in the same ways. With a password too, either is enough. */
   token?: string;
   /** Allows deleting series, taking snapshots and reloading the configuration. Default: false. */
   admin?: boolean | undefined;
@@ -48,19 +49,12 @@ export interface TimeSeriesHandlerOptions extends TimeSeriesApiOptions {
   log?: Log | undefined;
 }
 
-export const SECRET: CustomRule = {
-  expected: "a line of text that is not empty",
-  test: (value) => typeof value === "string" && /^\P{Cc}+$/u.test(value),
-};
 export const SECRETS = { guards: ["password", "token"] };
 
 export const API_RULES: OptionRules<TimeSeriesApiOptions> = {
-  password: SECRET,
-  token: SECRET,
+  ...ACCESS_RULES,
   admin: "boolean",
   sync: "boolean",
-  externalUrl: "string",
-  allowedOrigins: "strings",
   peers: "array",
   replicaLabels: "strings",
 };

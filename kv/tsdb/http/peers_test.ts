@@ -2,8 +2,8 @@
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { until } from "../../../_internal/testing/until.ts";
 import { serve } from "../../../web/server/mod.ts";
+import { compress, uncompress } from "../../series/http/internal.ts";
 import { Matcher, Samples } from "../../series/internal.ts";
-import { compress, uncompress } from "./_protobuf.ts";
 import {
   CHUNKED_TYPE,
   decodeReadResponse,

@@ -1,8 +1,8 @@
 /** Request bodies that Prometheus 2.42 and vmagent 1.79 have sent. */
 import { assertEquals } from "@std/assert";
 import { ManualClock } from "../../../_internal/manual_clock.ts";
+import { snappyLength } from "../../series/http/internal.ts";
 import { formatLabels, toLabelList } from "../../series/internal.ts";
-import { snappyLength } from "./_protobuf.ts";
 import { testApi } from "./_test_client.ts";
 
 const FOLDER = `${import.meta.dirname}/testdata`;

@@ -2,7 +2,8 @@ import type { Log } from "../../../_internal/log.ts";
 import { safeLog } from "../../../_internal/log.ts";
 import { checkLimits, checkOptions, either, pickOptions } from "../../../_internal/options.ts";
 import type { TlsFiles } from "../../../_internal/net/server_tls.ts";
-import type { HttpServer, TlsOptions } from "../../../web/server/mod.ts";
+import { ApiServer, DEFAULT_MAX_CONNECTIONS, LISTEN_RULES } from "../../../web/api/internal.ts";
+import type { Handler, TlsOptions } from "../../../web/server/mod.ts";
 import { internalsOf } from "../_internals.ts";
 import type { Monitor } from "../monitor.ts";
 import {
@@ -56,10 +57,7 @@ const OWNER = "TimeSeriesServer.start()";
 const RULES = {
   ...API_RULES,
   ...TIME_SERIES_RULES,
-  port: "port",
-  hostname: "string",
-  signal: "signal",
-  tls: "object",
+  ...LISTEN_RULES,
   dataDir: "string",
   db: "object",
   configFile: "string",
@@ -72,18 +70,10 @@ const POLICY = {
 const DEFAULT_LIMITS: TimeSeriesServerLimits = {
   ...DEFAULT_TIME_SERIES_LIMITS,
   ...DEFAULT_TIME_SERIES_HTTP_LIMITS,
-  maxConnections: 4_096,
+  maxConnections: DEFAULT_MAX_CONNECTIONS,
 };
 /** Dashboards put long selectors into URLs. */
 const REQUEST_LINE_BYTES = 128 * 1024;
-/** Requests that run get this long at a shutdown. Senders repeat a write that is cut off. */
-const SHUTDOWN_TIMEOUT_MS = 2_000;
-
-function pick<Limits extends object>(defaults: Limits, from: Limits): Limits {
-  return Object.fromEntries(
-    Object.keys(defaults).map((name) => [name, from[name as keyof Limits]]),
-  ) as Limits;
-}
 
 /** Refuses the settings of a database beside one that is open, where they would have no effect. */
 function checkGivenDatabase(options: TimeSeriesServerOptions): void {
@@ -97,19 +87,53 @@ function checkGivenDatabase(options: TimeSeriesServerOptions): void {
 }
 
 interface Parts {
+  server: ApiServer;
   db: TimeSeries;
-  ownsDb: boolean;
-  http?: HttpServer;
-  monitor?: Monitor;
-  handler?: TimeSeriesHandler;
+  monitor: Monitor | undefined;
+  handler: TimeSeriesHandler;
 }
 
-async function closeParts({ db, ownsDb, http, monitor, handler }: Parts): Promise<void> {
-  try {
-    await Promise.all([handler?.close(), http?.[Symbol.asyncDispose](), monitor?.close()]);
-  } finally {
-    if (ownsDb) await db.close();
+async function assemble(
+  server: ApiServer,
+  options: TimeSeriesServerOptions,
+  limits: TimeSeriesServerLimits,
+): Promise<Parts> {
+  const { configFile, config } = options;
+  const db = options.db ?? await TimeSeries.open(options.dataDir, {
+    ...pickOptions(options, TIME_SERIES_RULES),
+    limits: pickOptions(limits, DEFAULT_TIME_SERIES_LIMITS),
+  });
+  if (!options.db) server.closeLast(() => db.close());
+  const { clock } = internalsOf(db);
+  const log = safeLog(options.log) ?? internalsOf(db).log;
+  const httpLimits = {
+    connections: limits.maxConnections,
+    requestLineBytes: REQUEST_LINE_BYTES,
+    // The handler has its own limit, and responds in the API's format.
+    bodyBytes: Infinity,
+  };
+  // The monitor needs the URL, and the handler needs the monitor.
+  let answer: Handler = () => new Response(null, { status: 503 });
+  await server.listen(
+    { defaultPort: 9090, log, clock, limits: httpLimits },
+    (request, info) => answer(request, info),
+  );
+  let monitor: Monitor | undefined;
+  if (configFile !== undefined || config !== undefined) {
+    const { Monitor } = await import("../monitor.ts");
+    const externalUrl = options.externalUrl ?? server.http.url;
+    monitor = await Monitor.start(db, { configFile, config, externalUrl, log });
+    server.closeFirst(() => monitor?.close());
   }
+  const handler = createHandler(db, {
+    ...pickOptions(options, API_RULES),
+    monitor,
+    limits: pickOptions(limits, DEFAULT_TIME_SERIES_HTTP_LIMITS),
+    log,
+  });
+  server.closeFirst(handler.close);
+  answer = handler;
+  return { server, db, monitor, handler };
 }
 
 /**
@@ -140,24 +164,14 @@ export class TimeSeriesServer implements AsyncDisposable {
   /** Resolves when the server has closed. */
   readonly finished: Promise<void>;
   readonly #parts: Parts;
-  readonly #finish: () => void;
-  #closed: Promise<void> | undefined;
 
-  private constructor(started: object, signal: AbortSignal | undefined) {
-    const parts = this.#parts = started as Parts, { url, hostname, port } = parts.http!;
-    [this.url, this.hostname, this.port] = [url, hostname, port];
-    this.db = parts.db;
-    this.monitor = parts.monitor;
-    const { promise, resolve, reject } = Promise.withResolvers<void>();
-    const abort = () => void this.close().catch(() => {});
-    this.finished = promise;
-    promise.catch(() => {});
-    this.#finish = () => {
-      signal?.removeEventListener("abort", abort);
-      closeParts(parts).then(resolve, reject);
-    };
-    if (signal?.aborted) abort();
-    else signal?.addEventListener("abort", abort);
+  private constructor(parts: object) {
+    this.#parts = parts as Parts;
+    const { server, db, monitor } = this.#parts;
+    ({ url: this.url, hostname: this.hostname, port: this.port } = server.http);
+    this.db = db;
+    this.monitor = monitor;
+    this.finished = server.finished;
   }
 
   /**
@@ -169,57 +183,22 @@ export class TimeSeriesServer implements AsyncDisposable {
    */
   static async start(options: TimeSeriesServerOptions = {}): Promise<TimeSeriesServer> {
     options = checkOptions(OWNER, options, RULES, POLICY);
-    const { port = 9090, hostname = "127.0.0.1", tls, configFile, config, signal } = options;
     const limits = checkLimits(OWNER, DEFAULT_LIMITS, options.limits);
     if (options.db) checkGivenDatabase(options);
-    signal?.throwIfAborted();
-    // A program that only opens a database does not load the HTTP server.
-    const { serve } = await import("../../../web/server/mod.ts");
-    const db = options.db ?? await TimeSeries.open(options.dataDir, {
-      ...pickOptions(options, TIME_SERIES_RULES),
-      limits: pick(DEFAULT_TIME_SERIES_LIMITS, limits),
-    });
-    const parts: Parts = { db, ownsDb: !options.db };
-    try {
-      const { clock } = internalsOf(db), log = safeLog(options.log) ?? internalsOf(db).log;
-      const httpLimits = {
-        connections: limits.maxConnections,
-        requestLineBytes: REQUEST_LINE_BYTES,
-        // The handler has its own limit, and responds in the API's format.
-        bodyBytes: Infinity,
-      };
-      const common = { port, hostname, log, clock, shutdownTimeoutMs: SHUTDOWN_TIMEOUT_MS };
-      parts.http = serve(
-        { ...common, ...tls && { tls }, limits: httpLimits },
-        (request, info) => parts.handler?.(request, info) ?? new Response(null, { status: 503 }),
-      );
-      if (configFile !== undefined || config !== undefined) {
-        const { Monitor } = await import("../monitor.ts");
-        const externalUrl = options.externalUrl ?? parts.http.url;
-        parts.monitor = await Monitor.start(db, { configFile, config, externalUrl, log });
-      }
-      parts.handler = createHandler(db, {
-        ...pickOptions(options, API_RULES),
-        monitor: parts.monitor,
-        limits: pick(DEFAULT_TIME_SERIES_HTTP_LIMITS, limits),
-        log,
-      });
-    } catch (error) {
-      await closeParts(parts);
-      throw error;
-    }
-    return new TimeSeriesServer(parts, signal);
+    return new TimeSeriesServer(
+      await ApiServer.start(options, (server) => assemble(server, options, limits)),
+    );
   }
 
   /** Counts its work so far. The database has its own `stats()`. */
   stats(): TimeSeriesServerStats {
-    return { ...this.#parts.handler!.stats(), connections: this.#parts.http!.stats().connections };
+    const { handler, server } = this.#parts;
+    return { ...handler.stats(), connections: server.http.stats().connections };
   }
 
   /** Stops listening, gives running requests two seconds, and closes what the server has opened. */
   close(): Promise<void> {
-    if (!this.#closed) this.#finish();
-    return this.#closed ??= this.finished;
+    return this.#parts.server.close();
   }
 
   /** Closes the server. */

@@ -2,6 +2,7 @@
 import { Settings } from "../../../_internal/cli/yaml.ts";
 import { parseFloat64 } from "../../../_internal/go_text.ts";
 import { messageOf } from "../../../_internal/message_of.ts";
+import { parseTime } from "../../series/http/internal.ts";
 import {
   type LabelList,
   type NativeHistogram,
@@ -13,7 +14,6 @@ import {
   parseSeriesLabels,
   parseSeriesValues,
 } from "../../series/promql/internal.ts";
-import { parseTime } from "../http/_parameters.ts";
 import { ALERT_NAME } from "./_alerting_rule.ts";
 import { type GroupDefinition, readRuleFiles } from "./rule_file.ts";
 

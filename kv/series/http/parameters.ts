@@ -1,8 +1,9 @@
 /** The parameters of a request, read as Prometheus reads them. An empty one counts as absent. */
 import { MAX_DURATION_MS, parseDuration, parseFloat64, quote } from "../../../_internal/go_text.ts";
-import type { Matcher } from "../../series/internal.ts";
-import { parseSelector } from "../../series/promql/internal.ts";
-import { badData, badParameter, messageOf } from "./_failure.ts";
+import { messageOf } from "../../../_internal/message_of.ts";
+import type { Matcher } from "../matcher.ts";
+import { parseSelector } from "../promql/internal.ts";
+import { badData, badParameter } from "./bad_data.ts";
 
 /** The furthest time from 1970 that a `Date` can hold. It stands for a missing bound. */
 export const MAX_TIME_MS = 8.64e15;
