@@ -3,11 +3,11 @@ import { tooLarge } from "../../../web/api/internal.ts";
 import {
   readerOf,
   readFields,
+  readInt64,
   readMessage,
   snappyLength,
   uncompress,
 } from "../../series/http/internal.ts";
-import { readInt64 } from "../../tsdb/http/_protobuf.ts";
 import { parseLabels } from "../logql/parse.ts";
 import { restamp } from "../storage/_admission.ts";
 import { type Entry, parseNanoseconds, positionAt } from "../storage/_entry.ts";

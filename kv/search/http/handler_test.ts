@@ -9,17 +9,21 @@ Deno.test("createHandler() takes each form of its password and key, and nothing 
     const right of [
       `Basic ${btoa("a:word")}`,
       "Bearer word",
+      "Bearer key",
+      `Basic ${btoa("a:key")}`,
       "ApiKey key",
       `apikey ${btoa("id:key")}`,
     ]
   ) {
     assertEquals(await statusOf(right), 200, right);
   }
-  for (const wrong of ["", "Basic word", `Basic ${btoa("word:key")}`, "ApiKey word", "Other key"]) {
+  for (const wrong of ["", "Basic word", `Basic ${btoa("word:")}`, "ApiKey other", "Other key"]) {
     assertEquals(await statusOf(wrong), 401, wrong);
   }
   for (
-    const options of [{ password: "" }, { apiKey: undefined }, { nodes: ["http://127.0.0.1:1"] }]
+    const options of [{ password: "" }, { apiKey: undefined }, { apiKey: "a", token: "a" }, {
+      nodes: ["http://127.0.0.1:1"],
+    }]
   ) {
     await assertRejects(() => open(options), TypeError);
   }

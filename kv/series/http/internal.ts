@@ -8,6 +8,7 @@ export {
   PROTOBUF_TYPE,
   readerOf,
   readFields,
+  readInt64,
   readMessage,
   snappyLength,
   uncompress,

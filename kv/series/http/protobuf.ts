@@ -51,3 +51,9 @@ export function readMessage(input: ProtobufReader, read: (tag: number) => unknow
   readFields(input, read);
   input.end = outer;
 }
+
+/** Reads a signed varint of 64 bits as the nearest number. */
+export function readInt64(input: ProtobufReader): number {
+  input.varint64();
+  return (input.hi | 0) * 2 ** 32 + input.lo;
+}

@@ -15,7 +15,7 @@
 import type { ProtobufReader } from "../../../_internal/bytes/protobuf_reader.ts";
 import type { ProtobufWriter } from "../../../_internal/bytes/protobuf_writer.ts";
 import { compareText } from "../../../_internal/go_text.ts";
-import { badData, enter, readMessage } from "../../series/http/internal.ts";
+import { badData, enter, readInt64, readMessage } from "../../series/http/internal.ts";
 import {
   fromSpans,
   type HistogramBuckets,
@@ -49,11 +49,6 @@ export function readRepeated(
     input.end = outer;
   }
   if (into.length > MAX_BUCKETS) throw badData(`a field has more than ${MAX_BUCKETS} numbers`);
-}
-
-export function readInt64(input: ProtobufReader): number {
-  input.varint64();
-  return (input.hi | 0) * HALF + input.lo;
 }
 
 export function writeInt64(out: ProtobufWriter, field: number, value: number): void {

@@ -22,6 +22,7 @@ import {
   compress,
   readerOf,
   readFields,
+  readInt64,
   readMessage,
 } from "../../series/http/internal.ts";
 import {
@@ -37,7 +38,6 @@ import {
   LABEL_TAG,
   type Pairs,
   readHistogram,
-  readInt64,
   readLabel,
   readRepeated,
   readSample,
