@@ -1,16 +1,7 @@
 import { format as formatBytes } from "@std/fmt/bytes";
+import { formatTable } from "../../_internal/cli/table.ts";
 import { escapeBytes } from "../../kv/mod.ts";
 import type { ClusterStatus, PlacementRule } from "./store/contract.ts";
-
-function table(rows: readonly (string | number)[][]): string {
-  const cells = rows.map((row) => row.map(String));
-  const widths = cells[0]!.map((_, column) =>
-    cells.reduce((most, row) => Math.max(most, row[column]!.length), 0)
-  );
-  return cells.map((row) =>
-    row.map((cell, column) => cell.padEnd(widths[column]!)).join("  ").trimEnd()
-  ).join("\n");
-}
 
 function shown(key: Uint8Array): string {
   return `"${escapeBytes(key.subarray(0, 40))}${key.length > 40 ? "…" : ""}"`;
@@ -24,7 +15,7 @@ function leadersOf({ leaderRegion, leaderZone }: PlacementRule): string {
 export function statusText({ scheduler, stores, regions, rules }: ClusterStatus): string {
   const size = (bytes: number) => formatBytes(bytes, { binary: true });
   return [
-    table([
+    formatTable([
       ["STORE", "ADDRESS", "PLACE", "STATE", "REPLICAS", "LEADERS", "SIZE", ""],
       ...stores.map((store) => [
         store.id,
@@ -37,7 +28,7 @@ export function statusText({ scheduler, stores, regions, rules }: ClusterStatus)
         store.id === scheduler ? "scheduler" : "",
       ]),
     ]),
-    table([
+    formatTable([
       ["REGION", "FIRST KEY", "LEADER", "STORES", "SIZE", "MOVE"],
       ...regions.map((region) => [
         region.id,
@@ -48,7 +39,7 @@ export function statusText({ scheduler, stores, regions, rules }: ClusterStatus)
         region.move ?? "",
       ]),
     ]),
-    table([
+    formatTable([
       ["RULE", "REPLICAS", "IN", "LEADERS"],
       ...rules.map((
         rule,

@@ -5,18 +5,19 @@
  */
 import { format as formatBytes } from "@std/fmt/bytes";
 import {
-  type Arguments,
-  didYouMean,
-  readArguments,
+  readDuration,
   readNumber,
-  readPort,
   readSize,
-  runCommand,
   UsageError,
-  VERSION,
 } from "../../_internal/cli/command_line.ts";
-import { commandName } from "../../_internal/cli/command_name.ts";
-import { consoleLog } from "../../_internal/log.ts";
+import { type Command, command, type Given, type Group } from "../../_internal/cli/commands.ts";
+import { runCommands } from "../../_internal/cli/run_commands.ts";
+import {
+  readSecretFile,
+  readServerFlags,
+  serverFlags,
+} from "../../_internal/cli/server_options.ts";
+import { writeLine } from "../../_internal/line_writer.ts";
 import { onStopSignal } from "../../_internal/platform.ts";
 import { decodeText } from "../../_internal/text_file.ts";
 import { sleep } from "../../_internal/time.ts";
@@ -32,123 +33,98 @@ import {
   type TransferProgress,
 } from "./mod.ts";
 
-const USAGE = `Run and manage a sharded key-value store that Deno.openKv() connects to.
-
-Usage: ${commandName("sharded")} <command> [options]
-
-Commands:
-  node --data DIR      Run a node. Without --join, an empty folder starts a new cluster.
-  status               Print the stores, regions, moves under way and placement rules.
-  drain STORE          Move everything off the store with this id, and wait until it is empty.
-  rule PREFIX          Set or delete the placement rule of the keys with this prefix.
-  backup FILE          Write all entries, as of one timestamp, to a new file.
-  restore FILE         Fill an empty cluster from a backup.
-  repair DIR           Make a stopped node's damaged folder usable again.
-  import FILE          Copy a Deno KV file into an empty database.
-  export FILE          Write a database to a new file that Deno.openKv(FILE) opens.
-
-Options of node:
-  --data <dir>             The data folder.
-  --join <address>         A node of the cluster to join; several with commas.
-  --port <number>          [default: 4512]
-  --host <address>         The address to listen on. [default: 127.0.0.1]
-  --advertise <host:port>  Where others reach this node; needed with --host 0.0.0.0.
-  --region <name>          Its geographic region, for placement.
-  --zone <name>            Its zone, for placement.
-  --tls-cert <file>, --tls-key <file>   Serve and connect with TLS.
-  --region-size <size>     The size at which a range of keys is split. [default: 64mb]
-  --memory <size>          Caches and write buffers. [default: 64mb]
-  --store-timeout <s>      The silence after which a store's replicas are replaced. [default: 60]
-  --history <s>            How long old versions are kept. [default: 600]
-
-Options of the other commands:
-  --url <url>              A node; several with commas. [default: http://127.0.0.1:4512]
-  --json                   status: print JSON.
-  --replicas <number>      rule: the number of replicas. [default: 3]
-  --regions <a,b>          rule: the only geographic regions that may hold them.
-  --leader-region <name>, --leader-zone <name>   rule: where leaders live.
-  --delete                 rule: delete it.
-  --database <name>        import, export: the database at the URL /<name>, not the one at /.
-  --overwrite              restore, import: write over keys that are there.
-
-Options of all commands:
-  --ca <file>              The authority that signed the nodes' certificates.
-
-Environment:
-  DENO_KV_ACCESS_TOKEN        The access token; required.
-  GROUNDWORK_CLUSTER_SECRET   What nodes prove to each other. [default: the token]
-
-Exit codes: 0; 1 when it failed; 2 for wrong arguments.
-Permissions: --allow-net, --allow-env, --allow-sys, and --allow-read and --allow-write for DIR or FILE.`;
-
-type Parsed = Arguments<string, string, never>;
-
-interface Command {
-  readonly text: readonly string[];
-  readonly flags?: readonly string[];
-  readonly words: number;
-  run(parsed: Parsed, signal: AbortSignal): Promise<void>;
-}
+const DEFAULT_URL = "http://127.0.0.1:4512";
 
 function readPem(path: string | undefined): string | undefined {
   return path === undefined ? undefined : decodeText(Deno.readFileSync(path)).text;
 }
 
-function accessToken(): string {
-  const token = Deno.env.get("DENO_KV_ACCESS_TOKEN");
+function accessToken(file: string | undefined): string {
+  const token = file === undefined ? Deno.env.get("DENO_KV_ACCESS_TOKEN") : readSecretFile(file);
   if (token) return token;
-  throw new UsageError("Set DENO_KV_ACCESS_TOKEN to the cluster's access token");
+  throw new UsageError(
+    "Give the cluster's access token in --password-file or DENO_KV_ACCESS_TOKEN",
+  );
 }
 
-async function runNode({ text }: Parsed, signal: AbortSignal): Promise<void> {
-  if (text.data === undefined) throw new UsageError("--data needs the node's folder");
-  const { "tls-cert": cert, "tls-key": key } = text;
-  if ((cert === undefined) !== (key === undefined) || text.ca && !cert) {
-    throw new UsageError("TLS needs both --tls-cert and --tls-key");
-  }
-  const milliseconds = (name: string) => text[name] && readNumber(name, text[name], 1)! * 1_000;
-  const options = {
-    token: accessToken(),
-    clusterSecret: Deno.env.get("GROUNDWORK_CLUSTER_SECRET") ?? accessToken(),
-    path: text.data,
-    join: text.join,
-    port: readPort("port", text.port),
-    hostname: text.host,
-    advertise: text.advertise,
-    region: text.region,
-    zone: text.zone,
-    tls: cert && { cert: readPem(cert), key: readPem(key), ca: readPem(text.ca) },
-    historyMs: milliseconds("history"),
-    settings: {
-      regionBytes: readSize("region-size", text["region-size"]),
-      memoryBytes: readSize("memory", text.memory),
-      storeTimeoutMs: milliseconds("store-timeout"),
-    },
-    log: consoleLog({ format: "text" }),
-    signal,
-  };
-  if (text.join !== undefined) console.log(`Joining ${text.join}`);
-  const node = await ShardedNode.start(options as ShardedNodeOptions);
-  console.log(`Store ${node.id} is listening on ${node.url}`);
-  await node.finished;
-}
+const ACCESS_OPTIONS = {
+  "--password-file <file>": "The access token. [default: $DENO_KV_ACCESS_TOKEN]",
+  "--ca <file>": "The authority that signed the nodes' certificates.",
+} as const;
 
+const SERVE: Command<AbortSignal> = command({
+  summary: "Run a node. Without --join, an empty folder starts a new cluster.",
+  oldNames: ["node"],
+  options: {
+    ...serverFlags(4_512),
+    ...ACCESS_OPTIONS,
+    "--data <folder>": "The data folder. [default: in memory, for a node that is alone]",
+    "--tls-cert <file>": "Serve and connect with TLS, with this certificate.",
+    "--join <address>": "A node of the cluster to join; several with commas.",
+    "--advertise <host:port>": "Where others reach this node; needed with --host 0.0.0.0.",
+    "--region <name>": "Its geographic region, for placement.",
+    "--zone <name>": "Its zone, for placement.",
+    "--region-size <size>": "The size at which a range of keys is split. [default: 64mb]",
+    "--memory <size>": "Caches and write buffers. [default: 64mb]",
+    "--store-timeout <duration>":
+      "The silence after which a store's replicas are replaced. [default: 60s]",
+    "--history <duration>": "How long old versions are kept. [default: 10m]",
+  },
+  details: "GROUNDWORK_CLUSTER_SECRET is what nodes prove to each other. [default: the token]",
+  examples: [
+    "--data one --password-file token",
+    "--port 4513 --data two --password-file token --join 127.0.0.1:4512",
+  ],
+  async run({ text }, signal) {
+    if (text.join && !text.data) throw new UsageError("--join needs --data.");
+    // A log in JSON is kept apart from the lines for people.
+    const writeLog = text["log-format"] === "json" ? console.error : writeLine;
+    const { tls, ...common } = readServerFlags(text, writeLog);
+    if (text.ca && !tls) throw new UsageError("--ca needs --tls-cert and --tls-key.");
+    const password = common.password ?? accessToken(undefined);
+    const options = {
+      ...common,
+      password,
+      clusterSecret: Deno.env.get("GROUNDWORK_CLUSTER_SECRET") ?? password,
+      join: text.join,
+      advertise: text.advertise,
+      region: text.region,
+      zone: text.zone,
+      tls: tls && { ...tls, ca: readPem(text.ca) },
+      historyMs: readDuration("history", text.history, "s"),
+      settings: {
+        regionBytes: readSize("region-size", text["region-size"]),
+        memoryBytes: readSize("memory", text.memory),
+        storeTimeoutMs: readDuration("store-timeout", text["store-timeout"], "s"),
+      },
+      signal,
+    };
+    if (text.join !== undefined) console.log(`Joining ${text.join}`);
+    const node = await ShardedNode.start(options as ShardedNodeOptions);
+    console.log(`Store ${node.id} is listening on ${node.url}`);
+    if (!text.data) console.log("The data is in memory; give --data to keep it");
+    await node.finished;
+  },
+});
+
+/** Defines a command that connects to a cluster. It takes one word if it has a `usage`. */
 function onCluster(
-  words: number,
-  { text = [], flags = [] }: { text?: string[]; flags?: string[] },
-  run: (admin: ShardedAdmin, parsed: Parsed, signal: AbortSignal) => Promise<void>,
-): Command {
+  help: Pick<Command<AbortSignal>, "summary" | "usage" | "options" | "examples">,
+  run: (admin: ShardedAdmin, given: Given, signal: AbortSignal) => Promise<void>,
+): Command<AbortSignal> {
   return {
-    words,
-    flags,
-    text: ["url", "ca", ...text],
-    async run(parsed, signal) {
-      const { url = "http://127.0.0.1:4512", ca } = parsed.text;
-      await using client = await ShardedClient.connect(url, {
-        token: accessToken(),
-        ca: readPem(ca),
-      });
-      await run(client.admin, parsed, signal);
+    ...help,
+    words: help.usage ? [1, 1] : [0, 0],
+    options: {
+      ...help.options,
+      "--url <url>": `A node; several with commas. [default: ${DEFAULT_URL}]`,
+      ...ACCESS_OPTIONS,
+    },
+    async run(given, signal) {
+      const { url = DEFAULT_URL, ca, "password-file": file } = given.text;
+      const options = { token: accessToken(file), ca: readPem(ca) };
+      await using client = await ShardedClient.connect(url, options);
+      await run(client.admin, given, signal);
     },
   };
 }
@@ -171,7 +147,7 @@ async function transfer(
   console.log(describe(total));
 }
 
-async function drain(admin: ShardedAdmin, { words }: Parsed, signal: AbortSignal): Promise<void> {
+async function drain(admin: ShardedAdmin, { words }: Given, signal: AbortSignal): Promise<void> {
   if (!/^\d{1,9}$/.test(words[0]!)) {
     throw new UsageError(`"drain" needs a store's id, as "status" prints it`);
   }
@@ -189,7 +165,7 @@ async function drain(admin: ShardedAdmin, { words }: Parsed, signal: AbortSignal
 
 const RULE_OPTIONS = ["replicas", "regions", "leader-region", "leader-zone"];
 
-function setRule(admin: ShardedAdmin, { words, text, flags }: Parsed): Promise<void> {
+function setRule(admin: ShardedAdmin, { words, text, flags }: Given): Promise<void> {
   const prefix = new TextEncoder().encode(words[0]);
   if (flags.delete) {
     if (RULE_OPTIONS.some((name) => text[name])) {
@@ -206,79 +182,108 @@ function setRule(admin: ShardedAdmin, { words, text, flags }: Parsed): Promise<v
   });
 }
 
-const COMMANDS: Readonly<Record<string, Command>> = {
-  node: {
-    text:
-      "data join port host advertise region zone tls-cert tls-key ca region-size memory store-timeout history"
-        .split(" "),
-    words: 0,
-    run: runNode,
-  },
-  status: onCluster(0, { flags: ["json"] }, async (admin, { flags }, signal) => {
-    const status = await admin.status({ signal });
-    const withText = (_: string, value: unknown) =>
-      value instanceof Uint8Array ? escapeBytes(value) : value;
-    console.log(flags.json ? JSON.stringify(status, withText) : statusText(status));
-  }),
-  repair: {
-    text: [],
-    words: 1,
-    run: async ({ words }) => console.log(await repairStore(words[0]!)),
-  },
-  drain: onCluster(1, {}, drain),
-  rule: onCluster(1, { text: RULE_OPTIONS, flags: ["delete"] }, setRule),
-  backup: onCluster(
-    1,
-    {},
-    (admin, { words }, signal) =>
-      transfer("Saved", signal, (options) => admin.backup(words[0]!, options)),
-  ),
-  restore: onCluster(
-    1,
-    { flags: ["overwrite"] },
-    (admin, { words, flags }, signal) =>
-      transfer("Restored", signal, (options) => admin.restore(words[0]!, { ...options, ...flags })),
-  ),
-  import: onCluster(
-    1,
-    { text: ["database"], flags: ["overwrite"] },
-    (admin, { words, text: { database }, flags }, signal) =>
-      transfer(
-        "Imported",
-        signal,
-        (options) => admin.importDenoKv(words[0]!, { ...options, ...flags, database }),
-      ),
-  ),
-  export: onCluster(
-    1,
-    { text: ["database"] },
-    (admin, { words, text: { database } }, signal) =>
-      transfer(
-        "Exported",
-        signal,
-        (options) => admin.exportDenoKv(words[0]!, { ...options, database }),
-      ),
-  ),
-};
+const OVERWRITE = { "--overwrite": "Write over keys that are there." };
+const DATABASE = { "--database <name>": "The database at the URL /NAME, not the one at /." };
 
-async function main([name, ...args]: readonly string[], signal: AbortSignal): Promise<number> {
-  const names = Object.keys(COMMANDS);
-  if (name === undefined) {
-    throw new UsageError(`A command is missing; there are ${names.join(", ")}`);
-  }
-  const command = names.includes(name) ? COMMANDS[name]! : undefined;
-  const parsed = command
-    ? readArguments(args, {
-      text: command.text,
-      flags: command.flags ?? [],
-      words: [command.words, command.words],
-    })
-    : name.startsWith("-") && readArguments([name], {});
-  if (typeof parsed === "string") console.log(parsed === "help" ? USAGE : VERSION);
-  else if (command && parsed) await command.run(parsed, signal);
-  else throw new UsageError(`Unknown command "${name}".${didYouMean(name, names)}`);
-  return 0;
-}
+/**
+ * The table of the commands.
+ *
+ * @ignore
+ */
+export const COMMANDS: Group<AbortSignal> = {
+  name: "denokv",
+  summary: "Run and manage a sharded key-value store that Deno.openKv() connects to.",
+  details:
+    "Needs --allow-net, --allow-env and --allow-sys, and for files --allow-read and --allow-write.",
+  commands: {
+    serve: SERVE,
+    status: onCluster({
+      summary: "Show the stores, regions, moves under way and placement rules.",
+      options: { "--json": "Print JSON." },
+      examples: ["--json"],
+    }, async (admin, { flags }, signal) => {
+      const status = await admin.status({ signal });
+      const withText = (_: string, value: unknown) =>
+        value instanceof Uint8Array ? escapeBytes(value) : value;
+      console.log(flags.json ? JSON.stringify(status, withText) : statusText(status));
+    }),
+    drain: onCluster({
+      summary: "Move everything off the store with this id, and wait until it is empty.",
+      usage: "STORE",
+      examples: ["2"],
+    }, drain),
+    rule: onCluster({
+      summary: "Set or delete the placement rule of the keys with this prefix.",
+      usage: "PREFIX",
+      options: {
+        "--replicas <number>": "The number of replicas. [default: 3]",
+        "--regions <a,b>": "The only geographic regions that may hold them.",
+        "--leader-region <name>": "The region where leaders live.",
+        "--leader-zone <name>": "The zone where leaders live.",
+        "--delete": "Delete the rule.",
+      },
+      examples: ["'!deno!' --replicas 5"],
+    }, setRule),
+    backup: onCluster(
+      {
+        summary: "Write all entries, as of one timestamp, to a new file.",
+        usage: "FILE",
+        examples: ["all.backup"],
+      },
+      (admin, { words }, signal) =>
+        transfer("Saved", signal, (options) => admin.backup(words[0]!, options)),
+    ),
+    restore: onCluster(
+      {
+        summary: "Fill an empty cluster from a backup.",
+        usage: "FILE",
+        options: OVERWRITE,
+        examples: ["all.backup"],
+      },
+      (admin, { words, flags }, signal) =>
+        transfer(
+          "Restored",
+          signal,
+          (options) => admin.restore(words[0]!, { ...options, ...flags }),
+        ),
+    ),
+    repair: {
+      summary: "Make a stopped node's damaged folder usable again.",
+      usage: "FOLDER",
+      words: [1, 1],
+      examples: ["one"],
+      run: async ({ words }) => console.log(await repairStore(words[0]!)),
+    },
+    import: onCluster(
+      {
+        summary: "Copy a Deno KV file into an empty database.",
+        usage: "FILE",
+        options: { ...DATABASE, ...OVERWRITE },
+        examples: ["app.sqlite3 --database staging"],
+      },
+      (admin, { words, text: { database }, flags }, signal) =>
+        transfer(
+          "Imported",
+          signal,
+          (options) => admin.importDenoKv(words[0]!, { ...options, ...flags, database }),
+        ),
+    ),
+    export: onCluster(
+      {
+        summary: "Write a database to a new file that Deno.openKv(FILE) opens.",
+        usage: "FILE",
+        options: DATABASE,
+        examples: ["app.sqlite3"],
+      },
+      (admin, { words, text: { database } }, signal) =>
+        transfer(
+          "Exported",
+          signal,
+          (options) => admin.exportDenoKv(words[0]!, { ...options, database }),
+        ),
+    ),
+  },
+};
 
 /** Runs the command line as this process's program, and returns the exit code. */
 export async function runProgram(args: readonly string[]): Promise<number> {
@@ -286,7 +291,7 @@ export async function runProgram(args: readonly string[]): Promise<number> {
   using _listeners = onStopSignal(() => stop.abort(new Error("Stopped")), {
     stopNow: () => Deno.exit(130),
   });
-  return await runCommand(() => main(args, stop.signal));
+  return await runCommands(COMMANDS, args, stop.signal);
 }
 
 if (import.meta.main) Deno.exit(await runProgram(Deno.args));

@@ -9,7 +9,9 @@ import { repairStore, ShardedClient, ShardedCluster, ShardedError, ShardedNode }
 serverContract<ShardedNode>({
   ...connectSubject,
   name: "ShardedNode",
-  start: (options) => ShardedNode.start({ token: TOKEN, ...options }),
+  start: (options) =>
+    ShardedNode.start("password" in options ? options : { token: TOKEN, ...options }),
+  login: (url, password) => new ConnectClient(url, undefined, password ?? ""),
   startOnFolder: (path) =>
     ShardedNode.start({
       token: TOKEN,
@@ -55,7 +57,7 @@ storeContract({
       },
     };
   },
-  advice: /sharded repair/,
+  advice: /denokv repair/,
   repair: repairStore,
   tear(folder) {
     const path = `${folder}/log/000001.log`;

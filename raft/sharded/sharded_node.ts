@@ -1,8 +1,13 @@
 import { type Log, logEntry } from "../../_internal/log.ts";
 import { authorityOf, isAnyAddress, urlOf } from "../../_internal/net/address.ts";
 import { listen, type Listener } from "../../_internal/net/listen.ts";
-import { checkServerTls, PEM_TEXT } from "../../_internal/net/server_tls.ts";
-import { checkOptions, type OptionRules } from "../../_internal/options.ts";
+import {
+  checkServerTls,
+  PEM_TEXT,
+  type ServerTls,
+  type TlsFiles,
+} from "../../_internal/net/server_tls.ts";
+import { aliasedOption, checkOptions, type OptionRules } from "../../_internal/options.ts";
 import { type Clock, deadline, systemClock } from "../../_internal/time.ts";
 import { outsideTrace } from "../../_internal/trace/tracer.ts";
 import {
@@ -23,11 +28,15 @@ import { Store } from "./store/store.ts";
 
 /** Options of {@linkcode ShardedNode.start}. */
 export interface ShardedNodeOptions {
-  /** The access token that clients must know. */
-  token: string;
+  /** The access token that clients must know. Either this or `token` is required. */
+  password?: string;
+  /** The same as `password`. */
+  token?: string;
   /** What nodes prove to each other. Default: the token, so that any client could join as a node. */
   clusterSecret?: string;
   /** The data folder. Default: in memory. */
+  dataDir?: string;
+  /** The same as `dataDir`. */
   path?: string;
   /** Nodes of the cluster to join. Without any, an empty folder starts a new cluster. */
   join?: string | readonly string[];
@@ -41,8 +50,8 @@ export interface ShardedNodeOptions {
   region?: string;
   /** Its zone: replicas are spread over zones. */
   zone?: string;
-  /** A certificate and its key as PEM text, and the authority that signed those of the other nodes. */
-  tls?: { cert: string; key: string; ca?: string };
+  /** A certificate and its key, as PEM text or in files, and the authority that signed those of the other nodes. */
+  tls?: ({ cert: string; key: string } | TlsFiles) & { ca?: string };
   /** How long old versions are kept, which bounds the age of a transaction or an iterator. Default: 10 minutes. */
   historyMs?: number;
   /** Sizes and times of regions. All nodes should have the same. */
@@ -70,8 +79,10 @@ export interface ShardedNodeStats extends KvConnectStats {
 }
 
 const RULES: OptionRules<ShardedNodeOptions> = {
+  password: "secret",
   token: "string",
   clusterSecret: "string",
+  dataDir: "string",
   path: "string",
   join: ADDRESSES,
   port: "port",
@@ -87,12 +98,33 @@ const RULES: OptionRules<ShardedNodeOptions> = {
   log: "log",
   clock: "clock",
 };
-const POLICY = { required: ["token"], guards: ["clusterSecret", "path"] };
-const TLS_RULES = { cert: PEM_TEXT, key: PEM_TEXT, ca: PEM_TEXT };
+const POLICY = { guards: ["password", "clusterSecret", "dataDir", "path"] };
+const TLS_RULES = {
+  cert: "any",
+  key: "any",
+  certFile: "any",
+  keyFile: "any",
+  ca: PEM_TEXT,
+} as const;
 const DEFAULT_HISTORY_MS = 600_000;
 const FLUSH_MS = 500;
 
-function openStore(options: ShardedNodeOptions, { hostname, port }: Listener): Promise<Store> {
+/** The options, with one name for each. */
+type CheckedOptions = ShardedNodeOptions & { token: string };
+
+function checkNodeOptions(given: ShardedNodeOptions): CheckedOptions {
+  const owner = "ShardedNode.start()";
+  const options = checkOptions(owner, given ?? {}, RULES, POLICY);
+  const token = aliasedOption(owner, options, "password", "token");
+  if (token === undefined) {
+    throw new TypeError(`Cannot use ${owner}: "password" or "token" is required`);
+  }
+  const path = aliasedOption(owner, options, "dataDir", "path");
+  const tls = options.tls && checkOptions("tls", options.tls, TLS_RULES);
+  return { ...options, token, ...path !== undefined && { path }, ...tls && { tls } };
+}
+
+function openStore(options: CheckedOptions, { hostname, port }: Listener): Promise<Store> {
   const { path, token, clusterSecret, region, zone, tls, settings, clock, log } = options;
   const { advertise, join = [], historyMs = DEFAULT_HISTORY_MS } = options;
   if (advertise === undefined && isAnyAddress(hostname)) {
@@ -132,7 +164,7 @@ export class ShardedNode implements AsyncDisposable {
   readonly #connect: KvConnectHandler;
 
   private constructor(
-    options: ShardedNodeOptions,
+    options: CheckedOptions,
     listener: Listener,
     entrance: Entrance,
     store: Store,
@@ -169,17 +201,18 @@ export class ShardedNode implements AsyncDisposable {
    * @throws {ListenError} If the port is taken.
    */
   static async start(options: ShardedNodeOptions): Promise<ShardedNode> {
-    options = checkOptions("ShardedNode.start()", options, RULES, POLICY);
-    const tls = options.tls && checkOptions("tls", options.tls, TLS_RULES);
-    return await outsideTrace(() => ShardedNode.#start(tls ? { ...options, tls } : options));
+    const checked = checkNodeOptions(options);
+    return await outsideTrace(() => ShardedNode.#start(checked));
   }
 
-  static async #start(options: ShardedNodeOptions): Promise<ShardedNode> {
+  static async #start(options: CheckedOptions): Promise<ShardedNode> {
     const { port = DEFAULT_PORT, hostname, tls, clock = systemClock, log, signal } = options;
     const entrance = new Entrance(clock, log);
+    // `ca` is for dialling: a listener would ask its clients for certificates.
+    const { ca: _, ...certificate } = tls ?? {};
     const listener = await listen({
       ...{ port, hostname, clock, keepAlive: true, alpnProtocols: ["h2", "http/1.1"] },
-      tls: tls && checkServerTls("tls", { cert: tls.cert, key: tls.key }),
+      tls: tls && checkServerTls("tls", certificate as ServerTls),
       warn: (message, details) => log?.(logEntry("warn", message, details ?? {}, clock)),
     }, (connection) => void entrance.accept(connection));
     let store: Store | undefined;

@@ -1,4 +1,4 @@
-import { commandName } from "../../../_internal/cli/command_name.ts";
+import { commandLine } from "../../../_internal/cli/command_name.ts";
 
 /** The kinds of {@linkcode ShardedError}. */
 export type ShardedErrorCode =
@@ -32,7 +32,7 @@ export class ShardedError extends Error {
 /** Returns the error for a store's folder that has lost data, with the way to repair it. */
 export function damagedStore(path: string, reason: string, cause?: unknown): ShardedError {
   const message =
-    `Cannot open the store in ${path}: ${reason}. Run "${commandName("sharded")} repair ` +
+    `Cannot open the store in ${path}: ${reason}. Run "${commandLine("denokv repair")} ` +
     `${path}": a store that is alone goes on with what is left, and one of several joins anew`;
   return new ShardedError("corrupted", message, { cause });
 }
