@@ -4,20 +4,23 @@
  * @module
  */
 import { immediate, sleep, systemClock } from "../_internal/time.ts";
+import { readNumber, UsageError } from "../_internal/cli/command_line.ts";
 import {
-  type Arguments,
-  readArguments,
-  readNumber,
-  runCommand,
-  UsageError,
-  VERSION,
-} from "../_internal/cli/command_line.ts";
-import { commandName } from "../_internal/cli/command_name.ts";
+  type Command,
+  command,
+  type Given,
+  type Group,
+  showOnly,
+} from "../_internal/cli/commands.ts";
+import { runCommands } from "../_internal/cli/run_commands.ts";
+import { readSecretFile, readServerFlags, serverFlags } from "../_internal/cli/server_options.ts";
+import { formatTable } from "../_internal/cli/table.ts";
+import { authorityOf } from "../_internal/net/address.ts";
 import { onStopSignal } from "../_internal/platform.ts";
-import { EtcdClient } from "./etcd/client.ts";
+import { EtcdClient, type EtcdMessage } from "./etcd/client.ts";
 import { defined } from "./_defined.ts";
 import { endProcessTree } from "./_end_process_tree.ts";
-import { runEtcd } from "./etcd/_etcd_command.ts";
+import { SERVE_ETCD } from "./etcd/_etcd_command.ts";
 import { readText, readVariable } from "./etcd/_flags.ts";
 import { EtcdServer, repairEtcd, restoreBackup } from "./etcd/mod.ts";
 import { hasOtherMachine } from "./etcd/_durable_state.ts";
@@ -29,40 +32,6 @@ import { drawHistory, FAULT_KINDS, simulate } from "./simulation/mod.ts";
 
 const DEFAULT_CLUSTER = "localhost:8001,localhost:8002,localhost:8003";
 
-const USAGE = `Usage: ${commandName("raft")} COMMAND [options]
-
-A key-value store that is replicated on several nodes, with etcd's API.
-
-  node --id N --cluster HOST:PORT,…   run node N of the cluster
-      --data-dir FOLDER               where its data lie [default: node-N.raft]
-      --snapshot-count N              entries between snapshots [default: 10000]
-  restore FILE --id N --cluster …     make that folder from a backup, for each node
-  repair FOLDER …                     rebuild damaged folders from what is left; give those of all nodes
-  etcd [FLAGS]                        run a node with etcd's flags: TLS, quota, compaction; see etcd --help
-  set KEY VALUE                       write a value
-  get KEY                             read it
-  watch KEY                           print its changes
-  lock NAME -- COMMAND …              run a command while holding a lock
-  elect NAME VALUE                    wait to be elected, and lead until Ctrl-C
-  status                              the nodes, and who leads
-  members                             the members, with their addresses
-      --endpoint HOST:PORT,…          nodes to ask in turn [default: ${DEFAULT_CLUSTER}]
-      --user NAME:PASSWORD            log in; also RAFT_USER
-      --cacert FILE                   use TLS, and trust this authority
-      --cert FILE --key FILE          with this client certificate
-  simulate                            run simulated clusters through faults
-      --seed N --runs M               the first seed, and how many [default: 0 and 100]
-      --steps N                       operations of the clients in each [default: 200]
-      --faults KIND,…                 of ${FAULT_KINDS.join(", ")}
-      --html FILE                     draw a history that is not linearizable
-
-  -h, --help    --version
-
-Nodes that have RAFT_PEER_SECRET set require it of each other.
-Needs --allow-net and --allow-env; nodes also --allow-read and --allow-write, lock --allow-run.
-Exits with 0, 1 when something failed, 2 for arguments that make no sense; lock with the code of its command.
-`;
-
 /** Where the command line writes to. */
 export interface RaftStreams {
   /** Takes a line of output. */
@@ -71,22 +40,36 @@ export interface RaftStreams {
   error: (line: string) => void;
 }
 
-const OPTIONS = [
-  ...[
-    "id",
-    "cluster",
-    "data-dir",
-    "snapshot-count",
-    "endpoint",
-    "user",
-    "cacert",
-    "cert",
-    "key",
-  ] as const,
-  ...["seed", "runs", "steps", "faults", "html"] as const,
-];
+/**
+ * The surroundings of a command.
+ *
+ * @ignore
+ */
+export interface RaftContext {
+  /** The destinations of its lines. */
+  readonly streams: RaftStreams;
+  /** Ends a command that goes on until it is told. */
+  readonly signal: AbortSignal;
+}
 
-type Options = Arguments<typeof OPTIONS[number], never, never>;
+/** The commands accept each other's options, so that a script can pass the same to all. */
+const OPTIONS = {
+  "--id <number>": "This node's place in the cluster, from 1.",
+  "--cluster <host:port,…>": `The addresses of all nodes. [default: ${DEFAULT_CLUSTER}]`,
+  "--data <folder>": "The data folder. [default: node-ID.raft]",
+  "--snapshot-count <number>": "The entries between snapshots. [default: 10000]",
+  "--endpoint <host:port,…>": `The nodes to ask in turn. [default: ${DEFAULT_CLUSTER}]`,
+  "--user <name:password>": "Log in; also RAFT_USER.",
+  "--password-file <file>": "Log in as root, with the password in this file.",
+  "--cacert <file>": "Use TLS, and trust this authority.",
+  "--cert <file>": "A client certificate.",
+  "--key <file>": "Its private key.",
+  "--seed <number>": "The first seed. [default: 0]",
+  "--runs <number>": "The number of seeds. [default: 100]",
+  "--steps <number>": "The operations of the clients in each run. [default: 200]",
+  "--faults <kind,…>": `Some of ${FAULT_KINDS.join(", ")}.`,
+  "--html <file>": "Draw a history that is not linearizable.",
+} as const;
 
 /** Waits this long for the other nodes to have what was written. */
 const REPLICATION_WAIT_MS = 300;
@@ -95,33 +78,31 @@ const SLOW_NODE_MS = 2000;
 /** A node that has found a leader by then need not say that it waits for one. */
 const QUIET_START_MS = 700;
 
-class Command {
-  readonly #options: Options;
+/** 64-bit integers become strings, as in etcd's gateway. */
+function toJson(value: unknown): string {
+  return JSON.stringify(value, (_, item) => typeof item === "bigint" ? String(item) : item);
+}
+
+/** One run of a command. Each public method is a command, and returns its exit code. */
+class Invocation {
+  readonly #options: Given;
   readonly #streams: RaftStreams;
   readonly #signal: AbortSignal;
+  readonly #endpoints: string[];
 
-  constructor(options: Options, streams: RaftStreams, signal: AbortSignal) {
+  constructor(options: Given, { streams, signal }: RaftContext, endpoints = DEFAULT_CLUSTER) {
     this.#options = options;
     this.#streams = streams;
     this.#signal = signal;
-  }
-
-  #words(...names: string[]): string[] {
-    const words = this.#options.words.slice(1);
-    if (words.length < names.length) throw new UsageError(`${names[words.length]} is missing.`);
-    if (words.length > names.length) {
-      throw new UsageError(`Unexpected argument "${words[names.length]}".`);
-    }
-    return words;
-  }
-
-  get #endpoints(): string[] {
-    return (this.#options.text.endpoint ?? DEFAULT_CLUSTER).split(",");
+    this.#endpoints = (options.text.endpoint ?? endpoints).split(",");
   }
 
   #connect(endpoints = this.#endpoints, timeoutMs?: number): Promise<EtcdClient> {
     const { text } = this.#options;
-    const [name, password] = (text.user ?? readVariable("RAFT_USER"))?.split(/:(.*)/s) ?? [];
+    const file = text["password-file"];
+    if (file && text.user) throw new UsageError("Give --password-file or --user, not both.");
+    const login = file ? `root:${readSecretFile(file)}` : text.user ?? readVariable("RAFT_USER");
+    const [name, password] = login?.split(/:(.*)/s) ?? [];
     if (name && password === undefined) throw new UsageError("--user needs NAME:PASSWORD.");
     const [ca, cert, key] = [text.cacert, text.cert, text.key].map((path) =>
       path && readText(path)
@@ -151,21 +132,23 @@ class Command {
     return await Promise.all(this.#endpoints.map((one) => attempt(one, REPLICATION_WAIT_MS)));
   }
 
-  #readNode(): { id: bigint; members: Map<bigint, string>; dataDir: string } {
+  /** `alone` is the address of a node that is given no cluster. */
+  #readNode(alone?: string): { id: bigint; members: Map<bigint, string>; dataDir: string } {
     const { text } = this.#options;
-    const addresses = (text.cluster ?? DEFAULT_CLUSTER).split(",");
+    const addresses = (text.cluster ?? alone ?? DEFAULT_CLUSTER).split(",");
     addresses.forEach(parseAddress);
     if (new Set(addresses).size < addresses.length) {
       throw new UsageError("--cluster has an address twice.");
     }
-    const id = readNumber("id", text.id, 1, addresses.length);
+    const id = readNumber("id", text.id, 1, addresses.length) ??
+      (addresses[0] === alone ? 1 : undefined);
     if (id === undefined) throw new UsageError("--id is missing.");
     const members = new Map(addresses.map((address, i) => [BigInt(i + 1), address]));
-    return { id: BigInt(id), members, dataDir: text["data-dir"] ?? `node-${id}.raft` };
+    return { id: BigInt(id), members, dataDir: text.data ?? `node-${id}.raft` };
   }
 
   async restore(): Promise<number> {
-    const [file] = this.#words("FILE") as [string];
+    const [file] = this.#options.words as [string];
     const node = this.#readNode();
     await restoreBackup({ path: file }, node);
     this.#streams.output(`Restored node ${node.id} to ${node.dataDir}`);
@@ -173,8 +156,7 @@ class Command {
   }
 
   async repair(): Promise<number> {
-    const folders = this.#options.words.slice(1);
-    if (folders.length === 0) throw new UsageError("FOLDER is missing.");
+    const folders = this.#options.words;
     const isOwnMachine = folders.length === 1 && hasOtherMachine(folders[0]!);
     const { lastIndex, keptIn } =
       await (isOwnMachine ? repairLog(folders[0]!) : repairEtcd(folders));
@@ -184,10 +166,13 @@ class Command {
     return 0;
   }
 
-  async node(): Promise<number> {
-    this.#words();
-    const { id, members, dataDir } = this.#readNode();
-    const snapshotEntries = readNumber("snapshot-count", this.#options.text["snapshot-count"], 1);
+  async serve(): Promise<number> {
+    const { text } = this.#options;
+    const { log, ...common } = readServerFlags(text, this.#streams.error);
+    const alone = (text.port ?? text.host) &&
+      authorityOf(text.host ?? "127.0.0.1", common.port ?? 8_001);
+    const { id, members, dataDir } = this.#readNode(alone);
+    const snapshotEntries = readNumber("snapshot-count", text["snapshot-count"], 1);
     const addresses = [...members.values()];
     const { output } = this.#streams;
     const { hostname, port } = parseAddress(members.get(id)!);
@@ -198,15 +183,19 @@ class Command {
       name: `node-${id}`,
       hostname,
       port,
-      members,
+      // A node that is alone finds its address by listening.
+      ...(text.cluster || !alone) && { members },
       dataDir,
+      ...common,
       signal: this.#signal,
       ...defined({ snapshotEntries, peerSecret: readVariable("RAFT_PEER_SECRET") }),
       onStatus: (status) => lines.show(status),
       log: (entry) => {
-        if (entry.level === "error" || "file" in entry) this.#streams.error(textOf(entry));
+        if (text["log-format"] === "json") log(entry);
+        else if (entry.level === "error" || "file" in entry) this.#streams.error(textOf(entry));
       },
     });
+    if (alone) output(`Listening on ${server.url}${common.password ? ", for the user root" : ""}`);
     const { lastIndex } = server.status();
     const hadEntries = lastIndex > addresses.length ? lastIndex : undefined;
     for (let waited = 0; waited < QUIET_START_MS; waited += 10) {
@@ -223,7 +212,7 @@ class Command {
   }
 
   async set(): Promise<number> {
-    const [key, value] = this.#words("KEY", "VALUE") as [string, string];
+    const [key, value] = this.#options.words as [string, string];
     await using client = await this.#connect();
     const revision = await client.put(key, value);
     const total = this.#endpoints.length;
@@ -238,7 +227,7 @@ class Command {
   }
 
   async get(): Promise<number> {
-    const [key] = this.#words("KEY") as [string];
+    const [key] = this.#options.words as [string];
     await using client = await this.#connect();
     const kv = await client.get(key);
     if (kv === undefined) {
@@ -251,7 +240,6 @@ class Command {
   }
 
   async status(): Promise<number> {
-    this.#words();
     const all = await this.#askEach((one) => one.call("Maintenance", "status", {}, {}, true));
     const newest = all.filter((one) => one !== undefined)
       .reduce((a, b) => a === undefined || b.raftIndex > a.raftIndex ? b : a, undefined);
@@ -260,6 +248,10 @@ class Command {
       return 1;
     }
     const { output } = this.#streams;
+    if (this.#options.flags.json) {
+      output(toJson(all.map((status = null, i) => ({ endpoint: this.#endpoints[i], status }))));
+      return 0;
+    }
     output("Cluster Status:");
     all.forEach((one, i) => {
       if (one === undefined) return output(`  Node ${i + 1}: DOWN`);
@@ -273,18 +265,19 @@ class Command {
   }
 
   async members(): Promise<number> {
-    this.#words();
     await using client = await this.#connect();
     const { members } = await client.call("Cluster", "memberList", {}, {}, true);
-    for (const { ID, name, peerURLs, isLearner } of members) {
-      const kind = isLearner ? " (learner)" : "";
-      this.#streams.output(`${ID.toString(16)}  ${name || "-"}  ${peerURLs.join(",")}${kind}`);
-    }
+    const rows = members.map(({ ID, name, peerURLs, isLearner }: EtcdMessage) => [
+      ID.toString(16),
+      name || "-",
+      `${peerURLs.join(",")}${isLearner ? " (learner)" : ""}`,
+    ]);
+    this.#streams.output(this.#options.flags.json ? toJson(members) : formatTable(rows));
     return 0;
   }
 
   async watch(): Promise<number> {
-    const [key] = this.#words("KEY") as [string];
+    const [key] = this.#options.words as [string];
     await using client = await this.#connect();
     for await (const { type, kv } of client.watch(key, { signal: this.#signal })) {
       this.#streams.output(type === "put" ? `${kv.name} = ${kv.text()}` : `${kv.name} was deleted`);
@@ -293,11 +286,7 @@ class Command {
   }
 
   async lock(): Promise<number> {
-    const [name, program, ...args] = this.#options.words.slice(1);
-    if (name === undefined) throw new UsageError("NAME is missing.");
-    if (program === undefined) {
-      throw new UsageError("What to run is missing: lock NAME -- COMMAND.");
-    }
+    const [name, program, ...args] = this.#options.words as [string, string, ...string[]];
     await using client = await this.#connect();
     await using lock = await client.lock(name, { signal: this.#signal });
     const command = new Deno.Command(program, {
@@ -321,7 +310,7 @@ class Command {
   }
 
   async elect(): Promise<number> {
-    const [name, value] = this.#words("NAME", "VALUE") as [string, string];
+    const [name, value] = this.#options.words as [string, string];
     await using client = await this.#connect();
     await using leadership = await client.campaign(name, value, { signal: this.#signal });
     this.#streams.output(`Elected: ${value}`);
@@ -336,7 +325,6 @@ class Command {
   }
 
   async simulate(): Promise<number> {
-    this.#words();
     const { text } = this.#options;
     const first = readNumber("seed", text.seed) ?? 0;
     const runs = readNumber("runs", text.runs, 1) ?? 100;
@@ -367,10 +355,105 @@ class Command {
   }
 }
 
-const COMMANDS = [
-  ...["node", "restore", "repair", "simulate"] as const,
-  ...["set", "get", "watch", "lock", "elect", "status", "members"] as const,
-];
+/** Returns the commands that speak etcd's API, to these endpoints unless others are given. */
+function clientCommands(endpoints: string): Record<string, Command<RaftContext>> {
+  const options = {
+    ...showOnly(OPTIONS, ["user", "password-file", "cacert", "cert", "key"]),
+    "--endpoint <host:port,…>": `The nodes to ask in turn. [default: ${endpoints}]`,
+  };
+  const client = (
+    name: "set" | "get" | "watch" | "lock" | "elect" | "status" | "members",
+    summary: string,
+    usage: string,
+    example: string,
+  ): Command<RaftContext> => {
+    const count = usage.match(/[A-Z]+/g)?.length ?? 0;
+    return {
+      summary,
+      usage,
+      words: [count, usage.endsWith("...") ? Infinity : count],
+      options: count === 0 ? { ...options, "--json": "Print JSON." } : options,
+      examples: [example],
+      run: (given, context) => new Invocation(given, context, endpoints)[name](),
+    };
+  };
+  return {
+    set: { ...client("set", "Write a value.", "KEY VALUE", "name Alice"), oldNames: ["put"] },
+    get: client("get", "Print a value.", "KEY", "name"),
+    watch: client("watch", "Print the changes of a key.", "KEY", "name"),
+    lock: client(
+      "lock",
+      "Run a command while holding a lock, and exit with its code.",
+      "NAME -- COMMAND...",
+      "nightly -- echo mine",
+    ),
+    elect: client("elect", "Wait to be elected, and lead until Ctrl-C.", "NAME VALUE", "jobs one"),
+    status: client("status", "Show the nodes, and which one leads.", "", "--json"),
+    members: client("members", "List the members, with their addresses.", "", "--json"),
+  };
+}
+
+const { "--tls-cert <file>": _cert, "--tls-key <file>": _key, ...NODE_FLAGS } = serverFlags(8_001);
+const NO_TLS = "the nodes share their unencrypted port with clients; etcd serve has TLS";
+
+/**
+ * The table of the commands.
+ *
+ * @ignore
+ */
+export const COMMANDS: Group<RaftContext> = {
+  name: "raft",
+  summary: "Run and use a key-value store that is replicated on several nodes, with etcd's API.",
+  details: `Nodes that have RAFT_PEER_SECRET set require it of each other.
+Needs --allow-net and --allow-env; nodes also --allow-read and --allow-write, lock --allow-run.`,
+  commands: {
+    serve: command({
+      summary: "Run one node of a cluster, on one port for clients and other nodes.",
+      oldNames: ["node"],
+      options: {
+        ...NODE_FLAGS,
+        ...showOnly(OPTIONS, ["id", "cluster", "data", "snapshot-count"]),
+        "--port <number>":
+          "The port; without --cluster the node is alone. [default: its own in --cluster]",
+        "--host <address>": "The address to listen on. [default: its own in --cluster]",
+        "--password-file <file>": "Enable authentication, with this password for the user root. " +
+          "A cluster then needs RAFT_PEER_SECRET.",
+      },
+      refuses: { "tls-cert": NO_TLS, "tls-key": NO_TLS },
+      examples: ["--id 1 --cluster localhost:8001,localhost:8002,localhost:8003", "--port 8001"],
+      run: (given, context) => new Invocation(given, context).serve(),
+    }),
+    ...clientCommands(DEFAULT_CLUSTER),
+    restore: {
+      summary: "Make a node's data folder from a backup; run it for each node.",
+      usage: "FILE",
+      words: [1, 1],
+      options: showOnly(OPTIONS, ["id", "cluster", "data"]),
+      examples: ["backup.db --id 1 --data restored-1"],
+      run: (given, context) => new Invocation(given, context).restore(),
+    },
+    repair: {
+      summary: "Rebuild damaged folders from what is left; give those of all nodes.",
+      usage: "FOLDER...",
+      words: [1, Infinity],
+      options: showOnly(OPTIONS, []),
+      examples: ["node-1.raft node-2.raft node-3.raft"],
+      run: (given, context) => new Invocation(given, context).repair(),
+    },
+    simulate: {
+      summary: "Run simulated clusters through faults.",
+      options: showOnly(OPTIONS, ["seed", "runs", "steps", "faults", "html"]),
+      examples: ["--seed 0 --runs 10"],
+      run: (given, context) => new Invocation(given, context).simulate(),
+    },
+    etcd: {
+      name: "etcd",
+      summary: "Run an etcd member, and read and write its keys.",
+      commands: { serve: SERVE_ETCD, ...clientCommands("localhost:2379") },
+      fallback: "serve",
+    },
+  },
+};
 
 /** Runs a command, and gives its exit code. `signal` ends those that go on until they are told. */
 export async function main(
@@ -378,24 +461,10 @@ export async function main(
   streams: RaftStreams = { output: console.log, error: console.error },
   signal: AbortSignal = new AbortController().signal,
 ): Promise<number> {
-  return await runCommand(async () => {
-    if (args[0] === "etcd") return await runEtcd(args.slice(1), streams, signal);
-    // What follows `--` belongs to another command.
-    const end = args.indexOf("--");
-    const own = end < 0 ? args : args.slice(0, end);
-    const options = readArguments(own, { text: OPTIONS });
-    if (options === "help" || options === "version") {
-      streams.output(options === "help" ? USAGE.trimEnd() : VERSION);
-      return 0;
-    }
-    const [name] = options.words;
-    const command = COMMANDS.find((one) => one === name);
-    if (command === undefined) {
-      throw new UsageError(name === undefined ? "No command" : `There is no command "${name}"`);
-    }
-    if (end >= 0) options.words.push(...args.slice(end + 1));
-    return await new Command(options, streams, signal)[command]();
-  }, streams.error);
+  // Scripts read the version of etcd, which the member tells.
+  if (args[0] === "etcd" && args[1] === "--version") args = args.toSpliced(1, 0, "serve");
+  const output = { print: streams.output, error: streams.error };
+  return await runCommands(COMMANDS, args, { streams, signal }, output);
 }
 
 /** Runs the command line as this process's program, and returns the exit code. */

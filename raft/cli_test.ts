@@ -1,5 +1,5 @@
 import { Buffer } from "node:buffer";
-import { assert, assertEquals } from "@std/assert";
+import { assert, assertEquals, assertMatch } from "@std/assert";
 import { findProgram } from "../_internal/testing/programs.ts";
 import { eventually } from "../_internal/testing/until.ts";
 import { main } from "./cli.ts";
@@ -80,11 +80,11 @@ Deno.test("raft simulate and its usage", async () => {
   const { code, output } = await run("simulate", "--seed", "3", "--runs", "2");
   assertEquals(code, 0);
   assert(output[0]!.startsWith("2 of 2 runs, 0 violations, last trace "), output[0]);
-  assertEquals((await run("simulate", "--faults", "fire")).error, [
-    'There is no fault "fire"; see --help',
-  ]);
+  assertMatch((await run("simulate", "--faults", "fire")).error[0]!, /^There is no fault "fire"/);
   assertEquals((await run("sett", "a", "b")).code, 2);
-  assertEquals((await run("get")).error, ["KEY is missing; see --help"]);
+  assertMatch((await run("get")).error[0]!, /is missing.* raft get --help$/);
+  assertMatch((await run("etcd", "--version")).output[0]!, /^etcd Version: 3/);
+  assertMatch((await run("etcd", "serv")).error[0]!, /Did you mean "serve"/);
   assertEquals((await run("--help")).code, 0);
 });
 
@@ -102,6 +102,30 @@ Deno.test("raft etcd refuses flags that it cannot honour", async () => {
     assert(code !== 0 && error[0]!.includes(message), error[0]);
   }
 });
+
+for (const group of [["etcd"], []]) {
+  Deno.test(`${group[0] ?? "raft"} serve takes the options of every server`, async () => {
+    using folder = temporaryFolder();
+    const password = ["--password-file", `${folder.path}/password`];
+    Deno.writeTextFileSync(password[1]!, "sesame\n");
+    const lines: string[] = [];
+    const output = (line: string) => void lines.push(line);
+    const stop = new AbortController();
+    const flags = ["--port=0", `--data=${folder.path}/data`, "--log-format=json", ...password];
+    const served = main([...group, "serve", ...flags], { output, error: output }, stop.signal);
+    const url = await eventually(() => /Listening on ([^,]+)/.exec(lines.join())?.[1]);
+    const ask = (...args: string[]) => run(...group, ...args, "--endpoint", url);
+    assertMatch((await ask("set", "a", "1")).error[0]!, /user name is empty/);
+    assertEquals((await ask("set", "a", "1", ...password)).code, 0);
+    assertEquals(JSON.parse((await ask("members", "--json", ...password)).output[0]!).length, 1);
+    assertEquals(
+      JSON.parse((await ask("status", "--json", ...password)).output[0]!)[0].endpoint,
+      url,
+    );
+    stop.abort();
+    assertEquals(await served, 0);
+  });
+}
 
 const openssl = findProgram("openssl");
 

@@ -2,8 +2,17 @@
 import { Buffer } from "node:buffer";
 import { createPrivateKey, createPublicKey, X509Certificate } from "node:crypto";
 import { formatPem, pemCertificates, pemPrivateKey, readPem } from "../../_internal/pem.ts";
-import { readArguments, readNumber, UsageError } from "../../_internal/cli/command_line.ts";
-import { commandName } from "../../_internal/cli/command_name.ts";
+import {
+  readArguments,
+  readDuration,
+  readNumber,
+  readPort,
+  readSize,
+  UsageError,
+} from "../../_internal/cli/command_line.ts";
+import { aliasesOf, type Options, optionsOf } from "../../_internal/cli/commands.ts";
+import { readSecretFile, serverFlags } from "../../_internal/cli/server_options.ts";
+import { authorityOf } from "../../_internal/net/address.ts";
 import { decodeText } from "../../_internal/text_file.ts";
 import type { JwtAlgorithm } from "../../web/middleware/mod.ts";
 import { defined } from "../_defined.ts";
@@ -14,63 +23,86 @@ import { bootstrap } from "./bootstrap.ts";
 import type { EtcdAuthOptions } from "./member_options.ts";
 import type { EtcdPeerTls, EtcdServerOptions, EtcdTls } from "./server.ts";
 
-/** The help, and also the list of flags: one that is followed by a word takes a value. */
-export const ETCD_USAGE = `Usage: ${commandName("raft", "etcd")} [flags]
+const NO_EFFECT = "Accepted without effect.";
+const ALWAYS_ON = "Always on.";
 
-Runs a member with etcd's flags. ETCD_DATA_DIR and the like stand for flags that are not given.
+/** etcd's own flags. Each may also come from its `ETCD_…` variable, or from the configuration file. */
+const ETCD_FLAGS: Options = {
+  "--config-file <file>": "YAML, in place of all of etcd's other flags and variables.",
+  "--name <name>": "The member's name. [default: default]",
+  "--data-dir <folder>": null,
+  "--listen-client-urls <urls>": "In place of --host and --port. [default: http://localhost:2379]",
+  "--listen-peer-urls <urls>": "[default: http://localhost:2380]",
+  "--listen-metrics-urls <urls>": "For /metrics and the probes only.",
+  "--advertise-client-urls <urls>": "[default: those it listens on]",
+  "--heartbeat-interval <duration>": "In milliseconds without a unit. [default: 100]",
+  "--election-timeout <duration>": "In milliseconds without a unit. [default: 1000]",
+  "--log-level <level>": "debug, info, warn or error. [default: info]",
+  "--debug": "The level debug.",
+  "--initial-advertise-peer-urls <urls>": "[default: those it listens on]",
+  "--initial-cluster <name=url,…>": "[default: this member alone]",
+  "--initial-cluster-state <state>": "new or existing. [default: new]",
+  "--initial-cluster-token <text>": "[default: etcd-cluster]",
+  "--strict-reconfig-check": "Refuse changes that cost the quorum. [default: true]",
+  "--force-new-cluster": "Go on alone, when the other members are lost for good.",
+  "--region <name>": "Where this member runs.",
+  "--preferred-region <name>": "Where the leader should run.",
+  "--max-staleness <duration>": "The bound for serializable reads.",
+  "--snapshot-count <number>": "The entries between snapshots. [default: 10000]",
+  "--quota-backend-bytes <size>": "[default: 2gb]",
+  "--max-request-bytes <size>": "[default: 1.5mb]",
+  "--max-txn-ops <number>": "[default: 128]",
+  "--max-concurrent-streams <number>": "[default: 10000]",
+  "--auto-compaction-mode <mode>": "periodic or revision. [default: periodic]",
+  "--auto-compaction-retention <value>": "Hours, a duration such as 30m, or revisions.",
+  "--experimental-watch-progress-notify-interval <duration>": "[default: 10m]",
+  "--cert-file <file>": null,
+  "--key-file <file>": null,
+  "--auto-tls": "Serve clients with a self-signed certificate.",
+  "--trusted-ca-file <file>": "Require a client certificate from this authority.",
+  "--client-cert-auth": "Take the certificate's common name as the user.",
+  "--client-crl-file <file>": "Revoked client certificates.",
+  "--peer-cert-file <file>": "Use TLS between members, with this certificate.",
+  "--peer-key-file <file>": "Its private key.",
+  "--peer-auto-tls": "Use TLS between members, with a self-signed certificate.",
+  "--peer-trusted-ca-file <file>": "The authority of the members' certificates.",
+  "--peer-client-cert-auth": "Require a certificate of connecting members.",
+  "--peer-crl-file <file>": "Revoked certificates of members.",
+  "--peer-cert-allowed-cn <name>": "The common name that a member's certificate must have.",
+  "--peer-cert-allowed-hostname <name>": "A host name that it must be valid for.",
+  "--experimental-peer-skip-client-san-verification": "Admit one that names other hosts.",
+  "--auth-token <spec>": "simple, or jwt,sign-method=RS256,priv-key=FILE,pub-key=FILE,ttl=5m.",
+  "--auth-token-ttl <duration>": "In seconds without a unit. [default: 300]",
+  "--bcrypt-cost <number>": "[default: 10]",
+  "--pre-vote": ALWAYS_ON,
+  "--enable-grpc-gateway": ALWAYS_ON,
+  "--experimental-enable-lease-checkpoint": ALWAYS_ON,
+  "--experimental-initial-corrupt-check":
+    "Checksums are always verified; members are not compared.",
+  "--enable-v2": "Only as --enable-v2=false.",
+  "--logger <name>": NO_EFFECT,
+  "--log-outputs <list>": NO_EFFECT,
+  "--max-snapshots <number>": NO_EFFECT,
+  "--max-wals <number>": NO_EFFECT,
+  "--metrics <level>": "basic or extensive; without effect.",
+  "--grpc-keepalive-min-time <duration>": NO_EFFECT,
+};
 
-Member
-  --config-file FILE                     YAML, in place of all other flags and variables
-  --name NAME                            [default: default]
-  --data-dir FOLDER                      [default: NAME.etcd]
-  --listen-client-urls URLS              [default: http://localhost:2379]
-  --listen-peer-urls URLS                [default: http://localhost:2380]
-  --listen-metrics-urls URLS             for /metrics and the probes only
-  --advertise-client-urls URLS           [default: those it listens on]
-  --heartbeat-interval MS                [default: 100]
-  --election-timeout MS                  [default: 1000]
-  --log-level LEVEL                      debug, info, warn or error [default: info]
-  --debug                                the level debug
-Cluster
-  --initial-advertise-peer-urls URLS     [default: those it listens on]
-  --initial-cluster NAME=URL,…           [default: this member alone]
-  --initial-cluster-state STATE          new or existing [default: new]
-  --initial-cluster-token TEXT           [default: etcd-cluster]
-  --strict-reconfig-check                refuse changes that cost the quorum [default: true]
-  --force-new-cluster                    go on alone, when the other members are lost for good
-  --region NAME                          where this member runs
-  --preferred-region NAME                where the leader should run
-  --max-staleness DURATION               bound for serializable reads
-Storage and limits
-  --snapshot-count N                     [default: 10000]
-  --quota-backend-bytes N                [default: 2 GiB]
-  --max-request-bytes N                  [default: 1.5 MiB]
-  --max-txn-ops N                        [default: 128]
-  --max-concurrent-streams N             [default: 10000]
-  --auto-compaction-mode MODE            periodic or revision [default: periodic]
-  --auto-compaction-retention VALUE      hours, a duration such as 30m, or revisions
-  --experimental-watch-progress-notify-interval DURATION  [default: 10m]
-TLS for clients
-  --cert-file FILE  --key-file FILE  --auto-tls
-  --trusted-ca-file FILE  --client-cert-auth  --client-crl-file FILE
-TLS between members
-  --peer-cert-file FILE  --peer-key-file FILE  --peer-auto-tls
-  --peer-trusted-ca-file FILE  --peer-client-cert-auth  --peer-crl-file FILE
-  --peer-cert-allowed-cn NAME  --peer-cert-allowed-hostname NAME
-  --experimental-peer-skip-client-san-verification  admit a certificate that names other hosts
-Authentication
-  --auth-token SPEC                      simple, or jwt,sign-method=RS256,priv-key=FILE,pub-key=FILE,ttl=5m
-  --auth-token-ttl SECONDS               [default: 300]
-  --bcrypt-cost N                        [default: 10]
-Accepted without effect
-  --pre-vote  --enable-grpc-gateway  --experimental-enable-lease-checkpoint  (always on)
-  --experimental-initial-corrupt-check   (checksums are always verified; members are not compared)
-  --enable-v2=false  --logger NAME  --log-outputs LIST  --max-snapshots N  --max-wals N
-  --metrics LEVEL                        basic or extensive
-  --grpc-keepalive-min-time DURATION`;
+/**
+ * The options of `etcd serve`. Those of every server have no variables: Kubernetes and Docker set
+ * `ETCD_PORT` to other things.
+ */
+export const ETCD_OPTIONS: Options = {
+  ...serverFlags(2_379),
+  "--data <folder>": "The data folder; also --data-dir. [default: NAME.etcd]",
+  "--password-file <file>": "Enable authentication, with this password for the user root.",
+  "--tls-cert <file>": "Serve clients with TLS, with this certificate; also --cert-file.",
+  "--tls-key <file>": "The certificate's private key; also --key-file.",
+  ...ETCD_FLAGS,
+};
 
-const DECLARED = [...ETCD_USAGE.matchAll(/--([a-z\d-]+)( [A-Z])?/g)];
-const UNIT_MS: Record<string, number> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000 };
+/** The options of every server that are one of etcd's under another name. */
+const RENAMED = { "data": "data-dir", "tls-cert": "cert-file", "tls-key": "key-file" };
 
 /** The value of a variable; undefined where it is not set, or may not be read. */
 export function readVariable(variable: string): string | undefined {
@@ -81,17 +113,6 @@ export function readVariable(variable: string): string | undefined {
 /** Reads a file that a person wrote, with or without a byte order mark. */
 export function readText(path: string): string {
   return decodeText(Deno.readFileSync(path), path).text;
-}
-
-/** Milliseconds of a duration as Go writes it: `1h30m`. */
-function readDuration(flag: string, value: string | undefined): number | undefined {
-  if (value === undefined) return undefined;
-  const parts = [...value.matchAll(/(\d+(?:\.\d+)?)(ms|s|m|h)/gy)];
-  if (parts.map(([part]) => part).join("") !== value) {
-    throw new UsageError(`--${flag} needs a duration such as 30s, not "${value}".`);
-  }
-  return parts.reduce((sum, [, count, unit]) => sum + Number(count) * UNIT_MS[unit!]!, 0) ||
-    undefined;
 }
 
 /** Splits `a=1,b=2`. */
@@ -106,21 +127,44 @@ export class Flags {
     this.#values = values;
   }
 
+  /** Reads the arguments by etcd's rules, under which a switch may have a value: `--pre-vote=0`. */
   static parse(args: readonly string[]): Flags | "help" | "version" {
-    const switches = DECLARED.filter(([, , value]) => value === undefined).map(([flag]) => flag);
-    const names = DECLARED.map(([, name]) => name!);
-    const valued = args.map((arg) => switches.includes(arg) ? `${arg}=true` : arg);
-    const parsed = readArguments(valued, { text: names, words: [0, 0] });
+    const options = optionsOf({ options: ETCD_OPTIONS });
+    const switches = options.filter(({ kind }) => kind === "flags").map(({ spec }) => spec);
+    const parsed = readArguments(args.map((arg) => switches.includes(arg) ? `${arg}=true` : arg), {
+      text: options.map(({ name }) => name),
+      aliases: aliasesOf({ options: ETCD_OPTIONS }),
+      words: [0, 0],
+    });
     if (typeof parsed === "string") return parsed;
+    const { text } = parsed;
+    const names = optionsOf({ options: ETCD_FLAGS }).map(({ name }) => name);
     const valueOf = (name: string) =>
-      parsed.text[name] ??
-        (readVariable(`ETCD_${name.toUpperCase().replaceAll("-", "_")}`) || undefined);
+      text[name] ?? (readVariable(`ETCD_${name.toUpperCase().replaceAll("-", "_")}`) || undefined);
     const path = valueOf("config-file");
-    return new Flags(
-      path
-        ? { ...parseConfigFile(readText(path), path, names), "config-file": path }
-        : Object.fromEntries(names.map((name) => [name, valueOf(name)])),
-    );
+    const values: Record<string, string | undefined> = path
+      ? { ...parseConfigFile(readText(path), path, names), "config-file": path }
+      : Object.fromEntries(names.map((name) => [name, valueOf(name)]));
+    for (const [ours, theirs] of Object.entries(RENAMED)) {
+      if (text[ours] && text[theirs]) {
+        throw new UsageError(`Give --${ours} or --${theirs}, not both.`);
+      }
+      values[theirs] = text[ours] ?? values[theirs];
+    }
+    if (
+      (text.host ?? text.port) !== undefined || text["tls-cert"] && !values["listen-client-urls"]
+    ) {
+      if (text["listen-client-urls"]) {
+        throw new UsageError("Give --listen-client-urls, or --host and --port.");
+      }
+      const scheme = values["cert-file"] || /^(?:true|1)$/.test(values["auto-tls"] ?? "")
+        ? "https"
+        : "http";
+      const authority = authorityOf(text.host ?? "127.0.0.1", readPort("port", text.port) ?? 2_379);
+      values["listen-client-urls"] = `${scheme}://${authority}`;
+    }
+    for (const name of ["port", "password-file", "log-format"]) values[name] = text[name];
+    return new Flags(values);
   }
 
   text(name: string): string | undefined {
@@ -145,8 +189,12 @@ export class Flags {
     return readNumber(name, this.text(name)) || undefined;
   }
 
-  duration(name: string): number | undefined {
-    return readDuration(name, this.text(name));
+  duration(name: string, bareUnit?: "ms" | "s"): number | undefined {
+    return readDuration(name, this.text(name), bareUnit) || undefined;
+  }
+
+  size(name: string): number | undefined {
+    return readSize(name, this.text(name)) || undefined;
   }
 
   list(name: string): string[] | undefined {
@@ -240,8 +288,8 @@ function authOf(flags: Flags): EtcdAuthOptions {
   }
   return defined({
     bcryptCost: flags.number("bcrypt-cost"),
-    tokenTtlMs: readDuration("auth-token ttl", settings.get("ttl")) ??
-      (flags.number("auth-token-ttl") ?? 300) * 1000,
+    tokenTtlMs: readDuration("auth-token ttl", settings.get("ttl")) ||
+      flags.duration("auth-token-ttl", "s") || 300_000,
     jwt: settings.has("jwt") ? jwtOf(settings) : undefined,
     commonNames: flags.isOn("client-cert-auth"),
   });
@@ -254,13 +302,13 @@ function compactionOf(flags: Flags): EtcdServerOptions["autoCompaction"] {
     return revisions === undefined ? undefined : { revisions };
   }
   const ageMs = readDuration(name, flags.text(name)?.replace(/^\d+$/, "$&h"));
-  return ageMs === undefined ? undefined : { ageMs };
+  return ageMs ? { ageMs } : undefined;
 }
 
 function storeOptionsOf(flags: Flags): EtcdServerOptions {
   return defined({
-    heartbeatMs: flags.number("heartbeat-interval") ?? 100,
-    electionMs: flags.number("election-timeout") ?? 1000,
+    heartbeatMs: flags.duration("heartbeat-interval", "ms") ?? 100,
+    electionMs: flags.duration("election-timeout", "ms") ?? 1000,
     snapshotEntries: flags.number("snapshot-count"),
     autoCompaction: compactionOf(flags),
     strictReconfigCheck: flags.isOn("strict-reconfig-check", true),
@@ -270,8 +318,8 @@ function storeOptionsOf(flags: Flags): EtcdServerOptions {
     maxStalenessMs: flags.duration("max-staleness"),
     auth: authOf(flags),
     limits: defined({
-      quotaBytes: flags.number("quota-backend-bytes"),
-      maxRequestBytes: flags.number("max-request-bytes"),
+      quotaBytes: flags.size("quota-backend-bytes"),
+      maxRequestBytes: flags.size("max-request-bytes"),
       maxTxnOperations: flags.number("max-txn-ops"),
     }),
   });
@@ -283,8 +331,14 @@ export async function serverOptionsOf(flags: Flags): Promise<EtcdServerOptions> 
   flags.choice("metrics", "basic", "extensive");
   flags.duration("grpc-keepalive-min-time");
   const name = flags.text("name") ?? "default";
-  const listenPeerUrls = flags.list("listen-peer-urls") ?? ["http://localhost:2380"];
-  const peerUrls = flags.list("initial-advertise-peer-urls") ?? listenPeerUrls;
+  const passwordFile = flags.text("password-file");
+  const listenClientUrls = flags.list("listen-client-urls") ?? ["http://localhost:2379"];
+  // A second port could be taken, or would let anyone past the password.
+  const hasOnePort = (flags.text("port") ?? passwordFile) !== undefined &&
+    !flags.text("initial-cluster") && !flags.text("initial-advertise-peer-urls");
+  const listenPeerUrls = flags.list("listen-peer-urls") ??
+    (hasOnePort ? undefined : ["http://localhost:2380"]);
+  const peerUrls = flags.list("initial-advertise-peer-urls") ?? listenPeerUrls ?? listenClientUrls;
   const initialCluster = new Map<string, string[]>();
   for (
     const [member, url] of readPairs(
@@ -304,7 +358,8 @@ export async function serverOptionsOf(flags: Flags): Promise<EtcdServerOptions> 
     ...storeOptionsOf(flags),
     ...defined({
       listenPeerUrls,
-      listenClientUrls: flags.list("listen-client-urls") ?? ["http://localhost:2379"],
+      listenClientUrls,
+      password: passwordFile && readSecretFile(passwordFile),
       listenMetricsUrls: flags.list("listen-metrics-urls"),
       advertiseClientUrls: flags.list("advertise-client-urls"),
       maxConcurrentStreams: flags.number("max-concurrent-streams"),

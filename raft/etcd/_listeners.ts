@@ -5,7 +5,7 @@ import { serve } from "../../web/server/mod.ts";
 import { RaftError } from "../errors.ts";
 import { parseAddress } from "../_address.ts";
 import { invalidOption } from "./member_options.ts";
-import type { EtcdTls } from "./server.ts";
+import type { EtcdServerOptions } from "./server.ts";
 
 export type Location =
   & { isSecure: boolean }
@@ -22,7 +22,7 @@ export interface Listener {
 }
 
 interface ListenOptions {
-  tls: EtcdTls | undefined;
+  tls: EtcdServerOptions["tls"];
   clock: Clock | undefined;
   http2Options: Http2Options | undefined;
 }
@@ -66,11 +66,13 @@ export async function listen(
     return listening(server.addr, () => server.shutdown());
   }
   if (tls === undefined) throw invalidOption(`${url} needs a certificate and a key`);
-  const { cert, key, authorities, revocationLists = [] } = tls;
+  const { authorities, revocationLists = [] } = tls;
   const server = await serveTls({
     ...shared,
     ...place,
-    certificates: [{ cert, key }],
+    tls: "certFile" in tls
+      ? { certFile: tls.certFile, keyFile: tls.keyFile }
+      : { cert: tls.cert, key: tls.key },
     ...(authorities && { clientCertificates: { authorities, revocationLists } }),
   }, handler);
   return listening(server, () => server.close());

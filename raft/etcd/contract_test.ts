@@ -1,9 +1,11 @@
 import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
-import { serverContract } from "../../_internal/testing/server_contract.ts";
+import { serverContract, type SubjectClient } from "../../_internal/testing/server_contract.ts";
 import { storeContract } from "../../_internal/testing/store_contract.ts";
+import { until } from "../../_internal/testing/until.ts";
 import { type JsonNumber, parse, stringify } from "../../parser/json/mod.ts";
+import { TestCluster } from "../testdata/cluster.ts";
 import { tearLog } from "../testdata/tear_log.ts";
-import { EtcdClient } from "./client.ts";
+import { EtcdClient, type EtcdClientOptions } from "./client.ts";
 import { LocalCluster, repairEtcd } from "./mod.ts";
 import { EtcdServer } from "./server.ts";
 
@@ -14,18 +16,39 @@ function gateway(url: string, path: string, body: string, headers = {}): Promise
   return fetch(`${url}/v3/${path}`, { method: "POST", body, headers });
 }
 
+async function connect(url: string, options: EtcdClientOptions): Promise<SubjectClient> {
+  const client = await EtcdClient.connect(url, { ...options, timeoutMs: TIMEOUT_MS });
+  return {
+    put: (key, value) => client.put(key, value),
+    get: async (key) => (await client.get(key))?.text(),
+    [Symbol.asyncDispose]: () => client.close(),
+  };
+}
+
+Deno.test("`password` holds on every member of a cluster, and changes with a restart", async () => {
+  let password = "first";
+  await using cluster = await TestCluster.start(() => ({ password, peerSecret: "peers" }));
+  const read = async (i: number, password?: string) => {
+    const options = password ? { user: { name: "root", password } } : {};
+    await using client = await connect(cluster.servers[i]!.url, options);
+    return await client.get("k");
+  };
+  for (const i of [0, 1, 2]) {
+    await assertRejects(() => read(i), Error, "user name is empty");
+    await until("the login", () => read(i, "first").then(() => true, () => false));
+  }
+  password = "second";
+  await cluster.servers[2]!.close();
+  await cluster.restart(2);
+  await read(2, "second");
+  await assertRejects(() => read(2, "first"), Error, "invalid user ID or password");
+});
+
 serverContract<EtcdServer>({
   name: "EtcdServer",
   start: (options) => EtcdServer.start(options),
-  async connect(url, ca) {
-    const tls = ca !== undefined && { caCerts: [ca] };
-    const client = await EtcdClient.connect(url, { tls, timeoutMs: TIMEOUT_MS });
-    return {
-      put: (key, value) => client.put(key, value),
-      get: async (key) => (await client.get(key))?.text(),
-      [Symbol.asyncDispose]: () => client.close(),
-    };
-  },
+  connect: (url, ca) => connect(url, { tls: ca !== undefined && { caCerts: [ca] } }),
+  login: (url, password) => connect(url, password ? { user: { name: "root", password } } : {}),
   smallLimits: { maxRequestBytes: 10_000 },
   startOnSocket: (path) => EtcdServer.start({ listenClientUrls: [`unix://${path}`] }),
   readablePath: "/version",

@@ -5,13 +5,16 @@
  */
 import { type LogEntry, logEntry } from "../../_internal/log.ts";
 import { authorityOf, urlOf } from "../../_internal/net/address.ts";
+import type { TlsFiles } from "../../_internal/net/server_tls.ts";
 import { SiteGuard } from "../../_internal/net/site_guard.ts";
 import { pickOptions } from "../../_internal/options.ts";
+import { sleep } from "../../_internal/time.ts";
 import { outsideTrace } from "../../_internal/trace/tracer.ts";
 import type { RpcStream } from "../../rpc/mod.ts";
 import type { ConnectionInfo, Handler, Http2Options } from "../../web/http2/mod.ts";
 import type { NodeStatus } from "../node_options.ts";
 import { RpcTransport } from "../rpc_transport.ts";
+import { ROOT } from "./_auth_store.ts";
 import { urlsOf } from "./_cluster_member.ts";
 import { listen, type Listener } from "./_listeners.ts";
 import { connectPeer, GONE, MEMBERS_PATH, PEER_PATH, PeerRefusal } from "./_peer_client.ts";
@@ -56,8 +59,13 @@ export interface EtcdServerOptions extends EtcdOptions {
   listenPeerUrls?: readonly string[];
   /** Further listeners, for `/metrics`, `/health`, `/livez` and `/readyz` only. */
   listenMetricsUrls?: readonly string[];
-  /** TLS for clients. */
-  tls?: EtcdTls;
+  /** TLS for clients, with the certificate as text or in files. */
+  tls?: EtcdTls | (TlsFiles & Omit<EtcdTls, "cert" | "key">);
+  /**
+   * The password of the user `root`. The server creates that user or changes its password, and enables
+   * authentication, which stays enabled in the data. It serves no client before that.
+   */
+  password?: string;
   /** TLS between members. */
   peerTls?: EtcdPeerTls;
   /** A secret that all members know, and require of each other. */
@@ -68,7 +76,23 @@ export interface EtcdServerOptions extends EtcdOptions {
   signal?: AbortSignal;
 }
 
+const RETRY_MS = 500;
 const MONITORING_PATH = /^\/(?:metrics|health|(?:livez|readyz)(?:\/\w+)?)$/;
+
+/** Gives `root` its password and its role, and enables authentication, unless all that is so. */
+async function setRootPassword(member: EtcdMember, password: string): Promise<void> {
+  const call = (method: string, request = {}) => member.call("Auth", method, request);
+  const login = { name: ROOT, password };
+  if (await call("authenticate", login).then(() => true, () => false)) return;
+  const { users } = await call("userList");
+  await call(users.includes(ROOT) ? "userChangePassword" : "userAdd", login);
+  await call("userGrantRole", { user: ROOT, role: ROOT });
+  await call("authEnable");
+}
+
+function stillStarting(): Response {
+  return new Response("The member is starting\n", { status: 503 });
+}
 
 /**
  * A member of a replicated key-value store that speaks etcd's API (version 3.4): gRPC, the JSON
@@ -96,9 +120,12 @@ export class EtcdServer implements AsyncDisposable {
   #member: EtcdMember | undefined;
   #transport!: RpcTransport;
   #finished!: Promise<void>;
+  /** Whether `password` has yet to take effect. */
+  #isLocked: boolean;
 
   private constructor(options: EtcdServerOptions) {
     this.#options = options;
+    this.#isLocked = options.password !== undefined;
   }
 
   /**
@@ -132,11 +159,35 @@ export class EtcdServer implements AsyncDisposable {
     const isDeferred = !this.#listeners.some(({ isPortAssigned }) => isPortAssigned);
     if (isDeferred) await Promise.all(this.#listeners.splice(0).map((one) => one.close()));
     const member = await this.#startMember(urls);
+    const { password, members, join } = this.#options;
+    if (password !== undefined) {
+      // The other members may not be up yet.
+      if (join || (members?.size ?? 1) > 1) void this.#unlockInCluster(password);
+      else await this.#unlock(password);
+    }
     if (isDeferred) await this.#listenAll();
     this.#finished = member.finished.finally(() => this.#closeListeners());
   }
 
-  #warnOfPlainText(callers: string, tls: EtcdTls | undefined, urls: readonly string[]): void {
+  async #unlock(password: string): Promise<void> {
+    await setRootPassword(this.member, password);
+    this.#isLocked = false;
+  }
+
+  /** Tries until it succeeds: the leader may change, and other members do the same at the same time. */
+  async #unlockInCluster(password: string): Promise<void> {
+    const stopped = new AbortController();
+    const { signal } = stopped;
+    this.member.finished.catch(() => {}).then(() => stopped.abort());
+    while (await this.member.published && this.#isLocked && !signal.aborted) {
+      await this.#unlock(password).catch((error) => {
+        this.#log("warn", `cannot set the password of root yet: ${error.message}`);
+        return sleep(RETRY_MS, { signal });
+      });
+    }
+  }
+
+  #warnOfPlainText(callers: string, tls: EtcdServerOptions["tls"], urls: readonly string[]): void {
     if (tls === undefined) return;
     for (const url of urls.filter((url) => !url.startsWith("https:"))) {
       const unchecked = tls.authorities ? ", and no client certificate is required" : "";
@@ -150,14 +201,16 @@ export class EtcdServer implements AsyncDisposable {
     const url = `${tls ? "https" : "http"}://${authorityOf(hostname, port)}`;
     const { listenClientUrls = [url], listenPeerUrls, listenMetricsUrls = [] } = this.#options;
     const isPeerPath = (path: string) => path === PEER_PATH || path === MEMBERS_PATH;
-    const forClients: Handler = (request, info) => this.member.fetch(request, info);
+    const forClients: Handler = (request, info) =>
+      this.#isLocked ? stillStarting() : this.member.fetch(request, info);
     const forPeers: Handler = (request, info) => this.#servePeer(request, info);
     const clients = await this.#listen(
       listenClientUrls,
       tls,
       (path) => !listenPeerUrls && isPeerPath(path) ? forPeers : forClients,
       {
-        onStream: (stream, connection) => this.#member?.onStream(stream, connection) ?? false,
+        onStream: (stream, connection) =>
+          !this.#isLocked && (this.#member?.onStream(stream, connection) ?? false),
         limits: { streams: maxConcurrentStreams, idleTimeoutMs: Infinity },
       },
     );
@@ -173,14 +226,12 @@ export class EtcdServer implements AsyncDisposable {
 
   async #listen(
     urls: readonly string[],
-    tls: EtcdTls | undefined,
+    tls: EtcdServerOptions["tls"],
     route: (path: string) => Handler | false,
     http2Options?: Http2Options,
   ): Promise<string[]> {
     const handler: Handler = (request, info) => {
-      if (this.#member === undefined) {
-        return new Response("The member is starting\n", { status: 503 });
-      }
+      if (this.#member === undefined) return stillStarting();
       const serve = route(new URL(request.url).pathname);
       if (!serve) return new Response("404 page not found\n", { status: 404 });
       return this.#guard.refuse(request, info) ?? serve(request, info);
