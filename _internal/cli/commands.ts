@@ -84,9 +84,15 @@ export interface Group<Context> extends Named {
   readonly details?: string;
 }
 
+/** A command whose summary is in its {@linkcode Lazy} entry. */
+export type LazyCommand<Context, Table extends Options = Options> = Omit<
+  Command<Context, Table>,
+  "summary"
+>;
+
 /** An entry whose code is loaded only when it is named. */
 export interface Lazy<Context> extends Named {
-  load(): Promise<Command<Context> | Group<Context>>;
+  load(): Promise<LazyCommand<Context> | Omit<Group<Context>, "summary">>;
 }
 
 /** An entry of a table. */

@@ -37,7 +37,7 @@ function isHelp(arg: string | undefined): boolean {
  * @throws {UsageError} For an option that it lacks or refuses, and too few or too many words.
  */
 export function readCommand(
-  definition: Command<never>,
+  definition: Partial<Command<never>>,
   args: readonly string[],
 ): Given | "help" | "version" {
   if (definition.isRaw) {

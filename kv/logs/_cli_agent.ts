@@ -1,10 +1,10 @@
 /** The command `agent`. */
 import { printable, UsageError } from "../../_internal/cli/command_line.ts";
-import type { Given } from "../../_internal/cli/commands.ts";
+import type { Given, LazyCommand } from "../../_internal/cli/commands.ts";
 import { formatTextLog, type LogEntry } from "../../_internal/log.ts";
 import { collectGarbage } from "../../_internal/memory.ts";
 import { systemClock, type Timer } from "../../_internal/time.ts";
-import { announce, type CommandContext, formatLines, type LazyCommand } from "./_cli_context.ts";
+import { announce, type CommandContext, formatLines } from "./_cli_context.ts";
 import { LogAgent, type LogAgentOptions } from "./agent/log_agent.ts";
 import { DEFAULT_PORT } from "./protocol.ts";
 
@@ -114,7 +114,7 @@ async function run(read: Given<typeof OPTIONS>, context: CommandContext): Promis
   return 0;
 }
 
-export const AGENT: LazyCommand<typeof OPTIONS> = {
+export const AGENT: LazyCommand<CommandContext, typeof OPTIONS> = {
   usage: "[PATH...]",
   words: [0, Infinity],
   options: OPTIONS,

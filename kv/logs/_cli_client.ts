@@ -5,16 +5,10 @@ import {
   readNumber,
   UsageError,
 } from "../../_internal/cli/command_line.ts";
-import type { Given, Options } from "../../_internal/cli/commands.ts";
+import type { Given, LazyCommand, Options } from "../../_internal/cli/commands.ts";
 import { readSecretFile } from "../../_internal/cli/server_options.ts";
 import { formatLabels, toLabelList } from "../series/internal.ts";
-import {
-  type CommandContext,
-  formatCount,
-  formatLines,
-  formatSize,
-  type LazyCommand,
-} from "./_cli_context.ts";
+import { type CommandContext, formatCount, formatLines, formatSize } from "./_cli_context.ts";
 import { formatTime, linePrinter, tableText, toJson } from "./_cli_output.ts";
 import type { ExportResult } from "./_export.ts";
 import { parseServerUrl } from "./_server_url.ts";
@@ -53,7 +47,7 @@ interface Call extends Given {
   connect(): Promise<LogClient>;
 }
 
-interface Definition extends Omit<LazyCommand, "run"> {
+interface Definition extends Omit<LazyCommand<CommandContext>, "run"> {
   readonly options: Options;
   readonly hasFilter?: boolean;
   run(call: Call): Promise<number | void>;
@@ -91,7 +85,7 @@ const HINTS: Readonly<Record<string, string>> = {
   unauthorized: "give its token by --password-file or GROUNDWORK_LOGS_TOKEN",
 };
 
-function define({ hasFilter, run, ...definition }: Definition): LazyCommand {
+function define({ hasFilter, run, ...definition }: Definition): LazyCommand<CommandContext> {
   return {
     ...hasFilter && { usage: "[PATTERN]", words: [0, 1], details: "A line must meet all filters." },
     ...definition,
@@ -155,7 +149,7 @@ async function count(call: Call): Promise<number> {
   return warn(call.context, counts.warnings);
 }
 
-export const SEARCH: LazyCommand = define({
+export const SEARCH: LazyCommand<CommandContext> = define({
   hasFilter: true,
   options: {
     ...TO,
@@ -188,7 +182,7 @@ export const SEARCH: LazyCommand = define({
   },
 });
 
-export const TAIL: LazyCommand = define({
+export const TAIL: LazyCommand<CommandContext> = define({
   hasFilter: true,
   options: {
     "-n, --limit <number>": "Start with this many of the newest matches, or with all since --from.",
@@ -207,7 +201,7 @@ export const TAIL: LazyCommand = define({
   },
 });
 
-export const EXPORT: LazyCommand = define({
+export const EXPORT: LazyCommand<CommandContext> = define({
   hasFilter: true,
   options: {
     ...TO,
@@ -237,7 +231,7 @@ export const EXPORT: LazyCommand = define({
   },
 });
 
-export const PATTERNS: LazyCommand = define({
+export const PATTERNS: LazyCommand<CommandContext> = define({
   hasFilter: true,
   options: {
     ...TO,
@@ -265,7 +259,7 @@ export const PATTERNS: LazyCommand = define({
   },
 });
 
-export const QUERY: LazyCommand = define({
+export const QUERY: LazyCommand<CommandContext> = define({
   usage: "EXPRESSION",
   words: [1, 1],
   options: {
@@ -297,7 +291,7 @@ export const QUERY: LazyCommand = define({
   },
 });
 
-export const STATUS: LazyCommand = define({
+export const STATUS: LazyCommand<CommandContext> = define({
   options: { "--json": "Print all figures as JSON." },
   examples: ["--url 127.0.0.1:9000"],
   async run({ flags, context, local, connect }) {
@@ -332,7 +326,7 @@ export const STATUS: LazyCommand = define({
   },
 });
 
-export const DELETE: LazyCommand = define({
+export const DELETE: LazyCommand<CommandContext> = define({
   hasFilter: true,
   options: { ...TO, "--yes": "Delete the lines. Without it, they are only counted." },
   details: "A line must meet all filters. The server must run with --admin.",

@@ -1,6 +1,5 @@
 /** The parts that the commands of `cli.ts` share. */
 import { printable } from "../../_internal/cli/command_line.ts";
-import type { Command, Options } from "../../_internal/cli/commands.ts";
 
 /** The surroundings of a command. */
 export interface CommandContext {
@@ -15,12 +14,6 @@ export interface CommandContext {
   /** Stops the command. */
   readonly signal: AbortSignal;
 }
-
-/** A command whose summary is in the table of `cli.ts`. */
-export type LazyCommand<Table extends Options = Options> = Omit<
-  Command<CommandContext, Table>,
-  "summary"
->;
 
 /** The surroundings that this process has. */
 export function processContext(signal: AbortSignal): CommandContext {

@@ -6,7 +6,7 @@ import {
   readSize,
   UsageError,
 } from "../../_internal/cli/command_line.ts";
-import type { Given } from "../../_internal/cli/commands.ts";
+import type { Given, LazyCommand } from "../../_internal/cli/commands.ts";
 import {
   limitFlags,
   readLimitFlags,
@@ -17,13 +17,7 @@ import { readText, Settings } from "../../_internal/cli/yaml.ts";
 import { logEntry } from "../../_internal/log.ts";
 import { authorityOf, isAnyAddress } from "../../_internal/net/address.ts";
 import { systemClock } from "../../_internal/time.ts";
-import {
-  announce,
-  type CommandContext,
-  formatCount,
-  formatSize,
-  type LazyCommand,
-} from "./_cli_context.ts";
+import { announce, type CommandContext, formatCount, formatSize } from "./_cli_context.ts";
 import { parseYaml } from "./_yaml.ts";
 import {
   DEFAULT_LOG_HTTP_LIMITS,
@@ -181,7 +175,7 @@ async function run(given: Given<typeof OPTIONS>, context: CommandContext): Promi
   }
 }
 
-export const SERVE: LazyCommand<typeof OPTIONS> = {
+export const SERVE: LazyCommand<CommandContext, typeof OPTIONS> = {
   options: { ...OPTIONS, ...limitFlags(LIMITS) },
   aliases: { "token-file": "password-file" },
   examples: ["--data logs --retention 30d", "--host 0.0.0.0 --data logs --password-file token"],
