@@ -1,29 +1,44 @@
 /**
- * The command lines of `parser`: `json` here, `lua` and `monkey` in their own folders.
+ * The command lines of `parser`: `json`, `lua` and `monkey`, each in its own folder.
  *
  * @module
  */
-import { commandName } from "../_internal/cli/command_name.ts";
-import { Output, writeAll } from "./_output.ts";
-import { VERSION } from "../_internal/cli/command_line.ts";
+import type { Group } from "../_internal/cli/commands.ts";
+import { runCommands } from "../_internal/cli/run_commands.ts";
+import { isBrokenPipe } from "../_internal/cli/command_line.ts";
 import { replaceFile } from "../_internal/platform.ts";
-import { type CommandIo, runJsonCommand } from "./json/_cli.ts";
-import { runLuaCommand } from "./lua/_cli.ts";
-import { runMonkeyCommand } from "./monkey/_cli.ts";
+import { Output, writeAll } from "./_output.ts";
+import type { CommandIo } from "./json/_cli.ts";
 
-const USAGE = `Parse JSON, run Lua and Monkey.
+/**
+ * The table of the commands.
+ *
+ * @ignore
+ */
+export const COMMANDS: Group<CommandIo> = {
+  name: "parser",
+  summary: "Parse JSON, and run Lua and Monkey.",
+  commands: {
+    json: {
+      name: "json",
+      summary: "Check, query, format and edit JSON.",
+      load: async () => (await import("./json/_cli.ts")).JSON_COMMANDS,
+    },
+    lua: {
+      name: "lua",
+      summary: "Run programs of Lua 5.1.",
+      load: async () => (await import("./lua/_cli.ts")).LUA,
+    },
+    monkey: {
+      name: "monkey",
+      summary: "Run, check, format and debug programs of the Monkey language.",
+      load: async () => (await import("./monkey/_cli.ts")).MONKEY,
+    },
+  },
+};
 
-Usage: ${commandName("parser")} <command> [options]
-
-Commands:
-  json [...]      read, check, query and format JSON
-  lua [...]       run programs of Lua 5.1
-  monkey [...]    run programs of the Monkey language
-
-Each has its own --help.
-`;
-
-async function runJson(args: readonly string[]): Promise<number> {
+/** Runs the command line; returns the exit code. */
+export async function runProgram(args: readonly string[]): Promise<number> {
   const output = new Output(Deno.stdout);
   const io: CommandIo = {
     stdin: () => Deno.stdin.readable,
@@ -56,40 +71,12 @@ async function runJson(args: readonly string[]): Promise<number> {
     progress: Deno.stderr.isTerminal(),
   };
   try {
-    const code = await runJsonCommand(args, io);
+    const code = await runCommands(COMMANDS, args, io);
     output.flush();
     return code;
   } catch (error) {
-    if (error instanceof Deno.errors.BrokenPipe) return 0; // the reader has seen enough
+    if (isBrokenPipe(error)) return 0; // the reader has seen enough
     throw error;
-  }
-}
-
-/** Runs the command line; returns the exit code. */
-export async function runProgram(args: readonly string[]): Promise<number> {
-  const [command, ...rest] = args;
-  switch (command) {
-    case "json":
-      return await runJson(rest);
-    case "lua":
-      return runLuaCommand(rest);
-    case "monkey":
-      return await runMonkeyCommand(rest);
-    case "--version":
-      console.log(VERSION);
-      return 0;
-    case "-h":
-    case "--help":
-    case "help":
-      console.log(USAGE);
-      return 0;
-    default:
-      console.error(
-        command === undefined
-          ? `Which one? Choose json, lua or monkey.\n\n${USAGE}`
-          : `Unknown command ${command}: choose json, lua or monkey.`,
-      );
-      return 2;
   }
 }
 

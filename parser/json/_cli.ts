@@ -1,12 +1,13 @@
 /** The command line of JSON; everything that it touches comes in, so tests run it in process. */
 import { blue, cyan, dim, green, magenta, yellow } from "@std/fmt/colors";
+import { readChoice, readNumber, UsageError } from "../../_internal/cli/command_line.ts";
 import {
-  readArguments,
-  readNumber,
-  UsageError,
-  VERSION,
-} from "../../_internal/cli/command_line.ts";
-import { commandName } from "../../_internal/cli/command_name.ts";
+  type Command,
+  command,
+  type Given,
+  type Group,
+  showOnly,
+} from "../../_internal/cli/commands.ts";
 import {
   decodeText,
   encodeText,
@@ -42,41 +43,28 @@ export interface CommandIo {
   progress: boolean;
 }
 
-export const JSON_USAGE = `Read, check, query and format JSON.
+/** Every command accepts all of these, and shows those that it uses. */
+const OPTIONS = {
+  "--dialect <name>": "json, jsonc (comments, trailing commas) or json5. [default: json]",
+  "--tokens": "Print the tokens of a text in place of FILE, or of standard input.",
+  "--indent <number>": "Spaces a level. [default: 2]",
+  "--compact": "Print one line.",
+  "--sort": "Sort members by key.",
+  "--raw": "Print strings as they are, without quotes.",
+  "--string": "VALUE is a text. Otherwise it is JSON, or a text that can't be JSON.",
+  "--insert": "Put VALUE before the item at PATH.",
+  "--with <file>...": "Another schema that references lead to.",
+  "--from-array": "Read one array, and write its items as JSON Lines.",
+  "--to-array": "Write one array.",
+} as const;
 
-Usage: ${commandName("parser", "json")} <arguments>
-
-Arguments:
-  [FILE]                  print the value as a tree with the type of each part
-  --tokens [TEXT]         print the tokens of TEXT, or of standard input
-  query PATH [FILE]       print what a JSONPath ($.items[*].id) or a JSON Pointer
-                          (/items/0) selects, one JSON text a line
-  format [FILE]           print the value again, every number, repeated key and comment kept
-  set FILE PATH VALUE     change one value in FILE and nothing else; PATH is a JSON Pointer
-  remove FILE PATH        take one value out of FILE
-  schema FILE SCHEMA      check FILE against a JSON Schema (draft 2020-12)
-  lines [FILE]            read JSON Lines, print each value on a line
-  validate [FILE ...]     check only, in constant memory
-
-Without FILE, or with -, standard input is read; set and remove then print the changed text.
-Files are UTF-8, or UTF-16 with its byte order mark, and stay what they are.
-
-Options:
-  --dialect <name>    json, jsonc (comments, trailing commas) or json5.   [default: json]
-  --indent <n>        Spaces a level, for format.                         [default: 2]
-  --compact           One line, for format.
-  --sort              Members sorted by key, for format and query.
-  --raw               For query: print strings as they are, without quotes.
-  --string            For set: VALUE is a text. Otherwise it is JSON, or a text that can't be JSON.
-  --insert            For set: put VALUE before the item at PATH.
-  --with <file>       For schema: another schema that references lead to; may be repeated.
-  --from-array        For lines: read one array, write its items as JSON Lines.
-  --to-array          For lines: write one array.
-  --help              Show this.
-
-Exit codes: 0 done, 1 the text is not valid or cannot be read, 2 usage.
-Permissions: --allow-read for FILE, --allow-write for what set and remove change; none for standard input.
-`;
+/** The arguments of a command, with its input and output. */
+interface Call extends Given<typeof OPTIONS> {
+  readonly reading: ParseOptions;
+  readonly writing: { keyOrder: "sorted" | "insertion" };
+  readonly input: Input;
+  readonly io: CommandIo;
+}
 
 /** A text larger than this is not read again to say what might be wrong with it. */
 const EXPLAINED_BYTES = 64 << 20;
@@ -94,113 +82,136 @@ const PAINTS: Record<TreePart, (text: string) => string> = {
   punctuation: (text) => text,
 };
 
-/** Runs the command line with the words after `json`; returns the exit code. */
-export async function runJsonCommand(args: readonly string[], io: CommandIo): Promise<number> {
-  const input = new Input(io);
-  try {
-    return await run(args, input, io);
-  } catch (error) {
-    if (error instanceof UsageError) {
-      io.writeError(`${error.message}\nRun json --help for the options.\n`);
-      return 2;
-    }
-    if (error instanceof JsonPathError || error instanceof JsonPointerError) {
-      io.writeError(`${error.message}\n`);
-      return error.code === "not-found" ? 1 : 2;
-    }
-    if (error instanceof JsonSyntaxError) {
-      io.writeError(`${error.message}\n${await input.hint(error)}`);
-      return 1;
-    }
-    if (error instanceof TextEncodingError || error instanceof JsonSchemaError) {
-      io.writeError(`${error.message}\n`);
-      return 1;
-    }
-    if (
-      error instanceof Deno.errors.NotFound || error instanceof Deno.errors.PermissionDenied ||
-      error instanceof Deno.errors.NotCapable || error instanceof Deno.errors.IsADirectory
-    ) {
-      io.writeError(`Cannot read the file: ${error.message}\n`);
-      return 1;
-    }
-    throw error;
+/** Prints what is wrong with the input, and returns the exit code. Other errors are thrown. */
+async function report(error: unknown, { input, io }: Call): Promise<number> {
+  if (error instanceof JsonPathError || error instanceof JsonPointerError) {
+    io.writeError(`${error.message}\n`);
+    return error.code === "not-found" ? 1 : 2;
   }
+  if (error instanceof JsonSyntaxError) {
+    io.writeError(`${error.message}\n${await input.hint(error)}`);
+    return 1;
+  }
+  if (error instanceof TextEncodingError || error instanceof JsonSchemaError) {
+    io.writeError(`${error.message}\n`);
+    return 1;
+  }
+  if (
+    error instanceof Deno.errors.NotFound || error instanceof Deno.errors.PermissionDenied ||
+    error instanceof Deno.errors.NotCapable || error instanceof Deno.errors.IsADirectory
+  ) {
+    io.writeError(`Cannot read the file: ${error.message}\n`);
+    return 1;
+  }
+  throw error;
 }
 
-async function run(args: readonly string[], input: Input, io: CommandIo): Promise<number> {
-  const read = readArguments(args, {
-    text: ["dialect", "indent"],
-    flags: ["tokens", "compact", "sort", "from-array", "to-array", "raw", "string", "insert"],
-    lists: ["with"],
+function define(
+  shown: Parameters<typeof showOnly<typeof OPTIONS>>[1],
+  run: (call: Call) => Promise<number | void>,
+  definition: Omit<Command<CommandIo>, "run" | "options">,
+): Command<CommandIo> {
+  return command({
+    ...definition,
+    options: showOnly(OPTIONS, ["dialect", ...shown]),
+    async run(given, io) {
+      const dialect = readChoice("dialect", given.text.dialect, ["json", "jsonc", "json5"]) ??
+        "json";
+      const call: Call = {
+        ...given,
+        reading: { dialect, bom: "skip" },
+        writing: { keyOrder: given.flags.sort ? "sorted" : "insertion" },
+        input: new Input(io, dialect),
+        io,
+      };
+      try {
+        return await run(call);
+      } catch (error) {
+        return await report(error, call);
+      }
+    },
   });
-  if (typeof read === "string") {
-    io.write(read === "help" ? JSON_USAGE : `${VERSION}\n`);
-    return 0;
-  }
-  const { words, flags, lists } = read;
-  const dialect = (read.text.dialect ?? "json") as JsonDialect;
-  if (dialect !== "json" && dialect !== "jsonc" && dialect !== "json5") {
-    throw new UsageError(`Unknown dialect ${dialect}: choose json, jsonc or json5.`);
-  }
-  const indent = readNumber("indent", read.text.indent, 0, 100) ?? 2;
-  const reading: ParseOptions = { dialect, bom: "skip" };
-  input.dialect = dialect;
-  const writing = { keyOrder: flags.sort ? "sorted" as const : "insertion" as const };
-  /** The words behind the command, or the right way to call it. */
-  const take = (least: number, most: number, usage: string): string[] => {
-    const rest = words.slice(1);
-    if (rest.length < least || rest.length > most) throw new UsageError(`It is: json ${usage}.`);
-    return rest;
-  };
+}
 
-  if (flags.tokens) {
-    if (words.length > 1) throw new UsageError("--tokens takes one text: quote it.");
-    return printTokens(words[0] ?? await input.bytes(undefined), reading, io);
-  }
-  switch (words[0]) {
-    case "query": {
-      const [path, file] = take(1, 2, "query PATH [FILE]") as [string, string?];
-      await printQuery(path, file, reading, writing, flags.raw, input, io);
-      return 0;
-    }
-    case "format": {
-      const [file] = take(0, 1, "format [FILE]");
-      const { text } = decodeText(await input.bytes(file));
-      io.write(format(text, { ...writing, dialect, indent: flags.compact ? 0 : indent }));
-      return 0;
-    }
-    case "set": {
-      const [file, path, value] = take(3, 3, "set FILE PATH VALUE") as [string, string, string];
-      await change(file, path, valueOf(value, flags.string), flags.insert, input, io);
-      return 0;
-    }
-    case "remove": {
-      const [file, path] = take(2, 2, "remove FILE PATH") as [string, string];
-      await change(file, path, undefined, false, input, io);
-      return 0;
-    }
-    case "schema": {
-      const [file, schema] = take(2, 2, "schema FILE SCHEMA") as [string, string];
-      return await checkSchema(file, schema, lists.with, input, io);
-    }
-    case "lines": {
-      const [file] = take(0, 1, "lines [FILE]");
-      await printLines(file, flags["from-array"], flags["to-array"], reading, writing, input, io);
-      return 0;
-    }
-    case "validate":
-      return await validateFiles(words.slice(1), reading, input, io);
-  }
-  if (words.length > 1) {
-    throw new UsageError(
-      `Unknown command ${words[0]}: choose query, format, set, remove, schema, lines or validate.`,
-    );
-  }
-  const value = parse(await input.bytes(words[0]), { ...reading, numbers: "source" });
+export const JSON_COMMANDS: Omit<Group<CommandIo>, "summary"> = {
+  fallback: "print",
+  commands: {
+    print: define(["tokens"], printTree, {
+      summary: "Print the value as a tree with the type of each part. This is the default command.",
+      usage: "[FILE]",
+      words: [0, 1],
+      examples: ["data.json", `--tokens '{"a": 1}'`],
+    }),
+    query: define(["sort", "raw"], printQuery, {
+      summary: "Print what a JSONPath or a JSON Pointer selects, one JSON text a line.",
+      usage: "PATH [FILE]",
+      words: [1, 2],
+      examples: ["'$.items[*].id' data.json", "/items/0 data.json"],
+    }),
+    format: define(["indent", "compact", "sort"], printFormatted, {
+      summary: "Print the value again, with every number, repeated key and comment kept.",
+      usage: "[FILE]",
+      words: [0, 1],
+      examples: ["data.json --indent 4"],
+    }),
+    set: define(
+      ["string", "insert"],
+      (call) => change(call, valueOf(call.words[2]!, call.flags.string), call.flags.insert),
+      {
+        summary: "Change one value in a file, and nothing else.",
+        usage: "FILE PATH VALUE",
+        words: [3, 3],
+        details: "PATH is a JSON Pointer.",
+        examples: ["config.jsonc /port 8080"],
+      },
+    ),
+    remove: define([], (call) => change(call, undefined, false), {
+      summary: "Take one value out of a file.",
+      usage: "FILE PATH",
+      words: [2, 2],
+      details: "PATH is a JSON Pointer.",
+      examples: ["config.jsonc /port"],
+    }),
+    schema: define(["with"], checkSchema, {
+      summary: "Check a file against a JSON Schema (draft 2020-12).",
+      usage: "FILE SCHEMA",
+      words: [2, 2],
+      examples: ["data.json schema.json"],
+    }),
+    lines: define(["from-array", "to-array", "sort"], printLines, {
+      summary: "Read JSON Lines, and print each value on a line.",
+      usage: "[FILE]",
+      words: [0, 1],
+      examples: ["events.jsonl --to-array"],
+    }),
+    validate: define([], validateFiles, {
+      summary: "Check the syntax only, in constant memory.",
+      usage: "[FILE...]",
+      words: [0, Infinity],
+      examples: ["data.json config.jsonc --dialect jsonc"],
+    }),
+  },
+  details:
+    `Without FILE, or with -, standard input is read; set and remove then print the changed text.
+Files are UTF-8, or UTF-16 with its byte order mark, and stay what they are.
+
+Exit codes: 0 done, 1 the text is not valid or cannot be read, 2 usage.
+Permissions: --allow-read for FILE, --allow-write for what set and remove change; none for standard input.`,
+};
+
+async function printTree({ words: [word], flags, reading, input, io }: Call): Promise<void> {
+  if (flags.tokens) return printTokens(word ?? await input.bytes(undefined), reading, io);
+  const value = parse(await input.bytes(word), { ...reading, numbers: "source" });
   io.write(`Parsed successfully!\nType: ${typeName(value)}\n`);
   const paint = (part: TreePart, text: string) => PAINTS[part](text);
   for (const line of treeLines(value, io.color ? { paint } : {})) io.write(line + "\n");
-  return 0;
+}
+
+async function printFormatted({ words, text, flags, writing, input, io }: Call): Promise<void> {
+  const indent = readNumber("indent", text.indent, 0, 100) ?? 2;
+  const source = decodeText(await input.bytes(words[0])).text;
+  const { dialect } = input;
+  io.write(format(source, { ...writing, dialect, indent: flags.compact ? 0 : indent }));
 }
 
 /** A value of the command line: JSON, or a text that doesn't look like it. */
@@ -217,14 +228,8 @@ function valueOf(text: string, isText: boolean): unknown {
 }
 
 /** Changes one value of a file and writes the rest back as it was, in its own encoding. */
-async function change(
-  file: string,
-  path: string,
-  value: unknown,
-  insert: boolean,
-  input: Input,
-  io: CommandIo,
-): Promise<void> {
+async function change({ words, input, io }: Call, value: unknown, insert: boolean): Promise<void> {
+  const [file, path] = words as [string, string];
   const pointer = pointerOf(path);
   const read = decodeText(await input.raw(file), input.name);
   const dialect = input.dialect === "json5" ? "json5" : "jsonc";
@@ -241,17 +246,12 @@ function pointerOf(path: string): JsonPointer {
   throw new UsageError(`PATH is a JSON Pointer here: use ${JsonPointer.from(names)} for ${path}.`);
 }
 
-async function checkSchema(
-  file: string,
-  schemaFile: string,
-  others: readonly string[],
-  input: Input,
-  io: CommandIo,
-): Promise<number> {
+async function checkSchema({ words, lists, input, io }: Call): Promise<number> {
+  const [file, schemaFile] = words as [string, string];
   const { dialect } = input;
   const documents: Record<string, unknown> = {};
   const uriOf = (name: string) => new URL(encodeURI(name), "file:///").href;
-  for (const other of others) {
+  for (const other of lists.with) {
     documents[uriOf(other)] = parse(await input.bytes(other), { dialect, bom: "skip" });
   }
   const schema = new JsonSchema(parse(await input.bytes(schemaFile), { dialect, bom: "skip" }), {
@@ -270,28 +270,21 @@ async function checkSchema(
   return issues.length === 0 ? 0 : 1;
 }
 
-function printTokens(input: string | Uint8Array, reading: ParseOptions, io: CommandIo): number {
+function printTokens(input: string | Uint8Array, reading: ParseOptions, io: CommandIo): void {
   const { dialect = "json" } = reading;
   io.write("Tokens:\n");
   for (const token of tokenize(input, { dialect, comments: true, bom: "skip" })) {
     const lexeme = token.kind === "COMMENT" ? quote(token.lexeme) : token.lexeme;
     io.write(`  ${token.kind.padEnd(14)} ${lexeme}`.trimEnd() + "\n");
   }
-  return 0;
 }
 
 async function printQuery(
-  path: string,
-  file: string | undefined,
-  reading: ParseOptions,
-  writing: { keyOrder: "sorted" | "insertion" },
-  raw: boolean,
-  input: Input,
-  io: CommandIo,
+  { words: [path, file], flags, reading, writing, input, io }: Call,
 ): Promise<void> {
-  const select = selectorOf(path);
+  const select = selectorOf(path!);
   const print = (value: unknown) =>
-    io.write(`${raw && typeof value === "string" ? value : stringify(value, writing)}\n`);
+    io.write(`${flags.raw && typeof value === "string" ? value : stringify(value, writing)}\n`);
   const numbers = "source" as const;
   let stream: JsonParseStream;
   try {
@@ -320,14 +313,9 @@ function selectorOf(path: string): JsonPath | JsonPointer {
 }
 
 async function printLines(
-  file: string | undefined,
-  fromArray: boolean,
-  toArray: boolean,
-  reading: ParseOptions,
-  writing: { keyOrder: "sorted" | "insertion" },
-  input: Input,
-  io: CommandIo,
+  { words: [file], flags, reading, writing, input, io }: Call,
 ): Promise<void> {
+  const { "from-array": fromArray, "to-array": toArray } = flags;
   if (!fromArray && reading.dialect !== "json") {
     throw new UsageError("JSON Lines has no dialects.");
   }
@@ -345,12 +333,7 @@ async function printLines(
   if (toArray) io.write(first ? "[]\n" : "\n]\n");
 }
 
-async function validateFiles(
-  files: readonly string[],
-  reading: ParseOptions,
-  input: Input,
-  io: CommandIo,
-): Promise<number> {
+async function validateFiles({ words: files, reading, input, io }: Call): Promise<number> {
   let failed = 0;
   for (const file of files.length === 0 ? ["-"] : files) {
     try {
@@ -368,7 +351,7 @@ async function validateFiles(
 
 /** The input of a command. */
 class Input {
-  dialect: JsonDialect = "json";
+  readonly dialect: JsonDialect;
   /** Whether the text is meant to be JSON Lines. */
   readsLines = false;
   /** The name in messages of the text that was read last. */
@@ -378,7 +361,8 @@ class Input {
   /** The text that was read last, where it was read whole. */
   #bytes: Uint8Array | undefined;
 
-  constructor(io: CommandIo) {
+  constructor(io: CommandIo, dialect: JsonDialect) {
+    this.dialect = dialect;
     this.#io = io;
   }
 

@@ -1,6 +1,8 @@
 import { assert, assertEquals } from "@std/assert";
 import { DEEP } from "../../_internal/testing/depth.ts";
-import { type CommandIo, runJsonCommand } from "./_cli.ts";
+import { runCommands } from "../../_internal/cli/run_commands.ts";
+import { COMMANDS } from "../cli.ts";
+import type { CommandIo } from "./_cli.ts";
 import { parse } from "./parse.ts";
 import { decodeText, encodeText } from "../../_internal/text_file.ts";
 import { treeLines } from "./tree.ts";
@@ -19,7 +21,7 @@ async function run(
 ): Promise<Run> {
   const result: Run = { code: -1, out: "", err: "" };
   const bytesOf = (text: string) => new TextEncoder().encode(text);
-  result.code = await runJsonCommand(args, {
+  result.code = await runCommands(COMMANDS, ["json", ...args], {
     stdin: () => ReadableStream.from([bytesOf(input)]),
     open(path) {
       const text = files[path];
@@ -36,7 +38,7 @@ async function run(
     color: false,
     progress: false,
     ...settings,
-  });
+  }, { print: (text) => result.out += text, error: (line) => result.err += `${line}\n` });
   return result;
 }
 

@@ -1,34 +1,30 @@
 /** The command line of Lua; `parser/cli.ts lua` calls it. */
 import { readFileSync, writeSync } from "node:fs";
 import { memoryUsage } from "node:process";
-import {
-  type Arguments,
-  printable,
-  readArguments,
-  readNumber,
-  readSize,
-  UsageError,
-  VERSION,
-} from "../../_internal/cli/command_line.ts";
-import { commandName, seeHelp } from "../../_internal/cli/command_name.ts";
+import { printable, readNumber, readSize, UsageError } from "../../_internal/cli/command_line.ts";
+import type { Given, LazyCommand, Outcome } from "../../_internal/cli/commands.ts";
+import { readCommand } from "../../_internal/cli/run_commands.ts";
 import { encodeLua, Lua, LuaError, LuaLimitError, type LuaOptions, LuaTable } from "./mod.ts";
 
-const USAGE = `Run programs of Lua 5.1.
+const OPTIONS = {
+  "--sandbox": "Leave out io, os, debug and other files: what Redis gives to scripts.",
+  "--max-steps <number>": "End after about this many calls and turns of loops.",
+  "--max-memory <size>": "End once the program has taken that much memory, such as 512mb.",
+} as const;
 
-Usage: ${commandName("parser", "lua")} <arguments>
+export const LUA: LazyCommand<unknown> = {
+  usage: "[FILE [ARG...]]",
+  options: OPTIONS,
+  isRaw: true,
+  details: `FILE may be - for standard input. Its arguments, options too, are ... and the table arg.
+Without FILE, lines are read and run in a loop, and one that begins with = is printed.
 
-Arguments:
-  [OPTIONS]               read, run, print, in a loop; a line that begins with = is printed
-  [OPTIONS] FILE [ARG...] run a file ("-" for standard input); its arguments are ... and the table arg
-
-Options:
-  --sandbox          without io, os, debug and other files: what Redis gives to scripts
-  --max-steps N      end after about N calls and turns of loops
-  --max-memory SIZE  end once the program has taken that much memory, such as 512mb
-  --help             this text
-
-Permissions: --allow-read for FILE and for what the program reads; --allow-write, --allow-env, --allow-run as far as it goes.
-Exit codes: 0 done, 1 the program failed, 2 wrong usage.`;
+Permissions: --allow-read for FILE and for what the program reads; --allow-write, --allow-env and
+--allow-run as far as it goes.
+Exit codes: 0 done, 1 the program failed, 2 wrong usage.`,
+  examples: ["hello.lua world", "--sandbox --max-steps 1000000 hello.lua"],
+  run,
+};
 
 const STDIN = 0;
 const STDOUT = 1;
@@ -38,9 +34,7 @@ function writeLine(line: string): void {
   for (let at = 0; at < bytes.length;) at += writeSync(STDOUT, bytes, at);
 }
 
-type Names = Arguments<"max-steps" | "max-memory", "sandbox", never>;
-
-function optionsOf({ text, flags }: Names): LuaOptions {
+function optionsOf({ text, flags }: Given): LuaOptions {
   const maxSteps = readNumber("max-steps", text["max-steps"], 1);
   const maxBytes = readSize("max-memory", text["max-memory"]);
   return {
@@ -64,15 +58,11 @@ function split(argv: readonly string[]): [readonly string[], readonly string[]] 
   return [argv, []];
 }
 
-/** Runs the command line; returns the exit code. */
-export function runLuaCommand(argv: readonly string[]): number {
+function run({ args: argv }: Given): Outcome {
+  const [own, [file, ...rest]] = split(argv);
+  const args = readCommand({ options: OPTIONS }, own);
+  if (typeof args === "string") return args;
   try {
-    const [own, [file, ...rest]] = split(argv);
-    const args = readArguments(own, { text: ["max-steps", "max-memory"], flags: ["sandbox"] });
-    if (typeof args === "string") {
-      console.log(args === "help" ? USAGE : VERSION);
-      return 0;
-    }
     const lua = new Lua(optionsOf(args));
     if (file === undefined) return repl(lua);
     const words = [file, ...rest].map(encodeLua);
@@ -88,11 +78,7 @@ export function runLuaCommand(argv: readonly string[]): number {
 }
 
 function report(error: unknown): number {
-  if (error instanceof UsageError) {
-    console.error(`lua: ${error.message}; ${seeHelp()}`);
-    return 2;
-  }
-  if (!(error instanceof Error)) throw error;
+  if (!(error instanceof Error) || error instanceof UsageError) throw error;
   console.error(`lua: ${printable(error.message)}`);
   if (error instanceof LuaError) {
     for (const place of error.trace) {

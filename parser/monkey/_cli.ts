@@ -1,53 +1,47 @@
 /** The command line of Monkey; `parser/cli.ts monkey` calls it. */
 import { Buffer } from "node:buffer";
-import { commandName, seeHelp } from "../../_internal/cli/command_name.ts";
 import { systemClock } from "../../_internal/time.ts";
 import { writeAll } from "../_output.ts";
 import {
-  type Arguments,
-  readArguments,
+  readChoice,
+  readDuration,
   readNumber,
   UsageError,
-  VERSION,
 } from "../../_internal/cli/command_line.ts";
+import {
+  type Command,
+  command,
+  type Given,
+  type Group,
+  showOnly,
+} from "../../_internal/cli/commands.ts";
 import { decodeText, encodeText, SourceText, TextEncodingError, Utf8Stream } from "../mod.ts";
 import { MonkeyDebugger } from "./debugger.ts";
 import { Interrupt } from "./_interrupt.ts";
 import { MonkeyError, MonkeySyntaxError } from "./errors.ts";
 import { LineEditor } from "./_line_editor.ts";
-import { Monkey, type MonkeyEngine, type MonkeyOptions } from "./monkey.ts";
+import { Monkey, type MonkeyOptions } from "./monkey.ts";
 import { parseMonkey } from "./parser.ts";
 import { formatMonkey } from "./format.ts";
 import { highlightMonkey, MonkeyRepl } from "./repl.ts";
 import { checkTypes } from "./types.ts";
 import { inspect } from "./values.ts";
 
-const USAGE = `Run programs of the Monkey language.
+/** Every command accepts all of these, and shows those that it uses. */
+const OPTIONS = {
+  "--engine <name>": "auto, eval, vm, jit or wasm. [default: auto]",
+  "--disassemble": "Print the bytecode instead of running.",
+  "--max-steps <number>": "End after this many calls and turns of loops.",
+  "--max-depth <number>": "The calls that may be open. [default: 10000]",
+  "--max-cells <number>": "The live memory in cells. [default: 8388608]",
+  "--timeout <duration>": "End after this time; a number is milliseconds.",
+  "--allow-files":
+    'Let programs read and write files (module "files") and import modules from files.',
+} as const;
+const LIMITS = ["max-steps", "max-depth", "max-cells", "timeout", "allow-files"] as const;
+const ENGINES = ["auto", "eval", "vm", "jit", "wasm"] as const;
 
-Usage: ${commandName("parser", "monkey")} <arguments>
-
-Arguments:
-  [OPTIONS]               read, evaluate, print, in a loop
-  [OPTIONS] FILE          run a file ("-" for standard input)
-  bench [--engine NAME]   time fibonacci(35)
-  check FILE              report type errors without running
-  format FILE             print the program formatted
-  debug FILE              step through it: break, step, next, finish, continue, print, locals, backtrace
-
-Options:
-  --engine NAME      auto (default), eval, vm, jit or wasm
-  --disassemble      print the bytecode instead of running
-  --max-steps N      end after N calls and turns of loops
-  --max-depth N      calls that may be open (default 10000)
-  --max-cells N      live memory in cells (default 8388608)
-  --timeout MS       end after MS milliseconds
-  --allow-files      let programs read and write files (module "files") and import modules from files
-  --help             this text
-
-Permissions: --allow-read for FILE; --allow-files needs --allow-read and --allow-write as far as the program goes.
-Exit codes: 0 done, 1 the program failed, 2 wrong usage.`;
-
-const ENGINES = ["auto", "eval", "vm", "jit", "wasm"];
+type Flags = Given<typeof OPTIONS>;
 
 /** The program that the books time. */
 export const FIBONACCI = `let fibonacci = fn(x) {
@@ -63,48 +57,72 @@ export const FIBONACCI = `let fibonacci = fn(x) {
 };
 fibonacci(35);`;
 
-/** Runs the command line; returns the exit code. */
-export async function runMonkeyCommand(argv: readonly string[]): Promise<number> {
-  try {
-    const args = readArguments(argv, {
-      text: ["engine", "max-steps", "max-depth", "max-cells", "timeout"],
-      flags: ["disassemble", "allow-files"],
-    });
-    if (typeof args === "string") {
-      console.log(args === "help" ? USAGE : VERSION);
-      return 0;
-    }
-    const options = readOptions(args);
-    const [command, file] = args.words;
-    if (command === undefined) return await repl(options);
-    switch (command) {
-      case "bench":
-        return bench(options);
-      case "check":
-      case "format":
-      case "debug":
-        if (file === undefined) throw new UsageError(`${command} needs a file`);
-        if (command === "check") return check(await read(file));
-        if (command === "format") return format(await read(file));
-        return await debug(await read(file), options);
-    }
-    if (args.words.length > 1) throw new UsageError("only one file can be run");
-    const source = await read(command);
-    if (args.flags.disassemble) console.log(new Monkey(options).disassemble(source));
-    else new Monkey(options).run(source);
-    return 0;
-  } catch (error) {
-    return report(error);
-  }
+function define(
+  shown: Parameters<typeof showOnly<typeof OPTIONS>>[1],
+  run: (given: Flags, options: MonkeyOptions) => number | Promise<number>,
+  definition: Omit<Command<unknown>, "run" | "options">,
+): Command<unknown> {
+  return command({
+    usage: "FILE",
+    words: [1, 1],
+    ...definition,
+    options: showOnly(OPTIONS, shown),
+    async run(given) {
+      try {
+        return await run(given, readOptions(given));
+      } catch (error) {
+        return report(error);
+      }
+    },
+  });
+}
+
+export const MONKEY: Omit<Group<unknown>, "summary"> = {
+  fallback: "run",
+  commands: {
+    run: define(["engine", "disassemble", ...LIMITS], runFile, {
+      summary: "Run a file, or without one the REPL. This is the default command.",
+      usage: "[FILE]",
+      words: [0, 1],
+      examples: ["", "--engine vm --timeout 5s fibonacci.monkey"],
+    }),
+    check: define([], async ({ words }) => check(await read(words[0]!)), {
+      summary: "Report type errors without running.",
+      examples: ["fibonacci.monkey"],
+    }),
+    format: define([], async ({ words }) => format(await read(words[0]!)), {
+      summary: "Print the program formatted.",
+      examples: ["fibonacci.monkey"],
+    }),
+    debug: define(LIMITS, async ({ words }, options) => debug(await read(words[0]!), options), {
+      summary:
+        "Step through a file: break, step, next, finish, continue, print, locals, backtrace.",
+      examples: ["fibonacci.monkey"],
+    }),
+    bench: define(["engine"], (_, options) => bench(options), {
+      summary: "Time fibonacci(35).",
+      usage: "",
+      words: [0, 0],
+      examples: ["--engine vm"],
+    }),
+  },
+  details: `FILE may be - for standard input.
+
+Permissions: --allow-read for FILE; --allow-files needs --allow-read and --allow-write as far as the program goes.
+Exit codes: 0 done, 1 the program failed, 2 wrong usage.`,
+};
+
+async function runFile({ words: [file], flags }: Flags, options: MonkeyOptions): Promise<number> {
+  if (file === undefined) return await repl(options);
+  const source = await read(file);
+  if (flags.disassemble) console.log(new Monkey(options).disassemble(source));
+  else new Monkey(options).run(source);
+  return 0;
 }
 
 function report(error: unknown): number {
   if (error instanceof Deno.errors.BrokenPipe) return 0; // the reader has seen enough
   const color = Deno.stderr.isTerminal() && !Deno.noColor;
-  if (error instanceof UsageError) {
-    console.error(`monkey: ${error.message}; ${seeHelp()}`);
-    return 2;
-  }
   if (
     error instanceof TextEncodingError || error instanceof Deno.errors.IsADirectory ||
     error instanceof Deno.errors.PermissionDenied
@@ -130,20 +148,13 @@ function report(error: unknown): number {
   throw error;
 }
 
-type Text = "engine" | "max-steps" | "max-depth" | "max-cells" | "timeout";
-
-function readOptions(
-  { text, flags }: Arguments<Text, "disassemble" | "allow-files", never>,
-): MonkeyOptions {
-  const engine = text.engine ?? "auto";
-  if (!ENGINES.includes(engine)) {
-    throw new UsageError(`no engine "${engine}": choose ${ENGINES.join(", ")}`);
-  }
+function readOptions({ text, flags }: Flags): MonkeyOptions {
+  const engine = readChoice("engine", text.engine, ENGINES) ?? "auto";
   const limits = {
     maxSteps: readNumber("max-steps", text["max-steps"], 1),
     maxDepth: readNumber("max-depth", text["max-depth"], 1),
     maxCells: readNumber("max-cells", text["max-cells"], 1),
-    timeoutMs: readNumber("timeout", text.timeout, 1),
+    timeoutMs: readDuration("timeout", text.timeout, "ms"),
   };
   const given = Object.fromEntries(
     Object.entries(limits).filter(([, value]) => value !== undefined),
@@ -153,7 +164,7 @@ function readOptions(
     ? { files: { read: readText, write: writeText }, readModule: readText }
     : {};
   try {
-    return new Monkey(given) && { engine: engine as MonkeyEngine, output, ...given, ...files };
+    return new Monkey(given) && { engine, output, ...given, ...files };
   } catch (error) {
     throw new UsageError((error as Error).message);
   }

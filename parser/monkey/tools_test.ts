@@ -1,5 +1,5 @@
 import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
-import { runMonkeyCommand } from "./_cli.ts";
+import { runProgram } from "../cli.ts";
 import { formatDuration } from "./_cli.ts";
 import {
   checkTypes,
@@ -240,19 +240,19 @@ Deno.test("the command line: exit codes, errors on stderr, durations", async () 
   const path = await Deno.makeTempFile({ suffix: ".monkey" });
   try {
     await Deno.writeTextFile(path, "let x = 1 / 0;");
-    assertEquals(await runMonkeyCommand([path]), 1);
+    assertEquals(await runProgram(["monkey", path]), 1);
     assertEquals(err[0]!.split("\n")[0], "error: division by zero");
-    assertEquals(await runMonkeyCommand(["--engine", "nope", path]), 2);
-    assertEquals(await runMonkeyCommand(["--nope"]), 2);
-    assertEquals(await runMonkeyCommand(["--max-steps", "x", path]), 2);
-    assertEquals(await runMonkeyCommand(["/nowhere.monkey"]), 1);
+    assertEquals(await runProgram(["monkey", "--engine", "nope", path]), 2);
+    assertEquals(await runProgram(["monkey", "--nope"]), 2);
+    assertEquals(await runProgram(["monkey", "--max-steps", "x", path]), 2);
+    assertEquals(await runProgram(["monkey", "/nowhere.monkey"]), 1);
     assert(err.at(-1)!.includes("check the path"));
-    assertEquals(await runMonkeyCommand(["--help"]), 0);
-    assertEquals(await runMonkeyCommand(["--disassemble", path]), 0);
+    assertEquals(await runProgram(["monkey", "--help"]), 0);
+    assertEquals(await runProgram(["monkey", "--disassemble", path]), 0);
     assert(out.at(-1)!.includes("OpDiv"));
-    assertEquals(await runMonkeyCommand(["check", path]), 0);
+    assertEquals(await runProgram(["monkey", "check", path]), 0);
     await Deno.writeTextFile(path, "let = 1; 1 + true");
-    assertEquals(await runMonkeyCommand(["check", path]), 1);
+    assertEquals(await runProgram(["monkey", "check", path]), 1);
     assert(err.at(-1)!.includes("expected a name"));
   } finally {
     console.log = log;
