@@ -1,4 +1,5 @@
 /** The reports that the command line prints. */
+import { formatTable } from "../../_internal/cli/table.ts";
 import { fileURLToPath } from "node:url";
 import { entryOf } from "./_builder.ts";
 import { labelOf } from "./_call_tree.ts";
@@ -115,7 +116,5 @@ export function formatComparisons(all: readonly Comparison[], names: [string, st
       `(p=${pValue.toFixed(3)} n=${runs})`,
     ]),
   ];
-  const widths = table[0]!.map((_, column) => Math.max(...table.map((row) => row[column]!.length)));
-  return table.map((row) => row.map((cell, at) => cell.padEnd(widths[at]!)).join("  ").trimEnd())
-    .join("\n");
+  return formatTable(table);
 }

@@ -6,15 +6,13 @@
 import { fstatSync } from "node:fs";
 import { basename, dirname } from "@std/path";
 import {
-  didYouMean,
   printable,
-  readArguments,
+  readDuration,
   readNumber,
-  runCommand,
   UsageError,
-  VERSION,
 } from "../../_internal/cli/command_line.ts";
-import { commandName } from "../../_internal/cli/command_name.ts";
+import { command, type Given, type Group } from "../../_internal/cli/commands.ts";
+import { runCommands } from "../../_internal/cli/run_commands.ts";
 import { onStopSignal } from "../../_internal/platform.ts";
 import type { SampleFilter } from "./_call_tree.ts";
 import * as report from "./_report.ts";
@@ -29,38 +27,53 @@ import { record, type Recording, type RecordOptions } from "./record.ts";
 import { timelinePage } from "./timeline.ts";
 import { writeProfile } from "./write_profile.ts";
 
-const USAGE = `Usage: ${commandName("profile")} <command> [options]
-
-  record <program>          Run a program and save its profile
-    --cpu                   CPU time, to profile.pb.gz (the default)
-    --mem [--allocs]        Memory in use at the end, or all allocations, to mem.pb.gz
-    --duration <time>       Stop the program after this time, such as 30s
-    --interval <time>       Time between CPU samples (5ms)
-  trace <program>           Save a timeline of stalls, collections and spans to trace.html
-    --stall <time>          The shortest stall to show (50ms); also --duration, --interval
-  analyze <profile>         Print the costliest functions and stacks
-    --top <count>           Functions to list (10)
-    --total                 Rank by time with callees instead of own time
-    --source <pattern>      Print the lines of the matching functions
-  flamegraph <profile>      Draw an SVG to standard output, or on a terminal to flame.svg
-    --base <profile>        Colour by the change since this profile
-    --title <text>          The heading
-  diff <before> <after>     Compare two profiles, or two .heapsnapshot files; also --top
-  convert <profile> <file>  Write pprof (.pb.gz), .cpuprofile or collapsed stacks (.txt)
-  compare <rev> -- <command>
-                            Run a benchmark in a commit and in the working tree, or in A..B
-    --runs <count>          Runs of each (6)
-
-<program> is a file, as in \`app.ts -- args\`, or a command: \`-- node app.js\`, \`-- deno test -A\`.
-A file runs on Deno with all permissions. record, trace and flamegraph take -o <file>.
-analyze, flamegraph and diff take --focus <pattern>, --ignore <pattern> and --type <sample type>.
-A <profile> is pprof, .cpuprofile, .heapprofile, collapsed stacks or the output of perf script.
-Permissions: record, trace and compare need -A; the others read and write files.`;
-
-type Outcome = number | "help" | "version";
+const TIMES = {
+  "--duration <duration>": "Stop the program after this time, such as 30s.",
+  "--interval <duration>": "The time between CPU samples. [default: 5ms]",
+} as const;
+const TYPE = {
+  "--type <name>": "The sample type, such as alloc_space. [default: the profile's own]",
+} as const;
+const FILTER = {
+  "--focus <pattern>": "Keep only the stacks with a function or file that matches.",
+  "--ignore <pattern>": "Leave out the stacks with a function or file that matches.",
+  ...TYPE,
+} as const;
+const JSON_OPTION = { "--json": "Print the result as JSON." } as const;
+const RECORD = {
+  "--cpu": "Record CPU time. This is the default.",
+  "--mem": "Record the memory in use at the end.",
+  "--allocs": "Record all allocations.",
+  ...TIMES,
+  "-o, --output <file>": "The file to write. [default: profile.pb.gz, or mem.pb.gz for memory]",
+} as const;
+const TRACE = {
+  "--stall <duration>": "The shortest stall to show. [default: 50ms]",
+  ...TIMES,
+  "-o, --output <file>": "The file to write. [default: trace.html]",
+} as const;
+const DIFF = {
+  "--top <number>": "The number of functions. [default: 10]",
+  ...FILTER,
+  ...JSON_OPTION,
+} as const;
+const ANALYZE = {
+  "--total": "Rank by time with callees instead of own time.",
+  "--source <pattern>": "Print the lines of the matching functions.",
+  ...DIFF,
+} as const;
+const FLAMEGRAPH = {
+  "--base <profile>": "Colour by the change since this profile.",
+  "--title <text>": "The heading.",
+  "-o, --output <file>": "The file to write. [default: standard output; on a terminal flame.svg]",
+  ...FILTER,
+} as const;
+const COMPARE = { "--runs <number>": "The runs of each. [default: 6]", ...JSON_OPTION } as const;
+const PROGRAM_DETAILS =
+  `PROGRAM is a file, as in "app.ts -- args", or a command: "-- node app.js", "-- deno test -A".
+A file runs on Deno with all permissions.`;
 
 const FILTERS = ["focus", "ignore", "type"] as const;
-const UNITS_MS: Readonly<Record<string, number>> = { us: 1e-3, ms: 1, s: 1e3, m: 6e4, h: 3.6e6 };
 const FORMATS = [
   [/\.(?:pb\.gz|pprof)$/, "pprof"],
   [/\.cpuprofile$/, "cpuprofile"],
@@ -69,12 +82,10 @@ const FORMATS = [
 
 const print = (text: string) => console.log(printable(text));
 
-function readDuration(option: string, text: string | undefined): number | undefined {
-  if (text === undefined) return undefined;
-  const [, number, unit = ""] = /^([\d.]+)(us|ms|s|m|h)$/.exec(text) ?? [];
-  const durationMs = Number(number) * UNITS_MS[unit]!;
-  if (durationMs > 0) return durationMs;
-  throw new UsageError(`--${option} needs a time such as 30s or 5ms, not "${text}".`);
+function readTime(option: string, text: string | undefined): number | undefined {
+  const durationMs = readDuration(option, text);
+  if (durationMs === 0) throw new UsageError(`--${option} must be above 0.`);
+  return durationMs;
 }
 
 function readPattern(option: string, text: string | undefined): RegExp | undefined {
@@ -126,21 +137,13 @@ async function recordTo(
   return 1;
 }
 
-function recordCommand(args: string[]): Outcome | Promise<Outcome> {
-  const read = readArguments(args, {
-    text: ["duration", "interval", "output"],
-    flags: ["cpu", "mem", "allocs"],
-    aliases: { o: "output" },
-    words: [1, Infinity],
-  });
-  if (typeof read === "string") return read;
-  const { text, flags, words } = read;
+function recordCommand({ text, flags, words }: Given<typeof RECORD>): Promise<number> {
   const kind = flags.allocs ? "allocs" : flags.mem ? "heap" : "cpu";
   if (kind !== "cpu" && (flags.cpu || text.interval !== undefined)) {
     throw new UsageError("--cpu and --interval do not go with --mem or --allocs.");
   }
-  const durationMs = readDuration("duration", text.duration);
-  const intervalMs = readDuration("interval", text.interval);
+  const durationMs = readTime("duration", text.duration);
+  const intervalMs = readTime("interval", text.interval);
   const length = text.duration === undefined ? "" : ` for ${text.duration}`;
   print(`Recording ${kind === "cpu" ? "CPU" : "memory"} profile${length}...`);
   const path = text.output ?? (kind === "cpu" ? "profile.pb.gz" : "mem.pb.gz");
@@ -149,16 +152,9 @@ function recordCommand(args: string[]): Outcome | Promise<Outcome> {
   return recordTo(path, words, options, ({ profile }) => writeProfile(profile, { format }));
 }
 
-function traceCommand(args: string[]): Outcome | Promise<Outcome> {
-  const read = readArguments(args, {
-    text: ["duration", "interval", "stall", "output"],
-    aliases: { o: "output" },
-    words: [1, Infinity],
-  });
-  if (typeof read === "string") return read;
-  const { text, words } = read;
+function traceCommand({ text, words }: Given<typeof TRACE>): Promise<number> {
   const [durationMs, intervalMs, stallMs] = (["duration", "interval", "stall"] as const)
-    .map((name) => readDuration(name, text[name]));
+    .map((name) => readTime(name, text[name]));
   print(`Recording timeline${text.duration === undefined ? "" : ` for ${text.duration}`}...`);
   return recordTo(
     text.output ?? "trace.html",
@@ -168,28 +164,25 @@ function traceCommand(args: string[]): Outcome | Promise<Outcome> {
   );
 }
 
-function analyzeCommand(args: string[]): Outcome {
-  const read = readArguments(args, {
-    text: [...FILTERS, "top", "source"],
-    flags: ["total"],
-    words: [1, 1],
-  });
-  if (typeof read === "string") return read;
-  const { text, flags, words } = read;
+function analyzeCommand({ text, flags, words }: Given<typeof ANALYZE>): void {
   const top = readNumber("top", text.top, 1) ?? 10;
   const source = readPattern("source", text.source);
   const analysis = analyze(load(words[0]!), readFilter(text));
+  const by = flags.total ? "total" : "own";
+  if (flags.json) {
+    const functions = analysis.functions.toSorted((a, b) => b[by] - a[by]).slice(0, top);
+    const lines = source ? analysis.lines.filter(({ name }) => source.test(name)) : undefined;
+    return print(JSON.stringify({ ...analysis, functions, lines }));
+  }
   if (source !== undefined) {
     const listing = report.formatSource(analysis, source);
     if (listing === "") throw new Error(`No function with sampled lines matches "${text.source}"`);
-    print(listing);
-    return 0;
+    return print(listing);
   }
-  print(report.formatTop(analysis, top, flags.total ? "total" : "own"));
+  print(report.formatTop(analysis, top, by));
   if (analysis.sampleType.unit !== "bytes" && analysis.hotPaths.length > 0) {
     print(`\n${report.formatHotPaths(analysis)}`);
   }
-  return 0;
 }
 
 /** Finds the file in the current folder to which the shell has redirected the output. */
@@ -202,14 +195,7 @@ function outputName(): string {
   return [...Deno.readDirSync(".")].find(isOutput)?.name ?? "standard output";
 }
 
-function flamegraphCommand(args: string[]): Outcome {
-  const read = readArguments(args, {
-    text: [...FILTERS, "base", "title", "output"],
-    aliases: { o: "output" },
-    words: [1, 1],
-  });
-  if (typeof read === "string") return read;
-  const { text, words } = read;
+function flamegraphCommand({ text, words }: Given<typeof FLAMEGRAPH>): void {
   const svg = flameGraph(load(words[0]!), {
     ...readFilter(text),
     title: text.title ?? basename(words[0]!),
@@ -219,41 +205,33 @@ function flamegraphCommand(args: string[]): Outcome {
   if (path === undefined) console.log(svg);
   else Deno.writeTextFileSync(path, svg);
   console.error(`Flame graph written to ${printable(path ?? outputName())}`);
-  return 0;
 }
 
-async function diffCommand(args: string[]): Promise<Outcome> {
-  const read = readArguments(args, { text: [...FILTERS, "top"], words: [2, 2] });
-  if (typeof read === "string") return read;
+async function diffCommand(read: Given<typeof DIFF>): Promise<void> {
   const [before, after] = read.words as [string, string];
   const top = readNumber("top", read.text.top, 1) ?? 10;
   const short = read.words.map((path) => basename(path).replace(/(?:\.pb)?\.\w+$/, ""));
   const names = (short[0] === short[1] ? read.words : short) as [string, string];
   if (!read.words.some((path) => path.endsWith(".heapsnapshot"))) {
     const diff = diffProfiles(load(before), load(after), readFilter(read.text));
-    print(report.formatDiff(diff, names, top));
-    return 0;
+    if (!read.flags.json) return print(report.formatDiff(diff, names, top));
+    return print(JSON.stringify({ ...diff, functions: diff.functions.slice(0, top) }));
   }
   const filter = FILTERS.find((name) => read.text[name] !== undefined);
   if (filter) throw new UsageError(`--${filter} does not apply to heap snapshots.`);
-  print(report.formatGrowth(await heapGrowth(before, after, { top }), names));
-  return 0;
+  const growth = await heapGrowth(before, after, { top });
+  print(read.flags.json ? JSON.stringify(growth) : report.formatGrowth(growth, names));
 }
 
-function convertCommand(args: string[]): Outcome {
-  const read = readArguments(args, { text: ["type"], words: [2, 2] });
-  if (typeof read === "string") return read;
+function convertCommand(read: Given<typeof TYPE>): void {
   const [from, to] = read.words as [string, string];
   const format = FORMATS.find(([pattern]) => pattern.test(to))?.[1];
   if (!format) throw new UsageError(`"${to}" must end in .pb.gz, .cpuprofile or .txt.`);
   Deno.writeFileSync(to, writeProfile(load(from), { format, sampleType: read.text.type }));
   print(`Profile saved to ${to}`);
-  return 0;
 }
 
-async function compareCommand(args: string[]): Promise<Outcome> {
-  const read = readArguments(args, { text: ["runs"], words: [2, Infinity] });
-  if (typeof read === "string") return read;
+async function compareCommand(read: Given<typeof COMPARE>): Promise<void> {
   const [revisions, ...command] = read.words as [string, ...string[]];
   const runs = readNumber("runs", read.text.runs, 1, 50);
   const onRun = (run: number, total: number) =>
@@ -261,38 +239,87 @@ async function compareCommand(args: string[]): Promise<Outcome> {
   const all = await untilStopped((signal) =>
     compareCommits(revisions, command, { runs, onRun, signal })
   );
+  if (read.flags.json) return print(JSON.stringify(all));
   const [first, second = "working tree"] = revisions.split("..");
   print(report.formatComparisons(all, [first!, second || "HEAD"]));
-  return 0;
 }
 
-const COMMANDS = new Map(Object.entries({
-  record: recordCommand,
-  trace: traceCommand,
-  analyze: analyzeCommand,
-  flamegraph: flamegraphCommand,
-  diff: diffCommand,
-  convert: convertCommand,
-  compare: compareCommand,
-}));
-
-function dispatch([name, ...args]: readonly string[]): Outcome | Promise<Outcome> {
-  if (name === undefined) throw new UsageError("A command is missing.");
-  if (name === "--help" || name === "-h" || name === "help") return "help";
-  if (name === "--version") return "version";
-  const command = COMMANDS.get(name);
-  if (command !== undefined) return command(args);
-  throw new UsageError(`Unknown command "${name}".${didYouMean(name, [...COMMANDS.keys()])}`);
-}
+/**
+ * The table of the commands.
+ *
+ * @ignore
+ */
+export const COMMANDS: Group<void> = {
+  name: "profile",
+  summary: "Record, analyse and compare profiles of Deno and Node.js programs.",
+  commands: {
+    record: command({
+      summary: "Run a program and save its profile.",
+      usage: "PROGRAM",
+      words: [1, Infinity],
+      options: RECORD,
+      details: PROGRAM_DETAILS,
+      examples: ["--duration 30s app.ts", "--mem -- node app.js"],
+      run: recordCommand,
+    }),
+    trace: command({
+      summary: "Run a program and save a timeline of its stalls, collections and spans.",
+      usage: "PROGRAM",
+      words: [1, Infinity],
+      options: TRACE,
+      details: PROGRAM_DETAILS,
+      examples: ["--stall 20ms app.ts"],
+      run: traceCommand,
+    }),
+    analyze: command({
+      summary: "List the costliest functions and stacks.",
+      usage: "PROFILE",
+      words: [1, 1],
+      options: ANALYZE,
+      examples: ["profile.pb.gz --top 20"],
+      run: analyzeCommand,
+    }),
+    flamegraph: command({
+      summary: "Draw a flame graph as SVG.",
+      usage: "PROFILE",
+      words: [1, 1],
+      options: FLAMEGRAPH,
+      examples: ["profile.pb.gz -o flame.svg"],
+      run: flamegraphCommand,
+    }),
+    diff: command({
+      summary: "Show the changes between two profiles, or two .heapsnapshot files.",
+      usage: "BEFORE AFTER",
+      words: [2, 2],
+      options: DIFF,
+      examples: ["before.pb.gz profile.pb.gz"],
+      run: diffCommand,
+    }),
+    convert: command({
+      summary: "Write a profile as pprof (.pb.gz), .cpuprofile or collapsed stacks (.txt).",
+      usage: "PROFILE FILE",
+      words: [2, 2],
+      options: TYPE,
+      examples: ["profile.pb.gz app.cpuprofile"],
+      run: convertCommand,
+    }),
+    compare: command({
+      summary: "Run a benchmark in a commit and in the working tree, or in the commits A..B.",
+      usage: "REVISION -- COMMAND...",
+      words: [2, Infinity],
+      options: COMPARE,
+      examples: ["HEAD~1 -- deno bench -A"],
+      run: compareCommand,
+    }),
+  },
+  details:
+    `A PROFILE is pprof, .cpuprofile, .heapprofile, collapsed stacks or the output of perf script.
+Permissions: record, trace and compare need -A; the others read and write files.`,
+};
 
 /** Runs the command line, and returns the exit code: 0, 1 for a failure, 2 for wrong arguments. */
 export function runProgram(args: readonly string[]): Promise<number> {
-  return runCommand(async () => {
-    const outcome = await dispatch(args);
-    if (typeof outcome === "number") return outcome;
-    print(outcome === "help" ? USAGE : VERSION);
-    return 0;
-  });
+  return runCommands(COMMANDS, args, undefined);
 }
 
 if (import.meta.main) Deno.exit(await runProgram(Deno.args));
