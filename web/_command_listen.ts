@@ -1,26 +1,21 @@
-/** Where a command's server listens. */
+/** Where a command's server listens, and whom it admits. */
 import { isPortTaken, startOnFreePort } from "../_internal/net/free_port.ts";
 import type { TlsFiles } from "../_internal/net/server_tls.ts";
-import { readPort, UsageError } from "../_internal/cli/command_line.ts";
+import { BASIC_CHALLENGE, Secrets } from "../_internal/net/secret.ts";
 import type { ServeArguments } from "./cli.ts";
 
 type Listening = Pick<ServeArguments, "port" | "portIsAsked" | "host" | "tls">;
 
-/** @throws {UsageError} For a bad port, or half of the TLS pair. */
-export function readListening(
-  text: Record<"port" | "host" | "tls-cert" | "tls-key", string | undefined>,
-): Listening {
-  const port = readPort("port", text.port);
-  const { "tls-cert": cert, "tls-key": key } = text;
-  if ((cert === undefined) !== (key === undefined)) {
-    throw new UsageError("--tls-cert and --tls-key are only of use together");
-  }
-  return {
-    port: port ?? 8080,
-    portIsAsked: port !== undefined,
-    host: text.host,
-    tls: cert !== undefined && key !== undefined ? { cert, key } : undefined,
-  };
+export const DEFAULT_PORT = 8_080;
+
+/** Returns a function that responds to a request without the password, and to no other. */
+export function passwordGuard(password: string): (request: Request) => Response | undefined {
+  const secrets = new Secrets(password);
+  const init = { status: 401, headers: { "www-authenticate": BASIC_CHALLENGE } };
+  return ({ headers }) =>
+    secrets.authenticate(headers.get("authorization")) === undefined
+      ? new Response("Unauthorized\n", init)
+      : undefined;
 }
 
 /** The options that say where a server listens. */

@@ -13,10 +13,11 @@ export function networkAddresses(): string[] {
 export function describeReach(
   url: string,
   addresses: readonly string[],
-  { root, dotfiles }: { root: string; dotfiles: boolean },
+  { root, dotfiles, password }: { root: string; dotfiles: boolean; password?: string },
 ): string {
   const urls = [url, ...addresses.map((address) => url.replace("localhost", address))];
+  const readers = `Whoever reaches this machine${password ? " and has the password" : ""}`;
   return `  ${urls.join("\n  ")}\n` +
-    `Whoever reaches this machine can read ${Deno.realPathSync(root)}, names with a dot ` +
+    `${readers} can read ${Deno.realPathSync(root)}, names with a dot ` +
     `${dotfiles ? "included" : "left out"}; --host 127.0.0.1 keeps it to yourself.`;
 }

@@ -3,53 +3,36 @@
  *
  * @module
  */
-import {
-  didYouMean,
-  readArguments,
-  runCommand,
-  UsageError,
-  VERSION,
-} from "../_internal/cli/command_line.ts";
-import { commandName } from "../_internal/cli/command_name.ts";
+import { UsageError } from "../_internal/cli/command_line.ts";
+import type { Command, Given, Group } from "../_internal/cli/commands.ts";
+import { readCommand, runCommands } from "../_internal/cli/run_commands.ts";
+import { readLog, readServerFlags, serverFlags } from "../_internal/cli/server_options.ts";
 import { App } from "./app.ts";
-import { crawlCommand } from "./crawler/_command.ts";
 import type { Handler } from "./handler.ts";
 import { http2 } from "./http2/server.ts";
-import { serve } from "./server/http1.ts";
-import { listen, readListening } from "./_command_listen.ts";
-import { limitCommand } from "./rate_limit/_limit_command.ts";
+import { type HttpServer, serve } from "./server/http1.ts";
+import { DEFAULT_PORT, listen, passwordGuard } from "./_command_listen.ts";
 import { writeLine } from "../_internal/line_writer.ts";
 import { describeReach, networkAddresses } from "./_exposure_notice.ts";
 import { logger } from "./middleware/logger.ts";
-import { proxyCommand } from "./proxy/_command.ts";
 import { recovery } from "./middleware/recovery.ts";
 import { staticFiles } from "./static/static.ts";
 
 export { UsageError };
 
-const USAGE = `Serve a folder over HTTP/1.1 and HTTP/2.
-
-Usage:
-  ${commandName("web", "serve")} [--port 8080] [--root .] [--host 0.0.0.0] [options]
-
-Options:
-  --port <number>     Port to listen on; 0 for any. A default port that is taken moves to the
-                      next free one.                                        [default: 8080]
-  --root <folder>     Folder that is served.                                [default: .]
-  --host <address>    Address to listen on.                                 [default: all]
-  --tls-cert <file>   Certificate chain in PEM form; with --tls-key, serves HTTPS. Both are read
-                      again when they change.
-  --tls-key <file>    Private key in PEM form.
-  --http3             With a certificate, also serve HTTP/3 on the same UDP port.
-  --echo              Answer POST /echo with {"received": <the body>}.
-  --listing           List directories that have no index.html.
-  --dotfiles          Serve names that start with a dot, too, but for .git and the like.
-  --precompressed     Send name.br or name.gz where they exist and the client takes them.
-  --quiet             Write no line per request.
-  --help              Show this.
-
-Permissions: --allow-net --allow-read; --unstable-net for --http3
-`;
+const OPTIONS = {
+  ...serverFlags(DEFAULT_PORT),
+  "--port <number>": "The port; 0 picks a free one. [default: 8080, or the next free one]",
+  "--data <folder>": "The folder to serve. [default: .]",
+  "--password-file <file>": "Require the password in this file, with any user name or as a token.",
+  "--tls-cert <file>": "Serve HTTPS. The certificate and its key are read again when they change.",
+  "--http3": "With a certificate, also serve HTTP/3 on the same UDP port.",
+  "--echo": 'Answer POST /echo with {"received": <the body>}.',
+  "--listing": "List directories that have no index.html.",
+  "--dotfiles": "Serve names that start with a dot, too, but for .git and the like.",
+  "--precompressed": "Send name.br or name.gz where they exist and the client takes them.",
+  "--quiet": "Write no line per request.",
+} as const;
 
 /** The arguments of the command, read. */
 export interface ServeArguments {
@@ -75,28 +58,35 @@ export interface ServeArguments {
   precompressed: boolean;
   /** Whether no line per request is written. */
   quiet: boolean;
+  /** The password that requests need, by basic authentication or as a bearer token. */
+  password?: string;
+  /** Set if the lines of the log are JSON. */
+  logFormat?: "json";
 }
 
 /**
  * Reads the arguments after `serve`.
  *
  * @throws {UsageError} for an unknown option, a bad port, or half of the TLS pair.
+ * @throws {Error} if the file of `--password-file` cannot be read.
  */
 export function parseServeArguments(args: readonly string[]): ServeArguments | "help" {
-  const parsed = readArguments(args, {
-    text: ["port", "root", "host", "tls-cert", "tls-key"],
-    flags: ["http3", "echo", "listing", "dotfiles", "precompressed", "quiet"],
-    words: [0, 0],
-  });
-  if (typeof parsed === "string") return "help";
-  const { text, flags: { http3, ...flags } } = parsed;
-  if (http3 && text["tls-cert"] === undefined) {
-    throw new UsageError("--http3 needs --tls-cert and --tls-key");
-  }
+  const given = readCommand(SERVE, args);
+  return typeof given === "string" ? "help" : argumentsOf(given);
+}
+
+function argumentsOf({ text, flags: { http3, ...flags } }: Given<typeof OPTIONS>): ServeArguments {
+  const { port, hostname, dataDir = ".", tls, password } = readServerFlags(text, writeLine);
+  if (http3 && tls === undefined) throw new UsageError("--http3 needs --tls-cert and --tls-key");
   return {
-    ...readListening(text),
+    port: port ?? DEFAULT_PORT,
+    portIsAsked: port !== undefined,
+    root: dataDir,
+    host: hostname,
+    tls: tls && { cert: tls.certFile, key: tls.keyFile },
     ...http3 && { http3 },
-    root: text.root ?? ".",
+    ...password && { password },
+    ...text["log-format"] === "json" && { logFormat: "json" },
     ...flags,
   };
 }
@@ -110,13 +100,18 @@ export function parseServeArguments(args: readonly string[]): ServeArguments | "
 export function createServeHandler(
   options: Pick<
     ServeArguments,
-    "root" | "echo" | "listing" | "dotfiles" | "precompressed" | "quiet"
+    "root" | "echo" | "listing" | "dotfiles" | "precompressed" | "quiet" | "password" | "logFormat"
   >,
   log: (line: string) => void = writeLine,
 ): Handler {
   const app = new App();
-  if (!options.quiet) app.use(logger({ write: log }));
+  const destination = options.logFormat ? { log: readLog("json", log) } : { write: log };
+  if (!options.quiet) app.use(logger(destination));
   app.use(recovery());
+  if (options.password !== undefined) {
+    const refuse = passwordGuard(options.password);
+    app.use((c, next) => refuse(c.req) ?? next());
+  }
   const { root, listing, dotfiles, precompressed } = options;
   const files = staticFiles({ root, listing, dotfiles, precompressed });
   if (options.echo) {
@@ -141,65 +136,95 @@ function isJson(text: string): boolean {
   }
 }
 
-async function serveCommand(args: readonly string[]): Promise<number> {
-  const options = parseServeArguments(args);
-  if (options === "help") {
-    console.log(USAGE);
-    return 0;
-  }
+/** Serves until a signal stops it. Without a `host`, it listens on all addresses. */
+async function serveFolder(
+  options: ServeArguments,
+  greeting: (server: HttpServer) => string,
+): Promise<void> {
   try {
     if (!Deno.statSync(options.root).isDirectory) {
       throw new Error(`"${options.root}" is not a folder`);
     }
     const handler = createServeHandler(options);
     const quic = options.http3 && { http3: (await import("./http3/server.ts")).http3() };
+    const logging = options.logFormat && { log: readLog("json", writeLine) };
     const server = await listen(
       options,
       "0.0.0.0",
-      (address) => serve({ ...address, ...quic, signals: true, http2: http2() }, handler),
+      (address) =>
+        serve({ ...address, ...quic, ...logging, signals: true, http2: http2() }, handler),
     );
-    console.log(`Server listening on ${options.host ?? ""}:${server.addr.port}`);
+    console.log(greeting(server));
     if (options.host === undefined) {
       console.log(describeReach(server.url, networkAddresses(), options));
     }
     await server.finished;
-    return 0;
   } catch (error) {
     const message = error instanceof Error ? error.message : String(error);
     throw new Error(`Cannot serve "${options.root}": ${message}`, { cause: error });
   }
 }
 
-const COMMANDS = [
-  { name: "serve", summary: "Serve a folder over HTTP.", run: serveCommand },
-  { name: "proxy", summary: "Forward requests to other servers.", run: proxyCommand },
-  { name: "crawl", summary: "Crawl a site, and save its pages as JSON.", run: crawlCommand },
-  { name: "limit", summary: "Try a rate limiter.", run: limitCommand },
-];
+const SERVE: Command<void, typeof OPTIONS> = {
+  summary: "Serve a folder over HTTP/1.1 and HTTP/2.",
+  options: OPTIONS,
+  aliases: { root: "data" },
+  details: "Permissions: --allow-net --allow-read; --unstable-net for --http3",
+  examples: ["--data public --listing"],
+  run(given) {
+    const options = argumentsOf(given);
+    return serveFolder(
+      { ...options, host: options.host ?? "127.0.0.1" },
+      ({ url }) => `Listening on ${url}, with the files in ${options.root}`,
+    );
+  },
+};
 
-const OVERVIEW = `Usage: ${commandName("web")} <command> [options]
+/** The older `serve` keeps its default address and its first line. */
+const SERVE_TO_ALL: Command<void, typeof OPTIONS> = {
+  ...SERVE,
+  name: "serve",
+  isHidden: true,
+  options: { ...OPTIONS, "--host <address>": "The address to listen on. [default: all]" },
+  run(given) {
+    const options = argumentsOf(given);
+    return serveFolder(options, ({ port }) => `Server listening on ${options.host ?? ""}:${port}`);
+  },
+};
 
-Commands:
-${COMMANDS.map(({ name, summary }) => `  ${name.padEnd(8)}${summary}`).join("\n")}
-
-<command> --help shows its options and permissions.
-`;
-
-async function main([word, ...args]: readonly string[]): Promise<number> {
-  const names = COMMANDS.map(({ name }) => name);
-  if (word === undefined) throw new UsageError(`A command is missing: ${names.join(", ")}`);
-  if (/^(?:--help|-h|help|--version)$/.test(word)) {
-    console.log(word === "--version" ? VERSION : OVERVIEW);
-    return 0;
-  }
-  const command = COMMANDS.find(({ name }) => name === word);
-  if (command !== undefined) return await command.run(args);
-  throw new UsageError(`Unknown command "${word}".${didYouMean(word, names)}`);
-}
+/**
+ * The table of the commands.
+ *
+ * @ignore
+ */
+export const COMMANDS: Group<void> = {
+  name: "web",
+  summary: "Crawl a site, and try a rate limiter.",
+  commands: {
+    files: { name: "files", summary: "Serve a folder over HTTP.", commands: { serve: SERVE } },
+    serve: SERVE_TO_ALL,
+    proxy: {
+      name: "proxy",
+      summary: "Run a reverse proxy and load balancer.",
+      load: async () => {
+        const { SERVE } = await import("./proxy/_command.ts");
+        return { commands: { serve: SERVE }, fallback: "serve" };
+      },
+    },
+    crawl: {
+      summary: "Crawl a site within its robots.txt, and save its pages as JSON.",
+      load: async () => (await import("./crawler/_command.ts")).CRAWL,
+    },
+    limit: {
+      summary: "Send requests to a rate limiter, and wait whenever one is denied.",
+      load: async () => (await import("./rate_limit/_limit_command.ts")).LIMIT,
+    },
+  },
+};
 
 /** Runs the command line as this process's program, and returns the exit code. */
 export function runProgram(args: readonly string[]): Promise<number> {
-  return runCommand(() => main(args));
+  return runCommands(COMMANDS, args, undefined);
 }
 
 if (import.meta.main) Deno.exit(await runProgram(Deno.args));

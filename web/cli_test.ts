@@ -124,8 +124,9 @@ Deno.test("the command line says what is wrong (e2e)", async () => {
   assertEquals(help.code, 0);
   assertStringIncludes(help.stdout, "Permissions: --allow-net --allow-read");
   assertEquals(none.code, 2);
-  assertMatch(none.stderr, /^A command is missing: serve, .*; see --help\n$/);
-  assertEquals([unknown.code, unknown.stderr], [2, 'Unknown option "--nope"; see --help\n']);
+  assertMatch(none.stderr, /^A command is missing: files, .* web --help\n$/);
+  assertEquals(unknown.code, 2);
+  assertMatch(unknown.stderr, /^Unknown option "--nope". See .* serve --help\n$/);
   assertEquals(missing.code, 1);
   assertMatch(missing.stderr, /^Cannot serve "\/does\/not\/exist": /);
 });
@@ -176,6 +177,40 @@ Deno.test("`serve` listens, logs, and stops on a signal (e2e)", {
     assertEquals([code, await new Response(process.stderr).text()], [0, ""]);
   });
 });
+
+for (const name of ["files", "proxy"]) {
+  Deno.test(`\`${name} serve\` requires its password, and logs JSON (e2e)`, {
+    ignore: Deno.build.os === "windows",
+  }, async () => {
+    await using upstream = serve({ port: 0, hostname: "127.0.0.1" }, () => new Response("<html>"));
+    await withFolder(async (root) => {
+      await Deno.writeTextFile(join(root, ".password"), "s3cret\n");
+      const child = command([
+        ...[name, "serve", "--port", "0", "--log-format", "json"],
+        ...["--password-file", join(root, ".password")],
+        ...name === "files" ? ["--data", root] : ["--upstream", upstream.url],
+      ]).spawn();
+      const seen: unknown[] = [];
+      let output = "";
+      for await (const text of child.stdout.pipeThrough(new TextDecoderStream())) {
+        output += text;
+        const url = /http:\/\/127\.0\.0\.1:\d+\b/.exec(output)?.[0];
+        if (url === undefined || seen.length > 0) continue;
+        for (
+          const authorization of ["", "Bearer s3", "Bearer s3cret", `Basic ${btoa("a:s3cret")}`]
+        ) {
+          const response = await fetch(url, { headers: { authorization } });
+          seen.push((await response.text()).includes("<html>"));
+        }
+        child.kill("SIGTERM");
+      }
+      assertEquals([await new Response(child.stderr).text(), (await child.status).code], ["", 0]);
+      assertEquals(seen, [false, false, true, true]);
+      const entries = output.trim().split("\n").slice(1).map((line) => JSON.parse(line));
+      assertEquals(entries.flatMap(({ status }) => status ?? []), [401, 401, 200, 200]);
+    });
+  });
+}
 
 Deno.test("`limit` prints its transcript (e2e)", async () => {
   const { stdout } = await run("limit --algorithm token-bucket --rate 10 --burst 5".split(" "));

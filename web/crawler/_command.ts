@@ -1,53 +1,43 @@
 /** `crawl`: the crawler's command line. */
 import { systemClock } from "../../_internal/time.ts";
 import {
-  readArguments,
+  readDuration,
   readNumber,
   readSize,
   UsageError,
   VERSION,
 } from "../../_internal/cli/command_line.ts";
-import { commandName } from "../../_internal/cli/command_name.ts";
+import type { Given, LazyCommand } from "../../_internal/cli/commands.ts";
 import { onStopSignal } from "../../_internal/platform.ts";
-import { asUsage, readDuration } from "../_command_options.ts";
+import { asUsage } from "../_command_options.ts";
 import { formatEvent, formatProgress, formatSummary } from "./_report.ts";
 import { type CrawlOptions, type CrawlResult, DEFAULT_CRAWL_LIMITS } from "./crawl_types.ts";
 import { Crawler } from "./crawler.ts";
 import { formatCrawlResult } from "./format_crawl_result.ts";
 
-const USAGE =
-  `Crawl a site within its robots.txt, and save its pages as JSON. Ctrl-C saves what there is.
-
-Usage:
-  ${
-    commandName("web", "crawl")
-  } --url <url> [--depth 3] [--workers 10] [--delay 100ms] [--output results.json] [options]
-
-Options:
-  --url <url>              The first page. Only its host is crawled.
-  --depth <number>         The most links from the first page.            [default: 3]
-  --workers <number>       Requests at once.                              [default: 10]
-  --delay <duration>       Time between requests to one host.             [default: 100ms]
-  --output <file>          The file for the results.                      [default: results.json]
-  --live                   Show a progress bar instead of a line for each page.
-  --select <name=css>      Extract texts (price=.price) or attributes (image=img@src). Repeatable.
-  --sitemaps               Crawl the pages in the site's sitemaps too.
-  --resources              Check images, scripts, styles and media too.
-  --include <regex>        Crawl only pages whose URL matches. Repeatable.
-  --exclude <regex>        Request no URL that matches. Repeatable.
-  --state <file>           Record progress there, and resume from it.
-  --host <host>            Crawl this host too; "*" for all. Repeatable.
-  --allow-address <range>  Connect to these private addresses too. Repeatable.
-  --header <name: value>   Send a header to the first page's origin. Repeatable.
-  --user-agent <text>      The crawler's name, also for robots.txt.       [default: groundwork/${VERSION}]
-  --retries <number>       Further attempts after a temporary failure.    [default: 2]
-  --timeout <duration>     Time for one attempt.                          [default: 30s]
-  --max-urls <number>      The most URLs to visit.                        [default: 100000]
-  --max-body <size>        The largest page.                              [default: 10mb]
-  --help                   Show this.
-
-Permissions: --allow-net --allow-read --allow-write
-`;
+const OPTIONS = {
+  "--url <url>": "The first page, which is required. Only its host is crawled.",
+  "--depth <number>": "The most links from the first page. [default: 3]",
+  "--workers <number>": "Requests at once. [default: 10]",
+  "--delay <duration>": "Time between requests to one host. [default: 100ms]",
+  "--output <file>": "The file for the results. [default: results.json]",
+  "--live": "Show a progress bar instead of a line for each page.",
+  "--select <name=css>...": "Extract texts (price=.price) or attributes (image=img@src).",
+  "--sitemaps": "Crawl the pages in the site's sitemaps too.",
+  "--resources": "Check images, scripts, styles and media too.",
+  "--include <regex>...": "Crawl only pages whose URL matches.",
+  "--exclude <regex>...": "Request no URL that matches.",
+  "--state <file>": "Record progress there, and resume from it.",
+  "--host <host>...": 'Crawl this host too; "*" for all.',
+  "--allow-address <range>...": "Connect to these private addresses too.",
+  "--header <name: value>...": "Send a header to the first page's origin.",
+  "--user-agent <text>":
+    `The crawler's name, also for robots.txt. [default: groundwork/${VERSION}]`,
+  "--retries <number>": "Further attempts after a temporary failure. [default: 2]",
+  "--timeout <duration>": "Time for one attempt. [default: 30s]",
+  "--max-urls <number>": "The most URLs to visit. [default: 100000]",
+  "--max-body <size>": "The largest page. [default: 10mb]",
+} as const;
 
 const REDRAW_MS = 100;
 const ERASE_BOX = "\x1b[4F\x1b[J";
@@ -60,27 +50,7 @@ function readPairs(option: string, values: string[], separator: string): Record<
   }));
 }
 
-function readCommand(args: readonly string[]) {
-  const parsed = readArguments(args, {
-    text: [
-      "url",
-      "depth",
-      "workers",
-      "delay",
-      "output",
-      "state",
-      "user-agent",
-      "retries",
-      "timeout",
-      "max-urls",
-      "max-body",
-    ],
-    flags: ["live", "sitemaps", "resources"],
-    lists: ["select", "host", "allow-address", "header", "include", "exclude"],
-    words: [0, 0],
-  });
-  if (typeof parsed === "string") return parsed;
-  const { text, flags, lists } = parsed;
+function readCrawl({ text, flags, lists }: Given<typeof OPTIONS>) {
   if (text.url === undefined) throw new UsageError("--url is missing.");
   const options = {
     depth: readNumber("depth", text.depth) ?? 3,
@@ -119,13 +89,8 @@ async function runLive(crawler: Crawler, workers: number): Promise<CrawlResult> 
   return result;
 }
 
-export async function crawlCommand(args: readonly string[]): Promise<number> {
-  const command = readCommand(args);
-  if (typeof command === "string") {
-    console.log(command === "help" ? USAGE : VERSION);
-    return 0;
-  }
-  const { url, output, isLive, options } = command;
+async function run(given: Given<typeof OPTIONS>): Promise<void> {
+  const { url, output, isLive, options } = readCrawl(given);
   const stop = new AbortController();
   const crawler = asUsage(() =>
     new Crawler(url, {
@@ -153,5 +118,11 @@ export async function crawlCommand(args: readonly string[]): Promise<number> {
   }
   await Deno.writeTextFile(output, formatCrawlResult(result));
   console.log(`Results saved to: ${output}`);
-  return 0;
 }
+
+export const CRAWL: LazyCommand<void, typeof OPTIONS> = {
+  options: OPTIONS,
+  details: "Ctrl-C saves what there is.\nPermissions: --allow-net --allow-read --allow-write",
+  examples: ["--url http://127.0.0.1:8080 --depth 2 --select price=.price"],
+  run,
+};

@@ -7,7 +7,7 @@ import { escapeControls, formatTime } from "../../_internal/log_text.ts";
 import { writeLine } from "../../_internal/line_writer.ts";
 import { finalResponse, requestIds } from "../_request_labels.ts";
 import type { Middleware } from "../context.ts";
-import { type Log, logEntry } from "../../_internal/log.ts";
+import { type Log, type LogEntry, logEntry } from "../../_internal/log.ts";
 
 const RULES: OptionRules<LoggerOptions> = { write: "function", log: "log" };
 
@@ -69,6 +69,17 @@ export function formatAccessLog(entry: AccessLogEntry): string {
     (entry.requestId === undefined ? "" : ` - ${escapeControls(entry.requestId)}`);
 }
 
+/** Returns the entry for a request, with the fields that {@linkcode logger} gives it. */
+export function accessLogEntry(
+  { durationMs, remoteAddr, ...fields }: AccessLogEntry & Readonly<Record<string, unknown>>,
+): LogEntry {
+  return logEntry("info", "request", {
+    ...fields,
+    durationMs: Math.round(durationMs * 10) / 10,
+    remoteAddr: formatAddress(remoteAddr),
+  });
+}
+
 const reportWrite = reportCallback("write");
 
 function formatAddress(address: Deno.Addr): string {
@@ -106,15 +117,15 @@ export function logger(options: LoggerOptions = {}): Middleware {
     const requestId = c.get("requestId");
     if (log !== undefined) {
       const length = response.headers.get("content-length");
-      log(logEntry("info", "request", {
+      log(accessLogEntry({
         time,
         ...requestIds(c),
         method,
         path,
         status,
-        durationMs: Math.round(durationMs * 10) / 10,
+        durationMs,
         sizeBytes: length === null ? undefined : Number(length),
-        remoteAddr: formatAddress(info.remoteAddr),
+        remoteAddr: info.remoteAddr,
         user: c.get("username"),
       }));
     }

@@ -3,111 +3,82 @@ import process from "node:process";
 import { messageOf } from "../../_internal/message_of.ts";
 import { systemClock } from "../../_internal/time.ts";
 import {
-  readArguments,
+  readDuration,
   readNumber,
   readSize,
   UsageError,
-  VERSION,
 } from "../../_internal/cli/command_line.ts";
-import { commandName } from "../../_internal/cli/command_name.ts";
+import type { Command, Given } from "../../_internal/cli/commands.ts";
+import {
+  readServerFlags,
+  serverFlags,
+  type ServerSettings,
+} from "../../_internal/cli/server_options.ts";
 import { absolutePath, onStopSignal } from "../../_internal/platform.ts";
 import type { Handler } from "../handler.ts";
 import type { ServeConnectionOptions } from "../server/http1.ts";
 import { DEFAULT_HTTP1_LIMITS } from "../server/http1_limits.ts";
 import { http2 } from "../http2/server.ts";
 import { DEFAULT_HTTP_CLIENT_LIMITS } from "../http_client/http_client.ts";
-import { consoleLog, logEntry } from "../../_internal/log.ts";
-import { formatAccessLog } from "../middleware/logger.ts";
+import { type Log, logEntry } from "../../_internal/log.ts";
+import { accessLogEntry, formatAccessLog } from "../middleware/logger.ts";
 import { type ProxyConfig, readConfig } from "./_config.ts";
 import { statusOf } from "./_metrics.ts";
 import { ProxyServer } from "./_server.ts";
 import type { ReverseProxyOptions } from "./options.ts";
-import { readListening } from "../_command_listen.ts";
-import { readDuration } from "../_command_options.ts";
+import { DEFAULT_PORT } from "../_command_listen.ts";
 import { linesWritten, writeLine } from "../../_internal/line_writer.ts";
 import { pathOf } from "../_path.ts";
 
-const USAGE = `Forward requests to other servers: a reverse proxy and load balancer.
+const { "--data <folder>": _, ...SERVER_FLAGS } = serverFlags(DEFAULT_PORT);
+const OPTIONS = {
+  "--upstream <server>...":
+    'host:port, http://, https://, h2c://, h2:// or unix:PATH, with an optional ",weight=3".',
+  "--balance <strategy>":
+    "round-robin, weighted, least-connections, power-of-two, consistent-hash or sticky. " +
+    "[default: round-robin]",
+  "--config <file>": "Sites, certificates and routes as JSON; options given here override it. " +
+    "SIGHUP reads it again and drops no request.",
+  "--check": "Check the configuration, its certificates and its folders, and exit.",
+  ...SERVER_FLAGS,
+  "--port <number>": "The port; 0 picks a free one. [default: 8080, or the next free one]",
+  "--password-file <file>":
+    "Require the password in this file, with any user name or as a token. Upstreams receive it.",
+  "--http3": "With HTTPS, also serve HTTP/3 on the same UDP port.",
+  "--health-check <path>": "Ask each upstream for this path every 5 s.",
+  "--health-host <name>": "The Host of those requests. [default: the upstream's]",
+  "--preserve-path": "Pass paths on as clients wrote them, not normalised.",
+  "--retries <number>": "Further upstreams to try where that is safe. [default: 2]",
+  "--timeout <duration>": "Longest wait for a response, or for more of a body. [default: 60s]",
+  "--max-body <size>": "Largest body of a request. [default: 100M]",
+  "--cache <size>": "Cache responses in this much memory, such as 64M.",
+  "--trusted-proxy <range>...": "Trust X-Forwarded-* from this address.",
+  "--quiet": "Write no line per request.",
+} as const;
 
-Usage:
-  ${commandName("web", "proxy")} --upstream 127.0.0.1:9001 --upstream 127.0.0.1:9002 [options]
-  ${commandName("web", "proxy")} --config proxy.json [options]
-
-Options:
-  --upstream <server>     host:port, http://, https://, h2c://, h2:// or unix:PATH, with an
-                          optional ",weight=3". May be repeated.
-  --balance <strategy>    round-robin, weighted, least-connections, power-of-two,
-                          consistent-hash or sticky.                 [default: round-robin]
-  --config <file>         Sites, certificates and routes as JSON; options given here override it.
-                          SIGHUP reads it again and drops no request.
-  --check                 Check the configuration, its certificates and its folders, and exit.
-  --port <number>         Port to listen on; 0 for any.              [default: 8080, or the next]
-  --host <address>        Address to listen on; 0.0.0.0 for all.     [default: 127.0.0.1]
-  --tls-cert <file>       Certificate chain in PEM form; with --tls-key, serves HTTPS.
-  --tls-key <file>        Private key in PEM form.
-  --http3                 With HTTPS, also serve HTTP/3 on the same UDP port.
-  --health-check <path>   Ask each upstream for this path every 5 s.
-  --health-host <name>    The Host of those requests.                [default: the upstream's]
-  --preserve-path         Pass paths on as clients wrote them, not normalised.
-  --retries <number>      Further upstreams to try where that is safe.   [default: 2]
-  --timeout <duration>    Longest wait for a response, or for more of a body. [default: 60s]
-  --max-body <size>       Largest body of a request.                 [default: 100M]
-  --cache <size>          Cache responses in this much memory, such as 64M.
-  --trusted-proxy <range> Trust X-Forwarded-* from this address. May be repeated.
-  --quiet                 Write no line per request.
-  --help                  Show this.
-
-Permissions: --allow-net --allow-read; --allow-write for ACME and Unix sockets;
---unstable-net for --http3
-`;
-
-function read(args: readonly string[]) {
-  return readArguments(args, {
-    text: [
-      "balance",
-      "config",
-      "port",
-      "host",
-      "tls-cert",
-      "tls-key",
-      "health-check",
-      "health-host",
-      "retries",
-      "timeout",
-      "max-body",
-      "cache",
-    ],
-    lists: ["upstream", "trusted-proxy"],
-    flags: ["quiet", "check", "preserve-path", "http3"],
-    words: [0, 0],
-  });
-}
-
-type Given = Exclude<ReturnType<typeof read>, string>;
-
-const log = consoleLog({ format: "text" });
+type Flags = Given<typeof OPTIONS>;
 
 /** The file's configuration, with the command line's options over it. */
-function configOf(given: Given): ProxyConfig {
+function configOf(given: Flags, { port, hostname, tls }: ServerSettings): ProxyConfig {
   const { config: path } = given.text;
   const file = path === undefined ? { proxy: {}, sites: [], listen: {} } : readConfig(path);
-  const { port, portIsAsked, host, tls } = readListening(given.text);
   return {
     ...file,
     proxy: withFlags(file.proxy, given),
     listen: {
       ...file.listen,
-      ...portIsAsked && { port },
-      ...host !== undefined && { hostname: host },
+      ...port !== undefined && { port },
+      ...hostname && { hostname },
     },
-    defaultCertificate: tls && { certFile: absolutePath(tls.cert), keyFile: absolutePath(tls.key) },
+    defaultCertificate: tls &&
+      { certFile: absolutePath(tls.certFile), keyFile: absolutePath(tls.keyFile) },
   };
 }
 
 /** A wrong option is a usage error; a file that cannot be read is a failure. */
-function checkedConfig(given: Given): ProxyConfig {
+function checkedConfig(given: Flags, settings: ServerSettings): ProxyConfig {
   try {
-    const config = configOf(given);
+    const config = configOf(given, settings);
     ProxyServer.check(config, given.flags.http3);
     return config;
   } catch (cause) {
@@ -116,7 +87,7 @@ function checkedConfig(given: Given): ProxyConfig {
   }
 }
 
-function withFlags(file: ReverseProxyOptions, { text, lists, flags }: Given): ReverseProxyOptions {
+function withFlags(file: ReverseProxyOptions, { text, lists, flags }: Flags): ReverseProxyOptions {
   const options = { ...file };
   const upstreams = lists.upstream.map((each) => each.split(",weight="))
     .map(([url, weight]) => ({ url: url!, weight: Number(weight ?? 1) }));
@@ -142,7 +113,7 @@ function withFlags(file: ReverseProxyOptions, { text, lists, flags }: Given): Re
   return options;
 }
 
-function serveOptions({ text }: Given): ServeConnectionOptions {
+function serveOptions({ text }: Flags): ServeConnectionOptions {
   const limits = {
     bodyBytes: readSize("max-body", text["max-body"]) ?? DEFAULT_HTTP1_LIMITS.bodyBytes,
     bodyTimeoutMs: readDuration("timeout", text.timeout) ??
@@ -152,41 +123,40 @@ function serveOptions({ text }: Given): ServeConnectionOptions {
 }
 
 /** Without an `App`, which would unpack compressed requests on their way. */
-function withAccessLog(handler: Handler): Handler {
+function withAccessLog(handler: Handler, jsonLog: Log | undefined): Handler {
   return async (request, info) => {
     const [time, startMs] = [new Date(systemClock.now()), systemClock.monotonic()];
     const response = await handler(request, info);
-    writeLine(formatAccessLog({
+    const entry = {
       time,
       remoteAddr: info.remoteAddr,
       method: request.method,
       path: pathOf(request.url),
       status: statusOf(response),
       durationMs: systemClock.monotonic() - startMs,
-    }));
+    };
+    if (jsonLog) jsonLog(accessLogEntry(entry));
+    else writeLine(formatAccessLog(entry));
     return response;
   };
 }
 
-async function reload(server: ProxyServer, given: Given): Promise<void> {
+async function reload(server: ProxyServer, given: Flags, settings: ServerSettings): Promise<void> {
+  const { log } = settings;
   try {
-    await server.reload(() => configOf(given));
+    await server.reload(() => configOf(given, settings));
     log(logEntry("info", "configuration reloaded", {}));
   } catch (error) {
     log(logEntry("error", `configuration kept: ${messageOf(error)}`, {}));
   }
 }
 
-export async function proxyCommand(args: readonly string[]): Promise<number> {
-  const given = read(args);
-  if (typeof given === "string") {
-    console.log(given === "help" ? USAGE : VERSION);
-    return 0;
-  }
+async function run(given: Flags): Promise<number> {
   if (given.text.config === undefined && given.lists.upstream.length === 0) {
     throw new UsageError("Nothing to forward to: give --upstream or --config.");
   }
-  const config = checkedConfig(given);
+  const settings = readServerFlags(given.text, writeLine);
+  const config = checkedConfig(given, settings);
   const serving = serveOptions(given);
   const limits = {
     bodyBytes: serving.limits!.bodyBytes!,
@@ -197,16 +167,19 @@ export async function proxyCommand(args: readonly string[]): Promise<number> {
     console.log("The configuration is valid.");
     return 0;
   }
+  const { log, password } = settings;
+  const jsonLog = given.text["log-format"] === "json" ? log : undefined;
   const server = await ProxyServer.start(config, {
     log,
+    password,
     serveOptions: serving,
     ...http3 && { http3 },
-    ...!given.flags.quiet && { wrap: withAccessLog },
+    ...!given.flags.quiet && { wrap: (handler) => withAccessLog(handler, jsonLog) },
   });
   const stopped = Promise.withResolvers<string>();
   using _signals = onStopSignal(stopped.resolve);
   // As with nginx, it reloads in a terminal and under nohup too.
-  if (Deno.build.os !== "windows") process.on("SIGHUP", () => reload(server, given));
+  if (Deno.build.os !== "windows") process.on("SIGHUP", () => reload(server, given, settings));
   const { main, http, admin } = server.urls;
   console.log(`Proxy listening on ${main} (pid ${Deno.pid})`);
   if (http !== undefined) console.log(`Plain HTTP on ${http}`);
@@ -216,3 +189,13 @@ export async function proxyCommand(args: readonly string[]): Promise<number> {
   await linesWritten();
   return 0;
 }
+
+export const SERVE: Command<void, typeof OPTIONS> = {
+  summary: "Forward requests to other servers: a reverse proxy and load balancer.",
+  options: OPTIONS,
+  refuses: { data: `the proxy stores only certificates, in the "folder" of "acme" in --config` },
+  details: `Permissions: --allow-net --allow-read; --allow-write for ACME and Unix sockets;
+--unstable-net for --http3`,
+  examples: ["--upstream 127.0.0.1:9001 --upstream 127.0.0.1:9002", "--config proxy.json"],
+  run,
+};

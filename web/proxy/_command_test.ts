@@ -5,8 +5,11 @@ import { TestAuthority } from "../../_internal/testing/certificates.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { HttpClient } from "../http_client/http_client.ts";
 import { command } from "../_test_cli.ts";
-import { proxyCommand } from "./_command.ts";
+import { readCommand } from "../../_internal/cli/run_commands.ts";
+import { SERVE } from "./_command.ts";
 import { startServer } from "./_test_rig.ts";
+
+const proxyCommand = async (args: string[]) => await SERVE.run(readCommand(SERVE, args) as never);
 
 Deno.test("`proxy` names what is wrong with its arguments", async () => {
   await assertRejects(() => proxyCommand([]), UsageError, "--upstream or --config");

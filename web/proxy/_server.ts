@@ -1,7 +1,7 @@
 /** The proxy as the command runs it: with its ports, its certificates and reloads. */
 import type { Log } from "../../_internal/log.ts";
 import { Mutex } from "../../_internal/sync/mutex.ts";
-import { listen } from "../_command_listen.ts";
+import { DEFAULT_PORT, listen, passwordGuard } from "../_command_listen.ts";
 import type { Handler, QuicProtocol } from "../handler.ts";
 import { serveTls, type TlsServer } from "../http2/tls_server.ts";
 import { redirectToHttps } from "../middleware/redirect_to_https.ts";
@@ -20,6 +20,8 @@ export interface ProxyServerOptions {
   readonly serveOptions?: ServeConnectionOptions;
   /** Serves HTTP/3 beside HTTPS. */
   readonly http3?: QuicProtocol;
+  /** Every request to a route needs it. Redirects to HTTPS and ACME's challenges do not. */
+  readonly password?: string | undefined;
   /** Goes around the handlers of the public ports. */
   readonly wrap?: (handler: Handler) => Handler;
 }
@@ -58,6 +60,7 @@ export class ProxyServer implements AsyncDisposable {
   readonly urls: { main: string; http?: string; admin?: string } = { main: "" };
   readonly #options: ProxyServerOptions;
   readonly #proxy: ReverseProxy;
+  readonly #forward: Handler;
   readonly #metrics: Metrics;
   readonly #certificates: Certificates;
   readonly #servers: (HttpServer | TlsServer)[] = [];
@@ -75,6 +78,10 @@ export class ProxyServer implements AsyncDisposable {
     this.#config = config;
     this.#options = options;
     this.#proxy = proxy;
+    const refuse = options.password === undefined ? undefined : passwordGuard(options.password);
+    this.#forward = refuse
+      ? (request, info) => refuse(request) ?? proxy.fetch(request, info)
+      : proxy.fetch;
     this.#metrics = metrics;
     this.#certificates = new Certificates(options.log, () => this.#useCertificates());
     metrics.register(() => [{
@@ -130,14 +137,19 @@ export class ProxyServer implements AsyncDisposable {
     const { hostname, port, isSecure, httpPort, admin } = portsOf(this.#config);
     const { log, wrap = (handler) => handler } = this.#options;
     const options = { ...this.#options.serveOptions, log };
-    const handler = wrap(this.#proxy.fetch);
+    const handler = wrap(this.#forward);
     const keep = (server: HttpServer | TlsServer): string => {
       this.#servers.push(server);
       return server.url;
     };
     this.urls.main = keep(
       await listen<HttpServer | TlsServer>(
-        { port: port ?? 8080, portIsAsked: port !== undefined, host: hostname, tls: undefined },
+        {
+          port: port ?? DEFAULT_PORT,
+          portIsAsked: port !== undefined,
+          host: hostname,
+          tls: undefined,
+        },
         hostname,
         (address) =>
           isSecure
@@ -177,7 +189,7 @@ export class ProxyServer implements AsyncDisposable {
     const site = siteOf(sites, hostnameIn(new URL(request.url).host));
     const isRedirected = (site?.certificate ?? defaultCertificate) &&
       site?.redirectToHttps !== false;
-    if (!isRedirected) return this.#proxy.fetch(request, info);
+    if (!isRedirected) return this.#forward(request, info);
     return redirectToHttps({ port: listen.publicPort ?? this.#tlsServer!.port })(request, info);
   };
 

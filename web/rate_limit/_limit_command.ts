@@ -2,43 +2,24 @@
 import { sleep } from "../../_internal/time.ts";
 import {
   didYouMean,
-  readArguments,
+  readDuration,
   readNumber,
   UsageError,
-  VERSION,
 } from "../../_internal/cli/command_line.ts";
-import { commandName } from "../../_internal/cli/command_name.ts";
-import { asUsage, readDuration } from "../_command_options.ts";
+import type { Given, LazyCommand } from "../../_internal/cli/commands.ts";
+import { asUsage } from "../_command_options.ts";
 import { RATE_LIMITERS } from "./rate_limit.ts";
 
-const USAGE =
-  `Send requests to a rate limiter, and wait whenever one is denied. The limiter's clock moves
-only during the waits, so every run prints the same.
+const OPTIONS = {
+  "--algorithm <name>": `${[...RATE_LIMITERS.keys()].join(", ")}. [default: token-bucket]`,
+  "--rate <number>": "Requests in each window. [default: 10]",
+  "--window <duration>": "The window, such as 500ms or 1m. [default: 1s]",
+  "--burst <number>": "Requests at once: token-bucket and gcra. [default: 5]",
+  "--requests <number>": "Requests to send. [default: the limit, plus 2]",
+} as const;
 
-Usage:
-  ${commandName("web", "limit")} [--algorithm token-bucket] [--rate 10] [--burst 5] [options]
-
-Options:
-  --algorithm <name>    ${[...RATE_LIMITERS.keys()].join(", ")}
-  --rate <number>       Requests in each window.                    [default: 10]
-  --window <duration>   The window, such as 500ms or 1m.            [default: 1s]
-  --burst <number>      Requests at once: token-bucket and gcra.    [default: 5]
-  --requests <number>   Requests to send.                           [default: the limit, plus 2]
-  --help                Show this.
-
-Permissions: none
-`;
-
-export async function limitCommand(args: readonly string[]): Promise<number> {
-  const parsed = readArguments(args, {
-    text: ["algorithm", "rate", "burst", "window", "requests"],
-    words: [0, 0],
-  });
-  if (typeof parsed === "string") {
-    console.log(parsed === "help" ? USAGE : VERSION);
-    return 0;
-  }
-  const { algorithm = "token-bucket", rate, burst, window, requests } = parsed.text;
+async function run({ text }: Given<typeof OPTIONS>): Promise<void> {
+  const { algorithm = "token-bucket", rate, burst, window, requests } = text;
   const create = RATE_LIMITERS.get(algorithm);
   if (create === undefined) {
     const hint = didYouMean(algorithm, [...RATE_LIMITERS.keys()]);
@@ -66,5 +47,12 @@ export async function limitCommand(args: readonly string[]): Promise<number> {
     nowMs += waitMs;
     console.log(`[${waitMs}ms passes]`);
   }
-  return 0;
 }
+
+export const LIMIT: LazyCommand<void, typeof OPTIONS> = {
+  options: OPTIONS,
+  details: `The limiter's clock moves only during the waits, so every run prints the same.
+Permissions: none`,
+  examples: ["--algorithm token-bucket --rate 10 --burst 5"],
+  run,
+};
