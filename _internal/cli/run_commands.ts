@@ -41,7 +41,10 @@ export function readCommand(
   args: readonly string[],
 ): Given | "help" | "version" {
   if (definition.isRaw) {
-    return isHelp(args[0]) ? "help" : { words: [...args], args, text: {}, flags: {}, lists: {} };
+    // Docker's -h is the host name.
+    const isOwnOption = args[0] === "-h" && "h" in aliasesOf(definition);
+    if (isHelp(args[0]) && !isOwnOption) return "help";
+    return { words: [...args], args, text: {}, flags: {}, lists: {} };
   }
   const optionArgs = args.includes("--") ? args.slice(0, args.indexOf("--")) : args;
   for (const [name, reason] of Object.entries(definition.refuses ?? {})) {
