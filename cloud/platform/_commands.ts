@@ -3,35 +3,28 @@ import { existsSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 import process from "node:process";
 import { printable, readNumber, UsageError } from "../../_internal/cli/command_line.ts";
+import { commandLine } from "../../_internal/cli/command_name.ts";
+import type { Command, Entry, Given } from "../../_internal/cli/commands.ts";
 import { didYouMean } from "../../_internal/did_you_mean.ts";
 import { systemClock } from "../../_internal/time.ts";
 import {
-  DEPLOY_OPTIONS,
-  type Parsed,
+  DEPLOY_ARGUMENTS,
   readAutoscaling,
   readDeployment,
-  readDuration,
   readSince,
+  readTime,
 } from "./_deploy_flags.ts";
 import { eventsText, metricsText, releasesText, replicasText, statusText } from "./_report_text.ts";
 import type { AppReport, ProgressOptions } from "./api.ts";
-import { CONNECTION_OPTIONS, destinationOf } from "./cluster/connection.ts";
+import { destinationOf, withConnection } from "./cluster/connection.ts";
 import { PlatformClient } from "./platform_client.ts";
 import { PlatformError } from "./platform_error.ts";
 
-export interface Command {
-  readonly text?: readonly string[];
-  readonly flags?: readonly string[];
-  readonly lists?: readonly string[];
-  readonly mayBeEmpty?: readonly string[];
-  readonly aliases?: Readonly<Record<string, string>>;
-  readonly words: number | readonly [least: number, most: number];
-  /** A number is the exit code. */
-  run(parsed: Parsed, signal: AbortSignal): Promise<unknown>;
-}
-
+type Definition = Omit<Command<AbortSignal>, "run">;
 type Call = (client: PlatformClient, options: Required<ProgressOptions>) => Promise<unknown>;
 
+const NAME = { usage: "NAME", words: [1, 1] } as const;
+const ANY_NAME = { usage: "[NAME]", words: [0, 1] } as const;
 // deno-lint-ignore no-control-regex -- an escape sequence
 const COLOUR = /(\x1b\[[\d;]*m)/;
 
@@ -45,26 +38,27 @@ function print(line: string): void {
 
 /** `read` checks the arguments before anything is connected. */
 function command(
-  names: Omit<Command, "run">,
-  read: (parsed: Parsed) => Call | Promise<Call>,
-): Command {
-  return {
-    ...names,
-    text: [...names.text ?? [], ...CONNECTION_OPTIONS],
-    async run(parsed, signal) {
-      const call = await read(parsed);
-      await using client = await PlatformClient.connect(destinationOf(parsed.text));
-      return await call(client, { progress: print, signal });
+  definition: Definition,
+  read: (given: Given) => Call | Promise<Call>,
+): Command<AbortSignal> {
+  return withConnection({
+    ...definition,
+    async run(given, signal) {
+      const call = await read(given);
+      await using client = await PlatformClient.connect(destinationOf(given.text));
+      const code = await call(client, { progress: print, signal });
+      return typeof code === "number" ? code : 0;
     },
-  };
+  });
 }
 
 function report<Report>(
-  words: Command["words"],
+  definition: Definition,
   get: (client: PlatformClient, name: string) => Promise<Report>,
   text: (report: Report) => string[],
-): Command {
-  return command({ words, flags: ["json"] }, ({ words, flags }) => async (client) => {
+): Command<AbortSignal> {
+  const options = { "--json": "Print the report as JSON." };
+  return command({ ...definition, options }, ({ words, flags }) => async (client) => {
     const report = await get(client, words[0]!);
     print(flags.json ? JSON.stringify(report) : text(report).join("\n"));
   });
@@ -86,31 +80,30 @@ async function removeNode(client: PlatformClient, name: string): Promise<void> {
   for (const volume of volumes.filter(({ node }) => node === name)) {
     print(
       `It had the volume ${volume.name}. A replica that needs it waits until a node starts with a copy in ` +
-        `volumes/${volume.name}, or until you give up its data with "volume remove ${volume.name}".`,
+        `volumes/${volume.name}, or until you give up its data with "${
+          commandLine(`platform volume remove ${volume.name}`)
+        }".`,
     );
   }
 }
 
-function subcommands(
-  group: string,
-  calls: Record<string, (name: string, undo: boolean) => Call>,
-): Command {
-  return command(
-    { words: 2, flags: group === "node" ? ["undo"] : [] },
-    ({ words: [verb, name], flags }) => {
-      if (!Object.hasOwn(calls, verb!)) {
-        throw new UsageError(
-          `Unknown command "${group} ${verb}".${didYouMean(verb!, Object.keys(calls))}`,
-        );
-      }
-      if (flags.undo && verb !== "drain") throw new UsageError("--undo is an option of node drain");
-      return calls[verb!]!(name!, flags.undo!);
-    },
-  );
+/** A stray word would otherwise become the application's command. */
+function checkDeployWords({ words, args }: Given): void {
+  const commandLength = args.includes("--") ? args.length - args.indexOf("--") - 1 : 0;
+  const names = words.length - commandLength;
+  if (names === 0) throw new UsageError("The application's name is missing");
+  if (names > 1) throw new UsageError(`Unexpected argument "${words[1]}": a command follows --`);
 }
 
-export const COMMANDS: Readonly<Record<string, Command>> = {
-  deploy: command({ ...DEPLOY_OPTIONS, aliases: { e: "env" }, words: [1, Infinity] }, (parsed) => {
+export const CLIENT_COMMANDS: Readonly<Record<string, Entry<AbortSignal>>> = {
+  deploy: command({
+    summary: "Deploy or update an application. Settings that are not repeated stay.",
+    usage: "NAME [-- COMMAND...]",
+    ...DEPLOY_ARGUMENTS,
+    details: 'An empty value, "", empties a list.',
+    examples: ["shop --dir . --replicas 3 -- deno run -A main.ts", "shop --env MODE=test"],
+  }, (parsed) => {
+    checkDeployWords(parsed);
     const deployment = readDeployment(parsed), autoscaling = readAutoscaling(parsed.text);
     return async (client, options) => {
       if (autoscaling) {
@@ -122,10 +115,15 @@ export const COMMANDS: Readonly<Record<string, Command>> = {
   }),
   apply: command(
     {
-      text: ["file", "project"],
-      flags: ["dry-run", "take-over"],
-      aliases: { f: "file" },
-      words: 0,
+      summary: "Deploy the services of a Compose file.",
+      options: {
+        "-f, --file <file>": "The file. [default: the one in the current folder]",
+        "--project <name>":
+          "The owner of the services. [default: the file's name, or its folder's]",
+        "--take-over": "Take applications and volumes even if they belong to another project.",
+        "--dry-run": "Show the difference, and change nothing.",
+      },
+      examples: ["-f compose.yaml --dry-run"],
     },
     async ({ text, flags }) => {
       const { readCompose } = await import("./manifest/compose.ts");
@@ -142,47 +140,89 @@ export const COMMANDS: Readonly<Record<string, Command>> = {
         client.deploy(deployments, { ...options, dryRun: flags["dry-run"]! });
     },
   ),
-  scale: command({ text: ["replicas"], words: 1 }, ({ words, text }) => {
+  scale: command({
+    summary: "Set an application's number of replicas.",
+    ...NAME,
+    options: { "--replicas <number>": "The number of replicas, which is required." },
+    examples: ["shop --replicas 5"],
+  }, ({ words, text }) => {
     const replicas = readNumber("replicas", text.replicas);
     if (replicas === undefined) throw new UsageError("scale needs --replicas");
     return (client, options) => client.scale(words[0]!, replicas, options);
   }),
-  rollback: command({ text: ["release"], words: 1 }, ({ words, text }) => {
+  rollback: command({
+    summary: "Deploy an earlier release again.",
+    ...NAME,
+    options: { "--release <number>": "The release. [default: the previous one]" },
+    examples: ["shop"],
+  }, ({ words, text }) => {
     const release = readNumber("release", text.release, 1);
     return (client, options) =>
       client.rollback(words[0]!, { ...options, ...release && { release } });
   }),
-  restart: command(
-    { words: 1 },
-    ({ words }) => (client, options) => client.restart(words[0]!, options),
-  ),
-  remove: command(
-    { words: 1 },
-    ({ words }) => (client, options) => client.remove(words[0]!, options),
-  ),
+  restart: command({
+    summary: "Replace an application's replicas, one at a time.",
+    ...NAME,
+    examples: ["shop"],
+  }, ({ words }) => (client, options) => client.restart(words[0]!, options)),
+  remove: command({
+    summary: "Stop and forget an application. Its volumes stay.",
+    ...NAME,
+    examples: ["shop"],
+  }, ({ words }) => (client, options) => client.remove(words[0]!, options)),
   run: command(
-    { words: [2, Infinity] },
+    {
+      summary: "Run a command once with the current release, and exit with its code.",
+      usage: "NAME -- COMMAND...",
+      words: [2, Infinity],
+      examples: ["shop -- deno run -A migrate.ts"],
+    },
     ({ words: [name, ...words] }) => (client, options) => client.run(name!, words, options),
   ),
-  export: command({ words: 1 }, ({ words: [name] }) => async (client) => {
+  export: command({
+    summary: "Print an application's manifests for Kubernetes.",
+    ...NAME,
+    examples: ["shop"],
+  }, ({ words: [name] }) => async (client) => {
     const { exportManifests } = await import("./manifest/kubernetes.ts");
     const release = (await client.releases(name!)).find(({ state }) => state === "current");
     if (!release) throw new PlatformError("not_found", `No release of ${name} has succeeded yet`);
     print(exportManifests(await appIn(client, name!), release).trimEnd());
   }),
   status: report(
-    [0, 1],
+    {
+      summary: "Show the cluster, or the replicas of one application.",
+      ...ANY_NAME,
+      examples: ["", "shop"],
+    },
     async (client, name) => name ? await appIn(client, name) : await client.status(),
     (report) => "nodes" in report ? statusText(report) : replicasText(report),
   ),
-  releases: report(1, (client, name) => client.releases(name), releasesText),
-  events: report([0, 1], (client, name) => client.events(name), eventsText),
-  metrics: report([0, 1], (client, name) => client.metrics(name), metricsText),
+  releases: report(
+    { summary: "List an application's releases.", ...NAME, examples: ["shop"] },
+    (client, name) => client.releases(name),
+    releasesText,
+  ),
+  events: report(
+    { summary: "List what happened, and why.", ...ANY_NAME, examples: ["shop"] },
+    (client, name) => client.events(name),
+    eventsText,
+  ),
+  metrics: report(
+    { summary: "Show requests, latency, CPU and memory.", ...ANY_NAME, examples: ["shop"] },
+    (client, name) => client.metrics(name),
+    metricsText,
+  ),
   logs: command({
-    text: ["tail", "since"],
-    flags: ["follow", "json"],
-    aliases: { f: "follow" },
-    words: 1,
+    summary: "Show the output of an application or of one replica.",
+    ...NAME,
+    options: {
+      "-f, --follow": "Go on printing new lines.",
+      "--tail <number>": "The number of earlier lines. [default: 100, or all since --since]",
+      "--since <time>": "A duration such as 10m, or a date and time of ISO 8601.",
+      "--json": "Print a JSON object for each line.",
+    },
+    examples: ["shop --follow"],
   }, ({ words, text, flags }) => {
     const tail = readNumber("tail", text.tail, 0, 100_000),
       sinceMs = readSince(text.since, systemClock.now());
@@ -204,30 +244,68 @@ export const COMMANDS: Readonly<Record<string, Command>> = {
     };
   }),
   profile: command(
-    { text: ["duration", "output"], aliases: { o: "output" }, words: 1 },
+    {
+      summary: "Record the CPU profile of a Deno replica.",
+      usage: "REPLICA",
+      words: [1, 1],
+      options: {
+        "--duration <duration>": "The length of the recording. [default: 10s]",
+        "-o, --output <file>": "The file to write. [default: REPLICA.pb.gz]",
+      },
+      examples: ["shop-1 --duration 30s"],
+    },
     ({ words: [replica], text }) => {
-      const durationMs = readDuration("duration", text.duration) ?? 10_000,
+      const durationMs = readTime("duration", text.duration) ?? 10_000,
         path = text.output ?? `${replica}.pb.gz`;
       // Found out after the recording, this would lose it.
       if (!existsSync(dirname(path))) throw new UsageError(`There is no folder "${dirname(path)}"`);
       return async (client, { signal }) => {
         print(`Recording ${replica} for ${durationMs / 1_000} s...`);
         writeFileSync(path, await client.profile(replica!, { durationMs, signal }));
-        print(`Saved ${path}. "groundwork profile analyze" and "go tool pprof" read it.`);
+        print(`Saved ${path}. "${commandLine("profile analyze")}" and "go tool pprof" read it.`);
       };
     },
   ),
   console: command(
-    { words: 0 },
+    { summary: "Print the address of the web console, with the token.", examples: [""] },
     () => (client) => Promise.resolve(print(`${client.apiUrl}/console/#token=${client.token}`)),
   ),
-  node: subcommands("node", {
-    drain: (name, undo) => (client, options) => client.drain(name, { ...options, undo }),
-    failure: (name) => (client, options) => client.failNode(name, options),
-    remove: (name) => (client) => removeNode(client, name),
-  }),
-  volume: subcommands("volume", {
-    remove: (name) => (client) =>
-      client.removeVolume(name).then(() => print(`Removed the volume ${name}.`)),
-  }),
+  node: {
+    summary: "Drain, fail or remove a node.",
+    commands: {
+      drain: command(
+        {
+          summary: "Move a node's replicas to other nodes.",
+          ...NAME,
+          options: { "--undo": "Open the node to replicas again." },
+          examples: ["node-2"],
+        },
+        ({ words, flags }) => (client, options) =>
+          client.drain(words[0]!, { ...options, undo: flags.undo! }),
+      ),
+      failure: command({
+        summary: "Kill a node with its replicas, and show the recovery.",
+        ...NAME,
+        examples: ["node-2"],
+      }, ({ words }) => (client, options) => client.failNode(words[0]!, options)),
+      remove: command({
+        summary: "Take a lost or drained node out for good.",
+        ...NAME,
+        examples: ["node-2"],
+      }, ({ words }) => (client) => removeNode(client, words[0]!)),
+    },
+  },
+  volume: {
+    summary: "Remove a volume.",
+    commands: {
+      remove: command({
+        summary: "Delete a volume that nothing uses, or give up one whose node was removed.",
+        ...NAME,
+        examples: ["uploads"],
+      }, ({ words: [name] }) => async (client) => {
+        await client.removeVolume(name!);
+        print(`Removed the volume ${name}.`);
+      }),
+    },
+  },
 };

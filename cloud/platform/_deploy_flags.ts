@@ -2,40 +2,76 @@
 import { readFileSync, statSync } from "node:fs";
 import process from "node:process";
 import {
-  type Arguments,
+  readDuration,
   readNumber,
   readSize,
   UsageError,
 } from "../../_internal/cli/command_line.ts";
+import type { Given, Options } from "../../_internal/cli/commands.ts";
 import { PLATFORM_LIMITS } from "./limits.ts";
 import type { Autoscaling, HealthCheck, Secret, Source, SourcedDeployment } from "./spec.ts";
 
-export type Parsed = Arguments<string, string, string>;
-
-export const DEPLOY_OPTIONS = {
-  text:
-    "image dir build replicas health health-host memory cpus port min max requests cpu-percent before timeout settle monitor stop-timeout note project"
-      .split(" "),
-  lists: "env unset-env secret unset-secret domain publish expose volume constraint".split(" "),
-  flags: ["worker", "no-worker", "public", "no-public", "take-over", "dry-run"],
-  mayBeEmpty: "health requests cpu-percent domain publish expose volume constraint".split(" "),
+const OPTIONS: Options = {
+  "--image <ref|./rootfs>": "An image, or the path of a root file system, which runs /start.",
+  "--dir <folder>": "A folder in which COMMAND runs.",
+  "--build <folder>": "A folder with a Dockerfile.",
+  "--replicas <number>": "The number of replicas. [default: 1]",
+  "--health <path>":
+    `A replica is ready when this path responds; "none" leaves out the image's check. ` +
+    "[default: the image's check, or its port]",
+  "--health-host <name>": "The Host of that request. [default: the first domain]",
+  "-e, --env <name[=value]>...": "Set an environment variable.",
+  "--unset-env <name>...": "Remove one.",
+  "--secret <name[=@file]>...": "Set a secret from a file, or from the variable of that name.",
+  "--unset-secret <name>...": "Remove one.",
+  "--memory <size>": "The memory that is reserved for each replica, and its limit.",
+  "--cpus <number>": "The same for processors.",
+  "--domain <name>...": "A domain that is served beside NAME.local and NAME.localhost.",
+  "--port <number>": "The port that a container serves on. [default: 8080]",
+  "--publish <port:target>...": "A TCP port on every node.",
+  "--expose <port>...": "A TCP port for other applications.",
+  "--public": "Let other machines reach NAME.local and the replicas' own ports.",
+  "--no-public": "Undo --public.",
+  "--worker": "The application has no port.",
+  "--no-worker": "Undo --worker.",
+  "--volume <name:path>...": "A folder that outlives releases.",
+  "--constraint <label=value>...": "Use only nodes with this label; or label!=value.",
+  "--min <number>": "Autoscale, from this many replicas.",
+  "--max <number>": "Autoscale, up to this many replicas.",
+  "--requests <number>":
+    "Autoscale to this many requests in flight for each replica. [default: 10]",
+  "--cpu-percent <number>": "Autoscale to this CPU usage for each replica.",
+  "--before <command>": "Must succeed, with the new release, before any replica is replaced.",
+  "--timeout <duration>":
+    "For each new replica to be ready, or the release is rolled back. [default: 60s]",
+  "--settle <duration>":
+    "How long the first new replica must stay ready before it gets requests. [default: 1s]",
+  "--monitor <duration>":
+    "How long after the update a crash still rolls the release back. [default: 5s]",
+  "--stop-timeout <duration>": "From SIGTERM to SIGKILL. [default: 10s]",
+  "--project <name>": "The owner of the application and its volumes. [default: its present one]",
+  "--take-over": "Take them even if they belong to another project.",
+  "--note <text>": "A note that releases shows.",
+  "--dry-run": "Show the difference, and change nothing.",
 };
 
-/** Reads seconds, or a number with `ms`, `s`, `m`, `h` or `d`, as milliseconds. */
-export function readDuration(option: string, value: string | undefined): number | undefined {
-  if (value === undefined) return undefined;
-  const [, amount, unit = "s"] = /^(\d{1,9}(?:\.\d+)?)(ms|s|m|h|d)?$/.exec(value) ?? [];
-  if (amount === undefined) {
-    throw new UsageError(`--${option} needs a time such as 30s, not "${value}"`);
-  }
-  return Math.round(Number(amount) * { ms: 1, s: 1e3, m: 6e4, h: 3.6e6, d: 8.64e7 }[unit]!);
+export const DEPLOY_ARGUMENTS = {
+  options: OPTIONS,
+  mayBeEmpty: "health requests cpu-percent domain publish expose volume constraint".split(" "),
+  words: [1, Infinity],
+} as const;
+
+/** Reads a duration as whole milliseconds. A number without a unit is seconds. */
+export function readTime(option: string, value: string | undefined): number | undefined {
+  const durationMs = readDuration(option, value, "s");
+  return durationMs && Math.round(durationMs);
 }
 
 /** Reads a time before `nowMs`, or a date and time of ISO 8601, as epoch milliseconds. */
 export function readSince(value: string | undefined, nowMs: number): number | undefined {
   if (value === undefined) return undefined;
   const timeMs = /^\d{4}-\d\d-\d\dT/.test(value) ? Date.parse(value) : NaN;
-  return Math.max(0, Number.isNaN(timeMs) ? nowMs - readDuration("since", value)! : timeMs);
+  return Math.max(0, Number.isNaN(timeMs) ? nowMs - readTime("since", value)! : timeMs);
 }
 
 function readFraction(option: string, value: string | undefined): number | undefined {
@@ -45,7 +81,7 @@ function readFraction(option: string, value: string | undefined): number | undef
   throw new UsageError(`--${option} needs a number, not "${value}"`);
 }
 
-function readSource({ image, dir, build }: Parsed["text"]): Source | undefined {
+function readSource({ image, dir, build }: Given["text"]): Source | undefined {
   if ([image, dir, build].filter(Boolean).length > 1) {
     throw new UsageError("Give one of --image, --dir and --build");
   }
@@ -92,7 +128,7 @@ function readSecret(text: string): Secret {
 
 /** Returns a function that applies the options of autoscaling to what an application has, if any is given. */
 export function readAutoscaling(
-  text: Parsed["text"],
+  text: Given["text"],
 ): ((current: Autoscaling | undefined) => Autoscaling) | undefined {
   const goal = (option: string) => text[option] === "" ? null : readFraction(option, text[option]);
   const given = Object.entries({
@@ -123,7 +159,7 @@ function readMemory(value: string | undefined): number | undefined {
 }
 
 function readHealth(
-  { health: path, "health-host": host }: Parsed["text"],
+  { health: path, "health-host": host }: Given["text"],
 ): HealthCheck | undefined {
   if (path && path !== "none") return { path, ...host && { host } };
   if (host !== undefined) throw new UsageError("--health-host needs --health with a path");
@@ -153,7 +189,7 @@ function wordsOf(text: string): string[] {
 
 /** Reads all options but those of {@linkcode readAutoscaling}. */
 export function readDeployment(
-  { words: [name, ...command], text, flags, lists }: Parsed,
+  { words: [name, ...command], text, flags, lists }: Given,
 ): SourcedDeployment {
   /** A list that is given replaces the old one, and an empty value empties it. */
   const list = <Item>(option: string, read: (text: string) => Item) =>
@@ -203,10 +239,10 @@ export function readDeployment(
     }),
     constraints: list("constraint", (constraint) => constraint.replace("==", "=")),
     before: text.before && wordsOf(text.before),
-    timeoutMs: readDuration("timeout", text.timeout),
-    settleMs: readDuration("settle", text.settle),
-    monitorMs: readDuration("monitor", text.monitor),
-    stopTimeoutMs: readDuration("stop-timeout", text["stop-timeout"]),
+    timeoutMs: readTime("timeout", text.timeout),
+    settleMs: readTime("settle", text.settle),
+    monitorMs: readTime("monitor", text.monitor),
+    stopTimeoutMs: readTime("stop-timeout", text["stop-timeout"]),
     note: text.note,
     project: text.project,
     takeOver: flags["take-over"] || undefined,

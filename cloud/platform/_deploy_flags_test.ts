@@ -1,16 +1,12 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import { writeFileSync } from "node:fs";
-import { readArguments, UsageError } from "../../_internal/cli/command_line.ts";
+import { UsageError } from "../../_internal/cli/command_line.ts";
+import type { Given } from "../../_internal/cli/commands.ts";
+import { readCommand } from "../../_internal/cli/run_commands.ts";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
-import {
-  DEPLOY_OPTIONS,
-  type Parsed,
-  readAutoscaling,
-  readDeployment,
-  readSince,
-} from "./_deploy_flags.ts";
+import { DEPLOY_ARGUMENTS, readAutoscaling, readDeployment, readSince } from "./_deploy_flags.ts";
 
-const parse = (...args: string[]) => readArguments(["web", ...args], DEPLOY_OPTIONS) as Parsed;
+const parse = (...args: string[]) => readCommand(DEPLOY_ARGUMENTS, ["web", ...args]) as Given;
 /** Without the fields that are left out. */
 const read = (...args: string[]) => JSON.parse(JSON.stringify(readDeployment(parse(...args))));
 
@@ -26,6 +22,7 @@ Deno.test("`readDeployment()` sets what is given, and nothing else", () => {
     [["--env", "A=b=c", "--env", "B=", "--unset-env", "C"], { env: { A: "b=c", B: "", C: null } }],
     [["--replicas", "0", "--no-worker"], { replicas: 0, worker: false }],
     [["--memory", "64mb", "--cpus", ".5"], { memoryBytes: 64 << 20, cpus: 0.5 }],
+    [["--monitor", "1m30s", "--timeout", "30"], { monitorMs: 90_000, timeoutMs: 30_000 }],
     [["--settle", "0"], { settleMs: 0 }],
     [["--timeout", "1.5m", "--stop-timeout", "0"], { timeoutMs: 90_000, stopTimeoutMs: 0 }],
     [["--domain", "", "--health", ""], { domains: [], health: {} }],

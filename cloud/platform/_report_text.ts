@@ -1,13 +1,9 @@
 /** Reports as the command line prints them. */
+import { formatTable } from "../../_internal/cli/table.ts";
 import type { AppMetrics, AppReport, PlatformEvent, ReleaseReport, StatusReport } from "./api.ts";
 
 function table(rows: readonly (readonly (string | number)[])[]): string[] {
-  const widths = rows[0]!.map((_, column) =>
-    Math.max(...rows.map((row) => String(row[column]).length))
-  );
-  return rows.map((row) =>
-    row.map((cell, column) => String(cell).padEnd(widths[column]!)).join("  ").trimEnd()
-  );
+  return formatTable(rows).split("\n");
 }
 
 function size(bytes: number): string {

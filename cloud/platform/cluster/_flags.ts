@@ -1,33 +1,54 @@
-/** The options of `init`, `join` and `restore`. One that is left out keeps what the folder remembers. */
+/** The options of `init`, `serve`, `join` and `restore`. One that is left out keeps what the folder remembers. */
 import * as fs from "node:fs";
 import {
-  type Arguments,
+  readChoice,
+  readDuration,
   readPort,
   readSize,
   UsageError,
 } from "../../../_internal/cli/command_line.ts";
+import type { Given, Options } from "../../../_internal/cli/commands.ts";
 import { decodeText } from "../../../_internal/text_file.ts";
 import type { MemberOptions } from "./_identity.ts";
-import { folderOf } from "./connection.ts";
+import { DATA_OPTION, folderOf } from "./connection.ts";
 
-export type Parsed = Arguments<string, string, string>;
 /** Options that JSON can carry to another process. */
 export type NodeOptions = Omit<MemberOptions, "log" | "restore" | "settings"> & {
   settings?: Record<string, unknown>;
 };
 
-export const NODE_OPTIONS: readonly string[] = [
-  ...["data", "name", "host", "advertise", "port", "etcd-port", "driver", "memory", "cpus"],
-  ...["http-port", "https-port", "dns-port", "mesh-port", "http-host", "node-timeout"],
-  ...["acme-email", "acme-directory", "acme-ca"],
-];
-export const ETCD_OPTIONS: readonly string[] = [
-  "etcd",
-  "etcd-ca",
-  "etcd-cert",
-  "etcd-key",
-  "etcd-prefix",
-];
+export const NODE_OPTIONS: Options = {
+  ...DATA_OPTION,
+  "--name <name>": "The node's name. [default: the next free node-N]",
+  "--host <address>":
+    "The address to listen on. [default: 127.0.0.1; join: the one that reaches URL]",
+  "--advertise <host>": "Where others reach this machine; needed with --host 0.0.0.0.",
+  "--port <number>": "The API's port. For all ports, 0 picks a free one. [default: 8443]",
+  "--etcd-port <number>": "etcd's port for clients; members use the next. [default: 2379 if free]",
+  "--http-port <number>": "The proxy's port for HTTP. [default: 8080]",
+  "--https-port <number>": "The proxy's port for HTTPS. [default: 443]",
+  "--mesh-port <number>":
+    "The port for traffic between proxies. [default: 8444 beside 8443, if free]",
+  "--dns-port <number>": "The DNS server's port. [default: 8053 beside 8443, if free]",
+  "--http-host <address>": "The address that the proxy listens on.",
+  "--driver <name>": "process or container. [default: process]",
+  "--memory <size>": "The memory that replicas may reserve. [default: the machine's]",
+  "--cpus <number>": "The processors that they may reserve. [default: the machine's]",
+  "--label <name=value>...": "A label for constraints.",
+  "--node-timeout <duration>": "The silence after which a node loses its replicas. [default: 10s]",
+  "--acme-agree": "Get certificates for domains, and accept the authority's terms.",
+  "--acme-email <address>": "The contact for the authority.",
+  "--acme-directory <url>": "The authority's directory. [default: Let's Encrypt]",
+  "--acme-ca <file>": "The certificate to trust for that directory.",
+};
+export const ETCD_OPTIONS: Options = {
+  "--etcd <urls>": "Keep the state in an existing etcd cluster.",
+  "--etcd-ca <file>": "The certificate to trust for it.",
+  "--etcd-cert <file>": "The certificate to present to it.",
+  "--etcd-key <file>": "That certificate's private key.",
+  "--etcd-prefix </path/>": "The prefix of the keys. [default: /groundwork/]",
+};
+const MIN_NODE_TIMEOUT_MS = 2_000;
 
 function readText(path: string | undefined): string | undefined {
   return path === undefined ? undefined : decodeText(fs.readFileSync(path), path).text;
@@ -48,7 +69,7 @@ function readLabels(labels: readonly string[]): Record<string, string> | undefin
   return pairs.length > 0 ? Object.fromEntries(pairs) : undefined;
 }
 
-function readAcme({ text, flags }: Parsed): object | undefined {
+function readAcme({ text, flags }: Given): object | undefined {
   const { "acme-email": email, "acme-directory": directoryUrl, "acme-ca": ca } = text;
   if (!flags["acme-agree"]) {
     if ((email ?? directoryUrl ?? ca) === undefined) return undefined;
@@ -64,9 +85,11 @@ function readAcme({ text, flags }: Parsed): object | undefined {
   return { agreesToTerms: true, contact, directoryUrl, caCerts: ca && [readText(ca)] };
 }
 
-function readEtcd({ text }: Parsed): MemberOptions["etcd"] {
+function readEtcd({ text }: Given): MemberOptions["etcd"] {
   if (text["etcd"] === undefined) {
-    const stray = ETCD_OPTIONS.find((name) => text[name] !== undefined);
+    const stray = ["etcd-ca", "etcd-cert", "etcd-key", "etcd-prefix"].find((name) =>
+      text[name] !== undefined
+    );
     if (stray !== undefined) throw new UsageError(`--${stray} needs --etcd`);
     return undefined;
   }
@@ -80,18 +103,18 @@ function readEtcd({ text }: Parsed): MemberOptions["etcd"] {
 }
 
 /** Returns the options that were given, and no others. */
-export function readNodeOptions(parsed: Parsed): NodeOptions {
+export function readNodeOptions(parsed: Given): NodeOptions {
   const { text, lists } = parsed;
   const port = (name: string) => readPort(name, text[name]);
-  const { driver } = text;
-  if (driver !== undefined && driver !== "process" && driver !== "container") {
-    throw new UsageError(`--driver is process or container, not "${driver}"`);
-  }
+  const driver = readChoice("driver", text["driver"], ["process", "container"]);
   const memoryBytes = readSize("memory", text["memory"]);
   if (memoryBytes !== undefined && memoryBytes < 2 ** 20) {
     throw new UsageError(`--memory needs a size such as 4gb, not "${text["memory"]}"`);
   }
-  const timeout = readDecimal("node-timeout", text["node-timeout"]?.replace(/(?<=\d)s$/, ""), 2);
+  const timeoutMs = readDuration("node-timeout", text["node-timeout"], "s");
+  if (timeoutMs !== undefined && timeoutMs < MIN_NODE_TIMEOUT_MS) {
+    throw new UsageError(`--node-timeout needs at least ${MIN_NODE_TIMEOUT_MS / 1_000}s`);
+  }
   return JSON.parse(JSON.stringify(
     {
       folder: folderOf(text),
@@ -111,7 +134,7 @@ export function readNodeOptions(parsed: Parsed): NodeOptions {
         labels: readLabels(lists["label"] ?? []),
         memoryBytes,
         cpus: readDecimal("cpus", text["cpus"], 0.001),
-        nodeTimeoutMs: timeout && Math.round(timeout * 1_000),
+        nodeTimeoutMs: timeoutMs && Math.round(timeoutMs),
         acme: readAcme(parsed),
       },
     } satisfies NodeOptions,

@@ -5,7 +5,8 @@ import * as fs from "node:fs";
 import process from "node:process";
 import { isLocked } from "../../../_internal/disk/lock_file.ts";
 import { openPrivateFile } from "../../../_internal/disk/private_files.ts";
-import { formatTextLog, type Log, logEntry } from "../../../_internal/log.ts";
+import { readLog } from "../../../_internal/cli/server_options.ts";
+import { type Log, logEntry } from "../../../_internal/log.ts";
 import { onStopSignal } from "../../../_internal/platform.ts";
 import { sleep, systemClock } from "../../../_internal/time.ts";
 import { denoArguments } from "../../stack/program.ts";
@@ -44,19 +45,19 @@ const POLL_MS = 100;
 export const isRunning = (folder: string): boolean => isLocked(`${folder}/node.lock`);
 
 /** Logs to stderr. Where that is `node.log`, the file is copied and cut, since the runtime's messages go there too. */
-function logOf(folder: string): Log {
+function logOf(folder: string, format: string | undefined): Log {
   const path = `${folder}/node.log`;
-  return (entry) => {
+  return readLog(format, (line) => {
     try {
       if ((fs.statSync(path, { throwIfNoEntry: false })?.size ?? 0) > MAX_LOG_BYTES) {
         fs.copyFileSync(path, `${path}.1`);
         fs.truncateSync(path);
       }
-      fs.writeSync(2, `${formatTextLog(entry)}\n`);
+      fs.writeSync(2, `${line}\n`);
     } catch {
       // A full disk must not stop the node.
     }
-  };
+  });
 }
 
 /** Runs a node until it is told to end. Ctrl-C stops its replicas; SIGTERM leaves them to the next start. */
@@ -64,6 +65,7 @@ export async function runNode(
   options: NodeOptions,
   start: StartNode,
   onReady: (ready: Ready) => void | Promise<void>,
+  logFormat?: string,
 ): Promise<Ending> {
   const asked = Promise.withResolvers<Ending>();
   const ended = Promise.withResolvers<void>();
@@ -72,7 +74,7 @@ export async function runNode(
   using _signals = onStopSignal((signal) =>
     isOpen ? asked.resolve(signal === "SIGTERM" ? "leave" : "stop") : process.exit(1)
   );
-  const log = logOf(options.folder);
+  const log = logOf(options.folder, logFormat);
   const { openMember } = await import("./member.ts");
   await using member = await openMember({ ...options, log });
   isOpen = true;

@@ -111,7 +111,7 @@ Deno.test("the API port", async (t) => {
     await assertRejects(() => connection({ data: members.newFolder() }), Error, "There is no node");
     await stranger.close();
     const data = stranger.folder;
-    await assertRejects(() => connection({ data }), PlatformError, 'Start it with "init"');
+    await assertRejects(() => connection({ data }), PlatformError, 'platform init"');
     fs.mkdirSync(`${data}/node-2`);
     fs.copyFileSync(`${member.folder}/node.json`, `${data}/node-2/node.json`);
     assertEquals((await connection({ data })).target, `https://${address}`);

@@ -4,20 +4,15 @@ import { dirname } from "node:path";
 import process from "node:process";
 import { text as readAll } from "node:stream/consumers";
 import { isDeepStrictEqual } from "node:util";
-import { readNumber, UsageError } from "../../../_internal/cli/command_line.ts";
-
+import { readChoice, readNumber, UsageError } from "../../../_internal/cli/command_line.ts";
+import { commandLine } from "../../../_internal/cli/command_name.ts";
+import type { Command, Given } from "../../../_internal/cli/commands.ts";
 import { listenErrorOf } from "../../../_internal/net/free_port.ts";
 import { absolutePath, replaceFile, syncFolder } from "../../../_internal/platform.ts";
 import { PLATFORM_LIMITS } from "../limits.ts";
 import { PlatformError } from "../platform_error.ts";
 import { callNode, connectNode } from "./_dial.ts";
-import {
-  ETCD_OPTIONS,
-  NODE_OPTIONS,
-  type NodeOptions,
-  type Parsed,
-  readNodeOptions,
-} from "./_flags.ts";
+import { ETCD_OPTIONS, NODE_OPTIONS, type NodeOptions, readNodeOptions } from "./_flags.ts";
 import { type NodeFile, nodeFolders, readNodeFile } from "./_folder.ts";
 import {
   askToStop,
@@ -31,64 +26,20 @@ import {
 } from "./_node_process.ts";
 import {
   connection,
-  CONNECTION_OPTIONS,
+  DATA_OPTION,
   type Destination,
   destinationOf,
   folderOf,
   localConnection,
+  TOKEN_ALIAS,
   tokenOf,
+  withConnection,
 } from "./connection.ts";
 
-/** A command, with the names that `readArguments()` needs. */
-export interface ClusterCommand {
-  readonly text: readonly string[];
-  readonly flags?: readonly string[];
-  readonly lists?: readonly string[];
-  readonly words: number;
-  run(parsed: Parsed, signal: AbortSignal): Promise<void>;
-}
-
-/** The lines of these commands in the help's list. */
-export const CLUSTER_COMMANDS_USAGE =
-  `  init                 Start a cluster, or start a folder's nodes again.
-  join URL             Add this machine to a cluster; needs the join token.
-  stop                 Stop a folder's nodes with their replicas.
-  token                Print the admin token, or with --join the one that admits a node.
-  backup FILE          Save applications, releases and keys. The contents of volumes are not saved.
-  restore FILE         Make a cluster of one node from a backup, in an empty folder.
-  install --print      Print a service that starts the node at boot.`;
-
-/** The help's sections on their options. */
-export const CLUSTER_OPTIONS_USAGE = `Options of init, join and restore, which the folder remembers:
-  --name <name>            [default: the next free node-N]
-  --host <address>         The address to listen on. [default: 127.0.0.1; join: the one that reaches URL]
-  --advertise <host>       Where others reach this machine; needed with --host 0.0.0.0.
-  --port <number>          The API's port. For all ports, 0 picks a free one. [default: 8443]
-  --etcd-port <number>     etcd's port for clients; members use the next. [default: 2379 if free]
-  --http-port, --https-port <number>   The proxy's ports. [default: 8080, 443]
-  --mesh-port <number>     The port for traffic between proxies. [default: 8444 beside 8443, if free]
-  --dns-port <number>      The DNS server's port. [default: 8053 beside 8443, if free]
-  --http-host <address>    The address that the proxy listens on.
-  --driver <name>          process or container. [default: process]
-  --memory <size>, --cpus <number>   What replicas may reserve. [default: the machine's]
-  --label <name=value>     A label for constraints; may be repeated.
-  --node-timeout <s>       The silence after which a node loses its replicas. [default: 10]
-  --acme-agree             Get certificates for domains, and accept the authority's terms.
-  --acme-email <address>, --acme-directory <url>, --acme-ca <file>   [default: Let's Encrypt]
-  --etcd <urls>            init, restore: keep the state in an existing etcd cluster.
-  --etcd-ca, --etcd-cert, --etcd-key <file>, --etcd-prefix </path/>   [default: /groundwork/]
-
-Other options of the cluster's commands:
-  --foreground             init, join: stay attached, and log to the terminal.
-  --nodes <number>         init: run that many nodes on this machine.
-  --keep-replicas          stop: leave replicas running, for the next start to adopt.
-  --format <name>          install: systemd or launchd. [default: this system's]
-
-Options of all commands:
-  --data <dir>             A node's folder. [default: GROUNDWORK_PLATFORM_DATA, or ~/.groundwork/platform]
-  --server <url>           A node on another machine, instead of --data.
-  --token-file <file>      The token for --server or join. [default: GROUNDWORK_PLATFORM_TOKEN]`;
-
+const FOREGROUND = { "--foreground": "Stay attached, and log to the terminal." };
+const NODES = { "--nodes <number>": "Run that many nodes on this machine." };
+const REMEMBERED = "The folder remembers the node's options; one that is left out stays as it was.";
+const OWN_AUTHORITY = "the cluster is its own certificate authority; for domains, see --acme-agree";
 const FREE_PORTS = { httpPort: 0, httpsPort: 0, dnsPort: 0, meshPort: 0 };
 
 const shown = (url: string) =>
@@ -160,7 +111,7 @@ async function checkDriverOf({ driver }: Record<string, unknown>): Promise<void>
 
 async function startNodes(
   given: NodeOptions,
-  { flags, text }: Parsed,
+  { flags, text }: Given,
   start: StartNode,
   signal: AbortSignal,
 ): Promise<void> {
@@ -184,7 +135,9 @@ async function startNodes(
     if (changes.length > 0 || flags["foreground"] || !old) {
       throw new PlatformError(
         "in_use",
-        `The node of ${folder} is running. To start it in another way, run "stop --keep-replicas" first`,
+        `The node of ${folder} is running. To start it in another way, run "${
+          commandLine("platform stop --keep-replicas")
+        }" first`,
       );
     }
   }
@@ -210,7 +163,7 @@ async function startNodes(
     if (isFirstRunning) console.log(`${old!.name} is running already.`);
     await onReady();
   } else if (flags["foreground"]) {
-    const ending = await runNode(options, start, onReady);
+    const ending = await runNode(options, start, onReady, text["log-format"]);
     const never = new AbortController().signal;
     await settle(nodeFolders(folder).slice(1).map((path) => stopNode(path, ending, never)));
   } else await settle([detachNode(options, signal).then(onReady), others]);
@@ -230,7 +183,7 @@ async function runDetached(start: StartNode): Promise<void> {
   await runNode(options, start, onReady);
 }
 
-async function stop({ text, flags }: Parsed, signal: AbortSignal): Promise<void> {
+async function stop({ text, flags }: Given, signal: AbortSignal): Promise<void> {
   const ending = flags["keep-replicas"] ? "leave" : "stop";
   const destination = destinationOf(text);
   if ("server" in destination) {
@@ -257,7 +210,7 @@ async function get(
   await use(await callNode(client, token, path, { signal }));
 }
 
-async function printToken({ text, flags }: Parsed, signal: AbortSignal): Promise<void> {
+async function printToken({ text, flags }: Given, signal: AbortSignal): Promise<void> {
   const destination = destinationOf(text);
   if ("data" in destination) {
     const { keys } = readNodeFile(nodeFolders(destination.data)[0]!)!;
@@ -271,7 +224,7 @@ async function printToken({ text, flags }: Parsed, signal: AbortSignal): Promise
 
 const counted = (count: number, noun: string) => `${count} ${noun}${count === 1 ? "" : "s"}`;
 
-async function backup({ text, words }: Parsed, signal: AbortSignal): Promise<void> {
+async function backup({ text, words }: Given, signal: AbortSignal): Promise<void> {
   const { readBackup, saveFile } = await import("./_backup.ts");
   const path = absolutePath(words[0]!);
   if (fs.existsSync(path)) throw new PlatformError("in_use", `Cannot write ${path}: it exists`);
@@ -299,7 +252,7 @@ async function backup({ text, words }: Parsed, signal: AbortSignal): Promise<voi
   }
 }
 
-async function restore(parsed: Parsed): Promise<void> {
+async function restore(parsed: Given): Promise<void> {
   const options = readNodeOptions(parsed);
   const { loadBackup, readBackup } = await import("./_backup.ts");
   const { openMember } = await import("./member.ts");
@@ -315,19 +268,19 @@ async function restore(parsed: Parsed): Promise<void> {
   });
   console.log(`Restored the cluster to ${member.folder}, with ${member.name} as its only node.`);
   console.log(
-    `Copy the contents of volumes to ${member.folder}/volumes, then start it with "init".`,
+    `Copy the contents of volumes to ${member.folder}/volumes, then start it with "${
+      commandLine("platform init")
+    }".`,
   );
   if (summary.missing.length > 0) {
     console.error(`Warning: the backup lacks ${summary.missing.join(", ")}. Deploy those again.`);
   }
 }
 
-async function install({ text, flags }: Parsed): Promise<void> {
-  const { format = process.platform === "darwin" ? "launchd" : "systemd" } = text;
+async function install({ text, flags }: Given): Promise<void> {
+  const format = readChoice("format", text["format"], ["systemd", "launchd"]) ??
+    (process.platform === "darwin" ? "launchd" : "systemd");
   if (!flags["print"]) throw new UsageError("install changes nothing by itself: add --print");
-  if (format !== "systemd" && format !== "launchd") {
-    throw new UsageError(`--format is systemd or launchd, not "${format}"`);
-  }
   const { launchdJob, systemdUnit } = await import("./_install.ts");
   const folder = nodeFolders(folderOf(text))[0]!;
   const command = [...nodeCommand(folder), "--foreground"];
@@ -335,45 +288,96 @@ async function install({ text, flags }: Parsed): Promise<void> {
 }
 
 /** Returns the commands by name. `start` should import the node only when it is called. */
-export function clusterCommands(start: StartNode): Record<string, ClusterCommand> {
-  const node = { text: NODE_OPTIONS, flags: ["acme-agree", "foreground"], lists: ["label"] };
+export function clusterCommands(start: StartNode): Record<string, Command<AbortSignal>> {
   const explain = (error: Error) => {
     if (listenErrorOf(error)?.code !== "in_use") throw error;
     const options = "--port, --http-port, --etcd-port, --dns-port or --mesh-port";
     throw new PlatformError("in_use", `${error.message}. Choose another with ${options}`);
   };
+  const init = (given: Given, signal: AbortSignal) =>
+    startNodes(readNodeOptions(given), given, start, signal).catch(explain);
   return {
     init: {
-      ...node,
-      text: [...NODE_OPTIONS, ...ETCD_OPTIONS, "nodes"],
-      flags: [...node.flags, "detached"],
-      words: 0,
-      run: (parsed, signal) =>
-        (parsed.flags["detached"]
-          ? runDetached(start)
-          : startNodes(readNodeOptions(parsed), parsed, start, signal)).catch(explain),
+      summary: "Start a cluster in the background, or start a folder's nodes again.",
+      options: { ...NODE_OPTIONS, ...ETCD_OPTIONS, ...NODES, ...FOREGROUND, "--detached": null },
+      details: REMEMBERED,
+      examples: ["", "--host 0.0.0.0 --advertise 10.0.0.1"],
+      run: (given, signal) =>
+        given.flags["detached"] ? runDetached(start).catch(explain) : init(given, signal),
     },
-    join: {
-      ...node,
-      text: [...NODE_OPTIONS, "token-file"],
-      words: 1,
-      run(parsed, signal) {
-        const join = { url: parsed.words[0]!, token: tokenOf(parsed.text) };
-        return startNodes({ ...readNodeOptions(parsed), join }, parsed, start, signal).catch(
-          explain,
-        );
+    serve: {
+      summary: "Do the same as init, but stay attached and log to the terminal.",
+      options: {
+        ...NODE_OPTIONS,
+        ...ETCD_OPTIONS,
+        ...NODES,
+        "--log-format <format>": "text or json. [default: text]",
+      },
+      refuses: {
+        "password-file": 'a cluster always needs the token that it makes, which "token" prints',
+        "tls-cert": OWN_AUTHORITY,
+        "tls-key": OWN_AUTHORITY,
+      },
+      details: REMEMBERED,
+      examples: ["--data cluster"],
+      run(given, signal) {
+        readChoice("log-format", given.text["log-format"], ["text", "json"]);
+        return init({ ...given, flags: { ...given.flags, foreground: true } }, signal);
       },
     },
-    stop: { text: CONNECTION_OPTIONS, flags: ["keep-replicas"], words: 0, run: stop },
-    token: { text: CONNECTION_OPTIONS, flags: ["join"], words: 0, run: printToken },
-    backup: { text: CONNECTION_OPTIONS, words: 1, run: backup },
-    restore: {
-      ...node,
-      text: [...NODE_OPTIONS, ...ETCD_OPTIONS],
-      flags: ["acme-agree"],
-      words: 1,
-      run: (parsed) => restore(parsed).catch(explain),
+    join: {
+      summary: "Add this machine to a cluster.",
+      usage: "URL",
+      words: [1, 1],
+      options: {
+        "--password-file <file>": "The join token. [default: GROUNDWORK_PLATFORM_TOKEN]",
+        ...NODE_OPTIONS,
+        ...FOREGROUND,
+      },
+      aliases: TOKEN_ALIAS,
+      details: REMEMBERED,
+      examples: ["https://10.0.0.1:8443 --password-file join-token"],
+      run(given, signal) {
+        const join = { url: given.words[0]!, token: tokenOf(given.text) };
+        return startNodes({ ...readNodeOptions(given), join }, given, start, signal).catch(explain);
+      },
     },
-    install: { text: ["data", "format"], flags: ["print"], words: 0, run: install },
+    stop: withConnection({
+      summary: "Stop a folder's nodes with their replicas.",
+      options: { "--keep-replicas": "Leave replicas running, for the next start to adopt." },
+      examples: ["--keep-replicas"],
+      run: stop,
+    }),
+    token: withConnection({
+      summary: "Print the admin token.",
+      options: { "--join": "Print the token that admits a node instead." },
+      examples: ["--join"],
+      run: printToken,
+    }),
+    backup: withConnection({
+      summary: "Save applications, releases and keys. The contents of volumes are not saved.",
+      usage: "FILE",
+      words: [1, 1],
+      examples: ["cluster.backup"],
+      run: backup,
+    }),
+    restore: {
+      summary: "Make a cluster of one node from a backup, in an empty folder.",
+      usage: "FILE",
+      words: [1, 1],
+      options: { ...NODE_OPTIONS, ...ETCD_OPTIONS },
+      examples: ["cluster.backup --data restored"],
+      run: (given) => restore(given).catch(explain),
+    },
+    install: {
+      summary: "Print a service that starts the node at boot.",
+      options: {
+        "--print": "Print it. This is required, since the command changes nothing.",
+        "--format <name>": "systemd or launchd. [default: this system's]",
+        ...DATA_OPTION,
+      },
+      examples: ["--print"],
+      run: install,
+    },
   };
 }

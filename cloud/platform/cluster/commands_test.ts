@@ -1,15 +1,16 @@
 import { assertEquals, assertRejects, assertStringIncludes, assertThrows } from "@std/assert";
-import { readArguments, UsageError } from "../../../_internal/cli/command_line.ts";
-import { type Parsed, readNodeOptions } from "./_flags.ts";
+import { UsageError } from "../../../_internal/cli/command_line.ts";
+import type { Given } from "../../../_internal/cli/commands.ts";
+import { readCommand } from "../../../_internal/cli/run_commands.ts";
+import { readNodeOptions } from "./_flags.ts";
 import { launchdJob, systemdUnit } from "./_install.ts";
 import { clusterCommands } from "./commands.ts";
 
 const COMMANDS = clusterCommands(() => Promise.reject(new Error("No node may start")));
 
-function parse(line: string): Parsed {
+function parse(line: string): Given {
   const [name, ...args] = line.split(" ");
-  const { text, flags = [], lists = [] } = COMMANDS[name!]!;
-  return readArguments(args, { text, flags, lists }) as Parsed;
+  return readCommand(COMMANDS[name!]!, args) as Given;
 }
 
 Deno.test("readNodeOptions() returns only the options that are given", () => {
@@ -49,6 +50,8 @@ Deno.test("the cluster's commands refuse options that contradict each other", as
   for (
     const [line, message] of [
       ["init --data a --nodes 11", "from 1 to 10"],
+      ["serve --data a --log-format xml", "text or json"],
+      ["serve --data a --password-file a", "does not apply"],
       ["stop --data a --server b", "not both"],
       ["token --token-file a", "needs --server"],
       ["install --data a", "add --print"],
@@ -56,7 +59,11 @@ Deno.test("the cluster's commands refuse options that contradict each other", as
     ]
   ) {
     const { run } = COMMANDS[line!.split(" ")[0]!]!;
-    await assertRejects(() => run(parse(line!), new AbortController().signal), UsageError, message);
+    await assertRejects(
+      async () => await run(parse(line!), new AbortController().signal),
+      UsageError,
+      message,
+    );
   }
 });
 

@@ -1,10 +1,11 @@
 /** How a command reaches a node: by a data folder on this machine, or by an address and a token. */
-import * as fs from "node:fs";
 import process from "node:process";
 import { UsageError } from "../../../_internal/cli/command_line.ts";
+import { commandLine } from "../../../_internal/cli/command_name.ts";
+import type { Command } from "../../../_internal/cli/commands.ts";
+import { readSecretFile } from "../../../_internal/cli/server_options.ts";
 import { authorityOf, isAnyAddress, isLoopback } from "../../../_internal/net/address.ts";
 import { absolutePath, homeFolder } from "../../../_internal/platform.ts";
-import { decodeText } from "../../../_internal/text_file.ts";
 import { sleep } from "../../../_internal/time.ts";
 import { PlatformError } from "../platform_error.ts";
 import { ANY_NODE, connectNode, fetchAuthority, parseServer } from "./_dial.ts";
@@ -26,8 +27,22 @@ export interface Connection {
 export type Destination = { data: string } | { server: string; token: string };
 type Options = Readonly<Record<string, string | undefined>>;
 
-/** The options that {@linkcode destinationOf} reads. */
-export const CONNECTION_OPTIONS: readonly string[] = ["data", "server", "token-file"];
+export const DATA_OPTION = {
+  "--data <folder>":
+    "A node's folder. [default: GROUNDWORK_PLATFORM_DATA, or ~/.groundwork/platform]",
+};
+export const TOKEN_ALIAS = { "token-file": "password-file" };
+
+/** Gives a command the options that {@linkcode destinationOf} reads. */
+export function withConnection(command: Command<AbortSignal>): Command<AbortSignal> {
+  const options = {
+    ...command.options,
+    ...DATA_OPTION,
+    "--server <url>": "A node on another machine, instead of --data.",
+    "--password-file <file>": "The token for --server. [default: GROUNDWORK_PLATFORM_TOKEN]",
+  };
+  return { ...command, options, aliases: TOKEN_ALIAS };
+}
 
 /** The wait before the next node of a folder is tried beside one that is silent. */
 const HEAD_START_MS = 500;
@@ -41,22 +56,24 @@ export function folderOf({ data }: Options): string {
   return absolutePath(folder);
 }
 
-/** Returns the token in `--token-file` or in `GROUNDWORK_PLATFORM_TOKEN`. */
-export function tokenOf({ "token-file": path }: Options): string {
-  if (path !== undefined) return decodeText(fs.readFileSync(path), path).text.trim();
+/** Returns the token in `--password-file` or in `GROUNDWORK_PLATFORM_TOKEN`. */
+export function tokenOf({ "password-file": path }: Options): string {
+  if (path !== undefined) return readSecretFile(path);
   const token = process.env["GROUNDWORK_PLATFORM_TOKEN"]?.trim();
   if (token) return token;
-  throw new UsageError("A token is needed, in --token-file or GROUNDWORK_PLATFORM_TOKEN");
+  throw new UsageError("A token is needed, in --password-file or GROUNDWORK_PLATFORM_TOKEN");
 }
 
-/** Reads the {@linkcode CONNECTION_OPTIONS} of a command line. */
+/** Reads the options of {@linkcode withConnection}. */
 export function destinationOf(options: Options): Destination {
   const { data, server } = options;
   if (data !== undefined && server !== undefined) {
     throw new UsageError("Give --data or --server, not both");
   }
   if (server !== undefined) return { server, token: tokenOf(options) };
-  if (options["token-file"] !== undefined) throw new UsageError("--token-file needs --server");
+  if (options["password-file"] !== undefined) {
+    throw new UsageError("--password-file needs --server");
+  }
   return { data: folderOf(options) };
 }
 
@@ -116,7 +133,9 @@ export async function connection(destination: Destination): Promise<Connection> 
   try {
     return await Promise.any(attempts);
   } catch (cause) {
-    const message = `No node of ${folder} responds. Start it with "init"`;
+    const message = `No node of ${folder} responds. Start it with "${
+      commandLine("platform init")
+    }"`;
     throw new PlatformError("unavailable", message, { cause });
   } finally {
     found.abort();
