@@ -2,6 +2,8 @@
  * Flags as Go's programs take them, which `readArguments()` does not: short ones in a cluster
  * (`-it`), and an end at the first word, so that the rest can be a container's command.
  */
+import type { Options } from "../../_internal/cli/commands.ts";
+import { parseSize as parseBytes } from "../../_internal/cli/units.ts";
 import { didYouMean } from "../../_internal/did_you_mean.ts";
 
 /** Arguments that cannot be understood. */
@@ -89,17 +91,22 @@ export class Flags {
   }
 }
 
+/** Reads a size, where -1 means no limit. */
 export function parseSize(text: string): number | undefined {
-  const match = /^(-1$|\d+(?:\.\d+)?)([kmgt]?)(?:i?b)?$/i.exec(text);
-  return match
-    ? Math.floor(Number(match[1]) * 1_024 ** " kmgt".indexOf(match[2]!.toLowerCase() || " "))
-    : undefined;
+  return text === "-1" ? -1 : parseBytes(text);
 }
 
-/** Lines with their columns aligned. */
-export function table(rows: readonly (readonly string[])[]): string {
-  const widths = rows[0]!.map((_, column) => Math.max(...rows.map((row) => row[column]!.length)));
-  return rows.map((row) =>
-    row.map((cell, column) => cell.padEnd(widths[column]! + 3)).join("").trimEnd()
-  ).join("\n");
+/** Returns the flags of a table for {@linkcode Flags} as the help shows them. */
+export function helpOf(table: string): Options {
+  return Object.fromEntries(
+    table.trim().split(/\s+/).map((entry) => {
+      const [name, ...others] = entry.replace(/=$/, "").split(",");
+      const short = others.find((other) => other.length === 1);
+      const spec = `${short ? `-${short}, ` : ""}--${name}${entry.endsWith("=") ? " <value>" : ""}`;
+      return [
+        spec,
+        others.filter((other) => other !== short).map((it) => `Also --${it}.`).join(" "),
+      ];
+    }),
+  );
 }

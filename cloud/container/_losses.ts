@@ -1,4 +1,5 @@
 /** Files that a data folder has lost. The engine does not start without them, unless it is told to repair. */
+import { commandLine } from "../../_internal/cli/command_name.ts";
 import { ContainerError } from "./container_error.ts";
 import { exists } from "./linux/sys.ts";
 
@@ -16,7 +17,9 @@ export function lossHandler(folder: string): OnLoss {
     if (isRepair) return console.error(`${REPAIRED}${problem}, so it was necessary to ${remedy}`);
     throw new ContainerError(
       "failed",
-      `${problem}. Put it back, or run "groundwork container repair" on this folder, which will ${remedy}`,
+      `${problem}. Put it back, or run "${
+        commandLine("containers repair")
+      }" on this folder, which will ${remedy}`,
     );
   };
 }

@@ -105,7 +105,7 @@ storeContract({
       async [Symbol.asyncDispose]() {},
     };
   },
-  advice: /container repair/,
+  advice: /containers repair/,
   async repair(folder) {
     fs.writeFileSync(`${folder}/repair`, "");
     await openEngine(folder);

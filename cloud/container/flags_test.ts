@@ -1,5 +1,6 @@
 import { assertEquals, assertThrows } from "@std/assert";
-import { FlagError, Flags } from "./_flags.ts";
+import { readCommand } from "../../_internal/cli/run_commands.ts";
+import { FlagError, Flags, helpOf } from "./_flags.ts";
 
 Deno.test("`Flags` reads clusters, and ends at the image's name", () => {
   const known = "tty,t interactive,i env,e= memory,m= rm";
@@ -17,4 +18,9 @@ Deno.test("`Flags` reads clusters, and ends at the image's name", () => {
   assertEquals(flags.words, ["image", "-t", "--other"]);
   assertThrows(() => new Flags(["--memroy"], known), FlagError, "--memory");
   assertThrows(() => new Flags(["-e"], known), FlagError, "needs a value");
+});
+
+Deno.test("-h asks for help only where it is not the host name", () => {
+  const read = (table: string) => readCommand({ isRaw: true, options: helpOf(table) }, ["-h", "a"]);
+  assertEquals([typeof read("rm hostname,h="), read("rm")], ["object", "help"]);
 });

@@ -1,15 +1,18 @@
 /** The shape of a command, and the ways in which commands print. */
+import { formatTable } from "../../../_internal/cli/table.ts";
 import { messageOf } from "../../../_internal/message_of.ts";
 import { writeAll } from "../../../_internal/net/byte_stream.ts";
 import type { EngineClient, Message } from "../_engine_client.ts";
-import { FlagError, type Flags, table } from "../_flags.ts";
+import { FlagError, type Flags } from "../_flags.ts";
 import { humanSize } from "../_format.ts";
 import type { Chunks } from "../_streams.ts";
 import { splitPair } from "../images/dockerfile.ts";
 
 export interface Command {
-  /** The arguments, and behind two spaces the summary. */
-  usage: string;
+  summary: string;
+  /** The arguments, as the help shows them. */
+  usage?: string;
+  examples: readonly string[];
   /** For {@linkcode Flags}. */
   flags?: string;
   /** Whether the flags end at the first word. */
@@ -48,19 +51,23 @@ export function format(template: string, item: Described): string {
   });
 }
 
-/** Prints rows as a table, or as `--quiet` and `--format` ask. `columns` maps titles to fields. */
+/** Prints rows as a table, or as `--quiet`, `--json` and `--format` ask. `columns` maps titles to fields. */
 export function printRows(
   flags: Flags,
   rows: readonly Described[],
   columns: Readonly<Record<string, string>>,
   key = "ID",
 ): void {
-  const template = flags.has("quiet") ? `{{.${key}}}` : flags.text("format");
+  const template = flags.has("quiet")
+    ? `{{.${key}}}`
+    : flags.has("json")
+    ? "json"
+    : flags.text("format");
   if (template !== undefined) rows.forEach((row) => console.log(format(template, row)));
-  else {console.log(table([
-      Object.keys(columns),
-      ...rows.map((row) => Object.values(columns).map((field) => String(row[field]))),
-    ]));}
+  else {
+    const cells = rows.map((row) => Object.values(columns).map((field) => row[field]));
+    console.log(formatTable([Object.keys(columns), ...cells]));
+  }
 }
 
 /** Does something for each word, goes on after a failure, and returns the exit code. */
@@ -79,10 +86,12 @@ export async function forEach(
   return code;
 }
 
-export function inspector(...paths: ((name: string) => string)[]): Command {
+export function inspector(example: string, ...paths: ((name: string) => string)[]): Command {
   return {
-    usage: "NAME…  Show the details as JSON",
-    flags: "format,f=",
+    summary: "Show the details as JSON.",
+    usage: "NAME...",
+    examples: [example],
+    flags: "format,f= json",
     async run(client, flags) {
       const found: Described[] = [], template = flags.text("format");
       const code = await forEach(flags, async (name) => {

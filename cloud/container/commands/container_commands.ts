@@ -259,7 +259,9 @@ function action(
   query: Record<string, string> = {},
 ): Command {
   return {
-    usage: `CONTAINER…  ${summary}`,
+    summary: `${summary}.`,
+    usage: "CONTAINER...",
+    examples: ["web"],
     flags,
     run: (client, given) =>
       forEach(
@@ -276,19 +278,29 @@ function action(
 
 export const CONTAINER_COMMANDS: Commands = {
   run: {
-    usage: "IMAGE [COMMAND…]  Create and start a container; or: run --rootfs DIR --cmd PROGRAM",
+    summary: "Create and start a container, from an image or with --rootfs from a folder.",
+    usage: "IMAGE [COMMAND...]",
+    examples: [
+      "--rm -it alpine sh",
+      "-d --name web -p 8080:80 nginx",
+      "--rootfs ./alpine-rootfs --cmd /bin/sh",
+    ],
     flags: `detach,d ${CREATE_FLAGS}`,
     takesCommand: true,
     run,
   },
   create: {
-    usage: "IMAGE [COMMAND…]  Create a container",
+    summary: "Create a container.",
+    usage: "IMAGE [COMMAND...]",
+    examples: ["--name web nginx"],
     flags: CREATE_FLAGS,
     takesCommand: true,
     run: async (client, flags) => console.log(await create(client, flags, requestOf(flags))),
   },
   start: {
-    usage: "CONTAINER…  Start containers",
+    summary: "Start containers.",
+    usage: "CONTAINER...",
+    examples: ["web"],
     flags: "attach,a interactive,i",
     async run(client, flags) {
       if (!flags.has("attach") && !flags.has("interactive")) {
@@ -318,7 +330,9 @@ export const CONTAINER_COMMANDS: Commands = {
   pause: action("pause", "Freeze containers"),
   unpause: action("unpause", "Let frozen containers go on"),
   wait: {
-    usage: "CONTAINER…  Wait for containers, and print their exit codes",
+    summary: "Wait for containers, and print their exit codes.",
+    usage: "CONTAINER...",
+    examples: ["web"],
     run: (client, flags) =>
       forEach(
         flags,
@@ -330,7 +344,9 @@ export const CONTAINER_COMMANDS: Commands = {
       ),
   },
   rm: {
-    usage: "CONTAINER…  Remove containers",
+    summary: "Remove containers.",
+    usage: "CONTAINER...",
+    examples: ["-f web"],
     flags: "force,f volumes,v",
     run: (client, flags) =>
       forEach(
@@ -343,15 +359,24 @@ export const CONTAINER_COMMANDS: Commands = {
           }),
       ),
   },
-  ps: { usage: "  List containers", flags: "all,a quiet,q filter,f= format= no-trunc", run: ps },
+  ps: {
+    summary: "List containers.",
+    examples: ["--all"],
+    flags: "all,a quiet,q filter,f= format= json no-trunc",
+    run: ps,
+  },
   exec: {
-    usage: "CONTAINER COMMAND…  Run a command in a container",
+    summary: "Run a command in a container.",
+    usage: "CONTAINER COMMAND...",
+    examples: ["-it web sh"],
     flags: "detach,d interactive,i tty,t env,e= env-file= user,u= workdir,w=",
     takesCommand: true,
     run: exec,
   },
   logs: {
-    usage: "CONTAINER  Print a container's output",
+    summary: "Print a container's output.",
+    usage: "CONTAINER",
+    examples: ["-f web"],
     flags: "follow,f timestamps,t tail,n= since= until=",
     async run(client, flags) {
       const { Id, Config } = await client.call<Described>(
@@ -370,32 +395,38 @@ export const CONTAINER_COMMANDS: Commands = {
     },
   },
   port: {
-    usage: "CONTAINER [PORT]  Show published ports",
+    summary: "Show published ports.",
+    usage: "CONTAINER [PORT]",
+    examples: ["web 80"],
+    flags: "json",
     async run(client, flags) {
       const [name, port] = flags.expect(1, 2),
         { NetworkSettings } = await client.call<Described>("GET", pathOf(name!, "/json"));
-      const lines = Object.entries<Described[] | null>(NetworkSettings.Ports).filter(([key]) =>
-        !port || key === port || key === `${port}/tcp`
-      )
-        .flatMap(([key, bindings]) =>
-          (bindings ?? []).map(({ HostIp, HostPort }) =>
-            `${port ? "" : `${key} -> `}${HostIp}:${HostPort}`
-          )
-        );
+      const published = Object.entries<Described[] | null>(NetworkSettings.Ports)
+        .filter(([key]) => !port || key === port || key === `${port}/tcp`);
+      const lines = published.flatMap(([key, bindings]) =>
+        (bindings ?? []).map(({ HostIp, HostPort }) =>
+          `${port ? "" : `${key} -> `}${HostIp}:${HostPort}`
+        )
+      );
       if (port && lines.length === 0) {
         throw new Error(`The port ${port} of ${name} is not published`);
       }
-      lines.forEach((line) => console.log(line));
+      if (flags.has("json")) console.log(JSON.stringify(Object.fromEntries(published)));
+      else lines.forEach((line) => console.log(line));
     },
   },
   inspect: inspector(
+    "web",
     (name) => pathOf(name, "/json"),
     (name) => `/images/${name}/json`,
     (name) => `/networks/${name}`,
     (name) => `/volumes/${name}`,
   ),
   cp: {
-    usage: "FROM TO  Copy files; one side is CONTAINER:PATH",
+    summary: "Copy files; one side is CONTAINER:PATH.",
+    usage: "FROM TO",
+    examples: ["web:/etc/nginx/nginx.conf ."],
     async run(client, flags) {
       const words = flags.expect(2),
         [from, to] = words.map((word) => /^([^./:][^/:]*):(.+)$/s.exec(word));
@@ -407,12 +438,16 @@ export const CONTAINER_COMMANDS: Commands = {
     },
   },
   stats: {
-    usage: "[CONTAINER…]  Show CPU and memory usage",
-    flags: "no-stream format=",
+    summary: "Show CPU and memory usage.",
+    usage: "[CONTAINER...]",
+    examples: ["--no-stream"],
+    flags: "no-stream format= json",
     run: stats,
   },
   export: {
-    usage: "CONTAINER  Write a container's files as a tar archive",
+    summary: "Write a container's files as a tar archive.",
+    usage: "CONTAINER",
+    examples: ["web -o web.tar"],
     flags: "output,o=",
     run: async (client, flags) =>
       writeArchive(
@@ -421,7 +456,8 @@ export const CONTAINER_COMMANDS: Commands = {
       ),
   },
   events: {
-    usage: "  Print events as JSON lines",
+    summary: "Print events as JSON lines.",
+    examples: ["--filter container=web"],
     flags: "since= until= filter,f=",
     async run(client, flags) {
       const query = {

@@ -1,7 +1,7 @@
 /** Tries what containers need, and says how to allow what is missing. */
+import { formatTable } from "../../../_internal/cli/table.ts";
 import { messageOf } from "../../../_internal/message_of.ts";
 import { EngineClient } from "../_engine_client.ts";
-import { table } from "../_flags.ts";
 import { ContainerError } from "../container_error.ts";
 import { rootlessMaps } from "../linux/id_maps.ts";
 import { readFile } from "../linux/sys.ts";
@@ -39,7 +39,7 @@ async function tryContainer(client: EngineClient, Rootfs: string, host: object):
 }
 
 /** Returns 0 if containers can run at all. */
-export async function doctor(data: string | undefined): Promise<number> {
+export async function doctor(data: string | undefined, asJson: boolean): Promise<number> {
   await using stack = new AsyncDisposableStack();
   const empty = stack.adopt(await Deno.makeTempDir(), (path) => Deno.remove(path)),
     rows: string[][] = [];
@@ -101,6 +101,14 @@ export async function doctor(data: string | undefined): Promise<number> {
       ],
     );
   }
-  console.log(table(rows));
+  console.log(asJson ? JSON.stringify(findingsOf(rows)) : formatTable(rows));
   return works ? 0 : 1;
+}
+
+/** A row without a name continues the one above it. */
+function findingsOf(rows: readonly string[][]): object[] {
+  return rows.flatMap(([name, answer, note], at) => {
+    const advice = rows[at + 1]?.[0] === "" ? rows[at + 1]![2] : undefined;
+    return name ? [{ name, works: answer === "yes", note, advice }] : [];
+  });
 }

@@ -104,7 +104,8 @@ function printRemoval(removal: string | Record<string, string>): void {
 function pruner(summary: string, kinds: readonly string[]): Command {
   const wider: Record<string, string> = { images: "dangling=false", volumes: "all=true" };
   return {
-    usage: `  ${summary}`,
+    summary: `${summary}.`,
+    examples: [""],
     flags: `force,f filter= ${kinds.some((kind) => kind in wider) ? "all,a" : ""}`,
     async run(client, flags) {
       flags.expect(0);
@@ -123,9 +124,11 @@ function pruner(summary: string, kinds: readonly string[]): Command {
 
 function connector(action: string, flags: string): Command {
   return {
-    usage: `NETWORK CONTAINER  ${
+    summary: `${
       action === "connect" ? "Add a container to" : "Take a container out of"
-    } a network`,
+    } a network.`,
+    usage: "NETWORK CONTAINER",
+    examples: ["backend web"],
     flags,
     run(client, given) {
       const [network, Container] = given.expect(2),
@@ -141,9 +144,17 @@ function connector(action: string, flags: string): Command {
 }
 
 export const IMAGE_COMMANDS: Commands = {
-  images: { usage: "[NAME]  List images", flags: "all,a quiet,q filter,f= format=", run: images },
+  images: {
+    summary: "List images.",
+    usage: "[NAME]",
+    examples: ["alpine"],
+    flags: "all,a quiet,q filter,f= format= json",
+    run: images,
+  },
   pull: {
-    usage: "IMAGE  Download an image",
+    summary: "Download an image.",
+    usage: "IMAGE",
+    examples: ["alpine"],
     flags: "platform=",
     run: (client, flags) =>
       printProgress(
@@ -153,16 +164,22 @@ export const IMAGE_COMMANDS: Commands = {
       ),
   },
   push: {
-    usage: "IMAGE  Upload an image",
+    summary: "Upload an image.",
+    usage: "IMAGE",
+    examples: ["registry.example.com/app"],
     run: (client, flags) => printProgress(client.transfer("push", flags.expect(1)[0]!)),
   },
   tag: {
-    usage: "IMAGE NAME  Give an image another name",
+    summary: "Give an image another name.",
+    usage: "IMAGE NAME",
+    examples: ["app registry.example.com/app"],
     run: (client, flags) =>
       client.call("POST", `/images/${flags.expect(2)[0]}/tag`, { query: { repo: flags.words[1] } }),
   },
   rmi: {
-    usage: "IMAGE…  Remove images",
+    summary: "Remove images.",
+    usage: "IMAGE...",
+    examples: ["app"],
     flags: "force,f",
     run: (client, flags) =>
       forEach(
@@ -175,13 +192,17 @@ export const IMAGE_COMMANDS: Commands = {
       ),
   },
   build: {
-    usage: "FOLDER  Build an image from a Dockerfile",
+    summary: "Build an image from a Dockerfile.",
+    usage: "FOLDER",
+    examples: ["-t app ."],
     flags:
       "tag,t= file,f= build-arg= target= label= no-cache pull network= platform= add-host= quiet,q",
     run: build,
   },
   import: {
-    usage: "FILE [NAME]  Make an image of a tar archive; - is the input",
+    summary: "Make an image of a tar archive; - is the input.",
+    usage: "FILE [NAME]",
+    examples: ["rootfs.tar base"],
     flags: "change,c= message,m=",
     async run(client, flags) {
       const [file, repo] = flags.expect(1, 2),
@@ -197,7 +218,9 @@ export const IMAGE_COMMANDS: Commands = {
     },
   },
   save: {
-    usage: "IMAGE…  Write images as an archive",
+    summary: "Write images as an archive.",
+    usage: "IMAGE...",
+    examples: ["app -o app.tar"],
     flags: "output,o=",
     run: async (client, flags) =>
       writeArchive(
@@ -208,7 +231,8 @@ export const IMAGE_COMMANDS: Commands = {
       ),
   },
   load: {
-    usage: "  Read an archive of docker save, or an OCI archive",
+    summary: "Read an archive of docker save, or an OCI archive.",
+    examples: ["-i app.tar"],
     flags: "input,i=",
     run: async (client, flags) =>
       printProgress(
@@ -218,7 +242,9 @@ export const IMAGE_COMMANDS: Commands = {
       ),
   },
   commit: {
-    usage: "CONTAINER [NAME]  Make an image of a container",
+    summary: "Make an image of a container.",
+    usage: "CONTAINER [NAME]",
+    examples: ["web app"],
     flags: "change,c= message,m= author,a=",
     async run(client, flags) {
       const [container, repo] = flags.expect(1, 2),
@@ -237,8 +263,13 @@ export const IMAGE_COMMANDS: Commands = {
     "networks",
     "images",
   ]),
-  "network create": {
-    usage: "NAME  Create a network",
+};
+
+export const NETWORK_COMMANDS: Commands = {
+  create: {
+    summary: "Create a network.",
+    usage: "NAME",
+    examples: ["backend"],
     flags: "driver,d= subnet= gateway= ip-range= internal ipv6 label= opt,o=",
     async run(client, flags) {
       const pool = {
@@ -258,9 +289,10 @@ export const IMAGE_COMMANDS: Commands = {
       console.log((await client.call<Described>("POST", "/networks/create", { json })).Id);
     },
   },
-  "network ls": {
-    usage: "  List networks",
-    flags: "quiet,q filter,f= format=",
+  ls: {
+    summary: "List networks.",
+    examples: [""],
+    flags: "quiet,q filter,f= format= json",
     async run(client, flags) {
       const all = await client.call<Described[]>("GET", "/networks", {
         query: { filters: filtersOf(flags) },
@@ -273,16 +305,23 @@ export const IMAGE_COMMANDS: Commands = {
       });
     },
   },
-  "network inspect": inspector((name) => `/networks/${name}`),
-  "network connect": connector("connect", "alias= ip="),
-  "network disconnect": connector("disconnect", "force,f"),
-  "network rm": {
-    usage: "NETWORK…  Remove networks",
+  inspect: inspector("backend", (name) => `/networks/${name}`),
+  connect: connector("connect", "alias= ip="),
+  disconnect: connector("disconnect", "force,f"),
+  rm: {
+    summary: "Remove networks.",
+    usage: "NETWORK...",
+    examples: ["backend"],
     run: (client, flags) => forEach(flags, (name) => client.call("DELETE", `/networks/${name}`)),
   },
-  "network prune": pruner("Remove unused networks", ["networks"]),
-  "volume create": {
-    usage: "[NAME]  Create a volume",
+  prune: pruner("Remove unused networks", ["networks"]),
+};
+
+export const VOLUME_COMMANDS: Commands = {
+  create: {
+    summary: "Create a volume.",
+    usage: "[NAME]",
+    examples: ["uploads"],
     flags: "driver,d= label=",
     async run(client, flags) {
       const json = {
@@ -293,9 +332,10 @@ export const IMAGE_COMMANDS: Commands = {
       console.log((await client.call<Described>("POST", "/volumes/create", { json })).Name);
     },
   },
-  "volume ls": {
-    usage: "  List volumes",
-    flags: "quiet,q filter,f= format=",
+  ls: {
+    summary: "List volumes.",
+    examples: [""],
+    flags: "quiet,q filter,f= format= json",
     async run(client, flags) {
       const { Volumes } = await client.call<Described>("GET", "/volumes", {
         query: { filters: filtersOf(flags) },
@@ -303,9 +343,11 @@ export const IMAGE_COMMANDS: Commands = {
       printRows(flags, Volumes, { DRIVER: "Driver", "VOLUME NAME": "Name" }, "Name");
     },
   },
-  "volume inspect": inspector((name) => `/volumes/${name}`),
-  "volume rm": {
-    usage: "VOLUME…  Remove volumes",
+  inspect: inspector("uploads", (name) => `/volumes/${name}`),
+  rm: {
+    summary: "Remove volumes.",
+    usage: "VOLUME...",
+    examples: ["uploads"],
     flags: "force,f",
     run: (client, flags) =>
       forEach(
@@ -314,7 +356,7 @@ export const IMAGE_COMMANDS: Commands = {
           client.call("DELETE", `/volumes/${name}`, { query: { force: flags.has("force") } }),
       ),
   },
-  "volume prune": pruner("Remove unused anonymous volumes; with --all, named ones too", [
+  prune: pruner("Remove unused anonymous volumes; with --all, named ones too", [
     "volumes",
   ]),
 };

@@ -1,4 +1,5 @@
 /** Reads Dockerfiles, and applies the instructions that only change an image's configuration. */
+import { parseDuration as parseMilliseconds } from "../../../_internal/cli/units.ts";
 import { posix } from "node:path";
 import { ContainerError, unsupported } from "../container_error.ts";
 import { signalNumber } from "../linux/processes.ts";
@@ -182,14 +183,9 @@ export function mergeEnv(...lists: (readonly string[] | undefined)[]): string[] 
 
 /** Reads Go's durations, such as `1m30s`, as nanoseconds. */
 export function parseDuration(text: string): number {
-  const units: Record<string, number> = { ns: 1, us: 1e3, ms: 1e6, s: 1e9, m: 6e10, h: 3.6e12 };
-  const parts = [...text.matchAll(/(\d+(?:\.\d+)?)(ns|us|ms|s|m|h)/gy)];
-  if (text !== "0" && (text === "" || parts.map(([part]) => part).join("") !== text)) {
-    throw new ContainerError("invalid", `Invalid duration "${text}": write it like 30s`);
-  }
-  return Math.round(
-    parts.reduce((sum, [, amount, unit]) => sum + Number(amount) * units[unit!]!, 0),
-  );
+  const durationMs = parseMilliseconds(text);
+  if (durationMs !== undefined) return Math.round(durationMs * 1e6);
+  throw new ContainerError("invalid", `Invalid duration "${text}": write it like 30s`);
 }
 
 export function commandOf(text: string, config: RunConfig): string[] {

@@ -1,7 +1,7 @@
 /** runc's command line. It is started through `seal.ts`. */
 import { messageOf } from "../../../_internal/message_of.ts";
 import { systemClock } from "../../../_internal/time.ts";
-import { FlagError, Flags, table } from "../_flags.ts";
+import { FlagError, Flags } from "../_flags.ts";
 import { ContainerError, unsupported } from "../container_error.ts";
 import { sendDescriptor } from "../linux/channel.ts";
 import { AsyncFd } from "../linux/poller.ts";
@@ -20,21 +20,14 @@ import {
   type Resources,
   type Spec,
 } from "./spec.ts";
+import { RUNTIME_COMMANDS } from "./usage.ts";
 
 const USAGE = `Usage: runtime [--root DIR] [--log FILE] [--log-format text|json] COMMAND
        runtime --install PATH
 
 An OCI runtime with runc's command line. --install writes an executable for podman --runtime.
 
-  spec [--rootless]                          Write an example config.json
-  create, run [-d] [--keep] ID               With -b BUNDLE, --console-socket PATH, --pid-file FILE
-  start, state, pause, resume ID
-  exec [-d] [-t] [-e A=B] [-u UID] ID ARGS…  With --cwd DIR, or -p process.json
-  kill [-a] ID [SIGNAL]
-  update ID                                  With --memory, --cpu-quota, --pids-limit, or -r FILE
-  delete [-f] ID
-  list [-q] [-f json]
-  ps [-f json] ID [ARGUMENTS OF ps]`;
+${RUNTIME_COMMANDS}`;
 
 const ATTACH = "console-socket= pid-file= preserve-fds=";
 const CREATE = `${ATTACH} bundle,b= no-new-keyring`;
@@ -193,10 +186,17 @@ function list(root: string, flags: Flags): void {
   if (flags.has("quiet")) states.forEach(({ id }) => console.log(id));
   else if (isJson(flags)) console.log(JSON.stringify(states));
   else {
-    const rows = states.map((
-      { id, pid, status, bundle, created },
-    ) => [`${id}`, `${pid}`, status, bundle, created]);
-    console.log(table([["ID", "PID", "STATUS", "BUNDLE", "CREATED"], ...rows]));
+    const rows = [
+      ["ID", "PID", "STATUS", "BUNDLE", "CREATED"],
+      ...states.map((
+        { id, pid, status, bundle, created },
+      ) => [`${id}`, `${pid}`, status, bundle, created]),
+    ];
+    // The runtime starts anew for each command and loads nothing of `@std`, which `formatTable()` needs.
+    const widthOf = (column: number) => Math.max(...rows.map((row) => row[column]!.length));
+    for (const row of rows) {
+      console.log(row.map((cell, column) => cell.padEnd(widthOf(column))).join("   ").trimEnd());
+    }
   }
 }
 
