@@ -3,9 +3,21 @@
  *
  * @module
  */
+import type { Lazy } from "../_internal/cli/commands.ts";
 import { encodeText } from "./_bytes.ts";
 import { declareCommandIsMain } from "./_process.ts";
 import { main } from "./commands/main.ts";
+
+/**
+ * The table of the commands, for help and completions. Git's own rules read the arguments.
+ *
+ * @ignore
+ */
+export const COMMANDS: Lazy<void> = {
+  name: "git",
+  summary: "Run Git's commands, and host repositories.",
+  load: async () => (await import("./commands/_help.ts")).GIT_COMMANDS,
+};
 
 /** Runs the command line as this process's program, and returns the exit code. */
 export async function runProgram(args: readonly string[]): Promise<number> {

@@ -1,7 +1,8 @@
 // Needs Deno: it reads the TypeScript source.
-import { assertEquals, assertStringIncludes } from "@std/assert";
+import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { temporaryDirectory } from "../_files.ts";
 import { ourGitHere } from "../_test_support.ts";
+import { GIT_COMMANDS } from "./_help.ts";
 import { COMMANDS } from "./_table.ts";
 
 const HERE = new URL("./", import.meta.url);
@@ -65,6 +66,16 @@ Deno.test("every command is named in a test", () => {
     Object.keys(COMMANDS).filter((name) => !new RegExp(`["\`]${name}[ "]`).test(tests)),
     [],
   );
+});
+
+Deno.test("every command has a usage and an example, also outside a repository", async () => {
+  using directory = temporaryDirectory();
+  assertEquals(Object.keys(GIT_COMMANDS.commands).sort(), Object.keys(COMMANDS).sort());
+  for (const name of Object.keys(COMMANDS)) {
+    const { code, out, err } = await ourGitHere(directory.path, name, "--help");
+    assertEquals([code, err], [0, ""], name);
+    assertMatch(out, new RegExp(`^.*\\.\\n\\nusage: [^]*\\nExamples:\\n.* git ${name}\\b`, "i"));
+  }
 });
 
 Deno.test("what is not there says so", async () => {

@@ -279,6 +279,11 @@ async function dispatch(
     return 0;
   }
   const found = Object.hasOwn(COMMANDS, name) ? COMMANDS[name] : undefined;
+  // Git opens the manual here. `serve` is not one of its commands, and has a help of its own.
+  if (found !== undefined && args[0] === "--help" && name !== "serve") {
+    cli.out(encodeText(await (await import("./_help.ts")).helpOf(name)));
+    return 0;
+  }
   if (found !== undefined) {
     cli.gentle = found.needsRepository === false;
     if (found.checksSettings !== false) checkSettings(cli, name);

@@ -90,7 +90,7 @@ Deno.test({
 
 Deno.test("`git serve` refuses an option that it does not know", async () => {
   for (const option of ["--readonly", "--password=x", "--port=x"]) {
-    assertEquals((await ourGitHere(Deno.cwd(), "serve", "--root", ".", option)).code, 129);
+    assertEquals((await ourGitHere(Deno.cwd(), "serve", "--root", ".", option)).code, 2);
   }
 });
 

@@ -1,0 +1,260 @@
+/**
+ * Git's commands as a table, for help and completions. No command loads it to do its work.
+ *
+ * @module
+ */
+import { commandLine } from "../../_internal/cli/command_name.ts";
+import type { Command, Group } from "../../_internal/cli/commands.ts";
+import { encodeText } from "../_bytes.ts";
+import { currentProcess } from "../_process.ts";
+import { main, runCommand } from "./main.ts";
+import { SERVE } from "./serve.ts";
+
+/** `usage` is given where `-h` does not print one everywhere, as outside a repository. */
+type Row = readonly [summary: string, example: string, usage?: string];
+
+const ROWS: Readonly<Record<string, Row>> = {
+  "add": ["Add file contents to the index.", "src README.md"],
+  "am": ["Apply patches from a mailbox.", "0001-fix.patch"],
+  "annotate": ["Print each line of a file with its last commit.", "README.md"],
+  "apply": ["Apply a patch to files or the index.", "--index fix.patch"],
+  "archive": ["Write a tree as a tar or zip archive.", "-o source.zip HEAD"],
+  "bisect": [
+    "Search for the commit that introduced a bug.",
+    "start HEAD HEAD~2",
+    "(start | bad | good | skip | reset | log | replay | run) [<args>]",
+  ],
+  "blame": ["Print who last changed each line of a file.", "README.md"],
+  "branch": ["Create, rename, delete or list branches.", "topic"],
+  "bugreport": ["Write a file with details for a bug report.", ""],
+  "bundle": ["Move objects and refs in a file.", "create repo.bundle --all"],
+  "cat-file": ["Print an object's contents, type or size.", "-p HEAD"],
+  "check-attr": ["Print the attributes of paths.", "--all README.md"],
+  "check-ignore": ["Tell which paths are ignored.", "-v debug.log"],
+  "check-mailmap": ["Print the canonical names of contacts.", "'Ada <ada@example.com>'"],
+  "check-ref-format": [
+    "Check that a ref's name is valid.",
+    "refs/heads/topic",
+    "[<options>] <refname>",
+  ],
+  "checkout": ["Switch branches, or restore files.", "-b topic"],
+  "checkout-index": ["Copy files from the index to the working tree.", "--all --force"],
+  "cherry": ["Find the commits that upstream lacks.", "main"],
+  "cherry-pick": ["Apply the changes of existing commits.", "feature"],
+  "clean": ["Remove untracked files.", "--dry-run -d"],
+  "clone": ["Copy a repository into a new folder.", ". copy"],
+  "column": ["Lay out standard input in columns.", "--mode=column"],
+  "commit": ["Record the changes in the index.", "-m 'Add the manual'"],
+  "commit-graph": [
+    "Write and verify the commit graph.",
+    "write --reachable",
+    "(write | verify) [<options>]",
+  ],
+  "commit-tree": ["Create a commit object.", "-m Start 'HEAD^{tree}'"],
+  "config": ["Get and set options.", "user.name Ada"],
+  "count-objects": ["Count the loose objects and their size.", "-v"],
+  "credential": ["Get and store credentials through helpers.", "fill"],
+  "credential-store": ["Keep credentials in a file.", "get"],
+  "describe": ["Name a commit after the nearest tag.", "--tags"],
+  "diff": [
+    "Print the changes between commits, the index and files.",
+    "HEAD~1",
+    "[<options>] [--cached] [<commit>...] [--] [<path>...]",
+  ],
+  "diff-files": ["Compare the working tree with the index.", "-p", "[<options>] [<path>...]"],
+  "diff-index": [
+    "Compare a tree with the working tree or the index.",
+    "--cached HEAD",
+    "[<options>] <tree-ish> [<path>...]",
+  ],
+  "diff-tree": [
+    "Compare two trees.",
+    "-r HEAD~1 HEAD",
+    "[<options>] <tree-ish> [<tree-ish>] [<path>...]",
+  ],
+  "difftool": ["Open changes in a diff tool.", "-y --extcmd=cmp HEAD"],
+  "env--helper": [
+    "Read an environment variable as a boolean or a number.",
+    "--type=bool --default=true CI",
+  ],
+  "fast-export": [
+    "Write history as a stream for fast-import.",
+    "--all",
+    "[<options>] [<revision-range>...]",
+  ],
+  "fast-import": ["Read history from a stream.", "--quiet"],
+  "fetch": ["Download objects and refs from another repository.", "origin"],
+  "fetch-pack": ["Receive missing objects from another repository.", "--all ../origin"],
+  "filter-branch": ["Rewrite the history of branches.", "--subdirectory-filter src"],
+  "fmt-merge-msg": ["Write the message of a merge commit.", "-F .git/FETCH_HEAD"],
+  "for-each-ref": ["Print information about each ref.", "refs/heads"],
+  "for-each-repo": ["Run a command in several repositories.", "--config=maintenance.repo gc"],
+  "format-patch": [
+    "Write commits as patches for mail.",
+    "-1",
+    "[<options>] [<since> | <revision-range>]",
+  ],
+  "fsck": ["Verify the objects and their links.", "--strict"],
+  "gc": ["Pack the repository and remove what it does not need.", ""],
+  "get-tar-commit-id": [
+    "Read the commit's id from an archive on standard input.",
+    "",
+    "< <archive>",
+  ],
+  "grep": ["Print the lines that match a pattern.", "-n hello"],
+  "hash-object": ["Compute an object's id, and optionally store it.", "-w README.md"],
+  "hook": ["Run a hook.", "run --ignore-missing pre-commit"],
+  "http-backend": ["Serve a repository over HTTP as a CGI program.", "", ""],
+  "index-pack": ["Build the index of a pack.", "objects.pack"],
+  "init": ["Create a repository.", "-b main notes"],
+  "init-db": ["Do the same as init.", "notes"],
+  "interpret-trailers": [
+    "Add or parse the trailers of a message.",
+    "--trailer 'Fixes: 12' README.md",
+  ],
+  "lfs": ["Keep large files outside the repository.", "track '*.psd'"],
+  "log": ["Print the history.", "--oneline -10", "[<options>] [<revision-range>] [[--] <path>...]"],
+  "ls-files": ["Print the files of the index and the working tree.", "--stage"],
+  "ls-remote": ["Print the refs of another repository.", "origin"],
+  "ls-tree": ["Print the entries of a tree.", "-r HEAD"],
+  "mailinfo": ["Take the patch and the author from a mail.", "message.txt patch.diff"],
+  "mailsplit": ["Split a mailbox into files.", "-o. 0001-fix.patch"],
+  "maintenance": [
+    "Run tasks that keep the repository fast.",
+    "run --task=gc",
+    "<subcommand> [<options>]",
+  ],
+  "merge": ["Join histories.", "feature"],
+  "merge-base": ["Find the best common ancestor.", "main feature"],
+  "merge-file": ["Merge three versions of a file.", "ours.txt base.txt theirs.txt"],
+  "merge-index": ["Run a merge program for unmerged files.", "git-merge-one-file -a"],
+  "merge-one-file": [
+    "Merge one file for merge-index.",
+    "BASE OURS THEIRS README.md 100644 100644 100644",
+  ],
+  "merge-recursive": ["Merge two commits, given their bases.", "HEAD~1 -- HEAD feature"],
+  "merge-tree": ["Merge without the index and the working tree.", "--write-tree main feature"],
+  "mergetool": ["Resolve conflicts in a merge tool.", "--tool=vimdiff"],
+  "mktag": ["Create a tag object from standard input.", ""],
+  "mktree": ["Create a tree from the output of ls-tree.", ""],
+  "multi-pack-index": ["Write and verify one index for all packs.", "write"],
+  "mv": ["Move or rename files.", "README.md README.txt"],
+  "name-rev": ["Find names for commits.", "HEAD"],
+  "notes": [
+    "Add or read notes on objects.",
+    "add -m Reviewed",
+    "[--ref <notes-ref>] [<subcommand>] [<args>]",
+  ],
+  "pack-objects": ["Write a pack of objects.", "--all everything"],
+  "pack-refs": ["Put refs into one file.", "--all"],
+  "patch-id": ["Compute the id of a patch on standard input.", "--stable"],
+  "prune": ["Remove unreachable objects.", "--dry-run"],
+  "prune-packed": ["Remove loose objects that are in packs.", ""],
+  "pull": ["Fetch, and then merge or rebase.", "--rebase origin main"],
+  "push": ["Update the refs of another repository.", "origin main"],
+  "range-diff": ["Compare two versions of a branch.", "main...feature"],
+  "read-tree": ["Read a tree into the index.", "HEAD"],
+  "rebase": ["Apply commits again on another base.", "feature"],
+  "receive-pack": ["Receive what a client pushes.", "--advertise-refs ."],
+  "reflog": [
+    "Print and manage the earlier values of refs.",
+    "show main",
+    "[show | expire | delete | exists] [<options>] [<ref>]",
+  ],
+  "remote": [
+    "Manage the repositories that are tracked.",
+    "add upstream ../upstream",
+    "[-v] [<subcommand>] [<args>]",
+  ],
+  "repack": ["Pack objects anew.", "-a -d"],
+  "replace": ["Let one object stand for another.", "HEAD~1 feature"],
+  "request-pull": ["Summarise changes for someone to pull.", "HEAD~1 origin main"],
+  "rerere": ["Reuse the recorded resolutions of conflicts.", "status"],
+  "reset": ["Move the current branch, or unstage files.", "--soft HEAD~1"],
+  "restore": ["Restore files in the working tree or the index.", "--staged README.md"],
+  "rev-list": [
+    "Print the ids of commits, newest first.",
+    "--count HEAD",
+    "[<options>] <commit>... [[--] <path>...]",
+  ],
+  "rev-parse": [
+    "Turn names into ids, and find the repository's folders.",
+    "HEAD",
+    "[<options>] [<args>...]",
+  ],
+  "revert": ["Undo commits with new ones.", "--no-edit HEAD"],
+  "rm": ["Remove files from the working tree and the index.", "--cached README.md"],
+  "send-pack": ["Push objects over Git's protocol.", "../origin main"],
+  "shortlog": [
+    "Summarise the history by author.",
+    "-sn HEAD",
+    "[<options>] [<revision-range>] [[--] <path>...]",
+  ],
+  "show": ["Print commits, tags, trees and blobs.", "HEAD:README.md", "[<options>] [<object>...]"],
+  "show-branch": ["Print branches with their commits.", "main feature"],
+  "show-index": ["Print a pack's index from standard input.", ""],
+  "show-ref": ["Print the local refs.", "--heads"],
+  "sparse-checkout": ["Reduce the working tree to some folders.", "set src"],
+  "stage": ["Do the same as add.", "README.md"],
+  "stash": [
+    "Put changes aside, and bring them back.",
+    "push -m 'Half done'",
+    "[push | pop | apply | list | show | drop | clear | branch] [<args>]",
+  ],
+  "status": ["Print the state of the working tree.", "--short"],
+  "stripspace": ["Remove needless white space from standard input.", "--strip-comments"],
+  "submodule": ["Add, update and inspect submodules.", "update --init"],
+  "subtree": ["Merge and split the history of a folder.", "split --prefix=src"],
+  "switch": ["Switch branches.", "-c topic"],
+  "symbolic-ref": ["Read and change symbolic refs.", "HEAD"],
+  "tag": ["Create, delete, verify or list tags.", "-a v2.0 -m 'Version 2.0'"],
+  "unpack-file": ["Write a blob to a temporary file.", "HEAD:README.md"],
+  "unpack-objects": ["Unpack a pack from standard input.", "-q"],
+  "update-index": [
+    "Change the entries of the index.",
+    "--chmod=+x README.md",
+    "[<options>] [--] [<file>...]",
+  ],
+  "update-ref": ["Change a ref safely.", "refs/heads/topic HEAD"],
+  "update-server-info": ["Write the files that dumb servers need.", ""],
+  "upload-archive": ["Send an archive to a client.", "."],
+  "upload-pack": ["Send objects to a client that fetches.", "--advertise-refs ."],
+  "var": ["Print one of Git's logical variables.", "GIT_AUTHOR_IDENT"],
+  "verify-commit": ["Check the signatures of commits.", "HEAD"],
+  "verify-pack": ["Check packs.", "-v objects.idx"],
+  "verify-tag": ["Check the signatures of tags.", "v1.0"],
+  "whatchanged": [
+    "Print the history with the files of each commit.",
+    "-3",
+    "[<options>] [<revision-range>]",
+  ],
+  "worktree": ["Manage several working trees.", "add ../hotfix"],
+  "write-tree": ["Create a tree from the index.", ""],
+};
+
+/** Returns what `git NAME --help` prints: the summary, the usage with the options, and an example. */
+export async function helpOf(name: string): Promise<string> {
+  const [summary, example, usage] = ROWS[name]!;
+  const { out, err } = usage === undefined
+    ? await runCommand([name, "-h"], { cwd: currentProcess().cwd(), env: {} })
+    : { out: `usage: git ${name} ${usage}`, err: "" };
+  const typed = commandLine(`git ${name} ${example}`);
+  return `${summary}\n\n${(out + err).trimEnd()}\n\nExamples:\n  ${typed}\n`;
+}
+
+/** Every command parses its own arguments, so the entries only hand them on. */
+function runner(name: string): Command<void>["run"] {
+  return ({ args }) => main([name, ...args].map(encodeText));
+}
+
+export const GIT_COMMANDS: Omit<Group<void>, "summary"> = {
+  commands: {
+    serve: { ...SERVE, run: runner("serve") },
+    ...Object.fromEntries(
+      Object.entries(ROWS).map(([name, [summary, example, usage = "[<args>]"]]) => [
+        name,
+        { summary, usage, examples: [example], isRaw: true, run: runner(name) },
+      ]),
+    ),
+  },
+};
