@@ -1,32 +1,36 @@
 /** The commands that connect to a running broker. */
 import { concat } from "@std/bytes";
-import {
-  printable,
-  readArguments,
-  readNumber,
-  UsageError,
-} from "../../_internal/cli/command_line.ts";
-import type { Command, CommandContext } from "./_cli_context.ts";
+import { readNumber, UsageError } from "../../_internal/cli/command_line.ts";
+import { type Command, command, optionsOf, showOnly } from "../../_internal/cli/commands.ts";
+import { readSecretFile } from "../../_internal/cli/server_options.ts";
+import { formatTable } from "../../_internal/cli/table.ts";
+import type { CommandContext, Protocol } from "./_cli_context.ts";
 import { LIST_QUEUE } from "./amqp/_channel.ts";
 import { AmqpClient } from "./amqp/_client.ts";
 import type { QueueInfo } from "./amqp/_core.ts";
 import { decodeTable, NO_BYTES } from "./amqp/_fields.ts";
 import { KafkaClient } from "./client/mod.ts";
+import { DEFAULT_USER } from "./options.ts";
 
-const CONNECTION = ["url", "ca"] as const;
-const CONNECTION_HELP =
-  `  --url URL        Default: AMQP_URL or amqp://127.0.0.1:5672 for queues and exchanges,
-                   KAFKA_URL or kafka://127.0.0.1:9092 for topics and groups.
-  --ca FILE        The authority of the broker's certificate, for amqps: and kafkas:.`;
+const CONNECTION = {
+  "--url <url>": "[default: AMQP_URL or amqp://127.0.0.1:5672 for queues and exchanges, " +
+    "KAFKA_URL or kafka://127.0.0.1:9092 for topics and groups]",
+  "--password-file <file>": `The password of the URL's user, or of ${DEFAULT_USER}.`,
+  "--ca <file>": "The authority of the broker's certificate, for amqps: and kafkas:.",
+} as const;
 const NEWLINE = Uint8Array.of(10);
 
-type Where = Record<typeof CONNECTION[number], string | undefined>;
+type Where = Record<"url" | "password-file" | "ca", string | undefined>;
 
-function urlFor(scheme: "amqp" | "kafka", { url }: Where, context: CommandContext): string {
-  url ??= context.env(`${scheme.toUpperCase()}_URL`) ||
-    `${scheme}://127.0.0.1:${scheme === "amqp" ? 5672 : 9092}`;
-  if (URL.canParse(url) && new RegExp(`^${scheme}s?://`).test(url)) return url;
-  throw new UsageError(`This needs a URL such as ${scheme}://USER:PASSWORD@HOST:PORT.`);
+function urlFor(scheme: Protocol, where: Where, context: CommandContext): string {
+  const text = where.url ?? (context.env(`${scheme.toUpperCase()}_URL`) ||
+    `${scheme}://127.0.0.1:${scheme === "amqp" ? 5672 : 9092}`);
+  const url = new RegExp(`^${scheme}s?://`).test(text) && URL.parse(text);
+  if (!url) throw new UsageError(`This needs a URL such as ${scheme}://USER:PASSWORD@HOST:PORT.`);
+  if (where["password-file"] === undefined) return text;
+  url.username ||= DEFAULT_USER;
+  url.password = encodeURIComponent(readSecretFile(where["password-file"]));
+  return url.href;
 }
 
 async function amqp(where: Where, context: CommandContext): Promise<AmqpClient> {
@@ -60,19 +64,20 @@ function needOne(options: Record<string, string | undefined>): void {
   throw new UsageError(`Give one of ${Object.keys(options).map((n) => `--${n}`).join(", ")}.`);
 }
 
-const produce: Command = {
+const produce: Command<CommandContext> = command({
   summary: "Send each argument, or else each line of standard input.",
-  help: `(--topic NAME | --queue NAME | --exchange NAME) [MESSAGE…]
-
-  --key KEY        The key in a topic, or the routing key at an exchange.
-${CONNECTION_HELP}
-
-A topic or a durable queue is created if it is missing. It ends when all is stored.`,
-  async run(args, context) {
-    const read = readArguments(args, {
-      text: ["topic", "queue", "exchange", "key", ...CONNECTION],
-    });
-    if (typeof read === "string") return read;
+  usage: "[MESSAGE...]",
+  words: [0, Infinity],
+  options: {
+    "--topic <name>": "Send to this topic, which is created if it is missing.",
+    "--queue <name>": "Send to this queue, which is created as a durable one if it is missing.",
+    "--exchange <name>": "Send to this exchange.",
+    "--key <key>": "The key in a topic, or the routing key at an exchange.",
+    ...CONNECTION,
+  },
+  details: "It ends when all is stored.",
+  examples: ["--queue jobs 'resize 1.png'", "--topic clicks --key ada /pricing"],
+  async run(read, context) {
     const { topic, queue, exchange, key } = read.text;
     needOne({ topic, queue, exchange });
     if (queue && key) throw new UsageError("--key has no effect with --queue.");
@@ -110,7 +115,7 @@ A topic or a durable queue is created if it is missing. It ends when all is stor
     }
     await client.call(0, "connection.close");
   },
-};
+});
 
 async function printQueue(client: AmqpClient, queue: string, count: number, out: CommandContext) {
   const stop = () => client[Symbol.dispose]();
@@ -137,19 +142,17 @@ async function printQueue(client: AmqpClient, queue: string, count: number, out:
   }
 }
 
-const consume: Command = {
-  summary: "Print the messages of a topic or a queue, one a line.",
-  help: `(--topic NAME | --queue NAME) [options]
-
-  --count N        End after so many. Default: go on until Ctrl-C.
-  --group ID       Read a topic as this group, from where it stands. Default: from the start.
-${CONNECTION_HELP}
-
-Messages that are printed leave a queue; records stay in a topic.`,
-  async run(args, context) {
-    const text = ["topic", "queue", "count", "group", ...CONNECTION] as const;
-    const read = readArguments(args, { text, words: [0, 0] });
-    if (typeof read === "string") return read;
+const consume: Command<CommandContext> = command({
+  summary: "Print messages as they come, one a line.",
+  options: {
+    "--topic <name>": "Read this topic. The records stay in it.",
+    "--queue <name>": "Read this queue. The messages that are printed leave it.",
+    "--count <number>": "End after so many. [default: go on until Ctrl-C]",
+    "--group <id>": "Read a topic as this group, from where it stands. [default: from the start]",
+    ...CONNECTION,
+  },
+  examples: ["--queue jobs --count 1", "--topic clicks --group report --count 1"],
+  async run(read, context) {
     const { topic, queue, group } = read.text;
     needOne({ topic, queue });
     let left = readNumber("count", read.text.count, 1) ?? Infinity;
@@ -180,34 +183,28 @@ Messages that are printed leave a queue; records stay in a topic.`,
       if (group === undefined) await client.deleteGroup(groupId).catch(() => {});
     }
   },
-};
+});
 
 function listing<Item>(
   summary: string,
   list: (where: Where, context: CommandContext) => Promise<Item[]>,
   columns: Record<string, (item: Item) => string | number>,
-): Command {
-  return {
+): Command<CommandContext> {
+  return command({
     summary,
-    help: `[options]\n\n  --json           Print all details as JSON.\n${CONNECTION_HELP}`,
-    async run(args, context) {
-      const read = readArguments(args, { text: CONNECTION, flags: ["json"], words: [0, 0] });
-      if (typeof read === "string") return read;
-      const items = await list(read.text, context);
+    options: { "--json": "Print all details as JSON.", ...CONNECTION },
+    examples: ["--json"],
+    async run({ text, flags }, context) {
+      const items = await list(text, context);
       const plain = (_: string, value: unknown) => typeof value === "bigint" ? `${value}` : value;
-      if (read.flags.json) return await context.write(`${JSON.stringify(items, plain, 2)}\n`);
-      const cells = Object.entries(columns).map(([title, of]) => {
-        const column = [title, ...items.map((item) => printable(String(of(item))))];
-        const width = column.reduce((most, { length }) => Math.max(most, length), 0);
-        return column.map((cell) => cell.padEnd(width));
-      });
-      const rows = cells[0]!.map((_, row) => cells.map((column) => column[row]).join("  "));
-      await context.write(rows.map((row) => `${row.trimEnd()}\n`).join(""));
+      if (flags.json) return await context.write(`${JSON.stringify(items, plain, 2)}\n`);
+      const rows = items.map((item) => Object.values(columns).map((cell) => cell(item)));
+      await context.write(`${formatTable([Object.keys(columns), ...rows])}\n`);
     },
-  };
+  });
 }
 
-export const CLIENT_COMMANDS: Record<string, Command> = {
+const CLIENT_COMMANDS: Record<string, Command<CommandContext>> = {
   produce,
   consume,
   topics: listing("List the topics.", async (where, context) => {
@@ -240,3 +237,20 @@ export const CLIENT_COMMANDS: Record<string, Command> = {
     LAG: ({ lag }) => lag,
   }),
 };
+
+/** The commands and options that belong to the other protocol. */
+const FOREIGN: Record<Protocol, readonly string[]> = {
+  amqp: ["topics", "groups", "topic", "group"],
+  kafka: ["queues", "queue", "exchange"],
+};
+
+/** Returns the commands of both protocols, or those of one with only its options in their help. */
+export function clientCommands(protocol?: Protocol): Record<string, Command<CommandContext>> {
+  const isOwn = (name: string) => !protocol || !FOREIGN[protocol].includes(name);
+  const own = Object.entries(CLIENT_COMMANDS).filter(([name]) => isOwn(name));
+  return Object.fromEntries(own.map(([name, whole]) => [name, {
+    ...whole,
+    options: showOnly(whole.options!, optionsOf(whole).map(({ name }) => name).filter(isOwn)),
+    examples: whole.examples.filter((example) => isOwn(/\w+/.exec(example)![0])),
+  }]));
+}

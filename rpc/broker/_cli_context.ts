@@ -18,12 +18,8 @@ export interface CommandContext {
   readonly replication?: Replication | undefined;
 }
 
-export interface Command {
-  readonly summary: string;
-  /** The arguments, and then the options. */
-  readonly help: string;
-  run(args: readonly string[], context: CommandContext): Promise<"help" | "version" | void>;
-}
+/** One of the broker's protocols, for a command that is named after its usual server. */
+export type Protocol = "amqp" | "kafka";
 
 /** The surroundings that this process has. */
 export function processContext(signal: AbortSignal): CommandContext {

@@ -1,17 +1,33 @@
 import {
   printable,
-  readArguments,
+  readChoice,
   readNumber,
   readPort,
   readSize,
   UsageError,
 } from "../../_internal/cli/command_line.ts";
-import { consoleLog } from "../../_internal/log.ts";
+import type { Command, Given, Options } from "../../_internal/cli/commands.ts";
+import { readServerFlags, serverFlags } from "../../_internal/cli/server_options.ts";
+import { writeLine } from "../../_internal/line_writer.ts";
+import type { Log } from "../../_internal/log.ts";
 import { isLoopback } from "../../_internal/net/address.ts";
-import type { Command } from "./_cli_context.ts";
+import type { CommandContext, Protocol } from "./_cli_context.ts";
 import { Broker } from "./broker.ts";
-import type { SyncMode } from "./log/mod.ts";
+import type { Replication } from "./log/mod.ts";
+import { type BrokerOptions, DEFAULT_USER } from "./options.ts";
 
+/** Lets `serve` run a member of a cluster. */
+export interface ClusterFlags {
+  /** The options that make the broker a member. */
+  readonly options: Options;
+  /** Starts the member's logs in the folder of `--data`, if the options ask for a cluster. */
+  start(
+    given: Given,
+    log: Log,
+  ): Promise<(Replication & AsyncDisposable & { finished: Promise<void> }) | undefined>;
+}
+
+const PORTS = { amqp: 5_672, kafka: 9_092 };
 const PASSWORD = "BROKER_PASSWORD";
 
 function readAddress(text: string | undefined): { hostname: string; port?: number } | undefined {
@@ -22,85 +38,102 @@ function readAddress(text: string | undefined): { hostname: string; port?: numbe
   return { hostname: hostname.replace(/^\[|\]$/g, ""), ...rest };
 }
 
-export const SERVE: Command = {
-  summary: "Run a broker.",
-  help: `[options]
+/** `--port` is that of `protocol`, and the other one is then a free one; or that of AMQP. */
+function readPorts({ text }: Given, protocol: Protocol | undefined): BrokerOptions {
+  const port = readPort("port", text.port);
+  const own = protocol ?? "amqp";
+  if (port !== undefined && text[`${own}-port`]) {
+    throw new UsageError(`Give --port or --${own}-port, not both.`);
+  }
+  const portOf = (name: Protocol) =>
+    readPort(`${name}-port`, text[`${name}-port`]) ??
+      (name === own ? port ?? PORTS[name] : protocol || port === 0 ? 0 : PORTS[name]);
+  return { port: portOf("amqp"), kafkaPort: portOf("kafka") };
+}
 
-  --data FOLDER            Where it keeps its logs. Default: in memory.
-  --amqp-port PORT         Default: 5672.
-  --kafka-port PORT        Default: 9092.
-  --host ADDRESS           Default: 127.0.0.1. Others need --user or --allow-anonymous.
-  --user NAME              The login for both protocols, with the password in ${PASSWORD}.
-                           Default: guest/guest for AMQP, and none for Kafka.
-  --allow-anonymous        Keep that default on any address.
-  --vhost NAME             A virtual host beside "/". May be repeated.
-  --advertise HOST[:PORT]  The address that Kafka's clients are told.
-  --partitions N           The partitions of a new topic. Default: 1.
-  --sync WHEN              always (default), interval or never.
-  --max-message SIZE       The largest AMQP message. Default: 16mb.
-  --cert FILE --key FILE   Serve both ports with TLS.`,
-  async run(args, context) {
-    const read = readArguments(args, {
-      text: [
-        "data",
-        "amqp-port",
-        "kafka-port",
-        "host",
-        "user",
-        "advertise",
-        "partitions",
-        "sync",
-        "max-message",
-        "cert",
-        "key",
-      ],
-      flags: ["allow-anonymous"],
-      lists: ["vhost"],
-      words: [0, 0],
-    });
-    if (typeof read === "string") return read;
-    const { data: path, host: hostname, user, sync, cert: certFile, key: keyFile } = read.text;
-    const allowAnonymous = read.flags["allow-anonymous"];
-    const password = context.env(PASSWORD);
-    if (!user !== !password) throw new UsageError(`--user and ${PASSWORD} need each other.`);
-    if (!certFile !== !keyFile) throw new UsageError("--cert and --key need each other.");
-    if (hostname && !isLoopback(hostname) && !user && !allowAnonymous) {
-      throw new UsageError(`--host ${hostname} needs --user, or --allow-anonymous.`);
-    }
-    if (sync && (!path || !["always", "interval", "never"].includes(sync))) {
-      throw new UsageError("--sync needs --data, and always, interval or never.");
-    }
-    const maxMessageBytes = readSize("max-message", read.text["max-message"]);
-    const broker = await Broker.start({
-      port: readPort("amqp-port", read.text["amqp-port"]),
-      kafkaPort: readPort("kafka-port", read.text["kafka-port"]) ?? 9092,
-      hostname,
-      path,
-      replication: context.replication,
-      sync: sync as SyncMode | undefined,
-      ...user && { users: { [user]: password! } },
-      allowAnonymous,
-      vhosts: read.lists.vhost,
-      advertised: readAddress(read.text.advertise),
-      defaultPartitions: readNumber("partitions", read.text.partitions, 1, 10_000),
-      limits: maxMessageBytes === undefined ? {} : { maxMessageBytes },
-      tls: certFile && keyFile ? { certFile, keyFile } : undefined,
-      log: consoleLog({ format: "text" }),
-      signal: context.signal,
-    });
-    await broker.finished;
-  },
-};
+async function serve(
+  given: Given,
+  context: CommandContext,
+  protocol: Protocol | undefined,
+  cluster: ClusterFlags | undefined,
+): Promise<void> {
+  const { text, flags, lists } = given;
+  // A log in JSON is kept apart from the lines for people.
+  const writeLog = text["log-format"] === "json" ? context.error : writeLine;
+  const { dataDir, password = context.env(PASSWORD), ...common } = readServerFlags(text, writeLog);
+  const { user = DEFAULT_USER, host } = text;
+  const allowAnonymous = flags["allow-anonymous"];
+  if (text.user && !password) throw new UsageError(`--user needs --password-file or ${PASSWORD}.`);
+  if (host && !isLoopback(host) && !password && !allowAnonymous) {
+    throw new UsageError(`--host ${host} needs --password-file, or --allow-anonymous.`);
+  }
+  const sync = readChoice("sync", text.sync, ["always", "interval", "never"]);
+  if (sync && (!dataDir || text.peers)) {
+    throw new UsageError("--sync needs --data, and no cluster.");
+  }
+  const maxMessageBytes = readSize("max-message", text["max-message"]);
+  const options: BrokerOptions = {
+    ...common,
+    ...readPorts(given, protocol),
+    ...password && { users: { [user]: password } },
+    sync,
+    allowAnonymous,
+    vhosts: lists.vhost,
+    advertised: readAddress(text.advertise),
+    defaultPartitions: readNumber("partitions", text.partitions, 1, 10_000),
+    limits: maxMessageBytes === undefined ? {} : { maxMessageBytes },
+    signal: context.signal,
+  };
+  await using member = await cluster?.start(given, common.log);
+  const logs = member ? { replication: member } : { dataDir, replication: context.replication };
+  await using broker = await Broker.start({ ...options, ...logs });
+  const withLogin = (url: string, anonymous: string) =>
+    url.replace("//", () => `//${password ? `${encodeURIComponent(user)}@` : anonymous}`);
+  const urls = [withLogin(broker.url, "guest:guest@"), withLogin(broker.kafkaUrl, "")];
+  if (protocol === "kafka") urls.reverse();
+  await context.write(`Listening on ${urls.join(" and ")}\n`);
+  await Promise.race([broker.finished, member?.finished ?? broker.finished]);
+}
 
-export const REPAIR: Command = {
+/** Returns `serve`, for both protocols or named after one. */
+export function serveCommand(protocol?: Protocol, cluster?: ClusterFlags): Command<CommandContext> {
+  const portHelp = (name: Protocol, title: string) =>
+    name === (protocol ?? "amqp")
+      ? null
+      : `The port of ${title}. [default: ${protocol ? "a free one" : PORTS[name]}]`;
+  return {
+    summary: "Run a broker.",
+    options: {
+      ...serverFlags(PORTS[protocol ?? "amqp"]),
+      ...!protocol &&
+        { "--port <number>": `The port of AMQP; 0 picks two free ones. [default: ${PORTS.amqp}]` },
+      "--password-file <file>": `Require this password on both protocols; also ${PASSWORD}. ` +
+        "[default: guest/guest for AMQP, and no login for Kafka]",
+      "--amqp-port <number>": portHelp("amqp", "AMQP"),
+      "--kafka-port <number>": portHelp("kafka", "Kafka"),
+      "--user <name>": `The user that has the password. [default: ${DEFAULT_USER}]`,
+      "--allow-anonymous": "Allow a --host other than loopback without a password.",
+      "--vhost <name>...": 'A virtual host beside "/".',
+      "--advertise <host[:port]>": "The address that Kafka's clients are told.",
+      "--partitions <number>": "The partitions of a new topic. [default: 1]",
+      "--sync <when>": "always, interval or never. [default: always]",
+      "--max-message <size>": "The largest AMQP message. [default: 16mb]",
+      ...cluster?.options,
+    },
+    examples: ["--data broker-data"],
+    run: (given, context) => serve(given, context, protocol, cluster),
+  };
+}
+
+export const REPAIR: Command<CommandContext> = {
   summary: "Make a damaged data folder usable again, with what is left.",
-  help: `FOLDER
-
-The broker must be stopped. Each segment is cut at its first damage, and kept whole as NAME.damaged.`,
-  async run(args, context) {
-    const read = readArguments(args, { words: [1, 1] });
-    if (typeof read === "string") return read;
-    const changes = await Broker.repair(read.words[0]!);
+  usage: "FOLDER",
+  words: [1, 1],
+  details:
+    "The broker must be stopped. Each segment is cut at its first damage, and kept whole as NAME.damaged.",
+  examples: ["broker-data"],
+  async run({ words }, context) {
+    const changes = await Broker.repair(words[0]!);
     await context.write([...changes.map(printable), "The folder can be used.\n"].join("\n"));
   },
 };

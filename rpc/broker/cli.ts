@@ -3,69 +3,85 @@
  *
  * @module
  */
-import { didYouMean, runCommand, UsageError, VERSION } from "../../_internal/cli/command_line.ts";
-import { commandName } from "../../_internal/cli/command_name.ts";
+import type { Group } from "../../_internal/cli/commands.ts";
+import { runCommands } from "../../_internal/cli/run_commands.ts";
 import { onStopSignal } from "../../_internal/platform.ts";
-import { CLIENT_COMMANDS } from "./_cli_client.ts";
-import { type Command, type CommandContext, processContext } from "./_cli_context.ts";
-import { REPAIR, SERVE } from "./_cli_serve.ts";
+import { clientCommands } from "./_cli_client.ts";
+import { type CommandContext, processContext, type Protocol } from "./_cli_context.ts";
+import { type ClusterFlags, REPAIR, serveCommand } from "./_cli_serve.ts";
 import type { Replication } from "./log/mod.ts";
 
 export type { CommandContext };
 
-const COMMANDS = new Map<string, Command>(
-  Object.entries({ serve: SERVE, ...CLIENT_COMMANDS, repair: REPAIR }),
-);
+const GROUPS = {
+  both: ["broker", "Run and use a message broker for the clients of RabbitMQ and Kafka."],
+  amqp: ["rabbitmq", "Run the broker for RabbitMQ's clients, and use its queues."],
+  kafka: ["kafka", "Run the broker for Kafka's clients, and use its topics."],
+} as const;
 
-function usage(): string {
-  const name = commandName("broker");
-  return `A message broker for the clients of RabbitMQ and Kafka.
-
-Usage: ${name} <command> [options]
-
-Commands:
-${[...COMMANDS].map(([name, { summary }]) => `  ${name.padEnd(10)}${summary}`).join("\n")}
-
-${name} <command> --help shows a command's options.
-
-Exit codes: 0; 1 for a failure; 2 for wrong arguments.
-Permissions: --allow-net and --allow-env; with --data also --allow-read and --allow-write.`;
+/**
+ * Returns the table of the commands, for both protocols or for one.
+ *
+ * @ignore
+ */
+export function brokerCommands(protocol?: Protocol, cluster?: ClusterFlags): Group<CommandContext> {
+  const [name, summary] = GROUPS[protocol ?? "both"];
+  return {
+    name,
+    summary,
+    commands: {
+      serve: serveCommand(protocol, cluster),
+      ...clientCommands(protocol),
+      repair: REPAIR,
+    },
+    details:
+      `Needs --allow-net and --allow-env; with --data also --allow-read and --allow-write, and in a
+cluster --allow-sys=statfs.`,
+  };
 }
 
-async function dispatch([name, ...args]: readonly string[], context: CommandContext) {
-  if (name === undefined) throw new UsageError("A command is missing.");
-  if (name === "help" && args.length > 0) [name, args] = [args[0]!, ["--help"]];
-  if (name === "--help" || name === "-h" || name === "help") return usage();
-  if (name === "--version") return VERSION;
-  const command = COMMANDS.get(name);
-  if (command === undefined) {
-    throw new UsageError(`Unknown command "${name}".${didYouMean(name, [...COMMANDS.keys()])}`);
-  }
-  const outcome = await command.run(args, context);
-  if (outcome !== "help") return outcome === "version" ? VERSION : undefined;
-  return `${command.summary}\n\nUsage: ${commandName("broker")} ${name} ${command.help}`;
+/**
+ * The table of the commands.
+ *
+ * @ignore
+ */
+export const COMMANDS: Group<CommandContext> = brokerCommands();
+
+function run(
+  table: Group<CommandContext>,
+  args: readonly string[],
+  context: CommandContext,
+): Promise<number> {
+  const print = (text: string) => context.write(`${text}\n`);
+  return runCommands(table, args, context, { print, error: context.error });
 }
 
 /** Runs a command line, and returns the exit code: 0, 1 for a failure, 2 for wrong arguments. */
 export function main(args: readonly string[], context: CommandContext): Promise<number> {
-  return runCommand(async () => {
-    const text = await dispatch(args, context);
-    if (text !== undefined) await context.write(`${text}\n`);
-    return 0;
-  }, context.error);
+  return run(COMMANDS, args, context);
+}
+
+/**
+ * Runs a table as this process's program.
+ *
+ * @ignore
+ */
+export async function runTable(
+  table: Group<CommandContext>,
+  args: readonly string[],
+  replication?: Replication,
+): Promise<number> {
+  const stopping = new AbortController();
+  using _listeners = onStopSignal(() => stopping.abort(), { stopNow: () => Deno.exit(130) });
+  return await run(table, args, { ...processContext(stopping.signal), replication });
 }
 
 /**
  * Runs the command line as this process's program, and returns the exit code. With `replication`,
  * `serve` runs a member of a cluster.
  */
-export async function runProgram(
-  args: readonly string[],
-  replication?: Replication,
-): Promise<number> {
-  const stopping = new AbortController();
-  using _listeners = onStopSignal(() => stopping.abort(), { stopNow: () => Deno.exit(130) });
-  return await main(args, { ...processContext(stopping.signal), replication });
+export function runProgram(args: readonly string[], replication?: Replication): Promise<number> {
+  return runTable(COMMANDS, args, replication);
 }
 
 if (import.meta.main) Deno.exit(await runProgram(Deno.args));

@@ -53,11 +53,12 @@ Deno.test("`broker` refuses wrong arguments with exit code 2", async () => {
     "serve --host 0.0.0.0",
     "serve --user ada",
     "serve --sync never",
+    "serve --port 1 --amqp-port 2",
     "produce x",
     "consume --queue q --group g",
     "queues --url kafka://localhost",
     "topic",
   ];
   for (const line of lines) assertMatch(await run(line), /^2: /, line);
-  assertMatch(await run("serve --help"), /--amqp-port/);
+  assertMatch(await run("serve --help"), /--kafka-port/);
 });

@@ -34,10 +34,23 @@ async function connect(url: string, ca?: string) {
   };
 }
 
+Deno.test("`Broker` requires its `password` of Kafka's clients too", async () => {
+  await using broker = await Broker.start({ port: 0, password: "sesame" });
+  const topics = async (login: string) => {
+    await using client = await KafkaClient.connect(broker.kafkaUrl.replace("//", `//${login}`), {
+      timeoutMs: 2_000,
+    });
+    return await client.topics();
+  };
+  assertEquals(await topics("admin:sesame@"), []);
+  for (const login of ["", "admin:wrong@"]) await assertRejects(() => topics(login));
+});
+
 serverContract({
   name: "Broker",
   start: (options) => Broker.start({ kafkaPort: 0, ...options }),
   connect,
+  login: (url, password) => connect(password ? url.replace("//", `//admin:${password}@`) : url),
   smallLimits: { maxMessageBytes: 100_000 },
   forgery: { path: "/forged", body: "AMQP\0\0\x09\x01" },
   async waitOnServer({ amqp }) {

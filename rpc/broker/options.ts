@@ -2,6 +2,7 @@ import type { Log } from "../../_internal/log.ts";
 import { isAnyAddress, isLoopback } from "../../_internal/net/address.ts";
 import { checkServerTls, type ServerTls } from "../../_internal/net/server_tls.ts";
 import {
+  aliasedOption,
   checkLimits,
   checkOptions,
   type CustomRule,
@@ -40,9 +41,13 @@ export interface BrokerOptions {
   /** The address to listen on. Default: 127.0.0.1. */
   hostname?: string | undefined;
   /** The data folder. Default: none, so that everything is in memory. */
+  dataDir?: string | undefined;
+  /** The same as `dataDir`. */
   path?: string | undefined;
   /** When writes are synced: before they are acknowledged (default), every second, or never. */
   sync?: SyncMode | undefined;
+  /** The password of the user `admin`, for both protocols: short for `users: { admin: password }`. */
+  password?: string | undefined;
   /** Passwords by user name, for both protocols. Default: guest/guest for AMQP, no login for Kafka. */
   users?: Readonly<Record<string, string>> | undefined;
   /** Allows a `hostname` other than loopback without `users`. */
@@ -69,6 +74,9 @@ export interface BrokerOptions {
   signal?: AbortSignal | undefined;
 }
 
+/** The user of a broker that is given only a password. */
+export const DEFAULT_USER = "admin";
+
 const OWNER = "Broker.start()";
 const TEXT: CustomRule = {
   expected: "a string that is not empty",
@@ -78,7 +86,9 @@ const RULES: OptionRules<BrokerOptions> = {
   port: "port",
   kafkaPort: "port",
   hostname: TEXT,
+  dataDir: TEXT,
   path: TEXT,
+  password: "secret",
   sync: oneOf("always", "interval", "never"),
   users: {
     expected: "an object of one or more names with passwords that are not empty",
@@ -98,19 +108,24 @@ const RULES: OptionRules<BrokerOptions> = {
   signal: "signal",
 };
 const POLICY = {
-  guards: ["users"],
-  aliases: { amqpPort: "port", host: "hostname", data: "path", password: "users" },
+  guards: ["users", "password"],
+  aliases: { amqpPort: "port", host: "hostname", data: "dataDir" },
 };
 
 export function checkBrokerOptions(given: BrokerOptions): BrokerOptions & { limits: BrokerLimits } {
   const options = checkOptions(OWNER, given, RULES, POLICY);
-  const { hostname = "127.0.0.1", users, allowAnonymous, path, sync, replication, tls } = options;
+  const { hostname = "127.0.0.1", password, allowAnonymous, sync, replication, tls } = options;
+  const path = aliasedOption(OWNER, options, "dataDir", "path");
+  aliasedOption(OWNER, options, "password", "users");
+  const users = password === undefined ? options.users : { [DEFAULT_USER]: password };
   const refuse = (reason: string): never => {
     throw new TypeError(`Cannot use ${OWNER}: ${reason}`);
   };
   if (users && allowAnonymous) refuse('give "users" or "allowAnonymous", not both');
   if (!users && !allowAnonymous && !isLoopback(hostname)) {
-    refuse(`anyone who reaches ${hostname} could log in; give "users", or "allowAnonymous"`);
+    refuse(
+      `anyone who reaches ${hostname} could log in; give "password", "users" or "allowAnonymous"`,
+    );
   }
   if (replication && path) refuse('give "path" or "replication", not both');
   if (replication && isAnyAddress(hostname) && !options.advertised?.hostname) {
@@ -119,6 +134,8 @@ export function checkBrokerOptions(given: BrokerOptions): BrokerOptions & { limi
   if (sync && !path) refuse('"sync" needs "path"');
   return {
     ...options,
+    path,
+    users,
     advertised: checkOptions(OWNER, options.advertised, { hostname: TEXT, port: "port" }),
     tls: tls && checkServerTls(OWNER, tls),
     limits: checkLimits(OWNER, DEFAULT_BROKER_LIMITS, options.limits),

@@ -5,7 +5,7 @@ import {
   RealFileSystem,
   type StorageLock,
 } from "../../../_internal/disk/file_system.ts";
-import { commandName } from "../../../_internal/cli/command_name.ts";
+import { commandLine } from "../../../_internal/cli/command_name.ts";
 import { Inventory, INVENTORY_FILE } from "../../../_internal/disk/inventory.ts";
 import { type Log, logEntry, safeLog } from "../../../_internal/log.ts";
 import { type Clock, systemClock } from "../../../_internal/time.ts";
@@ -167,7 +167,7 @@ export class LogStore implements AsyncDisposable {
 
   /** @internal The way out of damage to this store's folder, as a sentence. */
   get advice(): string {
-    const repair = `run "${commandName("broker")} repair ${this.#context.root}"`;
+    const repair = `run "${commandLine("broker repair")} ${this.#context.root}"`;
     return this.#isReplica
       ? "Replace the folder with a copy of another broker's, and start with --from-copy. If none is " +
         `left, delete member.json and ${repair} to go on as a single broker`
