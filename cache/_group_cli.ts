@@ -8,7 +8,7 @@ import {
 } from "../_internal/cli/server_options.ts";
 import { logEntry } from "../_internal/log.ts";
 import { urlOf } from "../_internal/net/address.ts";
-import { BASIC_CHALLENGE, Secrets } from "../_internal/net/secret.ts";
+import { passwordRefusal, Secrets } from "../_internal/net/secret.ts";
 import { onStopSignal } from "../_internal/platform.ts";
 import { type HttpServer, serve } from "../web/server/mod.ts";
 import { sleep } from "../_internal/time.ts";
@@ -58,10 +58,8 @@ export async function startGroup(
   pool.register(scores);
   const secrets = new Secrets(password);
   handler = async (request) => {
-    if (secrets.authenticate(request.headers.get("authorization")) === undefined) {
-      const headers = { "www-authenticate": BASIC_CHALLENGE };
-      return new Response("The password is missing or wrong\n", { status: 401, headers });
-    }
+    const refusal = passwordRefusal(secrets, request);
+    if (refusal !== undefined) return refusal;
     const url = new URL(request.url);
     if (url.pathname === "/stats") {
       return Response.json({ self, ...scores.stats(), peers: pool.states() });

@@ -3,19 +3,15 @@
  *
  * @module
  */
-import {
-  didYouMean,
-  printable,
-  readArguments,
-  readPort,
-  runCommand,
-  UsageError,
-  VERSION,
-} from "../_internal/cli/command_line.ts";
-import { commandName } from "../_internal/cli/command_name.ts";
+import { printable, readDuration, UsageError } from "../_internal/cli/command_line.ts";
+import { type Command, command, type Given, type Group } from "../_internal/cli/commands.ts";
+import { runCommands } from "../_internal/cli/run_commands.ts";
+import { readSecretFile, readServerFlags, serverFlags } from "../_internal/cli/server_options.ts";
+import { logEntry } from "../_internal/log.ts";
+import { startOnFreePort } from "../_internal/net/free_port.ts";
 import { onStopSignal } from "../_internal/platform.ts";
 import { parse } from "../parser/json/mod.ts";
-import { runGrpcCommand } from "./grpc/command.ts";
+import { GRPC_COMMANDS } from "./grpc/command.ts";
 import {
   createRegistry,
   generatedFileName,
@@ -25,142 +21,63 @@ import {
 } from "./protobuf/mod.ts";
 import { jsonCodec, messagePackCodec, RpcClient, RpcRegistry } from "./mod.ts";
 
-const USAGE = `Call services, run their registry, and make types of .proto files.
-
-Usage: ${commandName("rpc")} <command> [options]
-
-Commands:
-  registry [--port 9999] [options]        knows where services run, over HTTP
-  call <address> <Service.method> [argument ...]
-                                          calls a method; arguments are JSON, or text;
-                                          an integer too large for a number is a bigint
-  generate <file.proto ...> [options]     writes TypeScript types beside the files
-  grpc list|describe|call ...             talks to gRPC servers; see grpc --help
-
-Options of registry:
-  --port <number>        Port to listen on; 0 for any. A default port that is taken moves to the
-                         next free one.                                      [default: 9999]
-  --host <address>       Address to listen on.                          [default: 127.0.0.1]
-  --token <text>         What clients have to present.
-
-Options of call:
-  --timeout <ms>         Time for the call, in milliseconds.                [default: 30000]
-  --metadata <name=text> Goes along with the call; may be repeated.
-  --json                 Speaks JSON instead of MessagePack.
-
-Options of generate:
-  -I, --import <folder>  Where imports are looked for; may be repeated. [default: the file's]
-  -o, --out <folder>     Where the types go.           [default: the first folder of imports]
-
-  -h, --help             Show this.
-  --version              Show the version.
-
-Permissions: --allow-net for registry, call and grpc; --allow-read --allow-write for generate
-`;
-
-const COMMANDS = ["registry", "call", "generate", "grpc"];
 const DEFAULT_PORT = 9_999;
-const MAX_PORTS_TRIED = 100;
+const { "--data <folder>": _, ...SERVER_FLAGS } = serverFlags(DEFAULT_PORT);
 
-/** Runs a command line and returns its exit code: 0, 1 if the operation failed, 2 for wrong usage. */
-export async function main(args: readonly string[], signal?: AbortSignal): Promise<number> {
-  return await runCommand(async () => {
-    const [command, ...rest] = args;
-    switch (command) {
-      case "registry":
-        return await registry(rest, signal);
-      case "call":
-        return await call(rest, signal);
-      case "generate":
-        return await generate(rest);
-      case "grpc":
-        return await runGrpcCommand(rest, signal);
+const SERVE: Command<AbortSignal | undefined> = command({
+  summary: "Run the registry that knows where services run.",
+  oldNames: ["registry"],
+  options: {
+    ...SERVER_FLAGS,
+    "--password-file <file>": "Require the bearer token in this file.",
+    "--token <text>": null,
+  },
+  refuses: { data: "services register again within a third of their lease" },
+  details: "If the default port is taken, the next free one is used.",
+  examples: ["--port 9999"],
+  async run({ text }, signal) {
+    const { port, ...common } = readServerFlags(text, console.error);
+    if (text.token && common.password) {
+      throw new UsageError("Give --password-file or --token, not both.");
     }
-    const parsed = readArguments(args, {});
-    if (parsed === "version") {
-      console.log(VERSION);
-      return 0;
-    }
-    if (parsed === "help") {
-      console.log(USAGE);
-      return 0;
-    }
-    throw new UsageError(
-      command === undefined
-        ? "A command is missing"
-        : `There is no command "${command}".${didYouMean(command, COMMANDS)}`,
-    );
-  });
-}
+    const start = (port: number) =>
+      RpcRegistry.start({
+        ...common,
+        ...text.token && { token: text.token },
+        ...signal && { signal },
+        port,
+      });
+    const onTaken = (port: number) =>
+      common.log(logEntry("warn", "the port is taken; trying the next", { port }));
+    const registry =
+      await (port === undefined ? startOnFreePort(DEFAULT_PORT, start, { onTaken }) : start(port));
+    using _ = onStopSignal(() => void registry.close());
+    console.log(`Registry listening on ${registry.url}`);
+    await registry.finished;
+  },
+});
 
-/** Prints the help or the version if that is asked for. */
-function isAnswered<T extends object>(
-  parsed: T | "help" | "version",
-): parsed is "help" | "version" {
-  if (typeof parsed === "object") return false;
-  console.log(parsed === "help" ? USAGE : VERSION);
-  return true;
-}
+const CALL_OPTIONS = {
+  "--timeout <duration>": "The time for the call, in milliseconds without a unit. [default: 30s]",
+  "--metadata <name=text>...": "Goes along with the call.",
+  "--password-file <file>": "Send the password in this file as a bearer token.",
+  "--json": "Speak JSON instead of MessagePack.",
+} as const;
 
-async function registry(args: readonly string[], signal?: AbortSignal): Promise<number> {
-  const parsed = readArguments(args, { text: ["port", "host", "token"], words: [0, 0] });
-  if (isAnswered(parsed)) return 0;
-  const { host, token } = parsed.text;
-  const asked = readPort("port", parsed.text.port);
-  const options = {
-    ...host === undefined ? {} : { hostname: host },
-    ...token === undefined ? {} : { token },
-  };
-  const running = await startRegistry(options, asked);
-  console.log(`Registry listening on ${running.url}`);
-  await new Promise<void>((resolve) => {
-    const listening = onStopSignal(() => resolve());
-    signal?.addEventListener("abort", () => {
-      listening[Symbol.dispose]();
-      resolve();
-    });
-  });
-  await running.close();
-  return 0;
-}
-
-/** On the port that was asked for, or on the next free one from the default. */
-async function startRegistry(
-  options: { hostname?: string; token?: string },
-  asked: number | undefined,
-): Promise<RpcRegistry> {
-  for (let port = asked ?? DEFAULT_PORT;; port++) {
-    try {
-      return await RpcRegistry.start({ ...options, port });
-    } catch (error) {
-      const taken = (error as { code?: string }).code === "in_use";
-      if (!taken || asked !== undefined || port >= DEFAULT_PORT + MAX_PORTS_TRIED) throw error;
-      console.error(`Port ${port} is in use: trying the next one`);
-    }
-  }
-}
-
-async function call(args: readonly string[], signal?: AbortSignal): Promise<number> {
-  const parsed = readArguments(args, {
-    text: ["timeout"],
-    flags: ["json"],
-    lists: ["metadata"],
-    words: [2, Infinity],
-  });
-  if (isAnswered(parsed)) return 0;
+async function call(parsed: Given<typeof CALL_OPTIONS>, signal?: AbortSignal): Promise<void> {
   const [address, method, ...values] = parsed.words as [string, string, ...string[]];
   if (!/^[^.].*\.[^.]+$/.test(method)) {
     throw new UsageError(`"${method}" is not like Service.method`);
   }
-  const timeoutMs = Number(parsed.text.timeout ?? 30_000);
-  if (!(timeoutMs > 0)) {
-    throw new UsageError(`--timeout needs a number, not "${parsed.text.timeout}"`);
-  }
+  const timeoutMs = readDuration("timeout", parsed.text.timeout, "ms") ?? 30_000;
+  if (timeoutMs === 0) throw new UsageError("--timeout must be above 0.");
   const metadata = Object.fromEntries(parsed.lists.metadata.map((pair) => {
     const at = pair.indexOf("=");
     if (at < 1) throw new UsageError(`--metadata needs name=text, not "${pair}"`);
     return [pair.slice(0, at), pair.slice(at + 1)];
   }));
+  const passwordFile = parsed.text["password-file"];
+  if (passwordFile) metadata.authorization = `Bearer ${readSecretFile(passwordFile)}`;
   await using client = await RpcClient.connect(address, {
     codecs: [parsed.flags.json ? jsonCodec : messagePackCodec],
     connectTimeoutMs: timeoutMs,
@@ -170,7 +87,6 @@ async function call(args: readonly string[], signal?: AbortSignal): Promise<numb
   if (typeof result === "object" && result !== null && Symbol.asyncIterator in result) {
     for await (const item of result as AsyncIterable<unknown>) console.log(show(item));
   } else console.log(show(result));
-  return 0;
 }
 
 /** An argument is JSON where it can be read so, text otherwise: `call … Text.upper hello`. */
@@ -200,14 +116,12 @@ function showCollection(_key: string, value: unknown): unknown {
   return value instanceof Map ? Object.fromEntries(value) : value;
 }
 
-async function generate(args: readonly string[]): Promise<number> {
-  const parsed = readArguments(args, {
-    text: ["out"],
-    lists: ["import"],
-    aliases: { I: "import", o: "out" },
-    words: [1, Infinity],
-  });
-  if (isAnswered(parsed)) return 0;
+const GENERATE_OPTIONS = {
+  "-I, --import <folder>...": "Where imports are looked for. [default: the file's folder]",
+  "-o, --out <folder>": "Where the types go. [default: the first folder of imports]",
+} as const;
+
+async function generate(parsed: Given<typeof GENERATE_OPTIONS>): Promise<void> {
   const outputs = new Map<string, string>();
   for (const path of parsed.words) {
     const folder = path.replace(/[^/\\]*$/, "") || ".";
@@ -234,7 +148,43 @@ async function generate(args: readonly string[]): Promise<number> {
     await Deno.writeTextFile(target, types);
     console.log(target);
   }
-  return 0;
+}
+
+/**
+ * The table of the commands.
+ *
+ * @ignore
+ */
+export const COMMANDS: Group<AbortSignal | undefined> = {
+  name: "rpc",
+  summary: "Call services, run their registry, and make types of .proto files.",
+  details: "Needs --allow-net; generate needs --allow-read and --allow-write.",
+  commands: {
+    serve: SERVE,
+    call: command({
+      summary: "Call a method, and print its result.",
+      usage: "ADDRESS SERVICE.METHOD [ARGUMENT...]",
+      words: [2, Infinity],
+      options: CALL_OPTIONS,
+      details: "Arguments are JSON, or else text. An integer too large for a number is a bigint.",
+      examples: [`127.0.0.1:4000 Arith.multiply '{"a": 7, "b": 8}'`],
+      run: call,
+    }),
+    generate: command({
+      summary: "Write TypeScript types beside .proto files.",
+      usage: "FILE...",
+      words: [1, Infinity],
+      options: GENERATE_OPTIONS,
+      examples: ["chat.proto"],
+      run: generate,
+    }),
+    grpc: GRPC_COMMANDS,
+  },
+};
+
+/** Runs a command line and returns its exit code: 0, 1 if the operation failed, 2 for wrong usage. */
+export function main(args: readonly string[], signal?: AbortSignal): Promise<number> {
+  return runCommands(COMMANDS, args, signal);
 }
 
 export { main as runProgram };

@@ -77,10 +77,9 @@ Deno.test("generate writes types beside the files, and mistakes are usage errors
   assertEquals([failed, why], [1, "bad.proto:1:9: expected a name, found '{'"]);
   await Deno.remove(folder, { recursive: true });
   assertEquals((await run([]))[0], 2);
-  assertEquals(await run(["regstry"]), [
-    2,
-    'There is no command "regstry". Did you mean "registry"?; see --help',
-  ]);
+  assert(
+    (await run(["serv"])).join().startsWith('2,Unknown command "serv". Did you mean "serve"?'),
+  );
   assertEquals((await run(["call", "--tiemout", "5"]))[0], 2);
   assert((await run(["--help"]))[1].startsWith("Call services"));
 });

@@ -1,7 +1,15 @@
-import { assertRejects } from "@std/assert";
-import { serverContract } from "../_internal/testing/server_contract.ts";
+import { assertEquals, assertRejects } from "@std/assert";
+import { serverContract, type SubjectClient } from "../_internal/testing/server_contract.ts";
 import { Tracer } from "../_internal/trace/tracer.ts";
-import { logCalls, RpcClient, RpcError, RpcRegistry, RpcServer } from "./mod.ts";
+import {
+  logCalls,
+  RemoteError,
+  RpcClient,
+  type RpcClientOptions,
+  RpcError,
+  RpcRegistry,
+  RpcServer,
+} from "./mod.ts";
 import type { RegisterOptions, RpcServerOptions } from "./server.ts";
 
 const NO_DATA = "it stores nothing on disk";
@@ -25,6 +33,29 @@ async function connectSilently({ hostname, port }: RpcServer) {
   return { connection, ended };
 }
 
+function bearer(password: string | undefined): Record<string, string> {
+  return password === undefined ? {} : { authorization: `Bearer ${password}` };
+}
+
+async function connect(url: string, options: RpcClientOptions): Promise<SubjectClient> {
+  const client = await RpcClient.connect(url, options);
+  return {
+    put: (key, value) => client.call("Store.put", [key, value]),
+    get: (key) => client.call("Store.get", [key]) as Promise<string | undefined>,
+    [Symbol.asyncDispose]: () => client.close(),
+  };
+}
+
+Deno.test("`RpcServer` says why a call without the password fails, and hides its page", async () => {
+  await using server = await RpcServer.start({ password: "sesame", services: services() });
+  await using client = await connect(server.url, {});
+  const error = await assertRejects(() => client.get("a"), RemoteError, "password");
+  assertEquals(error.code, "unauthenticated");
+  const statusWith = (password?: string) =>
+    server.fetch(new Request("http://localhost/", { headers: bearer(password) })).status;
+  assertEquals([statusWith(), statusWith("sesame")], [401, 200]);
+});
+
 serverContract<RpcServer>({
   name: "RpcServer",
   // Its entries differ from a `LogEntry` in `remoteAddr`, which is an object.
@@ -34,14 +65,8 @@ serverContract<RpcServer>({
       ...options as object,
       services: services(),
     }),
-  async connect(url, ca) {
-    const client = await RpcClient.connect(url, ca === undefined ? {} : { caCerts: [ca] });
-    return {
-      put: (key, value) => client.call("Store.put", [key, value]),
-      get: (key) => client.call("Store.get", [key]) as Promise<string | undefined>,
-      [Symbol.asyncDispose]: () => client.close(),
-    };
-  },
+  connect: (url, ca) => connect(url, ca === undefined ? {} : { caCerts: [ca] }),
+  login: (url, password) => connect(url, { metadata: bearer(password) }),
   smallLimits: { messageBytes: 10_000 },
   async provokeLog(server) {
     const { connection, ended } = await connectSilently(server);
@@ -95,24 +120,31 @@ serverContract<RpcServer>({
   },
 });
 
+function connectToRegistry(url: string, ca?: string, password?: string): SubjectClient {
+  const client = Deno.createHttpClient(ca === undefined ? {} : { caCerts: [ca] });
+  const ask = async (key: string, init: RequestInit) => {
+    const response = await fetch(`${url}/services/${key}`, {
+      ...init,
+      client,
+      headers: bearer(password),
+    });
+    const text = await response.text();
+    if (!response.ok) throw new Error(text);
+    return JSON.parse(text);
+  };
+  return {
+    put: (key, version) =>
+      ask(key, { method: "PUT", body: JSON.stringify({ url: "tcp://a:1", version }) }),
+    get: async (key) => (await ask(key, {})).endpoints[0]?.version,
+    [Symbol.asyncDispose]: () => Promise.resolve(client.close()),
+  };
+}
+
 serverContract<RpcRegistry>({
   name: "RpcRegistry",
   start: (options) => RpcRegistry.start(options),
-  connect(url, ca) {
-    const client = Deno.createHttpClient(ca === undefined ? {} : { caCerts: [ca] });
-    const ask = async (key: string, init: RequestInit) => {
-      const response = await fetch(`${url}/services/${key}`, { ...init, client });
-      const text = await response.text();
-      if (!response.ok) throw new Error(text);
-      return JSON.parse(text);
-    };
-    return {
-      put: (key, version) =>
-        ask(key, { method: "PUT", body: JSON.stringify({ url: "tcp://a:1", version }) }),
-      get: async (key) => (await ask(key, {})).endpoints[0]?.version,
-      [Symbol.asyncDispose]: () => Promise.resolve(client.close()),
-    };
-  },
+  connect: connectToRegistry,
+  login: (url, password) => connectToRegistry(url, undefined, password),
   readablePath: "/services",
   smallLimits: { endpointBytes: 10_000 },
   forgery: { path: "/services/forged", body: '{"url":"tcp://a:1","version":"1"}' },

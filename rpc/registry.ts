@@ -3,7 +3,7 @@ import { type Log, logEntry } from "../_internal/log.ts";
 import { heapGuard } from "../_internal/memory.ts";
 import { authorityOf } from "../_internal/net/address.ts";
 import { SiteGuard } from "../_internal/net/site_guard.ts";
-import { checkOptions, numeric, pickOptions } from "../_internal/options.ts";
+import { aliasedOption, checkOptions, numeric, pickOptions } from "../_internal/options.ts";
 import { type Clock, systemClock, timeoutSignal } from "../_internal/time.ts";
 import { readTraceContext } from "../_internal/trace/trace_context.ts";
 import { activeSpan, inServerSpan, type Tracer } from "../_internal/trace/tracer.ts";
@@ -41,6 +41,8 @@ export interface RpcRegistryOptions {
   /** The address to listen on. @default {"127.0.0.1"} */
   hostname?: string;
   /** What clients have to present as a bearer token. It can't be empty. @default {anybody who reaches the port may read and register} */
+  password?: string;
+  /** The same as `password`. */
   token?: string;
   /** Bounds; those not given are {@linkcode DEFAULT_RPC_REGISTRY_LIMITS}. */
   limits?: Partial<RpcRegistryLimits>;
@@ -79,6 +81,7 @@ const DEFAULT_TTL_MS = 15_000;
 const MIN_TTL_MS = 100;
 const SERVICE_NAME = /^[\w.$-]{1,255}$/;
 const RULES = {
+  password: "secret",
   token: "string",
   limits: "object",
   log: "log",
@@ -94,7 +97,7 @@ const START_RULES = {
   tls: "any",
 } as const;
 /** A token from an unset variable must not open the registry to everyone. */
-const POLICY = { guards: ["token"] };
+const POLICY = { guards: ["password", "token"] };
 
 class Lease implements Deadline {
   slot?: Set<Deadline> | undefined;
@@ -151,10 +154,14 @@ export class RpcRegistry implements AsyncDisposable {
 
   /** Makes a registry that does not listen. */
   constructor(
-    options: Pick<RpcRegistryOptions, "token" | "limits" | "log" | "clock" | "tracer"> = {},
+    options: Pick<
+      RpcRegistryOptions,
+      "password" | "token" | "limits" | "log" | "clock" | "tracer"
+    > = {},
   ) {
     options = checkOptions("RpcRegistry", options, RULES, POLICY);
-    const { token, limits, log, clock = systemClock, tracer } = options;
+    const token = aliasedOption("RpcRegistry", options, "password", "token");
+    const { limits, log, clock = systemClock, tracer } = options;
     this.#limits = limitsOf("RpcRegistry", DEFAULT_RPC_REGISTRY_LIMITS, limits);
     this.#clock = clock;
     this.#log = log;

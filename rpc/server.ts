@@ -2,6 +2,7 @@ import { type LogEntry, logEntry } from "../_internal/log.ts";
 import { authorityOf } from "../_internal/net/address.ts";
 import { listen, type Listener } from "../_internal/net/listen.ts";
 import { ListenError } from "../_internal/net/listen_error.ts";
+import { passwordRefusal, Secrets } from "../_internal/net/secret.ts";
 import { checkServerTls, type ServerTls } from "../_internal/net/server_tls.ts";
 import { checkOptions, numeric, pickOptions } from "../_internal/options.ts";
 import { type Clock, deadline, systemClock } from "../_internal/time.ts";
@@ -51,6 +52,11 @@ export interface RpcLogEntry extends Pick<LogEntry, "time" | "traceId" | "spanId
 export interface RpcServerOptions {
   /** Services by name, as {@linkcode RpcServer.register} takes them. */
   services?: Readonly<Record<string, object>>;
+  /**
+   * The password that each call must have in its metadata, as `authorization: "Bearer …"`. A call without it fails with the code
+   * `unauthenticated`, before any interceptor. @default {anybody who connects may call}
+   */
+  password?: string;
   /** Codecs that clients may choose from. @default {MessagePack, JSON, CBOR} */
   codecs?: readonly RpcCodec[];
   /** Run around every call, the first one outermost. For a stream they return before its first item: see `mapError`. */
@@ -100,6 +106,7 @@ export interface RpcServerStats {
 
 const SERVER_RULES = {
   services: "object",
+  password: "secret",
   codecs: CODECS,
   interceptors: FUNCTIONS,
   mapError: "function",
@@ -122,8 +129,17 @@ const LISTEN_RULES = {
   signal: "signal",
 } as const;
 const START_RULES = { ...SERVER_RULES, ...LISTEN_RULES };
+/** A password from an unset variable must not open the server. */
+const POLICY = { guards: ["password"] };
 const CLOSE_RULES = { timeoutMs: NON_NEGATIVE };
 const TLS_POLICY = { aliases: { requestCert: "authorities" } };
+
+function requirePassword(secrets: Secrets): RpcServerInterceptor {
+  return ({ metadata }, next) => {
+    if (secrets.authenticate(metadata.authorization) !== undefined) return next();
+    throw Object.assign(new Error("The password is missing or wrong"), { code: "unauthenticated" });
+  };
+}
 
 interface Service extends Offer {
   target: object;
@@ -166,6 +182,7 @@ export class RpcServer implements AsyncDisposable {
   readonly #running = new Set<Promise<void>>();
   readonly #fetchStreams = new FetchStreams();
   readonly #host: ServerHost;
+  readonly #secrets: Secrets;
   readonly #log: RpcServerOptions["log"];
   readonly #finished = Promise.withResolvers<void>();
   readonly #keepAlive: KeepAlive;
@@ -173,8 +190,11 @@ export class RpcServer implements AsyncDisposable {
 
   /** Makes a server that does not listen yet. */
   constructor(options: RpcServerOptions = {}) {
-    options = checkOptions("RpcServer", options, SERVER_RULES);
-    const { codecs = DEFAULT_CODECS, interceptors = [], clock = systemClock, tracer } = options;
+    options = checkOptions("RpcServer", options, SERVER_RULES, POLICY);
+    const { codecs = DEFAULT_CODECS, clock = systemClock, tracer } = options;
+    this.#secrets = new Secrets(options.password);
+    const guards = this.#secrets.isRequired ? [requirePassword(this.#secrets)] : [];
+    const interceptors = [...guards, ...options.interceptors ?? []];
     const limits = limitsOf("RpcServer", DEFAULT_RPC_SERVER_LIMITS, options.limits);
     this.#log = options.log;
     this.#host = {
@@ -210,7 +230,7 @@ export class RpcServer implements AsyncDisposable {
    * @throws {RpcError} With the code `unavailable` and a `ListenError` as its cause, if the path cannot.
    */
   static async start(options: RpcServerOptions & RpcListenOptions = {}): Promise<RpcServer> {
-    options = checkOptions("RpcServer.start()", options, START_RULES);
+    options = checkOptions("RpcServer.start()", options, START_RULES, POLICY);
     const server = new RpcServer(pickOptions(options, SERVER_RULES));
     await server.listen(pickOptions(options, LISTEN_RULES));
     return server;
@@ -391,6 +411,8 @@ export class RpcServer implements AsyncDisposable {
     if (request.method !== "GET" && request.method !== "HEAD") {
       return new Response("Method not allowed\n", { status: 405, headers: { allow: "GET, HEAD" } });
     }
+    const refusal = passwordRefusal(this.#secrets, request);
+    if (refusal !== undefined) return refusal;
     const headers = { "cache-control": "no-store" };
     if (request.headers.get("accept")?.includes("application/json")) {
       return Response.json({ services: this.services, stats: this.stats() }, { headers });

@@ -75,3 +75,10 @@ export class Secrets {
     return this.has(given.secret) ? given.username : undefined;
   }
 }
+
+/** Returns a plain 401 response for a request that has none of the secrets. */
+export function passwordRefusal(secrets: Secrets, { headers }: Request): Response | undefined {
+  if (secrets.authenticate(headers.get("authorization")) !== undefined) return undefined;
+  const init = { status: 401, headers: { "www-authenticate": BASIC_CHALLENGE } };
+  return new Response("The password is missing or wrong\n", init);
+}

@@ -50,7 +50,7 @@ export interface ServedConnection {
 export interface CallHost {
   readonly limits: GrpcLimits;
   readonly compression: Compression;
-  readonly interceptors: readonly ServerInterceptor[];
+  interceptors: readonly ServerInterceptor[];
   clock: Clock;
   tracer: Tracer | undefined;
   log: Log | undefined;

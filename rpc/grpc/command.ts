@@ -6,10 +6,11 @@
 import {
   didYouMean,
   printable,
-  readArguments,
+  readDuration,
   UsageError,
 } from "../../_internal/cli/command_line.ts";
-import { commandName } from "../../_internal/cli/command_name.ts";
+import { command, type Given, type Group, showOnly } from "../../_internal/cli/commands.ts";
+import { readSecretFile } from "../../_internal/cli/server_options.ts";
 import {
   createRegistry,
   EnumType,
@@ -27,88 +28,95 @@ import { Metadata } from "./metadata.ts";
 import { type ReflectedServer, reflectServer } from "./reflection_client.ts";
 import { GrpcError } from "./status.ts";
 
-/** The help of these commands. */
-export const GRPC_USAGE = `Call gRPC services by their descriptors.
-
-Usage: ${commandName("rpc", "grpc")} <arguments>
-
-Arguments:
-  list <address> [service]           services of a server, or methods of one of them
-  describe <address> [name]          services and types as in their .proto file
-  call <address> <service/method>    calls a method; responses are printed as JSON
-
-The server tells its types by reflection; without that they come from --proto.
-
-Options:
-  -d, --data <json>      The request; several, one after another, for a stream. "@" or "-" reads
-                         them from standard input as they come.                 [default: {}]
-  --proto <file>         Takes the types from a .proto file; may be repeated.
-  -I, --import <folder>  Where its imports are looked for; may be repeated.
-  -H, --header <name: value>
-                         Metadata of the call; may be repeated.
-  --timeout <seconds>    Time for the call.
-  --tls                  Encrypts the connection.
-  --cacert <file>        Trusts the authority in this PEM file; implies --tls.
-  --cert <file>, --key <file>
-                         The client's certificate and key.
-  -v, --verbose          Shows the metadata of the response.
-  -h, --help             Show this.
-`;
-
-const COMMANDS = ["list", "describe", "call"];
-const NAMES = {
-  text: ["data", "timeout", "cacert", "cert", "key"],
-  flags: ["tls", "verbose"],
-  lists: ["proto", "import", "header"],
-  aliases: { d: "data", I: "import", H: "header", v: "verbose" },
-  words: [1, 3],
+const OPTIONS = {
+  "-d, --data <json>": 'The request; several, one after another, for a stream. "@" or "-" reads ' +
+    "them from standard input as they come. [default: {}]",
+  "--proto <file>...": "Take the types from this .proto file. [default: by reflection]",
+  "-I, --import <folder>...": "Where its imports are looked for.",
+  "-H, --header <name: value>...": "Metadata of the call.",
+  "--password-file <file>": "Send the password in this file as a bearer token.",
+  "--timeout <duration>": "The time for the call, in seconds without a unit.",
+  "--tls": "Encrypt the connection.",
+  "--cacert <file>": "Trust the authority in this PEM file; implies --tls.",
+  "--cert <file>": "The client's certificate.",
+  "--key <file>": "Its private key.",
+  "-v, --verbose": "Print the metadata of the response.",
 } as const;
-type Parsed = Exclude<ReturnType<typeof parse>, string>;
+const LOOKUP_OPTIONS = showOnly(OPTIONS, [
+  ...["proto", "import", "header", "password-file", "timeout"] as const,
+  ...["tls", "cacert", "cert", "key"] as const,
+]);
 
-function parse(args: readonly string[]) {
-  return readArguments(args, NAMES);
-}
+type Parsed = Given<typeof OPTIONS>;
 
-/**
- * Runs `list`, `describe` or `call` with what follows.
- *
- * @returns The exit code: 0, or 1 where the call failed.
- * @throws {UsageError} If the arguments can't be understood.
- * @throws {GrpcError} If the server can't be asked.
- */
-export async function runGrpcCommand(
-  args: readonly string[],
-  signal?: AbortSignal,
-): Promise<number> {
-  const parsed = parse(args);
-  if (typeof parsed === "string") {
-    console.log(GRPC_USAGE);
-    return 0;
-  }
-  const [command, address, name] = parsed.words as [string, string?, string?];
-  if (!COMMANDS.includes(command)) {
-    throw new UsageError(`There is no command "${command}".${didYouMean(command, COMMANDS)}`);
-  }
-  if (address === undefined) throw new UsageError("The server's address is missing.");
-  await using channel = new GrpcChannel(address, await readTls(parsed));
+/** Connects to the address that is the first word, and finds the server's types. */
+async function withServer<Result>(
+  parsed: Parsed,
+  signal: AbortSignal | undefined,
+  use: (server: ReflectedServer, channel: GrpcChannel) => Result | Promise<Result>,
+): Promise<Result> {
+  await using channel = new GrpcChannel(parsed.words[0]!, await readTls(parsed));
   const server = parsed.lists.proto.length === 0
     ? await reflectServer(channel, { call: callOptions(parsed, signal) })
     : await readFiles(parsed);
-  if (command === "list") {
-    const shown = name === undefined
-      ? server.services.map(({ fullName }) => fullName)
-      : findService(server, name).methods.map((method) => method.path.slice(1));
-    for (const line of shown) console.log(line);
-    return 0;
-  }
-  if (command === "describe") {
-    const found = name === undefined ? server.services : [findType(server, name)];
-    console.log(found.map(printDefinition).join("\n\n"));
-    return 0;
-  }
-  if (name === undefined) throw new UsageError("The method is missing, as in chat.Chat/Send.");
-  return await call(channel, findMethod(server, name), parsed, signal);
+  return await use(server, channel);
 }
+
+/** The commands of `grpc`. */
+export const GRPC_COMMANDS: Group<AbortSignal | undefined> = {
+  name: "grpc",
+  summary: "Call gRPC services by their descriptors.",
+  commands: {
+    list: command({
+      summary: "List the services of a server, or the methods of one of them.",
+      usage: "ADDRESS [SERVICE]",
+      words: [1, 2],
+      options: { ...LOOKUP_OPTIONS, "--json": "Print JSON." },
+      examples: ["localhost:50051"],
+      async run(parsed, signal) {
+        const name = parsed.words[1];
+        const shown = await withServer(
+          parsed,
+          signal,
+          (server) =>
+            name === undefined
+              ? server.services.map(({ fullName }) => fullName)
+              : findService(server, name).methods.map((method) => method.path.slice(1)),
+        );
+        for (const line of parsed.flags.json ? [JSON.stringify(shown)] : shown) console.log(line);
+      },
+    }),
+    describe: command({
+      summary: "Print services and types as in their .proto file.",
+      usage: "ADDRESS [NAME]",
+      words: [1, 2],
+      options: LOOKUP_OPTIONS,
+      examples: ["localhost:50051 ChatService"],
+      async run(parsed, signal) {
+        const name = parsed.words[1];
+        const found = await withServer(
+          parsed,
+          signal,
+          (server) => name === undefined ? server.services : [findType(server, name)],
+        );
+        console.log(found.map(printDefinition).join("\n\n"));
+      },
+    }),
+    call: command({
+      summary: "Call a method, and print its responses as JSON.",
+      usage: "ADDRESS SERVICE/METHOD",
+      words: [2, 2],
+      options: OPTIONS,
+      examples: [`localhost:50051 ChatService/SendMessage -d '{"room":"general","text":"Hi"}'`],
+      run: (parsed, signal) =>
+        withServer(
+          parsed,
+          signal,
+          (server, channel) => call(channel, findMethod(server, parsed.words[1]!), parsed, signal),
+        ),
+    }),
+  },
+};
 
 async function readTls({ text, flags }: Parsed): Promise<GrpcChannelOptions> {
   const { cacert, cert, key } = text;
@@ -169,13 +177,13 @@ function callOptions({ text, lists }: Parsed, signal?: AbortSignal): CallOptions
     if (name === undefined) throw new UsageError(`--header needs "name: value", not "${header}".`);
     metadata.add(name.trim(), value!);
   }
-  const seconds = text.timeout === undefined ? undefined : Number(text.timeout);
-  if (seconds !== undefined && !(seconds > 0)) {
-    throw new UsageError(`--timeout needs a number of seconds, not "${text.timeout}".`);
-  }
+  const passwordFile = text["password-file"];
+  if (passwordFile) metadata.set("authorization", `Bearer ${readSecretFile(passwordFile)}`);
+  const timeoutMs = readDuration("timeout", text.timeout, "s");
+  if (timeoutMs === 0) throw new UsageError("--timeout must be above 0.");
   return {
     metadata,
-    ...(seconds === undefined ? {} : { timeoutMs: seconds * 1_000 }),
+    ...(timeoutMs === undefined ? {} : { timeoutMs }),
     ...(signal === undefined ? {} : { signal }),
   };
 }

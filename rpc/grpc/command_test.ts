@@ -1,7 +1,6 @@
-import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
-import { UsageError } from "../../_internal/cli/command_line.ts";
+import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { parseProto } from "../protobuf/mod.ts";
-import { runGrpcCommand } from "./command.ts";
+import { main } from "../cli.ts";
 import { GrpcError, GrpcServer, ReflectionService, type ServerCall, status } from "./mod.ts";
 
 const PROTO = `syntax = "proto3";
@@ -43,7 +42,7 @@ async function run(...args: string[]): Promise<[code: number, output: string]> {
   const { log, error } = console;
   console.log = console.error = (line: string) => void lines.push(line);
   try {
-    return [await runGrpcCommand(args), lines.join("\n")];
+    return [await main(["grpc", ...args]), lines.join("\n")];
   } finally {
     Object.assign(console, { log, error });
   }
@@ -102,16 +101,8 @@ Deno.test("grpc call sends JSON and prints the responses", async () => {
   assertEquals(JSON.parse(sum[1]), { name: "ada", prices: ["6"] });
   const [code, output] = await run("call", address, "shop.Shop/Get");
   assertEquals([code, output], [1, "3 INVALID_ARGUMENT: no name"]);
-  await assertRejects(
-    () => run("call", address, "shop.Shop/Gat"),
-    UsageError,
-    'Did you mean "Get"?',
-  );
-  await assertRejects(
-    () => run("call", address, "shop.Shop/Get", "-d", "{"),
-    UsageError,
-    "not a JSON",
-  );
+  assertMatch((await run("call", address, "shop.Shop/Gat")).join(), /^2,.*Did you mean "Get"\?/);
+  assertMatch((await run("call", address, "shop.Shop/Get", "-d", "{")).join(), /^2,.*not a JSON/);
 });
 
 Deno.test("grpc call takes types from --proto where a server has no reflection", async () => {
@@ -133,6 +124,5 @@ Deno.test("grpc call takes types from --proto where a server has no reflection",
   } finally {
     await Deno.remove(file);
   }
-  const error = await assertRejects(() => run("list", address), GrpcError);
-  assertEquals(error.code, status.UNIMPLEMENTED);
+  assertMatch((await run("list", address)).join(), /^1,12 UNIMPLEMENTED/);
 });

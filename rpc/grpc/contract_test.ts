@@ -1,7 +1,14 @@
 import { assertEquals, assertRejects } from "@std/assert";
-import { serverContract } from "../../_internal/testing/server_contract.ts";
+import { serverContract, type SubjectClient } from "../../_internal/testing/server_contract.ts";
 import { parseProto } from "../protobuf/mod.ts";
-import { grpcClient, GrpcError, GrpcServer, type ServerInterceptor, status } from "./mod.ts";
+import {
+  grpcClient,
+  type GrpcClientOptions,
+  GrpcError,
+  GrpcServer,
+  type ServerInterceptor,
+  status,
+} from "./mod.ts";
 
 const { Store } = await parseProto(`
   syntax = "proto3";
@@ -28,6 +35,27 @@ function makeServer(limits: Record<string, number> = {}): GrpcServer {
   });
 }
 
+function connect(url: string, options: GrpcClientOptions): SubjectClient {
+  const client = grpcClient(Store, url, options);
+  return {
+    put: (key, value) => client.put({ key, value }),
+    get: async (key) => (await client.get({ key })).value,
+    [Symbol.asyncDispose]: () => client.close(),
+  };
+}
+
+Deno.test("`GrpcServer` requires its password of Connect calls and of its `handler`", async () => {
+  const handler = () => new Response("page");
+  await using server = await makeServer().start({ port: 0, password: "sesame", handler });
+  for (const path of ["/Store/Get", "/page"]) {
+    for (const [password, expected] of [["wrong", 401], ["sesame", 200]] as const) {
+      const headers = { "content-type": "application/json", authorization: `Bearer ${password}` };
+      const response = await fetch(server.url + path, { method: "POST", headers, body: "{}" });
+      assertEquals(response.status, expected, await response.text());
+    }
+  }
+});
+
 const NO_DATA = "it stores nothing on disk";
 
 serverContract<GrpcServer>({
@@ -35,14 +63,9 @@ serverContract<GrpcServer>({
   // The limits of messages belong to the constructor; those of `start()` are HTTP/1.1's.
   start: ({ limits, ...options }) =>
     makeServer(limits).start({ shutdownTimeoutMs: 500, ...options }),
-  connect(url, ca) {
-    const client = grpcClient(Store, url, ca === undefined ? {} : { tls: { caCerts: [ca] } });
-    return {
-      put: (key, value) => client.put({ key, value }),
-      get: async (key) => (await client.get({ key })).value,
-      [Symbol.asyncDispose]: () => client.close(),
-    };
-  },
+  connect: (url, ca) => connect(url, ca === undefined ? {} : { tls: { caCerts: [ca] } }),
+  login: (url, password) =>
+    connect(url, password ? { call: { metadata: { authorization: `Bearer ${password}` } } } : {}),
   smallLimits: { receiveMessageBytes: 10_000 },
   async provokeLog({ url }) {
     await using client = grpcClient(Store, url);

@@ -1,4 +1,5 @@
 import { urlOf } from "../../_internal/net/address.ts";
+import { passwordRefusal, Secrets } from "../../_internal/net/secret.ts";
 import { SiteGuard } from "../../_internal/net/site_guard.ts";
 import { checkOptions, either, pickOptions } from "../../_internal/options.ts";
 import { onStopSignal } from "../../_internal/platform.ts";
@@ -41,7 +42,7 @@ import {
   type Service,
   type ServiceDefinition,
 } from "./service.ts";
-import { status } from "./status.ts";
+import { GrpcError, status } from "./status.ts";
 
 export type { Compression };
 
@@ -89,6 +90,7 @@ const RULES = {
 const START_RULES = {
   ...SHARED_RULES,
   path: "string",
+  password: "secret",
   handler: either("function", "object"),
   cors: "object",
   http2Limits: "object",
@@ -109,10 +111,15 @@ export interface GrpcStartOptions extends Omit<ServeOptions, "http2" | "onListen
   port?: number;
   /** Listens on a socket in the file system instead of a port. */
   path?: string;
+  /**
+   * The password that each call, and each request to `handler`, must have as `authorization: Bearer …`. A call without it ends
+   * with `UNAUTHENTICATED`, before any interceptor. @default {anybody who connects may call}
+   */
+  password?: string;
   /** Responds to requests that are not gRPC, such as an `App`. @default {404 for all} */
   handler?: FetchHandler | { fetch: FetchHandler };
   /**
-   * Asks clients for certificates; needs `tls` with `cert` and `key`. Handlers find them by
+   * Asks clients for certificates; needs `tls`. Handlers find them by
    * `call.getAuthContext()`.
    */
   clientCertificates?: ClientCertificateOptions;
@@ -158,6 +165,7 @@ export class GrpcServer implements AsyncDisposable {
   readonly #declared = new Set<string>();
   readonly #services: ServiceType[] = [];
   readonly #host: CallHost;
+  readonly #interceptors: readonly ServerInterceptor[];
   readonly #finished = Promise.withResolvers<void>();
   #scheme = "http";
   #listening: Listening | undefined;
@@ -169,10 +177,11 @@ export class GrpcServer implements AsyncDisposable {
    */
   constructor(options: GrpcServerOptions = {}) {
     options = checkOptions("GrpcServer", options, RULES);
+    this.#interceptors = options.interceptors ?? [];
     this.#host = {
       limits: limitsOf("GrpcServer", DEFAULT_GRPC_LIMITS, options.limits),
       compression: options.compression ?? "identity",
-      interceptors: options.interceptors ?? [],
+      interceptors: this.#interceptors,
       clock: options.clock ?? systemClock,
       tracer: options.tracer,
       log: undefined,
@@ -303,7 +312,9 @@ export class GrpcServer implements AsyncDisposable {
    */
   async start(options: GrpcStartOptions = {}): Promise<this> {
     if (this.#listening !== undefined) throw new TypeError("This server has been started already");
-    const own = checkOptions("GrpcServer.start()", pickOptions(options, START_RULES), START_RULES);
+    const own = checkOptions("GrpcServer.start()", pickOptions(options, START_RULES), START_RULES, {
+      guards: ["password"],
+    });
     const { handler = notFound, http2Limits, cors: corsOptions, path } = own;
     const others: ServeOptions = Object.fromEntries(
       Object.entries(options).filter(([name]) => !Object.hasOwn(START_RULES, name)),
@@ -312,6 +323,9 @@ export class GrpcServer implements AsyncDisposable {
     others.clock = this.#host.clock = own.clock ?? this.#host.clock;
     if (own.tracer !== undefined) others.tracer = this.#host.tracer = own.tracer;
     this.#host.log = others.log ?? undefined;
+    const secrets = new Secrets(own.password);
+    const guards = secrets.isRequired ? [requirePassword(secrets)] : [];
+    this.#host.interceptors = [...guards, ...this.#interceptors];
     const protocol = http2({
       onStream: this.onStream,
       limits: { ...GRPC_HTTP2_LIMITS, ...http2Limits },
@@ -342,7 +356,9 @@ export class GrpcServer implements AsyncDisposable {
     });
     const other = typeof handler === "function" ? handler : handler.fetch.bind(handler);
     const respond: FetchHandler = (request, info) =>
-      (this.#isWebCall(request, handler !== notFound) ? calls.fetch : other)(request, info);
+      this.#isWebCall(request, handler !== notFound)
+        ? calls.fetch(request, info)
+        : passwordRefusal(secrets, request) ?? other(request, info);
     this.#listening = await listen({ port: 50_051, ...others, http2: protocol }, path, respond);
     if (others.tls !== undefined) this.#scheme = "https";
     void this.#listening.finished.then(this.#finished.resolve, this.#finished.reject);
@@ -427,6 +443,15 @@ export class GrpcServer implements AsyncDisposable {
   }
 }
 
+function requirePassword(secrets: Secrets): ServerInterceptor {
+  return async ({ metadata }, next) => {
+    if (secrets.authenticate(String(metadata.get("authorization")[0] ?? "")) === undefined) {
+      throw new GrpcError(status.UNAUTHENTICATED, "The password is missing or wrong");
+    }
+    await next();
+  };
+}
+
 /** The headers that gRPC-Web clients read. */
 const EXPOSED = ["grpc-status", "grpc-message", "grpc-status-details-bin"];
 
@@ -492,12 +517,9 @@ async function listenForKnown(
   clientCertificates: ClientCertificateOptions,
   handler: FetchHandler,
 ): Promise<Listening> {
-  if (tls === undefined || !("cert" in tls)) {
-    throw new TypeError("clientCertificates need tls with cert and key");
-  }
-  const certificates = [tls];
+  if (tls === undefined) throw new TypeError("clientCertificates need tls with cert and key");
   const server = await serveTls(
-    { ...shared, port, hostname, certificates, clientCertificates },
+    { ...shared, port, hostname, tls, clientCertificates },
     handler,
   );
   if (signals) {
