@@ -15,5 +15,6 @@
  * @module
  */
 export { App, serve } from "./web/mod.ts";
+export { CodedError, type ErrorKind } from "./_internal/coded_error.ts";
 export { ManualClock } from "./_internal/manual_clock.ts";
 export type { Clock, Timer } from "./_internal/time.ts";

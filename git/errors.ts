@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { CodedError } from "../_internal/coded_error.ts";
 
 /** The kind of failure, as a stable code for programs. */
 export type GitErrorCode =
@@ -27,7 +28,7 @@ export type GitErrorReason = "authentication_failed" | "push_rejected" | "nothin
  * Every failure of the module: hostile or damaged data, names that do not resolve, locks that are
  * held, transactions that lost a race.
  */
-export class GitError extends Error {
+export class GitError extends CodedError {
   /** A stable word for programs. */
   readonly code: GitErrorCode;
   /** The finer cause, if there is one. */

@@ -1,3 +1,4 @@
+import { CodedError } from "../_internal/coded_error.ts";
 import { messageOf } from "../_internal/message_of.ts";
 
 /** Stable codes of the errors that this module throws. */
@@ -23,9 +24,9 @@ export type KvErrorCode =
  * Errors of the operating system (a permission that is missing, a full disk while a checkpoint is
  * written) pass through as they are, except where they fail a write.
  */
-export abstract class KvError extends Error {
+export abstract class KvError extends CodedError {
   /** Names the kind of failure; programs switch on it. */
-  abstract readonly code: KvErrorCode;
+  abstract override readonly code: KvErrorCode;
 }
 
 /** A file of the database does not hold what its format demands. The data is never guessed. */

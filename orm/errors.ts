@@ -1,3 +1,5 @@
+import { CodedError } from "../_internal/coded_error.ts";
+
 /**
  * The kind of failure, which is the same on every database:
  *
@@ -48,7 +50,7 @@ export interface DatabaseErrorDetails extends ErrorOptions {
 }
 
 /** An operation on a database failed. */
-export class DatabaseError extends Error {
+export class DatabaseError extends CodedError {
   /** `DatabaseError`. */
   override readonly name = "DatabaseError";
   /** What went wrong. */

@@ -20,6 +20,8 @@ function startAlone(options: Partial<RaftNodeOptions<number>>): Promise<RaftNode
 
 storeContract({
   name: "RaftNode",
+  // A node keeps a proposal until its disk takes it.
+  fullDiskKind: "timeout",
   async open(dataDir, log) {
     const stateMachine = new Journal();
     const node = await startAlone({

@@ -1,3 +1,5 @@
+import { CodedError } from "../_internal/coded_error.ts";
+
 /**
  * - `proposal_dropped`: the proposal is certainly not in the log, so it may be tried again.
  * - `outcome_unknown`: it was appended, and what became of it is not known here.
@@ -42,7 +44,7 @@ export type RaftErrorCode =
   | "removed";
 
 /** Every error of this module. `code` is stable; the message is for people. */
-export class RaftError extends Error {
+export class RaftError extends CodedError {
   /** The name of this class. */
   override readonly name = "RaftError";
   /** The kind of failure; programs switch on it. */

@@ -1,3 +1,5 @@
+import { CodedError } from "../_internal/coded_error.ts";
+
 /** Why a call failed without its method's doing. */
 export type RpcErrorCode =
   /** The caller gave up, or the connection's owner closed it. */
@@ -20,7 +22,7 @@ export type RpcErrorCode =
   | "unsupported";
 
 /** A call that failed for a reason other than its method, which throws a {@linkcode RemoteError}. */
-export class RpcError extends Error {
+export class RpcError extends CodedError {
   /** `RpcError`. */
   override readonly name = "RpcError";
   /** Why, for programs. */

@@ -1,3 +1,5 @@
+import { CodedError } from "../coded_error.ts";
+
 function codeOf(cause: unknown): ListenError["code"] {
   const code = (cause as { code?: unknown } | undefined)?.code;
   if (cause instanceof Deno.errors.AddrInUse || code === "EADDRINUSE") return "in_use";
@@ -5,7 +7,7 @@ function codeOf(cause: unknown): ListenError["code"] {
 }
 
 /** A server cannot listen on its port or socket. The `cause` is the system's error. */
-export class ListenError extends Error {
+export class ListenError extends CodedError {
   /** `ListenError`. */
   override readonly name = "ListenError";
   /** `in_use` where another program has it, `denied` where the system forbids it, else `failed`. */

@@ -5,6 +5,7 @@
 import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { basename, dirname, join } from "@std/path";
 import * as fs from "node:fs";
+import { CodedError, type ErrorKind } from "../coded_error.ts";
 import { formatJsonLog, type Log, type LogEntry } from "../log.ts";
 import { isWindows } from "../platform_rules.ts";
 import { onSmallHeap } from "./deno.ts";
@@ -32,6 +33,7 @@ export interface OpenStore extends AsyncDisposable {
 export type StoreCaseName =
   | "damage after close"
   | "damage after kill"
+  | "held folder"
   | "torn tail"
   | "vanished folder"
   | "refused write"
@@ -51,6 +53,8 @@ export interface StoreSubject {
   verify?(folder: string): boolean | Promise<boolean>;
   /** Appends the beginning of a record to the file that takes writes; returns its path and how many bytes. */
   tear?(folder: string): { path: string; sizeBytes: number };
+  /** The kind of the error for a write on a full disk, if it is not `disk_full`. */
+  fullDiskKind?: ErrorKind;
   /** The heap for "bounded reads". The test runner fills 80 MiB, so 128 (the default) is full to `heapGuard`. */
   smallHeapMib?: number;
   /** The cases that cannot apply, each with its reason. They are reported as skipped. */
@@ -128,6 +132,11 @@ async function assertWhole(store: OpenStore): Promise<void> {
   for (const key of KEYS) assert(await store.get(key) === valueOf(key), `${key} is lost`);
 }
 
+function assertKind(error: unknown, kind: ErrorKind): void {
+  const found = error instanceof CodedError ? error.kind : "none";
+  assert(found === kind, `The kind is ${found} instead of ${kind}: ${error}`);
+}
+
 /** Checks a folder in which the file `name` is damaged. */
 async function checkDamaged(subject: StoreSubject, data: string, name: string): Promise<void> {
   const isSound = await subject.verify?.(data);
@@ -140,6 +149,7 @@ async function checkDamaged(subject: StoreSubject, data: string, name: string): 
   }
   assert(opened.message.includes(basename(name)), `The file is not named: ${opened.message}`);
   assertMatch(opened.message, subject.advice);
+  assertKind(opened, "corrupt");
   assert(isSound !== true, `The check passes, but: ${opened.message}`);
   // A supervisor starts it again, and the first attempt must not have removed the evidence.
   await assertRejects(async () => await (await subject.open(data, ignore))[Symbol.asyncDispose]());
@@ -185,6 +195,18 @@ const CASES: Record<StoreCaseName, Case> = {
     title: "has all data or names the file, when one is missing or short after a kill (e2e)",
     obstacle: () => isWindows() && "copies locked files",
     run: (subject) => damageEachFile(subject, true),
+  },
+  "held folder": {
+    title: "refuses a folder that is in use, and leaves it to its owner",
+    async run(subject) {
+      using folder = temporaryFolder();
+      const data = join(folder.path, "data");
+      await using owner = await subject.open(data, ignore);
+      const openAgain = async () => await (await subject.open(data, ignore))[Symbol.asyncDispose]();
+      assertKind(await assertRejects(openAgain), "in_use");
+      await owner.put("after", "yes");
+      assertEquals(await owner.get("after"), "yes");
+    },
   },
   "torn tail": {
     title: "cuts off a torn tail, and logs its size",
@@ -266,7 +288,13 @@ const CASES: Record<StoreCaseName, Case> = {
               assert(outcomes.size < 5_000, "No write was refused");
               const key = `key${outcomes.size}`;
               const value = largeValue(50_000);
-              const wasRefused = await isRefused(store.put(key, value));
+              const wasRefused = await store.put(key, value).then(() => false, (error) => {
+                // Clients of other projects' protocols have those protocols' errors.
+                if (error instanceof CodedError) {
+                  assertKind(error, subject.fullDiskKind ?? "disk_full");
+                }
+                return true;
+              });
               outcomes.set(key, wasRefused ? undefined : value);
               if (wasRefused) refused++;
             }

@@ -1,4 +1,5 @@
 /** The Redis-compatible server: sockets, timers and files around the engine. */
+import { CodedError } from "../../_internal/coded_error.ts";
 import { absolutePath } from "../../_internal/platform.ts";
 import { urlOf } from "../../_internal/net/address.ts";
 import { type ByteStream, closeStream } from "../../_internal/net/byte_stream.ts";
@@ -72,7 +73,7 @@ export interface RedisServerStats {
 }
 
 /** The server cannot start: a port that is taken, a file that is damaged, a parameter that is refused. Or it cannot end. */
-export class RedisServerError extends Error {
+export class RedisServerError extends CodedError {
   /** Always `"RedisServerError"`. */
   override readonly name = "RedisServerError";
   /**

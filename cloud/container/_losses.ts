@@ -1,5 +1,6 @@
 /** Files that a data folder has lost. The engine does not start without them, unless it is told to repair. */
 import { commandLine } from "../../_internal/cli/command_name.ts";
+import { KindError } from "../../_internal/coded_error.ts";
 import { ContainerError } from "./container_error.ts";
 import { exists } from "./linux/sys.ts";
 
@@ -20,6 +21,7 @@ export function lossHandler(folder: string): OnLoss {
       `${problem}. Put it back, or run "${
         commandLine("containers repair")
       }" on this folder, which will ${remedy}`,
+      { cause: new KindError("corrupt", problem) },
     );
   };
 }

@@ -113,6 +113,7 @@ storeContract({
   },
   notApplicable: {
     "damage after kill": "the engine has no other way to end",
+    "held folder": "the supervisor takes the lock",
     "torn tail": "its records are replaced whole; logs have a test of their own",
     "vanished folder": "the supervisor notices that, and has a test of its own",
     "bounded reads": "only logs and archives are large, and logs have a test of their own",

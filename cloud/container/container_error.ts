@@ -1,3 +1,5 @@
+import { CodedError } from "../../_internal/coded_error.ts";
+
 /** The kind of a {@linkcode ContainerError}. */
 export type ContainerErrorCode =
   | "invalid"
@@ -13,7 +15,7 @@ export type ContainerErrorCode =
   | "failed";
 
 /** A container, image, network or volume could not be made or used. */
-export class ContainerError extends Error {
+export class ContainerError extends CodedError {
   /** Always `"ContainerError"`. */
   override readonly name = "ContainerError";
   /** The kind of failure. `no_program` is a shell's exit code 127, `not_executable` its 126. */

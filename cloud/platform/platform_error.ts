@@ -1,3 +1,5 @@
+import { CodedError } from "../../_internal/coded_error.ts";
+
 /** The kinds of {@linkcode PlatformError}. */
 export type PlatformErrorCode =
   | "invalid_argument"
@@ -10,7 +12,7 @@ export type PlatformErrorCode =
   | "failed";
 
 /** A failure of the platform, or a request that it refuses. */
-export class PlatformError extends Error {
+export class PlatformError extends CodedError {
   /** The name of the class. */
   override readonly name = "PlatformError";
   /** The kind of failure. */

@@ -1,5 +1,6 @@
 /** Small JSON files that nothing could rebuild. Each has a copy, `NAME.spare`, which stands in if it is lost or cut. */
 import * as fs from "node:fs";
+import { KindError } from "../../_internal/coded_error.ts";
 import { isDiskFull } from "../../_internal/disk/disk_full.ts";
 import { replaceContents } from "../../_internal/disk/replace_contents.ts";
 import { PlatformError } from "./platform_error.ts";
@@ -41,5 +42,7 @@ export function readSpared<Value>(path: string, advice: string): Value | undefin
       return JSON.parse(text);
     } catch { /* The parser's message would quote the keys. */ }
   }
-  if (isFound) throw new PlatformError("failed", `Cannot read ${path}: it is damaged. ${advice}`);
+  if (!isFound) return undefined;
+  const cause = new KindError("corrupt", `${path} is damaged`);
+  throw new PlatformError("failed", `Cannot read ${path}: it is damaged. ${advice}`, { cause });
 }

@@ -1,3 +1,5 @@
+import { CodedError } from "../../_internal/coded_error.ts";
+
 /** The reason of a {@linkcode ProfileError}. */
 export type ProfileErrorCode =
   | "unknown_format"
@@ -10,7 +12,7 @@ export type ProfileErrorCode =
   | "run_failed";
 
 /** A profile that cannot be read, recorded or compared. */
-export class ProfileError extends Error {
+export class ProfileError extends CodedError {
   /** Always `"ProfileError"`. */
   override readonly name = "ProfileError";
   /** The reason, for programs. */

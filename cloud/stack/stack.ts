@@ -5,6 +5,7 @@
  */
 import { join, resolve } from "@std/path";
 import { existsSync } from "node:fs";
+import { CodedError } from "../../_internal/coded_error.ts";
 import { messageOf } from "../../_internal/message_of.ts";
 import { checkOptions, either, numeric, type OptionRules } from "../../_internal/options.ts";
 import { systemClock, type Timer } from "../../_internal/time.ts";
@@ -73,7 +74,7 @@ const RULES: OptionRules<StackOptions> = {
 };
 
 /** A stack could not start; the message names the service and why. */
-export class StackError extends Error {
+export class StackError extends CodedError {
   /** Always `"StackError"`. */
   override readonly name = "StackError";
   /** Always `"ERR_STACK_START"`. */

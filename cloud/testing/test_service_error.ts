@@ -1,3 +1,5 @@
+import { CodedError } from "../../_internal/coded_error.ts";
+
 /**
  * The reason for a {@linkcode TestServiceError}.
  *
@@ -15,7 +17,7 @@ export type TestServiceErrorCode =
   | "failed";
 
 /** A service for tests cannot start, or cannot do what it was asked to. */
-export class TestServiceError extends Error {
+export class TestServiceError extends CodedError {
   /** Always `"TestServiceError"`. */
   override readonly name = "TestServiceError";
   /** The reason. */

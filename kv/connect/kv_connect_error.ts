@@ -1,5 +1,7 @@
+import { CodedError } from "../../_internal/coded_error.ts";
+
 /** A failure of a KV Connect request. */
-export class KvConnectError extends Error {
+export class KvConnectError extends CodedError {
   /** Always `"KvConnectError"`. */
   override readonly name: string = "KvConnectError";
   /** Nothing was written. Clients repeat a request that was `unavailable`, and no other. */

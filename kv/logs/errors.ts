@@ -1,3 +1,5 @@
+import { CodedError } from "../../_internal/coded_error.ts";
+
 /** The kinds of failure of the log store, its server and its clients. */
 export type LogsErrorCode =
   /** A query, a batch, a configuration or an argument is malformed. */
@@ -28,7 +30,7 @@ export type LogsErrorCode =
   | "closed";
 
 /** A failure of the log store, its server, its client or its agent. */
-export class LogsError extends Error {
+export class LogsError extends CodedError {
   /** The name of this class. */
   override readonly name = "LogsError";
   /** The kind of failure. */

@@ -1,3 +1,5 @@
+import { CodedError } from "../../_internal/coded_error.ts";
+
 /** The kind of an {@linkcode MlError}. */
 export type MlErrorCode =
   | "shape_mismatch"
@@ -22,7 +24,7 @@ export interface MlErrorPlace {
 }
 
 /** A failure of this module. Wrong options are a `TypeError` or `RangeError` instead. */
-export class MlError extends Error {
+export class MlError extends CodedError {
   /** Always `"MlError"`. */
   override readonly name = "MlError";
   /** The kind of failure. */

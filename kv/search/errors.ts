@@ -1,3 +1,5 @@
+import { CodedError } from "../../_internal/coded_error.ts";
+
 /** The kinds of failure of the search engine. */
 export type SearchErrorCode =
   /** A schema, an analyzer or another argument is malformed, or does not fit the index. */
@@ -28,7 +30,7 @@ export type SearchErrorCode =
   | "closed";
 
 /** A failure of the search engine. */
-export class SearchError extends Error {
+export class SearchError extends CodedError {
   /** The name of this class. */
   override readonly name = "SearchError";
   /** The kind of failure. */

@@ -1,3 +1,5 @@
+import { CodedError } from "../../_internal/coded_error.ts";
+
 /** The kinds of failure of the time-series database. */
 export type TimeSeriesErrorCode =
   /** A query, a selector or an argument is malformed. */
@@ -26,7 +28,7 @@ export type TimeSeriesErrorCode =
   | "closed";
 
 /** A failure of the time-series database. Messages about queries are those of Prometheus. */
-export class TimeSeriesError extends Error {
+export class TimeSeriesError extends CodedError {
   /** The name of this class. */
   override readonly name = "TimeSeriesError";
   /** The kind of failure. */

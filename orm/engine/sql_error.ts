@@ -1,3 +1,5 @@
+import { CodedError } from "../../_internal/coded_error.ts";
+
 /** The optional fields of an error or a notice (PostgreSQL 15, section 55.8). */
 export interface SqlErrorFields {
   /** A secondary message. */
@@ -27,7 +29,7 @@ export interface SqlErrorFields {
 }
 
 /** A failed statement, with PostgreSQL's SQLSTATE and message. */
-export class SqlError extends Error {
+export class SqlError extends CodedError {
   /** The name of the class. */
   override readonly name = "SqlError";
   /** The five characters of SQLSTATE, such as `23505`. */

@@ -9,6 +9,7 @@
  * A slot is `5`, a range `5-9`, `[5->-<id>]` while it is leaving, or `[5-<-<id>]` while it is coming.
  */
 import { dirname } from "@std/path";
+import { KindError } from "../../../_internal/coded_error.ts";
 import { lockFile, type StorageLock } from "../../../_internal/disk/lock_file.ts";
 import { makePrivateFolder } from "../../../_internal/disk/private_files.ts";
 import { replaceContents } from "../../../_internal/disk/replace_contents.ts";
@@ -170,7 +171,8 @@ export class NodesFile {
     makePrivateFolder(dirname(path));
     const lock = lockFile(`${path}.lock`, { removeOnRelease: true, optional: true });
     if (typeof lock === "number") {
-      throw new Error(
+      throw new KindError(
+        "in_use",
         `${path} is in use by another server: each node needs its own cluster-config-file`,
       );
     }

@@ -1,5 +1,6 @@
 /** The folder of a server's files: its locks, its inventory, and whether it is still there. */
 import { dirname } from "@std/path";
+import { KindError } from "../../../_internal/coded_error.ts";
 import { Inventory } from "../../../_internal/disk/inventory.ts";
 import { lockFile, type StorageLock } from "../../../_internal/disk/lock_file.ts";
 import { makePrivateFolder } from "../../../_internal/disk/private_files.ts";
@@ -15,7 +16,10 @@ interface FileLock {
 function takeLock(target: string): FileLock {
   const lock = lockFile(`${target}.lock`, { removeOnRelease: true, optional: true });
   if (typeof lock !== "number") return { target, lock };
-  throw new Error(`${target} is in use by another server${lock > 0 ? ` (process ${lock})` : ""}`);
+  throw new KindError(
+    "in_use",
+    `${target} is in use by another server${lock > 0 ? ` (process ${lock})` : ""}`,
+  );
 }
 
 function lossOf(held: FileLock | undefined): string | undefined {

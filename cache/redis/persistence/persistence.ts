@@ -4,6 +4,7 @@
  * Snapshots are RDB files that appear under their name when they are whole; every rename is preceded by a sync of
  * the file and followed by one of the folder. The names that are written are locked against other servers.
  */
+import { KindError } from "../../../_internal/coded_error.ts";
 import { type Clock, systemClock } from "../../../_internal/time.ts";
 import { callSafely } from "../../../_internal/call_safely.ts";
 import { makePrivateFolder } from "../../../_internal/disk/private_files.ts";
@@ -117,7 +118,9 @@ export class Persistence {
       this.#load(onLoading && ((commands) => callSafely(() => onLoading(commands), warn)));
     } catch (error) {
       if (!(error instanceof DamageError)) throw error;
-      throw new Error(`${error.message}. ${repairAdvice(engine.config)}`, { cause: error });
+      throw new KindError("corrupt", `${error.message}. ${repairAdvice(engine.config)}`, {
+        cause: error,
+      });
     }
   }
 

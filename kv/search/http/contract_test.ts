@@ -8,6 +8,7 @@ import { storeContract } from "../../../_internal/testing/store_contract.ts";
 import { sleep } from "../../../_internal/time.ts";
 import { HttpClient } from "../../../web/http_client/mod.ts";
 import { check, followAdvice, tearLog } from "../_test_store.ts";
+import { SearchError } from "../errors.ts";
 import { SearchIndex } from "../search_index.ts";
 import { Client } from "./_test_client.ts";
 import { SearchServer } from "./server.ts";
@@ -142,7 +143,7 @@ async function openStore(dataDir: string, log: Log) {
   );
   if (error?.type === "no_shard_available_action_exception") {
     await close();
-    throw new Error(error.reason);
+    throw new SearchError("corrupt", error.reason);
   }
   if (error !== undefined) await client.send("PUT", "/notes", { mappings: { dynamic: false } });
   return {

@@ -1,4 +1,5 @@
 import { commandLine } from "../../../_internal/cli/command_name.ts";
+import { CodedError } from "../../../_internal/coded_error.ts";
 
 /** The kinds of {@linkcode ShardedError}. */
 export type ShardedErrorCode =
@@ -16,7 +17,7 @@ export type ShardedErrorCode =
   | "closed";
 
 /** A failure of the sharded store. Only with the code `unknown_outcome` may a write have taken effect. */
-export class ShardedError extends Error {
+export class ShardedError extends CodedError {
   /** Always `"ShardedError"`. */
   override readonly name: string = "ShardedError";
   /** The kind of failure. */

@@ -1,3 +1,5 @@
+import { CodedError } from "../../../_internal/coded_error.ts";
+
 /** The kinds of {@linkcode BrokerLogError}. */
 export type BrokerLogErrorCode =
   | "closed"
@@ -11,7 +13,7 @@ export type BrokerLogErrorCode =
   | "unsupported";
 
 /** A failure of the broker's log. `damaged` names the file and the byte in its message. */
-export class BrokerLogError extends Error {
+export class BrokerLogError extends CodedError {
   /** Always `BrokerLogError`. */
   override readonly name = "BrokerLogError";
   /** The kind of failure. */

@@ -1,0 +1,98 @@
+/** One vocabulary for the failures that the systems have in common, each under its own `code`. */
+import { isDiskFull } from "./disk/disk_full.ts";
+
+/** A failure in words that are the same for all systems. */
+export type ErrorKind =
+  /** An argument, an option, a query or a setting is wrong. */
+  | "invalid_argument"
+  | "not_found"
+  /** It exists already, or another writer came first. */
+  | "conflict"
+  /** A request or a value is over a limit. */
+  | "too_large"
+  /** The caller is unknown, or lacks the right. */
+  | "denied"
+  /** Another owner has the folder, the port or the object. */
+  | "in_use"
+  /** Stored data is damaged or missing. */
+  | "corrupt"
+  /** There is no room on the disk, or within the memory or the quota that a store has for its data. */
+  | "disk_full"
+  /** It cannot be done now; a later attempt may succeed. */
+  | "unavailable"
+  | "timeout"
+  | "unsupported"
+  | "closed"
+  /** Anything else; `code` says more. */
+  | "other";
+
+/** The codes of each kind, beside its own name. Those of five characters are SQLSTATEs. */
+const CODES: Readonly<Record<Exclude<ErrorKind, "other">, readonly string[]>> = {
+  invalid_argument: [
+    "bad_data",
+    "bad_query",
+    "bad_value",
+    "invalid",
+    "invalid_change",
+    "invalid_data",
+    "invalid_document",
+    "invalid_query",
+    "invalid_weights",
+    "out_of_range",
+    "shape_mismatch",
+    "syntax",
+    "unknown_field",
+    "usage",
+    "ERR_CONFIG",
+    "KV_ENCODING",
+    "KV_OPTIONS",
+    "KV_ORDER",
+    "22023",
+    "42601",
+  ],
+  not_found: ["missing_column", "missing_table", "KV_NOT_FOUND", "42703", "42P01"],
+  conflict: [
+    "exists",
+    "serialization",
+    "stale",
+    "unique",
+    "KV_CONFLICT",
+    "KV_EXISTS",
+    "23505",
+    "40001",
+  ],
+  too_large: ["limit", "too_many_buckets", "too_many_clauses", "KV_LIMIT", "54000"],
+  denied: ["forbidden", "unauthorized", "28P01", "42501"],
+  in_use: ["busy", "locked", "KV_LOCKED", "55006"],
+  corrupt: ["corrupted", "damaged", "KV_CORRUPTION", "XX001"],
+  disk_full: ["full", "53100"],
+  unavailable: ["connection", "no_leader", "not_leader", "rate_limited"],
+  timeout: [],
+  unsupported: ["KV_COMPARATOR", "0A000"],
+  closed: ["disposed", "stopped", "KV_CLOSED"],
+};
+
+/** The base of the errors of the stores and servers. */
+export abstract class CodedError extends Error {
+  /** The system's own, more exact name for the failure. */
+  abstract readonly code: string;
+
+  /** The failure in words that all systems share. If `code` only names a step, the cause decides. */
+  get kind(): ErrorKind {
+    for (const [kind, codes] of Object.entries(CODES)) {
+      if (kind === this.code || codes.includes(this.code)) return kind as ErrorKind;
+    }
+    if (this.cause instanceof CodedError) return this.cause.kind;
+    return isDiskFull(this) ? "disk_full" : "other";
+  }
+}
+
+/** A failure that has only a kind. It is the cause of an error whose own code does not tell that. */
+export class KindError extends CodedError {
+  readonly code: ErrorKind;
+
+  constructor(kind: ErrorKind, message: string, options?: ErrorOptions) {
+    super(message, options);
+    this.code = kind;
+  }
+}
