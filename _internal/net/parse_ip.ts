@@ -1,13 +1,18 @@
 /** IP addresses as numbers. */
 
+/** An IPv4 address as a number of 32 bits; `undefined` for anything else. */
+export function parseIpv4(text: string): number | undefined {
+  if (!/^\d{1,3}(?:\.\d{1,3}){3}$/.test(text)) return undefined;
+  const parts = text.split(".").map(Number);
+  if (parts.some((part) => part > 255)) return undefined;
+  return parts.reduce((sum, part) => sum * 256 + part, 0);
+}
+
 /** An address as a number of 128 bits; IPv4 lies where IPv6 maps it. `undefined` for anything else. */
 export function parseIp(text: string): bigint | undefined {
   const address = text.replace(/%.*$/, "");
-  if (/^\d{1,3}(?:\.\d{1,3}){3}$/.test(address)) {
-    const parts = address.split(".").map(Number);
-    if (parts.some((part) => part > 255)) return undefined;
-    return 0xffff00000000n | BigInt(parts.reduce((sum, part) => sum * 256 + part, 0));
-  }
+  const ipv4 = parseIpv4(address);
+  if (ipv4 !== undefined) return 0xffff00000000n | BigInt(ipv4);
   if (!/^[\da-f:.]{2,45}$/i.test(address) || !address.includes(":")) return undefined;
   let groups = address;
   const dotted = /^(.*:)(\d+(?:\.\d+){3})$/.exec(address);

@@ -1,4 +1,5 @@
 /** IPv4 addresses as numbers. */
+import { parseIpv4 } from "../../../_internal/net/parse_ip.ts";
 import { ContainerError, unsupported } from "../container_error.ts";
 
 export interface Subnet {
@@ -8,11 +9,9 @@ export interface Subnet {
 
 export function parseAddress(text: string): number {
   if (text.includes(":")) throw unsupported("IPv6");
-  const parts = text.split(".");
-  if (parts.length !== 4 || !parts.every((part) => /^\d{1,3}$/.test(part) && Number(part) < 256)) {
-    throw new ContainerError("invalid", `Invalid IP address "${text}"`);
-  }
-  return parts.reduce((sum, part) => sum * 256 + Number(part), 0);
+  const address = parseIpv4(text);
+  if (address === undefined) throw new ContainerError("invalid", `Invalid IP address "${text}"`);
+  return address;
 }
 
 export function addressBytes(address: number): number[] {

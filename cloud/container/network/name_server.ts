@@ -1,35 +1,28 @@
 /** A container's DNS server (RFC 1035): it knows its neighbours, and passes other names on. */
 import { createSocket } from "node:dgram";
+import {
+  addressRecords,
+  CODES,
+  readQuestion,
+  TYPES,
+  writeAnswer,
+} from "../../../_internal/net/dns.ts";
 import { systemClock } from "../../../_internal/time.ts";
 import { socketIn } from "../linux/call_chain.ts";
 import { AsyncFd } from "../linux/poller.ts";
 import { check, type Fd, raw } from "../linux/sys.ts";
-import { addressBytes, parseAddress, socketAddress } from "./addresses.ts";
+import { parseAddress, socketAddress } from "./addresses.ts";
 
 /** The address in the container's own namespace, where Docker has it too. */
 export const NAME_SERVER = "127.0.0.11";
-const TYPE_A = 1, SERVER_FAILURE = 2, TTL_SECONDS = 10, UPSTREAM_TIMEOUT_MS = 2_000;
+const TTL_SECONDS = 10;
+const UPSTREAM_TIMEOUT_MS = 2_000;
 const MAX_PENDING = 64, MAX_ANSWERS = 24;
 
 export interface Zone {
   /** The addresses of a name in lower case; none if it is not a container's. */
   lookUp(name: string): string[];
   upstreams(): string[];
-}
-
-function questionOf(query: Uint8Array): { name: string; type: number; end: number } | undefined {
-  if (query.length < 17 || query[2]! & 0xf8 || query[4] !== 0 || query[5] !== 1) return undefined;
-  const labels: string[] = [];
-  let at = 12;
-  for (; query[at]! > 0 && query[at]! < 64; at += query[at]! + 1) {
-    labels.push(String.fromCharCode(...query.subarray(at + 1, at + 1 + query[at]!)));
-  }
-  if (query[at] !== 0 || at + 5 > query.length) return undefined;
-  return {
-    name: labels.join(".").toLowerCase(),
-    type: query[at + 1]! << 8 | query[at + 2]!,
-    end: at + 5,
-  };
 }
 
 function ask(server: string, query: Uint8Array): Promise<Uint8Array | undefined> {
@@ -51,46 +44,18 @@ function ask(server: string, query: Uint8Array): Promise<Uint8Array | undefined>
 
 /** Returns the reply, or nothing for what is not a query. */
 export async function answer(query: Uint8Array, zone: Zone): Promise<Uint8Array | undefined> {
-  const question = questionOf(query);
+  const question = readQuestion(query);
   if (question === undefined) return undefined;
   const known = zone.lookUp(question.name);
   for (const server of known.length > 0 ? [] : zone.upstreams()) {
     const reply = await ask(server, query);
     if (reply) return reply;
   }
-  const records = (question.type === TYPE_A ? known.slice(0, MAX_ANSWERS) : [])
-    .map((
-      address,
-    ) => [
-      0xc0,
-      12,
-      0,
-      TYPE_A,
-      0,
-      1,
-      0,
-      0,
-      0,
-      TTL_SECONDS,
-      0,
-      4,
-      ...addressBytes(parseAddress(address)),
-    ]);
-  const header = [
-    query[0]!,
-    query[1]!,
-    0x80 | query[2]! & 1,
-    0x80 | (known.length > 0 ? 0 : SERVER_FAILURE),
-    0,
-    1,
-    0,
-    records.length,
-    0,
-    0,
-    0,
-    0,
-  ];
-  return Uint8Array.from([...header, ...query.subarray(12, question.end), ...records.flat()]);
+  const addresses = question.type === TYPES.a ? known.slice(0, MAX_ANSWERS) : [];
+  const code = known.length > 0 ? CODES.ok : CODES.serverFailure;
+  const records = addresses.flatMap(addressRecords);
+  // It never truncates a reply, since the client would then ask by TCP.
+  return writeAnswer(question, { code, records, ttlSeconds: TTL_SECONDS }, Infinity, true);
 }
 
 /** Serves until the result is closed. */

@@ -7,7 +7,7 @@ import { isPortTaken } from "../../../_internal/net/free_port.ts";
 import { listen, type Listener } from "../../../_internal/net/listen.ts";
 import { ListenError } from "../../../_internal/net/listen_error.ts";
 import { deadline } from "../../../_internal/time.ts";
-import { CODES, readQuestion, writeAnswer } from "./_dns_message.ts";
+import { CODES, readQuestion, writeAnswer } from "../../../_internal/net/dns.ts";
 import { lookUp, type Zone } from "./_zone.ts";
 
 const RESOLVER_TIMEOUT_MS = 2_000, IDLE_TIMEOUT_MS = 10_000;

@@ -1,7 +1,7 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import { Resolver } from "node:dns/promises";
 import type { Endpoint } from "../contract.ts";
-import { readQuestion, TYPES, writeAnswer } from "./_dns_message.ts";
+import { readQuestion, TYPES, writeAnswer } from "../../../_internal/net/dns.ts";
 import { DnsServer } from "./_dns_server.ts";
 import { routeOf } from "./_test_rig.ts";
 import { lookUp } from "./_zone.ts";

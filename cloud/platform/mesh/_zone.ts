@@ -14,7 +14,7 @@ import {
   type Question,
   serviceRecord,
   TYPES,
-} from "./_dns_message.ts";
+} from "../../../_internal/net/dns.ts";
 
 export interface Zone {
   routeOf(app: string): Route | undefined;

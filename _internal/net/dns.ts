@@ -1,12 +1,10 @@
 /** The part of DNS messages (RFC 1035) that a small authoritative server needs. */
 import { isIP } from "node:net";
-import { parseIp } from "../../../_internal/net/parse_ip.ts";
+import { parseIp } from "./parse_ip.ts";
 
 export const TYPES = { a: 1, aaaa: 28, srv: 33, opt: 41, any: 255 } as const;
 export const CODES = { ok: 0, serverFailure: 2, noSuchName: 3, refused: 5 } as const;
 const HEADER_BYTES = 12, MAX_NAME_BYTES = 255, CLASS_IN = 1;
-/** Replicas come and go within seconds. */
-const TTL_SECONDS = 1;
 /** What fits a datagram without EDNS, and with it on any path. */
 const PLAIN_BYTES = 512, EDNS_BYTES = 1_232;
 
@@ -32,6 +30,8 @@ export interface Answer {
   readonly code: number;
   readonly records?: readonly DnsRecord[];
   readonly additional?: readonly DnsRecord[];
+  /** [default: 1, since the replicas of a service come and go within seconds] */
+  readonly ttlSeconds?: number;
 }
 
 function word(value: number): number[] {
@@ -92,7 +92,7 @@ export function readQuestion(query: Uint8Array): Question | undefined {
 /** Leaves out the records that don't fit, and marks the reply as truncated if an answer is among them. */
 export function writeAnswer(
   { head, hasEdns }: Question,
-  { code, records = [], additional = [] }: Answer,
+  { code, records = [], additional = [], ttlSeconds = 1 }: Answer,
   maxBytes: number,
   isRecursive: boolean,
 ): Uint8Array {
@@ -107,7 +107,7 @@ export function writeAnswer(
       word(CLASS_IN),
       0,
       0,
-      word(TTL_SECONDS),
+      word(ttlSeconds),
       word(data.length),
       data,
     ].flat();
