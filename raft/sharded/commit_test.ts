@@ -9,7 +9,7 @@ import { ConnectBackend } from "./_connect_backend.ts";
 import { ALL_KEYS } from "./_keys.ts";
 import { COMMIT, COMMIT_AT_ONCE, PREWRITE } from "./_requests.ts";
 import { MemoryRegions } from "./_test_regions.ts";
-import { sumChange } from "./_workloads.ts";
+import { sumChange } from "./_test_workloads.ts";
 import { SHARDED_LIMITS, type ShardedTransaction } from "./mod.ts";
 import { ShardedError } from "./store/sharded_error.ts";
 

@@ -1,8 +1,8 @@
 // Needs Deno: it changes the TypeScript source and imports the result.
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
-import { findAnomaly, type ListTransaction } from "./_anomalies.ts";
-import { simulateTransactions } from "./_workloads.ts";
+import { findAnomaly, type ListTransaction } from "./_test_anomalies.ts";
+import { simulateTransactions } from "./_test_workloads.ts";
 import { loadMutant, SOURCES } from "./store/testdata/mutants.ts";
 
 const soak = Deno.env.has("GROUNDWORK_SOAK");
@@ -68,7 +68,7 @@ Deno.test("the planted bugs of transactions fit the sources", () => {
 for (const mutant of soak ? MUTANTS : MUTANTS.slice(0, 1)) {
   Deno.test(`the simulator catches: ${mutant.name}`, async () => {
     using folder = temporaryFolder();
-    const workloads = await (await loadMutant(mutant, folder.path))("sharded/_workloads.ts");
+    const workloads = await (await loadMutant(mutant, folder.path))("sharded/_test_workloads.ts");
     for (let seed = 0; seed < 1_000; seed++) {
       const { violation } = await workloads.simulateTransactions(seed);
       if (violation === undefined) continue;

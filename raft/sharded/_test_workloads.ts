@@ -3,7 +3,7 @@ import { ProtobufWriter } from "../../_internal/bytes/protobuf_writer.ts";
 import { sleep } from "../../_internal/time.ts";
 import { type KvConnectChange, KvConnectError } from "../../kv/connect/mod.ts";
 import { codecs, TransactionConflictError, type TransactionIsolation } from "../../kv/mod.ts";
-import { findAnomaly, type ListTransaction } from "./_anomalies.ts";
+import { findAnomaly, type ListTransaction } from "./_test_anomalies.ts";
 import { ClusterAccess } from "./_cluster_access.ts";
 import { collectGarbage } from "./_collector.ts";
 import { COMMANDS } from "./_commands.ts";
