@@ -7,6 +7,7 @@ import { UsageError } from "../_internal/cli/command_line.ts";
 import type { Command, Given, Group } from "../_internal/cli/commands.ts";
 import { readCommand, runCommands } from "../_internal/cli/run_commands.ts";
 import { readLog, readServerFlags, serverFlags } from "../_internal/cli/server_options.ts";
+import { messageOf } from "../_internal/message_of.ts";
 import { App } from "./app.ts";
 import type { Handler } from "./handler.ts";
 import { http2 } from "./http2/server.ts";
@@ -160,7 +161,7 @@ async function serveFolder(
     }
     await server.finished;
   } catch (error) {
-    const message = error instanceof Error ? error.message : String(error);
+    const message = messageOf(error);
     throw new Error(`Cannot serve "${options.root}": ${message}`, { cause: error });
   }
 }

@@ -6,6 +6,7 @@
  */
 import { parseArgs } from "@std/cli";
 import { didYouMean } from "../did_you_mean.ts";
+import { messageOf } from "../message_of.ts";
 import { parseDuration, parseSize } from "./units.ts";
 
 export { didYouMean };
@@ -255,7 +256,7 @@ export async function runCommand(
       writeError(withHelpHint(error.message, "--help"));
       return 2;
     }
-    writeError(printable(error instanceof Error ? error.message : String(error)));
+    writeError(printable(messageOf(error)));
     return 1;
   }
 }

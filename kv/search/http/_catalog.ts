@@ -1,5 +1,6 @@
 /** The indexes of this server, with their settings, aliases and templates. */
 import { type Log, logEntry } from "../../../_internal/log.ts";
+import { messageOf } from "../../../_internal/message_of.ts";
 import { Mutex } from "../../../_internal/sync/mutex.ts";
 import type { Clock } from "../../../_internal/time.ts";
 import { stringifyExact } from "../_exact_json.ts";
@@ -19,7 +20,7 @@ import {
   type ServerState,
   type TemplateKind,
 } from "./_data_folder.ts";
-import { Failure, illegal, messageOf, noSuchIndex } from "./_failure.ts";
+import { Failure, illegal, noSuchIndex } from "./_failure.ts";
 import { numberField, type ReadMappings, readMappings } from "./_mappings.ts";
 import { checkIndexName } from "./_names.ts";
 import { dictionary, type Json, own } from "./_reader.ts";

@@ -1,13 +1,14 @@
 /** The servers that share the indexes. Each holds one shard of every index; a lone server is a cluster of one. */
 import { Buffer } from "node:buffer";
 import { crc32c } from "../../../_internal/bytes/crc32c.ts";
+import { messageOf } from "../../../_internal/message_of.ts";
 import { type Clock, timeoutSignal } from "../../../_internal/time.ts";
 import { parseHttpUrl } from "../../../web/api/internal.ts";
 import { HttpClient } from "../../../web/http_client/mod.ts";
 import { parseExact, requireRoomForJson, stringifyExact } from "../_exact_json.ts";
 import { CHARACTER_BYTES, NoRoom, requireRoom } from "../_room.ts";
 import type { Change } from "./_catalog.ts";
-import { Failure, type FailureJson, illegal, messageOf, toFailure } from "./_failure.ts";
+import { Failure, type FailureJson, illegal, toFailure } from "./_failure.ts";
 import { Shards } from "./_shards.ts";
 import type { SearchHttpLimits } from "./limits.ts";
 import type { SearchHandlerOptions } from "./options.ts";

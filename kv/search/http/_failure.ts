@@ -1,5 +1,6 @@
 /** Errors in Elasticsearch's form. */
 import { isDiskFull } from "../../../_internal/disk/disk_full.ts";
+import { messageOf } from "../../../_internal/message_of.ts";
 import { Failure as SharedFailure } from "../../../web/api/internal.ts";
 import { NoRoom } from "../_room.ts";
 import { SearchError, type SearchErrorCode } from "../errors.ts";
@@ -54,19 +55,6 @@ const KINDS: Readonly<Record<SearchErrorCode, [status: number, type: string]>> =
   corrupt: [500, "corrupt_index_exception"],
   unsupported: [400, "illegal_argument_exception"],
   closed: [503, "already_closed_exception"],
-};
-
-export function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
-}
-
-/** The statuses and types that Elasticsearch has for the failures that all APIs share. */
-const SHARED_KINDS: Readonly<Record<number, [status: number, type: string]>> = {
-  401: [401, "security_exception"],
-  403: [403, "security_exception"],
-  413: [413, "content_too_long_exception"],
-  421: [421, "security_exception"],
-  503: [429, "circuit_breaking_exception"],
 };
 
 export function toFailure(error: unknown): Failure {

@@ -1,4 +1,5 @@
 /** Elasticsearch's mappings as the library's fields, and back. A field's `meta` keeps its own words. */
+import { messageOf } from "../../../_internal/message_of.ts";
 import { isIntegerText, parseExact, stringifyExact } from "../_exact_json.ts";
 import { isLongText } from "../_rows.ts";
 import { SearchError } from "../errors.ts";
@@ -12,7 +13,6 @@ import type {
   Schema,
   Similarity,
 } from "../schema.ts";
-import { messageOf } from "./_failure.ts";
 import {
   dictionary,
   isObject,
