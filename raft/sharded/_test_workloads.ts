@@ -49,7 +49,7 @@ async function outcomeOf(run: () => Promise<unknown>): Promise<ListTransaction["
 }
 
 /** The collector may overtake a read that waits for a dead client's lock. */
-async function retryInWorld<T>(read: () => Promise<T>): Promise<T> {
+async function retryIfTooOld<T>(read: () => Promise<T>): Promise<T> {
   for (let attempt = 0;; attempt++) {
     try {
       return await read();
@@ -152,7 +152,7 @@ export class Bank implements Workload {
 
   async check(regions: Regions): Promise<void> {
     const access = new ClusterAccess(regions);
-    await retryInWorld(() => this.#audit(access, 0, false));
+    await retryIfTooOld(() => this.#audit(access, 0, false));
     const count = amountOf((await access.coordinator.get(Bank.#COUNTER))?.value);
     const { committed, unknown } = this.#counted;
     if (count < committed || count > committed + unknown) {
@@ -229,7 +229,7 @@ export class ListAppend implements Workload {
 
   async check(regions: Regions): Promise<void> {
     const { coordinator } = new ClusterAccess(regions);
-    const lists = await retryInWorld(async () => {
+    const lists = await retryIfTooOld(async () => {
       const lists = Array.from({ length: LISTS }, (): number[] => []);
       for await (const page of (await coordinator.snapshot()).pages(ALL_KEYS)) {
         for (const { key, value } of page) lists[key[0]! / 16] = listOf(value);

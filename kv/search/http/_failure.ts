@@ -57,6 +57,15 @@ const KINDS: Readonly<Record<SearchErrorCode, [status: number, type: string]>> =
   closed: [503, "already_closed_exception"],
 };
 
+/** The statuses and types that Elasticsearch has for the failures that all APIs share. */
+const SHARED_KINDS: Readonly<Record<number, [status: number, type: string]>> = {
+  401: [401, "security_exception"],
+  403: [403, "security_exception"],
+  413: [413, "content_too_long_exception"],
+  421: [421, "security_exception"],
+  503: [429, "circuit_breaking_exception"],
+};
+
 export function toFailure(error: unknown): Failure {
   if (error instanceof Failure) return error;
   if (error instanceof SharedFailure) {
