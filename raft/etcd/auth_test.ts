@@ -141,7 +141,9 @@ Deno.test("authentication is not undermined by members that share the clients' p
 Deno.test("EtcdServer.start() refuses options that would leave it open", async () => {
   const cases = {
     'unknown option "authorites"': { tls: { ...selfSigned(), authorites: [] } },
-    'unknown option "password"': { password: "x" },
+    'unknown option "pasword"': { pasword: "x" },
+    "password is empty": { password: undefined },
+    "members need peerSecret": { password: "x", members: new Map([[1n, "a:1"], [2n, "b:1"]]) },
     "peerSecret is empty": { peerSecret: undefined },
     "external is null": { auth: { external: null } },
     "needs a certificate": { listenClientUrls: ["https://127.0.0.1:0"] },
