@@ -108,7 +108,9 @@ function choose(group: Group<never>, args: readonly string[]): [string, readonly
   if (group.fallback === undefined) throw new UsageError(`Unknown command "${word}".${meant}`);
   // The fallback would take a misspelt command for a path, and might create it.
   if (meant === "" || /[./\\]/.test(word) || mayExist(word)) return [group.fallback, args];
-  throw new UsageError(`Unknown command "${word}".${meant} For a path, write ./${word}.`);
+  const fallback = group.commands[group.fallback]!;
+  const hint = "load" in fallback || "words" in fallback ? ` For a path, write ./${word}.` : "";
+  throw new UsageError(`Unknown command "${word}".${meant}${hint}`);
 }
 
 /**
