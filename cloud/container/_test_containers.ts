@@ -443,3 +443,14 @@ Deno.test("Kills at random steps leave nothing after the next command", async ()
   await until(async () => !(await leftovers()).includes("gwv"));
   assertEquals(await leftovers(), "");
 });
+
+Deno.test("The commands that show things print JSON, and -h is the host name", async () => {
+  const json = async (...args: string[]) => JSON.parse((await cli(...args, "--json")).out);
+  const { out } = await cli("run", "-h", "shop", "--rootfs", rootfs, "hostname");
+  assertEquals(out, "shop\n");
+  await cli("create", "--name", "listed", "--rootfs", rootfs, "true");
+  assertEquals((await json("ps", "--all", "--filter", "name=listed")).Names, "listed");
+  assertEquals(await json("port", "listed"), {});
+  await cli("rm", "listed");
+  assertEquals((await json("doctor"))[0], { name: "Containers", works: true, note: "" });
+});
