@@ -9,6 +9,7 @@
 import { Buffer } from "node:buffer";
 import * as fs from "node:fs";
 import { join } from "@std/path";
+import { commandLine } from "../../../_internal/cli/command_name.ts";
 import { crc32c } from "../../../_internal/bytes/crc32c.ts";
 import { RealFileSystem, type StorageFile } from "../../../_internal/disk/file_system.ts";
 import type { Inventory } from "../../../_internal/disk/inventory.ts";
@@ -37,9 +38,13 @@ export interface Change<Item = Batch> {
 type StoredBatch = [id: string, lines: number, sizeBytes: number];
 
 const NAME = "state", MAGIC = "groundwork log agent ", HEADER = `${MAGIC}1\n`;
-export const REPAIR_ADVICE =
-  'to go on without it, which may repeat lines and lose unsent ones, start once with "logs agent --repair" (the option "repair")';
 const MIN_REWRITE_BYTES = 8 * 2 ** 20;
+
+/** Returns the end of the message about a lost file. */
+export function repairAdvice(): string {
+  const command = commandLine("loki agent --repair");
+  return `to go on without it, which may repeat lines and lose unsent ones, start once with "${command}" (the option "repair")`;
+}
 
 function encode(change: Change): Buffer {
   const outbox = change.outbox?.map(({ id, lines, body }): StoredBatch => [id, lines, body.length]);
@@ -87,7 +92,7 @@ export class Journal {
     if (header !== HEADER && (isNewer || !repair)) {
       const [code, reason] = isNewer
         ? ["unsupported", "a newer version wrote it"] as const
-        : ["corrupt", `it is damaged; ${REPAIR_ADVICE}`] as const;
+        : ["corrupt", `it is damaged; ${repairAdvice()}`] as const;
       throw new LogsError(code, `Cannot read ${path}: ${reason}`);
     }
     let at = header === HEADER ? HEADER.length : 0;

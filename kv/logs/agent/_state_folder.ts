@@ -4,7 +4,7 @@ import type { StorageLock } from "../../../_internal/disk/lock_file.ts";
 import { makePrivateFolder } from "../../../_internal/disk/private_files.ts";
 import { type Log, logEntry, logTornTail } from "../../../_internal/log.ts";
 import { LogsError } from "../errors.ts";
-import { Journal, REPAIR_ADVICE } from "./_journal.ts";
+import { Journal, repairAdvice } from "./_journal.ts";
 import { segmentNumber, Spool } from "./_spool.ts";
 
 export interface StatePlace {
@@ -16,7 +16,7 @@ export interface StatePlace {
 }
 
 function refuse({ path, reason }: Loss): LogsError {
-  return new LogsError("corrupt", `Cannot read ${path}: ${reason}; ${REPAIR_ADVICE}`);
+  return new LogsError("corrupt", `Cannot read ${path}: ${reason}; ${repairAdvice()}`);
 }
 
 /** @throws {LogsError} `corrupt` or `unsupported`. */

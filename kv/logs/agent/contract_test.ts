@@ -43,7 +43,7 @@ async function open(folder: string, options: LogAgentOptions) {
 storeContract({
   name: "LogAgent",
   open: (folder, log) => open(folder, { log }),
-  advice: /logs agent --repair/,
+  advice: /loki agent --repair/,
   async repair(folder) {
     await using _agent = await open(folder, { repair: true, log() {} });
   },

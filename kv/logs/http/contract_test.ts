@@ -126,7 +126,7 @@ storeContract({
     };
   },
   smallHeapMib: 192,
-  advice: /logs server --repair/,
+  advice: /loki serve --repair/,
   repair: async (dataDir) =>
     (await LogServer.start({ port: 0, dataDir, repair: true, log() {} })).close(),
   tear(folder) {

@@ -11,6 +11,7 @@
  * say what is live, and freeing space on a full disk needs no write.
  */
 import { Buffer } from "node:buffer";
+import { commandLine } from "../../../_internal/cli/command_name.ts";
 import type { FileSystem, StorageFile, StorageLock } from "../../../_internal/disk/file_system.ts";
 import { Inventory, type Loss } from "../../../_internal/disk/inventory.ts";
 import { LogWriter } from "../../../_internal/disk/log_writer.ts";
@@ -27,8 +28,11 @@ const MAX_OPEN_FILES = 32;
 /** A folder with only these counts as empty. */
 const HARMLESS = /^(?:LOCK.*|FORMAT\.tmp|lost\+found|\..*)$/;
 
-export const REPAIR_ADVICE =
-  'restore it from a backup, or give up its lines with "logs server --repair" (the option "repair")';
+/** Returns the end of the message about a lost file. */
+export function repairAdvice(): string {
+  const command = commandLine("loki serve --repair");
+  return `restore it from a backup, or give up its lines with "${command}" (the option "repair")`;
+}
 
 type Kind = "seg" | "wal";
 
@@ -93,7 +97,7 @@ export class Folder implements SegmentFiles {
   #lossError({ path, reason }: Pick<Loss, "path" | "reason">): LogsError {
     return new LogsError(
       "corrupt",
-      `Cannot open the log store: ${path}: ${reason}; ${REPAIR_ADVICE}`,
+      `Cannot open the log store: ${path}: ${reason}; ${repairAdvice()}`,
     );
   }
 

@@ -17,7 +17,7 @@ import { Admission, BatchIds, type Refusal } from "./_admission.ts";
 import { chunkSize, requireCodec } from "./_chunk.ts";
 import { Contents, type Settings } from "./_contents.ts";
 import { type Batch, type Run, sourceOf } from "./_entry.ts";
-import { Folder, REPAIR_ADVICE } from "./_folder.ts";
+import { Folder, repairAdvice } from "./_folder.ts";
 import { Head } from "./_head.ts";
 import { MemorySegments, Segment } from "./_segment.ts";
 import { encodeBatch, encodeCheckpoint, replay, writeRecords } from "./_wal.ts";
@@ -99,7 +99,7 @@ export class Store {
         contents.report("warn", "removed an unreadable segment", { file: folder.nameOf(number) });
         folder.remove(number);
       } else if (!segment) {
-        const reason = `${folder.nameOf(number)} is unreadable: ${REPAIR_ADVICE}`;
+        const reason = `${folder.nameOf(number)} is unreadable: ${repairAdvice()}`;
         contents.unreadable.push(reason);
         contents.reportDamage({}, reason);
       } else {

@@ -142,7 +142,7 @@ storeContract({
     };
   },
   smallHeapMib: 192,
-  advice: /tsdb serve --repair/,
+  advice: /prometheus serve --repair/,
   async repair(dataDir) {
     await using _server = await TimeSeriesServer.start({
       port: 0,

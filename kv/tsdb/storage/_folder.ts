@@ -10,6 +10,7 @@
  * damaged/ULID/       blocks that a repair has set aside
  * ```
  */
+import { commandLine } from "../../../_internal/cli/command_name.ts";
 import type { FileSystem, StorageLock } from "../../../_internal/disk/file_system.ts";
 import { Inventory } from "../../../_internal/disk/inventory.ts";
 import { readContents } from "../../../_internal/disk/read_contents.ts";
@@ -44,8 +45,9 @@ export const LEVEL_FOLDERS: ReadonlyMap<number, string> = new Map([[300_000, "5m
 
 /** The error for lost data, which a repair gives up. */
 export function needsRepair(problem: string): TimeSeriesError {
+  const command = commandLine("prometheus serve --repair");
   const advice =
-    'Restore it from a backup, or open the database without that part: "tsdb serve --repair", or the option "repair"';
+    `Restore it from a backup, or open the database without that part: "${command}", or the option "repair"`;
   return new TimeSeriesError("corrupt", `${problem}. ${advice}`);
 }
 

@@ -53,7 +53,7 @@ Deno.test("a folder without an inventory is refused for a missing index or first
     fs.rmSync(`${folder.path}/${isBlock ? `${block}/index` : `wal/${checkpoint}`}`, {
       recursive: true,
     });
-    await assertRejects(() => countIn(folder.path), TimeSeriesError, "tsdb serve --repair");
+    await assertRejects(() => countIn(folder.path), TimeSeriesError, "prometheus serve --repair");
   }
 });
 
