@@ -48,7 +48,7 @@ const TEMPLATE = `
 {{- range .services}}
 <section class="service">
 <h3>{{if .page}}<a href="{{.page}}">{{.title}}</a>{{else}}{{.title}}{{end}}</h3>
-<span class="badge" id="state-{{.name}}" data-name="{{.displayName}}" data-tone="{{.tone}}">{{.state}}</span>
+<span class="badge" data-name="{{.displayName}}" id="state-{{.name}}" data-tone="{{.tone}}">{{.state}}</span>
 <p class="muted small">{{.description}}</p>
 {{- if .problem}}<p class="banner">{{.problem}}</p>{{end}}
 {{- range .endpoints}}

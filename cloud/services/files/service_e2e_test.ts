@@ -62,7 +62,7 @@ Deno.test("a port that was asked for and is taken is an error in one line", asyn
     const error = await assertRejects(() => stack.start(), StackError);
     assertEquals(
       error.message,
-      `Cannot start console: port ${port} is taken; choose another with --port, ` +
+      `Cannot start console: port ${port} is taken; choose another with --console-port, ` +
         "or stop what listens there",
     );
     assertEquals(stack.services.map(({ state }) => state), ["stopped", "failed"]);

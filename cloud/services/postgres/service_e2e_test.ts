@@ -100,7 +100,7 @@ Deno.test("The stack logs a failed login to the SQL engine", async () => {
   const lines: string[] = [];
   await using stack = await start({ log: (line) => lines.push(line) });
   await assertRejects(() => stack.connect("wrong"));
-  assertEquals(lines, ['sql: password authentication failed for user "postgres"']);
+  assertEquals(lines, ['postgres: password authentication failed for user "postgres"']);
 });
 
 Deno.test("The console's SQL page outlives a result that is larger than the heap", async () => {
