@@ -33,6 +33,7 @@ export const NEEDS_DENO = /^\.\/(?:cloud|.*\/cli$|cli$)/;
 const AWAITS = /\/examples\/|\/vitest$/;
 /** Node.js loads one file in less than half the time of the hundreds that it is made of. */
 const BUNDLED = /^cloud\/services\/\w+\/testing_thread\.ts$/;
+const CATALOG = "cloud/services/catalog.js";
 const CACHED_SCRIPT = `${NODE_FOLDER}/cached_script`;
 const IMPORT_MAP = join(ROOT, ".ci", "std_npm.json");
 
@@ -189,6 +190,22 @@ async function bundleThreads(out: string, paths: string[]): Promise<void> {
   }
 }
 
+/** Copies the services' definitions, which import nothing, into their list: 20 files take Node.js 15 ms. */
+function inlineDefinitions(out: string): void {
+  const read = (path: string) => Deno.readTextFileSync(join(out, path));
+  const inline = (statement: string, name: string, folder: string): string => {
+    const code = read(join(dirname(CATALOG), folder, "definition.js"));
+    // The compiler adds an import where it sees a built-in that Node.js 20 lacks.
+    if (/^import /m.test(code)) return statement;
+    const body = code
+      .replaceAll(/^export /gm, "")
+      .replaceAll('new URL("./', `new URL("./${folder}/`);
+    return `const ${name} = (() => {\n${body}\nreturn ${name};\n})();`;
+  };
+  const imports = /^import \{ (\w+) \} from "\.\/(\w+)\/definition\.js";/gm;
+  writeFile(join(out, CATALOG), read(CATALOG).replaceAll(imports, inline));
+}
+
 /** Writes the package's ES modules, which are all that runs unless a program uses `require()`. */
 export async function buildModules(out: string, std: string[]): Promise<void> {
   rmSync(out, { recursive: true, force: true });
@@ -206,6 +223,7 @@ export async function buildModules(out: string, std: string[]): Promise<void> {
   writeFile(join(out, "_std", "LICENSE"), notices);
   writeRefusals(out);
   await bundleThreads(out, files.filter((path) => BUNDLED.test(path)));
+  inlineDefinitions(out);
 }
 
 async function build(out: string, std: string[]): Promise<void> {

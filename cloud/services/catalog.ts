@@ -22,7 +22,10 @@ import { PROXY } from "./proxy/definition.ts";
 import { REDIS } from "./redis/definition.ts";
 import { SQLITE } from "./sqlite/definition.ts";
 
-/** In the order in which they start: the console comes last, so that it shows the others running. */
+/**
+ * In the order in which they start: the console comes last, so that it shows the others running. In the
+ * npm package these are copies, so compare them only with each other.
+ */
 export const CATALOG: readonly ServiceDefinition[] = [
   FILES,
   REDIS,

@@ -2,9 +2,8 @@
 import { existsSync } from "node:fs";
 import { UsageError } from "../../_internal/cli/command_line.ts";
 import { CATALOG, serviceNamed } from "../services/catalog.ts";
-import { CONSOLE } from "../services/console/definition.ts";
 import { portsOf } from "./defined_service.ts";
-import { needsConsole, presetOf, type Selection } from "./load_services.ts";
+import { CONSOLE, needsConsole, presetOf, type Selection } from "./load_services.ts";
 import type { StartArguments } from "./_start_arguments.ts";
 
 /** Loaded only if there is a file, with the YAML parser behind it. */

@@ -131,8 +131,8 @@ export interface ServiceDefinition {
   readonly factory: string;
   /** When it gets a thread of its own, unless it is the only service. By default it has none. */
   readonly thread?: "at start" | "at first use";
-  /** Returns whether its folder, which has these entries, needs it before its first use. */
-  hasWork?(entries: readonly string[]): boolean;
+  /** Whether it starts before its first use once its folder has data. */
+  readonly startsWithData?: boolean;
   /** Returns how to talk to it. */
   endpoints?(site: Site): Endpoint[];
   /** Present if it keeps data that backups hold. */

@@ -2,7 +2,6 @@ import { existsSync, readdirSync } from "node:fs";
 import { join } from "@std/path";
 import { INVENTORY_FILE } from "../../_internal/disk/inventory.ts";
 import { CATALOG, serviceNamed } from "../services/catalog.ts";
-import { CONSOLE } from "../services/console/definition.ts";
 import { checkSettings, idOf, outlineOf, portChoices, portsOf, siteOf } from "./defined_service.ts";
 import type { ServiceDefinition, Settings } from "./definition.ts";
 import type { Service } from "./service.ts";
@@ -53,6 +52,9 @@ export interface ServiceSettings {
 }
 
 const THREAD_SERVICE = new URL("./thread/thread_service.ts", import.meta.url);
+
+/** The service through which those without a port are reached. */
+export const CONSOLE: ServiceDefinition = serviceNamed("console");
 
 /** Services, each with its settings. */
 export type Selection = Map<ServiceDefinition, Settings>;
@@ -155,9 +157,9 @@ function firstUseOf(definition: ServiceDefinition, settings: Settings): FirstUse
       definition.endpoints?.(siteOf(definition, context, settings, ports)) ?? [],
     hasWork({ dataDir }) {
       const folder = join(dataDir, idOf(definition));
-      if (definition.hasWork === undefined || !existsSync(folder)) return false;
+      if (!definition.startsWithData || !existsSync(folder)) return false;
       try {
-        return definition.hasWork(readdirSync(folder).filter((name) => name !== INVENTORY_FILE));
+        return readdirSync(folder).some((name) => name !== "LOCK" && name !== INVENTORY_FILE);
       } catch {
         // The service reports the problem with its folder.
         return true;

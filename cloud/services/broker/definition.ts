@@ -14,7 +14,7 @@ export const BROKER = {
   factory: "brokerService",
   thread: "at first use",
   // Messages expire also while no client is connected.
-  hasWork: (entries) => entries.some((name) => name !== "LOCK"),
+  startsWithData: true,
   endpoints({ address, secondAddress, hasPassword, program }) {
     const reach = (scheme: string, at: string, list: string) => {
       const url = `${scheme}://${hasPassword ? `${BROKER_USER}@` : ""}${at}`;

@@ -11,5 +11,5 @@ export const CONTAINERS = {
   },
   module: () => new URL("./service.ts", import.meta.url),
   factory: "containersService",
-  backupAdvice: ({ program }) => `"${program} container save" saves images; copy volumes by hand`,
+  backupAdvice: ({ program }) => `"${program} containers save" saves images; copy volumes by hand`,
 } as const satisfies ServiceDefinition;

@@ -70,7 +70,7 @@ async function logOf(client: EngineClient, id: string): Promise<string> {
 }
 
 async function viewOf(data: string, id: string | null): Promise<object> {
-  const command = commandLine(`container run --data ${shellWord(data)} -d IMAGE`);
+  const command = commandLine(`containers run --data ${shellWord(data)} -d IMAGE`);
   // Looking at the page makes no data folder.
   if (!await Deno.stat(`${data}/engine.lock`).catch(() => false)) {
     return { command, rows: [], chosen: "" };

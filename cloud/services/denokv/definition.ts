@@ -25,7 +25,7 @@ export const DENOKV = {
     return [{
       label: "Deno KV",
       url,
-      command: `DENO_KV_ACCESS_TOKEN=${token} ${program} sharded status --url ${url}`,
+      command: `DENO_KV_ACCESS_TOKEN=${token} ${program} denokv status --url ${url}`,
       hint: `Deno.openKv(); the token is ${hasPassword ? "the password" : `"${OPEN_TOKEN}"`}`,
     }];
   },

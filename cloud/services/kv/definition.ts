@@ -16,7 +16,7 @@ export const KV = {
   endpoints: ({ folder, program, quote }) => [{
     label: "LevelDB folder",
     url: folder,
-    command: `${program} kv scan --db ${quote(folder)}`,
+    command: `${program} kv scan --data ${quote(folder)}`,
     hint: "Other programs may read it; stop the stack to write to it.",
   }],
   backup: {},

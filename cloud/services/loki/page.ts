@@ -23,7 +23,7 @@ export function logsPage(opened: () => OpenLogs | undefined): ConsolePage {
         scripts = [console.asset("logs.js", SCRIPT)];
       console.template(TEMPLATE);
       console.get("/", (c) => {
-        const command = commandLine(`logs agent --url ${opened()?.url ?? "URL"} app.log`);
+        const command = commandLine(`loki agent --url ${opened()?.url ?? "URL"} app.log`);
         return console.render(c, { command }, { styles, scripts });
       });
       for (const name of READS) {

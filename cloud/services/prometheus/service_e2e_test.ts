@@ -13,6 +13,7 @@ import { readConfigFile } from "../../stack/_config_file.ts";
 import { backup, restore } from "../../stack/_backup_commands.ts";
 import { loadServices, type ServiceSettings } from "../../stack/load_services.ts";
 import { Stack, StackError, type StackOptions } from "../../stack/stack.ts";
+import { PROMETHEUS } from "./definition.ts";
 
 const DAY_MS = 86_400_000;
 
@@ -94,7 +95,7 @@ scrape_configs: [{ job_name: shop, static_configs: [{ targets: ["127.0.0.1:${app
     Deno.writeTextFileSync(join(folder.path, name), text);
   }
   const rules = join(folder.path, "rules.yml");
-  const settings = readConfigFile(join(folder.path, "groundwork.yaml"))["prometheus"]!;
+  const settings = readConfigFile(join(folder.path, "groundwork.yaml")).get(PROMETHEUS)!;
   const options = { dataDir: join(folder.path, "data"), log: () => {} };
 
   // A start that fails releases the folder.

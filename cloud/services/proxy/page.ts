@@ -149,7 +149,7 @@ export function proxyPage(
         const stats = (await open()).stats();
         return console.render(c, {
           ...viewOf(stats),
-          command: commandLine("proxy --help"),
+          command: commandLine("proxy serve --help"),
           choices: samples ? choicesOf(samples, stats) : [],
         }, assets);
       });
