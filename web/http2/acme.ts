@@ -6,9 +6,10 @@ import { pemCertificates } from "../../_internal/pem.ts";
 import { backoffMs } from "../../_internal/backoff.ts";
 import { sleep, systemClock, timeoutSignal, type Timer } from "../../_internal/time.ts";
 import { checkOptions, either, type OptionRules } from "../../_internal/options.ts";
+import { newKey } from "../../_internal/x509.ts";
 import type { Handler } from "../handler.ts";
 import { AcmeFolder, type StoredCertificate } from "./_acme_folder.ts";
-import { makeRequest, newKey } from "./_csr.ts";
+import { makeRequest } from "./_csr.ts";
 import type { TlsCertificate } from "./tls_server.ts";
 
 const KEEP_RULES = { signal: "signal", onError: "function" } as const;

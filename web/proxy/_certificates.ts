@@ -10,8 +10,8 @@ import {
   type TlsFiles,
 } from "../../_internal/net/server_tls.ts";
 import { pemCertificates } from "../../_internal/pem.ts";
+import { certify, nameOf, newKey, OID } from "../../_internal/x509.ts";
 import type { Handler } from "../handler.ts";
-import { makePlaceholder } from "../http2/_csr.ts";
 import { AcmeClient } from "../http2/acme.ts";
 import type { ProxyConfig } from "./_config.ts";
 
@@ -174,4 +174,9 @@ export class Certificates {
     this.#acme?.client[Symbol.dispose]();
     this.#acme = undefined;
   }
+}
+
+/** Makes a certificate that no client accepts, so that a port can open before its real ones arrive. */
+function makePlaceholder(): TlsCertificate {
+  return certify({ name: nameOf([OID.commonName, "no certificate yet"]), key: newKey() });
 }
