@@ -1,5 +1,7 @@
 import { createHash, createHmac } from "node:crypto";
 import { decodeBase64, encodeBase64 } from "@std/encoding";
+import { Buffer } from "node:buffer";
+import { DER, type DerElement, derElements } from "../../_internal/der.ts";
 import { digestOf, isSameDigest } from "../../_internal/net/secret.ts";
 import { preparePassword } from "./_saslprep.ts";
 import { ConnectError } from "./errors.ts";
@@ -143,71 +145,39 @@ export function md5Password(user: string, password: string, salt: Uint8Array): s
 
 /** The hash that goes with each signature algorithm (RFC 5929, section 4.1), by its object identifier. */
 const CERTIFICATE_HASHES: Readonly<Record<string, string>> = {
-  "1.2.840.113549.1.1.4": "sha256", // MD5 with RSA: replaced by SHA-256, as SHA-1 is.
-  "1.2.840.113549.1.1.5": "sha256",
-  "1.2.840.113549.1.1.14": "sha224",
-  "1.2.840.113549.1.1.11": "sha256",
-  "1.2.840.113549.1.1.12": "sha384",
-  "1.2.840.113549.1.1.13": "sha512",
-  "1.2.840.10045.4.1": "sha256",
-  "1.2.840.10045.4.3.1": "sha224",
-  "1.2.840.10045.4.3.2": "sha256",
-  "1.2.840.10045.4.3.3": "sha384",
-  "1.2.840.10045.4.3.4": "sha512",
+  "2a864886f70d010104": "sha256", // MD5 with RSA: replaced by SHA-256, as SHA-1 is.
+  "2a864886f70d010105": "sha256", // SHA-1 with RSA
+  "2a864886f70d01010e": "sha224", // SHA-224 with RSA
+  "2a864886f70d01010b": "sha256", // SHA-256 with RSA
+  "2a864886f70d01010c": "sha384", // SHA-384 with RSA
+  "2a864886f70d01010d": "sha512", // SHA-512 with RSA
+  "2a8648ce3d0401": "sha256", // ECDSA with SHA-1
+  "2a8648ce3d040301": "sha224", // ECDSA with SHA-224
+  "2a8648ce3d040302": "sha256", // ECDSA with SHA-256
+  "2a8648ce3d040303": "sha384", // ECDSA with SHA-384
+  "2a8648ce3d040304": "sha512", // ECDSA with SHA-512
 };
-
-/** One element of DER: where its content starts and ends. `undefined` where it does not fit. */
-function element(
-  der: Uint8Array,
-  at: number,
-): { tag: number; start: number; end: number } | undefined {
-  const tag = der[at];
-  let length = der[at + 1];
-  if (tag === undefined || length === undefined) return undefined;
-  let start = at + 2;
-  if (length >= 0x80) {
-    const count = length - 0x80;
-    if (count < 1 || count > 4) return undefined;
-    length = 0;
-    for (let i = 0; i < count; i++) {
-      const byte = der[start++];
-      if (byte === undefined) return undefined;
-      length = length * 256 + byte;
-    }
-  }
-  const end = start + length;
-  return end > der.length ? undefined : { tag, start, end };
-}
-
-function objectIdentifier(bytes: Uint8Array): string {
-  const arcs: number[] = [];
-  let value = 0;
-  for (const byte of bytes) {
-    value = value * 128 + (byte & 0x7f);
-    if (byte >= 0x80) continue;
-    if (arcs.length === 0) {
-      const first = Math.min(2, Math.floor(value / 40));
-      arcs.push(first, value - first * 40);
-    } else arcs.push(value);
-    value = 0;
-  }
-  return arcs.join(".");
-}
 
 /**
  * The hash of a certificate that binds SCRAM to a TLS channel, or `undefined` where its signature
  * algorithm names none (Ed25519, RSA-PSS).
  */
 export function certificateHash(der: Uint8Array): Uint8Array | undefined {
-  const SEQUENCE = 0x30;
-  const certificate = element(der, 0);
-  if (certificate?.tag !== SEQUENCE) return undefined;
-  const body = element(der, certificate.start);
-  if (body?.tag !== SEQUENCE) return undefined;
-  const algorithm = element(der, body.end);
-  if (algorithm?.tag !== SEQUENCE) return undefined;
-  const identifier = element(der, algorithm.start);
-  if (identifier?.tag !== 0x06) return undefined;
-  const name = CERTIFICATE_HASHES[objectIdentifier(der.subarray(identifier.start, identifier.end))];
+  const name = CERTIFICATE_HASHES[signatureAlgorithm(der) ?? ""];
   return name === undefined ? undefined : createHash(name).update(der).digest();
+}
+
+/** The object identifier in hexadecimal digits; `undefined` for what is not a certificate. */
+function signatureAlgorithm(der: Uint8Array): string | undefined {
+  const partsOf = (element: DerElement | undefined) =>
+    element?.tag === DER.sequence ? derElements(element.content) : [];
+  try {
+    const [, algorithm] = partsOf(derElements(der)[0]);
+    const [identifier] = partsOf(algorithm);
+    return identifier?.tag === DER.objectIdentifier
+      ? Buffer.from(identifier.content).toString("hex")
+      : undefined;
+  } catch {
+    return undefined;
+  }
 }
