@@ -1,3 +1,4 @@
+import { shortestFloat32 } from "../../_internal/float_text.ts";
 import { DatabaseError } from "../errors.ts";
 import { type Bytes, malformed, readText } from "./_bytes.ts";
 import { Interval, Range } from "./values.ts";
@@ -356,16 +357,6 @@ function readBinaryBits(bytes: Bytes, start: number, end: number): string {
   let text = "";
   for (let i = start + 4; i < end; i++) text += bytes[i]!.toString(2).padStart(8, "0");
   return text.slice(0, count);
-}
-
-/** The shortest decimal that reads back as the same 32-bit float. */
-function shortestFloat32(value: number): number {
-  if (!Number.isFinite(value)) return value;
-  for (let precision = 6; precision < 9; precision++) {
-    const candidate = Number(value.toPrecision(precision));
-    if (Math.fround(candidate) === value) return candidate;
-  }
-  return Number(value.toPrecision(9));
 }
 
 function readInteger(text: string): number {

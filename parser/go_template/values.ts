@@ -1,5 +1,6 @@
 /** Go's values in templates, and how its package `fmt` prints them. */
 import { Buffer } from "node:buffer";
+import { printExponent, printFixed, printGeneral } from "../../_internal/float_text.ts";
 import { compareText, formatDecimal, formatGeneral, quote } from "../../_internal/go_text.ts";
 
 /** A fault in a template, or in what it is given. */
@@ -67,45 +68,12 @@ export function print(value: Value): string {
   return `map[${sortedEntries(value).map(([key, it]) => item(`${key}:${print(it)}`)).join(" ")}]`;
 }
 
-/** The digits of a magnitude times `10 ** scale`. Unlike `toFixed()`, Go rounds ties to even. */
-function scaled(magnitude: number, scale: number): string {
-  let doublings = 0n;
-  for (; !Number.isInteger(magnitude); doublings++) magnitude *= 2;
-  const power = 10n ** BigInt(Math.abs(scale));
-  const top = BigInt(magnitude) * (scale > 0 ? power : 1n);
-  const bottom = (scale > 0 ? 1n : power) << doublings;
-  const whole = top / bottom, twiceRest = 2n * (top % bottom);
-  return String(whole + (twiceRest > bottom ? 1n : twiceRest === bottom ? whole % 2n : 0n));
-}
-
-function fixed(magnitude: number, decimals: number): string {
-  const digits = scaled(magnitude, decimals).padStart(decimals + 1, "0");
-  return decimals === 0 ? digits : `${digits.slice(0, -decimals)}.${digits.slice(-decimals)}`;
-}
-
-function scientific(magnitude: number, decimals: number): [mantissa: string, exponent: number] {
-  let exponent = Number(magnitude.toExponential().split("e")[1]);
-  let digits = scaled(magnitude, decimals - exponent).padEnd(decimals + 1, "0");
-  if (digits.length > decimals + 1) [digits, exponent] = [digits.slice(0, -1), exponent + 1];
-  return [decimals === 0 ? digits : `${digits[0]}.${digits.slice(1)}`, exponent];
-}
-
 /** The formats `%e`, `%f` and `%g`. */
 export function formatFloat(value: number, verb: string, precision: number | undefined): string {
   if (!Number.isFinite(value)) return formatDecimal(value);
-  const sign = value < 0 || Object.is(value, -0) ? "-" : "", magnitude = Math.abs(value);
-  if (verb === "f") return sign + fixed(magnitude, precision ?? 6);
-  const suffix = (exponent: number) =>
-    `e${exponent < 0 ? "-" : "+"}${String(Math.abs(exponent)).padStart(2, "0")}`;
-  if (verb === "e") {
-    const [mantissa, exponent] = scientific(magnitude, precision ?? 6);
-    return sign + mantissa + suffix(exponent);
-  }
-  if (precision === undefined) return formatGeneral(value);
-  const digits = Math.max(precision, 1), [mantissa, exponent] = scientific(magnitude, digits - 1);
-  const trim = (text: string) => text.includes(".") ? text.replace(/\.?0*$/, "") : text;
-  if (exponent < -4 || exponent >= digits) return sign + trim(mantissa) + suffix(exponent);
-  return sign + trim(fixed(magnitude, digits - 1 - exponent));
+  if (verb === "f") return printFixed(value, precision ?? 6);
+  if (verb === "e") return printExponent(value, precision ?? 6);
+  return precision === undefined ? formatGeneral(value) : printGeneral(value, precision);
 }
 
 const RADIXES: Readonly<Record<string, number>> = { v: 10, d: 10, x: 16, o: 8, b: 2 };

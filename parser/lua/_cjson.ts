@@ -1,9 +1,10 @@
 /** The library `cjson`, as far as its defaults and settings go in version 2.1. */
+import { printGeneral } from "../../_internal/float_text.ts";
 import { checkInteger, checkText } from "./_arguments.ts";
 import { raise } from "./_errors.ts";
 import { replaceBytes } from "./_format.ts";
 import type { Machine } from "./_machine.ts";
-import { formatGeneral, numberToString, parseNumber } from "./_number.ts";
+import { numberToString, parseNumber } from "./_number.ts";
 import { isTrue, type LuaFunction, typeOf, Userdata } from "./_operators.ts";
 import { LuaTable } from "./table.ts";
 
@@ -141,9 +142,10 @@ class Encoder {
       const { encodeInvalid } = this.settings;
       if (encodeInvalid === "null") return "null";
       if (!encodeInvalid) raise("Cannot serialise number: must not be NaN or Inf");
+      return numberToString(value);
     }
     const { precision } = this.settings;
-    return precision === 14 ? numberToString(value) : formatGeneral(value, precision);
+    return precision === 14 ? numberToString(value) : printGeneral(value, precision);
   }
 
   #table(table: LuaTable, depth: number): void {

@@ -1,8 +1,9 @@
 /** `string.format`, and the escaping of long strings. */
+import { printExponent, printFixed, printGeneral } from "../../_internal/float_text.ts";
 import { checkInteger, checkNumber, checkText, toInteger } from "./_arguments.ts";
 import { raise } from "./_errors.ts";
 import type { Machine } from "./_machine.ts";
-import { formatExponent, formatFixed, formatGeneral } from "./_number.ts";
+import { nonFiniteText } from "./_number.ts";
 
 const QUOTED: Record<string, string> = {
   '"': '\\"',
@@ -146,10 +147,13 @@ function unsigned({ kind, flags, precision }: Directive, value: number): string 
 }
 
 function floating({ kind, flags, precision = 6 }: Directive, value: number): string {
-  if (kind === "f") return formatFixed(value, precision);
-  const text = kind === "e" || kind === "E"
-    ? formatExponent(value, precision)
-    : formatGeneral(value, precision, flags.includes("#"));
+  const text = !Number.isFinite(value)
+    ? nonFiniteText(value)
+    : kind === "f"
+    ? printFixed(value, precision)
+    : kind === "e" || kind === "E"
+    ? printExponent(value, precision)
+    : printGeneral(value, precision, flags.includes("#"));
   return kind === "E" || kind === "G" ? text.toUpperCase() : text;
 }
 

@@ -1,4 +1,5 @@
 /** Numbers as C reads and prints them: `strtod`, and the conversions of `printf`. */
+import { printGeneral } from "../../_internal/float_text.ts";
 
 const DECIMAL = /^[+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:[eE][+-]?\d+)?$/;
 const HEXADECIMAL = /^([+-]?)0[xX]([0-9a-fA-F]*)(?:\.([0-9a-fA-F]*))?(?:[pP]([+-]?\d+))?$/;
@@ -42,74 +43,9 @@ export function parseNumber(text: string): number | undefined {
 }
 
 /** The text of a number that is not finite, as the C library of Linux writes it. */
-function special(value: number): string {
+export function nonFiniteText(value: number): string {
   // The hardware makes NaNs with the sign bit set.
   return Number.isNaN(value) ? "-nan" : value > 0 ? "inf" : "-inf";
-}
-
-/**
- * Rounds halves to the even digit: JavaScript rounds them up, C does not. `rounded` is JavaScript's text, `exact`
- * the same number with more digits than it has.
- */
-function halfToEven(rounded: string, exact: string, digits: number): string {
-  const plain = exact.replace(/[-.]|e.*/g, "").replace(/^0+/, "");
-  if (!/^50*$/.test(plain.slice(digits))) return rounded;
-  if (Number(plain[digits - 1] ?? 0) % 2 === 1) return rounded;
-  // The digit before the half is even: cut instead of rounding up.
-  return "";
-}
-
-/** `%.<precision>e`. */
-export function formatExponent(value: number, precision: number): string {
-  if (!Number.isFinite(value)) return special(value);
-  const negative = value < 0 || Object.is(value, -0);
-  const size = Math.abs(value);
-  let text = size.toExponential(Math.min(precision, 100));
-  const exact = size.toExponential(Math.min(100, precision + 40));
-  if (precision < 60 && halfToEven(text, exact, precision + 1) === "") {
-    const cut = exact.slice(0, precision === 0 ? 1 : precision + 2);
-    text = cut + exact.slice(exact.indexOf("e"));
-  }
-  text = text.replace(/e([+-])(\d)$/, "e$10$2");
-  return negative ? `-${text}` : text;
-}
-
-/** `%.<precision>f`. */
-export function formatFixed(value: number, precision: number): string {
-  if (!Number.isFinite(value)) return special(value);
-  const negative = value < 0 || Object.is(value, -0);
-  const size = Math.abs(value);
-  let text: string;
-  if (size >= 1e21) {
-    text = BigInt(size).toString() + (precision > 0 ? `.${"0".repeat(precision)}` : "");
-  } else {
-    text = size.toFixed(Math.min(precision, 100));
-    // Only an odd multiple of 2^-(precision + 1) lies half-way between two results.
-    if (precision < 60 && size * 2 ** (precision + 1) % 2 === 1) {
-      const exact = size.toFixed(Math.min(100, precision + 40));
-      const tail = exact.slice(exact.length - 40);
-      if (/^50*$/.test(tail)) {
-        const cut = exact.slice(0, exact.length - 40).replace(/\.$/, "");
-        if (Number(cut.at(-1)) % 2 === 0) text = cut;
-      }
-    }
-  }
-  return negative ? `-${text}` : text;
-}
-
-/** `%.<precision>g`. */
-export function formatGeneral(value: number, precision: number, keepZeros = false): string {
-  if (!Number.isFinite(value)) return special(value);
-  const digits = precision === 0 ? 1 : precision;
-  const scientific = formatExponent(value, digits - 1);
-  const exponent = Number(scientific.slice(scientific.indexOf("e") + 1));
-  if (exponent < -4 || exponent >= digits) {
-    if (keepZeros) return scientific;
-    const [mantissa, power] = scientific.split("e") as [string, string];
-    return `${mantissa.includes(".") ? mantissa.replace(/\.?0+$/, "") : mantissa}e${power}`;
-  }
-  const fixed = formatFixed(value, digits - 1 - exponent);
-  return keepZeros || !fixed.includes(".") ? fixed : fixed.replace(/\.?0+$/, "");
 }
 
 /** A number as Lua prints it: `%.14g`. */
@@ -117,9 +53,9 @@ export function numberToString(value: number): string {
   if (Number.isInteger(value) && value < 1e14 && value > -1e14) {
     return value === 0 && Object.is(value, -0) ? "-0" : String(value);
   }
-  if (!Number.isFinite(value)) return special(value);
+  if (!Number.isFinite(value)) return nonFiniteText(value);
   // Most fractions have fewer digits than fit, and then both languages agree.
   const short = String(value);
   if (short.length <= 14 && !short.includes("e") && Math.abs(value) >= 1e-4) return short;
-  return formatGeneral(value, 14);
+  return printGeneral(value, 14);
 }

@@ -1,4 +1,5 @@
 import { decodeBase64 } from "@std/encoding";
+import { shortestFloat32 } from "../../_internal/float_text.ts";
 import { parse } from "../../parser/mod.ts";
 import { extensionsIn } from "./_codec.ts";
 import {
@@ -121,7 +122,7 @@ function valueToJson(
       const number = checked as number;
       if (!Number.isFinite(number)) return String(number);
       // The shortest text that is this float again.
-      return field.type === "float" ? shortestFloat(number) : number;
+      return field.type === "float" ? shortestFloat32(number) : number;
     }
     case "int64":
     case "uint64":
@@ -132,15 +133,6 @@ function valueToJson(
     default:
       return checked as JsonValue;
   }
-}
-
-function shortestFloat(value: number): number {
-  const float = Math.fround(value);
-  for (let digits = 6; digits < 9; digits++) {
-    const short = Number(float.toPrecision(digits));
-    if (Math.fround(short) === float) return short;
-  }
-  return Number(float.toPrecision(9));
 }
 
 /** Parses a JSON text so that 64-bit integers stay exact and a key that comes twice is an error. */

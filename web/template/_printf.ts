@@ -4,6 +4,8 @@
  * JavaScript has one kind of number: a whole one passes for an integer, and every number for a
  * floating-point one where a verb asks for that. `%s` and `%v` write any value as templates do.
  */
+import { printExponent, printFixed, printGeneral } from "../../_internal/float_text.ts";
+import { formatDecimal, quote } from "../../_internal/go_text.ts";
 import { toText } from "./_escape.ts";
 
 const MAX_WIDTH = 1_000;
@@ -166,51 +168,10 @@ function hex(text: string, { precision, sharp, space }: Flags): string {
 }
 
 function float(verb: string, value: number, precision: number | undefined): string {
-  if (Number.isNaN(value)) return "NaN";
-  if (!Number.isFinite(value)) return value > 0 ? "+Inf" : "-Inf";
-  const sign = value < 0 || Object.is(value, -0) ? "-" : "";
+  if (!Number.isFinite(value)) return formatDecimal(value);
+  if (verb === "f") return printFixed(value, precision ?? 6);
+  if (verb === "e") return printExponent(value, precision ?? 6);
+  if (precision !== undefined) return printGeneral(value, precision);
   const size = Math.abs(value);
-  // Go writes two digits of an exponent at least.
-  const exponential = (text: string) => text.replace(/e([+-])(\d)$/, "e$10$2");
-  if (verb === "f") return sign + size.toFixed(precision ?? 6);
-  if (verb === "e") return sign + exponential(size.toExponential(precision ?? 6));
-  // Shortest form, or the given number of digits without the zeros at their end.
-  const digits = precision === undefined ? undefined : Math.max(1, precision);
-  const shortest = digits === undefined
-    ? size.toExponential()
-    : size.toExponential(digits - 1).replace(/\.?0+(?=e)/, "");
-  const exponent = Number(shortest.slice(shortest.indexOf("e") + 1));
-  const significant = shortest.slice(0, shortest.indexOf("e")).replace(".", "").length;
-  const limit = digits === undefined
-    ? Math.max(21, 0)
-    : digits > significant && significant > exponent
-    ? significant
-    : digits;
-  if (exponent < -4 || exponent >= limit) return sign + exponential(shortest);
-  return sign + Number(shortest).toFixed(Math.max(0, significant - 1 - exponent));
-}
-
-const ESCAPES: Readonly<Record<string, string>> = {
-  "\x07": "\\a",
-  "\b": "\\b",
-  "\f": "\\f",
-  "\n": "\\n",
-  "\r": "\\r",
-  "\t": "\\t",
-  "\v": "\\v",
-  "\\": "\\\\",
-  '"': '\\"',
-};
-
-/** A text as Go's source would have it. */
-function quote(text: string): string {
-  const quoted = text.replace(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}\\"]/gu, (char) => {
-    const code = char.codePointAt(0)!;
-    if (ESCAPES[char] !== undefined) return ESCAPES[char];
-    if (code < 0x80) return `\\x${code.toString(16).padStart(2, "0")}`;
-    return code > 0xffff
-      ? `\\U${code.toString(16).padStart(8, "0")}`
-      : `\\u${code.toString(16).padStart(4, "0")}`;
-  });
-  return `"${quoted}"`;
+  return size === 0 || size >= 1e-4 && size < 1e21 ? formatDecimal(value) : printExponent(value);
 }

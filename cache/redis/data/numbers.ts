@@ -2,6 +2,7 @@
  * Numbers as the protocol writes them: strict int64, doubles in shortest and in `%.17g` form, and
  * the 80-bit long double arithmetic of INCRBYFLOAT, done exactly with integers.
  */
+import { printGeneral } from "../../../_internal/float_text.ts";
 
 /** Smallest int64. */
 export const INT64_MIN = -(2n ** 63n);
@@ -116,19 +117,7 @@ export function formatDouble(value: number): string {
 
 /** `printf("%.17g")`: what Redis 7.0 digests and stores scores with. */
 export function formatG17(value: number): string {
-  if (value === Infinity) return "inf";
-  if (value === -Infinity) return "-inf";
-  if (Number.isNaN(value)) return "nan";
-  if (value === 0) return Object.is(value, -0) ? "-0" : "0";
-  const [mantissa, exponentText] = value.toExponential(16).split("e") as [string, string];
-  const exponent = Number(exponentText);
-  if (exponent < -4 || exponent >= 17) {
-    const short = mantissa.includes(".") ? mantissa.replace(/\.?0+$/, "") : mantissa;
-    const size = Math.abs(exponent);
-    return `${short}e${exponent < 0 ? "-" : "+"}${size < 10 ? "0" + size : size}`;
-  }
-  const fixed = value.toFixed(Math.max(0, Math.min(100, 16 - exponent)));
-  return fixed.includes(".") ? fixed.replace(/\.?0+$/, "") : fixed;
+  return Number.isFinite(value) ? printGeneral(value, 17) : formatDouble(value);
 }
 
 /** A binary float of up to 64 bits of mantissa: `mantissa * 2^exponent`. */

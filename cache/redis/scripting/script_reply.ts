@@ -1,6 +1,7 @@
 /** Values of Lua as replies, and as arguments of commands. */
 import { LuaTable } from "../../../parser/lua/mod.ts";
 import type { Client } from "../_client.ts";
+import { formatDouble } from "../data/numbers.ts";
 
 /** Tables inside one another in a reply. */
 const MAX_DEPTH = 1_000;
@@ -73,21 +74,5 @@ function lineOf(text: string): string {
 
 /** A number as an argument of a command: an integer where it is one, else its shortest digits. */
 export function argumentOf(value: number): string {
-  if (Number.isSafeInteger(value)) return String(value);
-  if (Number.isInteger(value) && Math.abs(value) <= 2 ** 62) return String(BigInt(value));
-  if (!Number.isFinite(value)) return value !== value ? "nan" : value > 0 ? "inf" : "-inf";
-  const [mantissa, power] = Math.abs(value).toExponential().split("e") as [string, string];
-  const digits = mantissa.replace(".", "");
-  const exponent = Number(power);
-  const zeros = exponent - digits.length + 1;
-  const sign = value < 0 ? "-" : "";
-  if (zeros >= 0 && exponent < digits.length + 7) return sign + digits + "0".repeat(zeros);
-  if (zeros < 0 && (zeros > -7 || Math.abs(exponent) < 4)) {
-    const point = digits.length + zeros;
-    return point > 0
-      ? `${sign}${digits.slice(0, point)}.${digits.slice(point)}`
-      : `${sign}0.${"0".repeat(-point)}${digits}`;
-  }
-  const rest = digits.length > 1 ? `.${digits.slice(1)}` : "";
-  return `${sign}${digits[0]}${rest}e${exponent < 0 ? "-" : "+"}${Math.abs(exponent)}`;
+  return Number.isSafeInteger(value) ? String(value) : formatDouble(value);
 }

@@ -1,4 +1,5 @@
 /** The order of hits and their JSON. */
+import { shortestFloat32 } from "../../../_internal/float_text.ts";
 import { parseIp } from "../../../_internal/net/parse_ip.ts";
 import { dateParser, datePrinter } from "../_dates.ts";
 import { isIntegerText, JsonNumber, requireRoomForJson, stringifyExact } from "../_exact_json.ts";
@@ -221,16 +222,6 @@ export function compareHits(keys: SortKey[]): (one: RankedHit, other: RankedHit)
   };
 }
 
-/** The shortest decimal that has the same value in 32 bits, as Java prints a float. */
-export function shortFloat(value: number): number {
-  const single = Math.fround(value);
-  for (let digits = 6; digits < 9; digits++) {
-    const short = Number(single.toPrecision(digits));
-    if (Math.fround(short) === single) return short;
-  }
-  return Number(single.toPrecision(9));
-}
-
 function sortValueJson(value: FieldValue | null, { sort, format }: SortKey, shard: ShardFacts) {
   const type = shard.fields[sort.field]?.type ?? "long";
   if (value === null) {
@@ -240,7 +231,7 @@ function sortValueJson(value: FieldValue | null, { sort, format }: SortKey, shar
     return `${missingLong(sort, shard)}`;
   }
   if (type === "date" && format) return JSON.stringify(datePrinter(format)(Number(value)));
-  if (type === "float") return `${jsonValue(shortFloat(Number(value)), type)}`;
+  if (type === "float") return `${jsonValue(shortestFloat32(Number(value)), type)}`;
   const shown = jsonValue(value, shard.fields[sort.field]?.type);
   if (shown instanceof JsonNumber) return shown.source;
   return JSON.stringify(typeof value === "boolean" ? Number(value) : value);

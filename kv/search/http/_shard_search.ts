@@ -1,4 +1,5 @@
 /** A search of one index on this server. */
+import { shortestFloat32 } from "../../../_internal/float_text.ts";
 import { datePrinter } from "../_dates.ts";
 import { parseExact, stringifyExact } from "../_exact_json.ts";
 import type { FieldInfo } from "../_field_info.ts";
@@ -23,7 +24,6 @@ import {
   jsonValue,
   type ShardFacts,
   type ShardHit,
-  shortFloat,
   sortFor,
   useColumn,
 } from "./_hits.ts";
@@ -76,7 +76,7 @@ function fieldValues(document: unknown, field: FieldInfo, format?: string): Quer
     if (print) return print(indexed as number);
     const isFloat = field.type === "float";
     return jsonValue(
-      isFloat ? shortFloat(indexed as number) : fromIndexed(field, indexed),
+      isFloat ? shortestFloat32(indexed as number) : fromIndexed(field, indexed),
       field.type,
     );
   });

@@ -1,5 +1,6 @@
 /** The life of alerts: pending, firing, resolved. It is recorded in `ALERTS` and `ALERTS_FOR_STATE`. */
 import { turnIfDue } from "../../../_internal/event_loop.ts";
+import { printExponent } from "../../../_internal/float_text.ts";
 import { formatDecimal } from "../../../_internal/go_text.ts";
 import {
   formatApiTime,
@@ -230,8 +231,6 @@ function statusOf({ labels, annotations, state, activeAtMs, keptSinceMs, value }
     state: state as ActiveAlert["state"],
     activeAt: formatApiTime(activeAtMs),
     ...keptSinceMs !== undefined && { keepFiringSince: formatApiTime(keptSinceMs) },
-    value: Number.isFinite(value)
-      ? value.toExponential().replace(/(?<=e[+-])\d$/, "0$&")
-      : formatDecimal(value),
+    value: Number.isFinite(value) ? printExponent(value) : formatDecimal(value),
   } satisfies ActiveAlert;
 }

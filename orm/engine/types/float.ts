@@ -1,4 +1,5 @@
 /** `real` and `double precision`. */
+import { printExponent } from "../../../_internal/float_text.ts";
 import { SqlError } from "../sql_error.ts";
 import { binaryForm } from "./binary.ts";
 import { invalidSyntax } from "./errors.ts";
@@ -23,19 +24,6 @@ export function parseFloating(input: string, size: number, type: string): number
   throw new SqlError("22003", `"${text}" is out of range for type ${type}`);
 }
 
-/** Scientific notation with `digits` significant digits; ties round to even, as in C. */
-export function toSignificant(value: number, digits: number): string {
-  if (value.toExponential(digits).includes("5e")) {
-    const [mantissa, exponent] = value.toExponential(100).split("e") as [string, string];
-    const kept = digits + (value < 0 ? 2 : 1);
-    const head = mantissa.slice(0, kept);
-    if (/^50*$/.test(mantissa.slice(kept)) && /[02468]\.?$/.test(head)) {
-      return `${head}e${exponent}`;
-    }
-  }
-  return value.toExponential(digits - 1);
-}
-
 /** Whether `text` is nearer to `value` than to its neighbours: PostgreSQL never prints a midpoint. */
 function identifies(text: string, value: number, size: number): boolean {
   const read = Number(text);
@@ -52,7 +40,7 @@ function identifies(text: string, value: number, size: number): boolean {
 function shortest(value: number, size: number): string {
   if (size === 8 && Math.abs(value) < 2 ** 53) return value.toExponential();
   for (let digits = size === 4 ? 1 : 15;; digits++) {
-    const text = toSignificant(value, digits);
+    const text = printExponent(value, digits - 1);
     if (digits === 17 || identifies(text, value, size)) return text;
   }
 }
@@ -64,7 +52,7 @@ export function formatFloat(value: number, size = 8, extraDigits = 1): string {
   const magnitude = Math.abs(value);
   if (size === 8 && extraDigits > 0 && magnitude >= 1e-4 && magnitude < 1e15) return String(value);
   const digits = Math.max(1, (size === 4 ? 6 : 15) + Math.min(extraDigits, 0));
-  const text = extraDigits > 0 ? shortest(value, size) : toSignificant(value, digits);
+  const text = extraDigits > 0 ? shortest(value, size) : printExponent(value, digits - 1);
   const exponent = Number(text.slice(text.indexOf("e") + 1));
   if (exponent >= -4 && exponent < digits) return String(Number(text));
   return text.replace(/\.?0*e/, "e").replace(/(?<=e.)\d$/, "0$&");

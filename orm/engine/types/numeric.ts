@@ -1,9 +1,10 @@
+import { printExponent } from "../../../_internal/float_text.ts";
 import { SqlError } from "../sql_error.ts";
 import { binaryForm, invalidBinary, type Reader, type Writer } from "./binary.ts";
 import { Decimal, MAX_SCALE } from "./decimal.ts";
 import { invalidParameter, invalidSyntax, raise } from "./errors.ts";
 import * as exact from "./exact.ts";
-import { compareFloats, parseSpecial, toSignificant } from "./float.ts";
+import { compareFloats, parseSpecial } from "./float.ts";
 import { identity } from "./identity.ts";
 import type { Modifier, Type } from "./type.ts";
 
@@ -21,7 +22,7 @@ export function compareNumerics(a: Numeric, b: Numeric): number {
 }
 
 export function numericFromFloat(value: number, digits = 15): Numeric {
-  return Number.isFinite(value) ? Decimal.parse(toSignificant(value, digits))!.trim() : value;
+  return Number.isFinite(value) ? Decimal.parse(printExponent(value, digits - 1))!.trim() : value;
 }
 
 const NEGATIVE = 0x4000;
