@@ -273,19 +273,20 @@ function mailFrom(author: Signature, from: Signature | undefined): ByteString {
   return `From: ${name}${fold} <${who.email}>\n`;
 }
 
-/** Folds words at 78 columns; continuation lines start with a space. */
-function foldHeader(prefix: ByteString, text: ByteString): ByteString {
-  let out = prefix, width = prefix.length;
-  text.split(" ").forEach((word, i) => {
-    if (i > 0 && width + 1 + word.length > 78) {
-      out += `\n ${word}`;
-      width = 1 + word.length;
-    } else {
-      out += i > 0 ? ` ${word}` : word;
-      width += word.length + (i > 0 ? 1 : 0);
-    }
-  });
-  return out;
+/** Folds words at a column, behind a prefix; further lines start with `indent`. */
+export function foldWords(
+  prefix: ByteString,
+  text: ByteString,
+  columns: number,
+  indent: ByteString,
+): ByteString {
+  const [first, ...words] = text.split(" ");
+  const lines = [prefix + first];
+  for (const word of words) {
+    if (lines.at(-1)!.length + 1 + word.length > columns) lines.push(indent + word);
+    else lines[lines.length - 1] += ` ${word}`;
+  }
+  return lines.join("\n");
 }
 
 function mailSubject(commit: Commit, context: PrettyContext): ByteString {
@@ -296,7 +297,7 @@ function mailSubject(commit: Commit, context: PrettyContext): ByteString {
     : subjectOf(commit.message);
   let out = needsEncoding(subject)
     ? label + encodeHeader(subject, label.length, false)
-    : foldHeader(label, subject);
+    : foldWords(label, subject, 78, " ");
   out += "\n";
   if (mail?.plain !== true && needsEncodingBody(commit.message)) {
     out += "MIME-Version: 1.0\nContent-Type: text/plain; charset=UTF-8\n" +

@@ -5,6 +5,10 @@
  */
 import type { ByteString } from "./_bytes.ts";
 
+/** The bytes that have an escape of their own, and what follows the backslash for each. */
+const ESCAPED = '\x07\b\t\n\v\f\r"\\';
+const ESCAPES = 'abtnvfr"\\';
+
 /** Quotes a path as Git does in output: C-style when it has unusual bytes. */
 export function quotePath(path: ByteString, quoteHigh = true): ByteString {
   let plain = true;
@@ -23,14 +27,8 @@ export function quoteBody(path: ByteString, quoteHigh = true): ByteString {
   let out = "";
   for (let i = 0; i < path.length; i++) {
     const c = path.charCodeAt(i);
-    if (c === 7) out += "\\a";
-    else if (c === 8) out += "\\b";
-    else if (c === 9) out += "\\t";
-    else if (c === 10) out += "\\n";
-    else if (c === 11) out += "\\v";
-    else if (c === 12) out += "\\f";
-    else if (c === 13) out += "\\r";
-    else if (c === 34 || c === 92) out += `\\${path[i]}`;
+    const simple = ESCAPED.indexOf(path[i]!);
+    if (simple >= 0) out += `\\${ESCAPES[simple]}`;
     else if (c < 32 || c === 127 || (quoteHigh && c > 127)) {
       out += `\\${c.toString(8).padStart(3, "0")}`;
     } else out += path[i];
@@ -50,19 +48,8 @@ export function unquotePath(text: ByteString): { path: ByteString; end: number }
       continue;
     }
     const e = text[++i];
-    const simple: Record<string, string> = {
-      a: "\x07",
-      b: "\b",
-      t: "\t",
-      n: "\n",
-      v: "\x0b",
-      f: "\f",
-      r: "\r",
-      '"': '"',
-      "\\": "\\",
-    };
     if (e === undefined) return undefined;
-    if (e in simple) out += simple[e];
+    if (ESCAPES.includes(e)) out += ESCAPED[ESCAPES.indexOf(e)];
     else if (e >= "0" && e <= "3") {
       const digits = text.slice(i, i + 3);
       if (!/^[0-3][0-7]{2}$/.test(digits)) return undefined;

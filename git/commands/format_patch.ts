@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { ByteString } from "../_bytes.ts";
+import { type ByteString, concatBytes } from "../_bytes.ts";
 import { makeDirectories, nativePath } from "../_files.ts";
 import { formatDate } from "../date.ts";
 import { diffTrees } from "../diff/tree_diff.ts";
@@ -11,7 +11,7 @@ import { commitLinks } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo, readCommit } from "../objects/object_store.ts";
 import { type Commit, parseSignature, type Signature } from "../objects/objects.ts";
-import { subjectOf } from "../pretty.ts";
+import { foldWords, subjectOf } from "../pretty.ts";
 import { walkCommits } from "../rev_list.ts";
 import type { DiffOutput } from "../verbs/_diff_output.ts";
 import { makePathspec, parseRevs } from "../verbs/_revisions.ts";
@@ -183,21 +183,6 @@ function sanitised(subject: ByteString): ByteString {
   return subject.replace(/[^A-Za-z0-9._]+/g, "-").replace(/\.+/g, ".").replace(/^-|[-.]+$/g, "");
 }
 
-/** Folds words at `MAIL_WIDTH`, as the list in a cover letter. */
-function wrap(text: ByteString, first: number, others: number): ByteString {
-  let out = " ".repeat(first), width = first;
-  text.split(" ").forEach((word, i) => {
-    if (i > 0 && width + 1 + word.length > MAIL_WIDTH) {
-      out += `\n${" ".repeat(others)}${word}`;
-      width = others + word.length;
-    } else {
-      out += (i > 0 ? " " : "") + word;
-      width += word.length + (i > 0 ? 1 : 0);
-    }
-  });
-  return out;
-}
-
 function addresses(label: string, list: readonly ByteString[]): ByteString {
   return list.length === 0 ? "" : `${label}: ${list.join(`,\n${" ".repeat(label.length + 2)}`)}\n`;
 }
@@ -292,13 +277,7 @@ export function run(cli: Cli, args: ByteString[]): number {
     const shownName = directory === "" ? name : `${directory.replace(/\/$/, "")}/${name}`;
     const path = cli.fileArgument(shownName);
     makeDirectories(path.replace(/\/[^/]*$/, ""));
-    const whole = new Uint8Array(parts.reduce((sum, part) => sum + part.length, 0));
-    let at = 0;
-    for (const part of parts) {
-      whole.set(part, at);
-      at += part.length;
-    }
-    Deno.writeFileSync(nativePath(path), whole);
+    Deno.writeFileSync(nativePath(path), concatBytes(parts));
     if (!o.quiet) cli.out(`${shownName}\n`);
     return true;
   };
@@ -385,7 +364,7 @@ function coverLetter(
   }
   for (const [name, subjects] of [...groups].sort(([a], [b]) => (a < b ? -1 : 1))) {
     cli.out(`${name} (${subjects.length}):\n`);
-    for (const subject of subjects) cli.out(`${wrap(subject, 2, 4)}\n`);
+    for (const subject of subjects) cli.out(`${foldWords("  ", subject, MAIL_WIDTH, "    ")}\n`);
     cli.out("\n");
   }
   // Statistics over all of it, when there is one place it starts from.

@@ -6,6 +6,7 @@
 import { zlib } from "../_builtins.ts";
 import {
   type ByteString,
+  concatBytes,
   fromByteString,
   splitLines,
   toByteString,
@@ -13,6 +14,7 @@ import {
 } from "../_bytes.ts";
 import { GitError } from "../errors.ts";
 import { applyDelta } from "../objects/delta.ts";
+import { unquotePath } from "../quote.ts";
 
 /** A group of changed lines. */
 export interface PatchHunk {
@@ -99,37 +101,6 @@ function decode85(text: ByteString, length: number): Uint8Array {
   return out;
 }
 
-function unquote(text: ByteString): { name: ByteString; end: number } | undefined {
-  if (!text.startsWith('"')) return undefined;
-  let out = "";
-  for (let i = 1; i < text.length; i++) {
-    const c = text[i]!;
-    if (c === '"') return { name: out, end: i + 1 };
-    if (c !== "\\") {
-      out += c;
-      continue;
-    }
-    const next = text[++i] ?? "";
-    const simple: Record<string, string> = {
-      a: "\x07",
-      b: "\b",
-      t: "\t",
-      n: "\n",
-      v: "\v",
-      f: "\f",
-      r: "\r",
-      '"': '"',
-      "\\": "\\",
-    };
-    if (next in simple) out += simple[next];
-    else if (/[0-3]/.test(next)) {
-      out += String.fromCharCode(parseInt(text.slice(i, i + 3), 8));
-      i += 2;
-    } else return undefined;
-  }
-  return undefined;
-}
-
 /** How names in a patch become paths. */
 export interface ParseOptions {
   /** How many leading parts of a path are dropped. Default 1. */
@@ -158,9 +129,9 @@ class PatchParser {
   }
 
   #fileName(text: ByteString, stamp: boolean): ByteString | undefined {
-    const quoted = unquote(text);
+    const quoted = unquotePath(text);
     let name: ByteString;
-    if (quoted !== undefined) name = quoted.name;
+    if (quoted !== undefined) name = quoted.path;
     else {
       name = text;
       const tab = name.indexOf("\t");
@@ -172,22 +143,22 @@ class PatchParser {
   }
 
   #plainName(text: ByteString): ByteString {
-    return unquote(text)?.name ?? text;
+    return unquotePath(text)?.path ?? text;
   }
 
   #gitNames(text: ByteString): ByteString | undefined {
     // Without other lines both names have to be the same.
-    const first = unquote(text);
+    const first = unquotePath(text);
     if (first !== undefined) {
-      const second = unquote(text.slice(first.end + 1));
-      const name = second?.name ?? text.slice(first.end + 1);
-      const a = this.#stripName(first.name), b = this.#stripName(name);
+      const second = unquotePath(text.slice(first.end + 1));
+      const name = second?.path ?? text.slice(first.end + 1);
+      const a = this.#stripName(first.path), b = this.#stripName(name);
       return a === b ? a : undefined;
     }
     for (let space = text.indexOf(" "); space >= 0; space = text.indexOf(" ", space + 1)) {
       const left = text.slice(0, space);
       let right = text.slice(space + 1);
-      right = unquote(right)?.name ?? right;
+      right = unquotePath(right)?.path ?? right;
       const a = this.#stripName(left), b = this.#stripName(right);
       if (a !== undefined && a === b) return a;
     }
@@ -361,17 +332,9 @@ class PatchParser {
       parts.push(decode85(line.slice(1), length));
     }
     this.#at++;
-    let total = 0;
-    for (const part of parts) total += part.length;
-    const packed = new Uint8Array(total);
-    let at = 0;
-    for (const part of parts) {
-      packed.set(part, at);
-      at += part.length;
-    }
     let data: Uint8Array;
     try {
-      data = zlib().inflateSync(packed, { maxOutputLength: size + 1 });
+      data = zlib().inflateSync(concatBytes(parts), { maxOutputLength: size + 1 });
     } catch {
       throw new GitError("invalid", `corrupt binary patch at line ${this.#at}`);
     }

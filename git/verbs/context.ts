@@ -5,6 +5,7 @@
  */
 import {
   type ByteString,
+  concatBytes,
   decodeText,
   encodeText,
   fromByteString,
@@ -210,21 +211,12 @@ export class Context {
   /** Reads all of standard input. */
   readStdin(): Uint8Array {
     const chunks: Uint8Array[] = [];
-    let size = 0;
     for (;;) {
       const chunk = new Uint8Array(65536);
       const n = currentProcess().read(chunk);
-      if (n === null) break;
+      if (n === null) return concatBytes(chunks);
       chunks.push(chunk.subarray(0, n));
-      size += n;
     }
-    const out = new Uint8Array(size);
-    let at = 0;
-    for (const chunk of chunks) {
-      out.set(chunk, at);
-      at += chunk.length;
-    }
-    return out;
   }
 
   /** The content of a file argument; `-` is standard input. */
