@@ -1,11 +1,10 @@
 /** A stream's request as `LazyRequest` reads it. */
 import { HttpError } from "../http_error.ts";
+import { realRequest, wholeBody } from "../server/_body_source.ts";
 import type { RequestSource } from "../server/_http1_request.ts";
 import type { HeaderField } from "./hpack.ts";
 import { Http2Error } from "./http2_error.ts";
 import type { ExchangeLimits, ExchangeStream } from "./_exchange_stream.ts";
-
-const EMPTY_BODY: Uint8Array<ArrayBuffer> = new Uint8Array(0);
 
 function isLength([name]: HeaderField): boolean {
   return name === "content-length";
@@ -67,49 +66,14 @@ export class FetchRequest implements RequestSource {
   }
 
   makeRequest(headers: Headers): Request {
-    const { method } = this;
-    const init: RequestInit & { duplex?: "half" } = { method, headers, signal: this.signal };
-    if (method !== "GET" && method !== "HEAD") {
-      // A body of no bytes is a body too: the platform's own server has it so.
-      init.body = this.hasBody ? this.#bodyStream() : EMPTY_BODY;
-      init.duplex = "half";
-      this.bodyTaken = true;
-    }
-    return new Request(this.url(), init);
+    return realRequest(this, headers, () => this.#stream.discard());
   }
 
-  async readBody(): Promise<Uint8Array<ArrayBuffer>> {
-    if (!this.hasBody) return EMPTY_BODY;
-    if (this.bodyTaken) throw new TypeError("Cannot read a body twice");
-    this.bodyTaken = true;
-    const first = await this.#nextChunk();
-    if (first === null) return EMPTY_BODY;
-    const chunks = [first];
-    for (let chunk = await this.#nextChunk(); chunk !== null; chunk = await this.#nextChunk()) {
-      chunks.push(chunk);
-    }
-    if (chunks.length === 1) return first;
-    const whole = new Uint8Array(this.#bodyBytes);
-    let offset = 0;
-    for (const chunk of chunks) {
-      whole.set(chunk, offset);
-      offset += chunk.length;
-    }
-    return whole;
+  readBody(): Promise<Uint8Array<ArrayBuffer>> {
+    return wholeBody(this);
   }
 
-  #bodyStream(): ReadableStream<Uint8Array> {
-    return new ReadableStream<Uint8Array>({
-      pull: async (controller) => {
-        const chunk = await this.#nextChunk();
-        if (chunk === null) controller.close();
-        else controller.enqueue(chunk);
-      },
-      cancel: () => this.#stream.discard(),
-    }, { highWaterMark: 0 });
-  }
-
-  async #nextChunk(): Promise<Uint8Array<ArrayBuffer> | null> {
+  async nextChunk(): Promise<Uint8Array<ArrayBuffer> | null> {
     try {
       if (this.#bodyBytes === 0) {
         // The client is spared an upload whose stated length is already too much.

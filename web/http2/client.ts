@@ -2,6 +2,7 @@ import { hostnameOf } from "../../_internal/net/address.ts";
 import { outsideTrace } from "../../_internal/trace/tracer.ts";
 import { type Clock, systemClock, type Timer } from "../../_internal/time.ts";
 import { checkOptions, type OptionRules, truthy } from "../../_internal/options.ts";
+import { streamOf } from "../server/_body_source.ts";
 import { traceRequest } from "../telemetry/trace.ts";
 import { CLIENT_TLS_RULES, dial } from "../../_internal/net/dial.ts";
 import type { ByteStream, Connection as Socket } from "../../_internal/net/byte_stream.ts";
@@ -276,7 +277,7 @@ export class Http2Client implements AsyncDisposable {
     const { status, fields: received } = await stream.response;
     const isBodiless = method === "HEAD" || [204, 205, 304].includes(status);
     if (isBodiless) stream.discard();
-    return new Response(isBodiless ? null : receive(stream), {
+    return new Response(isBodiless ? null : streamOf(stream), {
       status,
       headers: makeHeaders(received),
     });
@@ -365,15 +366,4 @@ async function send(body: ReadableStream<Uint8Array>, stream: Http2ClientStream)
     stream.cancel();
     await reader.cancel(error).catch(() => {});
   }
-}
-
-function receive(stream: Http2ClientStream): ReadableStream<Uint8Array<ArrayBuffer>> {
-  return new ReadableStream({
-    async pull(controller) {
-      const chunk = await stream.read();
-      if (chunk === null) controller.close();
-      else controller.enqueue(chunk);
-    },
-    cancel: () => stream.cancel(),
-  }, { highWaterMark: 0 });
 }

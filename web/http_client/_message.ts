@@ -97,15 +97,3 @@ export function sourceOf(
   };
   return source;
 }
-
-/** A body as a stream, which reads nothing ahead. */
-export function streamOf(source: Pick<BodySource, "read" | "cancel">): ReadableStream<Uint8Array> {
-  return new ReadableStream({
-    async pull(controller) {
-      const chunk = await source.read();
-      if (chunk === null) controller.close();
-      else controller.enqueue(chunk);
-    },
-    cancel: () => source.cancel(),
-  }, { highWaterMark: 0 });
-}

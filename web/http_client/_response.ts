@@ -1,7 +1,8 @@
 import { concat } from "@std/bytes";
 import type { UpgradedConnection } from "../handler.ts";
+import { streamOf } from "../server/_body_source.ts";
 import { HttpClientError } from "./_error.ts";
-import { type Field, type IncomingResponse, NO_BYTES, streamOf } from "./_message.ts";
+import { type Field, type IncomingResponse, NO_BYTES } from "./_message.ts";
 
 /**
  * A response whose head has arrived. Its body is as the server sent it, compressed or not, and holds a

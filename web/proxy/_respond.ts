@@ -3,14 +3,9 @@ import { systemClock, type Timer } from "../../_internal/time.ts";
 import { turnIfDue } from "../../_internal/event_loop.ts";
 import type { ConnectionInfo, UpgradedConnection } from "../handler.ts";
 import { markStreaming } from "../_headers.ts";
+import { streamOf } from "../server/_body_source.ts";
 import { withCheckedFields } from "../server/_http1_response.ts";
-import {
-  discard,
-  type Field,
-  fieldValue,
-  type IncomingResponse,
-  streamOf,
-} from "../http_client/_message.ts";
+import { discard, type Field, fieldValue, type IncomingResponse } from "../http_client/_message.ts";
 import { headersOf } from "../http_client/_response.ts";
 import { safeTrailers } from "./_fields.ts";
 

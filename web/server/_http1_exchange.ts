@@ -1,6 +1,7 @@
 /** One request and its response on an HTTP/1 connection: the body's reading end, and what handlers ask. */
 import type { ByteStream } from "../../_internal/net/byte_stream.ts";
 import type { ConnectionInfo, UpgradedConnection } from "../handler.ts";
+import { realRequest, wholeBody } from "./_body_source.ts";
 import type { Http1Limits } from "./http1_limits.ts";
 import { HttpError } from "../http_error.ts";
 import type { Input } from "./_http1_input.ts";
@@ -25,8 +26,6 @@ export interface Wire {
   /** Sends an interim response (status 1xx). */
   writeInterim(text: string): Promise<void>;
 }
-
-const EMPTY_BODY: Uint8Array<ArrayBuffer> = new Uint8Array(0);
 
 export class Exchange implements RequestSource {
   readonly head: RequestHead;
@@ -164,35 +163,11 @@ export class Exchange implements RequestSource {
   }
 
   makeRequest(headers: Headers): Request {
-    const { method } = this.head;
-    const init: RequestInit & { duplex?: "half" } = { method, headers, signal: this.signal };
-    if (method !== "GET" && method !== "HEAD") {
-      // A body of no bytes is a body too: the platform's own server has it so.
-      init.body = this.hasBody ? this.#stream() : EMPTY_BODY;
-      init.duplex = "half";
-      this.bodyTaken = true;
-    }
-    return new Request(this.url(), init);
+    return realRequest(this, headers);
   }
 
-  /** The whole body at once. */
-  async readBody(): Promise<Uint8Array<ArrayBuffer>> {
-    if (!this.hasBody) return EMPTY_BODY;
-    if (this.bodyTaken) throw new TypeError("Cannot read a body twice");
-    this.bodyTaken = true;
-    const first = await this.nextChunk();
-    if (first === null || first.length === this.head.contentLength) return first ?? EMPTY_BODY;
-    const chunks = [first];
-    for (let chunk = await this.nextChunk(); chunk !== null; chunk = await this.nextChunk()) {
-      chunks.push(chunk);
-    }
-    const whole = new Uint8Array(this.#received);
-    let offset = 0;
-    for (const chunk of chunks) {
-      whole.set(chunk, offset);
-      offset += chunk.length;
-    }
-    return whole;
+  readBody(): Promise<Uint8Array<ArrayBuffer>> {
+    return wholeBody(this, this.head.contentLength);
   }
 
   /**
@@ -278,7 +253,6 @@ export class Exchange implements RequestSource {
       const chunk = copy(input.buffer, input.start, input.start + length);
       input.start += length;
       this.#remaining -= length;
-      this.#received += length;
       if (this.#remaining === 0) this.#finish();
       return chunk;
     }
@@ -311,16 +285,6 @@ export class Exchange implements RequestSource {
     this.bodyError ??= error;
     this.#trailers?.reject(error);
     return error;
-  }
-
-  #stream(): ReadableStream<Uint8Array> {
-    return new ReadableStream<Uint8Array>({
-      pull: async (controller) => {
-        const chunk = await this.nextChunk();
-        if (chunk === null) controller.close();
-        else controller.enqueue(chunk);
-      },
-    }, { highWaterMark: 0 });
   }
 }
 
