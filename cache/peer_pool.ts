@@ -1,3 +1,4 @@
+import { concat } from "@std/bytes";
 import { backoffMs } from "../_internal/backoff.ts";
 import { messageOf } from "../_internal/message_of.ts";
 import { isSameSecret } from "../_internal/net/secret.ts";
@@ -201,13 +202,7 @@ class HttpPeer implements Peer {
     if (length > limit) {
       throw new PeerError("limit", `A peer's value may have ${this.#options.maxValueBytes} bytes`);
     }
-    const body = new Uint8Array(length);
-    let offset = 0;
-    for (const chunk of chunks) {
-      body.set(chunk, offset);
-      offset += chunk.length;
-    }
-    return body;
+    return concat(chunks);
   }
 
   #failed(): void {

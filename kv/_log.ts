@@ -13,8 +13,8 @@
  * A batch without operations is a mark of ours, which LevelDB passes over: every batch before its
  * sequence number is durable. Each log that we begin starts with one.
  */
-import { readFixed32, readFixed64, writeFixed32, writeFixed64 } from "./_bytes.ts";
-import { copyRange, EMPTY } from "./_bytes.ts";
+import { ByteWriter, readFixed32, readFixed64, writeFixed32, writeFixed64 } from "./_bytes.ts";
+import { copyRange } from "./_bytes.ts";
 import { crc32c, maskCrc } from "../_internal/bytes/crc32c.ts";
 import { CorruptionError } from "./errors.ts";
 import type { StorageFile } from "../_internal/disk/file_system.ts";
@@ -216,8 +216,7 @@ export function readLog(
 ): LogEnd {
   const sizeBytes = Math.min(limit ?? Infinity, file.size());
   const window = new Window(file, sizeBytes);
-  let joined: Uint8Array<ArrayBuffer> = EMPTY;
-  let joinedLength = 0;
+  const joined = new ByteWriter(0);
   let started = -1;
   let marked = false;
   let end = from;
@@ -246,17 +245,11 @@ export function readLog(
     } else {
       if (type === 2) {
         started = at;
-        joinedLength = 0;
+        joined.clear();
       }
-      if (joinedLength + length > joined.length) {
-        const grown = new Uint8Array(Math.max(joinedLength + length, joined.length * 2));
-        grown.set(joined.subarray(0, joinedLength));
-        joined = grown;
-      }
-      copyRange(window.bytes, p, length, joined, joinedLength);
-      joinedLength += length;
+      joined.range(window.bytes, p, length);
       if (type === 4) {
-        onRecord(joined, 0, joinedLength, started);
+        onRecord(joined.bytes, 0, joined.length, started);
         started = -1;
       }
     }

@@ -1,3 +1,4 @@
+import { concat } from "@std/bytes";
 import { Lexer, type TokenStream } from "../../parser/mod.ts";
 
 /** Kinds of tokens in a `.proto` file and in text format. */
@@ -145,7 +146,6 @@ export function acceptStrings(
   surrogatePairs = true,
 ): Uint8Array | undefined {
   const parts: Uint8Array[] = [];
-  let size = 0;
   while (stream.at("string")) {
     const bytes = parseStringLiteral(stream.text(), surrogatePairs);
     if (typeof bytes === "string") {
@@ -153,19 +153,11 @@ export function acceptStrings(
       return undefined;
     }
     parts.push(bytes);
-    size += bytes.length;
     stream.advance();
   }
   if (parts.length === 0) {
     stream.unexpected("a string");
     return undefined;
   }
-  if (parts.length === 1) return parts[0]!;
-  const joined = new Uint8Array(size);
-  let at = 0;
-  for (const part of parts) {
-    joined.set(part, at);
-    at += part.length;
-  }
-  return joined;
+  return parts.length === 1 ? parts[0]! : concat(parts);
 }

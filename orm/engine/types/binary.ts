@@ -1,5 +1,6 @@
 /** The building blocks of binary forms: big-endian fields and UTF-8. */
 import { Buffer } from "node:buffer";
+import { ByteWriter } from "../../../_internal/bytes/byte_writer.ts";
 import { SqlError } from "../sql_error.ts";
 import { checkLength } from "./errors.ts";
 import * as exact from "./exact.ts";
@@ -106,19 +107,10 @@ export class Reader {
 const floatView = new DataView(new ArrayBuffer(8));
 
 export class Writer {
-  #bytes = new Uint8Array(16);
-  #length = 0;
-
-  #reserve(length: number): void {
-    if (this.#length + length <= this.#bytes.length) return;
-    const larger = new Uint8Array(this.#length * 2 + length);
-    larger.set(this.#bytes);
-    this.#bytes = larger;
-  }
+  readonly #out = new ByteWriter(16);
 
   int(size: 1 | 2 | 4, value: number): this {
-    this.#reserve(size);
-    for (let byte = size - 1; byte >= 0; byte--) this.#bytes[this.#length++] = value >> byte * 8;
+    for (let byte = size - 1; byte >= 0; byte--) this.#out.byte(value >> byte * 8);
     return this;
   }
 
@@ -135,9 +127,7 @@ export class Writer {
   }
 
   bytes(bytes: Uint8Array): this {
-    this.#reserve(bytes.length);
-    this.#bytes.set(bytes, this.#length);
-    this.#length += bytes.length;
+    this.#out.append(bytes);
     return this;
   }
 
@@ -154,7 +144,7 @@ export class Writer {
   }
 
   finish(): Uint8Array {
-    return this.#bytes.slice(0, this.#length);
+    return this.#out.copy();
   }
 }
 
