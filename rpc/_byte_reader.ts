@@ -2,12 +2,21 @@ import { readVarint, varintEnd } from "../_internal/bytes/read_varint.ts";
 import { CodecError } from "./codec_error.ts";
 import { decodeUtf8 } from "../_internal/bytes/utf8.ts";
 
+/** How deep values may nest. */
+export const MAX_DEPTH = 512;
+
 const KEYS = 2_048;
 const LONGEST_KEY_BYTES = 32;
 
 /** Keys come again and again: the string that was made for the same bytes is used again, already hashed by the engine. */
 const keyBytes: (Uint8Array | undefined)[] = new Array(KEYS).fill(undefined);
 const keyTexts: string[] = new Array(KEYS).fill("");
+
+/** The error for values that pass {@linkcode MAX_DEPTH}. */
+export function tooDeep(action: "read" | "write", place?: { offset: number }): CodecError {
+  const message = `Cannot ${action} values that nest deeper than ${MAX_DEPTH} levels`;
+  return new CodecError("too_deep", message, place);
+}
 
 /** Reads a binary format: bytes, numbers in network order and strings. */
 export class ByteReader {
@@ -41,7 +50,7 @@ export class ByteReader {
   frame(start: number, end: number): void {
     this.pos = start;
     this.end = end;
-    this.depth = 512;
+    this.depth = MAX_DEPTH;
     this.bigints = true;
   }
 
@@ -68,6 +77,13 @@ export class ByteReader {
     }
     this.pos = start + size;
     return start;
+  }
+
+  /** Enters a value that has `items` others, or `Infinity` if unknown. Leave it with `depth++`. */
+  enter(items: number): void {
+    // Each item takes a byte at least, so a count can't ask for more memory than the input is long.
+    if (items > this.end - this.pos && items !== Infinity) this.skip(items);
+    if (--this.depth < 0) throw tooDeep("read", { offset: this.pos });
   }
 
   /** A text of so many bytes. */

@@ -1,12 +1,11 @@
-import { ByteReader } from "./_byte_reader.ts";
+import { ByteWriter } from "../_internal/bytes/byte_writer.ts";
+import { ByteReader, MAX_DEPTH, tooDeep } from "./_byte_reader.ts";
 import { checkInstance } from "./_instances.ts";
 import { encodeWith, type ValueWriter } from "./_value_writer.ts";
 import { CodecError } from "./codec_error.ts";
 import type { EncodeOptions } from "./shared_buffer.ts";
 import { defineMember } from "./message_pack.ts";
 
-/** How deep values may nest. */
-const MAX_DEPTH = 512;
 const BREAK = Symbol("break");
 /** The tags that mark an array as a `Set` and a map as a `Map` in `cbor/2`. */
 const SET_TAG = 258;
@@ -205,12 +204,7 @@ function writeText(w: ValueWriter, text: string): void {
 }
 
 function writeObject(w: ValueWriter, value: object, depth: number): void {
-  if (depth < 0) {
-    throw new CodecError(
-      "too_deep",
-      `Cannot write values that nest deeper than ${MAX_DEPTH} levels`,
-    );
-  }
+  if (depth < 0) throw tooDeep("write");
   if (Array.isArray(value)) {
     writeHead(w, 0x80, value.length);
     for (let i = 0; i < value.length; i++) write(w, value[i], depth);
@@ -399,22 +393,8 @@ function fromHalf(bits: number): number {
   return bits & 0x8000 ? -size : size;
 }
 
-function enter(r: ByteReader, least: number): void {
-  // Each item takes a byte at least, so a count can't ask for more memory than the input is long.
-  if (least !== Infinity && least > r.end - r.pos) r.skip(least);
-  if (--r.depth < 0) {
-    throw new CodecError(
-      "too_deep",
-      `Cannot read values that nest deeper than ${MAX_DEPTH} levels`,
-      {
-        offset: r.pos,
-      },
-    );
-  }
-}
-
 function readArray(r: ByteReader, length: number): unknown[] {
-  enter(r, length);
+  r.enter(length);
   const list: unknown[] = [];
   for (let i = 0; i < length; i++) {
     const value = read(r);
@@ -429,7 +409,7 @@ function readArray(r: ByteReader, length: number): unknown[] {
 }
 
 function readMap(r: ByteReader, size: number, map?: Map<unknown, unknown>): unknown {
-  enter(r, size * 2);
+  r.enter(size * 2);
   let object: Record<string, unknown> | undefined = map === undefined ? {} : undefined;
   for (let i = 0; i < size; i++) {
     const head = r.buf[r.pos]!;
@@ -475,14 +455,9 @@ function joinText(r: ByteReader): string {
 }
 
 function joinBytes(r: ByteReader): Uint8Array {
-  const parts = chunks(r, 2, (length) => r.bytes(length));
-  const joined = new Uint8Array(parts.reduce((sum, part) => sum + part.length, 0));
-  let at = 0;
-  for (const part of parts) {
-    joined.set(part, at);
-    at += part.length;
-  }
-  return joined;
+  const joined = new ByteWriter();
+  chunks(r, 2, (length) => joined.range(r.buf, r.skip(length), length));
+  return joined.copy();
 }
 
 function readTagged(r: ByteReader, tag: number | bigint, start: number): unknown {
@@ -494,7 +469,7 @@ function readTagged(r: ByteReader, tag: number | bigint, start: number): unknown
       return isSet ? new Set(readArray(r, size)) : readMap(r, size, new Map());
     }
   }
-  enter(r, 1);
+  r.enter(1);
   const value = readCbor(r);
   r.depth++;
   if (tag === 55_799) return value;

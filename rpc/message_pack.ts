@@ -1,11 +1,9 @@
-import { ByteReader } from "./_byte_reader.ts";
+import { ByteReader, MAX_DEPTH, tooDeep } from "./_byte_reader.ts";
 import { checkInstance } from "./_instances.ts";
 import { encodeWith, type ValueWriter } from "./_value_writer.ts";
 import { CodecError } from "./codec_error.ts";
 import { checkCodecOptions, type EncodeOptions } from "./shared_buffer.ts";
 
-/** How deep values may nest. */
-const MAX_DEPTH = 512;
 const TIMESTAMP = -1;
 /** The byte that the format leaves unused. In `msgpack/2` it marks the map or array after it as a `Map` or `Set`. */
 const COLLECTION = 0xc1;
@@ -197,12 +195,7 @@ function writeString(w: ValueWriter, text: string): void {
 }
 
 function writeObject(w: ValueWriter, value: object, depth: number): void {
-  if (depth < 0) {
-    throw new CodecError(
-      "too_deep",
-      `Cannot write values that nest deeper than ${MAX_DEPTH} levels`,
-    );
-  }
+  if (depth < 0) throw tooDeep("write");
   if (Array.isArray(value)) {
     writeSize(w, value.length, 0x90, 0xdc);
     for (let i = 0; i < value.length; i++) write(w, value[i], depth);
@@ -455,25 +448,11 @@ function readCollection(r: ByteReader): Map<unknown, unknown> | Set<unknown> {
     ? r.view.getUint32(r.skip(4))
     : r.view.getUint16(r.skip(2));
   if (head >= 0x90 && head < 0xde) return new Set(readArray(r, size));
-  enter(r, size * 2);
+  r.enter(size * 2);
   const map = new Map<unknown, unknown>();
   for (let i = 0; i < size; i++) map.set(readMessagePack(r), readMessagePack(r));
   r.depth++;
   return map;
-}
-
-function enter(r: ByteReader, least: number): void {
-  // Each item takes a byte at least, so a count can't ask for more memory than the input is long.
-  if (least > r.end - r.pos) r.skip(least);
-  if (--r.depth < 0) {
-    throw new CodecError(
-      "too_deep",
-      `Cannot read values that nest deeper than ${MAX_DEPTH} levels`,
-      {
-        offset: r.pos,
-      },
-    );
-  }
 }
 
 function readArray(
@@ -481,7 +460,7 @@ function readArray(
   length: number,
   extension?: (type: number, data: Uint8Array) => unknown,
 ): unknown[] {
-  enter(r, length);
+  r.enter(length);
   const list: unknown[] = [];
   for (let i = 0; i < length; i++) list.push(readMessagePack(r, extension));
   r.depth++;
@@ -493,7 +472,7 @@ function readMap(
   size: number,
   extension?: (type: number, data: Uint8Array) => unknown,
 ): unknown {
-  enter(r, size * 2);
+  r.enter(size * 2);
   const object: Record<string, unknown> = {};
   for (let i = 0; i < size; i++) {
     const head = r.buf[r.pos]!;
