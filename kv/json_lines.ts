@@ -15,6 +15,7 @@
  * @module
  */
 import { Buffer } from "node:buffer";
+import { LineSplitter } from "../_internal/bytes/line_splitter.ts";
 import { checkOptions, type OptionRules } from "../_internal/options.ts";
 import { ITERATOR_RULES, POLICY } from "./_arguments.ts";
 import { turnIfDue } from "../_internal/event_loop.ts";
@@ -192,24 +193,13 @@ export async function* exportJsonLines(
 
 /** Lines of a stream of bytes, each with what a line break ends; the last may lack it. */
 async function* linesOf(source: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
-  let parts: Uint8Array[] = [];
-  let length = 0;
+  const splitter = new LineSplitter();
   for await (const chunk of source) {
-    let start = 0;
-    for (let end = chunk.indexOf(10); end >= 0; end = chunk.indexOf(10, start)) {
-      const rest = chunk.subarray(start, end);
-      yield parts.length === 0 ? rest : Buffer.concat([...parts, rest]);
-      parts = [];
-      length = 0;
-      start = end + 1;
-    }
-    if (start === chunk.length) continue;
-    // A copy: whose chunk it is may use its bytes again.
-    parts.push(chunk.slice(start));
-    length += chunk.length - start;
-    if (length > MAX_LINE_BYTES) throw new LimitError("line", MAX_LINE_BYTES, length);
+    for (const line of splitter.push(chunk)) yield line;
+    const { restBytes } = splitter;
+    if (restBytes > MAX_LINE_BYTES) throw new LimitError("line", MAX_LINE_BYTES, restBytes);
   }
-  if (length > 0) yield Buffer.concat(parts);
+  if (splitter.restBytes > 0) yield splitter.takeRest();
 }
 
 /**

@@ -1,3 +1,4 @@
+import { LineSplitter } from "../../_internal/bytes/line_splitter.ts";
 import { checkOptions } from "../../_internal/options.ts";
 import { POLICY } from "../_options.ts";
 import { LINES } from "./_option_rules.ts";
@@ -38,7 +39,7 @@ export class JsonLinesParseStream extends TransformStream<Uint8Array, unknown> {
    */
   constructor(options: JsonLinesParseOptions = {}) {
     options = checkOptions("JsonLinesParseStream", options, LINES, POLICY);
-    const lines = new LineSplitter(options);
+    const lines = new LineParser(options);
     super({
       transform(chunk, controller) {
         checkChunk(chunk);
@@ -52,13 +53,11 @@ export class JsonLinesParseStream extends TransformStream<Uint8Array, unknown> {
   }
 }
 
-class LineSplitter {
+class LineParser {
   readonly #options: ParseOptions;
   readonly #maxLineBytes: number;
   readonly #onError: ((error: JsonSyntaxError) => void) | undefined;
-  /** The start of a line whose end has not come, in pieces. */
-  #pieces: Uint8Array[] = [];
-  #pieceBytes = 0;
+  readonly #splitter = new LineSplitter();
   #line = 1;
   /** The offset of the current line in the stream. */
   #offset = 0;
@@ -70,37 +69,16 @@ class LineSplitter {
   }
 
   push(chunk: Uint8Array, controller: TransformStreamDefaultController<unknown>): void {
-    let from = 0;
-    for (let at = chunk.indexOf(10); at >= 0; at = chunk.indexOf(10, from)) {
-      this.#parse(this.#join(chunk.subarray(from, at)), controller);
+    for (const line of this.#splitter.push(chunk)) {
+      this.#parse(line, controller);
       this.#offset++;
-      from = at + 1;
       this.#line++;
     }
-    if (from === chunk.length) return;
-    // Copied: the owner of the chunk may use its buffer again.
-    const rest = chunk.slice(from);
-    this.#pieces.push(rest);
-    this.#pieceBytes += rest.length;
-    if (this.#pieceBytes > this.#maxLineBytes) this.#tooLong();
+    if (this.#splitter.restBytes > this.#maxLineBytes) this.#tooLong();
   }
 
   end(controller: TransformStreamDefaultController<unknown>): void {
-    this.#parse(this.#join(new Uint8Array(0)), controller);
-  }
-
-  #join(last: Uint8Array): Uint8Array {
-    if (this.#pieces.length === 0) return last;
-    const line = new Uint8Array(this.#pieceBytes + last.length);
-    let at = 0;
-    for (const piece of this.#pieces) {
-      line.set(piece, at);
-      at += piece.length;
-    }
-    line.set(last, at);
-    this.#pieces = [];
-    this.#pieceBytes = 0;
-    return line;
+    this.#parse(this.#splitter.takeRest(), controller);
   }
 
   #parse(line: Uint8Array, controller: TransformStreamDefaultController<unknown>): void {

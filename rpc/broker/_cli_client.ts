@@ -1,5 +1,6 @@
 /** The commands that connect to a running broker. */
 import { concat } from "@std/bytes";
+import { LineSplitter } from "../../_internal/bytes/line_splitter.ts";
 import { readNumber, UsageError } from "../../_internal/cli/command_line.ts";
 import { type Command, command, optionsOf, showOnly } from "../../_internal/cli/commands.ts";
 import { readSecretFile } from "../../_internal/cli/server_options.ts";
@@ -45,18 +46,14 @@ async function kafka(where: Where, context: CommandContext): Promise<KafkaClient
 
 /** Yields the lines that each chunk completes, without their line breaks. */
 async function* linesOf(input: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array[]> {
-  let pieces: Uint8Array[] = [];
+  const splitter = new LineSplitter();
   for await (const chunk of input) {
-    const lines: Uint8Array[] = [];
-    let start = 0;
-    for (let end; (end = chunk.indexOf(10, start)) >= 0; start = end + 1, pieces = []) {
-      const line = concat([...pieces, chunk.subarray(start, end)]);
-      lines.push(line.at(-1) === 13 ? line.subarray(0, -1) : line);
-    }
-    if (start < chunk.length) pieces.push(chunk.slice(start));
+    const lines = splitter.push(chunk).map((line) =>
+      line.slice(0, line.at(-1) === 13 ? -1 : undefined)
+    );
     if (lines.length > 0) yield lines;
   }
-  if (pieces.length > 0) yield [concat(pieces)];
+  if (splitter.restBytes > 0) yield [splitter.takeRest()];
 }
 
 function needOne(options: Record<string, string | undefined>): void {

@@ -2,6 +2,7 @@
 import { concat } from "@std/bytes";
 import { pipeline, Readable } from "node:stream";
 import { createUnzip } from "node:zlib";
+import { LineSplitter } from "../../../_internal/bytes/line_splitter.ts";
 import { heapGuard } from "../../../_internal/memory.ts";
 import type { Clock } from "../../../_internal/time.ts";
 import { ApiCall, type Quota } from "../../../web/api/internal.ts";
@@ -136,19 +137,9 @@ export class Call extends ApiCall {
 export async function* linesOf(
   chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
 ): AsyncGenerator<Uint8Array[]> {
-  let open: Uint8Array[] = [];
-  for await (const chunk of chunks) {
-    const lines: Uint8Array[] = [];
-    let start = 0;
-    for (let end; (end = chunk.indexOf(10, start)) >= 0; start = end + 1) {
-      const line = chunk.subarray(start, end);
-      lines.push(open.length === 0 ? line : concat([...open, line]));
-      if (open.length > 0) open = [];
-    }
-    if (start < chunk.length) open.push(chunk.subarray(start));
-    yield lines;
-  }
-  if (open.some((part) => part.some((byte) => byte > 32))) {
+  const splitter = new LineSplitter();
+  for await (const chunk of chunks) yield splitter.push(chunk);
+  if (splitter.takeRest().some((byte) => byte > 32)) {
     throw illegal("The request must be terminated by a newline [\\n]");
   }
 }
