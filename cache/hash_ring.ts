@@ -1,5 +1,6 @@
 import { crc32 } from "node:zlib";
 import { checkOptions } from "../_internal/options.ts";
+import { partitionPoint } from "../_internal/partition_point.ts";
 import { CACHE_POLICY, RING_RULES } from "./_options.ts";
 
 /** How a {@linkcode HashRing} places its nodes. */
@@ -84,14 +85,8 @@ export class HashRing {
     const points = this.#points;
     if (points.length === 0) return undefined;
     const hash = this.#hash(key) >>> 0;
-    let low = 0;
-    let high = points.length;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if (points[middle]! < hash) low = middle + 1;
-      else high = middle;
-    }
-    return this.#owners[low === points.length ? 0 : low];
+    const place = partitionPoint(0, points.length, (at) => points[at]! < hash);
+    return this.#owners[place === points.length ? 0 : place];
   }
 
   /** Two nodes whose points collide are put in the order of their names, so every ring agrees. */

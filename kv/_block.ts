@@ -8,6 +8,7 @@
  * Blocks stay in memory as they are on disk, uncompressed: decoding one whole costs more than a
  * look-up in it.
  */
+import { partitionPoint } from "../_internal/partition_point.ts";
 import { ByteWriter, compareRanges, copyRange, EMPTY, readFixed32 } from "./_bytes.ts";
 import { readVarint, varintEnd, writeFixed32, writeVarint } from "./_bytes.ts";
 import { readSequence, TRAILER_BYTES } from "./_internal_key.ts";
@@ -241,14 +242,8 @@ export class BlockCursor {
   previous(): boolean {
     const here = this.at;
     if (here === 0) return this.valid = false;
-    let low = 0;
-    let high = this.restartCount - 1;
-    while (low < high) {
-      const middle = low + high + 1 >>> 1;
-      if (this.restart(middle) < here) low = middle;
-      else high = middle - 1;
-    }
-    this.nextAt = this.restart(low);
+    const restart = partitionPoint(1, this.restartCount, (at) => this.restart(at) < here) - 1;
+    this.nextAt = this.restart(restart);
     this.keyLength = 0;
     while (this.next()) if (this.nextAt >= here) return true;
     return false;

@@ -1,5 +1,6 @@
 /** Ranges of keys as Latin-1 texts, which compare as their bytes do. */
 import { Buffer } from "node:buffer";
+import { partitionPoint } from "../_internal/partition_point.ts";
 import { textOf } from "./_bytes.ts";
 import type { Bounds } from "./_range.ts";
 
@@ -33,14 +34,10 @@ export function joined(ranges: TextRange[]): TextRange[] {
 
 /** Puts a range among others that are in order and don't touch. */
 export function addRange(ranges: TextRange[], range: TextRange): void {
-  let low = 0;
-  let high = ranges.length;
-  while (low < high) {
-    const middle = low + high >>> 1;
-    const { to } = ranges[middle]!;
-    if (to !== undefined && to < range.from) low = middle + 1;
-    else high = middle;
-  }
+  const low = partitionPoint(0, ranges.length, (at) => {
+    const { to } = ranges[at]!;
+    return to !== undefined && to < range.from;
+  });
   let end = low;
   while (end < ranges.length && (range.to === undefined || ranges[end]!.from <= range.to)) end++;
   ranges.splice(low, end - low, ...joined([...ranges.slice(low, end), range]));
@@ -48,13 +45,7 @@ export function addRange(ranges: TextRange[], range: TextRange): void {
 
 /** Of ranges in order that don't touch, the one that holds `text`. */
 export function holding(ranges: readonly TextRange[], text: string): TextRange | undefined {
-  let low = 0;
-  let high = ranges.length;
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if (ranges[middle]!.from <= text) low = middle + 1;
-    else high = middle;
-  }
+  const low = partitionPoint(0, ranges.length, (at) => ranges[at]!.from <= text);
   const range = ranges[low - 1];
   return range && (range.to === undefined || text < range.to) ? range : undefined;
 }

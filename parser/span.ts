@@ -1,3 +1,5 @@
+import { partitionPoint } from "../_internal/partition_point.ts";
+
 /** A half-open range `[start, end)` of offsets into a source text, in UTF-16 code units. */
 export interface Span {
   /** Offset of the first code unit, 0-based. */
@@ -85,14 +87,7 @@ export class SourceText {
 
   #lineIndex(offset: number): number {
     const starts = this.#starts();
-    let low = 0;
-    let high = starts.length - 1;
-    while (low < high) {
-      const middle = (low + high + 1) >> 1;
-      if (starts[middle]! <= offset) low = middle;
-      else high = middle - 1;
-    }
-    return low;
+    return partitionPoint(1, starts.length, (at) => starts[at]! <= offset) - 1;
   }
 
   #starts(): Uint32Array {

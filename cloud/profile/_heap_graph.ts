@@ -1,6 +1,7 @@
 /** The objects of a heap snapshot by class, and the shortest paths from its root to them. */
 import { join } from "@std/path";
 import { turnIfDue } from "../../_internal/event_loop.ts";
+import { partitionPoint } from "../../_internal/partition_point.ts";
 import { entryOf } from "./_builder.ts";
 import { DiskArray } from "./_disk_array.ts";
 import type { SnapshotFile } from "./_snapshot_file.ts";
@@ -185,13 +186,7 @@ export class HeapGraph implements Disposable {
   }
 
   #ownerOf(edge: number): number {
-    let [low, high] = [0, this.#arrivals.length - 1];
-    while (low < high) {
-      const middle = Math.ceil((low + high) / 2);
-      if (this.#firstEdges[middle]! <= edge) low = middle;
-      else high = middle - 1;
-    }
-    return low;
+    return partitionPoint(1, this.#arrivals.length, (at) => this.#firstEdges[at]! <= edge) - 1;
   }
 
   /** The last steps to a node, the outermost first. The links of a list count as one. */

@@ -9,6 +9,7 @@
  *
  * @module
  */
+import { partitionPoint } from "../../_internal/partition_point.ts";
 import { type ByteString, toByteString } from "../_bytes.ts";
 
 /** The rules for comparing lines and placing changes. */
@@ -925,14 +926,9 @@ function patienceAnchors(
   const tops: number[] = [];
   for (const { i, j } of seen.values()) {
     if (i < 0 || j < 0) continue;
-    let low = 0, high = tops.length;
-    while (low < high) {
-      const middle = (low + high) >> 1;
-      if (piles[tops[middle]!]!.j < j) low = middle + 1;
-      else high = middle;
-    }
-    piles.push({ i, j, back: low === 0 ? -1 : tops[low - 1]! });
-    tops[low] = piles.length - 1;
+    const pile = partitionPoint(0, tops.length, (at) => piles[tops[at]!]!.j < j);
+    piles.push({ i, j, back: pile === 0 ? -1 : tops[pile - 1]! });
+    tops[pile] = piles.length - 1;
   }
   const out: [number, number][] = [];
   for (let at = tops.at(-1) ?? -1; at >= 0; at = piles[at]!.back) {

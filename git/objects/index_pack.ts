@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { partitionPoint } from "../../_internal/partition_point.ts";
 import { systemClock } from "../../_internal/time.ts";
 import { nodeCrypto, zlib } from "../_builtins.ts";
 import { equalBytes, fromByteString, toHex } from "../_bytes.ts";
@@ -281,13 +282,8 @@ class PackIndexer {
   /** The number of the entry that starts at an offset, among the first `count`; -1 if there is none. */
   #numberAt(offset: number, count: number): number {
     const offsets = this.#offsets;
-    let low = 0, high = count;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if (offsets[middle]! < offset) low = middle + 1;
-      else high = middle;
-    }
-    return low < count && offsets[low] === offset ? low : -1;
+    const number = partitionPoint(0, count, (at) => offsets[at]! < offset);
+    return number < count && offsets[number] === offset ? number : -1;
   }
 
   *#readEntries(): Generator<void, void> {

@@ -8,6 +8,7 @@
  *
  * @module
  */
+import { partitionPoint } from "../../_internal/partition_point.ts";
 import { sleep, systemClock } from "../../_internal/time.ts";
 import { zlib } from "../_builtins.ts";
 import { type ByteString, fromHex, readU32, toHex, writeU32 } from "../_bytes.ts";
@@ -127,14 +128,9 @@ class PackLayout {
 
   #rank(offset: number): number {
     const offsets = this.#offsets;
-    let low = 0, high = offsets.length;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if (offsets[middle]! < offset) low = middle + 1;
-      else high = middle;
-    }
-    if (offsets[low] !== offset) throw corrupt(`no object starts at offset ${offset} of a pack`);
-    return low;
+    const rank = partitionPoint(0, offsets.length, (at) => offsets[at]! < offset);
+    if (offsets[rank] !== offset) throw corrupt(`no object starts at offset ${offset} of a pack`);
+    return rank;
   }
 
   #position(offset: number): number {

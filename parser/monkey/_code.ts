@@ -3,6 +3,7 @@
  * plain opcodes are those of "Writing A Compiler In Go" (with `<` evaluated left to right); the ones that name a local or an
  * integer are several of them in one.
  */
+import { partitionPoint } from "../../_internal/partition_point.ts";
 import { formatFloat, quoteString } from "./print.ts";
 import type { FunctionCode, WhileNode } from "./ast.ts";
 import { MonkeyFloat, type Value } from "./values.ts";
@@ -166,13 +167,7 @@ export interface Bytecode {
 /** Source offset of the instruction that `ip` is in or just behind. */
 export function positionOf(bytecode: Bytecode, ip: number): number {
   const { offsets, positions } = bytecode;
-  let low = 0;
-  let high = offsets.length - 1;
-  while (low < high) {
-    const middle = (low + high + 1) >> 1;
-    if (offsets[middle]! < ip) low = middle;
-    else high = middle - 1;
-  }
+  const low = partitionPoint(1, offsets.length, (at) => offsets[at]! < ip) - 1;
   return positions[low] ?? 0;
 }
 

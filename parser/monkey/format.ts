@@ -1,3 +1,4 @@
+import { partitionPoint } from "../../_internal/partition_point.ts";
 import { SourceText, TokenBuffer, walk } from "../mod.ts";
 import {
   type BlockNode,
@@ -92,12 +93,5 @@ function attach(program: ProgramNode, text: string): AttachedComments {
 }
 
 function firstEndingBehind(statements: readonly Statement[], offset: number): number {
-  let low = 0;
-  let high = statements.length;
-  while (low < high) {
-    const middle = low + high >>> 1;
-    if (statements[middle]!.end <= offset) low = middle + 1;
-    else high = middle;
-  }
-  return low;
+  return partitionPoint(0, statements.length, (at) => statements[at]!.end <= offset);
 }

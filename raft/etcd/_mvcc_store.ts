@@ -4,6 +4,7 @@
  * a value stays there only until it is in the database.
  */
 import { Buffer } from "node:buffer";
+import { partitionPoint } from "../../_internal/partition_point.ts";
 import { NO_BYTES } from "../types.ts";
 import { etcdError } from "./_errors.ts";
 import type {
@@ -94,14 +95,7 @@ function unlessDeleted(version: Version | undefined): Version | undefined {
 
 /** The position of the first version at or after a revision. */
 function positionOf(versions: readonly Version[], revision: number): number {
-  let low = 0;
-  let high = versions.length;
-  while (low < high) {
-    const middle = low + high >>> 1;
-    if (versions[middle]!.main < revision) low = middle + 1;
-    else high = middle;
-  }
-  return low;
+  return partitionPoint(0, versions.length, (at) => versions[at]!.main < revision);
 }
 
 /** The bounds on revisions in a request, of which 0 is none. */

@@ -1,3 +1,5 @@
+import { partitionPoint } from "../../_internal/partition_point.ts";
+
 /** Keys in order, in blocks of some hundred: an insertion moves one block, not all that lies behind. */
 const BLOCK_SIZE = 512;
 
@@ -6,25 +8,11 @@ export class SortedKeys {
 
   /** The block in which a key is, or would be. */
   #blockOf(key: string): number {
-    let low = 0;
-    let high = this.#blocks.length - 1;
-    while (low < high) {
-      const middle = low + high + 1 >>> 1;
-      if (this.#blocks[middle]![0]! <= key) low = middle;
-      else high = middle - 1;
-    }
-    return low;
+    return partitionPoint(1, this.#blocks.length, (at) => this.#blocks[at]![0]! <= key) - 1;
   }
 
   static #positionIn(block: readonly string[], key: string): number {
-    let low = 0;
-    let high = block.length;
-    while (low < high) {
-      const middle = low + high >>> 1;
-      if (block[middle]! < key) low = middle + 1;
-      else high = middle;
-    }
-    return low;
+    return partitionPoint(0, block.length, (at) => block[at]! < key);
   }
 
   add(key: string): void {

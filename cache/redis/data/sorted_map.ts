@@ -1,5 +1,7 @@
 /** Map with 128-bit keys in order, as a list of short sorted arrays: streams and their pending entries. */
 
+import { partitionPoint } from "../../../_internal/partition_point.ts";
+
 const CHUNK = 128;
 
 interface Chunk<V> {
@@ -15,26 +17,12 @@ export class SortedMap<V> {
 
   /** Chunk that would hold a key: the last whose first key is not above it, or 0. */
   #chunkOf(key: bigint): number {
-    let low = 0;
-    let high = this.#chunks.length - 1;
-    while (low < high) {
-      const middle = (low + high + 1) >> 1;
-      if (this.#chunks[middle]!.keys[0]! <= key) low = middle;
-      else high = middle - 1;
-    }
-    return low;
+    return partitionPoint(1, this.#chunks.length, (at) => this.#chunks[at]!.keys[0]! <= key) - 1;
   }
 
   static #offsetOf(keys: bigint[], key: bigint): number {
-    let low = 0;
-    let high = keys.length;
-    if (high > 0 && keys[high - 1]! < key) return high;
-    while (low < high) {
-      const middle = (low + high) >> 1;
-      if (keys[middle]! < key) low = middle + 1;
-      else high = middle;
-    }
-    return low;
+    if (keys.length > 0 && keys[keys.length - 1]! < key) return keys.length;
+    return partitionPoint(0, keys.length, (at) => keys[at]! < key);
   }
 
   /** The value of a key. */

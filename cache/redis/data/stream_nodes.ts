@@ -6,6 +6,8 @@
  * decides that: how many entries it has, and its last id.
  */
 
+import { partitionPoint } from "../../../_internal/partition_point.ts";
+
 /** Sizes at which a node is full; 0 for no limit. */
 export interface NodeLimits {
   /** Entries, deleted ones included. */
@@ -69,15 +71,9 @@ export class StreamNodes {
 
   /** Notes that an entry is gone. */
   delete(id: bigint): void {
-    let low = 0;
-    let high = this.#nodes.length - 1;
-    while (low < high) {
-      const middle = (low + high + 1) >> 1;
-      if (this.#nodes[middle]!.first <= id) low = middle;
-      else high = middle - 1;
-    }
-    const node = this.#nodes[low];
-    if (node !== undefined && --node.live === 0) this.#nodes.splice(low, 1);
+    const place = partitionPoint(1, this.#nodes.length, (at) => this.#nodes[at]!.first <= id) - 1;
+    const node = this.#nodes[place];
+    if (node !== undefined && --node.live === 0) this.#nodes.splice(place, 1);
   }
 
   /**

@@ -1,4 +1,5 @@
 /** The character filters, which change a text before it is split and remember where its parts were. */
+import { partitionPoint } from "../../../_internal/partition_point.ts";
 import type { Factories, Parameters } from "./_parameters.ts";
 import { matchesOf, readReplacement } from "./_patterns.ts";
 import type { CharFilter, FilteredText } from "./_token.ts";
@@ -26,13 +27,8 @@ function edit(input: string, find: (replace: Replace) => void): FilteredText {
   return {
     text: text + input.slice(copied),
     original(offset) {
-      let low = 0;
-      for (let high = offsets.length; high - low > 1;) {
-        const middle = (low + high) >>> 1;
-        if (offsets[middle]! <= offset) low = middle;
-        else high = middle;
-      }
-      return offset + shifts[low]!;
+      const place = partitionPoint(1, offsets.length, (at) => offsets[at]! <= offset) - 1;
+      return offset + shifts[place]!;
     },
   };
 }

@@ -1,4 +1,5 @@
 /** Reads one field's values for sets of documents, by column. */
+import { partitionPoint } from "../../../_internal/partition_point.ts";
 import { JsonNumber } from "../_exact_json.ts";
 import { compareLongs, joinLong, type Long, remainderOf } from "../_longs.ts";
 import type { MappedField } from "../_mapping.ts";
@@ -69,13 +70,7 @@ function tally(numbers: Float64Array): Tally {
 const RANK_STEP = 4_096;
 
 function rankOf(sorted: Float64Array, value: number): number {
-  let low = 0;
-  for (let high = sorted.length - 1; low < high;) {
-    const middle = low + high >>> 1;
-    if (sorted[middle]! < value) low = middle + 1;
-    else high = middle;
-  }
-  return low;
+  return partitionPoint(0, sorted.length - 1, (at) => sorted[at]! < value);
 }
 
 /** In a segment a term is its ordinal. This is the one of a `missing` value that the segment lacks. */

@@ -9,6 +9,7 @@
  */
 import type { ByteWriter } from "../../../_internal/bytes/byte_writer.ts";
 import { decodeUtf8Loosely } from "../../../_internal/bytes/utf8.ts";
+import { partitionPoint } from "../../../_internal/partition_point.ts";
 import { ByteCursor } from "./_packing.ts";
 import type { Extent, PagedReader, PagedWriter } from "./paged_file.ts";
 
@@ -62,13 +63,7 @@ interface Table {
 
 /** The index of the first of some terms that is not below a given one. */
 function lowerBound(terms: readonly string[], term: string): number {
-  let low = 0;
-  for (let high = terms.length; low < high;) {
-    const middle = low + high >>> 1;
-    if (compareTerms(terms[middle]!, term) < 0) low = middle + 1;
-    else high = middle;
-  }
-  return low;
+  return partitionPoint(0, terms.length, (at) => compareTerms(terms[at]!, term) < 0);
 }
 
 export class DictionaryWriter {

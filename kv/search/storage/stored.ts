@@ -9,6 +9,7 @@
 import { Buffer } from "node:buffer";
 import { ByteWriter, writeFixed32 } from "../../../_internal/bytes/byte_writer.ts";
 import { decodeUtf8Loosely } from "../../../_internal/bytes/utf8.ts";
+import { partitionPoint } from "../../../_internal/partition_point.ts";
 import { readFixed32 } from "../../_bytes.ts";
 import { snappyBound, snappyCompress, snappyDecompress } from "../../snappy.ts";
 import { CHARACTER_BYTES, requireRoom } from "../_room.ts";
@@ -162,17 +163,12 @@ export class StoredReader {
 
   get(doc: number, withText: boolean): DocumentRecord {
     const { firsts, offsets } = this.#index();
-    let low = 0;
-    for (let high = firsts.length - 1; low < high;) {
-      const middle = low + high + 1 >>> 1;
-      if (firsts[middle]! <= doc) low = middle;
-      else high = middle - 1;
-    }
-    const offset = offsets[low]!;
+    const place = partitionPoint(1, firsts.length, (at) => firsts[at]! <= doc) - 1;
+    const offset = offsets[place]!;
     const { shelf } = this.#file;
     let block = shelf.get<Uint8Array>(offset);
     if (block === undefined) {
-      block = readBlock(this.#file, offset, offsets[low + 1]! - offset - 4);
+      block = readBlock(this.#file, offset, offsets[place + 1]! - offset - 4);
       shelf.set(offset, block, block.length + 200);
     }
     for (const cursor = new ByteCursor(block); cursor.at < block.length;) {

@@ -1,4 +1,5 @@
 /** The recent samples of one series. Its floats are in XOR chunks that each fill a slot. */
+import { partitionPoint } from "../../../_internal/partition_point.ts";
 import {
   checkHeapAfterChunk,
   type LabelList,
@@ -81,13 +82,9 @@ export class HeadSeries {
 
   /** The position in `#chunks` of the chunk that a time falls into, or of the first. */
   #find(timeMs: number): number {
-    let low = 0;
-    for (let high = this.chunkCount - 1; low < high;) {
-      const middle = (low + high + 1) >>> 1;
-      if (this.#chunks[2 * middle] as number > timeMs) high = middle - 1;
-      else low = middle;
-    }
-    return 2 * low;
+    const chunk =
+      partitionPoint(1, this.chunkCount, (at) => this.#chunks[2 * at] as number <= timeMs) - 1;
+    return 2 * chunk;
   }
 
   #readChunk(at: number, into: Samples): void {

@@ -11,6 +11,7 @@
 import type { StorageFile } from "../../../_internal/disk/file_system.ts";
 import { turnIfDue } from "../../../_internal/event_loop.ts";
 import { compareText } from "../../../_internal/go_text.ts";
+import { partitionPoint } from "../../../_internal/partition_point.ts";
 import { checkHeap, type LabelList, TimeSeriesError } from "../../series/internal.ts";
 import { type FieldReader, FieldWriter } from "./_binary.ts";
 import type { FileCache } from "./_files.ts";
@@ -218,11 +219,5 @@ export class IndexReader implements PostingsIndex {
 }
 
 function lowerBound(sorted: readonly string[], text: string): number {
-  let low = 0;
-  for (let high = sorted.length; low < high;) {
-    const middle = (low + high) >>> 1;
-    if (compareText(sorted[middle]!, text) < 0) low = middle + 1;
-    else high = middle;
-  }
-  return low;
+  return partitionPoint(0, sorted.length, (at) => compareText(sorted[at]!, text) < 0);
 }

@@ -1,4 +1,5 @@
 /** Array functions and operators (PostgreSQL 15, section 9.19). */
+import { partitionPoint } from "../../../_internal/partition_point.ts";
 import { SqlError, unsupported } from "../sql_error.ts";
 import { compareMembers } from "../types/array.ts";
 import { checkShape, EMPTY_ARRAY, formatBounds, shaped } from "../types/array_literal.ts";
@@ -97,13 +98,7 @@ function trim(array: SqlArray, count: number): SqlArray {
 function widthBucket(type: Type, operand: Value, { values, lengths }: SqlArray): number {
   if (lengths.length > 1) throw subscriptError("thresholds must be one-dimensional array");
   if (values.includes(null)) throw nullNotAllowed("thresholds array must not contain NULLs");
-  let low = 0;
-  for (let high = values.length; low < high;) {
-    const middle = low + high >> 1;
-    if (compareMembers(type, operand, values[middle]!) < 0) high = middle;
-    else low = middle + 1;
-  }
-  return low;
+  return partitionPoint(0, values.length, (at) => compareMembers(type, operand, values[at]!) >= 0);
 }
 
 /** Stacks the rows of `array_agg` or of `ARRAY(subquery)` where they are arrays themselves. */

@@ -1,3 +1,4 @@
+import { partitionPoint } from "../../../_internal/partition_point.ts";
 import type { Span } from "./contract.ts";
 
 export function compareKeys(a: Uint8Array, b: Uint8Array): number {
@@ -46,13 +47,11 @@ export class SpanMap<Item extends Span & { readonly id: number }> {
 
   /** Returns the number of items that start before a key or, with `orAt`, at it. */
   #countBefore(key: Uint8Array, orAt: boolean): number {
-    let low = 0;
-    for (let high = this.#items.length; low < high;) {
-      const middle = low + high >> 1;
-      if (compareKeys(this.#items[middle]!.start, key) < (orAt ? 1 : 0)) low = middle + 1;
-      else high = middle;
-    }
-    return low;
+    return partitionPoint(
+      0,
+      this.#items.length,
+      (at) => compareKeys(this.#items[at]!.start, key) < (orAt ? 1 : 0),
+    );
   }
 
   at(key: Uint8Array): Item | undefined {

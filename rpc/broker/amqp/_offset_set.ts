@@ -1,3 +1,5 @@
+import { partitionPoint } from "../../../_internal/partition_point.ts";
+
 const CHUNK_SIZE = 4_096;
 
 interface Chunk {
@@ -16,13 +18,11 @@ export class OffsetSet {
 
   /** Returns the place of the first chunk that does not end before the offset. */
   #search(offset: number): number {
-    let low = 0;
-    for (let high = this.#chunks.length; low < high;) {
-      const middle = low + high >>> 1;
-      if (this.#chunks[middle]!.base + CHUNK_SIZE <= offset) low = middle + 1;
-      else high = middle;
-    }
-    return low;
+    return partitionPoint(
+      0,
+      this.#chunks.length,
+      (at) => this.#chunks[at]!.base + CHUNK_SIZE <= offset,
+    );
   }
 
   add(offset: number): void {

@@ -3,6 +3,7 @@
  * Its checkpoint is the JSON of {@linkcode Checkpoint}.
  */
 import { turnIfDue } from "../../../_internal/event_loop.ts";
+import { partitionPoint } from "../../../_internal/partition_point.ts";
 import { batchesOf, int32At, type RecordBatch } from "../log/record_batch.ts";
 import { readBatches, type SegmentLog } from "../log/segment_log.ts";
 import { refusal } from "./protocol/kafka_error.ts";
@@ -164,12 +165,7 @@ export class Producers {
       const { producerId, baseOffset } = batch;
       const spans = this.#aborted.get(producerId);
       if (spans === undefined || batch.isControl) continue;
-      let low = 0;
-      for (let high = spans.length - 1; low < high;) {
-        const middle = low + high >> 1;
-        if (spans[middle]![1] > baseOffset) high = middle;
-        else low = middle + 1;
-      }
+      const low = partitionPoint(0, spans.length - 1, (at) => spans[at]![1] <= baseOffset);
       const [first, last] = spans[low]!;
       if (first <= baseOffset && baseOffset < last) found.set(first, producerId);
     }

@@ -15,6 +15,7 @@
  */
 import type { StorageFile } from "../../../_internal/disk/file_system.ts";
 import { replaceContents } from "../../../_internal/disk/replace_contents.ts";
+import { partitionPoint } from "../../../_internal/partition_point.ts";
 import type { Files } from "./_files.ts";
 import { BrokerLogError } from "./log_error.ts";
 import {
@@ -233,13 +234,9 @@ export class Segment {
   /** Returns the place in the index of the last entry whose column is below a bound, or the first. */
   #search(column: number, bound: number): [offset: number, position: number] {
     const index = this.#index ?? this.#loadIndex();
-    let low = 0;
-    for (let high = index.length / ENTRY - 1; low < high;) {
-      const middle = low + high + 1 >> 1;
-      if (index[middle * ENTRY + column]! < bound) low = middle;
-      else high = middle - 1;
-    }
-    return [index[low * ENTRY]!, index[low * ENTRY + 1]!];
+    const entry =
+      partitionPoint(1, index.length / ENTRY, (at) => index[at * ENTRY + column]! < bound) - 1;
+    return [index[entry * ENTRY]!, index[entry * ENTRY + 1]!];
   }
 
   /** Returns an offset before which no record is as late as a timestamp. */

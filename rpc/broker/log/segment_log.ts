@@ -16,6 +16,7 @@
  */
 import type { Inventory } from "../../../_internal/disk/inventory.ts";
 import { turnIfDue } from "../../../_internal/event_loop.ts";
+import { partitionPoint } from "../../../_internal/partition_point.ts";
 import { type Clock, immediate, type Timer } from "../../../_internal/time.ts";
 import { diskError, encodeJson, type Files, readJson } from "./_files.ts";
 import { Segment, SEGMENT_HEADER } from "./_segment.ts";
@@ -363,12 +364,7 @@ export class SegmentLog implements WritableLog {
     offset = Math.max(offset, this.startOffset);
     if (offset >= end) return EMPTY;
     const segments = this.#segments;
-    let low = 0;
-    for (let high = segments.length; low < high;) {
-      const middle = low + high >> 1;
-      if (segments[middle]!.endOffset > offset) high = middle;
-      else low = middle + 1;
-    }
+    const low = partitionPoint(0, segments.length, (at) => segments[at]!.endOffset <= offset);
     const segment = segments[low];
     try {
       return segment === undefined || segment.isEmpty ? EMPTY : segment.read(offset, maxBytes, end);

@@ -1,5 +1,6 @@
 import type { FileSystem, StorageFile } from "../../../../_internal/disk/file_system.ts";
 import { MemoryFileSystem } from "../../../../_internal/disk/memory_file_system.ts";
+import { partitionPoint } from "../../../../_internal/partition_point.ts";
 import { sleep } from "../../../../_internal/time.ts";
 import type { Random } from "../../../../_internal/random.ts";
 import type { Row, RowChange, RowStore } from "../_row_store.ts";
@@ -8,13 +9,7 @@ import type { RowIterator } from "../contract.ts";
 import type { Process } from "./_process.ts";
 
 function countBefore(rows: readonly Row[], name: Uint8Array): number {
-  let low = 0;
-  for (let high = rows.length; low < high;) {
-    const middle = low + high >> 1;
-    if (compareKeys(rows[middle]![0], name) < 0) low = middle + 1;
-    else high = middle;
-  }
-  return low;
+  return partitionPoint(0, rows.length, (at) => compareKeys(rows[at]![0], name) < 0);
 }
 
 function isAt(rows: readonly Row[], at: number, name: Uint8Array): boolean {
