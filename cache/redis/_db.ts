@@ -172,11 +172,6 @@ export class Db {
     if (typeof value !== "string") value.accounted = size;
   }
 
-  /** Replaces the string at a key that exists, keeping its expiry. */
-  putString(key: string, value: string): void {
-    this.put(key, value, true);
-  }
-
   /** Removes a key; false when absent. */
   remove(key: string): boolean {
     const { dict, engine } = this;

@@ -2,8 +2,8 @@
 import { systemClock } from "../../../_internal/time.ts";
 import { slotOfByteString } from "../../_key_slot.ts";
 import type { CommandTable } from "../_command.ts";
+import { help } from "../commands/_help.ts";
 import type { Caller, CommandRow } from "../commands/caller.ts";
-import { help } from "../commands/keys.ts";
 import { parseInteger } from "../data/numbers.ts";
 import { CommandError } from "../data/values.ts";
 import { type ClusterCommand, clusterOf, nodeOf } from "./arguments.ts";

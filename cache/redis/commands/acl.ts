@@ -5,8 +5,8 @@ import { loadAclFile, saveAclFile } from "../acl/file.ts";
 import { AclError, type Selector } from "../acl/selector.ts";
 import { integer } from "./_args.ts";
 import { CATEGORIES } from "../_categories.ts";
+import { helpRow } from "./_help.ts";
 import type { Caller, CommandRow } from "./caller.ts";
-import { help } from "./keys.ts";
 import { fitsArity, wrongArity } from "../_command.ts";
 import type { Engine } from "../_engine.ts";
 import { CommandError } from "../data/values.ts";
@@ -168,5 +168,5 @@ const HELP = ROWS.flatMap((row) => [row[0].toUpperCase(), `    ${row[7]}.`]);
 /** Subcommands of ACL. */
 export const ACL_COMMANDS: readonly CommandRow[] = [
   ...ROWS,
-  ["help", 2, "lt", 0, 0, 0, help("ACL", HELP), "Describes the subcommands"],
+  helpRow("ACL", HELP),
 ];

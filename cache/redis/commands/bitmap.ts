@@ -1,6 +1,7 @@
 /** Commands on the bits of strings. */
 import type { Caller, CommandRow } from "./caller.ts";
 import { integer } from "./_args.ts";
+import { storeNothing } from "./_collections.ts";
 import { parseInteger } from "../data/numbers.ts";
 import {
   BytesValue,
@@ -164,13 +165,7 @@ function bitop(client: Caller, args: string[]): void {
   const target = args[2]!;
   const sources = args.slice(3).map((key) => bytesOf(client, key) ?? new Uint8Array(0));
   const length = Math.max(...sources.map((source) => source.length));
-  if (length === 0) {
-    if (db.peek(target) !== undefined && db.remove(target)) {
-      db.touch(target);
-      engine.pubsub.notify("g", "del", target, db.index);
-    }
-    return client.int(0);
-  }
+  if (length === 0) return storeNothing(client, target);
   const result = new Uint8Array(length);
   result.set(sources[0]!);
   if (operation === "not") { for (let i = 0; i < length; i++) result[i] = ~result[i]!; }

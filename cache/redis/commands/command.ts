@@ -1,7 +1,7 @@
 /** COMMAND: what clients and tools ask about the commands. */
+import { helpRow } from "./_help.ts";
 import type { Caller, CommandRow } from "./caller.ts";
 import { type Command, fitsArity, keyPositions } from "../_command.ts";
-import { help } from "./keys.ts";
 import { describeDocs } from "./_command_docs.ts";
 import { FLAG } from "../_flags.ts";
 import { globMatch } from "../_glob.ts";
@@ -156,14 +156,5 @@ export const COMMAND_COMMANDS: readonly CommandRow[] = [
     (c, a) => getKeys(c, a, true),
     "Keys of a request and their use",
   ],
-  [
-    "help",
-    2,
-    "lt",
-    0,
-    0,
-    0,
-    help("COMMAND", ["COUNT", "    Number of commands."]),
-    "Describes the subcommands",
-  ],
+  helpRow("COMMAND", ["COUNT", "    Number of commands."]),
 ];

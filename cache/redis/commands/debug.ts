@@ -2,8 +2,8 @@
 import { systemClock } from "../../../_internal/time.ts";
 import { debugBus } from "../cluster/member_commands.ts";
 import { integer } from "./_args.ts";
+import { help, helpRow } from "./_help.ts";
 import type { Caller, CommandRow } from "./caller.ts";
-import { help } from "./keys.ts";
 import { encodingOf } from "./_encoding.ts";
 import { TO_FOLLOWERS } from "../_flags.ts";
 import { randomId } from "../replication/history.ts";
@@ -193,14 +193,5 @@ export const MODULE_COMMANDS: readonly CommandRow[] = [
   ["load", -3, "sa", 0, 0, 0, refuseModule, "Refused: there are no modules"],
   ["loadex", -3, "sa", 0, 0, 0, refuseModule, "Refused: there are no modules"],
   ["unload", 3, "sa", 0, 0, 0, refuseModule, "Refused: there are no modules"],
-  [
-    "help",
-    2,
-    "lt",
-    0,
-    0,
-    0,
-    help("MODULE", ["LIST", "    Modules; there are none."]),
-    "Describes the subcommands",
-  ],
+  helpRow("MODULE", ["LIST", "    Modules; there are none."]),
 ];

@@ -1,6 +1,6 @@
 /** FUNCTION and FCALL. */
+import { helpRow } from "./_help.ts";
 import type { Caller, CommandRow } from "./caller.ts";
-import { help } from "./keys.ts";
 import { scriptKeys, splitKeys } from "./script.ts";
 import { dumpLibraries, restoreLibraries } from "../rdb/dump.ts";
 import { killScript } from "../scripting/scripting.ts";
@@ -177,31 +177,22 @@ export const FUNCTION_COMMANDS: readonly CommandRow[] = [
     killScript(c.engine, "function");
     c.ok();
   }, "Ends the function that runs"],
-  [
-    "help",
-    2,
-    "lt",
-    0,
-    0,
-    0,
-    help("FUNCTION", [
-      "LOAD [REPLACE] <library>",
-      "    Loads a library.",
-      "DELETE <name>",
-      "    Removes a library.",
-      "LIST [LIBRARYNAME <pattern>] [WITHCODE]",
-      "    Lists libraries.",
-      "DUMP",
-      "    All libraries as a payload.",
-      "RESTORE <payload> [FLUSH|APPEND|REPLACE]",
-      "    Loads the libraries of a payload.",
-      "FLUSH [ASYNC|SYNC]",
-      "    Removes all libraries.",
-      "STATS",
-      "    The function that runs, and how many there are.",
-      "KILL",
-      "    Ends the function that runs, if it has not written.",
-    ]),
-    "Describes the subcommands",
-  ],
+  helpRow("FUNCTION", [
+    "LOAD [REPLACE] <library>",
+    "    Loads a library.",
+    "DELETE <name>",
+    "    Removes a library.",
+    "LIST [LIBRARYNAME <pattern>] [WITHCODE]",
+    "    Lists libraries.",
+    "DUMP",
+    "    All libraries as a payload.",
+    "RESTORE <payload> [FLUSH|APPEND|REPLACE]",
+    "    Loads the libraries of a payload.",
+    "FLUSH [ASYNC|SYNC]",
+    "    Removes all libraries.",
+    "STATS",
+    "    The function that runs, and how many there are.",
+    "KILL",
+    "    Ends the function that runs, if it has not written.",
+  ]),
 ];

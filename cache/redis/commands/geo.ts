@@ -1,6 +1,7 @@
 /** Geo commands: positions as 52-bit interleaved hashes in the scores of a sorted set. */
 import type { Caller, CommandRow } from "./caller.ts";
 import { double, natural } from "./_args.ts";
+import { storeNothing } from "./_collections.ts";
 import { CommandError, SYNTAX_ERROR, ZSetValue } from "../data/values.ts";
 
 const LATITUDE_MAX = 85.05112878;
@@ -420,13 +421,7 @@ function search(
   else if (order === "desc") found.sort((a, b) => b.away - a.away);
   const kept = count > 0 ? found.slice(0, count) : found;
   if (target !== undefined) {
-    if (kept.length === 0) {
-      if (db.peek(target) !== undefined && db.remove(target)) {
-        db.touch(target);
-        engine.pubsub.notify("g", "del", target, db.index);
-      }
-      return client.int(0);
-    }
+    if (kept.length === 0) return storeNothing(client, target);
     const result = new ZSetValue(kept.length);
     for (const each of kept) {
       result.set(each.member, storeDistance ? each.away / metres : each.score);

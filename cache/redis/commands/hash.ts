@@ -2,6 +2,7 @@
 import type { Caller, CommandRow } from "./caller.ts";
 import type { Db } from "../_db.ts";
 import { bigInteger, integer } from "./_args.ts";
+import { shrunk } from "./_collections.ts";
 import { floatSum } from "./string.ts";
 import { INT64_MAX, INT64_MIN, isInt64, parseDouble } from "../data/numbers.ts";
 import { CommandError, HashValue, SYNTAX_ERROR } from "../data/values.ts";
@@ -61,11 +62,7 @@ function hdel(client: Caller, args: string[]): void {
   }
   if (removed > 0) {
     engine.pubsub.notify("h", "hdel", key, db.index);
-    if (hash.size === 0) {
-      db.remove(key);
-      engine.pubsub.notify("g", "del", key, db.index);
-      db.touch(key);
-    } else db.touch(key, hash);
+    shrunk(client, key, hash, hash.size);
     engine.dirty += removed - 1;
   }
   client.int(removed);

@@ -1,10 +1,12 @@
 /** Commands on keys of any type. */
 import { detach } from "../../../_internal/detach.ts";
+import { helpRow } from "./_help.ts";
 import type { Caller, CommandRow } from "./caller.ts";
 import { encodingOf } from "./_encoding.ts";
 import { type Db, KEY_OVERHEAD, sizeOfValue } from "../_db.ts";
 import { lfuDecay } from "../_access.ts";
 import { bigInteger, integer } from "./_args.ts";
+import { storeNothing } from "./_collections.ts";
 import { globMatch, isLiteral } from "../_glob.ts";
 import { INT64_MAX, INT64_MIN, isInt64, parseDouble, parseInteger } from "../data/numbers.ts";
 import { dumpBytes, restoreValue } from "../rdb/dump.ts";
@@ -278,17 +280,6 @@ function clone(value: Value): Value {
   return stream;
 }
 
-/** Lines of a HELP subcommand. */
-export function help(name: string, lines: readonly string[]): (client: Caller) => void {
-  return (client) => {
-    client.array(lines.length + 3);
-    client.simple(`${name} <subcommand> [<arg> [value] [opt] ...]. Subcommands are:`);
-    for (const line of lines) client.simple(line);
-    client.simple("HELP");
-    client.simple("    Print this help.");
-  };
-}
-
 function objectInfo(client: Caller, args: string[]): void {
   const { db, engine } = client;
   const what = args[1]!.toLowerCase();
@@ -518,13 +509,7 @@ function sort(client: Caller, args: string[]): void {
     for (const result of results) client.bulkOrNull(result);
     return;
   }
-  if (results.length === 0) {
-    if (db.peek(target) !== undefined && db.remove(target)) {
-      db.touch(target);
-      engine.pubsub.notify("g", "del", target, db.index);
-    }
-    return client.int(0);
-  }
+  if (results.length === 0) return storeNothing(client, target);
   const list = new ListValue();
   for (const result of results) list.pushRight(result ?? "");
   db.put(target, list);
@@ -716,23 +701,14 @@ export const OBJECT_COMMANDS: readonly CommandRow[] = [
   ["freq", 3, "r", 2, 2, 1, objectInfo, "Access frequency of a key"],
   ["idletime", 3, "r", 2, 2, 1, objectInfo, "Seconds since a key was used"],
   ["refcount", 3, "r", 2, 2, 1, objectInfo, "References to a key's value"],
-  [
-    "help",
-    2,
-    "lt",
-    0,
-    0,
-    0,
-    help("OBJECT", [
-      "ENCODING <key>",
-      "    Encoding of the value.",
-      "FREQ <key>",
-      "    Access frequency of the key.",
-      "IDLETIME <key>",
-      "    Seconds since the key was used.",
-      "REFCOUNT <key>",
-      "    References to the value.",
-    ]),
-    "Describes the subcommands",
-  ],
+  helpRow("OBJECT", [
+    "ENCODING <key>",
+    "    Encoding of the value.",
+    "FREQ <key>",
+    "    Access frequency of the key.",
+    "IDLETIME <key>",
+    "    Seconds since the key was used.",
+    "REFCOUNT <key>",
+    "    References to the value.",
+  ]),
 ];

@@ -2,6 +2,7 @@
 import type { Caller, CommandRow } from "./caller.ts";
 import type { Db } from "../_db.ts";
 import { integer, natural, timeout } from "./_args.ts";
+import { multiPopArguments, popFirst, shrunk } from "./_collections.ts";
 import { parseInteger } from "../data/numbers.ts";
 import {
   CommandError,
@@ -36,11 +37,7 @@ function push(client: Caller, args: string[], left: boolean, onlyExisting: boole
 function afterPop(client: Caller, db: Db, key: string, list: ListValue, event: string): void {
   const { engine } = client;
   engine.pubsub.notify("l", event, key, db.index);
-  if (list.length === 0) {
-    db.remove(key);
-    engine.pubsub.notify("g", "del", key, db.index);
-    db.touch(key);
-  } else db.touch(key, list);
+  shrunk(client, key, list, list.length);
 }
 
 function pop(client: Caller, args: string[], left: boolean): void {
@@ -122,11 +119,7 @@ function lrem(client: Caller, args: string[]): void {
   const removed = list.remove(args[3]!, count === 0 ? Infinity : Math.abs(count), count < 0);
   if (removed > 0) {
     engine.pubsub.notify("l", "lrem", args[1]!, db.index);
-    if (list.length === 0) {
-      db.remove(args[1]!);
-      engine.pubsub.notify("g", "del", args[1]!, db.index);
-    }
-    db.touch(args[1]!, list.length === 0 ? undefined : list);
+    shrunk(client, args[1]!, list, list.length);
   }
   client.int(removed);
 }
@@ -230,11 +223,7 @@ function move(
   engine.pubsub.notify("l", toLeft ? "lpush" : "rpush", target, db.index);
   db.touch(target, to);
   engine.pubsub.notify("l", fromLeft ? "lpop" : "rpop", source, db.index);
-  if (from.length === 0) {
-    db.remove(source);
-    engine.pubsub.notify("g", "del", source, db.index);
-    db.touch(source);
-  } else db.touch(source, from);
+  shrunk(client, source, from, from.length);
   engine.dirty--; // a move counts as one change
   engine.running.rewritten = [
     engine.running.name.endsWith("rpoplpush")
@@ -275,7 +264,7 @@ function blockingPop(client: Caller, args: string[], left: boolean): void {
   const { db, engine } = client;
   const wait = timeout(args[args.length - 1]!);
   const keys = args.slice(1, -1);
-  const attempt = (key: string): boolean => {
+  popFirst(client, keys, ListValue, wait, (key) => {
     const list = db.writeList(key);
     if (list === undefined) return false;
     client.array(2);
@@ -284,40 +273,16 @@ function blockingPop(client: Caller, args: string[], left: boolean): void {
     engine.running.rewritten = [[left ? "LPOP" : "RPOP", key]];
     afterPop(client, db, key, list, left ? "lpop" : "rpop");
     return true;
-  };
-  for (const key of keys) if (attempt(key)) return;
-  if (client.inExec) return client.nullArray();
-  engine.blocking.block(client, [...new Set(keys)], wait, (key) => {
-    return db.peek(key) instanceof ListValue && attempt(key);
-  }, () => client.nullArray());
+  });
 }
-
-const NUMKEYS = new CommandError("ERR numkeys should be greater than 0");
-const COUNT_POSITIVE = new CommandError("ERR count should be greater than 0");
 
 function multiPop(client: Caller, args: string[], blocking: boolean): void {
   const { db, engine } = client;
-  const base = blocking ? 2 : 1;
-  const wait = blocking ? timeout(args[1]!) : 0;
-  const count = parseInteger(args[base]!);
-  if (count === undefined || count <= 0) throw NUMKEYS;
-  const whereAt = base + count + 1;
-  if (whereAt >= args.length) throw SYNTAX_ERROR;
-  const left = side(args[whereAt]!);
-  let take = -1;
-  for (let i = whereAt + 1; i < args.length; i++) {
-    if (args[i]!.toLowerCase() === "count" && take === -1 && args[i + 1] !== undefined) {
-      const value = parseInteger(args[++i]!);
-      if (value === undefined || value <= 0) throw COUNT_POSITIVE;
-      take = value;
-    } else throw SYNTAX_ERROR;
-  }
-  if (take === -1) take = 1;
-  const keys = args.slice(base + 1, whereAt);
-  const attempt = (key: string): boolean => {
+  const { keys, end: left, count, wait } = multiPopArguments(args, blocking, side);
+  popFirst(client, keys, ListValue, wait, (key) => {
     const list = db.writeList(key);
     if (list === undefined) return false;
-    const number = Math.min(take, list.length);
+    const number = Math.min(count, list.length);
     client.array(2);
     client.bulk(key);
     client.array(number);
@@ -325,12 +290,7 @@ function multiPop(client: Caller, args: string[], blocking: boolean): void {
     engine.running.rewritten = [[left ? "LPOP" : "RPOP", key, String(number)]];
     afterPop(client, db, key, list, left ? "lpop" : "rpop");
     return true;
-  };
-  for (const key of keys) if (attempt(key)) return;
-  if (!blocking || client.inExec) return client.nullArray();
-  engine.blocking.block(client, [...new Set(keys)], wait, (key) => {
-    return db.peek(key) instanceof ListValue && attempt(key);
-  }, () => client.nullArray());
+  });
 }
 
 /** Positions of keys after a count at `at`. */

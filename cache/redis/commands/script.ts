@@ -1,8 +1,8 @@
 /** EVAL and SCRIPT: scripts, kept by their hash. */
 import { LuaTable } from "../../../parser/lua/mod.ts";
 import { integer } from "./_args.ts";
+import { helpRow } from "./_help.ts";
 import type { Caller, CommandRow } from "./caller.ts";
-import { help } from "./keys.ts";
 import { Debugger } from "../scripting/debugger.ts";
 import { forkClient } from "../scripting/fork.ts";
 import { killScript } from "../scripting/scripting.ts";
@@ -164,25 +164,16 @@ export const SCRIPT_SUBCOMMANDS: readonly CommandRow[] = [
     c.ok();
   }, "Ends the script that runs"],
   ["debug", 3, "s", 0, 0, 0, debug, "Runs the next EVAL in the debugger"],
-  [
-    "help",
-    2,
-    "lt",
-    0,
-    0,
-    0,
-    help("SCRIPT", [
-      "LOAD <script>",
-      "    Keeps a script; replies with its hash.",
-      "EXISTS <sha1> [<sha1> ...]",
-      "    Tells which scripts are kept.",
-      "FLUSH [ASYNC|SYNC]",
-      "    Forgets all scripts.",
-      "DEBUG YES|SYNC|NO",
-      "    Debugs the next EVAL, on a copy of the data or on the data itself.",
-      "KILL",
-      "    Ends the script that runs, if it has not written.",
-    ]),
-    "Describes the subcommands",
-  ],
+  helpRow("SCRIPT", [
+    "LOAD <script>",
+    "    Keeps a script; replies with its hash.",
+    "EXISTS <sha1> [<sha1> ...]",
+    "    Tells which scripts are kept.",
+    "FLUSH [ASYNC|SYNC]",
+    "    Forgets all scripts.",
+    "DEBUG YES|SYNC|NO",
+    "    Debugs the next EVAL, on a copy of the data or on the data itself.",
+    "KILL",
+    "    Ends the script that runs, if it has not written.",
+  ]),
 ];

@@ -1,9 +1,10 @@
 /** Commands on the server: CONFIG, INFO, COMMAND, SLOWLOG, LATENCY, MEMORY, DEBUG and persistence. */
+import { helpRow } from "./_help.ts";
 import type { Caller, CommandRow } from "./caller.ts";
 import type { Command } from "../_command.ts";
 import type { Engine } from "../_engine.ts";
 import { formatNotifyFlags, parseNotifyFlags } from "../_pubsub.ts";
-import { help, memoryUsage } from "./keys.ts";
+import { memoryUsage } from "./keys.ts";
 import { integer } from "./_args.ts";
 import { commandAll } from "./command.ts";
 import { debug } from "./debug.ts";
@@ -360,21 +361,12 @@ export const CONFIG_COMMANDS: readonly CommandRow[] = [
     c.engine.host!.rewriteConfig();
     c.ok();
   }, "Writes the parameters to the configuration file"],
-  [
-    "help",
-    2,
-    "lt",
-    0,
-    0,
-    0,
-    help("CONFIG", [
-      "GET <pattern>",
-      "    Values of parameters.",
-      "SET <name> <value>",
-      "    Changes a parameter.",
-    ]),
-    "Describes the subcommands",
-  ],
+  helpRow("CONFIG", [
+    "GET <pattern>",
+    "    Values of parameters.",
+    "SET <name> <value>",
+    "    Changes a parameter.",
+  ]),
 ];
 
 /** Subcommands of SLOWLOG. */
@@ -394,23 +386,14 @@ export const SLOWLOG_COMMANDS: readonly CommandRow[] = [
     c.engine.timing.slowLog = [];
     c.ok();
   }, "Forgets the slow commands"],
-  [
-    "help",
-    2,
-    "lt",
-    0,
-    0,
-    0,
-    help("SLOWLOG", [
-      "GET [<count>]",
-      "    Slow commands, newest first.",
-      "LEN",
-      "    Number of slow commands.",
-      "RESET",
-      "    Forgets them.",
-    ]),
-    "Describes the subcommands",
-  ],
+  helpRow("SLOWLOG", [
+    "GET [<count>]",
+    "    Slow commands, newest first.",
+    "LEN",
+    "    Number of slow commands.",
+    "RESET",
+    "    Forgets them.",
+  ]),
 ];
 
 /** Subcommands of LATENCY. */
@@ -451,16 +434,7 @@ export const LATENCY_COMMANDS: readonly CommandRow[] = [
     }
     c.verbatim(spikes.map((spike) => `${spike.time} ${spike.ms} ms\n`).join(""));
   }, "Spikes of an event as text"],
-  [
-    "help",
-    2,
-    "lt",
-    0,
-    0,
-    0,
-    help("LATENCY", ["LATEST", "    Latest spikes."]),
-    "Describes the subcommands",
-  ],
+  helpRow("LATENCY", ["LATEST", "    Latest spikes."]),
 ];
 
 /** Subcommands of MEMORY. */
@@ -488,14 +462,5 @@ export const MEMORY_COMMANDS: readonly CommandRow[] = [
     (c) => c.verbatim("Memory is managed by the JavaScript engine.\n"),
     "Statistics of the allocator",
   ],
-  [
-    "help",
-    2,
-    "lt",
-    0,
-    0,
-    0,
-    help("MEMORY", ["USAGE <key>", "    Estimated bytes of a key."]),
-    "Describes the subcommands",
-  ],
+  helpRow("MEMORY", ["USAGE <key>", "    Estimated bytes of a key."]),
 ];

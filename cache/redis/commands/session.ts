@@ -4,7 +4,8 @@ import { describe } from "../_client_info.ts";
 import type { Command } from "../_command.ts";
 import type { Engine } from "../_engine.ts";
 import { removeFrom } from "../_pubsub.ts";
-import { dbOf, help } from "./keys.ts";
+import { helpRow } from "./_help.ts";
+import { dbOf } from "./keys.ts";
 import { timeoutMs } from "./_args.ts";
 import { globMatch } from "../_glob.ts";
 import { parseInteger } from "../data/numbers.ts";
@@ -602,16 +603,7 @@ export const CLIENT_COMMANDS: readonly CommandRow[] = [
     "Where invalidations are sent",
   ],
   ["capa", -3, "slt", 0, 0, 0, (c) => c.ok(), "Tells what the client can do"],
-  [
-    "help",
-    2,
-    "lt",
-    0,
-    0,
-    0,
-    help("CLIENT", ["ID", "    Number of the connection.", "LIST", "    All connections."]),
-    "Describes the subcommands",
-  ],
+  helpRow("CLIENT", ["ID", "    Number of the connection.", "LIST", "    All connections."]),
 ];
 
 /** Subcommands of PUBSUB. */
@@ -657,16 +649,7 @@ export const PUBSUB_COMMANDS: readonly CommandRow[] = [
     (c, a) => counts(c, a, c.engine.pubsub.shardChannels),
     "Subscribers of shard channels",
   ],
-  [
-    "help",
-    2,
-    "lt",
-    0,
-    0,
-    0,
-    help("PUBSUB", ["CHANNELS [<pattern>]", "    Channels with subscribers."]),
-    "Describes the subcommands",
-  ],
+  helpRow("PUBSUB", ["CHANNELS [<pattern>]", "    Channels with subscribers."]),
 ];
 
 /** The table: transactions. */

@@ -2,6 +2,7 @@
 import type { Caller, CommandRow } from "./caller.ts";
 import type { Db } from "../_db.ts";
 import { integer, natural } from "./_args.ts";
+import { shrunk, storeNothing } from "./_collections.ts";
 import { MAX_RANDOM, randomPositions } from "./hash.ts";
 import { countedKeys } from "./list.ts";
 import { isInt64, parseInteger } from "../data/numbers.ts";
@@ -56,11 +57,7 @@ function sadd(client: Caller, args: string[]): void {
 function removed(client: Caller, key: string, set: SetValue, event: string): void {
   const { db, engine } = client;
   engine.pubsub.notify("s", event, key, db.index);
-  if (set.size === 0) {
-    db.remove(key);
-    engine.pubsub.notify("g", "del", key, db.index);
-    db.touch(key);
-  } else db.touch(key, set);
+  shrunk(client, key, set, set.size);
 }
 
 function srem(client: Caller, args: string[]): void {
@@ -214,13 +211,7 @@ function store(client: Caller, args: string[], operation: Operation): void {
   const { db, engine } = client;
   const target = args[1]!;
   const members = compute(db, operation, args.slice(2));
-  if (members.length === 0) {
-    if (db.peek(target) !== undefined && db.remove(target)) {
-      db.touch(target);
-      engine.pubsub.notify("g", "del", target, db.index);
-    }
-    return client.int(0);
-  }
+  if (members.length === 0) return storeNothing(client, target);
   const set = new SetValue(members.length);
   for (const member of members) addMember(client, set, member);
   db.put(target, set);

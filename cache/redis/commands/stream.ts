@@ -1,7 +1,7 @@
 /** Commands on streams and their consumer groups. */
+import { helpRow } from "./_help.ts";
 import type { Caller, CommandRow } from "./caller.ts";
 import { integer, natural, timeoutMs } from "./_args.ts";
-import { help } from "./keys.ts";
 import { parseInteger, parseUint64 } from "../data/numbers.ts";
 import { SortedMap } from "../data/sorted_map.ts";
 import {
@@ -1176,16 +1176,7 @@ export const XGROUP_COMMANDS: readonly CommandRow[] = [
   ["destroy", 4, "w", 2, 2, 1, xgroup, "Removes a consumer group"],
   ["createconsumer", 5, "wm", 2, 2, 1, xgroup, "Makes a consumer"],
   ["delconsumer", 5, "w", 2, 2, 1, xgroup, "Removes a consumer"],
-  [
-    "help",
-    2,
-    "lt",
-    0,
-    0,
-    0,
-    help("XGROUP", ["CREATE <key> <group> <id|$> [MKSTREAM]", "    Makes a consumer group."]),
-    "Describes the subcommands",
-  ],
+  helpRow("XGROUP", ["CREATE <key> <group> <id|$> [MKSTREAM]", "    Makes a consumer group."]),
 ];
 
 /** Subcommands of XINFO. */
@@ -1193,14 +1184,5 @@ export const XINFO_COMMANDS: readonly CommandRow[] = [
   ["stream", -3, "r", 2, 2, 1, xinfo, "State of a stream"],
   ["groups", 3, "r", 2, 2, 1, xinfo, "Groups of a stream"],
   ["consumers", 4, "r", 2, 2, 1, xinfo, "Consumers of a group"],
-  [
-    "help",
-    2,
-    "lt",
-    0,
-    0,
-    0,
-    help("XINFO", ["STREAM <key> [FULL]", "    State of a stream."]),
-    "Describes the subcommands",
-  ],
+  helpRow("XINFO", ["STREAM <key> [FULL]", "    State of a stream."]),
 ];

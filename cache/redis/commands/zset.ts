@@ -2,6 +2,7 @@
 import type { Caller, CommandRow } from "./caller.ts";
 import type { Db } from "../_db.ts";
 import { double, integer, natural, timeout } from "./_args.ts";
+import { multiPopArguments, popFirst, shrunk, storeNothing } from "./_collections.ts";
 import { MAX_RANDOM, randomPositions } from "./hash.ts";
 import { clampRange, countedKeys } from "./list.ts";
 import { formatDouble, parseDouble, parseInteger } from "../data/numbers.ts";
@@ -162,11 +163,7 @@ function zadd(client: Caller, args: string[]): void {
 function afterRemoval(client: Caller, key: string, zset: ZSetValue, event: string): void {
   const { db, engine } = client;
   engine.pubsub.notify("z", event, key, db.index);
-  if (zset.size === 0) {
-    db.remove(key);
-    engine.pubsub.notify("g", "del", key, db.index);
-    db.touch(key);
-  } else db.touch(key, zset);
+  shrunk(client, key, zset, zset.size);
 }
 
 function zrem(client: Caller, args: string[]): void {
@@ -231,7 +228,7 @@ function zrangeGeneric(
   preset: { by: "rank" | "score" | "lex"; reverse: boolean } | undefined,
   storeTo: string | undefined,
 ): void {
-  const { db, engine } = client;
+  const { db } = client;
   const key = args[at]!;
   let by = preset?.by ?? "rank";
   let reverse = preset?.reverse ?? false;
@@ -283,13 +280,6 @@ function zrangeGeneric(
     });
   }
   if (storeTo !== undefined) {
-    if (members.length === 0) {
-      if (db.peek(storeTo) !== undefined && db.remove(storeTo)) {
-        db.touch(storeTo);
-        engine.pubsub.notify("g", "del", storeTo, db.index);
-      }
-      return client.int(0);
-    }
     const result = new ZSetValue(members.length);
     members.forEach((member, i) => result.set(member, scores[i]!));
     storeResult(client, storeTo, result, "zrangestore");
@@ -316,13 +306,7 @@ function replyPairs(
 function storeResult(client: Caller, key: string, result: ZSetValue, event: string): void {
   const { db, engine } = client;
   if (result.size > engine.config.number("zset-max-listpack-entries")) result.big = true;
-  if (result.size === 0) {
-    if (db.peek(key) !== undefined && db.remove(key)) {
-      db.touch(key);
-      engine.pubsub.notify("g", "del", key, db.index);
-    }
-    return client.int(0);
-  }
+  if (result.size === 0) return storeNothing(client, key);
   db.put(key, result);
   db.touch(key, result);
   engine.pubsub.notify("z", event, key, db.index);
@@ -401,7 +385,7 @@ function bzpop(client: Caller, args: string[], highest: boolean): void {
   const { db, engine } = client;
   const wait = timeout(args[args.length - 1]!);
   const keys = args.slice(1, -1);
-  const attempt = (key: string): boolean => {
+  popFirst(client, keys, ZSetValue, wait, (key) => {
     const zset = db.writeZSet(key);
     if (zset === undefined) return false;
     const [members, scores] = take(zset, 1, highest);
@@ -412,42 +396,22 @@ function bzpop(client: Caller, args: string[], highest: boolean): void {
     engine.running.rewritten = [[highest ? "ZPOPMAX" : "ZPOPMIN", key]];
     afterRemoval(client, key, zset, highest ? "zpopmax" : "zpopmin");
     return true;
-  };
-  for (const key of keys) if (attempt(key)) return;
-  if (client.inExec) return client.nullArray();
-  engine.blocking.block(client, [...new Set(keys)], wait, (key) => {
-    return db.peek(key) instanceof ZSetValue && attempt(key);
-  }, () => client.nullArray());
+  });
+}
+
+function isMax(word: string): boolean {
+  const end = word.toLowerCase();
+  if (end !== "min" && end !== "max") throw SYNTAX_ERROR;
+  return end === "max";
 }
 
 function zmpop(client: Caller, args: string[], blocking: boolean): void {
   const { db, engine } = client;
-  const base = blocking ? 2 : 1;
-  const wait = blocking ? timeout(args[1]!) : 0;
-  const number = parseInteger(args[base]!);
-  if (number === undefined || number <= 0) {
-    throw new CommandError("ERR numkeys should be greater than 0");
-  }
-  const whereAt = base + number + 1;
-  if (whereAt >= args.length) throw SYNTAX_ERROR;
-  const where = args[whereAt]!.toLowerCase();
-  if (where !== "min" && where !== "max") throw SYNTAX_ERROR;
-  let count = -1;
-  for (let i = whereAt + 1; i < args.length; i++) {
-    if (args[i]!.toLowerCase() === "count" && count === -1 && args[i + 1] !== undefined) {
-      const value = parseInteger(args[++i]!);
-      if (value === undefined || value <= 0) {
-        throw new CommandError("ERR count should be greater than 0");
-      }
-      count = value;
-    } else throw SYNTAX_ERROR;
-  }
-  if (count === -1) count = 1;
-  const keys = args.slice(base + 1, whereAt);
-  const attempt = (key: string): boolean => {
+  const { keys, end: highest, count, wait } = multiPopArguments(args, blocking, isMax);
+  popFirst(client, keys, ZSetValue, wait, (key) => {
     const zset = db.writeZSet(key);
     if (zset === undefined) return false;
-    const [members, scores] = take(zset, count, where === "max");
+    const [members, scores] = take(zset, count, highest);
     client.array(2);
     client.bulk(key);
     client.array(members.length);
@@ -456,19 +420,10 @@ function zmpop(client: Caller, args: string[], blocking: boolean): void {
       client.bulk(member);
       client.double(scores[i]!);
     });
-    engine.running.rewritten = [[
-      where === "max" ? "ZPOPMAX" : "ZPOPMIN",
-      key,
-      String(members.length),
-    ]];
-    afterRemoval(client, key, zset, where === "max" ? "zpopmax" : "zpopmin");
+    engine.running.rewritten = [[highest ? "ZPOPMAX" : "ZPOPMIN", key, String(members.length)]];
+    afterRemoval(client, key, zset, highest ? "zpopmax" : "zpopmin");
     return true;
-  };
-  for (const key of keys) if (attempt(key)) return;
-  if (!blocking || client.inExec) return client.nullArray();
-  engine.blocking.block(client, [...new Set(keys)], wait, (key) => {
-    return db.peek(key) instanceof ZSetValue && attempt(key);
-  }, () => client.nullArray());
+  });
 }
 
 function zrandmember(client: Caller, args: string[]): void {

@@ -1,0 +1,18 @@
+/** The HELP subcommand of commands that have subcommands. */
+import type { Caller, CommandRow } from "./caller.ts";
+
+/** Lines of a HELP subcommand. */
+export function help(name: string, lines: readonly string[]): (client: Caller) => void {
+  return (client) => {
+    client.array(lines.length + 3);
+    client.simple(`${name} <subcommand> [<arg> [value] [opt] ...]. Subcommands are:`);
+    for (const line of lines) client.simple(line);
+    client.simple("HELP");
+    client.simple("    Print this help.");
+  };
+}
+
+/** The row of HELP in the table of a command's subcommands. */
+export function helpRow(name: string, lines: readonly string[]): CommandRow {
+  return ["help", 2, "lt", 0, 0, 0, help(name, lines), "Describes the subcommands"];
+}
