@@ -331,9 +331,7 @@ export function run(cli: Cli, args: ByteString[]): number {
     case "-h":
       cli.out(`usage: ${USAGE}\n`);
       return 129;
-    case undefined:
-      throw subcommandError(undefined, USAGE);
     default:
-      throw new Exit(129, `error: unknown subcommand: \`${word}'\nusage: ${USAGE}\n`);
+      throw subcommandError(word, USAGE);
   }
 }
