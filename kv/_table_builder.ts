@@ -59,7 +59,6 @@ export class TableBuilder {
   handle = new ByteWriter(20);
   pending = false;
   smallest: Uint8Array = EMPTY;
-  lastFilterKey = -1;
 
   constructor(file: StorageFile, compression: Compression, blockBytes = 4096) {
     this.file = file;

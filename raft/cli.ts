@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { defined } from "../_internal/defined.ts";
 import { immediate, sleep, systemClock } from "../_internal/time.ts";
 import { readNumber, UsageError } from "../_internal/cli/command_line.ts";
 import {
@@ -18,7 +19,6 @@ import { formatTable } from "../_internal/cli/table.ts";
 import { authorityOf } from "../_internal/net/address.ts";
 import { onStopSignal } from "../_internal/platform.ts";
 import { EtcdClient, type EtcdMessage } from "./etcd/client.ts";
-import { defined } from "./_defined.ts";
 import { endProcessTree } from "./_end_process_tree.ts";
 import { SERVE_ETCD } from "./etcd/_etcd_command.ts";
 import { readText, readVariable } from "./etcd/_flags.ts";

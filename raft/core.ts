@@ -1,5 +1,5 @@
+import { defined } from "../_internal/defined.ts";
 import { checkOptions, numeric, type OptionRules, truthy } from "../_internal/options.ts";
-import { defined } from "./_defined.ts";
 import { MEMBER_ID, requiring } from "./_options.ts";
 import { RaftError } from "./errors.ts";
 import { applyConfChange } from "./_membership.ts";

@@ -3,6 +3,7 @@
  * long as the connection. A snapshot is a call on a connection of its own, so that it delays no heartbeat. Every call
  * names its cluster, which leaves room for several groups on one connection.
  */
+import { defined } from "../_internal/defined.ts";
 import type { Address } from "../_internal/net/address.ts";
 import { dial } from "../_internal/net/dial.ts";
 import { checkOptions, numeric, type OptionRules } from "../_internal/options.ts";
@@ -10,7 +11,6 @@ import { microtask } from "../_internal/time.ts";
 import { RpcClient, RpcServer, type RpcStream } from "../rpc/mod.ts";
 import { PeerLink } from "./_peer_link.ts";
 import { parseAddress } from "./_address.ts";
-import { defined } from "./_defined.ts";
 import { INT64, MEMBER_ID, POLICY, requiring } from "./_options.ts";
 import { RaftError } from "./errors.ts";
 import type { Transport, TransportHandler } from "./transport.ts";

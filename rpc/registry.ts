@@ -4,6 +4,7 @@ import { heapGuard } from "../_internal/memory.ts";
 import { authorityOf } from "../_internal/net/address.ts";
 import { SiteGuard } from "../_internal/net/site_guard.ts";
 import { aliasedOption, checkOptions, numeric, pickOptions } from "../_internal/options.ts";
+import { Waiters } from "../_internal/sync/waiters.ts";
 import { type Clock, systemClock, timeoutSignal } from "../_internal/time.ts";
 import { readTraceContext } from "../_internal/trace/trace_context.ts";
 import { activeSpan, inServerSpan, type Tracer } from "../_internal/trace/tracer.ts";
@@ -107,7 +108,7 @@ class Lease implements Deadline {
 interface Service {
   revision: number;
   leases: Map<string, Lease>;
-  waiting: Set<() => void>;
+  waiting: Waiters;
 }
 
 /**
@@ -246,7 +247,7 @@ export class RpcRegistry implements AsyncDisposable {
     if (before === undefined) this.#count++;
     else this.#deadlines.remove(before);
     this.#deadlines.add(lease, lastsMs);
-    const target = service ?? { revision: 0, leases: new Map(), waiting: new Set() };
+    const target = service ?? { revision: 0, leases: new Map(), waiting: new Waiters() };
     if (service === undefined) this.#services.set(name, target);
     target.leases.set(url, lease);
     if (before?.text !== text) this.#changed(target);
@@ -277,9 +278,7 @@ export class RpcRegistry implements AsyncDisposable {
 
   #changed(service: Service): void {
     service.revision = ++this.#revision;
-    const waiting = [...service.waiting];
-    service.waiting.clear();
-    for (const wake of waiting) wake();
+    service.waiting.wake();
   }
 
   /** The endpoints of a service; none if it is not known. */
@@ -304,18 +303,12 @@ export class RpcRegistry implements AsyncDisposable {
     let service = this.#services.get(name);
     if ((service?.revision ?? 0) === after && !signal.aborted) {
       if (service === undefined) {
-        this.#services.set(name, service = { revision: 0, leases: new Map(), waiting: new Set() });
+        this.#services.set(
+          name,
+          service = { revision: 0, leases: new Map(), waiting: new Waiters() },
+        );
       }
-      const { waiting } = service;
-      await new Promise<void>((resolve) => {
-        const wake = () => {
-          signal.removeEventListener("abort", wake);
-          waiting.delete(wake);
-          resolve();
-        };
-        waiting.add(wake);
-        signal.addEventListener("abort", wake);
-      });
+      await service.waiting.wait(signal);
       const left = this.#services.get(name);
       if (left?.leases.size === 0 && left.waiting.size === 0) this.#services.delete(name);
     }

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { abortable } from "../../_internal/sync/abortable.ts";
 import { systemClock, type Timer } from "../../_internal/time.ts";
 import { GitError } from "../errors.ts";
 
@@ -77,13 +78,9 @@ export class RequestScope {
   async whileIdle<T>(step: Promise<T>): Promise<T> {
     this.signal.throwIfAborted();
     this.startIdle();
-    const stopped = Promise.withResolvers<never>();
-    const stop = (): void => stopped.reject(this.signal.reason);
-    this.signal.addEventListener("abort", stop, { once: true });
     try {
-      return await Promise.race([step, stopped.promise]);
+      return await abortable(step, this.signal);
     } finally {
-      this.signal.removeEventListener("abort", stop);
       this.stopIdle();
     }
   }

@@ -7,6 +7,7 @@ import { extname, resolve } from "node:path";
 import { printable, readChoice, readNumber, UsageError } from "../../_internal/cli/command_line.ts";
 import { command, type Given, type Group } from "../../_internal/cli/commands.ts";
 import { runCommands } from "../../_internal/cli/run_commands.ts";
+import { defined } from "../../_internal/defined.ts";
 import { replaceSharedContents } from "../../_internal/disk/replace_contents.ts";
 import { learningCurve } from "./learning_curve.ts";
 import { Table, type TableOptions } from "./table.ts";
@@ -58,15 +59,6 @@ function choice<const Value>(text: Texts, option: string, values: Record<string,
   const found = Object.entries(values).find((entry) => entry.includes(given));
   if (found) return found[1];
   throw new UsageError(`--${option} needs ${Object.keys(values).join(" or ")}, not "${given}".`);
-}
-
-/** Leaves out the options that were not given. */
-function defined<Options extends object>(
-  options: Options,
-): { [Name in keyof Options]?: NonNullable<Options[Name]> } {
-  return Object.fromEntries(Object.entries(options).filter(([, value]) => value !== undefined)) as {
-    [Name in keyof Options]?: NonNullable<Options[Name]>;
-  };
 }
 
 function formatOf(text: Texts): TableOptions {

@@ -1,11 +1,11 @@
 /** What the services share: the node, its state, and the way of a request through the log. */
 import { randomBytes } from "node:crypto";
+import { defined } from "../../_internal/defined.ts";
 import { type Log, type LogEntry, logEntry } from "../../_internal/log.ts";
 import { heapGuard } from "../../_internal/memory.ts";
 import { type Clock, sleep, systemClock } from "../../_internal/time.ts";
 import { absolutePath } from "../../_internal/platform.ts";
 import type { EtcdApi } from "./_etcd_api.ts";
-import { defined } from "../_defined.ts";
 import { RaftError } from "../errors.ts";
 import type { ProposeOptions, RaftNode } from "../node.ts";
 import { etcdError } from "./_errors.ts";

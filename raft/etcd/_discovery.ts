@@ -2,10 +2,10 @@
  * Service discovery on leases. An instance is the key `SERVICE/URL` with JSON in the form of etcd's gRPC naming:
  * `Addr` is the URL, and `Metadata` has the rest of the endpoint.
  */
+import { defined } from "../../_internal/defined.ts";
 import { sleep } from "../../_internal/time.ts";
 import { outsideTrace } from "../../_internal/trace/tracer.ts";
 import type { Endpoint, Resolver } from "../../rpc/mod.ts";
-import { defined } from "../_defined.ts";
 import type { EtcdClient, KeyValue } from "./client.ts";
 import { RaftError } from "../errors.ts";
 import type { Lease } from "./lease.ts";

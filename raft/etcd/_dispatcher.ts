@@ -1,4 +1,5 @@
 /** The way from a call, by gRPC or JSON, to the method that serves it. */
+import { abortable } from "../../_internal/sync/abortable.ts";
 import {
   GrpcError,
   GrpcServer,
@@ -239,11 +240,7 @@ async function* untilAborted<T>(
   const iterator = requests[Symbol.asyncIterator]();
   for (;;) {
     signal.throwIfAborted();
-    const { promise, resolve, reject } = Promise.withResolvers<IteratorResult<T>>();
-    const abort = () => reject(signal.reason);
-    signal.addEventListener("abort", abort);
-    iterator.next().then(resolve, reject);
-    const { done, value } = await promise.finally(() => signal.removeEventListener("abort", abort));
+    const { done, value } = await abortable(iterator.next(), signal);
     if (done) return;
     yield value;
   }

@@ -1,6 +1,7 @@
 /** etcd's flags and `ETCD_…` variables, as options of a server. */
 import { Buffer } from "node:buffer";
 import { createPrivateKey, createPublicKey, X509Certificate } from "node:crypto";
+import { defined } from "../../_internal/defined.ts";
 import { formatPem, pemCertificates, pemPrivateKey, readPem } from "../../_internal/pem.ts";
 import {
   readArguments,
@@ -15,7 +16,6 @@ import { readSecretFile, serverFlags } from "../../_internal/cli/server_options.
 import { authorityOf } from "../../_internal/net/address.ts";
 import { decodeText } from "../../_internal/text_file.ts";
 import type { JwtAlgorithm } from "../../web/middleware/mod.ts";
-import { defined } from "../_defined.ts";
 import { parseConfigFile } from "./_config_file.ts";
 import { parseUrl } from "./_listeners.ts";
 import { selfSigned } from "./_self_signed.ts";

@@ -1,4 +1,5 @@
 /** Brings changes to those who watch: by key where they watch one, by going through the rest. */
+import { abortable } from "../../_internal/sync/abortable.ts";
 import type { Event, KeyValue } from "./_messages.ts";
 import type { Admit } from "./_response_backlog.ts";
 import {
@@ -168,13 +169,9 @@ export class WatchHub {
   async nextChange(key: Uint8Array, rangeEnd: Uint8Array, signal: AbortSignal): Promise<void> {
     signal.throwIfAborted();
     const { promise, resolve } = Promise.withResolvers<void>();
-    const wake = () => resolve();
-    const watcher = new Watcher({ key, rangeEnd }, 0, wake);
+    const watcher = new Watcher({ key, rangeEnd }, 0, () => resolve());
     this.add(watcher);
-    signal.addEventListener("abort", wake);
-    await promise;
-    signal.removeEventListener("abort", wake);
-    this.delete(watcher);
+    await abortable(promise, signal).finally(() => this.delete(watcher));
     signal.throwIfAborted();
   }
 

@@ -1,8 +1,8 @@
+import { defined } from "../../_internal/defined.ts";
 import { type OptionRules, truthy } from "../../_internal/options.ts";
 import { deadline, sleep, type Timer } from "../../_internal/time.ts";
 import { outsideTrace } from "../../_internal/trace/tracer.ts";
 import type { ByteStream, ConnectionInfo, Http2ServerStream } from "../../web/http2/mod.ts";
-import { defined } from "../_defined.ts";
 import { type EtcdApi, etcdApi } from "./_etcd_api.ts";
 import { type EtcdMessage, KeyValue, type WatchEvent } from "./client.ts";
 import { RealDisk } from "../disk.ts";

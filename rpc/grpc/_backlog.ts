@@ -1,4 +1,5 @@
 /** Bounds the unary responses that wait for one connection, whose client may have a thousand calls open and read none. */
+import { Waiters } from "../../_internal/sync/waiters.ts";
 import { GrpcError, status } from "./status.ts";
 
 const MAX_UNSENT_BYTES = 16 * 2 ** 20;
@@ -9,7 +10,7 @@ export const MIN_COUNTED_BYTES = 16_384;
 
 export class Backlog {
   #unsentBytes = 0;
-  readonly #waiting = new Set<() => void>();
+  readonly #waiting = new Waiters();
 
   get isFull(): boolean {
     return this.#unsentBytes >= MAX_UNSENT_BYTES;
@@ -22,23 +23,14 @@ export class Backlog {
     const release = () => {
       // At half, so that the waiting calls are not all woken for each response that leaves.
       if ((this.#unsentBytes -= countedBytes) > MAX_UNSENT_BYTES / 2) return;
-      for (const wake of this.#waiting) wake();
+      this.#waiting.wake();
     };
     written.then(release, release);
   }
 
   /** Waits until there has been room; other calls may have taken it again. Rejects when the signal aborts. */
-  wait(signal: AbortSignal): Promise<void> {
-    return new Promise((resolve, reject) => {
-      const wake = () => {
-        this.#waiting.delete(wake);
-        signal.removeEventListener("abort", wake);
-        if (signal.aborted) reject(new GrpcError(status.CANCELLED, "The call is over"));
-        else resolve();
-      };
-      this.#waiting.add(wake);
-      if (signal.aborted) wake();
-      else signal.addEventListener("abort", wake);
-    });
+  async wait(signal: AbortSignal): Promise<void> {
+    await this.#waiting.wait(signal);
+    if (signal.aborted) throw new GrpcError(status.CANCELLED, "The call is over");
   }
 }

@@ -1,3 +1,4 @@
+import { Waiters } from "../../_internal/sync/waiters.ts";
 import type { ProtoFile, ServiceType } from "../protobuf/mod.ts";
 import { readSchema } from "./_own_schema.ts";
 import type { GrpcServer } from "./server.ts";
@@ -56,7 +57,7 @@ type HealthCall = ServerCall<{ service: string }, { status: number }>;
  */
 export class HealthImplementation {
   readonly #statuses = new Map<string, ServingStatus>();
-  readonly #watchers = new Set<() => void>();
+  readonly #watchers = new Waiters();
 
   /** Makes a service that reports these statuses, by the names of services. */
   constructor(statuses: Readonly<Record<string, ServingStatus>> = {}) {
@@ -71,7 +72,7 @@ export class HealthImplementation {
   setStatus(service: string, serving: ServingStatus): void {
     if (!Object.hasOwn(NUMBERS, serving)) throw new TypeError(`There is no status ${serving}`);
     this.#statuses.set(service, serving);
-    for (const wake of [...this.#watchers]) wake();
+    this.#watchers.wake();
   }
 
   /** Adds the service to a server. */
@@ -100,13 +101,7 @@ export class HealthImplementation {
         yield { status: current };
         continue;
       }
-      const change = Promise.withResolvers<void>();
-      const wake = () => change.resolve();
-      this.#watchers.add(wake);
-      signal.addEventListener("abort", wake);
-      await change.promise;
-      signal.removeEventListener("abort", wake);
-      this.#watchers.delete(wake);
+      await this.#watchers.wait(signal);
     }
   }
 }

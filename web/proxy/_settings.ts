@@ -1,6 +1,7 @@
 /** Options, checked and with their defaults: a mistake shows at the start or at a reload, never later. */
 import { resolve } from "@std/path";
 import { domainToASCII } from "node:url";
+import { defined } from "../../_internal/defined.ts";
 import { CLIENT_TLS_RULES } from "../../_internal/net/dial.ts";
 import { LIMITS, LIST, whole } from "../_options.ts";
 import {
@@ -203,12 +204,6 @@ function inherited(top: ReverseProxyOptions, route: ProxyRoute): ProxyRoute {
     requestHeaders: withRemovals(top.requestHeaders, route.requestHeaders),
     responseHeaders: withRemovals(top.responseHeaders, route.responseHeaders),
   };
-}
-
-function defined<Options extends object>(options: Options): Options {
-  return Object.fromEntries(
-    Object.entries(options).filter(([, value]) => value !== undefined),
-  ) as Options;
 }
 
 function settingsOf(top: ReverseProxyOptions, own: ProxyRoute): RouteSettings {

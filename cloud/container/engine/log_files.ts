@@ -4,6 +4,7 @@
  * (a double), all little-endian, and then the bytes as they came.
  */
 import { statSync } from "node:fs";
+import { Waiters } from "../../../_internal/sync/waiters.ts";
 import { systemClock } from "../../../_internal/time.ts";
 import { parseSize } from "../_flags.ts";
 import { ContainerError } from "../container_error.ts";
@@ -73,7 +74,7 @@ export class LogFiles {
   readonly #folder: string;
   readonly #maxBytes: number;
   readonly #maxFiles: number;
-  readonly #waiting = new Set<() => void>();
+  readonly #waiting = new Waiters();
   #first = 0;
   #last = 0;
   #file: Fd | undefined;
@@ -168,7 +169,7 @@ export class LogFiles {
   }
 
   #wake(): void {
-    for (const wake of this.#waiting) wake();
+    this.#waiting.wake();
   }
 
   /** Lets go of the file, and has readers check whether more will come. */
@@ -201,14 +202,7 @@ export class LogFiles {
           file?.close();
           [file, offset, number] = [undefined, 0, number + 1];
         } else if (!follows()) return;
-        else {
-          const { promise, resolve } = Promise.withResolvers<void>(), wake = (): void => resolve();
-          this.#waiting.add(wake);
-          signal.addEventListener("abort", wake);
-          await promise;
-          this.#waiting.delete(wake);
-          signal.removeEventListener("abort", wake);
-        }
+        else await this.#waiting.wait(signal);
       }
     } finally {
       file?.close();

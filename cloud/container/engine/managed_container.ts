@@ -2,6 +2,7 @@
 import { backoffMs } from "../../../_internal/backoff.ts";
 import { replaceContents } from "../../../_internal/disk/replace_contents.ts";
 import { messageOf } from "../../../_internal/message_of.ts";
+import { Waiters } from "../../../_internal/sync/waiters.ts";
 import { deadline, sleep, systemClock } from "../../../_internal/time.ts";
 import { discard } from "../_discard.ts";
 import { Mutex } from "../_streams.ts";
@@ -68,9 +69,9 @@ export class ManagedContainer {
   readonly sinks = new Set<Sink>();
   readonly #engine: Surroundings;
   readonly #waiting = {
-    start: new Set<() => void>(),
-    exit: new Set<() => void>(),
-    removal: new Set<() => void>(),
+    start: new Waiters(),
+    exit: new Waiters(),
+    removal: new Waiters(),
   };
   #process: ContainerProcess | undefined;
   /** Ends the timers of this run, or the wait for the next. */
@@ -158,20 +159,11 @@ export class ManagedContainer {
 
   /** Resolves at the next start, exit or removal, or when the signal aborts. Removal counts for all. */
   next(what: "start" | "exit" | "removal", signal?: AbortSignal): Promise<void> {
-    if (this.#isRemoved || signal?.aborted) return Promise.resolve();
-    return new Promise((resolve) => {
-      const done = (): void => {
-        this.#waiting[what].delete(done);
-        signal?.removeEventListener("abort", done);
-        resolve();
-      };
-      this.#waiting[what].add(done);
-      signal?.addEventListener("abort", done);
-    });
+    return this.#isRemoved ? Promise.resolve() : this.#waiting[what].wait(signal);
   }
 
   #announce(...all: ("start" | "exit" | "removal")[]): void {
-    for (const what of all) for (const done of this.#waiting[what]) done();
+    for (const what of all) this.#waiting[what].wake();
   }
 
   requireRunning(): ContainerProcess {

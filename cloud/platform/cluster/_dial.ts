@@ -2,6 +2,7 @@
 import { hostnameOf } from "../../../_internal/net/address.ts";
 import { dial, type DialTls } from "../../../_internal/net/dial.ts";
 import { pemCertificates } from "../../../_internal/pem.ts";
+import { abortable } from "../../../_internal/sync/abortable.ts";
 import { timeoutSignal } from "../../../_internal/time.ts";
 import { Http2Client } from "../../../web/http2/mod.ts";
 import { PlatformError, type PlatformErrorCode } from "../platform_error.ts";
@@ -113,11 +114,7 @@ export class PeerConnections {
     const signal = init?.signal;
     signal?.throwIfAborted();
     // Others may wait for the same connection, so the signal ends only this wait.
-    const { promise, resolve, reject } = Promise.withResolvers<Http2Client>();
-    const abort = () => reject(signal!.reason);
-    signal?.addEventListener("abort", abort);
-    this.#connect(node, address).then(resolve, reject);
-    const client = await promise.finally(() => signal?.removeEventListener("abort", abort));
+    const client = await abortable(this.#connect(node, address), signal);
     return await client.fetch(path, { duplex: "half", ...init } as RequestInit);
   }
 

@@ -1,4 +1,5 @@
 /** The keys of a Compose service that need nothing else from the file, in their short and long forms. */
+import { defined } from "../../../_internal/defined.ts";
 import type { Autoscaling, HealthCheck, PublishedPort, ReleaseSettings } from "../spec.ts";
 import type { Field } from "./_field.ts";
 import type { Scope } from "./_variables.ts";
@@ -9,13 +10,6 @@ const TEST_INTERVAL_MS = 30_000, TEST_TIMEOUT_MS = 30_000;
 const WORD_PART =
   /([ \t\r\n]+)|'([^']*)'|"((?:[^"\\]|\\[^])*)"|\\([^])|([^ \t\r\n'"\\;&|<>()`]+)|([^])/g;
 const CONTROLS: Readonly<Record<string, string>> = { n: "\n", t: "\t" };
-
-/** Leaves out the properties that are undefined. */
-export function defined<Value extends object>(
-  value: Value,
-): { [Key in keyof Value]?: Exclude<Value[Key], undefined> } {
-  return Object.fromEntries(Object.entries(value).filter(([, one]) => one !== undefined)) as never;
-}
 
 /** Reads a list of words, or a string that is split as a shell would split it. */
 export function readCommand(field: Field): string[] {

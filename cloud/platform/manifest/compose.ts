@@ -1,5 +1,6 @@
 /** Reads a file of the Compose specification (compose-spec.io) as deployments. */
 import { basename, dirname, join, relative, resolve } from "@std/path";
+import { defined } from "../../../_internal/defined.ts";
 import { didYouMean } from "../../../_internal/did_you_mean.ts";
 import { decodeText, TextEncodingError } from "../../../_internal/text_file.ts";
 import { checkDeployment } from "../control/admission.ts";
@@ -7,7 +8,6 @@ import { PLATFORM_LIMITS } from "../limits.ts";
 import { PlatformError } from "../platform_error.ts";
 import type { Secret, Source, SourcedDeployment, VolumeMount } from "../spec.ts";
 import {
-  defined,
   readAutoscaling,
   readCommand,
   readDependencies,

@@ -1,5 +1,6 @@
 /** The replicas that this node sends to, with the requests and connections that it has at each. */
 import type { Connection } from "../../../_internal/net/byte_stream.ts";
+import { Waiters } from "../../../_internal/sync/waiters.ts";
 import type { Endpoint } from "../contract.ts";
 import { dialReplica, type HopClient } from "./_hop.ts";
 
@@ -10,7 +11,7 @@ export class Replica {
   /** When a plain connection to it last failed, in monotonic milliseconds. */
   failedMs = -Infinity;
   active = 0;
-  readonly #waiters = new Set<() => void>();
+  readonly #waiters = new Waiters();
 
   constructor(hostname: string, endpoint: Endpoint) {
     this.hostname = hostname;
@@ -18,25 +19,15 @@ export class Replica {
   }
 
   count(change: 1 | -1): void {
-    if ((this.active += change) === 0 && this.#waiters.size > 0) {
-      for (const wake of this.#waiters) {
-        wake();
-      }
-    }
+    if ((this.active += change) === 0) this.#waiters.wake();
   }
 
   /** Resolves when nothing is active, or rejects with the signal's reason. */
   async idle(signal: AbortSignal): Promise<void> {
     signal.throwIfAborted();
     if (this.active === 0) return;
-    const { promise, resolve, reject } = Promise.withResolvers<void>();
-    const onAbort = () => reject(signal.reason);
-    this.#waiters.add(resolve);
-    signal.addEventListener("abort", onAbort);
-    await promise.finally(() => {
-      this.#waiters.delete(resolve);
-      signal.removeEventListener("abort", onAbort);
-    });
+    await this.#waiters.wait(signal);
+    signal.throwIfAborted();
   }
 }
 

@@ -1,4 +1,4 @@
-import { systemClock } from "../../../_internal/time.ts";
+import { sleep } from "../../../_internal/time.ts";
 import {
   type App,
   type Context,
@@ -294,7 +294,9 @@ async function streamStatus(stream: SseStream, context: ServiceContext): Promise
   let sequence = metrics.sequence;
   await stream.send({ event: "snapshot", data: statusOf(context), retryMs: 1_000 });
   let second = metrics.uptimeSeconds;
-  while (await sleep(REQUESTS_EVERY_MS, signal)) {
+  for (;;) {
+    await sleep(REQUESTS_EVERY_MS, { signal });
+    if (signal.aborted) break;
     const requests = metrics.recent(sequence);
     if (requests.length > 0) {
       const skipped = metrics.sequence - sequence -
@@ -320,20 +322,4 @@ async function streamStatus(stream: SseStream, context: ServiceContext): Promise
       });
     }
   }
-}
-
-/** Waits; false when `signal` was aborted. */
-function sleep(ms: number, signal: AbortSignal): Promise<boolean> {
-  if (signal.aborted) return Promise.resolve(false);
-  const { promise, resolve } = Promise.withResolvers<boolean>();
-  const onAbort = (): void => {
-    timer.cancel();
-    resolve(false);
-  };
-  const timer = systemClock.after(ms, () => {
-    signal.removeEventListener("abort", onAbort);
-    resolve(true);
-  });
-  signal.addEventListener("abort", onAbort, { once: true });
-  return promise;
 }

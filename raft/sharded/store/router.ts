@@ -2,6 +2,7 @@ import { backoffMs } from "../../../_internal/backoff.ts";
 import { ByteWriter } from "../../../_internal/bytes/byte_writer.ts";
 import type { ClientTls } from "../../../_internal/net/dial.ts";
 import { checkOptions, checkValue, integer } from "../../../_internal/options.ts";
+import { abortable } from "../../../_internal/sync/abortable.ts";
 import { type Clock, sleep } from "../../../_internal/time.ts";
 import { jsonBytes, parseJson, Reader } from "../../multi/_reader.ts";
 import type { Callee } from "../../multi/link.ts";
@@ -93,16 +94,6 @@ interface Attempts {
   count: number;
   endMs: number;
   readonly signal: AbortSignal | undefined;
-}
-
-function abortable<Result>(promise: Promise<Result>, signal?: AbortSignal): Promise<Result> {
-  if (signal === undefined) return promise;
-  return new Promise((resolve, reject) => {
-    const abort = () => reject(signal.reason);
-    if (signal.aborted) abort();
-    signal.addEventListener("abort", abort);
-    promise.then(resolve, reject).finally(() => signal.removeEventListener("abort", abort));
-  });
 }
 
 /** A cluster's client: it caches routes, follows leaders, and repeats what is safe to repeat. */
