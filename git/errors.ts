@@ -52,3 +52,13 @@ export class GitError extends CodedError {
 export function corrupt(message: string): GitError {
   return new GitError("corrupt", message);
 }
+
+/** Returns what `run` returns, or `undefined` if it throws a `GitError`. */
+export function unlessFailing<Result>(run: () => Result): Result | undefined {
+  try {
+    return run();
+  } catch (error) {
+    if (error instanceof GitError) return undefined;
+    throw error;
+  }
+}

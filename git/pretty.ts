@@ -47,8 +47,6 @@ export interface PrettyContext {
     | undefined;
   /** `%m`: which side a commit is on. */
   mark?: string;
-  /** Encoding of the output. */
-  noEncoding?: boolean;
   /** Ends each entry with a line feed rather than separating them. */
   terminator?: boolean;
   /** Expand tabs in messages. */

@@ -355,30 +355,11 @@ function contentAtom(
         ).join("\n    ");
       }
       if (form === "trailers" || form.startsWith("trailers:")) {
-        const problem = parseTrailerFormat(form.slice(9));
-        if (typeof problem === "string") die(problem);
-        return expandFormat(`%(${form})`, id, {
-          tree: "",
-          parents: [],
-          author: "",
-          committer: "",
-          extra: [],
-          message,
-        }, { style: "format", abbrev: (one) => one });
+        return trailersOf(id, message, form, form.slice(9));
       }
       return die(`unrecognized %(contents) argument: ${form}`);
-    case "trailers": {
-      const problem = parseTrailerFormat(form ?? "");
-      if (typeof problem === "string") die(problem);
-      return expandFormat(`%(${atom})`, id, {
-        tree: "",
-        parents: [],
-        author: "",
-        committer: "",
-        extra: [],
-        message,
-      }, { style: "format", abbrev: (one) => one });
-    }
+    case "trailers":
+      return trailersOf(id, message, atom, form ?? "");
     case "raw":
       return form === "size" ? String(data.length) : text;
     case "color":
@@ -527,4 +508,12 @@ export function filterRows(cli: Cli, rows: RefRow[], o: ReturnType<typeof parseO
     const target = /^object ([0-9a-f]+)$/m.exec(toByteString(objects.read(row.id)!.data))?.[1];
     return target !== undefined && pointed.includes(target);
   });
+}
+
+/** The trailers of a message, as the placeholder `atom` with these options shows them in a log. */
+function trailersOf(id: ObjectId, message: ByteString, atom: string, options: string): ByteString {
+  const problem = parseTrailerFormat(options);
+  if (typeof problem === "string") die(problem);
+  const commit = { tree: "", parents: [], author: "", committer: "", extra: [], message };
+  return expandFormat(`%(${atom})`, id, commit, { style: "format", abbrev: (one) => one });
 }

@@ -120,3 +120,13 @@ Deno.test("no function of a command or verb has more than 150 lines", () => {
   );
   assertEquals(long, []);
 });
+
+Deno.test("-h in place of a subcommand gives the usage, not an unknown subcommand", async () => {
+  using directory = temporaryDirectory();
+  await ourGitHere(directory.path, "init");
+  for (const name of ["commit-graph", "maintenance", "multi-pack-index"]) {
+    const { code, out, err } = await ourGitHere(directory.path, name, "-h");
+    assertEquals(code, 129, name);
+    assertMatch(out + err, new RegExp(`^usage: git ${name} `));
+  }
+});

@@ -9,13 +9,7 @@ import type { FileObjectStore } from "../objects/file_object_store.ts";
 import type { ObjectId, ObjectType } from "../objects/hash_algorithm.ts";
 import { peelTo, readTree } from "../objects/object_store.ts";
 import type { ObjectStream } from "../objects/object_stream.ts";
-import {
-  type GitObject,
-  isObjectType,
-  isTreeMode,
-  parseTree,
-  type TreeEntry,
-} from "../objects/objects.ts";
+import { isObjectType, isTreeMode, parseTree, type TreeEntry } from "../objects/objects.ts";
 import { quotePath } from "../quote.ts";
 import { AmbiguousIdError, resolveRevision } from "../revision.ts";
 import { die, Exit } from "../verbs/context.ts";
@@ -127,14 +121,7 @@ export function run(cli: Cli, args: ByteString[]): number | Promise<number> {
         return 0;
       }
     }
-    let info: { type: string; size: number } | undefined;
-    try {
-      info = objects.describe(id);
-    } catch (error) {
-      if (!(error instanceof GitError)) throw error;
-      if (error.message.includes("unknown type")) die("invalid object type");
-      cli.err(`error: ${error.message}\n`);
-    }
+    const info = orReport(cli, () => objects.describe(id));
     if (info === undefined) die("git cat-file: could not get object info");
     cli.out(mode === "t" ? `${info.type}\n` : `${info.size}\n`);
     return 0;
@@ -143,19 +130,9 @@ export function run(cli: Cli, args: ByteString[]): number | Promise<number> {
     const stream = bigBlob(objects, id);
     if (stream !== undefined) return copyOut(cli, stream);
   }
-  let object: GitObject | undefined;
-  try {
-    object = objects.read(id);
-  } catch (error) {
-    if (!(error instanceof GitError)) throw error;
-    if (error.message.includes("unknown type")) die("invalid object type");
-    cli.err(`error: ${error.message}\n`);
-  }
+  const object = orReport(cli, () => objects.read(id));
   if (object === undefined) {
-    if (mode === "p" || want !== undefined) {
-      die(mode === "p" ? `Not a valid object name ${name}` : `git cat-file ${name}: bad file`);
-    }
-    die(`git cat-file ${name}: bad file`);
+    die(mode === "p" ? `Not a valid object name ${name}` : `git cat-file ${name}: bad file`);
   }
   if (mode === "p") {
     prettyPrint(cli, id, object.type, object.data);
@@ -243,14 +220,7 @@ function batchObjects(
     });
   const withContents = kind === "batch";
   const show = (id: ObjectId, rest: string, contents: boolean, name: string): void => {
-    let info: { type: string; size: number } | undefined;
-    try {
-      info = objects.describe(id);
-    } catch (error) {
-      if (!(error instanceof GitError)) throw error;
-      if (error.message.includes("unknown type")) die("invalid object type");
-      cli.err(`error: ${error.message}\n`);
-    }
+    const info = orReport(cli, () => objects.describe(id));
     if (info === undefined) {
       cli.out(`${name} missing\n`);
       return;
@@ -400,4 +370,16 @@ function followName(cli: Cli, name: ByteString, found: (id: ObjectId) => void): 
     return found(entry.id);
   }
   say("loop", name);
+}
+
+/** Returns what is read of an object, or prints why it cannot be read. */
+function orReport<Result>(cli: Cli, read: () => Result): Result | undefined {
+  try {
+    return read();
+  } catch (error) {
+    if (!(error instanceof GitError)) throw error;
+    if (error.message.includes("unknown type")) die("invalid object type");
+    cli.err(`error: ${error.message}\n`);
+    return undefined;
+  }
 }

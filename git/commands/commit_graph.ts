@@ -11,9 +11,9 @@ import { CommitGraph, formatCommitGraph, type GraphEntry } from "../objects/comm
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo, readCommit } from "../objects/object_store.ts";
 import { parseSignature } from "../objects/objects.ts";
-import { die, Exit } from "../verbs/context.ts";
+import { die } from "../verbs/context.ts";
 import type { Cli } from "./_cli.ts";
-import { parseOptions } from "./_options.ts";
+import { parseOptions, subcommandError } from "./_options.ts";
 
 const GRAPH_USAGE =
   "git commit-graph verify [--object-dir <dir>] [--shallow] [--[no-]progress]\n   or: git commit-graph write [--object-dir <dir>] [--append] [--split[=<strategy>]] [--reachable | --stdin-packs | --stdin-commits] [--changed-paths] [--[no-]max-new-filters <n>] [--[no-]progress]";
@@ -21,14 +21,7 @@ const GRAPH_USAGE =
 /** `git commit-graph` */
 export function run(cli: Cli, args: ByteString[]): number {
   const [command, ...rest] = args;
-  if (command !== "write" && command !== "verify") {
-    throw new Exit(
-      129,
-      command === undefined
-        ? `error: need a subcommand\nusage: ${GRAPH_USAGE}\n`
-        : `error: unknown subcommand: \`${command}'\nusage: ${GRAPH_USAGE}\n`,
-    );
-  }
+  if (command !== "write" && command !== "verify") throw subcommandError(command, GRAPH_USAGE);
   const o = parseOptions(
     cli,
     rest,

@@ -20,7 +20,7 @@ import {
 } from "../_files.ts";
 import { currentProcess } from "../_process.ts";
 import { expandHome } from "../config.ts";
-import { GitError } from "../errors.ts";
+import { GitError, unlessFailing } from "../errors.ts";
 import type { CacheTree } from "../index_file.ts";
 import { decodeLoose, type Pack } from "../objects/file_object_store.ts";
 import { type FsckSeverity, ObjectChecker, type ObjectCheckerOptions } from "../objects/fsck.ts";
@@ -35,7 +35,7 @@ import {
   parseTree,
 } from "../objects/objects.ts";
 import { reverseIndex } from "../objects/pack_index.ts";
-import type { FileRefStore, RefValue } from "../refs/ref_store.ts";
+import type { FileRefStore } from "../refs/ref_store.ts";
 import { openRefStore } from "../refs/reftable_store.ts";
 import { promisorRemotes } from "../verbs/_promisor.ts";
 import { die } from "../verbs/context.ts";
@@ -597,12 +597,7 @@ class Fsck {
   }
 
   #addHead(name: ByteString, refs: FileRefStore): void {
-    let value: RefValue | undefined;
-    try {
-      value = refs.read("HEAD");
-    } catch (error) {
-      if (!(error instanceof GitError)) throw error;
-    }
+    const value = unlessFailing(() => refs.read("HEAD"));
     if (value === undefined) return this.#error(`invalid ${name}`, ERROR_REFS);
     const { zero } = this.#cli.repo.algorithm;
     if (value.kind === "symbolic") {

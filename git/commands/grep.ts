@@ -6,7 +6,7 @@
 import type { ByteString } from "../_bytes.ts";
 import { listDirectory, lstat, readFileIfAny } from "../_files.ts";
 import { looksBinary } from "../diff/diff_format.ts";
-import { GitError } from "../errors.ts";
+import { unlessFailing } from "../errors.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo, readBlob } from "../objects/object_store.ts";
 import { quotePath, relativeToPrefix } from "../quote.ts";
@@ -346,12 +346,7 @@ export function run(cli: Cli, args: ByteString[]): number {
   if (repository !== undefined) {
     for (; at < (dashes < 0 ? rest.length : dashes); at++) {
       const name = rest[at]!;
-      let id: ObjectId | undefined;
-      try {
-        id = cli.tryRevision(name);
-      } catch (error) {
-        if (!(error instanceof GitError)) throw error;
-      }
+      const id = unlessFailing(() => cli.tryRevision(name));
       if (id === undefined) {
         if (dashes >= 0) die(`unable to resolve revision: ${name}`);
         break;

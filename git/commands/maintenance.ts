@@ -15,10 +15,7 @@ import { run as repack } from "./repack.ts";
 export async function run(cli: Cli, args: ByteString[]): Promise<number> {
   const usage = "git maintenance <subcommand> [<options>]";
   const [word, ...rest] = args;
-  if (word === undefined) throw subcommandError(word, usage);
-  if (word !== "run") {
-    throw new Exit(129, `error: unknown subcommand: \`${word}'\nusage: ${usage}\n`);
-  }
+  if (word !== "run") throw subcommandError(word, usage);
   const o = parseOptions(cli, rest, "auto &schedule= quiet task*", usage);
   for (const task of o.list("task").length > 0 ? o.list("task") : ["gc"]) {
     if (task === "gc") {

@@ -12,9 +12,8 @@ import {
   type MultiPackEntry,
   MultiPackIndex,
 } from "../objects/multi_pack_index.ts";
-import { Exit } from "../verbs/context.ts";
 import type { Cli } from "./_cli.ts";
-import { parseOptions } from "./_options.ts";
+import { parseOptions, subcommandError } from "./_options.ts";
 
 const MIDX_USAGE =
   "git multi-pack-index [<options>] write [--preferred-pack=<pack>]\n   or: git multi-pack-index [<options>] verify\n   or: git multi-pack-index [<options>] expire";
@@ -112,11 +111,6 @@ export function run(cli: Cli, args: ByteString[]): number {
       return run(cli, ["write"]);
     }
     default:
-      throw new Exit(
-        129,
-        `error: ${
-          command === undefined ? "need a subcommand" : `unknown subcommand: \`${command}'`
-        }\nusage: ${MIDX_USAGE}\n`,
-      );
+      throw subcommandError(command, MIDX_USAGE);
   }
 }

@@ -31,30 +31,26 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
     usage,
   );
   if (o.rest.length !== 1) throw usageError("fatal: You must specify a directory.", usage);
-  const repository = openServed(cli, served(cli.fileArgument(o.rest[0]!), false));
+  using repository = openServed(cli, served(cli.fileArgument(o.rest[0]!), false));
   const options = receiveOptions(repository);
-  try {
-    if (o.flag("advertise-refs") || !o.flag("stateless-rpc")) {
-      cli.out(
-        advertise(
-          repository,
-          "git-receive-pack",
-          askedVersion(cli) === 1 ? 1 : 0,
-          {
-            push: pushOffers(repository.config),
-            ...(options.hideRef === undefined ? {} : { hideRef: options.hideRef }),
-          },
-        ),
-      );
-      cli.flush();
-      if (o.flag("advertise-refs")) return 0;
-    }
-    for await (const part of receivePack(repository, stdinChunks(), options)) {
-      cli.out(part);
-      cli.flush();
-    }
-    return 0;
-  } finally {
-    repository.close();
+  if (o.flag("advertise-refs") || !o.flag("stateless-rpc")) {
+    cli.out(
+      advertise(
+        repository,
+        "git-receive-pack",
+        askedVersion(cli) === 1 ? 1 : 0,
+        {
+          push: pushOffers(repository.config),
+          ...(options.hideRef === undefined ? {} : { hideRef: options.hideRef }),
+        },
+      ),
+    );
+    cli.flush();
+    if (o.flag("advertise-refs")) return 0;
   }
+  for await (const part of receivePack(repository, stdinChunks(), options)) {
+    cli.out(part);
+    cli.flush();
+  }
+  return 0;
 }

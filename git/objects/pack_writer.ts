@@ -886,7 +886,7 @@ function writeOnePack(
   const fsync = options.fsync ?? true;
   const directory = directoryName(prefix);
   const temp = temporaryName(`${directory}/tmp_pack_`);
-  const file = Deno.openSync(nativePath(temp), {
+  using file = Deno.openSync(nativePath(temp), {
     read: true,
     write: true,
     createNew: true,
@@ -926,8 +926,6 @@ function writeOnePack(
   } catch (error) {
     removeFile(temp);
     throw error;
-  } finally {
-    file.close();
   }
 }
 

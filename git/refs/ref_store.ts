@@ -17,7 +17,7 @@ import {
   stat,
   writeAll,
 } from "../_files.ts";
-import { GitError } from "../errors.ts";
+import { GitError, unlessFailing } from "../errors.ts";
 import { LockFile, reason } from "../lock_file.ts";
 import type { HashAlgorithm, ObjectId } from "../objects/hash_algorithm.ts";
 import { isHex } from "../objects/objects.ts";
@@ -246,12 +246,7 @@ export class FileRefStore {
 
   /** The id of a ref, or `undefined` when missing, unborn or broken. */
   id(name: ByteString): ObjectId | undefined {
-    try {
-      return this.resolve(name)?.id;
-    } catch (error) {
-      if (error instanceof GitError) return undefined;
-      throw error;
-    }
+    return unlessFailing(() => this.resolve(name)?.id);
   }
 
   /** Whether a ref exists (a broken file counts). */
@@ -552,20 +547,16 @@ export class FileRefStore {
     held?: LockFile,
   ): void {
     const path = `${this.commonDir}/packed-refs`;
-    const lock = held ?? this.lockPacked();
-    try {
-      this.invalidate();
-      const map = new Map(this.#packedRefs().map);
-      if (!change(map)) {
-        lock.rollback();
-        return;
-      }
-      const text = formatPackedRefs(map, this.options.peel);
-      writePackedRefs(path, text, this.options.fsync !== false);
-      this.invalidate();
-    } finally {
+    using lock = held ?? this.lockPacked();
+    this.invalidate();
+    const map = new Map(this.#packedRefs().map);
+    if (!change(map)) {
       lock.rollback();
+      return;
     }
+    const text = formatPackedRefs(map, this.options.peel);
+    writePackedRefs(path, text, this.options.fsync !== false);
+    this.invalidate();
   }
 
   /** Takes `packed-refs.lock`. */

@@ -7,7 +7,7 @@ import type { ByteString } from "../_bytes.ts";
 import { readTextIfAny } from "../_files.ts";
 import { type Context, die, Exit } from "./context.ts";
 import { type Config, editConfig, updateConfigFile } from "../config.ts";
-import { GitError } from "../errors.ts";
+import { GitError, unlessFailing } from "../errors.ts";
 import { mergeBases } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo } from "../objects/object_store.ts";
@@ -47,12 +47,7 @@ function trackedBy(
   const { config } = context.repo;
   for (const remote of config.subsections("remote")) {
     for (const text of config.all(`remote.${remote}.fetch`)) {
-      let source: ByteString | undefined;
-      try {
-        source = unmapRef(parseRefspec(text, "fetch"), full);
-      } catch (error) {
-        if (!(error instanceof GitError)) throw error;
-      }
+      const source = unlessFailing(() => unmapRef(parseRefspec(text, "fetch"), full));
       if (source === undefined) continue;
       out.push({ remote, source });
       break;

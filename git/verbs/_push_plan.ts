@@ -4,7 +4,7 @@
  * @module
  */
 import type { ByteString } from "../_bytes.ts";
-import { GitError } from "../errors.ts";
+import { unlessFailing } from "../errors.ts";
 import { isAncestor, isFastForward } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo } from "../objects/object_store.ts";
@@ -132,12 +132,7 @@ export class Matcher {
       }
       source = match;
       if (source === undefined) {
-        let id: ObjectId | undefined;
-        try {
-          id = context.tryRevision(refspec.source);
-        } catch (error) {
-          if (!(error instanceof GitError)) throw error;
-        }
+        const id = unlessFailing(() => context.tryRevision(refspec.source));
         if (id === undefined) {
           this.errors.push(`src refspec ${refspec.source} does not match any`);
           return;

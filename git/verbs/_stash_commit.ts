@@ -209,42 +209,38 @@ export function applyStash(
     base: "Stash base",
   });
 
-  const lock = repo.lockIndex();
+  using lock = repo.lockIndex();
   try {
-    try {
-      // A stash that changes no file leaves the worktree alone, also outside a sparse checkout.
-      if (tree !== baseTree) applyMerge(context, index, current, result);
-    } catch (error) {
-      if (!(error instanceof SwitchError)) throw error;
-      context.err(switchMessage(error, "merge"));
-      return "blocked";
-    }
-    if (!options.quiet) showMerge(context, result);
-    if (!result.clean) {
-      repo.writeIndex(index, lock);
-      rerere(context);
-      if (options.index) context.err("Index was not unstashed.\n");
-      return "conflicts";
-    }
-    if (restored !== undefined) {
-      // An unstaged change exists only as a file, even outside a sparse checkout.
-      for (const { new: { path, mode, id } } of diffTrees(store, restored, result.tree)) {
-        if (index.get(path)?.skipWorktree) index.add(checkoutFile(repo, path, mode, id));
-      }
-      switchTree(repo, index, result.tree, restored, { force: true, updateWorktree: false });
-    } else {
-      // Changes stay unstaged; only new files are kept in the index.
-      for (const { old: { path, mode, id } } of diffTrees(store, current, result.tree)) {
-        const entry = index.get(path);
-        if (entry?.skipWorktree) index.add(checkoutFile(repo, path, entry.mode, entry.id));
-        if (mode !== 0 && !index.directoryConflict(path)) index.add(makeEntry(path, mode, id));
-      }
-    }
-    repo.writeIndex(index, lock);
-    return "applied";
-  } finally {
-    lock.rollback();
+    // A stash that changes no file leaves the worktree alone, also outside a sparse checkout.
+    if (tree !== baseTree) applyMerge(context, index, current, result);
+  } catch (error) {
+    if (!(error instanceof SwitchError)) throw error;
+    context.err(switchMessage(error, "merge"));
+    return "blocked";
   }
+  if (!options.quiet) showMerge(context, result);
+  if (!result.clean) {
+    repo.writeIndex(index, lock);
+    rerere(context);
+    if (options.index) context.err("Index was not unstashed.\n");
+    return "conflicts";
+  }
+  if (restored !== undefined) {
+    // An unstaged change exists only as a file, even outside a sparse checkout.
+    for (const { new: { path, mode, id } } of diffTrees(store, restored, result.tree)) {
+      if (index.get(path)?.skipWorktree) index.add(checkoutFile(repo, path, mode, id));
+    }
+    switchTree(repo, index, result.tree, restored, { force: true, updateWorktree: false });
+  } else {
+    // Changes stay unstaged; only new files are kept in the index.
+    for (const { old: { path, mode, id } } of diffTrees(store, current, result.tree)) {
+      const entry = index.get(path);
+      if (entry?.skipWorktree) index.add(checkoutFile(repo, path, entry.mode, entry.id));
+      if (mode !== 0 && !index.directoryConflict(path)) index.add(makeEntry(path, mode, id));
+    }
+  }
+  repo.writeIndex(index, lock);
+  return "applied";
 }
 
 /** Fails with `code` when the index or the worktree has changes, which `action` would mix with its own. */

@@ -6,7 +6,7 @@
 import { type ByteString, fromByteString, shellQuote } from "../_bytes.ts";
 import { nativePath, readTextIfAny, removeFile, stat } from "../_files.ts";
 import { runChild, shellPath, splitWords } from "../_program.ts";
-import { GitError } from "../errors.ts";
+import { unlessFailing } from "../errors.ts";
 import { isAncestor, mergeBases } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo, readCommit } from "../objects/object_store.ts";
@@ -145,12 +145,7 @@ export class Bisect {
       } else if (word.startsWith("--")) {
         throw new Exit(1, `error: unrecognized option: '${word}'\n`);
       } else {
-        let id: ObjectId | undefined;
-        try {
-          id = context.tryRevision(word, { prefer: "committish" });
-        } catch (error) {
-          if (!(error instanceof GitError)) throw error;
-        }
+        const id = unlessFailing(() => context.tryRevision(word, { prefer: "committish" }));
         const commit = id === undefined ? undefined : peelTo(repo.objects, id, "commit");
         if (commit === undefined) {
           if (args.includes("--")) {

@@ -7,7 +7,7 @@ import type { ByteString } from "../_bytes.ts";
 import { readTextIfAny } from "../_files.ts";
 import { type Context, die, Exit } from "./context.ts";
 import { copySection, renameSection, updateConfigFile } from "../config.ts";
-import { GitError } from "../errors.ts";
+import { GitError, unlessFailing } from "../errors.ts";
 import { isAncestor } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo } from "../objects/object_store.ts";
@@ -21,12 +21,7 @@ function readQuietly(
   context: Context,
   name: ByteString,
 ): ReturnType<Context["repo"]["refs"]["read"]> {
-  try {
-    return context.repo.refs.read(name);
-  } catch (error) {
-    if (error instanceof GitError) return undefined;
-    throw error;
-  }
+  return unlessFailing(() => context.repo.refs.read(name));
 }
 
 /** Whether everything of a branch is in its upstream or HEAD. */
