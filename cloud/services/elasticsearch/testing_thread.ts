@@ -1,7 +1,4 @@
 /** The thread of `startElasticsearch()`. */
-import type { Duplex } from "node:stream";
-import { dialSocket } from "../../../_internal/net/dial.ts";
-import type { Clock } from "../../../_internal/time.ts";
 import {
   createHandler,
   type SearchHandler,
@@ -9,9 +6,7 @@ import {
   type SearchRequest,
   type WriteOperation,
 } from "../../../kv/search/mod.ts";
-import { type HttpServer, serve } from "../../../web/server/mod.ts";
-import type { Backend } from "../../testing/backend.ts";
-import { HOSTNAME } from "../../testing/control.ts";
+import { httpDriver } from "../../testing/http_driver.ts";
 import { runThread } from "../../testing/thread.ts";
 import { ELASTICSEARCH } from "./definition.ts";
 
@@ -48,61 +43,32 @@ async function documentsOf(index: SearchIndex, limit: number): Promise<WriteOper
   }
 }
 
-/** The HTTP server outlives each handler, so that a reset closes no connection. */
-class ElasticsearchBackend implements Backend<Data> {
-  readonly #clock: Clock;
-  readonly #server: HttpServer;
-  #handler: SearchHandler | undefined;
-  #isReadOnly = false;
-
-  constructor(clock: Clock) {
-    this.#clock = clock;
-    // The handler has its own limit on bodies.
-    this.#server = serve(
-      { port: 0, hostname: HOSTNAME, limits: { bodyBytes: Infinity } },
-      (request, info) => {
-        const isRefused = this.#isReadOnly && !/^(?:GET|HEAD)$/.test(request.method) &&
-          !READ_PATH.test(new URL(request.url).pathname);
-        if (!isRefused) return this.#handler!(request, info);
-        return Response.json(REFUSAL, {
-          status: 429,
-          headers: { "x-elastic-product": "Elasticsearch" },
-        });
-      },
-    );
+async function capture(handler: SearchHandler): Promise<Data> {
+  const data: Data = [];
+  for (const index of Object.keys(await call(handler, "_alias"))) {
+    const path = encodeURIComponent(index);
+    const { aliases, mappings, settings } = (await call(handler, path))[index];
+    const { uuid: _1, creation_date: _2, provided_name: _3, version: _4, ...own } = settings.index;
+    const limit = Math.min(PAGE_SIZE, own.max_result_window ?? PAGE_SIZE);
+    const documents = await documentsOf(await handler.index(index), limit);
+    data.push({ path, body: { aliases, mappings, settings: { index: own } }, index, documents });
   }
-
-  connect(): Promise<Duplex> {
-    return dialSocket({ hostname: HOSTNAME, port: this.#server.port });
+  // Templates come last, or they would apply to the indexes that are older than they are.
+  for (const kind of ["component_template", "index_template"]) {
+    for (const template of (await call(handler, `_${kind}`))[`${kind}s`]) {
+      data.push({ path: `_${kind}/${encodeURIComponent(template.name)}`, body: template[kind] });
+    }
   }
-
-  async capture(): Promise<Data> {
-    const handler = this.#handler!;
-    const data: Data = [];
-    for (const index of Object.keys(await call(handler, "_alias"))) {
-      const path = encodeURIComponent(index);
-      const { aliases, mappings, settings } = (await call(handler, path))[index];
-      const { uuid: _1, creation_date: _2, provided_name: _3, version: _4, ...own } =
-        settings.index;
-      const limit = Math.min(PAGE_SIZE, own.max_result_window ?? PAGE_SIZE);
-      const documents = await documentsOf(await handler.index(index), limit);
-      data.push({ path, body: { aliases, mappings, settings: { index: own } }, index, documents });
-    }
-    // Templates come last, or they would apply to the indexes that are older than they are.
-    for (const kind of ["component_template", "index_template"]) {
-      for (const template of (await call(handler, `_${kind}`))[`${kind}s`]) {
-        data.push({ path: `_${kind}/${encodeURIComponent(template.name)}`, body: template[kind] });
-      }
-    }
-    for (const [name, body] of Object.entries(await call(handler, "_template"))) {
-      data.push({ path: `_template/${encodeURIComponent(name)}`, body });
-    }
-    return data;
+  for (const [name, body] of Object.entries(await call(handler, "_template"))) {
+    data.push({ path: `_template/${encodeURIComponent(name)}`, body });
   }
+  return data;
+}
 
-  async restore(data: Data): Promise<void> {
+const driver = httpDriver<Data[number]>({
+  async open(data, clock) {
     // A test sees its failures in the responses.
-    const handler = await createHandler({ clock: this.#clock, log: () => {} });
+    const handler = await createHandler({ clock, log: () => {} });
     for (const { path, body, index: name, documents = [] } of data) {
       await call(handler, path, body);
       if (name === undefined) continue;
@@ -110,26 +76,12 @@ class ElasticsearchBackend implements Backend<Data> {
       for (const result of await index.bulk(documents)) if (result instanceof Error) throw result;
       index.refresh();
     }
-    const before = this.#handler;
-    this.#handler = handler;
-    await before?.close();
-  }
-
-  setReadOnly(isReadOnly: boolean): Promise<void> {
-    this.#isReadOnly = isReadOnly;
-    return Promise.resolve();
-  }
-
-  async close(): Promise<void> {
-    await Promise.all([this.#handler?.close(), this.#server.shutdown()]);
-  }
-}
-
-await runThread<Data>(ELASTICSEARCH, {
-  initialData: () => Promise.resolve([]),
-  async start(data, clock) {
-    const backend = new ElasticsearchBackend(clock);
-    await backend.restore(data);
-    return backend;
+    return { handler, capture: () => capture(handler), close: () => handler.close() };
+  },
+  refusal({ method, url }) {
+    if (/^(?:GET|HEAD)$/.test(method) || READ_PATH.test(new URL(url).pathname)) return undefined;
+    const headers = { "x-elastic-product": "Elasticsearch" };
+    return Response.json(REFUSAL, { status: 429, headers });
   },
 });
+await runThread(ELASTICSEARCH, driver);
