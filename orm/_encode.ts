@@ -204,3 +204,12 @@ export function fitDecimal(content: unknown, precision: number, scale: number): 
   }
   return rounded;
 }
+
+/** Parses the text of a JSON column. */
+export function readJson(value: unknown): unknown {
+  try {
+    return JSON.parse(String(value));
+  } catch (error) {
+    throw new DatabaseError("bad_value", "Cannot read a column as JSON", { cause: error });
+  }
+}

@@ -1,4 +1,4 @@
-import { check, checkStep, elementOf, safeInteger } from "./_encode.ts";
+import { check, checkStep, elementOf, readJson, safeInteger } from "./_encode.ts";
 import { qualified, quote } from "./_sql_tokens.ts";
 import { writeInstant, writeInterval } from "./_times.ts";
 import { readArrayText } from "./postgres/_readers.ts";
@@ -269,12 +269,4 @@ function readDate(value: unknown): Date {
     throw new DatabaseError("bad_value", `Cannot read ${JSON.stringify(value)} as a timestamp`);
   }
   return date;
-}
-
-function readJson(value: unknown): unknown {
-  try {
-    return JSON.parse(String(value));
-  } catch (error) {
-    throw new DatabaseError("bad_value", "Cannot read a column as JSON", { cause: error });
-  }
 }

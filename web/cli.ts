@@ -7,6 +7,7 @@ import { UsageError } from "../_internal/cli/command_line.ts";
 import type { Command, Given, Group } from "../_internal/cli/commands.ts";
 import { readCommand, runCommands } from "../_internal/cli/run_commands.ts";
 import { readLog, readServerFlags, serverFlags } from "../_internal/cli/server_options.ts";
+import { isJson } from "../_internal/is_json.ts";
 import { messageOf } from "../_internal/message_of.ts";
 import { App } from "./app.ts";
 import type { Handler } from "./handler.ts";
@@ -126,15 +127,6 @@ export function createServeHandler(
   app.notFound((c) => c.text("HTTP/1.1 404 Not Found\n", 404));
   app.all("/*", files);
   return app.fetch;
-}
-
-function isJson(text: string): boolean {
-  try {
-    JSON.parse(text);
-    return true;
-  } catch {
-    return false;
-  }
 }
 
 /** Serves until a signal stops it. Without a `host`, it listens on all addresses. */

@@ -290,3 +290,21 @@ function joined(first: Uint8Array, second: Uint8Array): Uint8Array {
 export function fromNodeSocket(socket: Socket): ByteStream {
   return new NodeStream(socket);
 }
+
+/** Returns the stream with a byte that was read from it put back. */
+export function unread(stream: ByteStream, byte: number): ByteStream {
+  const { remoteAddr, localAddr, secure = false, protocol = "" } = stream;
+  let isPending = true;
+  return {
+    ...{ remoteAddr, secure, protocol },
+    ...localAddr && { localAddr },
+    read(buffer) {
+      if (!isPending) return stream.read(buffer);
+      [isPending, buffer[0]] = [false, byte];
+      return Promise.resolve(1);
+    },
+    write: (bytes) => stream.write(bytes),
+    closeWrite: () => stream.closeWrite(),
+    close: () => stream.close(),
+  };
+}

@@ -108,17 +108,6 @@ export async function* unframe(
   }
 }
 
-/** Runs jobs one after another. */
-export class Mutex {
-  #last: Promise<unknown> = Promise.resolve();
-
-  run<Result>(job: () => Result | Promise<Result>): Promise<Result> {
-    const result = this.#last.then(job);
-    this.#last = result.catch(() => {});
-    return result;
-  }
-}
-
 /** Reads a connection to its end, which a reset also is: a peer may close with input unread. */
 export async function* chunksOf(
   connection: { read(buffer: Uint8Array): Promise<number | null> },

@@ -1,5 +1,5 @@
 import { withoutKey, writeDecimal } from "../_decimal.ts";
-import { check, checkStep, elementOf, safeInteger } from "../_encode.ts";
+import { check, checkStep, elementOf, readJson, safeInteger } from "../_encode.ts";
 import { isFar, readBoolean, readDay, readInstant, readMoment, writeMoment } from "../_times.ts";
 import { quote } from "../_sql_tokens.ts";
 import { sqliteSchema } from "./_sqlite_schema.ts";
@@ -348,12 +348,4 @@ function readList(element: ScalarKind, value: unknown): unknown {
       ? Uint8Array.fromHex(one as string)
       : sqliteDialect.decode(element, one);
   });
-}
-
-function readJson(value: unknown): unknown {
-  try {
-    return JSON.parse(value as string);
-  } catch (error) {
-    throw new DatabaseError("bad_value", "Cannot read a column as JSON", { cause: error });
-  }
 }

@@ -1,6 +1,6 @@
 /** A node's one port. The first byte of a connection tells the cluster's own protocol from HTTP. */
 import type { Log } from "../../_internal/log.ts";
-import { type ByteStream, closeStream, type Connection } from "../../_internal/net/byte_stream.ts";
+import { closeStream, type Connection, unread } from "../../_internal/net/byte_stream.ts";
 import { type Clock, deadline } from "../../_internal/time.ts";
 import type { KvConnectHandler } from "../../kv/connect/mod.ts";
 import type { GrpcServer } from "../../rpc/grpc/mod.ts";
@@ -20,23 +20,6 @@ export interface Services {
   readonly grpc: GrpcServer;
   /** Resolves to whether HTTP clients may come in. They wait until then. */
   readonly admits: Promise<boolean>;
-}
-
-/** Returns the connection with a byte that was read from it put back. */
-function unread(connection: Connection, byte: number): ByteStream {
-  const { remoteAddr, localAddr, secure = false, protocol = "" } = connection;
-  let isPending = true;
-  return {
-    ...{ remoteAddr, localAddr, secure, protocol },
-    read(buffer) {
-      if (!isPending) return connection.read(buffer);
-      [isPending, buffer[0]] = [false, byte];
-      return Promise.resolve(1);
-    },
-    write: (bytes) => connection.write(bytes),
-    closeWrite: () => connection.closeWrite(),
-    close: () => connection.close(),
-  };
 }
 
 export class Entrance {

@@ -1,10 +1,11 @@
 /** The routes that carry a process's input and output: attach, logs and exec. */
 import { Buffer } from "node:buffer";
 import { messageOf } from "../../../_internal/message_of.ts";
+import { Mutex } from "../../../_internal/sync/mutex.ts";
 import { sleep, systemClock, timeoutSignal } from "../../../_internal/time.ts";
 import type { App } from "../../../web/app.ts";
 import { upgradeWebSocket } from "../../../web/websocket/mod.ts";
-import { frame, Mutex } from "../_streams.ts";
+import { frame } from "../_streams.ts";
 import { ContainerError } from "../container_error.ts";
 import { checkFields, invalid } from "../engine/config.ts";
 import type { ContainerProcess } from "../engine/container_process.ts";

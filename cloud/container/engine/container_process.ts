@@ -1,5 +1,5 @@
 /** The supervisor's side of the launcher, and of the processes that it has made. */
-import { Mutex } from "../_streams.ts";
+import { Mutex } from "../../../_internal/sync/mutex.ts";
 import { ContainerError } from "../container_error.ts";
 import { Channel } from "../linux/channel.ts";
 import { AsyncFd } from "../linux/poller.ts";

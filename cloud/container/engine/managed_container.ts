@@ -2,10 +2,10 @@
 import { backoffMs } from "../../../_internal/backoff.ts";
 import { replaceContents } from "../../../_internal/disk/replace_contents.ts";
 import { messageOf } from "../../../_internal/message_of.ts";
+import { Mutex } from "../../../_internal/sync/mutex.ts";
 import { Waiters } from "../../../_internal/sync/waiters.ts";
 import { deadline, sleep, systemClock } from "../../../_internal/time.ts";
 import { discard } from "../_discard.ts";
-import { Mutex } from "../_streams.ts";
 import { ContainerError } from "../container_error.ts";
 import { type ImageStore, randomId } from "../images/image_store.ts";
 import { ARCHITECTURE } from "../images/reference.ts";

@@ -1,7 +1,8 @@
 /** Moves images between the store and registries or archives. */
 import { posix } from "node:path";
 import { messageOf } from "../../../_internal/message_of.ts";
-import { type Chunks, decompressed, Mutex, readChunks } from "../_streams.ts";
+import { Mutex } from "../../../_internal/sync/mutex.ts";
+import { type Chunks, decompressed, readChunks } from "../_streams.ts";
 import { ContainerError } from "../container_error.ts";
 import { exists, O, open, raw } from "../linux/sys.ts";
 import { type Entry, MAX_UNPACKED_BYTES, readEntries } from "./extract.ts";

@@ -1,7 +1,7 @@
 /** The thread of `startBroker()`. */
 import type { Duplex } from "node:stream";
 import { MemoryFileSystem } from "../../../_internal/disk/memory_file_system.ts";
-import { type ByteStream, closeStream } from "../../../_internal/net/byte_stream.ts";
+import { type ByteStream, closeStream, unread } from "../../../_internal/net/byte_stream.ts";
 import { dialSocket } from "../../../_internal/net/dial.ts";
 import { listen, type Listener } from "../../../_internal/net/listen.ts";
 import { type Clock, sleep } from "../../../_internal/time.ts";
@@ -18,21 +18,6 @@ type Data = [folder: string, files: [name: string, bytes: Uint8Array][]][];
 const ROOT = "broker";
 /** The broker writes acknowledgements within this time. */
 const SETTLE_MS = 25;
-
-/** Returns a stream that has been given its first byte back. */
-function unread(stream: ByteStream, first: number | undefined): ByteStream {
-  return {
-    remoteAddr: stream.remoteAddr,
-    read(buffer) {
-      if (first === undefined) return stream.read(buffer);
-      [buffer[0], first] = [first, undefined];
-      return Promise.resolve(1);
-    },
-    write: (bytes) => stream.write(bytes),
-    closeWrite: () => stream.closeWrite(),
-    close: () => stream.close(),
-  };
-}
 
 /** A test service has one port, so that serves both protocols. */
 class BrokerBackend implements Backend<Data> {
@@ -54,7 +39,7 @@ class BrokerBackend implements Backend<Data> {
     const first = new Uint8Array(1);
     const count = await stream.read(first).catch(() => null);
     if (count === null || this.#open === undefined) return closeStream(stream);
-    await this.#open.broker.serve(first[0] === 0x41 ? "amqp" : "kafka", unread(stream, first[0]));
+    await this.#open.broker.serve(first[0] === 0x41 ? "amqp" : "kafka", unread(stream, first[0]!));
   }
 
   async connect(): Promise<Duplex> {

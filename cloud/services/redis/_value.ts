@@ -1,5 +1,6 @@
 /** One key of Redis on the console's page: what it holds, and the changes that can be made. */
 import { Buffer } from "node:buffer";
+import { isJson } from "../../../_internal/is_json.ts";
 import { RespErrorReply, type RespValue, utf8ByteString } from "../../../cache/redis/mod.ts";
 import type { RedisSession } from "./_session.ts";
 import { decode, formatReply, formatScalar } from "./_reply.ts";
@@ -167,16 +168,6 @@ function isText(value: string): boolean {
   return utf8ByteString(decoded) === value && !/[^\P{Cc}\t\n]/u.test(decoded);
 }
 
-function isJson(text: string): boolean {
-  if (!/^\s*[[{]/.test(text)) return false;
-  try {
-    JSON.parse(text);
-    return true;
-  } catch {
-    return false;
-  }
-}
-
 /** Returns a key's data for the template; undefined if the key does not exist. */
 export async function describeValue(
   session: RedisSession,
@@ -210,7 +201,7 @@ export async function describeValue(
       ...about,
       isText: isWhole && isText(bytes),
       text: isWhole && isText(bytes) ? text : `${formatReply(value!)}${isWhole ? "" : " …"}`,
-      json: isJson(text),
+      json: /^\s*[[{]/.test(text) && isJson(text),
       rows: Math.min(MAX_ROWS, Math.max(3, text.split("\n").length, Math.ceil(text.length / 60))),
     };
   }

@@ -8,6 +8,7 @@ import * as fs from "node:fs";
 import { join } from "@std/path";
 import { RealFileSystem, type StorageFile } from "../../../_internal/disk/file_system.ts";
 import type { Inventory } from "../../../_internal/disk/inventory.ts";
+import { isJson } from "../../../_internal/is_json.ts";
 import { type Log, logTornTail } from "../../../_internal/log.ts";
 import type { EntrySink } from "./_batch.ts";
 
@@ -24,15 +25,6 @@ function nameOf(number: number): string {
 /** The number of the segment with a name, if it is one. */
 export function segmentNumber(name: string): number | undefined {
   return /^spool-\d+$/.test(name) ? Number(name.slice("spool-".length)) : undefined;
-}
-
-function isJson(text: string): boolean {
-  try {
-    JSON.parse(text);
-    return true;
-  } catch {
-    return false;
-  }
 }
 
 export class Spool {

@@ -466,6 +466,10 @@ export class Backend implements SystemContext {
     this.client.terminated?.(reason);
   }
 
+  [Symbol.dispose](): void {
+    this.close();
+  }
+
   // SQL is recursive: a cast checks a domain, and a function runs statements. Earlier stages reach the
   // later ones through the following methods, so that imports point one way.
 
@@ -585,7 +589,7 @@ export class Backend implements SystemContext {
 /** Drops the temporary schemas of sessions that have ended. One that is locked is left for the next time. */
 export function dropTemporary(database: Database): void {
   if (database.isClosed) return;
-  const backend = new Backend(database);
+  using backend = new Backend(database);
   try {
     const orphans = backend.catalog.objects.filter((object) =>
       isTemporarySchema(object) && !database.backends.has(Number(object.name.split("_")[2]))
@@ -594,7 +598,5 @@ export function dropTemporary(database: Database): void {
     backend.commit();
   } catch (error) {
     if (!(error instanceof Wait || error instanceof SqlError)) throw error;
-  } finally {
-    backend.close();
   }
 }

@@ -123,24 +123,20 @@ export class Disk {
   /** The writes that store the committed state, in parts of a bounded size. Its counters go with the next flush. */
   *contents(): Generator<Operation[]> {
     const { forest, counters } = this.database;
-    const backend = new Backend(this.database);
-    try {
-      for (const { id, tree } of collect(forest)) {
-        const isCatalog = id === BY_OID.id;
-        if (!isCatalog && !storedTypes(backend, id)) continue;
-        for (const part of partsOf(tree, isCatalog ? () => 0 : heapOf(id).sizeOf!)) {
-          yield this.#operations(backend, id, () => part.map((item) => ({ item, removed: false })));
-        }
+    using backend = new Backend(this.database);
+    for (const { id, tree } of collect(forest)) {
+      const isCatalog = id === BY_OID.id;
+      if (!isCatalog && !storedTypes(backend, id)) continue;
+      for (const part of partsOf(tree, isCatalog ? () => 0 : heapOf(id).sizeOf!)) {
+        yield this.#operations(backend, id, () => part.map((item) => ({ item, removed: false })));
       }
-      for (const id of counters.keys()) this.changedCounters.add(id);
-    } finally {
-      backend.close();
     }
+    for (const id of counters.keys()) this.changedCounters.add(id);
   }
 
   /** Fills the database, which is new. */
   async load(): Promise<void> {
-    const backend = new Backend(this.database);
+    using backend = new Backend(this.database);
     try {
       await this.#load(backend);
     } catch (error) {
@@ -150,8 +146,6 @@ export class Disk {
         "out of memory: the database is larger than the heap; raise V8's --max-old-space-size",
         error.fields,
       );
-    } finally {
-      backend.close();
     }
   }
 

@@ -15,16 +15,12 @@ export function shareObjects(source: Database): void {
     const stale = [...present].filter((one) => !wanted.has(one));
     const fresh = [...wanted].filter((one) => !present.has(one));
     if (stale.length + fresh.length === 0) continue;
-    const backend = new Backend(target);
-    try {
-      const { transaction } = backend;
-      for (const tree of CATALOG_TREES) {
-        for (const object of stale) transaction.writes.remove(tree, object);
-        for (const object of fresh) transaction.writes.put(tree, object);
-      }
-      transaction.publish();
-    } finally {
-      backend.close();
+    using backend = new Backend(target);
+    const { transaction } = backend;
+    for (const tree of CATALOG_TREES) {
+      for (const object of stale) transaction.writes.remove(tree, object);
+      for (const object of fresh) transaction.writes.put(tree, object);
     }
+    transaction.publish();
   }
 }

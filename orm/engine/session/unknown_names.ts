@@ -88,14 +88,10 @@ export class UnknownNames {
   #create(name: string): Database {
     const { cluster, cluster: { first } } = this;
     const entry = { ...this.#shared.findDatabase(FIRST_DATABASE)!, oid: first.newOid(), name };
-    const backend = first.connect();
-    try {
-      for (const tree of CATALOG_TREES) backend.transaction.writes.put(tree, entry);
-      const database = cluster.create(name, this.#template ?? first);
-      backend.commit();
-      return database;
-    } finally {
-      backend.close();
-    }
+    using backend = first.connect();
+    for (const tree of CATALOG_TREES) backend.transaction.writes.put(tree, entry);
+    const database = cluster.create(name, this.#template ?? first);
+    backend.commit();
+    return database;
   }
 }
