@@ -4,7 +4,7 @@ import process from "node:process";
 let typedProgram: string | undefined;
 
 /** Records the words that ran `groundwork`. A worker thread is told them by its parent. */
-export function setProgramName(words: string): void {
+export function setProgramName(words: string | undefined): void {
   typedProgram = words;
 }
 
