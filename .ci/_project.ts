@@ -4,6 +4,9 @@ import { fromFileUrl, join, relative } from "@std/path";
 /** The folder that holds `deno.json`. */
 export const ROOT: string = fromFileUrl(new URL("..", import.meta.url));
 
+/** Matches the paths of tests, and of the helpers and data that only tests use. */
+export const TEST_CODE = /_test\.ts$|\/_test_[^/]*$|\/testdata\/|^orm\/engine\/conformance\//;
+
 export interface Config {
   name: string;
   version: string;

@@ -2,7 +2,7 @@
  * Fails on private copies of what `_internal/` has, and names the replacement. A line that needs the
  * original, such as one that runs in a browser, follows a comment `// floor-ignore: <reason>`.
  */
-import { listFiles, listPublished, ROOT } from "./_project.ts";
+import { listFiles, listPublished, ROOT, TEST_CODE } from "./_project.ts";
 
 type Ban = [pattern: RegExp, replacement: string];
 
@@ -57,7 +57,6 @@ const TEST_BANS: readonly Ban[] = [
     "`findProgram()` or `isInstalled()` in _internal/testing/programs.ts",
   ],
 ];
-const TEST_CODE = /_test\.ts$|\/_test_[^/]*$|\/testdata\/|\/conformance\//;
 /** The gate's own tests quote what it bans. */
 const EXEMPT_TESTS = /^\.ci\//;
 

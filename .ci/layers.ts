@@ -1,13 +1,13 @@
 /**
  * Checks how the files of the package depend on each other. Fails on
  *
- * - an import against the order of the modules, or past another module's public files;
+ * - an import against the order of the modules, or of another unit's private file, also in a test;
  * - a cycle between files, those of `import type` aside: they are gone when the code runs;
  * - a published file that imports anything but `@std`, a `node:` built-in or the package itself;
- * - a `mod.ts` that does more than re-export.
+ * - a `mod.ts` or an `internal.ts` that does more than re-export.
  */
 import { dirname, join, normalize } from "@std/path/posix";
-import { listFiles, readConfig, ROOT } from "./_project.ts";
+import { listFiles, readConfig, ROOT, TEST_CODE } from "./_project.ts";
 
 /** The shared floor: it has no exports, and every module may import any of its files. */
 const FLOOR = "_internal";
@@ -23,6 +23,18 @@ const ORDER = [
   "orm",
   "git",
   "cloud",
+];
+
+/** The systems that share a module's folder. Each is a unit, as is the rest of each module. */
+const SYSTEMS = [
+  ...["parser/go_template", "parser/json", "parser/lua", "parser/monkey", "parser/regexp"],
+  ...["web/api", "web/crawler", "web/proxy"],
+  ...["kv/connect", "kv/logs", "kv/ml", "kv/search", "kv/series", "kv/tsdb"],
+  ...["rpc/broker", "rpc/concurrency", "rpc/grpc", "rpc/protobuf"],
+  ...["raft/broker", "raft/etcd", "raft/sharded"],
+  ...["cache/redis", "cache/redis_client"],
+  "orm/engine",
+  ...["cloud/container", "cloud/platform", "cloud/profile"],
 ];
 
 const COMMENT = /^[ \t]*\/\*[\s\S]*?\*\/|^[ \t]*\/\/.*$/gm;
@@ -53,6 +65,18 @@ function folderOf(path: string): string {
   return path.includes("/") ? path.slice(0, path.indexOf("/")) : "";
 }
 
+/** Returns the folder of the unit that a file belongs to. */
+export function unitOf(path: string): string {
+  return SYSTEMS.find((system) => path.startsWith(`${system}/`)) ?? folderOf(path);
+}
+
+/** Whether a file may import one of another unit: an entry point, or, for a test, a test's helper. */
+function isOffered(importer: string, target: string, exported: ReadonlySet<string>): boolean {
+  const unit = unitOf(target);
+  return unit === FLOOR || exported.has(target) || target === `${unit}/internal.ts` ||
+    (TEST_CODE.test(importer) && TEST_CODE.test(target));
+}
+
 /** Returns what is wrong, one line each; empty where the layering holds. */
 export function checkLayers(
   sources: ReadonlyMap<string, string>,
@@ -70,9 +94,15 @@ export function checkLayers(
   }
   for (const file of files.values()) {
     problems.push(...checkImports(file, exported));
-    if (/(^|\/)mod\.ts$/.test(file.path) && file.code.replaceAll(RE_EXPORT, "").trim() !== "") {
-      problems.push(`${file.path}: a mod.ts may only re-export`);
+    if (
+      /(^|\/)(?:mod|internal)\.ts$/.test(file.path) &&
+      file.code.replaceAll(RE_EXPORT, "").trim() !== ""
+    ) {
+      problems.push(`${file.path}: a mod.ts or an internal.ts may only re-export`);
     }
+  }
+  for (const path of exported) {
+    if (path.endsWith("/internal.ts")) problems.push(`${path}: deno.json may not export it`);
   }
   return [...problems, ...findCycles(files)];
 }
@@ -91,14 +121,15 @@ function checkImports(file: SourceFile, exported: ReadonlySet<string>): string[]
     }
     const target = normalize(join(dirname(file.path), specifier));
     const targetFolder = folderOf(target);
-    if (targetFolder === folder) continue;
+    if (unitOf(target) === unitOf(file.path)) continue;
     const targetLayer = ORDER.indexOf(targetFolder);
     if (targetLayer < 0 || targetLayer > layer) {
       problems.push(
         `${file.path}: ${folder} may not import ${target} (order: ${ORDER.join(", ")})`,
       );
-    } else if (targetFolder !== FLOOR && !exported.has(target)) {
-      problems.push(`${file.path}: ${target} is not a public file of ${targetFolder}`);
+    } else if (!isOffered(file.path, target, exported)) {
+      const unit = unitOf(target);
+      problems.push(`${file.path}: ${target} is private to ${unit}; use its mod.ts or internal.ts`);
     }
   }
   return problems;
