@@ -1,4 +1,4 @@
-import { assertEquals } from "@std/assert";
+import { assert, assertEquals } from "@std/assert";
 import { dirname, join } from "@std/path";
 import { listFiles, ROOT } from "./_project.ts";
 
@@ -33,4 +33,13 @@ Deno.test("every `deno task` that the documentation names is one", () => {
     }
   }
   assertEquals(unknown, []);
+});
+
+Deno.test("ARCHITECTURE.md is short, and names files that exist", () => {
+  const text = Deno.readTextFileSync(join(ROOT, "ARCHITECTURE.md"));
+  assert(text.split(/\s+/).length <= 2_500);
+  const files = listFiles().map((path) => `/${path}`);
+  const missing = [...text.matchAll(/`([\w./]+(?:\.ts|\/))`/g)].map(([, path]) => path)
+    .filter((path) => !path.includes("NAME") && !files.some((file) => file.includes(`/${path}`)));
+  assertEquals(missing, []);
 });

@@ -37,6 +37,8 @@ const SYSTEMS = [
   ...["cloud/container", "cloud/platform", "cloud/profile"],
 ];
 
+/** The files through which other units reach a folder. */
+const ENTRANCE = /(?:^|\/)(?:mod|internal)\.ts$/;
 const COMMENT = /^[ \t]*\/\*[\s\S]*?\*\/|^[ \t]*\/\/.*$/gm;
 const STATIC_IMPORT = /^(?:import|export)\b[^;'"`]*?\bfrom\s*["']([^"'\n]+)["']/gm;
 const TYPE_IMPORT = /^(?:import|export) type\b[^;'"`]*?\bfrom\s*["']([^"'\n]+)["'];?/gm;
@@ -72,8 +74,7 @@ export function unitOf(path: string): string {
 
 /** Whether a file may import one of another unit: an entry point, or, for a test, a test's helper. */
 function isOffered(importer: string, target: string, exported: ReadonlySet<string>): boolean {
-  const unit = unitOf(target);
-  return unit === FLOOR || exported.has(target) || target === `${unit}/internal.ts` ||
+  return folderOf(target) === FLOOR || exported.has(target) || ENTRANCE.test(target) ||
     (TEST_CODE.test(importer) && TEST_CODE.test(target));
 }
 
@@ -95,7 +96,7 @@ export function checkLayers(
   for (const file of files.values()) {
     problems.push(...checkImports(file, exported));
     if (
-      /(^|\/)(?:mod|internal)\.ts$/.test(file.path) &&
+      ENTRANCE.test(file.path) &&
       file.code.replaceAll(RE_EXPORT, "").trim() !== ""
     ) {
       problems.push(`${file.path}: a mod.ts or an internal.ts may only re-export`);

@@ -33,7 +33,27 @@ Deno.test("`checkLayers()` refuses an import against the order", () => {
 
 Deno.test("`checkLayers()` refuses an import past another module's public files", () => {
   assertEquals(check({ "rpc/a.ts": `import { a } from "../kv/table.ts";` }), [
-    "rpc/a.ts: kv/table.ts is not a public file of kv",
+    "rpc/a.ts: kv/table.ts is private to kv; use its mod.ts or internal.ts",
+  ]);
+});
+
+Deno.test("`checkLayers()` keeps the systems of one module apart, in tests too", () => {
+  for (const path of ["kv/logs/a.ts", "kv/logs/a_test.ts"]) {
+    assertEquals(check({ [path]: `import { a } from "../tsdb/options.ts";` }), [
+      `${path}: kv/tsdb/options.ts is private to kv/tsdb; use its mod.ts or internal.ts`,
+    ]);
+    assertEquals(check({ [path]: `import type { A } from "../_log.ts";` }).length, 1);
+    assertEquals(check({ [path]: `import { a } from "../series/internal.ts";` }), []);
+    assertEquals(check({ [path]: `import { a } from "./storage/_wal.ts";` }), []);
+  }
+  const helper = `import { a } from "../tsdb/_test_monitor.ts";`;
+  assertEquals(check({ "kv/logs/a_test.ts": helper }), []);
+  assertEquals(check({ "kv/logs/a.ts": helper }).length, 1);
+});
+
+Deno.test("`checkLayers()` refuses to export an internal.ts", () => {
+  assertEquals(checkLayers(new Map(), new Set(["kv/internal.ts"])), [
+    "kv/internal.ts: deno.json may not export it",
   ]);
 });
 
@@ -69,6 +89,6 @@ Deno.test("`checkLayers()` lets types refer to each other, and nothing else", ()
 
 Deno.test("`checkLayers()` refuses code in a mod.ts", () => {
   assertEquals(check({ "kv/mod.ts": `export * from "./a.ts";\nexport const b = 1;` }), [
-    "kv/mod.ts: a mod.ts may only re-export",
+    "kv/mod.ts: a mod.ts or an internal.ts may only re-export",
   ]);
 });

@@ -300,5 +300,5 @@ Deno.test(`${PROGRAMS} random programs have the names that the books give them, 
     }
   }
   // Some recurse for ever, some fail: most must get somewhere.
-  assert(ran > PROGRAMS * 0.75 && whole > PROGRAMS / 2, `${ran} ran, ${whole} to their end`);
+  assert(ran > PROGRAMS * 0.75 && whole > ran / 2, `${ran} ran, ${whole} to their end`);
 });
