@@ -2,14 +2,19 @@
 
 const MAX_WORD_LENGTH = 100;
 
-/** Levenshtein's distance. */
+/** Levenshtein's distance, in which swapping two neighbours is one edit. */
 function distance(one: string, other: string): number {
+  let before: number[] = [];
   let row = Array.from({ length: other.length + 1 }, (_, index) => index);
   for (let i = 0; i < one.length; i++) {
     const next = [i + 1];
     for (let j = 0; j < other.length; j++) {
-      next.push(Math.min(next[j]! + 1, row[j + 1]! + 1, row[j]! + (one[i] === other[j] ? 0 : 1)));
+      const isSwapped = i > 0 && j > 0 && one[i] === other[j - 1] && one[i - 1] === other[j];
+      const changed = row[j]! + (one[i] === other[j] ? 0 : 1);
+      const swapped = isSwapped ? before[j - 1]! + 1 : Infinity;
+      next.push(Math.min(next[j]! + 1, row[j + 1]! + 1, changed, swapped));
     }
+    before = row;
     row = next;
   }
   return row[other.length]!;

@@ -81,11 +81,11 @@ export const SECTIONS: Readonly<Record<string, readonly Row[]>> = {
 
 const SHOWN: readonly Row[] = Object.values(SECTIONS).flat();
 /** Released commands that the help leaves out, since each of their verbs has a shorter way. */
-const HIDDEN: readonly Row[] = [["cloud", "cloud", ""], ["parser", "parser", ""], [
-  "serve",
-  "web",
-  "",
-]];
+const HIDDEN: readonly Row[] = [
+  ["cloud", "cloud", ""],
+  ["parser", "parser", ""],
+  ["serve", "web", ""],
+];
 /** Other words for a command. */
 const ALIASES: ReadonlyMap<string, string> = new Map([
   ["brokers", "broker"],
@@ -125,8 +125,8 @@ export function commandTable(): Group<never> {
   const commands = SHOWN.map(([name, module, summary]): [string, Entry<never>] => [name, {
     summary,
     async load() {
-      const table = (await import(MODULES[module].href)).COMMANDS;
-      return name === module ? table : await loadEntry(table.commands[name]);
+      const table = await loadEntry<never>((await import(MODULES[module].href)).COMMANDS);
+      return name === module ? table : await loadEntry((table as Group<never>).commands[name]!);
     },
   }]);
   return { summary: "The backend's building blocks.", commands: Object.fromEntries(commands) };

@@ -157,7 +157,7 @@ for (const name of SERVERS) {
 
     using folder = temporaryFolder();
     const { cert, key } = makeCertificates();
-    const files = { "password-file": "open sesame\n", "tls-cert": cert, "tls-key": key };
+    const files = { "password-file": "open-sesame\n", "tls-cert": cert, "tls-key": key };
     const args = [name, "serve", "--port", "0", "--host", "127.0.0.1", "--log-format", "json"];
     for (const [flag, text] of Object.entries(files)) {
       Deno.writeTextFileSync(`${folder.path}/${flag}`, text);

@@ -19,17 +19,27 @@ async function groundwork(args: string[], cwd = ".", flags: string[] = []) {
   return { code, out: new TextDecoder().decode(stdout), err: new TextDecoder().decode(stderr) };
 }
 
-Deno.test("`groundwork` reaches every command that its help lists, under the name that was typed", async () => {
-  const names = [...(await groundwork(["--help"])).out.matchAll(/^ {2}(\w+) /gm)].map(([, name]) =>
-    name!
-  );
-  assert(names.length > 20);
-  for (const name of names) {
-    const { code, out } = await groundwork(["help", name]);
-    assertEquals(code, 0, name);
-    // Git's messages are those of git.
-    assertStringIncludes(out, name === "git" ? "usage: git" : " npx groundwork ", name);
-    assert(!out.includes("deno task"), out);
+Deno.test("`groundwork` lists each command once, and still knows their older names", async () => {
+  const { out } = await groundwork(["--help"]);
+  const names = [...out.matchAll(/^ {2}(\w+) /gm)].map(([, name]) => name);
+  assertEquals(names, [...new Set(names)]);
+  const older = {
+    sql: "postgres",
+    tsdb: "prometheus",
+    search: "elasticsearch",
+    sharded: "denokv",
+    brokers: "broker",
+    container: "containers",
+    "logs server": "loki serve",
+    "serve": "",
+    "parser": "",
+    "cloud status": "status",
+  };
+  for (const [old, name] of Object.entries(older)) {
+    assert(!names.includes(old), old);
+    const { code, out } = await groundwork(["help", ...old.split(" ")]);
+    assertEquals(code, 0, old);
+    assertStringIncludes(out, `Usage: npx groundwork ${name}`, old);
   }
 });
 
@@ -41,7 +51,7 @@ Deno.test("`groundwork` passes on arguments, output and exit codes", async () =>
   assertEquals(await groundwork(["redis", "--prot", "1"]), {
     code: 2,
     out: "",
-    err: 'Unknown option "--prot". Did you mean "--port"?; see npx groundwork redis --help\n',
+    err: 'Unknown option "--prot". Did you mean "--port"? See npx groundwork redis serve --help\n',
   });
   assertEquals(await groundwork(["reddis"]), {
     code: 2,

@@ -91,6 +91,7 @@ Deno.test("numbers, ports and sizes are read whole or refused", () => {
 
 Deno.test("didYouMean() says nothing where nothing is close", () => {
   assertEquals(didYouMean("x", []), "");
+  assertEquals(didYouMean("rnu", ["rpc", "run"]), ' Did you mean "run"?');
   assertEquals(didYouMean("resotre", ["backup", "restore"]), ' Did you mean "restore"?');
 });
 

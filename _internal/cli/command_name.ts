@@ -25,13 +25,3 @@ export function programName(): string {
 export function commandLine(words: string): string {
   return `${programName()} ${words}`.trimEnd();
 }
-
-/** @deprecated Use {@linkcode commandLine}. */
-export function commandName(module: string, subcommand?: string): string {
-  return commandLine(subcommand ?? module.replace(/^cloud$/, ""));
-}
-
-/** @deprecated `runCommands()` adds the hint. */
-export function seeHelp(): string {
-  return "see --help";
-}

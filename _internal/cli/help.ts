@@ -83,7 +83,8 @@ export async function optionIndex(group: Group<never>): Promise<string> {
     }
   }
   const shown = new Set(rows.flatMap(([, names]) => names.split(" ")));
-  for (const name of hidden) if (!shown.has(name)) older.add(name);
+  const others = [...hidden].filter((name) => !shown.has(name));
+  if (others.length > 0) rows.push(["others", others.join(" ")]);
   return paragraphs(
     formatTerms("Options of the commands (each also takes --help and --version)", rows),
     older.size > 0 ? wrap(`Older spellings still work: ${[...older].join(", ")}.`, 2) : "",

@@ -310,7 +310,7 @@ const CASES: Record<CaseName, Case> = {
   },
   "password": {
     title: "takes `password`, and serves only the clients that present it",
-    onlyWith: "login",
+    needs: "login",
     async run(subject) {
       await using server = await subject.start({ ...LOCAL, password: SECRET });
       for (const password of [undefined, "hunter", `${SECRET}3`]) {
@@ -336,7 +336,7 @@ const CASES: Record<CaseName, Case> = {
   },
   "data folder": {
     title: "takes `dataDir`, and finds its data there after a restart",
-    onlyWith: "login",
+    needs: "login",
     async run(subject) {
       if (subject.startOnFolder === undefined) return;
       using folder = temporaryFolder();

@@ -9,9 +9,10 @@ import { runCommands } from "../../_internal/cli/run_commands.ts";
 import { readServerFlags, serverFlags } from "../../_internal/cli/server_options.ts";
 import { isPortTaken, startOnFreePort } from "../../_internal/net/free_port.ts";
 import { Secrets } from "../../_internal/net/secret.ts";
+import { SiteGuard } from "../../_internal/net/site_guard.ts";
 import { decodeText as decodeFileText } from "../../_internal/text_file.ts";
 import { onStopSignal } from "../../_internal/platform.ts";
-import { serve } from "../../web/mod.ts";
+import { type Handler, serve } from "../../web/mod.ts";
 import { type ByteString, decodeText, encodeText, fromByteString } from "../_bytes.ts";
 import { accessRules } from "../transport/access_rules.ts";
 import { createGitHost, type HostAccess } from "../transport/host.ts";
@@ -87,9 +88,15 @@ async function host({ text, flags }: Given<typeof OPTIONS>, cli: Cli): Promise<v
     list: true,
     authorize: (access) => !(access.write && readOnly) && rules(access),
   });
+  const guard = new SiteGuard({ hostname, hasSecret: password !== undefined });
+  // Git is not a browser, and reaches the host under any name, also through a proxy.
+  const guarded: Handler = (request, info) => {
+    const isBrowser = request.headers.get("user-agent")?.startsWith("Mozilla/");
+    return (isBrowser ? guard.refuse(request, info) : undefined) ?? handler(request, info);
+  };
   const server = await startOnFreePort(
     port ?? DEFAULT_PORT,
-    (port) => serve({ ...common, port, hostname, limits: { bodyBytes: MAX_BODY_BYTES } }, handler),
+    (port) => serve({ ...common, port, hostname, limits: { bodyBytes: MAX_BODY_BYTES } }, guarded),
     {
       tries: port === undefined ? undefined : 1,
       onTaken: (taken) => console.error(`Port ${taken} is taken, trying ${taken + 1}`),

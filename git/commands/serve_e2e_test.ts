@@ -77,6 +77,12 @@ Deno.test({
       );
       await push(remote.replace("//", "//ada:s3cret@"));
       assertStringIncludes(await (await fetch(url)).text(), "team/my project.git");
+      for (const [agent, status] of [["Mozilla/5.0", 403], ["git/2.39", 200]]) {
+        const headers = { "user-agent": agent, origin: "https://other.example" };
+        const response = await fetch(url, { headers });
+        await response.body.cancel();
+        assertEquals(response.status, status);
+      }
       await git(folder, "clone", "-q", remote, "two");
       const two = join(folder, "two");
       assertEquals(await git(two, "log", "--format=%s"), "second\nfirst\n");

@@ -15,7 +15,6 @@ import {
 } from "../../_internal/cli/server_options.ts";
 import { readText, Settings } from "../../_internal/cli/yaml.ts";
 import { logEntry } from "../../_internal/log.ts";
-import { authorityOf, isAnyAddress } from "../../_internal/net/address.ts";
 import { systemClock } from "../../_internal/time.ts";
 import { announce, type CommandContext, formatCount, formatSize } from "./_cli_context.ts";
 import { parseYaml } from "./_yaml.ts";
@@ -150,8 +149,7 @@ async function run(given: Given<typeof OPTIONS>, context: CommandContext): Promi
     if (given.text["log-format"] === "json") options.log(logEntry("info", note, {}));
     else context.error(note);
   }
-  const isNamed = options.hostname !== undefined && !isAnyAddress(server.hostname);
-  announce(context, `Listening on ${authorityOf(isNamed ? server.hostname : "", server.port)}`);
+  announce(context, `Listening on ${server.url}`);
   let shown = figuresOf(server);
   announce(context, shown.map((figure) => `  ${figure}`).join("\n"));
   isAtFigures = true;

@@ -22,7 +22,7 @@ Deno.test("three agents, a server, search, tail and export print what the manual
     `${folder.path}/storage`,
   );
   const [, port] = await server.prints(
-    /^Listening on :(\d+)\n {2}Connected agents: 0\n {2}Logs\/second: 0\n {2}Storage used: \d+ B\n/,
+    /^Listening on http:\/\/127\.0\.0\.1:(\d+)\n {2}Connected agents: 0\n {2}Logs\/second: 0\n {2}Storage used: \d+ B\n/,
   );
   const address = `127.0.0.1:${port}`, names = ["web-01", "web-03", "db-01"];
   const agents = names.map((name) => {

@@ -131,6 +131,7 @@ export class Flags {
   static parse(args: readonly string[]): Flags | "help" | "version" {
     const options = optionsOf({ options: ETCD_OPTIONS });
     const switches = options.filter(({ kind }) => kind === "flags").map(({ spec }) => spec);
+    // floor-ignore: etcd's switches take values
     const parsed = readArguments(args.map((arg) => switches.includes(arg) ? `${arg}=true` : arg), {
       text: options.map(({ name }) => name),
       aliases: aliasesOf({ options: ETCD_OPTIONS }),

@@ -51,6 +51,7 @@ export function csrf(options: CsrfOptions = {}): Middleware {
     if (SAFE_METHODS.has(c.method)) return next();
     const { headers } = c.req;
     const origin = headers.get("origin");
+    // floor-ignore: an application's own policy, with its own options
     const site = headers.get("sec-fetch-site");
     const isOwn = site === null
       // Without the scheme: a proxy may have taken the encryption off.

@@ -69,6 +69,8 @@ export function httpSubject(defaultCa?: string): Omit<ServerSubject, "name" | "s
     },
     notApplicable: {
       "web page": "the handler decides, with `csrf()`",
+      "password": "the handler decides, with `basicAuth()` or `bearerAuth()`",
+      "data folder": NO_FOLDER,
       "digits": "it passes bodies on as bytes: the handler parses them",
       "two owners": NO_FOLDER,
       "private files": NO_FOLDER,

@@ -1,5 +1,6 @@
 /** The values of a YAML file, read by type, each able to say where it stands. */
 import { parse } from "@std/yaml";
+import { parseDuration } from "../../../_internal/cli/units.ts";
 import { didYouMean } from "../../../_internal/did_you_mean.ts";
 import { TextEncodingError } from "../../../_internal/text_file.ts";
 import { parseSize } from "../../container/_flags.ts";
@@ -16,7 +17,6 @@ interface Document {
 }
 
 const DECIMAL = /^-?(?:0|[1-9]\d*)(?:\.\d+)?$/;
-const UNITS_MS = { ns: 1e-6, us: 1e-3, ms: 1, s: 1_000, m: 60_000, h: 3_600_000 };
 /** The parser misreads such a line, or blames another. */
 const ODD_INDENT = /^\t\s*[^\s#]|^ +\t\s*(?:- |[\w-]+:(?: |$))|^[ -]*(?:[\w-]+: *)?\u00a0/;
 /** The most text that is parsed to find one line. */
@@ -256,13 +256,7 @@ export class Field {
 
   durationMs(): number {
     const text = this.text();
-    const parts = [...text.matchAll(/(\d+(?:\.\d+)?)(ns|us|ms|s|m|h)/gy)];
-    if (text !== "0" && (text === "" || parts.map(([part]) => part).join("") !== text)) {
-      this.fail(`expected a duration such as 1m30s, not "${text}"`);
-    }
-    return Math.round(parts.reduce(
-      (sum, [, amount, unit]) => sum + Number(amount) * UNITS_MS[unit as keyof typeof UNITS_MS],
-      0,
-    ));
+    const expected = `expected a duration such as 1m30s, not "${text}"`;
+    return Math.round(parseDuration(text) ?? this.fail(expected));
   }
 }

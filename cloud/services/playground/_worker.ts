@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { messageOf } from "../../../_internal/message_of.ts";
 import { describeJson, describeMonkey } from "./_playground.ts";
 
 /** What the thread is asked. */
@@ -21,7 +22,7 @@ port.onmessage = ({ data: { id, kind, text } }) => {
   try {
     port.postMessage({ id, report: kind === "json" ? describeJson(text) : describeMonkey(text) });
   } catch (error) {
-    port.postMessage({ id, problem: error instanceof Error ? error.message : String(error) });
+    port.postMessage({ id, problem: messageOf(error) });
   }
 };
 

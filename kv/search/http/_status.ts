@@ -179,6 +179,7 @@ function table({ parameters, request }: Call, columns: string[], rows: Row[]): o
   }
   if (parameters.boolean("v")) cells.unshift(shown);
   const widths = shown.map((_, at) => Math.max(...cells.map((row) => row[at]!.length)));
+  // floor-ignore: the layout is that of Elasticsearch's _cat
   const lines = cells.map((row) => row.map((cell, at) => cell.padEnd(widths[at]!)).join(" "));
   return new Reply(lines.map((line) => `${line.trimEnd()}\n`).join(""), 200, false);
 }
