@@ -41,7 +41,7 @@ async function installAndUse(folder: string, source: string): Promise<void> {
     assertStringIncludes(await run(folder, [...DENO_RUN, `npm:${cli}`, "--version"]), expected);
   }
   const help = await run(folder, [NPX, "groundwork", "redis", "--help"]);
-  assertStringIncludes(help, "npx groundwork redis [");
+  assertStringIncludes(help, "npx groundwork redis <command>");
   await withStack(folder, [NPX, "groundwork"], async (url) => {
     await checkPages(url);
     await checkWorkers(url);

@@ -38,10 +38,16 @@ function plain(name: string): string {
  * ```
  */
 export function didYouMean(word: string, known: readonly string[]): string {
-  if (known.length === 0 || word.length > MAX_WORD_LENGTH) return "";
+  const closest = closestName(word, known);
+  return closest === undefined ? "" : ` Did you mean "${closest}"?`;
+}
+
+/** Returns the known name that is closest to a word, if any is close. */
+export function closestName(word: string, known: readonly string[]): string | undefined {
+  if (known.length === 0 || word.length > MAX_WORD_LENGTH) return undefined;
   const distances = known.map((name) => distance(plain(word), plain(name)));
   const least = Math.min(...distances);
   const closest = known[distances.indexOf(least)]!;
   const most = closest.length < 5 ? 1 : Math.max(2, Math.floor(closest.length / 3));
-  return least <= most ? ` Did you mean "${closest}"?` : "";
+  return least <= most ? closest : undefined;
 }

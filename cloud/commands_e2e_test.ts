@@ -111,15 +111,11 @@ Deno.test("no command has two places in the help, and a service's command has it
   const entries = await allEntries();
   const elsewhere = entries.filter(({ path, entry }) => path.length > 1 && entry.name);
   assertEquals(elsewhere.map(({ name }) => name), []);
-  const commands = new Set(NAMES);
-  for (const { name, aliases = [], id } of CATALOG) {
-    const shown = [id, ...aliases].filter((word) => SERVERS.includes(word));
-    assert(shown.length === 0 || commands.has(name), `${name} is called ${shown}`);
-  }
+  const withoutCommand = CATALOG.filter(({ name, isDemo }) => !isDemo && !NAMES.includes(name));
+  assertEquals(withoutCommand.map(({ name }) => name), ["sqlite", "console"]);
 });
 
 Deno.test("a typo gets a suggestion, and creates nothing", async () => {
-  const swap = (word) => word.slice(0, -2) + word.at(-1) + word.at(-2);
   const cases = [];
   for (const { path, name, entry, names } of await allEntries()) {
     const option = optionsOf(entry).find(({ name, help }) => help !== null && name.length > 3);
@@ -130,7 +126,7 @@ Deno.test("a typo gets a suggestion, and creates nothing", async () => {
       cases.push([[...path, `--${option.name}x`], `--${option.name}`]);
     }
   }
-  cases.push([["sql", swap("serve")], "serve"]);
+  cases.push([["sql", "serev"], "serve"]);
   const results = await runAll(cases.map(([line]) => line));
   const problems = cases.flatMap(([line, meant], i) => {
     const { code, err } = results[i];

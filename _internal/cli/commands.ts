@@ -161,8 +161,9 @@ export function aliasesOf(
 
 /** Returns the entries that a group's help shows. */
 export function shownEntries<Context>(group: Group<Context>): [string, Entry<Context>][] {
-  return Object.entries(group.commands)
-    .filter(([, { name, isHidden }]) => !isHidden && !(name && isUnderGroundwork()));
+  const shown = Object.entries(group.commands).filter(([, { isHidden }]) => !isHidden);
+  const own = shown.filter(([, { name }]) => name === undefined);
+  return isUnderGroundwork() && own.length > 0 ? own : shown;
 }
 
 /** Returns an entry with its code loaded. */

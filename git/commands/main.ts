@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { closestName } from "../../_internal/did_you_mean.ts";
 import { messageOf } from "../../_internal/message_of.ts";
 import { type ByteString, decodeText, encodeText, joinLines, toByteString } from "../_bytes.ts";
 import { nativePath } from "../_files.ts";
@@ -343,7 +344,9 @@ async function dispatch(
       `git: '${name}' is not available in this Git; use ${ABSENT_COMMANDS[name]}.\n`,
     );
   }
-  throw new Exit(1, `git: '${name}' is not a git command. See 'git --help'.\n`);
+  const similar = closestName(name, commandNames());
+  const hint = similar === undefined ? "" : `\nThe most similar command is\n\t${similar}\n`;
+  throw new Exit(1, `git: '${name}' is not a git command. See 'git --help'.\n${hint}`);
 }
 
 /** Runs a command line inside this process, and collects the streams that `capture` names. */

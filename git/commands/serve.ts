@@ -92,7 +92,7 @@ async function host({ text, flags }: Given<typeof OPTIONS>, cli: Cli): Promise<v
   // Git is not a browser, and reaches the host under any name, also through a proxy.
   const guarded: Handler = (request, info) => {
     const isBrowser = request.headers.get("user-agent")?.startsWith("Mozilla/");
-    return (isBrowser ? guard.refuse(request, info) : undefined) ?? handler(request, info);
+    return (isBrowser ? guard.refuse(request, info) : undefined) ?? handler(request);
   };
   const server = await startOnFreePort(
     port ?? DEFAULT_PORT,

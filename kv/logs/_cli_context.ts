@@ -15,10 +15,12 @@ export interface CommandContext {
   readonly signal: AbortSignal;
 }
 
+/** Standard output has one writer, however many commands the process runs. */
+let output: WritableStreamDefaultWriter<Uint8Array> | undefined;
+
 /** The surroundings that this process has. */
 export function processContext(signal: AbortSignal): CommandContext {
   const encoder = new TextEncoder();
-  let output: WritableStreamDefaultWriter<Uint8Array> | undefined;
   return {
     write: (text) => (output ??= Deno.stdout.writable.getWriter()).write(encoder.encode(text)),
     error: (line) => console.error(printable(line)),

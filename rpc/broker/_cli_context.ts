@@ -21,9 +21,11 @@ export interface CommandContext {
 /** One of the broker's protocols, for a command that is named after its usual server. */
 export type Protocol = "amqp" | "kafka";
 
+/** Standard output has one writer, however many commands the process runs. */
+let output: WritableStreamDefaultWriter<Uint8Array> | undefined;
+
 /** The surroundings that this process has. */
 export function processContext(signal: AbortSignal): CommandContext {
-  let output: WritableStreamDefaultWriter<Uint8Array> | undefined;
   return {
     signal,
     input: () => Deno.stdin.readable.pipeThrough(new TransformStream(), { signal }),
