@@ -7,7 +7,7 @@ import { commandLine } from "../../_internal/cli/command_name.ts";
 import type { Command, Group } from "../../_internal/cli/commands.ts";
 import { encodeText } from "../_bytes.ts";
 import { currentProcess } from "../_process.ts";
-import { main, runCommand } from "./main.ts";
+import type { main, runCommand } from "./main.ts";
 import { SERVE } from "./serve.ts";
 
 /** `usage` is given where `-h` does not print one everywhere, as outside a repository. */
@@ -233,28 +233,28 @@ const ROWS: Readonly<Record<string, Row>> = {
 };
 
 /** Returns what `git NAME --help` prints: the summary, the usage with the options, and an example. */
-export async function helpOf(name: string): Promise<string> {
+export async function helpOf(name: string, run: typeof runCommand): Promise<string> {
   const [summary, example, usage] = ROWS[name]!;
   const { out, err } = usage === undefined
-    ? await runCommand([name, "-h"], { cwd: currentProcess().cwd(), env: {} })
+    ? await run([name, "-h"], { cwd: currentProcess().cwd(), env: {} })
     : { out: `usage: git ${name} ${usage}`, err: "" };
   const typed = commandLine(`git ${name} ${example}`);
   return `${summary}\n\n${(out + err).trimEnd()}\n\nExamples:\n  ${typed}\n`;
 }
 
-/** Every command parses its own arguments, so the entries only hand them on. */
-function runner(name: string): Command<void>["run"] {
-  return ({ args }) => main([name, ...args].map(encodeText));
+/** Returns the table. Every command parses its own arguments, so its entry only hands them to `run`. */
+export function gitCommands(run: typeof main): Omit<Group<void>, "summary"> {
+  const runner = (name: string): Command<void>["run"] => ({ args }) =>
+    run([name, ...args].map(encodeText));
+  return {
+    commands: {
+      serve: { ...SERVE, run: runner("serve") },
+      ...Object.fromEntries(
+        Object.entries(ROWS).map(([name, [summary, example, usage = "[<args>]"]]) => [
+          name,
+          { summary, usage, examples: [example], isRaw: true, run: runner(name) },
+        ]),
+      ),
+    },
+  };
 }
-
-export const GIT_COMMANDS: Omit<Group<void>, "summary"> = {
-  commands: {
-    serve: { ...SERVE, run: runner("serve") },
-    ...Object.fromEntries(
-      Object.entries(ROWS).map(([name, [summary, example, usage = "[<args>]"]]) => [
-        name,
-        { summary, usage, examples: [example], isRaw: true, run: runner(name) },
-      ]),
-    ),
-  },
-};

@@ -1,8 +1,9 @@
 // Needs Deno: it reads the TypeScript source.
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
+import { main } from "./main.ts";
 import { temporaryDirectory } from "../_files.ts";
 import { ourGitHere } from "../_test_support.ts";
-import { GIT_COMMANDS } from "./_help.ts";
+import { gitCommands } from "./_help.ts";
 import { COMMANDS } from "./_table.ts";
 
 const HERE = new URL("./", import.meta.url);
@@ -70,7 +71,7 @@ Deno.test("every command is named in a test", () => {
 
 Deno.test("every command has a usage and an example, also outside a repository", async () => {
   using directory = temporaryDirectory();
-  assertEquals(Object.keys(GIT_COMMANDS.commands).sort(), Object.keys(COMMANDS).sort());
+  assertEquals(Object.keys(gitCommands(main).commands).sort(), Object.keys(COMMANDS).sort());
   for (const name of Object.keys(COMMANDS)) {
     const { code, out, err } = await ourGitHere(directory.path, name, "--help");
     assertEquals([code, err], [0, ""], name);

@@ -282,7 +282,7 @@ async function dispatch(
   const found = Object.hasOwn(COMMANDS, name) ? COMMANDS[name] : undefined;
   // Git opens the manual here. `serve` is not one of its commands, and has a help of its own.
   if (found !== undefined && args[0] === "--help" && name !== "serve") {
-    cli.out(encodeText(await (await import("./_help.ts")).helpOf(name)));
+    cli.out(encodeText(await (await import("./_help.ts")).helpOf(name, runCommand)));
     return 0;
   }
   if (found !== undefined) {

@@ -1,5 +1,6 @@
 /** The parts that the commands of `cli.ts` share. */
 import { printable } from "../../_internal/cli/command_line.ts";
+import { writeOutput } from "../../_internal/cli/output.ts";
 
 /** The surroundings of a command. */
 export interface CommandContext {
@@ -15,14 +16,10 @@ export interface CommandContext {
   readonly signal: AbortSignal;
 }
 
-/** Standard output has one writer, however many commands the process runs. */
-let output: WritableStreamDefaultWriter<Uint8Array> | undefined;
-
 /** The surroundings that this process has. */
 export function processContext(signal: AbortSignal): CommandContext {
-  const encoder = new TextEncoder();
   return {
-    write: (text) => (output ??= Deno.stdout.writable.getWriter()).write(encoder.encode(text)),
+    write: writeOutput,
     error: (line) => console.error(printable(line)),
     env: (variable) =>
       Deno.permissions.querySync({ name: "env", variable }).state === "granted"

@@ -1,5 +1,6 @@
 /** The parts that the commands of `cli.ts` share. */
 
+import { writeOutput } from "../../_internal/cli/output.ts";
 import type { Replication } from "./log/mod.ts";
 
 /** The surroundings of a command. */
@@ -21,18 +22,12 @@ export interface CommandContext {
 /** One of the broker's protocols, for a command that is named after its usual server. */
 export type Protocol = "amqp" | "kafka";
 
-/** Standard output has one writer, however many commands the process runs. */
-let output: WritableStreamDefaultWriter<Uint8Array> | undefined;
-
 /** The surroundings that this process has. */
 export function processContext(signal: AbortSignal): CommandContext {
   return {
     signal,
     input: () => Deno.stdin.readable.pipeThrough(new TransformStream(), { signal }),
-    write(data) {
-      output ??= Deno.stdout.writable.getWriter();
-      return output.write(typeof data === "string" ? new TextEncoder().encode(data) : data);
-    },
+    write: writeOutput,
     error: console.error,
     env: (name) => Deno.env.get(name),
   };
