@@ -8,6 +8,7 @@
  *     footer  := metaindex handle, index handle, zeros up to 40 bytes, magic number(8 bytes)
  */
 import zlib from "node:zlib";
+import { runtimeHas } from "../_internal/runtime_has.ts";
 import { BlockBuilder } from "./_block.ts";
 import { FILTER_NAME, FilterBuilder } from "./_bloom.ts";
 import { ByteWriter, compareRanges, EMPTY, writeFixed32 } from "./_bytes.ts";
@@ -28,9 +29,6 @@ export type Compression = "none" | "snappy" | "zstd";
 
 /** The largest block that is compressed with zstd, and so the most that reading one may give. */
 export const MAX_ZSTD_BLOCK: number = 2 ** 26;
-
-/** Features that older versions of Node.js lack. */
-export const runtimeHas = { zstd: "zstdDecompressSync" in zlib };
 
 /** Throws where the runtime has no zstd. That is not damage, which a repair would drop. */
 export function requireZstd(): void {

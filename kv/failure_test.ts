@@ -1,5 +1,5 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
-import { runtimeHas } from "./_table_builder.ts";
+import { runtimeHas } from "../_internal/runtime_has.ts";
 import {
   ChangesGoneError,
   Database,

@@ -7,8 +7,8 @@
  */
 import { assertEquals } from "@std/assert";
 import { Buffer } from "node:buffer";
+import { runtimeHas } from "../_internal/runtime_has.ts";
 import { rounds } from "../_internal/testing/depth.ts";
-import { runtimeHas } from "./_table_builder.ts";
 import {
   codecs,
   Database,

@@ -34,6 +34,7 @@ export * from "./column.ts";
 export * from "./database.ts";
 export { Delete } from "./delete.ts";
 export * from "./dialect.ts";
+export * from "./draw_tree.ts";
 export * from "./driver.ts";
 export * from "./errors.ts";
 export * from "./expressions.ts";

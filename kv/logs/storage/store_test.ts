@@ -1,8 +1,8 @@
 import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { Buffer } from "node:buffer";
 import { MemoryFileSystem } from "../../../_internal/disk/memory_file_system.ts";
+import { runtimeHas } from "../../../_internal/runtime_has.ts";
 import { randomIntegers } from "../../../_internal/testing/random.ts";
-import { runtimeHas } from "../../_table_builder.ts";
 import { storeOf } from "../_internals.ts";
 import {
   EFFORT,
