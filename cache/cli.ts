@@ -11,7 +11,7 @@ import type { LogEntry } from "../_internal/log.ts";
 import { decodeText } from "../_internal/text_file.ts";
 import { onStopSignal } from "../_internal/platform.ts";
 import { startOnFreePort } from "../_internal/net/free_port.ts";
-import { Config } from "./redis/_config.ts";
+import { Config } from "./redis/internal.ts";
 import { formatLogEntry, RedisServer, type RedisServerOptions } from "./redis/mod.ts";
 
 const DEFAULT_PORT = 6379;

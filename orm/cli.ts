@@ -477,7 +477,7 @@ const POSTGRES: Group<void> = {
         const { json, csv } = given.flags;
         if (json && csv) throw new UsageError("Give either --json or --csv");
         await using engine = await openEngine(given, readLog("text", console.error));
-        const { EngineShell } = await import("./engine/shell/engine_shell.ts");
+        const { EngineShell } = await import("./engine/shell/internal.ts");
         const format = json ? "json" : csv ? "csv" : "table";
         await using session = new EngineShell(engine, format, console);
         if (format === "table") {

@@ -4,8 +4,7 @@
  * The pattern language is the regular part of ECMAScript's with the flag `u`: literals, `.`, `[…]`, `[^…]`, `\d \w \s` and their
  * negations, `\p{…}`, escapes, `(…)`, `|`, `* + ?`, `{m}`, `{m,}`, `{m,n}`. A character is a code point.
  */
-import { BEYOND, type Range, rangeSet } from "./regexp/_table.ts";
-import type { RegexpNode } from "./regexp/_tree.ts";
+import { BEYOND, type Range, rangeSet, type RegexpNode } from "./regexp/internal.ts";
 
 /** Thrown when a table of token rules is wrong. */
 export class LexerDefinitionError extends Error {

@@ -8,7 +8,7 @@ import { runCommands } from "../_internal/cli/run_commands.ts";
 import { isBrokenPipe } from "../_internal/cli/command_line.ts";
 import { replaceFile } from "../_internal/platform.ts";
 import { Output, writeAll } from "./_output.ts";
-import type { CommandIo } from "./json/_cli.ts";
+import type { CommandIo } from "./json/internal.ts";
 
 /**
  * The table of the commands.
@@ -22,17 +22,17 @@ export const COMMANDS: Group<CommandIo> = {
     json: {
       name: "json",
       summary: "Check, query, format and edit JSON.",
-      load: async () => (await import("./json/_cli.ts")).JSON_COMMANDS,
+      load: async () => (await import("./json/internal.ts")).JSON_COMMANDS,
     },
     lua: {
       name: "lua",
       summary: "Run programs of Lua 5.1.",
-      load: async () => (await import("./lua/_cli.ts")).LUA,
+      load: async () => (await import("./lua/internal.ts")).LUA,
     },
     monkey: {
       name: "monkey",
       summary: "Run, check, format and debug programs of the Monkey language.",
-      load: async () => (await import("./monkey/_cli.ts")).MONKEY,
+      load: async () => (await import("./monkey/internal.ts")).MONKEY,
     },
   },
 };

@@ -1,7 +1,7 @@
 import { checkOptions } from "../_internal/options.ts";
 import { POLICY } from "./_options.ts";
 import { LexerDefinitionError, parsePattern } from "./_lexer_pattern.ts";
-import { buildTable, type DfaTable, wideClass } from "./regexp/_table.ts";
+import { buildTable, type DfaTable, wideClass } from "./regexp/internal.ts";
 export { LexerDefinitionError } from "./_lexer_pattern.ts";
 
 /** One row of a {@linkcode Lexer}'s table. Give exactly one of `pattern` and `literal`. */

@@ -3,7 +3,7 @@ import { assert, assertEquals, assertMatch } from "@std/assert";
 import { findProgram } from "../_internal/testing/programs.ts";
 import { eventually } from "../_internal/testing/until.ts";
 import { main } from "./cli.ts";
-import { Flags, serverOptionsOf } from "./etcd/_flags.ts";
+import { Flags, serverOptionsOf } from "./etcd/_test_internal.ts";
 import { EtcdServer } from "./etcd/mod.ts";
 import { enableAuth, temporaryFolder } from "./testdata/cluster.ts";
 import { freePort } from "./testdata/real_etcd.ts";

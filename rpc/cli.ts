@@ -11,7 +11,7 @@ import { logEntry } from "../_internal/log.ts";
 import { startOnFreePort } from "../_internal/net/free_port.ts";
 import { onStopSignal } from "../_internal/platform.ts";
 import { parse } from "../parser/json/mod.ts";
-import { GRPC_COMMANDS } from "./grpc/command.ts";
+import { GRPC_COMMANDS } from "./grpc/internal.ts";
 import {
   createRegistry,
   generatedFileName,

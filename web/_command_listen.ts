@@ -2,9 +2,13 @@
 import { isPortTaken, startOnFreePort } from "../_internal/net/free_port.ts";
 import type { TlsFiles } from "../_internal/net/server_tls.ts";
 import { BASIC_CHALLENGE, Secrets } from "../_internal/net/secret.ts";
-import type { ServeArguments } from "./cli.ts";
 
-type Listening = Pick<ServeArguments, "port" | "portIsAsked" | "host" | "tls">;
+interface Listening {
+  port: number;
+  portIsAsked: boolean;
+  host: string | undefined;
+  tls: { cert: string; key: string } | undefined;
+}
 
 export const DEFAULT_PORT = 8_080;
 

@@ -200,13 +200,13 @@ export const COMMANDS: Group<void> = {
       name: "proxy",
       summary: "Run a reverse proxy and load balancer.",
       load: async () => {
-        const { SERVE } = await import("./proxy/_command.ts");
+        const { SERVE } = await import("./proxy/internal.ts");
         return { commands: { serve: SERVE }, fallback: "serve" };
       },
     },
     crawl: {
       summary: "Crawl a site within its robots.txt, and save its pages as JSON.",
-      load: async () => (await import("./crawler/_command.ts")).CRAWL,
+      load: async () => (await import("./crawler/internal.ts")).CRAWL,
     },
     limit: {
       summary: "Send requests to a rate limiter, and wait whenever one is denied.",

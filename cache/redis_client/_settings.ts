@@ -18,7 +18,7 @@ import type {
   RedisState,
   RedisTlsOptions,
 } from "./options.ts";
-import { valueErrors } from "../_options.ts";
+import { valueErrors } from "../internal.ts";
 import { WORD } from "./_option_rules.ts";
 
 /** A host and a port. */

@@ -1,5 +1,5 @@
 /** Reads what the nodes of a cluster say about the owners of slots. */
-import { SLOTS } from "../_key_slot.ts";
+import { SLOTS } from "../internal.ts";
 import { array, integer, pairs, text, textMap } from "./_replies.ts";
 import { RedisProtocolError } from "./errors.ts";
 import type { RedisReply } from "./reply.ts";

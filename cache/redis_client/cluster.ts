@@ -2,7 +2,7 @@ import { checkOptions, numeric, oneOf, truthy } from "../../_internal/options.ts
 import { backoffMs } from "../../_internal/backoff.ts";
 import { sleep } from "../../_internal/time.ts";
 import { outsideTrace } from "../../_internal/trace/tracer.ts";
-import { keySlot, SLOTS } from "../_key_slot.ts";
+import { keySlot, SLOTS } from "../internal.ts";
 import type { Decode } from "./_command.ts";
 import { clusterPolicy } from "./_cluster_policy.ts";
 import { firstKey, isReadOnly, nameOf } from "./_command_table.ts";

@@ -1,6 +1,7 @@
 import { assert, assertEquals, assertInstanceOf, assertRejects } from "@std/assert";
 import { eventually, until } from "../../_internal/testing/until.ts";
-import { crc16, keySlot } from "../_key_slot.ts";
+import { crc16 } from "../_test_internal.ts";
+import { keySlot } from "../internal.ts";
 import { redirection, slotsReply } from "./_slots.ts";
 import {
   RedisClient,

@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { until } from "../../_internal/testing/until.ts";
-import { RedisServer } from "../redis/server.ts";
+import { RedisServer } from "../redis/mod.ts";
 import { withKeyPrefix } from "./_key_prefix.ts";
 import { RedisClient } from "./client.ts";
 import { RedisCluster } from "./cluster.ts";

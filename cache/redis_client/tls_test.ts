@@ -1,6 +1,6 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import { TestAuthority } from "../../_internal/testing/certificates.ts";
-import { RedisServer } from "../redis/server.ts";
+import { RedisServer } from "../redis/mod.ts";
 import { RedisClient, RedisConnectionError, type RedisTlsOptions, RedisUsageError } from "./mod.ts";
 
 async function ping(server: RedisServer, tls: RedisTlsOptions): Promise<string> {

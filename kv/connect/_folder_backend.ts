@@ -9,10 +9,13 @@
  */
 import { isDiskFull } from "../../_internal/disk/disk_full.ts";
 import { type Clock, sleep } from "../../_internal/time.ts";
-import { readFixed64, writeFixed64 } from "../_bytes.ts";
-import type { Database } from "../database.ts";
-import { WriteError } from "../errors.ts";
-import type { Operation } from "../operation.ts";
+import {
+  type Database,
+  type Operation,
+  readFixed64,
+  WriteError,
+  writeFixed64,
+} from "../internal.ts";
 import { invalid } from "./_messages.ts";
 import { applyUpdate } from "./apply_update.ts";
 import type {

@@ -2,7 +2,7 @@
 import { varintSize } from "../../_internal/bytes/byte_writer.ts";
 import { ProtobufReader } from "../../_internal/bytes/protobuf_reader.ts";
 import { ProtobufWriter } from "../../_internal/bytes/protobuf_writer.ts";
-import { EMPTY } from "../_bytes.ts";
+import { EMPTY } from "../internal.ts";
 import type { KvConnectEntry, KvConnectRange } from "./backend.ts";
 import { KvConnectError } from "./kv_connect_error.ts";
 

@@ -1,6 +1,6 @@
 /** Checks an atomic write and turns it into one change for each key. */
 import { encodeHex } from "@std/encoding";
-import { concatBytes, EMPTY, textOf } from "../_bytes.ts";
+import { concatBytes, EMPTY, textOf } from "../internal.ts";
 import {
   type AtomicWrite,
   BYTES,

@@ -1,5 +1,5 @@
 import { deserialize, serialize } from "node:v8";
-import { concatBytes } from "../_bytes.ts";
+import { concatBytes } from "../internal.ts";
 import {
   decodeWrite,
   DELETE,

@@ -4,8 +4,7 @@ import { Secrets } from "../../_internal/net/secret.ts";
 import { SiteGuard } from "../../_internal/net/site_guard.ts";
 import { checkLimits, checkOptions, type OptionRules } from "../../_internal/options.ts";
 import { type Clock, deadline, systemClock } from "../../_internal/time.ts";
-import { compareBytes, concatBytes } from "../_bytes.ts";
-import { KvError } from "../errors.ts";
+import { compareBytes, concatBytes, KvError } from "../internal.ts";
 import {
   decodeRead,
   decodeWatch,

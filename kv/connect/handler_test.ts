@@ -9,7 +9,7 @@ import {
   TOKEN,
 } from "../../_internal/testing/kv_connect.ts";
 import { CONNECT_CASES } from "../../_internal/testing/kv_connect_cases.ts";
-import { Database } from "../database.ts";
+import { Database } from "../mod.ts";
 import { type KvConnectBackend, KvConnectError, KvConnectHandler, KvConnectServer } from "./mod.ts";
 
 /** Sends one request to a handler whose backend fails with `error`. */

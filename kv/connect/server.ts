@@ -5,8 +5,8 @@ import { systemClock } from "../../_internal/time.ts";
 import { ApiServer, LISTEN_RULES } from "../../web/api/internal.ts";
 import { http2 } from "../../web/http2/mod.ts";
 import type { TlsOptions } from "../../web/server/mod.ts";
-import { Database } from "../database.ts";
-import { DatabaseNotFoundError } from "../errors.ts";
+import { Database } from "../mod.ts";
+import { DatabaseNotFoundError } from "../internal.ts";
 import { FolderBackend } from "./_folder_backend.ts";
 import {
   HANDLER_RULES,

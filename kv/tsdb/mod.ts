@@ -12,8 +12,12 @@
  *
  * @module
  */
-export { TimeSeriesError, type TimeSeriesErrorCode } from "../series/errors.ts";
-export type { HistogramBuckets, NativeHistogram } from "../series/histogram.ts";
+export {
+  type HistogramBuckets,
+  type NativeHistogram,
+  TimeSeriesError,
+  type TimeSeriesErrorCode,
+} from "../series/internal.ts";
 export {
   createHandler,
   type TimeSeriesHandler,
@@ -53,15 +57,15 @@ export {
   type TimeSeriesLimits,
   type TimeSeriesOptions,
 } from "./options.ts";
-export type { QueryLimits } from "../series/promql/engine.ts";
 export type {
   MatrixSeries,
   QueryDetails,
+  QueryLimits,
   QueryPlan,
   QueryResult,
   QueryValue,
   VectorSample,
-} from "../series/promql/result.ts";
+} from "../series/promql/internal.ts";
 export {
   type MetricsRecorder,
   recordMetrics,

@@ -4,9 +4,7 @@ import { join } from "node:path";
 import { serverContract, type SubjectClient } from "../../_internal/testing/server_contract.ts";
 import { storeContract } from "../../_internal/testing/store_contract.ts";
 import { Database } from "../../kv/mod.ts";
-import { PostgresConnection } from "../postgres/connection.ts";
-import { PostgresError } from "../postgres/errors.ts";
-import { parseConnectionUrl } from "../postgres/options.ts";
+import { parseConnectionUrl, PostgresConnection, PostgresError } from "../postgres/mod.ts";
 import { clusters } from "./engine.ts";
 import { Engine, EngineServer, type EngineServerOptions } from "./mod.ts";
 

@@ -9,7 +9,7 @@ import { checkOptions } from "../../_internal/options.ts";
 import { type Clock, systemClock } from "../../_internal/time.ts";
 import { outsideTrace } from "../../_internal/trace/tracer.ts";
 import { builtinLocale } from "./catalog/collations.ts";
-import { DatabaseError } from "../errors.ts";
+import { DatabaseError } from "../internal.ts";
 import { attach, createFunction } from "./attach.ts";
 import type { EngineSession, QueryOptions, QueryResult, SessionOptions } from "./engine_session.ts";
 import { LocalSession } from "./local_session.ts";

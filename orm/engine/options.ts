@@ -1,5 +1,5 @@
 import { checkValue, numeric, type OptionPolicy } from "../../_internal/options.ts";
-import { DatabaseError } from "../errors.ts";
+import { DatabaseError } from "../internal.ts";
 
 /** A number outside its range is a `RangeError`; any other bad option has the code `bad_query`. */
 export const POLICY: OptionPolicy = {

@@ -1,5 +1,5 @@
 import { checkOptions } from "../../_internal/options.ts";
-import { POLICY } from "../_options.ts";
+import { POLICY } from "../internal.ts";
 import { PARSE } from "./_option_rules.ts";
 import { skipSpace, skipString, skipValue } from "./_bytes_scan.ts";
 import { JsonSyntaxError } from "./error.ts";

@@ -1,5 +1,5 @@
 import { checkOptions } from "../../_internal/options.ts";
-import { POLICY } from "../_options.ts";
+import { POLICY } from "../internal.ts";
 import { EDIT } from "./_option_rules.ts";
 import { quote } from "./_quote.ts";
 import type { JsonDialect } from "./parse.ts";

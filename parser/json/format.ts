@@ -1,5 +1,5 @@
 import { checkOptions } from "../../_internal/options.ts";
-import { POLICY } from "../_options.ts";
+import { POLICY } from "../internal.ts";
 import { FORMAT } from "./_option_rules.ts";
 import { parse, type ParseOptions } from "./parse.ts";
 import { stringify, type StringifyOptions } from "./stringify.ts";

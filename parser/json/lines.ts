@@ -1,6 +1,6 @@
 import { LineSplitter } from "../../_internal/bytes/line_splitter.ts";
 import { checkOptions } from "../../_internal/options.ts";
-import { POLICY } from "../_options.ts";
+import { POLICY } from "../internal.ts";
 import { LINES } from "./_option_rules.ts";
 import { turnIfDue } from "../../_internal/event_loop.ts";
 import { JsonSyntaxError } from "./error.ts";

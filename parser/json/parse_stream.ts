@@ -1,5 +1,5 @@
 import { checkOptions } from "../../_internal/options.ts";
-import { POLICY } from "../_options.ts";
+import { POLICY } from "../internal.ts";
 import { PARSE_STREAM } from "./_option_rules.ts";
 import { turnIfDue } from "../../_internal/event_loop.ts";
 import { Builder } from "./_builder.ts";

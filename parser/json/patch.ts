@@ -1,6 +1,6 @@
 /** JSON Patch (RFC 6902) and JSON Merge Patch (RFC 7396). */
 import { checkOptions } from "../../_internal/options.ts";
-import { POLICY } from "../_options.ts";
+import { POLICY } from "../internal.ts";
 import { setMember } from "./_builder.ts";
 import { equal } from "./equal.ts";
 import { indexOf, JsonPointer, JsonPointerError } from "./pointer.ts";

@@ -1,5 +1,5 @@
 import { checkOptions } from "../../_internal/options.ts";
-import { POLICY } from "../_options.ts";
+import { POLICY } from "../internal.ts";
 import { JsonPathError } from "./_path_error.ts";
 import { type Location, PathEvaluator } from "./_path_eval.ts";
 

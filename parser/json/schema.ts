@@ -1,5 +1,5 @@
 import { checkOptions, either } from "../../_internal/options.ts";
-import { POLICY } from "../_options.ts";
+import { POLICY } from "../internal.ts";
 import { decimalOf, isNumeric, type Numeric } from "./_decimal.ts";
 import { METASCHEMAS, SCHEMA_2020_12 } from "./_schema_meta.ts";
 import {

@@ -1,5 +1,5 @@
 import { checkOptions } from "../../_internal/options.ts";
-import { POLICY } from "../_options.ts";
+import { POLICY } from "../internal.ts";
 import { STRINGIFY } from "./_option_rules.ts";
 import { quote } from "./_quote.ts";
 import { JSON_NUMBER, JsonNumber, RepeatedMembers } from "./value.ts";

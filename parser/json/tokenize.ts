@@ -1,5 +1,5 @@
 import { checkOptions } from "../../_internal/options.ts";
-import { POLICY } from "../_options.ts";
+import { POLICY } from "../internal.ts";
 import { TOKEN_STREAM, TOKENIZE } from "./_option_rules.ts";
 import { toNumber } from "./_builder.ts";
 import { turnIfDue } from "../../_internal/event_loop.ts";

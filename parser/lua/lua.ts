@@ -1,7 +1,7 @@
 import process from "node:process";
 import { checkOptions } from "../../_internal/options.ts";
 import { systemClock } from "../../_internal/time.ts";
-import { POLICY } from "../_options.ts";
+import { POLICY } from "../internal.ts";
 import { Abort, Coroutine, type Frame, listOf, Machine } from "./_machine.ts";
 import { Raised } from "./_errors.ts";
 import { LuaError, LuaLimitError } from "./errors.ts";

@@ -1,7 +1,7 @@
 /** The command line of Monkey; `parser/cli.ts monkey` calls it. */
 import { Buffer } from "node:buffer";
 import { systemClock } from "../../_internal/time.ts";
-import { writeAll } from "../_output.ts";
+import { writeAll } from "../internal.ts";
 import {
   readChoice,
   readDuration,

@@ -1,6 +1,6 @@
 import { checkOptions, numeric, type OptionRules } from "../../_internal/options.ts";
 import { sleep, systemClock } from "../../_internal/time.ts";
-import { POLICY } from "../_options.ts";
+import { POLICY } from "../internal.ts";
 import { turnIfDue } from "../../_internal/event_loop.ts";
 import { SourceText } from "../mod.ts";
 import { makeNode, type ProgramNode } from "./ast.ts";

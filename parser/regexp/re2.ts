@@ -1,5 +1,5 @@
 import { checkOptions } from "../../_internal/options.ts";
-import { POLICY } from "../_options.ts";
+import { POLICY } from "../internal.ts";
 import { codeBefore } from "./_nfa.ts";
 import { Re2Syntax } from "./_re2_syntax.ts";
 import { Automaton } from "./automaton.ts";

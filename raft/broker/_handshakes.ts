@@ -1,7 +1,6 @@
 import { type ByteStream, closeStream } from "../../_internal/net/byte_stream.ts";
 import { deadline } from "../../_internal/time.ts";
-import type { Channel, Greeting, Network } from "../multi/network.ts";
-import type { TcpNetwork } from "../multi/tcp_network.ts";
+import type { Channel, Greeting, Network, TcpNetwork } from "../multi/internal.ts";
 
 /** The time that a broker which is closing gives to its dials. */
 const GRACE_MS = 1_000;

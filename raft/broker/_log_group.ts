@@ -1,8 +1,13 @@
 import { createHash } from "node:crypto";
 import { type Clock, systemClock, type Timer } from "../../_internal/time.ts";
 import { LogReplica, type LogStore, type Proposer } from "../../rpc/broker/log/mod.ts";
-import type { Group } from "../multi/group.ts";
-import type { GroupMachine, GroupState, MachineSnapshot, Position } from "../multi/machine.ts";
+import type {
+  Group,
+  GroupMachine,
+  GroupState,
+  MachineSnapshot,
+  Position,
+} from "../multi/internal.ts";
 import type { StoredGroup } from "./_member_file.ts";
 
 /** A snapshot has no chunks: its receiver asks its sender for only what its own logs lack. */

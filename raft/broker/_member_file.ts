@@ -8,8 +8,8 @@ import { Inventory } from "../../_internal/disk/inventory.ts";
 import { readContents } from "../../_internal/disk/read_contents.ts";
 import { replaceContents } from "../../_internal/disk/replace_contents.ts";
 import type { ReplicaState } from "../../rpc/broker/log/mod.ts";
-import { RaftError } from "../errors.ts";
-import type { GroupState } from "../multi/machine.ts";
+import { RaftError } from "../internal.ts";
+import type { GroupState } from "../multi/internal.ts";
 
 /** A group as of a command whose effect on the logs has been synced. */
 export interface StoredGroup {

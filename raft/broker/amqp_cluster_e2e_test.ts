@@ -2,7 +2,7 @@ import { assertEquals, assertRejects } from "@std/assert";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { bytes, connect, text } from "../../rpc/broker/_test_helpers.ts";
-import { decodeProperties } from "../../rpc/broker/amqp/_message.ts";
+import { decodeProperties } from "../../rpc/broker/_test_internal.ts";
 import { AmqpError, Broker } from "../../rpc/broker/mod.ts";
 import { freePort } from "../testdata/real_etcd.ts";
 import { RaftReplication } from "./mod.ts";

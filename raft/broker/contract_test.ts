@@ -6,7 +6,7 @@ import { storeContract } from "../../_internal/testing/store_contract.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { LogStore } from "../../rpc/broker/log/mod.ts";
 import { Broker } from "../../rpc/broker/mod.ts";
-import { RaftError } from "../errors.ts";
+import { RaftError } from "../internal.ts";
 import { decode, encode } from "../testdata/group.ts";
 import { freePort } from "../testdata/real_etcd.ts";
 import { RaftReplication } from "./mod.ts";

@@ -17,16 +17,24 @@ import {
   type Replication,
   type WritableLog,
 } from "../../rpc/broker/log/mod.ts";
-import { RaftError } from "../errors.ts";
-import { jsonBytes, parseJson } from "../multi/_reader.ts";
-import { SNAPSHOT_METHOD } from "../multi/_snapshots.ts";
-import { FIRST_POSITION, type GroupMachine, type IncomingSnapshot } from "../multi/machine.ts";
-import { firstMembers, MAX_STORE } from "../multi/members.ts";
-import { MultiRaft } from "../multi/multi_raft.ts";
-import { CallError, type Channel, type Greeting } from "../multi/network.ts";
-import { Peers } from "../multi/peers.ts";
-import { realRuntime } from "../multi/runtime.ts";
-import { TcpNetwork } from "../multi/tcp_network.ts";
+import { RaftError } from "../internal.ts";
+import {
+  CallError,
+  type Channel,
+  FIRST_POSITION,
+  firstMembers,
+  type Greeting,
+  type GroupMachine,
+  type IncomingSnapshot,
+  jsonBytes,
+  MAX_STORE,
+  MultiRaft,
+  parseJson,
+  Peers,
+  realRuntime,
+  SNAPSHOT_METHOD,
+  TcpNetwork,
+} from "../multi/internal.ts";
 import { Handshakes } from "./_handshakes.ts";
 import { groupIdOf, type GroupOwner, LogGroup, type SnapshotHeader } from "./_log_group.ts";
 import {

@@ -9,7 +9,7 @@ import {
   LogStore,
   type WritableLog,
 } from "../../rpc/broker/log/mod.ts";
-import { RaftError } from "../errors.ts";
+import { RaftError } from "../internal.ts";
 import { freePort } from "../testdata/real_etcd.ts";
 import { RaftReplication } from "./raft_replication.ts";
 

@@ -5,10 +5,7 @@
 import { promisify } from "node:util";
 import { collectGarbage } from "../../_internal/memory.ts";
 import { etcdApi } from "./_etcd_api.ts";
-import { SnapshotFiles } from "../_snapshot_files.ts";
-import { WalReader } from "../_wal_reader.ts";
-import { decodeConfChange } from "../conf_change.ts";
-import { RealDisk } from "../disk.ts";
+import { decodeConfChange, RealDisk, SnapshotFiles, WalReader } from "../internal.ts";
 import { openBackup } from "./_backup.ts";
 import { decodeBolt } from "./_bolt.ts";
 import { DurableState } from "./_durable_state.ts";

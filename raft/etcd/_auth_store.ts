@@ -1,6 +1,6 @@
 /** Users, roles and what they may do. All changes come through the log; passwords are hashed before. */
 import { Buffer } from "node:buffer";
-import { NO_BYTES } from "../types.ts";
+import { NO_BYTES } from "../internal.ts";
 import { etcdError } from "./_errors.ts";
 import type { AnyMessage, RequestOp, TxnRequest } from "./_messages.ts";
 import { endOf, toText } from "./_mvcc_store.ts";

@@ -3,7 +3,7 @@ import { createHash } from "node:crypto";
 import * as fs from "node:fs";
 import { equals } from "@std/bytes";
 import { turnIfDue } from "../../_internal/event_loop.ts";
-import { RaftError } from "../errors.ts";
+import { RaftError } from "../internal.ts";
 import type { EtcdApi } from "./_etcd_api.ts";
 import {
   type BoltSource,

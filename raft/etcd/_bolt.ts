@@ -9,7 +9,7 @@
  * A file is written as a whole: no page is free, and every tree is packed.
  */
 import { turn } from "../../_internal/event_loop.ts";
-import { RaftError } from "../errors.ts";
+import { RaftError } from "../internal.ts";
 
 const PAGE_BYTES = 4096;
 const HEADER_BYTES = 16;

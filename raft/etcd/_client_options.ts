@@ -10,8 +10,7 @@ import {
   truthy,
 } from "../../_internal/options.ts";
 import { DEFAULT_HTTP2_LIMITS } from "../../web/http2/mod.ts";
-import { INT64, OPERATION_RULES, POLICY, requiring } from "../_options.ts";
-import { RaftError } from "../errors.ts";
+import { INT64, OPERATION_RULES, POLICY, RaftError, requiring } from "../internal.ts";
 import type { Comparison, EtcdClientOptions, ListOptions, WatchOptions } from "./client.ts";
 
 const CLIENT_RULES: OptionRules<EtcdClientOptions> = {

@@ -1,4 +1,4 @@
-import { type ConfChangeSingle, NO_BYTES } from "../types.ts";
+import { type ConfChangeSingle, NO_BYTES } from "../internal.ts";
 import {
   type Backend,
   type Context,

@@ -7,7 +7,7 @@ import { sleep } from "../../_internal/time.ts";
 import { outsideTrace } from "../../_internal/trace/tracer.ts";
 import type { Endpoint, Resolver } from "../../rpc/mod.ts";
 import type { EtcdClient, KeyValue } from "./client.ts";
-import { RaftError } from "../errors.ts";
+import { RaftError } from "../internal.ts";
 import type { Lease } from "./lease.ts";
 
 /** An instance that is registered until this is closed. */

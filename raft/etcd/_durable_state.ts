@@ -12,13 +12,21 @@ import { CorruptionError, Database, DatabaseNotFoundError, type Operation } from
 import type { Histogram } from "../../web/telemetry/mod.ts";
 import type { EtcdApi } from "./_etcd_api.ts";
 import { ProtobufWriter } from "../../_internal/bytes/protobuf_writer.ts";
-import { NEWER_FORMAT, unlessDamaged } from "../_damage.ts";
-import { ProtoReader } from "../_protobuf.ts";
-import { SnapshotFiles } from "../_snapshot_files.ts";
-import { RealDisk } from "../disk.ts";
-import { RaftError } from "../errors.ts";
-import type { DurableStateMachine, SnapshotPosition, StateExport } from "../state_machine.ts";
-import { type ConfChange, type Entry, NO_BYTES, type Snapshot } from "../types.ts";
+import {
+  type ConfChange,
+  type DurableStateMachine,
+  type Entry,
+  NEWER_FORMAT,
+  NO_BYTES,
+  ProtoReader,
+  RaftError,
+  RealDisk,
+  type Snapshot,
+  SnapshotFiles,
+  type SnapshotPosition,
+  type StateExport,
+  unlessDamaged,
+} from "../internal.ts";
 import { recordsOfBackup } from "./_backup.ts";
 import { type Buckets, decodeBolt, sourceOf } from "./_bolt.ts";
 import { fromText, sizeOf, toText } from "./_mvcc_store.ts";

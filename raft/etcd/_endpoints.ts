@@ -9,7 +9,7 @@ import {
   status,
 } from "../../rpc/grpc/mod.ts";
 import { type EtcdApi, etcdApi } from "./_etcd_api.ts";
-import { RaftError } from "../errors.ts";
+import { RaftError } from "../internal.ts";
 
 /** Bounds the time of a call. */
 export interface CallBounds {

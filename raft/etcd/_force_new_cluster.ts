@@ -1,10 +1,7 @@
 /** Recovery from the loss of a majority: one member goes on alone, with all that its log has. */
 import { etcdApi } from "./_etcd_api.ts";
-import type { WalMetadata } from "../_wal.ts";
-import { decodeConfChange } from "../conf_change.ts";
-import { EMPTY_CONF_STATE } from "../types.ts";
+import { decodeConfChange, EMPTY_CONF_STATE, replaceLog, type WalMetadata } from "../internal.ts";
 import { DurableState } from "./_durable_state.ts";
-import { replaceLog } from "../_replace_log.ts";
 import { EtcdState } from "./_state.ts";
 import { StateFolder } from "./_state_folder.ts";
 import { invalidOption } from "./member_options.ts";

@@ -1,7 +1,6 @@
 /** The latency histograms of a member's disk and peers, with etcd's names and buckets. */
 import { Histogram, type MetricSnapshot } from "../../web/telemetry/mod.ts";
-import type { Disk, DiskFile } from "../disk.ts";
-import type { MemberId } from "../types.ts";
+import type { Disk, DiskFile, MemberId } from "../internal.ts";
 
 const doubling = (firstSeconds: number, count: number): Histogram =>
   new Histogram(Array.from({ length: count }, (_, i) => firstSeconds * 2 ** i));

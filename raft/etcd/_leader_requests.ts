@@ -4,7 +4,7 @@
  * disk is full, goes to any member.
  */
 import { sleep } from "../../_internal/time.ts";
-import { RaftError } from "../errors.ts";
+import { RaftError } from "../internal.ts";
 import { type Backend, type Context, throwEtcdError } from "./_backend.ts";
 import { fromText, toText } from "./_mvcc_store.ts";
 

@@ -2,8 +2,7 @@
 import type { Clock } from "../../_internal/time.ts";
 import { type Handler, http2, type Http2Options, serveTls } from "../../web/http2/mod.ts";
 import { serve } from "../../web/server/mod.ts";
-import { RaftError } from "../errors.ts";
-import { parseAddress } from "../_address.ts";
+import { parseAddress, RaftError } from "../internal.ts";
 import { invalidOption } from "./member_options.ts";
 import type { EtcdServerOptions } from "./server.ts";
 

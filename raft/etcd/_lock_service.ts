@@ -3,7 +3,7 @@
  * vanish with whoever does not renew them.
  */
 import { GrpcError, status } from "../../rpc/grpc/mod.ts";
-import { NO_BYTES } from "../types.ts";
+import { NO_BYTES } from "../internal.ts";
 import { type Backend, type Context, INTERNAL, randomId, type ServiceMethods } from "./_backend.ts";
 import { etcdError } from "./_errors.ts";
 import type { AnyMessage, KeyValue, RangeRequest } from "./_messages.ts";

@@ -5,7 +5,7 @@
  */
 import { Buffer } from "node:buffer";
 import { partitionPoint } from "../../_internal/partition_point.ts";
-import { NO_BYTES } from "../types.ts";
+import { NO_BYTES } from "../internal.ts";
 import { etcdError } from "./_errors.ts";
 import type {
   DeleteRangeRequest,

@@ -7,7 +7,7 @@ import { closeStream, writeAll } from "../../_internal/net/byte_stream.ts";
 import { dial } from "../../_internal/net/dial.ts";
 import { deadline } from "../../_internal/time.ts";
 import type { RpcStream } from "../../rpc/mod.ts";
-import { RaftError } from "../errors.ts";
+import { RaftError } from "../internal.ts";
 import { urlsOf } from "./_cluster_member.ts";
 import { parseUrl } from "./_listeners.ts";
 import type { EtcdPeerTls } from "./server.ts";

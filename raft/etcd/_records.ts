@@ -5,7 +5,7 @@
  */
 import { Buffer } from "node:buffer";
 import type { EtcdApi } from "./_etcd_api.ts";
-import { NO_BYTES } from "../types.ts";
+import { NO_BYTES } from "../internal.ts";
 import { AuthStore } from "./_auth_store.ts";
 import type { Pair } from "./_bolt.ts";
 import { type ClusterMember, decodeMember, encodeMember } from "./_cluster_member.ts";

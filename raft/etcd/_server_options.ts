@@ -1,7 +1,7 @@
 /** The check of an `EtcdServer`'s options. */
 import { checkServerTls, PEM_TEXT, PEM_TEXTS } from "../../_internal/net/server_tls.ts";
 import { checkOptions, type OptionRules } from "../../_internal/options.ts";
-import { POLICY, requiring } from "../_options.ts";
+import { POLICY, requiring } from "../internal.ts";
 import { checkEtcdOptions, ETCD_RULES, invalidOption, refuseNulls } from "./member_options.ts";
 import type { EtcdPeerTls, EtcdServerOptions, EtcdTls } from "./server.ts";
 

@@ -1,9 +1,14 @@
 /** What the log of an etcd cluster amounts to: keys, leases, users, members and alarms. */
 import { type Clock, systemClock } from "../../_internal/time.ts";
 import type { EtcdApi } from "./_etcd_api.ts";
-import type { SnapshotPosition, StateMachine } from "../state_machine.ts";
-import { type ConfChange, type Entry, NO_BYTES } from "../types.ts";
-import { RaftError } from "../errors.ts";
+import {
+  type ConfChange,
+  type Entry,
+  NO_BYTES,
+  RaftError,
+  type SnapshotPosition,
+  type StateMachine,
+} from "../internal.ts";
 import { decodeBackup, encodeBackup } from "./_backup.ts";
 import { etcdError } from "./_errors.ts";
 import { type ClusterMember, decodeMember } from "./_cluster_member.ts";

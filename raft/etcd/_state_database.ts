@@ -11,7 +11,7 @@ import { type Database, type Operation, WriteError } from "../../kv/mod.ts";
 import { turnIfDue } from "../../_internal/event_loop.ts";
 import type { Histogram } from "../../web/telemetry/mod.ts";
 import type { EtcdApi } from "./_etcd_api.ts";
-import { RaftError } from "../errors.ts";
+import { RaftError } from "../internal.ts";
 import { fromText, type ValueStorage, type Version } from "./_mvcc_store.ts";
 import {
   type Bucket,

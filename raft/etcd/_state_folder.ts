@@ -6,7 +6,7 @@ import { type FileSystem, RealFileSystem } from "../../_internal/disk/file_syste
 import { readContents } from "../../_internal/disk/read_contents.ts";
 import { prepareContents } from "../../_internal/disk/replace_contents.ts";
 import { turnIfDue } from "../../_internal/event_loop.ts";
-import { RaftError } from "../errors.ts";
+import { RaftError } from "../internal.ts";
 import { toText } from "./_mvcc_store.ts";
 
 export class StateFolder {

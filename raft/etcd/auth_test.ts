@@ -1,6 +1,6 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { GrpcError } from "../../rpc/grpc/mod.ts";
-import { RaftError } from "../errors.ts";
+import { RaftError } from "../internal.ts";
 import { bytes, connect, enableAuth, TestCluster, withServer } from "../testdata/cluster.ts";
 import { hashPassword, verifyPassword } from "./_bcrypt.ts";
 import { connectPeer, fetchCluster } from "./_peer_client.ts";

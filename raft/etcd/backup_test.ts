@@ -1,7 +1,7 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { concat, equals } from "@std/bytes";
 import { decodeBolt, encodeBolt, type Pair, sourceOf, streamBolt } from "./_bolt.ts";
-import { RaftError } from "../errors.ts";
+import { RaftError } from "../internal.ts";
 import { bytes, temporaryFolder } from "../testdata/cluster.ts";
 import { EtcdMember, restoreBackup } from "./mod.ts";
 

@@ -3,12 +3,15 @@ import { createHash } from "node:crypto";
 import { Inventory } from "../../_internal/disk/inventory.ts";
 import { absolutePath } from "../../_internal/platform.ts";
 import { checkOptions, type OptionRules, truthy } from "../../_internal/options.ts";
-import { requiring } from "../_options.ts";
-import { withAdvice } from "../_damage.ts";
-import { readWalOwner, type WalMetadata } from "../_wal_reader.ts";
-import { RealDisk } from "../disk.ts";
-import { RaftError } from "../errors.ts";
-import type { MemberId } from "../types.ts";
+import {
+  type MemberId,
+  RaftError,
+  readWalOwner,
+  RealDisk,
+  requiring,
+  type WalMetadata,
+  withAdvice,
+} from "../internal.ts";
 import { adoptRestoredDirectory } from "./_adopt.ts";
 import { forceNewCluster } from "./_force_new_cluster.ts";
 import { fetchCluster } from "./_peer_client.ts";

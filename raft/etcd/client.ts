@@ -5,7 +5,7 @@ import type { GrpcChannelOptions } from "../../rpc/grpc/mod.ts";
 import { Endpoints, isLost, STALE_TOKEN, toBytes } from "./_endpoints.ts";
 import type { Endpoint, Resolver } from "../../rpc/mod.ts";
 import { register, type Registration, resolver } from "./_discovery.ts";
-import { OPERATION_RULES, POLICY } from "../_options.ts";
+import { OPERATION_RULES, POLICY, RaftError } from "../internal.ts";
 import {
   checkClientOptions,
   checkListOptions,
@@ -22,7 +22,6 @@ import {
   TRANSACTION_RULES,
   WATCH_RULES,
 } from "./_client_options.ts";
-import { RaftError } from "../errors.ts";
 import { Leadership, Lease, Lock } from "./lease.ts";
 
 /** Bytes, or a text that is sent as UTF-8. */

@@ -2,7 +2,7 @@ import { assert, assertEquals, assertRejects } from "@std/assert";
 import { eventually } from "../../_internal/testing/until.ts";
 import { GrpcError } from "../../rpc/grpc/mod.ts";
 import { EtcdClient, type WatchEvent } from "./client.ts";
-import { RaftError } from "../errors.ts";
+import { RaftError } from "../internal.ts";
 import { pause } from "../testdata/processes.ts";
 import { etcdPath, RealEtcd } from "../testdata/real_etcd.ts";
 

@@ -2,7 +2,7 @@ import { sleep, systemClock, type Timer } from "../../_internal/time.ts";
 import { outsideTrace } from "../../_internal/trace/tracer.ts";
 import { type Endpoints, STALE_TOKEN } from "./_endpoints.ts";
 import type { Bytes, EtcdClient, RequestOptions, Step } from "./client.ts";
-import { RaftError } from "../errors.ts";
+import { RaftError } from "../internal.ts";
 
 const DEFAULT_TTL_MS = 10_000;
 const MAX_TIMER_MS = 2 ** 31 - 1;

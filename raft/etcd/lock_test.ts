@@ -3,7 +3,7 @@ import { findProgram } from "../../_internal/testing/programs.ts";
 import { eventually } from "../../_internal/testing/until.ts";
 import { GrpcError } from "../../rpc/grpc/mod.ts";
 import { main } from "../cli.ts";
-import { RaftError } from "../errors.ts";
+import { RaftError } from "../internal.ts";
 import { temporaryFolder, withServer } from "../testdata/cluster.ts";
 
 Deno.test("a key without a lease neither blocks a lock for ever nor leads an election", () =>

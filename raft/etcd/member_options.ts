@@ -3,12 +3,18 @@ import type { Clock } from "../../_internal/time.ts";
 import type { Tracer } from "../../_internal/trace/tracer.ts";
 import type { ServerInterceptor } from "../../rpc/grpc/mod.ts";
 import type { JwtAlgorithm, JwtKey } from "../../web/middleware/mod.ts";
-import { MEMBER_ID, MEMBERS, POLICY, requiring } from "../_options.ts";
-import type { Disk } from "../disk.ts";
-import { RaftError } from "../errors.ts";
-import type { NodeLogEntry, NodeStatus } from "../node_options.ts";
-import type { Transport } from "../transport.ts";
-import type { MemberId } from "../types.ts";
+import {
+  type Disk,
+  MEMBER_ID,
+  type MemberId,
+  MEMBERS,
+  type NodeLogEntry,
+  type NodeStatus,
+  POLICY,
+  RaftError,
+  requiring,
+  type Transport,
+} from "../internal.ts";
 
 /** The limits of a member. */
 export interface EtcdLimits {

@@ -3,19 +3,21 @@ import { basename, dirname, join } from "@std/path";
 import { openPrivateFile } from "../../_internal/disk/private_files.ts";
 import { checkValue } from "../../_internal/options.ts";
 import { absolutePath } from "../../_internal/platform.ts";
-import { PATH, POLICY } from "../_options.ts";
 import {
+  decodeConfChange,
+  EMPTY_CONF_STATE,
   lockForRepair,
   type LogRemains,
+  type MemberId,
   notAlone,
+  PATH,
+  POLICY,
   type RaftRepairReport,
   readRemains,
+  RealDisk,
   replaceMember,
-} from "../_remains.ts";
-import { SnapshotFiles } from "../_snapshot_files.ts";
-import { decodeConfChange } from "../conf_change.ts";
-import { RealDisk } from "../disk.ts";
-import { EMPTY_CONF_STATE, type MemberId } from "../types.ts";
+  SnapshotFiles,
+} from "../internal.ts";
 import { streamBackup } from "./_backup.ts";
 import { DurableState } from "./_durable_state.ts";
 import { etcdApi } from "./_etcd_api.ts";

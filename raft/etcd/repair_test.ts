@@ -2,7 +2,7 @@ import { assertEquals, assertRejects } from "@std/assert";
 import * as fs from "node:fs";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { main } from "../cli.ts";
-import { RaftError } from "../errors.ts";
+import { RaftError } from "../internal.ts";
 import { encode } from "../testdata/group.ts";
 import { EtcdMember, LocalCluster, repairEtcd } from "./mod.ts";
 

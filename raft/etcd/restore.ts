@@ -2,18 +2,27 @@ import { promisify } from "node:util";
 import { checkOptions, checkValue, type OptionRules } from "../../_internal/options.ts";
 import { absolutePath } from "../../_internal/platform.ts";
 import { etcdApi } from "./_etcd_api.ts";
-import { INT64, MEMBER_ID, MEMBERS, PATH, POLICY, requiring } from "../_options.ts";
-import { originOf } from "../_identity.ts";
-import { IdentityFile } from "../_identity_file.ts";
-import { Roster, UNKNOWN } from "../_roster.ts";
-import { RealDisk } from "../disk.ts";
-import { RaftError } from "../errors.ts";
-import { EMPTY_CONF_STATE, type MemberId } from "../types.ts";
+import {
+  EMPTY_CONF_STATE,
+  IdentityFile,
+  INT64,
+  MEMBER_ID,
+  type MemberId,
+  MEMBERS,
+  originOf,
+  PATH,
+  POLICY,
+  RaftError,
+  RealDisk,
+  replaceLog,
+  requiring,
+  Roster,
+  UNKNOWN,
+} from "../internal.ts";
 import { checkHash, openBackup } from "./_backup.ts";
 import { type BoltSource, decodeBolt, sourceOf } from "./_bolt.ts";
 import { initialMember } from "./_cluster_member.ts";
 import { DurableState } from "./_durable_state.ts";
-import { replaceLog } from "../_replace_log.ts";
 import { EtcdState } from "./_state.ts";
 import { StateFolder } from "./_state_folder.ts";
 

@@ -3,7 +3,7 @@ import { eventually } from "../../_internal/testing/until.ts";
 import { grpcClient } from "../../rpc/grpc/mod.ts";
 import { etcdApi } from "./_etcd_api.ts";
 import { EtcdClient } from "./client.ts";
-import { RaftError } from "../errors.ts";
+import { RaftError } from "../internal.ts";
 import { bytes, TestCluster, withServer } from "../testdata/cluster.ts";
 import type { AnyMessage } from "./_messages.ts";
 import type { EtcdServer } from "./server.ts";

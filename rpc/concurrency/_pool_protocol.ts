@@ -1,6 +1,6 @@
 /** The messages between a pool and its workers. A worker has one call at a time. */
 import type { MessagePort, Transferable } from "node:worker_threads";
-import type { ErrorData } from "../_errors.ts";
+import type { ErrorData } from "../internal.ts";
 
 export const CALL = 0, CANCEL = 1, READY = 2, RESULT = 3, FAILURE = 4;
 

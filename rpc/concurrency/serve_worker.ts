@@ -1,9 +1,6 @@
 import { receiveMessageOnPort, workerData } from "node:worker_threads";
 import { systemClock } from "../../_internal/time.ts";
-import { describeError } from "../_errors.ts";
-import { offerOf } from "../_methods.ts";
-import { enterContext, type RpcContext } from "../context.ts";
-import { RpcError } from "../rpc_error.ts";
+import { describeError, enterContext, offerOf, type RpcContext, RpcError } from "../internal.ts";
 import {
   CANCEL,
   FAILURE,

@@ -11,9 +11,7 @@ import {
   type WaitOptions,
 } from "../../_internal/sync/wait_list.ts";
 import { deadline, systemClock, type Timer } from "../../_internal/time.ts";
-import { restoreError } from "../_errors.ts";
-import { createStub } from "../_stub.ts";
-import { RpcError } from "../rpc_error.ts";
+import { createStub, restoreError, RpcError } from "../internal.ts";
 import {
   CALL,
   CANCEL,

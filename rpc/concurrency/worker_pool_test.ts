@@ -1,5 +1,5 @@
 import { assertEquals, assertRejects } from "@std/assert";
-import { RpcError } from "../rpc_error.ts";
+import { RpcError } from "../internal.ts";
 import { SharedChannel, SharedMutex, transfer, WorkerPool, type WorkerPoolOptions } from "./mod.ts";
 import type { service } from "./testdata/pool_worker.ts";
 

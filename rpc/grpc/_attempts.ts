@@ -2,7 +2,7 @@
 import { backoffMs } from "../../_internal/backoff.ts";
 import { systemClock, type Timer } from "../../_internal/time.ts";
 import type { CallOptions } from "./client_call.ts";
-import { eitherSignal } from "../_wait.ts";
+import { eitherSignal } from "../internal.ts";
 import { deadlineOf } from "./_deadline.ts";
 import { Metadata } from "./metadata.ts";
 import type { MethodPolicy, ServiceConfig } from "./service_config.ts";

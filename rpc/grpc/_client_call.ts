@@ -12,7 +12,7 @@ import {
   type Http2ClientStream,
   Http2Error,
 } from "../../web/http2/mod.ts";
-import { startCallSpan, traceFields } from "../_trace.ts";
+import { startCallSpan, traceFields } from "../internal.ts";
 import { PREVIOUS, retryDelayMs, type Throttle } from "./_attempts.ts";
 import { ACCEPTED } from "./_compression.ts";
 import { deadlineOf, formatTimeout } from "./_deadline.ts";

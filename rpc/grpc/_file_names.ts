@@ -1,4 +1,4 @@
-import { freeFileName } from "../protobuf/_names.ts";
+import { freeFileName } from "../protobuf/internal.ts";
 import { type ProtoFile, type ProtoRegistry, wellKnownTypes } from "../protobuf/mod.ts";
 
 /** The names under which reflection shows files. Clients know a file by its name, but files of different registries may share one. */

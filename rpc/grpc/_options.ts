@@ -9,7 +9,7 @@ import {
   type OptionPolicy,
   truthy,
 } from "../../_internal/options.ts";
-import { POSITIVE } from "../_options.ts";
+import { POSITIVE } from "../internal.ts";
 import type { GrpcChannelOptions } from "./channel.ts";
 
 export const COMPRESSION: CustomRule = oneOf("identity", "gzip", "deflate", "zstd");

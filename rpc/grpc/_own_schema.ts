@@ -1,6 +1,5 @@
 /** Schemas of the services that come with every gRPC server. */
-import { linkFile } from "../protobuf/_linker.ts";
-import { parseProtoSource } from "../protobuf/_proto_parser.ts";
+import { linkFile, parseProtoSource } from "../protobuf/internal.ts";
 import { createRegistry, type ProtoFile, wellKnownTypes } from "../protobuf/mod.ts";
 
 /** Reads the text of a `.proto` file that imports nothing. */

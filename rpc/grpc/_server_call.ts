@@ -9,8 +9,7 @@ import { activeTracer, inServerSpan, type Tracer } from "../../_internal/trace/t
 import type { MethodType } from "../protobuf/mod.ts";
 import type { HeaderField, Http2ServerStream } from "../../web/http2/mod.ts";
 import { clientCertificateOf, Http2Error } from "../../web/http2/mod.ts";
-import type { Latencies } from "../_latencies.ts";
-import { callAttributes } from "../_trace.ts";
+import { callAttributes, type Latencies } from "../internal.ts";
 import { Backlog, MIN_COUNTED_BYTES } from "./_backlog.ts";
 import { CallEmitter } from "./_call_events.ts";
 import { ACCEPTED, type Compression, isKnown } from "./_compression.ts";

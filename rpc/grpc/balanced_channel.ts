@@ -2,14 +2,25 @@ import { messageOf } from "../../_internal/message_of.ts";
 import { checkOptions, pickOptions } from "../../_internal/options.ts";
 import { sleep } from "../../_internal/time.ts";
 import type { Http2Client } from "../../web/http2/mod.ts";
-import { type BalancePolicy, type Candidate, roundRobin } from "../balance.ts";
-import type { Endpoint, Resolver } from "../endpoint.ts";
-import { FEATURE, NON_NEGATIVE } from "../_options.ts";
-import { BREAKER_POLICY, BREAKER_RULES, OUTLIER_RULES, partOptions } from "../_balance_options.ts";
-import { Resolution } from "../_resolution.ts";
-import { eitherSignal } from "../_wait.ts";
-import { CircuitBreaker, type CircuitBreakerOptions } from "../circuit_breaker.ts";
-import { OutlierEjection, type OutlierEjectionOptions } from "../outlier_ejection.ts";
+import {
+  type BalancePolicy,
+  BREAKER_POLICY,
+  BREAKER_RULES,
+  type Candidate,
+  CircuitBreaker,
+  type CircuitBreakerOptions,
+  eitherSignal,
+  type Endpoint,
+  FEATURE,
+  NON_NEGATIVE,
+  OUTLIER_RULES,
+  OutlierEjection,
+  type OutlierEjectionOptions,
+  partOptions,
+  Resolution,
+  type Resolver,
+  roundRobin,
+} from "../internal.ts";
 import { CHANNEL_RULES, withCheckedTls } from "./_options.ts";
 import {
   type Connector,

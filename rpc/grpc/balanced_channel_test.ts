@@ -1,6 +1,6 @@
 import { assertEquals, assertRejects } from "@std/assert";
-import { consistentHash } from "../balance.ts";
-import type { Endpoint } from "../endpoint.ts";
+import { consistentHash } from "../mod.ts";
+import type { Endpoint } from "../internal.ts";
 import { Items } from "./_test_service.ts";
 import { BalancedChannel, grpcClient, GrpcError, GrpcServer, status } from "./mod.ts";
 

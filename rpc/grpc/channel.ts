@@ -6,7 +6,7 @@ import { checkOptions } from "../../_internal/options.ts";
 import { sleep, systemClock } from "../../_internal/time.ts";
 import { outsideTrace } from "../../_internal/trace/tracer.ts";
 import { Http2Client, type Http2ClientTls, type Http2Limits } from "../../web/http2/mod.ts";
-import { eitherSignal } from "../_wait.ts";
+import { eitherSignal } from "../internal.ts";
 import { CHANNEL_RULES, withCheckedTls } from "./_options.ts";
 import { parseTarget, type Target } from "./_target.ts";
 import { GRPC_HTTP2_LIMITS } from "./limits.ts";

@@ -1,5 +1,5 @@
 import { checkOptions, either, pickOptions } from "../../_internal/options.ts";
-import { FUNCTIONS, limitsOf } from "../_options.ts";
+import { FUNCTIONS, limitsOf } from "../internal.ts";
 import { CALL_RULES, CHANNEL_RULES, TYPE_ERRORS } from "./_options.ts";
 import { type CallSetup, ClientCallCore } from "./_client_call.ts";
 import type { BalancedChannel } from "./balanced_channel.ts";

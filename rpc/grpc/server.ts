@@ -23,10 +23,14 @@ import {
   serveTls,
 } from "../../web/http2/mod.ts";
 import type { MessageInit, ServiceType } from "../protobuf/mod.ts";
-import { debugPage } from "../_debug_page.ts";
-import { Latencies } from "../_latencies.ts";
-import { FUNCTIONS, limitsOf, TRACER } from "../_options.ts";
-import type { RpcServerStats } from "../server.ts";
+import {
+  debugPage,
+  FUNCTIONS,
+  Latencies,
+  limitsOf,
+  type RpcServerStats,
+  TRACER,
+} from "../internal.ts";
 import type { Compression } from "./_compression.ts";
 import { styleOf, withoutThrownCodes } from "./_handler_style.ts";
 import { COMPRESSION } from "./_options.ts";

@@ -1,6 +1,6 @@
 import type { Backoff } from "../../_internal/backoff.ts";
 import { checkOptions, type OptionRules, truthy } from "../../_internal/options.ts";
-import { NON_NEGATIVE, POSITIVE } from "../_options.ts";
+import { NON_NEGATIVE, POSITIVE } from "../internal.ts";
 import { TYPE_ERRORS } from "./_options.ts";
 import type { CallOptions } from "./client_call.ts";
 import type { GrpcLimits } from "./limits.ts";

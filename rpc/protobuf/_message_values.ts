@@ -1,5 +1,5 @@
 /** Turns the values that people write for a message into its fields: a `Date`, JSON for a `Struct`, other spellings of names. */
-import { isOpaque } from "../_instances.ts";
+import { isOpaque } from "../internal.ts";
 import { jsonNameOf } from "./_names.ts";
 import { ProtobufError } from "./error.ts";
 import type { FieldType, MessageType, ProtoMessage } from "./types.ts";

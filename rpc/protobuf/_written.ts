@@ -1,5 +1,5 @@
 import { ProtobufWriter } from "../../_internal/bytes/protobuf_writer.ts";
-import { copyResult, type EncodeOptions } from "../shared_buffer.ts";
+import { copyResult, type EncodeOptions } from "../internal.ts";
 
 const FIRST_BYTES = 4_096;
 /** A larger buffer is given back after use. */

@@ -1,6 +1,6 @@
 import { either, numeric } from "../../_internal/options.ts";
 import { stringify } from "../../parser/mod.ts";
-import { checkCodecOptions, type EncodeOptions } from "../shared_buffer.ts";
+import { checkCodecOptions, type EncodeOptions } from "../internal.ts";
 import { compileDecoder, compileEncoder } from "./_codec.ts";
 import { childFeatures, type Features, fileFeatures } from "./_features.ts";
 import { fromJson, parseJsonText, toJson } from "./_json.ts";

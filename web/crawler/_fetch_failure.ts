@@ -1,5 +1,5 @@
-import { HttpClientError } from "../http_client/http_client.ts";
-import { statusText } from "../http_error.ts";
+import { HttpClientError } from "../http_client/internal.ts";
+import { statusText } from "../internal.ts";
 
 /** Why one URL could not be fetched, in a few words that are the same for the same cause. */
 export class FetchFailure extends Error {

@@ -1,9 +1,9 @@
 import { Buffer } from "node:buffer";
 import { hostnameOf } from "../../_internal/net/address.ts";
 import { sleep, systemClock } from "../../_internal/time.ts";
-import { codingsOf, decode } from "../_inflate.ts";
-import { retryDelayMs } from "../_retry_delay.ts";
-import { HttpClient, type HttpClientResponse } from "../http_client/http_client.ts";
+import { codingsOf, decode, retryDelayMs } from "../internal.ts";
+import { HttpClient } from "../http_client/mod.ts";
+import type { HttpClientResponse } from "../http_client/internal.ts";
 import type { Chunks } from "./_body.ts";
 import { FetchFailure } from "./_fetch_failure.ts";
 import type { Politeness } from "./_politeness.ts";

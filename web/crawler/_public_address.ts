@@ -1,6 +1,6 @@
 /** The addresses that a stranger's link may lead to, by IANA's special-purpose registries. */
 import { parseIp } from "../../_internal/net/parse_ip.ts";
-import { IpRanges } from "../_ip_ranges.ts";
+import { IpRanges } from "../internal.ts";
 
 const GLOBAL = new IpRanges("the crawler", ["0.0.0.0/0", "2000::/3"]);
 const NAT64 = new IpRanges("the crawler", ["64:ff9b::/96"]);

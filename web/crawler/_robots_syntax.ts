@@ -1,6 +1,6 @@
 /** The lines of robots.txt (RFC 9309, section 2.2), with the leniency of Google's parser. */
 import { Buffer } from "node:buffer";
-import { trimBlanks } from "../_headers.ts";
+import { trimBlanks } from "../internal.ts";
 
 /** Lines are cut where Google cuts them. */
 const MAX_LINE_BYTES = 16_663;

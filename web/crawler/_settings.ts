@@ -1,4 +1,4 @@
-import { HEADERS, LIMITS, LIST, whole } from "../_options.ts";
+import { HEADERS, IpRanges, LIMITS, LIST, whole } from "../internal.ts";
 import {
   checkLimits,
   checkOptions,
@@ -7,10 +7,9 @@ import {
   type OptionRules,
   truthy,
 } from "../../_internal/options.ts";
-import { checkDialOptions, DIAL_RULES } from "../http_client/_dial.ts";
+import { checkDialOptions, DIAL_RULES } from "../http_client/internal.ts";
 import { VERSION } from "../../_internal/cli/command_line.ts";
 import { absolutePath } from "../../_internal/platform.ts";
-import { IpRanges } from "../_ip_ranges.ts";
 import { productToken } from "./_robots_syntax.ts";
 import { parseSelector } from "./_selector.ts";
 import { type CrawlOptions, DEFAULT_CRAWL_LIMITS } from "./crawl_types.ts";

@@ -2,7 +2,7 @@
  * Sitemaps by sitemaps.org: a `urlset`, a `sitemapindex`, an RSS or Atom feed, or a URL on each line;
  * each plain or gzipped.
  */
-import { decode } from "../_inflate.ts";
+import { decode } from "../internal.ts";
 import { type Chunks, limited, withHead } from "./_body.ts";
 import { DocumentDecoder } from "./_document_decoder.ts";
 import { FetchFailure } from "./_fetch_failure.ts";

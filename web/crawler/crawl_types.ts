@@ -1,4 +1,4 @@
-import type { DialOptions } from "../http_client/http_client.ts";
+import type { DialOptions } from "../http_client/internal.ts";
 
 /** The bounds of a crawl. */
 export interface CrawlLimits {

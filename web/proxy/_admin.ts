@@ -1,11 +1,9 @@
 /** The handler of the command's admin port: metrics, statistics and purging. */
 import { SiteGuard } from "../../_internal/net/site_guard.ts";
 import { App } from "../app.ts";
-import type { Middleware } from "../context.ts";
-import type { Handler } from "../handler.ts";
-import { HttpError } from "../http_error.ts";
-import { bearerAuth } from "../middleware/bearer_auth.ts";
-import type { Metrics } from "../telemetry/metrics.ts";
+import { type Handler, HttpError, type Middleware } from "../internal.ts";
+import { bearerAuth } from "../middleware/internal.ts";
+import type { Metrics } from "../telemetry/internal.ts";
 import type { AdminConfig } from "./_config.ts";
 import type { ReverseProxy } from "./proxy.ts";
 

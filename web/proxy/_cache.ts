@@ -1,16 +1,15 @@
 /** A shared HTTP cache (RFC 9111) around the function that forwards a request. */
-import { LIMITS } from "../_options.ts";
+import { HttpError, LIMITS } from "../internal.ts";
 import { systemClock } from "../../_internal/time.ts";
 import { checkLimits, checkValue } from "../../_internal/options.ts";
 import { ByteWriter } from "../../_internal/bytes/byte_writer.ts";
-import { HttpError } from "../http_error.ts";
 import {
   discard,
   type Field,
   fieldValue,
   type IncomingResponse,
   type OutgoingRequest,
-} from "../http_client/_message.ts";
+} from "../http_client/internal.ts";
 import { cacheControl } from "./_cache_control.ts";
 import {
   CONDITIONS,

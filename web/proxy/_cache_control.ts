@@ -1,6 +1,6 @@
 /** The syntax of the fields that steer a cache. */
-import { type Field, fieldValue } from "../http_client/_message.ts";
-import { parseHttpDate } from "../static/_conditional.ts";
+import { type Field, fieldValue } from "../http_client/internal.ts";
+import { parseHttpDate } from "../static/internal.ts";
 
 /** Directives by name, with their arguments; empty where one has none. */
 export type Directives = ReadonlyMap<string, string>;

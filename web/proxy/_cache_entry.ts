@@ -2,13 +2,17 @@
 import {
   type Field,
   fieldValue,
+  headersOf,
   type IncomingResponse,
   NO_BYTES,
   type OutgoingRequest,
-} from "../http_client/_message.ts";
-import { headersOf } from "../http_client/_response.ts";
-import { evaluatePreconditions, rangeApplies, type Validators } from "../static/_conditional.ts";
-import { parseRange } from "../static/_range.ts";
+} from "../http_client/internal.ts";
+import {
+  evaluatePreconditions,
+  parseRange,
+  rangeApplies,
+  type Validators,
+} from "../static/internal.ts";
 import { dateOf } from "./_cache_control.ts";
 import type { CachePolicy } from "./_cache_policy.ts";
 import { without } from "./_fields.ts";

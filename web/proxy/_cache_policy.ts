@@ -1,7 +1,7 @@
 /** The rules of RFC 9111 for one response in a shared cache. Pure: times are passed in. */
 import { STATUS_TEXT } from "@std/http";
-import { listOf } from "../_headers.ts";
-import { type Field, fieldValue } from "../http_client/_message.ts";
+import { listOf } from "../internal.ts";
+import { type Field, fieldValue } from "../http_client/internal.ts";
 import {
   cacheControl,
   dateOf,

@@ -1,7 +1,7 @@
 /** Entries by URL and variant, within a number of bytes: the least recently used URL goes first. */
 import { heapGuard } from "../../_internal/memory.ts";
 import { detach } from "../../_internal/detach.ts";
-import type { Field } from "../http_client/_message.ts";
+import type { Field } from "../http_client/internal.ts";
 import type { Entry } from "./_cache_entry.ts";
 
 const MAX_VARIANTS = 32;

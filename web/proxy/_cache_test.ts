@@ -1,7 +1,7 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { delay } from "@std/async";
-import { type OutgoingRequest, sourceOf } from "../http_client/_message.ts";
-import { ClientResponse } from "../http_client/_response.ts";
+import { type OutgoingRequest, sourceOf } from "../http_client/internal.ts";
+import { ClientResponse } from "../_test_internal.ts";
 import { HttpCache } from "./_cache.ts";
 import { startRig, startServer } from "./_test_rig.ts";
 import type { ProxyCacheOptions } from "./options.ts";

@@ -1,20 +1,22 @@
 /** A client's request, read once into the form that routes, balancers and upstreams need. */
 import { immediate } from "../../_internal/time.ts";
-import type { ConnectionInfo } from "../handler.ts";
-import { parseCookies } from "../cookies.ts";
-import { HttpError } from "../http_error.ts";
-import { listOf } from "../_headers.ts";
-import { LazyRequest } from "../server/_http1_request.ts";
+import {
+  type ConnectionInfo,
+  HttpError,
+  listOf,
+  normalizePath,
+  parseCookies,
+  type TrustedProxies,
+} from "../internal.ts";
+import { LazyRequest } from "../server/internal.ts";
 import {
   type BodySource,
   type Field,
   fieldValue,
+  headersOf,
   type OutgoingRequest,
   sourceOf,
-} from "../http_client/_message.ts";
-import { headersOf } from "../http_client/_response.ts";
-import { normalizePath } from "../_path.ts";
-import type { TrustedProxies } from "../_trusted_proxies.ts";
+} from "../http_client/internal.ts";
 import { describesClient, endToEnd, type FieldChanges, safeTrailers } from "./_fields.ts";
 
 const URL_PARTS = /^(\w+):\/\/(?:[^/?#]*@)?([^/?#]*)([^?#]*)([^#]*)/;

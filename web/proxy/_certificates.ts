@@ -11,8 +11,8 @@ import {
 } from "../../_internal/net/server_tls.ts";
 import { pemCertificates } from "../../_internal/pem.ts";
 import { certify, nameOf, newKey, OID } from "../../_internal/x509.ts";
-import type { Handler } from "../handler.ts";
-import { AcmeClient } from "../http2/acme.ts";
+import type { Handler } from "../internal.ts";
+import { AcmeClient } from "../http2/internal.ts";
 import type { ProxyConfig } from "./_config.ts";
 
 /** The place of one certificate. */

@@ -15,20 +15,17 @@ import {
   type ServerSettings,
 } from "../../_internal/cli/server_options.ts";
 import { absolutePath, onStopSignal } from "../../_internal/platform.ts";
-import type { Handler } from "../handler.ts";
-import type { ServeConnectionOptions } from "../server/http1.ts";
-import { DEFAULT_HTTP1_LIMITS } from "../server/http1_limits.ts";
-import { http2 } from "../http2/server.ts";
-import { DEFAULT_HTTP_CLIENT_LIMITS } from "../http_client/http_client.ts";
+import { DEFAULT_PORT, type Handler, pathOf } from "../internal.ts";
+import { DEFAULT_HTTP1_LIMITS, type ServeConnectionOptions } from "../server/internal.ts";
+import { http2 } from "../http2/mod.ts";
+import { DEFAULT_HTTP_CLIENT_LIMITS } from "../http_client/internal.ts";
 import { type Log, logEntry } from "../../_internal/log.ts";
-import { accessLogEntry, formatAccessLog } from "../middleware/logger.ts";
+import { accessLogEntry, formatAccessLog } from "../middleware/internal.ts";
 import { type ProxyConfig, readConfig } from "./_config.ts";
 import { statusOf } from "./_metrics.ts";
 import { ProxyServer } from "./_server.ts";
 import type { ReverseProxyOptions } from "./options.ts";
-import { DEFAULT_PORT } from "../_command_listen.ts";
 import { linesWritten, writeLine } from "../../_internal/line_writer.ts";
-import { pathOf } from "../_path.ts";
 
 const { "--data <folder>": _, ...SERVER_FLAGS } = serverFlags(DEFAULT_PORT);
 const OPTIONS = {
@@ -162,7 +159,7 @@ async function run(given: Flags): Promise<number> {
     bodyBytes: serving.limits!.bodyBytes!,
     bodyTimeoutMs: serving.limits!.bodyTimeoutMs!,
   };
-  const http3 = given.flags.http3 && (await import("../http3/server.ts")).http3({ limits });
+  const http3 = given.flags.http3 && (await import("../http3/mod.ts")).http3({ limits });
   if (given.flags.check) {
     console.log("The configuration is valid.");
     return 0;

@@ -3,7 +3,7 @@ import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { UsageError } from "../../_internal/cli/command_line.ts";
 import { TestAuthority } from "../../_internal/testing/certificates.ts";
 import { until } from "../../_internal/testing/until.ts";
-import { HttpClient } from "../http_client/http_client.ts";
+import { HttpClient } from "../http_client/mod.ts";
 import { command } from "../_test_cli.ts";
 import { readCommand } from "../../_internal/cli/run_commands.ts";
 import { SERVE } from "./_command.ts";

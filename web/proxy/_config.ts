@@ -6,7 +6,7 @@ import type { TlsFiles } from "../../_internal/net/server_tls.ts";
 import { checkOptions, either, oneOf, type OptionRules } from "../../_internal/options.ts";
 import { decodeText } from "../../_internal/text_file.ts";
 import { type JsonSyntaxError, parse } from "../../parser/json/mod.ts";
-import type { AcmeOptions } from "../http2/acme.ts";
+import type { AcmeOptions } from "../http2/internal.ts";
 import { withRemovals } from "./_fields.ts";
 import { LOCAL, normalHost, PROXY_RULES, ROUTE_POLICY, ROUTE_RULES } from "./_settings.ts";
 import type { ProxyRoute, ReverseProxyOptions } from "./options.ts";

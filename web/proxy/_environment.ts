@@ -1,6 +1,6 @@
 import { type Clock, systemClock } from "../../_internal/time.ts";
 import { type LogEntry, logEntry } from "../../_internal/log.ts";
-import type { Transport } from "../http_client/_pool.ts";
+import type { Transport } from "../http_client/internal.ts";
 import type { ReverseProxyOptions } from "./options.ts";
 
 /** The state that all routes of a proxy share, also across reloads. */

@@ -1,9 +1,8 @@
 /** Which fields cross a proxy. */
 import { Buffer } from "node:buffer";
 import { checkValue, either } from "../../_internal/options.ts";
-import { listOf } from "../_headers.ts";
-import { type Field, fieldValue } from "../http_client/_message.ts";
-import { CONNECTION_WRITES } from "../http_client/_request.ts";
+import { listOf } from "../internal.ts";
+import { CONNECTION_WRITES, type Field, fieldValue } from "../http_client/internal.ts";
 
 const FIELD_VALUE = either("string", "number", "boolean", "null");
 

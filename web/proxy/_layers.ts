@@ -1,8 +1,12 @@
 /** The middleware around a route. It runs without an `App`, which would unpack requests and change paths. */
-import { compose } from "../_compose.ts";
-import { Context, type ContextHost, type Middleware } from "../context.ts";
-import type { ConnectionInfo } from "../handler.ts";
-import { compress } from "../middleware/compress.ts";
+import {
+  compose,
+  type ConnectionInfo,
+  Context,
+  type ContextHost,
+  type Middleware,
+} from "../internal.ts";
+import { compress } from "../middleware/internal.ts";
 import type { Call } from "./_call.ts";
 import { limitOf, loginOf, type SharedGuards } from "./_guards.ts";
 import type { RouteSettings } from "./_settings.ts";

@@ -1,8 +1,8 @@
 /** Routes that respond themselves: with files, a redirect or a fixed response. */
 import { messageOf } from "../../_internal/message_of.ts";
 import { checkOptions, integer } from "../../_internal/options.ts";
-import { encodeLocation } from "../_path.ts";
-import { staticFiles } from "../static/static.ts";
+import { encodeLocation } from "../internal.ts";
+import { staticFiles } from "../static/mod.ts";
 import type { Call } from "./_call.ts";
 import { contextOf } from "./_layers.ts";
 import { check, type RouteSettings } from "./_settings.ts";

@@ -1,8 +1,7 @@
 /** A proxy's metrics. */
 import { systemClock } from "../../_internal/time.ts";
-import { methodLabel } from "../_request_labels.ts";
-import type { MetricSnapshot } from "../telemetry/metric_types.ts";
-import type { Metrics } from "../telemetry/metrics.ts";
+import { methodLabel } from "../internal.ts";
+import type { Metrics, MetricSnapshot } from "../telemetry/internal.ts";
 import type { ReverseProxyStats, UpstreamStats } from "./stats.ts";
 
 export class ProxyMetrics {

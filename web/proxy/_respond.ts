@@ -1,12 +1,15 @@
 /** An upstream's response on its way to the client: a `Response`, or a tunnel. */
 import { systemClock, type Timer } from "../../_internal/time.ts";
 import { turnIfDue } from "../../_internal/event_loop.ts";
-import type { ConnectionInfo, UpgradedConnection } from "../handler.ts";
-import { markStreaming } from "../_headers.ts";
-import { streamOf } from "../server/_body_source.ts";
-import { withCheckedFields } from "../server/_http1_response.ts";
-import { discard, type Field, fieldValue, type IncomingResponse } from "../http_client/_message.ts";
-import { headersOf } from "../http_client/_response.ts";
+import { type ConnectionInfo, markStreaming, type UpgradedConnection } from "../internal.ts";
+import { streamOf, withCheckedFields } from "../server/internal.ts";
+import {
+  discard,
+  type Field,
+  fieldValue,
+  headersOf,
+  type IncomingResponse,
+} from "../http_client/internal.ts";
 import { safeTrailers } from "./_fields.ts";
 
 const TUNNEL_BUFFER_BYTES = 16_384;

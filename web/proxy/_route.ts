@@ -1,15 +1,13 @@
 /** One route: which requests are its own, how they are rewritten, and the attempts to forward them. */
-import { unawaited } from "../_callbacks.ts";
-import { mountPrefixOf } from "../_mount.ts";
-import { HttpError } from "../http_error.ts";
-import { HttpClientError } from "../http_client/_error.ts";
+import { HttpError, mountPrefixOf, unawaited } from "../internal.ts";
 import {
   discard,
   type Field,
+  HttpClientError,
   type IncomingResponse,
   isRepeatable,
   type OutgoingRequest,
-} from "../http_client/_message.ts";
+} from "../http_client/internal.ts";
 import type { Call } from "./_call.ts";
 import type { Environment } from "./_environment.ts";
 import { type Layers, layersOf } from "./_layers.ts";

@@ -1,6 +1,5 @@
 /** The routes of one configuration, and the choice among them. */
-import { HttpError } from "../http_error.ts";
-import { normalizePath } from "../_path.ts";
+import { HttpError, normalizePath } from "../internal.ts";
 import type { Call } from "./_call.ts";
 import type { Environment } from "./_environment.ts";
 import { FieldChanges } from "./_fields.ts";

@@ -1,12 +1,19 @@
 /** The proxy as the command runs it: with its ports, its certificates and reloads. */
 import type { Log } from "../../_internal/log.ts";
 import { Mutex } from "../../_internal/sync/mutex.ts";
-import { DEFAULT_PORT, listen, passwordGuard } from "../_command_listen.ts";
-import type { Handler, QuicProtocol } from "../handler.ts";
-import { serveTls, type TlsServer } from "../http2/tls_server.ts";
-import { redirectToHttps } from "../middleware/redirect_to_https.ts";
-import { type HttpServer, serve, type ServeConnectionOptions } from "../server/http1.ts";
-import { Metrics } from "../telemetry/metrics.ts";
+import {
+  DEFAULT_PORT,
+  type Handler,
+  listen,
+  passwordGuard,
+  type QuicProtocol,
+} from "../internal.ts";
+import { serveTls } from "../http2/mod.ts";
+import type { TlsServer } from "../http2/internal.ts";
+import { redirectToHttps } from "../middleware/internal.ts";
+import type { HttpServer, ServeConnectionOptions } from "../server/internal.ts";
+import { serve } from "../server/mod.ts";
+import { Metrics } from "../telemetry/internal.ts";
 import { adminGuard, adminHandler } from "./_admin.ts";
 import { hostnameIn } from "./_call.ts";
 import { Certificates } from "./_certificates.ts";

@@ -2,7 +2,7 @@ import { assertEquals, assertRejects, assertStringIncludes, assertThrows } from 
 import { TestAuthority } from "../../_internal/testing/certificates.ts";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { until } from "../../_internal/testing/until.ts";
-import { HttpClient } from "../http_client/http_client.ts";
+import { HttpClient } from "../http_client/mod.ts";
 import { configOf, readConfig } from "./_config.ts";
 import { ProxyServer } from "./_server.ts";
 import { startServer } from "./_test_rig.ts";

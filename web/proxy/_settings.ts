@@ -3,7 +3,7 @@ import { resolve } from "@std/path";
 import { domainToASCII } from "node:url";
 import { defined } from "../../_internal/defined.ts";
 import { CLIENT_TLS_RULES } from "../../_internal/net/dial.ts";
-import { LIMITS, LIST, whole } from "../_options.ts";
+import { LIMITS, LIST, whole } from "../internal.ts";
 import {
   checkLimits,
   checkOptions,
@@ -13,8 +13,11 @@ import {
   type OptionRules,
   truthy,
 } from "../../_internal/options.ts";
-import { DEFAULT_HTTP_CLIENT_LIMITS, type HttpClientLimits } from "../http_client/_limits.ts";
-import { TOKEN } from "../http_client/_message.ts";
+import {
+  DEFAULT_HTTP_CLIENT_LIMITS,
+  type HttpClientLimits,
+  TOKEN,
+} from "../http_client/internal.ts";
 import { STRATEGIES } from "./_balancer.ts";
 import { FieldChanges, withRemovals } from "./_fields.ts";
 import type {

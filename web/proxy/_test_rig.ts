@@ -1,8 +1,8 @@
 /** A proxy between servers and a client, all on free ports of 127.0.0.1. */
-import type { Handler } from "../handler.ts";
-import { serve } from "../server/http1.ts";
-import { http2 } from "../http2/server.ts";
-import { HttpClient, type HttpClientRequestInit } from "../http_client/http_client.ts";
+import type { Handler } from "../internal.ts";
+import { serve } from "../server/mod.ts";
+import { http2 } from "../http2/mod.ts";
+import { HttpClient, type HttpClientRequestInit } from "../http_client/mod.ts";
 import { ReverseProxy, type ReverseProxyOptions } from "./proxy.ts";
 
 /** Serves both versions of HTTP. */

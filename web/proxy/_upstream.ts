@@ -4,19 +4,21 @@ import { callSafely } from "../../_internal/call_safely.ts";
 import { messageOf } from "../../_internal/message_of.ts";
 import { outsideTrace } from "../../_internal/trace/tracer.ts";
 import type { Timer } from "../../_internal/time.ts";
-import { Connector, type DialOptions } from "../http_client/_dial.ts";
-import { HttpClientError } from "../http_client/_error.ts";
-import { Http2Pool } from "../http_client/_http2.ts";
 import {
+  Connector,
+  type DialOptions,
   discard,
   type Field,
   fieldValue,
+  Http2Pool,
+  HttpClientError,
   type IncomingResponse,
   type OutgoingRequest,
-} from "../http_client/_message.ts";
-import { Pool, type Transport } from "../http_client/_pool.ts";
-import { sendTraced } from "../http_client/_trace.ts";
-import { TakenStream } from "../server/_taken_stream.ts";
+  Pool,
+  sendTraced,
+  type Transport,
+} from "../http_client/internal.ts";
+import { TakenStream } from "../server/internal.ts";
 import type { Candidate } from "./_balancer.ts";
 import type { Environment } from "./_environment.ts";
 import { endToEnd } from "./_fields.ts";

@@ -4,7 +4,7 @@ import { isIP } from "node:net";
 import { messageOf } from "../../_internal/message_of.ts";
 import { hostnameOf } from "../../_internal/net/address.ts";
 import { deadline, type Timer } from "../../_internal/time.ts";
-import { resolveBySystem } from "../http_client/_dial.ts";
+import { resolveBySystem } from "../http_client/internal.ts";
 import { STRATEGIES } from "./_balancer.ts";
 import type { Environment } from "./_environment.ts";
 import type { RouteSettings, Target } from "./_settings.ts";

@@ -1,4 +1,4 @@
-import type { BodySource, Field } from "../http_client/_message.ts";
+import type { BodySource, Field } from "../http_client/internal.ts";
 
 /** Hears of a body as it is read. */
 export interface BodyWatcher {

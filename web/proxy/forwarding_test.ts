@@ -3,8 +3,8 @@ import { assertEquals, assertRejects } from "@std/assert";
 import { writeAll } from "../../_internal/net/byte_stream.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { App } from "../app.ts";
-import type { Handler } from "../handler.ts";
-import { Http2Client } from "../http2/client.ts";
+import type { Handler } from "../internal.ts";
+import { Http2Client } from "../http2/mod.ts";
 import { startRig, startServer } from "./_test_rig.ts";
 import { ReverseProxy } from "./proxy.ts";
 

@@ -4,11 +4,11 @@ import type {
   Dialer,
   HttpClientLimits,
   Resolver,
-} from "../http_client/http_client.ts";
+} from "../http_client/internal.ts";
 import type { Log } from "../../_internal/log.ts";
-import type { CompressOptions } from "../middleware/compress.ts";
-import type { StaticFilesOptions } from "../static/static.ts";
-import type { Metrics } from "../telemetry/metrics.ts";
+import type { CompressOptions } from "../middleware/internal.ts";
+import type { StaticFilesOptions } from "../static/internal.ts";
+import type { Metrics } from "../telemetry/internal.ts";
 
 /** A way to choose an upstream. All of them respect weights, so `weighted` is `round-robin`. */
 export type BalanceStrategy =

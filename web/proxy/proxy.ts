@@ -1,7 +1,6 @@
 import { Mutex } from "../../_internal/sync/mutex.ts";
 import { systemClock } from "../../_internal/time.ts";
-import type { ConnectionInfo } from "../handler.ts";
-import { HttpError } from "../http_error.ts";
+import { type ConnectionInfo, HttpError, pathOf, TrustedProxies } from "../internal.ts";
 import { HttpCache } from "./_cache.ts";
 import { Call, placeOf } from "./_call.ts";
 import { Environment } from "./_environment.ts";
@@ -13,10 +12,11 @@ import { checkProxyOptions } from "./_settings.ts";
 import { OVERLOAD_CODES } from "./_upstream.ts";
 import type { ReverseProxyOptions } from "./options.ts";
 import type { ReverseProxyStats } from "./stats.ts";
-import { HttpClientError } from "../http_client/_error.ts";
-import type { IncomingResponse, OutgoingRequest } from "../http_client/_message.ts";
-import { pathOf } from "../_path.ts";
-import { TrustedProxies } from "../_trusted_proxies.ts";
+import {
+  HttpClientError,
+  type IncomingResponse,
+  type OutgoingRequest,
+} from "../http_client/internal.ts";
 
 export * from "./options.ts";
 export * from "./stats.ts";

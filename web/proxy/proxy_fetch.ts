@@ -1,12 +1,9 @@
 import { systemClock } from "../../_internal/time.ts";
 import { checkOptions, numeric, type OptionRules } from "../../_internal/options.ts";
-import { ownResponse } from "../_decoded_response.ts";
-import { headersOf } from "../http_client/_response.ts";
-import { Context } from "../context.ts";
-import type { ConnectionInfo } from "../handler.ts";
-import { HttpError } from "../http_error.ts";
+import { type ConnectionInfo, Context, HttpError, ownResponse } from "../internal.ts";
+import { headersOf } from "../http_client/internal.ts";
 import { describesClient, endToEnd } from "./_fields.ts";
-import { tracedFetch } from "../telemetry/trace.ts";
+import { tracedFetch } from "../telemetry/internal.ts";
 
 const RULES: OptionRules<ProxyOptions> = {
   path: "string",

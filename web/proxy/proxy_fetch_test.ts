@@ -1,8 +1,8 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import { gzipSync } from "node:zlib";
 import { App } from "../app.ts";
-import { serve } from "../server/http1.ts";
-import { HttpError } from "../http_error.ts";
+import { serve } from "../server/mod.ts";
+import { HttpError } from "../internal.ts";
 import { proxy } from "./proxy_fetch.ts";
 
 Deno.test("`proxy()` sends both ways what belongs to the message, and nothing of the connection (Deno)", async () => {

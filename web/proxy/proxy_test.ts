@@ -3,15 +3,15 @@ import { assert, assertEquals, assertRejects } from "@std/assert";
 import { until } from "../../_internal/testing/until.ts";
 import { App } from "../app.ts";
 import { streamPair } from "../../_internal/net/byte_stream.ts";
-import type { Handler } from "../handler.ts";
-import { serve, serveConnection } from "../server/http1.ts";
-import { type Dialer, HttpClientError } from "../http_client/http_client.ts";
+import type { Handler } from "../internal.ts";
+import { serve, serveConnection } from "../server/mod.ts";
+import { type Dialer, HttpClientError } from "../http_client/internal.ts";
 import { ReverseProxy, type ReverseProxyOptions } from "./proxy.ts";
 import { startRig, startServer } from "./_test_rig.ts";
 import type { FinishedSpan } from "../../_internal/trace/span.ts";
 import { Tracer } from "../../_internal/trace/tracer.ts";
-import { trace } from "../telemetry/trace.ts";
-import { connectWebSocket } from "../websocket/websocket.ts";
+import { trace } from "../telemetry/mod.ts";
+import { connectWebSocket } from "../websocket/mod.ts";
 
 const encode = (text: string) => new TextEncoder().encode(text);
 const mirror: Handler = async (request) => {

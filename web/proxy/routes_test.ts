@@ -5,9 +5,9 @@ import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { ManualClock } from "../../_internal/manual_clock.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { App } from "../app.ts";
-import { connectWebSocket } from "../websocket/websocket.ts";
-import type { ConnectionInfo } from "../handler.ts";
-import { Metrics } from "../telemetry/metrics.ts";
+import { connectWebSocket } from "../websocket/mod.ts";
+import type { ConnectionInfo } from "../internal.ts";
+import { Metrics } from "../telemetry/internal.ts";
 import { startRig, startServer } from "./_test_rig.ts";
 import { ReverseProxy, type ReverseProxyOptions } from "./proxy.ts";
 

@@ -1,5 +1,5 @@
 /** Reads the arguments of `CLUSTER`, with the errors that it replies. */
-import { SLOTS } from "../../_key_slot.ts";
+import { SLOTS } from "../../internal.ts";
 import type { Caller } from "../commands/caller.ts";
 import { parseInteger } from "../data/numbers.ts";
 import { CommandError } from "../data/values.ts";

@@ -1,5 +1,5 @@
 /** Pub/Sub across a cluster: messages travel on the bus, and a shard channel belongs to its slot. */
-import { slotOfByteString } from "../../_key_slot.ts";
+import { slotOfByteString } from "../../internal.ts";
 import type { Output } from "../_output.ts";
 import type { PubSub } from "../_pubsub.ts";
 import type { ClusterContext } from "./context.ts";

@@ -2,7 +2,7 @@
 import { resolve } from "@std/path";
 import { isAnyAddress } from "../../../_internal/net/address.ts";
 import { type Clock, systemClock, type Timer } from "../../../_internal/time.ts";
-import { SLOTS } from "../../_key_slot.ts";
+import { SLOTS } from "../../internal.ts";
 import type { Config } from "../_config.ts";
 import type { Effects } from "../_effects.ts";
 import type { RedisLogEntry } from "../_log.ts";

@@ -1,6 +1,6 @@
 /** The tables of cluster mode's commands, and the changes that it makes to other commands. */
 import { systemClock } from "../../../_internal/time.ts";
-import { slotOfByteString } from "../../_key_slot.ts";
+import { slotOfByteString } from "../../internal.ts";
 import type { CommandTable } from "../_command.ts";
 import { help } from "../commands/_help.ts";
 import type { Caller, CommandRow } from "../commands/caller.ts";

@@ -14,7 +14,7 @@ import { lockFile, type StorageLock } from "../../../_internal/disk/lock_file.ts
 import { makePrivateFolder } from "../../../_internal/disk/private_files.ts";
 import { replaceContents } from "../../../_internal/disk/replace_contents.ts";
 import { decodeText } from "../../../_internal/text_file.ts";
-import { SLOTS } from "../../_key_slot.ts";
+import { SLOTS } from "../../internal.ts";
 import { toBytes, utf8 } from "../data/values.ts";
 import { exists } from "../persistence/files.ts";
 import { ClusterNode } from "./node.ts";

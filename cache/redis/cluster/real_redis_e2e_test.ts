@@ -1,7 +1,7 @@
 /** `redis-cli --cluster` on our nodes, and on a cluster that mixes them with those of the installed Redis. */
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { until } from "../../../_internal/testing/until.ts";
-import { RedisCluster } from "../../redis_client/cluster.ts";
+import { RedisCluster } from "../../redis_client/mod.ts";
 import {
   freePort,
   HAS_REDIS,

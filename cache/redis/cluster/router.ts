@@ -2,7 +2,7 @@
  * Decides whether this node may run a request, or where its client must go instead. Source: the Redis cluster
  * specification, "Redirection and resharding".
  */
-import { slotOfByteString } from "../../_key_slot.ts";
+import { slotOfByteString } from "../../internal.ts";
 import type { Blocking } from "../_blocking.ts";
 import type { Client } from "../_client.ts";
 import { type Command, keyPositions } from "../_command.ts";

@@ -2,7 +2,7 @@
 import { checkOptions } from "../../../_internal/options.ts";
 import { Mutex } from "../../../_internal/sync/mutex.ts";
 import { sleep, systemClock } from "../../../_internal/time.ts";
-import { keySlot, SLOTS } from "../../_key_slot.ts";
+import { keySlot, SLOTS } from "../../internal.ts";
 import { checkReserved, RECORD } from "../_configure.ts";
 import type { Engine } from "../_engine.ts";
 import type { RedisLogEntry } from "../_log.ts";

@@ -1,6 +1,6 @@
 import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { until } from "../../../_internal/testing/until.ts";
-import { RedisCluster } from "../../redis_client/cluster.ts";
+import { RedisCluster } from "../../redis_client/mod.ts";
 import { RedisServer } from "../server.ts";
 import { ask } from "./_test_cluster.ts";
 

@@ -1,5 +1,5 @@
 /** The subcommands of `CLUSTER` that assign slots, move them, and list their keys. */
-import { SLOTS } from "../../_key_slot.ts";
+import { SLOTS } from "../../internal.ts";
 import { integer } from "../commands/_args.ts";
 import type { Caller } from "../commands/caller.ts";
 import { CommandError } from "../data/values.ts";

@@ -1,5 +1,5 @@
 /** Sets of hash slots as the bus sends them, and the index of keys by slot. */
-import { slotOfByteString, SLOTS } from "../../_key_slot.ts";
+import { slotOfByteString, SLOTS } from "../../internal.ts";
 import { Dict } from "../data/dict.ts";
 
 /** The bytes of a set of slots: slot `n` is bit `n % 8` of byte `n / 8`. */

@@ -3,7 +3,7 @@
  * conflicting claims. It does no I/O. Source: the Redis cluster specification, "Configuration handling, propagation,
  * and failovers".
  */
-import { SLOTS } from "../../_key_slot.ts";
+import { SLOTS } from "../../internal.ts";
 import { randomId } from "../replication/history.ts";
 import { ClusterNode } from "./node.ts";
 import { hasSlot, markSlot, slotsOf } from "./slots.ts";

@@ -4,7 +4,7 @@ import { freePort, HAS_REDIS, startReal, WITHOUT_REDIS } from "../../redis_clien
 import { message, Wire } from "../_test_wire.ts";
 import { RedisServer } from "../server.ts";
 import { assertInSync, call, field, type Node, replicaOf, startNode } from "./_test_nodes.ts";
-import { RedisClient } from "../../redis_client/client.ts";
+import { RedisClient } from "../../redis_client/mod.ts";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
 
 Deno.test({

@@ -5,7 +5,7 @@ import { TestAuthority } from "../../../_internal/testing/certificates.ts";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
 import { startRelay } from "../../../_internal/testing/relay.ts";
 import { until } from "../../../_internal/testing/until.ts";
-import { RedisClient } from "../../redis_client/client.ts";
+import { RedisClient } from "../../redis_client/mod.ts";
 import { freePort } from "../../redis_client/servers_test.ts";
 import { message, Wire } from "../_test_wire.ts";
 import { RedisServer } from "../server.ts";

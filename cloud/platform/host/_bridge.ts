@@ -5,17 +5,18 @@
  * upper half for each of `apps`, by position.
  */
 import { isLoopback } from "../../../_internal/net/address.ts";
-import { EngineClient } from "../../container/_engine_client.ts";
-import { ContainerError } from "../../container/container_error.ts";
-import { nameServers, subnetsOf } from "../../container/network/address_pools.ts";
 import {
+  ContainerError,
+  EngineClient,
   formatAddress,
+  nameServers,
+  type Network,
   overlap,
   parseSubnet,
   sizeOf,
   type Subnet,
-} from "../../container/network/addresses.ts";
-import type { Network } from "../../container/network/networks.ts";
+  subnetsOf,
+} from "../../container/internal.ts";
 import type { ContainerNetwork } from "../contract.ts";
 import { readSpared, writeSpared } from "../spared_file.ts";
 import { unlessMissing } from "./_images.ts";

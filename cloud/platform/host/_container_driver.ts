@@ -2,8 +2,7 @@
 import { posix } from "node:path";
 import { syncFolder } from "../../../_internal/platform.ts";
 import { sleep } from "../../../_internal/time.ts";
-import type { CallOptions } from "../../container/_engine_client.ts";
-import { decode } from "../../container/engine/log_files.ts";
+import { type CallOptions, decode } from "../../container/internal.ts";
 import { ANY_NODE } from "../cluster/_dial.ts";
 import type { Assignment, Listener } from "../contract.ts";
 import type { Artifact, HealthCheck } from "../spec.ts";

@@ -1,10 +1,13 @@
 /** Turns images of this machine's container engine into artifacts. */
 import { Buffer } from "node:buffer";
 import { messageOf } from "../../../_internal/message_of.ts";
-import { allCredentials } from "../../container/_credentials.ts";
-import { EngineClient, type Message } from "../../container/_engine_client.ts";
-import { ContainerError } from "../../container/container_error.ts";
-import { parseReference } from "../../container/images/reference.ts";
+import {
+  allCredentials,
+  ContainerError,
+  EngineClient,
+  type Message,
+  parseReference,
+} from "../../container/internal.ts";
 import type { Host } from "../contract.ts";
 import { PlatformError } from "../platform_error.ts";
 import type { Artifact, HealthCheck } from "../spec.ts";

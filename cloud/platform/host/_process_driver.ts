@@ -10,7 +10,7 @@ import { dial } from "../../../_internal/net/dial.ts";
 import type { Listener as Claim } from "../../../_internal/net/listen.ts";
 import { isWindows } from "../../../_internal/platform.ts";
 import { sleep, systemClock } from "../../../_internal/time.ts";
-import { denoArguments } from "../../container/runtime/deno_command.ts";
+import { denoArguments } from "../../container/internal.ts";
 import type { Assignment, Listener } from "../contract.ts";
 import type { Artifacts } from "./_artifacts.ts";
 import {

@@ -3,10 +3,9 @@ import { assert, assertEquals, assertMatch, assertNotEquals, assertRejects } fro
 import { until } from "../../../_internal/testing/until.ts";
 import { analyze, readProfile } from "../../profile/mod.ts";
 import { serve } from "../../../web/server/mod.ts";
-import { EngineClient } from "../../container/_engine_client.ts";
+import { EngineClient } from "../../container/internal.ts";
 import { addNeighbour, execute, makeRootfs, shell } from "../../container/_test_sandbox.ts";
-import { MEDIA } from "../../container/images/formats.ts";
-import { digestOf } from "../../container/images/image_store.ts";
+import { digestOf, MEDIA } from "../../container/_test_internal.ts";
 import { Discovery } from "../_discovery.ts";
 import { startNode } from "../_test_nodes.ts";
 import { TestMembers } from "../cluster/_test_members.ts";

@@ -1,7 +1,7 @@
 /** Turns a folder into the archive of a release. */
 import { tarEnd, type TarHeader, tarHeader, tarPadding } from "../../../_internal/tar.ts";
 import { turnIfDue } from "../../../_internal/event_loop.ts";
-import { parseIgnore } from "../../container/images/patterns.ts";
+import { parseIgnore } from "../../container/internal.ts";
 import { PLATFORM_LIMITS } from "../limits.ts";
 import { PlatformError } from "../platform_error.ts";
 

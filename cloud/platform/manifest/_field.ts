@@ -3,7 +3,7 @@ import { parse } from "@std/yaml";
 import { parseDuration } from "../../../_internal/cli/units.ts";
 import { didYouMean } from "../../../_internal/did_you_mean.ts";
 import { TextEncodingError } from "../../../_internal/text_file.ts";
-import { parseSize } from "../../container/_flags.ts";
+import { parseSize } from "../../container/internal.ts";
 import { PlatformError, type PlatformErrorCode } from "../platform_error.ts";
 import { interpolate, type Scope, VariableError } from "./_variables.ts";
 

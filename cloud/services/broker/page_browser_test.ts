@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { Chromium, findChromium } from "../../../_internal/testing/browser.ts";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
-import { AmqpClient } from "../../../rpc/broker/amqp/_client.ts";
+import { AmqpClient } from "../../../rpc/broker/_test_internal.ts";
 import { KafkaClient } from "../../../rpc/broker/client/mod.ts";
 import { brokerService } from "./service.ts";
 import { Stack } from "../../stack/stack.ts";

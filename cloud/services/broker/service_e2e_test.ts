@@ -1,7 +1,7 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
 import { sleep } from "../../../_internal/time.ts";
-import { AmqpClient } from "../../../rpc/broker/amqp/_client.ts";
+import { AmqpClient } from "../../../rpc/broker/_test_internal.ts";
 import { KafkaClient } from "../../../rpc/broker/client/mod.ts";
 import { loadServices } from "../../stack/load_services.ts";
 import { Stack } from "../../stack/stack.ts";

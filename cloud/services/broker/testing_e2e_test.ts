@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { startBroker } from "../../testing/mod.ts";
-import { AmqpClient } from "../../../rpc/broker/amqp/_client.ts";
+import { AmqpClient } from "../../../rpc/broker/_test_internal.ts";
 import { KafkaClient } from "../../../rpc/broker/client/mod.ts";
 
 const DAY_MS = 86_400_000;

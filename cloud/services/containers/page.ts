@@ -2,10 +2,13 @@
 import { stripVTControlCharacters } from "node:util";
 import { commandLine } from "../../../_internal/cli/command_name.ts";
 import { shellWord } from "../../stack/program.ts";
-import { EngineClient } from "../../container/_engine_client.ts";
-import { humanSize } from "../../container/_format.ts";
-import { collect, unframe } from "../../container/_streams.ts";
-import type { Described } from "../../container/commands/command.ts";
+import {
+  collect,
+  type Described,
+  EngineClient,
+  humanSize,
+  unframe,
+} from "../../container/internal.ts";
 import type { ConsolePage } from "../../stack/service.ts";
 import { CONTAINERS } from "./definition.ts";
 

@@ -4,8 +4,7 @@ import { checkOptions } from "../../../_internal/options.ts";
 import { DefinedService } from "../../stack/defined_service.ts";
 import { shellWord } from "../../stack/program.ts";
 import type { ConsolePage, Service, ServiceContext } from "../../stack/service.ts";
-import type { PlatformClient } from "../../platform/platform_client.ts";
-import { PlatformError } from "../../platform/platform_error.ts";
+import { type PlatformClient, PlatformError } from "../../platform/internal.ts";
 import { PLATFORM } from "./definition.ts";
 
 /** A URL, since Deno reads all that a literal `import()` leads to before the program starts. */

@@ -3,8 +3,7 @@ import { join } from "@std/path";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
 import { Stack } from "../../stack/stack.ts";
 import { webConsole } from "../console/service.ts";
-import { PlatformNode } from "../../platform/_node.ts";
-import { openMember } from "../../platform/cluster/member.ts";
+import { openMember, PlatformNode } from "../../platform/_test_internal.ts";
 import { platformService } from "./service.ts";
 
 Deno.test("the stack's page shows a cluster while it runs, and never its token", async () => {

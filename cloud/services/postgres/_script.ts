@@ -1,5 +1,5 @@
 /** Cuts a file of SQL into the queries that PostgreSQL can take. Most files are one query. */
-import { statementsIn } from "../../../orm/_statements.ts";
+import { statementsIn } from "../../../orm/internal.ts";
 
 /** One query of a script. */
 export interface ScriptPart {

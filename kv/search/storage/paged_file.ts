@@ -7,7 +7,7 @@
 import { ByteWriter } from "../../../_internal/bytes/byte_writer.ts";
 import { crc32c } from "../../../_internal/bytes/crc32c.ts";
 import type { StorageFile } from "../../../_internal/disk/file_system.ts";
-import { readFixed32 } from "../../_bytes.ts";
+import { readFixed32 } from "../../internal.ts";
 import { SearchError } from "../errors.ts";
 import { repairAdvice } from "./advice.ts";
 import { type Cache, Shelf } from "./cache.ts";

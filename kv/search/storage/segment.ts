@@ -13,7 +13,7 @@
  * The fields `_id`, `_sequence`, `_version` and `_nested` (the path of a nested object) are the engine's own.
  */
 import { decodeUtf8Loosely } from "../../../_internal/bytes/utf8.ts";
-import { readFixed32 } from "../../_bytes.ts";
+import { readFixed32 } from "../../internal.ts";
 import { snappyBound, snappyCompress, snappyDecompress } from "../../snappy.ts";
 import { type Bits, END, makeBits, setBit } from "./bits.ts";
 import { Column } from "./column.ts";

@@ -10,7 +10,7 @@ import { Buffer } from "node:buffer";
 import { ByteWriter, writeFixed32 } from "../../../_internal/bytes/byte_writer.ts";
 import { decodeUtf8Loosely } from "../../../_internal/bytes/utf8.ts";
 import { partitionPoint } from "../../../_internal/partition_point.ts";
-import { readFixed32 } from "../../_bytes.ts";
+import { readFixed32 } from "../../internal.ts";
 import { snappyBound, snappyCompress, snappyDecompress } from "../../snappy.ts";
 import { CHARACTER_BYTES, requireRoom } from "../_room.ts";
 import { SearchError } from "../errors.ts";

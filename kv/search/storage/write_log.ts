@@ -7,14 +7,15 @@
 import { ByteWriter, writeFixed32 } from "../../../_internal/bytes/byte_writer.ts";
 import type { StorageFile } from "../../../_internal/disk/file_system.ts";
 import { LogWriter } from "../../../_internal/disk/log_writer.ts";
-import { readFixed64, writeFixed64 } from "../../_bytes.ts";
 import {
   BATCH_HEADER,
   isMark,
   LogWriter as RecordWriter,
   provesLoss,
+  readFixed64,
   readLog,
-} from "../../_log.ts";
+  writeFixed64,
+} from "../../internal.ts";
 import { ByteCursor } from "./_packing.ts";
 
 export const PUT = 1;

@@ -1,7 +1,7 @@
 /** Requests as Prometheus reads them, which Loki does too: forms, Snappy and protobuf. */
 export { badData, badParameter } from "./bad_data.ts";
 export { Call, JSON_TYPE, TEXT_TYPE } from "./call.ts";
-export { clampTime, MAX_TIME_MS, type Parameters, parseTime } from "./parameters.ts";
+export { clampTime, type Parameters, parseTime } from "./parameters.ts";
 export {
   compress,
   enter,

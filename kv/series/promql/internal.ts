@@ -19,6 +19,13 @@ export {
 } from "./engine.ts";
 export { parseQuery, parseSelector } from "./parse.ts";
 export { prettyQuery, printQuery } from "./print.ts";
-export type { MatrixSeries, QueryPlan, QueryResult, QueryValue, VectorSample } from "./result.ts";
+export type {
+  MatrixSeries,
+  QueryDetails,
+  QueryPlan,
+  QueryResult,
+  QueryValue,
+  VectorSample,
+} from "./result.ts";
 export { type NotedValue, parseSeriesLabels, parseSeriesValues } from "./series_notation.ts";
 export { lostInSum, meanOf, quantileOf, sumOver } from "./sums.ts";

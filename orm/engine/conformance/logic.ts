@@ -1,5 +1,5 @@
 /** The suites in the sqllogictest format: SQLite's, DuckDB's and TPC-H. */
-import { splitStatements } from "../../_statements.ts";
+import { splitStatements } from "../../internal.ts";
 import { PostgresConnection, PostgresError, type QueryResult } from "../../postgres/mod.ts";
 import {
   type Cell,

@@ -8,7 +8,7 @@ import { Buffer } from "node:buffer";
 import { once } from "node:events";
 import { randomIntegers } from "../../../_internal/testing/random.ts";
 import { immediate } from "../../../_internal/time.ts";
-import { statementsIn } from "../../_statements.ts";
+import { statementsIn } from "../../internal.ts";
 import { frame, STARTUP } from "../_test_helpers.ts";
 import { Engine, SqlError } from "../mod.ts";
 import { BUILTIN_TYPES } from "../types/mod.ts";

@@ -1,5 +1,4 @@
-import { printable } from "../../_box.ts";
-import { END_OF_DATA, splitStatements } from "../../_statements.ts";
+import { END_OF_DATA, printable, splitStatements } from "../../internal.ts";
 import { clientEncoding } from "../commands/client_values.ts";
 import { clusters } from "../engine.ts";
 import { quoteLiteral } from "../functions/mod.ts";

@@ -1,6 +1,6 @@
 import { assertEquals, assertRejects, fail } from "@std/assert";
 import { Buffer } from "node:buffer";
-import { inputLines } from "../../_input_lines.ts";
+import { inputLines } from "../../_test_internal.ts";
 import { Engine } from "../mod.ts";
 import { EngineShell } from "./engine_shell.ts";
 

@@ -1,6 +1,5 @@
 /** Results and plans as the shell prints them. */
-import { drawTree } from "../../draw_tree.ts";
-import { drawBox, printable } from "../../_box.ts";
+import { drawBox, drawTree, printable } from "../../internal.ts";
 import type { PlanNode } from "../commands/explain.ts";
 import type { SqlError } from "../sql_error.ts";
 import { checkLength } from "../types/errors.ts";

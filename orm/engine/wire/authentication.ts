@@ -3,7 +3,7 @@ import { createHash, randomBytes } from "node:crypto";
 import type { TLSSocket } from "node:tls";
 import { isSameSecret } from "../../../_internal/net/secret.ts";
 import type { TlsAcceptor } from "../../../_internal/net/tls_acceptor.ts";
-import { certificateHash } from "../../postgres/_scram.ts";
+import { certificateHash } from "../../postgres/internal.ts";
 import type { Cluster } from "../session/cluster.ts";
 import { findRole } from "../session/login.ts";
 import { SqlError } from "../sql_error.ts";

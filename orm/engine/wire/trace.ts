@@ -2,7 +2,7 @@
 // SELECT 1 /*controller='index',traceparent='00-…-…-01'*/
 import { readTraceContext, type TraceContext } from "../../../_internal/trace/trace_context.ts";
 import { inServerSpan, type Tracer } from "../../../_internal/trace/tracer.ts";
-import { operationOf } from "../../_spans.ts";
+import { operationOf } from "../../internal.ts";
 
 const SPACE = 0x20, SEMICOLON = 0x3b;
 

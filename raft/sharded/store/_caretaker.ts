@@ -2,11 +2,15 @@
 import { concat } from "@std/bytes";
 import { backoffMs } from "../../../_internal/backoff.ts";
 import { sleep } from "../../../_internal/time.ts";
-import { jsonBytes } from "../../multi/_reader.ts";
-import type { Group } from "../../multi/group.ts";
-import { changeMembers, type MemberChange, storeOf } from "../../multi/members.ts";
-import { CallError } from "../../multi/network.ts";
-import type { Runtime } from "../../multi/runtime.ts";
+import {
+  CallError,
+  changeMembers,
+  type Group,
+  jsonBytes,
+  type MemberChange,
+  type Runtime,
+  storeOf,
+} from "../../multi/internal.ts";
 import {
   busy,
   notLeader,

@@ -1,5 +1,5 @@
 /** What the scheduler knows of stores and regions. It is rebuilt from heartbeats after each election. */
-import { storeOf } from "../../multi/members.ts";
+import { storeOf } from "../../multi/internal.ts";
 import type { Report, StoreAddress } from "./_protocol.ts";
 import { keyBytes, SpanMap } from "./_span_map.ts";
 import type { Span } from "./contract.ts";

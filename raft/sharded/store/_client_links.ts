@@ -1,6 +1,11 @@
-import { type Callee, Link } from "../../multi/link.ts";
-import { CallError, type Greeting, type Network } from "../../multi/network.ts";
-import type { Runtime } from "../../multi/runtime.ts";
+import {
+  type Callee,
+  CallError,
+  type Greeting,
+  Link,
+  type Network,
+  type Runtime,
+} from "../../multi/internal.ts";
 
 /** The connections of a client, or of a store that has not joined yet: one to each address. */
 export class ClientLinks {

@@ -1,7 +1,11 @@
 /** The part of the scheduler that is replicated. Where the regions are, it learns from heartbeats. */
-import { parseJson } from "../../multi/_reader.ts";
-import type { GroupMachine, GroupState, MachineSnapshot } from "../../multi/machine.ts";
-import { MAX_STORE } from "../../multi/members.ts";
+import {
+  type GroupMachine,
+  type GroupState,
+  type MachineSnapshot,
+  MAX_STORE,
+  parseJson,
+} from "../../multi/internal.ts";
 import type { Rule, StoreAddress } from "./_protocol.ts";
 import { putJson, SCHEDULER } from "./_records.ts";
 import type { RowStore } from "./_row_store.ts";

@@ -1,9 +1,12 @@
 /** How a store comes by its place in a cluster: it founds one, joins one, or finds it in its folder. */
 import type { FileSystem } from "../../../_internal/disk/file_system.ts";
-import { FIRST_POSITION } from "../../multi/machine.ts";
-import { firstMembers } from "../../multi/members.ts";
-import type { Greeting, Network } from "../../multi/network.ts";
-import type { Runtime } from "../../multi/runtime.ts";
+import {
+  FIRST_POSITION,
+  firstMembers,
+  type Greeting,
+  type Network,
+  type Runtime,
+} from "../../multi/internal.ts";
 import { ClientLinks } from "./_client_links.ts";
 import { type ClusterRecord, firstClusterState } from "./_cluster_machine.ts";
 import { type AddressBook, SCHEDULER_GROUP, type StoreAddress } from "./_protocol.ts";

@@ -1,8 +1,7 @@
 /** Carries out what the planner has decided, one step at a time. */
 import { backoffMs } from "../../../_internal/backoff.ts";
 import { sleep } from "../../../_internal/time.ts";
-import type { MemberChange } from "../../multi/members.ts";
-import type { Runtime } from "../../multi/runtime.ts";
+import type { MemberChange, Runtime } from "../../multi/internal.ts";
 import type { Catalog, RegionView } from "./_catalog.ts";
 import type { ClusterChange, MergeRecord } from "./_cluster_machine.ts";
 import type { Move, Planner } from "./_planner.ts";

@@ -11,8 +11,7 @@
  * A write goes into the log as it is. A stamp of 1 asks the leader to fill one in.
  */
 import { ByteWriter } from "../../../_internal/bytes/byte_writer.ts";
-import type { MemberChange } from "../../multi/members.ts";
-import { CallError } from "../../multi/network.ts";
+import { CallError, type MemberChange } from "../../multi/internal.ts";
 import type { Descriptor } from "./_records.ts";
 import type { Route } from "./contract.ts";
 

@@ -11,9 +11,8 @@
  * ```
  */
 import { ByteWriter } from "../../../_internal/bytes/byte_writer.ts";
-import { RaftError } from "../../errors.ts";
-import { jsonBytes, parseJson, Reader, textBytes } from "../../multi/_reader.ts";
-import type { Members } from "../../multi/members.ts";
+import { RaftError } from "../../internal.ts";
+import { jsonBytes, type Members, parseJson, Reader, textBytes } from "../../multi/internal.ts";
 import type { RowChange, RowStore } from "./_row_store.ts";
 
 export const FORMAT = 1;

@@ -1,14 +1,15 @@
 import { ByteWriter } from "../../../_internal/bytes/byte_writer.ts";
-import { parseJson, Reader } from "../../multi/_reader.ts";
-import type { Group } from "../../multi/group.ts";
 import {
+  type CallError,
   FIRST_POSITION,
+  type Group,
   type GroupMachine,
   type GroupState,
   type MachineSnapshot,
+  parseJson,
   type Position,
-} from "../../multi/machine.ts";
-import type { CallError } from "../../multi/network.ts";
+  Reader,
+} from "../../multi/internal.ts";
 import { busy, type RegionChange, staleRoute, stampOf, WRITE_HEAD_BYTES } from "./_protocol.ts";
 import {
   deleteRegion,

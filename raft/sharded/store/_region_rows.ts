@@ -1,5 +1,5 @@
 import { crc32c } from "../../../_internal/bytes/crc32c.ts";
-import { CallError } from "../../multi/network.ts";
+import { CallError } from "../../multi/internal.ts";
 import type { Progress } from "./_records.ts";
 import type { RowChange, RowStore } from "./_row_store.ts";
 import { compareKeys } from "./_span_map.ts";

@@ -1,10 +1,6 @@
 /** Serves reads and writes on the replicas of one store. */
 import { ByteWriter } from "../../../_internal/bytes/byte_writer.ts";
-import { Reader } from "../../multi/_reader.ts";
-import { storeOf } from "../../multi/members.ts";
-import { CallError } from "../../multi/network.ts";
-import type { Peers } from "../../multi/peers.ts";
-import type { Runtime } from "../../multi/runtime.ts";
+import { CallError, type Peers, Reader, type Runtime, storeOf } from "../../multi/internal.ts";
 import {
   busy,
   MAX_REQUEST_BYTES,

@@ -1,15 +1,15 @@
 import type { FileSystem } from "../../../_internal/disk/file_system.ts";
 import type { Log } from "../../../_internal/log.ts";
-import { Reader } from "../../multi/_reader.ts";
 import {
   type Application,
   FIRST_POSITION,
   type GroupMachine,
   type IncomingSnapshot,
-} from "../../multi/machine.ts";
-import { MultiRaft } from "../../multi/multi_raft.ts";
-import type { Peers } from "../../multi/peers.ts";
-import type { Runtime } from "../../multi/runtime.ts";
+  MultiRaft,
+  type Peers,
+  Reader,
+  type Runtime,
+} from "../../multi/internal.ts";
 import { ClusterMachine, type ClusterRecord } from "./_cluster_machine.ts";
 import { type Doubt, SCHEDULER_GROUP } from "./_protocol.ts";
 import {

@@ -1,5 +1,4 @@
-import { ELECTION_TICKS } from "../../multi/group.ts";
-import type { Peers } from "../../multi/peers.ts";
+import { ELECTION_TICKS, type Peers } from "../../multi/internal.ts";
 import type { Caretaker } from "./_caretaker.ts";
 import type { Doubt, Heartbeat, HeartbeatReply, Report } from "./_protocol.ts";
 import type { Replicas } from "./_replicas.ts";

@@ -2,11 +2,16 @@ import { ByteWriter } from "../../../_internal/bytes/byte_writer.ts";
 import type { FileSystem } from "../../../_internal/disk/file_system.ts";
 import { type Log, logEntry } from "../../../_internal/log.ts";
 import { sleep, type Timer } from "../../../_internal/time.ts";
-import { SNAPSHOT_METHOD } from "../../multi/_snapshots.ts";
-import { jsonBytes, parseJson, Reader } from "../../multi/_reader.ts";
-import { CallError, type Greeting } from "../../multi/network.ts";
-import type { Peers } from "../../multi/peers.ts";
-import type { Runtime } from "../../multi/runtime.ts";
+import {
+  CallError,
+  type Greeting,
+  jsonBytes,
+  parseJson,
+  type Peers,
+  Reader,
+  type Runtime,
+  SNAPSHOT_METHOD,
+} from "../../multi/internal.ts";
 import { Caretaker } from "./_caretaker.ts";
 import {
   type AddressBook,

@@ -1,11 +1,14 @@
 import { type Log, logEntry } from "../../../_internal/log.ts";
 import type { Timer } from "../../../_internal/time.ts";
-import { jsonBytes, parseJson } from "../../multi/_reader.ts";
-import type { Group } from "../../multi/group.ts";
-import { wasRemoved } from "../../multi/members.ts";
-import { CallError } from "../../multi/network.ts";
-import type { Peers } from "../../multi/peers.ts";
-import type { Runtime } from "../../multi/runtime.ts";
+import {
+  CallError,
+  type Group,
+  jsonBytes,
+  parseJson,
+  type Peers,
+  type Runtime,
+  wasRemoved,
+} from "../../multi/internal.ts";
 import { Catalog, type RegionView, type StoreView, viewOf } from "./_catalog.ts";
 import type { ClusterChange, ClusterState } from "./_cluster_machine.ts";
 import { Mover } from "./_mover.ts";

@@ -1,6 +1,6 @@
 /** The behaviours that the TinyKV course tests in its project 3C. */
 import { assert, assertEquals } from "@std/assert";
-import { firstMembers } from "../../multi/members.ts";
+import { firstMembers } from "../../multi/internal.ts";
 import { Random } from "../../../_internal/random.ts";
 import { Catalog } from "./_catalog.ts";
 import { Planner } from "./_planner.ts";

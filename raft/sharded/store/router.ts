@@ -4,12 +4,17 @@ import type { ClientTls } from "../../../_internal/net/dial.ts";
 import { checkOptions, checkValue, integer } from "../../../_internal/options.ts";
 import { abortable } from "../../../_internal/sync/abortable.ts";
 import { type Clock, sleep } from "../../../_internal/time.ts";
-import { jsonBytes, parseJson, Reader } from "../../multi/_reader.ts";
-import type { Callee } from "../../multi/link.ts";
-import { storeOf } from "../../multi/members.ts";
-import { CallError } from "../../multi/network.ts";
-import { realRuntime, type Runtime } from "../../multi/runtime.ts";
-import { TcpNetwork } from "../../multi/tcp_network.ts";
+import {
+  type Callee,
+  CallError,
+  jsonBytes,
+  parseJson,
+  Reader,
+  realRuntime,
+  type Runtime,
+  storeOf,
+  TcpNetwork,
+} from "../../multi/internal.ts";
 import { ClientLinks } from "./_client_links.ts";
 import {
   type AddressBook,

@@ -6,13 +6,18 @@ import { type ByteStream, closeStream } from "../../../_internal/net/byte_stream
 import type { ClientTls } from "../../../_internal/net/dial.ts";
 import { absolutePath } from "../../../_internal/platform.ts";
 import { type Clock, sleep } from "../../../_internal/time.ts";
-import { NEWER_FORMAT } from "../../_damage.ts";
-import { RaftError } from "../../errors.ts";
-import type { MultiRaftStats } from "../../multi/multi_raft.ts";
-import { CallError, type Channel, type Greeting, type Network } from "../../multi/network.ts";
-import { Peers } from "../../multi/peers.ts";
-import { realRuntime, type Runtime } from "../../multi/runtime.ts";
-import { TcpNetwork } from "../../multi/tcp_network.ts";
+import { NEWER_FORMAT, RaftError } from "../../internal.ts";
+import {
+  CallError,
+  type Channel,
+  type Greeting,
+  type MultiRaftStats,
+  type Network,
+  Peers,
+  realRuntime,
+  type Runtime,
+  TcpNetwork,
+} from "../../multi/internal.ts";
 import { ClientLinks } from "./_client_links.ts";
 import { checkFolder, checkSeeds, found, join, loadIdentity } from "./_identity.ts";
 import type { AddressBook, StoreAddress } from "./_protocol.ts";
@@ -24,7 +29,7 @@ import { Router } from "./router.ts";
 import { type StoreSettings, storeSettings } from "./settings.ts";
 import { damagedStore, ShardedError } from "./sharded_error.ts";
 
-export { LINK_FIRST_BYTE } from "../../multi/tcp_network.ts";
+export { LINK_FIRST_BYTE } from "../../multi/internal.ts";
 
 const REOPEN_MS = 1_000;
 /** Stores dial a missing member every three ticks. */

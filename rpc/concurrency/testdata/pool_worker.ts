@@ -1,5 +1,5 @@
 import process from "node:process";
-import { callContext } from "../../context.ts";
+import { callContext } from "../../mod.ts";
 import { serveWorker, SharedChannel, SharedMutex, transfer } from "../mod.ts";
 
 export const service = {

@@ -1,5 +1,5 @@
 import { sleep } from "../../../../_internal/time.ts";
-import { CallError, type Channel, type Greeting, type Network } from "../../../multi/network.ts";
+import { CallError, type Channel, type Greeting, type Network } from "../../../multi/internal.ts";
 import type { Random } from "../../../../_internal/random.ts";
 import type { Process } from "./_process.ts";
 

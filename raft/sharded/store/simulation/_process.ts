@@ -1,6 +1,6 @@
 import type { Clock, Timer } from "../../../../_internal/time.ts";
-import type { Runtime } from "../../../multi/runtime.ts";
-import type { Clock as Agenda } from "../../../simulation/_clock.ts";
+import type { Runtime } from "../../../multi/internal.ts";
+import type { Clock as Agenda } from "../../../simulation/internal.ts";
 import type { Random } from "../../../../_internal/random.ts";
 
 const START_MS = 1_800_000_000_000;

@@ -1,6 +1,6 @@
 import { equals } from "@std/bytes";
 import { immediate, sleep } from "../../../../_internal/time.ts";
-import { Clock as Agenda } from "../../../simulation/_clock.ts";
+import { Clock as Agenda } from "../../../simulation/internal.ts";
 import { Random } from "../../../../_internal/random.ts";
 import { ClientLinks } from "../_client_links.ts";
 import type { Duty } from "../_running_store.ts";

@@ -1,6 +1,6 @@
 import { assertEquals, assertThrows } from "@std/assert";
-import { UsageError } from "../../_internal/cli/command_line.ts";
-import { temporaryFolder } from "../testdata/cluster.ts";
+import { UsageError } from "../../../_internal/cli/command_line.ts";
+import { temporaryFolder } from "../../testdata/cluster.ts";
 import { Flags, serverOptionsOf } from "./_flags.ts";
 
 function flagsOf(config: string, ...args: string[]): Flags {

@@ -1,13 +1,12 @@
 /** `etcd serve`: a member that is started, and logs, like etcd. */
-import { formatJsonLog, logEntry } from "../../_internal/log.ts";
-import { VERSION } from "../../_internal/cli/command_line.ts";
-import type { Command, Outcome } from "../../_internal/cli/commands.ts";
-import { textOf } from "../_node_lines.ts";
-import type { RaftContext } from "../cli.ts";
+import { formatJsonLog, logEntry } from "../../../_internal/log.ts";
+import { VERSION } from "../../../_internal/cli/command_line.ts";
+import type { Command, Outcome } from "../../../_internal/cli/commands.ts";
+import { type NodeLogEntry, textOf } from "../../internal.ts";
+import type { RaftContext } from "../../cli.ts";
 import { ETCD_OPTIONS, Flags, serverOptionsOf } from "./_flags.ts";
-import { CLUSTER_VERSION, ETCD_VERSION } from "./_messages.ts";
-import { EtcdServer } from "./mod.ts";
-import type { NodeLogEntry } from "../node_options.ts";
+import { CLUSTER_VERSION, ETCD_VERSION } from "../_messages.ts";
+import { EtcdServer } from "../mod.ts";
 
 const LEVELS = ["debug", "info", "warn", "error", "panic", "fatal"];
 

@@ -1,0 +1,15 @@
+/** The parts of `cloud/container` that other units of the package use. Users cannot import this file. */
+export { allCredentials } from "./_credentials.ts";
+export { type CallOptions, EngineClient, type Message } from "./_engine_client.ts";
+export { parseSize } from "./_flags.ts";
+export { humanSize } from "./_format.ts";
+export { collect, unframe } from "./_streams.ts";
+export type { Described } from "./commands/command.ts";
+export { ContainerError } from "./container_error.ts";
+export { decode } from "./engine/log_files.ts";
+export { parseIgnore } from "./images/patterns.ts";
+export { parseReference } from "./images/reference.ts";
+export { nameServers, subnetsOf } from "./network/address_pools.ts";
+export { formatAddress, overlap, parseSubnet, sizeOf, type Subnet } from "./network/addresses.ts";
+export type { Network } from "./network/networks.ts";
+export { denoArguments } from "./runtime/deno_command.ts";

@@ -1,0 +1,14 @@
+/** The parts of `kv` that other units of the package use. Users cannot import this file. */
+export {
+  compareBytes,
+  concatBytes,
+  EMPTY,
+  readFixed32,
+  readFixed64,
+  textOf,
+  writeFixed64,
+} from "./_bytes.ts";
+export { BATCH_HEADER, isMark, LogWriter, provesLoss, readLog } from "./_log.ts";
+export type { Database } from "./database.ts";
+export { DatabaseNotFoundError, KvError, WriteError } from "./errors.ts";
+export type { Operation } from "./operation.ts";

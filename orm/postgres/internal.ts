@@ -1,0 +1,4 @@
+/** The parts of `orm/postgres` that other units of the package use. Users cannot import this file. */
+export { preparePassword } from "./_saslprep.ts";
+export { certificateHash } from "./_scram.ts";
+export { MessageWriter } from "./_writer.ts";

@@ -1,0 +1,7 @@
+/** The parts of `web/server` that other units of the package use. Users cannot import this file. */
+export { streamOf } from "./_body_source.ts";
+export { LazyRequest } from "./_http1_request.ts";
+export { withCheckedFields } from "./_http1_response.ts";
+export { TakenStream } from "./_taken_stream.ts";
+export type { HttpServer, ServeConnectionOptions } from "./http1.ts";
+export { DEFAULT_HTTP1_LIMITS } from "./http1_limits.ts";
