@@ -2,6 +2,7 @@
 import { assertEquals } from "@std/assert";
 import * as fs from "node:fs";
 import { gunzipSync } from "node:zlib";
+import { findProgram } from "../../../_internal/testing/programs.ts";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
 import { startRelay } from "../../../_internal/testing/relay.ts";
 import { until } from "../../../_internal/testing/until.ts";

@@ -64,7 +64,10 @@ Deno.test("a row that cannot be read names the repair, which sets it aside", asy
     )!;
     await store.put(key, new TextEncoder().encode('["two"]'));
   }
-  assertMatch((await assertRejects(() => Engine.open(folder.path), Error)).message, /postgres repair/);
+  assertMatch(
+    (await assertRejects(() => Engine.open(folder.path), Error)).message,
+    /postgres repair/,
+  );
   assertEquals(await Engine.repair(folder.path), [
     "moved 1 unreadable rows of table t to removed.jsonl",
   ]);
