@@ -5,11 +5,14 @@ import { outsideTrace } from "../../_internal/trace/tracer.ts";
 import type { ByteStream, ConnectionInfo, Http2ServerStream } from "../../web/http2/mod.ts";
 import { type EtcdApi, etcdApi } from "./_etcd_api.ts";
 import { type EtcdMessage, KeyValue, type WatchEvent } from "./client.ts";
-import { RealDisk } from "../disk.ts";
-import { RaftError } from "../errors.ts";
-import { RaftNode } from "../node.ts";
-import type { NodeStatus } from "../node_options.ts";
-import { MemoryNetwork, type Transport } from "../transport.ts";
+import {
+  MemoryNetwork,
+  type NodeStatus,
+  RaftError,
+  RealDisk,
+  type Transport,
+} from "../internal.ts";
+import { RaftNode } from "../mod.ts";
 import { Backend, INTERNAL } from "./_backend.ts";
 import { streamBackup } from "./_backup.ts";
 import { encodeMember, initialMember } from "./_cluster_member.ts";

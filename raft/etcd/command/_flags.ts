@@ -1,8 +1,8 @@
 /** etcd's flags and `ETCD_…` variables, as options of a server. */
 import { Buffer } from "node:buffer";
 import { createPrivateKey, createPublicKey, X509Certificate } from "node:crypto";
-import { defined } from "../../_internal/defined.ts";
-import { formatPem, pemCertificates, pemPrivateKey, readPem } from "../../_internal/pem.ts";
+import { defined } from "../../../_internal/defined.ts";
+import { formatPem, pemCertificates, pemPrivateKey, readPem } from "../../../_internal/pem.ts";
 import {
   readArguments,
   readDuration,
@@ -10,18 +10,18 @@ import {
   readPort,
   readSize,
   UsageError,
-} from "../../_internal/cli/command_line.ts";
-import { aliasesOf, type Options, optionsOf } from "../../_internal/cli/commands.ts";
-import { readSecretFile, serverFlags } from "../../_internal/cli/server_options.ts";
-import { authorityOf } from "../../_internal/net/address.ts";
-import { decodeText } from "../../_internal/text_file.ts";
-import type { JwtAlgorithm } from "../../web/middleware/mod.ts";
+} from "../../../_internal/cli/command_line.ts";
+import { aliasesOf, type Options, optionsOf } from "../../../_internal/cli/commands.ts";
+import { readSecretFile, serverFlags } from "../../../_internal/cli/server_options.ts";
+import { authorityOf } from "../../../_internal/net/address.ts";
+import { decodeText } from "../../../_internal/text_file.ts";
+import type { JwtAlgorithm } from "../../../web/middleware/mod.ts";
 import { parseConfigFile } from "./_config_file.ts";
-import { parseUrl } from "./_listeners.ts";
-import { selfSigned } from "./_self_signed.ts";
-import { bootstrap } from "./bootstrap.ts";
-import type { EtcdAuthOptions } from "./member_options.ts";
-import type { EtcdPeerTls, EtcdServerOptions, EtcdTls } from "./server.ts";
+import { parseUrl } from "../_listeners.ts";
+import { selfSigned } from "../_self_signed.ts";
+import { bootstrap } from "../bootstrap.ts";
+import type { EtcdAuthOptions } from "../member_options.ts";
+import type { EtcdPeerTls, EtcdServerOptions, EtcdTls } from "../server.ts";
 
 const NO_EFFECT = "Accepted without effect.";
 const ALWAYS_ON = "Always on.";
