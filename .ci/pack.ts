@@ -246,7 +246,7 @@ async function makeTarball(std: string[]): Promise<string> {
   try {
     await build(out, std);
     writeManifest(out);
-    for (const path of ["README.md", "CONTRIBUTING.md", "LICENSE", "docs"]) {
+    for (const path of ["README.md", "ARCHITECTURE.md", "CONTRIBUTING.md", "LICENSE", "docs"]) {
       cpSync(join(ROOT, path), join(out, path), { recursive: true });
     }
     const printed = await run(out, [NPM, "pack", "--silent", "--pack-destination", ROOT]);
