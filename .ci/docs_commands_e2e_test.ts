@@ -29,14 +29,15 @@ const GROUNDWORK = /(?<=^(?:exec env )?(?:\w+=\S+ )*|[|;&(] ?|\| (?:\w+=\S+ )+)g
 
 /** `deno task` would run in the clone: this is the task's command for any folder. */
 function expandTasks(command: string): string {
-  return command.replaceAll(GROUNDWORK, "deno task groundwork").replaceAll(
+  const onFreePorts = command.replace(/\b(?:groundwork|deno task) start\b/, "$& --port=0");
+  return onFreePorts.replaceAll(GROUNDWORK, "deno task groundwork").replaceAll(
     /deno task ([\w-]+)/g,
     (_, name: string) =>
       tasks[name]!.replace("deno run", `"${Deno.execPath()}" run --no-check`).replace(
         /\$\(.*\) (\S+)/,
         (_, file: string) =>
           `--import-map="${join(ROOT, ".ci", "std_npm.json")}" "${join(ROOT, file)}"`,
-      ) + (name === "start" ? " --port=0 --files-port=0 --redis-port=0" : ""),
+      ),
   );
 }
 

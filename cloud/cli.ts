@@ -66,7 +66,9 @@ Ctrl-C and SIGTERM stop gracefully. SIGHUP opens the log again and starts failed
  */
 export const COMMANDS: Group<void> = {
   summary: "Start the stack, its services and their web console, and look after it.",
-  details: "Permissions: --allow-net --allow-read --allow-write (-A for all services)",
+  details: `With a password, browsers and git ask for it, and redis-cli takes it by --askpass.
+
+Permissions: --allow-net --allow-read --allow-write (-A for all services)`,
   commands: {
     start: START,
     status: command({

@@ -5,17 +5,33 @@ import { Handle } from "./_handle.ts";
 import { projectOf, publish, refuseOverlap } from "./_projects.ts";
 import { notStartedError, readShared, startShared } from "./_shared.ts";
 import { type PostgresOptions, testableNamed } from "./start.ts";
-import type { ServiceName, TestService } from "./test_service.ts";
+import type { ServiceAlias, ServiceName, TestService } from "./test_service.ts";
 
 /** The services that {@linkcode globalSetup} starts, by name or alias; at least one. */
 export interface GlobalSetupOptions
-  extends Partial<Record<Exclude<ServiceName, "postgres" | "postgresql" | "sql">, boolean>> {
+  extends Partial<Record<Exclude<ServiceAlias, "postgresql" | "sql">, boolean>> {
   /** Starts PostgreSQL, with these options if any. */
   postgres?: boolean | PostgresOptions;
   /** The same as `postgres`. */
   postgresql?: boolean | PostgresOptions;
   /** The same as `postgres`. */
   sql?: boolean | PostgresOptions;
+  /** Starts Redis. */
+  redis?: boolean;
+  /** Starts etcd. */
+  etcd?: boolean;
+  /** Starts Prometheus. */
+  prometheus?: boolean;
+  /** Starts Elasticsearch. */
+  elasticsearch?: boolean;
+  /** Starts Deno KV. */
+  denokv?: boolean;
+  /** Starts the log server. */
+  loki?: boolean;
+  /** The same as `loki`. */
+  logs?: boolean;
+  /** Starts the broker, for the clients of RabbitMQ and Kafka. */
+  broker?: boolean;
 }
 
 /** Returns the services that the options name, each with its own options. */

@@ -7,6 +7,7 @@ export type ServiceName =
   | "elasticsearch"
   | "denokv"
   | "loki"
+  | "logs"
   | "broker"
   | ServiceAlias;
 
@@ -18,7 +19,6 @@ export type ServiceAlias =
   | "tsdb"
   | "search"
   | "sharded"
-  | "logs"
   | "kafka"
   | "rabbitmq";
 

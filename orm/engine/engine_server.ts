@@ -148,7 +148,7 @@ export class EngineServer implements AsyncDisposable {
   readonly #ownsEngine: boolean;
   #isClosing = false;
 
-  private constructor(options: EngineServerOptions, engine: Engine) {
+  private constructor({ options, engine }: { options: EngineServerOptions; engine: Engine }) {
     this.#options = withDefaults(options, engine);
     this.#ownsEngine = options.engine === undefined;
     this.finished = this.#finish.promise;
@@ -170,7 +170,7 @@ export class EngineServer implements AsyncDisposable {
     const engine = options.engine ?? await Engine.open(dataDir, clock && { clock });
     let server: EngineServer | undefined;
     try {
-      server = new EngineServer(options, engine);
+      server = new EngineServer({ options, engine });
       await server.#listen();
       signal?.throwIfAborted();
     } catch (error) {
