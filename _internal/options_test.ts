@@ -35,7 +35,8 @@ Deno.test("`checkOptions()` returns right options as they are", () => {
 Deno.test("`checkOptions()` suggests the name that was meant", () => {
   for (
     const [name, meant] of [
-      ["prot", ""],
+      ["colour", ""],
+      ["prot", "port"],
       ["timeout", "timeoutMs"],
       ["time_out_ms", "timeoutMs"],
       ["retrys", "retries"],

@@ -239,8 +239,8 @@ Deno.test("misspelt options are errors", async () => {
     '"retry"',
   );
   await assertRejects(
-    () => RpcRegistry.start({ port: 0, password: "x" } as never),
+    () => RpcRegistry.start({ port: 0, secret: "x" } as never),
     TypeError,
-    '"password"',
+    '"secret"',
   );
 });

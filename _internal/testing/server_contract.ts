@@ -534,7 +534,7 @@ export function serverContract<Server extends CommonServer>(subject: ServerSubje
   for (const [name, { title, needs, onlyWith, obstacle, run }] of Object.entries(CASES)) {
     const isApplicable = onlyWith === undefined || subject[onlyWith] !== undefined;
     const reason = subject.notApplicable?.[name as CaseName] ??
-      (isApplicable ? obstacle?.() || undefined : `its subject has no \`${onlyWith}\``);
+      (isApplicable ? obstacle?.() || undefined : "it has nothing that a GET reads");
     const testName = `${subject.name} ${title}${reason === undefined ? "" : ` (${reason})`}`;
     Deno.test(testName, { ignore: reason !== undefined }, async () => {
       assert(needs === undefined || subject[needs] !== undefined, `The subject lacks "${needs}"`);
