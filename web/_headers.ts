@@ -99,3 +99,10 @@ export function dropBody(body: ReadableStream | null | undefined): void {
   if (!body || body.locked) return;
   body.cancel().catch(() => {});
 }
+
+/** The value of a hexadecimal digit in ASCII; -1 for any other byte. */
+export function hexDigit(byte: number): number {
+  if (byte >= 0x30 && byte <= 0x39) return byte - 0x30;
+  const lower = byte | 0x20;
+  return lower >= 0x61 && lower <= 0x66 ? lower - 0x57 : -1;
+}

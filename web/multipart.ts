@@ -11,7 +11,7 @@ import { Buffer } from "node:buffer";
 import { LIMITS } from "./_options.ts";
 import { checkLimits, checkOptions, truthy } from "../_internal/options.ts";
 import { absolutePath, replaceFile } from "../_internal/platform.ts";
-import { trimBlanks } from "./_headers.ts";
+import { hexDigit, trimBlanks } from "./_headers.ts";
 import { HttpError } from "./http_error.ts";
 
 const SAVE_RULES = { overwrite: truthy } as const;
@@ -385,12 +385,6 @@ function parseDisposition(head: string): Map<string, string> {
     }
   }
   return parameters;
-}
-
-function hexDigit(byte: number): number {
-  if (byte >= 0x30 && byte <= 0x39) return byte - 0x30;
-  const lower = byte | 0x20;
-  return lower >= 0x61 && lower <= 0x66 ? lower - 0x57 : -1;
 }
 
 /** Decodes `application/x-www-form-urlencoded` as it comes, for the same reason as files. */

@@ -1,6 +1,6 @@
 /** The writing half of HPACK: which index, which table, which representation. */
 import type { ByteWriter } from "../../_internal/bytes/byte_writer.ts";
-import { encodeHuffman, huffmanLength } from "./_huffman.ts";
+import { writeInteger, writeString } from "./_field_primitives.ts";
 import {
   DEFAULT_TABLE_BYTES,
   fieldSize,
@@ -80,10 +80,9 @@ export class EncoderCore {
 
   /** Encodes a list of fields behind what the sink holds. */
   encodeTo(sink: ByteWriter, fields: readonly HeaderField[]): void {
-    sink.reserve(16);
     if (this.#leastBytes !== undefined) {
-      if (this.#leastBytes < this.#tableBytes) putInteger(sink, 0x20, 0x1f, this.#leastBytes);
-      putInteger(sink, 0x20, 0x1f, this.#tableBytes);
+      if (this.#leastBytes < this.#tableBytes) writeInteger(sink, 0x20, 0x1f, this.#leastBytes);
+      writeInteger(sink, 0x20, 0x1f, this.#tableBytes);
       this.#leastBytes = undefined;
     }
     for (let index = 0; index < fields.length; index++) this.#put(sink, fields[index]!);
@@ -91,8 +90,6 @@ export class EncoderCore {
 
   #put(sink: ByteWriter, field: HeaderField): void {
     const [name, value] = field;
-    // Room for the integers; strings ask for their own.
-    sink.reserve(16);
     const known = this.#names.get(name);
     const isSecret = name === "authorization" ||
       (name === "cookie" && value.length < SAFE_COOKIE_CHARS) || neverIndexed.has(field);
@@ -102,11 +99,11 @@ export class EncoderCore {
         const { staticValues, inserted } = known;
         const position = staticValues.indexOf(value);
         if (position >= 0) {
-          return putInteger(sink, 0x80, 0x7f, known.staticIndex + position);
+          return writeInteger(sink, 0x80, 0x7f, known.staticIndex + position);
         }
         for (let entry = inserted.length - 1; entry >= 0; entry--) {
           if (inserted[entry]!.value === value) {
-            return putInteger(sink, 0x80, 0x7f, this.#indexOf(inserted[entry]!));
+            return writeInteger(sink, 0x80, 0x7f, this.#indexOf(inserted[entry]!));
           }
         }
       }
@@ -114,15 +111,15 @@ export class EncoderCore {
     }
     const size = fieldSize(name, value);
     if (isSecret) {
-      putInteger(sink, 0x10, 0x0f, nameIndex);
+      writeInteger(sink, 0x10, 0x0f, nameIndex);
     } else if (PASSING_FIELDS.has(name) || size > this.#tableBytes * 3 / 4) {
-      putInteger(sink, 0x00, 0x0f, nameIndex);
+      writeInteger(sink, 0x00, 0x0f, nameIndex);
     } else {
-      putInteger(sink, 0x40, 0x3f, nameIndex);
+      writeInteger(sink, 0x40, 0x3f, nameIndex);
       this.#insert(name, value, size, known);
     }
-    if (nameIndex === 0) putString(sink, name);
-    putString(sink, value);
+    if (nameIndex === 0) writeString(sink, 0, 0x7f, name);
+    writeString(sink, 0, 0x7f, value);
   }
 
   #indexOf(entry: InsertedField): number {
@@ -153,35 +150,5 @@ export class EncoderCore {
       this.#entries = entries.slice(this.#oldest);
       this.#oldest = 0;
     }
-  }
-}
-
-function putInteger(sink: ByteWriter, flags: number, prefix: number, value: number): void {
-  const { bytes } = sink;
-  if (value < prefix) {
-    bytes[sink.length++] = flags | value;
-    return;
-  }
-  bytes[sink.length++] = flags | prefix;
-  let rest = value - prefix;
-  for (; rest >= 0x80; rest = Math.floor(rest / 128)) bytes[sink.length++] = (rest & 0x7f) | 0x80;
-  bytes[sink.length++] = rest;
-}
-
-function putString(sink: ByteWriter, text: string): void {
-  const codedLength = huffmanLength(text);
-  if (Number.isNaN(codedLength)) {
-    throw new TypeError(`Cannot send ${JSON.stringify(text)} in a header: it is not Latin-1 text`);
-  }
-  sink.reserve(text.length + 8);
-  if (codedLength < text.length) {
-    putInteger(sink, 0x80, 0x7f, codedLength);
-    sink.length = encodeHuffman(text, sink.bytes, sink.length);
-    return;
-  }
-  putInteger(sink, 0x00, 0x7f, text.length);
-  const { bytes } = sink;
-  for (let index = 0; index < text.length; index++) {
-    bytes[sink.length++] = text.charCodeAt(index);
   }
 }

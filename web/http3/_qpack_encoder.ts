@@ -3,8 +3,8 @@
  * dynamic table no section waits for another, and no length tells one user of another's values.
  */
 import type { ByteWriter } from "../../_internal/bytes/byte_writer.ts";
+import { writeInteger, writeString } from "../http2/_field_primitives.ts";
 import { type HeaderField, neverIndexed } from "../http2/_header_field.ts";
-import { encodeHuffman, huffmanLength } from "../http2/_huffman.ts";
 import { STATIC_TABLE } from "./_qpack_static_table.ts";
 
 const INDEXED = 0xc0;
@@ -17,28 +17,6 @@ STATIC_TABLE.forEach(([name, value], index) => {
   if (!known.has(name)) known.set(name, { index, values: new Map() });
   known.get(name)!.values.set(value, index);
 });
-
-/** Writes an integer whose first byte has `flags` above the bits of `prefix`: RFC 7541, section 5.1. */
-export function writeInteger(sink: ByteWriter, flags: number, prefix: number, value: number): void {
-  sink.byte(flags | Math.min(value, prefix));
-  if (value >= prefix) sink.varint(value - prefix);
-}
-
-/** Writes a string; the bit above `prefix` says whether it has Huffman's code. */
-function writeString(sink: ByteWriter, flags: number, prefix: number, text: string): void {
-  const codedLength = huffmanLength(text);
-  if (Number.isNaN(codedLength)) {
-    throw new TypeError("Cannot send a header field with characters beyond Latin-1");
-  }
-  const isCoded = codedLength < text.length;
-  const length = isCoded ? codedLength : text.length;
-  writeInteger(sink, isCoded ? flags | (prefix + 1) : flags, prefix, length);
-  sink.reserve(length);
-  const { bytes, length: at } = sink;
-  if (isCoded) encodeHuffman(text, bytes, at);
-  else for (let index = 0; index < length; index++) bytes[at + index] = text.charCodeAt(index);
-  sink.length += length;
-}
 
 function writeField(sink: ByteWriter, field: HeaderField): void {
   const name = field[0];

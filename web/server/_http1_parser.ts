@@ -5,7 +5,7 @@
  */
 import { Buffer } from "node:buffer";
 import type { Http1Limits } from "./http1_limits.ts";
-import { trimBlanks } from "../_headers.ts";
+import { hexDigit, trimBlanks } from "../_headers.ts";
 import { HttpError } from "../http_error.ts";
 
 /** A Node buffer, with the exact and fast one-byte decoding that its types leave out. */
@@ -592,12 +592,6 @@ export class ChunkDecoder {
     ]);
     return next;
   }
-}
-
-function hexDigit(byte: number): number {
-  if (byte >= 0x30 && byte <= 0x39) return byte - 0x30;
-  const lower = byte | 0x20;
-  return lower >= 0x61 && lower <= 0x66 ? lower - 0x57 : -1;
 }
 
 const HOST =
