@@ -195,3 +195,10 @@ export function joinLines(lines: Iterable<ByteString>): ByteString {
 export function shellQuote(text: ByteString): ByteString {
   return `'${text.replace(/['!]/g, "'\\$&'")}'`;
 }
+
+/** The varint of packs, indexes and reftables: high bits first, and one form for each number. */
+export function offsetVarint(value: number): Uint8Array {
+  const bytes = [value % 128];
+  while ((value = Math.floor(value / 128)) > 0) bytes.unshift(0x80 | (--value % 128));
+  return Uint8Array.from(bytes);
+}

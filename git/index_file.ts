@@ -7,7 +7,14 @@
  *
  * @module
  */
-import { type ByteString, ByteWriter, readU32, toByteString, toHex } from "./_bytes.ts";
+import {
+  type ByteString,
+  ByteWriter,
+  offsetVarint,
+  readU32,
+  toByteString,
+  toHex,
+} from "./_bytes.ts";
 import { readFileIfAny, stat } from "./_files.ts";
 import { mergeSplitEntries, parseSplitLink, type SplitLink } from "./_split_index.ts";
 import { corrupt } from "./errors.ts";
@@ -547,10 +554,7 @@ export function formatIndex(index: GitIndex, skipHash = false): Uint8Array {
       let common = 0;
       const n = Math.min(previous.length, entry.path.length);
       while (common < n && previous.charCodeAt(common) === entry.path.charCodeAt(common)) common++;
-      let strip = previous.length - common;
-      const bytes = [strip & 0x7f];
-      while ((strip >>= 7) !== 0) bytes.push(0x80 | (--strip & 0x7f));
-      for (let i = bytes.length - 1; i >= 0; i--) out.byte(bytes[i]!);
+      out.append(offsetVarint(previous.length - common));
       out.text(entry.path.slice(common));
       out.byte(0);
       previous = entry.path;

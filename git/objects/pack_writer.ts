@@ -11,7 +11,7 @@
 import { partitionPoint } from "../../_internal/partition_point.ts";
 import { sleep, systemClock } from "../../_internal/time.ts";
 import { zlib } from "../_builtins.ts";
-import { type ByteString, fromHex, readU32, toHex, writeU32 } from "../_bytes.ts";
+import { type ByteString, fromHex, offsetVarint, readU32, toHex, writeU32 } from "../_bytes.ts";
 import {
   directoryName,
   nativePath,
@@ -553,13 +553,6 @@ class ChunkBuffer {
   }
 }
 
-/** How a written delta names its base by distance. */
-function distanceBytes(distance: number): Uint8Array {
-  const bytes = [distance % 128];
-  while ((distance = Math.floor(distance / 128)) > 0) bytes.unshift(0x80 | (--distance % 128));
-  return Uint8Array.from(bytes);
-}
-
 /** The entry of a large object in blocks: copied from where it is stored, or compressed anew. */
 function* bigEntry(
   object: BigObject,
@@ -684,7 +677,7 @@ function* packChunksWithEntries(
     if (base === NO_BASE) header = packEntryHeader(type, size);
     else if (base >= 0 && base < count && options.offsetDeltas !== false) {
       header = packEntryHeader(OFS_DELTA, size);
-      name = distanceBytes(at - offsets[base]!);
+      name = offsetVarint(at - offsets[base]!);
     } else {
       header = packEntryHeader(REF_DELTA, size);
       name = fromHex(base >= 0 ? ids[base]! : plan.externalBases.get(i)!);

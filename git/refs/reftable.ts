@@ -13,6 +13,7 @@ import {
   ByteWriter,
   compareByteStrings,
   fromHex,
+  offsetVarint,
   readU32,
   toByteString,
   toHex,
@@ -161,11 +162,7 @@ export function parseReftable(data: Uint8Array, { rawSize }: HashAlgorithm): Ref
 }
 
 function varint(value: number): ByteString {
-  let text = String.fromCharCode(value % 128);
-  while ((value = Math.floor(value / 128)) > 0) {
-    text = String.fromCharCode(128 | --value % 128) + text;
-  }
-  return text;
+  return String.fromCharCode(...offsetVarint(value));
 }
 
 function counted(text: ByteString): ByteString {

@@ -454,8 +454,7 @@ export function createGitHost(options: GitHostOptions): (request: Request) => Pr
           },
         });
       } else {
-        const chunks: Uint8Array[] = [];
-        for await (const chunk of bodyChunks(request, requestLimit, scope)) chunks.push(chunk);
+        const chunks = await Array.fromAsync(bodyChunks(request, requestLimit, scope));
         const settings = uploadOptions(repository, options);
         const serve = version === 2 ? serveV2 : serveV0;
         parts = serve(repository, concatBytes(chunks), {

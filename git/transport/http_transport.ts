@@ -352,8 +352,7 @@ export class HttpTransport implements Transport {
     const limit = this.#options.config?.int("http.postbuffer") ?? 1 << 20;
     let makeBody: () => BodyInit;
     if (body instanceof Uint8Array ? body.length <= limit : body.size <= limit) {
-      const parts: Uint8Array[] = [];
-      for await (const chunk of bodyChunks(body)) parts.push(chunk);
+      const parts = await Array.fromAsync(bodyChunks(body));
       let whole = concatBytes(parts);
       if (whole.length > 1024 && service === "git-upload-pack") {
         whole = zlib().gzipSync(whole);

@@ -132,8 +132,7 @@ export class LocalTransport implements Transport {
         }
       })());
     }
-    const parts: Uint8Array[] = [];
-    for await (const chunk of bodyChunks(body)) parts.push(chunk);
+    const parts = await Array.fromAsync(bodyChunks(body));
     const whole = concatBytes(parts);
     const serve = this.#version === 2 ? serveV2 : serveV0;
     const repository = this.#open();
@@ -187,8 +186,7 @@ export class BundleTransport implements Transport {
   }
 
   async request(_service: GitService, body: RequestBody): Promise<PacketStream> {
-    const parts: Uint8Array[] = [];
-    for await (const chunk of bodyChunks(body)) parts.push(chunk);
+    const parts = await Array.fromAsync(bodyChunks(body));
     const reader = new PacketReader(concatBytes(parts));
     if (reader.line() === "command=ls-refs") {
       return new PacketStream(
