@@ -1,4 +1,5 @@
 /** Evaluates a compiled JSONPath: for `JsonPath` and for the streams. */
+import { countCodePoints } from "../_code_points.ts";
 import { decimalOf, isNumeric } from "./_decimal.ts";
 import { equal } from "./equal.ts";
 import { IRegexp, IRegexpError } from "./i_regexp.ts";
@@ -240,7 +241,7 @@ export class PathEvaluator {
       }
       case "length": {
         const value = this.#valueOf(first!, current, root);
-        if (typeof value === "string") return codePointLength(value);
+        if (typeof value === "string") return countCodePoints(value);
         if (Array.isArray(value)) return value.length;
         return isContainer(value) ? Object.keys(value).length : NOTHING;
       }
@@ -292,12 +293,6 @@ function sliceBounds(
     Math.min(Math.max(normalize(start ?? length - 1), -1), length - 1),
     Math.min(Math.max(end === undefined ? -1 : normalize(end), -1), length - 1),
   ];
-}
-
-function codePointLength(text: string): number {
-  let count = 0;
-  for (let i = 0; i < text.length; count++) i += text.codePointAt(i)! > 0xffff ? 2 : 1;
-  return count;
 }
 
 /**

@@ -5,6 +5,7 @@
  * Tokens go to the handler as numbers and strings, no object a token. Open containers are one
  * byte each, nothing recurses.
  */
+import { countCodePoints } from "../_code_points.ts";
 import { flat, FLATTEN_EVERY } from "./_flat.ts";
 import { excerptOf, type JsonErrorCode, type JsonLocation, JsonSyntaxError } from "./error.ts";
 import { isIdentifierPart, isIdentifierStart, isJson5Space } from "./_unicode.ts";
@@ -356,7 +357,7 @@ export class Scanner {
       column = this.#column;
       lineStart = from;
     }
-    column += this.#ascii ? text.length - lineStart : codePoints(text, lineStart);
+    column += this.#ascii ? text.length - lineStart : countCodePoints(text, lineStart);
     if (!countBytes) return { line, column, bytes: 0 };
     return { line, column, bytes: this.#bytes + (this.#ascii ? text.length : utf8Length(text)) };
   }
@@ -923,18 +924,6 @@ export class Scanner {
     const end = this.#base + at;
     this.#handler.onToken(COMMENT, this.#tokenStart, end, "");
   }
-}
-
-function codePoints(text: string, from: number): number {
-  let count = text.length - from;
-  for (let i = from; i < text.length; i++) {
-    const code = text.charCodeAt(i);
-    if (code >= 0xdc00 && code <= 0xdfff && i > from) {
-      const before = text.charCodeAt(i - 1);
-      if (before >= 0xd800 && before <= 0xdbff) count--;
-    }
-  }
-  return count;
 }
 
 /** Bytes of `text` in UTF-8; half a surrogate pair counts three. */

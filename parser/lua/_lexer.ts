@@ -6,9 +6,6 @@
  */
 import { parseNumber } from "./_number.ts";
 
-/** Kinds of tokens that are not their own text. */
-export type TokenKind = "name" | "string" | "number" | "<eof>";
-
 const KEYWORDS = new Set(
   ("and break do else elseif end false for function if in local nil not or repeat return then true until while")
     .split(" "),

@@ -1,4 +1,5 @@
 /** The builtins of the books, those that a usable language needs beside them, and the modules of the standard library. */
+import { countCodePoints } from "../_code_points.ts";
 import { JsonNumber, JsonSyntaxError, parse } from "../json/mod.ts";
 import { hostFailure } from "./_host_call.ts";
 import { MonkeyError } from "./errors.ts";
@@ -84,14 +85,7 @@ function toInt(runtime: BuiltinContext, name: string, value: number): number | b
 }
 
 function length(value: Value): number | undefined {
-  if (typeof value === "string") {
-    let count = value.length;
-    for (let i = 1; i < value.length; i++) {
-      const trail = (value.charCodeAt(i) & 0xfc00) === 0xdc00;
-      if (trail && (value.charCodeAt(i - 1) & 0xfc00) === 0xd800) count--;
-    }
-    return count;
-  }
+  if (typeof value === "string") return countCodePoints(value);
   if (value instanceof MonkeyArray) return value.items.length;
   return value instanceof MonkeyHash ? value.pairs.size : undefined;
 }
