@@ -1,5 +1,6 @@
 /** The stack's own way to talk to its Redis server: for the console's page, checks and backups. */
-import type { Connection } from "../../../_internal/net/byte_stream.ts";
+import { concat } from "@std/bytes";
+import { type Connection, writeAll } from "../../../_internal/net/byte_stream.ts";
 import { dial } from "../../../_internal/net/dial.ts";
 import { systemClock, type Timer } from "../../../_internal/time.ts";
 import {
@@ -143,14 +144,7 @@ export class RedisSession implements Disposable {
   }
 
   async #exchange(commands: readonly (readonly string[])[]): Promise<RespValue[]> {
-    const requests = commands.map((command) => encodeRequest(command));
-    const bytes = new Uint8Array(requests.reduce((sum, { length }) => sum + length, 0));
-    let end = 0;
-    for (const request of requests) {
-      bytes.set(request, end);
-      end += request.length;
-    }
-    const sent = this.#send(bytes);
+    const sent = writeAll(this.#conn, concat(commands.map((command) => encodeRequest(command))));
     // A reply that is awaited below says more than what cut the sending off.
     sent.catch(() => {});
     const replies: RespValue[] = [];
@@ -168,10 +162,6 @@ export class RedisSession implements Disposable {
     }
     await sent;
     return replies;
-  }
-
-  async #send(bytes: Uint8Array): Promise<void> {
-    for (let sent = 0; sent < bytes.length;) sent += await this.#conn.write(bytes.subarray(sent));
   }
 
   #close(): void {
