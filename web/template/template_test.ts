@@ -101,6 +101,7 @@ Deno.test("`TemplateSet.render()` evaluates the language", async (t) => {
       "003.1|a  |+7|ff|&#34;q&#34;|%|true",
     ],
     ['{{printf "%d"}} {{printf "%s" 1 2}}', "%!d(MISSING) 1%!(EXTRA int=2)"],
+    ['{{printf "%.2f %.0e %q" 0.125 2.5 "\ue000"}}', "0.12 2e+00 &#34;\\ue000&#34;"],
     ['{{urlquery "a b&c"}}', "a+b%26c"],
     ['{{define "x"}}[{{.}}]{{end}}{{template "x" .name}}{{template "x"}}', "[Ada][]"],
     ['{{block "x" .list}}{{len .}}{{end}}', "3"],
