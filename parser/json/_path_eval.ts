@@ -1,5 +1,5 @@
 /** Evaluates a compiled JSONPath: for `JsonPath` and for the streams. */
-import { countCodePoints } from "../_code_points.ts";
+import { countCodePoints } from "../../_internal/code_points.ts";
 import { decimalOf, isNumeric } from "./_decimal.ts";
 import { equal } from "./equal.ts";
 import { IRegexp, IRegexpError } from "./i_regexp.ts";

@@ -5,7 +5,7 @@
  * Tokens go to the handler as numbers and strings, no object a token. Open containers are one
  * byte each, nothing recurses.
  */
-import { countCodePoints } from "../_code_points.ts";
+import { countCodePoints } from "../../_internal/code_points.ts";
 import { flat, FLATTEN_EVERY } from "./_flat.ts";
 import { excerptOf, type JsonErrorCode, type JsonLocation, JsonSyntaxError } from "./error.ts";
 import { isIdentifierPart, isIdentifierStart, isJson5Space } from "./_unicode.ts";

@@ -1,5 +1,5 @@
 /** The builtins of the books, those that a usable language needs beside them, and the modules of the standard library. */
-import { countCodePoints } from "../_code_points.ts";
+import { countCodePoints } from "../../_internal/code_points.ts";
 import { JsonNumber, JsonSyntaxError, parse } from "../json/mod.ts";
 import { hostFailure } from "./_host_call.ts";
 import { MonkeyError } from "./errors.ts";
