@@ -81,7 +81,7 @@ function checkContents(root: string): void {
     assertStringIncludes(notices, text);
   }
   const paths = readdirSync(root, { recursive: true, encoding: "utf8" });
-  assert(paths.includes(join("docs", "node.md")));
+  assert(paths.includes(join("docs", "reference", "node.md")));
   for (const path of paths.filter((path) => /\.(?:md|c?js)$/.test(path))) {
     const text = Deno.readTextFileSync(join(root, path));
     for (const local of [ROOT, join(homedir(), ".cache"), join(tmpdir(), "groundwork-")]) {

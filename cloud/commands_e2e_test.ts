@@ -1,4 +1,4 @@
-/** Walks all commands of `groundwork`, and checks what `docs/conventions.md` promises of them. */
+/** Walks all commands of `groundwork`, and checks what `docs/reference/conventions.md` promises of them. */
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { isUnderGroundwork, setProgramName } from "../_internal/cli/command_name.ts";
 import { aliasesOf, optionsOf, shownEntries, walkCommands } from "../_internal/cli/commands.ts";

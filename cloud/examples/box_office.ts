@@ -1,7 +1,7 @@
 /**
  * A box office across the modules: `POST /seats/12` books a seat under an etcd lock, asks an RPC
  * service for its price, stores the booking in PostgreSQL, and counts it in Redis, all in one trace.
- * Run as a program, it books a seat twice and prints the logs and traces. See docs/example.md.
+ * Run as a program, it books a seat twice and prints the logs and traces. See docs/guides/example.md.
  *
  * @module
  */

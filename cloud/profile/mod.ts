@@ -1,6 +1,6 @@
 /**
  * A profiler for Deno and Node.js programs: it records CPU time, allocations and stalls, reads and
- * writes pprof and V8's formats, and draws flame graphs. See docs/profiler.md.
+ * writes pprof and V8's formats, and draws flame graphs. See docs/tools/profiler.md.
  *
  * @example
  * ```ts

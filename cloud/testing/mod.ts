@@ -1,7 +1,7 @@
 /**
  * PostgreSQL, Redis, etcd, Prometheus, Elasticsearch and a log server for tests, on Deno and Node.js.
  * Each server runs on a thread of its own,
- * so fake timers and `execSync()` do not affect it. `docs/testing.md` has the set-up for each runner.
+ * so fake timers and `execSync()` do not affect it. `docs/guides/testing.md` has the set-up for each runner.
  *
  * @example
  * ```ts

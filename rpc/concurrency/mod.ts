@@ -1,6 +1,6 @@
 /**
  * Go's concurrency for JavaScript: channels and `select`, task groups, locks, a pool of workers, and
- * tools that find races, deadlocks and leaks in tests. See docs/concurrency.md.
+ * tools that find races, deadlocks and leaks in tests. See docs/libraries/concurrency.md.
  *
  * @example
  * ```ts

@@ -11,7 +11,7 @@ const ON_LOOPBACK = `data:text/javascript,import { Server } from "node:net";
   const { listen } = Server.prototype;
   Server.prototype.listen = function (port) { return listen.call(this, port, "127.0.0.1"); };`;
 
-/** `docs/conformance.md` has the reasons. */
+/** `docs/reference/conformance.md` has the reasons. */
 const NOT_PASSED = {
   required: ["headers-store-Set-Cookie", "headers-store-Transfer-Encoding"],
   optimal: [

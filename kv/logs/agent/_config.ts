@@ -1,4 +1,4 @@
-/** The agent's configuration file. docs/logs.md describes each key. */
+/** The agent's configuration file. docs/services/loki_agent.md describes each key. */
 import { dirname, join, resolve } from "@std/path";
 import { hostname } from "node:os";
 import {

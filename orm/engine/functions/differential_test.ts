@@ -22,7 +22,7 @@ const context = testContext();
 const APPROXIMATE =
   /^(a?(sin|cos|tan|cot)2?[dh]?|exp|ln|log(10)?|pow(er)?|\^|cbrt|\|\|\/|date_part)$/;
 
-/** The differences that docs/orm_engine_types.md lists. */
+/** The differences that docs/services/postgresql_types.md lists. */
 const KNOWN_DIFFERENCES = [
   /[^ -~].*::"char"::"bpchar"/,
   /(@\?|_exists).*'-\$/,
