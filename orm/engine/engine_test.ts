@@ -193,7 +193,9 @@ Deno.test("Engine.socket() refuses an unknown user once a role has been created"
 });
 
 Deno.test("the manual's query finds the columns that may hold misread jsonb numbers (e2e)", async () => {
-  const page = await Deno.readTextFile(new URL("../../docs/orm_engine_repair.md", import.meta.url));
+  const page = await Deno.readTextFile(
+    new URL("../../docs/services/postgresql_repair.md", import.meta.url),
+  );
   await using db = await engineWith(`create domain document as jsonb; create schema app;
     create table app."T" (source jsonb, copy document, other jsonb);
     insert into app."T" values ('19.99', '1999', '{"a": 1}'), ('0.0', 'null', '"7"'), (null, null, null)`);

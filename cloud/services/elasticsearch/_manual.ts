@@ -11,7 +11,7 @@ export interface Section {
 
 /** The manual, and its index. */
 export interface Manual {
-  /** The sections by the page's name, which is that of its file without `.md`. */
+  /** The sections by the page's name, which is its path without `.md`: `services/redis`. */
   readonly pages: ReadonlyMap<string, readonly Section[]>;
   readonly index: SearchIndex;
 }
@@ -43,15 +43,21 @@ function plainText(markdown: string): string {
     .replace(/^\|(.*)\|$/gm, (_, cells: string) => `${cells.replace(/ +\| +/g, " · ").trim()}\n`);
 }
 
+async function readPages(folder: string, pages: Map<string, Section[]>): Promise<void> {
+  for await (const { name, isDirectory } of Deno.readDir(new URL(folder, FOLDER))) {
+    const path = folder + name;
+    if (isDirectory) await readPages(`${path}/`, pages);
+    else if (name.endsWith(".md")) {
+      pages.set(path.slice(0, -3), sectionsOf(await Deno.readTextFile(new URL(path, FOLDER))));
+    }
+  }
+}
+
 /** Reads and indexes the manual. It is empty if the package came without one, as from JSR. */
 export async function loadManual(): Promise<Manual> {
   const pages = new Map<string, Section[]>();
   try {
-    for await (const { name } of FOLDER.protocol === "file:" ? Deno.readDir(FOLDER) : []) {
-      if (name.endsWith(".md")) {
-        pages.set(name.slice(0, -3), sectionsOf(await Deno.readTextFile(new URL(name, FOLDER))));
-      }
-    }
+    if (FOLDER.protocol === "file:") await readPages("", pages);
   } catch (error) {
     if (!(error instanceof Deno.errors.NotFound)) throw error;
   }
@@ -68,7 +74,7 @@ export async function loadManual(): Promise<Manual> {
         id: `${name}#${anchor}`,
         title: heading === page ? page : `${page} › ${heading}`,
         text: plainText(markdown.slice(markdown.indexOf("\n") + 1)),
-        topic: name.split("_")[0],
+        topic: name.includes("/") ? name.split("/")[0] : "guides",
         page,
       }));
     }),

@@ -104,9 +104,11 @@ form.addEventListener("input", async ({ target }) => {
 });
 `;
 
-function linkInManual(path: string): string | undefined {
-  const [, name, fragment = ""] = /^(?:(\w+)\.md)?(#.*)?$/.exec(path) ?? [];
-  return name ? `${PATH}/manual/${name}${fragment}` : fragment || undefined;
+/** Resolves a relative link of a page. A file outside the manual has no address here. */
+function linkInManual(page: string, target: string): string | undefined {
+  const url = URL.parse(target, `file:///docs/${page}.md`);
+  const name = /^\/docs\/(.+)\.md$/.exec(url?.pathname ?? "")?.[1];
+  return name && `${PATH}/manual/${name}${url!.hash}`;
 }
 
 function linkOfDocument({ document }: { document: object }): string | undefined {
@@ -171,8 +173,9 @@ function mount(console: ConsoleMount, opened: () => OpenSearch | undefined): voi
       scripts,
     });
   });
-  console.get("/manual/:name", async (c) => {
-    const sections = (await opened()?.manual())?.pages.get(c.param("name")!);
+  console.get("/manual/*name", async (c) => {
+    const name = c.param("name")!;
+    const sections = (await opened()?.manual())?.pages.get(name);
     if (sections === undefined) {
       return console.render(c, { text: "", problem: "The manual has no such page." }, {
         status: 404,
@@ -181,9 +184,10 @@ function mount(console: ConsoleMount, opened: () => OpenSearch | undefined): voi
       });
     }
     const { heading } = sections[0]!;
+    const resolve = (target: string) => linkInManual(name, target);
     const parts = sections.map(({ anchor, markdown }) => ({
       anchor,
-      html: safeHtml(renderMarkdown(markdown.replace(/^# .*/, ""), linkInManual)),
+      html: safeHtml(renderMarkdown(markdown.replace(/^# .*/, ""), resolve)),
     }));
     return console.render(c, { heading, sections: parts }, { title: heading, styles });
   });

@@ -54,6 +54,9 @@ Deno.test(
     }
     await click(".hit a[href*=search_analysis]");
     await shows("h1", "Text analysis");
+    await page.navigate(`${home}search/manual/services/kafka`);
+    await click(".manual a[href^='/search/manual/reference/conformance']");
+    await shows("h1", "Conformance suites");
 
     await page.navigate(`${home}search?index=shop&q=grean+tea`);
     await shows("#meant", "green tea");

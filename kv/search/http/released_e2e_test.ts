@@ -11,7 +11,9 @@ const BIG = "1234567890123456789";
 
 /** The search that the manual gives. */
 function searchOfManual(): string {
-  const page = Deno.readTextFileSync(new URL("../../../docs/search_server.md", import.meta.url));
+  const page = Deno.readTextFileSync(
+    new URL("../../../docs/services/elasticsearch.md", import.meta.url),
+  );
   return /## Numbers that an earlier version rounded[^]*?```json\n([^]*?)```/.exec(page)![1]!;
 }
 
