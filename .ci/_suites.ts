@@ -1,4 +1,4 @@
-/** Published test data: which there is, by the table in `docs/reference/conformance.md`, and what is missing. */
+/** Published test data: which there is, by the table in `CONTRIBUTING.md`, and what is missing. */
 import { join } from "@std/path";
 import { SUITES } from "../_internal/testing/suites.ts";
 import { ROOT } from "./_project.ts";
@@ -13,7 +13,7 @@ export interface Suite {
 }
 
 export function readSuites(): Suite[] {
-  const page = Deno.readTextFileSync(join(ROOT, "docs", "reference", "conformance.md"));
+  const page = Deno.readTextFileSync(join(ROOT, "CONTRIBUTING.md"));
   const row = /^\| `([\w/]+|[\w-]+)` +\| (.+?) +\| .+? +\| `(\S+\.ts)` +\|$/gm;
   return [...page.matchAll(row)].map(([, folder, source, usedBy]) => ({
     folder: folder!,
@@ -46,7 +46,7 @@ export function findSuites(files: readonly string[], args: readonly string[]): b
       complete = false;
       console.error(
         `Missing suite: ${folder} (${source}), which ${usedBy} reads. Run \`deno task suites\`, or ` +
-          `see docs/reference/conformance.md; --skip=${folder} leaves it out.`,
+          `see CONTRIBUTING.md; --skip=${folder} leaves it out.`,
       );
     }
   }

@@ -3,7 +3,7 @@ import { SOURCES } from "./_suite_sources.ts";
 import { listFiles } from "./_project.ts";
 import { readSuites } from "./_suites.ts";
 
-Deno.test("docs/reference/conformance.md lists the suite of every test that reads one, and no other", () => {
+Deno.test("CONTRIBUTING.md lists the suite of every test that reads one, and no other", () => {
   const readers = listFiles().filter((path) =>
     /_conformance_test\.ts$/.test(path) &&
     /\bSUITE\b|suites\.ts"|_test_cranfield\.ts"/.test(
