@@ -1,5 +1,5 @@
 /** `groundwork.yaml`: the services of a project, with their ports, databases and first-start scripts. */
-import { dirname, resolve } from "@std/path";
+import { dirname } from "@std/path";
 import { parse } from "@std/yaml";
 import { UsageError } from "../../_internal/cli/command_line.ts";
 import { didYouMean } from "../../_internal/did_you_mean.ts";
@@ -7,6 +7,7 @@ import { decodeText } from "../../_internal/text_file.ts";
 import { serviceNamed } from "../services/catalog.ts";
 import type { Settings } from "./definition.ts";
 import { readSelection, type Selection } from "./load_services.ts";
+import { resolveSettings } from "./resolve_settings.ts";
 
 /** Returns the services with their settings. Paths start in the file's folder. */
 export function readConfigFile(path: string): Selection {
@@ -49,18 +50,10 @@ function servicesOf(document: unknown, folder: string): Selection {
   return readSelection(named.map(([word, given]) => [word, settingsOf(word, given ?? {}, folder)]));
 }
 
-/** A single text stands for a list of one. What is of the wrong type is left for the check. */
 function settingsOf(word: string, given: unknown, folder: string): Settings {
-  const { settings } = serviceNamed(word);
+  const definition = serviceNamed(word);
   if (!isMapping(given)) {
     throw new Error(`the settings of ${word} must be keys with values, such as "port: 5000"`);
   }
-  const entries = Object.entries(given).map(([key, value]) => {
-    const { rule, isPath } = settings?.[key] ?? {};
-    const read = (one: unknown): unknown =>
-      isPath && typeof one === "string" && one !== "" ? resolve(folder, one) : one;
-    const whole = rule === "strings" && typeof value === "string" ? [value] : value;
-    return [key, Array.isArray(whole) ? whole.map(read) : read(whole)];
-  });
-  return Object.fromEntries(entries);
+  return resolveSettings(definition, given, folder);
 }

@@ -69,7 +69,9 @@ export function checkSettings<Given extends object>(
 ): Given {
   const rules: Record<string, Rule> = {};
   for (const { setting } of portsOf(definition)) rules[setting] = numeric("port");
-  for (const [name, { rule }] of Object.entries(definition.settings ?? {})) rules[name] = rule;
+  for (const [name, { rule, isOnlyForTests }] of Object.entries(definition.settings ?? {})) {
+    if (!isOnlyForTests) rules[name] = rule;
+  }
   return checkOptions(owner, settings as Settings, rules) as Given;
 }
 

@@ -33,11 +33,38 @@ export interface Port {
   readonly oldName?: string;
 }
 
-/** A setting of a service. */
+/**
+ * A setting as a flag of `run`. `--NAME` sets it for all named services that have it, and `--SERVICE-NAME`
+ * for one.
+ */
+export interface Flag {
+  /** @default {the setting's name with dashes: `time-zone` for `timeZone`} */
+  readonly name?: string;
+  /** The word for its value in the help: `folder`, `name=value`. Without one the flag stands for `true`. */
+  readonly value?: string;
+  /** Lets it be repeated: each use is an item of a list, or an entry `name=value` of a map. */
+  readonly collects?: "list" | "map";
+  /** Reads a value, an item, or what follows `=`, if that is not a text: `Number`, `JSON.parse`. */
+  parse?(text: string): unknown;
+  readonly help: string;
+}
+
+/**
+ * A setting of a service. It has the same name and rule in `groundwork.yaml`, `loadServices()`, `startX()`
+ * and `globalSetup()`.
+ */
 export interface Setting {
+  /** With `"strings"`, a single text stands for a list of one. */
   readonly rule: Rule;
-  /** Whether it holds paths, which start in the configuration file's folder or else in the current one. */
+  /**
+   * Whether it is a path, or a list or map with paths. They start in the configuration file's folder or else
+   * in the current one, and the service gets them absolute.
+   */
   readonly isPath?: boolean;
+  /** Present if servers for tests take it. */
+  readonly flag?: Flag;
+  /** Whether a stack refuses it. */
+  readonly isOnlyForTests?: boolean;
   /** Its value if the service is named without it. */
   readonly default?: unknown;
   /** Its value in a `start` of all services, which shows what they can do. */
@@ -79,24 +106,16 @@ export interface BackupDefinition {
 
 /** The server of a service for tests. */
 export interface TestingDefinition {
-  /** The module that calls `runThread()`. It finds the options in `workerData`. */
-  thread(): URL;
   /**
-   * Its options. One that is given as a function prepares the server: the thread sees `true`, the function
-   * is called with the URL, and `reset()` returns to the state after it.
+   * The module that calls `runThread()`. It finds the settings in `workerData`. One that is given as a
+   * function, like the `prepare` that every service takes, is `true` there: the function is called with the
+   * URL, and `reset()` returns to the state after it.
    */
-  readonly options?: Readonly<Record<string, TestingOption>>;
+  thread(): URL;
   /** Returns the URL and the environment variables for clients. */
   describe(
     site: Pick<Site, "hostname" | "port" | "address" | "settings">,
   ): { url: string; env: Record<string, string> };
-}
-
-/** An option of a server for tests, which is also one of `run`. */
-export interface TestingOption extends Pick<Setting, "rule" | "isPath"> {
-  /** The word for its value in the help: `folder`. */
-  readonly value: string;
-  readonly help: string;
 }
 
 /** A service that the stack can run. */

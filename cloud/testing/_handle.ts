@@ -95,7 +95,7 @@ export class Handle implements TestService {
 }
 
 /** Refuses arguments that a caller would expect to have an effect. */
-export function refuseArguments(owner: string, given: readonly unknown[]): void {
+function refuseArguments(owner: string, given: readonly unknown[]): void {
   if (given.some((value) => value !== undefined)) {
     throw new TypeError(`Cannot use ${owner}: it takes no arguments`);
   }

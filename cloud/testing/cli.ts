@@ -5,6 +5,7 @@ import { formatTerms } from "../../_internal/cli/help.ts";
 import { runCommands } from "../../_internal/cli/run_commands.ts";
 import { wordsOf } from "../services/catalog.ts";
 import type { ServiceDefinition } from "../stack/definition.ts";
+import { readServiceFlags, SERVICE_OPTIONS } from "./_flags.ts";
 import { startShared } from "./_shared.ts";
 import { testableNamed, testableServices } from "./start.ts";
 
@@ -12,15 +13,6 @@ const IS_WINDOWS = Deno.build.os === "windows";
 const SIGNALS: readonly Deno.Signal[] = IS_WINDOWS
   ? ["SIGINT"]
   : ["SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT"];
-
-/** The options of all services, each with its service. */
-const SERVICE_OPTIONS = testableServices().flatMap((service) =>
-  Object.entries(service.testing!.options ?? {}).map(([name, option]) => ({
-    ...option,
-    name,
-    service,
-  }))
-);
 
 function variablesOf({ name, testing }: ServiceDefinition): [name: string, variables: string] {
   const { env } = testing!.describe({ hostname: "", port: 0, address: "", settings: {} });
@@ -67,20 +59,14 @@ function passOn(signal: Deno.Signal, child: Deno.ChildProcess | undefined): void
   }
 }
 
-async function run({ args, words, text }: Given): Promise<number> {
+async function run(given: Given): Promise<number> {
+  const { args, words } = given;
   const own = args.includes("--") ? args.slice(0, args.indexOf("--")) : args;
   const child = args.slice(own.length + 1);
   const named = words.slice(0, words.length - child.length);
-  const wanted = new Map<ServiceDefinition, object>(named.map((word) => [readService(word), {}]));
-  if (wanted.size === 0) throw new UsageError("A service is missing.");
+  if (named.length === 0) throw new UsageError("A service is missing.");
+  const wanted = readServiceFlags(given, named.map(readService));
   if (!child[0]) throw new UsageError('A command is missing after "--".');
-  for (const { name, service } of SERVICE_OPTIONS) {
-    if (text[name] === undefined) continue;
-    const uses = own.filter((arg) => arg.split("=")[0] === `--${name}`);
-    if (uses.length > 1) throw new UsageError(`--${name} can be given only once.`);
-    if (!wanted.has(service)) throw new UsageError(`--${name} needs the service ${service.name}.`);
-    wanted.set(service, { ...wanted.get(service), [name]: text[name] });
-  }
   const services = await startShared(wanted);
   try {
     return await runChild(child, services.env);
@@ -96,17 +82,15 @@ export const COMMANDS: Command<void> = command<void, Options>({
   usage: "SERVICE... -- COMMAND [ARGUMENT...]",
   words: [0, Infinity],
   choices: testableServices().flatMap(wordsOf),
-  options: Object.fromEntries(
-    SERVICE_OPTIONS.map((
-      { name, value, help, service },
-    ) => [`--${name} <${value}>`, `${service.name}: ${help}`]),
-  ),
+  options: SERVICE_OPTIONS,
   details: `${
     formatTerms(
       "Services, and the environment variables that the command gets",
       testableServices().map(variablesOf),
     )
   }
+
+An option without the name of a service, such as --password, applies to all named services that have it.
 
 Signals are passed on to the command. The exit code is the command's; 128 plus the number of a
 signal that ended it; 127 if it is not found; 126 if it cannot be run. Needs all permissions (-A).`,

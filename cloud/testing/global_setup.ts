@@ -4,12 +4,12 @@ import type { ServiceDefinition, Settings } from "../stack/definition.ts";
 import { Handle } from "./_handle.ts";
 import { projectOf, publish, refuseOverlap } from "./_projects.ts";
 import { notStartedError, readShared, startShared } from "./_shared.ts";
-import { type PostgresOptions, testableNamed } from "./start.ts";
+import { type PostgresOptions, type ServiceOptions, testableNamed } from "./start.ts";
 import type { ServiceAlias, ServiceName, TestService } from "./test_service.ts";
 
 /** The services that {@linkcode globalSetup} starts, by name or alias; at least one. */
 export interface GlobalSetupOptions
-  extends Partial<Record<Exclude<ServiceAlias, "postgresql" | "sql">, boolean>> {
+  extends Partial<Record<Exclude<ServiceAlias, "postgresql" | "sql">, boolean | ServiceOptions>> {
   /** Starts PostgreSQL, with these options if any. */
   postgres?: boolean | PostgresOptions;
   /** The same as `postgres`. */
@@ -17,29 +17,26 @@ export interface GlobalSetupOptions
   /** The same as `postgres`. */
   sql?: boolean | PostgresOptions;
   /** Starts Redis. */
-  redis?: boolean;
+  redis?: boolean | ServiceOptions;
   /** Starts etcd. */
-  etcd?: boolean;
+  etcd?: boolean | ServiceOptions;
   /** Starts Prometheus. */
-  prometheus?: boolean;
+  prometheus?: boolean | ServiceOptions;
   /** Starts Elasticsearch. */
-  elasticsearch?: boolean;
+  elasticsearch?: boolean | ServiceOptions;
   /** Starts Deno KV. */
-  denokv?: boolean;
+  denokv?: boolean | ServiceOptions;
   /** Starts the log server. */
-  loki?: boolean;
+  loki?: boolean | ServiceOptions;
   /** The same as `loki`. */
-  logs?: boolean;
+  logs?: boolean | ServiceOptions;
   /** Starts the broker, for the clients of RabbitMQ and Kafka. */
-  broker?: boolean;
+  broker?: boolean | ServiceOptions;
 }
 
 /** Returns the services that the options name, each with its own options. */
 function readWanted(options: GlobalSetupOptions): Map<ServiceDefinition, object> {
-  const rules = CATALOG.flatMap((definition) => {
-    const rule = definition.testing?.options ? either("boolean", "object") : "boolean";
-    return wordsOf(definition).map((word) => [word, rule] as const);
-  });
+  const rules = CATALOG.flatMap(wordsOf).map((word) => [word, either("boolean", "object")]);
   const checked = checkOptions("globalSetup()", options as Settings, Object.fromEntries(rules));
   const wanted = new Map<ServiceDefinition, object>();
   for (const [word, value] of Object.entries(checked ?? {})) {

@@ -21,6 +21,7 @@
 export { globalSetup, type GlobalSetupOptions, sharedService } from "./global_setup.ts";
 export {
   type PostgresOptions,
+  type ServiceOptions,
   startBroker,
   startDenoKv,
   startElasticsearch,

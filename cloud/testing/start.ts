@@ -1,16 +1,24 @@
-import { resolve } from "node:path";
-import { fileURLToPath } from "node:url";
 import { Worker } from "node:worker_threads";
-import { checkOptions } from "../../_internal/options.ts";
+import { checkOptions, type Rule } from "../../_internal/options.ts";
 import { CATALOG, serviceNamed } from "../services/catalog.ts";
 import type { ServiceDefinition, Settings } from "../stack/definition.ts";
+import { resolveSettings } from "../stack/resolve_settings.ts";
 import { type Response, send, unwrap } from "./control.ts";
-import { Handle, refuseArguments } from "./_handle.ts";
+import { Handle } from "./_handle.ts";
 import type { TestService } from "./test_service.ts";
 import { TestServiceError } from "./test_service_error.ts";
 
+/** The options of every service. */
+export interface ServiceOptions {
+  /**
+   * Prepares the server at the URL that it is given, after all other options have had their effect. `reset()`
+   * returns to the state after it. If it fails, the server is stopped and its error passes through.
+   */
+  prepare?: (url: string) => unknown;
+}
+
 /** Options of {@linkcode startPostgres}. */
-export interface PostgresOptions {
+export interface PostgresOptions extends ServiceOptions {
   /**
    * A folder of numbered SQL files, or a function that migrates the database at the URL that it is
    * given. `reset()` returns to the state after it. By default the database is empty.
@@ -82,18 +90,18 @@ export async function startService(
   options: object = {},
   owner = definition.name,
 ): Promise<Handle> {
-  const known = definition.testing!.options ?? {};
-  const rules = Object.fromEntries(Object.entries(known).map(([name, { rule }]) => [name, rule]));
+  const rules: Record<string, Rule> = {};
+  for (const [name, { rule, flag }] of Object.entries(definition.settings ?? {})) {
+    if (flag !== undefined) rules[name] = rule;
+  }
+  rules["prepare"] = "function";
+  const settings = checkOptions(owner, resolveSettings(definition, options as Settings), rules);
   const setup: Record<string, unknown> = {};
   const preparations: ((url: string) => unknown)[] = [];
-  for (const [name, value] of Object.entries(checkOptions(owner, options as Settings, rules))) {
-    if (value === undefined) continue;
-    if (typeof value === "function") {
-      preparations.push(value as (url: string) => unknown);
-      setup[name] = true;
-    } else if (known[name]!.isPath) {
-      setup[name] = resolve(typeof value === "string" ? value : fileURLToPath((value as URL).href));
-    } else setup[name] = value;
+  for (const name of Object.keys(rules)) {
+    const value = settings[name];
+    if (typeof value === "function") preparations.push(value as (url: string) => unknown);
+    if (value !== undefined) setup[name] = typeof value === "function" || value;
   }
   const service = await startThread(definition, setup);
   if (preparations.length === 0) return service;
@@ -105,11 +113,6 @@ export async function startService(
     await service.stop();
     throw error;
   }
-}
-
-function startPlain(name: string, owner: string, none: readonly unknown[]): Promise<Handle> {
-  refuseArguments(owner, none);
-  return startService(serviceNamed(name));
 }
 
 /**
@@ -128,54 +131,54 @@ export function startPostgres(options: PostgresOptions = {}): Promise<TestServic
  * Starts a Redis-compatible server in memory, on a free port and a thread of its own. It does not keep
  * the process alive.
  */
-export async function startRedis(...none: []): Promise<TestService> {
-  return await startPlain("redis", "startRedis()", none);
+export function startRedis(options: ServiceOptions = {}): Promise<TestService> {
+  return startService(serviceNamed("redis"), options, "startRedis()");
 }
 
 /**
  * Starts an etcd-compatible server in memory, on a free port and a thread of its own. It does not keep
  * the process alive.
  */
-export async function startEtcd(...none: []): Promise<TestService> {
-  return await startPlain("etcd", "startEtcd()", none);
+export function startEtcd(options: ServiceOptions = {}): Promise<TestService> {
+  return startService(serviceNamed("etcd"), options, "startEtcd()");
 }
 
 /**
  * Starts a Prometheus-compatible server in memory, on a free port and a thread of its own. It takes
  * remote write and text import, scrapes nothing, and does not keep the process alive.
  */
-export async function startPrometheus(...none: []): Promise<TestService> {
-  return await startPlain("prometheus", "startPrometheus()", none);
+export function startPrometheus(options: ServiceOptions = {}): Promise<TestService> {
+  return startService(serviceNamed("prometheus"), options, "startPrometheus()");
 }
 
 /**
  * Starts a server for `Deno.openKv(url)` in memory, on a free port and a thread of its own. Its access
  * token is in `env`. It does not keep the process alive.
  */
-export async function startDenoKv(...none: []): Promise<TestService> {
-  return await startPlain("denokv", "startDenoKv()", none);
+export function startDenoKv(options: ServiceOptions = {}): Promise<TestService> {
+  return startService(serviceNamed("denokv"), options, "startDenoKv()");
 }
 
 /**
  * Starts a log server in memory, on a free port and a thread of its own. Shippers take it for Loki or
  * Elasticsearch, and `LogClient` searches it. It does not keep the process alive.
  */
-export async function startLogs(...none: []): Promise<TestService> {
-  return await startPlain("loki", "startLogs()", none);
+export function startLogs(options: ServiceOptions = {}): Promise<TestService> {
+  return startService(serviceNamed("loki"), options, "startLogs()");
 }
 
 /**
  * Starts a message broker in memory, on a thread of its own. One free port serves the clients of both
  * RabbitMQ and Kafka. It does not keep the process alive.
  */
-export async function startBroker(...none: []): Promise<TestService> {
-  return await startPlain("broker", "startBroker()", none);
+export function startBroker(options: ServiceOptions = {}): Promise<TestService> {
+  return startService(serviceNamed("broker"), options, "startBroker()");
 }
 
 /**
  * Starts an Elasticsearch-compatible server in memory, on a free port and a thread of its own. It does
  * not keep the process alive.
  */
-export async function startElasticsearch(...none: []): Promise<TestService> {
-  return await startPlain("elasticsearch", "startElasticsearch()", none);
+export function startElasticsearch(options: ServiceOptions = {}): Promise<TestService> {
+  return startService(serviceNamed("elasticsearch"), options, "startElasticsearch()");
 }

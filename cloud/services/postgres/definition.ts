@@ -14,8 +14,7 @@ const NAME = {
 const MIGRATIONS = {
   expected: "the path or file URL of a folder, or a function",
   test: (value: unknown) =>
-    typeof value === "function" || (typeof value === "string" && value !== "") ||
-    (value as URL).protocol === "file:",
+    typeof value === "function" || (typeof value === "string" && value !== ""),
 };
 
 /** The options of a server for tests, as its thread gets them. */
@@ -24,6 +23,7 @@ export interface PostgresSetup {
   readonly user?: string;
   /** A folder, or `true` if a function will run the migrations through the server's port. */
   readonly migrations?: string | true;
+  readonly prepare?: true;
 }
 
 export const POSTGRES = {
@@ -35,7 +35,26 @@ export const POSTGRES = {
   page: { path: "/sql", title: "PostgreSQL", icon: "M4 5h16v14H4zM4 10h16M10 10v9" },
   memoryShare: 1,
   ports: [{ default: 5_432, oldName: "sql" }],
-  settings: { databases: { rule: "strings" }, init: { rule: "strings", isPath: true } },
+  settings: {
+    migrations: {
+      rule: MIGRATIONS,
+      isPath: true,
+      isOnlyForTests: true,
+      flag: { value: "folder", help: "Run the numbered SQL files of this folder first." },
+    },
+    database: {
+      rule: NAME,
+      isOnlyForTests: true,
+      flag: { value: "name", help: "Name the database, and refuse unknown names." },
+    },
+    user: {
+      rule: NAME,
+      isOnlyForTests: true,
+      flag: { value: "name", help: "Name the superuser, and refuse unknown names." },
+    },
+    databases: { rule: "strings" },
+    init: { rule: "strings", isPath: true },
+  },
   module: () => new URL("./service.ts", import.meta.url),
   factory: "sqlService",
   thread: "at start",
@@ -50,16 +69,6 @@ export const POSTGRES = {
   backup: {},
   testing: {
     thread: () => new URL("./testing_thread.ts", import.meta.url),
-    options: {
-      migrations: {
-        rule: MIGRATIONS,
-        isPath: true,
-        value: "folder",
-        help: "Run the numbered SQL files of this folder first.",
-      },
-      database: { rule: NAME, value: "name", help: "Name the database, and refuse unknown names." },
-      user: { rule: NAME, value: "name", help: "Name the superuser, and refuse unknown names." },
-    },
     describe({ hostname, port, address, settings }) {
       const { user = DEFAULT_NAME, database = user }: PostgresSetup = settings;
       const [role, path] = [user, database].map(encodeURIComponent);

@@ -81,7 +81,7 @@ await runThread<Engine>(POSTGRES, {
     // Tools connect to it to create and drop other databases.
     if (database !== DEFAULT_NAME) await engine.query(`CREATE DATABASE ${DEFAULT_NAME}`);
     if (typeof setup.migrations === "string") await migrate(engine, setup.migrations);
-    if (isNamed || setup.migrations !== true) engine.separateDatabases();
+    if (isNamed || (setup.migrations !== true && !setup.prepare)) engine.separateDatabases();
     return engine;
   },
   start: (template, clock) => Promise.resolve(new PostgresBackend(template, clock)),

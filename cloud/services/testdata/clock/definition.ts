@@ -7,7 +7,9 @@ export const CLOCK = {
   title: "Clock",
   description: "Tells its zone.",
   ports: [{ default: 8_013 }],
-  settings: { zone: { rule: "string", default: "UTC" } },
+  settings: {
+    zone: { rule: "string", default: "UTC", flag: { value: "name", help: "The time zone." } },
+  },
   module: () => new URL("./service.ts", import.meta.url),
   factory: "clockService",
   thread: "at first use",
@@ -17,7 +19,6 @@ export const CLOCK = {
   backup: {},
   testing: {
     thread: () => new URL("./testing_thread.ts", import.meta.url),
-    options: { zone: { rule: "string", value: "name", help: "The time zone." } },
     describe: ({ address }) => ({ url: `http://${address}`, env: { CLOCK_ADDRESS: address } }),
   },
 } as const satisfies ServiceDefinition;
