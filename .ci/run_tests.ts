@@ -4,7 +4,7 @@
  *
  * `unit` runs the tests that stay in their process; `e2e` those that start a stack, a browser or another
  * program, and the examples in the documentation; `soak` both at full size. `conformance` runs the
- * published suites, and fails if one is missing that no `--skip=` names (see `docs/reference/conformance.md`).
+ * published suites, and fails if one is missing that no `--skip=` names (see `CONTRIBUTING.md`).
  * Other arguments are files and folders, or flags of `deno test` with their value after `=`.
  */
 import { join } from "@std/path";

@@ -1,6 +1,6 @@
 /**
  * Runs the unit tests and the manual's examples against the tarball's code, on each version of
- * Node.js that is supported. `docs/reference/node.md` states which tests are skipped.
+ * Node.js that is supported. `CONTRIBUTING.md` states which tests are skipped.
  *
  * Arguments are files and folders, what `.ci/std.ts` printed, and:
  *
