@@ -115,7 +115,7 @@ class Terminal implements AsyncDisposable {
   }
 }
 
-for (const page of listFiles().filter((path) => path.startsWith("docs/"))) {
+for (const page of listFiles().filter((path) => /^docs\/.*\.md$/.test(path))) {
   const commands = readCommands(page);
   if (commands.length === 0) continue;
   // Ignored on Windows, which has no `sh`.

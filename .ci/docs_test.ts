@@ -1,27 +1,8 @@
 import { assert, assertEquals } from "@std/assert";
-import { dirname, join } from "@std/path";
+import { join } from "@std/path";
 import { listFiles, ROOT } from "./_project.ts";
 
 const PAGES = listFiles().filter((path) => path.endsWith(".md"));
-
-function exists(path: string): boolean {
-  try {
-    return Deno.statSync(path) !== undefined;
-  } catch {
-    return false;
-  }
-}
-
-Deno.test("every link of the documentation to a file of the project leads to one", () => {
-  const broken: string[] = [];
-  for (const page of PAGES) {
-    const text = Deno.readTextFileSync(join(ROOT, page));
-    for (const [, target] of text.matchAll(/\]\((?!https?:|#)([^)#\s]+)(?:#[^)]*)?\)/g)) {
-      if (!exists(join(ROOT, dirname(page), target!))) broken.push(`${page}: ${target}`);
-    }
-  }
-  assertEquals(broken, []);
-});
 
 Deno.test("every `deno task` that the documentation names is one", () => {
   const { tasks } = JSON.parse(Deno.readTextFileSync(join(ROOT, "deno.json")));

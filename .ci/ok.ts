@@ -47,6 +47,7 @@ const steps: [name: string, run: () => Promise<boolean>][] = [
   ["floor", () => deno(["run", "-A", ...std, ".ci/floor.ts"])],
   ["shape", () => deno(["run", "-A", ...std, ".ci/shape.ts"])],
   ["words", () => deno(["run", "-A", ...std, ".ci/words.ts"])],
+  ["links", () => deno(["run", "-A", ...std, ".ci/links.ts"])],
   ["publish", () => deno(["run", "-A", ...std, ".ci/publish.ts", ...std])],
 ];
 

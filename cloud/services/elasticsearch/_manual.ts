@@ -19,7 +19,8 @@ export interface Manual {
 const FOLDER = new URL("../../../docs/", import.meta.url);
 const TEXT = { type: "text", analyzer: "english", variants: { words: "text" } } as const;
 
-function sectionsOf(markdown: string): Section[] {
+/** Splits a page at its headings, whose anchors are those that GitHub gives them. */
+export function sectionsOf(markdown: string): Section[] {
   const parts: string[][] = [];
   let isInCode = false;
   for (const line of markdown.split(/\r?\n/)) {
