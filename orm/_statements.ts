@@ -7,8 +7,13 @@ const POSTGRES =
   /[eE]'[^'\\]*(?:(?:\\[^]|'')[^'\\]*)*'?|(\$(?:[\p{L}_][\p{L}\p{N}_]*)?\$)[^]*?(?:\1|$)|\/\*|\\(?:un)?restrict .*/u
     .source;
 
+/** Returns a new global pattern for the tokens of a dialect. */
+export function tokenPattern(dialect: string): RegExp {
+  return new RegExp(`${dialect === "postgres" ? POSTGRES : SQLITE}|${COMMON}`, "gu");
+}
+
 /** The end of a comment of PostgreSQL's, where they nest; -1 if it is still open. */
-function commentEnd(text: string, from: number): number {
+export function commentEnd(text: string, from: number): number {
   const marks = /\/\*|\*\//g;
   marks.lastIndex = from;
   for (let depth = 1, mark; (mark = marks.exec(text)) !== null;) {
@@ -19,7 +24,7 @@ function commentEnd(text: string, from: number): number {
 }
 
 /** Follows the tokens of one statement to tell the semicolon that ends it from those within it. */
-class Nesting {
+export class Nesting {
   readonly #isPostgres: boolean;
   #head = "";
   #last = "";
@@ -66,7 +71,7 @@ export function splitStatements(
   dialect: string,
 ): { statements: ScriptStatement[]; rest: string } {
   const isPostgres = dialect === "postgres";
-  const tokens = new RegExp(`${isPostgres ? POSTGRES : SQLITE}|${COMMON}`, "gu");
+  const tokens = tokenPattern(dialect);
   const statements: ScriptStatement[] = [];
   let start: number | undefined;
   let nesting = new Nesting(isPostgres);

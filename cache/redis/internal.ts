@@ -1,2 +1,3 @@
 /** The parts of `cache/redis` that other units of the package use. Users cannot import this file. */
-export { Config } from "./_config.ts";
+export { canonicalName, Config } from "./_config.ts";
+export { quote } from "./_quote.ts";

@@ -26,19 +26,32 @@ export interface FirstStart {
  * renamed when all have succeeded, so neither a failure nor a crash leaves a part of their work.
  */
 export async function runFirstStart(start: FirstStart): Promise<void> {
-  const { folder, init = [], extension } = start;
+  const { folder, init = [], extension, log } = start;
   if (init.length === 0) return;
-  if (existsSync(folder) && readdirSync(folder).length > 0) {
-    return start.log(`Skipping the first-start scripts: ${folder} already has data`);
-  }
-  const scripts = init.flatMap((path) => filesOf(path, extension))
+  await fillOnce(folder, log, (staging) => start.fill(staging, readScripts(init, extension)));
+}
+
+/** Reads files, and folders of files that end in `extension`, in the order in which they run. */
+export function readScripts(paths: readonly string[], extension: string): Script[] {
+  return paths.flatMap((path) => filesOf(path, extension))
     .map((path) => ({ path, text: decodeText(readFileSync(path), path).text }));
+}
+
+/** The same as {@linkcode runFirstStart}, for a `fill` that finds its scripts itself. */
+export async function fillOnce(
+  folder: string,
+  log: (line: string) => void,
+  fill: (staging: string) => Promise<void>,
+): Promise<void> {
+  if (existsSync(folder) && readdirSync(folder).length > 0) {
+    return log(`Skipping the first-start scripts: ${folder} already has data`);
+  }
   const staging = `${folder}.first-start`;
   const discard = () => rmSync(staging, { recursive: true, force: true });
   discard();
   try {
     makePrivateFolder(staging);
-    await start.fill(staging, scripts);
+    await fill(staging);
     if (existsSync(folder)) Deno.removeSync(folder);
     renameSync(staging, folder);
     syncFolder(dirname(folder));

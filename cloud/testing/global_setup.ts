@@ -4,7 +4,12 @@ import type { ServiceDefinition, Settings } from "../stack/definition.ts";
 import { Handle } from "./_handle.ts";
 import { projectOf, publish, refuseOverlap } from "./_projects.ts";
 import { notStartedError, readShared, startShared } from "./_shared.ts";
-import { type PostgresOptions, type ServiceOptions, testableNamed } from "./start.ts";
+import {
+  type PostgresOptions,
+  type RedisOptions,
+  type ServiceOptions,
+  testableNamed,
+} from "./start.ts";
 import type { ServiceAlias, ServiceName, TestService } from "./test_service.ts";
 
 /** The services that {@linkcode globalSetup} starts, by name or alias; at least one. */
@@ -17,7 +22,7 @@ export interface GlobalSetupOptions
   /** The same as `postgres`. */
   sql?: boolean | PostgresOptions;
   /** Starts Redis. */
-  redis?: boolean | ServiceOptions;
+  redis?: boolean | RedisOptions;
   /** Starts etcd. */
   etcd?: boolean | ServiceOptions;
   /** Starts Prometheus. */

@@ -18,9 +18,12 @@
  *
  * @module
  */
+export type { PostgresSettings } from "../services/postgres/definition.ts";
+export type { RedisSettings } from "../services/redis/definition.ts";
 export { globalSetup, type GlobalSetupOptions, sharedService } from "./global_setup.ts";
 export {
   type PostgresOptions,
+  type RedisOptions,
   type ServiceOptions,
   startBroker,
   startDenoKv,

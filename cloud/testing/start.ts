@@ -1,6 +1,8 @@
 import { Worker } from "node:worker_threads";
 import { checkOptions, type Rule } from "../../_internal/options.ts";
 import { CATALOG, serviceNamed } from "../services/catalog.ts";
+import type { PostgresSettings } from "../services/postgres/definition.ts";
+import type { RedisSettings } from "../services/redis/definition.ts";
 import type { ServiceDefinition, Settings } from "../stack/definition.ts";
 import { resolveSettings } from "../stack/resolve_settings.ts";
 import { type Response, send, unwrap } from "./control.ts";
@@ -17,21 +19,21 @@ export interface ServiceOptions {
   prepare?: (url: string) => unknown;
 }
 
-/** Options of {@linkcode startPostgres}. */
-export interface PostgresOptions extends ServiceOptions {
+/**
+ * Options of {@linkcode startPostgres}. With `user`, `password`, `database` or `databases`, names and passwords
+ * are checked as PostgreSQL checks them. Otherwise any password is accepted, and an unknown database is created
+ * as the first one was after the migrations.
+ */
+export interface PostgresOptions extends ServiceOptions, PostgresSettings {
   /**
    * A folder of numbered SQL files, or a function that migrates the database at the URL that it is
    * given. `reset()` returns to the state after it. By default the database is empty.
    */
   migrations?: string | URL | ((url: string) => unknown);
-  /**
-   * The name of the database, like `POSTGRES_DB`; by default that of the user. With this or `user`, unknown
-   * names are refused. Otherwise an unknown database is created as the first one was after the migrations.
-   */
-  database?: string;
-  /** The name of the superuser, like `POSTGRES_USER`; `postgres` by default. */
-  user?: string;
 }
+
+/** Options of {@linkcode startRedis}. */
+export interface RedisOptions extends ServiceOptions, RedisSettings {}
 
 /** Returns the services that tests can start. */
 export function testableServices(): ServiceDefinition[] {
@@ -120,7 +122,7 @@ export async function startService(
  * keep the process alive.
  *
  * @throws {TestServiceError} With code `bad_migrations` or `migration_failed` for a folder of
- * migrations. The error of a migration function passes through.
+ * migrations, and the latter for an init script. The error of a migration function passes through.
  * @throws {TypeError} For an option that is unknown or of the wrong type.
  */
 export function startPostgres(options: PostgresOptions = {}): Promise<TestService> {
@@ -131,7 +133,7 @@ export function startPostgres(options: PostgresOptions = {}): Promise<TestServic
  * Starts a Redis-compatible server in memory, on a free port and a thread of its own. It does not keep
  * the process alive.
  */
-export function startRedis(options: ServiceOptions = {}): Promise<TestService> {
+export function startRedis(options: RedisOptions = {}): Promise<TestService> {
   return startService(serviceNamed("redis"), options, "startRedis()");
 }
 

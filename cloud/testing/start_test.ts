@@ -68,7 +68,7 @@ Deno.test("startPostgres() refuses unknown names once it was given its own", asy
     const [user, database] = login.split(" ");
     outcomes.push(await runAs(db.url, user!, database!, "SELECT current_user"));
   }
-  assertEquals(outcomes, ["app", "app", "3D000", "28000"]);
+  assertEquals(outcomes, ["app", "app", "3D000", "28P01"]);
 });
 
 Deno.test("startPostgres()", async (t) => {

@@ -3,12 +3,13 @@ import { resolve } from "node:path";
 import type { Duplex } from "node:stream";
 import { fileURLToPath } from "node:url";
 import { turn } from "../../_internal/event_loop.ts";
-import type { LogEntry } from "../../_internal/log.ts";
+import { type LogEntry, logEntry } from "../../_internal/log.ts";
 import { heapGuard, heapLimitBytes } from "../../_internal/memory.ts";
-import { checkOptions } from "../../_internal/options.ts";
+import { checkOptions, integer } from "../../_internal/options.ts";
 import { type Clock, systemClock } from "../../_internal/time.ts";
 import { outsideTrace } from "../../_internal/trace/tracer.ts";
 import { builtinLocale } from "./catalog/collations.ts";
+import { refuseSessionOnly } from "./commands/alter_system.ts";
 import { DatabaseError } from "../internal.ts";
 import { attach, createFunction } from "./attach.ts";
 import type { EngineSession, QueryOptions, QueryResult, SessionOptions } from "./engine_session.ts";
@@ -17,8 +18,10 @@ import { checkLimit, POLICY } from "./options.ts";
 import { dropTemporary } from "./session/backend.ts";
 import { Cluster } from "./session/cluster.ts";
 import { Folder } from "./session/folder.ts";
+import { logIn } from "./session/login.ts";
 import { repairFolder } from "./session/repair.ts";
 import { SqlError } from "./sql_error.ts";
+import { BASE_VERSION } from "./system/builtin_objects.ts";
 import type { AttachOptions, HostFunction, TableSource } from "./table_source.ts";
 import { LocalSocket } from "./wire/local_socket.ts";
 import { serveClient } from "./wire/startup.ts";
@@ -31,6 +34,17 @@ export interface EngineOptions {
   user?: string;
   /** The order of strings in databases that name none, such as `en_US.UTF-8`. @default {"C"} */
   locale?: string;
+  /**
+   * The major version of PostgreSQL that it reports, from 13 to 18. The SQL stays that of 15.
+   *
+   * @default {15}
+   */
+  version?: number;
+  /**
+   * Settings for all sessions, like `postgres -c name=value`. One that PostgreSQL has and the engine cannot
+   * change, such as `listen_addresses`, is left out with a warning in the `log`.
+   */
+  settings?: Readonly<Record<string, string | number | boolean>>;
   /**
    * The estimated size at which a result, a sort, a hash table or the rows that one statement writes
    * fail with 53200; by default an eighth of the JavaScript heap, which is 512 MiB of 4 GiB.
@@ -61,6 +75,8 @@ const RULES = {
   database: "string",
   user: "string",
   locale: "string",
+  version: integer(13, 18),
+  settings: "object",
   maxQueryBytes: "any",
   maxDatabaseBytes: "any",
   readableFolders: "strings",
@@ -68,7 +84,12 @@ const RULES = {
   clock: "clock",
   log: "log",
 } as const;
-const SESSION_RULES = { onNotice: "function", onNotification: "function" } as const;
+const SESSION_RULES = {
+  database: "string",
+  user: "string",
+  onNotice: "function",
+  onNotification: "function",
+} as const;
 /** The share of the heap that one statement may use by default. */
 const QUERY_SHARE = 1 / 8;
 
@@ -81,6 +102,26 @@ function checkPath(path: unknown, options: unknown): void {
     ? 'unknown option "dataDir". Did you mean Engine.open(dataDir)?'
     : "the path must be a string or a URL. Did you mean Engine.open(undefined, options)?";
   throw new DatabaseError("bad_query", `Cannot use Engine.open(): ${reason}`);
+}
+
+/** Checks settings, and keeps them for all later sessions. */
+function configure(cluster: Cluster, settings: NonNullable<EngineOptions["settings"]>): void {
+  const { config } = cluster;
+  for (const [written, value] of Object.entries(settings)) {
+    const name = written.toLowerCase().replaceAll("-", "_");
+    using backend = cluster.first.connect();
+    try {
+      refuseSessionOnly(name);
+      backend.settings.set(name, String(value), false);
+      config.settings.set(name, String(value));
+    } catch (error) {
+      if (!(error instanceof SqlError)) throw error;
+      const mayBeOfOtherVersion = error.code === "42704" && config.version !== BASE_VERSION;
+      if (error.code !== "0A000" && error.code !== "55P02" && !mayBeOfOtherVersion) throw error;
+      const message = `the setting ${name} has no effect: ${error.message}`;
+      cluster.log?.(logEntry("warn", message, {}, config.clock));
+    }
+  }
 }
 
 /** The shared state behind each engine, for the server. */
@@ -109,6 +150,7 @@ export class Engine implements AsyncDisposable {
    *
    * @throws {SqlError} With code 55000 if the folder holds other data or a newer format, and XX001 if its
    * contents are at odds. The errors of `kv` pass through, such as that for a folder in use or a damaged file.
+   * With code 42704 for an unknown setting, and 22023 for a setting's invalid value.
    * @throws {DatabaseError} With code `bad_query` for an option that is unknown or of the wrong type.
    * @throws {RangeError} For a limit that is not a positive number.
    */
@@ -119,6 +161,8 @@ export class Engine implements AsyncDisposable {
       database = "postgres",
       user = "postgres",
       locale,
+      version = BASE_VERSION,
+      settings = {},
       maxQueryBytes = Math.floor(heapLimitBytes() * QUERY_SHARE),
       maxDatabaseBytes = heapGuard.limitBytes,
       readableFolders = [],
@@ -134,6 +178,8 @@ export class Engine implements AsyncDisposable {
       database,
       user,
       locale,
+      version,
+      settings: new Map(),
       maxQueryBytes: checkLimit(owner, "maxQueryBytes", maxQueryBytes),
       maxDatabaseBytes: checkLimit(owner, "maxDatabaseBytes", maxDatabaseBytes),
       readableFolders: readableFolders.map((folder) => resolve(folder)),
@@ -142,6 +188,7 @@ export class Engine implements AsyncDisposable {
     cluster.functions = new Map(Object.entries(functions));
     cluster.unknownNames.isConfigured = (options.database ?? options.user) !== undefined;
     cluster.log = log;
+    configure(cluster, settings);
     if (path !== undefined) {
       cluster.folder = await Folder.open(path, cluster);
       cluster.databases.forEach((database) => dropTemporary(database));
@@ -237,10 +284,27 @@ export class Engine implements AsyncDisposable {
     return session;
   }
 
-  /** Starts a session, which runs concurrently with all others. */
+  /**
+   * Starts a session, which runs concurrently with all others.
+   *
+   * @throws {SqlError} With code 3D000 for an unknown database, and 28000 for a role that cannot log in.
+   */
   session(options: SessionOptions = {}): EngineSession {
     options = checkOptions("session()", options, SESSION_RULES, POLICY);
-    return new LocalSession(this.#cluster.first, options);
+    const cluster = this.#cluster;
+    const { database, user } = options;
+    if ((database ?? user) === undefined) return new LocalSession(cluster.first, options);
+    const session = new LocalSession(
+      cluster.database(database ?? cluster.config.database),
+      options,
+    );
+    try {
+      logIn(session.backend, user ?? cluster.config.user);
+      return session;
+    } catch (error) {
+      session.backend.close();
+      throw error;
+    }
   }
 
   /**

@@ -24,6 +24,10 @@ export interface QueryResult<Row = Record<string, unknown>> {
 
 /** Options of a session. */
 export interface SessionOptions {
+  /** The database; by default the first. With this or `user`, the session logs in as a client does. */
+  database?: string;
+  /** The role, which needs no password; by default the first. */
+  user?: string;
   /** Receives notices and warnings. */
   onNotice?(
     notice: { severity: string; code: string; message: string; fields: SqlErrorFields },

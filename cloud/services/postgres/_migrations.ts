@@ -2,8 +2,8 @@
 import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { decodeText } from "../../../_internal/text_file.ts";
-import type { Engine, SqlError } from "../../../orm/engine/mod.ts";
-import { partsOf, placeOf, type ScriptPart } from "./_script.ts";
+import type { Engine } from "../../../orm/engine/mod.ts";
+import { runScript } from "./_script.ts";
 import { TestServiceError } from "../../testing/test_service_error.ts";
 
 /** `1_users`, Flyway's `V1.2__users` and `V1_2__users`, and Diesel's `2024-01-31-120000_users`. */
@@ -75,27 +75,10 @@ export function readMigrations(folder: string): Migration[] {
   }
 }
 
-/** Runs each migration in a session of its own, so that none inherits another's settings. */
-export async function migrate(engine: Engine, folder: string): Promise<void> {
+export async function migrate(engine: Engine, database: string, folder: string): Promise<void> {
   for (const { path, sql } of readMigrations(folder)) {
-    await using session = engine.session();
-    let part: ScriptPart | undefined;
-    try {
-      for (part of partsOf(sql)) {
-        await session.query(part.sql, [], part.data === undefined ? {} : { copyData: part.data });
-      }
-      part = undefined;
-      // Only a transaction block takes a savepoint. Closing the session would roll that block back.
-      const isOpen = await session.query("SAVEPOINT open").then(() => true, () => false);
-      if (isOpen) throw new Error("it begins a transaction and does not commit it");
-    } catch (error) {
-      const { message, code } = error as SqlError;
-      const reason = code ? `${message} (${code})` : message;
-      const place = placeOf(path, part, error);
-      throw new TestServiceError(
-        "migration_failed",
-        `Cannot run the migration ${place}: ${reason}`,
-      );
-    }
+    await runScript(engine, database, path, sql).catch(({ message }) => {
+      throw new TestServiceError("migration_failed", `Cannot run the migration ${message}`);
+    });
   }
 }

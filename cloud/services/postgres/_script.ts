@@ -1,4 +1,6 @@
-/** Cuts a file of SQL into the queries that PostgreSQL can take. Most files are one query. */
+/** Runs a file of SQL as the queries that PostgreSQL can take. Most files are one query. */
+import { messageOf } from "../../../_internal/message_of.ts";
+import { type Engine, type EngineSession, SqlError } from "../../../orm/engine/mod.ts";
 import { statementsIn } from "../../../orm/internal.ts";
 
 /** One query of a script. */
@@ -17,7 +19,7 @@ const DUMPED =
 const NO_TRANSACTION =
   /^--\s*(?:(?:\+goose\s+)?no[ -]transaction|\+migrate\s+up\s+notransaction|migrate:up\s.*transaction:false)\s*$/im;
 
-function countLineBreaks(text: string): number {
+export function countLineBreaks(text: string): number {
   let count = 0;
   for (let at = text.indexOf("\n"); at >= 0; at = text.indexOf("\n", at + 1)) count++;
   return count;
@@ -51,12 +53,65 @@ export function* partsOf(script: string): Generator<ScriptPart> {
   yield* queriesOf(script.slice(start));
 }
 
+/** Returns the line of an error in a query that begins on `firstLine`, or that line if it names no position. */
+export function lineOf(sql: string, firstLine: number, error: unknown): number {
+  // PostgreSQL counts code points.
+  const before = [...sql].slice(0, Math.max(positionOf(error) - 1, 0));
+  return firstLine + countLineBreaks(before.join(""));
+}
+
+function positionOf(error: unknown): number {
+  return Number((error as { fields?: { position?: unknown } }).fields?.position ?? 0);
+}
+
 /** Returns `path:line` for an error in a part, or the path alone if the line is not known. */
 export function placeOf(path: string, part: ScriptPart | undefined, error: unknown): string {
   if (part === undefined) return path;
   if (part.data !== undefined) return `${path}:${part.line}`;
-  const position = Number((error as { fields?: { position?: unknown } }).fields?.position);
-  if (!(position > 0)) return path;
-  // PostgreSQL counts code points.
-  return `${path}:${part.line + countLineBreaks([...part.sql].slice(0, position - 1).join(""))}`;
+  return positionOf(error) > 0 ? `${path}:${lineOf(part.sql, part.line, error)}` : path;
+}
+
+/** Returns an error's message with its SQLSTATE. */
+export function reasonOf(error: unknown): string {
+  return error instanceof SqlError ? `${error.message} (${error.code})` : messageOf(error);
+}
+
+/** The failure of a script, with its file and, if that is known, its line. */
+export class ScriptError extends Error {
+  override readonly name = "ScriptError";
+
+  constructor(readonly place: string, cause: unknown) {
+    super(`${place}: ${reasonOf(cause)}`, { cause });
+  }
+}
+
+/** Closing the session would roll a transaction back. */
+export async function refuseOpenTransaction(session: EngineSession): Promise<void> {
+  // Only a transaction block takes a savepoint.
+  const isOpen = await session.query("SAVEPOINT open").then(() => true, () => false);
+  if (isOpen) throw new Error("it begins a transaction and does not commit it");
+}
+
+/**
+ * Runs a script in a session of its own, so that no other inherits its settings.
+ *
+ * @throws {ScriptError}
+ */
+export async function runScript(
+  engine: Engine,
+  database: string,
+  path: string,
+  text: string,
+): Promise<void> {
+  await using session = engine.session({ database });
+  let part: ScriptPart | undefined;
+  try {
+    for (part of partsOf(text)) {
+      await session.query(part.sql, [], part.data === undefined ? {} : { copyData: part.data });
+    }
+    part = undefined;
+    await refuseOpenTransaction(session);
+  } catch (error) {
+    throw new ScriptError(placeOf(path, part, error), error);
+  }
 }

@@ -12,8 +12,6 @@ import {
 } from "../../../orm/postgres/mod.ts";
 import { MessageReader, typeOf } from "./_messages.ts";
 
-export const FIRST_DATABASE = "postgres";
-
 /** Leaves every value as the server's text. A plain registry parses only these types. */
 const AS_TEXT = new TypeRegistry({ plain: true });
 for (const oid of [16, 17, 20, 21, 23, 26, 700, 701]) AS_TEXT.register(oid, { parse: String });
@@ -70,14 +68,13 @@ class BoundedSocket implements ServerSocket {
 /** Opens a session whose results are cut to `maxRows` rows. */
 export function connectTo(
   engine: Engine,
-  database: string,
+  login: { user: string; database: string },
   maxRows = Infinity,
 ): Promise<PostgresConnection> {
   return PostgresConnection.connect({
     socket: () =>
       new BoundedSocket(fromNodeSocket(engine.socket() as Socket) as ServerSocket, maxRows),
-    user: "postgres",
-    database,
+    ...login,
     sslMode: "disable",
     types: AS_TEXT,
   });
@@ -92,13 +89,4 @@ export async function runText(
   const options = { asArray: true, ...(signal && { signal }) } as const;
   const last = (await session.script(sql, options)).at(-1) as QueryResult<never> | undefined;
   return last ?? { rows: [], fields: [], command: "", rowCount: 0 };
-}
-
-/** Returns the databases that take connections. */
-export async function listDatabases(engine: Engine): Promise<string[]> {
-  await using session = engine.session();
-  const { rows } = await session.query<{ datname: string }>(
-    "SELECT datname FROM pg_database WHERE datallowconn AND NOT datistemplate ORDER BY oid",
-  );
-  return rows.map(({ datname }) => datname);
 }

@@ -1,46 +1,49 @@
-/** The databases and first-start scripts of the PostgreSQL service. */
-import { Engine } from "../../../orm/engine/mod.ts";
-import { type Script, scriptError } from "../../stack/first_start.ts";
-import { partsOf, placeOf, type ScriptPart } from "./_script.ts";
-import { connectTo, FIRST_DATABASE, listDatabases } from "./_session.ts";
+/** What the settings mean for an engine, in a stack and in tests. */
+import type { Engine, EngineOptions } from "../../../orm/engine/mod.ts";
+import { quote } from "../../../orm/internal.ts";
+import { DEFAULT_NAME, loginOf, type PostgresSettings } from "./definition.ts";
 
 /** PostgreSQL would cut a longer name, which then is never found. */
 const MAX_NAME_BYTES = 63;
 
-/** Creates those of the databases that do not exist. */
-export async function createDatabases(engine: Engine, names: readonly string[]): Promise<void> {
-  if (names.length === 0) return;
+/** Returns the engine's options. As after `initdb`, its first database is always `postgres`. */
+export function engineOptionsOf(given: PostgresSettings): EngineOptions {
+  const { user, version, locale, timeZone, settings } = given;
+  return {
+    database: DEFAULT_NAME,
+    ...user !== undefined && { user },
+    ...version !== undefined && { version },
+    ...locale !== undefined && { locale },
+    settings: { ...timeZone !== undefined && { timezone: timeZone }, ...settings },
+  };
+}
+
+/** Returns the databases that take connections. */
+export async function listDatabases(engine: Engine): Promise<string[]> {
   await using session = engine.session();
-  for (const name of new Set(names).difference(new Set(await listDatabases(engine)))) {
+  const { rows } = await session.query<{ datname: string }>(
+    "SELECT datname FROM pg_database WHERE datallowconn AND NOT datistemplate ORDER BY oid",
+  );
+  return rows.map(({ datname }) => datname);
+}
+
+/** Creates those of the settings' databases that do not exist. */
+export async function createDatabases(engine: Engine, settings: PostgresSettings): Promise<void> {
+  const names = new Set([loginOf(settings).database, ...settings.databases ?? []]);
+  names.delete(DEFAULT_NAME);
+  if (names.size === 0) return;
+  await using session = engine.session();
+  for (const name of names) {
     if (name === "" || new TextEncoder().encode(name).length > MAX_NAME_BYTES) {
       throw new Error(`the database name "${name}" must have 1 to ${MAX_NAME_BYTES} bytes`);
     }
-    await session.query(`CREATE DATABASE "${name.replaceAll('"', '""')}"`);
+    await session.query(`CREATE DATABASE ${quote(name)}`).catch((error) => {
+      if (error.code !== "42P04") throw error;
+    });
   }
 }
 
-/** Creates the databases in a new folder, and runs each script in the first, in a new session. */
-export async function fillEngine(
-  folder: string,
-  databases: readonly string[],
-  scripts: readonly Script[],
-): Promise<void> {
-  await using engine = await Engine.open(folder);
-  await createDatabases(engine, databases);
-  for (const { path, text } of scripts) {
-    await using session = await connectTo(engine, databases[0] ?? FIRST_DATABASE, 0);
-    let part: ScriptPart | undefined;
-    try {
-      for (part of partsOf(text)) {
-        if (part.data === undefined) await session.script(part.sql);
-        else await ReadableStream.from([part.data]).pipeTo(session.copyIn(part.sql).writable);
-      }
-      part = undefined;
-      if (session.transactionStatus !== "idle") {
-        throw new Error("it begins a transaction and does not commit it");
-      }
-    } catch (error) {
-      throw scriptError(placeOf(path, part, error), error);
-    }
-  }
+/** Returns the module that runs `initScripts` and `init`, which most starts do without. */
+export function loadInitScripts(): Promise<typeof import("./init_scripts.ts")> {
+  return import(new URL("./init_scripts.ts", import.meta.url).href);
 }

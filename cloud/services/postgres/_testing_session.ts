@@ -9,6 +9,7 @@ import { encodeMessage, HEADER_BYTES, MessageReader, stringAt, typeOf } from "./
 
 const CANCEL_REQUEST = 80_877_102;
 const ENCRYPTION_REQUESTS = [80_877_103, 80_877_104];
+const AUTHENTICATION_OK = encodeMessage("R", "\0\0\0\0");
 const SYNC = encodeMessage("S", "");
 /** A statement that changes only the session. */
 const SETUP_STATEMENT =
@@ -20,8 +21,8 @@ const MAX_SETUP_STEPS = 10_000;
 export interface SessionHost {
   readonly sessions: Set<PostgresSession>;
   readonly isReadOnly: boolean;
-  /** Connects to the current engine. */
-  openSocket(): Duplex;
+  /** Connects to the current engine, which may ask for a password unless the client has proved it. */
+  openSocket(isAuthenticated: boolean): Duplex;
 }
 
 function isSetup(sql: string): boolean {
@@ -45,6 +46,9 @@ export class PostgresSession extends Duplex {
   #hidden: string[] = [];
   /** The steps that the new engine has refused, such as a statement for a table that is gone. */
   readonly #failed = new Set<string>();
+  #isAuthenticated = false;
+  /** Whether the engine was replaced while the client proved its password. */
+  #isStale = false;
   #isInBatch = false;
   #isInTransaction = false;
   #wasSimpleQuery = false;
@@ -73,6 +77,9 @@ export class PostgresSession extends Duplex {
     if ((!this.#isIdle && !isLoggingIn) || this.#setup.size > MAX_SETUP_STEPS) {
       return void this.destroy();
     }
+    // An exchange of SCRAM cannot begin again, so it ends with the old engine.
+    this.#isStale = this.#startup !== undefined && !this.#isAuthenticated;
+    if (this.#isStale) return;
     const old = this.#socket;
     this.#socket = this.#openSocket();
     old.destroy();
@@ -103,7 +110,7 @@ export class PostgresSession extends Duplex {
   }
 
   #openSocket(): Duplex {
-    const socket = this.#host.openSocket();
+    const socket = this.#host.openSocket(this.#isAuthenticated);
     const responses = new MessageReader();
     const finish = () => {
       if (socket !== this.#socket) return;
@@ -117,8 +124,11 @@ export class PostgresSession extends Duplex {
         responses.feed(chunk);
         const shown: Buffer[] = [];
         for (let message; (message = responses.next(true));) {
+          this.#isAuthenticated ||= message.equals(AUTHENTICATION_OK);
+          if (this.#isStale && this.#isAuthenticated) break;
           if (this.#noteResponse(message)) shown.push(message);
         }
+        if (this.#isStale && this.#isAuthenticated) this.reattach();
         this.followReadOnly();
         if (shown.length > 0 && !this.push(Buffer.concat(shown))) socket.pause();
       },

@@ -1,9 +1,9 @@
 import type { ServiceDefinition } from "../../stack/definition.ts";
 
-/** The superuser, and its database, unless a test names them. */
+/** The superuser, and its database, unless the settings name them. */
 export const DEFAULT_NAME = "postgres";
-/** The superuser's password in tests, and in a stack without one. */
-export const LOCAL_PASSWORD = "postgres";
+/** The superuser's password, unless the settings or the stack have one. */
+const LOCAL_PASSWORD = "postgres";
 const MAX_NAME_BYTES = 63;
 const NAME = {
   expected: `a name of 1 to ${MAX_NAME_BYTES} bytes`,
@@ -17,13 +17,53 @@ const MIGRATIONS = {
     typeof value === "function" || (typeof value === "string" && value !== ""),
 };
 
-/** The options of a server for tests, as its thread gets them. */
-export interface PostgresSetup {
-  readonly database?: string;
-  readonly user?: string;
-  /** A folder, or `true` if a function will run the migrations through the server's port. */
-  readonly migrations?: string | true;
-  readonly prepare?: true;
+const VERSION = {
+  expected: "a major version from 13 to 18",
+  isRange: true,
+  test: (value: unknown) => [13, 14, 15, 16, 17, 18].includes(value as number),
+};
+const VALUES = {
+  expected: "an object whose values are strings, numbers or Booleans",
+  test: (value: unknown) =>
+    Object.prototype.toString.call(value) === "[object Object]" &&
+    Object.values(value as object).every((one) => /^(?:string|number|boolean)$/.test(typeof one)),
+};
+
+/** The settings of PostgreSQL, in a stack and in tests. */
+export interface PostgresSettings {
+  /** The name of the superuser, like `POSTGRES_USER`; `postgres` by default. */
+  user?: string;
+  /** Its password, like `POSTGRES_PASSWORD`; `postgres` by default. A stack's own password overrides it. */
+  password?: string;
+  /** The database of the URL and of scripts, like `POSTGRES_DB`; by default the first of `databases`, or the user's name. */
+  database?: string;
+  /** Databases that are created at each start if they are missing. */
+  databases?: readonly string[];
+  /** Whether any password is accepted, like `POSTGRES_HOST_AUTH_METHOD=trust`. A stack's own password overrides it. */
+  trust?: boolean;
+  /** The major version that the server reports, from 13 to 18; 15 by default. The SQL stays that of 15. */
+  version?: number;
+  /** The order of strings, such as `en_US.utf8`; by default `C`, which is that of code points. */
+  locale?: string;
+  /** The time zone of sessions; `UTC` by default. */
+  timeZone?: string;
+  /** Settings of the server, like `postgres -c name=value`. */
+  settings?: Readonly<Record<string, string | number | boolean>>;
+  /** Files or folders that run at the first start, as those in the official image's `/docker-entrypoint-initdb.d` do. */
+  initScripts?: string | URL | readonly (string | URL)[];
+  /** Environment variables for `initScripts`. */
+  initEnv?: Readonly<Record<string, string | number | boolean>>;
+  /** Whether `initScripts` may run `.sh` files and other commands, on this machine and with your rights. */
+  allowShell?: boolean;
+  /** SQL files, or folders of numbered ones, that run after `initScripts`, each as one transaction. */
+  init?: readonly string[];
+}
+
+/** Returns the names and the password of the superuser's URL. */
+export function loginOf(
+  { user = DEFAULT_NAME, password = LOCAL_PASSWORD, database, databases }: PostgresSettings,
+): { user: string; password: string; database: string } {
+  return { user, password, database: database ?? databases?.[0] ?? user };
 }
 
 export const POSTGRES = {
@@ -42,26 +82,53 @@ export const POSTGRES = {
       isOnlyForTests: true,
       flag: { value: "folder", help: "Run the numbered SQL files of this folder first." },
     },
-    database: {
-      rule: NAME,
-      isOnlyForTests: true,
-      flag: { value: "name", help: "Name the database, and refuse unknown names." },
+    user: { rule: NAME, flag: { value: "name", help: "Name the superuser." } },
+    password: { rule: "secret", flag: { value: "text", help: "Require this password." } },
+    database: { rule: NAME, flag: { value: "name", help: "Name the database." } },
+    databases: {
+      rule: "strings",
+      flag: { value: "name", collects: "list", help: "Create this database." },
     },
-    user: {
-      rule: NAME,
-      isOnlyForTests: true,
-      flag: { value: "name", help: "Name the superuser, and refuse unknown names." },
+    trust: { rule: "boolean", flag: { help: "Accept any password." } },
+    version: {
+      rule: VERSION,
+      flag: { value: "major", parse: Number, help: "Report this version, from 13 to 18." },
     },
-    databases: { rule: "strings" },
-    init: { rule: "strings", isPath: true },
+    locale: { rule: "string", flag: { value: "name", help: "Order strings by this locale." } },
+    timeZone: { rule: "string", flag: { value: "name", help: "The time zone of sessions." } },
+    settings: {
+      rule: VALUES,
+      flag: { name: "setting", value: "name=value", collects: "map", help: "Like postgres -c." },
+    },
+    initScripts: {
+      rule: "strings",
+      isPath: true,
+      flag: {
+        name: "init-script",
+        value: "path",
+        collects: "list",
+        help: "Run this file or folder as the official image does.",
+      },
+    },
+    initEnv: {
+      rule: VALUES,
+      flag: { value: "name=value", collects: "map", help: "A variable for init scripts." },
+    },
+    allowShell: { rule: "boolean", flag: { help: "Let init scripts use this machine's shell." } },
+    init: {
+      rule: "strings",
+      isPath: true,
+      flag: { value: "path", collects: "list", help: "Run this SQL file or folder first." },
+    },
   },
   module: () => new URL("./service.ts", import.meta.url),
   factory: "sqlService",
   thread: "at start",
   endpoints({ address, settings, hasPassword, quote }) {
-    const [database] = settings["databases"] as string[] | undefined ?? [];
-    const login = hasPassword ? DEFAULT_NAME : `${DEFAULT_NAME}:${LOCAL_PASSWORD}`;
-    const path = database ? `/${encodeURIComponent(database)}` : "";
+    const { user, password, database } = loginOf(settings);
+    const login = (hasPassword ? [user] : [user, password]).map(encodeURIComponent).join(":");
+    const isImplied = user === DEFAULT_NAME && !settings["database"] && !settings["databases"];
+    const path = isImplied ? "" : `/${encodeURIComponent(database)}`;
     const loginUrl = `postgres://${login}@${address}${path}`;
     const command = `psql ${quote(loginUrl)}`;
     return [{ label: "PostgreSQL protocol", url: `postgres://${address}`, loginUrl, command }];
@@ -70,11 +137,11 @@ export const POSTGRES = {
   testing: {
     thread: () => new URL("./testing_thread.ts", import.meta.url),
     describe({ hostname, port, address, settings }) {
-      const { user = DEFAULT_NAME, database = user }: PostgresSetup = settings;
-      const [role, path] = [user, database].map(encodeURIComponent);
-      const url = `postgres://${role}:${LOCAL_PASSWORD}@${address}/${path}`;
+      const { user, password, database } = loginOf(settings);
+      const [role, secret, path] = [user, password, database].map(encodeURIComponent);
+      const url = `postgres://${role}:${secret}@${address}/${path}`;
       const server = { PGHOST: hostname, PGPORT: String(port), PGSSLMODE: "disable" };
-      const login = { PGUSER: user, PGPASSWORD: LOCAL_PASSWORD, PGDATABASE: database };
+      const login = { PGUSER: user, PGPASSWORD: password, PGDATABASE: database };
       return { url, env: { DATABASE_URL: url, ...server, ...login } };
     },
   },

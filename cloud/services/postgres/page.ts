@@ -3,8 +3,9 @@ import { timeoutSignal } from "../../../_internal/time.ts";
 import { jsonCell, numberCell } from "../../console/export_rows.ts";
 import { type Engine, SqlError } from "../../../orm/engine/mod.ts";
 import type { PostgresConnection } from "../../../orm/postgres/mod.ts";
-import { connectTo, listDatabases, runText } from "./_session.ts";
-import { POSTGRES } from "./definition.ts";
+import { connectTo, runText } from "./_session.ts";
+import { listDatabases } from "./_setup.ts";
+import { DEFAULT_NAME, POSTGRES } from "./definition.ts";
 import type { ConsolePage } from "../../stack/service.ts";
 import {
   databasePage,
@@ -100,11 +101,20 @@ async function query(
 
 /** Each request has a session of its own, so nothing that it leaves behind reaches the next. */
 export class EngineView implements DatabaseView {
-  constructor(readonly engine: Engine, readonly database: string, readonly command: string) {}
+  constructor(
+    readonly engine: Engine,
+    readonly database: string,
+    readonly command: string,
+    readonly user = DEFAULT_NAME,
+  ) {}
+
+  get #login(): { user: string; database: string } {
+    return { user: this.user, database: this.database };
+  }
 
   /** Opens a session in a transaction that is rolled back. */
   async #peeking<Result>(read: (session: PostgresConnection) => Promise<Result>): Promise<Result> {
-    await using session = await connectTo(this.engine, this.database);
+    await using session = await connectTo(this.engine, this.#login);
     await session.script(`SET statement_timeout = ${TIMEOUT_MS}; SET lock_timeout = 250; BEGIN`);
     return await read(session);
   }
@@ -136,7 +146,7 @@ export class EngineView implements DatabaseView {
   /** Reads a fork, so that a slow download holds no lock. */
   async *scan(table: string): AsyncGenerator<Rows> {
     await using fork = this.engine.fork();
-    await using session = await connectTo(fork, this.database);
+    await using session = await connectTo(fork, this.#login);
     await session.script(`BEGIN; DECLARE download NO SCROLL CURSOR FOR TABLE ${table}`);
     while (true) {
       const { rows } = await query(session, `FETCH ${EXPORT_ROWS} FROM download`);
@@ -146,7 +156,7 @@ export class EngineView implements DatabaseView {
   }
 
   async run(statement: string, { maxRows, readOnly }: RunLimits): ReturnType<DatabaseView["run"]> {
-    await using session = await connectTo(this.engine, this.database, maxRows + 1);
+    await using session = await connectTo(this.engine, this.#login, maxRows + 1);
     await session.script(
       `SET statement_timeout = ${TIMEOUT_MS}; SET default_transaction_read_only = ${readOnly}`,
     );

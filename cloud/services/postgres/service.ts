@@ -3,32 +3,45 @@ import type { Span } from "../../../_internal/trace/span.ts";
 import { Tracer } from "../../../_internal/trace/tracer.ts";
 import { Engine, type EngineOptions, EngineServer } from "../../../orm/engine/mod.ts";
 import { DefinedService, siteOf } from "../../stack/defined_service.ts";
+import type { Settings } from "../../stack/definition.ts";
+import { resolveSettings } from "../../stack/resolve_settings.ts";
 import { EngineView, sqlPage } from "./page.ts";
 import { PortMemory, portProblemOf } from "../../stack/ports.ts";
-import { runFirstStart } from "../../stack/first_start.ts";
-import { FIRST_DATABASE } from "./_session.ts";
-import { createDatabases, fillEngine } from "./_setup.ts";
+import { fillOnce, scriptError } from "../../stack/first_start.ts";
+import { ScriptError } from "./_script.ts";
+import { createDatabases, engineOptionsOf, loadInitScripts } from "./_setup.ts";
 import { reportCommands } from "../../stack/traffic.ts";
 import type { ConsolePage, Endpoint, Service, ServiceContext } from "../../stack/service.ts";
-import { LOCAL_PASSWORD, POSTGRES } from "./definition.ts";
+import { loginOf, POSTGRES, type PostgresSettings } from "./definition.ts";
 
 /** Options of {@linkcode sqlService}. */
-export interface SqlServiceOptions {
+export interface SqlServiceOptions extends PostgresSettings {
   /** Port that must be free; without it 5432, or the next free one. 0 for any. */
   port?: number;
-  /** Databases that are created at each start if they are missing. */
-  databases?: readonly string[];
-  /** SQL files, or folders of them, that run at the first start in the first of `databases`. */
-  init?: readonly string[];
 }
 
 /**
  * A service that runs the PostgreSQL-compatible engine in the folder `sql` of the data folder, and as a
- * page of the console. The role `postgres` has the stack's password. In a stack without one its password
- * is `postgres`, and the engine listens on 127.0.0.1 only.
+ * page of the console. The superuser has the stack's password. In a stack without one it has that of the
+ * options, and the engine listens on 127.0.0.1 only.
  */
 export function sqlService(options: SqlServiceOptions = {}): Service {
   return new SqlService(POSTGRES, options);
+}
+
+/** Runs the first-start scripts in memory, where no commit waits for the disk, and writes the result. */
+async function fill(
+  folder: string,
+  settings: PostgresSettings,
+  log: (line: string) => void,
+): Promise<void> {
+  const { runInitScripts } = await loadInitScripts();
+  await using engine = await Engine.open(undefined, engineOptionsOf(settings));
+  await createDatabases(engine, settings);
+  await runInitScripts(engine, settings, { print: log, warn: log }).catch((error) => {
+    throw error instanceof ScriptError ? scriptError(error.place, error.cause) : error;
+  });
+  await engine.backup(folder);
 }
 
 interface Open {
@@ -62,19 +75,18 @@ class SqlService extends DefinedService<SqlServiceOptions> {
     const secret = context.access?.password;
     const hostname = secret === undefined ? "127.0.0.1" : context.hostname;
     const limits = memoryBytes === undefined ? {} : { maxDatabaseBytes: memoryBytes };
-    const { init, databases = [] } = this.options;
+    const settings: PostgresSettings = {
+      ...resolveSettings(POSTGRES, this.options as Settings),
+      ...secret !== undefined && { password: secret, trust: false },
+    };
+    const { user, password, database: mainDatabase } = loginOf(settings);
     const folder = resolve(dataDir, this.name);
-    await runFirstStart({
-      folder,
-      init,
-      extension: ".sql",
-      fill: (staging, scripts) => fillEngine(staging, databases, scripts),
-      log,
-    });
-    // With its name given, the engine makes no database for a name that the console mistypes.
-    const settings: EngineOptions = {
+    if ([settings.init ?? [], settings.initScripts ?? []].flat().length > 0) {
+      await fillOnce(folder, log, (staging) => fill(staging, settings, log));
+    }
+    const options: EngineOptions = {
       ...limits,
-      database: FIRST_DATABASE,
+      ...engineOptionsOf(settings),
       log: ({ level, message, file, droppedBytes, path }) => {
         const details = [file ?? path, droppedBytes && `${droppedBytes} bytes`].filter(Boolean);
         context.record?.({
@@ -85,8 +97,9 @@ class SqlService extends DefinedService<SqlServiceOptions> {
       },
     };
     await using resources = new AsyncDisposableStack();
-    const engine = resources.use(await Engine.open(folder, settings));
-    await createDatabases(engine, databases);
+    const engine = resources.use(await Engine.open(folder, options));
+    await createDatabases(engine, settings);
+    const maxConnections = settings.settings?.["max_connections"];
     const tracer = new StatementCounter();
     resources.use(reportCommands(context.metrics, this.name, () => tracer.count));
     const server = resources.use(
@@ -98,7 +111,9 @@ class SqlService extends DefinedService<SqlServiceOptions> {
             port,
             hostname,
             tracer,
-            password: secret ?? LOCAL_PASSWORD,
+            password,
+            ...settings.trust && { hba: "host all all all trust" },
+            ...maxConnections !== undefined && { maxConnections: Number(maxConnections) },
             log: ({ level, message, address }) =>
               context.record?.({
                 level: level === "error" ? level : "warn",
@@ -112,9 +127,9 @@ class SqlService extends DefinedService<SqlServiceOptions> {
       ),
     );
     const local = { ...context, hostname };
-    const viewOf = (database = databases[0] ?? FIRST_DATABASE): EngineView => {
-      const site = siteOf(POSTGRES, local, { databases: [database] }, [server.port]);
-      return new EngineView(engine, database, POSTGRES.endpoints(site)[0]!.command);
+    const viewOf = (database = mainDatabase): EngineView => {
+      const site = siteOf(POSTGRES, local, { ...settings, database }, [server.port]);
+      return new EngineView(engine, database, POSTGRES.endpoints(site)[0]!.command, user);
     };
     this.#open = { engine, viewOf, server, resources: resources.move() };
     return this.endpointsAt(local, server.port);

@@ -4,15 +4,24 @@ import type { Duplex } from "node:stream";
 import { workerData } from "node:worker_threads";
 import { type Clock, systemClock } from "../../../_internal/time.ts";
 import { Engine } from "../../../orm/engine/mod.ts";
+import { passwordSockets } from "../../../orm/engine/internal.ts";
 import type { Backend } from "../../testing/backend.ts";
 import { migrate } from "./_migrations.ts";
+import { createDatabases, engineOptionsOf, loadInitScripts } from "./_setup.ts";
 import { PostgresSession, type SessionHost } from "./_testing_session.ts";
+import { TestServiceError } from "../../testing/test_service_error.ts";
 import { runThread } from "../../testing/thread.ts";
-import { DEFAULT_NAME, POSTGRES, type PostgresSetup } from "./definition.ts";
+import { loginOf, POSTGRES, type PostgresSettings } from "./definition.ts";
 
-const setup: PostgresSetup = workerData;
-const { user = DEFAULT_NAME, database = user } = setup;
-const isNamed = (setup.user ?? setup.database) !== undefined;
+/** `migrations` is a folder. It and `prepare` are `true` if a function will use the server's port. */
+const setup: PostgresSettings & { migrations?: string | true; prepare?: true } = workerData;
+const { password, database } = loginOf(setup);
+const isNamed = (setup.user ?? setup.password ?? setup.database ?? setup.databases) !== undefined;
+const passwordSocketOf = isNamed && !setup.trust ? passwordSockets(password) : undefined;
+
+function warn(message: string): void {
+  console.warn(`postgres: ${message}`);
+}
 
 /** An engine's forks share its clock, so that clock asks which server the running session belongs to. */
 const activeClock = new AsyncLocalStorage<Clock>();
@@ -39,8 +48,9 @@ class PostgresBackend implements Backend<Engine>, SessionHost {
     this.#clock = clock;
   }
 
-  openSocket(): Duplex {
-    return activeClock.run(this.#clock, () => this.#engine.socket());
+  openSocket(isAuthenticated: boolean): Duplex {
+    const open = isAuthenticated ? undefined : passwordSocketOf;
+    return activeClock.run(this.#clock, () => open?.(this.#engine) ?? this.#engine.socket());
   }
 
   connect(): Promise<Duplex> {
@@ -76,11 +86,22 @@ class PostgresBackend implements Backend<Engine>, SessionHost {
 
 await runThread<Engine>(POSTGRES, {
   async initialData() {
-    const names = isNamed ? { user, database } : {};
-    const engine = await Engine.open(undefined, { ...names, clock: SHARED_CLOCK });
-    // Tools connect to it to create and drop other databases.
-    if (database !== DEFAULT_NAME) await engine.query(`CREATE DATABASE ${DEFAULT_NAME}`);
-    if (typeof setup.migrations === "string") await migrate(engine, setup.migrations);
+    // An engine that is given a name refuses unknown ones.
+    const { database: first, ...options } = engineOptionsOf(setup);
+    const engine = await Engine.open(undefined, {
+      ...options,
+      ...isNamed && { database: first! },
+      clock: SHARED_CLOCK,
+      log: ({ message }) => warn(message),
+    });
+    await createDatabases(engine, setup);
+    if (setup.initScripts ?? setup.init) {
+      const { runInitScripts } = await loadInitScripts();
+      await runInitScripts(engine, setup, { print() {}, warn }).catch(({ message }) => {
+        throw new TestServiceError("migration_failed", `Cannot run the init script ${message}`);
+      });
+    }
+    if (typeof setup.migrations === "string") await migrate(engine, database, setup.migrations);
     if (isNamed || (setup.migrations !== true && !setup.prepare)) engine.separateDatabases();
     return engine;
   },

@@ -2,6 +2,7 @@
 import { join } from "@std/path";
 import type { ServiceContext } from "../../stack/service.ts";
 import { removeLines } from "../../stack/copy.ts";
+import { keyOf, type RedisSetup, requirePassword } from "./_settings.ts";
 import { REDIS } from "./definition.ts";
 
 export const CONFIG_FILE = "redis.conf";
@@ -12,22 +13,20 @@ export function removePassword(folder: string): string {
 }
 
 /**
- * Returns the server's configuration: the stack's defaults, what CONFIG REWRITE has kept, and what the
- * stack was told, in this order, as the last line of a name counts.
+ * Returns the server's configuration: the stack's defaults, what CONFIG REWRITE has kept, the
+ * settings, and what the stack was told, in this order, as the last line of a name counts.
  */
-export function configOf(folder: string, context: ServiceContext): string {
+export function configOf(folder: string, context: ServiceContext, setup: RedisSetup): string {
   const { memoryBytes, isMemoryChosen, access } = context;
   const memory = memoryBytes === undefined ? [] : [`maxmemory ${memoryBytes}`];
+  // A second line for a user is an error, and one for `save` adds to the first.
+  const given = new Set(setup.lines.map(keyOf));
+  const kept = removePassword(folder).split("\n").filter((line) => !given.has(keyOf(line)));
   return [
     ...memory,
-    removePassword(folder),
+    ...kept,
+    ...setup.lines,
     ...(isMemoryChosen ? memory : []),
-    requirePassword(access?.password ?? ""),
+    requirePassword(access?.password ?? setup.password ?? ""),
   ].join("\n");
-}
-
-/** The line of redis.conf that asks for a password, in its UTF-8 bytes, as clients send it. */
-function requirePassword(password: string): string {
-  const bytes = new TextEncoder().encode(password);
-  return `requirepass "${bytes.toHex().replaceAll(/../g, "\\x$&")}"`;
 }

@@ -1,26 +1,25 @@
 /** The first-start scripts of the Redis service: one command on each line, as typed into redis-cli. */
 import {
-  RedisServer,
-  type RedisServerOptions,
+  type RedisServer,
   RespErrorReply,
   type RespValue,
   splitArguments,
   utf8ByteString,
 } from "../../../cache/redis/mod.ts";
-import { type Script, scriptError } from "../../stack/first_start.ts";
+import type { Script } from "../../stack/first_start.ts";
 import { OwnUse, RedisSession } from "./_session.ts";
 
 /** A script that blocks, as by BLPOP, fails after this time. */
 const SCRIPT_MS = 600_000;
 
-/** Runs each script in a session of its own, on a server that only this function can log in to. */
-export async function fillRedis(
-  files: Pick<RedisServerOptions, "dir" | "aof">,
+/** Runs each script in a session of its own. `scriptError` makes the error for a file and line. */
+export async function runScripts(
+  { hostname, port }: RedisServer,
+  password: string | undefined,
   scripts: readonly Script[],
+  scriptError: (place: string, cause: unknown) => Error,
 ): Promise<void> {
-  const password = crypto.randomUUID();
-  await using server = await RedisServer.start({ ...files, port: 0, password });
-  const address = { hostname: server.hostname, port: server.port, password, ownUse: new OwnUse() };
+  const address = { hostname, port, ownUse: new OwnUse(), ...password && { password } };
   for (const { path, text } of scripts) {
     using session = await RedisSession.forUser(address, SCRIPT_MS);
     for (const [index, line] of text.split(/\r\n?|\n/).entries()) {

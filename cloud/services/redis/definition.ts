@@ -1,5 +1,26 @@
 import type { ServiceDefinition } from "../../stack/definition.ts";
 
+const FILE = {
+  expected: "the path of a file",
+  test: (path: unknown) => typeof path === "string" && path !== "",
+};
+
+/** The settings of Redis, in a stack and in tests. */
+export interface RedisSettings {
+  /** The flags of redis-server, such as `["--maxmemory", "64mb"]`. They override `config`. */
+  args?: readonly string[];
+  /** The path of a `redis.conf`, which is only read. Its paths, ports and daemon settings have no effect. */
+  config?: string | URL;
+  /** The password. It overrides `requirepass`, and a stack's own password overrides it. */
+  password?: string;
+  /** Files with a command on each line, or folders of `.redis` files, that run at the first start. */
+  init?: readonly string[];
+}
+
+function urlOf(address: string, { password }: RedisSettings): string {
+  return `redis://${password === undefined ? "" : `:${encodeURIComponent(password)}@`}${address}`;
+}
+
 export const REDIS = {
   name: "redis",
   title: "Redis",
@@ -11,22 +32,45 @@ export const REDIS = {
   },
   memoryShare: 3,
   ports: [{ default: 6_379 }],
-  settings: { init: { rule: "strings", isPath: true } },
+  settings: {
+    args: {
+      rule: "strings",
+      flag: {
+        name: "arg",
+        value: "flags",
+        collects: "list",
+        help: 'Flags of redis-server: --arg="--maxmemory 64mb".',
+      },
+    },
+    config: { rule: FILE, isPath: true, flag: { value: "file", help: "Read this redis.conf." } },
+    password: { rule: "secret", flag: { value: "text", help: "Require this password." } },
+    init: {
+      rule: "strings",
+      isPath: true,
+      flag: { value: "path", collects: "list", help: "Run the commands of this file first." },
+    },
+  },
   module: () => new URL("./service.ts", import.meta.url),
   factory: "redisService",
   thread: "at start",
-  endpoints({ hostname, port, address, hasPassword }) {
+  endpoints({ hostname, port, address, settings, hasPassword, quote }) {
+    const endpoint = { label: "Redis protocol", url: `redis://${address}` };
     const host = hostname === "127.0.0.1" ? "" : ` -h ${hostname}`;
     const command = `redis-cli${host} -p ${port}${hasPassword ? " --askpass" : ""}`;
-    return [{ label: "Redis protocol", url: `redis://${address}`, command }];
+    const { password }: RedisSettings = settings;
+    if (hasPassword || password === undefined) return [{ ...endpoint, command }];
+    const loginUrl = urlOf(address, settings);
+    return [{ ...endpoint, loginUrl, command: `${command} -a ${quote(password)}` }];
   },
   // Earlier versions wrote the stack's password there.
   backup: { secrets: { "redis.conf": /^[ \t]*requirepass[ \t].*\n?/gim } },
   testing: {
     thread: () => new URL("./testing_thread.ts", import.meta.url),
-    describe({ hostname, port, address }) {
-      const url = `redis://${address}`;
-      return { url, env: { REDIS_URL: url, REDIS_HOST: hostname, REDIS_PORT: String(port) } };
+    describe({ hostname, port, address, settings }) {
+      const { password }: RedisSettings = settings;
+      const url = urlOf(address, settings);
+      const env = { REDIS_URL: url, REDIS_HOST: hostname, REDIS_PORT: String(port) };
+      return { url, env: { ...env, ...password !== undefined && { REDIS_PASSWORD: password } } };
     },
   },
 } as const satisfies ServiceDefinition;

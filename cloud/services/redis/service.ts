@@ -5,22 +5,23 @@ import { sleep } from "../../../_internal/time.ts";
 import { RedisServer, RespErrorReply } from "../../../cache/redis/mod.ts";
 import { linkOrCopy } from "../../stack/copy.ts";
 import { redisPage } from "./page.ts";
-import { DefinedService } from "../../stack/defined_service.ts";
+import { DefinedService, siteOf } from "../../stack/defined_service.ts";
 import { PortMemory, portProblemOf } from "../../stack/ports.ts";
 import { type OpenRedis, OwnUse, RedisSession } from "./_session.ts";
-import { runFirstStart } from "../../stack/first_start.ts";
+import { runFirstStart, scriptError } from "../../stack/first_start.ts";
 import { CONFIG_FILE, configOf, removePassword } from "./_config.ts";
-import { fillRedis } from "./_setup.ts";
+import { readSetup } from "./_settings.ts";
+import type { Settings } from "../../stack/definition.ts";
+import { resolveSettings } from "../../stack/resolve_settings.ts";
+import { runScripts } from "./_setup.ts";
 import { reportCommands } from "../../stack/traffic.ts";
 import type { ConsolePage, Endpoint, Service, ServiceContext } from "../../stack/service.ts";
-import { REDIS } from "./definition.ts";
+import { REDIS, type RedisSettings } from "./definition.ts";
 
 /** Options of {@linkcode redisService}. */
-export interface RedisServiceOptions {
+export interface RedisServiceOptions extends RedisSettings {
   /** Port that must be free; without it 6379, or the next free one. 0 for any. */
   port?: number;
-  /** Files with a command on each line, or folders of `.redis` files, that run at the first start. */
-  init?: readonly string[];
 }
 
 const APPEND_FILE = "appendonly.aof";
@@ -53,16 +54,27 @@ class RedisService extends DefinedService<RedisServiceOptions> {
   protected override async open(context: ServiceContext): Promise<Endpoint[]> {
     const { hostname: listened, dataDir, log, access, record } = context;
     const dir = this.#folder = resolve(dataDir, this.name);
+    const setup = readSetup(
+      resolveSettings(REDIS, this.options as Settings),
+      (message) => record?.({ level: "warn", service: this.name, message }),
+    );
     await runFirstStart({
       folder: dir,
       init: this.options.init,
       extension: ".redis",
-      fill: (dir, scripts) => fillRedis({ dir, aof: join(dir, APPEND_FILE) }, scripts),
+      async fill(dir, scripts) {
+        const password = crypto.randomUUID();
+        const config = setup.lines.join("\n");
+        const aof = join(dir, APPEND_FILE);
+        // Only these scripts can log in.
+        await using server = await RedisServer.start({ dir, aof, config, port: 0, password });
+        await runScripts(server, password, scripts, scriptError);
+      },
       log,
     });
     makePrivateFolder(dir);
     const configFile = join(dir, CONFIG_FILE);
-    const config = configOf(dir, context);
+    const config = configOf(dir, context, setup);
     const ports = context.ports ?? new PortMemory(dataDir, log);
     const server = this.#server = await ports.claim(
       this.portChoice(),
@@ -91,11 +103,12 @@ class RedisService extends DefinedService<RedisServiceOptions> {
     );
     this.#watch(server);
     const { port } = server;
-    const password = access?.password;
+    const password = access?.password ?? setup.password;
     const near = isAnyAddress(listened) ? "127.0.0.1" : listened;
     // Without a password the server lets in nobody from elsewhere.
     const hostname = password === undefined ? near : listened;
-    const endpoints = this.endpointsAt({ ...context, hostname }, port);
+    const site = siteOf(REDIS, { ...context, hostname }, { password: setup.password }, [port]);
+    const endpoints: Endpoint[] = REDIS.endpoints(site);
     const ownUse = new OwnUse();
     this.#address = {
       hostname: near,

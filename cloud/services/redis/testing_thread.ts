@@ -1,7 +1,10 @@
 /** The thread of `startRedis()`. */
 import { Buffer } from "node:buffer";
 import type { Duplex } from "node:stream";
+import { workerData } from "node:worker_threads";
+import { messageOf } from "../../../_internal/message_of.ts";
 import { closeStream, type Connection, writeAll } from "../../../_internal/net/byte_stream.ts";
+import type { Clock } from "../../../_internal/time.ts";
 import { dial, dialSocket } from "../../../_internal/net/dial.ts";
 import {
   encodeRequest,
@@ -10,20 +13,30 @@ import {
   ReplyParser,
   RespErrorReply,
   type RespValue,
+  utf8ByteString,
 } from "../../../cache/redis/mod.ts";
 import type { Backend } from "../../testing/backend.ts";
 import { HOSTNAME } from "../../testing/control.ts";
 import { runThread } from "../../testing/thread.ts";
-import { REDIS } from "./definition.ts";
+import { TestServiceError } from "../../testing/test_service_error.ts";
+import { keyOf, readSetup, type RedisSetup } from "./_settings.ts";
+import { REDIS, type RedisSettings } from "./definition.ts";
 
 /** The commands that fill an empty server. */
 type RedisData = readonly string[][];
 
-/** One for each database. Their number cannot be changed while a server runs. */
-const SELECTS = Array.from({ length: 16 }, (_, index) => ["SELECT", String(index)]);
 /** Commands that are sent before their replies are read. */
 const PIPELINE_LENGTH = 500;
 const READ_BYTES = 65_536;
+
+const settings: RedisSettings = workerData;
+let setup: RedisSetup;
+
+function startServer(options: { clock?: Clock } = {}): Promise<RedisServer> {
+  // With save points it would write to the working directory.
+  const config = setup.lines.filter((line) => keyOf(line) !== "save").join("\n");
+  return RedisServer.start({ ...options, port: 0, config });
+}
 
 class RedisBackend implements Backend<RedisData> {
   readonly #server: RedisServer;
@@ -50,6 +63,12 @@ class RedisBackend implements Backend<RedisData> {
     Disposable & { run(commands: readonly string[][]): Promise<RespValue[]> }
   > {
     const connection = await dial({ hostname: HOSTNAME, port: this.#server.port });
+    if (setup.password !== undefined) {
+      await pipeline(connection, [["AUTH", utf8ByteString(setup.password)]]).catch((error) => {
+        closeStream(connection);
+        throw error;
+      });
+    }
     return {
       async run(commands) {
         const replies: RespValue[] = [];
@@ -80,16 +99,19 @@ class RedisBackend implements Backend<RedisData> {
 
   async #dump(): Promise<RedisData> {
     using session = await this.#open();
+    const [databases] = await session.run([["CONFIG", "GET", "databases"]]);
+    const length = Number((databases as string[])[1]);
+    const selects = Array.from({ length }, (_, index) => ["SELECT", String(index)]);
     const [libraries, functions, ...listed] = await session.run([
       ["FUNCTION", "LIST"],
       ["FUNCTION", "DUMP"],
-      ...SELECTS.flatMap((select) => [select, ["KEYS", "*"]]),
+      ...selects.flatMap((select) => [select, ["KEYS", "*"]]),
     ]);
     const data: string[][] = [];
     if ((libraries as unknown[]).length > 0) {
       data.push(["FUNCTION", "RESTORE", functions as string]);
     }
-    for (const [index, select] of SELECTS.entries()) {
+    for (const [index, select] of selects.entries()) {
       const keys = listed[2 * index + 1] as string[];
       if (keys.length === 0) continue;
       const reads = keys.flatMap((key) => [["PEXPIRETIME", key], ["DUMP", key]]);
@@ -142,9 +164,25 @@ async function pipeline(connection: Connection, commands: string[][]): Promise<R
 }
 
 await runThread<RedisData>(REDIS, {
-  initialData: () => Promise.resolve([]),
+  async initialData() {
+    setup = readSetup(settings, (message) => console.warn(`redis: ${message}`));
+    // The URL shows it also if it comes from `args` or `config`.
+    if (setup.password !== undefined) settings.password = setup.password;
+    if (settings.init === undefined) return [];
+    const { readScripts, runScripts }: typeof import("./init_scripts.ts") = await import(
+      new URL("./init_scripts.ts", import.meta.url).href
+    );
+    await using server = await startServer();
+    const scriptError = (place: string, cause: unknown) =>
+      new TestServiceError(
+        "migration_failed",
+        `Cannot run the init script ${place}: ${messageOf(cause)}`,
+      );
+    await runScripts(server, setup.password, readScripts(settings.init, ".redis"), scriptError);
+    return await new RedisBackend(server).capture();
+  },
   async start(data, clock) {
-    const backend = new RedisBackend(await RedisServer.start({ port: 0, clock }));
+    const backend = new RedisBackend(await startServer({ clock }));
     if (data.length > 0) await backend.restore(data);
     return backend;
   },

@@ -4,15 +4,20 @@ import type { SettingClause } from "../syntax/access_ast.ts";
 import type { CommandContext } from "./context.ts";
 import { refuseInBlock } from "./transactions.ts";
 
+/** Refuses what belongs to one session or transaction. */
+export function refuseSessionOnly(name: string): void {
+  if (/^(?:role|session_authorization|transaction_.*)$/.test(name)) {
+    throw new SqlError("55P02", `parameter "${name}" cannot be changed`);
+  }
+}
+
 /** Stores a setting for the sessions that start after `pg_reload_conf()`. */
 export function alterSystem(backend: CommandContext, clause: SettingClause): void {
   const { cluster } = backend.database;
   const { name = "", value = "on" } = clause;
   backend.names.rights.requireSuperuser("execute ALTER SYSTEM command");
   refuseInBlock(backend, "ALTER SYSTEM");
-  if (/^(?:role|session_authorization|transaction_.*)$/.test(name)) {
-    throw new SqlError("55P02", `parameter "${name}" cannot be changed`);
-  }
+  refuseSessionOnly(name);
   const old = Object.fromEntries(cluster.storedSettings);
   // No session can set `ssl`, so `amend` would refuse it.
   const changed = name === "ssl"

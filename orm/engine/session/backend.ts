@@ -143,7 +143,8 @@ export class Backend implements SystemContext {
     if (database.isClosed) throw new SqlError("57P03", "the database system is shutting down");
     this.clock = database.config.clock;
     this.startMicros = this.statementMicros = this.clock.now() * 1000;
-    this.settings = new Settings(settings, this, database.cluster.settings);
+    const system = [...database.cluster.settings, ...database.config.settings];
+    this.settings = new Settings(settings, this, system);
     this.pid = database.next.pid++;
     database.backends.set(this.pid, this);
   }

@@ -61,6 +61,7 @@ function guessSettings(backend: Backend, index: Index): void {
   const configured: Record<string, string> = {
     search_path: "public",
     ...Object.fromEntries(cluster.storedSettings),
+    ...Object.fromEntries(cluster.config.settings),
     ...own[0],
     ...role.settings[0],
     ...role.settings[oid],

@@ -14,6 +14,10 @@ export interface DatabaseConfig {
   readonly database: string;
   readonly user: string;
   readonly locale?: string | undefined;
+  /** The major version of PostgreSQL that it reports. */
+  readonly version: number;
+  /** The settings that the engine was opened with, which override those of ALTER SYSTEM. */
+  readonly settings: Map<string, string>;
   readonly maxQueryBytes: number;
   readonly maxDatabaseBytes: number;
   readonly readableFolders: readonly string[];

@@ -213,6 +213,11 @@ const DEFINITIONS = new Map(Object.entries<[string, Normalize?]>({
   constraint_exclusion: ["partition", oneOf("partition", "on", "off")],
 }));
 
+/** Settings of later versions that their dumps set. `pg_settings` does not list them. */
+const LATER_DEFINITIONS = new Map<string, [string, Normalize]>([
+  ["transaction_timeout", ["0", fixed]],
+]);
+
 /** Sessions ask for these at once, which must not cost building the table of the rarer settings. */
 const NOT_FOR_SERVERS = /\.|^(?:role|session_authorization|is_superuser)$/;
 
@@ -223,7 +228,7 @@ function serverSetting(name: string): ServerSetting | undefined {
 }
 
 function definitionOf(name: string): [string, Normalize?] | undefined {
-  const known = DEFINITIONS.get(name);
+  const known = DEFINITIONS.get(name) ?? LATER_DEFINITIONS.get(name);
   const setting = known ? undefined : serverSetting(name);
   if (!setting) return known;
   if (setting.context === "internal") return [setting.initial];
@@ -409,6 +414,8 @@ export class Settings {
     if (name === "max_connections" && this.backend.client.maxConnections) {
       return String(this.backend.client.maxConnections);
     }
+    if (name === "server_version") return `${this.backend.database.config.version}.0`;
+    if (name === "server_version_num") return `${this.backend.database.config.version}0000`;
     if (name === "lc_collate") {
       const { provider, locale } = this.backend.names.shared.defaultLocale;
       if (provider === "libc") return locale;

@@ -1,0 +1,72 @@
+/** Runs the shell for init scripts, with a server that lasts as long as the command. */
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import process from "node:process";
+import { type Engine, EngineServer } from "../../../orm/engine/mod.ts";
+
+/** As in the image, the Unix socket needs no password. Only this user can enter its folder. */
+const RULES = "local all all trust\nhost all all all scram-sha-256";
+/** The end of a command's output that is kept. */
+const MAX_OUTPUT_LENGTH = 65_536;
+const REPORTED_LINES = 10;
+/** Variables of this machine that would lead clients to another server. */
+const FOREIGN_VARIABLE = /^(?:PG|POSTGRES_)/;
+
+/**
+ * Executes the file `$1` if it is executable. Otherwise it is sourced, with the options and the functions
+ * that the image's entry point offers to scripts.
+ */
+export const RUN_FILE = `set -Eeo pipefail
+docker_process_sql() { psql -v ON_ERROR_STOP=1 --no-password --no-psqlrc "$@"; }
+psql=(docker_process_sql)
+if [ -x "$1" ]; then "$1"; exit; fi
+trap '[ ! -f "$BASH_SOURCE" ] || echo "$BASH_SOURCE:$LINENO: this command has failed" >&2' ERR
+. "$1"`;
+
+/**
+ * Runs a command in bash, and returns its standard output.
+ *
+ * @param env Its variables beside this process's. The `POSTGRES_…` ones say how clients log in.
+ * @throws {Error} With the end of its error output, if it fails.
+ */
+export async function runBash(
+  engine: Engine,
+  env: Readonly<Record<string, string>>,
+  command: string,
+  ...args: string[]
+): Promise<string> {
+  const folder = mkdtempSync(join(tmpdir(), "groundwork-"));
+  using _folder = { [Symbol.dispose]: () => rmSync(folder, { recursive: true, force: true }) };
+  const socket = process.platform === "win32" ? undefined : { socketDirectory: folder };
+  const password = env["POSTGRES_PASSWORD"]!;
+  await using server = await EngineServer.start({ engine, password, hba: RULES, ...socket });
+  const inherited = Object.entries(process.env).filter(([name]) => !FOREIGN_VARIABLE.test(name));
+  const child = spawn("bash", ["-c", command, "bash", ...args], {
+    stdio: ["ignore", "pipe", "pipe"],
+    env: {
+      ...Object.fromEntries(inherited),
+      PGUSER: env["POSTGRES_USER"],
+      PGPASSWORD: password,
+      PGDATABASE: env["POSTGRES_DB"],
+      ...env,
+      PGHOST: socket ? folder : server.hostname,
+      PGPORT: String(server.port),
+    },
+  });
+  const output = { stdout: "", stderr: "" };
+  for (const name of ["stdout", "stderr"] as const) {
+    child[name].setEncoding("utf8").on("data", (text) => {
+      output[name] = (output[name] + text).slice(-MAX_OUTPUT_LENGTH);
+    });
+  }
+  const [code, signal] = await once(child, "close").catch((cause) => {
+    throw new Error(`bash cannot be run: ${cause.message}`, { cause });
+  });
+  if (code === 0) return output.stdout.replace(/\r?\n$/, "");
+  const ending = signal ? `was ended by ${signal}` : `has ended with exit code ${code}`;
+  const lines = (output.stderr || output.stdout).trim().split("\n").slice(-REPORTED_LINES);
+  throw new Error([`the shell ${ending}`, ...lines].join("\n").trim());
+}

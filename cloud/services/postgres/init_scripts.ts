@@ -1,0 +1,92 @@
+/** `initScripts`, as `docker-entrypoint.sh` of the official image runs them, and `init`. */
+import { existsSync, readdirSync, statSync } from "node:fs";
+import { basename, dirname, join, resolve } from "node:path";
+import type { Engine } from "../../../orm/engine/mod.ts";
+import { readScripts } from "../../stack/first_start.ts";
+import { type PsqlHost, runPsql } from "./_psql.ts";
+import { runScript, ScriptError } from "./_script.ts";
+import { RUN_FILE, runBash } from "./_shell.ts";
+import { loginOf, type PostgresSettings } from "./definition.ts";
+
+const SCRIPT = /\.(?:sh|sql(?:\.(?:gz|xz|zst))?)$/;
+/** A path in the folder that the image runs, whose working directory is the root. */
+const IN_CONTAINER = /^(?:\.?\/)?docker-entrypoint-initdb\.d\/(.+)$/;
+/** The image's shell sorts names in its locale. */
+const SORT = 'SELECT name FROM unnest($1::text[]) AS name ORDER BY name COLLATE "en_US.utf8"';
+const NEEDS_SHELL = "it would run on this machine's shell, not in a container. " +
+  "If you trust it, allow that with --allow-shell, or the setting allowShell";
+
+/** Where the scripts' output and their warnings go. */
+export type ScriptOutput = Pick<PsqlHost, "print" | "warn">;
+
+/** A file that is named itself is SQL, unless it ends in `.sh`. */
+async function filesOf(engine: Engine, path: string, output: ScriptOutput): Promise<string[]> {
+  if (!existsSync(path)) throw new ScriptError(path, "there is no such file or folder");
+  if (!statSync(path).isDirectory()) return [path];
+  const names = readdirSync(path).filter((name) => !name.startsWith("."));
+  for (const name of names) {
+    if (!SCRIPT.test(name)) output.print(`Ignoring ${join(path, name)}`);
+  }
+  const scripts = names.filter((name) => SCRIPT.test(name));
+  await using session = engine.session();
+  const { rows } = await session.query<{ name: string }>(SORT, [scripts]);
+  return rows.map(({ name }) => join(path, name));
+}
+
+function locate(roots: readonly string[], path: string, from: string): string {
+  const name = IN_CONTAINER.exec(path)?.[1];
+  if (name === undefined) return resolve(dirname(from), path);
+  const places = roots.map((root) => basename(root) === name ? root : join(root, name));
+  return places.find((place) => existsSync(place)) ?? join(dirname(from), name);
+}
+
+/**
+ * Runs the scripts of the settings, whose paths are absolute. Their databases must exist.
+ *
+ * @throws {ScriptError} At the first that fails, or before any has run if one needs a shell in vain.
+ */
+export async function runInitScripts(
+  engine: Engine,
+  settings: PostgresSettings,
+  output: ScriptOutput,
+): Promise<void> {
+  const { allowShell = false, initEnv = {} } = settings;
+  const roots = settings.initScripts as readonly string[] | undefined ?? [];
+  const { user, password, database } = loginOf(settings);
+  const files = (await Promise.all(roots.map((path) => filesOf(engine, path, output)))).flat();
+  const forShell = files.find((path) => path.endsWith(".sh"));
+  if (forShell !== undefined && !allowShell) throw new ScriptError(forShell, NEEDS_SHELL);
+  const env = {
+    ...Object.fromEntries(Object.entries(initEnv).map(([name, value]) => [name, String(value)])),
+    POSTGRES_USER: user,
+    POSTGRES_PASSWORD: password,
+    POSTGRES_DB: database,
+  };
+  const host: PsqlHost = {
+    ...output,
+    engine,
+    user,
+    database,
+    env,
+    locate: (path, from) => locate(roots, path, from),
+    async runShell(command) {
+      if (!allowShell) throw new Error(NEEDS_SHELL);
+      return await runBash(engine, env, command);
+    },
+  };
+  for (const path of files) {
+    output.print(`Running ${path}`);
+    if (!path.endsWith(".sh")) await runPsql(host, path);
+    else {
+      const text = await runBash(engine, env, RUN_FILE, path).catch((error) => {
+        throw new ScriptError(path, error);
+      });
+      if (text !== "") output.print(text);
+    }
+  }
+  // The image restarts its server here, which applies ALTER SYSTEM.
+  await engine.query("SELECT pg_reload_conf()");
+  for (const { path, text } of readScripts(settings.init ?? [], ".sql")) {
+    await runScript(engine, database, path, text);
+  }
+}

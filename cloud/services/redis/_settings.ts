@@ -1,0 +1,98 @@
+/** Turns `config`, `args` and `password` into the lines of a redis.conf that is safe on this machine. */
+import { readFileSync } from "node:fs";
+import { messageOf } from "../../../_internal/message_of.ts";
+import { decodeText } from "../../../_internal/text_file.ts";
+import { canonicalName, Config, quote } from "../../../cache/redis/internal.ts";
+import { splitArguments, utf8ByteString } from "../../../cache/redis/mod.ts";
+import type { RedisSettings } from "./definition.ts";
+
+/** Files, addresses and the process, which the service chooses itself. Nearly every redis.conf has some. */
+const OWN_PARAMETER =
+  /^(?:dir|\w+(?:file|dir)name|logfile|pidfile|cluster-config-file|appendonly|port|bind|unixsocket\w*|protected-mode|daemonize|supervised|syslog-.*)$/;
+/** The same for what somebody has chosen, who is told. With protected configs a client could set `dir`. */
+const IGNORED_PARAMETER = /^(?:tls-.*|replicaof|cluster-enabled|enable-protected-configs)$/;
+
+/** The configuration of a server. */
+export interface RedisSetup {
+  /** Lines of a redis.conf. */
+  readonly lines: readonly string[];
+  /** That of the default user. */
+  readonly password: string | undefined;
+}
+
+/** Returns what a line sets: a parameter's name, or `user NAME`. */
+export function keyOf(line: string): string {
+  const [word = "", user] = splitArguments(utf8ByteString(line.trim())) ?? [];
+  const name = canonicalName(word);
+  return name === "user" ? `user ${user}` : name;
+}
+
+/** Returns the line that asks for a password. */
+export function requirePassword(password: string): string {
+  return `requirepass ${quote(utf8ByteString(password))}`;
+}
+
+/** As for redis-server, each `--name` begins a line, unless it is the first value of the one before. */
+function linesOfArguments(args: readonly string[]): string[] {
+  const lines: string[] = [];
+  for (const arg of args) {
+    const last = lines.at(-1);
+    const needsValue = last !== undefined && !last.includes(" ") && last !== "save";
+    if (arg.startsWith("--") && !needsValue) lines.push(...arg.slice(2).split(/\s+--/));
+    else if (last !== undefined) lines[lines.length - 1] += ` ${quote(utf8ByteString(arg))}`;
+    else throw new Error(`"${arg}" is not a flag such as --maxmemory. A file is given as config`);
+  }
+  return lines;
+}
+
+/** Empties the lines that must have no effect, which keeps the numbers of the others for errors. */
+function keepSafe(lines: readonly string[], warn: (message: string) => void): string[] {
+  return lines.map((line, index) => {
+    const name = keyOf(line);
+    if (name === "aclfile") {
+      throw new Error(
+        `Line ${index + 1}: aclfile is not supported: give its lines as "user" lines`,
+      );
+    }
+    const isIgnored = IGNORED_PARAMETER.test(name);
+    if (isIgnored && !/\sno\s*$/.test(line)) warn(`${name} has no effect here`);
+    return isIgnored || OWN_PARAMETER.test(name) ? "" : line;
+  });
+}
+
+function passwordOf(config: Config): string | undefined {
+  const rules = config.users.find(({ words }) => words[1] === "default")?.words;
+  if (rules !== undefined && !config.passwordOverrides) {
+    return rules.find((rule) => rule.startsWith(">"))?.slice(1);
+  }
+  return config.path("requirepass") || undefined;
+}
+
+/**
+ * Reads the settings, whose `config` is a path.
+ *
+ * @throws {Error} For a parameter that is unknown or has a bad value, with its file and line.
+ */
+export function readSetup(settings: RedisSettings, warn: (message: string) => void): RedisSetup {
+  const { config: path, args, password } = settings;
+  if ((path ?? args ?? password) === undefined) return { lines: [], password };
+  const config = new Config();
+  const load = (source: string, read: () => string[]): string[] => {
+    try {
+      const lines = keepSafe(read(), warn);
+      config.load(lines.join("\n"));
+      return lines;
+    } catch (cause) {
+      const [, line, reason] = /^(?:Line (\d+): )?(.*)$/s.exec(messageOf(cause))!;
+      const place = source === path && line !== undefined ? `${path}:${line}` : source;
+      throw new Error(`Cannot use ${place}: ${reason}`, { cause });
+    }
+  };
+  const readFile = () => decodeText(readFileSync(path!), String(path)).text.split("\n");
+  const lines = [
+    ...path === undefined ? [] : load(String(path), readFile),
+    ...load("the args of redis", () => linesOfArguments(args ?? [])),
+    ...password === undefined ? [] : [requirePassword(password)],
+  ];
+  return { lines, password: password ?? passwordOf(config) };
+}

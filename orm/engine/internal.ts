@@ -1,0 +1,2 @@
+/** The parts of `orm/engine` that other units of the package use. Users cannot import this file. */
+export { passwordSockets } from "./password_sockets.ts";
