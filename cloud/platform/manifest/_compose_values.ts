@@ -1,78 +1,23 @@
 /** The keys of a Compose service that need nothing else from the file, in their short and long forms. */
 import { defined } from "../../../_internal/defined.ts";
 import type { Autoscaling, HealthCheck, PublishedPort, ReleaseSettings } from "../spec.ts";
-import type { Field } from "./_field.ts";
-import type { Scope } from "./_variables.ts";
+import { type Field, MAX_PORTS, readCommand, readPort } from "../../compose/internal.ts";
 
-const MAX_PORTS = 100;
 /** Docker's defaults. A test that was written for them may be too slow or too costly for the platform's. */
 const TEST_INTERVAL_MS = 30_000, TEST_TIMEOUT_MS = 30_000;
-const WORD_PART =
-  /([ \t\r\n]+)|'([^']*)'|"((?:[^"\\]|\\[^])*)"|\\([^])|([^ \t\r\n'"\\;&|<>()`]+)|([^])/g;
-const CONTROLS: Readonly<Record<string, string>> = { n: "\n", t: "\t" };
 
-/** Reads a list of words, or a string that is split as a shell would split it. */
-export function readCommand(field: Field): string[] {
-  if (field.isList) return field.items().map((item) => item.text());
-  const words: string[] = [];
-  const unescape = (letter: string) => CONTROLS[letter] ?? letter;
-  let isInWord = false;
-  for (const [, space, single, double, escaped, plain, other] of field.text().matchAll(WORD_PART)) {
-    if (other !== undefined) {
-      // Compose drops the rest of a command at an operator, without a word.
-      field.fail(
-        `'"\\`.includes(other)
-          ? `a ${other} is not closed`
-          : `no shell reads the "${other}"; put it in quotes, or write sh -c '…'`,
-      );
-    }
-    if (space === undefined) {
-      const part = single ?? plain ??
-        double?.replace(/\\([^])/g, (_, letter) => unescape(letter)) ?? unescape(escaped!);
-      words.push((isInWord ? words.pop() : "") + part);
-    }
-    isInWord = space === undefined;
+/** Reads an item of `ports` or `expose`, and refuses what nodes cannot forward. */
+function readForwarded(item: Field): ReturnType<typeof readPort> {
+  if (item.isMapping) {
+    const keys = item.keys("target", "published", "host_ip", "protocol", "mode");
+    keys.protocol.allow("tcp");
+    keys.mode.allow("ingress");
   }
-  return words;
-}
-
-/** Reads `environment` or `build.args`. A name without a value takes that of the scope, if it has one. */
-export function readPairs(field: Field, scope: Scope): [string, string | undefined][] {
-  if (!field.isList) {
-    return field.entries().map((one) => [one.key, one.isSet ? one.text() : scope.get(one.key)]);
-  }
-  return field.items().map((item) => {
-    const [, name, value] = /^([^=]*)(?:=(.*))?$/s.exec(item.text())!;
-    return [name!, value ?? scope.get(name!)];
-  });
-}
-
-function portRange(field: Field, text: string): number[] {
-  const [, from, to = from] = /^(\d+)(?:-(\d+))?$/.exec(text) ?? [];
-  const first = Number(from), last = Number(to);
-  if (!(first >= 1 && first <= last && last <= 65_535)) {
-    field.fail(`expected a port from 1 to 65535 or a range, not "${text}"`);
-  }
-  if (last - first >= MAX_PORTS) field.fail(`a range has at most ${MAX_PORTS} ports`, "too_large");
-  return Array.from({ length: last - first + 1 }, (_, index) => first + index);
-}
-
-function withoutProtocol(field: Field): string {
-  const text = field.text().replace(/\/tcp$/i, "");
-  if (text.includes("/")) field.fail("only TCP is supported", "unsupported");
-  return text;
-}
-
-function portParts(field: Field): (string | undefined)[] {
-  if (!field.isMapping) {
-    const text = withoutProtocol(field);
-    return /^(?:(?:(.*):)?([^:]*):)?([^:]*)$/s.exec(text)!.slice(1);
-  }
-  const keys = field.keys("target", "published", "host_ip", "protocol", "mode");
-  keys.protocol.allow("tcp");
-  keys.mode.allow("ingress");
-  const text = (one: Field) => one.text();
-  return [keys.host_ip.optional(text), keys.published.optional(text), `${keys.target.integer()}`];
+  const mappings = readPort(item);
+  const { protocol, hostname, published } = mappings[0]!;
+  if (protocol !== "tcp") item.fail("only TCP is supported", "unsupported");
+  if (hostname && !published) item.fail("an address needs a published port", "unsupported");
+  return mappings;
 }
 
 /** Reads `ports` and `expose`: all of the application's ports in their order, and those that nodes forward. */
@@ -81,24 +26,18 @@ export function readPorts(
   exposed: Field,
 ): { targets: number[]; ports: PublishedPort[] } {
   const targets = new Set<number>(), ports: PublishedPort[] = [];
-  const add = (item: Field, range: number[]) => {
-    for (const target of range) targets.add(target);
+  for (const item of exposed.items()) {
+    if (item.text().includes(":")) item.fail(`expected a port or a range, not "${item.text()}"`);
+  }
+  for (const item of [...published.items(), ...exposed.items()]) {
+    for (const { target, published, hostname } of readForwarded(item)) {
+      targets.add(target);
+      if (published) ports.push({ published, target, ...defined({ hostname }) });
+    }
     if (Math.max(targets.size, ports.length) > MAX_PORTS) {
       item.fail(`a service has at most ${MAX_PORTS} ports`, "too_large");
     }
-  };
-  for (const item of published.items()) {
-    const [address, outer, inner] = portParts(item);
-    const range = portRange(item, inner!);
-    if (outer) {
-      const numbers = portRange(item, outer);
-      if (numbers.length !== range.length) item.fail("the two ranges must be of the same length");
-      const host = defined({ hostname: address?.replace(/^\[(.*)\]$/, "$1") || undefined });
-      ports.push(...range.map((target, at) => ({ published: numbers[at]!, target, ...host })));
-    } else if (address) item.fail("an address needs a published port", "unsupported");
-    add(item, range);
   }
-  for (const item of exposed.items()) add(item, portRange(item, withoutProtocol(item)));
   return { targets: [...targets], ports };
 }
 

@@ -1,10 +1,10 @@
 /** Decides what the files of a commit deploy. */
 import { decodeText } from "../../../_internal/text_file.ts";
 import { parse } from "../../../parser/json/mod.ts";
+import { COMPOSE_NAMES, Files } from "../../compose/internal.ts";
 import { PlatformError } from "../platform_error.ts";
 import type { SourcedDeployment } from "../spec.ts";
-import { COMPOSE_NAMES, Files } from "./_files.ts";
-import { readCompose } from "./compose.ts";
+import { asPlatformError, readCompose } from "./compose.ts";
 
 type Settings = Record<string, Record<string, unknown> | undefined> | null;
 
@@ -27,6 +27,18 @@ function readSettings(files: Files, name: string): Settings {
 
 /** Returns the services of the compose file, else the application `name` from a Dockerfile or a `start` task. */
 export async function detect(
+  name: string,
+  path: string,
+  say: (line: string) => void,
+): Promise<SourcedDeployment[]> {
+  try {
+    return await detectIn(name, path, say);
+  } catch (error) {
+    throw asPlatformError(error);
+  }
+}
+
+async function detectIn(
   name: string,
   path: string,
   say: (line: string) => void,

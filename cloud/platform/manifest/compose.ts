@@ -1,24 +1,32 @@
 /** Reads a file of the Compose specification (compose-spec.io) as deployments. */
-import { basename, dirname, join, relative, resolve } from "@std/path";
+import { basename, join, relative, resolve } from "@std/path";
 import { defined } from "../../../_internal/defined.ts";
-import { didYouMean } from "../../../_internal/did_you_mean.ts";
-import { decodeText, TextEncodingError } from "../../../_internal/text_file.ts";
+import {
+  COMPOSE_NAMES,
+  ComposeError,
+  declared,
+  type Field,
+  Files,
+  isFolder,
+  isInside,
+  OVERRIDE_NAMES,
+  readCommand,
+  readEnvironment,
+  readMount,
+  readPairs,
+  readProject,
+} from "../../compose/internal.ts";
 import { checkDeployment } from "../control/admission.ts";
 import { PLATFORM_LIMITS } from "../limits.ts";
 import { PlatformError } from "../platform_error.ts";
 import type { Secret, Source, SourcedDeployment, VolumeMount } from "../spec.ts";
 import {
   readAutoscaling,
-  readCommand,
   readDependencies,
   readDeploy,
   readHealth,
-  readPairs,
   readPorts,
 } from "./_compose_values.ts";
-import { Field } from "./_field.ts";
-import { COMPOSE_NAMES, Files, isInside } from "./_files.ts";
-import { readEnvFile, type Scope, VariableError } from "./_variables.ts";
 
 /** Options of {@linkcode readCompose}. */
 export interface ComposeOptions {
@@ -33,7 +41,6 @@ export interface ComposeOptions {
 /** What the services of a file share. */
 interface Project {
   files: Files;
-  scope: Scope;
   volumes: Field;
   secrets: Field;
   /** The service that uses each volume. */
@@ -78,7 +85,7 @@ function findFolder(field: Field, files: Files): string {
   return field.blame(() => files.context(name));
 }
 
-function readBuild(field: Field, { files, scope }: Project): Source {
+function readBuild(field: Field, { files }: Project): Source {
   const keys = field.isMapping ? field.keys("context", "dockerfile", "args", "target") : undefined;
   const context = keys?.context ?? field;
   const folder = context.optional(() => context.text()) ?? ".";
@@ -90,7 +97,9 @@ function readBuild(field: Field, { files, scope }: Project): Source {
     if (!isInside(path, file)) throw new PlatformError("unsupported", "must be in the context");
     files.require(join(folder, relative(path, file)), "file");
   });
-  const args = keys?.args.optional((one) => defined(Object.fromEntries(readPairs(one, scope))));
+  const args = keys?.args.optional((one) =>
+    defined(Object.fromEntries(readPairs(one).map(({ name, read }) => [name, read()])))
+  );
   return {
     kind: "build",
     path,
@@ -118,65 +127,26 @@ function readSource(service: Field, project: Project): Source {
   return { kind: "image", reference };
 }
 
-function loadEnvFile(name: string, text: string, scope: Scope, into: Map<string, string>): void {
-  try {
-    readEnvFile(text, scope, into);
-  } catch (error) {
-    if (!(error instanceof VariableError)) throw error;
-    throw new PlatformError("invalid_argument", `${name}:${error.line}: ${error.message}`);
-  }
-}
-
-function readEnvironment(service: Field, { files, scope }: Project): Record<string, string> {
-  const variables = new Map<string, string>();
-  for (const item of service.get("env_file").oneOrMore()) {
-    const keys = item.isMapping ? item.keys("path", "required") : undefined;
-    const name = (keys?.path ?? item).text();
-    const isRequired = keys?.required.optional((one) => one.boolean()) ?? true;
-    item.blame(() => {
-      if (!isRequired && files.find(name, "file") === undefined) return;
-      loadEnvFile(name, decodeText(files.read(name), name).text, scope, variables);
-    });
-  }
-  for (const [name, value] of readPairs(service.get("environment"), scope)) {
-    if (value === undefined) variables.delete(name);
-    else variables.set(name, value);
-  }
-  return Object.fromEntries(variables);
-}
-
-/** Finds what a service uses among the file's `volumes`, `secrets` or `services`. */
-function declared(list: Field, name: string, user: Field): Field {
-  const names = list.entries().map(({ key }) => key);
-  if (names.includes(name)) return list.get(name);
-  user.fail(`"${name}" is not among the file's ${list.key}.${didYouMean(name, names)}`);
-}
-
-function mountParts(item: Field): [source: string, target: string, isReadOnly: boolean] {
+function readVolume(item: Field, service: string, { volumes, owners }: Project): VolumeMount {
   if (item.isMapping) {
-    const { type, source, target, read_only } = item.keys("type", "source", "target", "read_only");
-    type.allow("volume");
-    return [source.text(), target.text(), read_only.optional((one) => one.boolean()) ?? false];
+    const keys = item.keys("type", "source", "target", "read_only");
+    keys.type.allow("volume");
+    keys.source.text();
   }
-  const [source, target, ...modes] = item.text().split(":"), mode = modes.join(":") || "rw";
-  if (target === undefined) item.fail(`give the volume a name: NAME:${source}`, "unsupported");
-  if (/^[./~\\]|^[A-Z]$/.test(source!)) {
+  const { type, source, target, mode } = readMount(item);
+  if (source === undefined) item.fail(`give the volume a name: NAME:${target}`, "unsupported");
+  if (type === "bind") {
     item.fail("replicas move, so a path of this machine can't be mounted", "unsupported");
   }
   if (mode !== "ro" && mode !== "rw") item.fail(`"${mode}" is not supported`, "unsupported");
-  return [source!, target, mode === "ro"];
-}
-
-function readVolume(item: Field, service: string, { volumes, owners }: Project): VolumeMount {
-  const [source, target, isReadOnly] = mountParts(item);
   const name = declared(volumes, source, item).get("name").optional((one) => one.text()) ?? source;
   const owner = owners.get(name) ?? service;
   if (owner !== service) item.fail(`"${owner}" has this volume, and can't share it`, "unsupported");
   owners.set(name, service);
-  return { name, target: target.replace(/(?<=.)\/$/, ""), ...isReadOnly && { readOnly: true } };
+  return { name, target, ...mode === "ro" && { readOnly: true } };
 }
 
-function readSecret(item: Field, { secrets, files, scope }: Project): Secret {
+function readSecret(item: Field, { secrets, files }: Project): Secret {
   const keys = item.isMapping ? item.keys("source", "target") : undefined;
   const source = (keys?.source ?? item).text();
   const target = keys?.target.optional((one) => one.text()) ?? source;
@@ -185,7 +155,7 @@ function readSecret(item: Field, { secrets, files, scope }: Project): Secret {
   const name = (file.isSet ? file : variable).text();
   const value = file.isSet
     ? file.blame(() => files.read(name, PLATFORM_LIMITS.settingsBytes))
-    : new TextEncoder().encode(scope.get(name) ?? variable.fail(`${name} is not set`));
+    : new TextEncoder().encode(variable.scope.get(name) ?? variable.fail(`${name} is not set`));
   if (value.length === 0) (file.isSet ? file : variable).fail(`${name} is empty`);
   const inFolder = /^(?:\/run\/secrets\/)?([^/]+)$/.exec(target)?.[1];
   if (inFolder !== undefined) return { name: inFolder, value };
@@ -211,7 +181,9 @@ function readService(service: Field, project: Project): SourcedDeployment {
     name: service.key,
     replace: true,
     source,
-    env: readEnvironment(service, project),
+    env: defined(
+      Object.fromEntries(readEnvironment(service).map(({ name, read }) => [name, read()])),
+    ) as Record<string, string>,
     expose: targets.filter((target) => target !== port),
     ports,
     health: {
@@ -280,44 +252,6 @@ function checkDeclarations({ volumes, secrets }: Project): void {
   }
 }
 
-/** Parses the file, with the variables of the `.env` beside it. */
-function open(path: string, { env, root, warn }: ComposeOptions) {
-  const files = new Files(dirname(path), root);
-  const shown = root === undefined ? path : relative(resolve(root), resolve(path));
-  const read = (name: string): string => {
-    try {
-      return decodeText(files.read(name), name).text;
-    } catch (cause) {
-      if (!(cause instanceof PlatformError || cause instanceof TextEncodingError)) throw cause;
-      const code = cause instanceof PlatformError ? cause.code : "invalid_argument";
-      throw new PlatformError(code, `${shown}: ${cause.message}`, { cause });
-    }
-  };
-  const text = read(basename(path));
-  const variables = new Map<string, string>(), unset = new Set<string>();
-  const given: Scope = {
-    get: (name) => Object.hasOwn(env, name) ? env[name] : undefined,
-    onUnset(name) {
-      if (!unset.has(name)) warn?.(`The variable ${name} is not set, and counts as empty.`);
-      unset.add(name);
-    },
-  };
-  // Python's virtual environments are often in a folder of this name.
-  if (!isFolder(join(dirname(path), ".env")) && files.find(".env", "file")) {
-    loadEnvFile(join(dirname(shown), ".env"), read(".env"), given, variables);
-  }
-  const scope: Scope = { ...given, get: (name) => given.get(name) ?? variables.get(name) };
-  return { files, scope, file: Field.parse(shown, text, scope) };
-}
-
-function isFolder(path: string): boolean {
-  try {
-    return Deno.statSync(path).isDirectory;
-  } catch {
-    return false;
-  }
-}
-
 /**
  * Reads a compose file, or the one in a folder, as a deployment for each service.
  *
@@ -329,21 +263,34 @@ export async function readCompose(
   path: string,
   options: ComposeOptions,
 ): Promise<SourcedDeployment[]> {
+  try {
+    return readDeployments(path, options);
+  } catch (error) {
+    throw asPlatformError(error);
+  }
+}
+
+/** Returns an error of the Compose reader as one of the platform, and any other as it is. */
+export function asPlatformError(error: unknown): unknown {
+  if (!(error instanceof ComposeError)) return error;
+  return new PlatformError(error.code, error.message, { cause: error });
+}
+
+function readDeployments(path: string, options: ComposeOptions): SourcedDeployment[] {
   if (isFolder(path)) {
     const inFolder = new Files(path, options.root);
     const name = COMPOSE_NAMES.find((name) => inFolder.find(name, "file"));
     if (name === undefined) throw new PlatformError("not_found", `${path} has no compose.yaml`);
-    const override = COMPOSE_NAMES.map((name) => name.replace(".", ".override."))
-      .find((name) => inFolder.find(name, "file"));
+    const override = OVERRIDE_NAMES.find((name) => inFolder.find(name, "file"));
     if (override) options.warn?.(`${override} is taken to be for development, and is not read.`);
     path = join(path, name);
   }
-  const { file, files, scope } = open(path, options);
+  const { file, name: owner } = readProject({ ...options, files: [path] });
   // `version` is obsolete, and Compose gives it no meaning either.
   const { services, volumes, secrets, name } = file
     .keys("services", "volumes", "secrets", "name", "version");
   if (file.get("x-platform").isSet) file.get("x-platform").fail("belongs in a service");
-  const project: Project = { files, scope, volumes, secrets, owners: new Map() };
+  const project: Project = { files: file.files, volumes, secrets, owners: new Map() };
   const all = services.entries(), { applicationsPerDeploy } = PLATFORM_LIMITS;
   if (all.length === 0) services.fail("the file needs at least one service");
   if (all.length > applicationsPerDeploy) {
@@ -351,10 +298,7 @@ export async function readCompose(
   }
   checkDeclarations(project);
   checkDependencies(services);
-  const named = name.optional(() => name.text()), note = named ?? basename(path);
-  // The order is Compose's.
-  const owner = scope.get("COMPOSE_PROJECT_NAME") || named || basename(dirname(resolve(path))) ||
-    "default";
+  const note = name.optional(() => name.text()) ?? basename(path);
   return all.map((service) => {
     const deployment = { ...readService(service, project), note, project: owner };
     checkService(service, deployment);

@@ -1,6 +1,8 @@
-/** The files that a manifest names. */
+/** The files that a Compose file names. */
 import { isAbsolute, join, relative, resolve, SEPARATOR } from "@std/path";
-import { PlatformError } from "../platform_error.ts";
+import { decodeText } from "../../_internal/text_file.ts";
+import { ComposeError } from "./compose_error.ts";
+import { readEnvFile, type Scope, VariableError } from "./variables.ts";
 
 /** The most bytes of a compose file, an env file or a `package.json`. */
 export const MAX_TEXT_BYTES = 262_144;
@@ -13,6 +15,18 @@ export const COMPOSE_NAMES: readonly string[] = [
   "docker-compose.yaml",
 ];
 
+/** The names of the file that Compose lays over the one that it has found. */
+export const OVERRIDE_NAMES: readonly string[] = ["compose", "docker-compose"]
+  .flatMap((name) => [`${name}.override.yml`, `${name}.override.yaml`]);
+
+export function isFolder(path: string): boolean {
+  try {
+    return Deno.statSync(path).isDirectory;
+  } catch {
+    return false;
+  }
+}
+
 /** Whether an absolute path is a folder or below it, by their names alone. */
 export function isInside(folder: string, path: string): boolean {
   const way = relative(folder, path);
@@ -21,18 +35,18 @@ export function isInside(folder: string, path: string): boolean {
 
 /** Finds files from one folder. With a `root`, neither a path nor a link may lead out of that. */
 export class Files {
-  readonly #folder: string;
+  readonly folder: string;
   readonly #root: string | undefined;
 
   constructor(folder: string, root?: string) {
-    this.#folder = resolve(folder);
+    this.folder = resolve(folder);
     this.#root = root === undefined ? undefined : resolve(root);
   }
 
   /** Returns the absolute path of a file or folder, or undefined if there is nothing. */
   find(name: string, kind: "file" | "folder"): string | undefined {
-    const path = resolve(this.#folder, name), root = this.#root;
-    const refuse = (reason: string) => new PlatformError("invalid_argument", `"${name}" ${reason}`);
+    const path = resolve(this.folder, name), root = this.#root;
+    const refuse = (reason: string) => new ComposeError("invalid_argument", `"${name}" ${reason}`);
     if (root !== undefined && !isInside(root, path)) throw refuse("is outside the repository");
     let real: string;
     try {
@@ -52,7 +66,7 @@ export class Files {
   /** Like `find()`, for what must exist. */
   require(name: string, kind: "file" | "folder"): string {
     const path = this.find(name, kind);
-    if (path === undefined) throw new PlatformError("not_found", `there is no ${kind} "${name}"`);
+    if (path === undefined) throw new ComposeError("not_found", `there is no ${kind} "${name}"`);
     return path;
   }
 
@@ -63,16 +77,31 @@ export class Files {
     return path;
   }
 
+  /** Returns the files as they are found from another folder, within the same root. */
+  from(folder: string): Files {
+    return new Files(resolve(this.folder, folder), this.#root);
+  }
+
+  /** Reads an env file, which messages call `shown`, into `variables`. */
+  readVariables(name: string, scope: Scope, variables: Map<string, string>, shown = name): void {
+    try {
+      readEnvFile(decodeText(this.read(name), name).text, scope, variables);
+    } catch (error) {
+      if (!(error instanceof VariableError)) throw error;
+      throw new ComposeError("invalid_argument", `${shown}:${error.line}: ${error.message}`);
+    }
+  }
+
   /** Reads a file that must exist. */
   read(name: string, maxBytes = MAX_TEXT_BYTES): Uint8Array {
     const path = this.require(name, "file");
     if (Deno.statSync(path).size > maxBytes) {
-      throw new PlatformError("too_large", `"${name}" is larger than ${maxBytes} bytes`);
+      throw new ComposeError("too_large", `"${name}" is larger than ${maxBytes} bytes`);
     }
     try {
       return Deno.readFileSync(path);
     } catch (cause) {
-      throw new PlatformError("invalid_argument", `"${name}" may not be read`, { cause });
+      throw new ComposeError("invalid_argument", `"${name}" may not be read`, { cause });
     }
   }
 }

@@ -1,21 +1,35 @@
 /** The values of a YAML file, read by type, each able to say where it stands. */
 import { parse } from "@std/yaml";
-import { parseDuration } from "../../../_internal/cli/units.ts";
-import { didYouMean } from "../../../_internal/did_you_mean.ts";
-import { TextEncodingError } from "../../../_internal/text_file.ts";
-import { parseSize } from "../../container/internal.ts";
-import { PlatformError, type PlatformErrorCode } from "../platform_error.ts";
-import { interpolate, type Scope, VariableError } from "./_variables.ts";
+import { parseDuration, parseSize } from "../../_internal/cli/units.ts";
+import { CodedError } from "../../_internal/coded_error.ts";
+import { didYouMean } from "../../_internal/did_you_mean.ts";
+import { TextEncodingError } from "../../_internal/text_file.ts";
+import { ComposeError, type ComposeErrorCode } from "./compose_error.ts";
+import type { Files } from "./files.ts";
+import { interpolate, type Scope, VariableError } from "./variables.ts";
 
 type Path = readonly (string | number)[];
 interface Document {
   name: string;
   text: string;
   scope: Scope;
+  files: Files;
   /** The same tree with every value as a string. */
   spellings?: unknown;
 }
 
+/** A value as one file has it. */
+interface Layer {
+  readonly document: Document;
+  readonly path: Path;
+  readonly value: unknown;
+}
+
+/** The parser knows no tags of Compose, so `ports: !reset` is parsed as `ports!reset:`. */
+const MERGE_TAG = /^([ \t]*[\w.-]+): +(!reset|!override)(?=\s|$)/gm;
+const MARK = /!(?:reset|override)$/;
+/** The lists that a later file replaces. It adds to all others. */
+const REPLACED = ["command", "entrypoint", "test"];
 const DECIMAL = /^-?(?:0|[1-9]\d*)(?:\.\d+)?$/;
 /** The parser misreads such a line, or blames another. */
 const ODD_INDENT = /^\t\s*[^\s#]|^ +\t\s*(?:- |[\w-]+:(?: |$))|^[ -]*(?:[\w-]+: *)?\u00a0/;
@@ -93,27 +107,34 @@ function lineOf(text: string, path: Path): number {
   return 1;
 }
 
-/** A value of a compose file. Variables are replaced when it is read. */
+/**
+ * A value of a Compose file, or of several that lie over each other ("Merge" in the Compose specification).
+ * Variables are replaced when it is read, so a mistake in a value that nobody reads does no harm.
+ */
 export class Field {
+  /** At least one; the last wins. */
+  readonly #layers: readonly Layer[];
   readonly #document: Document;
   readonly #path: Path;
   readonly #value: unknown;
 
-  private constructor(document: Document, path: Path, value: unknown) {
+  private constructor(layers: readonly Layer[]) {
+    const { document, path, value } = layers.at(-1)!;
+    this.#layers = layers;
     this.#document = document;
     this.#path = path;
     this.#value = value;
   }
 
-  /** Parses a file, which messages call `name`. */
-  static parse(name: string, source: string, scope: Scope): Field {
-    const text = source.replaceAll("\r\n", "\n");
+  /** Parses a file, which messages call `name`, and whose paths are found among `files`. */
+  static parse(name: string, source: string, scope: Scope, files: Files): Field {
+    const text = source.replaceAll("\r\n", "\n").replace(MERGE_TAG, "$1$2:");
     const refuse = (line: number | string, reason: string) =>
-      new PlatformError("invalid_argument", `${name}:${line}: ${reason}`);
+      new ComposeError("invalid_argument", `${name}:${line}: ${reason}`);
     const odd = text.split("\n").findIndex((line) => ODD_INDENT.test(line)) + 1;
     if (odd > 0) throw refuse(odd, "a tab or a no-break space, where YAML needs plain spaces");
     try {
-      return new Field({ name, text, scope }, [], parse(text));
+      return new Field([{ document: { name, text, scope, files }, path: [], value: parse(text) }]);
     } catch (error) {
       // The rest of the message quotes the line, which may hold a password.
       const [, reason = "Nested too deeply", line = 1] =
@@ -124,7 +145,7 @@ export class Field {
 
   /** Its key in its mapping. */
   get key(): string {
-    return String(this.#path.at(-1));
+    return String(this.#path.at(-1)).replace(MARK, "");
   }
 
   /** Whether the file has the key, and a value for it. */
@@ -140,13 +161,31 @@ export class Field {
     return isMapping(this.#value);
   }
 
+  /** The files that its paths name. */
+  get files(): Files {
+    return this.#document.files;
+  }
+
+  /** The variables that it may use. */
+  get scope(): Scope {
+    return this.#document.scope;
+  }
+
+  /** A string as the file has it, with its variables; otherwise empty. */
+  get source(): string {
+    return typeof this.#value === "string" ? this.#value : "";
+  }
+
+  /** Returns its file and line: `compose.yaml:7`. That parses the file several times. */
+  place(): string {
+    return `${this.#document.name}:${lineOf(this.#document.text, this.#path)}`;
+  }
+
   /** Throws an error that names file, line and key. */
-  fail(reason: string, code: PlatformErrorCode = "invalid_argument"): never {
-    const { name, text } = this.#document;
+  fail(reason: string, code: ComposeErrorCode = "invalid_argument"): never {
     const key = this.#path.map((step) => typeof step === "number" ? `[${step}]` : `.${step}`)
       .join("").slice(1);
-    const message = `${name}:${lineOf(text, this.#path)}: ${key && `${key}: `}${reason}`;
-    throw new PlatformError(code, message);
+    throw new ComposeError(code, `${this.place()}: ${key && `${key}: `}${reason}`);
   }
 
   /** Runs a step whose mistakes are this field's. */
@@ -154,12 +193,33 @@ export class Field {
     try {
       return step();
     } catch (error) {
-      if (error instanceof PlatformError) this.fail(error.message, error.code);
+      if (error instanceof CodedError) this.fail(error.message, error.code as ComposeErrorCode);
       if (error instanceof VariableError || error instanceof TextEncodingError) {
         this.fail(error.message);
       }
       throw error;
     }
+  }
+
+  /** Returns it laid over another value. */
+  over(base: Field): Field {
+    return new Field([...base.#layers, ...this.#layers]);
+  }
+
+  /** Returns the value of each file apart, for a key that one may write as a list and another as a mapping. */
+  layers(): Field[] {
+    return this.#layers.map((layer) => new Field([layer]));
+  }
+
+  /** Returns it with a variable that is not set as a mistake, where Compose would take it for empty. */
+  strict(): Field {
+    const onUnset = (name: string): never => {
+      throw new VariableError(`the variable ${name} is not set; put it in .env, or export it`);
+    };
+    return new Field(this.#layers.map((layer) => ({
+      ...layer,
+      document: { ...layer.document, scope: { ...layer.document.scope, onUnset } },
+    })));
   }
 
   /** Reads it if it is set. */
@@ -168,14 +228,27 @@ export class Field {
   }
 
   get(key: string | number): Field {
-    return new Field(this.#document, [...this.#path, key], valueAt(this.#value, [key]));
+    let layers: Layer[] = [];
+    for (const { document, path, value } of this.#layers) {
+      const step = [key, `${key}!override`, `${key}!reset`]
+        .find((step) => valueAt(value, [step]) !== undefined);
+      if (step === undefined) continue;
+      if (step !== key) layers = [];
+      const inner = valueAt(value, [step]);
+      // A key without a value leaves that of an earlier file.
+      if (step === `${key}!reset` || inner === null && layers.length > 0) continue;
+      layers.push({ document, path: [...path, step], value: inner });
+    }
+    const absent = { document: this.#document, path: [...this.#path, key], value: undefined };
+    return new Field(layers.length > 0 ? layers : [absent]);
   }
 
   /** The values of a mapping whose keys the user chooses. */
   entries(): Field[] {
     if (!this.isSet) return [];
     if (!isMapping(this.#value)) this.fail("expected a mapping");
-    return Object.keys(this.#value).map((key) => this.get(key));
+    const keys = this.#layers.flatMap(({ value }) => isMapping(value) ? Object.keys(value) : []);
+    return [...new Set(keys.map((key) => key.replace(MARK, "")))].map((key) => this.get(key));
   }
 
   /** The values of a mapping with known keys. Any other is refused, except for other tools' `x-…`. */
@@ -192,14 +265,18 @@ export class Field {
   }
 
   items(): Field[] {
-    if (!this.isSet) return [];
-    if (!Array.isArray(this.#value)) this.fail("expected a list");
-    return this.#value.map((_, index) => this.get(index));
+    return (REPLACED.includes(this.key) ? this.layers().slice(-1) : this.layers()).flatMap(
+      (list) => {
+        if (!list.isSet) return [];
+        if (!Array.isArray(list.#value)) return list.fail("expected a list");
+        return list.#value.map((_, index) => list.get(index));
+      },
+    );
   }
 
   /** The items of a list, or the value itself. */
   oneOrMore(): Field[] {
-    return this.isSet && !this.isList ? [this] : this.items();
+    return this.layers().flatMap((one) => one.isSet && !one.isList ? [one] : one.items());
   }
 
   text(): string {
@@ -217,14 +294,14 @@ export class Field {
     this.fail(this.isSet ? "expected a single value" : "needs a value");
   }
 
-  /** One of the values that the platform can honour. */
+  /** One of the values that can be honoured. */
   oneOf<Word extends string>(...words: Word[]): Word {
     const text = this.text() as Word;
     if (words.includes(text)) return text;
     this.fail(`"${text}" is not supported; use ${words.join(" or ")}`, "unsupported");
   }
 
-  /** Refuses any value but those that say what the platform does anyway. */
+  /** Refuses any value but those that say what is done anyway. */
   allow(...words: string[]): void {
     if (this.isSet) this.oneOf(...words);
   }

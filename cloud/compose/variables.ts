@@ -1,5 +1,4 @@
 /** Variables as Compose reads them: `${NAME:-default}` in values, and `.env` files. */
-import { PLATFORM_LIMITS } from "../limits.ts";
 
 /** The variables that a text may use. */
 export interface Scope {
@@ -16,6 +15,7 @@ export class VariableError extends Error {
 }
 
 const MAX_DEPTH = 16;
+const MAX_VALUE_BYTES = 65_536;
 const REFERENCE = /\$(?:\$|([A-Za-z_]\w*)|\{)/g;
 const BRACED = /^([A-Za-z_]\w*)(?:(:?)([-+?])(.*))?$/s;
 
@@ -63,8 +63,8 @@ export function interpolate(text: string, scope: Scope, depth = 0): string {
       result += evaluate(text.slice(at, end), scope, depth);
       at = end + 1;
     } else result += name === undefined ? "$" : valueOf(name, scope);
-    if (result.length > PLATFORM_LIMITS.settingsBytes) {
-      throw new VariableError(`the value is longer than ${PLATFORM_LIMITS.settingsBytes} bytes`);
+    if (result.length > MAX_VALUE_BYTES) {
+      throw new VariableError(`the value is longer than ${MAX_VALUE_BYTES} bytes`);
     }
   }
   return result + text.slice(at);
@@ -104,7 +104,7 @@ export function readEnvFile(source: string, outer: Scope, variables: Map<string,
       if (name === undefined) throw new VariableError("expected NAME=value");
       const value = separator ? readValue(name) : outer.get(name);
       if (value !== undefined) variables.set(name, value);
-      if ((length += value?.length ?? 0) > 16 * PLATFORM_LIMITS.settingsBytes) {
+      if ((length += value?.length ?? 0) > 16 * MAX_VALUE_BYTES) {
         throw new VariableError("the values are too large");
       }
     }

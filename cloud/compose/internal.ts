@@ -1,0 +1,14 @@
+/** The reader of Compose files, for the platform. Users cannot import this file. */
+export { ComposeError } from "./compose_error.ts";
+export { Field } from "./field.ts";
+export { COMPOSE_NAMES, Files, isFolder, isInside, OVERRIDE_NAMES } from "./files.ts";
+export { readProject } from "./project.ts";
+export {
+  declared,
+  MAX_PORTS,
+  readCommand,
+  readEnvironment,
+  readMount,
+  readPairs,
+  readPort,
+} from "./values.ts";

@@ -1,0 +1,151 @@
+/** Finds and reads the files of a project as Compose does (compose-spec.io). */
+import { basename, delimiter, dirname, join, relative, resolve } from "node:path";
+import { decodeText, TextEncodingError } from "../../_internal/text_file.ts";
+import { ComposeError } from "./compose_error.ts";
+import { Field } from "./field.ts";
+import { COMPOSE_NAMES, Files, isFolder, OVERRIDE_NAMES } from "./files.ts";
+import { declared } from "./values.ts";
+import type { Scope } from "./variables.ts";
+
+/** Options of {@linkcode readProject}. Paths start in the current folder. */
+export interface ProjectOptions {
+  /** The files, each over those before it. By default `COMPOSE_FILE`, or the nearest with its override. */
+  readonly files?: readonly string[];
+  /** The variables for interpolation, which win over those of `.env`. No others are read. */
+  readonly env: Readonly<Record<string, string | undefined>>;
+  /** Files that are read in place of `.env`. */
+  readonly envFiles?: readonly string[];
+  /** The project's name, in place of the one that the files give. */
+  readonly name?: string;
+  /** A folder that no path or link may lead out of. Messages name files from there. */
+  readonly root?: string;
+  /** Receives a line about each variable that is used but not set. */
+  readonly warn?: (line: string) => void;
+}
+
+/** The files of a project, laid over each other. */
+export interface Project {
+  readonly name: string;
+  /** The absolute paths of the files. */
+  readonly paths: readonly string[];
+  readonly file: Field;
+}
+
+/** The longest chain of `extends` or `include`. */
+const MAX_DEPTH = 16;
+
+/** Returns the nearest Compose file at or above the current folder, with its override if it has one. */
+function findFiles(): string[] {
+  for (let folder = resolve(".");; folder = dirname(folder)) {
+    const files = new Files(folder);
+    const [name, override] = [COMPOSE_NAMES, OVERRIDE_NAMES]
+      .map((names) => names.find((name) => files.find(name, "file")));
+    const names = override === undefined ? [name] : [name, override];
+    if (name !== undefined) return names.map((name) => relative(".", join(folder, name!)));
+    if (folder === dirname(folder)) break;
+  }
+  throw new ComposeError(
+    "not_found",
+    "There is no compose.yaml or docker-compose.yml in this folder or above it; name a file with -f",
+  );
+}
+
+/** Runs a step that reads a whole file, whose name then begins the message of an error. */
+function reading<Result>(shown: string, step: () => Result): Result {
+  try {
+    return step();
+  } catch (cause) {
+    if (!(cause instanceof ComposeError || cause instanceof TextEncodingError)) throw cause;
+    if (cause.message.startsWith(`${shown}:`)) throw cause;
+    const code = cause instanceof ComposeError ? cause.code : "invalid_argument";
+    throw new ComposeError(code, `${shown}: ${cause.message}`, { cause });
+  }
+}
+
+function parseFile(files: Files, name: string, shown: string, scope: Scope, base: Files): Field {
+  const { text } = reading(shown, () => decodeText(files.read(name), name));
+  return Field.parse(shown, text, scope, base);
+}
+
+/** Returns a scope with the variables of env files below those that it has. */
+function withFiles(outer: Scope, files: Files, names: readonly string[], shownFolder = ""): Scope {
+  const variables = new Map<string, string>();
+  for (const name of names) {
+    const shown = join(shownFolder, name);
+    reading(shown, () => files.readVariables(name, outer, variables, shown));
+  }
+  return { ...outer, get: (name) => outer.get(name) ?? variables.get(name) };
+}
+
+function withDotEnv(outer: Scope, files: Files, shownFolder: string): Scope {
+  // Python's virtual environments are often in a folder of this name.
+  const isThere = !isFolder(join(files.folder, ".env")) && files.find(".env", "file");
+  return withFiles(outer, files, isThere ? [".env"] : [], shownFolder);
+}
+
+/**
+ * Reads a project's files. Their keys are checked by whoever reads them.
+ *
+ * @throws {ComposeError} If a file is missing or is not YAML, or an env file has a mistake.
+ */
+export function readProject(options: ProjectOptions): Project {
+  const { env, envFiles = [], root, warn } = options;
+  const unset = new Set<string>();
+  const given: Scope = {
+    get: (name) => Object.hasOwn(env, name) ? env[name] : undefined,
+    onUnset(name) {
+      if (!unset.has(name)) warn?.(`The variable ${name} is not set, and counts as empty.`);
+      unset.add(name);
+    },
+  };
+  let scope = withFiles(given, new Files("."), envFiles);
+  let paths = options.files ?? [];
+  if (paths.length === 0) {
+    if (envFiles.length === 0) scope = withDotEnv(scope, new Files("."), "");
+    const separator = scope.get("COMPOSE_PATH_SEPARATOR") || delimiter;
+    const named = scope.get("COMPOSE_FILE");
+    paths = named ? named.split(separator) : findFiles();
+  }
+  const show = (path: string) => root === undefined ? path : relative(resolve(root), resolve(path));
+  const base = new Files(dirname(paths[0]!), root);
+  if (envFiles.length === 0) scope = withDotEnv(scope, base, dirname(show(paths[0]!)));
+  const file = paths
+    .map((path) =>
+      parseFile(new Files(dirname(path), root), basename(path), show(path), scope, base)
+    )
+    .reduce((below, above) => above.over(below));
+  const name = options.name || scope.get("COMPOSE_PROJECT_NAME") ||
+    file.get("name").optional((one) => one.text()) || basename(base.folder) || "default";
+  return { name, paths: paths.map((path) => resolve(path)), file };
+}
+
+/** Opens the file that a field names. Its paths start in its own folder. */
+function openNamed(field: Field, hasOwnVariables: boolean): Field {
+  const name = field.text();
+  const shown = relative(".", field.blame(() => field.files.require(name, "file")));
+  const base = field.files.from(dirname(name));
+  const scope = hasOwnVariables ? withDotEnv(field.scope, base, dirname(shown)) : field.scope;
+  return parseFile(field.files, name, shown, scope, base);
+}
+
+/** Returns a file laid over those that it names in `include`. */
+export function withIncludes(file: Field, depth = 0): Field {
+  const paths = file.get("include").items()
+    .flatMap((item) => item.isMapping ? item.keys("path").path.oneOrMore() : [item]);
+  if (depth > MAX_DEPTH) paths[0]?.fail("the files include each other in a circle");
+  return paths.reduceRight(
+    (above, path) => above.over(withIncludes(openNamed(path, true), depth + 1)),
+    file,
+  );
+}
+
+/** Returns one of `services` laid over the service that it extends. */
+export function withBases(service: Field, services: Field, depth = 0): Field {
+  const link = service.get("extends");
+  if (!link.isSet) return service;
+  if (depth > MAX_DEPTH) link.fail("the services extend each other in a circle");
+  const keys = link.isMapping ? link.keys("service", "file") : undefined;
+  const among = keys?.file.optional((file) => openNamed(file, false).get("services")) ?? services;
+  const base = declared(among, (keys?.service ?? link).text(), link);
+  return service.over(withBases(base, among, depth + 1));
+}

@@ -1,0 +1,176 @@
+/** The keys of a Compose service, in their short and long forms. */
+import { didYouMean } from "../../_internal/did_you_mean.ts";
+import type { Field } from "./field.ts";
+import { VariableError } from "./variables.ts";
+
+/** The most ports of a range. */
+export const MAX_PORTS = 100;
+const WORD_PART =
+  /([ \t\r\n]+)|'([^']*)'|"((?:[^"\\]|\\[^])*)"|\\([^])|([^ \t\r\n'"\\;&|<>()`]+)|([^])/g;
+const CONTROLS: Readonly<Record<string, string>> = { n: "\n", t: "\t" };
+
+/** A variable of a service. */
+export interface Pair {
+  readonly name: string;
+  /** The key or item that sets it, or the item of `env_file`. */
+  readonly field: Field;
+  readonly isFromFile?: boolean;
+  /** Returns its value, if it has one. With `isStrict`, all variables in it must be set. */
+  read(isStrict?: boolean): string | undefined;
+}
+
+/** A container's port, and where the host offers it. */
+export interface PortMapping {
+  readonly target: number;
+  /** Without it, any free one. */
+  readonly published: number | undefined;
+  readonly hostname: string | undefined;
+  readonly protocol: string;
+}
+
+/** An item of `volumes`. */
+export interface Mount {
+  /** `volume`, `bind` or `tmpfs`. */
+  readonly type: string;
+  /** The volume's name or the host's path; an anonymous volume has none. */
+  readonly source: string | undefined;
+  readonly target: string;
+  readonly mode: string;
+}
+
+/**
+ * Splits a text into words as a shell would.
+ *
+ * @throws {VariableError} For an open quote, or an operator of the shell.
+ */
+export function splitWords(text: string): string[] {
+  const words: string[] = [];
+  const unescape = (letter: string) => CONTROLS[letter] ?? letter;
+  let isInWord = false;
+  for (const [, space, single, double, escaped, plain, other] of text.matchAll(WORD_PART)) {
+    if (other !== undefined) {
+      // Compose drops the rest of a command at an operator, without a word.
+      throw new VariableError(
+        `'"\\`.includes(other)
+          ? `a ${other} is not closed`
+          : `no shell reads the "${other}"; put it in quotes, or write sh -c '…'`,
+      );
+    }
+    if (space === undefined) {
+      const part = single ?? plain ??
+        double?.replace(/\\([^])/g, (_, letter) => unescape(letter)) ?? unescape(escaped!);
+      words.push((isInWord ? words.pop() : "") + part);
+    }
+    isInWord = space === undefined;
+  }
+  return words;
+}
+
+/** Reads a list of words, or a string that is split as a shell would split it. */
+export function readCommand(field: Field): string[] {
+  if (field.isList) return field.items().map((item) => item.text());
+  const text = field.text();
+  return field.blame(() => splitWords(text));
+}
+
+function readPair(field: Field, isItem: boolean): Pair {
+  const spelled = isItem ? /^([^=$]*)=/.exec(field.source)?.[1] : field.key;
+  const name = spelled ?? field.text().split("=")[0]!;
+  const read = (isStrict = false): string | undefined => {
+    const text = (isStrict ? field.strict() : field).optional((one) => one.text());
+    const value = isItem ? /=(.*)/s.exec(text!)?.[1] : text;
+    return value ?? field.scope.get(name);
+  };
+  return { name, field, read };
+}
+
+/** Reads `environment` or `build.args`. A name without a value takes that of the scope, if it has one. */
+export function readPairs(field: Field): Pair[] {
+  return field.layers().flatMap((one) =>
+    (one.isList ? one.items() : one.entries()).map((pair) => readPair(pair, one.isList))
+  );
+}
+
+/** Reads a service's `env_file` and `environment`, and returns the pair that wins for each name. */
+export function readEnvironment(service: Field): Pair[] {
+  const values = new Map<string, string>();
+  const pairs = new Map<string, Pair>();
+  for (const field of service.get("env_file").oneOrMore()) {
+    const keys = field.isMapping ? field.keys("path", "required") : undefined;
+    const path = (keys?.path ?? field).text();
+    const isRequired = keys?.required.optional((one) => one.boolean()) ?? true;
+    field.blame(() => {
+      if (!isRequired && field.files.find(path, "file") === undefined) return;
+      field.files.readVariables(path, field.scope, values);
+    });
+    for (const [name, value] of values) {
+      if (pairs.get(name)?.read() === value) continue;
+      pairs.set(name, { name, field, isFromFile: true, read: () => value });
+    }
+  }
+  for (const pair of readPairs(service.get("environment"))) pairs.set(pair.name, pair);
+  return [...pairs.values()];
+}
+
+function portRange(field: Field, text: string): number[] {
+  const [, from, to = from] = /^(\d+)(?:-(\d+))?$/.exec(text) ?? [];
+  const first = Number(from), last = Number(to);
+  if (!(first >= 1 && first <= last && last <= 65_535)) {
+    field.fail(`expected a port from 1 to 65535 or a range, not "${text}"`);
+  }
+  if (last - first >= MAX_PORTS) field.fail(`a range has at most ${MAX_PORTS} ports`, "too_large");
+  return Array.from({ length: last - first + 1 }, (_, index) => first + index);
+}
+
+function portParts(field: Field): (string | undefined)[] {
+  if (!field.isMapping) {
+    return /^(?:(?:(.*):)?([^:]*):)?([^:/]*)(?:\/(.*))?$/s.exec(field.text())?.slice(1) ?? [];
+  }
+  const text = (key: string) => field.get(key).optional((one) => one.text());
+  return [text("host_ip"), text("published"), `${field.get("target").integer()}`, text("protocol")];
+}
+
+/** Reads an item of `ports`: one mapping, or one for each port of a range. */
+export function readPort(item: Field): PortMapping[] {
+  const [address, outer, inner = "", protocol = "tcp"] = portParts(item);
+  const targets = portRange(item, inner);
+  const published = outer && outer !== "0" ? portRange(item, outer) : undefined;
+  if (published && published.length !== targets.length) {
+    item.fail("the two ranges must be of the same length");
+  }
+  return targets.map((target, index) => ({
+    target,
+    published: published?.[index],
+    hostname: address?.replace(/^\[(.*)\]$/, "$1") || undefined,
+    protocol: protocol.toLowerCase(),
+  }));
+}
+
+/** Reads an item of `volumes`. */
+export function readMount(item: Field): Mount {
+  const trim = (path: string) => path.replace(/(?<=.)\/+$/, "");
+  if (item.isMapping) {
+    const text = (key: string) => item.get(key).optional((one) => one.text());
+    return {
+      type: text("type") ?? "volume",
+      source: text("source"),
+      target: trim(item.get("target").text()),
+      mode: item.get("read_only").optional((one) => one.boolean()) ? "ro" : "rw",
+    };
+  }
+  // The colon after a Windows drive belongs to the path.
+  const [source = "", target, ...modes] = item.text().split(/(?<!^[A-Z](?=:[\\/])):/);
+  const mode = modes.join(":") || "rw";
+  if (target === undefined) {
+    return { type: "volume", source: undefined, target: trim(source), mode };
+  }
+  const type = /^[./~\\]|^[A-Z]:/.test(source) ? "bind" : "volume";
+  return { type, source, target: trim(target), mode };
+}
+
+/** Finds what a service uses among the file's `volumes`, `configs`, `secrets` or `services`. */
+export function declared(list: Field, name: string, user: Field): Field {
+  const names = list.entries().map(({ key }) => key);
+  if (names.includes(name)) return list.get(name);
+  user.fail(`"${name}" is not among the file's ${list.key}.${didYouMean(name, names)}`);
+}
