@@ -9,6 +9,7 @@
  * - `service.ts`, the service in a stack, with its health check, backup and verification.
  * - `page.ts`, its page in the console.
  * - `testing_thread.ts`, the server in memory for tests, with its fork and reset.
+ * - `compose.ts`, the images that it stands in for, and how their variables and mounts become settings.
  *
  * @module
  */
@@ -158,6 +159,8 @@ export interface ServiceDefinition {
   readonly backup?: BackupDefinition;
   /** For a folder that backups do not hold: returns how to save it. */
   backupAdvice?(site: Pick<Site, "folder" | "program" | "quote">): string;
+  /** The module whose `IMAGES` it stands in for in a Compose file. It also needs `testing`. */
+  compose?(): URL;
   /** Present if tests can start it. */
   readonly testing?: TestingDefinition;
 }

@@ -11,6 +11,7 @@ export const BROKER = {
   page: { path: "/broker", title: "Broker", icon: "M3 7h18v10H3zM8 7v10M13 7v10M17 12h4" },
   ports: [{ default: 5_672, name: "rabbitmq", oldName: "amqp" }, { default: 9_092, name: "kafka" }],
   module: () => new URL("./service.ts", import.meta.url),
+  compose: () => new URL("./compose.ts", import.meta.url),
   factory: "brokerService",
   thread: "at first use",
   // Messages expire also while no client is connected.

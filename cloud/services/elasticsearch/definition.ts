@@ -12,6 +12,7 @@ export const ELASTICSEARCH = {
   },
   ports: [{ default: 9_200, oldName: "search" }],
   module: () => new URL("./service.ts", import.meta.url),
+  compose: () => new URL("./compose.ts", import.meta.url),
   factory: "searchService",
   thread: "at first use",
   endpoints({ address, curl }) {

@@ -14,6 +14,7 @@ export const ETCD = {
   memoryShare: 1,
   ports: [{ default: 2_379 }],
   module: () => new URL("./service.ts", import.meta.url),
+  compose: () => new URL("./compose.ts", import.meta.url),
   factory: "raftService",
   thread: "at start",
   endpoints({ address, hasPassword }) {

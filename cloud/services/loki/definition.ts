@@ -13,6 +13,7 @@ export const LOKI = {
     shipStack: { rule: "boolean" },
   },
   module: () => new URL("./service.ts", import.meta.url),
+  compose: () => new URL("./compose.ts", import.meta.url),
   factory: "logsService",
   thread: "at start",
   endpoints({ address, curl }) {

@@ -122,6 +122,7 @@ export const POSTGRES = {
     },
   },
   module: () => new URL("./service.ts", import.meta.url),
+  compose: () => new URL("./compose.ts", import.meta.url),
   factory: "sqlService",
   thread: "at start",
   endpoints({ address, settings, hasPassword, quote }) {

@@ -19,6 +19,7 @@ export const PROMETHEUS = {
     scrapeStack: { rule: "boolean" },
   },
   module: () => new URL("./service.ts", import.meta.url),
+  compose: () => new URL("./compose.ts", import.meta.url),
   factory: "prometheusService",
   thread: "at start",
   endpoints({ address, curl }) {

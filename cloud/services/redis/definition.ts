@@ -51,6 +51,7 @@ export const REDIS = {
     },
   },
   module: () => new URL("./service.ts", import.meta.url),
+  compose: () => new URL("./compose.ts", import.meta.url),
   factory: "redisService",
   thread: "at start",
   endpoints({ hostname, port, address, settings, hasPassword, quote }) {

@@ -1,0 +1,34 @@
+/** Prometheus' images. */
+import { parseDuration } from "../../../_internal/go_text.ts";
+import { type Container, type Image, readFlags } from "../../compose/container.ts";
+
+const DEFAULT_PORT = 9_090;
+const DEFAULT_CONFIG = "/etc/prometheus/prometheus.yml";
+const DAY_MS = 86_400_000;
+
+function read(container: Container): ReturnType<Image["read"]> {
+  let target = DEFAULT_CONFIG;
+  let port = DEFAULT_PORT;
+  let retentionDays: number | undefined;
+  for (const [flag, value = ""] of readFlags(container.args)) {
+    if (flag === "--config.file") target = value;
+    else if (flag === "--web.listen-address") port = Number(value.split(":").at(-1));
+    else if (flag === "--storage.tsdb.retention.time") {
+      const durationMs = parseDuration(value) ??
+        container.fail(`${flag} needs a duration such as 15d`);
+      retentionDays = durationMs / DAY_MS;
+    } else container.ignore(flag);
+  }
+  return {
+    port,
+    settings: { config: container.mounted(target), retentionDays, scrapeStack: false },
+  };
+}
+
+export const IMAGES: readonly Image[] = [{
+  names: /^(?:prom|prometheus|bitnami(?:legacy)?)\/prometheus$/,
+  programs: /^prometheus$/,
+  dataFolders: /^\/(?:prometheus|opt\/bitnami\/prometheus\/data)(?:\/|$)/,
+  variables: /^$/,
+  read,
+}];
