@@ -32,11 +32,17 @@ type Row = readonly [name: string, module: keyof typeof MODULES, summary: string
 
 /** The commands that the help shows, by its headings. */
 export const SECTIONS: Readonly<Record<string, readonly Row[]>> = {
-  "The stack": [
+  "The services of a Compose file": [
+    ["up", "cloud", "Start its databases, caches and brokers, without Docker"],
+    ["down", "cloud", "Stop them; with --volumes, also delete their data"],
+    ["env", "cloud", "Print their addresses as variables, such as DATABASE_URL"],
+  ],
+  "The stack, of `up` or of `start`": [
     ["start", "cloud", "Start all services and their console, or some: `start postgres redis`"],
     ["status", "cloud", "Show the services, their ports and their health"],
     ["stop", "cloud", "Shut the running stack down gracefully"],
     ["logs", "cloud", "Print or follow its log"],
+    ["reset", "cloud", "Delete its data, and run the init scripts again"],
     ["backup", "cloud", "Copy its data into an archive"],
     ["restore", "cloud", "Fill a new data folder from an archive"],
     ["install", "cloud", "Print a systemd unit and a Dockerfile"],
@@ -97,6 +103,9 @@ const ALIASES: ReadonlyMap<string, string> = new Map([
   ["tsdb", "prometheus"],
 ]);
 
+/** Matches the words after `logs` that are not the names of services. */
+const LOKI_VERB = /^(?:server?|agent|search|tail|export|patterns|query|status|delete|help)$/;
+
 /** The names that the help shows. */
 export const NAMES: readonly string[] = SHOWN.map(([name]) => name);
 
@@ -114,7 +123,9 @@ export function findCommand(
 ): { file: URL; args: readonly string[] } | undefined {
   if (word === "kv" && isQuery(args)) return { file: KV_QUERY, args };
   // `logs` with a verb is the released name of `loki`.
-  const name = word === "logs" && /^\w/.test(args[0] ?? "") ? "loki" : ALIASES.get(word) ?? word;
+  const name = word === "logs" && LOKI_VERB.test(args[0] ?? "")
+    ? "loki"
+    : ALIASES.get(word) ?? word;
   const [, module] = [...SHOWN, ...HIDDEN].find((row) => row[0] === name) ?? [];
   if (module === undefined) return undefined;
   return { file: MODULES[module], args: name === module ? args : [name, ...args] };

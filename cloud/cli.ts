@@ -6,7 +6,9 @@
 import { readNumber, UsageError } from "../_internal/cli/command_line.ts";
 import { command, type Group } from "../_internal/cli/commands.ts";
 import { readCommand, runCommands } from "../_internal/cli/run_commands.ts";
+import { PROJECT_OPTIONS, type ProjectArguments, readProjectOptions } from "./compose/options.ts";
 import { CATALOG, wordsOf } from "./services/catalog.ts";
+import { isProjectFolder } from "./stack/_stack_folder.ts";
 import {
   DATA_OPTION,
   PORT_ALIASES,
@@ -21,6 +23,7 @@ export type { StartArguments } from "./stack/_start_arguments.ts";
 
 /** A URL, since Deno reads all that a literal `import()` leads to before the program starts. */
 const CRAWL = new URL("./services/elasticsearch/crawl_command.ts", import.meta.url);
+const COMPOSE = new URL("./compose/commands.ts", import.meta.url);
 const WITHOUT_TLS = "put a proxy in front for TLS, and name it with --public-url";
 
 const listOf = (isDemo: boolean): string =>
@@ -35,10 +38,32 @@ const SERVICES = {
   aliases: PORT_ALIASES,
 } as const;
 
+const DETACH_OPTION = {
+  "-d, --detach": "Run in the background, and return when all services are ready.",
+} as const;
+/** The options of commands for a stack of either `start` or `up`. */
+const STACK_OPTIONS = { ...DATA_OPTION, ...PROJECT_OPTIONS, "--profile <name>...": null } as const;
+const { "-f, --file <file>...": FILE_HELP, ...OPTIONS_WITHOUT_FILE } = STACK_OPTIONS;
+
+const compose = (): Promise<typeof import("./compose/commands.ts")> => import(COMPOSE.href);
+const operate = () => import("./stack/_operate_commands.ts");
+
+/** Returns the folder of the stack that a command means. */
+async function folderOf(dataDir: string | undefined, project: ProjectArguments): Promise<string> {
+  if (Object.keys(project).length === 0) return dataDir ?? (await operate()).findStackFolder();
+  if (dataDir !== undefined) throw new UsageError("--data does not apply to a Compose project");
+  return (await compose()).projectFolder(project);
+}
+
+/** Returns the exit code if the command has gone on in the background. */
+async function detachIf(isWanted: boolean, args: readonly string[]): Promise<number | undefined> {
+  return isWanted ? await (await import("./stack/_detach.ts")).detach(args) : undefined;
+}
+
 const START = command<void, typeof START_OPTIONS>({
   ...SERVICES,
   summary: "Start the named services, or those of groundwork.yaml, or all with sample data.",
-  options: START_OPTIONS,
+  options: { ...DETACH_OPTION, ...START_OPTIONS },
   refuses: { "tls-cert": WITHOUT_TLS, "tls-key": WITHOUT_TLS },
   details: `Services:
   ${listOf(false)}
@@ -55,7 +80,11 @@ Ctrl-C and SIGTERM stop gracefully. SIGHUP opens the log again and starts failed
   examples: ["postgres redis", "kafka console --port 0"],
   async run(given) {
     const options = readStart(given);
-    return await (await import("./stack/_start_command.ts")).start(options);
+    if (given.flags["detach"] && options.log === "-") {
+      throw new UsageError("--detach needs a file for the log, not standard output");
+    }
+    return await detachIf(given.flags["detach"]!, ["start", ...given.args]) ??
+      await (await import("./stack/_start_command.ts")).start(options);
   },
 });
 
@@ -70,33 +99,103 @@ export const COMMANDS: Group<void> = {
 
 Permissions: --allow-net --allow-read --allow-write (-A for all services)`,
   commands: {
+    up: command({
+      summary: "Start the databases, caches and brokers of a Compose file, without Docker.",
+      usage: "[SERVICE...]",
+      words: [0, Infinity],
+      options: {
+        ...DETACH_OPTION,
+        ...PROJECT_OPTIONS,
+        "--console": "Add the web console.",
+        "--allow-shell": "Run .sh init scripts, in this machine's shell.",
+      },
+      aliases: { wait: "detach" },
+      refuses: { build: "nothing is built or pulled" },
+      details:
+        `It knows the images of PostgreSQL, Redis, Kafka, RabbitMQ, Elasticsearch, etcd, Prometheus and
+Loki, and names the services that it skips and the keys that have no effect. Servers listen on
+127.0.0.1, unless "ports" names another address. Data is kept in .groundwork beside the file.`,
+      examples: ["--detach", "-f docker-compose.dev.yml db redis"],
+      run: async (given) =>
+        await detachIf(given.flags.detach, ["up", ...given.args]) ?? await (await compose()).up({
+          ...readProjectOptions(given),
+          services: given.words,
+          isDetached: given.flags.detach,
+          hasConsole: given.flags.console,
+          allowShell: given.flags["allow-shell"],
+        }),
+    }),
+    down: command({
+      summary: "Stop the services of a Compose file, and delete the data that is in no volume.",
+      options: { ...PROJECT_OPTIONS, "-v, --volumes": "Delete the data of their volumes too." },
+      examples: ["--volumes"],
+      run: async (given) =>
+        await (await compose()).down(readProjectOptions(given), given.flags.volumes),
+    }),
+    env: command({
+      summary: "Print the variables that lead to the services of up, such as DATABASE_URL.",
+      options: { ...STACK_OPTIONS, "--json": "Print JSON." },
+      details: 'A shell takes them with: eval "$(groundwork env)"',
+      examples: ["--json"],
+      async run(given) {
+        const folder = await folderOf(given.text.data, readProjectOptions(given));
+        return (await operate()).env(folder, given.flags.json);
+      },
+    }),
     start: START,
     status: command({
       summary: "Show the services, their addresses and their health.",
-      options: { ...DATA_OPTION, "--json": "Print JSON." },
+      options: { ...STACK_OPTIONS, "--json": "Print JSON." },
       details: "The exit code is 0 if all services are healthy, otherwise 1.",
       examples: ["--json"],
-      run: async ({ text, flags }) =>
-        await (await import("./stack/_operate_commands.ts")).status(text.data, flags.json),
+      async run(given) {
+        const folder = await folderOf(given.text.data, readProjectOptions(given));
+        return await (await operate()).status(folder, given.flags.json);
+      },
     }),
     stop: command({
       summary: "Shut the running stack down gracefully.",
-      options: DATA_OPTION,
+      options: STACK_OPTIONS,
       examples: ["--data data"],
-      run: async ({ text }) => await (await import("./stack/_operate_commands.ts")).stop(text.data),
+      run: async (given) =>
+        await (await operate()).stop(await folderOf(given.text.data, readProjectOptions(given))),
     }),
     logs: command({
       summary: "Print the last lines of the stack's log, or follow it.",
+      usage: "[SERVICE...]",
+      words: [0, Infinity],
       options: {
-        ...DATA_OPTION,
-        "--lines <number>": "The number of lines. [default: 100]",
+        ...OPTIONS_WITHOUT_FILE,
+        "--file <file>...": FILE_HELP,
+        "-n, --lines <number>": "The number of lines. [default: 100]",
         "-f, --follow": "Go on printing new lines.",
       },
-      examples: ["--follow"],
-      async run({ text, flags }) {
-        const lines = readNumber("lines", text.lines, 0, 1_000_000);
-        const { logs } = await import("./stack/_operate_commands.ts");
-        return await logs(text.data, lines, flags.follow);
+      aliases: { tail: "lines" },
+      examples: ["--follow", "-f postgres"],
+      async run(given) {
+        const lines = readNumber("lines", given.text.lines, 0, 1_000_000);
+        const folder = await folderOf(given.text.data, readProjectOptions(given));
+        return await (await operate()).logs(folder, lines, given.flags.follow, given.words);
+      },
+    }),
+    reset: command({
+      summary:
+        "Delete the data of the named services, or of all, so that their init scripts run again.",
+      usage: "[SERVICE...]",
+      words: [0, Infinity],
+      options: {
+        ...STACK_OPTIONS,
+        "-y, --yes": "Do not ask first. For a stack of up, it never does.",
+      },
+      details: "A running stack starts them anew at once, on the same ports.",
+      examples: ["postgres --yes"],
+      async run(given) {
+        const project = readProjectOptions(given);
+        const folder = await folderOf(given.text.data, project);
+        if (isProjectFolder(folder) && given.text.data === undefined) {
+          return await (await compose()).resetProject(project, folder, given.words);
+        }
+        return await (await operate()).reset(folder, given.words, given.flags.yes);
       },
     }),
     backup: command({

@@ -12,6 +12,7 @@ import { systemClock } from "../_internal/time.ts";
 import { findCommand, NAMES, SECTIONS } from "./_commands.ts";
 
 const PARENT_CHECK_MS = 500;
+const PROJECT_OPTION = /^(?:-[fp]|--file|--project-name|--profile|--env-file)(?:=|$)/;
 
 /** The words that the user typed to get here; npm's `groundwork` passes them on. */
 function typedCommand(): string | undefined {
@@ -45,6 +46,14 @@ function usage(program: string): string {
   ].join("\n\n");
 }
 
+/** Compose takes a project's options before the command: `-f dev.yaml up` stands for `up --file dev.yaml`. */
+function commandFirst(words: readonly string[]): string[] {
+  let at = 0;
+  while (PROJECT_OPTION.test(words[at] ?? "")) at += words[at]!.includes("=") ? 1 : 2;
+  const options = words.slice(0, at).map((word) => word === "-f" ? "--file" : word);
+  return at < words.length ? [words[at]!, ...options, ...words.slice(at + 1)] : [];
+}
+
 async function main([word, ...args]: readonly string[]): Promise<number> {
   const typed = typedCommand();
   if (typed !== undefined) stopWithParent();
@@ -69,4 +78,4 @@ async function main([word, ...args]: readonly string[]): Promise<number> {
   return await runProgram(command.args);
 }
 
-if (import.meta.main) Deno.exit(await main(Deno.args));
+if (import.meta.main) Deno.exit(await main(commandFirst(Deno.args)));

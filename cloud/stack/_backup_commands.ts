@@ -11,10 +11,9 @@ import { copyFolder, copyIfThere, linkOrCopy } from "./copy.ts";
 import { findService } from "../services/catalog.ts";
 import { idOf } from "./defined_service.ts";
 import { loadSelection, type Selection } from "./load_services.ts";
-import { ask, findRunning, FolderLock, LOCK_FILE } from "./_running.ts";
+import { ask, findRunning, FolderLock } from "./_running.ts";
+import { defaultDataDir, LOCK_FILE } from "./_stack_folder.ts";
 import { Stack, StackError } from "./stack.ts";
-
-const DEFAULT_DATA = "data";
 
 /** The services that keep something, on ports and with a password that nobody knows. */
 async function quietStack(dataDir: string): Promise<Stack> {
@@ -52,7 +51,7 @@ async function report(work: () => Promise<string>): Promise<number> {
 }
 
 /** Writes a backup to a file, which is there whole or not at all; `"-"` is standard output. */
-export function backup(dataDir = DEFAULT_DATA, file: string): Promise<number> {
+export function backup(dataDir = defaultDataDir(), file: string): Promise<number> {
   return report(async () => {
     const running = findRunning(dataDir);
     if (running === "starting") {
@@ -160,7 +159,7 @@ async function save(
 }
 
 /** Fills an empty folder from a backup, and has every service read what it was given. */
-export function restore(dataDir = DEFAULT_DATA, file: string): Promise<number> {
+export function restore(dataDir = defaultDataDir(), file: string): Promise<number> {
   return report(async () => {
     if (findRunning(dataDir) !== undefined) throw new BackupError(`A stack runs on ${dataDir}`);
     const source = await open(file);

@@ -4,7 +4,8 @@ import { existsSync } from "node:fs";
 import type { Given } from "../../_internal/cli/commands.ts";
 import { denoArguments, IS_LOCAL, shellWord, unitSetting, unitWord } from "./program.ts";
 import { portChoices } from "./defined_service.ts";
-import { findConfigFile, selectServices } from "./_selection.ts";
+import { selectServices } from "./_selection.ts";
+import { findConfigFile } from "./_stack_folder.ts";
 import { readStart } from "./_start_arguments.ts";
 
 /** The command line inside the image, and how it gets there. */

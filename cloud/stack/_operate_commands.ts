@@ -1,17 +1,56 @@
-/** `status`, `stop` and `logs`: commands for a stack that runs in another process. */
+/** `status`, `stop`, `logs`, `env` and `reset`: commands for a stack that runs in another process. */
+import { existsSync, readdirSync, rmSync } from "node:fs";
 import { join } from "@std/path";
 import { format as formatBytes } from "@std/fmt/bytes";
+import { UsageError } from "../../_internal/cli/command_line.ts";
+import { commandLine } from "../../_internal/cli/command_name.ts";
 import { sleep } from "../../_internal/time.ts";
-import { ask, findRunning, type RunningInfo, type RunningStatus } from "./_running.ts";
+import { CATALOG, serviceNamed, wordsOf } from "../services/catalog.ts";
+import { idOf } from "./defined_service.ts";
+import { shellWord } from "./program.ts";
+import { ask, findRunning, FolderLock, type RunningInfo, type RunningStatus } from "./_running.ts";
 import { formatForTerminal } from "./_services_table.ts";
+import {
+  defaultDataDir,
+  findUpwards,
+  isProjectFolder,
+  LOCK_FILE,
+  LOG_FILE,
+  PROJECTS_FOLDER,
+} from "./_stack_folder.ts";
+import { readServices } from "./_start_arguments.ts";
 
-const DEFAULT_DATA = "data";
 const POLL_MS = 100;
+const STOP_POLL_MS = 20;
 /** Longest that `stop` waits; a stack that was given longer for its requests may need it. */
 const STOP_MS = 90_000;
-const LOG_FILE = "stack.log";
 const DEFAULT_LINES = 100;
 const TAIL_BYTES = 262_144;
+/** How far back the lines of single services are looked for. */
+const SEARCH_BYTES = 16_777_216;
+/** The service of an entry, as text or as JSON. The lines of a trace have none. */
+const ENTRY = /^\S+ \w+ +([^\s:]+): |^\{.*?"service":"([^"]*)"/;
+
+/**
+ * Returns the folder of the stack that a command without options means: the one that runs, of `start` or of
+ * the nearest Compose projects, or else the one that has run.
+ *
+ * @throws {UsageError} If several projects run.
+ */
+export function findStackFolder(): string {
+  const own = defaultDataDir();
+  const parent = findUpwards([PROJECTS_FOLDER]);
+  if (parent === undefined || findRunning(own) !== undefined) return own;
+  const projects = readdirSync(parent).map((name) => join(parent, name))
+    .filter((folder) => existsSync(join(folder, LOCK_FILE)));
+  const running = projects.filter((folder) => findRunning(folder) !== undefined);
+  if (running.length > 1) {
+    throw new UsageError(
+      `Several projects run (${running.join(", ")}): name one with --project-name.`,
+    );
+  }
+  return running[0] ?? (existsSync(join(own, LOG_FILE)) ? own : projects[0] ?? own);
+}
 
 /** The stack on a folder; says so if there is none. */
 function findOrSay(dataDir: string): RunningInfo | undefined {
@@ -23,7 +62,7 @@ function findOrSay(dataDir: string): RunningInfo | undefined {
 }
 
 /** Exit code 0 if all is well, else 1. */
-export async function status(dataDir = DEFAULT_DATA, isJson = false): Promise<number> {
+export async function status(dataDir: string, isJson = false): Promise<number> {
   const running = findOrSay(dataDir);
   if (running === undefined) return 1;
   let report: RunningStatus;
@@ -40,7 +79,7 @@ export async function status(dataDir = DEFAULT_DATA, isJson = false): Promise<nu
     console.log(JSON.stringify({ pid: running.pid, ...report }, null, 2));
     return health.ok ? 0 : 1;
   }
-  console.log(formatForTerminal(services));
+  console.log(formatForTerminal(running.compose ? services.toReversed() : services));
   for (const { name, problem } of health.services) {
     const { displayName = name } = services.find((service) => service.name === name) ?? {};
     if (problem !== undefined) console.log(`${displayName}: ${problem}`);
@@ -62,29 +101,110 @@ function formatUptime(seconds: number): string {
   }).join(" ");
 }
 
-export async function stop(dataDir = DEFAULT_DATA): Promise<number> {
+export async function stop(dataDir: string): Promise<number> {
   const running = findOrSay(dataDir);
   if (running === undefined) return 1;
+  await stopRunning(dataDir, running);
+  console.log("Stopped.");
+  return 0;
+}
+
+/** Stops a stack, and waits until its folder is free. */
+export async function stopRunning(dataDir: string, running: RunningInfo): Promise<void> {
   try {
     await (await ask(running, "POST", "/stop")).body?.cancel();
   } catch {
     Deno.kill(running.pid, "SIGTERM");
   }
-  for (let waited = 0; waited < STOP_MS; waited += POLL_MS) {
-    if (findRunning(dataDir) === undefined) {
-      console.log("Stopped.");
-      return 0;
-    }
-    await sleep(POLL_MS);
+  for (let waited = 0; waited < STOP_MS; waited += STOP_POLL_MS) {
+    if (findRunning(dataDir) === undefined) return;
+    await sleep(STOP_POLL_MS);
   }
-  console.error(`The stack (process ${running.pid}) still stops after ${STOP_MS / 1_000} s`);
-  return 1;
+  throw new Error(`The stack (process ${running.pid}) still stops after ${STOP_MS / 1_000} s`);
+}
+
+/** Prints the variables for the clients of a project's services. */
+export function env(dataDir: string, isJson = false): number {
+  const running = findOrSay(dataDir);
+  if (running === undefined) return 1;
+  const variables = running.compose?.env;
+  if (variables === undefined) {
+    throw new Error(
+      `This stack has no Compose file; "${commandLine("status")}" shows its addresses`,
+    );
+  }
+  const lines = Object.entries(variables).map(([name, value]) =>
+    `export ${name}=${shellWord(value)}`
+  );
+  console.log(isJson ? JSON.stringify(variables, null, 2) : lines.join("\n"));
+  return 0;
+}
+
+/** Deletes the data of some services, or of all. A running stack starts them anew. */
+export async function reset(
+  dataDir: string,
+  words: readonly string[],
+  isConfirmed: boolean,
+): Promise<number> {
+  if (!isConfirmed) {
+    const what = `the data of ${words.join(", ") || "all services"} in ${dataDir}`;
+    if (!Deno.stdin.isTerminal()) {
+      throw new UsageError(`reset deletes ${what}: confirm it with --yes.`);
+    }
+    if (!confirm(`Delete ${what}?`)) return 1;
+  }
+  const running = findRunning(dataDir);
+  if (typeof running === "object") {
+    const query = new URLSearchParams(words.map((word) => ["service", word]));
+    const names: string[] = await (await ask(running, "POST", `/reset?${query}`)).json();
+    console.log(`Started anew, without their earlier data: ${names.join(", ")}.`);
+    return 0;
+  }
+  const named = readServices(words);
+  if (!existsSync(join(dataDir, LOCK_FILE))) throw new Error(`No stack has run on ${dataDir}`);
+  using lock = await FolderLock.take(dataDir);
+  if (lock === undefined) throw new Error(`The stack on ${dataDir} is starting or stopping`);
+  const gone = CATALOG.filter((one) => one.backup && existsSync(join(dataDir, idOf(one))))
+    .filter((one) => named.length === 0 || named.includes(idOf(one)));
+  for (const one of gone) rmSync(join(dataDir, idOf(one)), { recursive: true });
+  const names = gone.map(({ name }) => name).join(", ");
+  console.log(names ? `Deleted the data of ${names}.` : "There is no data.");
+  return 0;
+}
+
+/** Returns a function that takes the log piece by piece, and keeps the entries of the named services. */
+function selectorOf(
+  dataDir: string,
+  running: RunningInfo | undefined,
+  words: readonly string[],
+): (text: string) => string {
+  if (words.length === 0) return (text) => text;
+  const known = running?.compose?.services;
+  const unknown = words.find((word) => known && ![...known, "console"].includes(word));
+  if (unknown !== undefined) {
+    throw new UsageError(`Unknown service "${unknown}". The services are ${known!.join(", ")}.`);
+  }
+  const names = isProjectFolder(dataDir)
+    ? words
+    : readServices(words).flatMap((id) => wordsOf(serviceNamed(id)));
+  let rest = "";
+  let isWanted = false;
+  return (text) => {
+    const lines = (rest + text).split("\n");
+    rest = lines.pop()!;
+    return lines.filter((line) => {
+      const entry = ENTRY.exec(line);
+      if (entry !== null) isWanted = names.includes(entry[1] ?? entry[2]!);
+      return isWanted;
+    }).map((line) => `${line}\n`).join("");
+  };
 }
 
 export async function logs(
-  dataDir = DEFAULT_DATA,
+  dataDir: string,
   lines = DEFAULT_LINES,
   isFollowing = false,
+  words: readonly string[] = [],
 ): Promise<number> {
   const running = findRunning(dataDir);
   const known = typeof running === "object" ? running : undefined;
@@ -94,6 +214,7 @@ export async function logs(
     );
     return 1;
   }
+  const select = selectorOf(dataDir, known, words);
   const path = known?.log ?? join(dataDir, LOG_FILE);
   let file: Deno.FsFile;
   try {
@@ -105,14 +226,18 @@ export async function logs(
   }
   try {
     const { size } = await file.stat();
-    await file.seek(Math.max(0, size - TAIL_BYTES * Math.ceil(lines / 1_000)), Deno.SeekMode.Start);
-    const end = await new Response(takeFrom(file)).text();
+    const reach = Math.max(
+      TAIL_BYTES * Math.ceil(lines / 1_000),
+      words.length > 0 ? SEARCH_BYTES : 0,
+    );
+    await file.seek(Math.max(0, size - reach), Deno.SeekMode.Start);
+    const end = select(await new Response(takeFrom(file)).text());
     // An entry with a trace has several lines; the last ones are shown, entry or not.
     const shown = end.split("\n").slice(-lines - 1).join("\n");
     if (lines > 0) await print(shown);
     while (isFollowing) {
       await sleep(POLL_MS);
-      await print(await new Response(takeFrom(file)).text());
+      await print(select(await new Response(takeFrom(file)).text()));
       const current = await Deno.stat(path).catch(() => undefined);
       if (current === undefined || current.ino === (await file.stat()).ino) continue;
       file.close();

@@ -1,4 +1,5 @@
 /** The one stack that runs on a data folder: its lock, and how other commands reach it. */
+import { existsSync } from "node:fs";
 import { join } from "@std/path";
 import { isLocked, lockFile, type StorageLock } from "../../_internal/disk/lock_file.ts";
 import { makePrivateFolder } from "../../_internal/disk/private_files.ts";
@@ -8,10 +9,10 @@ import { sleep } from "../../_internal/time.ts";
 import { type HttpServer, serve } from "../../web/server/mod.ts";
 import { Access } from "./access.ts";
 import type { HealthReport } from "./service.ts";
+import { LOCK_FILE } from "./_stack_folder.ts";
 import type { Stack } from "./stack.ts";
 import { type ServiceSummary, summarize } from "./_services_table.ts";
 
-export const LOCK_FILE = "stack.lock";
 const INFO_FILE = "stack.json";
 /** Backups are long answers that nobody limits. */
 const CONTROL_STOP_MS = 2_000;
@@ -30,6 +31,35 @@ export interface RunningInfo {
   /** Where the stack takes commands, and the secret that they show. */
   readonly control: string;
   readonly token: string;
+  /** Present if `up` has started it. */
+  readonly compose?: ComposeInfo;
+}
+
+/** The part of {@linkcode RunningInfo} that comes from a Compose file. */
+export interface ComposeInfo {
+  readonly paths: readonly string[];
+  readonly services: readonly string[];
+  /** Differs if the services would run differently. */
+  readonly outline: string;
+  /** The text that `up` has printed. */
+  readonly report: string;
+  /** The variables for clients. */
+  readonly env: Readonly<Record<string, string>>;
+}
+
+/** The actions behind the commands of a {@linkcode ControlServer}. */
+export interface ControlActions {
+  backup(): Promise<ReadableStream<Uint8Array<ArrayBuffer>>>;
+  /** Resets the services that the words stand for, or all. Returns their names. */
+  reset(words: readonly string[]): Promise<string[]>;
+  stop(): void;
+}
+
+/** Makes a private folder that git ignores, unless there is one. */
+export function makeIgnoredFolder(path: string): void {
+  if (existsSync(path)) return;
+  makePrivateFolder(path);
+  replaceContents(join(path, ".gitignore"), "*\n");
 }
 
 /** The data that `status` shows. */
@@ -99,11 +129,7 @@ export class ControlServer implements AsyncDisposable {
   readonly token: string;
   readonly #server: HttpServer;
 
-  constructor(
-    stack: Stack,
-    backup: () => Promise<ReadableStream<Uint8Array<ArrayBuffer>>>,
-    onStop: () => void,
-  ) {
+  constructor(stack: Stack, actions: ControlActions) {
     this.token = crypto.getRandomValues(new Uint8Array(24)).toHex();
     const access = new Access({ password: this.token });
     // Without an `App`, whose code a stack without a console has no other use for.
@@ -111,22 +137,25 @@ export class ControlServer implements AsyncDisposable {
       if (access.authenticate(request.headers.get("authorization")) === undefined) {
         return new Response("Unauthorized", { status: 401 });
       }
-      switch (`${request.method} ${new URL(request.url).pathname}`) {
-        case "GET /status":
-          return Response.json(statusOf(stack));
-        case "POST /stop":
-          onStop();
-          return new Response("stopping\n", { status: 202 });
-        case "GET /backup":
-          try {
-            return new Response(await backup(), {
+      const { pathname, searchParams } = new URL(request.url);
+      try {
+        switch (`${request.method} ${pathname}`) {
+          case "GET /status":
+            return Response.json(statusOf(stack));
+          case "POST /stop":
+            actions.stop();
+            return new Response("stopping\n", { status: 202 });
+          case "POST /reset":
+            return Response.json(await actions.reset(searchParams.getAll("service")));
+          case "GET /backup":
+            return new Response(await actions.backup(), {
               headers: { "content-type": "application/x-tar" },
             });
-          } catch (error) {
-            return new Response((error as Error).message, { status: 500 });
-          }
-        default:
-          return new Response("Not Found", { status: 404 });
+          default:
+            return new Response("Not Found", { status: 404 });
+        }
+      } catch (error) {
+        return new Response((error as Error).message, { status: 500 });
       }
     });
     this.url = `http://127.0.0.1:${this.#server.addr.port}`;

@@ -1,19 +1,13 @@
 /** The services that `start` runs, from its words, its options and the configuration file. */
-import { existsSync } from "node:fs";
 import { UsageError } from "../../_internal/cli/command_line.ts";
 import { CATALOG, serviceNamed } from "../services/catalog.ts";
 import { portsOf } from "./defined_service.ts";
 import { CONSOLE, needsConsole, presetOf, type Selection } from "./load_services.ts";
+import { findConfigFile } from "./_stack_folder.ts";
 import type { StartArguments } from "./_start_arguments.ts";
 
 /** Loaded only if there is a file, with the YAML parser behind it. */
 const CONFIG_READER = new URL("./_config_file.ts", import.meta.url);
-const CONFIG_FILES = ["groundwork.yaml", "groundwork.yml"];
-
-/** Returns the configuration file that is named, or else the one in the current folder. */
-export function findConfigFile(named: string | undefined): string | undefined {
-  return named ?? CONFIG_FILES.find((path) => existsSync(path));
-}
 
 /** Words choose among the services, and options override the file. */
 export async function selectServices(options: StartArguments): Promise<Selection> {

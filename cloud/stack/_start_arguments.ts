@@ -4,6 +4,7 @@ import type { Given, Options } from "../../_internal/cli/commands.ts";
 import { CATALOG, serviceNamed, wordsOf } from "../services/catalog.ts";
 import { idOf, portsOf } from "./defined_service.ts";
 import type { LogFormat } from "./log.ts";
+import { defaultDataDir } from "./_stack_folder.ts";
 
 /** The parsed arguments of `start`. */
 export interface StartArguments {
@@ -61,13 +62,15 @@ const PORTS = CATALOG.flatMap(portsOf);
 const MAX_STOP_MS = 86_400_000;
 
 /** The option of every command that has a stack's folder. */
-export const DATA_OPTION = { "--data <folder>": "The data folder. [default: data]" } as const;
+export const DATA_OPTION = {
+  "--data <folder>": "The data folder. [default: data, beside groundwork.yaml if there is one]",
+} as const;
 
 /** The options of `start`, and of `install`, which passes them on. */
 export const START_OPTIONS: Options = {
   ...DATA_OPTION,
   "--config <file>":
-    "Services, ports, databases and first-start scripts. [default: groundwork.yaml, if there is one]",
+    "Services, ports, databases and first-start scripts. [default: the nearest groundwork.yaml]",
   "--host <address>": "The address to listen on. [default: 127.0.0.1]",
   "--password-file <file>": "Require the password in this file for every service. " +
     "Without one, anyone who reaches a port can change everything.",
@@ -139,7 +142,7 @@ export function readStart({ text, words }: Given): StartArguments {
     filesPort: undefined,
     redisPort: undefined,
     hostname: text.host ?? "127.0.0.1",
-    dataDir: text.data ?? "data",
+    dataDir: text.data ?? defaultDataDir(),
     ...Object.fromEntries(Object.entries(options).filter(([, value]) => value !== undefined)),
   };
 }

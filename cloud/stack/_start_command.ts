@@ -1,34 +1,67 @@
 /** `start`: a stack in the foreground, from its first line to "Stopped.". */
 import { join, resolve } from "@std/path";
-import { statSync } from "node:fs";
+import { rmSync, statSync } from "node:fs";
 import { UsageError } from "../../_internal/cli/command_line.ts";
 import { commandLine } from "../../_internal/cli/command_name.ts";
 import { messageOf } from "../../_internal/message_of.ts";
 import { decodeText } from "../../_internal/text_file.ts";
 import { isWindows, onStopSignal } from "../../_internal/platform.ts";
 import { systemClock } from "../../_internal/time.ts";
+import { findService } from "../services/catalog.ts";
 import { createBackup } from "./backup.ts";
 import { holdStore, keptIn, leftOutOf } from "./_backup_scope.ts";
 import { copyFolder, removeLines } from "./copy.ts";
 import { consoleUrlOf, idOf } from "./defined_service.ts";
 import type { ServiceDefinition } from "./definition.ts";
+import { isDetached, reportReady } from "./_detach.ts";
 import { loadSelection } from "./load_services.ts";
 import { formatLogEntry, Log } from "./log.ts";
 import { openSink } from "./_log_sink.ts";
 import { shellWord } from "./program.ts";
-import { ControlServer, findRunning, FolderLock, LOCK_FILE } from "./_running.ts";
+import {
+  type ComposeInfo,
+  ControlServer,
+  findRunning,
+  FolderLock,
+  makeIgnoredFolder,
+} from "./_running.ts";
 import { selectServices } from "./_selection.ts";
 import type { Service } from "./service.ts";
 import { formatForTerminal, summarize } from "./_services_table.ts";
+import { LOCK_FILE, LOG_FILE } from "./_stack_folder.ts";
 import { Stack, StackError } from "./stack.ts";
 import type { StartArguments } from "./_start_arguments.ts";
 
 /** The variable that holds the password where no option names one. */
 const PASSWORD_VARIABLE = "GROUNDWORK_PASSWORD";
-const LOG_FILE = "stack.log";
 const LOCK_CHECK_MS = 500;
 /** Ends the process when somebody insists. */
 const FORCED_EXIT = 130;
+
+/** The options of a stack, whatever has chosen its services. */
+type RunOptions = Pick<
+  StartArguments,
+  | "hostname"
+  | "dataDir"
+  | "password"
+  | "publicUrl"
+  | "memoryBytes"
+  | "stopTimeoutMs"
+  | "log"
+  | "logFormat"
+>;
+
+/** The parts in which `start` and `up` differ. Services go by their `name`. */
+interface Origin {
+  /** The services that keep data. */
+  readonly keepers: readonly string[];
+  /** Deletes the data of one, which is stopped. */
+  clear(name: string): void;
+  /** Returns the file and line that ask for a service. */
+  placeOf?(name: string): string | undefined;
+  /** Describes a stack of `up` once it runs. */
+  compose?(consoleUrl: string | undefined): ComposeInfo;
+}
 
 /** The password that the arguments or the environment give; an empty one is an error. */
 async function readPassword(options: StartArguments): Promise<string | undefined> {
@@ -70,12 +103,11 @@ function operatorLines(): ReturnType<typeof openSink> {
 /** Makes the stack; what its rules for access refuse is a mistake in the arguments. */
 function createStack(
   services: Service[],
-  options: StartArguments,
-  password: string | undefined,
+  options: RunOptions,
   journal: Log,
   log: (line: string) => void,
 ): Stack {
-  const { hostname, dataDir, publicUrl, memoryBytes, stopTimeoutMs } = options;
+  const { hostname, dataDir, password, publicUrl, memoryBytes, stopTimeoutMs } = options;
   try {
     return new Stack(services, {
       hostname,
@@ -131,16 +163,55 @@ function describeRunning(dataDir: string): string {
   if (running === undefined || running === "starting") {
     return `Another stack starts or stops on ${dataDir} right now; try again, or ${remedy}`;
   }
+  if (running.compose !== undefined) {
+    return `The project runs already (process ${running.pid}): "${
+      commandLine("logs -f")
+    }" follows it, ` +
+      `and "${commandLine("down")}" stops it.`;
+  }
   const where = running.console === undefined ? "" : `: ${running.console}`;
   return `A stack runs on ${dataDir} already (process ${running.pid})${where}\n` +
     `${remedy.charAt(0).toUpperCase()}${remedy.slice(1)}.`;
 }
 
-/** Runs a stack until it is told to stop; the process' exit code. */
+/** Runs the stack that the arguments of `start` describe, and returns the exit code. */
 export async function start(options: StartArguments): Promise<number> {
-  const { dataDir } = options;
   const password = await readPassword(options);
   const services = await loadSelection(await selectServices(options));
+  return await runStack(services, { ...options, ...password !== undefined && { password } }, {
+    keepers: services.filter(({ backup }) => backup).map(({ name }) => name),
+    clear: (name) => rmSync(join(options.dataDir, name), { recursive: true, force: true }),
+  });
+}
+
+/** Deletes the data of some services, or of all, and starts them anew. Returns their names. */
+async function resetServices(
+  stack: Stack,
+  origin: Origin,
+  words: readonly string[],
+): Promise<string[]> {
+  const keepers = stack.services.filter(({ name }) => origin.keepers.includes(name));
+  const shown = ({ name, displayName = name }: Service) => displayName;
+  const chosen = words.map((word) => {
+    const name = origin.compose ? word : findService(word)?.name;
+    const service = keepers.find((service) => shown(service) === name);
+    if (service !== undefined) return service;
+    throw new Error(
+      `Cannot reset "${word}": the services with data are ${keepers.map(shown).join(", ")}`,
+    );
+  });
+  const all = words.length > 0 ? chosen : keepers;
+  for (const { name } of all) await stack.restart(name, () => origin.clear(name));
+  return all.map(shown);
+}
+
+/** Runs a stack until it is told to stop, and returns the exit code. */
+export async function runStack(
+  services: Service[],
+  options: RunOptions,
+  origin: Origin,
+): Promise<number> {
+  const { dataDir } = options;
   const target = options.log ?? join(resolve(dataDir), LOG_FILE);
   const isOnOutput = target === "-";
   const { promise: ended, resolve: end } = Promise.withResolvers<number>();
@@ -152,11 +223,12 @@ export async function start(options: StartArguments): Promise<number> {
   const log = (line: string): void => {
     if (!isOnOutput) lines.write(line);
   };
-  const stack = createStack(services, options, password, journal, log);
+  const stack = createStack(services, options, journal, log);
   using _signals = onStopSignal(() => end(0), {
     stopNow: () => Deno.exit(FORCED_EXIT),
     reload: () => stack.reload(),
   });
+  makeIgnoredFolder(dataDir);
   using lock = await FolderLock.take(dataDir);
   try {
     if (lock === undefined) {
@@ -172,7 +244,7 @@ export async function start(options: StartArguments): Promise<number> {
     }
     const say = (line: string): void => {
       if (isOnOutput) journal.write({ level: "info", service: "stack", message: line });
-      else console.log(line);
+      else if (!isDetached()) console.log(line);
     };
     const onError = (event: ErrorEvent | PromiseRejectionEvent): void => {
       event.preventDefault();
@@ -185,15 +257,21 @@ export async function start(options: StartArguments): Promise<number> {
       await stack.start();
     } catch (error) {
       if (!(error instanceof StackError)) throw error;
-      console.error(error.message);
+      console.error([origin.placeOf?.(error.service), error.message].filter(Boolean).join(": "));
       return 1;
     }
-    const control = new ControlServer(
-      stack,
-      () => backUpFolder(services, resolve(dataDir)),
-      () => end(0),
-    );
+    const control = new ControlServer(stack, {
+      backup: () =>
+        origin.compose
+          ? Promise.reject(
+            new Error("backups hold the services of start, not those of a Compose file"),
+          )
+          : backUpFolder(services, resolve(dataDir)),
+      reset: (words) => resetServices(stack, origin, words),
+      stop: () => end(0),
+    });
     const page = consoleUrlOf(services);
+    const compose = origin.compose?.(page);
     lock.publish({
       pid: Deno.pid,
       startedAt: new Date(systemClock.now()).toISOString(),
@@ -201,14 +279,20 @@ export async function start(options: StartArguments): Promise<number> {
       ...(isOnOutput ? {} : { log: target }),
       control: control.url,
       token: control.token,
+      ...compose && { compose },
     });
     if (isOnOutput) {
       for (const { name, displayName = name, endpoints } of services) {
         for (const { url, loginUrl = url } of endpoints) say(`${displayName} runs at ${loginUrl}`);
       }
     } else {
-      console.log(formatForTerminal(summarize(services)));
-      console.log(`Data is kept in ${dataDir}. Ctrl-C stops everything.`);
+      const stopper = isDetached() ? `"${commandLine(compose ? "down" : "stop")}"` : "Ctrl-C";
+      console.log(compose?.report ?? formatForTerminal(summarize(services)));
+      console.log(`Data is kept in ${dataDir}. ${stopper} stops everything.`);
+    }
+    if (isDetached()) {
+      await lines.close();
+      reportReady();
     }
     // Without its lock file, `stop` would not find the stack, and a second one could start.
     const watch = systemClock.every(LOCK_CHECK_MS, () => {

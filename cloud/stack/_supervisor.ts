@@ -92,6 +92,24 @@ export class Supervisor {
     }
   }
 
+  /** Stops a service, runs an action, and starts it again. If that fails, it is tried again like any that has failed. */
+  async restart(service: Service, whileStopped: () => void): Promise<void> {
+    const watched = this.#watched.find((one) => one.service === service)!;
+    while (watched.isBusy) await Promise.all(this.#work);
+    if (this.#timer === undefined) throw new Error("the stack does not run");
+    const done = (async () => {
+      await this.#host.stop(service);
+      watched.folder = "none";
+      watched.restartAtMs = 0;
+      whileStopped();
+      await this.#host.start(service);
+      watched.restartAtMs = undefined;
+      watched.problem = undefined;
+    })();
+    this.#run(watched, () => done.catch(() => {}));
+    await done;
+  }
+
   health(): HealthReport {
     const services = this.#watched.map(({ service: { name, state }, problem }) => ({
       name,

@@ -122,11 +122,14 @@ export function presetOf({ settings = {} }: ServiceDefinition, kind: "default" |
 export function loadSelection(selection: Selection): Promise<Service[]> {
   return Promise.all(
     CATALOG.filter((definition) => selection.has(definition))
-      .map((definition) => load(definition, selection.get(definition)!, selection.size === 1)),
+      .map((definition) =>
+        loadService(definition, selection.get(definition)!, selection.size === 1)
+      ),
   );
 }
 
-async function load(
+/** Loads one service. It gets the thread that its definition asks for, unless it is alone. */
+export async function loadService(
   definition: ServiceDefinition,
   given: Settings,
   isAlone: boolean,

@@ -268,6 +268,24 @@ export class Stack implements AsyncDisposable {
   }
 
   /**
+   * Stops one service, calls `whileStopped`, and starts the service again. The others go on.
+   *
+   * @throws {StackError} If it does not start; the stack then keeps trying.
+   * @throws {TypeError} If the stack has no service of this name.
+   */
+  async restart(name: string, whileStopped: () => void = () => {}): Promise<void> {
+    const service = this.services.find((service) => service.name === name);
+    if (service === undefined) {
+      throw new TypeError(`Cannot restart "${name}": there is no such service`);
+    }
+    try {
+      await this.#supervisor.restart(service, whileStopped);
+    } catch (error) {
+      throw new StackError(name, error, service.displayName);
+    }
+  }
+
+  /**
    * Everything that the services keep, as a tar archive, while they work; see {@linkcode createBackup}.
    *
    * @throws {BackupError} If a service cannot be copied.

@@ -1,0 +1,205 @@
+/**
+ * `up` and `down`. A project's stack has the folder `.groundwork/PROJECT` beside its Compose file. Data is
+ * kept there by what holds it in Docker, so that it lasts as long: `volume/NAME` and `bind/PATH` until
+ * `down --volumes`, `container/SERVICE` until `down`, and `tmpfs/SERVICE` until the next start.
+ */
+import { existsSync, rmSync } from "node:fs";
+import { dirname, join, relative } from "node:path";
+import { commandLine } from "../../_internal/cli/command_name.ts";
+import { formatTable } from "../../_internal/cli/table.ts";
+import { messageOf } from "../../_internal/message_of.ts";
+import { CONSOLE, loadService } from "../stack/load_services.ts";
+import { reset, stopRunning } from "../stack/_operate_commands.ts";
+import { findRunning, FolderLock, makeIgnoredFolder, type RunningInfo } from "../stack/_running.ts";
+import { PROJECTS_FOLDER } from "../stack/_stack_folder.ts";
+import { runStack } from "../stack/_start_command.ts";
+import type { Storage } from "./container.ts";
+import { Member } from "./_member.ts";
+import type { ProjectArguments } from "./options.ts";
+import {
+  describeOmissions,
+  type Plan,
+  readPlan,
+  readStorages,
+  type Server,
+  servicesOf,
+  variableNames,
+} from "./plan.ts";
+import { type Project, readProject } from "./project.ts";
+
+/** The parsed arguments of `up`. */
+export interface UpArguments extends ProjectArguments {
+  readonly services: readonly string[];
+  readonly isDetached: boolean;
+  readonly hasConsole: boolean;
+  readonly allowShell: boolean;
+}
+
+function open(options: ProjectArguments): Project {
+  const warn = (line: string) => console.error(`Warning: ${line}`);
+  return readProject({ ...options, env: Deno.env.toObject(), warn });
+}
+
+function folderOf({ name, paths }: Project): string {
+  const plain = name.toLowerCase().replace(/[^a-z0-9_-]/g, "") || "default";
+  return relative(".", join(dirname(paths[0]!), PROJECTS_FOLDER, plain));
+}
+
+function dataFolder(stackFolder: string, { type, name }: Storage): string {
+  const encode = (text: string) => encodeURIComponent(text).replace(/^\.|^$/, "_$&");
+  return join(stackFolder, encode(type), encode(name));
+}
+
+/** Returns the folder of a project's stack. */
+export function projectFolder(options: ProjectArguments): string {
+  return folderOf(open(options));
+}
+
+/** Returns a text that differs where two plans would run differently. */
+function outline({ servers }: Plan): string {
+  return JSON.stringify(
+    servers.map((
+      one,
+    ) => [one.name, one.definition.name, one.settings, one.hostname, one.port, one.storage]),
+  );
+}
+
+function report(plan: Plan, members: readonly Member[], consoleUrl: string | undefined): string {
+  const rows = members.map((one) => [one.name, one.server.reference, one.describe().url]);
+  const notes = plan.servers.flatMap(({ name, port, storage }) => [
+    ...port === undefined ? [`${name} publishes no port, so it has the first free one`] : [],
+    ...storage.type === "bind"
+      ? [
+        `${name} keeps its data in ${PROJECTS_FOLDER}; ${storage.name} is neither read nor written`,
+      ]
+      : [],
+  ]);
+  const table = formatTable([...rows, ...consoleUrl ? [["console", "", consoleUrl]] : []]);
+  return [table, ...describeOmissions(plan), ...notes].join("\n");
+}
+
+function variablesOf(members: readonly Member[]): Record<string, string> {
+  const servers = members.map(({ server }) => server);
+  return Object.fromEntries(members.flatMap((member) => {
+    const { env } = member.describe();
+    return Object.entries(variableNames(member.server, servers)).map((
+      [name, own],
+    ) => [name, env[own]!]);
+  }));
+}
+
+async function loadMembers(
+  { servers }: Plan,
+  folder: string,
+  options: UpArguments,
+): Promise<Member[]> {
+  const members = servers.map((server) => {
+    const takesShell = options.allowShell && server.definition.settings?.["allowShell"];
+    const settings = { ...server.settings, ...takesShell && { allowShell: true } };
+    return Member.load({ ...server, settings }, {
+      folder: dataFolder(folder, server.storage),
+      hasThread: servers.length > 1 || options.hasConsole,
+      hasPage: server === servers.find(({ definition }) => definition === server.definition),
+    }).catch((error) => server.field.fail(messageOf(error)));
+  });
+  return await Promise.all(members);
+}
+
+/** Returns the stack that runs for a project, if the same files have started it. */
+function runningFor(project: Project, folder: string): RunningInfo | undefined {
+  const running = findRunning(folder);
+  if (typeof running !== "object") return undefined;
+  const [first = ""] = running.compose?.paths ?? [];
+  if (first === project.paths[0]) return running;
+  throw new Error(
+    `The project ${project.name} runs from ${relative(".", first)}; stop it with ` +
+      `"${commandLine("stop")}", or give this one another name with --project-name`,
+  );
+}
+
+/** Runs a project's servers until they are told to stop, and returns the exit code. */
+export async function up(options: UpArguments): Promise<number> {
+  const project = open(options);
+  const folder = folderOf(project);
+  const running = options.isDetached ? runningFor(project, folder) : undefined;
+  const names = servicesOf(project).services.map(({ key }) => key);
+  // As in Compose, naming a service stops no other.
+  const kept = running?.compose!.services.filter((name) => names.includes(name)) ?? [];
+  const services = options.services.length > 0 ? [...options.services, ...kept] : [];
+  makeIgnoredFolder(dirname(folder));
+  const plan = await readPlan(project, { ...options, services, scratch: join(folder, "files") });
+  const hasConsole = options.hasConsole || running?.console !== undefined;
+  if (
+    running?.compose!.outline === outline(plan) && hasConsole === (running.console !== undefined)
+  ) {
+    console.log(running.compose!.report);
+    return 0;
+  }
+  const members = await loadMembers(plan, folder, { ...options, hasConsole });
+  if (running !== undefined) {
+    console.error("Restarting, since the services have changed");
+    await stopRunning(folder, running);
+  }
+  const rank = ({ server }: { server: Server }) => server.port === undefined ? 1 : 0;
+  // One that may take any port must not take that of another.
+  const ordered = members.toSorted((a, b) => rank(a) - rank(b));
+  const page = hasConsole ? [await loadService(CONSOLE, {}, false)] : [];
+  const memberNamed = (name: string) => members.find((member) => member.name === name);
+  return await runStack([...ordered, ...page], { hostname: "127.0.0.1", dataDir: folder }, {
+    clear: (name) => memberNamed(name)?.clear(),
+    keepers: members.map(({ name }) => name),
+    placeOf: (name) => memberNamed(name)?.server.field.place(),
+    compose: (consoleUrl) => ({
+      paths: project.paths,
+      services: members.map(({ name }) => name),
+      outline: outline(plan),
+      report: report(plan, members, consoleUrl),
+      env: variablesOf(members),
+    }),
+  });
+}
+
+/** Stops a project's stack, and deletes the data that Docker would: with `hasVolumes`, also that of mounts. */
+export async function down(options: ProjectArguments, hasVolumes: boolean): Promise<number> {
+  const project = open(options);
+  const folder = folderOf(project);
+  const storages = await readStorages(project);
+  const running = runningFor(project, folder);
+  if (running !== undefined) await stopRunning(folder, running);
+  const gone = [...storages].filter(([, { type }]) =>
+    hasVolumes || /^(?:container|tmpfs)$/.test(type)
+  );
+  const deleted = await deleteData(folder, gone);
+  console.log(`${running ? "Stopped." : "Nothing runs."} ${deleted}`.trimEnd());
+  return 0;
+}
+
+/** Deletes the data of some services of the project in a folder, or of all. */
+export async function resetProject(
+  options: ProjectArguments,
+  folder: string,
+  names: readonly string[],
+): Promise<number> {
+  if (findRunning(folder) !== undefined) return await reset(folder, names, true);
+  const project = open(options);
+  const storages = await readStorages(project);
+  const unknown = names.find((name) => !storages.has(name));
+  if (unknown !== undefined) throw new Error(`The project has no server "${unknown}" to reset`);
+  const gone = [...storages].filter(([name]) => names.length === 0 || names.includes(name));
+  console.log(await deleteData(folderOf(project), gone) || "There is no data.");
+  return 0;
+}
+
+/** Returns a sentence that names the services which had data. */
+async function deleteData(folder: string, storages: [string, Storage][]): Promise<string> {
+  const present = storages.filter(([, storage]) => existsSync(dataFolder(folder, storage)));
+  if (present.length === 0) return "";
+  using lock = await FolderLock.take(folder);
+  if (lock === undefined) {
+    throw new Error(`The stack on ${folder} is starting or stopping; try again`);
+  }
+  for (const [, storage] of present) {
+    rmSync(dataFolder(folder, storage), { recursive: true, force: true });
+  }
+  return `Deleted the data of ${present.map(([name]) => name).join(", ")}.`;
+}
