@@ -8,7 +8,6 @@ import { command, type Group } from "../_internal/cli/commands.ts";
 import { readCommand, runCommands } from "../_internal/cli/run_commands.ts";
 import { PROJECT_OPTIONS, type ProjectArguments, readProjectOptions } from "./compose/options.ts";
 import { CATALOG, wordsOf } from "./services/catalog.ts";
-import { isProjectFolder } from "./stack/_stack_folder.ts";
 import {
   DATA_OPTION,
   PORT_ALIASES,
@@ -24,6 +23,7 @@ export type { StartArguments } from "./stack/_start_arguments.ts";
 /** A URL, since Deno reads all that a literal `import()` leads to before the program starts. */
 const CRAWL = new URL("./services/elasticsearch/crawl_command.ts", import.meta.url);
 const COMPOSE = new URL("./compose/commands.ts", import.meta.url);
+const FOLDERS = new URL("./compose/folders.ts", import.meta.url);
 const WITHOUT_TLS = "put a proxy in front for TLS, and name it with --public-url";
 
 const listOf = (isDemo: boolean): string =>
@@ -50,9 +50,9 @@ const operate = () => import("./stack/_operate_commands.ts");
 
 /** Returns the folder of the stack that a command means. */
 async function folderOf(dataDir: string | undefined, project: ProjectArguments): Promise<string> {
-  if (Object.keys(project).length === 0) return dataDir ?? (await operate()).findStackFolder();
-  if (dataDir !== undefined) throw new UsageError("--data does not apply to a Compose project");
-  return (await compose()).projectFolder(project);
+  if (dataDir === undefined) return (await import(FOLDERS.href)).findStackFolder(project);
+  if (Object.keys(project).length === 0) return dataDir;
+  throw new UsageError("--data does not apply to a Compose project");
 }
 
 /** Returns the exit code if the command has gone on in the background. */
@@ -114,7 +114,7 @@ Permissions: --allow-net --allow-read --allow-write (-A for all services)`,
       details:
         `It knows the images of PostgreSQL, Redis, Kafka, RabbitMQ, Elasticsearch, etcd, Prometheus and
 Loki, and names the services that it skips and the keys that have no effect. Servers listen on
-127.0.0.1, unless "ports" names another address. Data is kept in .groundwork beside the file.`,
+127.0.0.1, at the ports that the file publishes. Data is kept in .groundwork beside the file.`,
       examples: ["--detach", "-f docker-compose.dev.yml db redis"],
       run: async (given) =>
         await detachIf(given.flags.detach, ["up", ...given.args]) ?? await (await compose()).up({
@@ -185,17 +185,17 @@ Loki, and names the services that it skips and the keys that have no effect. Ser
       words: [0, Infinity],
       options: {
         ...STACK_OPTIONS,
-        "-y, --yes": "Do not ask first. For a stack of up, it never does.",
+        "-y, --yes": "Do not ask first.",
       },
       details: "A running stack starts them anew at once, on the same ports.",
       examples: ["postgres --yes"],
       async run(given) {
         const project = readProjectOptions(given);
         const folder = await folderOf(given.text.data, project);
-        if (isProjectFolder(folder) && given.text.data === undefined) {
-          return await (await compose()).resetProject(project, folder, given.words);
-        }
-        return await (await operate()).reset(folder, given.words, given.flags.yes);
+        const { confirmReset, reset } = await operate();
+        if (!given.flags.yes && !confirmReset(folder, given.words)) return 1;
+        return await reset(folder, given.words) ??
+          await (await compose()).resetProject(project, given.words);
       },
     }),
     backup: command({

@@ -3,7 +3,6 @@ import { makePrivateFolder } from "../../_internal/disk/private_files.ts";
 import { portsOf } from "../stack/defined_service.ts";
 import { loadService } from "../stack/load_services.ts";
 import { type PortChoice, PortMemory, type PortProblem } from "../stack/ports.ts";
-import { reachableAddress } from "../stack/reachable_address.ts";
 import type {
   ConsolePage,
   Endpoint,
@@ -91,32 +90,29 @@ export class Member implements Service {
     if (this.state !== "running") return [];
     const loginUrl = this.describe().url;
     const url = loginUrl.replace(/\/\/.*@/, "//");
-    return [{ label: this.title, url, loginUrl, hint: this.server.reference }];
+    const own = this.#inner.endpoints.find(({ url }) => url.includes(`:${this.#ports!.port}`));
+    return [{ label: this.title, ...own, url, loginUrl }];
   }
 
   /** Returns the URL and the variables for its clients, once it has started. */
   describe(): { url: string; env: Record<string, string> } {
-    return describeServer(this.server, reachableAddress(this.server.hostname), this.#ports!.port);
+    return describeServer(this.server, this.#ports!.port);
   }
 
   async start(context: ServiceContext): Promise<void> {
-    const { name, hostname, storage } = this.server;
+    const { name, storage } = this.server;
     if (storage.type === "tmpfs") this.clear();
     makePrivateFolder(this.#folder);
     this.#ports = new MemberPorts(this.server, context);
+    const log = (message: string) => context.record?.({ level: "info", service: name, message });
     await this.#inner.start({
       ...context,
-      hostname,
       dataDir: this.#folder,
       ports: this.#ports,
       record: (entry) => context.record?.({ ...entry, service: name }),
-      log: (message) => context.record?.({ level: "info", service: name, message }),
+      log,
     });
-    context.record?.({
-      level: "info",
-      service: name,
-      message: `Ready at ${this.endpoints[0]!.url}`,
-    });
+    log(`Ready at ${this.endpoints[0]!.url}`);
   }
 
   stop(signal: AbortSignal): Promise<void> {

@@ -1,23 +1,22 @@
-/**
- * `up` and `down`. A project's stack has the folder `.groundwork/PROJECT` beside its Compose file. Data is
- * kept there by what holds it in Docker, so that it lasts as long: `volume/NAME` and `bind/PATH` until
- * `down --volumes`, `container/SERVICE` until `down`, and `tmpfs/SERVICE` until the next start.
- */
+/** `up`, `down` and `reset` for a Compose project. */
 import { existsSync, rmSync } from "node:fs";
-import { dirname, join, relative } from "node:path";
+import { basename, dirname, join, relative } from "node:path";
 import { commandLine } from "../../_internal/cli/command_name.ts";
 import { formatTable } from "../../_internal/cli/table.ts";
 import { messageOf } from "../../_internal/message_of.ts";
 import { CONSOLE, loadService } from "../stack/load_services.ts";
-import { reset, stopRunning } from "../stack/_operate_commands.ts";
+import { stopRunning } from "../stack/_operate_commands.ts";
 import { findRunning, FolderLock, makeIgnoredFolder, type RunningInfo } from "../stack/_running.ts";
 import { PROJECTS_FOLDER } from "../stack/_stack_folder.ts";
+import { renamed } from "../stack/renamed.ts";
 import { runStack } from "../stack/_start_command.ts";
 import type { Storage } from "./container.ts";
+import { dataFolder, findProjectFolder, folderOf, openProject } from "./folders.ts";
 import { Member } from "./_member.ts";
 import type { ProjectArguments } from "./options.ts";
 import {
   describeOmissions,
+  HOSTNAME,
   type Plan,
   readPlan,
   readStorages,
@@ -25,7 +24,7 @@ import {
   servicesOf,
   variableNames,
 } from "./plan.ts";
-import { type Project, readProject } from "./project.ts";
+import type { Project } from "./project.ts";
 
 /** The parsed arguments of `up`. */
 export interface UpArguments extends ProjectArguments {
@@ -35,33 +34,13 @@ export interface UpArguments extends ProjectArguments {
   readonly allowShell: boolean;
 }
 
-function open(options: ProjectArguments): Project {
-  const warn = (line: string) => console.error(`Warning: ${line}`);
-  return readProject({ ...options, env: Deno.env.toObject(), warn });
-}
-
-function folderOf({ name, paths }: Project): string {
-  const plain = name.toLowerCase().replace(/[^a-z0-9_-]/g, "") || "default";
-  return relative(".", join(dirname(paths[0]!), PROJECTS_FOLDER, plain));
-}
-
-function dataFolder(stackFolder: string, { type, name }: Storage): string {
-  const encode = (text: string) => encodeURIComponent(text).replace(/^\.|^$/, "_$&");
-  return join(stackFolder, encode(type), encode(name));
-}
-
-/** Returns the folder of a project's stack. */
-export function projectFolder(options: ProjectArguments): string {
-  return folderOf(open(options));
-}
-
 /** Returns a text that differs where two plans would run differently. */
 function outline({ servers }: Plan): string {
-  return JSON.stringify(
-    servers.map((
-      one,
-    ) => [one.name, one.definition.name, one.settings, one.hostname, one.port, one.storage]),
-  );
+  const partsOf = ({ name, reference, settings, port, storage }: Server) => {
+    // The flag matters only to a first start.
+    return [name, reference, { ...settings, allowShell: undefined }, port, storage];
+  };
+  return JSON.stringify(servers.map(partsOf));
 }
 
 function report(plan: Plan, members: readonly Member[], consoleUrl: string | undefined): string {
@@ -80,29 +59,20 @@ function report(plan: Plan, members: readonly Member[], consoleUrl: string | und
 
 function variablesOf(members: readonly Member[]): Record<string, string> {
   const servers = members.map(({ server }) => server);
-  return Object.fromEntries(members.flatMap((member) => {
-    const { env } = member.describe();
-    return Object.entries(variableNames(member.server, servers)).map((
-      [name, own],
-    ) => [name, env[own]!]);
-  }));
+  return Object.assign(
+    {},
+    ...members.map((one) => renamed(one.describe().env, variableNames(one.server, servers))),
+  );
 }
 
-async function loadMembers(
-  { servers }: Plan,
-  folder: string,
-  options: UpArguments,
-): Promise<Member[]> {
-  const members = servers.map((server) => {
-    const takesShell = options.allowShell && server.definition.settings?.["allowShell"];
-    const settings = { ...server.settings, ...takesShell && { allowShell: true } };
-    return Member.load({ ...server, settings }, {
+function loadMembers({ servers }: Plan, folder: string, hasConsole: boolean): Promise<Member[]> {
+  const load = (server: Server) =>
+    Member.load(server, {
       folder: dataFolder(folder, server.storage),
-      hasThread: servers.length > 1 || options.hasConsole,
+      hasThread: hasConsole || servers.length > 1 && !server.image.isLight,
       hasPage: server === servers.find(({ definition }) => definition === server.definition),
     }).catch((error) => server.field.fail(messageOf(error)));
-  });
-  return await Promise.all(members);
+  return Promise.all(servers.map(load));
 }
 
 /** Returns the stack that runs for a project, if the same files have started it. */
@@ -119,7 +89,7 @@ function runningFor(project: Project, folder: string): RunningInfo | undefined {
 
 /** Runs a project's servers until they are told to stop, and returns the exit code. */
 export async function up(options: UpArguments): Promise<number> {
-  const project = open(options);
+  const project = openProject(options);
   const folder = folderOf(project);
   const running = options.isDetached ? runningFor(project, folder) : undefined;
   const names = servicesOf(project).services.map(({ key }) => key);
@@ -129,13 +99,12 @@ export async function up(options: UpArguments): Promise<number> {
   makeIgnoredFolder(dirname(folder));
   const plan = await readPlan(project, { ...options, services, scratch: join(folder, "files") });
   const hasConsole = options.hasConsole || running?.console !== undefined;
-  if (
-    running?.compose!.outline === outline(plan) && hasConsole === (running.console !== undefined)
-  ) {
+  const isSame = running?.compose!.outline === outline(plan);
+  if (isSame && hasConsole === (running.console !== undefined)) {
     console.log(running.compose!.report);
     return 0;
   }
-  const members = await loadMembers(plan, folder, { ...options, hasConsole });
+  const members = await loadMembers(plan, folder, hasConsole);
   if (running !== undefined) {
     console.error("Restarting, since the services have changed");
     await stopRunning(folder, running);
@@ -145,7 +114,7 @@ export async function up(options: UpArguments): Promise<number> {
   const ordered = members.toSorted((a, b) => rank(a) - rank(b));
   const page = hasConsole ? [await loadService(CONSOLE, {}, false)] : [];
   const memberNamed = (name: string) => members.find((member) => member.name === name);
-  return await runStack([...ordered, ...page], { hostname: "127.0.0.1", dataDir: folder }, {
+  return await runStack([...ordered, ...page], { hostname: HOSTNAME, dataDir: folder }, {
     clear: (name) => memberNamed(name)?.clear(),
     keepers: members.map(({ name }) => name),
     placeOf: (name) => memberNamed(name)?.server.field.place(),
@@ -159,29 +128,35 @@ export async function up(options: UpArguments): Promise<number> {
   });
 }
 
+/** Without `--file`, a stack that runs tells which files it is of. */
+function openRunning(options: ProjectArguments): Project {
+  const folder = options.files ? undefined : findProjectFolder(options);
+  const running = folder && findRunning(folder);
+  if (typeof running !== "object") return openProject(options);
+  const files = running.compose!.paths.map((path) => relative(".", path));
+  return openProject({ ...options, files, name: basename(folder!) });
+}
+
 /** Stops a project's stack, and deletes the data that Docker would: with `hasVolumes`, also that of mounts. */
 export async function down(options: ProjectArguments, hasVolumes: boolean): Promise<number> {
-  const project = open(options);
+  const project = openRunning(options);
   const folder = folderOf(project);
   const storages = await readStorages(project);
   const running = runningFor(project, folder);
   if (running !== undefined) await stopRunning(folder, running);
-  const gone = [...storages].filter(([, { type }]) =>
-    hasVolumes || /^(?:container|tmpfs)$/.test(type)
-  );
+  const isGone = ({ type }: Storage) => hasVolumes || type === "container" || type === "tmpfs";
+  const gone = [...storages].filter(([, storage]) => isGone(storage));
   const deleted = await deleteData(folder, gone);
   console.log(`${running ? "Stopped." : "Nothing runs."} ${deleted}`.trimEnd());
   return 0;
 }
 
-/** Deletes the data of some services of the project in a folder, or of all. */
+/** Deletes the data of some services of a project that does not run, or of all. */
 export async function resetProject(
   options: ProjectArguments,
-  folder: string,
   names: readonly string[],
 ): Promise<number> {
-  if (findRunning(folder) !== undefined) return await reset(folder, names, true);
-  const project = open(options);
+  const project = openProject(options);
   const storages = await readStorages(project);
   const unknown = names.find((name) => !storages.has(name));
   if (unknown !== undefined) throw new Error(`The project has no server "${unknown}" to reset`);

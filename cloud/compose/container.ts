@@ -28,6 +28,8 @@ export interface Image {
   readonly variables: RegExp;
   /** For a service with two protocols: the name of this one's port, and its clients' variables. */
   readonly protocol?: { readonly name: string; readonly variables: RegExp };
+  /** Whether its requests are so short that it can do without a thread, which costs 15 to 30 MB. */
+  readonly isLight?: boolean;
   /** Returns the service's settings, and the port on which the server listens in the container. */
   read(container: Container): { settings: Settings; port: number };
 }
@@ -59,6 +61,7 @@ const KEYS = [
 const SHELL = /^(?:ba|da|a)?sh$/;
 /** Stands for a variable's value while a script is split. It is from Unicode's private use area. */
 const MARK = "\ue000";
+const MARKED = /\ue000(\d+)\ue000/g;
 
 function hostPath(field: Field, path: string): string {
   return resolve(field.files.folder, path.replace(/^~(?=$|[\\/])/, homedir));
@@ -109,9 +112,8 @@ function readFiles(list: Field, file: Field, folder: string): Mounted[] {
 
 /** Returns where a service keeps its data. It reads no variable but those of the volumes. */
 export function storageOf(service: Field, file: Field, image: Image): Storage {
-  const [deepest] = readVolumes(service, file).filter(({ target }) =>
-    image.dataFolders.test(target)
-  )
+  const [deepest] = readVolumes(service, file)
+    .filter(({ target }) => image.dataFolders.test(target))
     .sort((a, b) => b.target.length - a.target.length);
   return deepest?.storage ?? { type: "container", name: service.key };
 }
@@ -171,6 +173,13 @@ export class Container {
     return Number(text);
   }
 
+  /** Returns all variables, for scripts. A shell script counts as using them. */
+  environment(isUsed: boolean): Record<string, string> {
+    const pairs = [...this.#variables.values()];
+    if (isUsed) pairs.forEach((pair) => this.#used.add(pair));
+    return Object.fromEntries(pairs.map(({ name, read }) => [name, read() ?? ""]));
+  }
+
   #first(names: readonly string[], isStrict: boolean): string | undefined {
     const read = (name: string): string | undefined => {
       const pair = this.#variables.get(name);
@@ -210,12 +219,9 @@ export class Container {
     const expanded = this.#service.get("command")
       .blame(() => interpolate(text, { get, onUnset() {} }));
     if (expanded.includes("\n")) return undefined;
+    const fill = (word: string) => word.replace(MARKED, (_, index) => values[Number(index)]!);
     try {
-      return splitWords(expanded).map((word) =>
-        word.split(MARK).map((part, index) => index % 2 === 0 ? part : values[Number(part)]).join(
-          "",
-        )
-      );
+      return splitWords(expanded).map(fill);
     } catch (error) {
       if (error instanceof VariableError) return undefined;
       throw error;
@@ -236,7 +242,7 @@ export class Container {
   }
 
   /** Returns this machine's paths for the files of a container's folder, in the order of their names there. */
-  mountedIn(folder: string): string[] {
+  mountedIn(folder: string, compare?: (a: string, b: string) => number): string[] {
     const paths = new Map<string, string>();
     const whole = this.#mounts.find(({ target }) => target === folder);
     // Docker would create a missing folder, empty.
@@ -249,7 +255,7 @@ export class Container {
       if (posix.dirname(mount.target) !== folder || !(mount.path ?? mount.content)) continue;
       paths.set(posix.basename(mount.target), this.#fileOf(mount));
     }
-    return [...paths.keys()].sort().filter((name) => !name.startsWith("."))
+    return [...paths.keys()].sort(compare).filter((name) => !name.startsWith("."))
       .map((name) => paths.get(name)!).filter((path) => !statSync(path).isDirectory());
   }
 

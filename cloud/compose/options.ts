@@ -1,10 +1,11 @@
 /** The options by which a command names a project, as `docker compose` has them. */
 import { defined } from "../../_internal/defined.ts";
-import type { ProjectOptions } from "./project.ts";
+import type { ComposeSelection } from "./selection.ts";
 
 /** The project that a command line names. */
-export interface ProjectArguments extends Pick<ProjectOptions, "files" | "envFiles" | "name"> {
-  readonly profiles?: readonly string[];
+export interface ProjectArguments
+  extends Pick<ComposeSelection, "files" | "envFiles" | "profiles"> {
+  readonly name?: string;
 }
 
 export const PROJECT_OPTIONS = {

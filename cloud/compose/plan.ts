@@ -1,21 +1,17 @@
 /** Decides which services of a project run here, with which settings, and why the others do not. */
 import { join } from "node:path";
 import { defined } from "../../_internal/defined.ts";
-import { authorityOf } from "../../_internal/net/address.ts";
 import { CATALOG } from "../services/catalog.ts";
 import type { ServiceDefinition, Settings } from "../stack/definition.ts";
 import { ComposeError } from "./compose_error.ts";
 import { Container, type Image, type Storage, storageOf } from "./container.ts";
 import type { Field } from "./field.ts";
 import { type Project, withBases, withIncludes } from "./project.ts";
+import type { ComposeSelection } from "./selection.ts";
 import { declared } from "./values.ts";
 
 /** Options of {@linkcode readPlan}. */
-export interface PlanOptions {
-  /** Only these services, and those that they depend on. */
-  readonly services?: readonly string[];
-  /** The active profiles; by default those of `COMPOSE_PROFILES`. */
-  readonly profiles?: readonly string[];
+export interface PlanOptions extends ComposeSelection {
   /** A folder for files whose text is in the Compose file. It is created if there is one. */
   readonly scratch: string;
 }
@@ -30,7 +26,6 @@ export interface Server {
   readonly reference: string;
   /** Without those of its ports. */
   readonly settings: Settings;
-  readonly hostname: string;
   /** The port inside the container. */
   readonly target: number;
   /** The port on this machine; 0 for any, and undefined if the file publishes none. */
@@ -46,6 +41,9 @@ export interface Plan {
   /** The other services, each as `name (reason)`. */
   readonly skipped: readonly string[];
 }
+
+/** Docker would open a published port to the network, which a developer's database seldom wants. */
+export const HOSTNAME = "127.0.0.1";
 
 /** An image that a service stands in for. */
 interface Known {
@@ -105,8 +103,10 @@ function withDependencies(names: readonly string[], services: Field[], all: Fiel
     const service = services.find(({ key }) => key === name) ?? declared(all, name, all);
     for (const list of service.get("depends_on").layers()) {
       for (const item of list.isList ? list.items() : list.entries()) {
-        if (item.get("required").optional((one) => one.boolean()) === false) continue;
-        wanted.add(declared(all, list.isList ? item.text() : item.key, item).key);
+        const other = list.isList ? item.text() : item.key;
+        const isRequired = item.get("required").optional((one) => one.boolean()) ?? true;
+        // One that is missing may be in a file that only the application's container needs.
+        if (isRequired && services.some(({ key }) => key === other)) wanted.add(other);
       }
     }
   }
@@ -118,11 +118,12 @@ function readServer(
   service: Field,
   file: Field,
   known: Known,
-  scratch: string,
+  { scratch, allowShell }: PlanOptions,
 ): Server | undefined {
   const { definition, image } = known;
   const { repository, tag } = parseReference(service.get("image").strict().text());
-  const container = new Container(service, file, image, { repository, tag }, scratch);
+  const folder = join(scratch, service.key);
+  const container = new Container(service, file, image, { repository, tag }, folder);
   if (container.args === undefined) {
     if (container.ports.length === 0) return undefined;
     container.ignore(service.get("entrypoint").isSet ? "entrypoint" : "command");
@@ -135,6 +136,7 @@ function readServer(
     container.ignore(name);
     delete settings[name];
   }
+  if (allowShell && definition.settings?.["allowShell"]) settings["allowShell"] = true;
   const mapping = container.ports.findLast((one) =>
     one.target === target && one.protocol === "tcp"
   );
@@ -142,6 +144,8 @@ function readServer(
     if (other.target === target && other.published === mapping?.published) continue;
     container.ignore(`port ${other.published ?? other.target}`);
   }
+  const { hostname = HOSTNAME } = mapping ?? {};
+  if (hostname !== HOSTNAME) container.ignore(`the address ${hostname}`);
   const isOnHost = service.get("network_mode").optional((one) => one.text()) === "host";
   const storage = storageOf(service, file, image);
   return {
@@ -151,7 +155,6 @@ function readServer(
     image,
     reference: `${repository}:${tag}`,
     settings,
-    hostname: mapping?.hostname ?? "127.0.0.1",
     target,
     port: isOnHost ? target : mapping && (mapping.published ?? 0),
     storage,
@@ -188,7 +191,7 @@ export async function readPlan(project: Project, options: PlanOptions): Promise<
       continue;
     }
     const image = recognize(service, known);
-    const server = image && readServer(service, file, image, join(options.scratch, name));
+    const server = image && readServer(service, file, image, options);
     if (server !== undefined) servers.push(server);
     else skipped.push(`${name} (${image ? "runs a command of its own" : reasonToSkip(service)})`);
   }
@@ -207,10 +210,8 @@ export async function readStorages(project: Project): Promise<Map<string, Storag
   for (const service of services) {
     const { image } = recognize(service, known) ?? {};
     const storage = image && storageOf(service, file, image);
-    if (storage === undefined || storage.type === "volume" && external.includes(storage.name)) {
-      continue;
-    }
-    storages.set(service.key, storage);
+    const isExternal = storage?.type === "volume" && external.includes(storage.name);
+    if (storage !== undefined && !isExternal) storages.set(service.key, storage);
   }
   return storages;
 }
@@ -227,11 +228,10 @@ export function describeOmissions({ servers, skipped }: Plan): string[] {
 /** Returns the URL and the variables for the clients of a server that listens at this address. */
 export function describeServer(
   { definition, image, settings }: Server,
-  hostname: string,
   port: number,
 ): { url: string; env: Record<string, string> } {
-  const address = authorityOf(hostname, port);
-  const { url, env } = definition.testing!.describe({ hostname, port, address, settings });
+  const site = { hostname: HOSTNAME, port, address: `${HOSTNAME}:${port}`, settings };
+  const { url, env } = definition.testing!.describe(site);
   if (image.protocol === undefined) return { url, env };
   const own = Object.entries(env).filter(([name]) => image.protocol!.variables.test(name));
   return { url: own[0]![1], env: Object.fromEntries(own) };
@@ -248,8 +248,7 @@ export function variableNames(server: Server, all: readonly Server[]): Record<st
   );
   const own = `${server.name.toUpperCase().replace(/\W/g, "_").replace(/^\d/, "_$&")}_`;
   const prefixes = [...kin[0] === server ? [""] : [], ...kin.length > 1 ? [own] : []];
-  const names = Object.keys(describeServer(server, "", 0).env);
-  return Object.fromEntries(
-    prefixes.flatMap((prefix) => names.map((name) => [prefix + name, name])),
-  );
+  const names = Object.keys(describeServer(server, 0).env);
+  const pairs = prefixes.flatMap((prefix) => names.map((name) => [prefix + name, name]));
+  return Object.fromEntries(pairs);
 }

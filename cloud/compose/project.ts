@@ -33,6 +33,12 @@ export interface Project {
 
 /** The longest chain of `extends` or `include`. */
 const MAX_DEPTH = 16;
+const NAME_VARIABLE = "COMPOSE_PROJECT_NAME";
+
+/** Returns a project's name with only the characters that Compose keeps of a folder's. */
+export function plainName(name: string | undefined): string | undefined {
+  return name?.toLowerCase().replace(/[^a-z0-9_-]/g, "").replace(/^[_-]+/, "");
+}
 
 /** Returns the nearest Compose file at or above the current folder, with its override if it has one. */
 function findFiles(): string[] {
@@ -109,13 +115,13 @@ export function readProject(options: ProjectOptions): Project {
   const show = (path: string) => root === undefined ? path : relative(resolve(root), resolve(path));
   const base = new Files(dirname(paths[0]!), root);
   if (envFiles.length === 0) scope = withDotEnv(scope, base, dirname(show(paths[0]!)));
-  const file = paths
-    .map((path) =>
-      parseFile(new Files(dirname(path), root), basename(path), show(path), scope, base)
-    )
-    .reduce((below, above) => above.over(below));
-  const name = options.name || scope.get("COMPOSE_PROJECT_NAME") ||
-    file.get("name").optional((one) => one.text()) || basename(base.folder) || "default";
+  let name = options.name || scope.get(NAME_VARIABLE);
+  const getOrName = (key: string) => key === NAME_VARIABLE ? plainName(name) : scope.get(key);
+  const withName: Scope = { ...scope, get: getOrName };
+  const read = (path: string) =>
+    parseFile(new Files(dirname(path), root), basename(path), show(path), withName, base);
+  const file = paths.map(read).reduce((below, above) => above.over(below));
+  name ||= file.get("name").optional((one) => one.text()) || basename(base.folder) || "default";
   return { name, paths: paths.map((path) => resolve(path)), file };
 }
 

@@ -1,5 +1,5 @@
 /** `status`, `stop`, `logs`, `env` and `reset`: commands for a stack that runs in another process. */
-import { existsSync, readdirSync, rmSync } from "node:fs";
+import { existsSync, rmSync } from "node:fs";
 import { join } from "@std/path";
 import { format as formatBytes } from "@std/fmt/bytes";
 import { UsageError } from "../../_internal/cli/command_line.ts";
@@ -10,14 +10,7 @@ import { idOf } from "./defined_service.ts";
 import { shellWord } from "./program.ts";
 import { ask, findRunning, FolderLock, type RunningInfo, type RunningStatus } from "./_running.ts";
 import { formatForTerminal } from "./_services_table.ts";
-import {
-  defaultDataDir,
-  findUpwards,
-  isProjectFolder,
-  LOCK_FILE,
-  LOG_FILE,
-  PROJECTS_FOLDER,
-} from "./_stack_folder.ts";
+import { isProjectFolder, LOCK_FILE, LOG_FILE } from "./_stack_folder.ts";
 import { readServices } from "./_start_arguments.ts";
 
 const POLL_MS = 100;
@@ -30,27 +23,6 @@ const TAIL_BYTES = 262_144;
 const SEARCH_BYTES = 16_777_216;
 /** The service of an entry, as text or as JSON. The lines of a trace have none. */
 const ENTRY = /^\S+ \w+ +([^\s:]+): |^\{.*?"service":"([^"]*)"/;
-
-/**
- * Returns the folder of the stack that a command without options means: the one that runs, of `start` or of
- * the nearest Compose projects, or else the one that has run.
- *
- * @throws {UsageError} If several projects run.
- */
-export function findStackFolder(): string {
-  const own = defaultDataDir();
-  const parent = findUpwards([PROJECTS_FOLDER]);
-  if (parent === undefined || findRunning(own) !== undefined) return own;
-  const projects = readdirSync(parent).map((name) => join(parent, name))
-    .filter((folder) => existsSync(join(folder, LOCK_FILE)));
-  const running = projects.filter((folder) => findRunning(folder) !== undefined);
-  if (running.length > 1) {
-    throw new UsageError(
-      `Several projects run (${running.join(", ")}): name one with --project-name.`,
-    );
-  }
-  return running[0] ?? (existsSync(join(own, LOG_FILE)) ? own : projects[0] ?? own);
-}
 
 /** The stack on a folder; says so if there is none. */
 function findOrSay(dataDir: string): RunningInfo | undefined {
@@ -140,19 +112,21 @@ export function env(dataDir: string, isJson = false): number {
   return 0;
 }
 
-/** Deletes the data of some services, or of all. A running stack starts them anew. */
+/** Asks whether the data of some services, or of all, may be deleted. */
+export function confirmReset(dataDir: string, words: readonly string[]): boolean {
+  const what = `the data of ${words.join(", ") || "all services"} in ${dataDir}`;
+  if (Deno.stdin.isTerminal()) return confirm(`Delete ${what}?`);
+  throw new UsageError(`reset deletes ${what}: confirm it with --yes.`);
+}
+
+/**
+ * Deletes the data of some services, or of all. A running stack starts them anew. Returns undefined for a
+ * Compose project that does not run, of whose data only its file tells.
+ */
 export async function reset(
   dataDir: string,
   words: readonly string[],
-  isConfirmed: boolean,
-): Promise<number> {
-  if (!isConfirmed) {
-    const what = `the data of ${words.join(", ") || "all services"} in ${dataDir}`;
-    if (!Deno.stdin.isTerminal()) {
-      throw new UsageError(`reset deletes ${what}: confirm it with --yes.`);
-    }
-    if (!confirm(`Delete ${what}?`)) return 1;
-  }
+): Promise<number | undefined> {
   const running = findRunning(dataDir);
   if (typeof running === "object") {
     const query = new URLSearchParams(words.map((word) => ["service", word]));
@@ -160,6 +134,7 @@ export async function reset(
     console.log(`Started anew, without their earlier data: ${names.join(", ")}.`);
     return 0;
   }
+  if (isProjectFolder(dataDir)) return undefined;
   const named = readServices(words);
   if (!existsSync(join(dataDir, LOCK_FILE))) throw new Error(`No stack has run on ${dataDir}`);
   using lock = await FolderLock.take(dataDir);

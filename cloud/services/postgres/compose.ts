@@ -1,7 +1,8 @@
 /** PostgreSQL's images, after `docker-entrypoint.sh` of the official one, and Bitnami's variables. */
 import { type Container, type Image, readFlags } from "../../compose/container.ts";
 import { splitWords } from "../../compose/values.ts";
-import { DEFAULT_NAME } from "./definition.ts";
+import type { Settings } from "../../stack/definition.ts";
+import { DEFAULT_NAME, POSTGRES } from "./definition.ts";
 
 const DEFAULT_PORT = 5_432;
 const INIT_FOLDER = "/docker-entrypoint-initdb.d";
@@ -30,6 +31,10 @@ function readSettings(container: Container): Record<string, string> {
 }
 
 /** Alpine's C library sorts by bytes, whatever the locale's name. */
+function isAlpine({ tag }: Container): boolean {
+  return tag.includes("alpine");
+}
+
 function readLocale(container: Container): string {
   let locale = container.variable("LC_ALL", "LC_COLLATE", "LANG") ?? "en_US.utf8";
   const args = container.variable(...namesOf(container, "INITDB_ARGS")) ?? "";
@@ -40,7 +45,26 @@ function readLocale(container: Container): string {
       container.ignore(`initdb ${flag}`);
     }
   }
-  return container.tag.includes("alpine") && !/^(?:C|POSIX)$/.test(locale) ? "C.UTF-8" : locale;
+  return isAlpine(container) && !/^(?:C|POSIX)$/.test(locale) ? "C.UTF-8" : locale;
+}
+
+/** The tag begins with it, or has it after `pg`. */
+function readVersion(container: Container): number | undefined {
+  const [, digits] = /(?:^|-)pg(\d+)/.exec(container.tag) ?? /^(\d+)/.exec(container.tag) ?? [];
+  if (digits === undefined) return undefined;
+  if (POSTGRES.settings.version.rule.test(Number(digits))) return Number(digits);
+  container.ignore(`version ${digits}`);
+  return undefined;
+}
+
+/** The image's shell sorts names in its locale. */
+function readScripts(container: Container): Settings {
+  const compare = (a: string, b: string) => a.localeCompare(b, "en");
+  const initScripts = container.mountedIn(INIT_FOLDER, isAlpine(container) ? undefined : compare)
+    .filter((path) => SCRIPT.test(path));
+  if (initScripts.length === 0) return {};
+  const initEnv = container.environment(initScripts.some((path) => path.endsWith(".sh")));
+  return { initScripts, initEnv };
 }
 
 function read(container: Container): ReturnType<Image["read"]> {
@@ -58,8 +82,6 @@ function read(container: Container): ReturnType<Image["read"]> {
     );
   }
   const { port, ...settings } = readSettings(container);
-  const initScripts = container.mountedIn(INIT_FOLDER).filter((path) => SCRIPT.test(path));
-  const major = /(?:^|-)pg(\d+)/.exec(container.tag) ?? /^(\d+)/.exec(container.tag);
   return {
     port: Number(port ?? container.integer("PGPORT", "POSTGRESQL_PORT_NUMBER") ?? DEFAULT_PORT),
     settings: {
@@ -67,11 +89,11 @@ function read(container: Container): ReturnType<Image["read"]> {
       database,
       password,
       trust: trust || undefined,
-      version: major ? Number(major[1]) : undefined,
+      version: readVersion(container),
       locale: readLocale(container),
       timeZone: container.variable("TZ", "POSTGRESQL_TIMEZONE"),
       settings: Object.keys(settings).length > 0 ? settings : undefined,
-      initScripts: initScripts.length > 0 ? initScripts : undefined,
+      ...readScripts(container),
     },
   };
 }

@@ -1,5 +1,6 @@
 /** The images of Redis and Valkey: the official ones, and Bitnami's. */
 import { readFileSync } from "node:fs";
+import { decodeText } from "../../../_internal/text_file.ts";
 import type { Container, Image } from "../../compose/container.ts";
 import { splitWords } from "../../compose/values.ts";
 
@@ -23,10 +24,15 @@ function read(container: Container): ReturnType<Image["read"]> {
   const target = words[0]?.startsWith("--") ? undefined : words.shift();
   const config = target &&
     (container.mounted(target) ?? container.fail(`nothing is mounted at ${target}`));
-  let password = isBitnami ? container.needed(`${prefix}_PASSWORD`) : undefined;
-  if (isBitnami) container.variable("ALLOW_EMPTY_PASSWORD");
-  let port = (isBitnami ? container.needed(`${prefix}_PORT_NUMBER`) : undefined) ??
-    /^\s*port\s+(\d+)/m.exec(config ? readFileSync(config, "utf8") : "")?.[1];
+  const text = config ? decodeText(readFileSync(config), config).text : "";
+  const lastValueOf = (name: string): string | undefined => {
+    const line = text.match(new RegExp(`^[ \\t]*${name}[ \\t].*`, "gim"))?.at(-1);
+    return line && /^\S+\s+(["']?)(.*)\1$/.exec(line.trim())?.[2] || undefined;
+  };
+  const variable = (name: string) => isBitnami ? container.needed(name) : undefined;
+  let password = variable(`${prefix}_PASSWORD`) ?? lastValueOf("requirepass");
+  let port = variable(`${prefix}_PORT_NUMBER`) ?? lastValueOf("port");
+  variable("ALLOW_EMPTY_PASSWORD");
   const directives: string[][] = [];
   for (const word of words) {
     // A list often has a flag and its value in one item.
@@ -51,5 +57,6 @@ export const IMAGES: readonly Image[] = [{
   programs: /^(?:redis-server|valkey-server|run\.sh)$/,
   dataFolders: /^\/(?:data|bitnami)(?:\/|$)/,
   variables: /^(?:REDIS|VALKEY)_(?:PASSWORD|ARGS)$/,
+  isLight: true,
   read,
 }];
