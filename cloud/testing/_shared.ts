@@ -1,9 +1,10 @@
 /** Services that several processes use. An environment variable tells those where they are. */
-import type { ServiceDefinition } from "../stack/definition.ts";
+import { renamed } from "../stack/renamed.ts";
 import { type Descriptor, send } from "./control.ts";
 import { Handle } from "./_handle.ts";
 import { startService } from "./start.ts";
 import { TestServiceError } from "./test_service_error.ts";
+import type { Wanted } from "./_wanted.ts";
 
 // Importing `node:process` would open the standard streams, which takes 5 ms.
 const { process } = globalThis;
@@ -13,7 +14,7 @@ const VARIABLE = "GROUNDWORK_TEST_SERVICES";
 /** The services of one project of a run, which come before the others. */
 export const PROJECT_VARIABLE = "GROUNDWORK_TEST_PROJECT_SERVICES";
 
-/** Servers by the names of their services. */
+/** Servers by the names of their services. A further one of a kind has a longer key. */
 export type Descriptors = Record<string, Descriptor>;
 
 /** Running services, and the environment variables that lead to them. */
@@ -25,7 +26,8 @@ export interface SharedServices {
 
 /** Returns the variables by which applications find the servers, such as `DATABASE_URL`. */
 export function variablesOf(servers: Descriptors): Record<string, string> {
-  return Object.assign({}, ...Object.values(servers).map(({ env }) => env));
+  const offered = ({ env, compose }: Descriptor) => compose ? renamed(env, compose.variables) : env;
+  return Object.assign({}, ...Object.values(servers).map(offered));
 }
 
 /** Returns those, and the variable by which {@linkcode readShared} finds them. */
@@ -47,23 +49,26 @@ export function notStartedError(name: string): TestServiceError {
 }
 
 /** Starts services side by side. If one fails, the others are stopped. */
-export async function startShared(
-  wanted: ReadonlyMap<ServiceDefinition, object>,
-): Promise<SharedServices> {
-  const names = [...wanted.keys()].map(({ name }) => name);
+export async function startShared(wanted: readonly Wanted[]): Promise<SharedServices> {
   const results = await Promise.allSettled(
-    [...wanted].map(([definition, options]) => startService(definition, options)),
+    wanted.map(({ definition, options }) => startService(definition, options)),
   );
   const handles = results.flatMap((one) => one.status === "fulfilled" ? [one.value] : []);
   const stop = async () => void await Promise.all(handles.map((handle) => handle.stop()));
-  for (const result of results) {
+  for (const [index, result] of results.entries()) {
     if (result.status === "fulfilled") continue;
     await stop();
+    const { server } = wanted[index]!;
+    if (server !== undefined && result.reason instanceof Error) {
+      result.reason.message = `${server.place()}: ${server.service}: ${result.reason.message}`;
+    }
     throw result.reason;
   }
-  const servers: Descriptors = Object.fromEntries(
-    handles.map((handle, index) => [names[index], Handle.descriptorOf(handle)]),
-  );
+  const servers: Descriptors = {};
+  for (const [index, { key, server }] of wanted.entries()) {
+    const compose = server && { service: server.service, variables: server.variables };
+    servers[key] = { ...Handle.descriptorOf(handles[index]!), ...compose && { compose } };
+  }
   // Those of an enclosing `groundwork run` stay in reach.
   return { servers, env: envOf({ ...readShared(), ...servers }), stop };
 }
@@ -74,7 +79,10 @@ export async function claimForks(workerVariable: string): Promise<void> {
   if (shared.length === 0) throw notStartedError("any service");
   const worker = process.env[workerVariable] ?? `process ${process.pid}`;
   const forks = await Promise.all(
-    shared.map(async ([name, server]) => [name, await send(server, { name: "claim", worker })]),
+    shared.map(async ([name, server]) => {
+      const fork = await send(server, { name: "claim", worker });
+      return [name, { ...server, ...fork }];
+    }),
   );
   delete process.env[PROJECT_VARIABLE];
   Object.assign(process.env, envOf(Object.fromEntries(forks)));

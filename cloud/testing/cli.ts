@@ -3,11 +3,14 @@ import { UsageError } from "../../_internal/cli/command_line.ts";
 import { type Command, command, type Given, type Options } from "../../_internal/cli/commands.ts";
 import { formatTerms } from "../../_internal/cli/help.ts";
 import { runCommands } from "../../_internal/cli/run_commands.ts";
+import type { TestPlan } from "../compose/for_tests.ts";
+import { PROJECT_OPTIONS, readProjectOptions } from "../compose/options.ts";
 import { wordsOf } from "../services/catalog.ts";
 import type { ServiceDefinition } from "../stack/definition.ts";
 import { readServiceFlags, SERVICE_OPTIONS } from "./_flags.ts";
 import { startShared } from "./_shared.ts";
 import { testableNamed, testableServices } from "./start.ts";
+import { listWanted, readCompose } from "./_wanted.ts";
 
 const IS_WINDOWS = Deno.build.os === "windows";
 const SIGNALS: readonly Deno.Signal[] = IS_WINDOWS
@@ -59,15 +62,25 @@ function passOn(signal: Deno.Signal, child: Deno.ChildProcess | undefined): void
   }
 }
 
+/** Any option that names a project implies `--compose`. The words are then services of the file. */
+async function planOf(given: Given, services: readonly string[]): Promise<TestPlan | undefined> {
+  const project = readProjectOptions(given);
+  if (!given.flags["compose"] && Object.keys(project).length === 0) return undefined;
+  return await readCompose({ ...project, services, allowShell: given.flags["allow-shell"]! });
+}
+
 async function run(given: Given): Promise<number> {
   const { args, words } = given;
   const own = args.includes("--") ? args.slice(0, args.indexOf("--")) : args;
   const child = args.slice(own.length + 1);
   const named = words.slice(0, words.length - child.length);
-  if (named.length === 0) throw new UsageError("A service is missing.");
-  const wanted = readServiceFlags(given, named.map(readService));
+  using plan = await planOf(given, named);
+  const kinds = plan?.servers.map(({ kind }) => kind) ?? named;
+  if (kinds.length === 0) throw new UsageError("A service is missing.");
+  const settings = readServiceFlags(given, kinds.map(readService));
   if (!child[0]) throw new UsageError('A command is missing after "--".');
-  const services = await startShared(wanted);
+  for (const line of plan?.omissions ?? []) console.error(line);
+  const services = await startShared(listWanted(settings, plan?.servers));
   try {
     return await runChild(child, services.env);
   } finally {
@@ -82,7 +95,11 @@ export const COMMANDS: Command<void> = command<void, Options>({
   usage: "SERVICE... -- COMMAND [ARGUMENT...]",
   words: [0, Infinity],
   choices: testableServices().flatMap(wordsOf),
-  options: SERVICE_OPTIONS,
+  options: {
+    "--compose": "Start the services of a Compose file; SERVICE is then a name in that file.",
+    ...PROJECT_OPTIONS,
+    ...SERVICE_OPTIONS,
+  },
   details: `${
     formatTerms(
       "Services, and the environment variables that the command gets",
@@ -94,7 +111,11 @@ An option without the name of a service, such as --password, applies to all name
 
 Signals are passed on to the command. The exit code is the command's; 128 plus the number of a
 signal that ended it; 127 if it is not found; 126 if it cannot be run. Needs all permissions (-A).`,
-  examples: ["postgres redis -- npm test", "postgres --migrations db/migrations -- npm run dev"],
+  examples: [
+    "--compose -- npm test",
+    "postgres redis -- npm test",
+    "postgres --migrations db/migrations -- npm run dev",
+  ],
   run,
 });
 

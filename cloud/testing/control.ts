@@ -16,6 +16,8 @@ export interface Descriptor {
   port: number;
   url: string;
   env: Record<string, string>;
+  /** For a server of a Compose file: its name there, and each offered variable with its name in `env`. */
+  compose?: { service: string; variables: Record<string, string> };
 }
 
 export type Command =

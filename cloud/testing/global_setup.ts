@@ -1,4 +1,5 @@
 import { checkOptions, checkValue, either } from "../../_internal/options.ts";
+import type { ComposeSelection } from "../compose/selection.ts";
 import { CATALOG, wordsOf } from "../services/catalog.ts";
 import type { ServiceDefinition, Settings } from "../stack/definition.ts";
 import { Handle } from "./_handle.ts";
@@ -11,10 +12,16 @@ import {
   testableNamed,
 } from "./start.ts";
 import type { ServiceAlias, ServiceName, TestService } from "./test_service.ts";
+import { listWanted, readCompose } from "./_wanted.ts";
 
 /** The services that {@linkcode globalSetup} starts, by name or alias; at least one. */
 export interface GlobalSetupOptions
   extends Partial<Record<Exclude<ServiceAlias, "postgresql" | "sql">, boolean | ServiceOptions>> {
+  /**
+   * Starts the services of a Compose file: of this one, or with `true` of the nearest. The options of a service
+   * that is also named here apply to the file's first server of that kind.
+   */
+  compose?: boolean | string | ComposeSelection;
   /** Starts PostgreSQL, with these options if any. */
   postgres?: boolean | PostgresOptions;
   /** The same as `postgres`. */
@@ -39,17 +46,33 @@ export interface GlobalSetupOptions
   broker?: boolean | ServiceOptions;
 }
 
-/** Returns the services that the options name, each with its own options. */
-function readWanted(options: GlobalSetupOptions): Map<ServiceDefinition, object> {
+function readSelection(compose: GlobalSetupOptions["compose"]): ComposeSelection | undefined {
+  if (typeof compose === "string") return { files: [compose] };
+  if (typeof compose !== "object") return compose ? {} : undefined;
+  return checkOptions("the compose of globalSetup()", compose, {
+    files: "strings",
+    envFiles: "strings",
+    profiles: "strings",
+    services: "strings",
+    allowShell: "boolean",
+  });
+}
+
+/** Returns the services that the options name, each with its own options, and the Compose project. */
+function readWanted(
+  options: GlobalSetupOptions,
+): { named: Map<ServiceDefinition, object>; selection: ComposeSelection | undefined } {
   const rules = CATALOG.flatMap(wordsOf).map((word) => [word, either("boolean", "object")]);
+  rules.push(["compose", either("boolean", "string", "object")]);
   const checked = checkOptions("globalSetup()", options as Settings, Object.fromEntries(rules));
+  const { compose, ...services } = checked ?? {};
   const wanted = new Map<ServiceDefinition, object>();
-  for (const [word, value] of Object.entries(checked ?? {})) {
+  for (const [word, value] of Object.entries(services)) {
     if (!value) continue;
     const definition = testableNamed(word);
     wanted.set(definition, { ...wanted.get(definition), ...typeof value === "object" && value });
   }
-  return wanted;
+  return { named: wanted, selection: readSelection(compose as GlobalSetupOptions["compose"]) };
 }
 
 /**
@@ -61,9 +84,8 @@ function readWanted(options: GlobalSetupOptions): Map<ServiceDefinition, object>
  * @throws {TypeError} For an option that is unknown or of the wrong type, or if no service is named.
  */
 export function globalSetup(options: GlobalSetupOptions): () => Promise<() => Promise<void>> {
-  const wanted = readWanted(options);
-  const names = [...wanted.keys()].map(({ name }) => name);
-  if (names.length === 0) {
+  const { named, selection } = readWanted(options);
+  if (named.size === 0 && selection === undefined) {
     throw new TypeError("Cannot use globalSetup(): name a service, as in { postgres: true }");
   }
   const tearDowns = new Map<unknown, () => Promise<void>>();
@@ -71,7 +93,10 @@ export function globalSetup(options: GlobalSetupOptions): () => Promise<() => Pr
     const project = projectOf(runner);
     // Jest ignores the teardown, and in watch mode sets up again for each run.
     await tearDowns.get(project.id)?.();
-    refuseOverlap(project, names);
+    using plan = selection && await readCompose(selection);
+    const wanted = listWanted(named, plan?.servers);
+    refuseOverlap(project, wanted.map(({ key }) => key));
+    for (const line of plan?.omissions ?? []) console.warn(line);
     const { servers, stop } = await startShared(wanted);
     const withdraw = publish(project, servers);
     const tearDown = (): Promise<void> => {
@@ -87,12 +112,17 @@ export function globalSetup(options: GlobalSetupOptions): () => Promise<() => Pr
 /**
  * Returns a service that {@linkcode globalSetup} or `groundwork run` has started: the one that this
  * process's environment variables lead to. In a worker of Vitest or Jest that is the worker's own fork.
+ * A server of a Compose file also goes by its name there.
  *
  * @throws {TestServiceError} With code `not_started` if there is none.
  */
-export function sharedService(name: ServiceName): TestService {
-  const definition = testableNamed(checkValue("sharedService()", "name", name, "string"));
-  const server = readShared()[definition.name];
+export function sharedService(name: ServiceName | (string & Record<never, never>)): TestService {
+  checkValue("sharedService()", "name", name, "string");
+  const shared = readShared();
+  const own = Object.values(shared).find(({ compose }) => compose?.service === name);
+  if (own !== undefined) return new Handle(own);
+  const definition = testableNamed(name);
+  const server = shared[definition.name];
   if (server === undefined) throw notStartedError(definition.name);
   return new Handle(server);
 }

@@ -18,6 +18,7 @@
  *
  * @module
  */
+export type { ComposeSelection } from "../compose/selection.ts";
 export type { PostgresSettings } from "../services/postgres/definition.ts";
 export type { RedisSettings } from "../services/redis/definition.ts";
 export { globalSetup, type GlobalSetupOptions, sharedService } from "./global_setup.ts";

@@ -1,0 +1,53 @@
+/** The servers of a Compose file as `cloud/testing/` starts them: in memory, and on free ports. */
+import { rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import process from "node:process";
+import type { Settings } from "../stack/definition.ts";
+import { describeOmissions, readPlan, variableNames } from "./plan.ts";
+import { readProject } from "./project.ts";
+import type { ComposeSelection } from "./selection.ts";
+
+/** A server of the file. */
+export interface TestServer {
+  /** The name of its definition. The npm package has two copies of those, so it is not the object. */
+  readonly kind: string;
+  /** Its name in the file. */
+  readonly service: string;
+  readonly settings: Settings;
+  /** The names under which its variables are offered, each with the variable's own name. */
+  readonly variables: Record<string, string>;
+  /** Returns its file and line. */
+  place(): string;
+}
+
+/** Its disposal deletes the files whose text is in the Compose file. Servers read them as they start. */
+export interface TestPlan extends Disposable {
+  readonly servers: readonly TestServer[];
+  /** The lines that name what is skipped and what has no effect. */
+  readonly omissions: readonly string[];
+}
+
+/** @throws {ComposeError} For a mistake in a file or in a service that would run, or if none would. */
+export async function readTestPlan(selection: ComposeSelection): Promise<TestPlan> {
+  const warn = (line: string) => console.warn(`Warning: ${line}`);
+  const project = readProject({ ...selection, env: process.env, warn });
+  const scratch = join(tmpdir(), `groundwork-compose-${crypto.randomUUID()}`);
+  const close = () => rmSync(scratch, { recursive: true, force: true });
+  const plan = await readPlan(project, { ...selection, scratch }).catch((error) => {
+    close();
+    throw error;
+  });
+  const servers = plan.servers.map((server): TestServer => {
+    const { definition, settings, name, field } = server;
+    const taken = Object.entries(settings).filter(([key]) => definition.settings?.[key]?.flag);
+    return {
+      kind: definition.name,
+      service: name,
+      settings: Object.fromEntries(taken),
+      variables: variableNames(server, plan.servers),
+      place: () => field.place(),
+    };
+  });
+  return { servers, omissions: describeOmissions(plan), [Symbol.dispose]: close };
+}

@@ -1,0 +1,42 @@
+/** The servers that a test run asks for: by name, or through a Compose file. */
+import type { TestPlan, TestServer } from "../compose/for_tests.ts";
+import type { ComposeSelection } from "../compose/selection.ts";
+import type { ServiceDefinition } from "../stack/definition.ts";
+import { testableNamed } from "./start.ts";
+
+/** A URL, so that a run without a Compose file loads no YAML parser. */
+const FOR_TESTS = new URL("../compose/for_tests.ts", import.meta.url);
+
+/** A server to start. */
+export interface Wanted {
+  /** The name of its definition, for the first of a kind. */
+  readonly key: string;
+  readonly definition: ServiceDefinition;
+  readonly options: object;
+  /** Present if a Compose file asks for it. */
+  readonly server?: TestServer;
+}
+
+/** Reads the servers of a Compose file. */
+export async function readCompose(selection: ComposeSelection): Promise<TestPlan> {
+  return await (await import(FOR_TESTS.href)).readTestPlan(selection);
+}
+
+/** The options of a named service are laid over those of the file's first server of that kind, if it has one. */
+export function listWanted(
+  named: ReadonlyMap<ServiceDefinition, object>,
+  servers: readonly TestServer[] = [],
+): Wanted[] {
+  const wanted = new Map<string, Wanted>();
+  for (const server of servers) {
+    const { kind, service, settings } = server;
+    const key = wanted.has(kind) ? `${kind} ${service}` : kind;
+    wanted.set(key, { key, definition: testableNamed(kind), options: settings, server });
+  }
+  for (const [definition, own] of named) {
+    const key = definition.name;
+    const first = wanted.get(key);
+    wanted.set(key, { ...first, key, definition, options: { ...first?.options, ...own } });
+  }
+  return [...wanted.values()];
+}
