@@ -20,5 +20,5 @@ Deno.test("`deno task suites` fetches every suite but those that the manual sets
   const isFetched = (folder: string) =>
     SOURCES.some((source) => `${source.folder}/`.startsWith(`${folder}/`));
   const others = readSuites().map(({ folder }) => folder).filter((folder) => !isFetched(folder));
-  assertEquals(others, ["cache-tests", "etcd3", "grpc-node", "sample_databases"]);
+  assertEquals(others, ["cache-tests", "etcd3", "grpc-node", "sample_databases", "compose"]);
 });

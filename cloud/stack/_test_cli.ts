@@ -14,10 +14,12 @@ export async function run(
   args: readonly string[],
   env: Record<string, string> = {},
   program = CLI,
+  cwd = ".",
 ): Promise<{ code: number; stdout: string; stderr: string }> {
   const { code, stdout, stderr } = await new Deno.Command(Deno.execPath(), {
     args: commandLine(args, program),
     env: { NO_COLOR: "1", ...env },
+    cwd,
     stdin: "null",
   }).output();
   const decoder = new TextDecoder();

@@ -1,0 +1,219 @@
+import {
+  assert,
+  assertEquals,
+  assertMatch,
+  assertRejects,
+  assertStringIncludes,
+} from "@std/assert";
+import { join } from "@std/path";
+import { existsSync, readdirSync } from "node:fs";
+import { findProgram } from "../../_internal/testing/programs.ts";
+import { commandLine } from "../stack/_test_cli.ts";
+import { claimForks } from "../testing/_shared.ts";
+import { globalSetup, sharedService } from "../testing/mod.ts";
+import { ask, projectWith, urlsIn } from "./_test_project.ts";
+
+const ignore = !findProgram("psql") || !findProgram("redis-cli");
+
+function test(name: string, fn: () => Promise<void>): void {
+  Deno.test({ name: name + (ignore ? " (ignored: needs psql and redis-cli)" : ""), ignore, fn });
+}
+
+function freePort(): number {
+  using listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
+  return listener.addr.port;
+}
+
+function shop(port: number): Record<string, string> {
+  return {
+    ".env": `DB_PASSWORD='s3:c@ret'\nDB_PORT=${port}\n`,
+    "db/init.sql": "CREATE TABLE items AS SELECT 'pen' AS name;\n",
+    "redis-data/dump.rdb": "somebody's data",
+    "src/main.ts": "",
+    "compose.yaml": `name: shop
+services:
+  db:
+    image: postgres:16
+    restart: always
+    environment:
+      POSTGRES_USER: app
+      POSTGRES_PASSWORD: \${DB_PASSWORD}
+      POSTGRES_DB: shop
+    ports: ["\${DB_PORT}:5432"]
+    volumes: [data:/var/lib/postgresql/data, ./db:/docker-entrypoint-initdb.d:ro]
+  cache:
+    image: redis:7
+    command: redis-server --requirepass word --maxmemory 64mb
+    ports: ["6379"]
+    volumes: [./redis-data:/data]
+  jobs: { image: valkey/valkey, ports: ["6379"] }
+  web: { build: ., environment: { KEY: "\${KEY:?}" } }
+  mail: { image: axllent/mailpit }
+volumes: { data: }
+`,
+  };
+}
+
+test("`up --detach` starts a file's services, and the other commands find them from a subfolder", async () => {
+  const port = freePort();
+  await using project = projectWith(shop(port));
+  const output = await project.ok("up --detach");
+  const { db, cache, jobs } = urlsIn(output);
+  assertEquals(db, `postgres://app:s3%3Ac%40ret@127.0.0.1:${port}/shop`);
+  assertStringIncludes(
+    output,
+    "skipped web (built from this project), mail (no such service here: docker compose up mail)\n" +
+      "no effect in db: restart\n",
+  );
+  assertMatch(await ask(db!, "SHOW server_version"), /^16\./);
+  assertEquals(await ask(db!, "INSERT INTO items VALUES ('ink'); TABLE items"), "pen\nink");
+  assertEquals(await ask(cache!, "CONFIG GET maxmemory"), "maxmemory\n67108864");
+  assertEquals(await ask(cache!, "SET a 1"), "OK");
+  assertEquals(await ask(jobs!, "SET b 2"), "OK");
+
+  const env = JSON.parse(await project.ok("env --json", "src"));
+  assertEquals([env.DATABASE_URL, env.REDIS_URL, env.JOBS_REDIS_URL], [db, cache, jobs]);
+  assertMatch(await project.ok("status", "src"), /^db +running +postgres:\/\/app:/m);
+  assertMatch(await project.ok("logs jobs", "src"), /^(?:.* jobs: .*\n)+$/);
+  assertEquals(urlsIn(await project.ok("up -d", "src")), { db, cache, jobs });
+  assertEquals(await project.ok("down", "src"), "Stopped. Deleted the data of jobs.\n");
+  assertEquals((await project.gw("status")).code, 1);
+
+  const again = urlsIn(await project.ok("up -d"));
+  assertEquals(await ask(db!, "TABLE items"), "pen\nink");
+  assertEquals([await ask(again.cache!, "GET a"), await ask(again.jobs!, "GET b")], ["1", ""]);
+  await project.ok("reset db --yes");
+  assertEquals([await ask(db!, "TABLE items"), await ask(again.cache!, "GET a")], ["pen", "1"]);
+  assertEquals(await project.ok("down -v"), "Stopped. Deleted the data of db, cache, jobs.\n");
+  assertEquals(readdirSync(join(project.path, "redis-data")), ["dump.rdb"]);
+  assertEquals(Deno.readTextFileSync(join(project.path, ".groundwork/.gitignore")), "*\n");
+});
+
+test("`up --detach` adds services and the console to a running project, and `down` needs no `-f`", async () => {
+  await using project = projectWith({
+    "dev.yaml": `services:
+  a: { image: redis, ports: ["${freePort()}:6379"] }
+  b: { image: redis, ports: ["6379"], profiles: [more] }`,
+  });
+  const { a } = urlsIn(await project.ok("-f dev.yaml up -d"));
+  await ask(a!, "SET kept 1");
+  const urls = urlsIn(await project.ok("up -f dev.yaml -d --console b"));
+  assertEquals(Object.keys(urls), ["a", "b", "console"]);
+  assertStringIncludes(await (await fetch(new URL("/redis", urls.console))).text(), "kept");
+  assertMatch(await project.ok("down"), /^Stopped\./);
+});
+
+test("`up` names the file and line of a mistake, and leaves nothing behind", async () => {
+  using taken = Deno.listen({ hostname: "127.0.0.1", port: 0 });
+  const port = freePort();
+  const files = shop(port);
+  const first = `services:\n  cache: { image: redis, ports: ["${port}:6379"] }\n`;
+  const cases: [Record<string, string>, RegExp][] = [
+    [{ "compose.yaml": "services:\n  db: [\n  image: x\n" }, /^compose\.yaml:\d: /],
+    [{ ".env": `DB_PORT=${port}` }, /^compose\.yaml:8: .*the variable DB_PASSWORD is not set/m],
+    [{ "db/more.sql": "SELECT 1;\n\nSELECT nothing;\n" }, /^compose\.yaml:3: .*db\/more\.sql:3: /],
+    [{ "db/more.sh": "exit 0\n" }, /more\.sh: .*--allow-shell/],
+    [
+      { "compose.yaml": `${first}  more: { image: redis, ports: ["${taken.addr.port}:6379"] }` },
+      /^compose\.yaml:3: Cannot start more: port \d+ is taken/m,
+    ],
+  ];
+  for (const [changes, message] of cases) {
+    await using project = projectWith({ ...files, ...changes });
+    const { code, stdout, stderr } = await project.gw("up -d");
+    assertEquals([code, stdout], [1, ""], stderr);
+    assertMatch(stderr, message);
+    assert(!existsSync(join(project.path, ".groundwork/shop/volume/data/sql")));
+    Deno.listen({ hostname: "127.0.0.1", port }).close();
+  }
+});
+
+test("`up --allow-shell` runs a shell script with the service's variables", async () => {
+  await using project = projectWith({
+    "init": 'psql -U "$POSTGRES_USER" -c "CREATE DATABASE $OTHER"\n',
+    "compose.yaml": `services:
+  db:
+    image: postgres
+    environment: [POSTGRES_PASSWORD=x, OTHER=orders]
+    ports: ["5432"]
+    volumes: [./init:/docker-entrypoint-initdb.d/init.sh]`,
+  });
+  const { db } = urlsIn(await project.ok("up -d --allow-shell"));
+  assertEquals(await ask(db!.replace(/postgres$/, "orders"), "SELECT current_catalog"), "orders");
+});
+
+test("`start --detach` and `reset` work from a subfolder", async () => {
+  const url = `redis://127.0.0.1:${freePort()}`;
+  await using project = projectWith({
+    "groundwork.yaml": `services:\n  redis: { port: ${new URL(url).port}, init: seed.redis }`,
+    "seed.redis": "SET count 1\n",
+    "src/main.ts": "",
+  });
+  await project.ok("start --detach", "src");
+  assertEquals(await ask(url, "INCR count"), "2");
+  assertEquals((await project.gw("reset", "src")).code, 2);
+  await project.ok("reset redis --yes", "src");
+  assertEquals(await ask(url, "INCR count"), "2");
+  await project.ok("stop");
+  assertEquals(await project.ok("reset --yes"), "Deleted the data of redis.\n");
+  assertEquals(readdirSync(join(project.path, "src")), ["main.ts"]);
+  assertEquals(Deno.readTextFileSync(join(project.path, "data/.gitignore")), "*\n");
+});
+
+test("`logs -f` follows one service", async () => {
+  await using project = projectWith({
+    "compose.yaml": 'services:\n  a: &a { image: redis, ports: ["6379"] }\n  b: *a',
+  });
+  await project.ok("up -d");
+  await using follower = new Deno.Command(Deno.execPath(), {
+    args: commandLine(["logs", "-f", "b"]),
+    cwd: project.path,
+    stdout: "piped",
+  }).spawn();
+  let text = "";
+  let hasReset = false;
+  for await (const piece of follower.stdout.pipeThrough(new TextDecoderStream())) {
+    text += piece;
+    if (!hasReset) hasReset = Boolean(await project.ok("reset --yes"));
+    if (text.match(/Ready at/g)?.length === 2) break;
+  }
+  assertMatch(text, /^(?:\S+ \w+ +b: .*\n)+$/);
+});
+
+test("`run --compose` gives a command the file's services, in memory", async () => {
+  using taken = Deno.listen({ hostname: "127.0.0.1", port: 0 });
+  await using project = projectWith({
+    ...shop(taken.addr.port),
+    "migrations/1_orders.sql": "CREATE TABLE orders AS SELECT name FROM items",
+    "test.sh": 'psql -XAt "$DATABASE_URL" -c "TABLE orders"; echo "$JOBS_REDIS_URL"; exit 7',
+  });
+  const { code, stdout, stderr } = await project.gw(
+    "run --compose --migrations migrations -- sh test.sh",
+  );
+  assertEquals(code, 7, stderr);
+  assertMatch(stdout, /^pen\nredis:\/\/127\.0\.0\.1:\d+\n$/);
+  assertStringIncludes(stderr, "skipped web");
+  assert(!existsSync(join(project.path, ".groundwork")));
+});
+
+test("`globalSetup({ compose })` gives each worker forks of all the file's servers", async () => {
+  await using project = projectWith(shop(1));
+  const compose = join(project.path, "compose.yaml");
+  const prepare = (url: string) => ask(url, "INSERT INTO items VALUES ('ink')");
+  const tearDown = await globalSetup({ compose, postgres: { prepare } })();
+  try {
+    const first = sharedService("jobs").url;
+    assertEquals(Deno.env.get("JOBS_REDIS_URL"), first);
+    await claimForks("WORKER");
+    assert(sharedService("jobs").url !== first);
+    assertEquals(Deno.env.get("JOBS_REDIS_URL"), sharedService("jobs").url);
+    assertEquals(Deno.env.get("REDIS_URL"), sharedService("cache").url);
+    assertEquals(await ask(Deno.env.get("DATABASE_URL")!, "TABLE items"), "pen\nink");
+  } finally {
+    await tearDown();
+  }
+  assertEquals(Deno.env.get("JOBS_REDIS_URL"), undefined);
+  Deno.writeTextFileSync(join(project.path, "db/init.sql"), "\nSELECT nothing;");
+  const error = await assertRejects(globalSetup({ compose: { files: [compose] } }), Error);
+  assertMatch(error.message, /compose\.yaml:3: db: .*init\.sql:2: /);
+});
