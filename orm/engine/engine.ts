@@ -21,7 +21,7 @@ import { Folder } from "./session/folder.ts";
 import { logIn } from "./session/login.ts";
 import { repairFolder } from "./session/repair.ts";
 import { SqlError } from "./sql_error.ts";
-import { BASE_VERSION } from "./system/builtin_objects.ts";
+import { BASE_VERSION } from "./state/settings.ts";
 import type { AttachOptions, HostFunction, TableSource } from "./table_source.ts";
 import { LocalSocket } from "./wire/local_socket.ts";
 import { serveClient } from "./wire/startup.ts";

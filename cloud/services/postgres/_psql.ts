@@ -1,5 +1,5 @@
 /** Runs a script as `psql -v ON_ERROR_STOP=1 -f FILE` does, in sessions of an engine. */
-import { readFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import zlib from "node:zlib";
 import { decodeText } from "../../../_internal/text_file.ts";
 import {
@@ -16,8 +16,11 @@ const MAX_INCLUDE_DEPTH = 32;
 /** Commands that only change or add to what psql prints, or that guard a dump against its server. */
 const WITHOUT_EFFECT =
   /^(?:[aCfHtTxz]|d\w*\+?|l(?:ist)?\+?|conninfo|encoding|pset|timing|(?:un)?restrict)$/;
-/** A COPY from a file: what stands before the file's name, the name, and the options. */
-const COPY_FROM_FILE = /^(COPY\s[^']*?\bFROM\s+)(?!PROGRAM\b)('(?:[^']|'')+'|[^\s;]+)(.*)$/is;
+/** A COPY from a file or stdin: what stands before the source, the source, and the options. */
+const COPY_FROM =
+  /^(COPY\b(?!\s*\()(?:"[^"]*"|[^'"])*?\bFROM\s+)(?!PROGRAM\b)('(?:[^']|'')+'|[^\s;(]+)(.*)$/is;
+const SERVER_VARIABLES = `SELECT current_setting('server_version') AS "SERVER_VERSION_NAME",
+  current_setting('server_version_num') AS "SERVER_VERSION_NUM"`;
 
 /** What psql takes from its surroundings. */
 export interface PsqlHost {
@@ -40,6 +43,7 @@ type TextResult = QueryResult<(string | null)[]>;
 type Branch = "running" | "waiting" | "done";
 
 function readScript(path: string): string {
+  if (!existsSync(path)) throw new Error(`there is no file ${path}`);
   let bytes: Uint8Array = readFileSync(path);
   if (path.endsWith(".gz")) bytes = zlib.gunzipSync(bytes);
   else if (path.endsWith(".zst") && zlib.zstdDecompressSync) bytes = zlib.zstdDecompressSync(bytes);
@@ -47,10 +51,9 @@ function readScript(path: string): string {
   return decodeText(bytes, path).text;
 }
 
-function isTrue(word: string): boolean {
+function booleanOf(word: string): boolean | undefined {
   if (/^(?:t(?:r(?:ue?)?)?|y(?:es?)?|on|1)$/i.test(word)) return true;
-  if (/^(?:f(?:a(?:l(?:se?)?)?)?|no?|off?|0)$/i.test(word)) return false;
-  throw new Error(`unrecognized value "${word}": Boolean expected`);
+  return /^(?:f(?:a(?:l(?:se?)?)?)?|no?|off?|0)$/i.test(word) ? false : undefined;
 }
 
 /** One run of psql: its connection and its variables, which included files share. */
@@ -91,7 +94,7 @@ class Psql implements AsyncDisposable {
       if ("sql" in step) {
         await this.#send(this.#previous = step.sql, lexer, path);
       } else if (/^(?:if|elif|else|endif)$/.test(step.command)) {
-        await this.#branch(step.command, branches, lexer);
+        await this.#branch(step.command, branches, lexer, path);
       } else if (step.command === "copy" || step.command === "!") {
         const line = lexer.takeLine();
         if (lexer.isSkipping) continue;
@@ -106,15 +109,24 @@ class Psql implements AsyncDisposable {
     if (branches.length > 0) throw new Error("reached the end without finding closing \\endif");
   }
 
-  async #branch(command: string, branches: Branch[], lexer: PsqlLexer): Promise<void> {
+  async #branch(
+    command: string,
+    branches: Branch[],
+    lexer: PsqlLexer,
+    path: string,
+  ): Promise<void> {
     const before = command !== "if" ? branches.pop() : lexer.isSkipping ? "done" : "waiting";
     if (before === undefined) throw new Error(`\\${command}: no matching \\if`);
     lexer.isSkipping = before !== "waiting";
     const condition = (await lexer.takeArguments(this.#host.runShell)).join(" ");
-    if (command !== "endif") {
-      if (before !== "waiting") branches.push("done");
-      else branches.push(command === "else" || isTrue(condition) ? "running" : "waiting");
-    }
+    if (before === "waiting" && command !== "endif") {
+      const isTaken = command === "else" || booleanOf(condition);
+      // psql goes on as if it were false.
+      if (isTaken === undefined) {
+        this.#host.warn(`${path}:${lexer.line}: "${condition}" is not a Boolean`);
+      }
+      branches.push(isTaken ? "running" : "waiting");
+    } else if (command !== "endif") branches.push("done");
     lexer.isSkipping = branches.some((branch) => branch !== "running");
   }
 
@@ -197,6 +209,7 @@ class Psql implements AsyncDisposable {
       onNotice: ({ severity, message }) => this.#host.print(`${severity}: ${message}`),
     });
     this.#variables.set("DBNAME", database).set("USER", user);
+    this.#assignRow(await this.#session.query(SERVER_VARIABLES, [], { raw: true }), "");
   }
 
   /** psql rolls an open transaction back without a word. */
@@ -207,20 +220,22 @@ class Psql implements AsyncDisposable {
   }
 
   async #send(sql: string, lexer: PsqlLexer, path: string): Promise<TextResult | undefined> {
-    if (COPY_FROM_FILE.test(sql)) return await this.#copy(sql, lexer, path);
-    const data = lexer.hasData ? lexer.takeData() : undefined;
-    return await this.#query(sql, (error) => `${path}:${lineOf(sql, lexer.line, error)}`, data);
+    if (COPY_FROM.test(sql)) return await this.#copy(sql, lexer, path);
+    return await this.#query(sql, (error) => `${path}:${lineOf(sql, lexer.line, error)}`);
   }
 
   /** The engine reads no files, so a file's rows are sent like those that follow in the script. */
   async #copy(sql: string, lexer: PsqlLexer, path: string): Promise<TextResult | undefined> {
-    const [, head, source = "", tail] = COPY_FROM_FILE.exec(sql) ?? [];
+    const [, head, source = "", tail] = COPY_FROM.exec(sql) ?? [];
     if (head === undefined) throw new Error("\\copy is supported only from a file or stdin");
-    const file = source.replace(/^'|'$/g, "").replaceAll("''", "'");
-    const data = /^stdin$/i.test(source)
-      ? lexer.takeData()
-      : readScript(this.#host.locate(file, path));
-    return await this.#query(`${head}stdin${tail}`, () => `${path}:${lexer.line}`, data);
+    const name = source.replace(/^'|'$/g, "").replaceAll("''", "'");
+    const file = /^stdin$/i.test(source) ? path : this.#host.locate(name, path);
+    const { data, line } = file === path ? lexer.takeData() : { data: readScript(file), line: 1 };
+    const placeOf = ({ fields }: SqlError) => {
+      const row = /^COPY .*, line (\d+)/.exec(fields.where ?? "")?.[1];
+      return row === undefined ? `${path}:${lexer.line}` : `${file}:${line + Number(row) - 1}`;
+    };
+    return await this.#query(`${head}stdin${tail}`, placeOf, data);
   }
 
   /** Returns nothing for an error that the script has chosen to go on after. */
@@ -235,7 +250,7 @@ class Psql implements AsyncDisposable {
     } catch (error) {
       if (!(error instanceof SqlError)) throw error;
       const stops = this.#variables.get("ON_ERROR_STOP") ?? "off";
-      if (isTrue(stops || "on")) throw new ScriptError(placeOf(error), error);
+      if (booleanOf(stops) !== false) throw new ScriptError(placeOf(error), error);
       this.#host.warn(`${placeOf(error)}: ${reasonOf(error)}`);
       return undefined;
     }

@@ -33,8 +33,6 @@ export class PsqlLexer {
   isSkipping = false;
   /** The line on which the latest statement or command begins. */
   line = 1;
-  /** Whether the latest statement is a `COPY … FROM stdin`. */
-  hasData = false;
   readonly #text: string;
   readonly #variables: ReadonlyMap<string, string>;
   readonly #tokens = tokenPattern("postgres");
@@ -81,18 +79,17 @@ export class PsqlLexer {
   takeStatement(): string {
     const sql = this.#pending;
     if (sql !== "") this.line = this.#pendingLine;
-    this.hasData = this.#nesting.hasData;
     this.#pending = "";
     this.#nesting = new Nesting(true);
     return sql;
   }
 
-  /** Returns the rows that begin on the next line. */
-  takeData(): string {
+  /** Returns the rows that begin on the next line, and the number of that line. */
+  takeData(): { data: string; line: number } {
     const from = this.#text.indexOf("\n", this.#at) + 1 || this.#text.length;
     const data = this.#text.slice(from).split(END_OF_DATA, 1)[0]!;
     this.#at = Math.min(from + data.length + "\\.".length, this.#text.length);
-    return data;
+    return { data, line: this.#lineAt(from) };
   }
 
   takeLine(): string {
@@ -120,8 +117,19 @@ export class PsqlLexer {
     if (value !== undefined) return value;
     const part = this.#read(ARGUMENT_PART);
     if (part === "'" || part === '"' || part === "`") throw new Error("unterminated quoted string");
-    if (part?.[0] === "`") return this.isSkipping ? "" : await runShell(part.slice(1, -1));
+    if (part?.[0] === "`") {
+      return this.isSkipping ? "" : await runShell(this.#expand(part.slice(1, -1)));
+    }
     return part?.[0] === "'" ? unescape(part) : part;
+  }
+
+  /** Puts variables into a command for the shell, where `:'name'` has the shell's quotes. */
+  #expand(command: string): string {
+    return command.replace(new RegExp(VARIABLE, "gu"), (written, mark, name) => {
+      const value = mark === '"' ? undefined : this.#variables.get(name);
+      if (value === undefined) return written;
+      return mark === "'" ? `'${value.replaceAll("'", `'"'"'`)}'` : value;
+    });
   }
 
   /** Returns the text that a token begins: all of a comment or a cast, or a variable's value. */

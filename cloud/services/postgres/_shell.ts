@@ -52,6 +52,9 @@ export async function runBash(
       PGPASSWORD: password,
       PGDATABASE: env["POSTGRES_DB"],
       ...env,
+      // Scripts append to files there, which must not be those of a server on this machine.
+      PGDATA: folder,
+      PSQLRC: join(folder, "psqlrc"),
       PGHOST: socket ? folder : server.hostname,
       PGPORT: String(server.port),
     },

@@ -35,10 +35,11 @@ async function fill(
   settings: PostgresSettings,
   log: (line: string) => void,
 ): Promise<void> {
+  const print = (line: string) => log(`${POSTGRES.name}: ${line}`);
   const { runInitScripts } = await loadInitScripts();
   await using engine = await Engine.open(undefined, engineOptionsOf(settings));
   await createDatabases(engine, settings);
-  await runInitScripts(engine, settings, { print: log, warn: log }).catch((error) => {
+  await runInitScripts(engine, settings, { print, warn: print }).catch((error) => {
     throw error instanceof ScriptError ? scriptError(error.place, error.cause) : error;
   });
   await engine.backup(folder);

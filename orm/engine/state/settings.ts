@@ -10,6 +10,9 @@ import type { StateContext } from "./context.ts";
 import { MEMORY_SETTINGS, normalSize, PLANNER_SWITCHES, sizeInBytes } from "./planner_settings.ts";
 import { type ServerSetting, serverSettings } from "./server_settings.ts";
 
+/** The major version of PostgreSQL whose SQL and catalogs the engine has. */
+export const BASE_VERSION = 15;
+
 /** Returns the form that SHOW prints, or `undefined` for an invalid value. */
 type Normalize = (value: string, name: string, current: string) => string | undefined;
 
@@ -135,8 +138,8 @@ const DEFINITIONS = new Map(Object.entries<[string, Normalize?]>({
   row_security: ["on", flag],
   search_path: ['"$user", public', anything],
   server_encoding: ["UTF8"],
-  server_version: ["15.0"],
-  server_version_num: ["150000"],
+  server_version: [`${BASE_VERSION}.0`],
+  server_version_num: [`${BASE_VERSION}0000`],
   session_replication_role: ["origin", oneOf("origin", "replica", "local")],
   ssl: ["off"],
   standard_conforming_strings: ["on", fixed],
@@ -213,10 +216,8 @@ const DEFINITIONS = new Map(Object.entries<[string, Normalize?]>({
   constraint_exclusion: ["partition", oneOf("partition", "on", "off")],
 }));
 
-/** Settings of later versions that their dumps set. `pg_settings` does not list them. */
-const LATER_DEFINITIONS = new Map<string, [string, Normalize]>([
-  ["transaction_timeout", ["0", fixed]],
-]);
+/** Settings that PostgreSQL 17 has added and its dumps set. `pg_settings` does not list them. */
+const SINCE_17 = new Map<string, [string, Normalize]>([["transaction_timeout", ["0", fixed]]]);
 
 /** Sessions ask for these at once, which must not cost building the table of the rarer settings. */
 const NOT_FOR_SERVERS = /\.|^(?:role|session_authorization|is_superuser)$/;
@@ -227,8 +228,8 @@ function serverSetting(name: string): ServerSetting | undefined {
     : serverSettings().get(name);
 }
 
-function definitionOf(name: string): [string, Normalize?] | undefined {
-  const known = DEFINITIONS.get(name) ?? LATER_DEFINITIONS.get(name);
+function definitionOf(name: string, version = BASE_VERSION): [string, Normalize?] | undefined {
+  const known = DEFINITIONS.get(name) ?? (version >= 17 ? SINCE_17.get(name) : undefined);
   const setting = known ? undefined : serverSetting(name);
   if (!setting) return known;
   if (setting.context === "internal") return [setting.initial];
@@ -367,6 +368,10 @@ export class Settings {
     this.#isStarting = false;
   }
 
+  get #version(): number {
+    return this.backend.database.config.version;
+  }
+
   get sessionRole(): number {
     return Number(this.state.current.get("session_authorization") || this.loginRole);
   }
@@ -414,13 +419,13 @@ export class Settings {
     if (name === "max_connections" && this.backend.client.maxConnections) {
       return String(this.backend.client.maxConnections);
     }
-    if (name === "server_version") return `${this.backend.database.config.version}.0`;
-    if (name === "server_version_num") return `${this.backend.database.config.version}0000`;
+    if (name === "server_version") return `${this.#version}.0`;
+    if (name === "server_version_num") return `${this.#version}0000`;
     if (name === "lc_collate") {
       const { provider, locale } = this.backend.names.shared.defaultLocale;
       if (provider === "libc") return locale;
     }
-    const initial = definitionOf(name)?.[0];
+    const initial = definitionOf(name, this.#version)?.[0];
     if (initial === undefined) return this.#roleSetting(name) ?? current.get(name);
     if (current.size === 0) return initial;
     return current.get(name) ??
@@ -530,7 +535,7 @@ export class Settings {
   }
 
   resetValue(name: string): string {
-    return this.#initial.get(name) ?? definitionOf(name)?.[0] ?? "";
+    return this.#initial.get(name) ?? definitionOf(name, this.#version)?.[0] ?? "";
   }
 
   #checkRole(name: string, value: string | undefined): string {
@@ -556,8 +561,9 @@ export class Settings {
   #check(name: string, value: string | undefined): string {
     if (name === "role" || name === "session_authorization") return this.#checkRole(name, value);
     if (name.includes(".") && !DEFINITIONS.has(name)) return value ?? this.resetValue(name);
-    if (!definitionOf(name) && name !== "is_superuser") throw unknownSetting(name);
-    const normalize = definitionOf(name)?.[1];
+    const definition = definitionOf(name, this.#version);
+    if (!definition && name !== "is_superuser") throw unknownSetting(name);
+    const normalize = definition?.[1];
     if (!normalize) throw new SqlError("55P02", `parameter "${name}" cannot be changed`);
     if (!this.#mayChange(name)) {
       throw insufficientPrivilege(`permission denied to set parameter "${name}"`);

@@ -36,8 +36,6 @@ import { STATISTICS_VIEWS } from "./statistics_views.ts";
 import type { SystemTable } from "./system_table.ts";
 import { CONFIGURATION_MAP, TEXT_SEARCH_CATALOGS } from "./text_search_catalogs.ts";
 
-/** The version of PostgreSQL whose SQL and catalogs the engine has. */
-export const BASE_VERSION = 15;
 const PLPGSQL_EXTENSION = 13003;
 
 export const systemFunctions: () => Registry = lazy(() => {
