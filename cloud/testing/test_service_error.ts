@@ -4,7 +4,7 @@ import { CodedError } from "../../_internal/coded_error.ts";
  * The reason for a {@linkcode TestServiceError}.
  *
  * - `bad_migrations`: the folder is missing, has no migration, or has a file that cannot be used.
- * - `migration_failed`: the database refused a migration.
+ * - `migration_failed`: a migration or an init script has failed.
  * - `not_started`: no global set-up has started the service.
  * - `stopped`: the service has been stopped.
  * - `failed`: anything else.

@@ -22,7 +22,7 @@ const COPY_FROM =
 const SERVER_VARIABLES = `SELECT current_setting('server_version') AS "SERVER_VERSION_NAME",
   current_setting('server_version_num') AS "SERVER_VERSION_NUM"`;
 
-/** What psql takes from its surroundings. */
+/** The surroundings of psql: its server, its files and its output. */
 export interface PsqlHost {
   readonly engine: Engine;
   readonly user: string;
@@ -48,7 +48,9 @@ function readScript(path: string): string {
   if (path.endsWith(".gz")) bytes = zlib.gunzipSync(bytes);
   else if (path.endsWith(".zst") && zlib.zstdDecompressSync) bytes = zlib.zstdDecompressSync(bytes);
   else if (/\.(?:xz|zst)$/.test(path)) throw new Error("unpack it, or compress it with gzip");
-  return decodeText(bytes, path).text;
+  const { text } = decodeText(bytes, path);
+  // With only CR between its lines, a file's first comment would reach to its end.
+  return text.includes("\n") ? text : text.replaceAll("\r", "\n");
 }
 
 function booleanOf(word: string): boolean | undefined {

@@ -26,7 +26,7 @@ export interface SqlServiceOptions extends PostgresSettings {
  * options, and the engine listens on 127.0.0.1 only.
  */
 export function sqlService(options: SqlServiceOptions = {}): Service {
-  return new SqlService(POSTGRES, options);
+  return new SqlService(POSTGRES, resolveSettings(POSTGRES, options as Settings));
 }
 
 /** Runs the first-start scripts in memory, where no commit waits for the disk, and writes the result. */
@@ -77,7 +77,7 @@ class SqlService extends DefinedService<SqlServiceOptions> {
     const hostname = secret === undefined ? "127.0.0.1" : context.hostname;
     const limits = memoryBytes === undefined ? {} : { maxDatabaseBytes: memoryBytes };
     const settings: PostgresSettings = {
-      ...resolveSettings(POSTGRES, this.options as Settings),
+      ...this.options,
       ...secret !== undefined && { password: secret, trust: false },
     };
     const { user, password, database: mainDatabase } = loginOf(settings);

@@ -6,6 +6,7 @@ import {
   assertStringIncludes,
 } from "@std/assert";
 import { runWithHeap } from "../../../_internal/testing/deno.ts";
+import { temporaryFolder } from "../../../_internal/testing/folders.ts";
 import { Engine } from "../../../orm/engine/mod.ts";
 import { PostgresConnection } from "../../../orm/postgres/mod.ts";
 import { sqlService } from "./service.ts";
@@ -116,4 +117,31 @@ Deno.test("The console's SQL page outlives a result that is larger than the heap
     console.log(rows.length, isCut, await run(1000).catch(({ message }) => message));`,
   );
   assertMatch(output, /^5 true .*use the command line/);
+});
+
+Deno.test("The SQL service runs initScripts once, and a failure keeps nothing", async () => {
+  using folder = temporaryFolder();
+  const [dataDir, initScripts] = [`${folder.path}/data`, `${folder.path}/init.sql`];
+  const login = { user: "app", password: "secret", database: "shop" };
+  const open = async () => {
+    const stack = new Stack([sqlService({ port: 0, ...login, initScripts })], {
+      dataDir,
+      log() {},
+    });
+    await stack.start();
+    return stack;
+  };
+  const script = "CREATE DATABASE other;\n\\c other\nCREATE TABLE t AS SELECT 1 AS n;\n";
+  Deno.writeTextFileSync(initScripts, `${script}TABLE missing;`);
+  await assertRejects(open, Error, "init.sql:4: relation");
+  assertEquals([...Deno.readDirSync(dataDir)], []);
+  Deno.writeTextFileSync(initScripts, script);
+  for (const n of [2, 3]) {
+    await using stack = await open();
+    const url = stack.services[0]!.endpoints[0]!.loginUrl!;
+    await using client = await PostgresConnection.connect(url.replace("/shop", "/other"));
+    assertEquals((await client.query("UPDATE t SET n = n + 1 RETURNING n")).rows, [{ n }]);
+    const wrong = () => PostgresConnection.connect(url.replace("secret", "postgres"));
+    await assertRejects(wrong, Error, "password authentication failed");
+  }
 });

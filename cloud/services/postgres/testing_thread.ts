@@ -93,6 +93,8 @@ await runThread<Engine>(POSTGRES, {
       ...isNamed && { database: first! },
       clock: SHARED_CLOCK,
       log: ({ message }) => warn(message),
+    }).catch(({ message }) => {
+      throw new Error(`Cannot start postgres: ${message}`);
     });
     await createDatabases(engine, setup);
     if (setup.initScripts ?? setup.init) {

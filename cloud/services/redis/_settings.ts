@@ -88,7 +88,7 @@ export function readSetup(settings: RedisSettings, warn: (message: string) => vo
       throw new Error(`Cannot use ${place}: ${reason}`, { cause });
     }
   };
-  const readFile = () => decodeText(readFileSync(path!), String(path)).text.split("\n");
+  const readFile = () => decodeText(readFileSync(path!), String(path)).text.split(/\r\n?|\n/);
   const lines = [
     ...path === undefined ? [] : load(String(path), readFile),
     ...load("the args of redis", () => linesOfArguments(args ?? [])),

@@ -17,8 +17,10 @@ export interface RedisSettings {
   init?: readonly string[];
 }
 
+/** redis-cli would take an empty name before the password for that of a user. */
 function urlOf(address: string, { password }: RedisSettings): string {
-  return `redis://${password === undefined ? "" : `:${encodeURIComponent(password)}@`}${address}`;
+  const login = password === undefined ? "" : `default:${encodeURIComponent(password)}@`;
+  return `redis://${login}${address}`;
 }
 
 export const REDIS = {

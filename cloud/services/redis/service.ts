@@ -38,7 +38,7 @@ const CHECK_MS = 30_000;
  * the data folder, and as a page of the console.
  */
 export function redisService(options: RedisServiceOptions = {}): Service {
-  return new RedisService(REDIS, options);
+  return new RedisService(REDIS, resolveSettings(REDIS, options as Settings));
 }
 
 class RedisService extends DefinedService<RedisServiceOptions> {
@@ -55,7 +55,7 @@ class RedisService extends DefinedService<RedisServiceOptions> {
     const { hostname: listened, dataDir, log, access, record } = context;
     const dir = this.#folder = resolve(dataDir, this.name);
     const setup = readSetup(
-      resolveSettings(REDIS, this.options as Settings),
+      this.options,
       (message) => record?.({ level: "warn", service: this.name, message }),
     );
     await runFirstStart({
