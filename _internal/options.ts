@@ -65,6 +65,10 @@ const RULES = {
     expected: "an array of strings",
     test: (value) => Array.isArray(value) && value.every((item) => typeof item === "string"),
   },
+  file: {
+    expected: "the path of a file",
+    test: (value) => typeof value === "string" && value !== "",
+  },
   /** A password or a token. Name it in the policy's `guards` too. */
   secret: {
     expected: "a line of text that is not empty",

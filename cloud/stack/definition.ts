@@ -153,6 +153,8 @@ export interface ServiceDefinition {
   readonly thread?: "at start" | "at first use";
   /** Whether it starts before its first use once its folder has data. */
   readonly startsWithData?: boolean;
+  /** Whether it starts before its first use if it has any of its `settings`, so that a fault in them fails the start. */
+  readonly startsWithSettings?: boolean;
   /** Returns how to talk to it. */
   endpoints?(site: Site): Endpoint[];
   /** Present if it keeps data that backups hold. */

@@ -2,13 +2,15 @@ import { existsSync, readdirSync } from "node:fs";
 import { join } from "@std/path";
 import { INVENTORY_FILE } from "../../_internal/disk/inventory.ts";
 import { CATALOG, serviceNamed } from "../services/catalog.ts";
+import type { BrokerSettings } from "../services/broker/definition.ts";
+import type { ElasticsearchSettings } from "../services/elasticsearch/definition.ts";
 import { checkSettings, idOf, outlineOf, portChoices, portsOf, siteOf } from "./defined_service.ts";
 import type { ServiceDefinition, Settings } from "./definition.ts";
 import type { Service } from "./service.ts";
 import type { FirstUse } from "./thread/thread_service.ts";
 
 /** The settings of one service, as in the configuration file. */
-export interface ServiceSettings {
+export interface ServiceSettings extends BrokerSettings, ElasticsearchSettings {
   /** A port that must be free; 0 for any. */
   port?: number;
   /** PostgreSQL: databases that are created if they are missing. */
@@ -21,7 +23,7 @@ export interface ServiceSettings {
    * @default {false}
    */
   samples?: boolean;
-  /** Prometheus: the path of a `prometheus.yml`, with targets to scrape and rule files. */
+  /** Prometheus, Loki and Redis: the path of the incumbent's configuration file. */
   config?: string;
   /**
    * Prometheus and Loki: how many days samples or lines are kept.
@@ -139,6 +141,8 @@ export async function loadService(
   const settings = { ...presetOf(definition, "default"), ...given };
   const options = Object.keys(settings).length > 0 ? settings : undefined;
   if (thread === undefined || isAlone) return (await import(module.href))[factory](options);
+  const isEager = definition.startsWithSettings &&
+    Object.keys(definition.settings!).some((name) => settings[name] !== undefined);
   const { threadService } = await import(THREAD_SERVICE.href);
   return threadService({
     ...outlineOf(definition),
@@ -147,7 +151,7 @@ export async function loadService(
     module,
     factory,
     options,
-    firstUse: thread === "at first use" ? firstUseOf(definition, settings) : undefined,
+    firstUse: thread === "at first use" && !isEager ? firstUseOf(definition, settings) : undefined,
   });
 }
 

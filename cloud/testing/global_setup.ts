@@ -6,17 +6,19 @@ import { Handle } from "./_handle.ts";
 import { projectOf, publish, refuseOverlap } from "./_projects.ts";
 import { notStartedError, readShared, startShared } from "./_shared.ts";
 import {
+  type BrokerOptions,
+  type ConfigOptions,
+  type ElasticsearchOptions,
+  type PasswordOptions,
   type PostgresOptions,
   type RedisOptions,
-  type ServiceOptions,
   testableNamed,
 } from "./start.ts";
-import type { ServiceAlias, ServiceName, TestService } from "./test_service.ts";
+import type { ServiceName, TestService } from "./test_service.ts";
 import { listWanted, readCompose } from "./_wanted.ts";
 
 /** The services that {@linkcode globalSetup} starts, by name or alias; at least one. */
-export interface GlobalSetupOptions
-  extends Partial<Record<Exclude<ServiceAlias, "postgresql" | "sql">, boolean | ServiceOptions>> {
+export interface GlobalSetupOptions {
   /**
    * Starts the services of a Compose file: of this one, or with `true` of the nearest. The options of a service
    * that is also named here apply to the file's first server of that kind.
@@ -31,19 +33,31 @@ export interface GlobalSetupOptions
   /** Starts Redis. */
   redis?: boolean | RedisOptions;
   /** Starts etcd. */
-  etcd?: boolean | ServiceOptions;
+  etcd?: boolean | PasswordOptions;
+  /** The same as `etcd`. */
+  raft?: boolean | PasswordOptions;
   /** Starts Prometheus. */
-  prometheus?: boolean | ServiceOptions;
+  prometheus?: boolean | ConfigOptions;
+  /** The same as `prometheus`. */
+  tsdb?: boolean | ConfigOptions;
   /** Starts Elasticsearch. */
-  elasticsearch?: boolean | ServiceOptions;
+  elasticsearch?: boolean | ElasticsearchOptions;
+  /** The same as `elasticsearch`. */
+  search?: boolean | ElasticsearchOptions;
   /** Starts Deno KV. */
-  denokv?: boolean | ServiceOptions;
+  denokv?: boolean | PasswordOptions;
+  /** The same as `denokv`. */
+  sharded?: boolean | PasswordOptions;
   /** Starts the log server. */
-  loki?: boolean | ServiceOptions;
+  loki?: boolean | ConfigOptions;
   /** The same as `loki`. */
-  logs?: boolean | ServiceOptions;
+  logs?: boolean | ConfigOptions;
   /** Starts the broker, for the clients of RabbitMQ and Kafka. */
-  broker?: boolean | ServiceOptions;
+  broker?: boolean | BrokerOptions;
+  /** The same as `broker`. */
+  kafka?: boolean | BrokerOptions;
+  /** The same as `broker`. */
+  rabbitmq?: boolean | BrokerOptions;
 }
 
 function readSelection(compose: GlobalSetupOptions["compose"]): ComposeSelection | undefined {

@@ -16,6 +16,8 @@ export interface HandledStore<Item> {
 export interface HttpService<Item> {
   /** Limits of the HTTP server. The handler has its own limit on bodies. */
   readonly limits?: ServeOptions["limits"];
+  /** Returns the data of the first server. By default it has none. */
+  initialData?(): Promise<Item[]>;
   /** Opens a store in memory that holds a copy of the data. */
   open(data: Item[], clock: Clock): Promise<HandledStore<Item>>;
   /** Returns the response of a full disk to a request that writes, and nothing for one that reads. */
@@ -26,7 +28,7 @@ export interface HttpService<Item> {
 export function httpDriver<Item>(service: HttpService<Item>): Driver<Item[]> {
   const limits = { bodyBytes: Infinity, ...service.limits };
   return {
-    initialData: () => Promise.resolve([]),
+    initialData: service.initialData ?? (() => Promise.resolve([])),
     async start(data, clock) {
       let store = await service.open(data, clock);
       let isReadOnly = false;

@@ -19,10 +19,16 @@
  * @module
  */
 export type { ComposeSelection } from "../compose/selection.ts";
+export type { BrokerSettings } from "../services/broker/definition.ts";
+export type { ElasticsearchSettings } from "../services/elasticsearch/definition.ts";
 export type { PostgresSettings } from "../services/postgres/definition.ts";
 export type { RedisSettings } from "../services/redis/definition.ts";
 export { globalSetup, type GlobalSetupOptions, sharedService } from "./global_setup.ts";
 export {
+  type BrokerOptions,
+  type ConfigOptions,
+  type ElasticsearchOptions,
+  type PasswordOptions,
   type PostgresOptions,
   type RedisOptions,
   type ServiceOptions,

@@ -1,6 +1,8 @@
 import { Worker } from "node:worker_threads";
 import { checkOptions, type Rule } from "../../_internal/options.ts";
+import type { BrokerSettings } from "../services/broker/definition.ts";
 import { CATALOG, serviceNamed } from "../services/catalog.ts";
+import type { ElasticsearchSettings } from "../services/elasticsearch/definition.ts";
 import type { PostgresSettings } from "../services/postgres/definition.ts";
 import type { RedisSettings } from "../services/redis/definition.ts";
 import type { ServiceDefinition, Settings } from "../stack/definition.ts";
@@ -34,6 +36,24 @@ export interface PostgresOptions extends ServiceOptions, PostgresSettings {
 
 /** Options of {@linkcode startRedis}. */
 export interface RedisOptions extends ServiceOptions, RedisSettings {}
+
+/** Options of {@linkcode startBroker}. */
+export interface BrokerOptions extends ServiceOptions, BrokerSettings {}
+
+/** Options of {@linkcode startElasticsearch}. */
+export interface ElasticsearchOptions extends ServiceOptions, ElasticsearchSettings {}
+
+/** Options of {@linkcode startPrometheus} and {@linkcode startLogs}. */
+export interface ConfigOptions extends ServiceOptions {
+  /** The path of a `prometheus.yml`, or of Loki's configuration file. */
+  config?: string | URL;
+}
+
+/** Options of {@linkcode startEtcd} and {@linkcode startDenoKv}. */
+export interface PasswordOptions extends ServiceOptions {
+  /** The password of etcd's user `root`, or Deno KV's access token. */
+  password?: string;
+}
 
 /** Returns the services that tests can start. */
 export function testableServices(): ServiceDefinition[] {
@@ -141,15 +161,15 @@ export function startRedis(options: RedisOptions = {}): Promise<TestService> {
  * Starts an etcd-compatible server in memory, on a free port and a thread of its own. It does not keep
  * the process alive.
  */
-export function startEtcd(options: ServiceOptions = {}): Promise<TestService> {
+export function startEtcd(options: PasswordOptions = {}): Promise<TestService> {
   return startService(serviceNamed("etcd"), options, "startEtcd()");
 }
 
 /**
  * Starts a Prometheus-compatible server in memory, on a free port and a thread of its own. It takes
- * remote write and text import, scrapes nothing, and does not keep the process alive.
+ * remote write and text import, scrapes only what `config` names, and does not keep the process alive.
  */
-export function startPrometheus(options: ServiceOptions = {}): Promise<TestService> {
+export function startPrometheus(options: ConfigOptions = {}): Promise<TestService> {
   return startService(serviceNamed("prometheus"), options, "startPrometheus()");
 }
 
@@ -157,7 +177,7 @@ export function startPrometheus(options: ServiceOptions = {}): Promise<TestServi
  * Starts a server for `Deno.openKv(url)` in memory, on a free port and a thread of its own. Its access
  * token is in `env`. It does not keep the process alive.
  */
-export function startDenoKv(options: ServiceOptions = {}): Promise<TestService> {
+export function startDenoKv(options: PasswordOptions = {}): Promise<TestService> {
   return startService(serviceNamed("denokv"), options, "startDenoKv()");
 }
 
@@ -165,7 +185,7 @@ export function startDenoKv(options: ServiceOptions = {}): Promise<TestService> 
  * Starts a log server in memory, on a free port and a thread of its own. Shippers take it for Loki or
  * Elasticsearch, and `LogClient` searches it. It does not keep the process alive.
  */
-export function startLogs(options: ServiceOptions = {}): Promise<TestService> {
+export function startLogs(options: ConfigOptions = {}): Promise<TestService> {
   return startService(serviceNamed("loki"), options, "startLogs()");
 }
 
@@ -173,7 +193,7 @@ export function startLogs(options: ServiceOptions = {}): Promise<TestService> {
  * Starts a message broker in memory, on a thread of its own. One free port serves the clients of both
  * RabbitMQ and Kafka. It does not keep the process alive.
  */
-export function startBroker(options: ServiceOptions = {}): Promise<TestService> {
+export function startBroker(options: BrokerOptions = {}): Promise<TestService> {
   return startService(serviceNamed("broker"), options, "startBroker()");
 }
 
@@ -181,6 +201,6 @@ export function startBroker(options: ServiceOptions = {}): Promise<TestService> 
  * Starts an Elasticsearch-compatible server in memory, on a free port and a thread of its own. It does
  * not keep the process alive.
  */
-export function startElasticsearch(options: ServiceOptions = {}): Promise<TestService> {
+export function startElasticsearch(options: ElasticsearchOptions = {}): Promise<TestService> {
   return startService(serviceNamed("elasticsearch"), options, "startElasticsearch()");
 }

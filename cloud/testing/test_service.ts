@@ -49,7 +49,7 @@ export interface TestService extends AsyncDisposable {
   fork(): Promise<TestService>;
   /**
    * Restores the data and the clock that the server started with, and ends all faults. Connections
-   * stay open, except those of PostgreSQL that are in a transaction or a query, and those of the broker.
+   * stay open, except those of PostgreSQL that are in a transaction or a query.
    */
   reset(): Promise<void>;
   /** Moves the server's clock forward and fires the timers that become due. The clock keeps running. */

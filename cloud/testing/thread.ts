@@ -150,6 +150,15 @@ class ServiceThread<Data> {
   }
 }
 
+/** Returns a log that shows a test's author the warnings about a service's settings. */
+export function warnOnConsole(
+  service: string,
+): (entry: { level: string; message: string }) => void {
+  return ({ level, message }) => {
+    if (level === "warn") console.warn(`${service}: ${message}`);
+  };
+}
+
 /** Starts the first server, and tells the parent thread where it is or why it has failed. */
 export async function runThread<Data>(
   { testing }: { testing: TestingDefinition },

@@ -5,11 +5,13 @@ import { checkValue, oneOf } from "../../_internal/options.ts";
 import { systemClock, type Timer } from "../../_internal/time.ts";
 import { bridgeTo } from "./_bridge.ts";
 import { repairBroker } from "./_repair.ts";
+import { type Definitions, readDefinitions } from "./amqp/_definitions_file.ts";
 import type { AmqpStats } from "./amqp/_link.ts";
+import { capture, clear, fill } from "./amqp/_snapshot.ts";
+import { userWith } from "./amqp/_users.ts";
 import { AmqpServer } from "./amqp/server.ts";
 import { AmqpHost } from "./amqp_host.ts";
 import type { KafkaClient } from "./client/mod.ts";
-import { takeOver } from "./kafka/_take_over.ts";
 import { type KafkaListener, KafkaService, type KafkaStats } from "./kafka/mod.ts";
 import { LogStore, standalone } from "./log/mod.ts";
 import { type BrokerOptions, checkBrokerOptions } from "./options.ts";
@@ -62,16 +64,24 @@ export class Broker implements AsyncDisposable {
   #folderTimer: Timer | undefined;
   #closed: Promise<void> | undefined;
 
-  private constructor(options: BrokerOptions, store: LogStore | undefined) {
+  private constructor(options: BrokerOptions, store: LogStore | undefined, file: Definitions) {
     const { limits, log, clock = systemClock, autoCreateTopics, defaultPartitions } = this
       .#options = options as ReturnType<typeof checkBrokerOptions>;
     const replication = options.replication ?? standalone(store!);
-    const users = new Map(Object.entries(options.users ?? { guest: "guest" }));
+    const guest = file.users.size === 0 ? { guest: "guest" } : {};
+    const passwords = new Map(Object.entries(options.users ?? guest));
+    const users = new Map(file.users);
+    for (const [name, password] of passwords) users.set(name, userWith(password));
     const shared = { replication, clock, limits, log };
     this.#store = store;
-    this.#vhosts = ["/", ...options.vhosts ?? []];
-    this.#kafka = new KafkaService({ ...shared, autoCreateTopics, defaultPartitions });
-    this.#kafkaListener = { passwordOf: options.users && ((user) => users.get(user)) };
+    this.#vhosts = file.vhosts;
+    this.#kafka = new KafkaService({
+      ...shared,
+      autoCreateTopics,
+      defaultPartitions,
+      rebalanceDelayMs: options.rebalanceDelayMs,
+    });
+    this.#kafkaListener = { passwordOf: options.users && ((user) => passwords.get(user)) };
     this.#amqp = new AmqpServer({
       ...shared,
       users,
@@ -90,18 +100,22 @@ export class Broker implements AsyncDisposable {
    *
    * @throws {ListenError} If a port is taken.
    * @throws {BrokerLogError} `in_use` if the folder has another owner, or `damaged`.
+   * @throws {DefinitionsError} If `definitions` has a fault. Nothing is created then.
    */
   static async start(options: BrokerOptions = {}): Promise<Broker> {
     const checked = checkBrokerOptions(options);
     const { path, sync, clock, log, signal, replication, limits: { maxMemoryBytes } } = checked;
     signal?.throwIfAborted();
+    const { definitions = {}, vhosts = [], limits } = checked;
+    const file = readDefinitions(definitions, ["/", ...vhosts], limits);
     const store = replication
       ? undefined
       : LogStore.open(path, { sync, clock, log, maxMemoryBytes });
     let broker: Broker | undefined;
     try {
-      broker = new Broker(checked, store);
+      broker = new Broker(checked, store, file);
       await broker.#amqp.core.start();
+      await broker.#declare(file);
       await broker.#listen();
       signal?.throwIfAborted();
     } catch (error) {
@@ -132,9 +146,29 @@ export class Broker implements AsyncDisposable {
     }).unref();
   }
 
-  /** @internal Prepares an earlier copy of a broker's logs for the clients of the logs that it replaces. */
-  static takeOver(restored: LogStore, previous: LogStore | undefined): Promise<void> {
-    return takeOver(restored, previous);
+  /**
+   * @internal Copies the declarations, messages, topics and offsets of a single broker. Returns the function
+   * that gives them to a broker, which keeps its connections and what these use.
+   */
+  async capture(): Promise<(broker: Broker) => Promise<void>> {
+    const [amqp, kafka] = [capture(this.#amqp.core), await this.#kafka.capture()];
+    return async (broker) => {
+      const { core, connections } = broker.#amqp;
+      const needed = await clear(core, connections, amqp);
+      // An exchange of the type `x-kafka-topic` needs its topic first.
+      await broker.#kafka.restore(kafka);
+      await fill(core, amqp, needed);
+    };
+  }
+
+  async #declare({ declared, ignored }: Definitions): Promise<void> {
+    const { core } = this.#amqp;
+    for (const [name, options] of Object.entries(this.#options.topics ?? {})) {
+      await this.kafka.createTopic(name, options);
+    }
+    await core.declareMissing(declared);
+    if (ignored.length === 0) return;
+    core.log("warn", `these parts of the definitions have no effect: ${ignored.join("; ")}`);
   }
 
   readonly #onAbort = (): void => void this.close();

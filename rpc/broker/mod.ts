@@ -4,6 +4,7 @@
  * @module
  */
 export type { QueueInfo } from "./amqp/_core.ts";
+export { DefinitionsError } from "./amqp/_definitions_file.ts";
 export type { FieldTable, FieldValue } from "./amqp/_fields.ts";
 export type { AmqpStats } from "./amqp/_link.ts";
 export type { MessageProperties } from "./amqp/_message.ts";

@@ -1,4 +1,5 @@
 import type { Log } from "../../_internal/log.ts";
+import { messageOf } from "../../_internal/message_of.ts";
 import { isAnyAddress, isLoopback } from "../../_internal/net/address.ts";
 import { checkServerTls, type ServerTls } from "../../_internal/net/server_tls.ts";
 import {
@@ -13,6 +14,9 @@ import {
 import type { Clock } from "../../_internal/time.ts";
 import { isTable } from "./amqp/_fields.ts";
 import { type AmqpLimits, DEFAULT_AMQP_LIMITS } from "./amqp/limits.ts";
+import type { TopicOptions } from "./client/mod.ts";
+import { checkName } from "./kafka/_topic_apis.ts";
+import { changeConfigs } from "./kafka/_topic_config.ts";
 import { type BrokerAddress, DEFAULT_KAFKA_LIMITS, type KafkaLimits } from "./kafka/mod.ts";
 import type { Replication, SyncMode } from "./log/mod.ts";
 
@@ -54,6 +58,15 @@ export interface BrokerOptions {
   allowAnonymous?: boolean | undefined;
   /** AMQP's virtual hosts beside `/`. */
   vhosts?: readonly string[] | undefined;
+  /**
+   * The parsed contents of RabbitMQ's `definitions.json`. Its users are for AMQP only, and replace guest/guest.
+   * Its exchanges, queues and bindings are declared if they are missing. What has no effect is logged.
+   */
+  definitions?: object | undefined;
+  /** Kafka's topics by name, which are created if they are missing. */
+  topics?: Readonly<Record<string, TopicOptions>> | undefined;
+  /** How long a Kafka group that was empty waits for further members. Default: 0. */
+  rebalanceDelayMs?: number | undefined;
   /** The address that Kafka's clients are told. Default: the one that each has connected to. */
   advertised?: Partial<BrokerAddress> | undefined;
   /** Whether a Kafka client that asks for an unknown topic creates it. Default: true. */
@@ -97,6 +110,9 @@ const RULES: OptionRules<BrokerOptions> = {
   },
   allowAnonymous: "boolean",
   vhosts: "strings",
+  definitions: "any",
+  topics: "object",
+  rebalanceDelayMs: integer(0),
   advertised: "object",
   autoCreateTopics: "boolean",
   defaultPartitions: integer(1, 10_000),
@@ -111,6 +127,25 @@ const POLICY = {
   guards: ["users", "password"],
   aliases: { amqpPort: "port", host: "hostname", data: "dataDir" },
 };
+
+/** Checks all topics before the first is created. */
+function checkTopics({ topics = {}, defaultPartitions = 1 }: BrokerOptions, most: number): void {
+  let total = 0;
+  for (const [name, given] of Object.entries(topics)) {
+    const owner = `the topic ${name}`;
+    const rules = { partitions: RULES.defaultPartitions, configs: "object" } as const;
+    const { partitions = defaultPartitions, configs = {} } = checkOptions(owner, given, rules);
+    const changes = Object.entries(configs).map(([name, value]) => ({ name, value: `${value}` }));
+    total += partitions;
+    try {
+      checkName(name);
+      changeConfigs({}, changes, 1);
+      if (total > most) throw new Error(`there can be at most ${most} partitions`);
+    } catch (cause) {
+      throw new TypeError(`Cannot use ${owner}: ${messageOf(cause)}`, { cause });
+    }
+  }
+}
 
 export function checkBrokerOptions(given: BrokerOptions): BrokerOptions & { limits: BrokerLimits } {
   const options = checkOptions(OWNER, given, RULES, POLICY);
@@ -132,12 +167,17 @@ export function checkBrokerOptions(given: BrokerOptions): BrokerOptions & { limi
     refuse(`a member of a cluster on ${hostname} needs an "advertised" hostname`);
   }
   if (sync && !path) refuse('"sync" needs "path"');
+  if (replication && replication.members.length > 1 && (options.topics || options.definitions)) {
+    refuse('a member of a cluster takes no "topics" or "definitions"');
+  }
+  const limits = checkLimits(OWNER, DEFAULT_BROKER_LIMITS, options.limits);
+  checkTopics(options, limits.maxPartitions);
   return {
     ...options,
     path,
     users,
     advertised: checkOptions(OWNER, options.advertised, { hostname: TEXT, port: "port" }),
     tls: tls && checkServerTls(OWNER, tls),
-    limits: checkLimits(OWNER, DEFAULT_BROKER_LIMITS, options.limits),
+    limits,
   };
 }

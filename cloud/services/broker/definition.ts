@@ -3,6 +3,66 @@ import type { ServiceDefinition } from "../../stack/definition.ts";
 /** The broker's user in a stack with a password. */
 export const BROKER_USER = "admin";
 
+/** The settings of the broker, in a stack and in tests. */
+export interface BrokerSettings {
+  /** The password; for the broker, that of the user `admin`. A stack's own password overrides it. */
+  password?: string;
+  /** The broker's passwords by user name, for both protocols. By default AMQP takes guest/guest, and Kafka no login. */
+  users?: Readonly<Record<string, string>>;
+  /** AMQP's virtual hosts beside `/`. The first is in the URL. */
+  virtualHosts?: readonly string[];
+  /** The path of RabbitMQ's `definitions.json`, with users, virtual hosts, permissions, exchanges, queues and bindings. */
+  definitions?: string | URL;
+  /** Kafka's topics by name, each with its number of partitions, or with that and Kafka's topic configs. */
+  topics?: Readonly<
+    Record<string, number | { partitions?: number; config?: Record<string, string | number> }>
+  >;
+  /**
+   * Whether a Kafka client that asks for an unknown topic creates it.
+   *
+   * @default {true}
+   */
+  autoCreateTopics?: boolean;
+  /**
+   * The partitions of a topic that is created without a number.
+   *
+   * @default {1}
+   */
+  partitions?: number;
+  /**
+   * How long a Kafka group that was empty waits for further members.
+   *
+   * @default {0}
+   */
+  rebalanceDelayMs?: number;
+}
+
+const USERS = {
+  expected: "an object of names with passwords, which are strings that are not empty",
+  test: (users: unknown) =>
+    typeof users === "object" && !Array.isArray(users) &&
+    Object.values(users ?? [0]).every((password) => typeof password === "string" && password),
+};
+
+function whole(least: number, most: number) {
+  const test = (value: unknown) =>
+    Number.isInteger(value) && Number(value) >= least && Number(value) <= most;
+  return { expected: `an integer from ${least} to ${most}`, isRange: true, test };
+}
+
+/** Returns the passwords by user name. */
+export function usersOf({ users, password }: BrokerSettings): Record<string, string> {
+  return { ...users, ...password !== undefined && { [BROKER_USER]: password } };
+}
+
+/** Returns the URL for the first user and the first virtual host. */
+function urlOf(scheme: "amqp" | "kafka", address: string, settings: BrokerSettings): string {
+  const [user] = Object.entries(usersOf(settings));
+  const [vhost = "/"] = scheme === "amqp" ? settings.virtualHosts ?? [] : [];
+  const login = user ? `${user.map(encodeURIComponent).join(":")}@` : "";
+  return `${scheme}://${login}${address}${vhost === "/" ? "" : `/${encodeURIComponent(vhost)}`}`;
+}
+
 export const BROKER = {
   name: "broker",
   aliases: ["rabbitmq", "kafka"],
@@ -10,17 +70,63 @@ export const BROKER = {
   description: "Queues and topics for the clients of RabbitMQ and Kafka.",
   page: { path: "/broker", title: "Broker", icon: "M3 7h18v10H3zM8 7v10M13 7v10M17 12h4" },
   ports: [{ default: 5_672, name: "rabbitmq", oldName: "amqp" }, { default: 9_092, name: "kafka" }],
+  settings: {
+    password: {
+      rule: "secret",
+      flag: { value: "text", help: "Require this password, with the user admin." },
+    },
+    users: {
+      rule: USERS,
+      flag: { name: "login", value: "name=password", collects: "map", help: "Add a user." },
+    },
+    virtualHosts: {
+      rule: "strings",
+      flag: { name: "virtual-host", value: "name", collects: "list", help: "Add a virtual host." },
+    },
+    definitions: {
+      rule: "file",
+      isPath: true,
+      flag: { value: "file", help: "Load RabbitMQ's definitions.json." },
+    },
+    topics: {
+      rule: "object",
+      flag: {
+        name: "topic",
+        value: "name=partitions",
+        collects: "map",
+        parse: JSON.parse,
+        help: "Create a Kafka topic.",
+      },
+    },
+    autoCreateTopics: {
+      rule: "boolean",
+      flag: { value: "true|false", parse: JSON.parse, help: "Create topics at their first use." },
+    },
+    partitions: {
+      rule: whole(1, 10_000),
+      flag: { value: "n", parse: JSON.parse, help: "The partitions of a topic without a number." },
+    },
+    rebalanceDelayMs: {
+      rule: whole(0, 2 ** 31 - 1),
+      flag: { value: "ms", parse: JSON.parse, help: "How long a new group waits for members." },
+    },
+  },
   module: () => new URL("./service.ts", import.meta.url),
   compose: () => new URL("./compose.ts", import.meta.url),
   factory: "brokerService",
   thread: "at first use",
   // Messages expire also while no client is connected.
   startsWithData: true,
-  endpoints({ address, secondAddress, hasPassword, program }) {
-    const reach = (scheme: string, at: string, list: string) => {
+  startsWithSettings: true,
+  endpoints({ address, secondAddress, hasPassword, program, settings, quote }) {
+    const reach = (scheme: "amqp" | "kafka", at: string, list: string) => {
       const url = `${scheme}://${hasPassword ? `${BROKER_USER}@` : ""}${at}`;
-      const login = hasPassword ? `"${scheme}://${BROKER_USER}:$GROUNDWORK_PASSWORD@${at}"` : url;
-      return { url, command: `${program} broker ${list} --url ${login}` };
+      const loginUrl = hasPassword ? url : urlOf(scheme, at, settings);
+      const login = hasPassword
+        ? `"${scheme}://${BROKER_USER}:$GROUNDWORK_PASSWORD@${at}"`
+        : quote(loginUrl);
+      const command = `${program} broker ${list} --url ${login}`;
+      return { url, ...loginUrl !== url && { loginUrl }, command };
     };
     return [
       { label: "AMQP", ...reach("amqp", address, "queues"), hint: "RabbitMQ's clients" },
@@ -30,11 +136,15 @@ export const BROKER = {
   backup: {},
   testing: {
     thread: () => new URL("./testing_thread.ts", import.meta.url),
-    describe({ address }) {
-      const url = `amqp://${address}`;
+    describe({ address, settings }) {
+      const url = urlOf("amqp", address, settings);
       return {
         url,
-        env: { AMQP_URL: url, KAFKA_URL: `kafka://${address}`, KAFKA_BROKERS: address },
+        env: {
+          AMQP_URL: url,
+          KAFKA_URL: urlOf("kafka", address, settings),
+          KAFKA_BROKERS: address,
+        },
       };
     },
   },

@@ -4,16 +4,17 @@ import { turnIfDue } from "../../../_internal/event_loop.ts";
 import { type ByteStream, closeStream } from "../../../_internal/net/byte_stream.ts";
 import { listen } from "../../../_internal/net/listen.ts";
 import { LogStore, standalone } from "../../../rpc/broker/log/mod.ts";
-import { Broker } from "../../../rpc/broker/mod.ts";
+import type { Broker } from "../../../rpc/broker/mod.ts";
 import { DefinedService } from "../../stack/defined_service.ts";
 import { logOf } from "../../stack/service_log.ts";
 import { brokerPage } from "./page.ts";
 import { type PortChoice, PortMemory, portProblemOf } from "../../stack/ports.ts";
 import type { ConsolePage, Endpoint, Service, ServiceContext } from "../../stack/service.ts";
-import { BROKER, BROKER_USER } from "./definition.ts";
+import { brokerStarter } from "./_settings.ts";
+import { BROKER, type BrokerSettings } from "./definition.ts";
 
 /** Options of {@linkcode brokerService}. */
-export interface BrokerServiceOptions {
+export interface BrokerServiceOptions extends BrokerSettings {
   /** AMQP's port, which must be free; without it 5672, or the next free one. 0 for any. */
   port?: number;
   /** Kafka's port, likewise; without it 9092, or any if `port` is 0. */
@@ -55,6 +56,7 @@ class BrokerService extends DefinedService<BrokerServiceOptions> {
 
   protected override async open(context: ServiceContext): Promise<Endpoint[]> {
     const { hostname, access: { password } = {} } = context;
+    const start = await brokerStarter({ ...this.options, ...password && { password } });
     const folder = join(resolve(context.dataDir), this.name);
     const log = logOf(context, this.name);
     const store = LogStore.open(folder, { log });
@@ -64,10 +66,13 @@ class BrokerService extends DefinedService<BrokerServiceOptions> {
         ["amqp", this.portChoice()],
         ["kafka", this.portChoice(1)],
       ], early) as [number, number];
-      // Without a password, the stack has decided whether its address may be open.
-      const login = password ? { users: { [BROKER_USER]: password } } : { allowAnonymous: true };
-      const options = { hostname, port, kafkaPort, log, replication: standalone(store), ...login };
-      const broker = await Broker.start(options);
+      const broker = await start({
+        hostname,
+        port,
+        kafkaPort,
+        log,
+        replication: standalone(store),
+      });
       this.#running = { folder, store, broker };
       for (const client of early) void broker.serve(...client);
       return this.endpointsAt(context, port, kafkaPort);

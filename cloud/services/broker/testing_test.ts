@@ -17,6 +17,7 @@ Deno.test("The broker's `reset()` gives no producer id twice, and producers outl
   await seeder.producer(TEXT).send("seeded", { value: "seed" });
   await using member = seeder.consumer({ groupId: "g", topics: ["seeded"] });
   await member.poll();
+  await member.commit();
   await using server = await origin.fork();
   await using client = await KafkaClient.connect(server.env.KAFKA_URL!);
 

@@ -1,30 +1,34 @@
 /** The thread of `startBroker()`. */
 import type { Duplex } from "node:stream";
+import { workerData } from "node:worker_threads";
 import { MemoryFileSystem } from "../../../_internal/disk/memory_file_system.ts";
 import { type ByteStream, closeStream, unread } from "../../../_internal/net/byte_stream.ts";
 import { dialSocket } from "../../../_internal/net/dial.ts";
 import { listen, type Listener } from "../../../_internal/net/listen.ts";
 import { type Clock, sleep } from "../../../_internal/time.ts";
 import { LogStore, standalone } from "../../../rpc/broker/log/mod.ts";
-import { Broker } from "../../../rpc/broker/mod.ts";
+import type { Broker } from "../../../rpc/broker/mod.ts";
 import type { Backend } from "../../testing/backend.ts";
 import { HOSTNAME } from "../../testing/control.ts";
-import { runThread } from "../../testing/thread.ts";
+import { runThread, warnOnConsole } from "../../testing/thread.ts";
+import { brokerStarter } from "./_settings.ts";
 import { BROKER } from "./definition.ts";
 
-/** The files of each log. */
-type Data = [folder: string, files: [name: string, bytes: Uint8Array][]][];
+/** Gives a broker the contents that one had earlier. */
+type Data = (broker: Broker) => Promise<void>;
 
 const ROOT = "broker";
-/** The broker writes acknowledgements within this time. */
-const SETTLE_MS = 25;
+/** Time for what clients have sent without waiting for a response to arrive. */
+const SETTLE_MS = 10;
+
+let start: Awaited<ReturnType<typeof brokerStarter>>;
 
 /** A test service has one port, so that serves both protocols. */
 class BrokerBackend implements Backend<Data> {
   readonly #clock: Clock;
   readonly #port: number;
   readonly #listener: Promise<Listener>;
-  #disk = new MemoryFileSystem({ record: false });
+  readonly #disk = new MemoryFileSystem({ record: false });
   #open: { store: LogStore; broker: Broker } | undefined;
   #isFull = false;
 
@@ -48,51 +52,28 @@ class BrokerBackend implements Backend<Data> {
 
   async capture(): Promise<Data> {
     await sleep(SETTLE_MS);
-    const disk = this.#disk;
-    return disk.list(ROOT).filter((name) => name !== "LOCK").map((log) => [
-      `${ROOT}/${log}`,
-      disk.list(`${ROOT}/${log}`).map((name) => [
-        name,
-        disk.contents(`${ROOT}/${log}/${name}`).slice(),
-      ]),
-    ]);
+    return await this.#open!.broker.capture();
   }
 
   async restore(data: Data): Promise<void> {
-    await this.#stop();
-    await using previous = this.#openStore();
-    const disk = this.#disk = new MemoryFileSystem({ record: false });
-    for (const [folder, files] of data) {
-      disk.makeDirectory(folder);
-      for (const [name, bytes] of files) disk.create(`${folder}/${name}`).append(bytes);
-    }
-    const store = this.#openStore();
-    await Broker.takeOver(store, previous);
-    await this.#start(store);
+    await sleep(SETTLE_MS);
+    await data(this.#open!.broker);
   }
 
   async afterRestart(): Promise<void> {
     await this.#stop();
-    await this.#start(this.#openStore());
+    await this.open();
   }
 
-  #openStore(): LogStore {
+  async open(): Promise<Broker> {
     const [clock, fileSystem] = [this.#clock, this.#disk];
     fileSystem.fail = undefined;
-    return LogStore.open(ROOT, { fileSystem, clock, sync: "never", segmentBytes: 2 ** 22 });
-  }
-
-  async #start(store: LogStore): Promise<void> {
-    const [clock, fileSystem] = [this.#clock, this.#disk];
+    const store = LogStore.open(ROOT, { fileSystem, clock, sync: "never", segmentBytes: 2 ** 22 });
     const advertised = { hostname: HOSTNAME, port: this.#port };
-    const broker = await Broker.start({
-      port: 0,
-      clock,
-      advertised,
-      replication: standalone(store),
-    });
+    const broker = await start({ port: 0, clock, advertised, replication: standalone(store) });
     fileSystem.fail = ({ name }) => this.#isFull && name === "append" ? "ENOSPC" : undefined;
     this.#open = { store, broker };
+    return broker;
   }
 
   async #stop(): Promise<void> {
@@ -114,10 +95,14 @@ class BrokerBackend implements Backend<Data> {
 }
 
 await runThread<Data>(BROKER, {
-  initialData: () => Promise.resolve([]),
+  async initialData() {
+    start = await brokerStarter(workerData);
+    await using first = await start({ port: 0, log: warnOnConsole("broker") });
+    return await first.capture();
+  },
   async start(data, clock, port) {
     const backend = new BrokerBackend(clock, port);
-    await backend.restore(data);
+    await data(await backend.open());
     return backend;
   },
 });

@@ -8,12 +8,14 @@ import { DefinedService } from "../../stack/defined_service.ts";
 import { shardedPage } from "./page.ts";
 import { PortMemory, portProblemOf } from "../../stack/ports.ts";
 import type { ConsolePage, Endpoint, Service, ServiceContext } from "../../stack/service.ts";
-import { DENOKV, OPEN_TOKEN } from "./definition.ts";
+import { DENOKV, OPEN_TOKEN, tokenOf } from "./definition.ts";
 
 /** Options of {@linkcode shardedService}. */
 export interface ShardedServiceOptions {
   /** Port that must be free; without it 4512, or the next free one. 0 for any. */
   port?: number;
+  /** The access token. A stack's own password overrides it. */
+  password?: string;
 }
 
 /** One more than there are replicas, so that those of a stopped store have somewhere to go. */
@@ -54,15 +56,14 @@ class ShardedService extends DefinedService<ShardedServiceOptions> {
   protected override async open(context: ServiceContext): Promise<Endpoint[]> {
     const { hostname, dataDir, log, access } = context;
     const path = join(dataDir, this.name);
-    const password = access?.password ?? OPEN_TOKEN;
+    const password = access?.password ?? this.options.password ?? OPEN_TOKEN;
     await using parts = new AsyncDisposableStack();
     const cluster = parts.use(
       await ShardedCluster.start({
         path,
         stores: STORES,
         settings: SETTINGS,
-        // A header holds only ASCII.
-        token: /^[!-~]+$/.test(password) ? password : encodeURIComponent(password),
+        token: tokenOf(password),
         log: ({ level, message }) => level === "error" && log(message),
       }),
     );

@@ -1,11 +1,12 @@
 /** The thread of `startDenoKv()`. */
+import { workerData } from "node:worker_threads";
 import { dialSocket } from "../../../_internal/net/dial.ts";
 import { KvConnectServer } from "../../../kv/connect/mod.ts";
 import { Database, MemoryFileSystem } from "../../../kv/mod.ts";
 import type { Backend } from "../../testing/backend.ts";
 import { HOSTNAME } from "../../testing/control.ts";
 import { runThread } from "../../testing/thread.ts";
-import { DENOKV, TEST_TOKEN } from "./definition.ts";
+import { DENOKV, TEST_TOKEN, tokenOf } from "./definition.ts";
 
 type Entries = [key: Uint8Array, value: Uint8Array][];
 
@@ -20,7 +21,8 @@ await runThread<Entries>(DENOKV, {
     const puts = (entries: Entries) =>
       entries.map(([key, value]) => ({ type: "put", key, value } as const));
     await database.write(puts(data));
-    const server = await KvConnectServer.start({ port: 0, token: TEST_TOKEN, database, clock });
+    const token = tokenOf(workerData.password ?? TEST_TOKEN);
+    const server = await KvConnectServer.start({ port: 0, token, database, clock });
     return {
       connect: () => dialSocket({ hostname: HOSTNAME, port: server.port }),
       capture: () => Array.fromAsync(database.iterator()),

@@ -1,5 +1,31 @@
 import type { ServiceDefinition } from "../../stack/definition.ts";
 
+/** The settings of Elasticsearch, in a stack and in tests. A stack creates the contents at its first start. */
+export interface ElasticsearchSettings {
+  /** The password, with any user name. A stack's own password overrides it. */
+  password?: string;
+  /** Index, component and legacy templates by name: the body of the request for each, or a JSON file with it. */
+  templates?: Readonly<Record<string, object | string | URL>>;
+  /** Indexes by name: the body of the request for each, or a JSON file with it. */
+  indexes?: Readonly<Record<string, object | string | URL>>;
+  /**
+   * Documents by index: an array, or a file with an array, with a document on each line, or in the format of
+   * the bulk API. A document's `_id` is its id.
+   */
+  documents?: Readonly<Record<string, readonly object[] | string | URL>>;
+}
+
+/** Returns a setting whose flag takes `name=file`, or `name={…}` with the JSON itself. */
+function contents(name: string, help: string) {
+  const parse = (text: string): unknown => /^\s*[[{]/.test(text) ? JSON.parse(text) : text;
+  const flag = { name, value: "name=file", collects: "map", parse, help } as const;
+  return { rule: "object", isPath: true, flag } as const;
+}
+
+function urlOf(address: string, { password }: ElasticsearchSettings): string {
+  return `http://${password ? `elastic:${encodeURIComponent(password)}@` : ""}${address}`;
+}
+
 export const ELASTICSEARCH = {
   name: "elasticsearch",
   id: "search",
@@ -11,24 +37,33 @@ export const ELASTICSEARCH = {
     icon: "M11 18a7 7 0 1 0 0-14 7 7 0 0 0 0 14zM16 16l5 5",
   },
   ports: [{ default: 9_200, oldName: "search" }],
+  settings: {
+    password: { rule: "secret", flag: { value: "text", help: "Require this password." } },
+    templates: contents("template", "Create a template from a JSON file."),
+    indexes: contents("index", "Create an index from a JSON file."),
+    documents: contents("documents", "Put a file's documents into an index."),
+  },
   module: () => new URL("./service.ts", import.meta.url),
   compose: () => new URL("./compose.ts", import.meta.url),
   factory: "searchService",
   thread: "at first use",
-  endpoints({ address, curl }) {
+  startsWithSettings: true,
+  endpoints({ address, curl, hasPassword, settings, quote }) {
     const url = `http://${address}`;
+    const loginUrl = hasPassword ? url : urlOf(address, settings);
     return [{
       label: "Elasticsearch",
       url,
-      command: `${curl} ${url}/_cat/indices`,
+      ...loginUrl !== url && { loginUrl },
+      command: `${curl} ${quote(`${loginUrl}/_cat/indices`)}`,
       hint: "any client",
     }];
   },
   backup: {},
   testing: {
     thread: () => new URL("./testing_thread.ts", import.meta.url),
-    describe({ address }) {
-      const url = `http://${address}`;
+    describe({ address, settings }) {
+      const url = urlOf(address, settings);
       return { url, env: { ELASTICSEARCH_URL: url } };
     },
   },

@@ -9,15 +9,17 @@ import {
 import type { HttpServer } from "../../../web/mod.ts";
 import { httpStats, listenHttp } from "../../stack/listen.ts";
 import { DefinedService } from "../../stack/defined_service.ts";
+import { fillOnce } from "../../stack/first_start.ts";
 import { logOf } from "../../stack/service_log.ts";
 import { type OpenSearch, searchPage } from "./page.ts";
 import type { ConsolePage, Endpoint, Service, ServiceContext } from "../../stack/service.ts";
-import { serviceApp } from "../../stack/service_app.ts";
+import { serviceApp, withPassword } from "../../stack/service_app.ts";
 import { loadManual, type Manual } from "./_manual.ts";
-import { ELASTICSEARCH } from "./definition.ts";
+import { fill, hasContents } from "./_settings.ts";
+import { ELASTICSEARCH, type ElasticsearchSettings } from "./definition.ts";
 
 /** Options of {@linkcode searchService}. */
-export interface SearchServiceOptions {
+export interface SearchServiceOptions extends ElasticsearchSettings {
   /** Port that must be free; without it 9200, or the next free one. 0 for any. */
   port?: number;
 }
@@ -60,10 +62,15 @@ class SearchService extends DefinedService<SearchServiceOptions> {
   protected override async open(context: ServiceContext): Promise<Endpoint[]> {
     await using parts = new AsyncDisposableStack();
     const folder = join(resolve(context.dataDir), this.name);
-    const handler = parts.use(
-      await createHandler({ dataDir: folder, log: logOf(context, this.name) }),
-    );
-    const app = serviceApp(context, this.name);
+    const log = logOf(context, this.name);
+    if (hasContents(this.options)) {
+      await fillOnce(folder, context.log, async (dataDir) => {
+        await using first = await createHandler({ dataDir, log });
+        await fill(first, this.options);
+      });
+    }
+    const handler = parts.use(await createHandler({ dataDir: folder, log }));
+    const app = serviceApp(withPassword(context, this.options.password), this.name);
     // The stack's rules decide who comes in, so the handler gets neither the password nor the address.
     app.all("/*", (c) => handler(c.req));
     const server = await listenHttp(context, {

@@ -1,4 +1,6 @@
 /** The thread of `startElasticsearch()`. */
+import { Buffer } from "node:buffer";
+import { workerData } from "node:worker_threads";
 import {
   createHandler,
   type SearchHandler,
@@ -8,7 +10,8 @@ import {
 } from "../../../kv/search/mod.ts";
 import { httpDriver } from "../../testing/http_driver.ts";
 import { runThread } from "../../testing/thread.ts";
-import { ELASTICSEARCH } from "./definition.ts";
+import { fill, hasContents } from "./_settings.ts";
+import { ELASTICSEARCH, type ElasticsearchSettings } from "./definition.ts";
 
 /** The requests that make a copy of a server, each with the documents of the index that it creates. */
 type Data = { path: string; body: unknown; index?: string; documents?: WriteOperation[] }[];
@@ -22,9 +25,13 @@ const CAUSE = {
 const REFUSAL = { error: { root_cause: [CAUSE], ...CAUSE }, status: 429 };
 const PAGE_SIZE = 1_000;
 
+const settings: ElasticsearchSettings = workerData;
+const { password } = settings;
+
 async function call(handler: SearchHandler, path: string, body?: unknown) {
   const init = body === undefined ? {} : { method: "PUT", body: JSON.stringify(body) };
-  const response = await handler(new Request(`http://localhost/${path}`, init));
+  const headers = { authorization: `Basic ${Buffer.from(`:${password}`).toString("base64")}` };
+  const response = await handler(new Request(`http://localhost/${path}`, { ...init, headers }));
   if (!response.ok) throw new Error(`Cannot copy /${path}: ${await response.text()}`);
   return await response.json();
 }
@@ -66,9 +73,15 @@ async function capture(handler: SearchHandler): Promise<Data> {
 }
 
 const driver = httpDriver<Data[number]>({
+  async initialData() {
+    if (!hasContents(settings)) return [];
+    await using handler = await createHandler({ log: () => {} });
+    await fill(handler, settings);
+    return await capture(handler);
+  },
   async open(data, clock) {
     // A test sees its failures in the responses.
-    const handler = await createHandler({ clock, log: () => {} });
+    const handler = await createHandler({ clock, log: () => {}, ...password && { password } });
     for (const { path, body, index: name, documents = [] } of data) {
       await call(handler, path, body);
       if (name === undefined) continue;

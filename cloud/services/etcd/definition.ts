@@ -13,21 +13,30 @@ export const ETCD = {
   },
   memoryShare: 1,
   ports: [{ default: 2_379 }],
+  settings: {
+    password: {
+      rule: "secret",
+      flag: { value: "text", help: "Require this password, with the user root." },
+    },
+  },
   module: () => new URL("./service.ts", import.meta.url),
   compose: () => new URL("./compose.ts", import.meta.url),
   factory: "raftService",
   thread: "at start",
-  endpoints({ address, hasPassword }) {
+  endpoints({ address, hasPassword, settings }) {
     const url = `http://${address}`;
-    const command = `etcdctl --endpoints ${url}${hasPassword ? " --user root" : ""} put name Alice`;
+    const command = `etcdctl --endpoints ${url}${
+      hasPassword || settings.password ? " --user root" : ""
+    } put name Alice`;
     return [{ label: "etcd", url, command, hint: "etcdctl, any client" }];
   },
   backup: {},
   testing: {
     thread: () => new URL("./testing_thread.ts", import.meta.url),
-    describe({ address }) {
+    describe({ address, settings: { password } }) {
       const url = `http://${address}`;
-      return { url, env: { ETCD_ENDPOINTS: url, ETCDCTL_ENDPOINTS: url } };
+      const login = password === undefined ? {} : { ETCDCTL_USER: `root:${password}` };
+      return { url, env: { ETCD_ENDPOINTS: url, ETCDCTL_ENDPOINTS: url, ...login } };
     },
   },
 } as const satisfies ServiceDefinition;

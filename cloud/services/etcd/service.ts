@@ -15,7 +15,7 @@ import { Access } from "../../stack/access.ts";
 import { MessageCounts, type OpenRaft, raftPage } from "./page.ts";
 import { httpStats, listenHttp } from "../../stack/listen.ts";
 import { DefinedService } from "../../stack/defined_service.ts";
-import { serviceApp } from "../../stack/service_app.ts";
+import { serviceApp, withPassword } from "../../stack/service_app.ts";
 import type { ConsolePage, Endpoint, Service, ServiceContext } from "../../stack/service.ts";
 import { ETCD } from "./definition.ts";
 
@@ -23,6 +23,8 @@ import { ETCD } from "./definition.ts";
 export interface RaftServiceOptions {
   /** Port that must be free; without it 2379, or the next free one. 0 for any. */
   port?: number;
+  /** The password, with any user name. A stack's own password overrides it. */
+  password?: string;
 }
 
 /** Slower than a node's defaults: an idle stack should idle, and an election should be visible. */
@@ -47,7 +49,8 @@ class RaftService extends DefinedService<RaftServiceOptions> {
   #open: OpenRaft | undefined;
   #listening: HttpServer | undefined;
 
-  protected override async open(context: ServiceContext): Promise<Endpoint[]> {
+  protected override async open(given: ServiceContext): Promise<Endpoint[]> {
+    const context = withPassword(given, this.options.password);
     const { access, memoryBytes = Infinity } = context;
     this.#listening = await this.#listen(context);
     const endpoints = this.endpointsAt(context, this.#listening.addr.port);

@@ -1,5 +1,6 @@
 /** The thread of `startEtcd()`. */
 import type { Duplex } from "node:stream";
+import { workerData } from "node:worker_threads";
 import { dialSocket } from "../../../_internal/net/dial.ts";
 import { EtcdServer } from "../../../raft/etcd/server.ts";
 import type { Backend } from "../../testing/backend.ts";
@@ -82,7 +83,12 @@ const urlOf = (port: number) => `http://${HOSTNAME}:${port}`;
 await runThread<EtcdData>(ETCD, {
   initialData: () => Promise.resolve({ leases: [], keys: [] }),
   async start(data, clock, port) {
-    const server = await EtcdServer.start({ port: 0, clock, advertiseClientUrls: [urlOf(port)] });
+    const server = await EtcdServer.start({
+      ...workerData.password && { password: workerData.password },
+      port: 0,
+      clock,
+      advertiseClientUrls: [urlOf(port)],
+    });
     const backend = new EtcdBackend(server);
     await backend.restore(data);
     return backend;

@@ -8,6 +8,11 @@ export const LOKI = {
   page: { path: "/logs", title: "Loki", icon: "M4 6h2M9 6h11M4 12h2M9 12h8M4 18h2M9 18h10" },
   ports: [{ default: 9_000, oldName: "logs" }],
   settings: {
+    config: {
+      rule: "file",
+      isPath: true,
+      flag: { value: "file", help: "Take the limits and the retention of Loki's file." },
+    },
     retentionDays: { rule: "positive" },
     retentionBytes: { rule: "positive" },
     shipStack: { rule: "boolean" },

@@ -1,4 +1,5 @@
 import { join, resolve } from "@std/path";
+import { logEntry } from "../../../_internal/log.ts";
 import {
   createHandler,
   DEFAULT_LOG_HTTP_LIMITS,
@@ -14,6 +15,7 @@ import { consoleUrlOf, DefinedService } from "../../stack/defined_service.ts";
 import type { ConsolePage, Endpoint, Service, ServiceContext } from "../../stack/service.ts";
 import { serviceApp } from "../../stack/service_app.ts";
 import { logOf } from "../../stack/service_log.ts";
+import { readLokiConfig } from "./_config.ts";
 import { StackShipper } from "./_stack_shipper.ts";
 import { LOKI } from "./definition.ts";
 
@@ -21,6 +23,8 @@ import { LOKI } from "./definition.ts";
 export interface LogsServiceOptions {
   /** Port that must be free; without it 9000, or the next free one. 0 for any. */
   port?: number;
+  /** The path of Loki's configuration file, for its port, limits and retention. The other options override it. */
+  config?: string;
   /**
    * How many days lines are kept; `Infinity` keeps them all.
    *
@@ -73,20 +77,26 @@ class LogsService extends DefinedService<LogsServiceOptions> {
   #running: Running | undefined;
 
   protected override async open(context: ServiceContext): Promise<Endpoint[]> {
-    const { retentionDays = DEFAULT_RETENTION_DAYS, shipStack = true } = this.options;
+    const { retentionDays, shipStack = true } = this.options;
+    const log = logOf(context, this.name);
+    const config = readLokiConfig(this.options.config, (text) => log(logEntry("warn", text, {})));
+    const { limits, httpLimits, retentionMs = DEFAULT_RETENTION_DAYS * DAY_MS } = config;
     const folder = join(resolve(context.dataDir), this.name);
     await using parts = new AsyncDisposableStack();
     const store = parts.use(
       await LogStore.open(folder, {
-        retentionMs: retentionDays * DAY_MS,
+        retentionMs: retentionDays === undefined ? retentionMs : retentionDays * DAY_MS,
         retentionBytes: this.options.retentionBytes ?? DEFAULT_RETENTION_BYTES,
-        log: logOf(context, this.name),
+        limits,
+        log,
       }),
     );
     const shipper = shipStack ? parts.use(new StackShipper(context, store)) : undefined;
     // The stack's rules decide who comes in, so the handler gets neither the password nor the local address.
-    const handler = parts.use(createHandler(store, { admin: true, upgrade: upgradeWebSocket }));
-    const server = await this.#listen(context, ({ req, info }) => {
+    const handler = parts.use(
+      createHandler(store, { admin: true, upgrade: upgradeWebSocket, limits: httpLimits }),
+    );
+    const server = await this.#listen(context, config.port, ({ req, info }) => {
       const upgrade = info.upgrade?.bind(info);
       return handler(req, { remoteAddr: info.remoteAddr, ...upgrade && { upgrade } });
     });
@@ -98,7 +108,11 @@ class LogsService extends DefinedService<LogsServiceOptions> {
     return endpoints;
   }
 
-  #listen(context: ServiceContext, respond: RouteHandler): Promise<HttpServer> {
+  #listen(
+    context: ServiceContext,
+    port: number | undefined,
+    respond: RouteHandler,
+  ): Promise<HttpServer> {
     const app = serviceApp(context, this.name, {
       isQuiet: (path) => QUIET.test(path),
       beforePassword: (open) => open.all(PROBE, respond),
@@ -112,6 +126,7 @@ class LogsService extends DefinedService<LogsServiceOptions> {
     app.all("/*", respond);
     return listenHttp(context, {
       ...this.portChoice(),
+      port: this.options.port ?? port,
       bodyBytes: DEFAULT_LOG_HTTP_LIMITS.maxBodyBytes,
     }, app.fetch);
   }

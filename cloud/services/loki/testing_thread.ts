@@ -1,12 +1,16 @@
 /** The thread of `startLogs()`. */
+import { workerData } from "node:worker_threads";
 import { createHandler, type LogLine, LogStore } from "../../../kv/logs/mod.ts";
 import { upgradeWebSocket } from "../../../web/websocket/mod.ts";
 import { httpDriver } from "../../testing/http_driver.ts";
-import { runThread } from "../../testing/thread.ts";
+import { runThread, warnOnConsole } from "../../testing/thread.ts";
+import { type LokiConfig, readLokiConfig } from "./_config.ts";
 import { LOKI } from "./definition.ts";
 
 /** Loki's queries are the only reads that may be posted. */
 const QUERY_PATH = /^\/loki\/api\/v1\/(?!push)/;
+
+let config: LokiConfig;
 
 async function capture(store: LogStore): Promise<LogLine[]> {
   const lines: LogLine[] = [];
@@ -18,14 +22,24 @@ async function capture(store: LogStore): Promise<LogLine[]> {
 
 const driver = httpDriver<LogLine>({
   limits: { requestLineBytes: 128 * 1024 },
+  initialData() {
+    const log = warnOnConsole(LOKI.name);
+    config = readLokiConfig(workerData.config, (message) => log({ level: "warn", message }));
+    return Promise.resolve([]);
+  },
   async open(lines, clock) {
     // A test sees its refused writes in the responses. A copy must not count as a flood.
-    const limits = { maxSourceBytesPerSecond: Infinity };
-    const store = await LogStore.open(undefined, { clock, limits, log: () => {} });
+    const limits = { ...config.limits, maxSourceBytesPerSecond: Infinity };
+    const { retentionMs } = config;
+    const store = await LogStore.open(undefined, { clock, limits, retentionMs, log: () => {} });
     for (const { labels, line, timeMs, fields = {} } of lines) {
       await store.write(labels, [{ line, time: timeMs, metadata: fields }]);
     }
-    const handler = createHandler(store, { admin: true, upgrade: upgradeWebSocket });
+    const handler = createHandler(store, {
+      admin: true,
+      upgrade: upgradeWebSocket,
+      limits: config.httpLimits,
+    });
     const close = async () => {
       await handler.close();
       await store.close();

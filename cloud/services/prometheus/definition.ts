@@ -1,10 +1,5 @@
 import type { ServiceDefinition } from "../../stack/definition.ts";
 
-const FILE = {
-  expected: "the path of a file",
-  test: (path: unknown) => typeof path === "string" && path !== "",
-};
-
 export const PROMETHEUS = {
   name: "prometheus",
   aliases: ["tsdb"],
@@ -14,7 +9,11 @@ export const PROMETHEUS = {
   memoryShare: 1,
   ports: [{ default: 9_090 }],
   settings: {
-    config: { rule: FILE, isPath: true },
+    config: {
+      rule: "file",
+      isPath: true,
+      flag: { value: "file", help: "Scrape and evaluate rules as this prometheus.yml says." },
+    },
     retentionDays: { rule: "positive" },
     scrapeStack: { rule: "boolean" },
   },

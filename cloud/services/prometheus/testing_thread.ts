@@ -1,8 +1,10 @@
 /** The thread of `startPrometheus()`. */
+import { workerData } from "node:worker_threads";
 import {
   createHandler,
   type ImportedSample,
   type MatrixSeries,
+  Monitor,
   TimeSeries,
 } from "../../../kv/tsdb/mod.ts";
 import { httpDriver } from "../../testing/http_driver.ts";
@@ -33,9 +35,12 @@ const driver = httpDriver<MatrixSeries>({
     // A test sees its refused writes in the responses.
     const db = await TimeSeries.open(undefined, { clock, log: () => {} });
     await db.import(samplesOf(data));
-    const handler = createHandler(db, { admin: true });
+    const { config: configFile } = workerData;
+    const monitor = configFile && await Monitor.start(db, { configFile });
+    const handler = createHandler(db, { monitor, admin: true });
     const close = async () => {
       await handler.close();
+      await monitor?.close();
       await db.close();
     };
     return { handler, capture: () => capture(db), close };

@@ -1,10 +1,5 @@
 import type { ServiceDefinition } from "../../stack/definition.ts";
 
-const FILE = {
-  expected: "the path of a file",
-  test: (path: unknown) => typeof path === "string" && path !== "",
-};
-
 /** The settings of Redis, in a stack and in tests. */
 export interface RedisSettings {
   /** The flags of redis-server, such as `["--maxmemory", "64mb"]`. They override `config`. */
@@ -44,7 +39,7 @@ export const REDIS = {
         help: 'Flags of redis-server: --arg="--maxmemory 64mb".',
       },
     },
-    config: { rule: FILE, isPath: true, flag: { value: "file", help: "Read this redis.conf." } },
+    config: { rule: "file", isPath: true, flag: { value: "file", help: "Read this redis.conf." } },
     password: { rule: "secret", flag: { value: "text", help: "Require this password." } },
     init: {
       rule: "strings",

@@ -90,7 +90,7 @@ export class Channel {
         return;
       case "basic.get":
         if (method.queue === LIST_QUEUE) return this.#listQueues();
-        return deliveries.get(this.#declarations.queue(method.queue), method.noAck);
+        return deliveries.get(this.#declarations.source(method.queue), method.noAck);
       case "basic.recover":
       case "basic.recover-async":
         if (!method.requeue) throw new AmqpError("not_implemented", "requeue=false");
@@ -133,7 +133,7 @@ export class Channel {
     if (method.noLocal) throw new AmqpError("not_implemented", "no_local=true");
     const announce = () => this.#answer(method, { consumerTag: tag });
     if (method.queue !== REPLY_QUEUE) {
-      const queue = this.#declarations.queue(method.queue);
+      const queue = this.#declarations.source(method.queue);
       const priority = consumerPriority(describe("queue", queue), method.arguments);
       return this.deliveries.consume(queue, { tag, noAck, exclusive, priority }, announce);
     }

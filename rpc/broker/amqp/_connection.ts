@@ -4,7 +4,7 @@ import { microtask, systemClock, type Timer } from "../../../_internal/time.ts";
 import { BrokerLogError } from "../log/mod.ts";
 import { Channel } from "./_channel.ts";
 import type { Core } from "./_core.ts";
-import type { QueueDefinition } from "./_definitions.ts";
+import type { Definition, QueueDefinition } from "./_definitions.ts";
 import { type FieldReader, type FieldTable, isTable, NO_FIELDS } from "./_fields.ts";
 import { FrameReader } from "./_frame_reader.ts";
 import { FRAME_MAX, HEARTBEAT_SECONDS, logIn, MIN_FRAME_MAX, START } from "./_handshake.ts";
@@ -23,6 +23,7 @@ import {
   readMethod,
 } from "./_methods.ts";
 import type { VirtualHost } from "./_topology.ts";
+import type { Permissions, User } from "./_users.ts";
 import { AmqpError, isChannelError, REPLY_CODES } from "./errors.ts";
 
 /** Unwritten bytes at which deliveries pause. */
@@ -34,7 +35,7 @@ const FAREWELL_MS = 1_000;
 
 /** Who may connect, and where. */
 export interface Access {
-  readonly users: ReadonlyMap<string, string>;
+  readonly users: ReadonlyMap<string, User>;
   readonly vhosts: readonly string[];
 }
 
@@ -61,8 +62,10 @@ export class Connection implements Link {
   readonly id: string = crypto.randomUUID();
   readonly usage: Link["usage"] = { consumers: 0, unacknowledged: 0, uncommittedBytes: 0 };
   readonly exclusiveQueues: Set<QueueDefinition> = new Set();
+  readonly used: WeakSet<Definition> = new WeakSet();
   host!: VirtualHost;
   user = "";
+  permissions: Permissions | undefined;
   frameMax = FRAME_MAX;
   readonly #stream: ByteStream;
   readonly #access: Access;
@@ -261,6 +264,12 @@ export class Connection implements Link {
     if (!this.#access.vhosts.includes(vhost)) {
       throw new AmqpError("not_allowed", `vhost ${vhost} not found`);
     }
+    const { permissions } = this.#access.users.get(this.user)!;
+    if (permissions?.has(vhost) === false) {
+      const message = `access to vhost '${vhost}' refused for user '${this.user}'`;
+      throw new AmqpError("not_allowed", message);
+    }
+    this.permissions = permissions?.get(vhost);
     // A broker that has missed changes would route by old bindings.
     await this.core.catalog.refresh();
     if (this.#state !== "connection.open") return;
@@ -360,6 +369,10 @@ export class Connection implements Link {
     this.drop();
   }
 
+  get isOpen(): boolean {
+    return this.#state === "open";
+  }
+
   /** Ends the connection without a word, as a broken network does. */
   drop(): void {
     this.#release();
@@ -419,6 +432,10 @@ export class Connection implements Link {
     for (const channel of this.#channels.values()) channel.deliveries.resume();
     // The first may have filled the buffer, so the next time another one is first.
     if (first && this.#channels.delete(first[0])) this.#channels.set(...first);
+  }
+
+  forgetDeliveries(): void {
+    for (const channel of this.#channels.values()) channel.deliveries.forget();
   }
 
   out(): FrameWriter {

@@ -6,7 +6,9 @@ import { BRIDGE_TYPE, DELAYED_TYPE } from "./_arguments.ts";
 import { Catalog } from "./_catalog.ts";
 import { cycleOf, keysIn } from "./_dead_letter.ts";
 import {
+  type Definition,
   type ExchangeDefinition,
+  keyOf,
   logNameOf,
   type QueueDefinition,
   routingTypeOf,
@@ -198,6 +200,20 @@ export class Core {
     const definition = { ...request, kind: "queue", name, id, ...place } as const;
     await this.catalog.change({ verb: "declare", definition, owner: connection });
     return this.topology.host(request.vhost).queue(name, connection);
+  }
+
+  /** Declares those that do not exist. As in RabbitMQ's import, one that exists stays as it is. */
+  async declareMissing(definitions: readonly Definition[]): Promise<void> {
+    for (const definition of definitions) {
+      if (this.topology.definitions.has(keyOf(definition))) continue;
+      if (definition.kind === "queue") await this.declareQueue(definition, "");
+      else if (definition.kind === "exchange") await this.declareExchange(definition);
+      else {
+        const owner = this.topology.host(definition.vhost).queues.get(definition.destination)
+          ?.owner;
+        await this.catalog.change({ verb: "declare", definition, owner: owner ?? "" });
+      }
+    }
   }
 
   /** Deletes a queue, and returns the number of its ready messages. */

@@ -1,9 +1,10 @@
 /** The methods of the classes `exchange` and `queue`. */
-import type { QueueDefinition } from "./_definitions.ts";
+import { keyOf, type QueueDefinition } from "./_definitions.ts";
 import type { Link } from "./_link.ts";
 import type { Fields, Method, MethodName } from "./_methods.ts";
 import { REPLY_QUEUE } from "./_replies.ts";
 import { refuseDefaultExchange } from "./_topology.ts";
+import { authorize } from "./_users.ts";
 import { AmqpError, notFound } from "./errors.ts";
 
 export type Declaration = Method<
@@ -31,34 +32,55 @@ export class Declarations {
     return plain(name) || this.#lastQueue;
   }
 
-  queue(name: string): QueueDefinition {
+  #queue(name: string): QueueDefinition {
     return this.#link.host.queue(this.#queueName(name), this.#link.id);
+  }
+
+  /** Returns a queue that the client takes messages from. */
+  source(name: string): QueueDefinition {
+    authorize(this.#link, "read", "queue", this.#queueName(name));
+    const queue = this.#queue(name);
+    this.#link.used.add(queue);
+    return queue;
+  }
+
+  /** Checks a declaration. One that names an exchange to pass messages to needs the rights of a binding. */
+  #authorize(kind: "queue" | "exchange", name: string, next: unknown): void {
+    authorize(this.#link, "configure", kind, name);
+    if (typeof next !== "string") return;
+    authorize(this.#link, "read", kind, name);
+    authorize(this.#link, "write", "exchange", next);
   }
 
   /** Returns the fields of the method's response. */
   async run(method: Declaration): Promise<Response | void> {
-    const { core, host, id: owner } = this.#link;
+    const { core, host, used, id: owner } = this.#link;
     const vhost = host.name;
     switch (method.name) {
       case "exchange.declare": {
         const { type, durable, autoDelete, internal } = method;
         const name = plain(method.exchange);
         refuseDefaultExchange(name);
-        if (method.passive) return void host.exchange(name);
-        const rest = { type, durable, autoDelete, internal, arguments: method.arguments };
-        return core.declareExchange({ kind: "exchange", vhost, name, ...rest });
+        if (!method.passive) {
+          this.#authorize("exchange", name, method.arguments["alternate-exchange"]);
+          const rest = { type, durable, autoDelete, internal, arguments: method.arguments };
+          await core.declareExchange({ kind: "exchange", vhost, name, ...rest });
+        }
+        return void used.add(host.exchange(name));
       }
       case "exchange.delete": {
         const [name, { ifUnused }] = [plain(method.exchange), method];
+        authorize(this.#link, "configure", "exchange", name);
         return core.catalog.change({ verb: "deleteExchange", vhost, name, ifUnused });
       }
       case "queue.declare":
         return await this.#declareQueue(method);
       case "queue.purge":
-        return { messageCount: await core.queues.port(this.queue(method.queue)).purge() };
+        return { messageCount: await core.queues.port(this.source(method.queue)).purge() };
       case "queue.delete": {
+        authorize(this.#link, "configure", "queue", this.#queueName(method.queue));
         if (!host.queues.has(this.#queueName(method.queue))) return;
-        const queue = this.queue(method.queue);
+        const queue = this.#queue(method.queue);
         const messageCount = await core.deleteQueue(queue, method);
         this.#link.exclusiveQueues.delete(queue);
         return { messageCount };
@@ -76,13 +98,16 @@ export class Declarations {
           arguments: method.arguments,
         } as const;
         const verb = method.name.endsWith(".bind") ? "declare" : "unbind";
-        return core.catalog.change({ verb, definition, owner });
+        authorize(this.#link, "write", definition.target, destination);
+        authorize(this.#link, "read", "exchange", definition.source);
+        await core.catalog.change({ verb, definition, owner });
+        return void used.add(core.topology.definitions.get(keyOf(definition)) ?? definition);
       }
     }
   }
 
   async #declareQueue(method: Method<"queue.declare">): Promise<Response> {
-    const { core, host, id, exclusiveQueues } = this.#link;
+    const { core, host, id, exclusiveQueues, used } = this.#link;
     const name = plain(method.queue);
     if (name === REPLY_QUEUE || name.startsWith(`${REPLY_QUEUE}.`)) {
       if (name !== REPLY_QUEUE && !await core.replies.send(name)) {
@@ -91,7 +116,10 @@ export class Declarations {
       return { queue: name, consumerCount: 1 };
     }
     const { durable, autoDelete } = method;
-    const queue = method.passive ? this.queue(name) : await core.declareQueue({
+    if (!method.passive) {
+      this.#authorize("queue", name || "amq.gen-", method.arguments["x-dead-letter-exchange"]);
+    }
+    const queue = method.passive ? this.#queue(name) : await core.declareQueue({
       vhost: host.name,
       name,
       durable,
@@ -100,6 +128,7 @@ export class Declarations {
       arguments: method.arguments,
     }, id);
     if (queue.owner !== "") exclusiveQueues.add(queue);
+    used.add(queue);
     this.#lastQueue = queue.name;
     const { ready, consumers } = await core.queues.port(queue).counts(!method.passive);
     return { queue: queue.name, messageCount: ready, consumerCount: consumers };

@@ -39,6 +39,8 @@ export class Deliveries {
   /** The deliveries that count against the shared prefetch; those of `basic.get` do not. */
   #prefetched = 0;
   #lastTag = 0;
+  /** The client may still settle the deliveries up to this tag, which has no effect. */
+  #forgottenTag = 0;
   #isClosed = false;
   /** The tags of consumers whose queue is gone, until the client is told. */
   readonly #cancelled: string[] = [];
@@ -192,6 +194,7 @@ export class Deliveries {
     const isAll = multiple && tag === 0;
     const last = this.#unsettled.get(tag);
     if (last === undefined && !isAll) {
+      if (tag > 0 && tag <= this.#forgottenTag) return;
       throw new AmqpError("precondition_failed", `unknown delivery tag ${tag}`);
     }
     const entries = multiple ? [] : [last!];
@@ -234,6 +237,15 @@ export class Deliveries {
     source.port.settle(entries.map(({ id }) => id), how, freed);
     if (wasFull) this.#link.resume();
     else if (wasSharedFull) this.resume();
+  }
+
+  /** Drops the messages that are unsettled, and frees their part of the prefetch. */
+  forget(): void {
+    this.rollback();
+    this.#forgottenTag = this.#lastTag;
+    const entries = [...this.#unsettled.values()];
+    this.#unsettled.clear();
+    this.#finish(entries, "ack");
   }
 
   /** Requeues all that is unsettled. */

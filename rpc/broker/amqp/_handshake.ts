@@ -1,9 +1,9 @@
 /** The broker's part in opening a connection: its properties, and the check of a login. */
 import { decodeUtf8Loosely } from "../../../_internal/bytes/utf8.ts";
 import { VERSION } from "../../../_internal/cli/command_line.ts";
-import { isSameSecret } from "../../../_internal/net/secret.ts";
 import { decodeTable } from "./_fields.ts";
 import type { Fields } from "./_methods.ts";
+import { type User, userWith } from "./_users.ts";
 import { AmqpError } from "./errors.ts";
 
 export const FRAME_MAX = 131_072;
@@ -47,11 +47,11 @@ function credentialsOf({ mechanism, response }: Fields<"connection.start-ok">): 
 /** Returns the name of the user who has logged in. */
 export function logIn(
   login: Fields<"connection.start-ok">,
-  users: ReadonlyMap<string, string>,
+  users: ReadonlyMap<string, User>,
 ): string {
   const [user, password] = credentialsOf(login);
   if (typeof user === "string" && typeof password === "string") {
-    const isRight = isSameSecret(password, users.get(user) ?? "");
+    const isRight = (users.get(user) ?? userWith("")).accepts(password);
     if (isRight && users.has(user)) return user;
   }
   const message = `Login was refused using authentication mechanism ${login.mechanism}`;

@@ -1,7 +1,8 @@
 import type { Core } from "./_core.ts";
-import type { QueueDefinition } from "./_definitions.ts";
+import type { Definition, QueueDefinition } from "./_definitions.ts";
 import type { FrameWriter } from "./_methods.ts";
 import type { VirtualHost } from "./_topology.ts";
+import type { Permissions } from "./_users.ts";
 
 /** The counts of the AMQP side. */
 export interface AmqpStats {
@@ -25,6 +26,10 @@ export interface Link {
   readonly id: string;
   readonly host: VirtualHost;
   readonly user: string;
+  /** Those of its user in its virtual host; none for a user who may do everything. */
+  readonly permissions: Permissions | undefined;
+  /** All that it has declared, consumed or published to. A reset leaves that while it is open. */
+  readonly used: WeakSet<Definition>;
   readonly frameMax: number;
   /** Whether the client understands a `basic.cancel` from the broker. */
   readonly takesCancel: boolean;

@@ -3,6 +3,7 @@ import { Buffer } from "node:buffer";
 import { Deque } from "@std/data-structures";
 import { copyRange } from "../../../_internal/bytes/byte_writer.ts";
 import { microtask } from "../../../_internal/time.ts";
+import type { ExchangeDefinition } from "./_definitions.ts";
 import { type FieldReader, type FieldTable, NO_BYTES, NO_FIELDS } from "./_fields.ts";
 import type { Link } from "./_link.ts";
 import {
@@ -17,6 +18,7 @@ import {
 import { type Method, readBodySize } from "./_methods.ts";
 import type { Destination, Outcome } from "./_queue_port.ts";
 import { REPLY_QUEUE } from "./_replies.ts";
+import { authorize } from "./_users.ts";
 import { AmqpError, describe, REPLY_CODES } from "./errors.ts";
 
 interface Publication {
@@ -48,6 +50,7 @@ export class Publisher {
   readonly #channel: number;
   /** The message that is coming in. Its body is kept in pieces, since its size is only a claim. */
   #method: Method<"basic.publish"> | undefined;
+  #lastExchange: ExchangeDefinition | undefined;
   #properties: Uint8Array | undefined;
   #pieces: Uint8Array[] = [];
   #bodyBytes = 0;
@@ -70,7 +73,10 @@ export class Publisher {
 
   begin(method: Method<"basic.publish">): void {
     if (method.immediate) throw new AmqpError("not_implemented", "immediate=true");
+    authorize(this.#link, "write", "exchange", method.exchange);
     const exchange = this.#link.host.exchange(method.exchange);
+    if (exchange !== this.#lastExchange) this.#link.used.add(exchange);
+    this.#lastExchange = exchange;
     if (exchange.internal) {
       const message = `cannot publish to internal ${describe("exchange", exchange)}`;
       throw new AmqpError("access_refused", message);

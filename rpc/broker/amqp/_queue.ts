@@ -5,7 +5,7 @@ import { type QueueSettings, queueSettings } from "./_arguments.ts";
 import { Consumers } from "./_consumers.ts";
 import { deadLetter, type DeathReason } from "./_dead_letter.ts";
 import type { QueueDefinition } from "./_definitions.ts";
-import { type Message, weightOf, withHeaders } from "./_message.ts";
+import { detached, type Message, weightOf, withHeaders } from "./_message.ts";
 import { isFull, type MessageStore } from "./_message_store.ts";
 import { OffsetSet } from "./_offset_set.ts";
 import type {
@@ -430,13 +430,35 @@ export class Queue implements QueuePort {
   async purge(): Promise<number> {
     await this.#tidy();
     const count = this.#ready;
-    for (const lane of this.#lanes.splice(0)) for (const id of lane ?? []) this.#remove(id);
-    this.#ready = this.#readyBytes = 0;
+    this.#removeReady();
     // A purge is how one gets out of a full disk, so it succeeds there.
     await this.#store.flush().catch((error) => {
       if (!isFull(error)) throw error;
     });
     return count;
+  }
+
+  /** Copies the messages that are ready, unsettled or delayed, in the order of their arrival. */
+  messages(): Message[] {
+    const ready = this.#lanes.flatMap((lane) => [...lane ?? []]);
+    const ids = [...ready, ...this.#unsettled, ...this.#delayed.toArray().map(({ id }) => id)];
+    return ids.sort((a, b) => a - b).map((id) => detached(this.#store.get(id)));
+  }
+
+  /** Removes all messages that no consumer has, before it returns. Resolves when that is stored. */
+  clear(): Promise<void> {
+    const moves = [...this.#moves, ...this.#failedMoves.splice(0)];
+    for (const { id } of [...moves, ...this.#delayed.toArray()]) this.#remove(id);
+    this.#travelling -= moves.length;
+    this.#moves.clear();
+    this.#delayed.clear();
+    this.#removeReady();
+    return this.#store.flush();
+  }
+
+  #removeReady(): void {
+    for (const lane of this.#lanes.splice(0)) for (const id of lane ?? []) this.#remove(id);
+    this.#ready = this.#readyBytes = 0;
   }
 
   async counts(isUse: boolean): Promise<QueueCounts> {

@@ -85,6 +85,13 @@ export class Queues {
     return forwarded ?? local!;
   }
 
+  /** Returns the queues whose messages this broker has. */
+  locals(): [QueueDefinition, Queue][] {
+    return [...this.#entries.values()].flatMap(({ definition, local }) =>
+      local ? [[definition, local]] : []
+    );
+  }
+
   has(definition: QueueDefinition): boolean {
     return this.#entries.has(definition.id);
   }

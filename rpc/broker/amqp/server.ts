@@ -27,6 +27,11 @@ export class AmqpServer {
     return { ...this.#stats, connections: this.#connections.size, isBlocked: this.core.alarm.isOn };
   }
 
+  /** The connections that are open. */
+  get connections(): Connection[] {
+    return [...this.#connections.keys()].filter(({ isOpen }) => isOpen);
+  }
+
   /** Cuts all connections, as a broken network does. */
   dropConnections(): void {
     for (const connection of this.#connections.keys()) connection.drop();

@@ -25,6 +25,8 @@ interface Member extends Profile {
   protocols: { name: string; metadata: Uint8Array }[];
   assignment: Uint8Array;
   timer?: Timer | undefined;
+  /** Aborts when the connection ends on which it has joined. */
+  signal?: AbortSignal;
   /** The answers to its requests that wait. */
   onJoin?: ((response: NewResponse<"JoinGroup">) => void) | undefined;
   onSync?: ((response: NewResponse<"SyncGroup">) => void) | undefined;
@@ -43,6 +45,8 @@ export interface StoredGroup {
 export interface GroupContext {
   readonly clock: Clock;
   readonly maxMembers: number;
+  /** How long a group that was empty waits for further members. */
+  readonly rebalanceDelayMs: number;
   /** Resolves when the group is durable. */
   save(id: string, group: StoredGroup): Promise<void>;
 }
@@ -65,6 +69,7 @@ export class Group {
   /** The ids that were given to members that have not joined with them yet. */
   readonly #offered = new Set<string>();
   #timer: Timer | undefined;
+  #isGathering = false;
 
   constructor(context: GroupContext, id: string, stored?: StoredGroup) {
     this.#context = context;
@@ -89,7 +94,7 @@ export class Group {
     this.time = this.#context.clock.now();
     const { protocolType, protocol, time } = this;
     const members = [...this.#members.values()].map((member) => {
-      const { timer: _timer, onJoin: _join, onSync: _sync, ...profile } = member;
+      const { timer: _timer, signal: _signal, onJoin: _join, onSync: _sync, ...profile } = member;
       return {
         ...profile,
         protocols: member.protocols.map(({ name, metadata }): [string, string] => [
@@ -154,6 +159,14 @@ export class Group {
   rebalance(): void {
     if (this.state === "Empty" && this.#members.size === 0) return;
     const members = [...this.#members.values()];
+    const { rebalanceDelayMs } = this.#context;
+    if (this.state === "Empty" && rebalanceDelayMs > 0) {
+      this.state = "PreparingRebalance";
+      this.#isGathering = true;
+      const delayMs = Math.min(rebalanceDelayMs, members[0]!.rebalanceTimeoutMs);
+      this.#startTimer([delayMs], () => this.#endJoin());
+    }
+    if (this.#isGathering && members.length > 0) return;
     if (this.state !== "PreparingRebalance") {
       this.state = "PreparingRebalance";
       for (const member of members) {
@@ -164,6 +177,13 @@ export class Group {
     if (members.every((member) => member.onJoin)) this.#endJoin();
   }
 
+  /** Removes the members whose connections have ended, without waiting for their sessions to end. */
+  dropDisconnected(): void {
+    const gone = [...this.#members.values()].filter(({ signal }) => signal?.aborted ?? true);
+    for (const member of gone) this.#remove(member, "unknown_member_id");
+    if (gone.length > 0) this.rebalance();
+  }
+
   #startTimer(timeouts: number[], run: () => void): void {
     this.#timer?.cancel();
     this.#timer = this.#context.clock.after(Math.max(0, ...timeouts), run).unref();
@@ -171,6 +191,7 @@ export class Group {
 
   #endJoin(): void {
     this.#timer?.cancel();
+    this.#isGathering = false;
     // A static member that is late keeps its place until its session ends.
     for (const member of this.#members.values()) {
       if (!member.onJoin && member.instanceId === null) this.#remove(member, "unknown_member_id");
@@ -261,6 +282,7 @@ export class Group {
       rebalanceTimeoutMs: rebalanceTimeoutMs < 0 ? sessionTimeoutMs : rebalanceTimeoutMs,
       protocols,
       assignment: known?.assignment ?? EMPTY,
+      signal: call.signal,
     };
     if (known) this.#remove(known, isNew ? "fenced_instance_id" : "rebalance_in_progress");
     this.protocolType = request.protocolType;

@@ -26,6 +26,7 @@ export interface CoordinatorContext {
   readonly topics: Topics;
   readonly clock: Clock;
   readonly limits: KafkaLimits;
+  readonly rebalanceDelayMs: number;
   /** Aborts when this broker stops being the coordinator. */
   readonly signal: AbortSignal;
 }
@@ -39,9 +40,10 @@ export class Groups {
   readonly #groups = new Map<string, { group: Group; offsets: Map<string, Committed> }>();
 
   constructor(context: CoordinatorContext, entries: readonly Entry[]) {
-    const { log, clock, limits } = this.#context = context;
+    const { log, clock, limits, rebalanceDelayMs } = this.#context = context;
     this.#groupContext = {
       clock,
+      rebalanceDelayMs,
       maxMembers: limits.maxGroupMembers,
       async save(id, group) {
         appendEntries(log, [[["group", id], group]]);

@@ -15,6 +15,27 @@ import { refusal } from "./protocol/kafka_error.ts";
 export interface Partition {
   readonly log: WritableLog;
   readonly producers: Producers;
+  /** The end of the log at its last reset. A consumer that was behind then goes on from here. */
+  resetOffset?: number;
+}
+
+/** The topics that open connections have used in some way. */
+class TopicUse {
+  readonly #byConnection = new Map<AbortSignal, Set<string>>();
+
+  /** `signal` aborts when the connection ends. */
+  add(topic: string, signal: AbortSignal): void {
+    if (signal.aborted) return;
+    if (!this.#byConnection.has(signal)) {
+      this.#byConnection.set(signal, new Set());
+      signal.addEventListener("abort", () => this.#byConnection.delete(signal));
+    }
+    this.#byConnection.get(signal)!.add(topic);
+  }
+
+  has(topic: string): boolean {
+    return [...this.#byConnection.values()].some((topics) => topics.has(topic));
+  }
 }
 
 const COORDINATOR_CONFIGS = { "cleanup.policy": "compact", "segment.bytes": String(2 ** 23) };
@@ -26,6 +47,8 @@ const segmentBytesOf = (configs: Configs): number | undefined =>
 
 /** The partitions of this broker: those that it leads, and the upkeep of all its copies. */
 export class Partitions {
+  readonly readers: TopicUse = new TopicUse();
+  readonly writers: TopicUse = new TopicUse();
   readonly #replication: Replication;
   readonly #topics: Topics;
   readonly #clock: Clock;

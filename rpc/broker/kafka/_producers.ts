@@ -4,7 +4,7 @@
  */
 import { turnIfDue } from "../../../_internal/event_loop.ts";
 import { partitionPoint } from "../../../_internal/partition_point.ts";
-import { batchesOf, int32At, type RecordBatch } from "../log/record_batch.ts";
+import { batchesOf, int32At, type Marker, type RecordBatch } from "../log/record_batch.ts";
 import { readBatches, type SegmentLog } from "../log/segment_log.ts";
 import { refusal } from "./protocol/kafka_error.ts";
 
@@ -90,6 +90,14 @@ export class Producers {
   forgetSequences(): void {
     for (const producer of this.#producers.values()) producer.batches = [];
     this.#savedOffset = -1;
+  }
+
+  /** Returns the markers that would abort the open transactions. */
+  aborts(): Marker[] {
+    return [...this.#open.keys()].map((producerId) => {
+      const { epoch = 0, serial = 0 } = this.#producers.get(producerId) ?? {};
+      return { producerId, producerEpoch: epoch, isCommit: false, serial };
+    });
   }
 
   isOpen(producerId: number): boolean {

@@ -108,6 +108,7 @@ async function produce(context: RecordContext, request: Request<"Produce">, call
   const { acks, transactionalId, topics } = request;
   const appended = new Map<object, Awaited<ReturnType<typeof append>> | { failure: unknown }>();
   for (const { name, partitions } of topics) {
+    if (context.topics.get(name)) context.partitions.writers.add(name, call.signal);
     for (const part of partitions) {
       const result = acks < -1 || acks > 1
         ? Promise.reject(refusal("invalid_required_acks"))
@@ -169,6 +170,7 @@ async function fetch(
         // A leader that has been replaced must not send a consumer back to the start.
         if (part.offset > partition.log.endOffset) await replication.catchUp(partition.log.name);
         led.add(partition);
+        context.partitions.readers.add(known, signal);
         return partition;
       });
       sources.set(part, source);
@@ -179,8 +181,9 @@ async function fetch(
     const maxBytes = Math.min(request.maxBytes, limits.maxFetchBytes, spareBytes / 4);
     let [sizeBytes, readBytes] = [0, 0];
     let isFinal = false;
-    const read = (source: Partition, offset: number, partitionBytes: number) => {
-      const { log, producers } = source;
+    const read = (source: Partition, wanted: number, partitionBytes: number) => {
+      const { log, producers, resetOffset = 0 } = source;
+      const offset = wanted < 0 ? wanted : Math.max(wanted, resetOffset);
       if (log.signal.aborted) throw refusal("not_leader_or_follower");
       if (offset < log.startOffset || offset > log.endOffset) throw refusal("offset_out_of_range");
       const room = Math.max(0, Math.floor(Math.min(partitionBytes, maxBytes - readBytes)));

@@ -36,7 +36,7 @@ const ELECTION_WAIT_MS = 500;
 
 const majorityOf = ({ members }: Replication): number => (members.length >> 1) + 1;
 
-function checkName(name: string): void {
+export function checkName(name: string): void {
   if (/^[\w.-]{1,249}$/.test(name) && name !== "." && name !== "..") return;
   const reason = `"${name}" is not a topic name: use 1 to 249 letters, digits, ".", "_" and "-"`;
   throw refusal("invalid_topic_exception", reason);

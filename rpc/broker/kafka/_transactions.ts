@@ -49,16 +49,6 @@ const MARKER_WAIT_MS = 5000;
 const RETRY = { baseMs: 20, maxMs: 500 };
 const NOTHING = { partitions: [], groups: [], offsets: [] };
 
-/** Gives an earlier copy of a transactional id, if there is one, the latest epoch and no open transaction. */
-export function carriedOver(latest: Transaction, earlier: Transaction | undefined): Transaction {
-  if (earlier?.state !== "open" && earlier?.state !== "ending") {
-    return { ...latest, ...NOTHING, state: "idle" };
-  }
-  const isCommit = earlier.state === "ending" && earlier.isCommit;
-  const { producerEpoch } = latest.producerId === earlier.producerId ? latest : earlier;
-  return { ...earlier, producerEpoch, state: "ending", isCommit, offsets: [] };
-}
-
 /** The transaction coordinator. Memory is ahead of the disk, so answers wait for a flush. */
 export class Transactions {
   readonly #context: TransactionContext;
@@ -248,6 +238,16 @@ export class Transactions {
     this.#put({ ...known, state: "ending", isCommit, offsets: [] }, isCommit ? known.offsets : []);
     // The outcome is safe without the markers, but a client expects to read what it has committed.
     await this.#settle(transactionalId);
+  }
+
+  /** Aborts the open transactions. Their producers keep their epochs, and can begin others. */
+  async abortAll(): Promise<void> {
+    for (const one of this.#all.values()) {
+      if (one.state === "open") {
+        this.#put({ ...one, state: "ending", isCommit: false, offsets: [] });
+      }
+    }
+    await Promise.all([...this.#ending.keys()].map((id) => this.#settle(id)));
   }
 
   /** Forgets the ids that have long been unused. */

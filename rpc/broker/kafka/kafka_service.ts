@@ -14,6 +14,7 @@ import type { Call, Handlers } from "./_handlers.ts";
 import { Partitions } from "./_partitions.ts";
 import { Peers, type Procedure } from "./_peers.ts";
 import { recordApis } from "./_record_apis.ts";
+import { capture, type KafkaSnapshot, restore, type SnapshotContext } from "./_snapshot.ts";
 import { topicApis } from "./_topic_apis.ts";
 import { logNameOf, Topics } from "./_topics.ts";
 import type { Enlistment } from "./_transactions.ts";
@@ -69,7 +70,7 @@ export class KafkaService implements AsyncDisposable {
   /** Reads the topics and groups, and finishes the transactions that were cut short. */
   constructor(options: KafkaServiceOptions) {
     const { replication, clock = systemClock, autoCreateTopics = true } = options;
-    const { defaultPartitions = 1 } = options;
+    const { defaultPartitions = 1, rebalanceDelayMs = 0 } = options;
     const { signal } = this.#closed;
     const limits = { ...DEFAULT_KAFKA_LIMITS, ...options.limits };
     const counts = this.#counts;
@@ -85,7 +86,7 @@ export class KafkaService implements AsyncDisposable {
       (input: Parameters<Partitions["mark"]>) => partitions.mark(...input),
     );
     const coordinator = this.#coordinator = new Coordinator(replication, {
-      ...{ topics, clock, limits, signal },
+      ...{ topics, clock, limits, signal, rebalanceDelayMs },
       async mark(topicId: string, partition: number, marker: Marker) {
         const topic = topics.byId(topicId);
         if (topic === undefined) return;
@@ -209,6 +210,20 @@ export class KafkaService implements AsyncDisposable {
   /** Makes the members of a group join again. */
   rebalance(groupId: string): Promise<void> {
     return this.#rebalance(COORDINATOR_LOG, groupId, "coordinator_not_available");
+  }
+
+  get #parts(): SnapshotContext {
+    return { topics: this.#topics, partitions: this.#partitions, coordinator: this.#coordinator };
+  }
+
+  /** @internal Copies the topics and offsets of a single broker. */
+  capture(): Promise<KafkaSnapshot> {
+    return capture(this.#parts);
+  }
+
+  /** @internal Returns to a copy, and keeps the connections. */
+  restore(snapshot: KafkaSnapshot): Promise<void> {
+    return restore(this.#parts, snapshot);
   }
 
   /** Closes every client's connection, as a failing network would. */

@@ -63,6 +63,8 @@ export interface KafkaServiceOptions {
   autoCreateTopics?: boolean | undefined;
   /** The partitions of a topic that is created without a number. Default: 1. */
   defaultPartitions?: number | undefined;
+  /** How long a group that was empty waits for further members. Default: 0. */
+  rebalanceDelayMs?: number | undefined;
 }
 
 /** How one listener serves its connections. */

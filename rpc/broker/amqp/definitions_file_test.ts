@@ -1,0 +1,113 @@
+import { assertEquals, assertRejects } from "@std/assert";
+import { temporaryFolder } from "../../../_internal/testing/folders.ts";
+import { Broker, DefinitionsError } from "../mod.ts";
+import { AmqpClient } from "./_client.ts";
+
+const ALL = { configure: ".*", write: ".*", read: ".*" };
+const BINDING = { vhost: "shop", source: "events", destination_type: "queue" };
+const SHOP = {
+  rabbit_version: "3.10.8",
+  vhosts: [{ name: "shop", limits: [] }],
+  users: [
+    // RabbitMQ 3.10.8 has made this hash of "secret".
+    { name: "app", password_hash: "lJJ7YJEA9A7wLiDH2SCEfKru45lXizd3M3QMRNbZKjeq/8Pc", tags: [] },
+    { name: "reader", password: "r", tags: "monitoring" },
+    { name: "nobody", password_hash: "" },
+  ],
+  permissions: [
+    { user: "app", vhost: "shop", ...ALL },
+    { user: "reader", vhost: "shop", configure: "^(amq\\.gen.*|own)$", write: "", read: "orders" },
+  ],
+  policies: [{ vhost: "shop", name: "short", pattern: "^orders", definition: {} }],
+  global_parameters: [{ name: "internal_cluster_id", value: "x" }],
+  exchanges: [{ name: "events", vhost: "shop", type: "topic", arguments: [] }],
+  queues: [
+    { name: "orders", vhost: "shop", arguments: { "x-max-length": 9, "x-queue-version": 2 } },
+    { name: "scratch", vhost: "shop", durable: false },
+  ],
+  bindings: [{ ...BINDING, destination: "orders", routing_key: "order.*" }],
+};
+
+function connect(broker: Broker, login: string, vhost = "shop"): Promise<AmqpClient> {
+  return AmqpClient.connect(`${broker.url.replace("//", `//${login}@`)}/${vhost}`);
+}
+
+Deno.test("`definitions` declares what is missing at each start, and names what has no effect", async () => {
+  using folder = temporaryFolder();
+  for (const ready of [1, 2]) {
+    const warnings: string[] = [];
+    await using broker = await Broker.start({
+      port: 0,
+      dataDir: folder.path,
+      definitions: SHOP,
+      log: ({ level, message }) => level === "warn" && warnings.push(message),
+    });
+    await broker.vhost("shop").publish({ exchange: "events", routingKey: "order.paid" }, "1");
+    const queues = await broker.vhost("shop").queues();
+    assertEquals(queues.map((one) => [one.name, one.ready]), [["orders", ready], ["scratch", 0]]);
+    assertEquals(warnings, [
+      "these parts of the definitions have no effect: policies (short); the tags of users; " +
+      "the argument x-queue-version",
+    ]);
+  }
+});
+
+Deno.test("the users of `definitions` log in by their hashes, where they have permissions", async () => {
+  await using broker = await Broker.start({ port: 0, definitions: SHOP });
+  using _app = await connect(broker, "app:secret");
+  for (const login of ["app:wrong", "nobody:", "guest:guest"]) {
+    await assertRejects(() => connect(broker, login), Error, "Login was refused");
+  }
+  const refusal = "NOT_ALLOWED - access to vhost '/' refused for user 'app'";
+  await assertRejects(() => connect(broker, "app:secret", ""), Error, refusal);
+});
+
+Deno.test("the permissions of `definitions` limit each method as RabbitMQ's do", async () => {
+  await using broker = await Broker.start({ port: 0, definitions: SHOP });
+  const letters = { "x-dead-letter-exchange": "events" };
+  const cases: [Parameters<AmqpClient["call"]>[1], object, string?][] = [
+    ["queue.declare", { queue: "own" }],
+    ["queue.declare", { queue: "" }],
+    ["queue.declare", { queue: "scratch", passive: true }],
+    ["basic.get", { queue: "orders" }],
+    ["queue.declare", { queue: "other" }, "configure access to queue 'other'"],
+    ["queue.declare", { queue: "own", arguments: letters }, "read access to queue 'own'"],
+    ["queue.delete", { queue: "orders" }, "configure access to queue 'orders'"],
+    ["queue.purge", { queue: "scratch" }, "read access to queue 'scratch'"],
+    ["basic.consume", { queue: "scratch" }, "read access to queue 'scratch'"],
+    ["queue.bind", { queue: "own", exchange: "events" }, "write access to queue 'own'"],
+    ["exchange.declare", { exchange: "e", type: "topic" }, "configure access to exchange 'e'"],
+    ["exchange.delete", { exchange: "events" }, "configure access to exchange 'events'"],
+    ["basic.publish", { routingKey: "orders" }, "write access to exchange 'amq.default'"],
+  ];
+  for (const [method, fields, refusal] of cases) {
+    using reader = await connect(broker, "reader:r");
+    const outcome = await reader.call(1, method, fields).then(() => "", ({ message }) => message);
+    const text = `ACCESS_REFUSED - ${refusal} in vhost 'shop' refused for user 'reader'`;
+    assertEquals(outcome, refusal ? text : "", method);
+  }
+});
+
+Deno.test("`definitions` or `topics` with a fault are refused before the data folder is made", async () => {
+  using folder = temporaryFolder();
+  const dataDir = `${folder.path}/data`;
+  const cases: [object, pointer: string, reason: string][] = [
+    [[], "", "must hold an object"],
+    [{ queue: [] }, "/queue", 'Did you mean "queues"?'],
+    [{ queues: {} }, "/queues", "must be an array"],
+    [{ queues: [{ name: "a" }, {}] }, "/queues/1", '"name" is missing'],
+    [{ queues: [{ name: "a", vhost: "x" }] }, "/queues/0", 'virtual host "x"'],
+    [{ queues: [{ name: "a", arguments: { "x-message-ttl": "5" } }] }, "/queues/0", "invalid arg"],
+    [{ exchanges: [{ name: "a", type: "x-random" }] }, "/exchanges/0", "unknown exchange type"],
+    [{ users: [{ name: "a", password_hash: "plain" }] }, "/users/0", "not a salted sha256 hash"],
+    [{ ...SHOP, bindings: [{ ...BINDING, destination: "x" }] }, "/bindings/0", "no queue 'x'"],
+    [{ ...SHOP, permissions: [{ user: "app", ...ALL, read: "(" }] }, "/permissions/0", "regular"],
+  ];
+  for (const [definitions, pointer, reason] of cases) {
+    const start = () => Broker.start({ port: 0, dataDir, definitions });
+    assertEquals((await assertRejects(start, DefinitionsError, reason)).pointer, pointer);
+  }
+  const topics = { good: {}, bad: { configs: { "retention.ms": "long" } } };
+  await assertRejects(() => Broker.start({ port: 0, dataDir, topics }), TypeError, "topic bad");
+  assertEquals([...Deno.readDirSync(folder.path)], []);
+});
