@@ -94,12 +94,12 @@ export async function up(options: UpArguments): Promise<number> {
   const running = options.isDetached ? runningFor(project, folder) : undefined;
   const names = servicesOf(project).services.map(({ key }) => key);
   // As in Compose, naming a service stops no other.
-  const kept = running?.compose!.services.filter((name) => names.includes(name)) ?? [];
+  const kept = running?.compose?.services.filter((name) => names.includes(name)) ?? [];
   const services = options.services.length > 0 ? [...options.services, ...kept] : [];
   makeIgnoredFolder(dirname(folder));
   const plan = await readPlan(project, { ...options, services, scratch: join(folder, "files") });
   const hasConsole = options.hasConsole || running?.console !== undefined;
-  const isSame = running?.compose!.outline === outline(plan);
+  const isSame = running?.compose?.outline === outline(plan);
   if (isSame && hasConsole === (running.console !== undefined)) {
     console.log(running.compose!.report);
     return 0;

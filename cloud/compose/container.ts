@@ -199,6 +199,9 @@ export class Container {
   get args(): string[] | undefined {
     const read = (key: string) => this.#service.get(key).strict().optional(readCommand) ?? [];
     let words: string[] | undefined = [...read("entrypoint"), ...read("command")];
+    if (words.some((word) => /\u00a0-/.test(word))) {
+      this.#service.get("command").fail("a no-break space before a flag, which needs a plain one");
+    }
     if (SHELL.test(posix.basename(words[0] ?? "")) && /^-\w*c$/.test(words[1] ?? "")) {
       words = this.#wordsOfScript(words[2] ?? "");
     }

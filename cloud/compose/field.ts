@@ -139,7 +139,7 @@ export class Field {
       // The rest of the message quotes the line, which may hold a password.
       const [, reason = "Nested too deeply", line = 1] =
         /^(.*?) at line (\d+)/.exec((error as Error).message) ?? [];
-      throw refuse(line, reason);
+      throw refuse(line, `not YAML: ${reason.replace(/^Cannot \w+ [\w ]+: /, "")}`);
     }
   }
 

@@ -128,15 +128,8 @@ function readServer(
     if (container.ports.length === 0) return undefined;
     container.ignore(service.get("entrypoint").isSet ? "entrypoint" : "command");
   }
-  const { settings: wanted, port: target } = image.read(container);
-  const settings: Record<string, unknown> = defined(wanted);
-  for (const name of Object.keys(settings)) {
-    const setting = definition.settings?.[name];
-    if (setting !== undefined && !setting.isOnlyForTests) continue;
-    container.ignore(name);
-    delete settings[name];
-  }
-  if (allowShell && definition.settings?.["allowShell"]) settings["allowShell"] = true;
+  const { settings, port: target } = image.read(container);
+  const shell = allowShell && definition.settings?.["allowShell"] && { allowShell };
   const mapping = container.ports.findLast((one) =>
     one.target === target && one.protocol === "tcp"
   );
@@ -154,7 +147,7 @@ function readServer(
     definition,
     image,
     reference: `${repository}:${tag}`,
-    settings,
+    settings: defined({ ...settings, ...shell }),
     target,
     port: isOnHost ? target : mapping && (mapping.published ?? 0),
     storage,
