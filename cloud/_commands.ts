@@ -101,6 +101,7 @@ const ALIASES: ReadonlyMap<string, string> = new Map([
   ["sharded", "denokv"],
   ["sql", "postgres"],
   ["tsdb", "prometheus"],
+  ["ps", "status"],
 ]);
 
 /** Matches the words after `logs` that are not the names of services. */

@@ -41,6 +41,8 @@ const SERVICES = {
 const DETACH_OPTION = {
   "-d, --detach": "Run in the background, and return when all services are ready.",
 } as const;
+/** Projects' scripts often have it. A stack has no services but those of its file. */
+const ORPHANS_OPTION = { "--remove-orphans": null } as const;
 /** The options of commands for a stack of either `start` or `up`. */
 const STACK_OPTIONS = { ...DATA_OPTION, ...PROJECT_OPTIONS, "--profile <name>...": null } as const;
 const { "-f, --file <file>...": FILE_HELP, ...OPTIONS_WITHOUT_FILE } = STACK_OPTIONS;
@@ -108,6 +110,7 @@ Permissions: --allow-net --allow-read --allow-write (-A for all services)`,
         ...PROJECT_OPTIONS,
         "--console": "Add the web console.",
         "--allow-shell": "Run .sh init scripts, in this machine's shell.",
+        ...ORPHANS_OPTION,
       },
       aliases: { wait: "detach" },
       refuses: { build: "nothing is built or pulled" },
@@ -127,7 +130,11 @@ Loki, and names the services that it skips and the keys that have no effect. Ser
     }),
     down: command({
       summary: "Stop the services of a Compose file, and delete the data that is in no volume.",
-      options: { ...PROJECT_OPTIONS, "-v, --volumes": "Delete the data of their volumes too." },
+      options: {
+        ...PROJECT_OPTIONS,
+        "-v, --volumes": "Delete the data of their volumes too.",
+        ...ORPHANS_OPTION,
+      },
       examples: ["--volumes"],
       run: async (given) =>
         await (await compose()).down(readProjectOptions(given), given.flags.volumes),
