@@ -70,3 +70,37 @@ export function urlsIn(output: string): Record<string, string> {
   const rows = [...output.matchAll(/^(\S+) +(?:\S+:\S+ +)?(\S*127\.0\.0\.1:\S+)$/gm)];
   return Object.fromEntries(rows.map(([, name, url]) => [name, url]));
 }
+
+/** A project with every way in which files lie over each other. The second file is `compose.override.yaml`. */
+export const LAYERED: Readonly<Record<string, string>> = {
+  ".env": 'export OWNER=app\nSECRET="a b" # a comment\nOUTER=${MISSING:-15432}\n',
+  "common/db.env": "POSTGRES_DB=${OWNER}_db\nTZ=Europe/Berlin\nPOSTGRES_USER=overridden\n",
+  "common/base.yaml": `services:
+  base:
+    image: postgres:17
+    env_file: db.env
+    environment: [POSTGRES_USER=$OWNER, POSTGRES_PASSWORD=base]
+    command: postgres -c work_mem=1MB
+    ports: ["5000:5000"]`,
+  "queue/.env": "QUEUE_PORT=16380",
+  "queue/compose.yaml": 'services:\n  queue: { image: redis, ports: ["${QUEUE_PORT}:6379"] }',
+  "compose.yaml": `name: layered
+include: [queue/compose.yaml]
+x-redis: &redis { image: "redis:\${TAG:-7}", ports: ["6379:6379"] }
+services:
+  db:
+    extends: { file: common/base.yaml, service: base }
+    environment: { POSTGRES_PASSWORD: "$SECRET$$", APP: "\${COMPOSE_PROJECT_NAME}", ID: 007 }
+    ports: [{ target: 5432, published: "\${OUTER}" }]
+  cache: { <<: *redis, command: redis-server --maxmemory 1mb }
+  spare: { <<: *redis, profiles: [spare] }`,
+  "compose.override.yaml": `services:
+  db:
+    command: [-c, max_connections=7]
+    environment: [TZ=UTC]
+  cache:
+    ports: !override ["127.0.0.1:16379:6379"]
+    command: !reset null
+  spare:
+    ports: !reset []`,
+};

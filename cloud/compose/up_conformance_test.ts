@@ -9,7 +9,7 @@ import { conformanceTest } from "../../_internal/testing/suites.ts";
 import { ComposeError } from "./compose_error.ts";
 import { servicesOf } from "./plan.ts";
 import { readProject } from "./project.ts";
-import { ask, planIn, projectWith, type TestProject, urlsIn } from "./_test_project.ts";
+import { ask, LAYERED, planIn, projectWith, type TestProject, urlsIn } from "./_test_project.ts";
 import { readEnvironment, readPort } from "./values.ts";
 
 // deno-lint-ignore no-explicit-any
@@ -41,6 +41,7 @@ const MOUNTED: Readonly<Record<string, string>> = {
   ".yaml": "{}\n",
   ".yml": "{}\n",
 };
+const CONFIG = ["--profile", "*", "config", "--no-consistency", "--format", "json"];
 const LOGIN_VARIABLES = ["POSTGRES_USER", "POSTGRES_PASSWORD", "POSTGRES_DB", "REDIS_PASSWORD"];
 
 function readSamples(suite: string): Sample[] {
@@ -81,16 +82,34 @@ function servicesIn(suite: string, { file }: Sample): string[] {
   return Object.keys((parse(Deno.readTextFileSync(join(suite, file))) as Json).services);
 }
 
-async function config(path: string): Promise<Json> {
+async function config(files: string[]): Promise<Json> {
   const { success, stdout, stderr } = await new Deno.Command(findProgram("docker-compose")!, {
-    args: ["-f", path, "--profile", "*", "config", "--no-consistency", "--format", "json"],
+    args: [...files.flatMap((path) => ["-f", path]), ...CONFIG],
     clearEnv: true,
-    env: { HOME: dirname(path) },
+    env: { HOME: dirname(files[0]!) },
   }).output();
   assert(success, new TextDecoder().decode(stderr));
   // Its output is a Compose file again, with each dollar sign doubled.
   const text = new TextDecoder().decode(stdout).replaceAll("$$", "$");
   return JSON.parse(text, (_, value) => value ?? undefined);
+}
+
+/** Compares the variables and ports of all services, and returns the services as Compose has them. */
+async function compare(files: string[], name: string): Promise<Json> {
+  const { services } = await config(files);
+  const ours = servicesOf(readProject({ files, env: { HOME: dirname(files[0]!) } })).services;
+  assertEquals(ours.map(({ key }) => key).sort(), Object.keys(services).sort(), name);
+  for (const service of ours) {
+    const { environment = {}, ports = [] } = services[service.key];
+    const pairs = readEnvironment(service).map(({ name, read }) => [name, read()]);
+    const place = `${name}: ${service.key}`;
+    assertEquals(defined(Object.fromEntries(pairs)), environment, place);
+    const theirs = ports.map(({ target, published, host_ip, protocol }: Json) => (
+      { target, published: published && Number(published), hostname: host_ip, protocol }
+    ));
+    assertEquals(service.get("ports").items().flatMap(readPort), theirs, place);
+  }
+  return services;
 }
 
 /** Returns undefined if nothing would start. */
@@ -107,20 +126,7 @@ conformanceTest(
     for (const sample of readSamples(suite)) {
       await using project = projectOf(suite, sample);
       const path = join(project.path, sample.path);
-      const { services } = await config(path);
-      const ours =
-        servicesOf(readProject({ files: [path], env: { HOME: dirname(path) } })).services;
-      assertEquals(ours.map(({ key }) => key).sort(), Object.keys(services).sort(), sample.file);
-      for (const service of ours) {
-        const { environment = {}, ports = [] } = services[service.key];
-        const pairs = readEnvironment(service).map(({ name, read }) => [name, read()]);
-        const place = `${sample.file}: ${service.key}`;
-        assertEquals(defined(Object.fromEntries(pairs)), environment, place);
-        const theirs = ports.map(({ target, published, host_ip, protocol }: Json) => (
-          { target, published: published && Number(published), hostname: host_ip, protocol }
-        ));
-        assertEquals(service.get("ports").items().flatMap(readPort), theirs, place);
-      }
+      const services = await compare([path], sample.file);
       for (const server of (await planOf(project, sample))?.servers ?? []) {
         const { environment = {}, ports = [] } = services[server.name];
         const { published } = ports.find(({ target }: Json) => target === server.target) ?? {};
@@ -134,6 +140,14 @@ conformanceTest(
     }
   },
 );
+
+conformanceTest("files lie over each other as in `docker-compose config`", {
+  program: "docker-compose",
+}, async () => {
+  await using project = projectWith(LAYERED);
+  const files = ["compose.yaml", "compose.override.yaml"].map((name) => join(project.path, name));
+  await compare(files, "layered");
+});
 
 conformanceTest("each file's services are recognised", { suite: "compose" }, async (suite) => {
   for (const sample of readSamples(suite)) {

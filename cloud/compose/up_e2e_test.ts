@@ -75,16 +75,19 @@ test("`up --detach` starts a file's services, and the other commands find them f
   assertEquals([env.DATABASE_URL, env.REDIS_URL, env.JOBS_REDIS_URL], [db, cache, jobs]);
   assertMatch(await project.ok("status", "src"), /^db +running +postgres:\/\/app:/m);
   assertMatch(await project.ok("logs jobs", "src"), /^(?:.* jobs: .*\n)+$/);
-  assertEquals(urlsIn(await project.ok("up -d", "src")), { db, cache, jobs });
+  assertEquals(urlsIn(await project.ok("up -d", "src")), urlsIn(output));
   assertEquals(await project.ok("down", "src"), "Stopped. Deleted the data of jobs.\n");
-  assertEquals((await project.gw("status")).code, 1);
+  assertEquals((await project.gw("ps")).code, 1);
 
   const again = urlsIn(await project.ok("up -d"));
   assertEquals(await ask(db!, "TABLE items"), "pen\nink");
   assertEquals([await ask(again.cache!, "GET a"), await ask(again.jobs!, "GET b")], ["1", ""]);
   await project.ok("reset db --yes");
   assertEquals([await ask(db!, "TABLE items"), await ask(again.cache!, "GET a")], ["pen", "1"]);
-  assertEquals(await project.ok("down -v"), "Stopped. Deleted the data of db, cache, jobs.\n");
+  assertEquals(
+    await project.ok("down -v --remove-orphans"),
+    "Stopped. Deleted the data of db, cache, jobs.\n",
+  );
   assertEquals(readdirSync(join(project.path, "redis-data")), ["dump.rdb"]);
   assertEquals(Deno.readTextFileSync(join(project.path, ".groundwork/.gitignore")), "*\n");
 });
@@ -140,6 +143,43 @@ test("`up --allow-shell` runs a shell script with the service's variables", asyn
   });
   const { db } = urlsIn(await project.ok("up -d --allow-shell"));
   assertEquals(await ask(db!.replace(/postgres$/, "orders"), "SELECT current_catalog"), "orders");
+});
+
+test("`up` gives the other services their ports, logins and mounted files", async () => {
+  const ports = Array.from({ length: 2 }, freePort);
+  await using project = projectWith({
+    "rabbitmq.conf": "load_definitions = /etc/definitions.json\n",
+    "definitions.json": JSON.stringify({
+      vhosts: [{ name: "/" }],
+      queues: [{ name: "emails", vhost: "/", durable: true }],
+    }),
+    "prometheus.yml": "global: { scrape_interval: 7s }\n",
+    "compose.yaml": `services:
+  rabbit:
+    image: rabbitmq:3
+    environment: [RABBITMQ_DEFAULT_USER=app, RABBITMQ_DEFAULT_PASS=word]
+    ports: ["${ports[0]}:5672"]
+    volumes: [./rabbitmq.conf:/etc/rabbitmq/rabbitmq.conf, ./definitions.json:/etc/definitions.json]
+  kafka:
+    image: wurstmeister/kafka
+    environment: { KAFKA_CREATE_TOPICS: "orders:3:1" }
+    ports: ["${ports[1]}:9092"]
+  search: { image: elasticsearch:8.15.0, environment: [ELASTIC_PASSWORD=word], ports: ["9200"] }
+  metrics:
+    image: prom/prometheus
+    ports: ["9090"]
+    volumes: [./prometheus.yml:/etc/prometheus/prometheus.yml]`,
+  });
+  const { rabbit, kafka, search, metrics } = urlsIn(await project.ok("up -d"));
+  assertEquals(rabbit, `amqp://app:word@127.0.0.1:${ports[0]}`);
+  assertEquals(kafka, `kafka://127.0.0.1:${ports[1]}`);
+  assertStringIncludes(await project.ok(`broker queues --url ${rabbit}`), "emails");
+  assertMatch(await project.ok(`broker topics --url ${kafka}`), /^orders +3\b/m);
+  const refused = await fetch(new URL(search!).origin);
+  await refused.body?.cancel();
+  assertEquals(refused.status, 401);
+  assertStringIncludes(await (await fetch(search!)).text(), "cluster_name");
+  assertStringIncludes(await (await fetch(`${metrics}/api/v1/status/config`)).text(), "7s");
 });
 
 test("`start --detach` and `reset` work from a subfolder", async () => {

@@ -1,0 +1,188 @@
+import { assertEquals, assertMatch, assertObjectMatch, assertRejects } from "@std/assert";
+import { basename } from "@std/path";
+import { folderWith } from "../testing/_test_folder.ts";
+import { ComposeError } from "./compose_error.ts";
+import { describeServer, type Plan, type Server } from "./plan.ts";
+import { LAYERED, planIn } from "./_test_project.ts";
+
+type Files = Record<string, string | Uint8Array>;
+
+async function planOf(services: string, files: Files = {}): Promise<Plan> {
+  using folder = folderWith({ "compose.yaml": `services:\n  ${services}`, ...files });
+  return await planIn(folder.path);
+}
+
+async function serverOf(keys: string, files: Files = {}): Promise<Server> {
+  return (await planOf(`one: { ${keys} }`, files)).servers[0]!;
+}
+
+Deno.test("`readPlan()` follows overrides, extends, include, anchors and env files", async () => {
+  using folder = folderWith(LAYERED);
+  const files = ["compose.yaml", "compose.override.yaml"];
+  const { servers, skipped } = await planIn(folder.path, { files }, { TAG: "8" });
+  assertEquals(servers.map(({ name, reference, port }) => [name, reference, port]), [
+    ["queue", "redis:latest", 16_380],
+    ["db", "postgres:17", 15_432],
+    ["cache", "redis:8", 16_379],
+  ]);
+  assertEquals(servers[1]!.settings, {
+    ...{ user: "app", password: "a b$", database: "app_db", version: 17 },
+    ...{ locale: "en_US.utf8", timeZone: "UTC", settings: { max_connections: "7" } },
+  });
+  assertEquals(servers[1]!.unused, ["port 5000", "APP", "ID"]);
+  assertEquals(servers[2]!.settings, {});
+  assertEquals(skipped, ["spare (needs --profile spare)"]);
+});
+
+Deno.test("`readPlan()` takes profiles, and named services with what they depend on", async () => {
+  using folder = folderWith({
+    "compose.yaml": `services:
+  web: { build: ., depends_on: { a: { condition: service_healthy }, b: { required: false } } }
+  a: { image: redis }
+  b: { image: redis, profiles: [x] }`,
+  });
+  const names = async (plan: Promise<Plan>) => (await plan).servers.map(({ name }) => name).join();
+  assertEquals(await names(planIn(folder.path)), "a");
+  assertEquals(await names(planIn(folder.path, { profiles: ["x"] })), "a,b");
+  assertEquals(await names(planIn(folder.path, {}, { COMPOSE_PROFILES: "y, x" })), "a,b");
+  assertEquals(await names(planIn(folder.path, { services: ["b"] })), "b");
+  assertEquals(await names(planIn(folder.path, { services: ["web"] })), "a");
+  await assertRejects(() => planIn(folder.path, { services: ["wbe"] }), ComposeError, '"web"?');
+});
+
+Deno.test("`readPlan()` says why it skips a service, whose variables it does not need", async () => {
+  const { skipped } = await planOf(`cache: { image: redis }
+  seed: { image: redis, command: redis-cli -h cache SET a 1 }
+  keeper: { image: confluentinc/cp-zookeeper }
+  own: { image: postgres, build: db }
+  geo: { image: "postgis/postgis:\${TAG:?}", env_file: missing.env }`);
+  assertEquals(skipped, [
+    "seed (runs a command of its own)",
+    "keeper (not needed)",
+    "own (built from this project)",
+    "geo (no such service here: docker compose up geo)",
+  ]);
+});
+
+Deno.test("`readPlan()` reads PostgreSQL's images", async () => {
+  const password = "environment: [POSTGRES_PASSWORD=x]";
+  const versionOf = async (image: string) =>
+    (await serverOf(`image: "${image}", ${password}`)).settings["version"];
+  assertEquals(await versionOf("public.ecr.aws/docker/library/postgres:14.2@sha256:00"), 14);
+  assertEquals(await versionOf("pgvector/pgvector:0.8.0-pg17"), 17);
+  assertEquals(await versionOf("postgres:alpine3.20"), undefined);
+  assertEquals((await serverOf(`image: "postgres:9.6", ${password}`)).unused, ["version 9"]);
+  const bitnami = await serverOf(
+    "image: bitnami/postgresql, environment: [POSTGRESQL_USERNAME=a, POSTGRESQL_PASSWORD=b]",
+  );
+  assertEquals(describeServer(bitnami, 1).url, "postgres://a:b@127.0.0.1:1/a");
+  const moved = await serverOf(
+    `image: postgres, command: -p 5433, ports: ["0.0.0.0:1:5433"], volumes: [./word:/word],
+      environment: [POSTGRES_PASSWORD_FILE=/word, POSTGRES_INITDB_ARGS=--locale=C -k]`,
+    { word: "secret\n" },
+  );
+  assertObjectMatch({ ...moved }, { port: 1, settings: { password: "secret", locale: "C" } });
+  assertEquals(moved.unused, ["initdb -k", "the address 0.0.0.0"]);
+});
+
+Deno.test("`readPlan()` orders init scripts by their names in the container", async () => {
+  const files = { "init/B.sql": "", "init/a.sql": "", "init/notes.txt": "", "last.sql": "" };
+  const orderIn = async (tag: string) => {
+    const { settings } = await serverOf(
+      `image: "postgres:${tag}", environment: [POSTGRES_PASSWORD=x],
+      volumes: [./init:/docker-entrypoint-initdb.d, ./last.sql:/docker-entrypoint-initdb.d/0.sql]`,
+      files,
+    );
+    return (settings["initScripts"] as string[]).map((path) => basename(path));
+  };
+  assertEquals(await orderIn("16"), ["last.sql", "a.sql", "B.sql"]);
+  assertEquals(await orderIn("16-alpine"), ["last.sql", "B.sql", "a.sql"]);
+});
+
+Deno.test("`readPlan()` reads Redis' flags, shell commands and configuration file", async () => {
+  const shell = await serverOf(
+    `image: redis, environment: [WORD=a;b],
+      command: [sh, -c, 'exec redis-server --requirepass "$$WORD" --save ""']`,
+  );
+  assertEquals(shell.settings, { password: "a;b", args: ["--save", ""] });
+  const file = await serverOf(
+    'image: redis, command: redis-server /r.conf, volumes: [./r.conf:/r.conf], ports: ["1:7000"]',
+    { "r.conf": 'port 7000\r\n# requirepass no\r\nrequirepass "a b"\r\n' },
+  );
+  assertEquals(describeServer(file, file.port!).url, "redis://default:a%20b@127.0.0.1:1");
+  const bitnami = await serverOf("image: bitnami/redis, environment: [REDIS_PASSWORD=x]");
+  assertEquals(bitnami.settings, { password: "x" });
+  const official = await serverOf("image: redis, environment: [REDIS_PASSWORD=x]");
+  assertEquals([official.settings, official.unused], [{}, ["REDIS_PASSWORD"]]);
+});
+
+Deno.test("`readPlan()` reads the images of the other services", async () => {
+  const { servers } = await planOf(`kafka:
+    image: confluentinc/cp-kafka:7.5.0
+    ports: ["9092:9092", "29092:29092"]
+    environment:
+      KAFKA_ADVERTISED_LISTENERS: IN://kafka:9092,OUT://localhost:29092
+      KAFKA_AUTO_CREATE_TOPICS_ENABLE: "false"
+      KAFKA_NUM_PARTITIONS: 3
+  panda:
+    image: docker.redpanda.com/redpandadata/redpanda
+    command: [redpanda, start, "--advertise-kafka-addr in://panda:9092,out://localhost:19092"]
+    ports: ["19092:19092"]
+  rabbit:
+    image: rabbitmq:3-management
+    environment: [RABBITMQ_DEFAULT_USER=a, RABBITMQ_DEFAULT_PASS=b, RABBITMQ_DEFAULT_VHOST=v]
+    ports: ["5672:5672", "15672:15672"]
+  search:
+    image: docker.elastic.co/elasticsearch/elasticsearch:8.15.0
+    environment: [ELASTIC_PASSWORD=x, discovery.type=single-node]
+    ports: ["9201:9200"]
+  etcd:
+    image: quay.io/coreos/etcd:v3.5.0
+    command: etcd --listen-client-urls http://0.0.0.0:4001
+    ports: ["4001:4001"]
+  metrics:
+    image: prom/prometheus
+    command: [--storage.tsdb.retention.time=48h]
+    network_mode: host`);
+  assertEquals(servers.map((server) => describeServer(server, server.port!).url), [
+    "kafka://127.0.0.1:29092",
+    "kafka://127.0.0.1:19092",
+    "amqp://a:b@127.0.0.1:5672/v",
+    "http://elastic:x@127.0.0.1:9201",
+    "http://127.0.0.1:4001",
+    "http://127.0.0.1:9090",
+  ]);
+  assertEquals(servers[0]!.settings, { autoCreateTopics: false, partitions: 3 });
+  assertEquals(servers.flatMap(({ unused }) => unused), ["port 9092", "port 15672"]);
+  assertEquals(servers[5]!.settings["retentionDays"], 2);
+});
+
+Deno.test("`readPlan()` reads files as Windows saves them", async () => {
+  const utf16 = (text: string) =>
+    new Uint8Array(Uint16Array.from(`\ufeff${text}`, (letter) => letter.charCodeAt(0)).buffer);
+  const yaml = "services:\r\n  a:\r\n    image: redis\r\n    command: --requirepass $WORD\r\n";
+  for (const save of [utf16, (text: string) => `\ufeff${text}`]) {
+    const files = { "compose.yaml": save(yaml), ".env": save("WORD = sécret \r\n") };
+    assertEquals((await planOf("", files)).servers[0]!.settings, { password: "sécret" });
+  }
+});
+
+Deno.test("`readPlan()` names the file and line of a mistake", async () => {
+  const cases: [string, RegExp, Files?][] = [
+    ["a: [", /compose\.yaml:\d: not YAML: /],
+    ["a:\n\timage: redis", /compose\.yaml:3: a tab/],
+    ["a: { image: redis }", /\.env:2: the quote of B/, { ".env": "A=1\nB='2" }],
+    ["a:\n    image: postgres", /:2: services\.a: the superuser needs a password/],
+    ["a:\n    image: redis:${TAG}", /:3: services\.a\.image: the variable TAG is not set/],
+    ["a:\n    image: redis\n    ports: [99999]", /:4: .*expected a port/],
+    ["a:\n    image: redis\n    env_file: no.env", /:4: .*there is no file "no\.env"/],
+    ["a:\n    image: redis\n    volumes: [v:/data]", /:4: .*"v" is not among the file's volumes/],
+    ["a:\n    image: redis\n    command: redis-server\u00a0--save", /:4: .*a no-break space/],
+    ["a: { extends: b }\n  b: { extends: a }", /extend each other in a circle/],
+    ["a: { image: mysql }", /^Nothing to start: skipped a \(/],
+  ];
+  for (const [services, message, files] of cases) {
+    const error = await assertRejects(() => planOf(services, files), ComposeError);
+    assertMatch(error.message, message);
+  }
+});
