@@ -1,4 +1,4 @@
-import { assert, assertEquals, assertRejects } from "@std/assert";
+import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { encodeText } from "../../_internal/text_file.ts";
@@ -138,6 +138,18 @@ Deno.test("Elasticsearch takes templates, indexes, documents and a password, in 
     assertEquals((await call(url, "/_count")).json.count, 5);
     assertEquals((await call(new URL(url).origin, "/_count")).status, 401);
   }
+});
+
+Deno.test("Elasticsearch's documents keep their digits, and an index without any exists", async () => {
+  using files = project();
+  const source = '"n":9007199254740993,"price":1.0';
+  const array = files.write("a.json", `[{${source}}]`);
+  const lines = files.write("b.json", `{"_id":9007199254740993,${source}}`);
+  await using server = await startElasticsearch({ documents: { array, lines, none: [] } });
+  for (const path of ["array/_search", "lines/_doc/9007199254740993"]) {
+    assertStringIncludes(await (await fetch(`${server.url}/${path}`)).text(), source);
+  }
+  assertEquals((await call(server.url, "/none/_count")).json.count, 0);
 });
 
 Deno.test("a document that Elasticsearch refuses is named by its line, and a stack keeps nothing", async () => {

@@ -14,10 +14,12 @@ function loadParser(): Promise<typeof import("../../parser/json/mod.ts")> {
 export class JsonFile {
   readonly path: string;
   readonly text: string;
+  readonly #parse: (text: string) => unknown;
 
   /** @throws {Error} If it cannot be read, or is not text. */
-  constructor(path: string) {
+  constructor(path: string, parse: (text: string) => unknown = JSON.parse) {
     this.path = path;
+    this.#parse = parse;
     let bytes;
     try {
       bytes = readFileSync(path);
@@ -32,7 +34,7 @@ export class JsonFile {
   /** Parses the whole file, or a part of it that begins in a line. */
   async parse(text: string = this.text, firstLine = 1): Promise<unknown> {
     try {
-      return JSON.parse(text);
+      return this.#parse(text);
     } catch (error) {
       const { JsonDocument, JsonSyntaxError } = await loadParser();
       try {

@@ -3,6 +3,8 @@ import { assertEquals, assertRejects } from "@std/assert";
 import amqp from "npm:amqplib@2.0.1";
 import { Kafka, logLevel, Partitioners } from "npm:kafkajs@2.2.4";
 import { until } from "../../../_internal/testing/until.ts";
+import { deadline } from "../../../_internal/time.ts";
+import { KafkaClient } from "../../../rpc/broker/client/mod.ts";
 import { startBroker, type TestService } from "../../testing/mod.ts";
 
 async function connect(url: string) {
@@ -128,6 +130,45 @@ Deno.test("a kafkajs application survives the broker's `reset()`", async () => {
   }
   assertEquals([got, joins], [["order 0", "order 1", "order 2"], 1]);
   assertEquals((await admin.listTopics()).sort(), ["audit", "orders"]);
+});
+
+Deno.test("a kafkajs consumer that is reconnecting survives the broker's `reset()`", async () => {
+  await using server = await startBroker({ topics: { t: 1 } });
+  await using parts = new AsyncDisposableStack();
+  const client = parts.use(await KafkaClient.connect(server.env.KAFKA_URL!));
+  const consumer = kafkaOf(server).consumer({ groupId: "app", maxWaitTimeInMs: 50 });
+  parts.defer(() => consumer.disconnect());
+  const got: string[] = [];
+  const fetched = new Promise((resolve) => consumer.on(consumer.events.FETCH, resolve));
+  await consumer.subscribe({ topic: "t" });
+  await consumer.run({
+    eachMessage: ({ message }) => Promise.resolve(void got.push(String(message.value))),
+  });
+  await fetched;
+  for (const value of ["first", "after a cut", "after a restart"]) {
+    await server.reset();
+    await client.producer().send("t", { value });
+    await until(() => got.includes(value));
+    await (value === "first" ? server.cutConnections() : server.restart());
+  }
+});
+
+Deno.test("after the broker's `reset()`, a member that has vanished does not delay its group", async () => {
+  await using server = await startBroker({ topics: { t: 1 } });
+  const program = `
+    import { Kafka } from "npm:kafkajs@2.2.4";
+    const consumer = new Kafka({ brokers: [Deno.args[0]], logLevel: 0 }).consumer({ groupId: "g" });
+    await consumer.subscribe({ topic: "t" });
+    await consumer.run({ eachMessage() {} });
+    Deno.exit();`;
+  const args = ["eval", "--no-config", program, server.env.KAFKA_BROKERS!];
+  assertEquals((await new Deno.Command(Deno.execPath(), { args }).output()).code, 0);
+  await server.reset();
+  await using client = await KafkaClient.connect(server.env.KAFKA_URL!);
+  await client.producer().send("t", { value: "new" });
+  const consumer = client.consumer({ groupId: "g", topics: ["t"] });
+  const records = await deadline(consumer.poll(), 10_000, () => []);
+  assertEquals(records.length, 1);
 });
 
 Deno.test("the broker's `reset()` restores a topic's records and a group's offset for kafkajs", async () => {

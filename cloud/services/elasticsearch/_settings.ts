@@ -1,5 +1,6 @@
 /** The templates, indexes and documents of the service's settings. */
 import type { SearchHandler } from "../../../kv/search/mod.ts";
+import { JsonNumber, parse, stringify } from "../../../parser/json/mod.ts";
 import { JsonFile } from "../../stack/json_file.ts";
 import type { ElasticsearchSettings } from "./definition.ts";
 
@@ -8,7 +9,6 @@ type Json = Record<string, unknown>;
 /** An operation of the bulk API. */
 interface Entry {
   readonly action: Json;
-  /** As text, which keeps the digits of large numbers. */
   readonly source: string;
   fail(reason: string): Error | Promise<Error>;
 }
@@ -17,11 +17,17 @@ const BATCH_LENGTH = 2 ** 22;
 const BATCH_DOCUMENTS = 1_000;
 
 function isObject(value: unknown): value is Json {
-  return typeof value === "object" && value !== null && !Array.isArray(value);
+  return typeof value === "object" && value !== null && !Array.isArray(value) &&
+    !(value instanceof JsonNumber);
 }
 
 function isPath(value: unknown): value is string {
   return typeof value === "string";
+}
+
+/** Keeps numbers as they are written: `1.0` maps a field as a float, and a long may not fit a double. */
+function parseExactly(text: string): unknown {
+  return parse(text, { numbers: "source" });
 }
 
 function call(handler: SearchHandler, method: string, path: string, body?: string) {
@@ -58,8 +64,8 @@ function requestsOf(kind: "index" | "template", given: ElasticsearchSettings["in
 async function entryOf(document: unknown, fail: Entry["fail"], text?: string): Promise<Entry> {
   if (!isObject(document)) throw await fail("a document must be an object");
   const { _id: id, ...fields } = document;
-  if (id === undefined) return { action: {}, source: text ?? JSON.stringify(document), fail };
-  return { action: { _id: id }, source: JSON.stringify(fields._source ?? fields), fail };
+  if (id === undefined) return { action: {}, source: text ?? stringify(document)!, fail };
+  return { action: { _id: String(id) }, source: stringify(fields._source ?? fields)!, fail };
 }
 
 /** Returns the parameters of a line such as `{"index":{"_id":"1"}}`. */
@@ -67,7 +73,7 @@ function actionOf(line: unknown): Json | undefined {
   const [[name, action] = [], other] = isObject(line) ? Object.entries(line) : [];
   if (other !== undefined || name !== "index" && name !== "create" || !isObject(action)) return;
   if (!Object.keys(action).every((key) => /^_|^routing$/.test(key))) return;
-  return { _id: action._id, routing: action.routing };
+  return { _id: action._id?.toString(), routing: action.routing };
 }
 
 /** Reads an array, a document on each line, or the lines of a bulk request. */
@@ -94,7 +100,7 @@ async function* entriesIn(file: JsonFile): AsyncGenerator<Entry> {
 }
 
 async function* entriesOf(index: string, given: unknown): AsyncGenerator<Entry> {
-  if (isPath(given)) return yield* entriesIn(new JsonFile(given));
+  if (isPath(given)) return yield* entriesIn(new JsonFile(given, parseExactly));
   if (!Array.isArray(given)) {
     throw new TypeError(`The documents of ${index} must be an array, or the path of a file`);
   }
@@ -105,9 +111,13 @@ async function* entriesOf(index: string, given: unknown): AsyncGenerator<Entry> 
 }
 
 async function send(handler: SearchHandler, index: string, entries: Entry[]): Promise<void> {
-  if (entries.length === 0) return;
+  if (entries.length === 0) {
+    // This fails, without harm, if the index exists.
+    await (await call(handler, "PUT", encodeURIComponent(index))).text();
+    return;
+  }
   const lines = entries.map(({ action, source }) =>
-    `${JSON.stringify({ create: action })}\n${source}\n`
+    `${stringify({ create: action })}\n${source}\n`
   );
   const path = `${encodeURIComponent(index)}/_bulk?refresh=true`;
   const { error, items } = await (await call(handler, "POST", path, lines.join(""))).json();

@@ -177,14 +177,24 @@ class Reader {
     const destination = field<string>(item, "destination", NAME);
     // Every queue is bound to the default exchange.
     if (source === "") return;
-    if (source.startsWith("amq.rabbitmq.") || destination.startsWith("amq.gen-")) {
-      return void this.ignored.add(`the binding from ${source} to ${destination}`);
+    const vhost = this.#vhostOf(item);
+    const target = field<"queue" | "exchange">(
+      item,
+      "destination_type",
+      oneOf("queue", "exchange"),
+    );
+    const host = this.topology.host(vhost);
+    // RabbitMQ skips these too. Its own exports have them, since they leave out internal exchanges.
+    if (!host.exchanges.has(source) || !host[`${target}s`].has(destination)) {
+      return void this.ignored.add(
+        `the binding from ${source} to ${destination}, which lacks an end`,
+      );
     }
     this.#declare({
       kind: "binding",
-      vhost: this.#vhostOf(item),
+      vhost,
       source,
-      target: field<"queue">(item, "destination_type", oneOf("queue", "exchange")),
+      target,
       destination,
       routingKey: field(item, "routing_key", NAME, ""),
       arguments: this.#argumentsOf(item),

@@ -25,7 +25,10 @@ const SHOP = {
     { name: "orders", vhost: "shop", arguments: { "x-max-length": 9, "x-queue-version": 2 } },
     { name: "scratch", vhost: "shop", durable: false },
   ],
-  bindings: [{ ...BINDING, destination: "orders", routing_key: "order.*" }],
+  bindings: [{ ...BINDING, destination: "orders", routing_key: "order.*" }, {
+    ...BINDING,
+    destination: "x",
+  }],
 };
 
 function connect(broker: Broker, login: string, vhost = "shop"): Promise<AmqpClient> {
@@ -47,7 +50,7 @@ Deno.test("`definitions` declares what is missing at each start, and names what 
     assertEquals(queues.map((one) => [one.name, one.ready]), [["orders", ready], ["scratch", 0]]);
     assertEquals(warnings, [
       "these parts of the definitions have no effect: policies (short); the tags of users; " +
-      "the argument x-queue-version",
+      "the argument x-queue-version; the binding from events to x, which lacks an end",
     ]);
   }
 });
@@ -100,7 +103,7 @@ Deno.test("`definitions` or `topics` with a fault are refused before the data fo
     [{ queues: [{ name: "a", arguments: { "x-message-ttl": "5" } }] }, "/queues/0", "invalid arg"],
     [{ exchanges: [{ name: "a", type: "x-random" }] }, "/exchanges/0", "unknown exchange type"],
     [{ users: [{ name: "a", password_hash: "plain" }] }, "/users/0", "not a salted sha256 hash"],
-    [{ ...SHOP, bindings: [{ ...BINDING, destination: "x" }] }, "/bindings/0", "no queue 'x'"],
+    [{ ...SHOP, bindings: [BINDING] }, "/bindings/0", '"destination" is missing'],
     [{ ...SHOP, permissions: [{ user: "app", ...ALL, read: "(" }] }, "/permissions/0", "regular"],
   ];
   for (const [definitions, pointer, reason] of cases) {

@@ -70,6 +70,7 @@ export class Group {
   readonly #offered = new Set<string>();
   #timer: Timer | undefined;
   #isGathering = false;
+  readonly #doubted = new Set<Member>();
 
   constructor(context: GroupContext, id: string, stored?: StoredGroup) {
     this.#context = context;
@@ -117,6 +118,7 @@ export class Group {
 
   /** Restarts a member's session. One that waits for the others cannot send heartbeats. */
   #touch(member: Member): void {
+    this.#doubted.delete(member);
     member.timer?.cancel();
     member.timer = this.#context.clock.after(member.sessionTimeoutMs, () => {
       if (member.onJoin || member.onSync) return this.#touch(member);
@@ -135,6 +137,7 @@ export class Group {
     member.timer?.cancel();
     this.#answer(member, error);
     this.#members.delete(member.memberId);
+    this.#doubted.delete(member);
   }
 
   #static(instanceId: string | null): Member | undefined {
@@ -177,11 +180,14 @@ export class Group {
     if (members.every((member) => member.onJoin)) this.#endJoin();
   }
 
-  /** Removes the members whose connections have ended, without waiting for their sessions to end. */
-  dropDisconnected(): void {
-    const gone = [...this.#members.values()].filter(({ signal }) => signal?.aborted ?? true);
-    for (const member of gone) this.#remove(member, "unknown_member_id");
-    if (gone.length > 0) this.rebalance();
+  /**
+   * Marks the members whose connections have ended. One that is not heard from again makes way for the next new
+   * member, without the wait for the end of its session.
+   */
+  doubtDisconnected(): void {
+    for (const member of this.#members.values()) {
+      if (member.signal?.aborted ?? true) this.#doubted.add(member);
+    }
   }
 
   #startTimer(timeouts: number[], run: () => void): void {
@@ -259,6 +265,7 @@ export class Group {
   async join(request: Request<"JoinGroup">, call: Call): Promise<NewResponse<"JoinGroup">> {
     const { instanceId, sessionTimeoutMs, rebalanceTimeoutMs } = request;
     const isNew = request.memberId === "" || this.#offered.delete(request.memberId);
+    for (const member of isNew ? this.#doubted : []) this.#remove(member, "unknown_member_id");
     const known = isNew ? this.#static(instanceId) : this.#find(request);
     this.#checkJoin(request, known);
     const memberId = request.memberId ||

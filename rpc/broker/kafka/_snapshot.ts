@@ -92,7 +92,7 @@ async function restoreTopics(context: SnapshotContext, snapshot: KafkaSnapshot):
 export async function restore(context: SnapshotContext, snapshot: KafkaSnapshot): Promise<void> {
   const { groups, transactions, log } = context.coordinator.require();
   await transactions.abortAll();
-  for (const group of groups.all()) group.dropDisconnected();
+  for (const group of groups.all()) group.doubtDisconnected();
   await restoreTopics(context, snapshot);
   const offsets: Committed[] = [];
   const rebase = async (old: Omit<Committed, "topicId">) => {
