@@ -1,4 +1,4 @@
-/** Loki's configuration file: https://grafana.com/docs/loki/latest/configure/. */
+/** Loki's configuration file, of which the port, the limits and the retention have an effect. */
 import { dirname } from "@std/path";
 import { readText, Settings, toTree } from "../../../_internal/cli/yaml.ts";
 import type { LogHttpLimits, LogStoreLimits } from "../../../kv/logs/mod.ts";

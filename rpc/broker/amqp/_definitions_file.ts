@@ -1,6 +1,6 @@
 /**
- * RabbitMQ's `definitions.json`, as `rabbitmqctl export_definitions` and the management API write it:
- * https://www.rabbitmq.com/docs/definitions. A password hash is the base64 of a salt of four bytes, followed
+ * RabbitMQ's `definitions.json`, as `rabbitmqctl export_definitions` and the management API write it.
+ * A password hash is the base64 of a salt of four bytes, followed
  * by the digest of that salt and the password.
  */
 import { Buffer } from "node:buffer";
