@@ -1,6 +1,6 @@
 /** Scripts that fill a service's folder at its first start. */
 import { existsSync, readdirSync, readFileSync, renameSync, rmSync, statSync } from "node:fs";
-import { dirname, join } from "@std/path";
+import { dirname, join } from "node:path";
 import { makePrivateFolder } from "../../_internal/disk/private_files.ts";
 import { messageOf } from "../../_internal/message_of.ts";
 import { decodeText } from "../../_internal/text_file.ts";

@@ -42,8 +42,3 @@ export async function createDatabases(engine: Engine, settings: PostgresSettings
     });
   }
 }
-
-/** Returns the module that runs `initScripts` and `init`, which most starts do without. */
-export function loadInitScripts(): Promise<typeof import("./init_scripts.ts")> {
-  return import(new URL("./init_scripts.ts", import.meta.url).href);
-}

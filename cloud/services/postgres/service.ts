@@ -9,7 +9,7 @@ import { EngineView, sqlPage } from "./page.ts";
 import { PortMemory, portProblemOf } from "../../stack/ports.ts";
 import { fillOnce, scriptError } from "../../stack/first_start.ts";
 import { ScriptError } from "./_script.ts";
-import { createDatabases, engineOptionsOf, loadInitScripts } from "./_setup.ts";
+import { createDatabases, engineOptionsOf } from "./_setup.ts";
 import { reportCommands } from "../../stack/traffic.ts";
 import type { ConsolePage, Endpoint, Service, ServiceContext } from "../../stack/service.ts";
 import { loginOf, POSTGRES, type PostgresSettings } from "./definition.ts";
@@ -36,7 +36,9 @@ async function fill(
   log: (line: string) => void,
 ): Promise<void> {
   const print = (line: string) => log(`${POSTGRES.name}: ${line}`);
-  const { runInitScripts } = await loadInitScripts();
+  // A URL, since Deno reads all that a literal `import()` leads to before the program starts.
+  const url = new URL("./init_scripts.ts", import.meta.url);
+  const { runInitScripts }: typeof import("./init_scripts.ts") = await import(url.href);
   await using engine = await Engine.open(undefined, engineOptionsOf(settings));
   await createDatabases(engine, settings);
   await runInitScripts(engine, settings, { print, warn: print }).catch((error) => {

@@ -7,11 +7,12 @@ import { Engine } from "../../../orm/engine/mod.ts";
 import { passwordSockets } from "../../../orm/engine/internal.ts";
 import type { Backend } from "../../testing/backend.ts";
 import { migrate } from "./_migrations.ts";
-import { createDatabases, engineOptionsOf, loadInitScripts } from "./_setup.ts";
+import { createDatabases, engineOptionsOf } from "./_setup.ts";
 import { PostgresSession, type SessionHost } from "./_testing_session.ts";
 import { TestServiceError } from "../../testing/test_service_error.ts";
 import { runThread } from "../../testing/thread.ts";
 import { loginOf, POSTGRES, type PostgresSettings } from "./definition.ts";
+import { runInitScripts } from "./init_scripts.ts";
 
 /** `migrations` is a folder. It and `prepare` are `true` if a function will use the server's port. */
 const setup: PostgresSettings & { migrations?: string | true; prepare?: true } = workerData;
@@ -98,7 +99,6 @@ await runThread<Engine>(POSTGRES, {
     });
     await createDatabases(engine, setup);
     if (setup.initScripts ?? setup.init) {
-      const { runInitScripts } = await loadInitScripts();
       await runInitScripts(engine, setup, { print() {}, warn }).catch(({ message }) => {
         throw new TestServiceError("migration_failed", `Cannot run the init script ${message}`);
       });

@@ -15,11 +15,13 @@ import {
   type RespValue,
   utf8ByteString,
 } from "../../../cache/redis/mod.ts";
+import { readScripts } from "../../stack/first_start.ts";
 import type { Backend } from "../../testing/backend.ts";
 import { HOSTNAME } from "../../testing/control.ts";
 import { runThread } from "../../testing/thread.ts";
 import { TestServiceError } from "../../testing/test_service_error.ts";
 import { keyOf, readSetup, type RedisSetup } from "./_settings.ts";
+import { runScripts } from "./_setup.ts";
 import { REDIS, type RedisSettings } from "./definition.ts";
 
 /** The commands that fill an empty server. */
@@ -169,9 +171,6 @@ await runThread<RedisData>(REDIS, {
     // The URL shows it also if it comes from `args` or `config`.
     if (setup.password !== undefined) settings.password = setup.password;
     if (settings.init === undefined) return [];
-    const { readScripts, runScripts }: typeof import("./init_scripts.ts") = await import(
-      new URL("./init_scripts.ts", import.meta.url).href
-    );
     await using server = await startServer();
     const scriptError = (place: string, cause: unknown) =>
       new TestServiceError(
