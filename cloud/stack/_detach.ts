@@ -49,7 +49,7 @@ export async function detach(args: readonly string[]): Promise<number | undefine
     detached: true,
     windowsHide: true,
     stdio: ["ignore", "pipe", "pipe"],
-    env: { ...process.env, [VARIABLE]: programName() },
+    env: { ...process.env, [VARIABLE]: programName(), DENO_USR2_MEMORY_TRIM: "1" },
   });
   const exit = once(child, "exit");
   let isInterrupted = false;
@@ -71,6 +71,17 @@ export function isDetached(): boolean {
   return isDetachedProcess;
 }
 
+/**
+ * After the first start of an installation, 90 MB that Deno's parser has freed stay with the allocator. On
+ * Linux, with `DENO_USR2_MEMORY_TRIM`, Deno returns them to the system at this signal.
+ */
+function releaseFreeMemory(): void {
+  if (Deno.build.os !== "linux") return;
+  // The signal would end a Deno that does not know the variable.
+  Deno.addSignalListener("SIGUSR2", () => {});
+  Deno.kill(Deno.pid, "SIGUSR2");
+}
+
 /** Lets the process that waits for this one end. Nobody reads the standard streams after it. */
 export function reportReady(): void {
   for (const stream of [Deno.stdout, Deno.stderr]) {
@@ -80,4 +91,5 @@ export function reportReady(): void {
       // It has been killed.
     }
   }
+  releaseFreeMemory();
 }
