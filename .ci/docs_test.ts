@@ -20,7 +20,7 @@ Deno.test("ARCHITECTURE.md is short, and names files that exist", () => {
   const text = Deno.readTextFileSync(join(ROOT, "ARCHITECTURE.md"));
   assert(text.split(/\s+/).length <= 2_500);
   const files = listFiles().map((path) => `/${path}`);
-  const missing = [...text.matchAll(/`([\w./]+(?:\.ts|\/))`/g)].map(([, path]) => path)
+  const missing = [...text.matchAll(/`([\w./]+(?:\.ts|\/))`/g)].map(([, path]) => path!)
     .filter((path) => !path.includes("NAME") && !files.some((file) => file.includes(`/${path}`)));
   assertEquals(missing, []);
 });
