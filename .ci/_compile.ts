@@ -22,7 +22,7 @@ const STD = /(\bfrom |\bimport\(|\bimport\.meta\.resolve\(|^import )(["'])@std\/
 /** Workers, and programs that are started, by the URL of their file. */
 const FILE_URL = /(new URL\(\s*"|import\.meta\.resolve\(\s*")(\.{1,2}\/[^"]+)\.ts"/g;
 
-const COMPILER = ["_compile.ts", "_rewrite.ts"]
+const COMPILER = ["_compile.ts", "_module_parts.ts", "_rewrite.ts"]
   .map((name) => Deno.readTextFileSync(join(ROOT, ".ci", name))).join();
 
 export function writeFile(path: string, text: string): void {
@@ -70,36 +70,25 @@ export function compileScript(path: string, source: string, stdFolder: string): 
   });
 }
 
-/** Turns a compiled module into CommonJS whose relative imports end in `.cjs`. */
-export function compileCommonJs(code: string): string {
-  return cached(["commonjs", code], () => {
-    const source = code.replaceAll(
-      "import.meta.url",
-      'require("node:url").pathToFileURL(__filename.replace(/cjs$$/, "js")).href',
-    ).replaceAll(/import\.meta\.resolve\(/g, "require.resolve(").replaceAll(
-      "import.meta.main",
-      "false",
-    );
-    const compilerOptions = {
-      target: ts.ScriptTarget.ES2023,
-      module: ts.ModuleKind.CommonJS,
-      esModuleInterop: true,
-    };
-    return ts.transpileModule(source, { compilerOptions }).outputText
-      .replaceAll(/require\("(\.[^"]+)\.js"\)/g, 'require("$1.cjs")');
-  });
+/** Compiles TypeScript that imports only `node:` modules to CommonJS. */
+export function compileCommonJs(source: string): string {
+  const compilerOptions = {
+    target: ts.ScriptTarget.ES2023,
+    module: ts.ModuleKind.CommonJS,
+    esModuleInterop: true,
+  };
+  return ts.transpileModule(source, { compilerOptions }).outputText;
 }
 
 /**
- * Bundles the parts of `@std` that some compiled files import into `stdFolder` of `out`. `std` is the
- * argument that `.ci/std.ts` printed, if any.
+ * Bundles the parts of `@std` that some compiled files import into modules of `stdFolder`, by their
+ * paths. `std` is the argument that `.ci/std.ts` printed, if any.
  */
 export async function vendorStd(
-  out: string,
   stdFolder: string,
   scripts: Iterable<string>,
   std: string[],
-): Promise<void> {
+): Promise<Map<string, string>> {
   const pattern = new RegExp(`/${stdFolder}/([\\w-]+)\\.js"`, "g");
   const used = new Set(
     [...scripts].flatMap((code) => [...code.matchAll(pattern)].map(([, name]) => name!)),
@@ -111,24 +100,19 @@ export async function vendorStd(
       Deno.writeTextFileSync(path, `export * from "@std/${name.replace("_", "/")}";\n`);
       return path;
     });
-    const target = join(out, stdFolder);
+    const target = join(folder, "out");
     const map = std.length > 0 ? std : [`--config=${join(ROOT, "deno.json")}`];
-    await bundle(["--code-splitting", ...map, `--outdir=${target}`, ...entries]);
-    for (const { name } of Deno.readDirSync(target)) {
-      const code = withoutPaths(Deno.readTextFileSync(join(target, name)));
-      writeFile(join(target, name), redirectBuiltIns(code, `../${NODE_FOLDER}`));
+    const flags = ["--quiet", "--platform=deno", "--external=node:*", "--code-splitting", ...map];
+    if (!await deno(["bundle", ...flags, `--outdir=${target}`, ...entries])) {
+      throw new Error("deno bundle has failed");
     }
+    const texts = [...Deno.readDirSync(target)].map(({ name }) => {
+      // The bundler's comments give each part's path on this machine.
+      const code = Deno.readTextFileSync(join(target, name)).replaceAll(/^\/\/ \S*\/\S*\n/gm, "");
+      return [`${stdFolder}/${name}`, redirectBuiltIns(code, `../${NODE_FOLDER}`)] as const;
+    });
+    return new Map(texts.sort(([one], [other]) => one < other ? -1 : 1));
   } finally {
     Deno.removeSync(folder, { recursive: true });
   }
-}
-
-export async function bundle(args: string[]): Promise<void> {
-  const flags = ["--quiet", "--platform=deno", "--external=node:*"];
-  if (!await deno(["bundle", ...flags, ...args])) throw new Error("deno bundle has failed");
-}
-
-/** Removes the comments in which the bundler gives each part's path on this machine. */
-export function withoutPaths(code: string): string {
-  return code.replaceAll(/^\/\/ \S*\/\S*\n/gm, "");
 }

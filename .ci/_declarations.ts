@@ -1,6 +1,6 @@
-/** Writes the declarations of the npm package, for ES modules and for CommonJS. */
+/** Writes the declarations of the npm package once, as CommonJS, which ES modules can import too. */
 import { join } from "@std/path";
-import { dirname, join as joinPosix } from "@std/path/posix";
+import { basename, dirname, join as joinPosix } from "@std/path/posix";
 import ts from "npm:typescript@5.9.3";
 import { cached, NODE_FOLDER, relativeSpecifier, writeFile } from "./_compile.ts";
 import { run } from "./_installed.ts";
@@ -73,8 +73,14 @@ export async function writeDeclarations(out: string): Promise<void> {
     ["declarations", globals, ...sources],
     () => JSON.stringify(declare(globals)),
   );
+  const entries = new Set(Object.values(readConfig().exports).map((path) => joinPosix(path)));
   for (const [path, text] of JSON.parse(json) as [string, string][]) {
-    writeFile(join(out, path.replace(/ts$/, "d.ts")), text.replaceAll(RELATIVE, '$1$2.js"'));
     writeFile(join(out, path.replace(/ts$/, "d.cts")), text.replaceAll(RELATIVE, '$1$2.cjs"'));
+    if (!entries.has(path)) continue;
+    // From CommonJS, a default export would be the whole module.
+    const forModules = /^export default /m.test(text)
+      ? text.replaceAll(RELATIVE, '$1$2.cjs"')
+      : `export * from "./${basename(path, ".ts")}.cjs";\n`;
+    writeFile(join(out, path.replace(/ts$/, "d.ts")), forModules);
   }
 }

@@ -5,6 +5,7 @@ import { existsSync, readdirSync } from "node:fs";
 import { homedir, tmpdir } from "node:os";
 import { findNode, NODE_VERSIONS, NPM, run } from "./_installed.ts";
 import { findUncovered } from "./_node_gaps.ts";
+import { describeSize, measure, SIZE_LIMITS } from "./_package_size.ts";
 import { readConfig, ROOT } from "./_project.ts";
 import { hasCommonJs } from "./pack.ts";
 
@@ -64,6 +65,7 @@ async function checkCommonJs(folder: string, node: string): Promise<void> {
     for (const name of ${JSON.stringify(names)}) require(name);
     const { RedisServer } = require("${PACKAGE}/cache/redis");
     const { RedisClient } = require("${PACKAGE}/cache/redis_client");
+    if (require("${PACKAGE}/web").App !== require("${PACKAGE}/web/app").App) throw "Two classes";
     RedisServer.start({ port: 0 }).then(async (server) => {
       const redis = await RedisClient.connect(server.url);
       console.log(await redis.incr("n"), require.resolve("${PACKAGE}/web").slice(-4));
@@ -96,6 +98,12 @@ function checkContents(root: string): void {
 /** Checks the tarball that is installed in a folder. */
 export async function checkOnNode(folder: string): Promise<void> {
   const root = join(folder, "node_modules", PACKAGE);
+  const size = measure(root);
+  assert(
+    size.bytes <= SIZE_LIMITS.bytes && size.files <= SIZE_LIMITS.files,
+    `The package installs ${describeSize(size)}, and its limit is ${describeSize(SIZE_LIMITS)}`,
+  );
+  console.log(`ok     ${describeSize(size)}`);
   checkContents(root);
   console.log("ok     the notices and the manual");
   for (const name of ["built_ins.mjs", "install_built_ins.mjs"]) {

@@ -8,7 +8,7 @@ import ts from "npm:typescript@5.9.3";
 import { NODE_FOLDER } from "./_compile.ts";
 import { run } from "./_installed.ts";
 import { readConfig, ROOT } from "./_project.ts";
-import { freeNames, METHODS, parseScript } from "./_rewrite.ts";
+import { freeNames, METHODS, parseScript, roleOf } from "./_rewrite.ts";
 import { NEEDS_DENO } from "./pack.ts";
 
 /** Uses that Node.js never reaches, or that are checked for first, as `file: name`. */
@@ -57,21 +57,25 @@ async function findGaps(node: string, tree: string): Promise<Gaps> {
   return { names, methods: methodsOf(lacked).difference(methodsOf(onNode)).difference(METHODS) };
 }
 
-/** Lists the gaps that some compiled code uses, and adds the names that it defines to `defined`. */
-export function usedGaps(code: string, gaps: Gaps, defined: Set<string>): Set<string> {
+/** Lists the gaps that compiled code uses, by position, and adds the names it defines to `defined`. */
+export function usedGaps(code: string, gaps: Gaps, defined: Set<string>): [number, string][] {
   const file = parseScript(code);
   const free = freeNames(file);
-  const used = free.intersection(gaps.names);
+  const used: [number, string][] = [];
   (function visit(node: ts.Node): void {
-    if (ts.isPropertyAccessExpression(node)) {
+    if (ts.isIdentifier(node)) {
+      const isGap = free.has(node.text) && gaps.names.has(node.text) && roleOf(node) === "use";
+      if (isGap) used.push([node.end, node.text]);
+    } else if (ts.isPropertyAccessExpression(node)) {
       const owner = ts.isIdentifier(node.expression) ? node.expression.text : "";
       const name = `${owner}.${node.name.text}`;
-      if (gaps.names.has(name) && (free.has(owner) || owner === "Deno")) used.add(name);
-      else if (
+      if (gaps.names.has(name) && (free.has(owner) || owner === "Deno")) {
+        used.push([node.end, name]);
+      } else if (
         gaps.methods.has(node.name.text) && ts.isCallExpression(node.parent) &&
         node.parent.expression === node
       ) {
-        used.add(`.${node.name.text}`);
+        used.push([node.end, `.${node.name.text}`]);
       }
     } else if ((ts.isClassElement(node) || ts.isObjectLiteralElementLike(node)) && node.name) {
       defined.add(`.${node.name.getText()}`);
@@ -92,7 +96,7 @@ export async function findUncovered(node: string, tree: string): Promise<string[
       .map(([, path]) => joinPosix(path.replace(/ts$/, "js"))),
   );
   const defined = new Set<string>();
-  const uses: [path: string, name: string][] = [];
+  const uses = new Set<string>();
   for (const path of paths) {
     if (dirname(path) === NODE_FOLDER || /(?:^|\/)cli\.js$/.test(path)) {
       continue;
@@ -104,8 +108,11 @@ export async function findUncovered(node: string, tree: string): Promise<string[
       continue; // A string that only looks like a specifier.
     }
     for (const [, target] of code.matchAll(SCRIPT)) paths.add(joinPosix(dirname(path), target!));
-    for (const name of usedGaps(code, gaps, defined)) uses.push([path, name]);
+    // A comment begins each module of a chunk.
+    const starts = [...code.matchAll(/^\/\/ (\S+)\.ts$/gm)];
+    for (const [position, name] of usedGaps(code, gaps, defined)) {
+      uses.add(`${starts.findLast(({ index }) => index < position)![1]}.js: ${name}`);
+    }
   }
-  return uses.filter(([, name]) => !defined.has(name)).map((use) => use.join(": "))
-    .filter((use) => !GUARDED.has(use));
+  return [...uses].filter((use) => !defined.has(use.split(": ")[1]!) && !GUARDED.has(use));
 }

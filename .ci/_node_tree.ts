@@ -3,6 +3,8 @@ import { dirname, join } from "@std/path/posix";
 import { cpSync, existsSync, symlinkSync } from "node:fs";
 import { CACHE, compileScript, vendorStd, writeFile } from "./_compile.ts";
 import { NPM, run } from "./_installed.ts";
+import type { Linked } from "./_link.ts";
+import { finalText } from "./pack.ts";
 import { listFiles, listPublished, ROOT } from "./_project.ts";
 
 const STD_FOLDER = "_test_std";
@@ -25,9 +27,20 @@ async function installPackages(tree: string, packages: Map<string, string>): Pro
   }
 }
 
+/** Makes each module of the package importable, by adding exports to the chunks that hold them. */
+export function exposeModules(tree: string, linked: Linked): void {
+  for (const [path, code] of linked.files) {
+    const file = join(tree, path);
+    if (!existsSync(file) || Deno.readTextFileSync(file) !== finalText(code)) {
+      throw new Error(`The tarball's ${path} is from other sources: run \`deno task pack\` again`);
+    }
+  }
+  for (const [path, code] of linked.forTests()) writeFile(join(tree, path), finalText(code));
+}
+
 /**
  * Compiles `sources`, and the helpers that they import, as the package was compiled. The package's
- * own files stay as the tarball has them.
+ * own code stays as the tarball has it.
  */
 export async function addTests(
   tree: string,
@@ -61,8 +74,9 @@ export async function addTests(
     scripts.push(code);
     writeFile(join(tree, path.replace(/ts$/, "js")), code);
   }
-  await Promise.all([
-    vendorStd(tree, STD_FOLDER, [...scripts, `/${STD_FOLDER}/assert.js"`], std),
+  const [vendored] = await Promise.all([
+    vendorStd(STD_FOLDER, [...scripts, `/${STD_FOLDER}/assert.js"`], std),
     installPackages(tree, packages),
   ]);
+  for (const [path, code] of vendored) writeFile(join(tree, path), code);
 }

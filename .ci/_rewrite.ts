@@ -58,19 +58,26 @@ function isPlain(node: ts.Expression): boolean {
       !/^(?:find|reduce)$/.test(node.expression.name.text) && isPlain(node.expression.expression);
 }
 
+/** Tells what an identifier is: a variable's declaration or use, or a property or a label. */
+export function roleOf(node: ts.Identifier): "declaration" | "use" | "other" {
+  const parent = node.parent as
+    & ts.Node
+    & Partial<Record<"name" | "propertyName" | "label", ts.Node>>;
+  if (parent.propertyName === node || parent.label === node) return "other";
+  if (parent.name !== node || ts.isShorthandPropertyAssignment(parent)) return "use";
+  const isProperty = ts.isPropertyAccessExpression(parent) || ts.isMetaProperty(parent) ||
+    ts.isObjectLiteralElementLike(parent) || ts.isClassElement(parent);
+  return isProperty ? "other" : "declaration";
+}
+
 /** Finds the names that a file uses and declares nowhere. */
 export function freeNames(file: ts.SourceFile): Set<string> {
   const used = new Set<string>();
   const declared = new Set<string>();
   (function visit(node: ts.Node): void {
     if (!ts.isIdentifier(node)) return void ts.forEachChild(node, visit);
-    const parent = node.parent as ts.Node & Partial<Record<"name" | "propertyName", ts.Node>>;
-    if (parent.propertyName === node || ts.isLabeledStatement(parent)) return;
-    if (parent.name !== node || ts.isShorthandPropertyAssignment(parent)) used.add(node.text);
-    else if (
-      !ts.isPropertyAccessExpression(parent) && !ts.isObjectLiteralElementLike(parent) &&
-      !ts.isClassElement(parent)
-    ) declared.add(node.text);
+    const role = roleOf(node);
+    if (role !== "other") (role === "use" ? used : declared).add(node.text);
   })(file);
   return used.difference(declared);
 }
@@ -78,21 +85,6 @@ export function freeNames(file: ts.SourceFile): Set<string> {
 /** Parses compiled code. */
 export function parseScript(code: string): ts.SourceFile {
   return ts.createSourceFile("file.js", code, ts.ScriptTarget.Latest, true);
-}
-
-/** Lists the names that a compiled module exports. */
-export function exportedNames(code: string): string[] {
-  return parseScript(code).statements.flatMap((statement) => {
-    if (ts.isExportDeclaration(statement) && statement.exportClause) {
-      const clause = statement.exportClause;
-      return (ts.isNamedExports(clause) ? clause.elements : [clause]).map(({ name }) => name.text);
-    }
-    if (!statement.getText().startsWith("export ")) return [];
-    if (statement.getText().startsWith("export default ")) return ["default"];
-    return (ts.isVariableStatement(statement)
-      ? [...statement.declarationList.declarations]
-      : [statement as ts.FunctionDeclaration]).flatMap(({ name }) => name?.getText() ?? []);
-  });
 }
 
 /** Rewrites a compiled module. `folder` is the specifier of `_internal/node/` from it. */

@@ -32,7 +32,7 @@ Deno.test("usedGaps() finds globals, static members and methods that a runtime l
   };
   const code = "const name = Temporal.Now; Math.sumPrecise(a.getOrInsert(name)); Deno.serve(f)";
   assertEquals(
-    usedGaps(code, gaps, new Set()),
+    new Set(usedGaps(code, gaps, new Set()).map(([, name]) => name)),
     new Set(["Temporal", "Math.sumPrecise", ".getOrInsert", "Deno.serve"]),
   );
 });

@@ -5,7 +5,8 @@
  * `package.json` and the import map have the exports of `deno.json`.
  *
  * Deno and Node.js 20 run the same files: `using` is written out, and `_rewrite.ts` redirects what
- * Node.js lacks to `_internal/node/`.
+ * Node.js lacks to `_internal/node/`. `_link.ts` joins the modules into chunks, and `require()` gets
+ * the same chunks through `_internal/node/load_chunks.ts`.
  *
  * Takes the argument that `.ci/std.ts` printed, if any.
  */
@@ -13,28 +14,39 @@ import { basename, dirname, join } from "@std/path";
 import { createHash } from "node:crypto";
 import { cpSync, rmSync } from "node:fs";
 import {
-  bundle,
   compileCommonJs,
   compileScript,
   NODE_FOLDER,
   relativeSpecifier,
   vendorStd,
-  withoutPaths,
   writeFile,
 } from "./_compile.ts";
 import { writeDeclarations } from "./_declarations.ts";
 import { NPM, run } from "./_installed.ts";
+import { link, type Linked } from "./_link.ts";
+import { describeSize, measure } from "./_package_size.ts";
 import { listPublished, readConfig, ROOT } from "./_project.ts";
-import { exportedNames } from "./_rewrite.ts";
 
 /** Exports that need Deno itself: elsewhere their import says so. */
 export const NEEDS_DENO = /^\.\/(?:cloud|.*\/cli$|cli$)/;
 /** Exports that use `await` at their top level, which CommonJS lacks. */
 const AWAITS = /\/examples\/|\/vitest$/;
-/** Node.js loads one file in less than half the time of the hundreds that it is made of. */
-const BUNDLED = /^cloud\/services\/\w+\/testing_thread\.ts$/;
-const CATALOG = "cloud/services/catalog.js";
-const CACHED_SCRIPT = `${NODE_FOLDER}/cached_script`;
+/** Starts as CommonJS, which spares the thread the start of the loader for ES modules. */
+const THREAD = /^cloud\/services\/\w+\/testing_thread\.js$/;
+const FEATURES = `${NODE_FOLDER}/features.js`;
+const LOADER = `${NODE_FOLDER}/load_chunks.ts`;
+/** The sources that the package has only as CommonJS. */
+const COMMON_JS = [LOADER, `${NODE_FOLDER}/bin.ts`];
+/** Modules that `package.json`, the tests or a filter of stack traces know by their paths. */
+const KEPT_APART = [
+  FEATURES,
+  `${NODE_FOLDER}/deno.js`,
+  "rpc/concurrency/_call_site.js",
+  "rpc/concurrency/_leak_sources.js",
+];
+/** A test that imports a module from the same chunk would start these. */
+const RUNS_ON_IMPORT = /(?:_worker|\/testing_thread)\.js$/;
+const HELPER = /^var (__\w+) = \(this && [^]*?^\}\)?;\n/gm;
 const IMPORT_MAP = join(ROOT, ".ci", "std_npm.json");
 
 /** The holders of the code in `_std/`, all of which is under the MIT license. */
@@ -59,13 +71,20 @@ function compiled(path: string): string {
   return `./dist/${path.replace(/^\.\//, "").replace(/\.ts$/, "")}`;
 }
 
+function scriptOf(source: string): string {
+  return source.replace(/^\.\//, "").replace(/ts$/, "js");
+}
+
 /** The `exports` of `package.json`, from those of `deno.json`. */
 function packageExports(): Record<string, unknown> {
   return Object.fromEntries(
     Object.entries(config.exports).map(([name, path]) => {
       const file = compiled(path);
       // A version of Node.js that can `require()` an ES module gets one copy of each class.
-      const shared = name.startsWith("./testing") ? {} : { "module-sync": `${file}.js` };
+      // Bundlers ask for `module`, and could not follow the CommonJS file to the code.
+      const shared = name.startsWith("./testing")
+        ? {}
+        : { "module-sync": `${file}.js`, module: `${file}.js` };
       return [name, {
         ...hasCommonJs(name) &&
           { require: { types: `${file}.d.cts`, ...shared, default: `${file}.cjs` } },
@@ -106,130 +125,121 @@ function packageText(): string {
   return `${JSON.stringify(next, null, 2)}\n`;
 }
 
-/** Writes a `.cjs` file beside each compiled file that a CommonJS export leads to. */
-function writeCommonJs(out: string): void {
-  const paths = new Set(
-    Object.entries(config.exports).filter(([name]) => hasCommonJs(name))
-      .map(([, path]) => join(path.replace(/ts$/, "js"))),
-  );
-  for (const path of paths) {
-    const source = Deno.readTextFileSync(join(out, path));
-    const code = compileCommonJs(source);
-    for (const [, target] of code.matchAll(/require\("(\.[^"]+)\.cjs"\)/g)) {
-      paths.add(join(dirname(path), `${target}.js`));
-    }
-    // Jest calls a set-up file's `module.exports`.
-    const footer = /^export default /m.test(source) ? "module.exports = exports.default;\n" : "";
-    // In a block, a file may have a variable of its own named `module`.
-    writeFile(join(out, path.replace(/js$/, "cjs")), `"use strict";{${code}}\n${footer}`);
-  }
+/** Runs a part of the build, and tells on standard error what it is and how long it took. */
+async function step<Result>(title: string, work: () => Promise<Result>): Promise<Result> {
+  const startMs = performance.now();
+  console.error(`${title}…`);
+  const result = await work();
+  console.error(`  ${((performance.now() - startMs) / 1_000).toFixed(1)} s`);
+  return result;
 }
 
-/** Lists the names that a compiled file exports, including those of `export *`. */
-function allExportedNames(path: string): string[] {
-  const code = Deno.readTextFileSync(path);
-  const inherited = [...code.matchAll(/^export \* from "(.+)";/gm)]
-    .flatMap(([, target]) => allExportedNames(join(dirname(path), target!)));
-  return [...exportedNames(code), ...inherited];
+/** Shows on a terminal how many files are done, in a line that the next output replaces. */
+function showCount(done: number, total: number): void {
+  if (!Deno.stderr.isTerminal()) return;
+  const text = done < total ? `  ${done} of ${total} files` : "";
+  Deno.stderr.writeSync(new TextEncoder().encode(`\x1b[K${text}\r`));
+}
+
+/** Moves the compiler's helpers, which it writes into each file with `using`, into `features.js`. */
+function shareHelpers(scripts: Map<string, string>): void {
+  const helpers = new Map<string, string>();
+  for (const [path, code] of scripts) {
+    const specifier = relativeSpecifier(path, FEATURES);
+    const share = (text: string, name: string): string => {
+      helpers.set(name, `export ${text}`);
+      return `import { ${name} } from "${specifier}";\n`;
+    };
+    if (path !== FEATURES) scripts.set(path, code.replaceAll(HELPER, share));
+  }
+  scripts.set(FEATURES, scripts.get(FEATURES) + [...helpers.values()].join(""));
+}
+
+/** Compiles and links the package's ES modules, which hold all of its code. */
+export async function linkModules(std: string[]): Promise<Linked> {
+  const paths = listPublished().filter((path) => path.endsWith(".ts") && !COMMON_JS.includes(path));
+  const scripts = new Map<string, string>();
+  for (const [index, path] of paths.entries()) {
+    const code = compileScript(path, Deno.readTextFileSync(join(ROOT, path)), "_std");
+    scripts.set(path.replace(/ts$/, "js"), code);
+    showCount(index + 1, paths.length);
+  }
+  for (const [path, code] of await vendorStd("_std", scripts.values(), std)) {
+    scripts.set(path, code);
+  }
+  shareHelpers(scripts);
+  const programs = scripts.keys().filter((path) => RUNS_ON_IMPORT.test(path));
+  return link(scripts, [
+    ...Object.values(config.exports).map(scriptOf),
+    ...KEPT_APART,
+    ...programs,
+  ]);
 }
 
 /**
- * Writes what Node.js imports in place of each export that needs Deno. It has the same names, or
- * an import of one would fail with a `SyntaxError` before the reason is given.
+ * Writes what Node.js imports in place of an export that needs Deno. It has the same names, or an
+ * import of one would fail with a `SyntaxError` before the reason is given.
  */
-function writeRefusals(out: string): void {
-  for (const [name, source] of Object.entries(config.exports)) {
-    if (!NEEDS_DENO.test(name)) continue;
-    const path = join(source.replace(/ts$/, "js"));
-    const names = [...new Set(allExportedNames(join(out, path)))];
-    writeFile(
-      join(out, path.replace(/js$/, "refusal.js")),
-      `import "${
-        relativeSpecifier(path, `${NODE_FOLDER}/needs_deno.js`)
-      }";\nconst none = undefined;\n` +
-        `export { ${names.map((name) => `none as ${name}`).join(", ")} };\n`,
-    );
-  }
-}
-
-/** Turns an import of a `node:` module, as the bundler writes it, into a call of `require()`. */
-function asRequire(_statement: string, clause: string, module: string): string {
-  const call = `__require(${module})`;
-  return clause.split(/(?<=^\w+), /).map((part) =>
-    `const ${part.replace("* as ", "").replaceAll(" as ", ": ")} = ${call};`
-  ).join(" ");
-}
-
-/** Replaces a compiled file with a CommonJS one that runs a bundle of it through `cached_script.ts`. */
-async function bundleInPlace(out: string, path: string): Promise<void> {
-  const target = join(out, path.replace(/js$/, "script.js"));
-  await bundle(["--no-config", `--output=${target}`, join(out, path)]);
-  const body = withoutPaths(Deno.readTextFileSync(target))
-    .replaceAll(/^import ([\w\s,*{}]+?) from ("node:[\w/]+");$/gm, asRequire)
-    // It also names a module that is loaded on demand after its path.
-    .replaceAll(new RegExp(`^  "[^"\\n]*${RegExp.escape(basename(out))}/`, "gm"), '  "')
-    .replaceAll(/\bimport\.meta\b/g, "__meta");
-  writeFile(target, `(async function (__require, __meta) {"use strict";\n${body}})`);
-  const hash = createHash("sha256").update(body).digest("hex").slice(0, 16);
-  const loader = relativeSpecifier(path, `${CACHED_SCRIPT}.cjs`);
-  writeFile(
-    join(out, path.replace(/js$/, "cjs")),
-    `require("${loader}").runCachedScript(require.resolve("./${basename(target)}"), "${hash}");\n`,
+function refusalOf(path: string, code: string): string {
+  const names = (/^export .*/m.exec(code)![0].match(/[\w$]+(?=,| \})/g) ?? []).map((name) =>
+    `none as ${name}`
   );
-  Deno.removeSync(join(out, path));
+  return `import "${relativeSpecifier(path, `${NODE_FOLDER}/needs_deno.js`)}";\n` +
+    `const none = undefined;\nexport { ${names.join(", ")} };\n`;
 }
 
-/** Bundles the threads of `testing`, and points their services' definitions at the bundles. */
-async function bundleThreads(out: string, paths: string[]): Promise<void> {
-  await Promise.all(paths.map((path) => bundleInPlace(out, path.replace(/ts$/, "js"))));
-  const read = (path: string) => Deno.readTextFileSync(join(out, path));
-  writeFile(join(out, `${CACHED_SCRIPT}.cjs`), compileCommonJs(read(`${CACHED_SCRIPT}.js`)));
-  for (const path of paths) {
-    const definition = join(dirname(path), "definition.js");
-    writeFile(join(out, definition), read(definition).replace('_thread.js"', '_thread.cjs"'));
+/** Writes the CommonJS files: each export and each thread of `testing` calls `load_chunks.ts`. */
+function writeCommonJs(out: string, files: ReadonlyMap<string, string>): void {
+  for (const path of COMMON_JS) {
+    const code = compileCommonJs(Deno.readTextFileSync(join(ROOT, path)));
+    writeFile(join(out, path.replace(/ts$/, "cjs")), code);
+  }
+  const loaderFrom = (path: string) =>
+    `require("${relativeSpecifier(path, LOADER.replace(/ts$/, "cjs"))}")`;
+  const write = (path: string, code: string) =>
+    writeFile(join(out, path.replace(/js$/, "cjs")), `${code};\n`);
+  const file = '__filename.replace(/cjs$/, "js")';
+  for (const [name, source] of Object.entries(config.exports)) {
+    if (!hasCommonJs(name)) continue;
+    const path = scriptOf(source);
+    // Jest calls a set-up file's `module.exports`.
+    const member = /^export \{.* as default\b/m.test(files.get(path)!) ? ".default" : "";
+    write(path, `module.exports = ${loaderFrom(path)}.requireModule(${file}, require)${member}`);
+  }
+  const hash = createHash("sha256").update([...files.values()].join()).digest("hex").slice(0, 16);
+  for (const path of files.keys().filter((path) => THREAD.test(path))) {
+    const root = `__dirname + "/${relativeSpecifier(path, ".")}"`;
+    const name = `${basename(dirname(path))}-${hash}`;
+    write(path, `${loaderFrom(path)}.runWithCache(${file}, ${root}, "${name}")`);
   }
 }
 
-/** Copies the services' definitions, which import nothing, into their list: 20 files take Node.js 15 ms. */
-function inlineDefinitions(out: string): void {
-  const read = (path: string) => Deno.readTextFileSync(join(out, path));
-  const inline = (statement: string, name: string, folder: string): string => {
-    const code = read(join(dirname(CATALOG), folder, "definition.js"));
-    // The compiler adds an import where it sees a built-in that Node.js 20 lacks.
-    if (/^import /m.test(code)) return statement;
-    const body = code
-      .replaceAll(/^export /gm, "")
-      .replaceAll('new URL("./', `new URL("./${folder}/`);
-    return `const ${name} = (() => {\n${body}\nreturn ${name};\n})();`;
-  };
-  const imports = /^import \{ (\w+) \} from "\.\/(\w+)\/definition\.js";/gm;
-  writeFile(join(out, CATALOG), read(CATALOG).replaceAll(imports, inline));
+/** Returns the text of a linked file as the package has it. */
+export function finalText(code: string): string {
+  return code.replaceAll('/testing_thread.js"', '/testing_thread.cjs"');
 }
 
-/** Writes the package's ES modules, which are all that runs unless a program uses `require()`. */
-export async function buildModules(out: string, std: string[]): Promise<void> {
+/** Writes all of the package that runs. */
+export function writeModules(out: string, { files }: Linked): void {
   rmSync(out, { recursive: true, force: true });
-  const files = listPublished();
-  const scripts: string[] = [];
-  for (const path of files) {
-    if (path.endsWith(".ts")) {
-      scripts.push(compileScript(path, Deno.readTextFileSync(join(ROOT, path)), "_std"));
-      writeFile(join(out, path.replace(/ts$/, "js")), scripts.at(-1)!);
-    } else if (path.includes("/")) cpSync(join(ROOT, path), join(out, path));
+  for (const [path, code] of files) writeFile(join(out, path), finalText(code));
+  for (const path of listPublished()) {
+    if (!path.endsWith(".ts") && path.includes("/")) cpSync(join(ROOT, path), join(out, path));
   }
-  await vendorStd(out, "_std", scripts, std);
   const license = Deno.readTextFileSync(join(ROOT, "LICENSE"));
   const notices = license.replace(/^Copyright .*$/m, STD_COPYRIGHTS.join("\n"));
   writeFile(join(out, "_std", "LICENSE"), notices);
-  writeRefusals(out);
-  await bundleThreads(out, files.filter((path) => BUNDLED.test(path)));
-  inlineDefinitions(out);
+  for (const [name, source] of Object.entries(config.exports)) {
+    if (!NEEDS_DENO.test(name)) continue;
+    const path = scriptOf(source);
+    writeFile(join(out, path.replace(/js$/, "refusal.js")), refusalOf(path, files.get(path)!));
+  }
+  writeCommonJs(out, files);
 }
 
 async function build(out: string, std: string[]): Promise<void> {
-  await buildModules(out, std);
-  writeCommonJs(out);
-  await writeDeclarations(out);
+  await step("Compiling and linking", async () => writeModules(out, await linkModules(std)));
+  await step("Writing the declarations", () => writeDeclarations(out));
 }
 
 /** Describes a package whose root is the folder of the build. It has no scripts: `prepare` is for installing from a git URL, and npm warns of it elsewhere. */
@@ -249,7 +259,9 @@ async function makeTarball(std: string[]): Promise<string> {
     for (const path of ["README.md", "ARCHITECTURE.md", "CONTRIBUTING.md", "LICENSE", "docs"]) {
       cpSync(join(ROOT, path), join(out, path), { recursive: true });
     }
-    const printed = await run(out, [NPM, "pack", "--silent", "--pack-destination", ROOT]);
+    const command = [NPM, "pack", "--silent", "--pack-destination", ROOT];
+    const printed = await step("Compressing", () => run(out, command));
+    console.error(`The package installs ${describeSize(measure(out))}`);
     return join(ROOT, printed.trim());
   } finally {
     Deno.removeSync(out, { recursive: true });

@@ -16,13 +16,13 @@ import { dirname, join as joinPosix } from "@std/path/posix";
 import { SUITES } from "../_internal/testing/suites.ts";
 import { examplesOf } from "./_examples.ts";
 import { findNode, NODE_VERSIONS, run } from "./_installed.ts";
-import { addTests } from "./_node_tree.ts";
+import { addTests, exposeModules } from "./_node_tree.ts";
 import { readConfig, ROOT } from "./_project.ts";
 import { DEADLINES_MS } from "./_test_kinds.ts";
 import { planTests, selectFiles } from "./_test_plan.ts";
 import { type Case, count, line } from "./_test_report.ts";
 import { importsOf } from "./layers.ts";
-import { buildModules, NEEDS_DENO, writeManifest } from "./pack.ts";
+import { linkModules, NEEDS_DENO, writeManifest, writeModules } from "./pack.ts";
 
 /** The files of one process share their modules, and the code that V8 has optimized. */
 const BATCH_FILES = 32;
@@ -152,13 +152,15 @@ const all: Result[] = [];
 try {
   const tree = join(folder, "package");
   const tarball = flag("tarball");
+  const linked = await linkModules(std);
   if (tarball === undefined) {
-    await buildModules(tree, std);
+    writeModules(tree, linked);
     writeManifest(tree);
   } else {
     Deno.copyFileSync(tarball, join(folder, "package.tgz"));
     await run(folder, ["tar", "-xzf", "package.tgz"]);
   }
+  exposeModules(tree, linked);
   await addTests(tree, sources, std);
   Deno.copyFileSync(join(ROOT, ".ci", "node_harness.mjs"), join(tree, "node_harness.mjs"));
   const versions = flag("node")?.split(",") ?? NODE_VERSIONS;

@@ -1,13 +1,20 @@
 #!/usr/bin/env node
 /** npm's `groundwork`. The command lines need Deno, so this finds one and runs them with it. */
 import { spawn, spawnSync } from "node:child_process";
+import { mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { constants } from "node:os";
+import { dirname, join } from "node:path";
 import process from "node:process";
-import { fileURLToPath } from "node:url";
+
+/** The package has this file as CommonJS, which Node.js starts sooner. */
+declare const __dirname: string;
 
 /** The version that is fetched from npm where `PATH` has none as new. */
 const DENO_VERSION = "2.9.6";
 const IS_WINDOWS = process.platform === "win32";
+const ROOT = join(__dirname, "..", "..");
+/** Names the executable that was found last, since a search takes 20 ms, or a second through npx. */
+const FOUND = join(ROOT, "node_modules", ".cache", `deno-${DENO_VERSION}.json`);
 
 /** Returns the path of the executable behind a command that runs Deno, if it is new enough. */
 function probe(command: string, ...args: string[]): string | undefined {
@@ -29,10 +36,26 @@ function probe(command: string, ...args: string[]): string | undefined {
   return isNewEnough ? path : undefined;
 }
 
+function findDeno(): string | undefined {
+  try {
+    const { path, mtimeMs } = JSON.parse(readFileSync(FOUND, "utf8"));
+    if (statSync(path).mtimeMs === mtimeMs) return path;
+  } catch {
+    // This is the first run, or that executable is gone.
+  }
+  const path = probe("deno") ?? probe("npx", "--yes", "--prefer-offline", `deno@${DENO_VERSION}`);
+  if (path === undefined) return undefined;
+  try {
+    mkdirSync(dirname(FOUND), { recursive: true });
+    writeFileSync(FOUND, JSON.stringify({ path, mtimeMs: statSync(path).mtimeMs }));
+  } catch {
+    // A package that cannot be written searches every time.
+  }
+  return path;
+}
+
 // The executable itself is started, not npx, which would keep signals from it.
-const deno = process.versions["deno"] !== undefined
-  ? process.execPath
-  : probe("deno") ?? probe("npx", "--yes", "--prefer-offline", `deno@${DENO_VERSION}`);
+const deno = process.versions["deno"] !== undefined ? process.execPath : findDeno();
 if (deno === undefined) {
   console.error(
     `Cannot run groundwork: it needs Deno ${DENO_VERSION} or newer, and npx could not fetch it. ` +
@@ -41,7 +64,7 @@ if (deno === undefined) {
   process.exit(1);
 }
 
-const entry = fileURLToPath(new URL("../../cloud/groundwork.ts", import.meta.url));
+const entry = join(ROOT, "cloud", "groundwork.js");
 const flags = ["-A", "--no-config", "--unstable-net", "--unstable-lazy-dynamic-imports"];
 const typed = process.env["npm_command"] === "exec" ? "npx groundwork" : "groundwork";
 const child = spawn(deno, ["run", ...flags, entry, ...process.argv.slice(2)], {
