@@ -24,7 +24,9 @@ const GUARDED: ReadonlySet<string> = new Set([
   "web/server/http_workers.js: navigator",
 ]);
 
-const SCRIPT = /"(\.{1,2}\/[^"]+\.js)"/g;
+const SCRIPT = /"(\.{1,2}\/[^"]+)\.c?js"/g;
+/** Files that others name by a URL, but that only Deno starts: command lines and the stack's services. */
+const ONLY_ON_DENO = /(?:^|\/)cli\.js$|^cloud\/services\/\w+\/service\.js$/;
 
 /** What a runtime lacks: globals and static members by full name, methods by their own. */
 export interface Gaps {
@@ -98,16 +100,16 @@ export async function findUncovered(node: string, tree: string): Promise<string[
   const defined = new Set<string>();
   const uses = new Set<string>();
   for (const path of paths) {
-    if (dirname(path) === NODE_FOLDER || /(?:^|\/)cli\.js$/.test(path)) {
-      continue;
-    }
+    if (dirname(path) === NODE_FOLDER || ONLY_ON_DENO.test(path)) continue;
     let code: string;
     try {
       code = Deno.readTextFileSync(join(tree, path));
     } catch {
       continue; // A string that only looks like a specifier.
     }
-    for (const [, target] of code.matchAll(SCRIPT)) paths.add(joinPosix(dirname(path), target!));
+    for (const [, target] of code.matchAll(SCRIPT)) {
+      paths.add(joinPosix(dirname(path), `${target}.js`));
+    }
     // A comment begins each module of a chunk.
     const starts = [...code.matchAll(/^\/\/ (\S+)\.ts$/gm)];
     for (const [position, name] of usedGaps(code, gaps, defined)) {
