@@ -79,11 +79,11 @@ Deno.test("`link()` keeps the values of literals, and paths from a module that h
     "main.js": 'export { result } from "./a/b/text.js";',
     "a/b/text.js": `import * as path from "node:path";
       import { later } from "./c/later.js";
-      const texts = [\`é\n    😀\`, String.raw\`é\`, /^[😀]$/u.test("😀"), "\\\\é", "import(a)"];
+      const texts = [\`é\n    😀\`, String.raw\`é\`, /^[😀]$/u.test("😀"), "\\\\é", "import(a)", ...Object.keys({ é: 1 })];
       export const result = later().then(({ lazy }) => [...texts, path.extname(lazy)]);`,
     "a/b/c/later.js": 'export const later = () => import("./lazy.js");',
     "a/b/c/lazy.js": 'export const lazy = new URL("./page.html", import.meta.url).href;',
-  }, ["é\n    😀", "é", true, "\\é", "import(a)", ".html"]));
+  }, ["é\n    😀", "é", true, "\\é", "import(a)", "é", ".html"]));
 
 Deno.test("`link()` orders modules whose folders import each other, and those in a circle", () =>
   assertResult({

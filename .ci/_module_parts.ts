@@ -116,7 +116,7 @@ function pathIn(node: ts.Node): ts.StringLiteral | undefined {
   return resolves ? path : undefined;
 }
 
-/** Escapes a literal. One character beyond ASCII doubles the memory and the time to read a file. */
+/** Escapes a literal or a name. One character beyond ASCII doubles the memory and the time to read a file. */
 function asAscii(literal: string): string {
   return literal.replaceAll(
     /\\[ -~]|\\?([\u0080-\uffff])/g,
@@ -176,7 +176,11 @@ export function takeApart(code: string): ModuleParts {
 
   function visitIdentifier(node: ts.Identifier): void {
     const role = roleOf(node);
-    if (role === "other") return;
+    if (role === "other") {
+      const escaped = asAscii(node.text);
+      if (escaped !== node.text) edits.push([node.getStart(), node.end, escaped]);
+      return;
+    }
     mentioned.add(node.text);
     if (role === "declaration") declared.add(node.text);
     if (!topLevel.has(node.text) || node.text === className) return;

@@ -20,7 +20,7 @@ type Require = (specifier: string) => unknown;
 type Body = (require: Require, load: Require, meta: () => object) => Exports;
 
 const IMPORT = /^import (.*) from (".*");$/gm;
-const REQUIRE = /= __require\("(\..*)"\);$/gm;
+const REQUIRE = /__require\("(\.[^"]*)"/g;
 const SYNTAX = /\/\*\*\/import(\.meta)?/g;
 
 /** Returns the source of a module's {@linkcode Body}. An async one may use `await`. */
@@ -87,10 +87,9 @@ function attempt<Result>(use: () => Result): Result | undefined {
 }
 
 /** Writes a file of the cache, which other threads may be reading and writing. */
-function store(file: string, make: () => string | Uint8Array): void {
+function store(file: string, data: string | Uint8Array, flush: boolean): void {
   const partial = `${file}.${pid}.${threadId}`;
-  mkdirSync(dirname(file), { recursive: true });
-  writeFileSync(partial, make(), { flush: true });
+  writeFileSync(partial, data, { flush });
   renameSync(partial, file);
 }
 
@@ -117,12 +116,17 @@ export async function runWithCache(entry: string, folder: string, name: string):
   const root = join(folder, "/");
   const filename = join(root, "node_modules", ".cache", `${name}.js`);
   const codeFile = `${filename}-${versions.v8}-${arch}`;
-  const read = () => readFileSync(filename, "utf8");
   // Deno would ask for the permission to write.
-  const source = "deno" in versions ? undefined : attempt(read) ?? attempt(() => {
-    store(filename, () => joinBodies(entry, root));
-    return read();
-  });
+  const usesCache = !("deno" in versions);
+  const text = usesCache ? attempt(() => readFileSync(filename, "utf8")) : undefined;
+  // The first query would wait for a flush of the script, so a power cut may have left part of it.
+  const stored = text?.endsWith(",\n})") && !text.includes("\0") ? text : undefined;
+  const make = (): string => {
+    // Stack traces will name the script, so it is of use only where it can be stored.
+    mkdirSync(dirname(filename), { recursive: true });
+    return joinBodies(entry, root);
+  };
+  const source = usesCache ? stored ?? attempt(make) : undefined;
   const cachedData = source === undefined ? undefined : attempt(() => readFileSync(codeFile));
   const script = new Script(source ?? "({})", { filename, cachedData });
   const bodies: Record<string, Body> = script.runInThisContext();
@@ -130,7 +134,9 @@ export async function runWithCache(entry: string, folder: string, name: string):
     bodies[path.slice(root.length)] ??
       new Script(readBody(path, path === entry), { filename: path }).runInThisContext();
   await createLoader(compile, createRequire(entry))(entry);
-  if (source === undefined || script.cachedDataRejected === false) return;
+  if (source === undefined) return;
+  if (stored === undefined) attempt(() => store(filename, source, false));
+  if (script.cachedDataRejected === false) return;
   // Made now, it includes the functions that the start has called.
-  attempt(() => store(codeFile, () => script.createCachedData()));
+  attempt(() => store(codeFile, script.createCachedData(), true));
 }
