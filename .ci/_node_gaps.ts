@@ -24,6 +24,9 @@ const GUARDED: ReadonlySet<string> = new Set([
   "web/server/http_workers.js: navigator",
 ]);
 
+/** Commands, and the services that the catalog names although no test can start them. */
+const RUNS_ON_DENO = /(?:^|\/)cli\.js$|^cloud\/services\/(?:containers|platform)\/service\.js$/;
+
 const SCRIPT = /"(\.{1,2}\/[^"]+\.js)"/g;
 
 /** What a runtime lacks: globals and static members by full name, methods by their own. */
@@ -94,9 +97,7 @@ export async function findUncovered(node: string, tree: string): Promise<string[
   const defined = new Set<string>();
   const uses: [path: string, name: string][] = [];
   for (const path of paths) {
-    if (dirname(path) === NODE_FOLDER || /(?:^|\/)cli\.js$/.test(path)) {
-      continue;
-    }
+    if (dirname(path) === NODE_FOLDER || RUNS_ON_DENO.test(path)) continue;
     let code: string;
     try {
       code = Deno.readTextFileSync(join(tree, path));
