@@ -105,6 +105,7 @@ async function host({ text, flags }: Given<typeof OPTIONS>, cli: Cli): Promise<v
     if (!isPortTaken(cause)) throw cause;
     throw new Error(`${cause.message}; choose another with --port`, { cause });
   });
+  using _signals = onStopSignal(() => void server.shutdown());
   if (!readOnly && !auth && !password && !/^(?:127\.|localhost$|::1$)/.test(hostname)) {
     console.log(
       "Warning: everybody who reaches this address can push; --password-file, --auth or --read-only prevents it.",
@@ -112,7 +113,6 @@ async function host({ text, flags }: Given<typeof OPTIONS>, cli: Cli): Promise<v
   }
   console.log(`Hosting ${root} on ${server.url}/`);
   console.log(`git clone ${server.url}/<repository>`);
-  using _signals = onStopSignal(() => void server.shutdown());
   await server.finished;
   stopping.abort();
 }
