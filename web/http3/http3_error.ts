@@ -1,5 +1,5 @@
 /** The error codes of RFC 9114, section 8.1, and RFC 9204, section 6. */
-export const NUMBERS = {
+const NUMBERS: Partial<Record<Http3ErrorCode, number>> = {
   no_error: 0x100,
   general_protocol_error: 0x101,
   internal_error: 0x102,
@@ -20,13 +20,35 @@ export const NUMBERS = {
   qpack_decompression_failed: 0x200,
   qpack_encoder_stream_error: 0x201,
   qpack_decoder_stream_error: 0x202,
-} as const;
+};
 
 /**
  * Why a request or a connection failed: the protocol's error codes in lower case and without `H3_`,
  * `connection_lost` where there was no code, and `unsupported` where the runtime has no QUIC.
  */
-export type Http3ErrorCode = keyof typeof NUMBERS | "connection_lost" | "unsupported";
+export type Http3ErrorCode =
+  | "no_error"
+  | "general_protocol_error"
+  | "internal_error"
+  | "stream_creation_error"
+  | "closed_critical_stream"
+  | "frame_unexpected"
+  | "frame_error"
+  | "excessive_load"
+  | "id_error"
+  | "settings_error"
+  | "missing_settings"
+  | "request_rejected"
+  | "request_cancelled"
+  | "request_incomplete"
+  | "message_error"
+  | "connect_error"
+  | "version_fallback"
+  | "qpack_decompression_failed"
+  | "qpack_encoder_stream_error"
+  | "qpack_decoder_stream_error"
+  | "connection_lost"
+  | "unsupported";
 
 /** Options of an {@linkcode Http3Error}. */
 export interface Http3ErrorOptions extends ErrorOptions {
@@ -62,5 +84,5 @@ export function errorCodeOf(number: number): Http3ErrorCode {
 
 /** The number of a code. */
 export function errorNumberOf(code: Http3ErrorCode): number {
-  return NUMBERS[code === "connection_lost" || code === "unsupported" ? "internal_error" : code];
+  return NUMBERS[code] ?? NUMBERS.internal_error!;
 }
