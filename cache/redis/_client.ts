@@ -359,6 +359,12 @@ export class Client<Host extends ClientHost = ClientHost> {
     if (this.resp === 2) this.bulk(bytes);
     else this.raw(`=${bytes.length + 4}\r\n${format}:${bytes}\r\n`);
   }
+  /** A name and its value in a map: a bulk string, an integer, or null. */
+  field(name: string, value: string | number | undefined): void {
+    this.bulk(name);
+    if (typeof value === "number") this.int(value);
+    else this.bulkOrNull(value);
+  }
   /** Array of bulk strings. */
   bulks(items: readonly string[]): void {
     this.array(items.length);

@@ -49,14 +49,15 @@ export interface Command {
   histogram: number[] | undefined;
 }
 
-/** How a module lists a command: name, arity, flags, first key, last key, step, function, summary, keys. */
+/** Where a command's keys are among its arguments, as `COMMAND INFO` reports it. */
+export type KeyPositions = readonly [first: number, last: number, step: number];
+
+/** How a module lists a command. `keys` finds the keys that have no fixed positions. */
 export type Row<Caller extends Client> = [
   name: string,
   arity: number,
   flags: string,
-  first: number,
-  last: number,
-  step: number,
+  positions: KeyPositions,
   run: (client: Caller, args: string[]) => void,
   summary: string,
   keys?: (args: string[]) => number[] | undefined,
@@ -106,7 +107,7 @@ export class CommandTable {
     rows: readonly Row<Caller>[],
     container?: string,
   ): void {
-    for (const [name, arity, letters, first, last, step, run, summary, keys] of rows) {
+    for (const [name, arity, letters, [first, last, step], run, summary, keys] of rows) {
       let flags = 0;
       for (const letter of letters) flags |= FLAG_LETTERS[letter] ?? 0;
       const fullName = container === undefined ? name : `${container}|${name}`;

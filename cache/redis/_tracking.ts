@@ -1,4 +1,5 @@
 /** CLIENT TRACKING: which client may have cached which key, and the messages that end that. */
+import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import type { Client } from "./_client.ts";
 import { type Command, keyPositions } from "./_command.ts";
 import { FLAG } from "./_flags.ts";
@@ -139,10 +140,7 @@ export class Tracking {
   #broadcasts: Map<Client, Map<string, Set<string>>> = new Map<Client, Map<string, Set<string>>>();
 
   #queueBroadcast(client: Client, prefix: string, key: string): void {
-    let prefixes = this.#broadcasts.get(client);
-    if (prefixes === undefined) {
-      this.#broadcasts.set(client, prefixes = new Map<string, Set<string>>());
-    }
+    const prefixes = getOrInsert(this.#broadcasts, client, () => new Map<string, Set<string>>());
     let keys = prefixes.get(prefix);
     if (keys === undefined) prefixes.set(prefix, keys = new Set<string>());
     keys.add(key);

@@ -3,7 +3,7 @@ import { systemClock } from "../../../_internal/time.ts";
 import { slotOfByteString } from "../../internal.ts";
 import type { CommandTable } from "../_command.ts";
 import { help } from "../commands/_help.ts";
-import type { Caller, CommandRow } from "../commands/caller.ts";
+import { type Caller, type CommandRow, NO_KEYS } from "../commands/caller.ts";
 import { parseInteger } from "../data/numbers.ts";
 import { CommandError } from "../data/values.ts";
 import { type ClusterCommand, clusterOf, nodeOf } from "./arguments.ts";
@@ -24,9 +24,7 @@ function reading(
     name,
     arity,
     flags,
-    0,
-    0,
-    0,
+    NO_KEYS,
     (client, args) => run(clusterOf(client), client, args),
     summary,
   ];
@@ -95,7 +93,7 @@ const SUBCOMMANDS: readonly CommandRow[] = [
 
 const HELP = help(
   "CLUSTER",
-  SUBCOMMANDS.flatMap((row) => [row[0].toUpperCase(), `    ${row[7]}.`]),
+  SUBCOMMANDS.flatMap((row) => [row[0].toUpperCase(), `    ${row[5]}.`]),
 );
 
 /** The subcommands of `CLUSTER`. */
@@ -110,9 +108,7 @@ export const CLUSTER_COMMANDS: readonly CommandRow[] = [
     "cluster",
     -2,
     "",
-    0,
-    0,
-    0,
+    NO_KEYS,
     (c) => c.error("ERR syntax error"),
     "Nodes and slots of the cluster",
   ],

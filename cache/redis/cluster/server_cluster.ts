@@ -1,7 +1,8 @@
 /** A whole cluster in one process, for tests. */
 import { checkOptions } from "../../../_internal/options.ts";
 import { Mutex } from "../../../_internal/sync/mutex.ts";
-import { sleep, systemClock } from "../../../_internal/time.ts";
+import { systemClock } from "../../../_internal/time.ts";
+import { SETTLE_MS, until } from "../_until.ts";
 import { keySlot, SLOTS } from "../../internal.ts";
 import { checkReserved, RECORD } from "../_configure.ts";
 import type { Engine } from "../_engine.ts";
@@ -12,7 +13,6 @@ import type { Cluster } from "./cluster.ts";
 import type { ClusterNode } from "./node.ts";
 import { Targets } from "./targets.ts";
 
-const SETTLE_MS = 30_000;
 const MAX_NODES = 64;
 /** Keys that one `MIGRATE` takes. */
 const BATCH_KEYS = 100;
@@ -101,16 +101,6 @@ interface Member {
 
 /** Starts a server, and gives access to its state. */
 type StartNode = (options: RedisServerOptions) => Promise<Pick<Member, "server" | "engine">>;
-
-async function until(what: string, isDone: () => boolean): Promise<void> {
-  const deadlineMs = systemClock.monotonic() + SETTLE_MS;
-  while (!isDone()) {
-    if (systemClock.monotonic() > deadlineMs) {
-      throw new Error(`The cluster did not ${what} within ${SETTLE_MS} ms`);
-    }
-    await sleep(1);
-  }
-}
 
 function slotFor(slotOrKey: number | string | Uint8Array): number {
   if (typeof slotOrKey === "string" || slotOrKey instanceof Uint8Array) return keySlot(slotOrKey);

@@ -1,5 +1,5 @@
 /** The HELP subcommand of commands that have subcommands. */
-import type { Caller, CommandRow } from "./caller.ts";
+import { type Caller, type CommandRow, NO_KEYS } from "./caller.ts";
 
 /** Lines of a HELP subcommand. */
 export function help(name: string, lines: readonly string[]): (client: Caller) => void {
@@ -14,5 +14,5 @@ export function help(name: string, lines: readonly string[]): (client: Caller) =
 
 /** The row of HELP in the table of a command's subcommands. */
 export function helpRow(name: string, lines: readonly string[]): CommandRow {
-  return ["help", 2, "lt", 0, 0, 0, help(name, lines), "Describes the subcommands"];
+  return ["help", 2, "lt", NO_KEYS, help(name, lines), "Describes the subcommands"];
 }

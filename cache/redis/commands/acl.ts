@@ -6,7 +6,7 @@ import { AclError, type Selector } from "../acl/selector.ts";
 import { integer } from "./_args.ts";
 import { CATEGORIES } from "../_categories.ts";
 import { helpRow } from "./_help.ts";
-import type { Caller, CommandRow } from "./caller.ts";
+import { type Caller, type CommandRow, NO_KEYS } from "./caller.ts";
 import { fitsArity, wrongArity } from "../_command.ts";
 import type { Engine } from "../_engine.ts";
 import { CommandError } from "../data/values.ts";
@@ -150,20 +150,20 @@ function dryRun(client: Caller, [, , name, ...request]: string[]): void {
 }
 
 const ROWS: readonly CommandRow[] = [
-  ["cat", -2, "slt", 0, 0, 0, listCategory, "The categories, or the commands of one"],
-  ["deluser", -3, "aslt", 0, 0, 0, deleteUsers, "Deletes users and ends their connections"],
-  ["dryrun", -4, "aslt", 0, 0, 0, dryRun, "Tells whether a user may make a request"],
-  ["genpass", -2, "slt", 0, 0, 0, generatePassword, "A random password"],
-  ["getuser", 3, "aslt", 0, 0, 0, getUser, "The rules of a user"],
-  ["list", 2, "aslt", 0, 0, 0, listUsers, "The rules of all users"],
-  ["load", 2, "aslt", 0, 0, 0, changing(loadAclFile), "Reads the users from the ACL file"],
-  ["log", -2, "aslt", 0, 0, 0, showLog, "Denied requests and failed logins"],
-  ["save", 2, "aslt", 0, 0, 0, changing(saveAclFile), "Writes the users to the ACL file"],
-  ["setuser", -3, "aslt", 0, 0, 0, changing(setUser), "Creates or changes a user"],
-  ["users", 2, "aslt", 0, 0, 0, listNames, "The names of all users"],
-  ["whoami", 2, "slt", 0, 0, 0, (c) => c.bulk(c.user.name), "The user of the connection"],
+  ["cat", -2, "slt", NO_KEYS, listCategory, "The categories, or the commands of one"],
+  ["deluser", -3, "aslt", NO_KEYS, deleteUsers, "Deletes users and ends their connections"],
+  ["dryrun", -4, "aslt", NO_KEYS, dryRun, "Tells whether a user may make a request"],
+  ["genpass", -2, "slt", NO_KEYS, generatePassword, "A random password"],
+  ["getuser", 3, "aslt", NO_KEYS, getUser, "The rules of a user"],
+  ["list", 2, "aslt", NO_KEYS, listUsers, "The rules of all users"],
+  ["load", 2, "aslt", NO_KEYS, changing(loadAclFile), "Reads the users from the ACL file"],
+  ["log", -2, "aslt", NO_KEYS, showLog, "Denied requests and failed logins"],
+  ["save", 2, "aslt", NO_KEYS, changing(saveAclFile), "Writes the users to the ACL file"],
+  ["setuser", -3, "aslt", NO_KEYS, changing(setUser), "Creates or changes a user"],
+  ["users", 2, "aslt", NO_KEYS, listNames, "The names of all users"],
+  ["whoami", 2, "slt", NO_KEYS, (c) => c.bulk(c.user.name), "The user of the connection"],
 ];
-const HELP = ROWS.flatMap((row) => [row[0].toUpperCase(), `    ${row[7]}.`]);
+const HELP = ROWS.flatMap((row) => [row[0].toUpperCase(), `    ${row[5]}.`]);
 
 /** Subcommands of ACL. */
 export const ACL_COMMANDS: readonly CommandRow[] = [

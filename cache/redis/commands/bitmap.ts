@@ -1,5 +1,5 @@
 /** Commands on the bits of strings. */
-import type { Caller, CommandRow } from "./caller.ts";
+import { type Caller, type CommandRow, ONE_KEY } from "./caller.ts";
 import { integer } from "./_args.ts";
 import { storeNothing } from "./_collections.ts";
 import { parseInteger } from "../data/numbers.ts";
@@ -17,7 +17,7 @@ const BIT_OFFSET = new CommandError("ERR bit offset is not an integer or out of 
 const BIT_VALUE = new CommandError("ERR bit is not an integer or out of range");
 
 /** Bytes of a live string for reading, without a copy where it is stored as bytes. */
-function bytesOf(client: Caller, key: string): Uint8Array | undefined {
+export function bytesOf(client: Caller, key: string): Uint8Array | undefined {
   const value = client.db.read(key);
   if (value instanceof BytesValue) return value.buffer.subarray(0, value.length);
   const text = client.db.readStringOf(value);
@@ -313,18 +313,16 @@ function bitfield(client: Caller, args: string[], readOnly: boolean): void {
 
 /** The table. */
 export const BITMAP_COMMANDS: readonly CommandRow[] = [
-  ["setbit", 4, "wm", 1, 1, 1, setbit, "Sets a bit of a string"],
-  ["getbit", 3, "rF", 1, 1, 1, getbit, "A bit of a string"],
-  ["bitcount", -2, "r", 1, 1, 1, bitcount, "Number of bits that are set"],
-  ["bitpos", -3, "r", 1, 1, 1, bitpos, "First bit that is set or clear"],
-  ["bitop", -4, "wm", 2, -1, 1, bitop, "Combines the bits of strings"],
+  ["setbit", 4, "wm", ONE_KEY, setbit, "Sets a bit of a string"],
+  ["getbit", 3, "rF", ONE_KEY, getbit, "A bit of a string"],
+  ["bitcount", -2, "r", ONE_KEY, bitcount, "Number of bits that are set"],
+  ["bitpos", -3, "r", ONE_KEY, bitpos, "First bit that is set or clear"],
+  ["bitop", -4, "wm", [2, -1, 1], bitop, "Combines the bits of strings"],
   [
     "bitfield",
     -2,
     "wm",
-    1,
-    1,
-    1,
+    ONE_KEY,
     (c, a) => bitfield(c, a, false),
     "Reads and changes integers of any width in a string",
   ],
@@ -332,9 +330,7 @@ export const BITMAP_COMMANDS: readonly CommandRow[] = [
     "bitfield_ro",
     -2,
     "rF",
-    1,
-    1,
-    1,
+    ONE_KEY,
     (c, a) => bitfield(c, a, true),
     "Reads integers of any width in a string",
   ],

@@ -1,6 +1,6 @@
 /** COMMAND: what clients and tools ask about the commands. */
 import { helpRow } from "./_help.ts";
-import type { Caller, CommandRow } from "./caller.ts";
+import { type Caller, type CommandRow, NO_KEYS } from "./caller.ts";
 import { type Command, fitsArity, keyPositions } from "../_command.ts";
 import { describeDocs } from "./_command_docs.ts";
 import { FLAG } from "../_flags.ts";
@@ -44,24 +44,18 @@ function describeCommand(client: Caller, command: Command): void {
     client.simples(keyFlags(command, 0));
     client.bulk("begin_search");
     client.map(2);
-    client.bulk("type");
-    client.bulk("index");
+    client.field("type", "index");
     client.bulk("spec");
     client.map(1);
-    client.bulk("index");
-    client.int(command.first);
+    client.field("index", command.first);
     client.bulk("find_keys");
     client.map(2);
-    client.bulk("type");
-    client.bulk("range");
+    client.field("type", "range");
     client.bulk("spec");
     client.map(3);
-    client.bulk("lastkey");
-    client.int(command.last > 0 ? command.last - command.first : command.last);
-    client.bulk("keystep");
-    client.int(command.step);
-    client.bulk("limit");
-    client.int(0);
+    client.field("lastkey", command.last > 0 ? command.last - command.first : command.last);
+    client.field("keystep", command.step);
+    client.field("limit", 0);
   } else client.array(0);
   const children = [...(command.children?.values() ?? [])];
   client.array(children.length);
@@ -141,18 +135,16 @@ function getKeys(client: Caller, args: string[], withFlags: boolean): void {
 
 /** Subcommands of COMMAND. */
 export const COMMAND_COMMANDS: readonly CommandRow[] = [
-  ["count", 2, "lt", 0, 0, 0, (c) => c.int(c.engine.commands.all().length), "Number of commands"],
-  ["info", -2, "lt", 0, 0, 0, commandInfo, "Describes commands"],
-  ["docs", -2, "lt", 0, 0, 0, commandDocs, "Documents commands"],
-  ["list", -2, "lt", 0, 0, 0, commandList, "Names of commands"],
-  ["getkeys", -3, "lt", 0, 0, 0, (c, a) => getKeys(c, a, false), "Keys of a request"],
+  ["count", 2, "lt", NO_KEYS, (c) => c.int(c.engine.commands.all().length), "Number of commands"],
+  ["info", -2, "lt", NO_KEYS, commandInfo, "Describes commands"],
+  ["docs", -2, "lt", NO_KEYS, commandDocs, "Documents commands"],
+  ["list", -2, "lt", NO_KEYS, commandList, "Names of commands"],
+  ["getkeys", -3, "lt", NO_KEYS, (c, a) => getKeys(c, a, false), "Keys of a request"],
   [
     "getkeysandflags",
     -3,
     "lt",
-    0,
-    0,
-    0,
+    NO_KEYS,
     (c, a) => getKeys(c, a, true),
     "Keys of a request and their use",
   ],

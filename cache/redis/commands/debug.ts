@@ -3,7 +3,7 @@ import { systemClock } from "../../../_internal/time.ts";
 import { debugBus } from "../cluster/member_commands.ts";
 import { integer } from "./_args.ts";
 import { help, helpRow } from "./_help.ts";
-import type { Caller, CommandRow } from "./caller.ts";
+import { type Caller, type CommandRow, NO_KEYS } from "./caller.ts";
 import { encodingOf } from "./_encoding.ts";
 import { TO_FOLLOWERS } from "../_flags.ts";
 import { randomId } from "../replication/history.ts";
@@ -189,9 +189,9 @@ function debugProtocol(client: Caller, kind: string): void {
 
 /** Subcommands of MODULE: there are none, and none can be loaded. */
 export const MODULE_COMMANDS: readonly CommandRow[] = [
-  ["list", 2, "sa", 0, 0, 0, (c) => c.array(0), "Modules"],
-  ["load", -3, "sa", 0, 0, 0, refuseModule, "Refused: there are no modules"],
-  ["loadex", -3, "sa", 0, 0, 0, refuseModule, "Refused: there are no modules"],
-  ["unload", 3, "sa", 0, 0, 0, refuseModule, "Refused: there are no modules"],
+  ["list", 2, "sa", NO_KEYS, (c) => c.array(0), "Modules"],
+  ["load", -3, "sa", NO_KEYS, refuseModule, "Refused: there are no modules"],
+  ["loadex", -3, "sa", NO_KEYS, refuseModule, "Refused: there are no modules"],
+  ["unload", 3, "sa", NO_KEYS, refuseModule, "Refused: there are no modules"],
   helpRow("MODULE", ["LIST", "    Modules; there are none."]),
 ];

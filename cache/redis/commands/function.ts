@@ -1,6 +1,6 @@
 /** FUNCTION and FCALL. */
 import { helpRow } from "./_help.ts";
-import type { Caller, CommandRow } from "./caller.ts";
+import { type Caller, type CommandRow, NO_KEYS } from "./caller.ts";
 import { scriptKeys, splitKeys } from "./script.ts";
 import { dumpLibraries, restoreLibraries } from "../rdb/dump.ts";
 import { killScript } from "../scripting/scripting.ts";
@@ -57,24 +57,20 @@ function list(client: Caller, args: string[]): void {
   client.array(libraries.length);
   for (const { name, functions, source } of libraries) {
     client.map(withCode ? 4 : 3);
-    client.bulk("library_name");
-    client.bulk(name);
-    client.bulk("engine");
-    client.bulk("LUA");
+    client.field("library_name", name);
+    client.field("engine", "LUA");
     client.bulk("functions");
     client.array(functions.size);
     for (const each of functions.values()) {
       client.map(3);
-      client.bulk("name");
-      client.bulk(each.name);
+      client.field("name", each.name);
       client.bulk("description");
       client.bulkOrNull(each.description);
       client.bulk("flags");
       client.simples(each.flagNames);
     }
     if (!withCode) continue;
-    client.bulk("library_code");
-    client.bulk(source);
+    client.field("library_code", source);
   }
 }
 
@@ -115,65 +111,57 @@ function stats(client: Caller): void {
   if (running === undefined) client.null();
   else {
     client.map(3);
-    client.bulk("name");
-    client.bulk(running.name);
+    client.field("name", running.name);
     client.bulk("command");
     client.bulks(running.command);
-    client.bulk("duration_ms");
-    client.int(client.engine.clock.now() - running.started);
+    client.field("duration_ms", client.engine.clock.now() - running.started);
   }
   client.bulk("engines");
   client.map(1);
   client.bulk("LUA");
   client.map(2);
-  client.bulk("libraries_count");
-  client.int(functions.size);
-  client.bulk("functions_count");
-  client.int(functions.count);
+  client.field("libraries_count", functions.size);
+  client.field("functions_count", functions.count);
 }
 
 /** The table. */
 export const FUNCTION_CALLS: readonly CommandRow[] = [
-  ["fcall", -3, "sk", 0, 0, 0, (c, a) => call(c, a, false), "Calls a function", scriptKeys],
+  ["fcall", -3, "sk", NO_KEYS, (c, a) => call(c, a, false), "Calls a function", scriptKeys],
   [
     "fcall_ro",
     -3,
     "rsk",
-    0,
-    0,
-    0,
+    NO_KEYS,
     (c, a) => call(c, a, true),
     "Calls a function that only reads",
     scriptKeys,
   ],
-  ["function", -2, "", 0, 0, 0, () => {
+  ["function", -2, "", NO_KEYS, () => {
     throw SYNTAX_ERROR;
   }, "Libraries of functions"],
 ];
 
 /** Subcommands of FUNCTION. */
 export const FUNCTION_COMMANDS: readonly CommandRow[] = [
-  ["load", -3, "wms", 0, 0, 0, load, "Loads a library"],
-  ["delete", 3, "ws", 0, 0, 0, (c, a) => {
+  ["load", -3, "wms", NO_KEYS, load, "Loads a library"],
+  ["delete", 3, "ws", NO_KEYS, (c, a) => {
     if (!c.engine.functions.delete(a[2]!)) throw new CommandError("ERR Library not found");
     c.engine.dirty++;
     c.ok();
   }, "Removes a library"],
-  ["flush", -2, "ws", 0, 0, 0, flush, "Removes all libraries"],
-  ["list", -2, "s", 0, 0, 0, list, "Lists libraries"],
+  ["flush", -2, "ws", NO_KEYS, flush, "Removes all libraries"],
+  ["list", -2, "s", NO_KEYS, list, "Lists libraries"],
   [
     "dump",
     2,
     "s",
-    0,
-    0,
-    0,
+    NO_KEYS,
     (c) => c.bulk(dumpLibraries(c.engine.functions.sources())),
     "All libraries as a payload",
   ],
-  ["restore", -3, "wms", 0, 0, 0, restore, "Loads the libraries of a payload"],
-  ["stats", 2, "sB", 0, 0, 0, (c) => stats(c), "The function that runs, and how many there are"],
-  ["kill", 2, "sB", 0, 0, 0, (c) => {
+  ["restore", -3, "wms", NO_KEYS, restore, "Loads the libraries of a payload"],
+  ["stats", 2, "sB", NO_KEYS, (c) => stats(c), "The function that runs, and how many there are"],
+  ["kill", 2, "sB", NO_KEYS, (c) => {
     killScript(c.engine, "function");
     c.ok();
   }, "Ends the function that runs"],

@@ -1,5 +1,5 @@
 /** Geo commands: positions as 52-bit interleaved hashes in the scores of a sorted set. */
-import type { Caller, CommandRow } from "./caller.ts";
+import { type Caller, type CommandRow, ONE_KEY, TWO_KEYS } from "./caller.ts";
 import { double, natural } from "./_args.ts";
 import { storeNothing } from "./_collections.ts";
 import { CommandError, SYNTAX_ERROR, ZSetValue } from "../data/values.ts";
@@ -171,7 +171,6 @@ interface Shape {
   radius: number | undefined;
   width: number;
   height: number;
-  metres: number;
 }
 
 /** Metres from the centre when a position is inside, else undefined. */
@@ -403,7 +402,6 @@ function search(
       radius: radius === undefined ? undefined : radius * metres,
       width: (box?.[0] ?? 0) * metres,
       height: (box?.[1] ?? 0) * metres,
-      metres,
     };
     for (const { from, to } of rangesOf(shape)) {
       if (any && found.length === count) break;
@@ -461,17 +459,15 @@ function radiusKeys(args: string[]): number[] {
 
 /** The table. */
 export const GEO_COMMANDS: readonly CommandRow[] = [
-  ["geoadd", -5, "wm", 1, 1, 1, geoadd, "Adds positions to a geo set"],
-  ["geohash", -2, "r", 1, 1, 1, geohash, "Geohash texts of members"],
-  ["geopos", -2, "r", 1, 1, 1, geopos, "Positions of members"],
-  ["geodist", -4, "r", 1, 1, 1, geodist, "Distance between two members"],
+  ["geoadd", -5, "wm", ONE_KEY, geoadd, "Adds positions to a geo set"],
+  ["geohash", -2, "r", ONE_KEY, geohash, "Geohash texts of members"],
+  ["geopos", -2, "r", ONE_KEY, geopos, "Positions of members"],
+  ["geodist", -4, "r", ONE_KEY, geodist, "Distance between two members"],
   [
     "geosearch",
     -7,
     "r",
-    1,
-    1,
-    1,
+    ONE_KEY,
     (c, a) => search(c, a, "search", false, true),
     "Members in a circle or a box",
   ],
@@ -479,9 +475,7 @@ export const GEO_COMMANDS: readonly CommandRow[] = [
     "geosearchstore",
     -8,
     "wm",
-    1,
-    2,
-    1,
+    TWO_KEYS,
     (c, a) => search(c, a, "search", true, false),
     "Stores the members in a circle or a box",
   ],
@@ -489,9 +483,7 @@ export const GEO_COMMANDS: readonly CommandRow[] = [
     "georadius",
     -6,
     "wmk",
-    1,
-    1,
-    1,
+    ONE_KEY,
     (c, a) => search(c, a, "radius", false, false),
     "Members in a circle (old name)",
     radiusKeys,
@@ -500,9 +492,7 @@ export const GEO_COMMANDS: readonly CommandRow[] = [
     "georadius_ro",
     -6,
     "r",
-    1,
-    1,
-    1,
+    ONE_KEY,
     (c, a) => search(c, a, "radius", false, true),
     "Members in a circle, without storing",
   ],
@@ -510,9 +500,7 @@ export const GEO_COMMANDS: readonly CommandRow[] = [
     "georadiusbymember",
     -5,
     "wmk",
-    1,
-    1,
-    1,
+    ONE_KEY,
     (c, a) => search(c, a, "member", false, false),
     "Members around a member (old name)",
     radiusKeys,
@@ -521,9 +509,7 @@ export const GEO_COMMANDS: readonly CommandRow[] = [
     "georadiusbymember_ro",
     -5,
     "r",
-    1,
-    1,
-    1,
+    ONE_KEY,
     (c, a) => search(c, a, "member", false, true),
     "Members around a member, without storing",
   ],

@@ -1,5 +1,5 @@
 /** Commands on hashes. */
-import type { Caller, CommandRow } from "./caller.ts";
+import { type Caller, type CommandRow, ONE_KEY } from "./caller.ts";
 import type { Db } from "../_db.ts";
 import { bigInteger, integer } from "./_args.ts";
 import { shrunk } from "./_collections.ts";
@@ -110,28 +110,37 @@ function hincrbyfloat(client: Caller, args: string[]): void {
   client.bulk(sum);
 }
 
-function hrandfield(client: Caller, args: string[]): void {
-  const { db } = client;
+/** HRANDFIELD and ZRANDMEMBER. `flag` is the word that asks for the values too. */
+export function randomEntries<Value>(
+  client: Caller,
+  args: string[],
+  flag: string,
+  read: () => { keys: readonly string[]; values: readonly Value[] } | undefined,
+  reply: (value: Value) => void,
+): void {
   if (args.length === 2) {
-    const keys = db.readHash(args[1]!)?.entries().keys;
+    const keys = read()?.keys;
     return client.bulkOrNull(keys?.[Math.floor(Math.random() * keys.length)]);
   }
   const count = integer(args[2]!);
-  if (args.length > 4 || (args.length === 4 && args[3]!.toLowerCase() !== "withvalues")) {
-    throw SYNTAX_ERROR;
-  }
   const withValues = args.length === 4;
+  if (args.length > 4 || (withValues && args[3]!.toLowerCase() !== flag)) throw SYNTAX_ERROR;
   if (Math.abs(count) >= MAX_RANDOM) throw new CommandError("ERR value is out of range");
-  const fields = db.readHash(args[1]!)?.entries();
-  if (fields === undefined || count === 0) return client.array(0);
-  const positions = randomPositions(fields.keys.length, count);
+  const entries = read();
+  if (entries === undefined || count === 0) return client.array(0);
+  const positions = randomPositions(entries.keys.length, count);
   const nested = withValues && client.resp === 3;
   client.array(withValues && !nested ? positions.length * 2 : positions.length);
   for (const at of positions) {
     if (nested) client.array(2);
-    client.bulk(fields.keys[at]!);
-    if (withValues) client.bulk(fields.values[at]!);
+    client.bulk(entries.keys[at]!);
+    if (withValues) reply(entries.values[at]!);
   }
+}
+
+function hrandfield(client: Caller, args: string[]): void {
+  const read = () => client.db.readHash(args[1]!)?.entries();
+  randomEntries(client, args, "withvalues", read, (value) => client.bulk(value));
 }
 
 /** Elements that one random command gives at most. */
@@ -186,28 +195,24 @@ function names(client: Caller, args: string[], which: "keys" | "values"): void {
 
 /** The table. */
 export const HASH_COMMANDS: readonly CommandRow[] = [
-  ["hset", -4, "wmF", 1, 1, 1, hset, "Sets fields of a hash"],
-  ["hmset", -4, "wmF", 1, 1, 1, hset, "Sets fields of a hash (old name)"],
-  ["hsetnx", 4, "wmF", 1, 1, 1, hsetnx, "Sets a field of a hash unless it exists"],
+  ["hset", -4, "wmF", ONE_KEY, hset, "Sets fields of a hash"],
+  ["hmset", -4, "wmF", ONE_KEY, hset, "Sets fields of a hash (old name)"],
+  ["hsetnx", 4, "wmF", ONE_KEY, hsetnx, "Sets a field of a hash unless it exists"],
   [
     "hget",
     3,
     "rF",
-    1,
-    1,
-    1,
+    ONE_KEY,
     (c, a) => c.bulkOrNull(c.db.readHash(a[1]!)?.get(a[2]!)),
     "A field of a hash",
   ],
-  ["hmget", -3, "rF", 1, 1, 1, hmget, "Fields of a hash"],
-  ["hdel", -3, "wF", 1, 1, 1, hdel, "Removes fields of a hash"],
+  ["hmget", -3, "rF", ONE_KEY, hmget, "Fields of a hash"],
+  ["hdel", -3, "wF", ONE_KEY, hdel, "Removes fields of a hash"],
   [
     "hlen",
     2,
     "rF",
-    1,
-    1,
-    1,
+    ONE_KEY,
     (c, a) => c.int(c.db.readHash(a[1]!)?.size ?? 0),
     "Number of fields of a hash",
   ],
@@ -215,9 +220,7 @@ export const HASH_COMMANDS: readonly CommandRow[] = [
     "hstrlen",
     3,
     "rF",
-    1,
-    1,
-    1,
+    ONE_KEY,
     (c, a) => c.int(c.db.readHash(a[1]!)?.get(a[2]!)?.length ?? 0),
     "Length of a field's value",
   ],
@@ -225,17 +228,15 @@ export const HASH_COMMANDS: readonly CommandRow[] = [
     "hexists",
     3,
     "rF",
-    1,
-    1,
-    1,
+    ONE_KEY,
     (c, a) => c.int(c.db.readHash(a[1]!)?.has(a[2]!) ? 1 : 0),
     "Whether a hash has a field",
   ],
-  ["hkeys", 2, "r", 1, 1, 1, (c, a) => names(c, a, "keys"), "Names of the fields of a hash"],
-  ["hvals", 2, "r", 1, 1, 1, (c, a) => names(c, a, "values"), "Values of the fields of a hash"],
-  ["hgetall", 2, "r", 1, 1, 1, hgetall, "Fields and values of a hash"],
-  ["hincrby", 4, "wmF", 1, 1, 1, hincrby, "Adds to an integer in a hash"],
-  ["hincrbyfloat", 4, "wmF", 1, 1, 1, hincrbyfloat, "Adds to a number in a hash"],
-  ["hrandfield", -2, "r", 1, 1, 1, hrandfield, "Random fields of a hash"],
-  ["hscan", -3, "r", 1, 1, 1, hscan, "Walks over the fields of a hash"],
+  ["hkeys", 2, "r", ONE_KEY, (c, a) => names(c, a, "keys"), "Names of the fields of a hash"],
+  ["hvals", 2, "r", ONE_KEY, (c, a) => names(c, a, "values"), "Values of the fields of a hash"],
+  ["hgetall", 2, "r", ONE_KEY, hgetall, "Fields and values of a hash"],
+  ["hincrby", 4, "wmF", ONE_KEY, hincrby, "Adds to an integer in a hash"],
+  ["hincrbyfloat", 4, "wmF", ONE_KEY, hincrbyfloat, "Adds to a number in a hash"],
+  ["hrandfield", -2, "r", ONE_KEY, hrandfield, "Random fields of a hash"],
+  ["hscan", -3, "r", ONE_KEY, hscan, "Walks over the fields of a hash"],
 ];

@@ -7,8 +7,9 @@
  *
  * The estimator is Ertl's improved one (arXiv 1702.01284), the hash MurmurHash64A with seed 0xadc83b19.
  */
-import type { Caller, CommandRow } from "./caller.ts";
-import { BytesValue, CommandError, toBytes, toByteString } from "../data/values.ts";
+import { bytesOf } from "./bitmap.ts";
+import { ALL_KEYS, type Caller, type CommandRow, NO_KEYS, ONE_KEY, SECOND_KEY } from "./caller.ts";
+import { type BytesValue, CommandError, toByteString } from "../data/values.ts";
 
 const REGISTERS = 16_384;
 const DENSE_BYTES = 16 + REGISTERS * 6 / 8;
@@ -198,13 +199,6 @@ function estimate(registers: Uint8Array): number {
   return Math.round(0.721347520444481703680 * REGISTERS * REGISTERS / z);
 }
 
-function readHll(client: Caller, key: string): Uint8Array | undefined {
-  const value = client.db.read(key);
-  if (value instanceof BytesValue) return value.buffer.subarray(0, value.length);
-  const text = client.db.readStringOf(value);
-  return text === undefined ? undefined : toBytes(text);
-}
-
 function storeHll(client: Caller, key: string, bytes: Uint8Array): void {
   bytes[15]! |= 0x80;
   client.db.put(key, toByteString(bytes), true);
@@ -213,7 +207,7 @@ function storeHll(client: Caller, key: string, bytes: Uint8Array): void {
 function pfadd(client: Caller, args: string[]): void {
   const { db, engine } = client;
   const key = args[1]!;
-  const current = readHll(client, key);
+  const current = bytesOf(client, key);
   const fresh = current === undefined;
   const dense = current !== undefined && current.length > 4 && current[4] === 0;
   let changed = fresh;
@@ -270,12 +264,12 @@ function pfcount(client: Caller, args: string[]): void {
   if (args.length > 2) {
     const registers = new Uint8Array(REGISTERS);
     for (const key of args.slice(1)) {
-      const value = readHll(client, key);
+      const value = bytesOf(client, key);
       if (value !== undefined) mergeInto(registers, decode(value));
     }
     return client.int(estimate(registers));
   }
-  const value = readHll(client, args[1]!);
+  const value = bytesOf(client, args[1]!);
   if (value === undefined) return client.int(0);
   if (value.length < 16) throw NOT_HLL;
   decodeHeader(value);
@@ -296,7 +290,7 @@ function pfmerge(client: Caller, args: string[]): void {
   const registers = new Uint8Array(REGISTERS);
   let dense = false;
   for (const key of args.slice(1)) {
-    const value = readHll(client, key);
+    const value = bytesOf(client, key);
     if (value === undefined) continue;
     mergeInto(registers, decode(value));
     if (value[4] === 0) dense = true;
@@ -314,7 +308,7 @@ function pfmerge(client: Caller, args: string[]): void {
 function pfdebug(client: Caller, args: string[]): void {
   const { db, engine } = client;
   const what = args[1]!.toLowerCase();
-  const value = readHll(client, args[2]!);
+  const value = bytesOf(client, args[2]!);
   if (value === undefined) throw new CommandError("ERR The specified key does not exist");
   const registers = decode(value);
   if (what === "getreg") {
@@ -348,9 +342,9 @@ function pfselftest(client: Caller): void {
 
 /** The table. */
 export const HYPERLOGLOG_COMMANDS: readonly CommandRow[] = [
-  ["pfadd", -2, "wmF", 1, 1, 1, pfadd, "Adds elements to a HyperLogLog"],
-  ["pfcount", -2, "r", 1, -1, 1, pfcount, "Estimated number of distinct elements"],
-  ["pfmerge", -2, "wm", 1, -1, 1, pfmerge, "Merges HyperLogLogs"],
-  ["pfdebug", 3, "wma", 2, 2, 1, pfdebug, "Internals of a HyperLogLog"],
-  ["pfselftest", 1, "a", 0, 0, 0, (c) => pfselftest(c), "Checks the implementation"],
+  ["pfadd", -2, "wmF", ONE_KEY, pfadd, "Adds elements to a HyperLogLog"],
+  ["pfcount", -2, "r", ALL_KEYS, pfcount, "Estimated number of distinct elements"],
+  ["pfmerge", -2, "wm", ALL_KEYS, pfmerge, "Merges HyperLogLogs"],
+  ["pfdebug", 3, "wma", SECOND_KEY, pfdebug, "Internals of a HyperLogLog"],
+  ["pfselftest", 1, "a", NO_KEYS, (c) => pfselftest(c), "Checks the implementation"],
 ];

@@ -2,7 +2,7 @@
 import { LuaTable } from "../../../parser/lua/mod.ts";
 import { integer } from "./_args.ts";
 import { helpRow } from "./_help.ts";
-import type { Caller, CommandRow } from "./caller.ts";
+import { type Caller, type CommandRow, NO_KEYS } from "./caller.ts";
 import { Debugger } from "../scripting/debugger.ts";
 import { forkClient } from "../scripting/fork.ts";
 import { killScript } from "../scripting/scripting.ts";
@@ -96,14 +96,12 @@ function debug(client: Caller, args: string[]): void {
 
 /** The table. */
 export const SCRIPT_COMMANDS: readonly CommandRow[] = [
-  ["eval", -3, "sk", 0, 0, 0, (c, a) => run(c, a, false, false), "Runs a script", scriptKeys],
+  ["eval", -3, "sk", NO_KEYS, (c, a) => run(c, a, false, false), "Runs a script", scriptKeys],
   [
     "evalsha",
     -3,
     "sk",
-    0,
-    0,
-    0,
+    NO_KEYS,
     (c, a) => run(c, a, true, false),
     "Runs a script by its hash",
     scriptKeys,
@@ -112,9 +110,7 @@ export const SCRIPT_COMMANDS: readonly CommandRow[] = [
     "eval_ro",
     -3,
     "rsk",
-    0,
-    0,
-    0,
+    NO_KEYS,
     (c, a) => run(c, a, false, true),
     "Runs a script that only reads",
     scriptKeys,
@@ -123,14 +119,12 @@ export const SCRIPT_COMMANDS: readonly CommandRow[] = [
     "evalsha_ro",
     -3,
     "rsk",
-    0,
-    0,
-    0,
+    NO_KEYS,
     (c, a) => run(c, a, true, true),
     "Runs a script that only reads by its hash",
     scriptKeys,
   ],
-  ["script", -2, "", 0, 0, 0, () => {
+  ["script", -2, "", NO_KEYS, () => {
     throw SYNTAX_ERROR;
   }, "The cache of scripts"],
 ];
@@ -141,29 +135,27 @@ export const SCRIPT_SUBCOMMANDS: readonly CommandRow[] = [
     "load",
     3,
     "s",
-    0,
-    0,
-    0,
+    NO_KEYS,
     (c, a) => c.bulk(c.engine.scripts.add(a[2]!, true).hash),
     "Keeps a script",
   ],
-  ["show", 3, "s", 0, 0, 0, (c, a) => {
+  ["show", 3, "s", NO_KEYS, (c, a) => {
     const script = c.engine.scripts.get(a[2]!.toLowerCase());
     if (script === undefined) {
       throw new CommandError("NOSCRIPT No matching script. Please use EVAL.");
     }
     c.bulk(script.source);
   }, "The text of a script"],
-  ["exists", -3, "s", 0, 0, 0, (c, a) => {
+  ["exists", -3, "s", NO_KEYS, (c, a) => {
     c.array(a.length - 2);
     for (const hash of a.slice(2)) c.int(c.engine.scripts.has(hash) ? 1 : 0);
   }, "Tells which scripts are kept"],
-  ["flush", -2, "s", 0, 0, 0, flush, "Forgets all scripts"],
-  ["kill", 2, "sB", 0, 0, 0, (c) => {
+  ["flush", -2, "s", NO_KEYS, flush, "Forgets all scripts"],
+  ["kill", 2, "sB", NO_KEYS, (c) => {
     killScript(c.engine, "script");
     c.ok();
   }, "Ends the script that runs"],
-  ["debug", 3, "s", 0, 0, 0, debug, "Runs the next EVAL in the debugger"],
+  ["debug", 3, "s", NO_KEYS, debug, "Runs the next EVAL in the debugger"],
   helpRow("SCRIPT", [
     "LOAD <script>",
     "    Keeps a script; replies with its hash.",

@@ -1,6 +1,6 @@
 /** Commands on the server: CONFIG, INFO, COMMAND, SLOWLOG, LATENCY, MEMORY, DEBUG and persistence. */
 import { helpRow } from "./_help.ts";
-import type { Caller, CommandRow } from "./caller.ts";
+import { type Caller, type CommandRow, NO_KEYS, SECOND_KEY } from "./caller.ts";
 import type { Command } from "../_command.ts";
 import type { Engine } from "../_engine.ts";
 import { formatNotifyFlags, parseNotifyFlags } from "../_pubsub.ts";
@@ -301,25 +301,25 @@ function time(client: Caller): void {
 
 /** The table. */
 export const SERVER_COMMANDS: readonly CommandRow[] = [
-  ["info", -1, "ltd", 0, 0, 0, info, "State of the server"],
-  ["time", 1, "ltF", 0, 0, 0, (c) => time(c), "The server's clock"],
-  ["command", -1, "lt", 0, 0, 0, (c) => commandAll(c), "Describes the commands"],
-  ["config", -2, "", 0, 0, 0, (c) => c.error("ERR syntax error"), "Parameters of the server"],
-  ["acl", -2, "", 0, 0, 0, (c) => c.error("ERR syntax error"), "Users and their permissions"],
-  ["slowlog", -2, "", 0, 0, 0, (c) => c.error("ERR syntax error"), "Slow commands"],
-  ["latency", -2, "", 0, 0, 0, (c) => c.error("ERR syntax error"), "Latency spikes"],
-  ["memory", -2, "", 0, 0, 0, (c) => c.error("ERR syntax error"), "Use of memory"],
-  ["monitor", 1, "aslt", 0, 0, 0, (c) => {
+  ["info", -1, "ltd", NO_KEYS, info, "State of the server"],
+  ["time", 1, "ltF", NO_KEYS, (c) => time(c), "The server's clock"],
+  ["command", -1, "lt", NO_KEYS, (c) => commandAll(c), "Describes the commands"],
+  ["config", -2, "", NO_KEYS, (c) => c.error("ERR syntax error"), "Parameters of the server"],
+  ["acl", -2, "", NO_KEYS, (c) => c.error("ERR syntax error"), "Users and their permissions"],
+  ["slowlog", -2, "", NO_KEYS, (c) => c.error("ERR syntax error"), "Slow commands"],
+  ["latency", -2, "", NO_KEYS, (c) => c.error("ERR syntax error"), "Latency spikes"],
+  ["memory", -2, "", NO_KEYS, (c) => c.error("ERR syntax error"), "Use of memory"],
+  ["monitor", 1, "aslt", NO_KEYS, (c) => {
     c.monitor = true;
     c.engine.monitors.add(c);
     c.ok();
   }, "Shows every command that is run"],
-  ["debug", -2, "aslt", 0, 0, 0, debug, "What tests of the server need"],
-  ["save", 1, "asx", 0, 0, 0, (c) => {
+  ["debug", -2, "aslt", NO_KEYS, debug, "What tests of the server need"],
+  ["save", 1, "asx", NO_KEYS, (c) => {
     c.engine.host!.save();
     c.ok();
   }, "Writes a snapshot now"],
-  ["bgsave", -1, "as", 0, 0, 0, (c, a) => {
+  ["bgsave", -1, "as", NO_KEYS, (c, a) => {
     const schedule = a[1]?.toLowerCase() === "schedule";
     if (a.length > 2 || (a.length === 2 && !schedule)) throw SYNTAX_ERROR;
     c.simple(c.engine.host!.backgroundSave(schedule));
@@ -328,9 +328,7 @@ export const SERVER_COMMANDS: readonly CommandRow[] = [
     "bgrewriteaof",
     1,
     "as",
-    0,
-    0,
-    0,
+    NO_KEYS,
     (c) => c.simple(c.engine.host!.rewriteAof()),
     "Rewrites the append-only file in the background",
   ],
@@ -338,26 +336,24 @@ export const SERVER_COMMANDS: readonly CommandRow[] = [
     "lastsave",
     1,
     "ltFd",
-    0,
-    0,
-    0,
+    NO_KEYS,
     (c) => c.int(c.engine.host!.lastSave()),
     "When the last snapshot was written",
   ],
-  ["shutdown", -1, "asltxB", 0, 0, 0, shutdown, "Ends the server"],
-  ["lolwut", -1, "rF", 0, 0, 0, (c) => c.verbatim("groundwork\n"), "Says which server this is"],
-  ["module", -2, "", 0, 0, 0, (c) => c.error("ERR syntax error"), "Modules; there are none"],
+  ["shutdown", -1, "asltxB", NO_KEYS, shutdown, "Ends the server"],
+  ["lolwut", -1, "rF", NO_KEYS, (c) => c.verbatim("groundwork\n"), "Says which server this is"],
+  ["module", -2, "", NO_KEYS, (c) => c.error("ERR syntax error"), "Modules; there are none"],
 ];
 
 /** Subcommands of CONFIG. */
 export const CONFIG_COMMANDS: readonly CommandRow[] = [
-  ["get", -3, "aslt", 0, 0, 0, configGet, "Values of parameters"],
-  ["set", -4, "aslt", 0, 0, 0, configSet, "Changes parameters"],
-  ["resetstat", 2, "aslt", 0, 0, 0, (c) => {
+  ["get", -3, "aslt", NO_KEYS, configGet, "Values of parameters"],
+  ["set", -4, "aslt", NO_KEYS, configSet, "Changes parameters"],
+  ["resetstat", 2, "aslt", NO_KEYS, (c) => {
     resetStatistics(c.engine);
     c.ok();
   }, "Clears the statistics"],
-  ["rewrite", 2, "aslt", 0, 0, 0, (c) => {
+  ["rewrite", 2, "aslt", NO_KEYS, (c) => {
     c.engine.host!.rewriteConfig();
     c.ok();
   }, "Writes the parameters to the configuration file"],
@@ -371,18 +367,16 @@ export const CONFIG_COMMANDS: readonly CommandRow[] = [
 
 /** Subcommands of SLOWLOG. */
 export const SLOWLOG_COMMANDS: readonly CommandRow[] = [
-  ["get", -2, "alt", 0, 0, 0, slowlogGet, "Slow commands"],
+  ["get", -2, "alt", NO_KEYS, slowlogGet, "Slow commands"],
   [
     "len",
     2,
     "alt",
-    0,
-    0,
-    0,
+    NO_KEYS,
     (c) => c.int(c.engine.timing.slowLog.length),
     "Number of slow commands",
   ],
-  ["reset", 2, "alt", 0, 0, 0, (c) => {
+  ["reset", 2, "alt", NO_KEYS, (c) => {
     c.engine.timing.slowLog = [];
     c.ok();
   }, "Forgets the slow commands"],
@@ -398,8 +392,8 @@ export const SLOWLOG_COMMANDS: readonly CommandRow[] = [
 
 /** Subcommands of LATENCY. */
 export const LATENCY_COMMANDS: readonly CommandRow[] = [
-  ["latest", 2, "aslt", 0, 0, 0, (c) => latencyLatest(c), "Latest spikes"],
-  ["history", 3, "aslt", 0, 0, 0, (c, a) => {
+  ["latest", 2, "aslt", NO_KEYS, (c) => latencyLatest(c), "Latest spikes"],
+  ["history", 3, "aslt", NO_KEYS, (c, a) => {
     const spikes = c.engine.timing.latency.get(a[2]!) ?? [];
     c.array(spikes.length);
     for (const spike of spikes) {
@@ -408,7 +402,7 @@ export const LATENCY_COMMANDS: readonly CommandRow[] = [
       c.int(spike.ms);
     }
   }, "Spikes of an event"],
-  ["reset", -2, "aslt", 0, 0, 0, (c, a) => {
+  ["reset", -2, "aslt", NO_KEYS, (c, a) => {
     let count = 0;
     if (a.length === 2) {
       count = c.engine.timing.latency.size;
@@ -416,18 +410,16 @@ export const LATENCY_COMMANDS: readonly CommandRow[] = [
     } else for (const event of a.slice(2)) if (c.engine.timing.latency.delete(event)) count++;
     c.int(count);
   }, "Forgets spikes"],
-  ["histogram", -2, "aslt", 0, 0, 0, latencyHistogram, "Durations of commands"],
+  ["histogram", -2, "aslt", NO_KEYS, latencyHistogram, "Durations of commands"],
   [
     "doctor",
     2,
     "aslt",
-    0,
-    0,
-    0,
+    NO_KEYS,
     (c) => c.verbatim(`${c.engine.timing.latency.size} events with spikes are recorded.\n`),
     "Summary of latency",
   ],
-  ["graph", 3, "aslt", 0, 0, 0, (c, a) => {
+  ["graph", 3, "aslt", NO_KEYS, (c, a) => {
     const spikes = c.engine.timing.latency.get(a[2]!);
     if (spikes === undefined) {
       throw new CommandError(`ERR No samples available for event '${a[2]!}'`);
@@ -439,26 +431,22 @@ export const LATENCY_COMMANDS: readonly CommandRow[] = [
 
 /** Subcommands of MEMORY. */
 export const MEMORY_COMMANDS: readonly CommandRow[] = [
-  ["usage", -3, "r", 2, 2, 1, memoryUsage, "Estimated bytes of a key"],
-  ["stats", 2, "", 0, 0, 0, (c) => memoryStats(c), "Use of memory by purpose"],
+  ["usage", -3, "r", SECOND_KEY, memoryUsage, "Estimated bytes of a key"],
+  ["stats", 2, "", NO_KEYS, (c) => memoryStats(c), "Use of memory by purpose"],
   [
     "doctor",
     2,
     "",
-    0,
-    0,
-    0,
+    NO_KEYS,
     (c) => c.verbatim("Memory is accounted by estimate.\n"),
     "Summary of memory",
   ],
-  ["purge", 2, "", 0, 0, 0, (c) => c.ok(), "Returns memory to the system, where possible"],
+  ["purge", 2, "", NO_KEYS, (c) => c.ok(), "Returns memory to the system, where possible"],
   [
     "malloc-stats",
     2,
     "",
-    0,
-    0,
-    0,
+    NO_KEYS,
     (c) => c.verbatim("Memory is managed by the JavaScript engine.\n"),
     "Statistics of the allocator",
   ],

@@ -11,7 +11,7 @@ import { globMatch } from "../_glob.ts";
 import { parseInteger } from "../data/numbers.ts";
 import { CommandError, SYNTAX_ERROR } from "../data/values.ts";
 import { REDIS_VERSION } from "../_version.ts";
-import type { Caller, CommandRow } from "./caller.ts";
+import { ALL_KEYS, type Caller, type CommandRow, NO_KEYS, ONE_KEY } from "./caller.ts";
 
 const RULES_CHANGED =
   "NOPERM ACLs rules changed between the moment the transaction was accumulated and the EXEC call. " +
@@ -229,18 +229,12 @@ function hello(client: Caller, args: string[]): void {
   if (name !== undefined) client.name = name;
   client.resp = version as 2 | 3;
   client.map(7);
-  client.bulk("server");
-  client.bulk("redis");
-  client.bulk("version");
-  client.bulk(REDIS_VERSION);
-  client.bulk("proto");
-  client.int(client.resp);
-  client.bulk("id");
-  client.int(client.id);
-  client.bulk("mode");
-  client.bulk(engine.cluster === null ? "standalone" : "cluster");
-  client.bulk("role");
-  client.bulk(client.engine.isReplica ? "replica" : "master");
+  client.field("server", "redis");
+  client.field("version", REDIS_VERSION);
+  client.field("proto", client.resp);
+  client.field("id", client.id);
+  client.field("mode", engine.cluster === null ? "standalone" : "cluster");
+  client.field("role", client.engine.isReplica ? "replica" : "master");
   client.bulk("modules");
   client.array(0);
 }
@@ -504,8 +498,7 @@ function trackingInfo(client: Caller): void {
   client.bulk("flags");
   client.set(flags.length);
   for (const flag of flags) client.bulk(flag);
-  client.bulk("redirect");
-  client.int(state.on ? state.redirect : -1);
+  client.field("redirect", state.on ? state.redirect : -1);
   client.bulk("prefixes");
   client.bulks(state.prefixes);
 }
@@ -545,23 +538,21 @@ function onOff(text: string): boolean {
 
 /** Subcommands of CLIENT. */
 export const CLIENT_COMMANDS: readonly CommandRow[] = [
-  ["id", 2, "slt", 0, 0, 0, (c) => c.int(c.id), "Number of the connection"],
+  ["id", 2, "slt", NO_KEYS, (c) => c.int(c.id), "Number of the connection"],
   [
     "getname",
     2,
     "slt",
-    0,
-    0,
-    0,
+    NO_KEYS,
     (c) => c.name === "" ? c.null() : c.bulk(c.name),
     "Name of the connection",
   ],
-  ["setname", 3, "slt", 0, 0, 0, (c, a) => {
+  ["setname", 3, "slt", NO_KEYS, (c, a) => {
     checkName(a[2]!, "Client names");
     c.name = a[2]!;
     c.ok();
   }, "Names the connection"],
-  ["setinfo", 4, "slt", 0, 0, 0, (c, a) => {
+  ["setinfo", 4, "slt", NO_KEYS, (c, a) => {
     const what = a[2]!.toLowerCase();
     if (what !== "lib-name" && what !== "lib-ver") {
       throw new CommandError(`ERR Unrecognized option '${a[2]!}'`);
@@ -571,38 +562,36 @@ export const CLIENT_COMMANDS: readonly CommandRow[] = [
     else c.libVersion = a[3]!;
     c.ok();
   }, "Tells the client's library"],
-  ["info", 2, "slt", 0, 0, 0, (c) => c.verbatim(describe(c) + "\n"), "Describes the connection"],
-  ["list", -2, "salt", 0, 0, 0, list, "Describes all connections"],
-  ["kill", -3, "salt", 0, 0, 0, kill, "Ends connections"],
-  ["reply", 3, "slt", 0, 0, 0, replyMode, "Turns replies off or on"],
-  ["unblock", -3, "salt", 0, 0, 0, unblock, "Ends the waiting of a connection"],
-  ["pause", -3, "salt", 0, 0, 0, pause, "Suspends commands for a while"],
-  ["unpause", 2, "salt", 0, 0, 0, (c) => {
+  ["info", 2, "slt", NO_KEYS, (c) => c.verbatim(describe(c) + "\n"), "Describes the connection"],
+  ["list", -2, "salt", NO_KEYS, list, "Describes all connections"],
+  ["kill", -3, "salt", NO_KEYS, kill, "Ends connections"],
+  ["reply", 3, "slt", NO_KEYS, replyMode, "Turns replies off or on"],
+  ["unblock", -3, "salt", NO_KEYS, unblock, "Ends the waiting of a connection"],
+  ["pause", -3, "salt", NO_KEYS, pause, "Suspends commands for a while"],
+  ["unpause", 2, "salt", NO_KEYS, (c) => {
     c.engine.pause.until = 0;
     c.ok();
   }, "Ends a pause"],
-  ["no-evict", 3, "salt", 0, 0, 0, (c, a) => {
+  ["no-evict", 3, "salt", NO_KEYS, (c, a) => {
     c.noEvict = onOff(a[2]!);
     c.ok();
   }, "Protects the connection from eviction"],
-  ["no-touch", 3, "slt", 0, 0, 0, (c, a) => {
+  ["no-touch", 3, "slt", NO_KEYS, (c, a) => {
     c.noTouch = onOff(a[2]!);
     c.ok();
   }, "Lets commands leave access times alone"],
-  ["tracking", -3, "slt", 0, 0, 0, tracking, "Turns client-side caching on or off"],
-  ["trackinginfo", 2, "slt", 0, 0, 0, (c) => trackingInfo(c), "State of client-side caching"],
-  ["caching", 3, "slt", 0, 0, 0, caching, "Chooses whether the next command is tracked"],
+  ["tracking", -3, "slt", NO_KEYS, tracking, "Turns client-side caching on or off"],
+  ["trackinginfo", 2, "slt", NO_KEYS, (c) => trackingInfo(c), "State of client-side caching"],
+  ["caching", 3, "slt", NO_KEYS, caching, "Chooses whether the next command is tracked"],
   [
     "getredir",
     2,
     "slt",
-    0,
-    0,
-    0,
+    NO_KEYS,
     (c) => c.int(c.tracking.on ? c.tracking.redirect : -1),
     "Where invalidations are sent",
   ],
-  ["capa", -3, "slt", 0, 0, 0, (c) => c.ok(), "Tells what the client can do"],
+  ["capa", -3, "slt", NO_KEYS, (c) => c.ok(), "Tells what the client can do"],
   helpRow("CLIENT", ["ID", "    Number of the connection.", "LIST", "    All connections."]),
 ];
 
@@ -612,9 +601,7 @@ export const PUBSUB_COMMANDS: readonly CommandRow[] = [
     "channels",
     -2,
     "plt",
-    0,
-    0,
-    0,
+    NO_KEYS,
     (c, a) => channelList(c, a, c.engine.pubsub.channels),
     "Channels with subscribers",
   ],
@@ -622,20 +609,16 @@ export const PUBSUB_COMMANDS: readonly CommandRow[] = [
     "numsub",
     -2,
     "plt",
-    0,
-    0,
-    0,
+    NO_KEYS,
     (c, a) => counts(c, a, c.engine.pubsub.channels),
     "Subscribers of channels",
   ],
-  ["numpat", 2, "plt", 0, 0, 0, (c) => c.int(c.engine.pubsub.patterns.size), "Number of patterns"],
+  ["numpat", 2, "plt", NO_KEYS, (c) => c.int(c.engine.pubsub.patterns.size), "Number of patterns"],
   [
     "shardchannels",
     -2,
     "plt",
-    0,
-    0,
-    0,
+    NO_KEYS,
     (c, a) => channelList(c, a, c.engine.pubsub.shardChannels),
     "Shard channels with subscribers",
   ],
@@ -643,9 +626,7 @@ export const PUBSUB_COMMANDS: readonly CommandRow[] = [
     "shardnumsub",
     -2,
     "plt",
-    0,
-    0,
-    0,
+    NO_KEYS,
     (c, a) => counts(c, a, c.engine.pubsub.shardChannels),
     "Subscribers of shard channels",
   ],
@@ -654,15 +635,15 @@ export const PUBSUB_COMMANDS: readonly CommandRow[] = [
 
 /** The table: transactions. */
 export const TRANSACTION_COMMANDS: readonly CommandRow[] = [
-  ["multi", 1, "sltFB", 0, 0, 0, multi, "Starts a transaction"],
-  ["exec", 1, "sltL", 0, 0, 0, exec, "Runs a transaction"],
-  ["discard", 1, "sltFB", 0, 0, 0, (c) => {
+  ["multi", 1, "sltFB", NO_KEYS, multi, "Starts a transaction"],
+  ["exec", 1, "sltL", NO_KEYS, exec, "Runs a transaction"],
+  ["discard", 1, "sltFB", NO_KEYS, (c) => {
     if (c.queue === null) throw new CommandError("ERR DISCARD without MULTI");
     c.leaveTransaction();
     c.ok();
   }, "Drops a transaction"],
-  ["watch", -2, "sltFB", 1, -1, 1, watch, "Lets the transaction depend on keys"],
-  ["unwatch", 1, "sltFB", 0, 0, 0, (c) => {
+  ["watch", -2, "sltFB", ALL_KEYS, watch, "Lets the transaction depend on keys"],
+  ["unwatch", 1, "sltFB", NO_KEYS, (c) => {
     c.unwatch();
     c.ok();
   }, "Forgets the watched keys"],
@@ -674,9 +655,7 @@ export const SUBSCRIPTION_COMMANDS: readonly CommandRow[] = [
     "subscribe",
     -2,
     "pslt",
-    0,
-    0,
-    0,
+    NO_KEYS,
     (c, a) => subscribe(c, a, c.engine.pubsub.channels, c.channels, "subscribe"),
     "Listens to channels",
   ],
@@ -684,9 +663,7 @@ export const SUBSCRIPTION_COMMANDS: readonly CommandRow[] = [
     "unsubscribe",
     -1,
     "pslt",
-    0,
-    0,
-    0,
+    NO_KEYS,
     (c, a) => unsubscribe(c, a, c.engine.pubsub.channels, c.channels, "unsubscribe"),
     "Stops listening to channels",
   ],
@@ -694,9 +671,7 @@ export const SUBSCRIPTION_COMMANDS: readonly CommandRow[] = [
     "psubscribe",
     -2,
     "pslt",
-    0,
-    0,
-    0,
+    NO_KEYS,
     (c, a) => subscribe(c, a, c.engine.pubsub.patterns, c.patterns, "psubscribe"),
     "Listens to patterns of channels",
   ],
@@ -704,9 +679,7 @@ export const SUBSCRIPTION_COMMANDS: readonly CommandRow[] = [
     "punsubscribe",
     -1,
     "pslt",
-    0,
-    0,
-    0,
+    NO_KEYS,
     (c, a) => unsubscribe(c, a, c.engine.pubsub.patterns, c.patterns, "punsubscribe"),
     "Stops listening to patterns",
   ],
@@ -714,9 +687,7 @@ export const SUBSCRIPTION_COMMANDS: readonly CommandRow[] = [
     "ssubscribe",
     -2,
     "pslt",
-    1,
-    -1,
-    1,
+    ALL_KEYS,
     (c, a) => subscribe(c, a, c.engine.pubsub.shardChannels, c.shardChannels, "ssubscribe"),
     "Listens to shard channels",
   ],
@@ -724,9 +695,7 @@ export const SUBSCRIPTION_COMMANDS: readonly CommandRow[] = [
     "sunsubscribe",
     -1,
     "pslt",
-    1,
-    -1,
-    1,
+    ALL_KEYS,
     (c, a) => unsubscribe(c, a, c.engine.pubsub.shardChannels, c.shardChannels, "sunsubscribe"),
     "Stops listening to shard channels",
   ],
@@ -734,30 +703,28 @@ export const SUBSCRIPTION_COMMANDS: readonly CommandRow[] = [
     "publish",
     3,
     "pltF",
-    0,
-    0,
-    0,
+    NO_KEYS,
     publish,
     "Sends a message to a channel",
   ],
-  ["spublish", 3, "pltF", 1, 1, 1, spublish, "Sends a message to a shard channel"],
-  ["pubsub", -2, "", 0, 0, 0, (c) => c.error("ERR syntax error"), "State of subscriptions"],
+  ["spublish", 3, "pltF", ONE_KEY, spublish, "Sends a message to a shard channel"],
+  ["pubsub", -2, "", NO_KEYS, (c) => c.error("ERR syntax error"), "State of subscriptions"],
 ];
 
 /** The table: the connection. */
 export const CONNECTION_COMMANDS: readonly CommandRow[] = [
-  ["auth", -2, "sltFAB", 0, 0, 0, auth, "Authenticates the connection"],
-  ["hello", -1, "sltFAB", 0, 0, 0, hello, "Chooses the protocol and describes the server"],
-  ["ping", -1, "F", 0, 0, 0, ping, "Answers"],
-  ["echo", 2, "ltF", 0, 0, 0, (c, a) => c.bulk(a[1]!), "Gives the argument back"],
-  ["quit", -1, "sltFAB", 0, 0, 0, (c) => {
+  ["auth", -2, "sltFAB", NO_KEYS, auth, "Authenticates the connection"],
+  ["hello", -1, "sltFAB", NO_KEYS, hello, "Chooses the protocol and describes the server"],
+  ["ping", -1, "F", NO_KEYS, ping, "Answers"],
+  ["echo", 2, "ltF", NO_KEYS, (c, a) => c.bulk(a[1]!), "Gives the argument back"],
+  ["quit", -1, "sltFAB", NO_KEYS, (c) => {
     c.ok();
     c.closing = true;
   }, "Ends the connection"],
-  ["reset", 1, "sltFAB", 0, 0, 0, reset, "Puts the connection into its first state"],
-  ["select", 2, "ltF", 0, 0, 0, (c, a) => {
+  ["reset", 1, "sltFAB", NO_KEYS, reset, "Puts the connection into its first state"],
+  ["select", 2, "ltF", NO_KEYS, (c, a) => {
     c.db = dbOf(c, a[1]!, "ERR invalid DB index");
     c.ok();
   }, "Chooses the database"],
-  ["client", -2, "", 0, 0, 0, (c) => c.error("ERR syntax error"), "State of connections"],
+  ["client", -2, "", NO_KEYS, (c) => c.error("ERR syntax error"), "State of connections"],
 ];

@@ -1,6 +1,6 @@
 /** Commands on streams and their consumer groups. */
 import { helpRow } from "./_help.ts";
-import type { Caller, CommandRow } from "./caller.ts";
+import { type Caller, type CommandRow, NO_KEYS, ONE_KEY, SECOND_KEY } from "./caller.ts";
 import { integer, natural, timeoutMs } from "./_args.ts";
 import { parseInteger, parseUint64 } from "../data/numbers.ts";
 import { SortedMap } from "../data/sorted_map.ts";
@@ -981,21 +981,12 @@ function xinfo(client: Caller, args: string[]): void {
     client.array(stream.groups.size);
     for (const [name, group] of stream.groups) {
       client.map(6);
-      client.bulk("name");
-      client.bulk(name);
-      client.bulk("consumers");
-      client.int(group.consumers.size);
-      client.bulk("pending");
-      client.int(group.pending.size);
-      client.bulk("last-delivered-id");
-      client.bulk(formatId(group.lastId));
-      client.bulk("entries-read");
-      if (group.read === -1) client.null();
-      else client.int(group.read);
-      client.bulk("lag");
-      const lag = lagOf(stream, group);
-      if (lag === undefined) client.null();
-      else client.int(lag);
+      client.field("name", name);
+      client.field("consumers", group.consumers.size);
+      client.field("pending", group.pending.size);
+      client.field("last-delivered-id", formatId(group.lastId));
+      client.field("entries-read", group.read === -1 ? undefined : group.read);
+      client.field("lag", lagOf(stream, group));
     }
     return;
   }
@@ -1005,14 +996,13 @@ function xinfo(client: Caller, args: string[]): void {
     client.array(consumers.length);
     for (const consumer of consumers) {
       client.map(4);
-      client.bulk("name");
-      client.bulk(consumer.name);
-      client.bulk("pending");
-      client.int(consumer.pending.size);
-      client.bulk("idle");
-      client.int(Math.max(0, engine.now - consumer.seen));
-      client.bulk("inactive");
-      client.int(consumer.active === -1 ? -1 : Math.max(0, engine.now - consumer.active));
+      client.field("name", consumer.name);
+      client.field("pending", consumer.pending.size);
+      client.field("idle", Math.max(0, engine.now - consumer.seen));
+      client.field(
+        "inactive",
+        consumer.active === -1 ? -1 : Math.max(0, engine.now - consumer.active),
+      );
     }
     return;
   }
@@ -1029,23 +1019,15 @@ function xinfo(client: Caller, args: string[]): void {
   }
   const nodes = Math.ceil(stream.entries.size / 100);
   client.map(full ? 9 : 10);
-  client.bulk("length");
-  client.int(stream.entries.size);
-  client.bulk("radix-tree-keys");
-  client.int(nodes);
-  client.bulk("radix-tree-nodes");
-  client.int(nodes + 1);
-  client.bulk("last-generated-id");
-  client.bulk(formatId(stream.lastId));
-  client.bulk("max-deleted-entry-id");
-  client.bulk(formatId(stream.maxDeletedId));
-  client.bulk("entries-added");
-  client.int(stream.added);
-  client.bulk("recorded-first-entry-id");
-  client.bulk(formatId(stream.entries.first() ?? 0n));
+  client.field("length", stream.entries.size);
+  client.field("radix-tree-keys", nodes);
+  client.field("radix-tree-nodes", nodes + 1);
+  client.field("last-generated-id", formatId(stream.lastId));
+  client.field("max-deleted-entry-id", formatId(stream.maxDeletedId));
+  client.field("entries-added", stream.added);
+  client.field("recorded-first-entry-id", formatId(stream.entries.first() ?? 0n));
   if (!full) {
-    client.bulk("groups");
-    client.int(stream.groups.size);
+    client.field("groups", stream.groups.size);
     for (
       const [label, id] of [["first-entry", stream.entries.first()], [
         "last-entry",
@@ -1064,19 +1046,11 @@ function xinfo(client: Caller, args: string[]): void {
   client.array(stream.groups.size);
   for (const [name, group] of stream.groups) {
     client.map(7);
-    client.bulk("name");
-    client.bulk(name);
-    client.bulk("last-delivered-id");
-    client.bulk(formatId(group.lastId));
-    client.bulk("entries-read");
-    if (group.read === -1) client.null();
-    else client.int(group.read);
-    client.bulk("lag");
-    const lag = lagOf(stream, group);
-    if (lag === undefined) client.null();
-    else client.int(lag);
-    client.bulk("pel-count");
-    client.int(group.pending.size);
+    client.field("name", name);
+    client.field("last-delivered-id", formatId(group.lastId));
+    client.field("entries-read", group.read === -1 ? undefined : group.read);
+    client.field("lag", lagOf(stream, group));
+    client.field("pel-count", group.pending.size);
     client.bulk("pending");
     const pending = collect(group.pending.range(0n, MAX_ID), count);
     client.array(pending.length);
@@ -1091,14 +1065,10 @@ function xinfo(client: Caller, args: string[]): void {
     client.array(group.consumers.size);
     for (const consumer of group.consumers.values()) {
       client.map(5);
-      client.bulk("name");
-      client.bulk(consumer.name);
-      client.bulk("seen-time");
-      client.int(consumer.seen);
-      client.bulk("active-time");
-      client.int(consumer.active);
-      client.bulk("pel-count");
-      client.int(consumer.pending.size);
+      client.field("name", consumer.name);
+      client.field("seen-time", consumer.seen);
+      client.field("active-time", consumer.active);
+      client.field("pel-count", consumer.pending.size);
       client.bulk("pending");
       const held = collect(consumer.pending.range(0n, MAX_ID), count);
       client.array(held.length);
@@ -1114,38 +1084,32 @@ function xinfo(client: Caller, args: string[]): void {
 
 /** The table. */
 export const STREAM_COMMANDS: readonly CommandRow[] = [
-  ["xadd", -5, "wmF", 1, 1, 1, xadd, "Adds an entry to a stream"],
+  ["xadd", -5, "wmF", ONE_KEY, xadd, "Adds an entry to a stream"],
   [
     "xlen",
     2,
     "rF",
-    1,
-    1,
-    1,
+    ONE_KEY,
     (c, a) => c.int(c.db.readStream(a[1]!)?.entries.size ?? 0),
     "Number of entries of a stream",
   ],
-  ["xrange", -4, "r", 1, 1, 1, (c, a) => xrange(c, a, false), "Entries of a stream by id"],
+  ["xrange", -4, "r", ONE_KEY, (c, a) => xrange(c, a, false), "Entries of a stream by id"],
   [
     "xrevrange",
     -4,
     "r",
-    1,
-    1,
-    1,
+    ONE_KEY,
     (c, a) => xrange(c, a, true),
     "Entries of a stream by id, downward",
   ],
-  ["xdel", -3, "wF", 1, 1, 1, xdel, "Removes entries of a stream"],
-  ["xtrim", -4, "w", 1, 1, 1, xtrim, "Removes the oldest entries of a stream"],
-  ["xsetid", -3, "wmF", 1, 1, 1, xsetid, "Sets the last id of a stream"],
+  ["xdel", -3, "wF", ONE_KEY, xdel, "Removes entries of a stream"],
+  ["xtrim", -4, "w", ONE_KEY, xtrim, "Removes the oldest entries of a stream"],
+  ["xsetid", -3, "wmF", ONE_KEY, xsetid, "Sets the last id of a stream"],
   [
     "xread",
     -4,
     "rbk",
-    0,
-    0,
-    0,
+    NO_KEYS,
     (c, a) => xread(c, a, false),
     "New entries of streams, waiting for some if asked",
     readKeys,
@@ -1154,35 +1118,33 @@ export const STREAM_COMMANDS: readonly CommandRow[] = [
     "xreadgroup",
     -7,
     "wbk",
-    0,
-    0,
-    0,
+    NO_KEYS,
     (c, a) => xread(c, a, true),
     "New or held entries for a consumer",
     readKeys,
   ],
-  ["xack", -4, "wF", 1, 1, 1, xack, "Acknowledges entries"],
-  ["xpending", -3, "r", 1, 1, 1, xpending, "Entries that are not acknowledged"],
-  ["xclaim", -6, "wF", 1, 1, 1, xclaim, "Gives entries to another consumer"],
-  ["xautoclaim", -6, "wF", 1, 1, 1, xautoclaim, "Gives old entries to another consumer"],
-  ["xgroup", -2, "", 0, 0, 0, (c) => c.error("ERR syntax error"), "Consumer groups"],
-  ["xinfo", -2, "", 0, 0, 0, (c) => c.error("ERR syntax error"), "State of streams"],
+  ["xack", -4, "wF", ONE_KEY, xack, "Acknowledges entries"],
+  ["xpending", -3, "r", ONE_KEY, xpending, "Entries that are not acknowledged"],
+  ["xclaim", -6, "wF", ONE_KEY, xclaim, "Gives entries to another consumer"],
+  ["xautoclaim", -6, "wF", ONE_KEY, xautoclaim, "Gives old entries to another consumer"],
+  ["xgroup", -2, "", NO_KEYS, (c) => c.error("ERR syntax error"), "Consumer groups"],
+  ["xinfo", -2, "", NO_KEYS, (c) => c.error("ERR syntax error"), "State of streams"],
 ];
 
 /** Subcommands of XGROUP. */
 export const XGROUP_COMMANDS: readonly CommandRow[] = [
-  ["create", -5, "wm", 2, 2, 1, xgroup, "Makes a consumer group"],
-  ["setid", -5, "w", 2, 2, 1, xgroup, "Sets the last delivered id of a group"],
-  ["destroy", 4, "w", 2, 2, 1, xgroup, "Removes a consumer group"],
-  ["createconsumer", 5, "wm", 2, 2, 1, xgroup, "Makes a consumer"],
-  ["delconsumer", 5, "w", 2, 2, 1, xgroup, "Removes a consumer"],
+  ["create", -5, "wm", SECOND_KEY, xgroup, "Makes a consumer group"],
+  ["setid", -5, "w", SECOND_KEY, xgroup, "Sets the last delivered id of a group"],
+  ["destroy", 4, "w", SECOND_KEY, xgroup, "Removes a consumer group"],
+  ["createconsumer", 5, "wm", SECOND_KEY, xgroup, "Makes a consumer"],
+  ["delconsumer", 5, "w", SECOND_KEY, xgroup, "Removes a consumer"],
   helpRow("XGROUP", ["CREATE <key> <group> <id|$> [MKSTREAM]", "    Makes a consumer group."]),
 ];
 
 /** Subcommands of XINFO. */
 export const XINFO_COMMANDS: readonly CommandRow[] = [
-  ["stream", -3, "r", 2, 2, 1, xinfo, "State of a stream"],
-  ["groups", 3, "r", 2, 2, 1, xinfo, "Groups of a stream"],
-  ["consumers", 4, "r", 2, 2, 1, xinfo, "Consumers of a group"],
+  ["stream", -3, "r", SECOND_KEY, xinfo, "State of a stream"],
+  ["groups", 3, "r", SECOND_KEY, xinfo, "Groups of a stream"],
+  ["consumers", 4, "r", SECOND_KEY, xinfo, "Consumers of a group"],
   helpRow("XINFO", ["STREAM <key> [FULL]", "    State of a stream."]),
 ];

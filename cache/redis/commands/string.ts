@@ -1,5 +1,5 @@
 /** Commands on strings. */
-import type { Caller, CommandRow } from "./caller.ts";
+import { ALL_KEYS, type Caller, type CommandRow, ONE_KEY, TWO_KEYS } from "./caller.ts";
 import { bigInteger, integer } from "./_args.ts";
 import { addLongDoubles, INT64_MAX, INT64_MIN, parseInteger } from "../data/numbers.ts";
 import {
@@ -456,16 +456,14 @@ function lcs(client: Caller, args: string[]): void {
 
 /** The table. */
 export const STRING_COMMANDS: readonly CommandRow[] = [
-  ["get", 2, "rF", 1, 1, 1, get, "Value of a string"],
-  ["set", -3, "wm", 1, 1, 1, set, "Stores a string, on conditions and with an expiry if asked"],
-  ["setnx", 3, "wmF", 1, 1, 1, setnx, "Stores a string unless the key exists"],
+  ["get", 2, "rF", ONE_KEY, get, "Value of a string"],
+  ["set", -3, "wm", ONE_KEY, set, "Stores a string, on conditions and with an expiry if asked"],
+  ["setnx", 3, "wmF", ONE_KEY, setnx, "Stores a string unless the key exists"],
   [
     "setex",
     4,
     "wm",
-    1,
-    1,
-    1,
+    ONE_KEY,
     (c, a) => setWithExpiry(c, a, true),
     "Stores a string that lives some seconds",
   ],
@@ -473,27 +471,25 @@ export const STRING_COMMANDS: readonly CommandRow[] = [
     "psetex",
     4,
     "wm",
-    1,
-    1,
-    1,
+    ONE_KEY,
     (c, a) => setWithExpiry(c, a, false),
     "Stores a string that lives some milliseconds",
   ],
-  ["getset", 3, "wmF", 1, 1, 1, getset, "Stores a string and gives the old one"],
-  ["getdel", 2, "wF", 1, 1, 1, getdel, "Gives a string and deletes it"],
-  ["getex", -2, "wF", 1, 1, 1, getex, "Gives a string and changes its expiry"],
-  ["mget", -2, "rF", 1, -1, 1, mget, "Values of several strings"],
-  ["mset", -3, "wm", 1, -1, 2, mset, "Stores several strings"],
-  ["msetnx", -3, "wm", 1, -1, 2, mset, "Stores several strings if none of the keys exists"],
-  ["incr", 2, "wmF", 1, 1, 1, (c, a) => addTo(c, a[1]!, 1), "Adds one to an integer"],
-  ["decr", 2, "wmF", 1, 1, 1, (c, a) => addTo(c, a[1]!, -1), "Takes one from an integer"],
-  ["incrby", 3, "wmF", 1, 1, 1, incrby, "Adds to an integer"],
-  ["decrby", 3, "wmF", 1, 1, 1, decrby, "Takes from an integer"],
-  ["incrbyfloat", 3, "wmF", 1, 1, 1, incrbyfloat, "Adds to a number"],
-  ["append", 3, "wmF", 1, 1, 1, append, "Adds to the end of a string"],
-  ["strlen", 2, "rF", 1, 1, 1, strlen, "Length of a string in bytes"],
-  ["setrange", 4, "wm", 1, 1, 1, setrange, "Overwrites a part of a string"],
-  ["getrange", 4, "r", 1, 1, 1, getrange, "A part of a string"],
-  ["substr", 4, "r", 1, 1, 1, getrange, "A part of a string (old name)"],
-  ["lcs", -3, "r", 1, 2, 1, lcs, "Longest common subsequence of two strings"],
+  ["getset", 3, "wmF", ONE_KEY, getset, "Stores a string and gives the old one"],
+  ["getdel", 2, "wF", ONE_KEY, getdel, "Gives a string and deletes it"],
+  ["getex", -2, "wF", ONE_KEY, getex, "Gives a string and changes its expiry"],
+  ["mget", -2, "rF", ALL_KEYS, mget, "Values of several strings"],
+  ["mset", -3, "wm", [1, -1, 2], mset, "Stores several strings"],
+  ["msetnx", -3, "wm", [1, -1, 2], mset, "Stores several strings if none of the keys exists"],
+  ["incr", 2, "wmF", ONE_KEY, (c, a) => addTo(c, a[1]!, 1), "Adds one to an integer"],
+  ["decr", 2, "wmF", ONE_KEY, (c, a) => addTo(c, a[1]!, -1), "Takes one from an integer"],
+  ["incrby", 3, "wmF", ONE_KEY, incrby, "Adds to an integer"],
+  ["decrby", 3, "wmF", ONE_KEY, decrby, "Takes from an integer"],
+  ["incrbyfloat", 3, "wmF", ONE_KEY, incrbyfloat, "Adds to a number"],
+  ["append", 3, "wmF", ONE_KEY, append, "Adds to the end of a string"],
+  ["strlen", 2, "rF", ONE_KEY, strlen, "Length of a string in bytes"],
+  ["setrange", 4, "wm", ONE_KEY, setrange, "Overwrites a part of a string"],
+  ["getrange", 4, "r", ONE_KEY, getrange, "A part of a string"],
+  ["substr", 4, "r", ONE_KEY, getrange, "A part of a string (old name)"],
+  ["lcs", -3, "r", TWO_KEYS, lcs, "Longest common subsequence of two strings"],
 ];

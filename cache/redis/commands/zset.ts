@@ -1,9 +1,8 @@
 /** Commands on sorted sets. */
-import type { Caller, CommandRow } from "./caller.ts";
-import type { Db } from "../_db.ts";
+import { type Caller, type CommandRow, NO_KEYS, ONE_KEY, TWO_KEYS } from "./caller.ts";
 import { double, integer, natural, timeout } from "./_args.ts";
 import { multiPopArguments, popFirst, shrunk, storeNothing } from "./_collections.ts";
-import { MAX_RANDOM, randomPositions } from "./hash.ts";
+import { randomEntries } from "./hash.ts";
 import { clampRange, countedKeys } from "./list.ts";
 import { formatDouble, parseDouble, parseInteger } from "../data/numbers.ts";
 import { scanTable, takeFlag } from "./_scan.ts";
@@ -427,26 +426,8 @@ function zmpop(client: Caller, args: string[], blocking: boolean): void {
 }
 
 function zrandmember(client: Caller, args: string[]): void {
-  const { db } = client;
-  if (args.length === 2) {
-    const keys = db.readZSet(args[1]!)?.entries().keys;
-    return client.bulkOrNull(keys?.[Math.floor(Math.random() * keys.length)]);
-  }
-  const count = integer(args[2]!);
-  if (args.length > 4 || (args.length === 4 && args[3]!.toLowerCase() !== "withscores")) {
-    throw SYNTAX_ERROR;
-  }
-  const withScores = args.length === 4;
-  if (Math.abs(count) >= MAX_RANDOM) throw new CommandError("ERR value is out of range");
-  const scores = db.readZSet(args[1]!)?.entries();
-  if (scores === undefined || count === 0) return client.array(0);
-  const positions = randomPositions(scores.keys.length, count);
-  replyPairs(
-    client,
-    positions.map((at) => scores.keys[at]!),
-    positions.map((at) => scores.values[at]!),
-    withScores,
-  );
+  const read = () => client.db.readZSet(args[1]!)?.entries();
+  randomEntries(client, args, "withscores", read, (score) => client.double(score));
 }
 
 type Source = Map<string, number>;
@@ -590,16 +571,6 @@ function zscan(client: Caller, args: string[]): void {
   );
 }
 
-/** A sorted set of a database, for other groups of commands. */
-export function writeZSet(db: Db, key: string): ZSetValue {
-  let zset = db.writeZSet(key);
-  if (zset === undefined) {
-    zset = new ZSetValue();
-    db.put(key, zset);
-  }
-  return zset;
-}
-
 const storeKeys = (args: string[]): number[] | undefined => {
   const sources = countedKeys(2)(args);
   return sources === undefined ? undefined : [1, ...sources];
@@ -608,16 +579,14 @@ const sourceKeys = countedKeys(1);
 
 /** The table. */
 export const ZSET_COMMANDS: readonly CommandRow[] = [
-  ["zadd", -4, "wmF", 1, 1, 1, zadd, "Adds members to a sorted set or changes their scores"],
-  ["zincrby", 4, "wmF", 1, 1, 1, zadd, "Adds to the score of a member"],
-  ["zrem", -3, "wF", 1, 1, 1, zrem, "Removes members of a sorted set"],
+  ["zadd", -4, "wmF", ONE_KEY, zadd, "Adds members to a sorted set or changes their scores"],
+  ["zincrby", 4, "wmF", ONE_KEY, zadd, "Adds to the score of a member"],
+  ["zrem", -3, "wF", ONE_KEY, zrem, "Removes members of a sorted set"],
   [
     "zremrangebyrank",
     4,
     "w",
-    1,
-    1,
-    1,
+    ONE_KEY,
     (c, a) => zremrange(c, a, "rank"),
     "Removes members by rank",
   ],
@@ -625,20 +594,16 @@ export const ZSET_COMMANDS: readonly CommandRow[] = [
     "zremrangebyscore",
     4,
     "w",
-    1,
-    1,
-    1,
+    ONE_KEY,
     (c, a) => zremrange(c, a, "score"),
     "Removes members by score",
   ],
-  ["zremrangebylex", 4, "w", 1, 1, 1, (c, a) => zremrange(c, a, "lex"), "Removes members by name"],
+  ["zremrangebylex", 4, "w", ONE_KEY, (c, a) => zremrange(c, a, "lex"), "Removes members by name"],
   [
     "zrange",
     -4,
     "r",
-    1,
-    1,
-    1,
+    ONE_KEY,
     (c, a) => zrangeGeneric(c, a, 1, undefined, undefined),
     "Members by rank, score or name",
   ],
@@ -646,9 +611,7 @@ export const ZSET_COMMANDS: readonly CommandRow[] = [
     "zrangestore",
     -5,
     "wm",
-    1,
-    2,
-    1,
+    TWO_KEYS,
     (c, a) => zrangeGeneric(c, a, 2, undefined, a[1]!),
     "Stores members by rank, score or name",
   ],
@@ -656,9 +619,7 @@ export const ZSET_COMMANDS: readonly CommandRow[] = [
     "zrevrange",
     -4,
     "r",
-    1,
-    1,
-    1,
+    ONE_KEY,
     (c, a) => zrangeGeneric(c, a, 1, { by: "rank", reverse: true }, undefined),
     "Members by rank, downward",
   ],
@@ -666,9 +627,7 @@ export const ZSET_COMMANDS: readonly CommandRow[] = [
     "zrangebyscore",
     -4,
     "r",
-    1,
-    1,
-    1,
+    ONE_KEY,
     (c, a) => zrangeGeneric(c, a, 1, { by: "score", reverse: false }, undefined),
     "Members by score",
   ],
@@ -676,9 +635,7 @@ export const ZSET_COMMANDS: readonly CommandRow[] = [
     "zrevrangebyscore",
     -4,
     "r",
-    1,
-    1,
-    1,
+    ONE_KEY,
     (c, a) => zrangeGeneric(c, a, 1, { by: "score", reverse: true }, undefined),
     "Members by score, downward",
   ],
@@ -686,9 +643,7 @@ export const ZSET_COMMANDS: readonly CommandRow[] = [
     "zrangebylex",
     -4,
     "r",
-    1,
-    1,
-    1,
+    ONE_KEY,
     (c, a) => zrangeGeneric(c, a, 1, { by: "lex", reverse: false }, undefined),
     "Members by name",
   ],
@@ -696,37 +651,31 @@ export const ZSET_COMMANDS: readonly CommandRow[] = [
     "zrevrangebylex",
     -4,
     "r",
-    1,
-    1,
-    1,
+    ONE_KEY,
     (c, a) => zrangeGeneric(c, a, 1, { by: "lex", reverse: true }, undefined),
     "Members by name, downward",
   ],
-  ["zcount", 4, "rF", 1, 1, 1, (c, a) => zcount(c, a, "score"), "Number of members by score"],
-  ["zlexcount", 4, "rF", 1, 1, 1, (c, a) => zcount(c, a, "lex"), "Number of members by name"],
+  ["zcount", 4, "rF", ONE_KEY, (c, a) => zcount(c, a, "score"), "Number of members by score"],
+  ["zlexcount", 4, "rF", ONE_KEY, (c, a) => zcount(c, a, "lex"), "Number of members by name"],
   [
     "zcard",
     2,
     "rF",
-    1,
-    1,
-    1,
+    ONE_KEY,
     (c, a) => c.int(c.db.readZSet(a[1]!)?.size ?? 0),
     "Number of members of a sorted set",
   ],
-  ["zscore", 3, "rF", 1, 1, 1, zscore, "Score of a member"],
-  ["zmscore", -3, "rF", 1, 1, 1, zmscore, "Scores of members"],
-  ["zrank", -3, "rF", 1, 1, 1, (c, a) => zrank(c, a, false), "Rank of a member"],
-  ["zrevrank", -3, "rF", 1, 1, 1, (c, a) => zrank(c, a, true), "Rank of a member from the highest"],
-  ["zpopmin", -2, "wF", 1, 1, 1, (c, a) => zpop(c, a, false), "Takes the lowest members"],
-  ["zpopmax", -2, "wF", 1, 1, 1, (c, a) => zpop(c, a, true), "Takes the highest members"],
+  ["zscore", 3, "rF", ONE_KEY, zscore, "Score of a member"],
+  ["zmscore", -3, "rF", ONE_KEY, zmscore, "Scores of members"],
+  ["zrank", -3, "rF", ONE_KEY, (c, a) => zrank(c, a, false), "Rank of a member"],
+  ["zrevrank", -3, "rF", ONE_KEY, (c, a) => zrank(c, a, true), "Rank of a member from the highest"],
+  ["zpopmin", -2, "wF", ONE_KEY, (c, a) => zpop(c, a, false), "Takes the lowest members"],
+  ["zpopmax", -2, "wF", ONE_KEY, (c, a) => zpop(c, a, true), "Takes the highest members"],
   [
     "bzpopmin",
     -3,
     "wbF",
-    1,
-    -2,
-    1,
+    [1, -2, 1],
     (c, a) => bzpop(c, a, false),
     "Takes the lowest member, waiting for one",
   ],
@@ -734,9 +683,7 @@ export const ZSET_COMMANDS: readonly CommandRow[] = [
     "bzpopmax",
     -3,
     "wbF",
-    1,
-    -2,
-    1,
+    [1, -2, 1],
     (c, a) => bzpop(c, a, true),
     "Takes the highest member, waiting for one",
   ],
@@ -744,9 +691,7 @@ export const ZSET_COMMANDS: readonly CommandRow[] = [
     "zmpop",
     -4,
     "wk",
-    0,
-    0,
-    0,
+    NO_KEYS,
     (c, a) => zmpop(c, a, false),
     "Takes members of the first sorted set that has any",
     countedKeys(1),
@@ -755,21 +700,17 @@ export const ZSET_COMMANDS: readonly CommandRow[] = [
     "bzmpop",
     -5,
     "wkb",
-    0,
-    0,
-    0,
+    NO_KEYS,
     (c, a) => zmpop(c, a, true),
     "Takes members of a sorted set, waiting for some",
     countedKeys(2),
   ],
-  ["zrandmember", -2, "r", 1, 1, 1, zrandmember, "Random members of a sorted set"],
+  ["zrandmember", -2, "r", ONE_KEY, zrandmember, "Random members of a sorted set"],
   [
     "zunion",
     -3,
     "rk",
-    0,
-    0,
-    0,
+    NO_KEYS,
     (c, a) => combine(c, a, "zunion", 1),
     "Members of any of the sorted sets",
     sourceKeys,
@@ -778,9 +719,7 @@ export const ZSET_COMMANDS: readonly CommandRow[] = [
     "zinter",
     -3,
     "rk",
-    0,
-    0,
-    0,
+    NO_KEYS,
     (c, a) => combine(c, a, "zinter", 1),
     "Members that all sorted sets share",
     sourceKeys,
@@ -789,9 +728,7 @@ export const ZSET_COMMANDS: readonly CommandRow[] = [
     "zdiff",
     -3,
     "rk",
-    0,
-    0,
-    0,
+    NO_KEYS,
     (c, a) => combine(c, a, "zdiff", 1),
     "Members of the first sorted set only",
     sourceKeys,
@@ -800,9 +737,7 @@ export const ZSET_COMMANDS: readonly CommandRow[] = [
     "zunionstore",
     -4,
     "wmk",
-    1,
-    1,
-    1,
+    ONE_KEY,
     (c, a) => combine(c, a, "zunion", 2),
     "Stores the members of any of the sorted sets",
     storeKeys,
@@ -811,9 +746,7 @@ export const ZSET_COMMANDS: readonly CommandRow[] = [
     "zinterstore",
     -4,
     "wmk",
-    1,
-    1,
-    1,
+    ONE_KEY,
     (c, a) => combine(c, a, "zinter", 2),
     "Stores the members that all sorted sets share",
     storeKeys,
@@ -822,9 +755,7 @@ export const ZSET_COMMANDS: readonly CommandRow[] = [
     "zdiffstore",
     -4,
     "wmk",
-    1,
-    1,
-    1,
+    ONE_KEY,
     (c, a) => combine(c, a, "zdiff", 2),
     "Stores the members of the first sorted set only",
     storeKeys,
@@ -833,12 +764,10 @@ export const ZSET_COMMANDS: readonly CommandRow[] = [
     "zintercard",
     -3,
     "rk",
-    0,
-    0,
-    0,
+    NO_KEYS,
     zintercard,
     "Number of members that all sorted sets share",
     sourceKeys,
   ],
-  ["zscan", -3, "r", 1, 1, 1, zscan, "Walks over the members of a sorted set"],
+  ["zscan", -3, "r", ONE_KEY, zscan, "Walks over the members of a sorted set"],
 ];

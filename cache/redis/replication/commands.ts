@@ -1,7 +1,7 @@
 /** The commands of replication. */
 import { systemClock } from "../../../_internal/time.ts";
 import { integer } from "../commands/_args.ts";
-import type { Caller, CommandRow } from "../commands/caller.ts";
+import { type Caller, type CommandRow, NO_KEYS } from "../commands/caller.ts";
 import { parseInteger } from "../data/numbers.ts";
 import { CommandError, SYNTAX_ERROR } from "../data/values.ts";
 import type { PrimaryAddress } from "./primary_link.ts";
@@ -186,13 +186,13 @@ function failover(client: Caller, args: string[]): void {
 
 /** The table. */
 export const REPLICATION_COMMANDS: readonly CommandRow[] = [
-  ["role", 1, "sltFd", 0, 0, 0, role, "Role in replication"],
-  ["wait", 3, "", 0, 0, 0, wait, "Waits until replicas have the writes so far"],
-  ["waitaof", 4, "", 0, 0, 0, waitAof, "Waits until append-only files have the writes so far"],
-  ["sync", 1, "asx", 0, 0, 0, sync, "Sends a snapshot, then every change"],
-  ["psync", -3, "asx", 0, 0, 0, sync, "Sends every change from an offset or from a snapshot"],
-  ["replconf", -1, "asltB", 0, 0, 0, replconf, "Configures a replica's connection"],
-  ["replicaof", 3, "ast", 0, 0, 0, replicaOf, "Follows a primary, or becomes one"],
-  ["slaveof", 3, "ast", 0, 0, 0, replicaOf, "Follows a primary, or becomes one"],
-  ["failover", -1, "ast", 0, 0, 0, failover, "Swaps roles with a replica"],
+  ["role", 1, "sltFd", NO_KEYS, role, "Role in replication"],
+  ["wait", 3, "", NO_KEYS, wait, "Waits until replicas have the writes so far"],
+  ["waitaof", 4, "", NO_KEYS, waitAof, "Waits until append-only files have the writes so far"],
+  ["sync", 1, "asx", NO_KEYS, sync, "Sends a snapshot, then every change"],
+  ["psync", -3, "asx", NO_KEYS, sync, "Sends every change from an offset or from a snapshot"],
+  ["replconf", -1, "asltB", NO_KEYS, replconf, "Configures a replica's connection"],
+  ["replicaof", 3, "ast", NO_KEYS, replicaOf, "Follows a primary, or becomes one"],
+  ["slaveof", 3, "ast", NO_KEYS, replicaOf, "Follows a primary, or becomes one"],
+  ["failover", -1, "ast", NO_KEYS, failover, "Swaps roles with a replica"],
 ];

@@ -1,7 +1,7 @@
 /** A primary, its replicas and a Sentinel in one process, for tests. */
 import { checkOptions } from "../../../_internal/options.ts";
 import { Mutex } from "../../../_internal/sync/mutex.ts";
-import { sleep, systemClock } from "../../../_internal/time.ts";
+import { until } from "../_until.ts";
 import { checkReserved, RECORD } from "../_configure.ts";
 import type { Engine } from "../_engine.ts";
 import type { RedisLogEntry } from "../_log.ts";
@@ -10,7 +10,6 @@ import type { RedisServerOptions } from "../options.ts";
 import type { RedisServer } from "../server.ts";
 import { becomeSentinel } from "./sentinel.ts";
 
-const SETTLE_MS = 30_000;
 const RULES = {
   replicas: {
     expected: "a whole number from 0 to 64",
@@ -77,16 +76,6 @@ interface Node {
 
 /** Starts a server, and gives access to its state. */
 type StartNode = (options: RedisServerOptions) => Promise<Omit<Node, "isStopped">>;
-
-async function until(what: string, isDone: () => boolean): Promise<void> {
-  const deadlineMs = systemClock.monotonic() + SETTLE_MS;
-  while (!isDone()) {
-    if (systemClock.monotonic() > deadlineMs) {
-      throw new Error(`The replicas did not ${what} within ${SETTLE_MS} ms`);
-    }
-    await sleep(1);
-  }
-}
 
 class ReplicaSet implements RedisReplicaSet {
   readonly #nodes: readonly Node[];

@@ -1,6 +1,6 @@
 /** The `SENTINEL` command, for a replica set in this process. It reports the set's state and does no monitoring. */
 import type { Engine } from "../_engine.ts";
-import type { Caller } from "../commands/caller.ts";
+import { type Caller, NO_KEYS } from "../commands/caller.ts";
 import { CommandError, SYNTAX_ERROR } from "../data/values.ts";
 
 /** The commands that a Sentinel shares with a server. */
@@ -98,7 +98,7 @@ export function becomeSentinel({ commands }: Engine, view: SentinelView): void {
   };
   commands.keepOnly(SHARED);
   commands.register<Caller>("server", [
-    ["role", 1, "sltFd", 0, 0, 0, role, "Role in replication"],
-    ["sentinel", -2, "alt", 0, 0, 0, (c, a) => sentinel(view, c, a), "State of the replica set"],
+    ["role", 1, "sltFd", NO_KEYS, role, "Role in replication"],
+    ["sentinel", -2, "alt", NO_KEYS, (c, a) => sentinel(view, c, a), "State of the replica set"],
   ]);
 }
