@@ -140,3 +140,13 @@ export function onStopSignal(
     },
   };
 }
+
+/** Runs a command with a signal that aborts when the process is asked to end. A second Ctrl-C ends it at once. */
+export async function withStopSignal<T>(
+  run: (signal: AbortSignal) => Promise<T>,
+  reason?: Error,
+): Promise<T> {
+  const stopping = new AbortController();
+  using _listeners = onStopSignal(() => stopping.abort(reason), { stopNow: () => Deno.exit(130) });
+  return await run(stopping.signal);
+}

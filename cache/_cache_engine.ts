@@ -1,7 +1,13 @@
 import { checkOptions, integer, numeric, type OptionRules } from "../_internal/options.ts";
 import { callerClock, type Timer } from "../_internal/time.ts";
-import type { CacheOptions, CacheStats, EvictionReason, Loader } from "./cache.ts";
-import type { LoadOptions, SetOptions } from "./cache.ts";
+import type {
+  CacheOptions,
+  CacheStats,
+  EvictionReason,
+  Loader,
+  LoadOptions,
+  SetOptions,
+} from "./cache.ts";
 import type { EvictionPolicy } from "./eviction_policy.ts";
 import { type Flight, Singleflight } from "./singleflight.ts";
 import { LruPolicy } from "./_lru_policy.ts";

@@ -1,3 +1,4 @@
+import { getOrInsert } from "../_internal/get_or_insert.ts";
 import { checkOptions, numeric, type OptionRules } from "../_internal/options.ts";
 import { callerClock } from "../_internal/time.ts";
 import { LruCache } from "./lru.ts";
@@ -313,11 +314,7 @@ export class Group {
   /** Counts a request and returns the key's rate per second. */
   #countRequest(key: string): number {
     const nowMs = callerClock.monotonic();
-    let rate = this.#rates.get(key);
-    if (rate === undefined) {
-      rate = { sum: 0, atMs: nowMs };
-      this.#rates.set(key, rate);
-    }
+    const rate = getOrInsert(this.#rates, key, () => ({ sum: 0, atMs: nowMs }));
     rate.sum = rate.sum * Math.exp((rate.atMs - nowMs) / RATE_WINDOW_MS) + 1;
     rate.atMs = nowMs;
     return rate.sum / (RATE_WINDOW_MS / 1_000);

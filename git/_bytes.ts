@@ -135,19 +135,6 @@ export const HEX_OF_BYTES: Uint8Array = Uint8Array.from(
   (_, i) => "0123456789abcdef".charCodeAt(i & 1 ? (i >> 1) & 15 : i >> 5),
 );
 
-/** Big-endian 32-bit read, unsigned. */
-export function readU32(data: Uint8Array, at: number): number {
-  return ((data[at]! << 24) | (data[at + 1]! << 16) | (data[at + 2]! << 8) | data[at + 3]!) >>> 0;
-}
-
-/** Big-endian 32-bit write. */
-export function writeU32(data: Uint8Array, at: number, value: number): void {
-  data[at] = value >>> 24;
-  data[at + 1] = value >>> 16;
-  data[at + 2] = value >>> 8;
-  data[at + 3] = value;
-}
-
 /** Whether two byte arrays hold the same bytes. */
 export function equalBytes(a: Uint8Array, b: Uint8Array): boolean {
   if (a.length !== b.length) return false;

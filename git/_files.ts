@@ -74,18 +74,13 @@ export function isMissing(error: unknown): boolean {
 /** `lstat`, or `undefined` when nothing is there. */
 export function lstat(path: ByteString): Deno.FileInfo | undefined {
   if (isRawName(path)) return lstatRawName(path);
-  try {
-    return Deno.lstatSync(nativePath(path));
-  } catch (error) {
-    if (isMissing(error) || (error as { code?: string }).code === undefined) return undefined;
-    throw error;
-  }
+  return stat(path, Deno.lstatSync);
 }
 
 /** `stat`, or `undefined` when nothing is there. */
-export function stat(path: ByteString): Deno.FileInfo | undefined {
+export function stat(path: ByteString, read = Deno.statSync): Deno.FileInfo | undefined {
   try {
-    return Deno.statSync(nativePath(path));
+    return read(nativePath(path));
   } catch (error) {
     if (isMissing(error) || (error as { code?: string }).code === undefined) return undefined;
     throw error;

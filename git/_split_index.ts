@@ -8,7 +8,8 @@
  *
  * @module
  */
-import { readU32, toHex } from "./_bytes.ts";
+import { readU32 } from "../_internal/bytes/big_endian.ts";
+import { toHex } from "./_bytes.ts";
 import { GitError } from "./errors.ts";
 import type { HashAlgorithm, ObjectId } from "./objects/hash_algorithm.ts";
 import type { IndexEntry } from "./index_file.ts";

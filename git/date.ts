@@ -420,15 +420,7 @@ export function formatDate(
   const minutes = zoneMinutes(zone);
   const date = new Date((time + minutes * 60) * 1000);
   if (Number.isNaN(date.getTime())) return formatDate(0, "+0000", mode, now);
-  const [y, mo, d, h, mi, s, w] = [
-    date.getUTCFullYear(),
-    date.getUTCMonth(),
-    date.getUTCDate(),
-    date.getUTCHours(),
-    date.getUTCMinutes(),
-    date.getUTCSeconds(),
-    date.getUTCDay(),
-  ];
+  const [y, mo, d, h, mi, s, w] = utcFields(date);
   const clock = `${pad(h)}:${pad(mi)}:${pad(s)}`;
   const shown = formatZone(minutes);
   switch (mode.type) {
@@ -462,6 +454,11 @@ export function formatDate(
   }
 }
 
+function utcFields(date: Date): [number, number, number, number, number, number, number] {
+  const day = [date.getUTCFullYear(), date.getUTCMonth(), date.getUTCDate()] as const;
+  return [...day, date.getUTCHours(), date.getUTCMinutes(), date.getUTCSeconds(), date.getUTCDay()];
+}
+
 function strftime(
   pattern: ByteString,
   date: Date,
@@ -469,15 +466,7 @@ function strftime(
   zone: string,
   local: boolean,
 ): ByteString {
-  const [y, mo, d, h, mi, s, w] = [
-    date.getUTCFullYear(),
-    date.getUTCMonth(),
-    date.getUTCDate(),
-    date.getUTCHours(),
-    date.getUTCMinutes(),
-    date.getUTCSeconds(),
-    date.getUTCDay(),
-  ];
+  const [y, mo, d, h, mi, s, w] = utcFields(date);
   const start = Date.UTC(y, 0, 1);
   const yearDay = Math.floor((date.getTime() - start) / 86400_000);
   const twelve = h % 12 === 0 ? 12 : h % 12;

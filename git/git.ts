@@ -11,6 +11,7 @@ import {
   truthy,
 } from "../_internal/options.ts";
 import { Mutex } from "../_internal/sync/mutex.ts";
+import { currentBranch } from "./revision.ts";
 import { type ByteString, decodeText, encodeText, fromByteString, toByteString } from "./_bytes.ts";
 import { absolutePath, directoryName, exists } from "./_files.ts";
 import { type ProcessOptions, withProcess } from "./_process.ts";
@@ -27,7 +28,7 @@ import { status, type StatusEntry, type StatusOptions } from "./porcelain.ts";
 import { OTHER_REPOSITORY, Repository } from "./repository.ts";
 import { walkCommits } from "./rev_list.ts";
 import type { Credential } from "./transport/http_transport.ts";
-import { currentBranch, defaultPushRemoteName, readRemote } from "./transport/remote.ts";
+import { defaultPushRemoteName, readRemote } from "./transport/remote.ts";
 import type { Exchange } from "./verbs/_connect.ts";
 import { configuredTrack, createBranch } from "./verbs/_create_branch.ts";
 import { MissingObjects, prefetchChanges, withLazyFetch } from "./verbs/_lazy_fetch.ts";

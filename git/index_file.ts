@@ -7,14 +7,8 @@
  *
  * @module
  */
-import {
-  type ByteString,
-  ByteWriter,
-  offsetVarint,
-  readU32,
-  toByteString,
-  toHex,
-} from "./_bytes.ts";
+import { readU32 } from "../_internal/bytes/big_endian.ts";
+import { type ByteString, ByteWriter, offsetVarint, toByteString, toHex } from "./_bytes.ts";
 import { readFileIfAny, stat } from "./_files.ts";
 import { mergeSplitEntries, parseSplitLink, type SplitLink } from "./_split_index.ts";
 import { corrupt } from "./errors.ts";

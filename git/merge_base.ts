@@ -3,7 +3,8 @@
  *
  * @module
  */
-import { readU32, toByteString } from "./_bytes.ts";
+import { readU32 } from "../_internal/bytes/big_endian.ts";
+import { toByteString } from "./_bytes.ts";
 import { corrupt } from "./errors.ts";
 import type { FileObjectStore } from "./objects/file_object_store.ts";
 import type { HashAlgorithm, ObjectId } from "./objects/hash_algorithm.ts";

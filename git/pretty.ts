@@ -19,8 +19,6 @@ export interface PrettyContext {
   style: string;
   /** The format string, for `format`. */
   format?: ByteString | undefined;
-  /** Show ids short. */
-  abbrevCommit?: boolean;
   /** Shortens an id. */
   abbrev: (id: ObjectId) => string;
   /** How dates look. */
@@ -47,8 +45,6 @@ export interface PrettyContext {
     | undefined;
   /** `%m`: which side a commit is on. */
   mark?: string;
-  /** Ends each entry with a line feed rather than separating them. */
-  terminator?: boolean;
   /** Expand tabs in messages. */
   expandTabs?: number;
   /** Text of notes, if any. */

@@ -63,7 +63,7 @@ export function interpretBranchName(repository: Repository, name: ByteString): B
   const upstream = /^(.*?)@\{(u|upstream|push)\}$/i.exec(name);
   if (upstream !== null) {
     const branch = upstream[1] === "" || upstream[1] === "@"
-      ? currentBranchShort(repository)
+      ? currentBranch(repository)
       : interpretBranchName(repository, upstream[1]!);
     const ref = branch === undefined
       ? undefined
@@ -75,7 +75,8 @@ export function interpretBranchName(repository: Repository, name: ByteString): B
   return name;
 }
 
-function currentBranchShort(repository: Repository): ByteString | undefined {
+/** The branch that `HEAD` names, short. */
+export function currentBranch(repository: Repository): ByteString | undefined {
   const head = repository.headBranch();
   return head?.startsWith("refs/heads/") ? head.slice(11) : undefined;
 }
@@ -259,7 +260,7 @@ function basic(
     }
     if (/^(u|upstream|push)$/i.test(spec)) {
       const full = interpretBranchName(repository, base === "" ? "HEAD" : base);
-      const branch = full === "HEAD" ? currentBranchShort(repository) : full;
+      const branch = full === "HEAD" ? currentBranch(repository) : full;
       if (branch === undefined) throw new GitError("invalid", "HEAD does not point to a branch");
       if (
         base !== "" && full !== "HEAD" && repository.refs.id(`refs/heads/${branch}`) === undefined

@@ -9,8 +9,17 @@
  * look-up in it.
  */
 import { partitionPoint } from "../_internal/partition_point.ts";
-import { ByteWriter, compareRanges, copyRange, EMPTY, readFixed32 } from "./_bytes.ts";
-import { readVarint, varintEnd, writeFixed32, writeVarint } from "./_bytes.ts";
+import {
+  ByteWriter,
+  compareRanges,
+  copyRange,
+  EMPTY,
+  readFixed32,
+  readVarint,
+  varintEnd,
+  writeFixed32,
+  writeVarint,
+} from "./_bytes.ts";
 import { readSequence, TRAILER_BYTES } from "./_internal_key.ts";
 
 /** Thrown by block code; the table adds its file and offset. */

@@ -14,8 +14,7 @@ import {
   WRITE_RULES,
 } from "./_arguments.ts";
 import { bloomHash } from "./_bloom.ts";
-import { copyRange, EMPTY, writeFixed32 } from "./_bytes.ts";
-import { writeFixed64, writeVarint } from "./_bytes.ts";
+import { copyRange, EMPTY, writeFixed32, writeFixed64, writeVarint } from "./_bytes.ts";
 import { Compactor } from "./_compactor.ts";
 import type { Cursor } from "./_cursor.ts";
 import { DatabaseFiles } from "./_files.ts";

@@ -13,8 +13,14 @@
  * A batch without operations is a mark of ours, which LevelDB passes over: every batch before its
  * sequence number is durable. Each log that we begin starts with one.
  */
-import { ByteWriter, readFixed32, readFixed64, writeFixed32, writeFixed64 } from "./_bytes.ts";
-import { copyRange } from "./_bytes.ts";
+import {
+  ByteWriter,
+  copyRange,
+  readFixed32,
+  readFixed64,
+  writeFixed32,
+  writeFixed64,
+} from "./_bytes.ts";
 import { crc32c, maskCrc } from "../_internal/bytes/crc32c.ts";
 import { CorruptionError } from "./errors.ts";
 import type { StorageFile } from "../_internal/disk/file_system.ts";
@@ -310,4 +316,16 @@ export function refuseLoss(
 ): void {
   if (end.damage === undefined || !provesLoss(file, end.end, end.marked, sequence)) return;
   throw new CorruptionError(name, end.end, end.damage);
+}
+
+/** Writes a log that holds only the last sequence number, and closes it. */
+export function writeEmptyLog(file: LogWriter["file"], sequence: number): void {
+  const log = new LogWriter(file);
+  try {
+    log.mark(sequence);
+    log.drain();
+    file.sync();
+  } finally {
+    file.close();
+  }
 }

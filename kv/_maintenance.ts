@@ -4,7 +4,7 @@ import { turn } from "../_internal/event_loop.ts";
 import { type Picked, scoreOf, widen } from "./_compaction.ts";
 import type { Engine } from "./_engine.ts";
 import { TRAILER_BYTES } from "./_internal_key.ts";
-import { LogWriter } from "./_log.ts";
+import { writeEmptyLog } from "./_log.ts";
 import { errorOfLoss, logName } from "./_losses.ts";
 import { writeManifest } from "./_recovery.ts";
 import { boundsOf } from "./_range.ts";
@@ -227,14 +227,7 @@ export async function checkpoint(
     for (const { number, file, end } of engine.replayedLogs) {
       copyFile(fs, file, end, `${path}/${logName(number)}`);
     }
-    const log = new LogWriter(fs.create(`${path}/${logName(nextFile)}`));
-    try {
-      log.mark(sequence);
-      log.drain();
-      log.file.sync();
-    } finally {
-      log.file.close();
-    }
+    writeEmptyLog(fs.create(`${path}/${logName(nextFile)}`), sequence);
     // `CURRENT` comes last: without it the copy does not open.
     writeManifest(fs, path, nextFile + 1, {
       comparator,

@@ -2,7 +2,7 @@
 import { visitBatch } from "./_batch_format.ts";
 import { CompactionJob } from "./_compaction.ts";
 import type { Cursor } from "./_cursor.ts";
-import { isMark, LOG_BLOCK, LogWriter, readLog } from "./_log.ts";
+import { isMark, LOG_BLOCK, readLog, writeEmptyLog } from "./_log.ts";
 import { errorOfLoss, inventoryPlace } from "./_losses.ts";
 import { Memtable } from "./_memtable.ts";
 import { turn } from "../_internal/event_loop.ts";
@@ -126,14 +126,7 @@ export async function repair(
     const levels: Table[][] = Array.from({ length: LEVELS }, () => []);
     levels[LEVELS - 1]!.push(...job.added);
     const logNumber = nextFile++;
-    const log = new LogWriter(fs.create(`${path}/${String(logNumber).padStart(6, "0")}.log`));
-    try {
-      log.mark(sequence);
-      log.drain();
-      log.file.sync();
-    } finally {
-      log.file.close();
-    }
+    writeEmptyLog(fs.create(`${path}/${String(logNumber).padStart(6, "0")}.log`), sequence);
     const manifest = nextFile++;
     writeManifest(fs, path, manifest, {
       comparator: comparator ?? LEVELDB_COMPARATOR,

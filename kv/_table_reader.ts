@@ -9,8 +9,9 @@ import {
   EMPTY,
   readFixed32,
   readVarint,
+  varintEnd,
+  wordAt,
 } from "./_bytes.ts";
-import { varintEnd, wordAt } from "./_bytes.ts";
 import type { BlockCache, CachedTable } from "./_caches.ts";
 import { crc32c, maskCrc } from "../_internal/bytes/crc32c.ts";
 import { Cursor } from "./_cursor.ts";

@@ -68,6 +68,22 @@ class Signal {
   }
 }
 
+/** Calls `end` when the source closes or the signal aborts. Returns what ends all the listening. */
+function endWith(
+  source: ChangeSource,
+  signal: AbortSignal | undefined,
+  listeners: Disposable[],
+  end: () => void,
+): () => void {
+  const closes = source.onClose(end);
+  signal?.addEventListener("abort", end);
+  return () => {
+    for (const listener of [...listeners, closes]) listener[Symbol.dispose]();
+    signal?.removeEventListener("abort", end);
+    end();
+  };
+}
+
 /** Runs a generator whose clean-up also happens when it is ended before its first step. */
 function stream<T>(
   steps: AsyncGenerator<T, undefined>,
@@ -120,19 +136,10 @@ export function changesOf(
     queue = queue.filter((batch) => batch.sequence <= left);
     wake.notify();
   });
-  const end = () => {
+  const cleanUp = endWith(source, signal, [commits, undos], () => {
     ended = true;
     wake.notify();
-  };
-  const closes = source.onClose(end);
-  signal?.addEventListener("abort", end);
-  const cleanUp = () => {
-    commits[Symbol.dispose]();
-    undos[Symbol.dispose]();
-    closes[Symbol.dispose]();
-    signal?.removeEventListener("abort", end);
-    end();
-  };
+  });
   async function* steps(): AsyncGenerator<CommittedBatch, undefined> {
     try {
       for (;;) {
@@ -195,19 +202,10 @@ export function watchOf(
     queue = queue.filter((event) => event.sequence <= left);
     wake.notify();
   });
-  const end = () => {
+  const cleanUp = endWith(source, signal, [commits, undos], () => {
     ended = true;
     wake.notify();
-  };
-  const closes = source.onClose(end);
-  signal?.addEventListener("abort", end);
-  const cleanUp = () => {
-    commits[Symbol.dispose]();
-    undos[Symbol.dispose]();
-    closes[Symbol.dispose]();
-    signal?.removeEventListener("abort", end);
-    end();
-  };
+  });
   async function* steps(): AsyncGenerator<WatchEvent, undefined> {
     try {
       for (;;) {

@@ -28,7 +28,7 @@ import { turn } from "../_internal/event_loop.ts";
 import { writeLine } from "../_internal/line_writer.ts";
 import { formatTextLog, type Log } from "../_internal/log.ts";
 import { Utf8Stream } from "../_internal/text_file.ts";
-import { onStopSignal } from "../_internal/platform.ts";
+import { withStopSignal } from "../_internal/platform.ts";
 import { DEFAULT_WORKLOADS, type Workload, WORKLOADS } from "./_workloads.ts";
 import {
   codecs,
@@ -625,10 +625,8 @@ export function main(
 }
 
 /** Runs the command line as this process's program, and returns the exit code. */
-export async function runProgram(args: readonly string[]): Promise<number> {
-  const controller = new AbortController();
-  using _listeners = onStopSignal(() => controller.abort(), { stopNow: () => Deno.exit(130) });
-  return await main(args, processStreams(), controller.signal);
+export function runProgram(args: readonly string[]): Promise<number> {
+  return withStopSignal((signal) => main(args, processStreams(), signal));
 }
 
 if (import.meta.main) Deno.exit(await runProgram(Deno.args));

@@ -59,7 +59,6 @@ import {
   type Namespace,
   namespaceOf,
   type NamespaceOptions,
-  sublevelOf,
 } from "./namespace.ts";
 import type {
   CommittedBatch,
@@ -723,7 +722,7 @@ export class Database implements AsyncDisposable {
     name: string,
     options: NamespaceOptions<KE, VE> = {},
   ): Namespace<Encoded<KE>, Encoded<VE>> {
-    return namespaceOf(this, name, options);
+    return namespaceOf("namespace", this, name, options);
   }
 
   /**
@@ -745,7 +744,7 @@ export class Database implements AsyncDisposable {
     name: string,
     options: NamespaceOptions<KE, VE> = {},
   ): Namespace<Encoded<KE>, Encoded<VE>> {
-    return sublevelOf(this, name, options);
+    return namespaceOf("sublevel", this, name, options);
   }
 
   /** As {@linkcode Database.close}. */

@@ -205,7 +205,7 @@ export class Namespace<K, V> {
     KE extends Encoding<unknown> = "bytes",
     VE extends Encoding<unknown> = "bytes",
   >(name: string, options: NamespaceOptions<KE, VE> = {}): Namespace<Encoded<KE>, Encoded<VE>> {
-    return namespaceOf(this.#target, name, options, this.path, this.#root);
+    return namespaceOf("namespace", this.#target, name, options, this.path, this.#root);
   }
 
   /** A sublevel inside this one, as the packages around `level` nest them. */
@@ -213,7 +213,7 @@ export class Namespace<K, V> {
     name: string,
     options: NamespaceOptions<KE, VE> = {},
   ): Namespace<Encoded<KE>, Encoded<VE>> {
-    return sublevelOf(this.#target, name, options, this.path, this.#root);
+    return namespaceOf("sublevel", this.#target, name, options, this.path, this.#root);
   }
 
   /** This namespace as a transaction, or another way to the same database, reads and writes it. */
@@ -474,45 +474,23 @@ export class Namespace<K, V> {
   }
 }
 
-/** The namespace `name` of a database, or of the namespace whose path and root are given. */
-export function namespaceOf<
-  KE extends Encoding<unknown> = "bytes",
-  VE extends Encoding<unknown> = "bytes",
->(
+/** The namespace or sublevel `name` of a database, or of the one whose path and root are given. */
+export function namespaceOf<K, V>(
+  kind: "namespace" | "sublevel",
   target: NamespaceTarget,
   name: string,
-  options: NamespaceOptions<KE, VE>,
+  options: NamespaceOptions<unknown, unknown>,
   path: readonly string[] = [],
   root: Uint8Array = EMPTY,
-): Namespace<Encoded<KE>, Encoded<VE>> {
-  options = checkOptions("namespace()", options, NAMESPACE_RULES, POLICY);
-  return new Namespace<Encoded<KE>, Encoded<VE>>(
+): Namespace<K, V> {
+  options = checkOptions(`${kind}()`, options, NAMESPACE_RULES, POLICY);
+  const encoding = kind === "namespace" ? "bytes" : "utf8";
+  return new Namespace<K, V>(
     target,
     [...path, name],
     concatBytes(root, nameBytes(name)),
-    codecOf((options.keyEncoding ?? "bytes") as Codec<Encoded<KE>>),
-    codecOf((options.valueEncoding ?? "bytes") as Codec<Encoded<VE>>),
-  );
-}
-
-/** The sublevel `name` of a database as the packages around `level` keep it, or one inside another. */
-export function sublevelOf<
-  KE extends Encoding<unknown> = "utf8",
-  VE extends Encoding<unknown> = "utf8",
->(
-  target: NamespaceTarget,
-  name: string,
-  options: NamespaceOptions<KE, VE>,
-  path: readonly string[] = [],
-  root: Uint8Array = EMPTY,
-): Namespace<Encoded<KE>, Encoded<VE>> {
-  options = checkOptions("sublevel()", options, NAMESPACE_RULES, POLICY);
-  return new Namespace<Encoded<KE>, Encoded<VE>>(
-    target,
-    [...path, name],
-    concatBytes(root, nameBytes(name)),
-    codecOf((options.keyEncoding ?? "utf8") as Codec<Encoded<KE>>),
-    codecOf((options.valueEncoding ?? "utf8") as Codec<Encoded<VE>>),
-    EMPTY,
+    codecOf((options.keyEncoding ?? encoding) as Codec<K>),
+    codecOf((options.valueEncoding ?? encoding) as Codec<V>),
+    kind === "namespace" ? ENTRY_MARK : EMPTY,
   );
 }

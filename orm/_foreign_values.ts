@@ -5,6 +5,7 @@
  *
  * @module
  */
+import { getOrInsert } from "../_internal/get_or_insert.ts";
 import { systemClock } from "../_internal/time.ts";
 import type { Executor } from "./_executor.ts";
 import type { Dialect, DriverValue } from "./dialect.ts";
@@ -41,9 +42,7 @@ export class ForeignValues {
 
   /** The findings that belong to an object which a database and its transactions share. */
   static of(shared: object): ForeignValues {
-    let values = ForeignValues.#all.get(shared);
-    if (values === undefined) ForeignValues.#all.set(shared, values = new ForeignValues());
-    return values;
+    return getOrInsert(ForeignValues.#all, shared, () => new ForeignValues());
   }
 
   readonly #findings = new WeakMap<StoredColumn, Finding>();

@@ -1,4 +1,5 @@
 import { compileFunction } from "../_internal/generated_code.ts";
+import { getOrInsert } from "../_internal/get_or_insert.ts";
 import { safeInteger } from "./_encode.ts";
 import { Column } from "./column.ts";
 import type { Dialect, DriverValue, ValueKind } from "./dialect.ts";
@@ -118,11 +119,7 @@ const TABLES = new WeakMap<TableInfo, Selection>();
 
 /** Lays out the rows of one table. */
 export function layOutTable(info: TableInfo): Selection {
-  let selection = TABLES.get(info);
-  if (selection === undefined) {
-    TABLES.set(info, selection = withList(layOut(fieldsOf(info))));
-  }
-  return selection;
+  return getOrInsert(TABLES, info, () => withList(layOut(fieldsOf(info))));
 }
 
 /** The layouts of joins of whole tables, by one table after the other. */

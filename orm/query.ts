@@ -1,3 +1,4 @@
+import { getOrInsert } from "../_internal/get_or_insert.ts";
 import { checkOptions, integer, truthy } from "../_internal/options.ts";
 import { conditionOf, refuseExtra } from "./_conditions.ts";
 import { event, type Executor } from "./_executor.ts";
@@ -774,9 +775,7 @@ function sharing(): (piece: Sql) => Sql {
       const { kind, value: content } = chunk;
       if (typeof content === "object" && !(content instanceof Date)) return chunk;
       const key = `${kind} ${typeof content} ${Number(content)} ${content}`;
-      let shared = known.get(key);
-      if (shared === undefined) known.set(key, shared = { ...chunk, shared: true });
-      return shared;
+      return getOrInsert(known, key, () => ({ ...chunk, shared: true }));
     });
     return new Sql(chunks, piece.kind);
   };

@@ -1,3 +1,4 @@
+import { getOrInsert } from "../_internal/get_or_insert.ts";
 import { checkOptions, oneOf, truthy } from "../_internal/options.ts";
 import { containsSum, markSum } from "./_integer_sums.ts";
 import { BAD_QUERY, guarding, REFERENCE_RULES } from "./_options.ts";
@@ -327,9 +328,7 @@ const SOURCES = new WeakMap<TableInfo, Sql>();
 
 /** A table, or the query behind it, as a FROM names it. */
 export function sourceSql(info: TableInfo): Sql {
-  let source = SOURCES.get(info);
-  if (source === undefined) SOURCES.set(info, source = writeSource(info));
-  return source;
+  return getOrInsert(SOURCES, info, () => writeSource(info));
 }
 
 function writeSource(info: TableInfo): Sql {

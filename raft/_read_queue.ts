@@ -4,8 +4,7 @@
  * confirms all up to there.
  */
 import { committedIndex } from "./_quorum.ts";
-import type { MemberId, Message } from "./types.ts";
-import { NO_BYTES } from "./types.ts";
+import { type MemberId, type Message, NO_BYTES } from "./types.ts";
 
 /** A request and the commit index at its arrival. */
 export interface PendingRead {

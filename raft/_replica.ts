@@ -2,6 +2,7 @@
  * A member at work: the core, its log on disk and its state machine, wired together. Like the core it
  * has no clock and no network, and what takes time calls back, so that the simulator runs this code.
  */
+import { getOrInsert } from "../_internal/get_or_insert.ts";
 import { decodeConfChange, encodeConfChangeV1 } from "./conf_change.ts";
 import { type CoreOptions, type CoreStatus, RaftCore } from "./core.ts";
 import { RaftError } from "./errors.ts";
@@ -314,9 +315,7 @@ export class Replica<Result> {
       }
       return this.#settle({ term, settled }, index, recent);
     }
-    const waiting = this.#waiting.get(index);
-    if (waiting === undefined) this.#waiting.set(index, [{ term, settled }]);
-    else waiting.push({ term, settled });
+    getOrInsert(this.#waiting, index, () => []).push({ term, settled });
   }
 
   /**

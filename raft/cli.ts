@@ -17,7 +17,7 @@ import { runCommands } from "../_internal/cli/run_commands.ts";
 import { readSecretFile, readServerFlags, serverFlags } from "../_internal/cli/server_options.ts";
 import { formatTable } from "../_internal/cli/table.ts";
 import { authorityOf } from "../_internal/net/address.ts";
-import { onStopSignal } from "../_internal/platform.ts";
+import { withStopSignal } from "../_internal/platform.ts";
 import { EtcdClient, type EtcdMessage } from "./etcd/client.ts";
 import { endProcessTree } from "./_end_process_tree.ts";
 import { hasOtherMachine, readText, readVariable, SERVE_ETCD } from "./etcd/internal.ts";
@@ -466,10 +466,8 @@ export async function main(
 }
 
 /** Runs the command line as this process's program, and returns the exit code. */
-export async function runProgram(args: readonly string[]): Promise<number> {
-  const stopping = new AbortController();
-  using _listeners = onStopSignal(() => stopping.abort(), { stopNow: () => Deno.exit(130) });
-  return await main(args, undefined, stopping.signal);
+export function runProgram(args: readonly string[]): Promise<number> {
+  return withStopSignal((signal) => main(args, undefined, signal));
 }
 
 if (import.meta.main) Deno.exit(await runProgram(Deno.args));

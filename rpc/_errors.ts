@@ -1,4 +1,5 @@
-import { defineMember, encodeMessagePack } from "./message_pack.ts";
+import { defineMember } from "../_internal/records.ts";
+import { encodeMessagePack } from "./message_pack.ts";
 import { RemoteError, RpcError, type RpcErrorCode } from "./rpc_error.ts";
 
 /** An error on its way: class name, message, code and causes. */

@@ -1,6 +1,5 @@
 import type { Clock, Timer } from "../_internal/time.ts";
-import type { FrameChannel } from "./_channel.ts";
-import { Frame } from "./_channel.ts";
+import { Frame, type FrameChannel } from "./_channel.ts";
 
 /** Asks silent connections for a sign of life, and ends those that give none. */
 export class KeepAlive {

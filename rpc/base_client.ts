@@ -1,3 +1,4 @@
+import { getOrInsert } from "../_internal/get_or_insert.ts";
 import { checkOptions } from "../_internal/options.ts";
 import { systemClock } from "../_internal/time.ts";
 import { outsideTrace } from "../_internal/trace/active_trace.ts";
@@ -184,9 +185,7 @@ export abstract class BaseRpcClient implements AsyncDisposable {
 
   #nameOf(service: string, method: string): MethodName {
     const full = `${service}.${method}`;
-    let name = this.#names.get(full);
-    if (name === undefined) this.#names.set(full, name = methodName(service, method));
-    return name;
+    return getOrInsert(this.#names, full, () => methodName(service, method));
   }
 
   #merge(options: CallOptions): CallOptions {

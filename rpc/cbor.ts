@@ -1,10 +1,10 @@
 import { ByteWriter } from "../_internal/bytes/byte_writer.ts";
+import { defineMember } from "../_internal/records.ts";
 import { ByteReader, MAX_DEPTH, tooDeep } from "./_byte_reader.ts";
 import { checkInstance } from "./_instances.ts";
 import { encodeWith, type ValueWriter } from "./_value_writer.ts";
 import { CodecError } from "./codec_error.ts";
 import type { EncodeOptions } from "./shared_buffer.ts";
-import { defineMember } from "./message_pack.ts";
 
 const BREAK = Symbol("break");
 /** The tags that mark an array as a `Set` and a map as a `Map` in `cbor/2`. */

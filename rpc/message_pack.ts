@@ -1,3 +1,4 @@
+import { defineMember } from "../_internal/records.ts";
 import { ByteReader, MAX_DEPTH, tooDeep } from "./_byte_reader.ts";
 import { checkInstance } from "./_instances.ts";
 import { encodeWith, type ValueWriter } from "./_value_writer.ts";
@@ -506,16 +507,6 @@ function readRestOfMap(
   }
   r.depth++;
   return map;
-}
-
-/** Sets a member whose name is `__proto__`, which assigning would not. */
-export function defineMember(object: object, key: string, value: unknown): void {
-  Object.defineProperty(object, key, {
-    value,
-    enumerable: true,
-    configurable: true,
-    writable: true,
-  });
 }
 
 function readExtension(

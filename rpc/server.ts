@@ -1,3 +1,4 @@
+import { getOrInsert } from "../_internal/get_or_insert.ts";
 import { type LogEntry, logEntry } from "../_internal/log.ts";
 import { authorityOf } from "../_internal/net/address.ts";
 import { listen, type Listener } from "../_internal/net/listen.ts";
@@ -281,9 +282,7 @@ export class RpcServer implements AsyncDisposable {
   }
 
   #latenciesOf(name: string): Latencies {
-    let latencies = this.#latencies.get(name);
-    if (latencies === undefined) this.#latencies.set(name, latencies = new Latencies());
-    return latencies;
+    return getOrInsert(this.#latencies, name, () => new Latencies());
   }
 
   /**

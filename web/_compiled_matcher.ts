@@ -11,6 +11,7 @@
  * A path with a percent sign where it could matter goes to the tree walk, which decodes.
  */
 import { compileFunction } from "../_internal/generated_code.ts";
+import { getOrInsert } from "../_internal/get_or_insert.ts";
 import {
   type Leaf,
   type Matcher,
@@ -59,9 +60,7 @@ export class CompiledMatcher<T> implements Matcher<T> {
     const compiled = new Map<TreeNode<T>, Find<T>>();
     // Methods share trees (HEAD and GET), and the walk finds a tree by the method it is given.
     const compile = (tree: TreeNode<T>): Find<T> => {
-      let find = compiled.get(tree);
-      if (!find) compiled.set(tree, find = compileTree(tree, walk));
-      return find;
+      return getOrInsert(compiled, tree, () => compileTree(tree, walk));
     };
     this.#others = compile(otherMethods);
     this.#finds = new Map([...trees].map(([method, tree]) => [method, compile(tree)]));

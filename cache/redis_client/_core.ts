@@ -163,12 +163,10 @@ export class ClientCore implements UnitExecutor {
     decode: Decode<T> | undefined,
     options: RedisCommandOptions,
   ): Promise<T> {
-    if (decode === undefined) {
-      try {
-        checkCommand(words);
-      } catch (error) {
-        return Promise.reject(error);
-      }
+    try {
+      if (decode === undefined) checkCommand(words);
+    } catch (error) {
+      return Promise.reject(error);
     }
     return execute(words, decode, options, this.settings, this.#send);
   }

@@ -21,12 +21,10 @@ class SessionExecutor implements UnitExecutor {
     decode: Decode<T> | undefined,
     options: RedisCommandOptions,
   ): Promise<T> {
-    if (decode === undefined) {
-      try {
-        checkCommand(words);
-      } catch (error) {
-        return Promise.reject(error);
-      }
+    try {
+      if (decode === undefined) checkCommand(words);
+    } catch (error) {
+      return Promise.reject(error);
     }
     return execute(words, decode, options, this.#connection.settings, this.#send);
   }

@@ -5,7 +5,7 @@
  */
 import type { Group } from "../../_internal/cli/commands.ts";
 import { runCommands } from "../../_internal/cli/run_commands.ts";
-import { onStopSignal } from "../../_internal/platform.ts";
+import { withStopSignal } from "../../_internal/platform.ts";
 import { CLIENT_COMMANDS } from "./_commands.ts";
 import { clusterCommands } from "./cluster/commands.ts";
 
@@ -27,15 +27,9 @@ export const COMMANDS: Group<AbortSignal> = {
 };
 
 /** Runs the command line as this process's program, and returns the exit code. */
-export async function runProgram(args: readonly string[]): Promise<number> {
-  const stop = new AbortController();
-  using _listeners = onStopSignal(
-    () => stop.abort(new Error("Interrupted. A change that has begun goes on")),
-    {
-      stopNow: () => Deno.exit(130),
-    },
-  );
-  return await runCommands(COMMANDS, args, stop.signal);
+export function runProgram(args: readonly string[]): Promise<number> {
+  const reason = new Error("Interrupted. A change that has begun goes on");
+  return withStopSignal((signal) => runCommands(COMMANDS, args, signal), reason);
 }
 
 if (import.meta.main) Deno.exit(await runProgram(Deno.args));

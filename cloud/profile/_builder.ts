@@ -1,3 +1,4 @@
+import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import type { Frame, Profile, ProfileLimits, Sample, SampleType, Stack } from "./profile.ts";
 import { ProfileError, type ProfileErrorCode } from "./profile_error.ts";
 
@@ -6,13 +7,6 @@ export const CPU_TYPES: readonly SampleType[] = [COUNT, { type: "cpu", unit: "na
 
 export function unreadable(code: ProfileErrorCode, reason: string): ProfileError {
   return new ProfileError(code, `Cannot read the profile: ${reason}`);
-}
-
-/** Returns the value of a key, which `make` supplies the first time. */
-export function entryOf<Key, Value>(map: Map<Key, Value>, key: Key, make: () => Value): Value {
-  let value = map.get(key);
-  if (value === undefined) map.set(key, value = make());
-  return value;
 }
 
 /** Lists the frames of a stack by their indexes, the innermost first. */
@@ -61,7 +55,7 @@ export class ProfileBuilder {
     const { frames } = this;
     if (!Array.isArray(known)) {
       const add = () => this.append(frames, { name, file, startLine, line });
-      return entryOf(known, keyOf(file, startLine, line), add);
+      return getOrInsert(known, keyOf(file, startLine, line), add);
     }
     for (let at = 0; at < known.length; at++) {
       const frame = frames[known[at]!]!;
@@ -90,7 +84,11 @@ export class ProfileBuilder {
   }
 
   stack(caller: number, frame: number): number {
-    return entryOf(this.#stackIds, caller * KEY_BASE + frame, () => this.newStack(caller, frame));
+    return getOrInsert(
+      this.#stackIds,
+      caller * KEY_BASE + frame,
+      () => this.newStack(caller, frame),
+    );
   }
 
   sample(stack: number, values: number[], labels?: Sample["labels"]): void {

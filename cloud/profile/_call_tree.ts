@@ -1,7 +1,7 @@
 /** A profile's samples, filtered and merged by function: the input of every report. */
 import { unescape } from "node:querystring";
+import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import { either, type OptionRules } from "../../_internal/options.ts";
-import { entryOf } from "./_builder.ts";
 import type { Frame, Profile } from "./profile.ts";
 import { ProfileError } from "./profile_error.ts";
 
@@ -92,7 +92,7 @@ export function callTree(
   const focused = focus === undefined ? undefined : matchStacks(profile, focus);
   const ignored = ignore === undefined ? undefined : matchStacks(profile, ignore);
   const byKey = new Map<string, Frame>();
-  const functions = profile.frames.map((frame) => entryOf(byKey, keyOf(frame), () => frame));
+  const functions = profile.frames.map((frame) => getOrInsert(byKey, keyOf(frame), () => frame));
   const nodes: CallNode[] = [];
   const addNode = (frame: Frame, parent?: CallNode) => {
     nodes.push({ frame, parent, children: new Map(), own: 0, total: 0 });
@@ -103,7 +103,7 @@ export function callTree(
   for (const { frame, caller } of profile.stacks) {
     const parent = nodeOfStack[caller] ?? root;
     const called = functions[frame]!;
-    nodeOfStack.push(entryOf(parent.children, called, () => addNode(called, parent)));
+    nodeOfStack.push(getOrInsert(parent.children, called, () => addNode(called, parent)));
   }
   const lines = new Map<Frame, number>();
   let whole = 0;

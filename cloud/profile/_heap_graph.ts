@@ -1,8 +1,8 @@
 /** The objects of a heap snapshot by class, and the shortest paths from its root to them. */
 import { join } from "@std/path";
 import { turnIfDue } from "../../_internal/event_loop.ts";
+import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import { partitionPoint } from "../../_internal/partition_point.ts";
-import { entryOf } from "./_builder.ts";
 import { DiskArray } from "./_disk_array.ts";
 import type { SnapshotFile } from "./_snapshot_file.ts";
 
@@ -53,7 +53,7 @@ export class HeapCensus {
     };
     await file.records("nodes", (record, index) => {
       const key = (isNamed[record[type]!] ? record[name]! * TYPE_SLOTS : 0) + record[type]!;
-      const total = entryOf<number, ClassTotal>(this.#totals, key, newTotal);
+      const total = getOrInsert<number, ClassTotal>(this.#totals, key, newTotal);
       total.count++;
       total.sizeBytes += record[size]!;
       // Even ids belong to the runtime's native objects, and follow a series of their own.
@@ -82,7 +82,7 @@ export class HeapCensus {
         ? `${text || "(anonymous)"}()`
         : text;
       names.set(key, name);
-      const sum = entryOf(totals, name, () => total);
+      const sum = getOrInsert(totals, name, () => total);
       if (sum === total) continue;
       sum.count += total.count;
       sum.sizeBytes += total.sizeBytes;

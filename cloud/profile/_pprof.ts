@@ -15,7 +15,8 @@
  */
 import { ProtobufReader } from "../../_internal/bytes/protobuf_reader.ts";
 import { ProtobufWriter } from "../../_internal/bytes/protobuf_writer.ts";
-import { entryOf, framesOf, type ProfileBuilder, unreadable } from "./_builder.ts";
+import { getOrInsert } from "../../_internal/get_or_insert.ts";
+import { framesOf, type ProfileBuilder, unreadable } from "./_builder.ts";
 import type { Profile, Sample, SampleType } from "./profile.ts";
 
 const VARINT = 0;
@@ -160,7 +161,7 @@ export function readPprof(bytes: Uint8Array, builder: ProfileBuilder): Profile {
 export function writePprof(profile: Profile): Uint8Array {
   const out = new ProtobufWriter();
   const strings = new Map([["", 0]]);
-  const text = (value: string) => entryOf(strings, value, () => strings.size);
+  const text = (value: string) => getOrInsert(strings, value, () => strings.size);
   const integer = (value: number) => {
     out.reserve(MAX_VARINT_BYTES);
     if (value >>> 0 === value) out.uint32(value);
@@ -193,7 +194,7 @@ export function writePprof(profile: Profile): Uint8Array {
   message(3, { 1: 1, 7: 1, 8: 1, 9: 1 });
   const functions = new Map<string, number>();
   for (const [index, { name, file, startLine, line }] of profile.frames.entries()) {
-    const id = entryOf(functions, `${startLine} ${text(name)} ${text(file)}`, () => {
+    const id = getOrInsert(functions, `${startLine} ${text(name)} ${text(file)}`, () => {
       // pprof would drop a name in parentheses as C++ arguments, if it equalled the system name.
       message(5, { 1: functions.size + 1, 2: text(name), 4: text(file), 5: startLine });
       return functions.size + 1;

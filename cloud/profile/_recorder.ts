@@ -2,9 +2,10 @@
  * Records the threads of a program through their inspectors. Samples are fetched in stretches while
  * it runs, so a program that is killed loses only its last one.
  */
+import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import { deadline, sleep, systemClock, type Timer } from "../../_internal/time.ts";
 import * as agent from "./_agent.ts";
-import { CPU_TYPES, entryOf, ProfileBuilder } from "./_builder.ts";
+import { CPU_TYPES, ProfileBuilder } from "./_builder.ts";
 import { type Inspector, InspectorError } from "./_inspector.ts";
 import { SourcePositions } from "./_source_positions.ts";
 import { type Tick, TimelineBuilder } from "./_timeline_builder.ts";
@@ -179,7 +180,7 @@ class RecordedThread {
     addCpuProfile(profile, this.#builder, {
       maxSampleUs: MAX_SAMPLE_INTERVALS * this.#intervalUs,
       add: (stack, count, nanoseconds) => {
-        const sums = entryOf(this.#cpu, stack, (): [number, number] => [0, 0]);
+        const sums = getOrInsert(this.#cpu, stack, (): [number, number] => [0, 0]);
         sums[0] += count;
         sums[1] += nanoseconds;
       },

@@ -1,7 +1,7 @@
 /** The reports that the command line prints. */
 import { formatTable } from "../../_internal/cli/table.ts";
 import { fileURLToPath } from "node:url";
-import { entryOf } from "./_builder.ts";
+import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import { labelOf } from "./_call_tree.ts";
 import { formatPercent, formatValue, signed } from "./_format.ts";
 import type { Analysis, FunctionCost } from "./analyze.ts";
@@ -66,7 +66,7 @@ export function formatSource({ lines, sampleType }: Analysis, pattern: RegExp): 
   const matching = lines.filter(({ name, line }) => line > 0 && pattern.test(name));
   return [...Map.groupBy(matching, (frame) => labelOf(frame))].map(([label, frames]) => {
     const { file } = frames[0]!;
-    const source = entryOf(sources, file, () => sourceLines(file));
+    const source = getOrInsert(sources, file, () => sourceLines(file));
     const costs = new Map(frames.map(({ line, own }) => [line, own]));
     const context = [...costs.keys()].flatMap((line) => [line - 1, line, line + 1]);
     const shown = [...new Set(context)].filter((line) => costs.has(line) || line - 1 in source);

@@ -1,5 +1,5 @@
+import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import { checkOptions } from "../../_internal/options.ts";
-import { entryOf } from "./_builder.ts";
 import {
   type CallNode,
   type CallTree,
@@ -47,7 +47,7 @@ export function sumFunctions({ root }: CallTree): [Map<Frame, FunctionCost>, Map
   const pending = [...root.children.values()].map((node) => ({ node, isLeaving: false }));
   for (let step = pending.pop(); step !== undefined; step = pending.pop()) {
     const { node, isLeaving } = step;
-    const sum = entryOf(sums, node.frame, () => ({ own: 0, total: 0, activeCalls: 0 }));
+    const sum = getOrInsert(sums, node.frame, () => ({ own: 0, total: 0, activeCalls: 0 }));
     if (isLeaving) {
       sum.activeCalls--;
       continue;

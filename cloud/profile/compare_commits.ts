@@ -1,10 +1,10 @@
 import { execFile } from "node:child_process";
 import { existsSync, symlinkSync } from "node:fs";
 import { join } from "@std/path";
+import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import { checkOptions, checkValue, integer } from "../../_internal/options.ts";
 import { systemClock } from "../../_internal/time.ts";
 import { figuresOf } from "./_bench_output.ts";
-import { entryOf } from "./_builder.ts";
 import { compareSamples, median } from "./_statistics.ts";
 import { ProfileError } from "./profile_error.ts";
 
@@ -107,7 +107,7 @@ export async function compareCommits(
     found.push(["(whole command)", (systemClock.monotonic() - startMs) * 1e6, "ns"]);
     for (const [key, same] of Map.groupBy(found, ([name, , unit]) => `${name}\0${unit}`)) {
       const [name, , unit] = same[0]!;
-      const { sides } = entryOf(figures, key, () => ({ name, unit, sides: [[], []] }));
+      const { sides } = getOrInsert(figures, key, () => ({ name, unit, sides: [[], []] }));
       sides[side]!.push(median(same.map(([, value]) => value)));
     }
   }

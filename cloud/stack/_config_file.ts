@@ -3,6 +3,7 @@ import { dirname, resolve } from "@std/path";
 import { parse } from "@std/yaml";
 import { UsageError } from "../../_internal/cli/command_line.ts";
 import { didYouMean } from "../../_internal/did_you_mean.ts";
+import { isPlainObject } from "../../_internal/records.ts";
 import { decodeText } from "../../_internal/text_file.ts";
 import { serviceNamed } from "../services/catalog.ts";
 import type { Settings } from "./definition.ts";
@@ -31,12 +32,8 @@ function parseYaml(text: string): unknown {
   }
 }
 
-function isMapping(value: unknown): value is Record<string, unknown> {
-  return typeof value === "object" && value !== null && value.constructor === Object;
-}
-
 function servicesOf(document: unknown, folder: string): Selection {
-  if (!isMapping(document)) throw new Error('it must begin with "services:"');
+  if (!isPlainObject(document)) throw new Error('it must begin with "services:"');
   const { services, ...rest } = document;
   for (const key of Object.keys(rest)) {
     const hint = didYouMean(key, ["services"]) || ' The only key at the top is "services".';
@@ -44,7 +41,7 @@ function servicesOf(document: unknown, folder: string): Selection {
   }
   const named: [string, unknown][] = Array.isArray(services)
     ? services.map((word) => [typeof word === "string" ? word : JSON.stringify(word), null])
-    : Object.entries(isMapping(services) ? services : {});
+    : Object.entries(isPlainObject(services) ? services : {});
   if (named.length === 0) throw new Error('"services" must name at least one service');
   return readSelection(named.map(([word, given]) => [word, settingsOf(word, given ?? {}, folder)]));
 }
@@ -52,7 +49,7 @@ function servicesOf(document: unknown, folder: string): Selection {
 /** A single text stands for a list of one. What is of the wrong type is left for the check. */
 function settingsOf(word: string, given: unknown, folder: string): Settings {
   const { settings } = serviceNamed(word);
-  if (!isMapping(given)) {
+  if (!isPlainObject(given)) {
     throw new Error(`the settings of ${word} must be keys with values, such as "port: 5000"`);
   }
   const entries = Object.entries(given).map(([key, value]) => {

@@ -392,7 +392,6 @@ export class LogTree {
       style,
       signature: (letter) => signatureField(check ??= verifyObject(this.#cli, commit.id), letter),
       format: this.#settings.format,
-      abbrevCommit: this.#settings.abbrevCommit,
       abbrev: (id) =>
         this.#diff.abbrev === 0 ? id : this.#cli.abbrev(id, this.#settings.abbrevLength),
       date: dateMode(this.#cli, this.#settings.date),

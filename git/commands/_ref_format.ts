@@ -422,7 +422,7 @@ export function sortRows(cli: Cli, rows: RefRow[], keys: ByteString[], fold: boo
  * Orders names with numbers in them. A suffix of the list (`-rc`) puts a name in front of the same
  * name without one; suffixes order by their place in the list.
  */
-function compareVersions(a: string, b: string, suffixes: readonly string[]): number {
+export function compareVersions(a: string, b: string, suffixes: readonly string[]): number {
   if (a === b) return 0;
   let at = 0;
   while (at < a.length && a[at] === b[at]) at++;

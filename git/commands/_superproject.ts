@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { currentBranch } from "../revision.ts";
 import type { ByteString } from "../_bytes.ts";
 import { listDirectory, removeFile } from "../_files.ts";
 import { isGitDirectory } from "../_git_directory.ts";
@@ -26,7 +27,7 @@ import {
   submoduleSetting,
   submoduleWorktree,
 } from "../submodules.ts";
-import { currentBranch, defaultRemoteName } from "../transport/remote.ts";
+import { defaultRemoteName } from "../transport/remote.ts";
 import { nested, type NestedOptions, type Outcome, succeeds } from "../verbs/_nested.ts";
 import { makePathspec, refuseUnmatched } from "../verbs/_revisions.ts";
 import { die, Exit } from "../verbs/context.ts";

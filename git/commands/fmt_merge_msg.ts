@@ -3,8 +3,8 @@
  *
  * @module
  */
+import { currentBranch } from "../revision.ts";
 import type { ByteString } from "../_bytes.ts";
-import { currentBranch } from "../transport/remote.ts";
 import { fetchedHeads, logLength, mergeLog, mergeTitle } from "../verbs/merging/_merge_message.ts";
 import type { Cli } from "./_cli.ts";
 import { parseOptions } from "./_options.ts";

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import { type ByteString, concatBytes } from "../_bytes.ts";
 import { makeDirectories, nativePath } from "../_files.ts";
 import { formatDate } from "../date.ts";
@@ -358,9 +359,7 @@ function coverLetter(
   const groups = new Map<ByteString, ByteString[]>();
   for (const commit of commits) {
     const { name } = parseSignature(commit.author);
-    const list = groups.get(name);
-    if (list === undefined) groups.set(name, [subjectOf(commit.message)]);
-    else list.push(subjectOf(commit.message));
+    getOrInsert(groups, name, () => []).push(subjectOf(commit.message));
   }
   for (const [name, subjects] of [...groups].sort(([a], [b]) => (a < b ? -1 : 1))) {
     cli.out(`${name} (${subjects.length}):\n`);

@@ -8,7 +8,8 @@
  *
  * @module
  */
-import { type ByteString, fromHex, readU32, toByteString, toHex } from "../_bytes.ts";
+import { readU32 } from "../../_internal/bytes/big_endian.ts";
+import { type ByteString, fromHex, toByteString, toHex } from "../_bytes.ts";
 import {
   isDirectory,
   listDirectory,

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { isWord } from "../posix_regex.ts";
 import type { ByteString } from "../_bytes.ts";
 import { listDirectory, lstat, readFileIfAny } from "../_files.ts";
 import { looksBinary } from "../diff/diff_format.ts";
@@ -60,10 +61,6 @@ interface Settings {
   allMatch: boolean;
 }
 
-function isWordByte(c: number): boolean {
-  return (c >= 48 && c <= 57) || (c >= 65 && c <= 90) || (c >= 97 && c <= 122) || c === 95;
-}
-
 /** The next match of a pattern in a line, as a word where asked. */
 function find(
   pattern: Pattern,
@@ -75,13 +72,13 @@ function find(
   for (let at = from; at <= line.length;) {
     const found = pattern.exec(line, at);
     if (found === undefined) return undefined;
-    const before = found.start === 0 || !isWordByte(line.charCodeAt(found.start - 1));
-    const after = found.end === line.length || !isWordByte(line.charCodeAt(found.end));
+    const before = found.start === 0 || !isWord(line.charCodeAt(found.start - 1));
+    const after = found.end === line.length || !isWord(line.charCodeAt(found.end));
     if (found.start !== found.end && before && after) return found;
     // Go on behind the word in which this match lies.
     at = found.start + 1;
     while (
-      at < line.length && isWordByte(line.charCodeAt(at - 1)) && isWordByte(line.charCodeAt(at))
+      at < line.length && isWord(line.charCodeAt(at - 1)) && isWord(line.charCodeAt(at))
     ) at++;
   }
   return undefined;

@@ -17,7 +17,7 @@ import { runChild } from "../_program.ts";
 import { LfsClient } from "../lfs/client.ts";
 import { lfsObjectPath, pointerOfBlob, usesOwnLfs } from "../lfs/pointer.ts";
 import type { LfsLock } from "../lfs/server.ts";
-import { currentBranch, defaultRemoteName } from "../transport/remote.ts";
+import { defaultRemoteName } from "../transport/remote.ts";
 import {
   blobsBetween,
   fillIn,
@@ -30,7 +30,7 @@ import {
 import { die } from "../verbs/context.ts";
 import type { Cli } from "./_cli.ts";
 import { type Options, parseOptions, subcommandError, usageError } from "./_options.ts";
-import { trackingRef } from "../revision.ts";
+import { currentBranch, trackingRef } from "../revision.ts";
 import { type DiffPair, diffTrees } from "../diff/tree_diff.ts";
 import { isOwnLfsPath } from "../worktree_content.ts";
 import { prettyRef } from "../refspec.ts";

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { compareVersions } from "./_ref_format.ts";
 import type { ByteString } from "../_bytes.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { FetchSession, type RemoteRef } from "../transport/fetch_pack.ts";
@@ -110,7 +111,7 @@ function sortRefs(
   ) => {
     if (key === "objectname") return a.id < b.id ? -1 : a.id > b.id ? 1 : 0;
     return version
-      ? compareVersions(a.name, b.name)
+      ? compareVersions(a.name, b.name, [])
       : a.name < b.name
       ? -1
       : a.name > b.name
@@ -118,19 +119,4 @@ function sortRefs(
       : 0;
   };
   rows.sort((a, b) => down ? -compare(a, b) : compare(a, b));
-}
-
-/** Order of names in which runs of digits count as numbers. */
-export function compareVersions(a: ByteString, b: ByteString): number {
-  const x = a.match(/\d+|\D+/g) ?? [], y = b.match(/\d+|\D+/g) ?? [];
-  for (let i = 0; i < Math.min(x.length, y.length); i++) {
-    const p = x[i]!, q = y[i]!;
-    if (p === q) continue;
-    if (/^\d/.test(p) && /^\d/.test(q)) {
-      const difference = Number(p) - Number(q);
-      if (difference !== 0) return difference;
-    }
-    return p < q ? -1 : 1;
-  }
-  return x.length - y.length;
 }

@@ -3,11 +3,12 @@
  *
  * @module
  */
+import { currentBranch } from "../revision.ts";
 import type { ByteString } from "../_bytes.ts";
 import { mergeBases } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { readTag } from "../objects/object_store.ts";
-import { currentBranch, readRemote } from "../transport/remote.ts";
+import { readRemote } from "../transport/remote.ts";
 import { nested, outputOf } from "../verbs/_nested.ts";
 import { die } from "../verbs/context.ts";
 import type { Cli } from "./_cli.ts";

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import type { ByteString } from "../_bytes.ts";
 import { commitLinks } from "../merge_base.ts";
 import type { FileObjectStore } from "../objects/file_object_store.ts";
@@ -208,9 +209,7 @@ function childrenOf(
   });
   for (const { id, parents } of walk) {
     for (const parent of parents) {
-      const list = out.get(parent);
-      if (list === undefined) out.set(parent, [id]);
-      else list.push(id);
+      getOrInsert(out, parent, () => []).push(id);
     }
   }
   return out;

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import { type ByteString, trimSpace } from "../_bytes.ts";
 import { currentProcess } from "../_process.ts";
 import { readMailmap } from "../mailmap.ts";
@@ -76,9 +77,7 @@ export function run(cli: Cli, args: ByteString[]): number {
   const map = readMailmap(repo);
   const order = new Map<ByteString, ByteString[]>();
   const put = (who: ByteString, subject: ByteString): void => {
-    const list = order.get(who);
-    if (list === undefined) order.set(who, [subject]);
-    else list.push(subject);
+    getOrInsert(order, who, () => []).push(subject);
   };
   const identity = (name: ByteString, mail: ByteString): ByteString => {
     const mapped = map.lookup(name, mail);

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { currentBranch } from "../revision.ts";
 import { type ByteString, joinLines } from "../_bytes.ts";
 import { octopusBases, removeRedundant } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
@@ -10,7 +11,6 @@ import { readCommit } from "../objects/object_store.ts";
 import { subjectOf } from "../pretty.ts";
 import { prettyRef } from "../refspec.ts";
 import { walkCommits, type WalkedCommit } from "../rev_list.ts";
-import { currentBranch } from "../transport/remote.ts";
 import { die } from "../verbs/context.ts";
 import { hasWildcard, wildmatch } from "../wildmatch.ts";
 import type { Cli } from "./_cli.ts";

@@ -10,6 +10,7 @@
  * @module
  */
 import { partitionPoint } from "../../_internal/partition_point.ts";
+import { isSpace } from "./whitespace.ts";
 import { type ByteString, toByteString } from "../_bytes.ts";
 
 /** The rules for comparing lines and placing changes. */
@@ -210,10 +211,6 @@ function sameLine(a: Lines, i: number, b: Lines, j: number): boolean {
   const p = a.data, q = b.data;
   for (; x < end; x++, y++) if (p[x] !== q[y]) return false;
   return true;
-}
-
-function isSpace(c: number): boolean {
-  return c === 32 || c === 9 || c === 10 || c === 13;
 }
 
 /** The text by which a line is compared under whitespace options. */

@@ -5,6 +5,7 @@
  *
  * @module
  */
+import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import { type ByteString, equalBytes } from "../_bytes.ts";
 import { commitLinks, mergeBases, rememberLinks } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
@@ -244,9 +245,7 @@ class TreeMerge {
   #say(kind: MergeMessage["kind"], paths: readonly ByteString[], text: ByteString): void {
     // Nobody is told of the conflicts between bases.
     if (this.depth > 0) return;
-    const list = this.#messages.get(paths[0]!);
-    if (list === undefined) this.#messages.set(paths[0]!, [{ kind, paths, text }]);
-    else list.push({ kind, paths, text });
+    getOrInsert(this.#messages, paths[0]!, () => []).push({ kind, paths, text });
   }
 
   /** A path beside another that says whose it is. */

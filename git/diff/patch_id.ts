@@ -3,8 +3,7 @@
  *
  * @module
  */
-import type { ByteString } from "../_bytes.ts";
-import { toHex } from "../_bytes.ts";
+import { type ByteString, toHex } from "../_bytes.ts";
 import { formatPatch } from "./diff_format.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { commitLinks } from "../merge_base.ts";

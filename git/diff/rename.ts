@@ -7,6 +7,8 @@
  *
  * @module
  */
+import { getOrInsert } from "../../_internal/get_or_insert.ts";
+import { baseName } from "../_files.ts";
 import type { ByteString } from "../_bytes.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { isFileMode, isTreeMode } from "../objects/objects.ts";
@@ -40,10 +42,6 @@ interface Target {
   pair: DiffPair;
   from: Source | undefined;
   score: number;
-}
-
-function baseName(path: ByteString): ByteString {
-  return path.slice(path.lastIndexOf("/") + 1);
 }
 
 const HASH_BASE = 107927;
@@ -147,12 +145,7 @@ export class SimilarityIndex {
 
   #spectrum(file: DiffFile): Spectrum {
     const key = this.#key(file);
-    let known = this.#spectra.get(key);
-    if (known === undefined) {
-      known = spectrum(fileContent(this.#store, file));
-      this.#spectra.set(key, known);
-    }
-    return known;
+    return getOrInsert(this.#spectra, key, () => spectrum(fileContent(this.#store, file)));
   }
 
   /** 0 to 60000; 0 when it is below `minimum` for sure. */
@@ -223,9 +216,7 @@ export function matchRenames(
   const byId = new Map<ObjectId, Source[]>();
   for (const source of sources) {
     if (!source.file.idKnown) continue;
-    const list = byId.get(source.file.id);
-    if (list === undefined) byId.set(source.file.id, [source]);
-    else list.push(source);
+    getOrInsert(byId, source.file.id, () => []).push(source);
   }
   for (const target of targets) {
     if (!target.pair.new.idKnown) continue;

@@ -70,7 +70,7 @@ export interface WhitespaceColors {
   reset: string;
 }
 
-function isSpace(c: number): boolean {
+export function isSpace(c: number): boolean {
   return c === 32 || c === 9 || c === 10 || c === 13;
 }
 

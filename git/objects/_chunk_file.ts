@@ -5,7 +5,8 @@
  *
  * @module
  */
-import { ByteWriter, fromHex, readU32, toHex } from "../_bytes.ts";
+import { readU32 } from "../../_internal/bytes/big_endian.ts";
+import { ByteWriter, fromHex, toHex } from "../_bytes.ts";
 import { corrupt } from "../errors.ts";
 import type { HashAlgorithm, ObjectId } from "./hash_algorithm.ts";
 import type { ByteSource } from "./pack_file.ts";

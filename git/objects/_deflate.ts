@@ -4,8 +4,9 @@
  *
  * @module
  */
+import { writeU32 } from "../../_internal/bytes/big_endian.ts";
 import { zlib, zlibLoaded } from "../_builtins.ts";
-import { ByteWriter, writeU32 } from "../_bytes.ts";
+import { ByteWriter } from "../_bytes.ts";
 
 const MAX_SMALL_BYTES = 4096;
 const MAX_MATCH = 257;

@@ -4,7 +4,8 @@
  *
  * @module
  */
-import { toHex, writeU32 } from "../_bytes.ts";
+import { writeU32 } from "../../_internal/bytes/big_endian.ts";
+import { toHex } from "../_bytes.ts";
 import { candidateVectors, isCollision } from "./_sha1_collision.ts";
 import { INITIAL_STATE, Sha1Module } from "./_sha1_module.ts";
 import { GitError } from "../errors.ts";

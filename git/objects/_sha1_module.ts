@@ -8,7 +8,7 @@
  *
  * @module
  */
-import { writeU32 } from "../_bytes.ts";
+import { writeU32 } from "../../_internal/bytes/big_endian.ts";
 import {
   type AttackCondition,
   attackConditions,

@@ -8,7 +8,8 @@
  *
  * @module
  */
-import { type ByteString, ByteWriter, readU32, toHex } from "../_bytes.ts";
+import { readU32 } from "../../_internal/bytes/big_endian.ts";
+import { type ByteString, ByteWriter, toHex } from "../_bytes.ts";
 import { readTextIfAny, stat } from "../_files.ts";
 import {
   type Chunk,

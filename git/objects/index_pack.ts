@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import { partitionPoint } from "../../_internal/partition_point.ts";
 import { systemClock } from "../../_internal/time.ts";
 import { nodeCrypto, zlib } from "../_builtins.ts";
@@ -313,9 +314,7 @@ class PackIndexer {
       if (header.type === REF_DELTA) {
         this.#bases[i] = BY_ID;
         this.#baseIds.set(i, header.baseId);
-        const list = this.#waitingById.get(header.baseId);
-        if (list === undefined) this.#waitingById.set(header.baseId, [i]);
-        else list.push(i);
+        getOrInsert(this.#waitingById, header.baseId, () => []).push(i);
         continue;
       }
       const base = this.#numberAt(header.baseOffset, i);

@@ -6,7 +6,8 @@
  *
  * @module
  */
-import { type ByteString, ByteWriter, readU32, toByteString, toHex } from "../_bytes.ts";
+import { readU32 } from "../../_internal/bytes/big_endian.ts";
+import { type ByteString, ByteWriter, toByteString, toHex } from "../_bytes.ts";
 import { stat } from "../_files.ts";
 import {
   type Chunk,

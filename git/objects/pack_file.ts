@@ -6,7 +6,8 @@
  *
  * @module
  */
-import { type ByteString, readU32, toHex } from "../_bytes.ts";
+import { readU32 } from "../../_internal/bytes/big_endian.ts";
+import { type ByteString, toHex } from "../_bytes.ts";
 import { nativePath, readAt } from "../_files.ts";
 import { inflate, inflated, inflateInto, TRUNCATED } from "./_inflate.ts";
 import { applyDelta, deltaResultSize } from "./delta.ts";

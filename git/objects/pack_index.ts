@@ -8,7 +8,8 @@
  *
  * @module
  */
-import { type ByteString, ByteWriter, hexInto, readU32, toHex, writeU32 } from "../_bytes.ts";
+import { readU32, writeU32 } from "../../_internal/bytes/big_endian.ts";
+import { type ByteString, ByteWriter, hexInto, toHex } from "../_bytes.ts";
 import { nativePath, readAt } from "../_files.ts";
 import { corrupt } from "../errors.ts";
 import type { HashAlgorithm, ObjectId } from "./hash_algorithm.ts";

@@ -8,10 +8,11 @@
  *
  * @module
  */
+import { readU32, writeU32 } from "../../_internal/bytes/big_endian.ts";
 import { partitionPoint } from "../../_internal/partition_point.ts";
 import { sleep, systemClock } from "../../_internal/time.ts";
 import { zlib } from "../_builtins.ts";
-import { type ByteString, fromHex, offsetVarint, readU32, toHex, writeU32 } from "../_bytes.ts";
+import { type ByteString, fromHex, offsetVarint, toHex } from "../_bytes.ts";
 import {
   directoryName,
   nativePath,
@@ -923,7 +924,7 @@ function writeOnePack(
 }
 
 /** Computes the checksum of a pack of a size (bytes) anew, and writes it to its end. */
-function sealPack(file: Deno.FsFile, size: number, algorithm: HashAlgorithm): Uint8Array {
+export function sealPack(file: Deno.FsFile, size: number, algorithm: HashAlgorithm): Uint8Array {
   const end = size - algorithm.rawSize;
   const hasher = algorithm.create(end);
   const chunk = new Uint8Array(1 << 20);

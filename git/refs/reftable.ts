@@ -7,6 +7,7 @@
  *
  * @module
  */
+import { readU32 } from "../../_internal/bytes/big_endian.ts";
 import { zlib } from "../_builtins.ts";
 import {
   type ByteString,
@@ -14,7 +15,6 @@ import {
   compareByteStrings,
   fromHex,
   offsetVarint,
-  readU32,
   toByteString,
   toHex,
 } from "../_bytes.ts";

@@ -1,6 +1,7 @@
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { gzipSync } from "node:zlib";
-import { concatBytes, fromByteString, toByteString, writeU32 } from "../_bytes.ts";
+import { writeU32 } from "../../_internal/bytes/big_endian.ts";
+import { concatBytes, fromByteString, toByteString } from "../_bytes.ts";
 import { createGitHost, type GitHostOptions } from "./host.ts";
 import { DELIMITER, FLUSH, packet } from "./pkt_line.ts";
 import { Repository } from "../repository.ts";

@@ -4,12 +4,13 @@
  *
  * @module
  */
+import { readU32, writeU32 } from "../../_internal/bytes/big_endian.ts";
+import { sealPack } from "../objects/pack_writer.ts";
 import { zlib } from "../_builtins.ts";
-import { type ByteString, concatBytes, readU32, toHex, writeU32 } from "../_bytes.ts";
+import { type ByteString, concatBytes, toHex } from "../_bytes.ts";
 import {
   makeDirectories,
   nativePath,
-  readAt,
   removeFile,
   stat,
   syncDirectory,
@@ -213,17 +214,7 @@ export class PackReceiver {
     writeU32(this.#head, 8, entries.length);
     file.seekSync(0, Deno.SeekMode.Start);
     writeAll(file, this.#head);
-    const hasher = algorithm.create(at);
-    const chunk = new Uint8Array(1 << 20);
-    for (let position = 0; position < at;) {
-      const n = readAt(file, chunk.subarray(0, Math.min(chunk.length, at - position)), position);
-      if (n === 0) throw corrupt("early EOF");
-      hasher.update(chunk.subarray(0, n));
-      position += n;
-    }
-    const checksum = hasher.digest();
-    file.seekSync(at, Deno.SeekMode.Start);
-    writeAll(file, checksum);
+    const checksum = sealPack(file, at + raw, algorithm);
     file.truncateSync(at + raw);
     return { checksum, index: formatPackIndex(entries, checksum, algorithm) };
   }

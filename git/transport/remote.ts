@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { currentBranch } from "../revision.ts";
 import { type ByteString, trimSpace } from "../_bytes.ts";
 import { isAbsolute, readTextIfAny } from "../_files.ts";
 import type { Config } from "../config.ts";
@@ -76,12 +77,6 @@ export function remoteNames(repository: Repository): ByteString[] {
       entry.key.startsWith(`remote.${name}.`) && !entry.key.slice(name.length + 8).includes(".")
     )
   ).sort();
-}
-
-/** The branch that `HEAD` names, short. */
-export function currentBranch(repository: Repository): ByteString | undefined {
-  const head = repository.headBranch();
-  return head?.startsWith("refs/heads/") ? head.slice(11) : undefined;
 }
 
 /** The remote that fetch uses when it is not told: the branch's, the only one, or `origin`. */

@@ -77,7 +77,7 @@ function normalisePathAndQuery(text: ByteString): ByteString {
   return `/${segments.join("/")}${rest}`;
 }
 
-function splitUrl(url: ByteString, globs: boolean): NormalUrl {
+export function splitUrl(url: ByteString, globs: boolean): NormalUrl {
   const match = /^([A-Za-z][A-Za-z0-9+.-]*):\/\/([^/?#]*)(.*)$/s.exec(url);
   if (match === null) {
     throw new GitError("invalid", "invalid URL scheme name or missing '://' suffix");
@@ -132,15 +132,6 @@ function rank(url: NormalUrl, pattern: NormalUrl): Rank | undefined {
   if (!hostMatches(url.host, pattern.host)) return undefined;
   const path = pathMatch(url.path, pattern.path);
   return path === 0 ? undefined : [pattern.host.length, path, pattern.user === undefined ? 0 : 1];
-}
-
-/** A URL in the normal form in which settings are compared. Throws `GitError` ("invalid"). */
-export function normaliseUrl(url: ByteString): ByteString {
-  const parts = splitUrl(url, false);
-  const user = parts.user === undefined ? "" : `${parts.user}@`;
-  return `${parts.scheme}://${user}${parts.host}${
-    parts.port === "" ? "" : `:${parts.port}`
-  }${parts.path}`;
 }
 
 /**

@@ -1,9 +1,14 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import { Config } from "../config.ts";
 import { GitError } from "../errors.ts";
-import { normaliseUrl, settingsForUrl } from "./url_match.ts";
+import { settingsForUrl, splitUrl } from "./url_match.ts";
 
-Deno.test("`normaliseUrl()` lowers scheme and host, drops default ports and dot segments", () => {
+function normaliseUrl(url) {
+  const { scheme, user, host, port, path } = splitUrl(url, false);
+  return `${scheme}://${user === undefined ? "" : `${user}@`}${host}${port && `:${port}`}${path}`;
+}
+
+Deno.test("`splitUrl()` lowers scheme and host, drops default ports and dot segments", () => {
   const cases: [string, string][] = [
     ["HTTPS://Example.COM", "https://example.com/"],
     ["https://example.com:443/a/./b/../c", "https://example.com/a/c"],
@@ -18,7 +23,7 @@ Deno.test("`normaliseUrl()` lowers scheme and host, drops default ports and dot 
   for (const [given, wanted] of cases) assertEquals(normaliseUrl(given), wanted, given);
 });
 
-Deno.test("`normaliseUrl()` refuses what is no URL", () => {
+Deno.test("`splitUrl()` refuses what is no URL", () => {
   for (
     const [given, why] of [
       ["example.com", "invalid URL scheme name or missing '://' suffix"],

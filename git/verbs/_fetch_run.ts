@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { currentBranch } from "../revision.ts";
 import { type ByteString, fromByteString, toHex } from "../_bytes.ts";
 import {
   listDirectory,
@@ -39,7 +40,7 @@ import {
   type RemoteRef,
 } from "../transport/fetch_pack.ts";
 import type { NegotiationAlgorithm } from "../transport/negotiator.ts";
-import { anonymousUrl, currentBranch, type Remote } from "../transport/remote.ts";
+import { anonymousUrl, type Remote } from "../transport/remote.ts";
 import { checkedOutAt, listWorktrees } from "../worktree_list.ts";
 import { connect, protocolVersion, remoteMessages } from "./_connect.ts";
 import { installTracking } from "./_create_branch.ts";

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { currentBranch } from "../revision.ts";
 import type { ByteString } from "../_bytes.ts";
 import { unlessFailing } from "../errors.ts";
 import { isAncestor, isFastForward } from "../merge_base.ts";
@@ -10,7 +11,7 @@ import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo } from "../objects/object_store.ts";
 import { isLeftOut, mapRef, matchAbbreviated, parseRefspec, type Refspec } from "../refspec.ts";
 import type { RemoteRef } from "../transport/fetch_pack.ts";
-import { currentBranch, type Remote } from "../transport/remote.ts";
+import type { Remote } from "../transport/remote.ts";
 import { type Context, die, Exit } from "./context.ts";
 
 /** The outcome for one ref. */

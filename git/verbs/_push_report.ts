@@ -3,9 +3,9 @@
  *
  * @module
  */
+import { currentBranch } from "../revision.ts";
 import type { ByteString } from "../_bytes.ts";
 import { prettyRef } from "../refspec.ts";
-import { currentBranch } from "../transport/remote.ts";
 import type { PushRef, Status } from "./_push_plan.ts";
 import type { Context } from "./context.ts";
 

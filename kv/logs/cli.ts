@@ -6,7 +6,7 @@
 import { commandLine } from "../../_internal/cli/command_name.ts";
 import type { Group, Lazy } from "../../_internal/cli/commands.ts";
 import { runCommands } from "../../_internal/cli/run_commands.ts";
-import { onStopSignal } from "../../_internal/platform.ts";
+import { withStopSignal } from "../../_internal/platform.ts";
 import { type CommandContext, processContext } from "./_cli_context.ts";
 
 export type { CommandContext };
@@ -57,10 +57,8 @@ export function main(args: readonly string[], context: CommandContext): Promise<
 }
 
 /** Runs the command line as this process's program, and returns the exit code. */
-export async function runProgram(args: readonly string[]): Promise<number> {
-  const stopping = new AbortController();
-  using _listeners = onStopSignal(() => stopping.abort(), { stopNow: () => Deno.exit(130) });
-  return await main(args, processContext(stopping.signal));
+export function runProgram(args: readonly string[]): Promise<number> {
+  return withStopSignal((signal) => main(args, processContext(signal)));
 }
 
 if (import.meta.main) Deno.exit(await runProgram(Deno.args));

@@ -5,6 +5,7 @@
  */
 import { crc32c } from "../../_internal/bytes/crc32c.ts";
 import { checkValue } from "../../_internal/options.ts";
+import { isRecord } from "../../_internal/records.ts";
 import { isShape, type Shape, sizeOf } from "./_shapes.ts";
 import { MlError } from "./errors.ts";
 import { checkTensor, record, type Tensor } from "./tensor.ts";
@@ -55,10 +56,6 @@ export function damaged(reason: string, offset: number = HEADER_AT): MlError {
   return new MlError("invalid_weights", `Cannot read weights at offset ${offset}: ${reason}`, {
     offset,
   });
-}
-
-function isRecord(value: unknown): value is Record<string, unknown> {
-  return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 
 function areStrings(value: unknown): value is Record<string, string> {

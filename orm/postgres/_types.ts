@@ -1,3 +1,4 @@
+import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import { DatabaseError } from "../errors.ts";
 import { type Bytes, malformed, readText } from "./_bytes.ts";
 import {
@@ -268,12 +269,7 @@ export class TypeCatalog {
   reader(oid: number, integers: IntegerMode = "bigint", depth = 0): Reader {
     let known = this.#modes.get(integers);
     if (known === undefined) this.#modes.set(integers, known = new Map());
-    let reader = known.get(oid);
-    if (reader === undefined) {
-      reader = this.#makeReader(oid, integers, depth);
-      known.set(oid, reader);
-    }
-    return reader;
+    return getOrInsert(known, oid, () => this.#makeReader(oid, integers, depth));
   }
 
   #makeReader(oid: number, integers: IntegerMode, depth: number): Reader {

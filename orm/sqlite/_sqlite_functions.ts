@@ -1,4 +1,5 @@
 import type { DatabaseSync } from "node:sqlite";
+import { isRecord } from "../../_internal/records.ts";
 import {
   calculateDecimals,
   decimalKey,
@@ -189,16 +190,12 @@ function includes(whole: unknown, part: unknown, outermost: boolean): boolean {
     if (Array.isArray(part)) {
       return part.every((item) => whole.some((other) => includes(other, item, false)));
     }
-    return outermost && !isObject(part) && whole.includes(part);
+    return outermost && !isRecord(part) && whole.includes(part);
   }
-  if (!isObject(whole) || !isObject(part)) return whole === part;
+  if (!isRecord(whole) || !isRecord(part)) return whole === part;
   return Object.keys(part).every((key) =>
     Object.hasOwn(whole, key) && includes(whole[key], part[key], false)
   );
-}
-
-function isObject(content: unknown): content is Record<string, unknown> {
-  return typeof content === "object" && content !== null && !Array.isArray(content);
 }
 
 /** Converts letter by letter, as PostgreSQL does: there is no final sigma, and İ becomes i. */
@@ -247,7 +244,7 @@ function parseExactly(text: string, kept = LONG_INTEGER): unknown {
 function jsonKey(text: string): string {
   if (hasInexactNumber(text)) return text;
   const sorted = (_key: string, content: unknown) =>
-    isObject(content)
+    isRecord(content)
       ? Object.fromEntries(Object.entries(content).sort(([a], [b]) => a < b ? -1 : 1))
       : content;
   try {
@@ -263,7 +260,7 @@ function jsonPart(content: Argument, path: Argument | undefined): string | null 
     let at = parseExactly(String(content), ANY_NUMBER);
     for (const step of JSON.parse(String(path)) as (string | number)[]) {
       if (typeof step === "number") at = Array.isArray(at) ? at.at(step) : undefined;
-      else at = isObject(at) && Object.hasOwn(at, step) ? at[step] : undefined;
+      else at = isRecord(at) && Object.hasOwn(at, step) ? at[step] : undefined;
     }
     return at === undefined ? null : JSON.stringify(at).replace(MARKED_NUMBER, "$1");
   } catch {

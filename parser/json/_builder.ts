@@ -1,4 +1,5 @@
 /** Builds values from tokens, with every option; no recursion. */
+import { setMember } from "../../_internal/records.ts";
 import { JsonNumber, RepeatedMembers } from "./value.ts";
 import {
   BEGIN_ARRAY,
@@ -24,18 +25,6 @@ export interface BuilderOptions {
 export const MAX_BIGINT_DIGITS = 100_000;
 
 type JsonObject = Record<string, unknown>;
-
-/** Sets a member as plain data, `__proto__` too. */
-export function setMember(object: JsonObject, key: string, value: unknown): void {
-  if (key === "__proto__") {
-    Object.defineProperty(object, key, {
-      value,
-      writable: true,
-      enumerable: true,
-      configurable: true,
-    });
-  } else object[key] = value;
-}
 
 /** The value of a number's source text in any dialect. */
 export function toNumber(source: string): number {

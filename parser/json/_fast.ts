@@ -13,6 +13,7 @@
  * one by one.
  */
 import { compileFunction } from "../../_internal/generated_code.ts";
+import { defineMember } from "../../_internal/records.ts";
 import { flat, FLATTEN_EVERY } from "./_flat.ts";
 import { quote } from "./_quote.ts";
 
@@ -128,19 +129,10 @@ function build(shape: Shape, values: unknown[], start: number): Record<string, u
   const object: Record<string, unknown> = {};
   for (let i = 0; i < keys.length; i++) {
     const key = keys[i]!;
-    if (key === "__proto__") define(object, values[start + i]);
+    if (key === "__proto__") defineMember(object, key, values[start + i]);
     else object[key] = values[start + i];
   }
   return object;
-}
-
-function define(object: Record<string, unknown>, value: unknown): void {
-  Object.defineProperty(object, "__proto__", {
-    value,
-    writable: true,
-    enumerable: true,
-    configurable: true,
-  });
 }
 
 /** Builds an object from alternating keys and values. */
@@ -148,7 +140,7 @@ function buildPairs(values: unknown[], start: number, end: number): Record<strin
   const object: Record<string, unknown> = {};
   for (let i = start; i < end; i += 2) {
     const key = values[i] as string;
-    if (key === "__proto__") define(object, values[i + 1]);
+    if (key === "__proto__") defineMember(object, key, values[i + 1]);
     else object[key] = values[i + 1];
   }
   return object;

@@ -1,4 +1,4 @@
-import { setMember } from "./_builder.ts";
+import { setMember } from "../../_internal/records.ts";
 import { JsonNumber } from "./value.ts";
 
 /** A reviver, which `JSON.parse` calls for each value, from the inside out; undefined removes it. */

@@ -1,3 +1,4 @@
+import { isNumeric } from "./_decimal.ts";
 import { JsonNumber, RepeatedMembers } from "./value.ts";
 
 /**
@@ -19,7 +20,7 @@ export function equal(left: unknown, right: unknown): boolean {
     const b = pending.pop();
     const a = pending.pop();
     if (a === b) continue;
-    if (isNumber(a) && isNumber(b)) {
+    if (isNumeric(a) && isNumeric(b)) {
       if (!sameNumber(a, b)) return false;
       continue;
     }
@@ -29,7 +30,7 @@ export function equal(left: unknown, right: unknown): boolean {
       pending.push(a.values, b.values);
       continue;
     }
-    if (isNumber(a) || isNumber(b)) return false;
+    if (isNumeric(a) || isNumeric(b)) return false;
     if (Array.isArray(a)) {
       if (!Array.isArray(b) || a.length !== b.length) return false;
       for (let i = 0; i < a.length; i++) pending.push(a[i], b[i]);
@@ -47,10 +48,6 @@ export function equal(left: unknown, right: unknown): boolean {
 }
 
 type AnyNumber = number | bigint | JsonNumber;
-
-function isNumber(value: unknown): value is AnyNumber {
-  return typeof value === "number" || typeof value === "bigint" || value instanceof JsonNumber;
-}
 
 function sameNumber(a: AnyNumber, b: AnyNumber): boolean {
   if (!(a instanceof JsonNumber) && !(b instanceof JsonNumber)) {

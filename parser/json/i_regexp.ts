@@ -1,3 +1,4 @@
+import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import {
   ASSERTIONS,
   Automaton,
@@ -41,12 +42,7 @@ const categories = new Map<string, Accepts>();
 
 function category(name: string, negated: boolean): Accepts {
   const key = (negated ? "P" : "p") + name;
-  let accepts = categories.get(key);
-  if (accepts === undefined) {
-    accepts = characterClass(`\\${key[0]}{${name}}`).test;
-    categories.set(key, accepts);
-  }
-  return accepts;
+  return getOrInsert(categories, key, () => characterClass(`\\${key[0]}{${name}}`).test);
 }
 
 class Parser {

@@ -100,7 +100,7 @@ function read(input: string | Uint8Array, options: ParseOptions): unknown {
 }
 
 /** The fast parser does what the options ask for. */
-function isPlain(options: ParseOptions): boolean {
+export function isPlain(options: ParseOptions): boolean {
   return (options.dialect ?? "json") === "json" &&
     (options.duplicateKeys ?? "last") === "last" &&
     (options.numbers ?? "number") === "number" &&

@@ -1,4 +1,5 @@
 import { checkOptions } from "../../_internal/options.ts";
+import { isPlain, type ParseOptions } from "./parse.ts";
 import { POLICY } from "../internal.ts";
 import { PARSE_STREAM } from "./_option_rules.ts";
 import { turnIfDue } from "../../_internal/event_loop.ts";
@@ -18,7 +19,6 @@ import {
   type TokenHandler,
   utf8Length,
 } from "./_scanner.ts";
-import type { ParseOptions } from "./parse.ts";
 import { PathEvaluator } from "./_path_eval.ts";
 import { JsonPath, JsonPathError } from "./path.ts";
 import { JsonPointer } from "./pointer.ts";
@@ -311,14 +311,6 @@ function firstUnstreamed(segments: readonly Segment[]): number {
   return Infinity;
 }
 
-/** The options leave nothing to do that only the scanner can. */
-function allowsFast(options: JsonParseStreamOptions): boolean {
-  return (options.dialect ?? "json") === "json" &&
-    (options.duplicateKeys ?? "last") === "last" &&
-    (options.numbers ?? "number") === "number" &&
-    (options.loneSurrogates ?? "allow") === "allow";
-}
-
 /**
  * Turns bytes of UTF-8, cut anywhere, into values: whole documents, or what a JSON Pointer or a JSONPath selects out of one
  * document of any size.
@@ -362,7 +354,7 @@ export class JsonParseStream implements TransformStream<Uint8Array, unknown> {
     const handler = new SelectingHandler(options);
     const push = new BytePush(handler, options);
     handler.attach(push);
-    if (allowsFast(options)) push.scanner.jump = (index) => handler.jump(index);
+    if (isPlain(options)) push.scanner.jump = (index) => handler.jump(index);
     const { results } = handler;
 
     let values!: ReadableStreamDefaultController<unknown>;

@@ -1,7 +1,7 @@
 /** JSON Patch (RFC 6902) and JSON Merge Patch (RFC 7396). */
 import { checkOptions } from "../../_internal/options.ts";
+import { isPlainObject, setMember } from "../../_internal/records.ts";
 import { POLICY } from "../internal.ts";
-import { setMember } from "./_builder.ts";
 import { equal } from "./equal.ts";
 import { indexOf, JsonPointer, JsonPointerError } from "./pointer.ts";
 
@@ -36,13 +36,6 @@ export class JsonPatchError extends Error {
 
 type Members = Record<string, unknown>;
 
-/** Whether a value is a JSON object; a `JsonNumber` is not. */
-function isObject(value: unknown): value is Members {
-  if (typeof value !== "object" || value === null) return false;
-  const prototype = Object.getPrototypeOf(value);
-  return prototype === null || prototype === Object.prototype;
-}
-
 /** A deep copy; `count` is called for each value. */
 function clone(value: unknown, count?: () => void): unknown {
   const root: Members = { value };
@@ -50,7 +43,7 @@ function clone(value: unknown, count?: () => void): unknown {
   for (let parent; (parent = pending.pop()) !== undefined;) {
     for (const [key, child] of Object.entries(parent)) {
       count?.();
-      if (!Array.isArray(child) && !isObject(child)) continue;
+      if (!Array.isArray(child) && !isPlainObject(child)) continue;
       const copy = Array.isArray(child) ? [...child] : { ...child };
       setMember(parent as Members, key, copy);
       pending.push(copy);
@@ -133,7 +126,7 @@ class Patcher {
 
   #parent(path: JsonPointer): unknown[] | Members {
     const parent = JsonPointer.from(path.tokens.slice(0, -1)).get(this.root);
-    if (Array.isArray(parent) || isObject(parent)) return parent;
+    if (Array.isArray(parent) || isPlainObject(parent)) return parent;
     this.#fail("not_found", `no object or array holds "${path}"`);
   }
 
@@ -212,7 +205,7 @@ function member(object: Members, key: string): unknown {
 
 /** The children of two containers of one kind, side by side; a missing one is undefined. */
 function childPairs(a: unknown, b: unknown): [string | number, unknown, unknown][] | undefined {
-  if (isObject(a) && isObject(b)) {
+  if (isPlainObject(a) && isPlainObject(b)) {
     return Object.keys({ ...a, ...b }).map((key) => [key, member(a, key), member(b, key)]);
   }
   if (!Array.isArray(a) || !Array.isArray(b)) return undefined;
@@ -239,14 +232,14 @@ function childPairs(a: unknown, b: unknown): [string | number, unknown, unknown]
  * ```
  */
 export function mergePatch(value: unknown, patch: unknown): unknown {
-  if (!isObject(patch)) return clone(patch);
-  const root = isObject(value) ? clone(value) as Members : {};
+  if (!isPlainObject(patch)) return clone(patch);
+  const root = isPlainObject(value) ? clone(value) as Members : {};
   const pending: [Members, Members][] = [[root, patch]];
   for (const [target, changes] of pending) {
     for (const [key, change] of Object.entries(changes)) {
       if (change === null) delete target[key];
-      else if (isObject(change)) {
-        if (!isObject(member(target, key))) setMember(target, key, {});
+      else if (isPlainObject(change)) {
+        if (!isPlainObject(member(target, key))) setMember(target, key, {});
         pending.push([target[key] as Members, change]);
       } else if (change !== undefined) setMember(target, key, clone(change));
     }

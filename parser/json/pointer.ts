@@ -1,4 +1,4 @@
-import { setMember } from "./_builder.ts";
+import { setMember } from "../../_internal/records.ts";
 
 /** A JSON Pointer that is malformed, or that leads nowhere when it must lead somewhere. */
 export class JsonPointerError extends Error {

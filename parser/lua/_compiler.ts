@@ -36,7 +36,6 @@ export interface Prototype {
   /** Names of variables from outside, in the order of the cells. */
   upvalues: string[];
   parameters: number;
-  isVararg: boolean;
 }
 
 /** A compiled chunk. */
@@ -198,7 +197,6 @@ class FunctionCompiler {
       end: node.end,
       upvalues: node.upvalues.map((variable) => variable.name),
       parameters: parameters.length,
-      isVararg: node.isVararg,
     };
     const code = `function(${formal.join(",")}){let pc=0,v${own};${body}}`;
     // V8 compiles a function in parentheses at once; otherwise it parses it again for each level.

@@ -1,10 +1,12 @@
 /** From the tree of one function to bytecode. */
 import type {
   AssignNode,
+  Binding,
   BlockNode,
   CallNode,
   Expression,
   ForNode,
+  FunctionCode,
   FunctionNode,
   IdentifierNode,
   IfNode,
@@ -18,7 +20,6 @@ import { containsReturn, literalValue } from "./_evaluator.ts";
 import { MonkeyError } from "./errors.ts";
 import { binary, negate, truthy } from "./_operators.ts";
 import type { Runtime } from "./_runtime.ts";
-import type { Binding, FunctionCode } from "./ast.ts";
 import { isTailCall } from "./_scope.ts";
 import type { Value } from "./values.ts";
 

@@ -3,22 +3,24 @@
  * 1987), and running a program is calling the closures along the tree. Frames are arrays: the function itself in slot 0,
  * its variables behind it.
  */
-import type {
-  AssignNode,
-  BlockNode,
-  CallNode,
-  Expression,
-  ForNode,
-  FunctionNode,
-  IdentifierNode,
-  IfNode,
-  InfixNode,
-  LetNode,
-  MonkeyNode,
-  Statement,
-  WhileNode,
+import {
+  type AssignNode,
+  type Binding,
+  type BlockNode,
+  type CallNode,
+  childrenOf,
+  type Expression,
+  type ForNode,
+  type FunctionCode,
+  type FunctionNode,
+  type IdentifierNode,
+  type IfNode,
+  type InfixNode,
+  type LetNode,
+  type MonkeyNode,
+  type Statement,
+  type WhileNode,
 } from "./ast.ts";
-import { childrenOf } from "./ast.ts";
 import {
   binary,
   concat,
@@ -34,7 +36,6 @@ import {
 } from "./_operators.ts";
 import { buildQuote } from "./_quote.ts";
 import { FUEL, HOST_BUDGET, type Runtime, type Slot } from "./_runtime.ts";
-import type { Binding, FunctionCode } from "./ast.ts";
 import { isTailCall } from "./_scope.ts";
 import {
   Cell,

@@ -17,6 +17,7 @@ import type {
   BlockNode,
   CallNode,
   Expression,
+  FunctionCode,
   FunctionNode,
   IdentifierNode,
   InfixNode,
@@ -34,7 +35,6 @@ import { binary, equals, index, iterate, negate, setIndex } from "./_operators.t
 import { buildQuote } from "./_quote.ts";
 import type { HotLoop } from "./_code.ts";
 import { FUEL, HOST_BUDGET, JIT_LIMIT, type Runtime, type Slot } from "./_runtime.ts";
-import type { FunctionCode } from "./ast.ts";
 import { isTailCall } from "./_scope.ts";
 import type { Wasm } from "./_wasm.ts";
 import {

@@ -6,6 +6,7 @@
 import {
   type BlockNode,
   type CallNode,
+  childrenOf,
   type Expression,
   type FunctionNode,
   type MacroNode,
@@ -14,7 +15,6 @@ import {
   type MonkeyNode,
   type ProgramNode,
 } from "./ast.ts";
-import { childrenOf } from "./ast.ts";
 import { MonkeyError, MonkeySyntaxError } from "./errors.ts";
 import { copyTree } from "./_quote.ts";
 import { inspect, MonkeyQuote, typeName, type Value } from "./values.ts";

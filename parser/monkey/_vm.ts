@@ -23,8 +23,7 @@ import {
 } from "./_operators.ts";
 import { buildQuote } from "./_quote.ts";
 import { FUEL, type Runtime, type Slot } from "./_runtime.ts";
-import type { FunctionCode } from "./ast.ts";
-import type { QuoteNode } from "./ast.ts";
+import type { FunctionCode, QuoteNode } from "./ast.ts";
 import {
   Cell,
   MonkeyArray,

@@ -7,19 +7,20 @@
  * A small function's calls of itself are inlined twice; steps and depth are counted as if they were calls.
  */
 import { signedLeb as signed, unsignedLeb as unsigned } from "../../_internal/wasm.ts";
-import type {
-  BlockNode,
-  CallNode,
-  Expression,
-  FunctionNode,
-  IfNode,
-  InfixNode,
-  Statement,
+import {
+  type BlockNode,
+  type CallNode,
+  childrenOf,
+  type Expression,
+  type FunctionCode,
+  type FunctionNode,
+  type IfNode,
+  type InfixNode,
+  type Statement,
+  type Variable,
 } from "./ast.ts";
-import { childrenOf } from "./ast.ts";
 import { toInteger } from "./_operators.ts";
 import { FUEL, HOST_BUDGET, type Runtime } from "./_runtime.ts";
-import type { FunctionCode, Variable } from "./ast.ts";
 import { isTailCall } from "./_scope.ts";
 import { MonkeyFunction, type Value } from "./values.ts";
 import { walk } from "../mod.ts";

@@ -1,13 +1,11 @@
-import { SourceText } from "../mod.ts";
-import type { FunctionCode } from "./ast.ts";
-import { childrenOf, type MonkeyNode } from "./ast.ts";
+import { SourceText, walk } from "../mod.ts";
+import { childrenOf, type FunctionCode, type MonkeyNode } from "./ast.ts";
 import { MonkeyError } from "./errors.ts";
 import { Monkey, type MonkeyOptions } from "./monkey.ts";
 import { monkeyLexer } from "./lexer.ts";
 import type { Runtime } from "./_runtime.ts";
 import { Cell, inspect, MonkeyFunction, type Value } from "./values.ts";
 import { type OpenFrame, Vm } from "./_vm.ts";
-import { walk } from "../mod.ts";
 
 /** The state of a debugged program. */
 export type DebuggerState =

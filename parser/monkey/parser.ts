@@ -1,5 +1,10 @@
-import { type Diagnostic, PrattParser, SourceText, TokenStream } from "../mod.ts";
-import type { PrattGrammar } from "../mod.ts";
+import {
+  type Diagnostic,
+  type PrattGrammar,
+  PrattParser,
+  SourceText,
+  TokenStream,
+} from "../mod.ts";
 import {
   type BlockNode,
   type Expression,

@@ -1,5 +1,14 @@
-import { fold, group, hardLine, indent, join, line, printDocument, softLine } from "../mod.ts";
-import type { Document } from "../mod.ts";
+import {
+  type Document,
+  fold,
+  group,
+  hardLine,
+  indent,
+  join,
+  line,
+  printDocument,
+  softLine,
+} from "../mod.ts";
 import {
   type BlockNode,
   childrenOf,

@@ -1,7 +1,6 @@
-import type { Expression } from "./ast.ts";
+import type { Expression, FunctionCode } from "./ast.ts";
 import type { MonkeyError } from "./errors.ts";
 import { formatFloat, printNode, quoteString } from "./print.ts";
-import type { FunctionCode } from "./ast.ts";
 
 /**
  * A value of a Monkey program. Integers are numbers where a double is exact and bigints beyond (never both for one value);

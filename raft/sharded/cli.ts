@@ -18,7 +18,7 @@ import {
   serverFlags,
 } from "../../_internal/cli/server_options.ts";
 import { writeLine } from "../../_internal/line_writer.ts";
-import { onStopSignal } from "../../_internal/platform.ts";
+import { withStopSignal } from "../../_internal/platform.ts";
 import { decodeText } from "../../_internal/text_file.ts";
 import { sleep } from "../../_internal/time.ts";
 import { escapeBytes } from "../../kv/mod.ts";
@@ -286,12 +286,8 @@ export const COMMANDS: Group<AbortSignal> = {
 };
 
 /** Runs the command line as this process's program, and returns the exit code. */
-export async function runProgram(args: readonly string[]): Promise<number> {
-  const stop = new AbortController();
-  using _listeners = onStopSignal(() => stop.abort(new Error("Stopped")), {
-    stopNow: () => Deno.exit(130),
-  });
-  return await runCommands(COMMANDS, args, stop.signal);
+export function runProgram(args: readonly string[]): Promise<number> {
+  return withStopSignal((signal) => runCommands(COMMANDS, args, signal), new Error("Stopped"));
 }
 
 if (import.meta.main) Deno.exit(await runProgram(Deno.args));

@@ -5,7 +5,7 @@
  */
 import type { Group } from "../../_internal/cli/commands.ts";
 import { runCommands } from "../../_internal/cli/run_commands.ts";
-import { onStopSignal } from "../../_internal/platform.ts";
+import { withStopSignal } from "../../_internal/platform.ts";
 import { clientCommands } from "./_cli_client.ts";
 import { type CommandContext, processContext, type Protocol } from "./_cli_context.ts";
 import { type ClusterFlags, REPAIR, serveCommand } from "./_cli_serve.ts";
@@ -71,9 +71,9 @@ export async function runTable(
   args: readonly string[],
   replication?: Replication,
 ): Promise<number> {
-  const stopping = new AbortController();
-  using _listeners = onStopSignal(() => stopping.abort(), { stopNow: () => Deno.exit(130) });
-  return await run(table, args, { ...processContext(stopping.signal), replication });
+  return await withStopSignal((signal) =>
+    run(table, args, { ...processContext(signal), replication })
+  );
 }
 
 /**

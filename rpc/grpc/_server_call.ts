@@ -7,8 +7,12 @@ import type { Span } from "../../_internal/trace/span.ts";
 import { readTraceContext } from "../../_internal/trace/trace_context.ts";
 import { activeTracer, inServerSpan, type Tracer } from "../../_internal/trace/tracer.ts";
 import type { MethodType } from "../protobuf/mod.ts";
-import type { HeaderField, Http2ServerStream } from "../../web/http2/mod.ts";
-import { clientCertificateOf, Http2Error } from "../../web/http2/mod.ts";
+import {
+  clientCertificateOf,
+  type HeaderField,
+  Http2Error,
+  type Http2ServerStream,
+} from "../../web/http2/mod.ts";
 import { callAttributes, type Latencies } from "../internal.ts";
 import { Backlog, MIN_COUNTED_BYTES } from "./_backlog.ts";
 import { CallEmitter } from "./_call_events.ts";

@@ -1,3 +1,4 @@
+import { setMember } from "../../_internal/records.ts";
 import { ProtobufError } from "./error.ts";
 import type { ProtobufReader } from "../../_internal/bytes/protobuf_reader.ts";
 import { attachUnknown, createReader } from "./_reader.ts";
@@ -6,7 +7,7 @@ import type { FieldKind, FieldType, MessageType, ProtoMessage } from "./types.ts
 import { generateDecoder, generateEncoder } from "./_generated_codec.ts";
 import { respelled } from "./_message_values.ts";
 import { UNKNOWN_FIELDS } from "./_unknown_symbol.ts";
-import { CHECKS, putEntry, toEntries, toKey, toList, WIRE_TYPES } from "./_values.ts";
+import { CHECKS, toEntries, toKey, toList, WIRE_TYPES } from "./_values.ts";
 import type { ProtobufWriter } from "../../_internal/bytes/protobuf_writer.ts";
 
 /** Writes a message's fields; the caller writes what is around them. */
@@ -482,7 +483,7 @@ function mapReader(field: FieldType): ReadField {
     item ??= value.message === undefined ? value.defaultValue : value.message.create();
     if (closed !== undefined && closed.nameOf(item as number) === undefined) {
       reader.keep(message, start);
-    } else putEntry(message[localName] ??= {}, String(name), item);
+    } else setMember(message[localName] ??= {}, String(name), item);
   };
 }
 

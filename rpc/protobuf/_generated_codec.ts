@@ -5,9 +5,10 @@
  */
 import type { ProtobufReader } from "../../_internal/bytes/protobuf_reader.ts";
 import { compileFunction } from "../../_internal/generated_code.ts";
+import { setMember } from "../../_internal/records.ts";
 import { aliasesOf, hasConversion, respelled } from "./_message_values.ts";
 import type { EnumType, FieldKind, FieldType, MessageType, ProtoMessage } from "./types.ts";
-import { CHECKS, putEntry, toList, WIRE_TYPES } from "./_values.ts";
+import { CHECKS, toList, WIRE_TYPES } from "./_values.ts";
 import type { ProtobufWriter } from "../../_internal/bytes/protobuf_writer.ts";
 
 /** Writes a message's fields. */
@@ -204,7 +205,7 @@ export function generateDecoder(
     isClosed(field.enum) || isClosed(field.map?.value.enum)
   );
   if (!canGenerate() || !isPlain(type) || hasClosed) return undefined;
-  const tools: Tools = { putEntry, readMessage };
+  const tools: Tools = { setMember, readMessage };
   const before: string[] = [];
   const cases: string[] = [];
   const defaults: string[] = [];
@@ -324,7 +325,7 @@ function mapCase(field: FieldType, property: string, tools: Tools): string {
           else if (t === ${valueTag}) v = ${read};
           else r.skip(t);
         }
-        r.end = e; ${missing} putEntry(${property}, ${
+        r.end = e; ${missing} setMember(${property}, ${
     key.type === "string" ? "k" : "String(k)"
   }, v); continue; }`;
 }

@@ -1,5 +1,6 @@
 import { decodeBase64 } from "@std/encoding";
 import { shortestFloat32 } from "../../_internal/float_text.ts";
+import { setMember } from "../../_internal/records.ts";
 import { parse } from "../../parser/mod.ts";
 import { extensionsIn } from "./_codec.ts";
 import {
@@ -13,7 +14,7 @@ import {
 import { WELL_KNOWN_JSON } from "./_json_well_known.ts";
 import { respelled } from "./_message_values.ts";
 import { checkRequired } from "./_required.ts";
-import { CHECKS, entriesOf, putEntry, toKey, toList } from "./_values.ts";
+import { CHECKS, entriesOf, toKey, toList } from "./_values.ts";
 import { ProtobufError } from "./error.ts";
 import type { ProtoRegistry } from "./registry.ts";
 import type { FieldType, MessageType, ProtoMessage } from "./types.ts";
@@ -57,9 +58,9 @@ function messageToJson(
       : field.jsonName;
     const value = Object.hasOwn(message, field.localName) ? message[field.localName] : undefined;
     const written = value == null ? undefined : fieldToJson(field, value, inner);
-    if (written !== undefined) putEntry(json, name, written);
+    if (written !== undefined) setMember(json, name, written);
     else if (context.options.defaults === true && field.presence === "implicit") {
-      putEntry(json, name, defaultToJson(field, inner));
+      setMember(json, name, defaultToJson(field, inner));
     }
   }
   return json;
@@ -82,7 +83,7 @@ function fieldToJson(
     let any = false;
     for (const [name, entry] of entriesOf(value, field)) {
       const checked = CHECKS[key.type](toKey(name, key), key);
-      putEntry(entries, String(checked), valueToJson(item, entry, context));
+      setMember(entries, String(checked), valueToJson(item, entry, context));
       any = true;
     }
     return any ? entries : undefined;
@@ -244,7 +245,7 @@ function readField(
     for (const [name, item] of Object.entries(json)) {
       const checked = CHECKS[key.type](toKey(name, key), key);
       const read = valueFromJson(value, item, context);
-      if (read !== SKIPPED) putEntry(map, String(checked), read);
+      if (read !== SKIPPED) setMember(map, String(checked), read);
     }
     message[field.localName] = map;
   } else if (field.repeated) {

@@ -1,3 +1,4 @@
+import { setMember } from "../../_internal/records.ts";
 import {
   invalid,
   type JsonReadContext,
@@ -5,7 +6,7 @@ import {
   type JsonWriteContext,
 } from "./_json_types.ts";
 import { jsonNameOf } from "./_names.ts";
-import { entriesOf, putEntry } from "./_values.ts";
+import { entriesOf } from "./_values.ts";
 import { ProtobufError } from "./error.ts";
 import type { ProtoRegistry } from "./registry.ts";
 import type { MessageType, ProtoMessage } from "./types.ts";
@@ -128,7 +129,7 @@ const struct: SpecialJson = {
     const json: Record<string, JsonValue> = {};
     const field = type.fields[0]!.map!.value;
     for (const [key, value] of entriesOf(message.fields ?? {}, type.fields[0]!)) {
-      putEntry(json, String(key), context.value(field, value, context));
+      setMember(json, String(key), context.value(field, value, context));
     }
     return json;
   },
@@ -139,7 +140,7 @@ const struct: SpecialJson = {
     const fields: Record<string, unknown> = {};
     const field = type.fields[0]!.map!.value;
     for (const [key, value] of Object.entries(json)) {
-      putEntry(fields, key, context.value(field, value, context));
+      setMember(fields, key, context.value(field, value, context));
     }
     return { fields };
   },

@@ -1,3 +1,4 @@
+import { join, type ProtoFile } from "./types.ts";
 import type { Diagnostic, Span } from "../../parser/mod.ts";
 import type { ParsedFile } from "./_proto_parser.ts";
 import { keepComments } from "./_comments.ts";
@@ -12,7 +13,6 @@ import {
 } from "./descriptor.ts";
 import { ProtoSyntaxError } from "./error.ts";
 import { ProtoRegistry } from "./registry.ts";
-import type { ProtoFile } from "./types.ts";
 
 type SymbolKind = "package" | "message" | "enum" | "service" | "field";
 
@@ -359,10 +359,6 @@ function isSet(element: FieldDescriptorProto | EnumDescriptorProto, option: stri
   return statements.some(({ name: [first], identifierValue }) =>
     first!.namePart === option && !first!.isExtension && identifierValue === "true"
   );
-}
-
-function join(scope: string, name: string): string {
-  return scope === "" ? name : `${scope}.${name}`;
 }
 
 function parentOf(scope: string): string | undefined {

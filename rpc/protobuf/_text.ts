@@ -1,3 +1,4 @@
+import { setMember } from "../../_internal/records.ts";
 import { Lexer, SourceText, TokenStream } from "../../parser/mod.ts";
 import { escapeBytes } from "./_escape.ts";
 import { formatDouble, formatFloat } from "./_numbers.ts";
@@ -12,7 +13,7 @@ import {
 import { extensionsIn } from "./_codec.ts";
 import { respelled } from "./_message_values.ts";
 import { checkRequired } from "./_required.ts";
-import { CHECKS, entriesOf, putEntry, toKey, toList } from "./_values.ts";
+import { CHECKS, entriesOf, toKey, toList } from "./_values.ts";
 import { ProtobufError } from "./error.ts";
 import type { ProtoRegistry } from "./registry.ts";
 import type { FieldType, MessageType, ProtoMessage } from "./types.ts";
@@ -309,7 +310,7 @@ export class TextParser {
     if (this.#s.panicking) return;
     if (field.map !== undefined) {
       const { key, value: item } = value as { key: unknown; value: unknown };
-      putEntry(
+      setMember(
         message[field.localName],
         String(key ?? field.map.key.defaultValue),
         item ?? field.map.value.message?.create() ?? field.map.value.defaultValue,

@@ -162,15 +162,3 @@ export function toKey(key: unknown, field: FieldType): unknown {
   }
   return key;
 }
-
-/** Sets an entry of a map. Assigning `__proto__` would change the object's kind instead. */
-export function putEntry(map: Record<string, unknown>, key: string, value: unknown): void {
-  if (key === "__proto__") {
-    Object.defineProperty(map, key, {
-      value,
-      enumerable: true,
-      configurable: true,
-      writable: true,
-    });
-  } else map[key] = value;
-}

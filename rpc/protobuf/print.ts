@@ -1,11 +1,11 @@
 import { commentOf } from "./_comments.ts";
-import type {
-  EnumDescriptorProto,
-  NumberRange,
-  OneofDescriptorProto,
-  Options,
+import {
+  type EnumDescriptorProto,
+  MAX_FIELD_NUMBER,
+  type NumberRange,
+  type OneofDescriptorProto,
+  type Options,
 } from "./descriptor.ts";
-import { MAX_FIELD_NUMBER } from "./descriptor.ts";
 import type { ProtoSymbol } from "./registry.ts";
 import type { EnumType, FieldType, MessageType, MethodType, ServiceType } from "./types.ts";
 

@@ -639,6 +639,6 @@ export class MethodType {
   }
 }
 
-function join(scope: string, name: string): string {
+export function join(scope: string, name: string): string {
   return scope === "" ? name : `${scope}.${name}`;
 }

@@ -3,6 +3,7 @@
  * platform can only decode legacy encodings, so each encoder here is its decoder's table, inverted.
  */
 import { Buffer } from "node:buffer";
+import { getOrInsert } from "../../_internal/get_or_insert.ts";
 
 /** The bytes of each character, as Latin-1 text. */
 type Table = Map<string, string>;
@@ -76,9 +77,7 @@ function gb18030Bytes(pointer: number): string {
 }
 
 function tableOf(encoding: string): Table {
-  let table = tables.get(encoding);
-  if (table === undefined) tables.set(encoding, table = invertDecoder(encoding));
-  return table;
+  return getOrInsert(tables, encoding, () => invertDecoder(encoding));
 }
 
 function invertDecoder(encoding: string): Table {

@@ -2,6 +2,7 @@
  * The frame layout of RFC 9113, section 4.1: length (24 bits), type (8), flags (8), a reserved bit,
  * stream (31), payload.
  */
+import { writeU32 } from "../../_internal/bytes/big_endian.ts";
 import type { ByteWriter } from "../../_internal/bytes/byte_writer.ts";
 
 export const FRAME_HEADER_BYTES = 9;
@@ -55,7 +56,7 @@ export function setFrameHeader(
   bytes[offset + 2] = length;
   bytes[offset + 3] = type;
   bytes[offset + 4] = flags;
-  setUint32(bytes, offset + 5, streamId);
+  writeU32(bytes, offset + 5, streamId);
 }
 
 /** Appends a frame's header, and makes room for its payload. */
@@ -80,19 +81,7 @@ export function putNumberFrame(
 ): void {
   putFrameHeader(sink, numbers.length * 4, type, 0, streamId);
   for (const number of numbers) {
-    setUint32(sink.bytes, sink.length, number);
+    writeU32(sink.bytes, sink.length, number);
     sink.length += 4;
   }
-}
-
-export function setUint32(bytes: Uint8Array, offset: number, number: number): void {
-  bytes[offset] = number >>> 24;
-  bytes[offset + 1] = number >>> 16;
-  bytes[offset + 2] = number >>> 8;
-  bytes[offset + 3] = number;
-}
-
-export function getUint32(bytes: Uint8Array, offset: number): number {
-  return ((bytes[offset]! << 24) | (bytes[offset + 1]! << 16) | (bytes[offset + 2]! << 8) |
-    bytes[offset + 3]!) >>> 0;
 }

@@ -1,4 +1,5 @@
 /** The bytes that come, cut into frames. */
+import { readU32 } from "../../_internal/bytes/big_endian.ts";
 import type { ByteStream } from "../../_internal/net/byte_stream.ts";
 import * as frame from "./_frame.ts";
 import { Http2Error } from "./http2_error.ts";
@@ -90,7 +91,7 @@ export class FrameInput {
     if (payload + length > this.#end) return false;
     this.type = bytes[start + 3]!;
     this.flags = bytes[start + 4]!;
-    this.streamId = frame.getUint32(bytes, start + 5) & frame.MAX_STREAM_ID;
+    this.streamId = readU32(bytes, start + 5) & frame.MAX_STREAM_ID;
     this.payloadStart = payload;
     this.payloadEnd = this.#start = payload + length;
     return true;
@@ -103,7 +104,7 @@ export class FrameInput {
 
   /** The 32 bits at an offset of the payload. */
   uint32(offset = 0): number {
-    return frame.getUint32(this.bytes, this.payloadStart + offset);
+    return readU32(this.bytes, this.payloadStart + offset);
   }
 
   /**

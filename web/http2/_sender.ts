@@ -1,4 +1,5 @@
 /** All that a connection sends: control frames at once, data as the peer's windows allow. */
+import { readU32, writeU32 } from "../../_internal/bytes/big_endian.ts";
 import type { ByteStream } from "../../_internal/net/byte_stream.ts";
 import type { ByteWriter } from "../../_internal/bytes/byte_writer.ts";
 import * as frame from "./_frame.ts";
@@ -59,7 +60,7 @@ export class Sender implements StreamSender {
     for (const [setting, value] of settings) {
       sink.bytes[sink.length++] = 0;
       sink.bytes[sink.length++] = setting;
-      frame.setUint32(sink.bytes, sink.length, value);
+      writeU32(sink.bytes, sink.length, value);
       sink.length += 4;
     }
     const more = connectionWindowBytes - frame.DEFAULT_WINDOW_BYTES;
@@ -92,8 +93,8 @@ export class Sender implements StreamSender {
     const text = new TextEncoder().encode(reason);
     const sink = this.output.open();
     frame.putFrameHeader(sink, 8 + text.length, frame.GOAWAY, 0, 0);
-    frame.setUint32(sink.bytes, sink.length, lastId);
-    frame.setUint32(sink.bytes, sink.length + 4, errorNumberOf(code));
+    writeU32(sink.bytes, sink.length, lastId);
+    writeU32(sink.bytes, sink.length + 4, errorNumberOf(code));
     sink.length += 8;
     sink.append(text);
   }
@@ -111,7 +112,7 @@ export class Sender implements StreamSender {
     }
     for (let offset = 0; offset < payload.length; offset += 6) {
       const setting = (payload[offset]! << 8) | payload[offset + 1]!;
-      this.#apply(setting, frame.getUint32(payload, offset + 2), isServer);
+      this.#apply(setting, readU32(payload, offset + 2), isServer);
     }
     this.sendReady();
   }

@@ -1,4 +1,5 @@
 /** The other end of a connection for tests, frame by frame: what a well-behaved client never sends. */
+import { readU32 } from "../../_internal/bytes/big_endian.ts";
 import * as frame from "./_frame.ts";
 import { type HeaderField, HpackDecoder, HpackEncoder } from "./hpack.ts";
 import { errorCodeOf } from "./http2_error.ts";
@@ -104,7 +105,7 @@ export class TestPeer implements Disposable {
     if (!await this.#need(frame.FRAME_HEADER_BYTES + length)) return undefined;
     const payload = this.#input.slice(frame.FRAME_HEADER_BYTES, frame.FRAME_HEADER_BYTES + length);
     this.#input = this.#input.subarray(frame.FRAME_HEADER_BYTES + length);
-    const streamId = frame.getUint32(head, 5);
+    const streamId = readU32(head, 5);
     return { type: head[3]!, flags: head[4]!, streamId, payload };
   }
 
@@ -123,7 +124,7 @@ export class TestPeer implements Disposable {
   /** The code of the GOAWAY that ends the connection. */
   async goaway(): Promise<string> {
     const { payload } = await this.untilType(frame.GOAWAY);
-    return errorCodeOf(frame.getUint32(payload, 4));
+    return errorCodeOf(readU32(payload, 4));
   }
 
   /** Whether the other end closes the connection; frames before that are dropped. */

@@ -1,5 +1,6 @@
 /** Clients that keep to the letter of HTTP/2 and cost more than they bring. */
 import { assertEquals } from "@std/assert";
+import { readU32 } from "../../_internal/bytes/big_endian.ts";
 import * as frame from "./_frame.ts";
 import { GET, POST, TestPeer, uint32 } from "./_test_peer.ts";
 import { startTestServer, type TestServer } from "./_test_server.ts";
@@ -94,7 +95,7 @@ Deno.test("http2() gives up a response whose client never opens its window", asy
   using peer = await TestPeer.connect(server.port, [[frame.INITIAL_WINDOW_SIZE, 1]]);
   await peer.headers(1, GET);
   const { payload } = await peer.untilType(frame.RST_STREAM);
-  assertEquals(frame.getUint32(payload, 0), 8);
+  assertEquals(readU32(payload, 0), 8);
 });
 
 Deno.test("http2() asks silent clients for a sign of life, and lets the dead go", async () => {

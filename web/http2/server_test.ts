@@ -1,4 +1,5 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
+import { readU32 } from "../../_internal/bytes/big_endian.ts";
 import { streamPair } from "../../_internal/net/byte_stream.ts";
 import type { UpgradedConnection } from "../handler.ts";
 import * as frame from "./_frame.ts";
@@ -117,7 +118,7 @@ Deno.test("http2() takes no more of a body than the handler reads", async () => 
   const update = await peer.until((each) =>
     each.type === frame.WINDOW_UPDATE && each.streamId === 1
   );
-  assert(frame.getUint32(update.payload, 0) >= 32_767);
+  assert(readU32(update.payload, 0) >= 32_767);
   await peer.send(frame.DATA, frame.END_STREAM, 1, [1]);
   const { payload } = await peer.untilType(frame.DATA);
   assertEquals(new TextDecoder().decode(payload), "65536");
@@ -217,7 +218,7 @@ Deno.test("http2() refuses streams beyond its limit, unprocessed", async () => {
   using peer = await TestPeer.connect(server.port);
   for (const id of [1, 3, 5]) await peer.headers(id, GET);
   const { streamId, payload } = await peer.untilType(frame.RST_STREAM);
-  assertEquals([streamId, errorCodeOf(frame.getUint32(payload, 0))], [5, "refused_stream"]);
+  assertEquals([streamId, errorCodeOf(readU32(payload, 0))], [5, "refused_stream"]);
   go.resolve();
   await peer.until((each) => each.type === frame.HEADERS && each.streamId === 3);
 });
@@ -227,14 +228,14 @@ Deno.test("http2() ends in two steps: what is on its way is still taken", async 
   using peer = await TestPeer.connect(server.port);
   const ended = server[Symbol.asyncDispose]();
   const first = await peer.untilType(frame.GOAWAY);
-  assertEquals(frame.getUint32(first.payload, 0), frame.MAX_STREAM_ID);
+  assertEquals(readU32(first.payload, 0), frame.MAX_STREAM_ID);
   await peer.headers(1, GET);
   const ping = await peer.untilType(frame.PING);
   await peer.send(frame.PING, frame.ACK, 0, ping.payload);
   const rest = [];
   for (let next = await peer.next(); next !== undefined; next = await peer.next()) rest.push(next);
   const last = rest.find(({ type }) => type === frame.GOAWAY)!;
-  assertEquals(frame.getUint32(last.payload, 0), 1);
+  assertEquals(readU32(last.payload, 0), 1);
   assert(rest.some(({ type, payload }) => type === frame.DATA && payload.length === 4));
   peer[Symbol.dispose]();
   await ended;

@@ -1,6 +1,7 @@
 /** Turns the forms in which JWT keys are given into keys of Web Crypto, and refuses weak ones. */
 import { Buffer } from "node:buffer";
 import { createPrivateKey, createPublicKey, X509Certificate } from "node:crypto";
+import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import { readPem } from "../../_internal/pem.ts";
 import type { JwtAlgorithm, JwtKey } from "./jwt.ts";
 
@@ -57,9 +58,7 @@ export function importKey(key: JwtKey, algorithm: JwtAlgorithm, usage: Usage): P
   let own = imported.get(key);
   if (own === undefined) imported.set(key, own = new Map());
   const name = `${algorithm} ${usage}`;
-  let importing = own.get(name);
-  if (importing === undefined) own.set(name, importing = importFresh(key, algorithm, usage));
-  return importing;
+  return getOrInsert(own, name, () => importFresh(key, algorithm, usage));
 }
 
 /** Throws the `TypeError` that verifying would, as far as that shows without an import. */

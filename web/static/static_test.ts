@@ -11,8 +11,7 @@ import { App } from "../app.ts";
 import { serve } from "../server/http1.ts";
 import { isHashedName } from "./cache_rule.ts";
 import { FileChangedError, serveFile } from "./serve_file.ts";
-import { staticFiles } from "./static.ts";
-import type { StaticFilesOptions } from "./static.ts";
+import { staticFiles, type StaticFilesOptions } from "./static.ts";
 import {
   acceptedCodings,
   evaluatePreconditions,

@@ -16,8 +16,7 @@ import {
 } from "./_context.ts";
 import { TemplateError, type TemplateSource } from "./_error.ts";
 import { type Escaper, escaperFor, toText } from "./_escape.ts";
-import type { TemplateFunction } from "./_functions.ts";
-import { isTrue, lookUp } from "./_functions.ts";
+import { isTrue, lookUp, type TemplateFunction } from "./_functions.ts";
 import type {
   ActionNode,
   BranchNode,

@@ -4,6 +4,7 @@
  * @module
  */
 import { join } from "@std/path";
+import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import {
   checkOptions,
   numeric,
@@ -206,11 +207,7 @@ export class TemplateSet {
    */
   render(name: string, data?: unknown): string {
     if (this.#folder !== undefined) this.#reload(this.#folder);
-    let run = this.#compiled.get(name);
-    if (run === undefined) {
-      run = this.#compile(name);
-      this.#compiled.set(name, run);
-    }
+    const run = getOrInsert(this.#compiled, name, () => this.#compile(name));
     return run(data);
   }
 

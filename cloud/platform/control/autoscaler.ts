@@ -1,6 +1,5 @@
 /** Autoscaling: up at once, down after a minute, and blind to replicas that have only just started. */
-import type { Action, App, Replica, State } from "./state.ts";
-import { put } from "./state.ts";
+import { type Action, type App, put, type Replica, type State } from "./state.ts";
 import type { Timers } from "./timers.ts";
 
 const DEFAULT_REQUESTS = 10;

@@ -2,6 +2,7 @@
 import { parse } from "@std/yaml";
 import { parseDuration } from "../../../_internal/cli/units.ts";
 import { didYouMean } from "../../../_internal/did_you_mean.ts";
+import { isPlainObject } from "../../../_internal/records.ts";
 import { TextEncodingError } from "../../../_internal/text_file.ts";
 import { parseSize } from "../../container/internal.ts";
 import { PlatformError, type PlatformErrorCode } from "../platform_error.ts";
@@ -22,11 +23,6 @@ const ODD_INDENT = /^\t\s*[^\s#]|^ +\t\s*(?:- |[\w-]+:(?: |$))|^[ -]*(?:[\w-]+: 
 /** The most text that is parsed to find one line. */
 const MAX_SEARCH_BYTES = 4_194_304;
 
-function isMapping(value: unknown): value is Record<string, unknown> {
-  return typeof value === "object" && value !== null &&
-    Object.getPrototypeOf(value) === Object.prototype;
-}
-
 function valueAt(tree: unknown, path: Path): unknown {
   return path.reduce<unknown>(
     (value, step) =>
@@ -39,7 +35,7 @@ function valueAt(tree: unknown, path: Path): unknown {
 function mergedAt(tree: unknown, path: Path): unknown {
   const get = (value: unknown, step: string | number): unknown => {
     const own = valueAt(value, [step]);
-    if (own !== undefined || !isMapping(value)) return own;
+    if (own !== undefined || !isPlainObject(value)) return own;
     return [value["<<"]].flat().map((merged) => get(merged, step)).find((found) =>
       found !== undefined
     );
@@ -73,7 +69,7 @@ function lineOf(text: string, path: Path): number {
     const value = valueAt(tree, at);
     if (value === undefined) continue;
     const isItem = typeof at.at(-1) === "number";
-    if (isItem && isMapping(value)) at = [...at, Object.keys(value)[0] ?? ""];
+    if (isItem && isPlainObject(value)) at = [...at, Object.keys(value)[0] ?? ""];
     const step = at.at(-1)!, isKey = typeof step === "string";
     if (!isKey && typeof value === "object") continue;
     const word = isKey ? step : String(value), before = valueAt(tree, at);
@@ -137,7 +133,7 @@ export class Field {
   }
 
   get isMapping(): boolean {
-    return isMapping(this.#value);
+    return isPlainObject(this.#value);
   }
 
   /** Throws an error that names file, line and key. */
@@ -174,7 +170,7 @@ export class Field {
   /** The values of a mapping whose keys the user chooses. */
   entries(): Field[] {
     if (!this.isSet) return [];
-    if (!isMapping(this.#value)) this.fail("expected a mapping");
+    if (!isPlainObject(this.#value)) this.fail("expected a mapping");
     return Object.keys(this.#value).map((key) => this.get(key));
   }
 

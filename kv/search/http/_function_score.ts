@@ -1,4 +1,5 @@
 /** The DSL's `function_score`. */
+import { MODIFIERS } from "../query/_check.ts";
 import type { FunctionQuery, Query, ScoreFunction } from "../query.ts";
 import { defined } from "../query_string/_leaves.ts";
 import type { QueryContext } from "./_query_context.ts";
@@ -7,18 +8,6 @@ import { durationMs, plainValue, readAll, type Reader } from "./_reader.ts";
 type Decay = NonNullable<ScoreFunction["decay"]>;
 
 const SHAPES = ["gauss", "exp", "linear"] as const;
-const MODIFIERS = [
-  "none",
-  "log",
-  "log1p",
-  "log2p",
-  "ln",
-  "ln1p",
-  "ln2p",
-  "square",
-  "sqrt",
-  "reciprocal",
-] as const;
 
 function readDecay(reader: Reader, shape: Decay["shape"], { mapping }: QueryContext): Decay {
   reader.choice("multi_value_mode", "min");

@@ -12,6 +12,19 @@ import { JsonNumber } from "../_exact_json.ts";
 import { SearchError } from "../errors.ts";
 import type { Query, ScoreFunction } from "../query.ts";
 
+export const MODIFIERS = [
+  "none",
+  "log",
+  "log1p",
+  "log2p",
+  "ln",
+  "ln1p",
+  "ln2p",
+  "square",
+  "sqrt",
+  "reciprocal",
+] as const;
+
 export const INVALID_QUERY = {
   error: (message: string): Error => new SearchError("invalid_query", message),
 };
@@ -152,18 +165,7 @@ export function checkFunction(given: ScoreFunction): ScoreFunction {
       field: checkOptions("a score function's field", field, {
         name: "string",
         factor: "number",
-        modifier: oneOf(
-          "none",
-          "log",
-          "log1p",
-          "log2p",
-          "ln",
-          "ln1p",
-          "ln2p",
-          "square",
-          "sqrt",
-          "reciprocal",
-        ),
+        modifier: oneOf(...MODIFIERS),
         missing: "number",
       }, { ...INVALID_QUERY, required: ["name"] }),
     },

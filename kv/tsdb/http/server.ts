@@ -1,5 +1,4 @@
-import type { Log } from "../../../_internal/log.ts";
-import { safeLog } from "../../../_internal/log.ts";
+import { type Log, safeLog } from "../../../_internal/log.ts";
 import { checkLimits, checkOptions, either, pickOptions } from "../../../_internal/options.ts";
 import type { TlsFiles } from "../../../_internal/net/server_tls.ts";
 import { ApiServer, DEFAULT_MAX_CONNECTIONS, LISTEN_RULES } from "../../../web/api/internal.ts";

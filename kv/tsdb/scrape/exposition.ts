@@ -273,22 +273,3 @@ export class ExpositionParser {
     this.#time(cursor);
   }
 }
-
-/**
- * Parses a whole text.
- *
- * @throws {TimeSeriesError} With the code `bad_data`, at the first malformed line.
- */
-export function* parseExposition(
-  text: string,
-  options: ExpositionOptions,
-): Generator<ExpositionSample | ExpositionMetadata, void> {
-  const parser = new ExpositionParser(options);
-  for (let start = 0, end; start < text.length; start = end + 1) {
-    end = text.indexOf("\n", start);
-    if (end < 0) end = text.length;
-    const entry = parser.parseLine(text.slice(start, end));
-    if (entry) yield entry;
-  }
-  parser.end();
-}

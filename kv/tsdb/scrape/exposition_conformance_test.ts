@@ -2,7 +2,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { SUITES } from "../../../_internal/testing/suites.ts";
 import { TimeSeriesError } from "../../series/internal.ts";
-import { parseExposition } from "./exposition.ts";
+import { parseExposition } from "./_test_exposition.ts";
 
 function parses(text, strict) {
   try {

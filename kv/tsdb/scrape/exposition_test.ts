@@ -1,6 +1,6 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import { formatLabels, TimeSeriesError } from "../../series/internal.ts";
-import { parseExposition } from "./exposition.ts";
+import { parseExposition } from "./_test_exposition.ts";
 
 function read(text, format = "prometheus") {
   return Array.from(

@@ -1,5 +1,9 @@
-import { FIRST_USER_OID } from "../catalog/objects.ts";
-import type { CatalogObject, StoredSql, Table } from "../catalog/objects.ts";
+import {
+  type CatalogObject,
+  FIRST_USER_OID,
+  type StoredSql,
+  type Table,
+} from "../catalog/objects.ts";
 import type { Rights } from "../catalog/rights.ts";
 import { type Expr, rewrite, type Slot } from "../plan/expr.ts";
 import {

@@ -1,15 +1,11 @@
 // Recursion that goes deeper than the JavaScript stack.
-import { SqlError } from "../sql_error.ts";
+import { tooDeep } from "../types/errors.ts";
 
 export const MAX_NESTING = 5000;
 /** The number of levels that are computed in one go is at most twice this. */
 const STRIDE = 100;
 /** Each suspension repeats some work. */
 const MAX_SUSPENSIONS = 500;
-
-export function tooDeep(): SqlError {
-  return new SqlError("54001", "stack depth limit exceeded");
-}
 
 class Step<Key, T> {
   constructor(readonly key: Key, readonly compute: () => T) {}

@@ -1,7 +1,8 @@
+import { tooDeep } from "../types/errors.ts";
 import { SqlError, unsupported } from "../sql_error.ts";
 import type { Expression, Name } from "./ast.ts";
 import { type Token, tokenize } from "./lexer.ts";
-import { MAX_NESTING, tooDeep, Trampoline } from "./nesting.ts";
+import { MAX_NESTING, Trampoline } from "./nesting.ts";
 import type { Grammar } from "./recursion.ts";
 
 /** The set of the blank-separated words of `text`. */

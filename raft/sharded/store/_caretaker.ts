@@ -2,6 +2,7 @@
 import { concat } from "@std/bytes";
 import { backoffMs } from "../../../_internal/backoff.ts";
 import { sleep } from "../../../_internal/time.ts";
+import { compare } from "../_keys.ts";
 import {
   CallError,
   changeMembers,
@@ -23,7 +24,7 @@ import {
 import type { Region } from "./_region.ts";
 import type { Replicas } from "./_replicas.ts";
 import { schedulerReport } from "./_scheduler.ts";
-import { compareKeys, contains, keyBytes, keyText } from "./_span_map.ts";
+import { contains, keyBytes, keyText } from "./_span_map.ts";
 import { keyOf, rowOf, rowsOf } from "./row_keys.ts";
 import type { StoreSettings } from "./settings.ts";
 
@@ -100,11 +101,11 @@ export class Caretaker {
   #hotKey(region: Region): Uint8Array | undefined {
     const load = this.#loads.get(region);
     if (load === undefined || load.hotLooks < HOT_LOOKS) return undefined;
-    const keys = load.samples.splice(0).filter(Boolean).map(keyOf).sort(compareKeys);
+    const keys = load.samples.splice(0).filter(Boolean).map(keyOf).sort(compare);
     load.hotLooks = 0;
     const middle = keys[keys.length >> 1];
     // One hot key cannot be divided.
-    const divides = middle && compareKeys(keys[keys.length >> 2]!, middle) < 0;
+    const divides = middle && compare(keys[keys.length >> 2]!, middle) < 0;
     return divides && contains(region, middle) ? middle : undefined;
   }
 
@@ -139,9 +140,9 @@ export class Caretaker {
     for (let row, previous; (row = rows.nextSync()) !== undefined; previous = row[0]) {
       if (cut === undefined && previous !== undefined && sizes[0][0] >= halfBytes) {
         const candidate = keyOf(row[0]);
-        if (compareKeys(keyOf(previous), candidate) < 0) cut = rowOf(key = candidate);
+        if (compare(keyOf(previous), candidate) < 0) cut = rowOf(key = candidate);
       }
-      if (side === 0 && cut !== undefined && compareKeys(row[0], cut) >= 0) side = 1;
+      if (side === 0 && cut !== undefined && compare(row[0], cut) >= 0) side = 1;
       const bytes = row[0].length + row[1].length;
       sizes[side]![0] += bytes;
       sizes[side]![1]++;
@@ -160,7 +161,7 @@ export class Caretaker {
     const size: Size = [left[0] + right[0], left[1] + right[1]];
     const { regionBytes } = this.#options.settings;
     if (key !== undefined && (wanted !== undefined || size[0] > regionBytes * 3 / 4)) {
-      if (compareKeys(key, region.start) <= 0) return;
+      if (compare(key, region.start) <= 0) return;
       const id = await this.#options.newRegionId();
       await this.#propose(region, { kind: "split", version, key: keyText(key), id, left, right });
     } else {

@@ -1,8 +1,8 @@
 import { crc32c } from "../../../_internal/bytes/crc32c.ts";
+import { compare } from "../_keys.ts";
 import { CallError } from "../../multi/internal.ts";
 import type { Progress } from "./_records.ts";
 import type { RowChange, RowStore } from "./_row_store.ts";
-import { compareKeys } from "./_span_map.ts";
 import type { RegionWriter, RowIterator, Span, Timestamp } from "./contract.ts";
 import { rowsOf } from "./row_keys.ts";
 
@@ -62,9 +62,9 @@ export class RegionRows implements RegionWriter {
     };
     this.sample = from;
     const bounds = this.#bounds();
-    if (compareKeys(from, bounds.from) < 0) from = bounds.from;
-    let end = to === undefined || compareKeys(to, bounds.to) > 0 ? bounds.to : to;
-    if (compareKeys(from, end) > 0) end = from;
+    if (compare(from, bounds.from) < 0) from = bounds.from;
+    let end = to === undefined || compare(to, bounds.to) > 0 ? bounds.to : to;
+    if (compare(from, end) > 0) end = from;
     if (this.#waiting.length > 0) guarded(this.#save);
     const rows = guarded(() => this.#store.rows(from, end, reverse));
     const next = () => rows.nextSync();
@@ -77,7 +77,7 @@ export class RegionRows implements RegionWriter {
 
   #checkOwn(row: Uint8Array): void {
     const { from, to } = this.#bounds();
-    if (compareKeys(row, from) < 0 || compareKeys(row, to) >= 0) {
+    if (compare(row, from) < 0 || compare(row, to) >= 0) {
       throw new RangeError("A key of the request is not in its region");
     }
   }

@@ -1,5 +1,6 @@
 import type { FileSystem } from "../../../_internal/disk/file_system.ts";
 import type { Log } from "../../../_internal/log.ts";
+import { compare } from "../_keys.ts";
 import {
   type Application,
   FIRST_POSITION,
@@ -24,7 +25,7 @@ import {
 } from "./_records.ts";
 import { Region, type RegionHome, type SnapshotHeader } from "./_region.ts";
 import type { Row, RowChange, RowStore } from "./_row_store.ts";
-import { compareKeys, contains, keyBytes, overlap, SpanMap } from "./_span_map.ts";
+import { contains, keyBytes, overlap, SpanMap } from "./_span_map.ts";
 import type { Commands, Span } from "./contract.ts";
 import { rowsOf } from "./row_keys.ts";
 import type { StoreSettings } from "./settings.ts";
@@ -99,7 +100,7 @@ export class Replicas implements Application, RegionHome {
   #clearGaps(): void {
     let start: Uint8Array | undefined = NO_KEY;
     for (const region of this.regions.items) {
-      if (compareKeys(start!, region.start) < 0) this.#clear({ start: start!, end: region.start });
+      if (compare(start!, region.start) < 0) this.#clear({ start: start!, end: region.start });
       start = region.end.length === 0 ? undefined : region.end;
     }
     if (start !== undefined) this.#clear({ start, end: NO_KEY });

@@ -1,18 +1,13 @@
 import { partitionPoint } from "../../../_internal/partition_point.ts";
+import { compare } from "../_keys.ts";
 import type { Span } from "./contract.ts";
 
-export function compareKeys(a: Uint8Array, b: Uint8Array): number {
-  const length = Math.min(a.length, b.length);
-  for (let i = 0; i < length; i++) if (a[i] !== b[i]) return a[i]! - b[i]!;
-  return a.length - b.length;
-}
-
 function endsAfter({ end }: Span, key: Uint8Array): boolean {
-  return end.length === 0 || compareKeys(end, key) > 0;
+  return end.length === 0 || compare(end, key) > 0;
 }
 
 export function contains(span: Span, key: Uint8Array): boolean {
-  return compareKeys(span.start, key) <= 0 && endsAfter(span, key);
+  return compare(span.start, key) <= 0 && endsAfter(span, key);
 }
 
 export function overlap(a: Span, b: Span): boolean {
@@ -50,7 +45,7 @@ export class SpanMap<Item extends Span & { readonly id: number }> {
     return partitionPoint(
       0,
       this.#items.length,
-      (at) => compareKeys(this.#items[at]!.start, key) < (orAt ? 1 : 0),
+      (at) => compare(this.#items[at]!.start, key) < (orAt ? 1 : 0),
     );
   }
 
@@ -64,7 +59,7 @@ export class SpanMap<Item extends Span & { readonly id: number }> {
     const count = end.length === 0 ? this.#items.length : this.#countBefore(end, false);
     const item = this.#items[count - 1];
     if (item === undefined || item.end.length === 0) return item;
-    return end.length > 0 && compareKeys(item.end, end) >= 0 ? item : undefined;
+    return end.length > 0 && compare(item.end, end) >= 0 ? item : undefined;
   }
 
   overlapping(span: Span): Item[] {

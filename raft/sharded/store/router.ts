@@ -4,6 +4,7 @@ import type { ClientTls } from "../../../_internal/net/dial.ts";
 import { checkOptions, checkValue, integer } from "../../../_internal/options.ts";
 import { abortable } from "../../../_internal/sync/abortable.ts";
 import { type Clock, sleep } from "../../../_internal/time.ts";
+import { compare } from "../_keys.ts";
 import {
   type Callee,
   CallError,
@@ -31,7 +32,7 @@ import {
   writeRequest,
 } from "./_protocol.ts";
 import type { StatusReply } from "./_scheduler.ts";
-import { compareKeys, keyBytes, keyText, SpanMap } from "./_span_map.ts";
+import { keyBytes, keyText, SpanMap } from "./_span_map.ts";
 import type {
   Administration,
   CallOptions,
@@ -425,7 +426,7 @@ export class Router implements Regions, Administration, AsyncDisposable {
     const attempts = this.#begin(undefined);
     for (;;) {
       const route = await this.locate(key);
-      if (compareKeys(route.start, key) === 0) return;
+      if (compare(route.start, key) === 0) return;
       this.#routes.delete(route as CachedRoute);
       const error = new CallError("busy", "The region has not been split yet");
       await this.#retry(attempts, error, "unavailable");

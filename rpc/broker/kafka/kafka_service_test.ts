@@ -1,10 +1,11 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
+import { writeU32 } from "../../../_internal/bytes/big_endian.ts";
 import { MemoryFileSystem } from "../../../_internal/disk/memory_file_system.ts";
 import { ManualClock } from "../../../_internal/manual_clock.ts";
 import { writeAll } from "../../../_internal/net/byte_stream.ts";
 import { until } from "../../../_internal/testing/until.ts";
 import { type KafkaClient, KafkaError } from "../client/mod.ts";
-import { type BatchOptions, encodeBatch, setInt32 } from "../log/record_batch.ts";
+import { type BatchOptions, encodeBatch } from "../log/record_batch.ts";
 import { bytes, readAll, testBroker, text } from "./_test_broker.ts";
 import { type ApiName, APIS } from "./protocol/apis.ts";
 import { decodeRequest, encodeRequest } from "./protocol/frames.ts";
@@ -254,7 +255,7 @@ Deno.test("a connection that sends nonsense, too much or too slowly is closed, a
   await using broker = testBroker({ limits: { maxBufferedBytes: 200_000, requestTimeoutMs: 50 } });
   const claim = (size: number, sent: number) => {
     const frame = new Uint8Array(4 + sent).fill(0x7f);
-    setInt32(frame, 0, size);
+    writeU32(frame, 0, size);
     return frame;
   };
   const cases: [Uint8Array, string][] = [

@@ -6,6 +6,7 @@
  * ```
  */
 import { concat } from "@std/bytes";
+import { writeU32 } from "../../../_internal/bytes/big_endian.ts";
 import { crc32c } from "../../../_internal/bytes/crc32c.ts";
 import { isDiskFull } from "../../../_internal/disk/disk_full.ts";
 import type { FileSystem, StorageFile } from "../../../_internal/disk/file_system.ts";
@@ -14,7 +15,7 @@ import { readContents } from "../../../_internal/disk/read_contents.ts";
 import { replaceContents } from "../../../_internal/disk/replace_contents.ts";
 import { messageOf } from "../../../_internal/message_of.ts";
 import { BrokerLogError } from "./log_error.ts";
-import { int32At, setInt32 } from "./record_batch.ts";
+import { int32At } from "./record_batch.ts";
 
 const MAGIC = 0x47574201;
 const MAX_OPEN_FILES = 512;
@@ -79,8 +80,8 @@ export class Files {
   /** Replaces a small file. The new name is durable once its folder has been synced. */
   writeSmall(path: string, contents: Uint8Array): void {
     const bytes = concat([new Uint8Array(8), contents]);
-    setInt32(bytes, 0, MAGIC);
-    setInt32(bytes, 4, crc32c(contents));
+    writeU32(bytes, 0, MAGIC);
+    writeU32(bytes, 4, crc32c(contents));
     replaceContents(path, bytes, this.disk, { syncsFolder: false });
   }
 

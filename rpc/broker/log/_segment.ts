@@ -13,6 +13,7 @@
  * with holes, from damage to bytes that were once durable. A segment gets its index when it is full;
  * a missing one is rebuilt.
  */
+import { writeU32 } from "../../../_internal/bytes/big_endian.ts";
 import type { StorageFile } from "../../../_internal/disk/file_system.ts";
 import { replaceContents } from "../../../_internal/disk/replace_contents.ts";
 import { partitionPoint } from "../../../_internal/partition_point.ts";
@@ -25,7 +26,6 @@ import {
   int64At,
   nextOffsetAt,
   RecordBatch,
-  setInt32,
 } from "./record_batch.ts";
 
 export const SEGMENT_HEADER: Uint8Array = Uint8Array.of(0x47, 0x57, 0x42, 0x4c, 0x4f, 0x47, 0, 1);
@@ -99,7 +99,7 @@ export class Segment {
 
   /** Appends a batch that has its offset. After a failure the file may end in a part of it. */
   append(batch: Uint8Array): void {
-    setInt32(batch, 12, this.syncedBytes);
+    writeU32(batch, 12, this.syncedBytes);
     this.writer().append(batch);
     this.#note(batch);
   }
@@ -280,7 +280,7 @@ export class Segment {
       if (this.#isSealed && !new RecordBatch(bytes.subarray(stop, next)).isIntact) {
         throw this.damage(position + stop);
       }
-      setInt32(bytes, stop + 12, -1);
+      writeU32(bytes, stop + 12, -1);
       stop = next;
     }
     return bytes.subarray(start, stop);

@@ -13,6 +13,7 @@
  * again changes nothing, so the logs may be ahead of the stored {@linkcode ReplicaState}.
  */
 import { Deque } from "@std/data-structures";
+import { writeU32 } from "../../../_internal/bytes/big_endian.ts";
 import { decodeUtf8Loosely } from "../../../_internal/bytes/utf8.ts";
 import type { Clock } from "../../../_internal/time.ts";
 import type { WritableLog } from "./log.ts";
@@ -26,7 +27,6 @@ import {
   type LogRecord,
   type NewRecord,
   nextOffsetAt,
-  setInt32,
   setInt64,
 } from "./record_batch.ts";
 import { readRecords, type SegmentLog } from "./segment_log.ts";
@@ -59,7 +59,7 @@ function encode(kind: number, state: ReplicaState, name: string, body: Uint8Arra
   command.set([VERSION, kind]);
   setInt64(command, 2, state.session);
   setInt64(command, 10, state.sequence);
-  setInt32(command, 18, nameBytes.length);
+  writeU32(command, 18, nameBytes.length);
   command.set(nameBytes, HEADER_BYTES);
   command.set(body, HEADER_BYTES + nameBytes.length);
   return command;

@@ -11,6 +11,7 @@
  *
  * The numbers of a record are zigzag varints, and its byte strings have a length, -1 for null.
  */
+import { writeU32 } from "../../../_internal/bytes/big_endian.ts";
 import { ByteWriter, varintSize } from "../../../_internal/bytes/byte_writer.ts";
 import { crc32c } from "../../../_internal/bytes/crc32c.ts";
 import { decodeUtf8Loosely } from "../../../_internal/bytes/utf8.ts";
@@ -74,16 +75,9 @@ export const int32At = (bytes: Uint8Array, at: number): number =>
 export const int64At = (bytes: Uint8Array, at: number): number =>
   int32At(bytes, at) * 2 ** 32 + (int32At(bytes, at + 4) >>> 0);
 
-export function setInt32(bytes: Uint8Array, at: number, value: number): void {
-  bytes[at] = value >>> 24;
-  bytes[at + 1] = value >>> 16;
-  bytes[at + 2] = value >>> 8;
-  bytes[at + 3] = value;
-}
-
 export function setInt64(bytes: Uint8Array, at: number, value: number): void {
-  setInt32(bytes, at, Math.floor(value / 2 ** 32));
-  setInt32(bytes, at + 4, value >>> 0);
+  writeU32(bytes, at, Math.floor(value / 2 ** 32));
+  writeU32(bytes, at + 4, value >>> 0);
 }
 
 /** The size of the batch that starts at a position. */
@@ -310,7 +304,7 @@ function writeRecord(out: ByteWriter, record: NewRecord, timeDelta: number, delt
 }
 
 function seal(bytes: Uint8Array): void {
-  setInt32(bytes, 17, crc32c(bytes, 21));
+  writeU32(bytes, 17, crc32c(bytes, 21));
 }
 
 function finish(out: ByteWriter, count: number, compression: Compression): Uint8Array {
@@ -320,9 +314,9 @@ function finish(out: ByteWriter, count: number, compression: Compression): Uint8
     out.append(packed);
   }
   const bytes = out.view();
-  setInt32(bytes, 8, bytes.length - 12);
+  writeU32(bytes, 8, bytes.length - 12);
   bytes[22] = bytes[22]! & ~7 | COMPRESSIONS.indexOf(compression);
-  setInt32(bytes, 57, count);
+  writeU32(bytes, 57, count);
   seal(bytes);
   return bytes;
 }
@@ -343,15 +337,15 @@ export function encodeBatch(records: readonly NewRecord[], options: BatchOptions
     writeRecord(out, records[i]!, timestamp - baseTimestamp, i);
   }
   const { bytes } = out;
-  setInt32(bytes, 12, -1);
+  writeU32(bytes, 12, -1);
   bytes[16] = 2;
   bytes[22] = (options.isTransactional ? TRANSACTIONAL : 0) | (options.isControl ? CONTROL : 0);
-  setInt32(bytes, 23, records.length - 1);
+  writeU32(bytes, 23, records.length - 1);
   setInt64(bytes, 27, baseTimestamp);
   setInt64(bytes, 35, maxTimestamp);
   setInt64(bytes, 43, producerId);
-  setInt32(bytes, 51, producerEpoch << 16);
-  setInt32(bytes, 53, baseSequence);
+  writeU32(bytes, 51, producerEpoch << 16);
+  writeU32(bytes, 53, baseSequence);
   return finish(out, records.length, options.compression ?? "none");
 }
 
@@ -368,7 +362,7 @@ export interface Marker {
 export function encodeMarker(marker: Marker, now: number): Uint8Array {
   const { producerId, producerEpoch, isCommit, serial } = marker;
   const record = { key: Uint8Array.of(0, 0, 0, isCommit ? 1 : 0), value: new Uint8Array(6) };
-  setInt32(record.value, 2, serial);
+  writeU32(record.value, 2, serial);
   const options = { now, producerId, producerEpoch, isTransactional: true, isControl: true };
   return encodeBatch([record], options);
 }

@@ -3,17 +3,17 @@ import { MemoryFileSystem } from "../../../../_internal/disk/memory_file_system.
 import { partitionPoint } from "../../../../_internal/partition_point.ts";
 import { sleep } from "../../../../_internal/time.ts";
 import type { Random } from "../../../../_internal/random.ts";
+import { compare } from "../../_keys.ts";
 import type { Row, RowChange, RowStore } from "../_row_store.ts";
-import { compareKeys } from "../_span_map.ts";
 import type { RowIterator } from "../contract.ts";
 import type { Process } from "./_process.ts";
 
 function countBefore(rows: readonly Row[], name: Uint8Array): number {
-  return partitionPoint(0, rows.length, (at) => compareKeys(rows[at]![0], name) < 0);
+  return partitionPoint(0, rows.length, (at) => compare(rows[at]![0], name) < 0);
 }
 
 function isAt(rows: readonly Row[], at: number, name: Uint8Array): boolean {
-  return at < rows.length && compareKeys(rows[at]![0], name) === 0;
+  return at < rows.length && compare(rows[at]![0], name) === 0;
 }
 
 /** Makes a change, and returns the one that undoes it. */

@@ -1,10 +1,10 @@
 import { equals } from "@std/bytes";
 import { immediate, sleep } from "../../../../_internal/time.ts";
+import { compare } from "../../_keys.ts";
 import { Clock as Agenda } from "../../../simulation/internal.ts";
 import { Random } from "../../../../_internal/random.ts";
 import { ClientLinks } from "../_client_links.ts";
 import type { Duty } from "../_running_store.ts";
-import { compareKeys } from "../_span_map.ts";
 import type { ClusterStatus, Commands, Span } from "../contract.ts";
 import { Router, type RouterOptions } from "../router.ts";
 import { rowsOf } from "../row_keys.ts";
@@ -192,7 +192,7 @@ export class World {
   /** The rows that a machine has for a span. */
   rows({ disk }: Machine, span: Span): Uint8Array[] {
     const { from, to } = rowsOf(span);
-    return disk.rows.filter(([row]) => compareKeys(from, row) <= 0 && compareKeys(row, to) < 0)
+    return disk.rows.filter(([row]) => compare(from, row) <= 0 && compare(row, to) < 0)
       .flat();
   }
 

@@ -1,7 +1,7 @@
 /** Requests and responses with their headers, each after its length as an i32. */
+import { writeU32 } from "../../../../_internal/bytes/big_endian.ts";
 import { ByteWriter } from "../../../../_internal/bytes/byte_writer.ts";
 import type { ByteStream } from "../../../../_internal/net/byte_stream.ts";
-import { setInt32 } from "../../log/record_batch.ts";
 import { type ApiName, APIS, type NewRequest, type NewResponse, type Response } from "./apis.ts";
 import { read, Reader, type Table, write } from "./codec.ts";
 import { refusal } from "./kafka_error.ts";
@@ -31,7 +31,7 @@ export function frame(fill: (out: ByteWriter) => void): Uint8Array {
   const out = new ByteWriter();
   out.length = 4;
   fill(out);
-  setInt32(out.bytes, 0, out.length - 4);
+  writeU32(out.bytes, 0, out.length - 4);
   return out.view();
 }
 
