@@ -3,6 +3,7 @@ import { parse } from "@std/yaml";
 import { parseDuration, parseSize } from "../../_internal/cli/units.ts";
 import { CodedError } from "../../_internal/coded_error.ts";
 import { didYouMean } from "../../_internal/did_you_mean.ts";
+import { isPlainObject } from "../../_internal/records.ts";
 import { TextEncodingError } from "../../_internal/text_file.ts";
 import { ComposeError, type ComposeErrorCode } from "./compose_error.ts";
 import type { Files } from "./files.ts";
@@ -36,11 +37,6 @@ const ODD_INDENT = /^\t\s*[^\s#]|^ +\t\s*(?:- |[\w-]+:(?: |$))|^[ -]*(?:[\w-]+: 
 /** The most text that is parsed to find one line. */
 const MAX_SEARCH_BYTES = 4_194_304;
 
-function isMapping(value: unknown): value is Record<string, unknown> {
-  return typeof value === "object" && value !== null &&
-    Object.getPrototypeOf(value) === Object.prototype;
-}
-
 function valueAt(tree: unknown, path: Path): unknown {
   return path.reduce<unknown>(
     (value, step) =>
@@ -53,7 +49,7 @@ function valueAt(tree: unknown, path: Path): unknown {
 function mergedAt(tree: unknown, path: Path): unknown {
   const get = (value: unknown, step: string | number): unknown => {
     const own = valueAt(value, [step]);
-    if (own !== undefined || !isMapping(value)) return own;
+    if (own !== undefined || !isPlainObject(value)) return own;
     return [value["<<"]].flat().map((merged) => get(merged, step)).find((found) =>
       found !== undefined
     );
@@ -87,7 +83,7 @@ function lineOf(text: string, path: Path): number {
     const value = valueAt(tree, at);
     if (value === undefined) continue;
     const isItem = typeof at.at(-1) === "number";
-    if (isItem && isMapping(value)) at = [...at, Object.keys(value)[0] ?? ""];
+    if (isItem && isPlainObject(value)) at = [...at, Object.keys(value)[0] ?? ""];
     const step = at.at(-1)!, isKey = typeof step === "string";
     if (!isKey && typeof value === "object") continue;
     const word = isKey ? step : String(value), before = valueAt(tree, at);
@@ -158,7 +154,7 @@ export class Field {
   }
 
   get isMapping(): boolean {
-    return isMapping(this.#value);
+    return isPlainObject(this.#value);
   }
 
   /** The files that its paths name. */
@@ -246,8 +242,10 @@ export class Field {
   /** The values of a mapping whose keys the user chooses. */
   entries(): Field[] {
     if (!this.isSet) return [];
-    if (!isMapping(this.#value)) this.fail("expected a mapping");
-    const keys = this.#layers.flatMap(({ value }) => isMapping(value) ? Object.keys(value) : []);
+    if (!isPlainObject(this.#value)) this.fail("expected a mapping");
+    const keys = this.#layers.flatMap(({ value }) =>
+      isPlainObject(value) ? Object.keys(value) : []
+    );
     return [...new Set(keys.map((key) => key.replace(MARK, "")))].map((key) => this.get(key));
   }
 

@@ -3,6 +3,7 @@ import { dirname } from "@std/path";
 import { parse } from "@std/yaml";
 import { UsageError } from "../../_internal/cli/command_line.ts";
 import { didYouMean } from "../../_internal/did_you_mean.ts";
+import { isPlainObject } from "../../_internal/records.ts";
 import { decodeText } from "../../_internal/text_file.ts";
 import { serviceNamed } from "../services/catalog.ts";
 import type { Settings } from "./definition.ts";
@@ -32,12 +33,8 @@ function parseYaml(text: string): unknown {
   }
 }
 
-function isMapping(value: unknown): value is Record<string, unknown> {
-  return typeof value === "object" && value !== null && value.constructor === Object;
-}
-
 function servicesOf(document: unknown, folder: string): Selection {
-  if (!isMapping(document)) throw new Error('it must begin with "services:"');
+  if (!isPlainObject(document)) throw new Error('it must begin with "services:"');
   const { services, ...rest } = document;
   for (const key of Object.keys(rest)) {
     const hint = didYouMean(key, ["services"]) || ' The only key at the top is "services".';
@@ -45,14 +42,14 @@ function servicesOf(document: unknown, folder: string): Selection {
   }
   const named: [string, unknown][] = Array.isArray(services)
     ? services.map((word) => [typeof word === "string" ? word : JSON.stringify(word), null])
-    : Object.entries(isMapping(services) ? services : {});
+    : Object.entries(isPlainObject(services) ? services : {});
   if (named.length === 0) throw new Error('"services" must name at least one service');
   return readSelection(named.map(([word, given]) => [word, settingsOf(word, given ?? {}, folder)]));
 }
 
 function settingsOf(word: string, given: unknown, folder: string): Settings {
   const definition = serviceNamed(word);
-  if (!isMapping(given)) {
+  if (!isPlainObject(given)) {
     throw new Error(`the settings of ${word} must be keys with values, such as "port: 5000"`);
   }
   return resolveSettings(definition, given, folder);
