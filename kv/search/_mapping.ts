@@ -40,6 +40,7 @@ const FIELD_RULES: OptionRules<Field> = {
   type: oneOf(...LEAVES, ...OBJECTS),
   analyzer: "string",
   searchAnalyzer: "string",
+  phraseAnalyzer: "string",
   normalizer: "string",
   similarity: either(oneOf("bm25", "tfidf", "constant"), {
     expected: "{ k1, b } with k1 from 0 on and b from 0 to 1",
@@ -68,6 +69,7 @@ const FIELD_RULES: OptionRules<Field> = {
 const APPLIES_TO: Partial<Record<keyof Field, FieldType[]>> = {
   analyzer: ["text"],
   searchAnalyzer: ["text"],
+  phraseAnalyzer: ["text"],
   normalizer: ["keyword"],
   similarity: ["text", "keyword", "boolean"],
   positions: ["text"],
@@ -188,7 +190,9 @@ export function mergeEntries(
 
 /** The analyzers that a list of fields names. */
 export function analyzerNames(entries: readonly FieldEntry[]): string[] {
-  return entries.flatMap(([, { analyzer, searchAnalyzer }]) => [analyzer, searchAnalyzer])
+  return entries.flatMap((
+    [, field],
+  ) => [field.analyzer, field.searchAnalyzer, field.phraseAnalyzer])
     .filter((name) => name !== undefined);
 }
 
@@ -217,8 +221,9 @@ export class Mapping {
     this.analysis = analysis;
     for (const entry of flat.entries) {
       const field = this.#resolve(entry);
-      const { name, definition: { format, nullValue } } = field;
+      const { name, definition: { format, nullValue, phraseAnalyzer } } = field;
       if (format !== undefined) dateParser(format);
+      if (phraseAnalyzer !== undefined) analysis.analyzer(phraseAnalyzer);
       if (nullValue !== undefined && toIndexed(field, nullValue) === undefined) {
         throw refusal(name, `its "nullValue" does not fit the type ${field.type}`);
       }

@@ -47,6 +47,8 @@ export interface Field {
   analyzer?: string;
   /** For `text`: the analyzer of queries. Default: `analyzer`. */
   searchAnalyzer?: string;
+  /** The analyzer of a `text` field for phrases, for example one that keeps stop words. Default: `searchAnalyzer`. */
+  phraseAnalyzer?: string;
   /** For `keyword`: the normalizer of values and queries, such as `lowercase`. */
   normalizer?: string;
   /** For `text` and `keyword`. Default `"bm25"`, with `k1` 1.2 and `b` 0.75. */

@@ -78,6 +78,8 @@ export function scanGrams(
 
 function grams(parameters: Parameters, isEdge: boolean): Tokenizer {
   const sizes = readGramSizes(parameters);
+  // Elasticsearch's tokenizer lost this parameter long ago, and passes over it.
+  if (isEdge) parameters.value("side");
   const classes = {
     ...CHARACTER_CLASSES,
     custom: literally(parameters.string("custom_token_chars", "")),

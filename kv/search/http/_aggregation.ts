@@ -152,7 +152,6 @@ export class Source {
     this.timeZone = reader.string("time_zone");
     this.#missing = reader.value("missing");
     this.#format = reader.string("format");
-    reader.ignore("value_type");
   }
 
   facet(context: FacetContext): FieldFacet {

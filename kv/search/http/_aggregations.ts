@@ -12,6 +12,7 @@ import {
   pipe,
   renderBucket,
 } from "./_aggregation.ts";
+import { remarkOn } from "./_classes.ts";
 import { readComposite } from "./_composite_aggregation.ts";
 import { malformed } from "./_failure.ts";
 import { METRIC_AGGREGATIONS } from "./_metric_aggregations.ts";
@@ -107,7 +108,9 @@ export function readLevel(outer: Reader): Level {
     const pipeline = own(PIPELINE_AGGREGATIONS, kind), bucket = own(BUCKET_AGGREGATIONS, kind);
     const read = bucket ?? own(METRIC_AGGREGATIONS, kind);
     if (!read && !pipeline) {
-      throw malformed(`Unknown aggregation type [${kind}]: it is misspelt or not supported`);
+      throw malformed(
+        `Unknown aggregation type [${kind}]: ${remarkOn("type of aggregation", kind)}`,
+      );
     }
     if (!bucket && Object.values(inside).some((list) => list.length > 0)) {
       throw malformed(`Aggregator [${name}] of type [${kind}] cannot accept sub-aggregations`);

@@ -11,6 +11,7 @@ import { DEFAULT_SEARCH_LIMITS, type SearchLimits } from "../options.ts";
 import { defined } from "../query_string/_leaves.ts";
 import type { Schema } from "../schema.ts";
 import { SearchIndex } from "../search_index.ts";
+import { classOf } from "./_classes.ts";
 import {
   type Alias,
   DataFolder,
@@ -18,7 +19,7 @@ import {
   type IndexInfo,
   NO_UUID,
   type ServerState,
-  type TemplateKind,
+  type StoredKind,
 } from "./_data_folder.ts";
 import { Failure, illegal, noSuchIndex } from "./_failure.ts";
 import { numberField, type ReadMappings, readMappings } from "./_mappings.ts";
@@ -34,6 +35,7 @@ export interface Entry {
   tuning: Tuning;
   limits: SearchLimits;
   dynamicField: ReadMappings["dynamicField"];
+  source: ReadMappings["source"];
 }
 
 /** A change that every server makes. Each can be repeated. */
@@ -45,7 +47,7 @@ export type Change =
   | { type: "mappings"; name: string; mappings: Json }
   | { type: "settings"; name: string; settings: Json }
   | { type: "aliases"; changes: [index: string, alias: string, definition: Alias | null][] }
-  | { type: "template"; kind: TemplateKind; name: string; body: Json | null }
+  | { type: "template"; kind: StoredKind; name: string; body: Json | null }
   | { type: "cluster"; persistent: Json; transient: Json };
 
 export interface CatalogOptions extends Pick<SearchHandlerOptions, "dataDir" | "indexes" | "sync"> {
@@ -55,6 +57,7 @@ export interface CatalogOptions extends Pick<SearchHandlerOptions, "dataDir" | "
   clock: Clock;
 }
 
+const MAX_NOTED = 1_000;
 const NO_INFO: IndexInfo = { uuid: NO_UUID, createdAtMs: 0, settings: {}, root: {}, aliases: {} };
 
 function withEntry<Value>(table: Record<string, Value>, name: string, value: Value | null) {
@@ -73,6 +76,7 @@ export class Catalog {
   readonly #entries = new Map<string, Entry | Failure>();
   /** The indexes that are not published yet, each with its definition. */
   readonly #hidden = new Map<string, string>();
+  readonly #noted = new Set<string>();
   readonly #changes = new Mutex();
   #isClosed = false;
 
@@ -121,12 +125,13 @@ export class Catalog {
     for (const name of Object.keys(limits) as (keyof SearchLimits)[]) {
       limits[name] = tuning.limits[name] ?? this.#options.limits[name];
     }
-    return { tuning, limits, dynamicField: readMappings(root, settings).dynamicField };
+    const { dynamicField, source } = readMappings(root, settings);
+    return { tuning, limits, dynamicField, source };
   }
 
   /** Loads the analyzers of dynamic templates, which a write cannot wait for. */
   async #loadAnalyzers(index: SearchIndex, { dynamic_templates: templates = [] }: Json) {
-    const named = stringifyExact(templates).matchAll(/"(?:search_)?analyzer":"(\w+)"/g);
+    const named = stringifyExact(templates).matchAll(/"(?:search_(?:quote_)?)?analyzer":"(\w+)"/g);
     await mappingOf(index).analysis.load([...named].map(([, name]) => name!));
   }
 
@@ -136,8 +141,8 @@ export class Catalog {
       ...schema,
       refreshIntervalMs: tuned.tuning.refreshIntervalMs,
       limits: tuned.limits,
-      dynamicField: (path, _value, usual, digits) =>
-        entry.dynamicField(path, digits === undefined ? usual : numberField(digits)),
+      dynamicField: (path, value, usual, digits) =>
+        entry.dynamicField(path, digits === undefined ? usual : numberField(digits), value),
       sync,
       log,
       clock,
@@ -163,6 +168,11 @@ export class Catalog {
 
   info(name: string): IndexInfo {
     return own(this.state.indexes, name) ?? NO_INFO;
+  }
+
+  /** A stored script, pipeline or template. */
+  stored(kind: StoredKind, name: string): Json | undefined {
+    return own(this.state.templates[kind] ?? {}, name);
   }
 
   entry(name: string): Entry {
@@ -241,7 +251,7 @@ export class Catalog {
       case "template": {
         const { templates } = this.state, { kind, name, body } = change;
         return this.#save({
-          templates: { ...templates, [kind]: withEntry(templates[kind], name, body) },
+          templates: { ...templates, [kind]: withEntry(templates[kind] ?? {}, name, body) },
         });
       }
       case "cluster":
@@ -279,6 +289,17 @@ export class Catalog {
     this.#entries.set(name, entry);
     this.#hidden.set(name, definition);
     log(logEntry("info", "created an index", { index: name }, clock));
+    this.#noteTuning(info.settings);
+  }
+
+  /** Logs each setting that has no effect, when it is first given. */
+  #noteTuning(given: Settings): void {
+    const { log, clock } = this.#options;
+    const settings = Object.keys(given)
+      .filter((name) => !this.#noted.has(name) && classOf("settings", name) === "tuning");
+    if (settings.length === 0 || this.#noted.size > MAX_NOTED) return;
+    for (const name of settings) this.#noted.add(name);
+    log(logEntry("info", "stored settings that have no effect here", { settings }, clock));
   }
 
   async #update(name: string, info: IndexInfo, schema: Schema): Promise<void> {
@@ -294,6 +315,7 @@ export class Catalog {
       throw error;
     }
     await this.#loadAnalyzers(entry.index, info.root);
+    this.#noteTuning(info.settings);
     const { tuning: { refreshIntervalMs }, limits } = Object.assign(entry, tuned);
     if (info.settings !== before.settings) entry.index.configure({ refreshIntervalMs, limits });
   }

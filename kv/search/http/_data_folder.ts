@@ -41,12 +41,17 @@ export interface IndexInfo {
 
 export type TemplateKind = "index_template" | "component_template" | "template";
 
+/** The kinds of definitions that are kept by name. A state may lack the last three. */
+export type StoredKind = TemplateKind | "script" | "pipeline" | "search_pipeline";
+
 export interface ServerState {
   format: number;
   /** This server's place among the servers, and their number. Both decide which ids it holds. */
   node: [place: number, count: number];
   indexes: Record<string, IndexInfo>;
-  templates: Record<TemplateKind, Record<string, Json>>;
+  templates:
+    & Record<TemplateKind, Record<string, Json>>
+    & Partial<Record<StoredKind, Record<string, Json>>>;
   /** The persistent settings of the cluster. */
   settings: Settings;
 }

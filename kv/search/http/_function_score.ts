@@ -65,7 +65,8 @@ export function readFunctionScore(
   const functions =
     reader.array("functions")?.map((one) =>
       readAll("function_score", one, (options) => {
-        const filter = optional(options.any("filter"));
+        // Elasticsearch reads the queries of a list one after the other, and keeps the last.
+        const filter = optional(options.list("filter")?.at(-1));
         return { ...readFunction(options, context), ...filter && { filter } };
       })
     ) ?? [readFunction(reader, context)].filter((one) => Object.keys(one).length > 0);

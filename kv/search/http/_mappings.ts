@@ -1,5 +1,6 @@
 /** Elasticsearch's mappings as the library's fields, and back. A field's `meta` keeps its own words. */
 import { messageOf } from "../../../_internal/message_of.ts";
+import { dateParser } from "../_dates.ts";
 import { isIntegerText, parseExact, stringifyExact } from "../_exact_json.ts";
 import { isLongText } from "../_rows.ts";
 import { SearchError } from "../errors.ts";
@@ -13,6 +14,7 @@ import type {
   Schema,
   Similarity,
 } from "../schema.ts";
+import { remarkOn } from "./_classes.ts";
 import {
   dictionary,
   isObject,
@@ -22,8 +24,8 @@ import {
   readAll,
   type Reader,
 } from "./_reader.ts";
-import type { Settings } from "./_settings.ts";
-import { matchesAny } from "./_source.ts";
+import { flagOf, type Settings } from "./_settings.ts";
+import { matchesAny, readSourceFilter, type SourceFilter } from "./_source.ts";
 
 const ERROR = "mapper_parsing_exception";
 const TYPES: Readonly<Record<string, FieldType>> = {
@@ -53,6 +55,7 @@ const TYPES: Readonly<Record<string, FieldType>> = {
 const NAMES = {
   analyzer: "analyzer",
   search_analyzer: "searchAnalyzer",
+  search_quote_analyzer: "phraseAnalyzer",
   normalizer: "normalizer",
   ignore_above: "ignoreAbove",
   format: "format",
@@ -79,10 +82,10 @@ function readSimilarity(reader: Reader, settings: Settings): Similarity | undefi
 function readText(reader: Reader): Partial<Field> {
   const detail = reader.choice("index_options", "docs", "freqs", "positions", "offsets");
   const hasVectors = reader.string("term_vector")?.includes("offsets");
-  reader.ignore("index_phrases", "index_prefixes");
   return defined({
     analyzer: reader.string("analyzer"),
     searchAnalyzer: reader.string("search_analyzer"),
+    phraseAnalyzer: reader.string("search_quote_analyzer"),
     positions: detail !== "docs" && detail !== "freqs",
     offsets: detail === "offsets" || hasVectors,
     norms: reader.boolean("norms"),
@@ -98,8 +101,6 @@ function readNullValue(reader: Reader): FieldValue | undefined {
 
 function readLeaf(reader: Reader, kind: string, settings: Settings): Partial<Field> {
   const type = TYPES[kind]!, isIndexed = reader.boolean("index") !== false;
-  // Every field has its column, and its stored value in the document.
-  reader.ignore("store", "doc_values", "eager_global_ordinals", "meta");
   if (kind === "binary") return { enabled: false };
   if (kind === "completion") return { normalizer: "lowercase" };
   if (kind === "scaled_float") reader.number("scaling_factor");
@@ -115,8 +116,10 @@ function readLeaf(reader: Reader, kind: string, settings: Settings): Partial<Fie
     unsigned: kind === "unsigned_long" || undefined,
     format: type === "date" ? reader.string("format") : undefined,
     similarity: hasTerms ? readSimilarity(reader, settings) : undefined,
-    ignoreMalformed: hasTerms ? undefined : reader.boolean("ignore_malformed"),
-    coerce: isNumber ? reader.boolean("coerce") : undefined,
+    ignoreMalformed: hasTerms
+      ? undefined
+      : reader.boolean("ignore_malformed") ?? flagOf(settings, "mapping.ignore_malformed"),
+    coerce: isNumber ? reader.boolean("coerce") ?? flagOf(settings, "mapping.coerce") : undefined,
     copyTo: reader.strings("copy_to"),
     variants: readFields(reader.object("fields"), settings),
   });
@@ -125,7 +128,11 @@ function readLeaf(reader: Reader, kind: string, settings: Settings): Partial<Fie
 function readField(name: string, json: unknown, settings: Settings): Field {
   return readAll(name, json, (reader) => {
     const kind = reader.string("type") ?? "object", type = own(TYPES, kind);
-    if (!type) throw reader.error(`has the type [${kind}], which is not supported`);
+    if (!type) {
+      const remark = remarkOn("type of field", kind);
+      throw reader.error(`has the type [${kind}], which is not supported: ${remark}`);
+    }
+    reader.part = "field";
     if (type === "object" || type === "nested") {
       const fields = readFields(reader.object("properties"), settings);
       const [dynamic, enabled] = [readDynamic(reader), reader.boolean("enabled")];
@@ -180,13 +187,16 @@ export interface ReadMappings {
   schema: Schema;
   /** All of it but `properties` and `dynamic`, which the index does not store. */
   root: Json;
-  dynamicField(path: string, usual: Field): Field;
+  dynamicField(path: string, usual: Field, value: unknown): Field;
+  /** The part of each document that responses show. */
+  source: SourceFilter;
 }
 
 const STRING: Field = {
   type: "text",
   variants: { keyword: { type: "keyword", ignoreAbove: 256 } },
 };
+const SLASHED_DATES = "yyyy/MM/dd HH:mm:ss||yyyy/MM/dd||epoch_millis";
 const KINDS: Readonly<Record<string, string>> = { text: "string", float: "double" };
 
 /** Elasticsearch's choice for a new field with a number, where the library would take `double`. */
@@ -197,27 +207,58 @@ export function numberField(digits: string): Field {
   return { type: isFloat ? "float" : "double" };
 }
 
+/** Returns the function that finds dates and numbers in strings, as the mapping asks. */
+function readDetection(reader: Reader): (text: string, usual: Field) => Field {
+  const detectsDates = reader.boolean("date_detection") ?? true;
+  const detectsNumbers = reader.boolean("numeric_detection") ?? false;
+  const given = reader.strings("dynamic_date_formats");
+  const formats = (given ?? [SLASHED_DATES]).map((format) => ({
+    format,
+    parse: dateParser(format),
+  }));
+  return (text, usual) => {
+    if (/^-?\d+(?:\.\d+)?$/.test(text)) return detectsNumbers ? numberField(text) : STRING;
+    if (!detectsDates) return STRING;
+    if (usual.type === "date" && !given) return usual;
+    const format = formats.find(({ parse }) => !Number.isNaN(parse(text)))?.format;
+    return format === undefined ? STRING : { type: "date", format };
+  };
+}
+
+function readSource(reader: Reader): SourceFilter {
+  reader.choice("enabled", "true");
+  reader.finish();
+  const isEnabled = reader.boolean("enabled") ?? true;
+  const parts = { includes: reader.any("includes"), excludes: reader.any("excludes") };
+  return isEnabled && (!(parts.includes ?? parts.excludes) || readSourceFilter(parts)!);
+}
+
 export function readMappings(json: Json, settings: Settings): ReadMappings {
   return readAll("mappings", json, (reader) => {
     const { properties: _, dynamic: __, ...root } = json;
     const templates = reader.array("dynamic_templates")?.map((one) => readTemplate(one, settings));
-    const detectsDates = reader.boolean("date_detection") ?? true;
+    const detect = readDetection(reader);
     reader.object("_meta");
-    reader.choice("numeric_detection", "false");
-    reader.inner("_source", (source) => source.choice("enabled", "true"));
+    const source = reader.inner("_source", readSource) ?? true;
     const fields = readFields(reader.object("properties"), settings);
-    const dynamicField = (path: string, usual: Field) => {
-      if (usual.type === "date" && !detectsDates) usual = STRING;
+    const dynamicField = (path: string, usual: Field, value: unknown) => {
+      if (typeof value === "string") usual = detect(value, usual);
       for (const template of templates ?? []) {
         const field = template(path, KINDS[usual.type] ?? usual.type, usual);
         if (field) return field;
       }
-      return usual;
+      if (usual.type === "text" || usual.type === "object" || usual.type === "boolean") {
+        return usual;
+      }
+      const ignoreMalformed = flagOf(settings, "mapping.ignore_malformed");
+      const coerce = usual.type === "date" ? undefined : flagOf(settings, "mapping.coerce");
+      return defined<Field>({ ...usual, ignoreMalformed, coerce });
     };
     return {
       schema: defined<Schema>({ fields, dynamic: readDynamic(reader) }),
       root,
       dynamicField,
+      source,
     };
   }, ERROR);
 }

@@ -125,7 +125,6 @@ export const METRIC_AGGREGATIONS: Readonly<Record<string, AggregationReader>> = 
   extended_stats: stats(true),
   cardinality(reader) {
     const source = new Source(reader);
-    reader.ignore("precision_threshold", "execution_hint");
     return {
       facet: (context) => ({
         type: "cardinality",
@@ -144,7 +143,6 @@ export const METRIC_AGGREGATIONS: Readonly<Record<string, AggregationReader>> = 
     if (!percents.every((percent) => percent >= 0 && percent <= 100)) {
       throw reader.error("[percents] must be from 0 to 100");
     }
-    reader.ignore("tdigest", "hdr");
     return {
       facet: (context) => ({
         type: "percentiles",
@@ -166,7 +164,6 @@ export const METRIC_AGGREGATIONS: Readonly<Record<string, AggregationReader>> = 
   top_hits(reader) {
     const options = readHitOptions(reader), from = reader.integer("from") ?? 0;
     const limit = from + (reader.integer("size", 1) ?? 3);
-    reader.choice("explain", "false");
     return {
       facet: (context) => ({
         type: "hits",

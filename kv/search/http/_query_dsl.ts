@@ -1,22 +1,36 @@
 /** Translates Elasticsearch's query DSL into the library's queries. */
+import { Buffer } from "node:buffer";
 import type { BestQuery, BoolQuery, FuzzyQuery, NestedQuery, Query, RangeQuery } from "../query.ts";
 import { boosted, defined } from "../query_string/_leaves.ts";
+import { remarkOn } from "./_classes.ts";
 import { Failure, malformed, unsupported } from "./_failure.ts";
 import { readFunctionScore } from "./_function_score.ts";
 import { decideIndex, INDEX, unfitForIndex } from "./_index_field.ts";
 import type { QueryContext } from "./_query_context.ts";
-import { isObject, isValue, own, readAll, Reader } from "./_reader.ts";
+import { isObject, isValue, own, parseObject, readAll, Reader } from "./_reader.ts";
 import {
+  CONSTANT_REWRITES,
   readFuzziness,
   readMatch,
   readMoreLikeThis,
   readMultiMatch,
   readQueryString,
+  readRewrite,
 } from "./_text_queries.ts";
 
 type Translator = (reader: Reader, context: QueryContext) => Query;
 
 const ALL: Query = { type: "all" }, NONE: Query = { type: "none" };
+
+const REGEXP_FLAGS = {
+  all: "~#<&@",
+  none: "",
+  complement: "~",
+  empty: "#",
+  interval: "<",
+  intersection: "&",
+  anystring: "@",
+};
 
 /** Far above any score that a match gets. */
 const PINNED_SCORE = 1e30;
@@ -55,13 +69,45 @@ function pattern(type: "prefix" | "wildcard" | "regexp"): Translator {
   return onField("value", (field, options) => {
     const value = options.string("value") ?? options.string(type) ?? options.missing("value");
     const caseInsensitive = options.boolean("case_insensitive") ?? false;
-    options.choice("rewrite", "constant_score", "constant_score_blended", "constant_score_boolean");
-    if (type === "regexp") {
-      options.choice("flags", "all", "");
-      options.ignore("max_determinized_states");
-    }
-    return { type, field, value, caseInsensitive };
+    options.choice("rewrite", ...CONSTANT_REWRITES);
+    const text = type === "regexp" ? withFlags(value, options) : value;
+    return { type, field, value: text, caseInsensitive };
   });
+}
+
+/** Escapes the optional operators of a regular expression that its `flags` leave out. */
+function withFlags(expression: string, options: Reader): string {
+  const flags = (options.string("flags") || "all").toLowerCase().split("|");
+  const enabled = flags.map((flag) => {
+    const operators = own(REGEXP_FLAGS, flag);
+    if (operators === undefined) throw options.error(`does not support the flag [${flag}]`);
+    return operators;
+  }).join("");
+  // Escapes, sets and quotes are passed over.
+  return expression.replace(
+    /\\.|\[(?:\\.|[^\]\\])*\]?|"[^"]*"?|[~#<&@]/gs,
+    (part) => /^[~#<&@]/.test(part) && !enabled.includes(part) ? `\\${part}` : part,
+  );
+}
+
+/** A document matches if it has as many of the terms as a number, or one of its fields, demands. */
+function readTermsSet(field: string, options: Reader): Query {
+  const values = options.values("terms") ?? options.missing("terms");
+  const should = values.map((value): Query => ({ type: "term", field, value }));
+  const minimumShouldMatch = options.string("minimum_should_match");
+  if (should.length > 0 && minimumShouldMatch !== undefined) {
+    return { type: "bool", should, minimumShouldMatch };
+  }
+  const counter = options.string("minimum_should_match_field");
+  if (counter === undefined && options.json.minimum_should_match_script) options.finish();
+  if (counter === undefined) options.missing("minimum_should_match_field");
+  const queries = should.map((_, at): Query => ({
+    type: "bool",
+    should,
+    minimumShouldMatch: at + 1,
+    filter: [{ type: "range", field: counter, lte: at + 1 }],
+  }));
+  return { type: "best", queries };
 }
 
 function readRange(field: string, options: Reader, { mapping }: QueryContext): Query {
@@ -148,17 +194,26 @@ const TRANSLATORS: Readonly<Record<string, Translator>> = {
   span_term: readTerm,
   span_near: readSpanNear,
   terms(reader) {
+    if (reader.json.value_type === "default") reader.ignore("value_type");
     const [field, list] = reader.only("field");
-    if (isObject(list)) throw unsupported("a lookup in [terms]");
+    if (isObject(list)) {
+      throw reader.error("requires a lookup to have [index], [id] and [path], outside an alias");
+    }
     if (!Array.isArray(list)) throw reader.error(`requires an array for [${field}]`);
     return { type: "terms", field, values: reader.values(field)! };
+  },
+  terms_set: onField("terms", readTermsSet),
+  wrapper(reader, context) {
+    const text = Buffer.from(reader.string("query") ?? reader.missing("query"), "base64");
+    return translateQuery(parseObject(text.toString()), context);
   },
   ids: (reader) => ({ type: "terms", field: "_id", values: reader.strings("values") ?? [] }),
   prefix: pattern("prefix"),
   wildcard: pattern("wildcard"),
   regexp: pattern("regexp"),
-  fuzzy: onField("value", (field, options) =>
-    defined<FuzzyQuery>({
+  fuzzy: onField("value", (field, options) => {
+    const isConstant = /^constant_score/.test(options.string("rewrite") ?? "");
+    const query = defined<FuzzyQuery>({
       type: "fuzzy",
       field,
       value: options.string("value") ?? options.missing("value"),
@@ -166,14 +221,16 @@ const TRANSLATORS: Readonly<Record<string, Translator>> = {
       prefixLength: options.integer("prefix_length"),
       maxExpansions: options.integer("max_expansions", 1),
       transpositions: options.boolean("transpositions"),
-    })),
+      ...!isConstant && readRewrite(options, "rewrite"),
+    });
+    return isConstant ? { type: "constant", query } : query;
+  }),
   range: onField("value", readRange),
   exists(reader) {
     const field = reader.string("field") ?? reader.missing("field");
     return field === "_id" ? ALL : { type: "exists", field };
   },
   bool(reader, context) {
-    reader.choice("adjust_pure_negative", "true");
     return defined<BoolQuery>({
       type: "bool",
       must: innerList(reader, "must", context),
@@ -217,7 +274,7 @@ const TRANSLATORS: Readonly<Record<string, Translator>> = {
 export function translateQuery(json: unknown, context: QueryContext): Query {
   const [type, body] = readAll("query", json, (reader) => reader.only("type of query"));
   const translate = own(TRANSLATORS, type);
-  if (!translate) throw malformed(`unknown query [${type}]: it is misspelt or not supported`);
+  if (!translate) throw malformed(`unknown query [${type}]: ${remarkOn("type of query", type)}`);
   const reader = new Reader(type, body), names = Object.keys(reader.json);
   // In `{ "term": { "boost": 3 } }`, that is the name of a field.
   const isField = names.length === 1 && /^(?:term|match$|range)/.test(type);

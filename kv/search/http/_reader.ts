@@ -8,6 +8,7 @@ import {
 } from "../_exact_json.ts";
 import { isRounded } from "../_longs.ts";
 import { SearchError } from "../errors.ts";
+import { classOf, remarkOn } from "./_classes.ts";
 import { Failure, illegal } from "./_failure.ts";
 import type { FieldValue, QueryValue } from "../schema.ts";
 
@@ -97,12 +98,15 @@ export function durationMs(text: string, name: string): number {
 /** Reads the members of an object. As in Elasticsearch, numbers and booleans may be strings. */
 export class Reader {
   readonly json: Json;
+  /** The key under which `_classes.ts` lists the names that nothing reads. Default: the owner. */
+  part: string;
   readonly #read = new Set<string>();
 
   /** `owner` names the object in messages, and `errorType` is the type of its errors. */
   constructor(readonly owner: string, value: unknown, readonly errorType = "parsing_exception") {
     if (!isObject(value)) throw this.error("must be an object");
     this.json = value;
+    this.part = owner;
   }
 
   error(reason: string): Failure {
@@ -162,7 +166,8 @@ export class Reader {
   choice<const Choice extends string>(name: string, ...choices: Choice[]): Choice | undefined {
     const value = this.string(name)?.toLowerCase() as Choice | undefined;
     if (value === undefined || choices.includes(value)) return value;
-    this.#expected(name, `one of ${choices.join(", ")}`);
+    if (choices.length > 1) this.#expected(name, `one of ${choices.filter(Boolean).join(", ")}`);
+    throw this.error(`does not support [${name}] with the value [${value}]`);
   }
 
   duration(name: string): number | undefined {
@@ -221,8 +226,11 @@ export class Reader {
   }
 
   finish(): void {
-    const [name] = this.unread();
-    if (name !== undefined) throw this.error(`does not support [${name}]`);
+    for (const name of this.unread()) {
+      const value = this.json[name];
+      if (classOf(this.part, name, value) === "tuning") continue;
+      throw this.error(`does not support [${name}]: ${remarkOn(this.part, name, value)}`);
+    }
   }
 }
 

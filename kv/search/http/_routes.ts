@@ -3,6 +3,7 @@ import { deleteAlias, getAliases, putAlias, updateAliases } from "./_aliases.ts"
 import { bulk } from "./_bulk.ts";
 import { deleteByQuery, reindex, updateByQuery } from "./_by_query.ts";
 import type { Call, Endpoint } from "./_call.ts";
+import { classOf, remarkOn } from "./_classes.ts";
 import { createIndex, templateEndpoints } from "./_creation.ts";
 import * as documents from "./_documents.ts";
 import { Failure, illegal } from "./_failure.ts";
@@ -10,6 +11,7 @@ import * as indexes from "./_indexes.ts";
 import { clearScroll, closePit, continueScroll, openPit } from "./_scroll.ts";
 import * as searches from "./_search_endpoints.ts";
 import * as status from "./_status.ts";
+import { deleteScript, getScript, putScript } from "./_stored_scripts.ts";
 
 /** In a path, `[…]` is optional and `:name` is variable. GET includes HEAD. */
 type Definition = [methods: string, path: string, endpoint: Endpoint, parameters?: string];
@@ -21,10 +23,8 @@ interface Route {
   parameters: Set<string>;
 }
 
-/** Those that shape any response, and those that tune machinery which this server does not have. */
-const COMMON =
-  "pretty human error_trace filter_path timeout master_timeout cluster_manager_timeout " +
-  "wait_for_active_shards routing preference local";
+/** Those that shape any response. `_classes.ts` has the others that any route takes. */
+const COMMON = "pretty filter_path";
 const TARGETS = "ignore_unavailable allow_no_indices expand_wildcards ignore_throttled";
 const SOURCE = "_source _source_includes _source_excludes";
 const WRITE = "refresh if_seq_no if_primary_term version version_type require_alias pipeline";
@@ -122,6 +122,9 @@ const DEFINITIONS: Definition[] = [
     ["POST PUT", `_${kind}/:name`, templateEndpoints(kind).put, "create cause"],
     ["DELETE", `_${kind}/:name`, templateEndpoints(kind).delete],
   ]),
+  ["GET", "_scripts/:id", getScript],
+  ["POST PUT", "_scripts/:id/[:name]", putScript, "context"],
+  ["DELETE", "_scripts/:id", deleteScript],
 
   ["GET", "", status.root],
   ["GET", "_nodes/[_all]/[http]", status.nodes],
@@ -176,9 +179,10 @@ export function route(call: Call): Endpoint {
     const reason = `Incorrect HTTP method for ${what}, allowed: [${allowed.join(", ")}]`;
     throw new Failure(405, "illegal_argument_exception", reason, { allowed });
   }
-  const unknown = Object.keys(call.parameters.json).find((name) => !found.parameters.has(name));
-  if (unknown !== undefined) {
-    throw illegal(`request [${pathname}] contains unrecognized parameter: [${unknown}]`);
+  for (const [name, value] of Object.entries(call.parameters.json)) {
+    if (found.parameters.has(name) || classOf("parameters", name, value) === "tuning") continue;
+    const remark = remarkOn("parameters", name, value);
+    throw illegal(`request [${pathname}] contains unrecognized parameter: [${name}]: ${remark}`);
   }
   for (const [at, part] of found.parts.entries()) {
     if (part[0] === ":") call.path[part.slice(1) as "index"] = given[at]!;

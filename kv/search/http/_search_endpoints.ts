@@ -4,6 +4,7 @@ import { defined } from "../query_string/_leaves.ts";
 import { type Call, type Context, decodeJson, type Endpoint, linesOf, Reply } from "./_call.ts";
 import { sourceParameter } from "./_documents.ts";
 import { illegal, invalidRequest, noSuchIndex, toFailure } from "./_failure.ts";
+import { lookUp } from "./_lookups.ts";
 import { resolve, singleIndex } from "./_names.ts";
 import { type Json, parseObject, readAll, Reader } from "./_reader.ts";
 import { ResponseBody } from "./_response_body.ts";
@@ -61,6 +62,7 @@ async function respond(
 ): Promise<Iterable<string>> {
   const { index, parameters, body } = request,
     hasParameters = Object.keys(parameters.json).length > 0;
+  await lookUp(body, context);
   const plan = new SearchPlan(hasParameters ? withParameters(body, parameters) : body),
     { pit } = plan;
   if (pit && index !== undefined) {
@@ -122,21 +124,24 @@ export const multiSearch: Endpoint = async (call, context) => {
   return responses.add(["]}"]).reply(200, `{"took":${call.tookMs},"responses":[`);
 };
 
-async function queryPlan(call: Call, rest: Json = {}): Promise<SearchPlan> {
+async function queryPlan(call: Call, context: Context, rest: Json = {}): Promise<SearchPlan> {
   const body = readAll("request", await call.json(), (reader) => ({ query: reader.any("query") }));
+  await lookUp(body, context);
   return new SearchPlan(defined<Json>({ query: queryOf(call.parameters, body), ...rest }));
 }
 
 export const count: Endpoint = async (call, context) => {
   const { min_score } = call.parameters.json;
-  const plan = await queryPlan(call, { size: 0, track_total_hits: true, min_score });
+  const plan = await queryPlan(call, context, { size: 0, track_total_hits: true, min_score });
   const options = { nowMs: context.clock.now(), signal: call.request.signal };
   const { total, counts } = await search(plan, shardsOf(call.targets(), context), options, context);
   return { count: total.value, _shards: { ...counts, skipped: 0 } };
 };
 
 export const explain: Endpoint = async (call, context) => {
-  const { cluster, catalog, clock } = context, plan = await queryPlan(call), id = call.path.id!;
+  const { cluster, catalog, clock } = context,
+    plan = await queryPlan(call, context),
+    id = call.path.id!;
   const index = singleIndex(catalog, call.path.index!, false);
   if (index === undefined) throw noSuchIndex(call.path.index!);
   const head = { _index: index, _id: id };

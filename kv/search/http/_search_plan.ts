@@ -26,11 +26,11 @@ const SCORE_MODES = {
 
 function readStyle(reader: Reader): HighlightStyle {
   const encoder = reader.choice("encoder", "default", "html"), order = reader.string("order");
-  // One highlighter stands in for all of Elasticsearch's.
+  reader.part = "highlight";
+  const isStyled = reader.choice("tags_schema", "default", "styled") === "styled";
   reader.choice("type", "unified", "plain", "fvh");
-  reader.ignore("force_source", "max_analyzed_offset");
   return defined<HighlightStyle>({
-    preTag: reader.strings("pre_tags")?.[0],
+    preTag: reader.strings("pre_tags")?.[0] ?? (isStyled ? '<em class="hlt1">' : undefined),
     postTag: reader.strings("post_tags")?.[0],
     escapeHtml: encoder && encoder === "html",
     fragments: reader.integer("number_of_fragments"),
@@ -135,9 +135,6 @@ export class SearchPlan {
       id: pit.string("id") ?? pit.missing("id"),
       keepAliveMs: pit.duration("keep_alive"),
     }));
-    reader.ignore("stats");
-    reader.choice("profile", "false");
-    for (const name of ["script_fields", "runtime_mappings"]) reader.inner(name, () => {});
     reader.finish();
     this.#check();
   }

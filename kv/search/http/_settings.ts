@@ -1,6 +1,7 @@
 /** The settings of an index, kept flat and without `index.` in front. */
 import type { AnalysisSettings } from "../analysis/analyzer.ts";
 import type { SearchLimits } from "../options.ts";
+import { classOf } from "./_classes.ts";
 import { illegal } from "./_failure.ts";
 import { dictionary, isObject, type Json, Reader } from "./_reader.ts";
 import { matchesAny } from "./_source.ts";
@@ -15,23 +16,7 @@ const LIMITS: Readonly<Record<string, keyof SearchLimits>> = {
   "mapping.depth.limit": "maxDepth",
   "mapping.nested_objects.limit": "maxNestedObjects",
 };
-/** These tune Elasticsearch's machinery. They are stored and shown, and change nothing here. */
-const INERT = [
-  "number_of_shards",
-  "number_of_routing_shards",
-  "number_of_replicas",
-  "auto_expand_replicas",
-  "codec",
-  "max_ngram_diff",
-  "max_shingle_diff",
-  "mapping.nested_fields.limit",
-  "translog.*",
-  "merge.*",
-  "requests.cache.enable",
-  "queries.cache.enabled",
-  "routing.allocation.*",
-];
-const FIXED = ["number_of_shards", "number_of_routing_shards", "codec", "similarity.*"];
+const FIXED = ["number_of_shards", "number_of_routing_shards", "sort.*", "similarity.*"];
 
 /** Turns inner objects into names with dots. */
 export function flattened(json: Json, prefix = "", flat: Json = dictionary()): Json {
@@ -77,10 +62,22 @@ export interface Tuning {
   analysis: AnalysisSettings | undefined;
   defaultFields: string[] | undefined;
   isReadOnly: boolean;
+  isUnreadable: boolean;
+  /** The names of the ingest pipelines that run by default, and after any other. */
+  defaultPipeline: string | undefined;
+  finalPipeline: string | undefined;
 }
 
 /** @throws {Failure} For a setting that is unknown or malformed. */
 export function readSettings(settings: Settings): Tuning {
+  const refused = Object.keys(settings).find((name) =>
+    classOf("settings", name, settings[name]) === "refused"
+  );
+  if (refused) {
+    throw illegal(
+      `the setting [index.${refused}] is not supported: this server lacks that feature`,
+    );
+  }
   const reader = new Reader("settings", settings, "illegal_argument_exception");
   const limits: Partial<SearchLimits> = {}, refreshMs = reader.duration("refresh_interval") ?? 1000;
   for (const [name, limit] of Object.entries(LIMITS)) {
@@ -90,14 +87,36 @@ export function readSettings(settings: Settings): Tuning {
   const blocks = ["write", "read_only", "read_only_allow_delete"];
   const isReadOnly = blocks.map((name) => reader.boolean(`blocks.${name}`)).includes(true);
   const defaultFields = reader.strings("query.default_field");
-  const known = [...INERT, "analysis.*", "similarity.*.type", "similarity.*.k1", "similarity.*.b"];
-  const unknown = reader.unread().find((name) => !matchesAny(known, name));
+  const isUnreadable = reader.boolean("blocks.read") ?? false;
+  const defaultPipeline = reader.string("default_pipeline");
+  const finalPipeline = reader.string("final_pipeline");
+  for (const name of ["hidden", "mapping.coerce", "mapping.ignore_malformed"]) reader.boolean(name);
+  const known = ["analysis.*", "similarity.*.type", "similarity.*.k1", "similarity.*.b"];
+  const unknown = reader.unread().find((name) =>
+    !matchesAny(known, name) && classOf("settings", name, settings[name]) !== "tuning"
+  );
   if (unknown !== undefined) {
-    throw illegal(`unknown setting [index.${unknown}]: it is misspelt or not supported`);
+    throw illegal(
+      `unknown setting [index.${unknown}]: it is misspelt, or belongs to a plugin`,
+    );
   }
   const analysis = unflattened(settings).analysis as AnalysisSettings | undefined;
   const refreshIntervalMs = refreshMs < 0 ? Infinity : refreshMs;
-  return { refreshIntervalMs, limits, analysis, defaultFields, isReadOnly };
+  return {
+    refreshIntervalMs,
+    limits,
+    analysis,
+    defaultFields,
+    isReadOnly,
+    isUnreadable,
+    defaultPipeline,
+    finalPipeline,
+  };
+}
+
+/** Reads a setting that is true or false. */
+export function flagOf(settings: Settings, name: string): boolean | undefined {
+  return settings[name] === undefined ? undefined : `${settings[name]}` !== "false";
 }
 
 /** Shows settings as Elasticsearch does, with every value as a string. */

@@ -74,7 +74,6 @@ export const readTerms: AggregationReader = (reader, level) => {
   const [include, exclude] = [readSelection(reader, "include"), readSelection(reader, "exclude")];
   const [{ path: first, descending } = { path: "_key" }] = order;
   const isByCount = first === "_count" && descending;
-  reader.ignore("execution_hint", "collect_mode", "shard_min_doc_count");
   reader.choice("show_term_doc_count_error", "false");
   return {
     facet(context) {

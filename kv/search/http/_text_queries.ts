@@ -30,6 +30,22 @@ export function readFuzziness(reader: Reader): FuzzyOptions["fuzziness"] {
   throw reader.error(`[fuzziness] must be 0, 1, 2 or AUTO, not [${text}]`);
 }
 
+/** The ways to run a pattern that give all its matches the same score. */
+export const CONSTANT_REWRITES = [
+  "constant_score",
+  "constant_score_blended",
+  "constant_score_boolean",
+];
+
+/** Reads the way in which a fuzzy word is expanded. Only Elasticsearch's default is known, with any size. */
+export function readRewrite(reader: Reader, name: string): Pick<FuzzyOptions, "maxExpansions"> {
+  const method = reader.string(name);
+  if (method === undefined) return {};
+  const size = /^top_terms_blended_(\d+)$/.exec(method)?.[1];
+  if (size !== undefined) return { maxExpansions: Number(size) };
+  throw reader.error(`does not support [${name}] with the value [${method}]`);
+}
+
 function readText(reader: Reader, mode: Mode, fields: string[] | undefined): MatchQuery {
   const query = defined<MatchQuery>({
     type: "match",
@@ -51,6 +67,7 @@ function readText(reader: Reader, mode: Mode, fields: string[] | undefined): Mat
     prefixLength: reader.integer("prefix_length"),
     transpositions: reader.boolean("fuzzy_transpositions"),
     synonymPhrases: reader.boolean("auto_generate_synonyms_phrase_query"),
+    ...readRewrite(reader, "fuzzy_rewrite"),
   };
   if (isPhrase && words && words.fuzziness !== undefined) {
     throw reader.error("does not allow [fuzziness] for phrases");
@@ -83,17 +100,16 @@ function readFlags(reader: Reader): SimpleOperator[] {
 }
 
 export function readQueryString(reader: Reader, context: QueryContext, isSimple: boolean): Query {
-  const text = reader.string("query") ?? reader.missing("query");
+  const given = reader.string("query") ?? reader.missing("query");
+  const isEscaped = !isSimple && reader.boolean("escape");
+  const text = isEscaped ? given.replace(/[-\\+!():^[\]"{}~*?|&/]/g, "\\$&") : given;
   const listed = reader.array("fields") && reader.strings("fields");
   const single = isSimple ? undefined : reader.string("default_field");
   if (listed?.length && single !== undefined) {
     throw reader.error("cannot use [fields] together with [default_field]");
   }
   const type = reader.choice("type", "best_fields", "most_fields", "cross_fields");
-  // Patterns are normalized either way, which is all that analysis does to a single word.
-  reader.boolean("analyze_wildcard");
-  reader.ignore("max_determinized_states", "enable_position_increments");
-  reader.choice("escape", "false");
+  if (!isSimple) reader.choice("rewrite", ...CONSTANT_REWRITES);
   const options = defined<QueryStringOptions>({
     fields: listed?.length ? listed : single === undefined ? context.defaultFields : [single],
     simple: isSimple && readFlags(reader),
@@ -105,6 +121,7 @@ export function readQueryString(reader: Reader, context: QueryContext, isSimple:
     analyzer: reader.string("analyzer"),
     slop: reader.integer("phrase_slop"),
     phraseSuffix: reader.string("quote_field_suffix"),
+    analyzePrefixes: reader.boolean("analyze_wildcard"),
     leadingWildcards: reader.boolean("allow_leading_wildcard"),
     synonymPhrases: reader.boolean("auto_generate_synonyms_phrase_query"),
     timeZone: reader.string("time_zone"),
@@ -112,6 +129,7 @@ export function readQueryString(reader: Reader, context: QueryContext, isSimple:
     prefixLength: reader.integer("fuzzy_prefix_length"),
     maxExpansions: reader.integer("fuzzy_max_expansions", 1),
     transpositions: reader.boolean("fuzzy_transpositions"),
+    ...!isSimple && readRewrite(reader, "fuzzy_rewrite"),
   });
   const { analyzer, fields = ["*"], lenient = fields.includes("*") } = options;
   const parse = () =>
@@ -124,9 +142,11 @@ export function readMoreLikeThis(reader: Reader, context: QueryContext): Query {
   const examples = (name: string) =>
     reader.list(name)?.map((item): Example =>
       isValue(item) ? `${item}` : readAll(name, item, (example) => {
-        example.ignore("_index");
+        const index = example.string("_index") ?? context.index;
         const document = example.object("doc");
-        return document ? { document } : { id: example.string("_id") ?? example.missing("_id") };
+        const id = example.string("_id");
+        const isOwn = id !== undefined && [context.index, ...context.aliases].includes(index);
+        return document && !isOwn ? { document } : { id: id ?? example.missing("_id") };
       })
     );
   const options = defined<MoreLikeThisOptions>({
@@ -139,6 +159,7 @@ export function readMoreLikeThis(reader: Reader, context: QueryContext): Query {
     maxDocuments: reader.integer("max_doc_freq"),
     minWordLength: reader.integer("min_word_length"),
     maxWordLength: reader.integer("max_word_length") || undefined,
+    analyzer: reader.string("analyzer"),
     stopWords: reader.strings("stop_words"),
     minimumShouldMatch: reader.string("minimum_should_match"),
     boostTerms: reader.number("boost_terms"),

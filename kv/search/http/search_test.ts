@@ -47,7 +47,7 @@ Deno.test("_search refuses what it does not support, by name", async () => {
       [{ aggs: { a: { avg: { field: "kind" } } } }, /^400.*\[keyword\]/],
       [{ aggs: { a: { histogram: { field: "price", interval: 1e-9 } } } }, /^400 too_many_buckets/],
       [{ sort: "weight" }, /^400.*No mapping found for \[weight\]/],
-      [{ knn: {} }, /^400.*\[knn\]/],
+      [{ knn: { field: "v" } }, /^400.*\[knn\]/],
       [{ size: -1 }, /^400.*\[size\]/],
       [`{"query":${"[".repeat(DEEP)}${"]".repeat(DEEP)}}`, /^400.*nested more than/],
     ]

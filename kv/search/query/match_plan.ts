@@ -227,9 +227,11 @@ export function matchPlan(
   const chosen = query.analyzer === undefined
     ? undefined
     : context.view.mapping.analysis.analyzer(query.analyzer);
+  const forPhrases = (name: string | undefined): Analyzer | undefined =>
+    name && mode.startsWith("phrase") ? context.view.mapping.analysis.analyzer(name) : undefined;
   const analyzerOf = ({ field }: Target): Analyzer | undefined =>
     field.type === "text"
-      ? chosen ?? field.searchAnalyzer
+      ? chosen ?? forPhrases(field.definition.phraseAnalyzer) ?? field.searchAnalyzer
       : field.type === "keyword"
       ? chosen
       : undefined;

@@ -151,10 +151,27 @@ export class Leaves {
     const plain = type === "prefix" ? /.+/gs : type === "wildcard" ? /[^*?\\]+/g : /\\.|[^\\]+/gs;
     return this.#each(name, value, (field, normalize) => {
       if (!hasTerms(field)) return undefined;
+      if (type === "prefix" && this.#options.analyzePrefixes && field.type === "text") {
+        return this.#analyzedPrefix(field, value);
+      }
       const isEscape = (part: string) => type === "regexp" && part[0] === "\\";
       const normal = value.replace(plain, (part) => isEscape(part) ? part : normalize(part));
       return { type, field: field.name, value: normal };
     });
+  }
+
+  #analyzedPrefix(info: FieldInfo, text: string): Query {
+    const field = info.name;
+    const tokens: { value: string; position: number }[] = [];
+    this.#analyzerOf(info)!.analyze(text, (value, position) => tokens.push({ value, position }));
+    const places = [...Map.groupBy(tokens, ({ position }) => position).values()];
+    const parts = places.map((place, at): Query => {
+      const type = at === places.length - 1 ? "prefix" : "term";
+      return { type: "bool", should: place.map(({ value }) => ({ type, field, value })) };
+    });
+    if (parts.length < 2) return parts[0] ?? { type: "none" };
+    const needsAll = this.#options.operator === "and" && !this.#options.simple;
+    return needsAll ? { type: "bool", must: parts } : { type: "bool", should: parts };
   }
 
   fuzzy(name: string | undefined, text: string, edits: number | undefined): Query {

@@ -26,6 +26,8 @@ export interface QueryStringOptions extends FuzzyOptions {
   slop?: number;
   /** Phrases are looked for in the variant with this suffix, such as `.exact`, where a field has one. */
   phraseSuffix?: string;
+  /** Analyze the word of `foxes*` like any other, and take its last term as the prefix. Default false. */
+  analyzePrefixes?: boolean;
   /** Allow patterns that start with `*` or `?`, which read all terms of a field. Default true. */
   leadingWildcards?: boolean;
   /** Match a synonym of several words as a phrase. Default true. */

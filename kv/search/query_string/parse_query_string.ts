@@ -27,6 +27,7 @@ const RULES: OptionRules<QueryStringOptions> = {
   analyzer: "string",
   slop: integer(0),
   phraseSuffix: "string",
+  analyzePrefixes: "boolean",
   leadingWildcards: "boolean",
   synonymPhrases: "boolean",
   timeZone: "string",

@@ -4,6 +4,7 @@ import { parseExact } from "../_exact_json.ts";
 import type { FieldInfo } from "../_field_info.ts";
 import { mappingOf } from "../_internals.ts";
 import { textsAt } from "../_json.ts";
+import type { Analyzer } from "../analysis/analyzer.ts";
 import { SearchError } from "../errors.ts";
 import type { Query } from "../query.ts";
 import type { SearchDocument } from "../schema.ts";
@@ -34,6 +35,8 @@ export interface MoreLikeThisOptions {
   minWordLength?: number;
   /** The length of the longest term that counts. */
   maxWordLength?: number;
+  /** An analyzer of the index for the examples that are texts, in place of each field's. */
+  analyzer?: string;
   /** Terms that do not count. */
   stopWords?: string[];
   /** The number of the terms that a hit must have. Default `"30%"`. */
@@ -55,6 +58,7 @@ const RULES: OptionRules<MoreLikeThisOptions> = {
   maxDocuments: integer(0),
   minWordLength: integer(0),
   maxWordLength: integer(0),
+  analyzer: "string",
   stopWords: "strings",
   minimumShouldMatch: either("number", "string"),
   boostTerms: "nonNegative",
@@ -90,14 +94,19 @@ async function resolve(snapshot: SearchSnapshot<unknown>, examples: Example | Ex
   return { sources, ids };
 }
 
-function countTerms(field: FieldInfo, sources: readonly unknown[]): Map<string, number> {
+function countTerms(
+  field: FieldInfo,
+  sources: readonly unknown[],
+  forTexts: Analyzer | undefined,
+): Map<string, number> {
   const counts = new Map<string, number>();
   const add = (term: string) => counts.set(term, (counts.get(term) ?? 0) + 1);
   for (const source of sources) {
     for (
       const value of typeof source === "string" ? [source] : textsAt(source, field.sourcePath)
     ) {
-      if (field.analyzer) field.analyzer.analyze(value, add);
+      const analyzer = typeof source === "string" && forTexts || field.analyzer;
+      if (analyzer) analyzer.analyze(value, add);
       else add(value);
     }
   }
@@ -126,15 +135,18 @@ export async function moreLikeThis(
     ) ?? mapping.matching("*").filter(({ type, nestedPath }) =>
       type === "text" && nestedPath === ""
     );
+  const { analyzer } = options;
+  if (analyzer !== undefined) await mapping.analysis.load([analyzer]);
+  const forTexts = analyzer === undefined ? undefined : mapping.analysis.analyzer(analyzer);
   const like = await resolve(snapshot, options.like);
   const unlike = await resolve(snapshot, options.unlike ?? []);
   const terms: { field: string; value: string; weight: number }[] = [];
   for (const field of new Set(fields)) {
     const unwanted = new Set([
-      ...countTerms(field, unlike.sources).keys(),
+      ...countTerms(field, unlike.sources, forTexts).keys(),
       ...options.stopWords ?? [],
     ]);
-    for (const [value, count] of countTerms(field, like.sources)) {
+    for (const [value, count] of countTerms(field, like.sources, forTexts)) {
       if (count < minOccurrences || unwanted.has(value)) continue;
       if (value.length < minWordLength || value.length > (options.maxWordLength || Infinity)) {
         continue;

@@ -1,0 +1,146 @@
+/**
+ * The names of Elasticsearch's API that no reader implements, each in one of two classes.
+ *
+ * - `tuning` changes no result: it is accepted, and where it belongs to a definition, stored and shown.
+ * - `refused` would change a result. It is accepted only if it is empty, or has the default behind its `=`.
+ *
+ * A key lists the parts of a request to which its names apply, and a name may have a `*`. Any other name is
+ * one that Elasticsearch does not know either.
+ */
+import { isContainer } from "../_exact_json.ts";
+import { fitsPattern } from "../_mapping.ts";
+
+const METRICS = "min max avg sum value_count stats extended_stats";
+const PIPELINES = "avg_bucket sum_bucket min_bucket max_bucket stats_bucket percentiles_bucket " +
+  "extended_stats_bucket derivative serial_diff cumulative_sum";
+
+export const CLASSES: Readonly<Record<string, { tuning?: string; refused?: string }>> = {
+  "settings": {
+    tuning: `number_of_* auto_expand_* routing.* routing_partition_size allocation.* unassigned.*
+      replication.type segment_replication.* write.wait_for_active_shards priority shard.* check_on_startup
+      recovery.type codec codec.* compound_format use_compound_file store.* translog.* soft_deletes.*
+      gc_deletes merge.* merge_on_flush.* auto_force_merge.* flush_after_merge periodic_flush_interval
+      check_pending_flush.* unreferenced_file_cleanup.* sort.* optimize_* force_memory_term_dictionary
+      load_fixed_bitset_filters_eagerly warmer.enabled fielddata.cache requests.cache.enable
+      queries.cache.enabled search.idle.after search.throttled search.concurrent* search.star_tree_index.*
+      search.slowlog.* indexing.slowlog.* indexing_pressure.* composite_index* aggregation.streaming.*
+      lifecycle.* max_ngram_diff max_shingle_diff max_inner_result_window max_rescore_window
+      max_docvalue_fields_search max_script_fields max_refresh_listeners max_slices_per_*
+      max_adjacency_matrix_filters top_metrics_max_size analyze.max_token_count query.max_nested_depth
+      highlight.max_analyzed_offset highlight.weight_matches_mode.enabled mapping.nested_fields.limit
+      mapping.field_name_length.limit mapping.dimension_fields.limit`,
+    refused:
+      `mode=standard routing_path blocks.metadata=false blocks.search_only=false knn=false knn.*
+      append_only.enabled=false query_string.lenient=false query.parse.allow_unmapped_fields=true
+      search.default_pipeline=_none ingestion_source.* remote_store.* derived_source.* time_series.*
+      uuid provided_name creation_date* version.* format verified_before_close`,
+  },
+  "mappings": {
+    tuning: "_routing _field_names",
+    refused: `enabled=true subobjects=true runtime derived _size _data_stream_timestamp all_field
+      index_field`,
+  },
+  "field": {
+    // Every field has its column, and its stored value in the document.
+    tuning: `store doc_values eager_global_ordinals meta index_phrases index_prefixes precision_step
+      time_series_dimension time_series_metric`,
+    refused:
+      `include_in_parent=false include_in_root=false split_queries_on_whitespace=false boost=1
+      subobjects=true fielddata=false fielddata_frequency_filter locale script on_script_error`,
+  },
+  "type of field": {
+    refused:
+      `percolator version aggregate_metric_double flat_object flattened constant_keyword histogram
+      murmur3 token_count geo_shape xy_point xy_shape point shape semantic semantic_text knn_vector
+      dense_vector sparse_vector icu_collation_keyword`,
+  },
+  "parameters": {
+    // The id alone decides where a document goes.
+    tuning: `routing preference local timeout master_timeout cluster_manager_timeout
+      wait_for_active_shards human error_trace`,
+    refused:
+      `search_pipeline=_none verbose_pipeline=false phase_took=false profile=false suggest_field
+      suggest_mode suggest_size suggest_text include_named_queries_score=false`,
+  },
+  "search": {
+    tuning: "stats",
+    refused:
+      `profile=false ext search_pipeline verbose_pipeline=false derived runtime_mappings knn rank
+      retriever include_named_queries_score=false slice script_fields`,
+  },
+  "sort": { refused: "numeric_type" },
+  "collapse": { tuning: "max_concurrent_group_searches" },
+  "inner_hits top_hits": {
+    refused:
+      `explain=false collapse docvalue_fields fields stored_fields script_fields highlight field
+      missing script ignore_unmapped=false`,
+  },
+  "highlight": {
+    // One highlighter stands in for all of Elasticsearch's.
+    tuning: `force_source max_analyzed_offset max_analyzer_offset phrase_limit boundary_max_scan
+      highlight_filter max_fragment_length options`,
+    refused: `boundary_chars boundary_scanner=sentence boundary_scanner_locale fragmenter=span
+      fragment_offset matched_fields`,
+  },
+  "type of query": {
+    refused:
+      `agentic common combined_fields distance_feature geo_polygon geo_shape xy_shape shape hybrid
+      intervals knn neural neural_sparse sparse_vector text_expansion semantic percolate sltr template type
+      rule span_containing field_masking_span span_field_masking span_first span_multi span_not span_or
+      span_within`,
+  },
+  "bool": { refused: "adjust_pure_negative=true" },
+  "match multi_match": { refused: "cutoff_frequency" },
+  "regexp query_string": { tuning: "max_determinized_states" },
+  "query_string": { refused: "enable_position_increments=true quote_analyzer" },
+  "terms_set": { refused: "minimum_should_match_script" },
+  "more_like_this like unlike": {
+    tuning: "routing fail_on_unsupported_field",
+    refused: "per_field_analyzer version version_type",
+  },
+  "type of aggregation": {
+    refused: `adjacency_matrix boxplot cumulative_cardinality diversified_sampler matrix_stats
+      median_absolute_deviation moving_avg moving_percentiles moving_fn normalize rare_terms rate sampler
+      random_sampler scripted_metric significant_terms significant_text t_test top_metrics string_stats
+      variable_width_histogram percentile_ranks weighted_avg`,
+  },
+  "terms multi_terms": { tuning: "execution_hint collect_mode shard_min_doc_count" },
+  "cardinality": { tuning: "precision_threshold execution_hint" },
+  "percentiles": { tuning: "tdigest hdr" },
+  [`${METRICS} terms histogram date_histogram range date_range ip_range cardinality percentiles`]: {
+    tuning: "value_type",
+  },
+  "date_histogram auto_date_histogram": { refused: "interval params offset" },
+  "missing": { refused: "missing" },
+  [PIPELINES]: { refused: "unit" },
+};
+
+function entriesFor(part: string, kind: "tuning" | "refused"): string[] {
+  return Object.entries(CLASSES).filter(([parts]) => parts.split(" ").includes(part))
+    .flatMap(([, classes]) => classes[kind]?.split(/\s+/) ?? []);
+}
+
+/** Returns the class of a name, unless it has none. A refused name that asks for nothing counts as tuning. */
+export function classOf(
+  part: string,
+  name: string,
+  value: unknown = true,
+): "tuning" | "refused" | undefined {
+  for (const entry of entriesFor(part, "refused")) {
+    const [pattern, usual] = entry.split("=");
+    if (!fitsPattern(pattern!, name)) continue;
+    const isIdle = isContainer(value)
+      ? Object.keys(value).length === 0
+      : value === null || (usual !== undefined && `${value}`.replace(/\.0$/, "") === usual);
+    return isIdle ? "tuning" : "refused";
+  }
+  const isTuning = entriesFor(part, "tuning").some((pattern) => fitsPattern(pattern, name));
+  return isTuning ? "tuning" : undefined;
+}
+
+/** Ends the message about a name that nothing has read. */
+export function remarkOn(part: string, name: string, value?: unknown): string {
+  return classOf(part, name, value) === "refused"
+    ? "this server lacks that feature"
+    : "the name is unknown";
+}
