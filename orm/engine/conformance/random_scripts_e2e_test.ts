@@ -1,0 +1,21 @@
+import { fail } from "@std/assert";
+import { cluster, postgresTest } from "../../postgres/_test_cluster.ts";
+import { compareScript, shrink } from "./compare_scripts.ts";
+import { randomScript } from "./random_scripts.ts";
+
+const STATEMENTS = Number(
+  Deno.env.get("GROUNDWORK_QUERIES") ?? (Deno.env.get("GROUNDWORK_SOAK") ? 500_000 : 600),
+);
+const FIRST_SEED = Number(Deno.env.get("GROUNDWORK_SEED") ?? 24);
+
+postgresTest("random scripts give PostgreSQL's results across settings and restarts", async () => {
+  const url = await cluster.createDatabase();
+  for (let seed = FIRST_SEED, total = 0; total < STATEMENTS; seed++) {
+    const script = randomScript(seed);
+    const difference = await compareScript(url, script);
+    total += script.length;
+    if (!difference) continue;
+    const steps = await shrink(url, script, difference);
+    fail(`seed ${seed}:\n${steps.join(";\n")};\n${difference.description}`);
+  }
+});
