@@ -38,18 +38,36 @@ const BY_PARENT: TreeHandle<CatalogObject> = {
   compare: (a, b) => a.parent - b.parent || a.oid - b.oid,
 };
 
+const BY_KIND: TreeHandle<CatalogObject> = {
+  id: 4,
+  compare: (a, b) => compareNames(a.kind, b.kind) || a.oid - b.oid,
+};
+const BY_TARGET: TreeHandle<CatalogObject> = {
+  id: 5,
+  compare: (a, b) => targetOf(a) - targetOf(b) || a.oid - b.oid,
+};
+
+/** The target of all tables that inherit, since one may have several parents. */
+const ANY_PARENT = -1;
+
+/** The table that a foreign key points to, and 0 for most other objects. */
+function targetOf(object: CatalogObject): number {
+  if (object.kind === "constraint") return object.type === "foreign" ? object.target : 0;
+  return object.kind === "table" && object.inherits?.length ? ANY_PARENT : 0;
+}
+
 /** Every object is in each of these trees, which are versioned like those of tables. */
-export const CATALOG_TREES = [BY_OID, BY_NAME, BY_PARENT];
+export const CATALOG_TREES = [BY_OID, BY_NAME, BY_PARENT, BY_KIND, BY_TARGET];
 
 /** Orders objects by name, the order in which triggers fire and checks run. */
 export const byName = BY_NAME.compare;
 
 /** The system schemas and their relations. */
-export interface BuiltinObjects<Definition = { restricted?: boolean }> {
+export interface BuiltinObjects<Definition = { restricted?: boolean; keys?: object }> {
   all: CatalogObject[];
   byOid: Map<number, CatalogObject>;
   byName: Map<string, CatalogObject[]>;
-  /** The system relations. Only superusers may read a restricted one. */
+  /** The system relations. Only superusers may read a restricted one. `keys` has the indexed columns. */
   definitions: ReadonlyMap<number, Definition>;
 }
 
@@ -59,18 +77,22 @@ export class Catalog {
   readonly #byOid: Tree<CatalogObject>;
   readonly #byName: Tree<CatalogObject>;
   readonly #byParent: Tree<CatalogObject>;
+  readonly #byKind: Tree<CatalogObject>;
+  readonly #byTarget: Tree<CatalogObject>;
+  readonly #kinds = new Map<string, CatalogObject[]>();
   readonly #types = new Map<number, t.Type>();
   readonly #families = new Map<number, RangeFamily>();
   #rangeRegistries: Registry[] | undefined;
   #tracksStatements: boolean | undefined;
   #all: CatalogObject[] | undefined;
-  #byKind: Map<string, CatalogObject[]> | undefined;
-  #byTarget: Map<number, ForeignKey[]> | undefined;
+  #heirs: Table[] | undefined;
 
   private constructor(snapshot: Snapshot, readonly builtins: BuiltinObjects) {
-    [this.#byOid, this.#byName, this.#byParent] = CATALOG_TREES.map((handle) =>
-      snapshot.tree(handle)
-    );
+    this.#byOid = snapshot.tree(BY_OID);
+    this.#byName = snapshot.tree(BY_NAME);
+    this.#byParent = snapshot.tree(BY_PARENT);
+    this.#byKind = snapshot.tree(BY_KIND);
+    this.#byTarget = snapshot.tree(BY_TARGET);
   }
 
   /** The same object for as long as no definition changes. */
@@ -135,8 +157,10 @@ export class Catalog {
   }
 
   ofKind<K extends CatalogObject["kind"]>(kind: K): readonly Of<CatalogObject, K>[] {
-    this.#byKind ??= Map.groupBy(this.objects, (object) => object.kind);
-    return (this.#byKind.get(kind) ?? []) as Of<CatalogObject, K>[];
+    if (!this.#kinds.has(kind)) {
+      this.#kinds.set(kind, collect(this.#byKind, (object) => compareNames(object.kind, kind)));
+    }
+    return this.#kinds.get(kind) as Of<CatalogObject, K>[];
   }
 
   children<K extends CatalogObject["kind"]>(parent: number, kind: K): Of<CatalogObject, K>[] {
@@ -151,11 +175,12 @@ export class Catalog {
 
   /** The foreign keys that point to a table. */
   referencesTo(table: number): readonly ForeignKey[] {
-    this.#byTarget ??= Map.groupBy(
-      this.ofKind("constraint").filter((one) => one.type === "foreign"),
-      ({ target }) => target,
-    );
-    return this.#byTarget.get(table) ?? [];
+    return collect(this.#byTarget, (object) => targetOf(object) - table) as ForeignKey[];
+  }
+
+  /** The partitions, and the other tables that inherit. */
+  get heirs(): readonly Table[] {
+    return this.#heirs ??= collect(this.#byTarget, (one) => targetOf(one) - ANY_PARENT) as Table[];
   }
 
   isTemporary(object: CatalogObject): boolean {

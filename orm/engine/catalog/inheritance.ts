@@ -13,16 +13,8 @@ export type BoundValue = string | null | number;
 
 export type PartitionBound = Bound<BoundValue>;
 
-const heirs = new WeakMap<Catalog, Table[]>();
-
 export function childrenOf(catalog: Catalog, { oid }: Table): Table[] {
-  if (!heirs.has(catalog)) {
-    heirs.set(
-      catalog,
-      catalog.ofKind("table").filter(({ inherits }) => inherits?.length),
-    );
-  }
-  return heirs.get(catalog)!.filter(({ inherits }) => inherits!.includes(oid));
+  return catalog.heirs.filter(({ inherits }) => inherits!.includes(oid));
 }
 
 export function parentsOf(catalog: Catalog, { inherits = [] }: Table): Table[] {

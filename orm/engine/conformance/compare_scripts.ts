@@ -5,7 +5,8 @@ import { Engine, EngineServer } from "../mod.ts";
 import { RESTART } from "./random_scripts.ts";
 import { describeDifference } from "./suite.ts";
 
-const EMPTY = "DROP SCHEMA public CASCADE; CREATE SCHEMA public; GRANT USAGE ON SCHEMA public TO PUBLIC";
+const EMPTY =
+  "DROP SCHEMA public CASCADE; CREATE SCHEMA public; GRANT USAGE ON SCHEMA public TO PUBLIC";
 
 /** The tag and the sorted rows of a step's last statement, or the code of its error. */
 type Outcome = string[];
@@ -23,7 +24,6 @@ async function outcomeOf(connection: PostgresConnection, sql: string): Promise<O
     return [`${command} ${rowCount}`, ...lines.sort()];
   } catch (error) {
     if (!(error instanceof PostgresError)) throw error;
-    if (sql.startsWith("BEGIN")) await connection.script("ROLLBACK");
     return [`ERROR ${error.code}`];
   }
 }
@@ -31,9 +31,12 @@ async function outcomeOf(connection: PostgresConnection, sql: string): Promise<O
 async function runSession(url: string, steps: string[]): Promise<Outcome[]> {
   await using connection = await PostgresConnection.connect(url);
   await connection.script("SET jit = off; SET TimeZone = 'UTC'; SET client_min_messages = error");
-  const outcomes = [];
-  for (const sql of steps) outcomes.push(await outcomeOf(connection, sql));
-  return outcomes;
+  return await Promise.all(steps.map(async (sql) => {
+    const outcome = outcomeOf(connection, sql);
+    // A step that fails would leave its block open.
+    if (sql.startsWith("BEGIN")) await connection.script("ROLLBACK");
+    return await outcome;
+  }));
 }
 
 /** Runs the parts between restarts, each of which has an empty outcome. */

@@ -2,7 +2,7 @@
 // all rows, it can lock the table against other writers instead, and replace its trees by empty ones.
 import { referencesInto } from "../catalog/inheritance.ts";
 import type { Table } from "../catalog/objects.ts";
-import type { Plan } from "../plan/plan.ts";
+import { pathConditions, type Plan } from "../plan/plan.ts";
 import { heapOf } from "../storage/versions.ts";
 import type { ExecutorContext } from "./context.ts";
 
@@ -14,7 +14,7 @@ export function emptiedTable(plan: Plan): Table | undefined {
   if (plan.kind === "project" && plan.exprs.length === 0) return emptiedTable(plan.inputs[0]!);
   if (plan.kind !== "modify" || plan.merge) return undefined;
   const { table, inputs: [input], actions: [action] } = plan;
-  const isWhole = input!.kind === "scan" && input!.table === table && !input!.range;
+  const isWhole = input!.kind === "scan" && input!.table === table && !pathConditions(input!);
   return isWhole && action!.kind === "delete" && !table.partitionKey ? table : undefined;
 }
 

@@ -147,6 +147,11 @@ export class Compiler extends CodeBuilder {
     };
   }
 
+  /** An expression that reads no slots, and is evaluated at most once in a run. */
+  once(code: Code): Code {
+    return `(x.memos[${this.#memos++}] ??= ${code})`;
+  }
+
   #usageOf(plan: Plan | undefined): Usage {
     const usage = (plan && this.usage.get(plan)) ??
       { loops: 0, rows: 0, peakBytes: 0, diskBytes: 0 };

@@ -16,6 +16,13 @@ import type { Field, Type } from "../types/mod.ts";
 import type { Compiler, Operator } from "./compiler.ts";
 import type { Result, ResultField } from "./result.ts";
 
+/** A relation whose rows are not stored. */
+export interface ComputedRelation {
+  all(): Row[];
+  /** At least the rows that have one of the values in an indexed column, each once. */
+  find(column: number, values: readonly t.Value[]): Row[];
+}
+
 /** The session as the executor needs it. */
 export interface ExecutorContext extends StateContext, PlannerContext, ExternalContext {
   readonly database:
@@ -44,7 +51,7 @@ export interface ExecutorContext extends StateContext, PlannerContext, ExternalC
   /** Compiles a PL/pgSQL routine. */
   compileProgram(routine: Routine, inputs: readonly Field[], result: Type): RoutineBody;
   /** Returns a function that computes the rows of a relation that is not stored. */
-  systemRows(table: Table): (() => Row[]) | undefined;
+  systemRows(table: Table): ComputedRelation | undefined;
   /** The columns that a statement without a plan returns. */
   describeUtility(scope: Scope<this>, statement: Utility): readonly ResultField[] | undefined;
   runUtility(scope: Scope<this>, statement: Utility, params: Row): Task<Result>;

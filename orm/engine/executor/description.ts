@@ -3,7 +3,7 @@ import type { Compiler } from "./compiler.ts";
 import type { Of } from "../syntax/ast.ts";
 import { type Cost, costOf } from "../planner/costs.ts";
 import { type Expr, junction } from "../plan/expr.ts";
-import { expressionsOf, isCorrelated, keyExprs, type Plan } from "../plan/plan.ts";
+import { expressionsOf, isCorrelated, keyExprs, pathConditions, type Plan } from "../plan/plan.ts";
 import { printExpr } from "../plan/print.ts";
 
 /** A node of `EXPLAIN (FORMAT JSON)`. Rows are those of one loop. */
@@ -111,15 +111,23 @@ export class PlanDescriber {
     };
   }
 
+  #indexUse(scan: Of<Plan, "scan">): Partial<PlanNode> | undefined {
+    const conditions = pathConditions(scan);
+    const { table, range, union, lookup } = scan;
+    const names = lookup
+      ? [`${table.name}_${table.columns[lookup.column]!.name}_index`]
+      : (range ? [range] : union?.ranges ?? []).map(({ index }) => index.name);
+    return conditions && {
+      "Node Type": "Index Scan",
+      "Index Name": [...new Set(names)].join(", "),
+      ...conditions[0] && { "Index Cond": this.#print(junction("and", conditions)) },
+    };
+  }
+
   #specific(plan: Plan, inputs: PlanNode[]): Partial<PlanNode> | undefined | false {
     switch (plan.kind) {
       case "scan":
-        return plan.range && {
-          "Node Type": "Index Scan",
-          "Index Name": plan.range.index.name,
-          ...plan.range.conditions[0] &&
-            { "Index Cond": this.#print(junction("and", plan.range.conditions)) },
-        };
+        return this.#indexUse(plan);
       case "join":
         return inputs[1]!["Node Type"] === "Hash" && { "Node Type": "Hash Join" };
       case "fullJoin":

@@ -10,10 +10,10 @@ import type { Row, RowStream } from "../plan/rows.ts";
 
 /** The work that a batch counts for, even if no row of it has passed the filters. */
 const BATCH_FUEL = 512;
-const NO_TUPLE = { position: 0, rowId: 0, xmin: 0, values: [] };
+export const NO_TUPLE = { position: 0, rowId: 0, xmin: 0, values: [] };
 
 /** A row that is not stored, followed by a stand-in for its tuple. */
-export function withTuple(values: Row): Row {
+function withTuple(values: Row): Row {
   return [...values, NO_TUPLE];
 }
 

@@ -2,7 +2,7 @@
 import type { Table } from "../catalog/objects.ts";
 import { baseType, type Expr, familyOf } from "../plan/expr.ts";
 import { freeSlots, type IndexRange, NULL_KEY, type Plan } from "../plan/plan.ts";
-import type { Row, RowStream } from "../plan/rows.ts";
+import type { Row } from "../plan/rows.ts";
 import { SqlError } from "../sql_error.ts";
 import { completeTuple, missingValues } from "../state/missing_values.ts";
 import { type Batch, scanBatches } from "../storage/batches.ts";
@@ -14,13 +14,14 @@ import { numeric, type SqlArray, type Value } from "../types/mod.ts";
 import type { Code } from "./code_builder.ts";
 import { filtered, spoolScan } from "./combinators.ts";
 import type { Compiler, Operator } from "./compiler.ts";
+import type { ComputedRelation } from "./context.ts";
 import type { Execution } from "./execution.ts";
-import { foreignStream, withTuple } from "./foreign_scan.ts";
+import { foreignStream, NO_TUPLE } from "./foreign_scan.ts";
 import { type IndexAccess, indexAccess } from "./indexes.ts";
 import { Spool } from "./spool.ts";
 
 type Scan = Of<Plan, "scan">;
-type Entries = Pick<Cursor<IndexEntry>, "next">;
+type Entries = Pick<Cursor<Pick<IndexEntry, "tuple">>, "next">;
 
 function boundedProbe(
   access: IndexAccess,
@@ -57,20 +58,28 @@ function rangeEntries(
   return new Cursor(snapshot.tree(access), probe, backward);
 }
 
-/** The entries for each value of a list, in the order of the table. */
+/** The rows that any of the sources has, in the order of the table. */
+function unitedEntries(x: Execution, sources: Iterable<Entries>): Entries {
+  const found = new Map<number, Pick<IndexEntry, "tuple">>();
+  for (const source of sources) {
+    for (let entry; (entry = source.next());) {
+      found.set(entry.tuple.position, entry);
+      x.backend.tick();
+    }
+  }
+  const entries = [...found.values()].sort((a, b) => b.tuple.position - a.tuple.position);
+  return { next: () => entries.pop() };
+}
+
+/** The entries for each value of a list. */
 function listEntries(
   x: Execution,
   access: IndexAccess,
   prefix: Row,
   list: SqlArray | null,
 ): Entries {
-  const found = new Set<IndexEntry>();
-  for (const value of new Set(list?.values)) {
-    const cursor = rangeEntries(x, access, [...prefix, value]);
-    for (let entry; (entry = cursor.next());) found.add(entry);
-  }
-  const entries = [...found].sort((a, b) => b.tuple.position - a.tuple.position);
-  return { next: () => entries.pop() };
+  const values = [...new Set(list?.values)];
+  return unitedEntries(x, values.map((value) => rangeEntries(x, access, [...prefix, value])));
 }
 
 /** The rows that have the rarest term of a value, or all rows if it has no terms. */
@@ -78,7 +87,7 @@ function termEntries(
   x: Execution,
   access: IndexAccess,
   value: Value,
-): Pick<Cursor<Pick<IndexEntry, "tuple">>, "next"> {
+): Entries {
   if (value === null) return new Cursor(undefined);
   const { footprint } = x.backend.transaction, tree = x.snapshot.tree(access);
   let rarest: Probe<IndexEntry> | undefined, least = Infinity;
@@ -104,21 +113,24 @@ function completed(c: Compiler, table: Table, tuple: Code): Code {
   return table.missing ? c.js`${completeTuple}(x.backend, ${table}, ${tuple})` : tuple;
 }
 
-function indexScan(c: Compiler, { table, slots }: Scan, range: IndexRange): Operator {
+function entriesIn(c: Compiler, range: IndexRange): Code {
+  const access = indexAccess(c.backend, range.index);
+  if (range.contains) return c.js`${termEntries}(x, ${access}, ${c.expr(range.contains)})`;
+  const start = c.js`x, ${access}, ${c.row(range.equal)}`;
+  if (range.anyOf) return c.js`${listEntries}(${start}, ${c.expr(range.anyOf)})`;
+  const [lower, upper] = [range.lower, range.upper].map((one) => one && c.expr(one));
+  return c.js`${rangeEntries}(${start}, ${lower}, ${upper}, ${range.backward})`;
+}
+
+function indexScan(c: Compiler, { table, slots, range, union }: Scan): Operator {
   const cursor = c.local(), entry = c.local(), tuple = c.local();
   const load = `${tuple} = ${completed(c, table, `${entry}.tuple`)};` +
     c.load(slots.slice(0, -1), `${tuple}.values`) + c.assign(slots.slice(-1), () => tuple);
-  const access = indexAccess(c.backend, range.index);
-  const start = c.js`x, ${access}, ${c.row(range.equal)}`;
-  const [lower, upper, list, part] = [range.lower, range.upper, range.anyOf, range.contains].map((
-    one,
-  ) => one && c.expr(one));
+  const entries = range
+    ? entriesIn(c, range)
+    : c.js`${unitedEntries}(x, [${union!.ranges.map((one) => entriesIn(c, one)).join()}])`;
   return {
-    open: part
-      ? c.js`${cursor} = ${termEntries}(x, ${access}, ${part});`
-      : list
-      ? c.js`${cursor} = ${listEntries}(${start}, ${list});`
-      : c.js`${cursor} = ${rangeEntries}(${start}, ${lower}, ${upper}, ${range.backward});`,
+    open: `${cursor} = ${entries};`,
     next: (end) =>
       `${c.tick()} if ((${entry} = ${cursor}.next()) === undefined) { ${end} } ${load}`,
   };
@@ -180,11 +192,28 @@ function sequentialScan(c: Compiler, plan: Scan, conditions: Expr[]): Operator {
   };
 }
 
-function* computedRows(compute: () => Row[]): RowStream {
-  for (const values of compute()) yield withTuple(values);
+/** Steps through the rows that `compute` returns each time the scan starts. */
+function arrayScan(c: Compiler, { slots }: Scan, compute: () => Code): Operator {
+  const rows = c.local(), at = c.local();
+  const load = c.load(slots.slice(0, -1), `${rows}[${at}]`) +
+    c.assign(slots.slice(-1), () => c.constant(NO_TUPLE));
+  return {
+    open: `${rows} = ${compute()}; ${at} = -1;`,
+    next: (end) => `${c.tick()} if (++${at} >= ${rows}.length) { ${end} } ${load}`,
+  };
 }
 
-/** A relation that is not stored is read once, however often the scan starts. */
+function computedScan(c: Compiler, plan: Scan, relation: ComputedRelation): Operator {
+  const { lookup } = plan;
+  return arrayScan(c, plan, () => {
+    if (!lookup) return c.once(c.js`${relation}.all()`);
+    const value = c.expr(lookup.value);
+    const values = lookup.isList ? `(${value})?.values ?? []` : `[${value}]`;
+    return c.js`${relation}.find(${lookup.column}, ${values})`;
+  });
+}
+
+/** A foreign table is read once, however often the scan starts. */
 function streamScan(c: Compiler, plan: Scan, stream: () => Code): Operator {
   if (!c.isRepeated) return c.reader(stream(), plan.slots);
   const spool = c.memoized(() =>
@@ -194,16 +223,18 @@ function streamScan(c: Compiler, plan: Scan, stream: () => Code): Operator {
 }
 
 export function tableScan(c: Compiler, plan: Scan, conditions: Expr[] = []): Operator {
-  const { table, range } = plan;
+  const { table } = plan;
   if (table.unpopulated) {
     throw new SqlError("55000", `materialized view "${table.name}" has not been populated`, {
       hint: "Use the REFRESH MATERIALIZED VIEW command.",
     });
   }
   const computed = c.backend.systemRows(table);
-  if (!range && !computed && !table.foreign) return sequentialScan(c, plan, conditions);
-  const test = c.test(conditions), read = c.live(plan);
-  const stream = () =>
-    computed ? c.js`${computedRows}(${computed})` : foreignStream(c, plan, read, conditions);
-  return filtered(range ? indexScan(c, plan, range) : streamScan(c, plan, stream), test);
+  const isIndexed = plan.range || plan.union;
+  if (!isIndexed && !computed && !table.foreign) return sequentialScan(c, plan, conditions);
+  const test = c.test(conditions);
+  if (computed) return filtered(computedScan(c, plan, computed), test);
+  if (isIndexed) return filtered(indexScan(c, plan), test);
+  const read = c.live(plan);
+  return filtered(streamScan(c, plan, () => foreignStream(c, plan, read, conditions)), test);
 }

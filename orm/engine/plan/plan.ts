@@ -58,6 +58,14 @@ export type IndexRange =
   & { index: Index; conditions: Expr[]; equal: Expr[] }
   & Optional<{ lower: Expr; upper: Expr; anyOf: Expr; contains: Expr; backward: boolean }>;
 
+/** The rows of a system relation that have a value, or any of a list, in an indexed column. */
+export interface KeyLookup {
+  column: number;
+  condition: Expr;
+  value: Expr;
+  isList: boolean;
+}
+
 /** The change to make for an input row. `values` has the new value of each assigned column. */
 export interface Action {
   kind: "insert" | "update" | "delete" | "nothing";
@@ -79,6 +87,20 @@ export interface Recheck {
   plan: Plan;
 }
 
+/** How a scan finds rows that may meet its conditions: by one of these members, or else by reading all. */
+export interface ScanPath {
+  range?: IndexRange;
+  /** The rows in any of the ranges, one for each arm of an OR. */
+  union?: { condition: Expr; ranges: IndexRange[] };
+  lookup?: KeyLookup;
+}
+
+/** The conditions by which a scan skips rows, unless it reads the whole table. */
+export function pathConditions({ range, union, lookup }: ScanPath): Expr[] | undefined {
+  const condition = (union ?? lookup)?.condition;
+  return condition ? [condition] : range?.conditions;
+}
+
 export type JoinType = "inner" | "left" | "semi" | "anti";
 
 /** A node fills its `slots` for each row that it produces. */
@@ -86,7 +108,7 @@ export type Plan =
   & { inputs: Plan[]; slots: number[] }
   & (
     // One slot for each column, then one for the tuple.
-    | { kind: "scan"; table: Table; range?: IndexRange }
+    | { kind: "scan"; table: Table } & ScanPath
     | { kind: "values"; rows: Expr[][] }
     // The first slot is the ordinality.
     | { kind: "functions"; calls: SetCall[] }
@@ -168,15 +190,14 @@ export function keyExprs(keys: readonly SortKey[]): Expr[] {
 function listExpressions(plan: Plan): (Expr | undefined)[] {
   switch (plan.kind) {
     case "scan":
-      return plan.range
-        ? [
-          ...plan.range.equal,
-          plan.range.lower,
-          plan.range.upper,
-          plan.range.anyOf,
-          plan.range.contains,
-        ]
-        : [];
+      if (plan.lookup) return [plan.lookup.value];
+      return (plan.range ? [plan.range] : plan.union?.ranges ?? []).flatMap((range) => [
+        ...range.equal,
+        range.lower,
+        range.upper,
+        range.anyOf,
+        range.contains,
+      ]);
     case "values":
       return plan.rows.flat();
     case "functions":

@@ -11,9 +11,9 @@ import {
   STORED_ROW_COST,
 } from "./costs.ts";
 import type { Expr } from "../plan/expr.ts";
-import { bestRange } from "./indexes.ts";
+import { bestPath } from "./indexes.ts";
 import type { Optimizer } from "./optimizer.ts";
-import { isCorrelated, isVolatile, outputsOf, type Plan } from "../plan/plan.ts";
+import { isCorrelated, isVolatile, outputsOf, pathConditions, type Plan } from "../plan/plan.ts";
 import { pushThrough } from "./pushdown.ts";
 import { type PlannerSwitch, sizeInBytes } from "../state/planner_settings.ts";
 
@@ -27,10 +27,10 @@ export type JoinMethod = "rescan" | "materialize" | "hash" | "hashOuter" | "merg
 export function lookupCost(planner: Optimizer, plan: Plan, conditions: Expr[]): number {
   if (conditions.length === 0) return Infinity;
   if (plan.kind === "scan") {
-    const range = bestRange(planner, plan, conditions);
+    const path = bestPath(planner, plan, conditions);
     const size = planner.estimates.size(plan.table);
-    return range
-      ? indexCost(size, size * planner.estimates.selectivity(range.conditions))
+    return path
+      ? indexCost(size, size * planner.estimates.selectivity(pathConditions(path)!))
       : Infinity;
   }
   if (!planner.enabled("pushdown")) return Infinity;

@@ -1,6 +1,6 @@
 // Costs, in units of the time that a sequential scan takes for one row.
 import type { Estimates } from "./estimates.ts";
-import type { Plan } from "../plan/plan.ts";
+import { pathConditions, type Plan } from "../plan/plan.ts";
 
 /** Added for a method that a setting has turned off, which is then used only if there is no other. */
 export const DISABLED_COST = 1e10;
@@ -35,7 +35,10 @@ export function costOf(estimates: Estimates, plan: Plan, inputs: Cost[]): Cost {
   const rows = estimates.rows(plan), inputRows = estimates.rows(plan.inputs[0] ?? plan);
   switch (plan.kind) {
     case "scan":
-      return { once, perRun: plan.range ? indexCost(estimates.size(plan.table), rows) : rows };
+      return {
+        once,
+        perRun: pathConditions(plan) ? indexCost(estimates.size(plan.table), rows) : rows,
+      };
     case "hash":
       return {
         once: once + below + hashCost(inputRows),

@@ -1,6 +1,6 @@
 import type { Index, Table } from "../catalog/objects.ts";
 import { comparisons, conjuncts, type Expr, sameExpr, withoutRelabeling } from "../plan/expr.ts";
-import type { Plan } from "../plan/plan.ts";
+import { pathConditions, type Plan } from "../plan/plan.ts";
 import { itemAt } from "../storage/btree.ts";
 import { heapOf, type IndexEntry } from "../storage/versions.ts";
 import type { Of } from "../syntax/ast.ts";
@@ -12,6 +12,8 @@ import { type ColumnStatistics, hasDrifted } from "./statistics.ts";
 const DEFAULT_ROWS = 100;
 /** Large, so that a file is streamed past a hash table of the other side rather than stored in one. */
 const FOREIGN_ROWS = 100_000;
+/** Large, since the rows of a system relation with indexes are computed when they are read. */
+const INDEXED_SYSTEM_ROWS = 10_000;
 const DEFAULT_DISTINCT = 10;
 /** The pairs of neighbors in an index from which the number of its keys is estimated. */
 const SAMPLED_PAIRS = 200;
@@ -99,8 +101,20 @@ export class Estimates {
     );
   }
 
-  size({ oid, foreign }: Table): number {
+  /** The indexed columns of a system relation, by name. */
+  systemKeys({ oid }: Table): object | undefined {
+    return this.backend.catalog.builtins.definitions.get(oid)?.keys;
+  }
+
+  isSystemKey(table: Table, column: number): boolean {
+    const keys = this.systemKeys(table);
+    return keys !== undefined && Object.hasOwn(keys, table.columns[column]?.name ?? "");
+  }
+
+  size(table: Table): number {
+    const { oid, foreign } = table;
     if (foreign) return FOREIGN_ROWS;
+    if (this.systemKeys(table)) return INDEXED_SYSTEM_ROWS;
     if (!this.#sizes.has(oid)) this.#sizes.set(oid, this.#count(oid));
     return this.#sizes.get(oid) || DEFAULT_ROWS;
   }
@@ -158,6 +172,7 @@ export class Estimates {
   /** 0 if unknown. */
   #distinct(expr: Expr): number {
     const origin = this.#originOf(expr);
+    if (origin && this.isSystemKey(origin.scan.table, origin.column)) return INDEXED_SYSTEM_ROWS;
     if (origin) return this.#statistics(origin).distinct || DEFAULT_ROWS;
     return this.#indexedExprs.find(({ key }) => sameExpr(key, expr))?.distinct ?? 0;
   }
@@ -238,7 +253,7 @@ export class Estimates {
     const [first = 0, second = 0] = counts;
     switch (plan.kind) {
       case "scan":
-        return this.size(plan.table) * (plan.range ? this.selectivity(plan.range.conditions) : 1);
+        return this.size(plan.table) * this.selectivity(pathConditions(plan) ?? []);
       case "values":
         return plan.rows.length;
       case "functions":

@@ -11,8 +11,11 @@ import {
   freeSlots,
   type IndexRange,
   isVolatile,
+  type KeyLookup,
   NULL_KEY,
+  pathConditions,
   type Plan,
+  type ScanPath,
   type SortKey,
 } from "../plan/plan.ts";
 
@@ -94,7 +97,7 @@ function termRangeOf(index: Index, key: Expr, available: Restriction[]): IndexRa
 }
 
 /** The range of an index that has the fewest rows, unless a sequential scan is cheaper. */
-export function bestRange(
+function bestRange(
   planner: Optimizer,
   scan: Scan,
   conditions: Expr[],
@@ -126,6 +129,56 @@ export function bestRange(
     : undefined;
 }
 
+function bestLookup(planner: Optimizer, scan: Scan, conditions: Expr[]): KeyLookup | undefined {
+  const lookups = boundsFor(scan, conditions).flatMap(({ left, operator, right, condition }) => {
+    const column = left.kind === "slot" ? scan.slots.indexOf(left.slot) : -1;
+    const isUsable = (operator === "=" || operator === "any") &&
+      planner.estimates.isSystemKey(scan.table, column) &&
+      !(right.kind === "const" && right.value === NULL_KEY) &&
+      !left.type.collation && !right.type.collation;
+    return isUsable ? { column, condition, value: right, isList: operator === "any" } : [];
+  });
+  return lookups.find(({ isList }) => !isList) ?? lookups[0];
+}
+
+/** A range for each arm of an OR, if all have one and together they beat a sequential scan. */
+function unionFor(planner: Optimizer, scan: Scan, condition: Expr): ScanPath | undefined {
+  if (condition.kind !== "or") return undefined;
+  const { estimates } = planner;
+  const ranges: IndexRange[] = [];
+  for (const arm of condition.args) {
+    const path = bestPath(planner, scan, conjuncts(arm));
+    if (!path) return undefined;
+    ranges.push(...path.range ? [path.range] : path.union!.ranges);
+  }
+  const size = estimates.size(scan.table);
+  const cost = ranges.reduce(
+    (sum, { conditions }) => sum + indexCost(size, size * estimates.selectivity(conditions)),
+    0,
+  );
+  const pays = size < MIN_SEQUENTIAL_ROWS || cost < 2 * size || !planner.enabled("seqscan");
+  return pays ? { union: { condition, ranges } } : undefined;
+}
+
+/** The way through indexes that reads the fewest rows, unless a sequential scan is cheaper. */
+export function bestPath(planner: Optimizer, scan: Scan, conditions: Expr[]): ScanPath | undefined {
+  if (conditions.length === 0 || !planner.enabled("indexscan")) return undefined;
+  if (planner.estimates.systemKeys(scan.table)) {
+    const lookup = bestLookup(planner, scan, conditions);
+    return lookup && { lookup };
+  }
+  const range = bestRange(planner, scan, conditions);
+  if (range?.index.unique && range.equal.length === range.index.keys.length) return { range };
+  const share = (path: ScanPath) => planner.estimates.selectivity(pathConditions(path)!);
+  let best: ScanPath | undefined = range && { range };
+  for (const condition of conditions) {
+    if (range?.conditions.includes(condition)) continue;
+    const path = unionFor(planner, scan, condition);
+    if (path && (!best || share(path) < share(best))) best = path;
+  }
+  return best;
+}
+
 /** The same plan reading an index in the wanted order, if there is one. Indexes ascend with NULL last. */
 export function inIndexOrder(
   planner: Optimizer,
@@ -149,7 +202,7 @@ export function inIndexOrder(
   }
   const backward = order[0]?.descending;
   if (
-    plan.kind !== "scan" || plan.range?.anyOf ||
+    plan.kind !== "scan" || plan.range?.anyOf || plan.union ||
     order.some((key) => key.descending !== backward || key.nullsFirst !== backward)
   ) return undefined;
   const { range } = plan;

@@ -20,7 +20,7 @@ import type { PlannerContext } from "./context.ts";
 import { asSemiJoin, joinLists } from "./decorrelation.ts";
 import { Estimates } from "./estimates.ts";
 import { fold } from "./folding.ts";
-import { bestRange } from "./indexes.ts";
+import { bestPath } from "./indexes.ts";
 import { inlineCommonTables } from "./inlining.ts";
 import { CORRELATED_RUNS, JoinOrder, type JoinStep } from "./join_order.ts";
 import { ascending, deduplicated, grouped, limited, ordered } from "./ordering.ts";
@@ -105,8 +105,8 @@ export class Optimizer {
   /** A plan for the rows of `plan` that meet the conditions. */
   #plan(plan: Plan, conditions: Expr[]): Plan {
     if (plan.kind === "scan") {
-      const range = bestRange(this, plan, conditions);
-      return this.#filter(range ? { ...plan, range } : plan, conditions);
+      const path = bestPath(this, plan, conditions);
+      return this.#filter(path ? { ...plan, ...path } : plan, conditions);
     }
     if (conditions.length > 0 && !this.enabled("pushdown")) {
       return this.#filter(this.#plan(plan, []), conditions);

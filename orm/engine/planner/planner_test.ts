@@ -153,3 +153,14 @@ Deno.test("a GIN index answers containment in jsonb and arrays", async () => {
     assertEquals(await found("seqscan"), await found("indexscan"), condition);
   }
 });
+
+Deno.test("An OR reads an index for each of its arms, and each row once", async () => {
+  await using db = await engineWith(`CREATE TABLE t (a int PRIMARY KEY, b int, c int);
+    CREATE INDEX ON t (b); INSERT INTO t SELECT g, g / 2, g FROM generate_series(1, 5000) g`);
+  const planOf = async (sql: string) => (await valuesOf(db, `EXPLAIN ${sql}`)).join();
+  const sql = "SELECT a FROM t WHERE a = 4 OR b = 2 OR (a > 4998 AND c < 5000) ORDER BY a DESC";
+  assertMatch(await planOf(sql), /Index Scan using t_pkey, t_b_idx/);
+  assertEquals(await valuesOf(db, sql), [4999, 5, 4]);
+  assertMatch(await planOf("SELECT FROM t WHERE a = 4 OR c = 2"), /Seq Scan/);
+  assertMatch(await planOf("SELECT FROM t WHERE a > 4 OR b = 2"), /Seq Scan/);
+});

@@ -19,7 +19,7 @@ import type { DefinitionEvent, DroppedPart } from "../commands/context.ts";
 import { applyOnCommit, dropObjects } from "../commands/drop.ts";
 import { describeUtility, runUtility } from "../commands/utility.ts";
 import type { Compiler, Operator } from "../executor/compiler.ts";
-import type { RoutineBody } from "../executor/context.ts";
+import type { ComputedRelation, RoutineBody } from "../executor/context.ts";
 import { Cursors } from "../executor/cursor.ts";
 import { domainCheck } from "../executor/domains.ts";
 import { compileNode } from "../executor/operators.ts";
@@ -478,7 +478,7 @@ export class Backend implements SystemContext {
     return systemFunctions();
   }
 
-  systemRows(table: Table): (() => Row[]) | undefined {
+  systemRows(table: Table): ComputedRelation | undefined {
     return systemRows(this, table);
   }
 

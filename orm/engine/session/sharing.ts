@@ -1,12 +1,13 @@
 import { CATALOG_TREES } from "../catalog/catalog.ts";
-import { isShared } from "../catalog/shared_objects.ts";
 import { Backend } from "./backend.ts";
 import type { Database } from "./database.ts";
 
 /** Copies the committed roles and databases from one database's catalog to those of the others. */
 export function shareObjects(source: Database): void {
-  const sharedOf = (database: Database) =>
-    new Set(database.committedCatalog().objects.filter(isShared));
+  const sharedOf = (database: Database) => {
+    const catalog = database.committedCatalog();
+    return new Set([...catalog.ofKind("role"), ...catalog.ofKind("database")]);
+  };
   // A database that is still being made from its template has nothing new.
   if (source.cluster.databases.get(source.config.database) !== source) return;
   for (const target of source.cluster.databases.values()) {

@@ -1,4 +1,5 @@
 // The rows of the larger catalogs (PostgreSQL 15, chapter 53).
+import { crc32c } from "../../../_internal/bytes/crc32c.ts";
 import { aclClassOf, aclOf, BOOTSTRAP_ROLE, ownerOf } from "../catalog/acl.ts";
 import { systemTypes } from "../catalog/builtin_types.ts";
 import type { Catalog } from "../catalog/catalog.ts";
@@ -78,6 +79,13 @@ const EVENT_BITS = { insert: 4, delete: 8, update: 16, truncate: 32 };
 
 export function allObjects({ catalog }: CatalogContext): CatalogObject[] {
   return [...catalog.builtins.all, ...catalog.objects];
+}
+
+export function allOfKind(
+  { catalog }: CatalogContext,
+  kind: CatalogObject["kind"],
+): CatalogObject[] {
+  return [...catalog.builtins.all.filter((one) => one.kind === kind), ...catalog.ofKind(kind)];
 }
 
 /** An OID for a default or an enum label, which are not objects of their own here. */
@@ -168,6 +176,12 @@ export function toastRows(relation: Relation): SystemRow[] {
     persistence: "p",
     options,
   }];
+}
+
+/** The relation whose TOAST table has this OID. */
+export function toastOwner(catalog: Catalog, oid: t.Value): CatalogObject | undefined {
+  if (Number(oid) < 2 ** 31) return undefined;
+  return catalog.objects.find((one) => memberOid(one.oid, -2) === oid);
 }
 
 export function classRow(backend: SystemContext, relation: Relation): SystemRow {
@@ -266,18 +280,13 @@ export function attributeRows(backend: SystemContext, relation: Relation): Syste
   });
 }
 
-export function typeRows(backend: SystemContext): SystemRow[] {
+export function typeRows(backend: SystemContext, types: t.Type[]): SystemRow[] {
   const { catalog } = backend;
-  const defined = catalog.objects.filter(isType).flatMap((object) =>
-    [0, 1].map((offset) => catalog.type(typeOidOf(object) + offset))
-  );
   const isMultirange = ({ oid, name }: t.Type) => {
     const owner = catalog.typeOwner(oid);
     return owner?.kind === "range" ? owner.family[1] === oid : name.includes("multi");
   };
-  return [...systemTypes().byOid.values(), ...defined].filter((type) =>
-    catalog.provides(type.element ?? type)
-  ).map((type) => {
+  return types.filter((type) => catalog.provides(type.element ?? type)).map((type) => {
     const owner = catalog.typeOwner(type.oid);
     const domain = type.base && owner?.kind === "domain" ? owner : undefined;
     const element = domain ? undefined : type.element;
@@ -362,7 +371,12 @@ function operatorClassesOf(backend: SystemContext, index: Index): string[] {
   );
 }
 
-/** The operator classes that indexes use. The OID of each is its position, counted from 1. */
+/** It follows from the name, so that the row of one index does not depend on the others. */
+export function operatorClassOid(name: string): number {
+  return 2 ** 30 + crc32c(encodeUtf8(name)) % 2 ** 30;
+}
+
+/** The operator classes that indexes use. */
 export function operatorClasses(backend: SystemContext): string[] {
   return backend.names.cached(
     operatorClasses,
@@ -401,9 +415,7 @@ export function indexRow(backend: SystemContext, index: Index): SystemRow {
       ...index.include,
     ]),
     collation: keys.map(({ type }) => physical(type).collation),
-    class: numbered(
-      operatorClassesOf(backend, index).map((name) => operatorClasses(backend).indexOf(name)),
-    ),
+    class: operatorClassesOf(backend, index).map(operatorClassOid),
     option: index.keys.map((key) => Number(key.descending) + 2 * Number(key.nullsFirst)),
     exprs: nodeTree((pretty) =>
       keys.filter(({ kind }) => kind !== "slot").map((key) => printExpr(key, backend, pretty)).join(

@@ -19,9 +19,9 @@ import { baseType } from "../plan/expr.ts";
 import * as t from "../types/mod.ts";
 import { explodeAcl } from "./acl_text.ts";
 import { definer } from "./catalog_functions.ts";
-import { allObjects } from "./catalog_rows.ts";
+import { allOfKind } from "./catalog_rows.ts";
 import type { SystemContext } from "./context.ts";
-import type { SystemRow, SystemTable } from "./system_table.ts";
+import { type Finder, type SystemRow, type SystemTable, withName } from "./system_table.ts";
 
 const CONSTRAINT_TYPES: Record<string, string> = {
   check: "CHECK",
@@ -73,8 +73,8 @@ function accessible(
   );
 }
 
-function tablesAndViews(backend: CatalogContext): Table[] {
-  return accessible(backend, backend.catalog.objects).filter(isTable).filter(({ kind }) =>
+function tablesAndViews(backend: CatalogContext, among = backend.catalog.objects): Table[] {
+  return accessible(backend, among).filter(isTable).filter(({ kind }) =>
     kind === "table" || kind === "view"
   );
 }
@@ -183,6 +183,13 @@ function columnRow(backend: SystemContext, table: Table, index: number): SystemR
   };
 }
 
+/** `constraint_column_usage` lists a foreign key under its target. */
+const withReferrers: Finder = (catalog, name) =>
+  catalog.named(name as string).flatMap((table) => [
+    table,
+    ...catalog.referencesTo(table.oid).map(({ parent }) => catalog.get(parent)),
+  ]);
+
 /** A view with any number of rows for each constraint of a table. */
 function constraintView(
   columns: string,
@@ -190,17 +197,24 @@ function constraintView(
 ): SystemTable {
   return {
     columns: `${path("constraint")} ${columns}`,
-    rows: (backend) =>
-      backend.catalog.ofKind("table").flatMap((table) =>
-        backend.catalog.children(table.oid, "constraint").filter(({ type }) => type !== "exclusion")
+    keys: {
+      constraint_name: (catalog, name) =>
+        catalog.named(name as string).map(({ parent }) => catalog.find(parent)),
+      ...columns.includes(path("table")) && { table_name: withReferrers },
+    },
+    rowsOf: (backend, table) =>
+      table.kind !== "table"
+        ? []
+        : backend.catalog.children(table.oid, "constraint").filter(({ type }) =>
+          type !== "exclusion"
+        )
           .flatMap((one) =>
             rows(one, table, backend).map((row) => ({
               ...identify(backend, "constraint", one),
               ...identify(backend, "table", table),
               ...row,
             }))
-          )
-      ),
+          ),
   };
 }
 
@@ -320,7 +334,7 @@ export const INFORMATION_VIEWS: Record<string, SystemTable> = {
   schemata: {
     columns: "catalog_name,schema_name,schema_owner:name",
     rows: (backend) =>
-      accessible(backend, allObjects(backend).filter(({ kind }) => kind === "schema")).map((
+      accessible(backend, allOfKind(backend, "schema")).map((
         schema,
       ) => ({
         catalog_name: backend.database.config.database,
@@ -330,8 +344,9 @@ export const INFORMATION_VIEWS: Record<string, SystemTable> = {
   },
   tables: {
     columns: `${path("table")} table_type,is_insertable_into:varchar`,
-    rows: (backend) =>
-      tablesAndViews(backend).map((table) => ({
+    keys: { table_name: withName },
+    rowsOf: (backend, object) =>
+      tablesAndViews(backend, [object]).map((table) => ({
         ...identify(backend, "table", table),
         table_type: table.query
           ? "VIEW"
@@ -365,8 +380,9 @@ export const INFORMATION_VIEWS: Record<string, SystemTable> = {
       identity_maximum,identity_minimum,identity_cycle,is_generated,generation_expression,
       is_updatable:varchar`,
     ].join(" "),
-    rows: (backend) =>
-      tablesAndViews(backend).flatMap((table) =>
+    keys: { table_name: withName },
+    rowsOf: (backend, object) =>
+      tablesAndViews(backend, [object]).flatMap((table) =>
         liveColumns(table).map((index) => columnRow(backend, table, index))
       ),
   },

@@ -1,7 +1,17 @@
 import { localeOf, userCollation } from "../catalog/collations.ts";
 import { BOOTSTRAP_ROLE, ownerOf } from "../catalog/acl.ts";
+import { systemTypes } from "../catalog/builtin_types.ts";
 import { EXTENSIONS } from "../catalog/extensions.ts";
-import { isRelation, isRoutine, isTable, PG_CATALOG, type Sequence } from "../catalog/objects.ts";
+import {
+  type CatalogObject,
+  isRelation,
+  isRoutine,
+  isTable,
+  isType,
+  PG_CATALOG,
+  type Sequence,
+  typeOidOf,
+} from "../catalog/objects.ts";
 import { isShared } from "../catalog/shared_objects.ts";
 import { hasIndexMethod, INDEX_METHODS } from "../commands/constraints.ts";
 import { defaultDefinition } from "../deparser/definitions.ts";
@@ -9,8 +19,16 @@ import { int8Value } from "../state/sequences.ts";
 import { RANGE_FAMILIES } from "../types/range.ts";
 import { builtinRoutines } from "./builtin_entries.ts";
 import * as rows from "./catalog_rows.ts";
+import type { SystemContext } from "./context.ts";
 import { inheritsRows, partitionedRows } from "./hierarchy.ts";
-import { nodeTree, type SystemRow, type SystemTable } from "./system_table.ts";
+import {
+  nodeTree,
+  partsOf,
+  type SystemRow,
+  type SystemTable,
+  withName,
+  withOid,
+} from "./system_table.ts";
 
 export function sequenceRow(one: Sequence): SystemRow {
   const numbers = (["start", "increment", "min", "max", "cache"] as const).map((
@@ -19,65 +37,87 @@ export function sequenceRow(one: Sequence): SystemRow {
   return { relid: one.oid, typid: one.type, cycle: one.cycle, ...Object.fromEntries(numbers) };
 }
 
+/** For a catalog that lists built-in objects as it does the others. */
+function ofAllObjects(
+  rowsOf: (backend: SystemContext, object: CatalogObject) => SystemRow[],
+): Pick<SystemTable, "rowsOf" | "builtinRows"> {
+  return {
+    rowsOf,
+    builtinRows: (backend) => backend.catalog.builtins.all.flatMap((one) => rowsOf(backend, one)),
+  };
+}
+
 export const CATALOGS: Record<string, SystemTable> = {
   pg_namespace: {
     oid: 2615,
     prefix: "nsp",
     columns: "oid:oid name:name owner:oid acl:text[]",
+    cachedBy: "definitions",
     rows: (backend) =>
-      rows.allObjects(backend).filter(({ kind }) => kind === "schema").map((schema) =>
-        rows.named(backend, schema)
-      ),
+      rows.allOfKind(backend, "schema").map((schema) => rows.named(backend, schema)),
   },
   pg_class: {
-    cachedBy: "data",
     oid: 1259,
     prefix: "rel",
     columns: `oid:oid name:name namespace,type,oftype,owner,am,filenode,tablespace:oid pages:int4
       tuples:float4 allvisible:int4 toastrelid:oid hasindex,isshared:bool persistence,kind:char
       natts,checks:int2 hasrules,hastriggers,hassubclass,rowsecurity,forcerowsecurity,ispopulated:bool
       replident:char ispartition:bool rewrite:oid frozenxid,minmxid:xid acl,options:text[] partbound`,
-    rows: (backend) =>
-      rows.allObjects(backend).filter(isRelation).flatMap((
-        one,
-      ) => [rows.classRow(backend, one), ...rows.toastRows(one)]),
+    keys: {
+      oid: (catalog, oid) => [catalog.find(Number(oid)) ?? rows.toastOwner(catalog, oid)],
+      relname: (catalog, name) => [
+        ...withName(catalog, name),
+        catalog.find(Number(/^pg_toast_(\d+)$/.exec(name as string)?.[1] ?? 0)),
+      ],
+    },
+    ...ofAllObjects((backend, one) =>
+      isRelation(one) ? [rows.classRow(backend, one), ...rows.toastRows(one)] : []
+    ),
   },
   pg_attribute: {
-    cachedBy: "definitions",
     oid: 1249,
     prefix: "att",
     columns: `relid:oid name:name typid:oid stattarget:int4 len,num:int2 ndims,cacheoff,typmod:int4
       byval:bool align,storage,compression:char notnull,hasdef,hasmissing:bool identity,generated:char
       isdropped,islocal:bool inhcount:int4 collation:oid acl,options,fdwoptions,missingval:text[]`,
-    rows: (backend) =>
-      rows.allObjects(backend).filter(isRelation).flatMap((one) =>
-        rows.attributeRows(backend, one)
-      ),
+    keys: { attrelid: withOid },
+    ...ofAllObjects((backend, one) => isRelation(one) ? rows.attributeRows(backend, one) : []),
   },
   pg_attrdef: {
-    cachedBy: "definitions",
     oid: rows.PG_ATTRDEF,
     prefix: "ad",
     columns: "oid,relid:oid num:int2 bin",
-    rows: (backend) =>
-      backend.catalog.objects.filter(isTable).flatMap((table) =>
-        table.columns.map((_, i) => ({
-          oid: rows.memberOid(table.oid, i),
-          relid: table.oid,
-          num: i + 1,
-          bin: nodeTree((pretty) => defaultDefinition(backend, table, i, pretty)),
-        }))
-      ).filter(({ bin }) => bin),
+    keys: { adrelid: withOid },
+    rowsOf: (backend, table) =>
+      !isTable(table) ? [] : table.columns.map((_, i) => ({
+        oid: rows.memberOid(table.oid, i),
+        relid: table.oid,
+        num: i + 1,
+        bin: nodeTree((pretty) => defaultDefinition(backend, table, i, pretty)),
+      })).filter(({ bin }) => bin),
   },
   pg_type: {
-    cachedBy: "definitions",
     oid: 1247,
     prefix: "typ",
     columns: `oid:oid name:name namespace,owner:oid len:int2 byval:bool type,category:char
       ispreferred,isdefined:bool delim:char relid:oid subscript:regproc elem,array:oid
       input,output,receive,send,modin,modout,analyze:regproc align,storage:char notnull:bool
       basetype:oid typmod,ndims:int4 collation:oid defaultbin,default acl:text[]`,
-    rows: (backend) => rows.typeRows(backend).concat(rows.systemRowTypes(backend)),
+    keys: {
+      oid: (catalog, oid) => [catalog.typeOwner(Number(oid))],
+      typname: (
+        catalog,
+        name,
+      ) => [...withName(catalog, name), ...catalog.named(`${name}`.slice(1))],
+    },
+    builtinRows: (backend) =>
+      rows.typeRows(backend, [...systemTypes().byOid.values()]).concat(
+        rows.systemRowTypes(backend),
+      ),
+    rowsOf: (backend, one) =>
+      isType(one)
+        ? rows.typeRows(backend, [0, 1].map((i) => backend.catalog.type(typeOidOf(one) + i)))
+        : [],
   },
   pg_enum: {
     oid: 3501,
@@ -94,23 +134,27 @@ export const CATALOGS: Record<string, SystemTable> = {
       ),
   },
   pg_constraint: {
-    cachedBy: "definitions",
     oid: 2606,
     prefix: "con",
     columns: `oid:oid name:name namespace:oid type:char deferrable,deferred,validated:bool
       relid,typid,indid,parentid,frelid:oid fupdtype,fdeltype,fmatchtype:char islocal:bool inhcount:int4
       noinherit:bool key,fkey:int2[] pfeqop,ppeqop,ffeqop:oid[] fdelsetcols:int2[] exclop:oid[] bin`,
-    rows: (backend) =>
-      backend.catalog.ofKind("constraint").map((one) => rows.constraintRow(backend, one)),
+    keys: {
+      oid: withOid,
+      conname: withName,
+      conrelid: (catalog, oid) =>
+        oid === 0 ? catalog.ofKind("constraint") : catalog.children(Number(oid), "constraint"),
+    },
+    rowsOf: (backend, one) => one.kind === "constraint" ? [rows.constraintRow(backend, one)] : [],
   },
   pg_index: {
-    cachedBy: "definitions",
     oid: 2610,
     prefix: "ind",
     columns: `exrelid,relid:oid natts,nkeyatts:int2 isunique,nullsnotdistinct,isprimary,isexclusion,
       immediate,isclustered,isvalid,checkxmin,isready,islive,isreplident:bool key:int2vector
       collation,class:oidvector option:int2vector exprs,pred`,
-    rows: (backend) => backend.catalog.ofKind("index").map((one) => rows.indexRow(backend, one)),
+    keys: { indexrelid: withOid, indrelid: partsOf(withOid, "index") },
+    rowsOf: (backend, one) => one.kind === "index" ? [rows.indexRow(backend, one)] : [],
   },
   pg_inherits: {
     oid: 2611,
@@ -123,8 +167,8 @@ export const CATALOGS: Record<string, SystemTable> = {
     prefix: "opc",
     columns: "oid,method:oid name:name namespace,owner,family,intype:oid default:bool keytype:oid",
     rows: (backend) =>
-      rows.operatorClasses(backend).map((name, i) => ({
-        oid: i + 1,
+      rows.operatorClasses(backend).map((name) => ({
+        oid: rows.operatorClassOid(name),
         name,
         method: INDEX_METHODS.get("btree"),
         namespace: PG_CATALOG,
@@ -139,7 +183,6 @@ export const CATALOGS: Record<string, SystemTable> = {
     rows: ({ catalog }) => catalog.ofKind("sequence").map(sequenceRow),
   },
   pg_proc: {
-    cachedBy: "definitions",
     oid: 1255,
     prefix: "pro",
     columns:
@@ -147,10 +190,10 @@ export const CATALOGS: Record<string, SystemTable> = {
       kind:char secdef,leakproof,isstrict,retset:bool volatile,parallel:char nargs,nargdefaults:int2
       rettype:oid argtypes:oidvector allargtypes:oid[] argmodes:char[] argnames:text[] argdefaults
       trftypes:oid[] src,bin,sqlbody config,acl:text[]`,
-    rows: (backend) =>
-      backend.catalog.objects.filter(isRoutine).map((one) => rows.routineRow(backend, one)).concat(
-        builtinRoutines(backend).map((one) => rows.builtinRoutineRow(backend, one)),
-      ),
+    keys: { oid: withOid, proname: withName },
+    builtinRows: (backend) =>
+      builtinRoutines(backend).map((one) => rows.builtinRoutineRow(backend, one)),
+    rowsOf: (backend, one) => isRoutine(one) ? [rows.routineRow(backend, one)] : [],
   },
   pg_partitioned_table: {
     oid: 3350,
@@ -172,8 +215,7 @@ export const CATALOGS: Record<string, SystemTable> = {
         typid,
         multitypid,
         subtype,
-        subopc:
-          rows.operatorClasses(backend).indexOf(`${backend.catalog.type(subtype!).name}_ops`) + 1,
+        subopc: rows.operatorClassOid(`${backend.catalog.type(subtype!).name}_ops`),
       })),
   },
   pg_trigger: {
@@ -203,10 +245,10 @@ export const CATALOGS: Record<string, SystemTable> = {
   pg_description: {
     oid: 2609,
     columns: "objoid,classoid:oid objsubid:int4 description",
-    cachedBy: "definitions",
-    rows: (backend) =>
-      rows.allObjects(backend).filter((one) => !isShared(one) && (one.comment || isTable(one)))
-        .flatMap((one) => rows.descriptionRows(backend.catalog, one)),
+    keys: { objoid: (catalog, oid) => [catalog.find(Number(oid)), catalog.typeOwner(Number(oid))] },
+    ...ofAllObjects(({ catalog }, one) =>
+      !isShared(one) && (one.comment || isTable(one)) ? rows.descriptionRows(catalog, one) : []
+    ),
   },
   pg_extension: {
     oid: 3079,
@@ -214,7 +256,7 @@ export const CATALOGS: Record<string, SystemTable> = {
     columns:
       "oid:oid name:name owner,namespace:oid relocatable:bool version config:oid[] condition:text[]",
     rows: (backend) =>
-      rows.allObjects(backend).filter(({ kind }) => kind === "extension").map((one) => ({
+      rows.allOfKind(backend, "extension").map((one) => ({
         ...rows.named(backend, one),
         version: EXTENSIONS.get(one.name)?.version,
         relocatable: one.name !== "plpgsql",

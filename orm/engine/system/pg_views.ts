@@ -24,7 +24,7 @@ import {
 import { classRow } from "./catalog_rows.ts";
 import type { SystemContext } from "./context.ts";
 import { sequenceRow } from "./pg_catalog.ts";
-import type { SystemRow, SystemTable } from "./system_table.ts";
+import { partsOf, type SystemRow, type SystemTable, withName } from "./system_table.ts";
 
 const STATES = {
   idle: "idle",
@@ -121,20 +121,18 @@ export const SYSTEM_VIEWS: Record<string, SystemTable> = {
   pg_tables: {
     columns:
       "schemaname,tablename,tableowner,tablespace:name hasindexes,hasrules,hastriggers,rowsecurity:bool",
-    rows: (backend) =>
-      backend.catalog.ofKind("table").filter(({ foreign }) => !foreign).map((table) => {
-        const { hasindex, hastriggers, hasrules = false, rowsecurity = false } = classRow(
-          backend,
-          table,
-        );
-        return {
-          ...located(backend, table, "table"),
-          hasindexes: hasindex,
-          hastriggers,
-          hasrules,
-          rowsecurity,
-        };
-      }),
+    keys: { tablename: withName },
+    rowsOf(backend, table) {
+      if (table.kind !== "table" || table.foreign) return [];
+      const { hasindex, hastriggers, hasrules, rowsecurity = false } = classRow(backend, table);
+      return [{
+        ...located(backend, table, "table"),
+        hasindexes: hasindex,
+        hastriggers,
+        hasrules,
+        rowsecurity,
+      }];
+    },
   },
   pg_views: {
     columns: "schemaname,viewname,viewowner:name definition",
@@ -164,12 +162,13 @@ export const SYSTEM_VIEWS: Record<string, SystemTable> = {
   },
   pg_indexes: {
     columns: "schemaname,tablename,indexname,tablespace:name indexdef",
-    rows: (backend) =>
-      backend.catalog.ofKind("index").map((index) => ({
+    keys: { indexname: withName, tablename: partsOf(withName, "index") },
+    rowsOf: (backend, index) =>
+      index.kind !== "index" ? [] : [{
         ...located(backend, index, "index"),
         tablename: backend.catalog.get(index.parent).name,
         indexdef: indexDefinition(backend, index),
-      })),
+      }],
   },
   pg_timezone_names: {
     columns: "name,abbrev utc_offset:interval is_dst:bool",

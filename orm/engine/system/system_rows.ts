@@ -1,10 +1,13 @@
-import type { Table } from "../catalog/objects.ts";
+import type { CatalogObject, Table } from "../catalog/objects.ts";
+import type { ComputedRelation } from "../executor/context.ts";
 import type { Row } from "../plan/rows.ts";
 import { int8Value } from "../state/sequences.ts";
+import { heapOf } from "../storage/versions.ts";
 import { withQuoting } from "../syntax/quote.ts";
 import * as t from "../types/mod.ts";
 import { systemObjects } from "./builtin_objects.ts";
 import type { SystemContext } from "./context.ts";
+import type { SystemRow, SystemTable } from "./system_table.ts";
 
 function toValue(value: t.Value | undefined, type: t.Type, isCatalog: boolean): t.Value {
   if (Array.isArray(value)) {
@@ -22,30 +25,105 @@ function toValue(value: t.Value | undefined, type: t.Type, isCatalog: boolean): 
     : null;
 }
 
-/** Returns a function that computes the rows of a relation that is not stored. */
-export function systemRows(backend: SystemContext, table: Table): (() => Row[]) | undefined {
+/** The rows of built-in objects, with an index for each column that has been searched. */
+interface BuiltinRows {
+  /** The extensions and range types that they were computed for. */
+  provided: CatalogObject[];
+  rows: Row[];
+  indexes: Map<t.Value, Row[]>[];
+}
+
+/** Shared by all sessions, since most changes of definitions leave them as they are. */
+const builtinRows = new WeakMap<Table, BuiltinRows>();
+
+class SystemRelation implements ComputedRelation {
+  readonly #columns: { key: string; type: t.Type }[];
+
+  constructor(
+    readonly backend: SystemContext,
+    readonly table: Table,
+    readonly definition: SystemTable,
+  ) {
+    this.#columns = table.columns.map(({ name, type }) => ({
+      key: name === "oid" ? name : name.slice(definition.prefix?.length),
+      type: backend.catalog.type(type),
+    }));
+  }
+
+  all(): Row[] {
+    const { backend, definition } = this;
+    if (definition.rowsOf) {
+      return this.#builtins().rows.concat(this.#rowsOf(backend.catalog.objects));
+    }
+    const compute = () => this.#computed(() => definition.rows?.(backend));
+    return definition.cachedBy ? backend.names.cached(definition, compute) : compute();
+  }
+
+  find(column: number, values: readonly t.Value[]): Row[] {
+    const { catalog } = this.backend;
+    const finder = this.definition.keys![this.table.columns[column]!.name]!;
+    const { rows, indexes } = this.#builtins();
+    const index = indexes[column] ??= Map.groupBy(rows, (row) => row[column]!);
+    const found: Row[] = [];
+    const objects = new Set<CatalogObject>();
+    for (const value of new Set(values)) {
+      if (value === null) continue;
+      for (const row of index.get(value) ?? []) found.push(row);
+      for (const object of finder(catalog, value)) {
+        if (object && catalog.builtins.byOid.get(object.oid) !== object) objects.add(object);
+      }
+    }
+    return found.concat(this.#rowsOf(objects));
+  }
+
+  #computed(compute: () => SystemRow[] | undefined): Row[] {
+    const isCatalog = this.table.kind === "table";
+    return (withQuoting(this.backend, compute) ?? []).map((row) =>
+      this.#columns.map(({ key, type }) => toValue(row[key], type, isCatalog))
+    );
+  }
+
+  #builtins(): BuiltinRows {
+    const { backend, backend: { catalog }, table } = this;
+    const provided = [...catalog.ofKind("extension"), ...catalog.ofKind("range")];
+    const known = builtinRows.get(table);
+    if (
+      known?.provided.length === provided.length &&
+      known.provided.every((one, i) => one === provided[i])
+    ) return known;
+    const rows = this.#computed(() => this.definition.builtinRows?.(backend));
+    builtinRows.set(table, { provided, rows, indexes: [] });
+    return builtinRows.get(table)!;
+  }
+
+  #rowsOf(objects: Iterable<CatalogObject>): Row[] {
+    const { backend, definition } = this;
+    const cache = backend.names.cached(
+      definition,
+      () => new Map<CatalogObject, { size: number | undefined; rows: Row[] }>(),
+    );
+    const found: Row[] = [];
+    for (const object of objects) {
+      const size = backend.transaction.latest(heapOf(object.oid))?.size;
+      let known = cache.get(object);
+      if (!known || known.size !== size) {
+        known = { size, rows: this.#computed(() => definition.rowsOf!(backend, object)) };
+        cache.set(object, known);
+      }
+      for (const row of known.rows) found.push(row);
+    }
+    return found;
+  }
+}
+
+/** The rows of a relation that is not stored. */
+export function systemRows(backend: SystemContext, table: Table): ComputedRelation | undefined {
   const object = backend.catalog.find(table.oid);
   if (object?.kind === "sequence") {
-    return () =>
+    const all = () =>
       [backend.sequences.counter(object)].map(({ last, called }) => [int8Value(last), 0, called]);
+    return { all, find: all };
   }
   const definition = systemObjects().definitions.get(table.oid);
-  if (!definition) return undefined;
-  const columns = table.columns.map(({ name, type }) => ({
-    key: name === "oid" ? name : name.slice(definition.prefix?.length),
-    type: backend.catalog.type(type),
-  }));
-  const compute = () =>
-    withQuoting(backend, () => definition.rows?.(backend))?.map((row) =>
-      columns.map(({ key, type }) => toValue(row[key], type, table.kind === "table"))
-    ) ?? [];
-  if (!definition.cachedBy) return compute;
-  return () => {
-    const { names, database, transaction } = backend;
-    const versions = names.cached(definition, () => new WeakMap<object, Row[]>());
-    if (definition.cachedBy === "data" && transaction.writes.current.size > 0) return compute();
-    const version = definition.cachedBy === "data" ? database.forest! : definition;
-    if (!versions.has(version)) versions.set(version, compute());
-    return versions.get(version)!;
-  };
+  return definition && new SystemRelation(backend, table, definition);
 }

@@ -1,8 +1,22 @@
+import type { Catalog } from "../catalog/catalog.ts";
+import type { CatalogObject } from "../catalog/objects.ts";
 import type { Value } from "../types/mod.ts";
 import type { SystemContext } from "./context.ts";
 
 /** A row by column name, without the table's prefix. An array stands for a SQL array. */
 export type SystemRow = Record<string, Value | undefined>;
+
+/** Returns at least the objects that have a row with this value in a column. */
+export type Finder = (catalog: Catalog, value: Value) => readonly (CatalogObject | undefined)[];
+
+export const withOid: Finder = (catalog, oid) => [catalog.find(Number(oid))];
+export const withName: Finder = (catalog, name) => catalog.named(name as string);
+
+/** Finds the parts of one kind of the objects that `finder` finds. */
+export function partsOf(finder: Finder, kind: CatalogObject["kind"]): Finder {
+  return (catalog, value) =>
+    finder(catalog, value).flatMap((one) => one ? catalog.children(one.oid, kind) : []);
+}
 
 /** A relation whose rows are computed from the catalog when it is read. */
 export interface SystemTable {
@@ -17,10 +31,16 @@ export interface SystemTable {
   columns: string;
   /** Whether only superusers may read it. */
   restricted?: boolean;
-  /** If set, the rows are cached until definitions change, or until definitions or data do. */
-  cachedBy?: "definitions" | "data";
-  /** Absent for a kind of object that the engine does not have. */
+  /** If set, the result of `rows()` is cached until definitions change. */
+  cachedBy?: "definitions";
+  /** Absent for a kind of object that the engine does not have, and where `rowsOf()` gives the rows. */
   rows?(backend: SystemContext): SystemRow[];
+  /** The rows of an object that is not built in. They are cached until definitions or its own size change. */
+  rowsOf?(backend: SystemContext, object: CatalogObject): SystemRow[];
+  /** The rows that come before those. They are cached for as long as extensions and range types stay the same. */
+  builtinRows?(backend: SystemContext): SystemRow[];
+  /** The indexes of a relation with `rowsOf()`, by the full name of their column. */
+  keys?: Record<string, Finder>;
 }
 
 /** Stands in for `pg_node_tree`: the plain and the pretty text, of which `pg_get_expr` picks one. */
