@@ -29,8 +29,8 @@ export const CLASSES: Readonly<Record<string, { tuning?: string; refused?: strin
       max_adjacency_matrix_filters top_metrics_max_size analyze.max_token_count query.max_nested_depth
       highlight.max_analyzed_offset highlight.weight_matches_mode.enabled mapping.nested_fields.limit
       mapping.field_name_length.limit mapping.dimension_fields.limit`,
-    refused:
-      `mode=standard routing_path blocks.metadata=false blocks.search_only=false knn=false knn.*
+    refused: `default_pipeline final_pipeline hidden=false blocks.read=false
+      mode=standard routing_path blocks.metadata=false blocks.search_only=false knn=false knn.*
       append_only.enabled=false query_string.lenient=false query.parse.allow_unmapped_fields=true
       search.default_pipeline=_none ingestion_source.* remote_store.* derived_source.* time_series.*
       uuid provided_name creation_date* version.* format verified_before_close`,
