@@ -1,6 +1,6 @@
 import { callerClock } from "../_internal/time.ts";
 import { addOnUpdate, assignments, computed, nextVersion } from "./_assignments.ts";
-import { conditionOf, holdsByNothing, refuseExtra } from "./_conditions.ts";
+import { conditionOf, holdsByNothing } from "./_conditions.ts";
 import { event, type Executor } from "./_executor.ts";
 import { CheckedTemplate } from "./_foreign_values.ts";
 import { layOut, listOf, type Selection, type SelectionFields } from "./_mapper.ts";
@@ -221,7 +221,6 @@ export abstract class RowChange<Row> extends Change<Row> {
 
   /** Changes only the rows that meet this condition and those given before. */
   where(condition: Sql): this {
-    refuseExtra("where", arguments, 1);
     if (condition === undefined) return this;
     const { where } = this.#state;
     const given = conditionOf(condition, "where()");
@@ -230,20 +229,7 @@ export abstract class RowChange<Row> extends Change<Row> {
 
   /** Changes every row. */
   all(): this {
-    refuseExtra("all", arguments, 0);
     return this.next({ all: true });
-  }
-
-  /** Runs it; returns how many rows were updated or deleted. */
-  override async run(): Promise<number> {
-    refuseExtra("run", arguments, 0);
-    return await super.run();
-  }
-
-  /** Runs it; returns the rows that `returning()` asked for. */
-  override async find(): Promise<Row[]> {
-    refuseExtra("find", arguments, 0);
-    return await super.find();
   }
 
   /** Changes the row only if it still has this version; fails with code `stale` otherwise. */

@@ -2,9 +2,10 @@ import { columnOf } from "./_assignments.ts";
 import { refuseExtra } from "./_conditions.ts";
 import type { Executor } from "./_executor.ts";
 import { fieldsOf, type SelectionFields } from "./_mapper.ts";
-import { type ChangeState, RowChange } from "./change.ts";
+import { type ChangeState, type PreparedChange, RowChange } from "./change.ts";
 import { DatabaseError } from "./errors.ts";
 import type { ResultOf } from "./query.ts";
+import type { Sql } from "./sql.ts";
 import type { InferSelect, InferUpdate, TableBase, TableInfo } from "./table.ts";
 
 /**
@@ -42,6 +43,40 @@ export class Update<T extends TableBase, Row> extends RowChange<Row> {
   from(source: TableBase): Update<T, Row> {
     refuseExtra("from", arguments, 1);
     return this.withSource(source);
+  }
+
+  /** Updates only the rows that meet this condition and those given before. */
+  override where(condition: Sql): this {
+    refuseExtra("where", arguments, 1);
+    return super.where(condition);
+  }
+
+  /** Updates every row. */
+  override all(): this {
+    refuseExtra("all", arguments, 0);
+    return super.all();
+  }
+
+  /** Updates the row only if it still has this version; fails with code `stale` otherwise. */
+  override ifVersion(version: number): this {
+    return super.ifVersion(version);
+  }
+
+  /** Compiles the update for repeated use, with named placeholders open. */
+  override prepare(): PreparedChange<Row> {
+    return super.prepare();
+  }
+
+  /** Runs the update; returns how many rows were updated. */
+  override async run(): Promise<number> {
+    refuseExtra("run", arguments, 0);
+    return await super.run();
+  }
+
+  /** Runs the update; returns the updated rows that `returning()` asked for. */
+  override async find(): Promise<Row[]> {
+    refuseExtra("find", arguments, 0);
+    return await super.find();
   }
 
   /** Gives back the new rows. */
