@@ -12,3 +12,4 @@ export { BATCH_HEADER, isMark, LogWriter, provesLoss, readLog } from "./_log.ts"
 export type { Database } from "./database.ts";
 export { DatabaseNotFoundError, KvError, WriteError } from "./errors.ts";
 export type { Operation } from "./operation.ts";
+export { after } from "./_range.ts";

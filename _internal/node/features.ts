@@ -75,28 +75,6 @@ export const mapGroupBy = orElse(Map, "groupBy", <T, K>(items: Iterable<T>, key:
   return groups;
 });
 
-const CONTROL_ESCAPES: Readonly<Record<string, string>> = {
-  "\t": "t",
-  "\n": "n",
-  "\v": "v",
-  "\f": "f",
-  "\r": "r",
-};
-
-export const regExpEscape = orElse(
-  RegExp,
-  "escape",
-  (text: string) =>
-    text.replaceAll(/^[\da-zA-Z]|[\\^$.*+?()[\]{}|/,\-=<>#&!%:;@~'`"\s\p{Cs}]/gu, (character) => {
-      if ("\\^$.*+?()[]{}|/".includes(character)) return `\\${character}`;
-      const hex = character.charCodeAt(0).toString(16);
-      return `\\${
-        CONTROL_ESCAPES[character] ??
-          (hex.length > 2 ? `u${hex.padStart(4, "0")}` : `x${hex.padStart(2, "0")}`)
-      }`;
-    }),
-);
-
 interface Base64Options {
   alphabet?: "base64" | "base64url";
   omitPadding?: boolean;
@@ -176,15 +154,6 @@ class SetMethods<T> {
     return new Set(
       [...this.union(other)].filter((item) => this.#own.has(item) !== other.has(item)),
     );
-  }
-  isSubsetOf(other: Set<T>): boolean {
-    return [...this.#own].every((item) => other.has(item));
-  }
-  isSupersetOf(other: Set<T>): boolean {
-    return [...other.keys()].every((item) => this.#own.has(item));
-  }
-  isDisjointFrom(other: Set<T>): boolean {
-    return this.intersection(other).size === 0;
   }
 }
 

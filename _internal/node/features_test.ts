@@ -1,10 +1,6 @@
 // On Deno this pins the standard's results. On Node.js the build redirects each call to `features.ts`.
 import { assertEquals, assertThrows } from "@std/assert";
 
-Deno.test("RegExp.escape() escapes as the standard says", () => {
-  assertEquals(RegExp.escape("a-z.\n\u2028é"), "\\x61\\x2dz\\.\\n\\u2028é");
-});
-
 Deno.test("bytes become Base64 and hexadecimal digits, and come back", () => {
   const bytes = Uint8Array.of(0, 251, 255, 254, 1).subarray(1);
   assertEquals([bytes.toHex(), bytes.toBase64()], ["fbfffe01", "+//+AQ=="]);
@@ -22,7 +18,6 @@ Deno.test("the methods of sets keep the standard's order", () => {
   const [own, other] = [new Set([1, 2, 3]), new Set([3, 2])];
   assertEquals([...own.intersection(other)], [3, 2]);
   assertEquals([...own.symmetricDifference(new Set([4, 1]))], [2, 3, 4]);
-  assertEquals([own.isSupersetOf(other), own.isDisjointFrom(other)], [true, false]);
 });
 
 Deno.test("the methods of iterators are lazy, and close their source", () => {

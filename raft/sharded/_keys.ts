@@ -2,6 +2,8 @@
 import { Buffer } from "node:buffer";
 import type { Span } from "./store/contract.ts";
 
+export { after as successor } from "../../kv/internal.ts";
+
 export const EMPTY: Uint8Array = new Uint8Array(0);
 export const ALL_KEYS: Span = { start: EMPTY, end: EMPTY };
 
@@ -14,13 +16,6 @@ export function compare(a: Uint8Array, b: Uint8Array): number {
 /** A string that sorts as the key does, for maps. */
 export function textOf(key: Uint8Array): string {
   return Buffer.prototype.latin1Slice.call(key as Buffer, 0, key.length);
-}
-
-/** The first key after this one. */
-export function successor(key: Uint8Array): Uint8Array {
-  const next = new Uint8Array(key.length + 1);
-  next.set(key);
-  return next;
 }
 
 export function holds({ start, end }: Span, key: Uint8Array): boolean {

@@ -1,6 +1,7 @@
 import { existsSync, readdirSync } from "node:fs";
 import { join } from "@std/path";
 import { replaceContents } from "../../_internal/disk/replace_contents.ts";
+import { tryParseJson } from "../../_internal/is_json.ts";
 import { ListenError } from "../../_internal/net/listen_error.ts";
 import { checkOptions, integer, type OptionRules, pickOptions } from "../../_internal/options.ts";
 import { absolutePath } from "../../_internal/platform.ts";
@@ -47,13 +48,7 @@ interface Member {
 }
 
 function readJson(file: string): { version: number; members: Member[] } | undefined {
-  if (!existsSync(file)) return undefined;
-  const text = Deno.readTextFileSync(file);
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
+  return existsSync(file) ? tryParseJson(Deno.readTextFileSync(file)) : undefined;
 }
 
 /** Asks the stores' folders what a file of members that is missing or damaged would have said. */

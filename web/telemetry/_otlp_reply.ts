@@ -1,5 +1,6 @@
 /** One request to a collector, and the meaning of its response: OTLP, section "OTLP/HTTP Response". */
 import { Buffer } from "node:buffer";
+import { tryParseJson } from "../../_internal/is_json.ts";
 import { dropBody } from "../_headers.ts";
 
 const MAX_REDIRECTS = 5;
@@ -49,7 +50,9 @@ export async function postBatch(
 async function readReply(response: Response): Promise<OtlpReply> {
   const { ok, status, headers } = response;
   const text = await readStart(response);
-  const document = parseJson(text);
+  const document = tryParseJson<{ message?: unknown; partialSuccess?: Record<string, unknown> }>(
+    text,
+  );
   const partial = document?.partialSuccess;
   const isPage = /^\s*<(?:!doctype|html)/i.test(text);
   const rejected = Number(partial?.rejectedSpans ?? partial?.rejectedDataPoints);
@@ -77,14 +80,4 @@ async function readStart({ body }: Response): Promise<string> {
     // The status has arrived, and sending an accepted batch again would duplicate it.
   }
   return Buffer.concat(chunks).toString();
-}
-
-function parseJson(
-  text: string,
-): { message?: unknown; partialSuccess?: Record<string, unknown> } | null | undefined {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
 }

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { nativePath, readTextIfAny, removeFile, stat } from "../../_files.ts";
+import { readTextIfAny, removeFile, removeTree, stat } from "../../_files.ts";
 import type { Context } from "../context.ts";
 
 /** Forgets about a merge. */
@@ -15,11 +15,7 @@ export function removeMergeState(context: Context): void {
 
 /** Forgets what a sequence of picks or reverts has still to do. */
 export function removeSequence(context: Context): void {
-  try {
-    Deno.removeSync(nativePath(`${context.repo.paths.gitDir}/sequencer`), { recursive: true });
-  } catch (error) {
-    if (!(error instanceof Deno.errors.NotFound)) throw error;
-  }
+  removeTree(`${context.repo.paths.gitDir}/sequencer`);
 }
 
 /** Forgets about the commit that was picked or reverted, and the sequence if it was the last. */

@@ -1,4 +1,5 @@
 /** Finds the time that a line states, in the formats that programs commonly write. */
+import { tryParseJson } from "../../../_internal/is_json.ts";
 import { stripEscapes } from "../format_line.ts";
 import { findInJson } from "../logql/_fields.ts";
 import { monthOf, readBsdTime } from "../syslog/parse.ts";
@@ -121,12 +122,7 @@ export function readTimeField(text: string, nowMs: number, isUtc: boolean): Stam
 
 /** Parses a line that is a JSON object. */
 export function parseObject(line: string): Record<string, unknown> | undefined {
-  if (line[0] !== "{") return undefined;
-  try {
-    return JSON.parse(line);
-  } catch {
-    return undefined;
-  }
+  return line[0] === "{" ? tryParseJson(line) : undefined;
 }
 
 /**

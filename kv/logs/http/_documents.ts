@@ -3,6 +3,7 @@
  * stored as it was sent, so `| json` finds all its fields.
  */
 import { randomUUID } from "node:crypto";
+import { tryParseJson } from "../../../_internal/is_json.ts";
 import { type LabelList, setLabel } from "../../series/internal.ts";
 import { findInJson } from "../logql/_fields.ts";
 import type { Entry } from "../storage/_entry.ts";
@@ -31,11 +32,7 @@ function* linesOf(text: string): Generator<string, undefined> {
 }
 
 function parseDocument(line: string): Json | undefined {
-  try {
-    return /^\s*\{/.test(line) ? JSON.parse(line) : undefined;
-  } catch {
-    return undefined;
-  }
+  return /^\s*\{/.test(line) ? tryParseJson(line) : undefined;
 }
 
 /** Adds a line under the time and the host that its document states, if any. */
