@@ -15,6 +15,7 @@ import {
   type TokenHandler,
   TRUE,
 } from "./_scanner.ts";
+import type { ParseOptions } from "./parse.ts";
 
 export interface BuilderOptions {
   duplicateKeys?: "last" | "first" | "error" | "all";
@@ -179,4 +180,12 @@ export class Builder implements TokenHandler {
 
 function shorten(key: string): string {
   return key.length > 40 ? key.slice(0, 40) + "…" : key;
+}
+
+/** The fast parser does what the options ask for. */
+export function isPlain(options: ParseOptions): boolean {
+  return (options.dialect ?? "json") === "json" &&
+    (options.duplicateKeys ?? "last") === "last" &&
+    (options.numbers ?? "number") === "number" &&
+    (options.loneSurrogates ?? "allow") === "allow";
 }

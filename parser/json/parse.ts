@@ -1,7 +1,7 @@
 import { checkOptions } from "../../_internal/options.ts";
 import { POLICY } from "../internal.ts";
 import { PARSE } from "./_option_rules.ts";
-import { Builder } from "./_builder.ts";
+import { Builder, isPlain } from "./_builder.ts";
 import { FAILED, parseFast } from "./_fast.ts";
 import { revive } from "./_revive.ts";
 import { checkLength, scanAll } from "./_scan_all.ts";
@@ -97,14 +97,6 @@ function read(input: string | Uint8Array, options: ParseOptions): unknown {
   builder.scanner = new Scanner(builder, { ...options, byteOffsets: !isText });
   scanAll(builder.scanner, input);
   return builder.value;
-}
-
-/** The fast parser does what the options ask for. */
-export function isPlain(options: ParseOptions): boolean {
-  return (options.dialect ?? "json") === "json" &&
-    (options.duplicateKeys ?? "last") === "last" &&
-    (options.numbers ?? "number") === "number" &&
-    (options.loneSurrogates ?? "allow") === "allow";
 }
 
 const IGNORE_TOKENS: TokenHandler = { onToken() {} };

@@ -1,9 +1,9 @@
 import { checkOptions } from "../../_internal/options.ts";
-import { isPlain, type ParseOptions } from "./parse.ts";
+import type { ParseOptions } from "./parse.ts";
 import { POLICY } from "../internal.ts";
 import { PARSE_STREAM } from "./_option_rules.ts";
 import { turnIfDue } from "../../_internal/event_loop.ts";
-import { Builder } from "./_builder.ts";
+import { Builder, isPlain } from "./_builder.ts";
 import { FAILED, parsePrefix, prefixEnd, prefixEndUnits } from "./_fast.ts";
 import type { Comparable, Logical, Segment, Selector } from "./_path_syntax.ts";
 import { BytePush, BYTES_PER_UNIT, checkChunk, DEFAULT_MAX_DEPTH } from "./_push.ts";

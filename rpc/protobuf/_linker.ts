@@ -1,4 +1,5 @@
-import { join, type ProtoFile } from "./types.ts";
+import { join } from "./_names.ts";
+import type { ProtoFile } from "./types.ts";
 import type { Diagnostic, Span } from "../../parser/mod.ts";
 import type { ParsedFile } from "./_proto_parser.ts";
 import { keepComments } from "./_comments.ts";

@@ -26,3 +26,7 @@ export function freeFileName(
   for (let number = 2; isTaken(free); number++) free = name.replace(/(\.proto)?$/, `_${number}$1`);
   return free;
 }
+
+export function join(scope: string, name: string): string {
+  return scope === "" ? name : `${scope}.${name}`;
+}

@@ -6,7 +6,7 @@ import { childFeatures, type Features, fileFeatures } from "./_features.ts";
 import { fromJson, parseJsonText, toJson } from "./_json.ts";
 import type { JsonReadOptions, JsonValue, JsonWriteOptions } from "./_json_types.ts";
 import { hasConversion, messageOf } from "./_message_values.ts";
-import { jsonNameOf, methodNameOf } from "./_names.ts";
+import { join, jsonNameOf, methodNameOf } from "./_names.ts";
 import type { ProtobufReader } from "../../_internal/bytes/protobuf_reader.ts";
 import { attachUnknown, createReader } from "./_reader.ts";
 import { checkRequired, hasRequired } from "./_required.ts";
@@ -637,8 +637,4 @@ export class MethodType {
     const level = this.proto.options?.idempotencyLevel;
     return level === 1 ? "no_side_effects" : level === 2 ? "idempotent" : "unknown";
   }
-}
-
-export function join(scope: string, name: string): string {
-  return scope === "" ? name : `${scope}.${name}`;
 }
