@@ -3,6 +3,7 @@ import { turn, turnIfDue } from "../../_internal/event_loop.ts";
 import { logEntry } from "../../_internal/log.ts";
 import { checkOptions, either, truthy } from "../../_internal/options.ts";
 import { microtask } from "../../_internal/time.ts";
+import { standardized } from "./commands/client_values.ts";
 import type { EngineSession, QueryOptions, QueryResult, SessionOptions } from "./engine_session.ts";
 import { Prepared } from "./executor/prepared.ts";
 import { BATCH_ROWS, type QueryRun } from "./executor/query_run.ts";
@@ -182,7 +183,7 @@ export class LocalSession implements EngineSession {
 
   #prepare(sql: string, hasParams: boolean): Prepared[] {
     const { backend } = this;
-    const statements = parseStatements(sql);
+    const statements = parseStatements(standardized(backend, sql));
     if (statements.length > 1) {
       if (hasParams) {
         throw new SqlError("42601", "cannot insert multiple commands into a prepared statement");

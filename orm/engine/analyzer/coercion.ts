@@ -8,7 +8,7 @@ import { SqlError, unsupported } from "../sql_error.ts";
 import type { Expression } from "../syntax/ast.ts";
 import * as t from "../types/mod.ts";
 import type { AnalyzerContext } from "./context.ts";
-import { readLiteral } from "./literals.ts";
+import { checkCommitted, readLiteral } from "./literals.ts";
 import { rowOf } from "./rows.ts";
 import { located, type Scope } from "./scope.ts";
 
@@ -138,12 +138,13 @@ export function findConversion(
   return isTextual ? throughText(backend, source, target) : undefined;
 }
 
-/** Applies the constraints of the domains in a type, at any depth. */
+/** Applies the constraints of the domains in a type, and refuses uncommitted enum labels, at any depth. */
 export function constrain(backend: AnalyzerContext, type: t.Type, value: t.Value): t.Value {
   if (type.base) {
     return backend.domainCheck(type)(constrain(backend, type.base, value));
   }
-  if (value instanceof t.SqlRow) {
+  if (type.labels && value !== null) checkCommitted(backend, type, value as string);
+  else if (value instanceof t.SqlRow) {
     value.fields.forEach((field, i) => constrain(backend, field.type, value.values[i]!));
   } else if (value instanceof t.SqlArray && type.element) {
     for (const one of value.values) constrain(backend, type.element, one);
@@ -221,7 +222,7 @@ function convertType(
   context: Context,
   typmod: number,
 ): Expr | undefined {
-  if (expr.type.oid === type.oid) return expr;
+  if (expr.type.oid === type.oid || (type === t.anyarray && expr.type.element)) return expr;
   if (type.base) {
     const inner = tryCoerce(
       scope,

@@ -37,7 +37,8 @@ function inputContext({ analysis, backend }: Scope, dateStyle?: string): t.CallC
   };
 }
 
-function checkCommitted(
+/** @throws {SqlError} 55P04 if the transaction has added the label to its enum. */
+export function checkCommitted(
   { catalog, database }: AnalyzerContext,
   { oid, sqlName }: t.Type,
   label: string,

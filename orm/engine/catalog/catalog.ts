@@ -4,7 +4,9 @@ import { collect, find, type Tree } from "../storage/btree.ts";
 import type { Snapshot, TreeHandle } from "../storage/versions.ts";
 import type { Of } from "../syntax/ast.ts";
 import { quoteIfNeeded } from "../syntax/quote.ts";
+import { collated } from "../types/collation.ts";
 import type { TypeNames } from "../types/identity.ts";
+import { orderOfLocale } from "../types/locale.ts";
 import * as t from "../types/mod.ts";
 import { RangeFamily } from "../types/range.ts";
 import { systemTypes } from "./builtin_types.ts";
@@ -224,13 +226,17 @@ export class Catalog {
     };
   }
 
-  #family({ family: [range, multirange], subtype }: RangeType): RangeFamily {
+  #family({ family: [range, multirange], subtype, collation }: RangeType): RangeFamily {
     const names = [
       this.#typeNames(this.get(range)),
       this.#typeNames(this.get(multirange)),
     ] as const;
     if (!this.#families.has(range)) {
-      this.#families.set(range, new RangeFamily(names, this.type(subtype)));
+      const plain = this.type(subtype);
+      const bounds = collation
+        ? collated(plain, collation.name, orderOfLocale(collation.locale), false)
+        : plain;
+      this.#families.set(range, new RangeFamily(names, bounds));
     }
     return this.#families.get(range)!;
   }

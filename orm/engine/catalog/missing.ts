@@ -119,7 +119,7 @@ export const MISSING_NAMES = {
     oidvectorlt oidvectorne oidvectorsend on_pb on_pl on_ppath on_ps on_sb on_sl path_add
     path_add_pt path_contain_pt path_distance path_div_pt path_inter path_length path_mul_pt
     path_n_eq path_n_ge path_n_gt path_n_le path_n_lt path_npoints path_send path_sub_pt pclose
-    percent_rank pg_backup_start pg_backup_stop pg_char_to_encoding
+    percent_rank pg_backup_start pg_backup_stop
     pg_collation_actual_version pg_collation_for pg_column_compression pg_column_is_updatable
     pg_conf_load_time pg_config pg_control_checkpoint pg_control_init
     pg_control_recovery pg_copy_logical_replication_slot pg_copy_physical_replication_slot
@@ -323,10 +323,8 @@ const MISSING_COLUMNS: Record<string, string> = {
     scope_catalog scope_name scope_schema`,
   pg_amop: "amopmethod amoppurpose amopsortfamily",
   pg_amproc: "amproc",
-  pg_cursors: "creation_time is_binary statement",
   pg_matviews: "hasindexes",
   pg_partitioned_table: "partcollation partexprs",
-  pg_prepared_statements: "custom_plans from_sql generic_plans prepare_time",
   pg_rewrite: "ev_action ev_qual",
   pg_seclabels: "objname objnamespace objtype",
   pg_stat_ssl: "bits client_dn client_serial issuer_dn",

@@ -205,6 +205,8 @@ export type RangeType = Base<"range"> & {
   subtype: number;
   family: [number, number];
   constructors: string[];
+  /** The collation by which bounds are ordered. */
+  collation?: { name: string; locale: Locale } | undefined;
 };
 export type Domain = Base<"domain"> & { value: Column };
 

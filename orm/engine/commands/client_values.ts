@@ -2,15 +2,10 @@
 import { applyModifier, constrain, parseValue } from "../analyzer/coercion.ts";
 import type { AnalyzerContext } from "../analyzer/context.ts";
 import type { CatalogContext } from "../catalog/context.ts";
-import { baseType } from "../plan/expr.ts";
 import { unsupported } from "../sql_error.ts";
-import { decodeText } from "../syntax/lexer.ts";
-import { type SingleByteEncoding, singleByteEncoding } from "../types/encodings.ts";
-import { bytea, type Type, type Value } from "../types/mod.ts";
-
-export function clientEncoding(backend: CatalogContext): SingleByteEncoding | undefined {
-  return singleByteEncoding(backend.setting("client_encoding"));
-}
+import type { StateContext } from "../state/context.ts";
+import { decodeText, markEscapeStrings } from "../syntax/lexer.ts";
+import type { Type, Value } from "../types/mod.ts";
 
 export function decodeClientText(backend: CatalogContext, bytes: Uint8Array): string {
   // For a few ASCII characters, a decoder costs far more than the work.
@@ -18,16 +13,31 @@ export function decodeClientText(backend: CatalogContext, bytes: Uint8Array): st
     text += String.fromCharCode(bytes[i]!);
     if (++i === bytes.length) return text;
   }
-  return clientEncoding(backend)?.toText(bytes) ?? decodeText(bytes);
+  return backend.clientEncoding?.toText(bytes) ?? decodeText(bytes);
 }
 
-/** Text within a binary value is not converted, so such types need UTF-8. */
-export function checkBinary(backend: CatalogContext, type: Type): void {
+/** The messages and hints of `escape_string_warning`, by the character after the backslash. */
+const ESCAPE_WARNINGS: Record<string, [subject: string, hint: string]> = {
+  "'": ["\\'", "Use '' to write quotes in strings, or use the escape string syntax (E'...')."],
+  "\\": ["\\\\", "Use the escape string syntax for backslashes, e.g., E'\\\\'."],
+  other: ["escape", "Use the escape string syntax for escapes, e.g., E'\\r\\n'."],
+};
+
+/** A client's SQL in a form that means the same under any setting, as stored definitions need. */
+export function standardized(backend: StateContext, sql: string): string {
+  if (!sql.includes("\\") || backend.setting("standard_conforming_strings") === "on") return sql;
+  return markEscapeStrings(sql, (position, escaped) => {
+    if (backend.setting("escape_string_warning") === "off") return;
+    const [subject, hint] = ESCAPE_WARNINGS[escaped] ?? ESCAPE_WARNINGS.other!;
+    backend.notice("WARNING", "22P06", `nonstandard use of ${subject} in a string literal`, {
+      hint,
+      position,
+    });
+  });
+}
+
+export function checkBinary(type: Type): void {
   if (!type.send || !type.receive) throw unsupported(`the binary format of type ${type.sqlName}`);
-  if ("BDNT".includes(type.category) || baseType(type) === bytea || !clientEncoding(backend)) {
-    return;
-  }
-  throw unsupported(`the binary format of type ${type.sqlName} outside UTF8`);
 }
 
 export function decodeValue(
@@ -40,7 +50,7 @@ export function decodeValue(
   if (!binary || !bytes) {
     return parseValue(backend, type, bytes && decodeClientText(backend, bytes), typmod);
   }
-  checkBinary(backend, type);
+  checkBinary(type);
   return constrain(
     backend,
     type,

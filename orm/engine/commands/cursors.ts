@@ -12,7 +12,9 @@ import { needsBlock } from "./transactions.ts";
 
 export function* declareCursor(
   scope: Scope<CommandContext>,
-  { name, hold, scroll, query }: Of<Statement, "declare">,
+  { name, hold, scroll, binary, query, source = "" }: Of<Statement, "declare"> & {
+    source?: string;
+  },
   params: Row,
 ): Task {
   const { backend } = scope;
@@ -30,13 +32,9 @@ export function* declareCursor(
     compiled.fields.slice(0, columns.length),
     rowIds.map(({ table }) => table.oid),
     compiled.open([...params]),
-    hold,
-    scroll,
+    { sql: source, hold, scroll, binary },
   );
-  backend.cursors.set(name, cursor);
-  backend.transaction.onRollback(() =>
-    backend.cursors.get(name) === cursor && backend.cursors.delete(name)
-  );
+  backend.cursors.open(name, cursor);
   if (hold || !compiled.isStreamable) yield* cursor.readUpTo(Infinity);
 }
 
@@ -55,7 +53,7 @@ export function* fetch(
   const to = Math.max(0, Math.min(known + 1, origin + count));
   if (
     (to < from || to === from && mode !== "scan" && !move && from > 0 && from <= known) &&
-    !cursor.scroll
+    !cursor.traits.scroll
   ) {
     throw new SqlError("55000", "cursor can only scan forward", {
       hint: "Declare it with SCROLL option to enable backward scan.",

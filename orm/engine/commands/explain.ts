@@ -16,7 +16,7 @@ import type { CommandContext } from "./context.ts";
 export type { PlanNode };
 
 /** There are no buffers and no WAL records, and PostgreSQL too prints only counts above zero. */
-const OPTIONS = ["format", "analyze", "costs", "summary", "buffers", "wal", "verbose"];
+const OPTIONS = ["format", "analyze", "costs", "summary", "timing", "buffers", "wal", "verbose"];
 const AGGREGATES: Record<string, string> = { Sorted: "GroupAggregate", Hashed: "HashAggregate" };
 
 function title(
@@ -34,7 +34,8 @@ function lines(node: PlanNode): string[] {
     part("Parent Relationship", "", ": ") + title(node) + part("Index Name", " using ") +
     part("Relation Name", " on ") +
     part("Total Cost", "  (cost=") + part("Plan Rows", " rows=", ")") +
-    part("Actual Rows", " (actual rows=") +
+    ("Actual Rows" in node ? " (actual" : "") + part("Actual Total Time", " time=") +
+    part("Actual Rows", " rows=") +
     part("Actual Loops", " loops=", ")"),
     ...node.Output ? [`  Output: ${node.Output.join(", ")}`] : [],
     ...(["Index Cond", "Key", "Filter", "Sort Method"] as const).flatMap((key) =>
@@ -76,11 +77,14 @@ export function* explain(
   const time = analyze && option("summary", "on")
     ? (systemClock.monotonic() - start).toFixed(3)
     : undefined;
-  const root = new PlanDescriber(query.compiler, option("costs", "on")).describe(query.plan);
+  const { type } = fields[0]!;
+  const withTimes = option("timing", type === t.json ? "on" : "off");
+  const root = new PlanDescriber(query.compiler, option("costs", "on"), withTimes).describe(
+    query.plan,
+  );
   if (option("verbose", "off") && query.fields.length > 0) {
     root.Output = query.fields.map(({ name }) => name);
   }
-  const { type } = fields[0]!;
   const texts = type === t.json
     ? [JSON.stringify([{ Plan: root, "Execution Time": time && Number(time) }], null, 2)]
     : lines(root).concat(time ? `Execution Time: ${time} ms` : []);

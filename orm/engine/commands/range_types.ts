@@ -1,7 +1,9 @@
+import { localeOf } from "../catalog/collations.ts";
 import { SqlError, unsupported } from "../sql_error.ts";
 import type { Of } from "../syntax/ast.ts";
 import { truncateName } from "../syntax/lexer.ts";
 import type { Definition } from "../syntax/statement_ast.ts";
+import { isCollatable } from "../types/collation.ts";
 import { placeFor, saveObject } from "./catalog_changes.ts";
 import type { CommandContext } from "./context.ts";
 
@@ -13,6 +15,12 @@ export function createRange(backend: CommandContext, node: Of<Definition, "creat
   if (!subtype.compare || "PX".includes(subtype.category)) {
     throw new SqlError("42804", `range subtype cannot be ${subtype.sqlName}`);
   }
+  if (node.collation && !isCollatable(subtype)) {
+    throw new SqlError("42809", "range collation specified but subtype does not support collation");
+  }
+  const collation = node.collation === undefined
+    ? undefined
+    : { name: node.collation, locale: localeOf(backend, node.collation) };
   const derived = name.includes("range")
     ? name.replace("range", "multirange")
     : `${name}_multirange`;
@@ -25,6 +33,7 @@ export function createRange(backend: CommandContext, node: Of<Definition, "creat
       subtype: subtype.oid,
       family: [range.oid, multirange.oid],
       constructors: [range.name, multirange.name],
+      collation,
     });
   }
 }

@@ -305,6 +305,7 @@ function* dispatch(
           types,
         ),
       );
+      findPrepared(backend, statement.name).isFromSql = true;
       return "PREPARE";
     }
     case "deallocate":

@@ -1,3 +1,4 @@
+import { systemClock } from "../../../_internal/time.ts";
 import type { Scope } from "../analyzer/scope.ts";
 import type { Expr, Slot } from "../plan/expr.ts";
 import { type Plan, slotsWithin } from "../plan/plan.ts";
@@ -20,6 +21,8 @@ export interface Operator {
 export interface Usage {
   loops: number;
   rows: number;
+  /** The time in the node and those below it. */
+  ms: number;
   peakBytes: number;
   diskBytes: number;
 }
@@ -31,7 +34,7 @@ export class Compiler extends CodeBuilder {
   readonly usage = new Map<Plan, Usage>();
   /** The plan of each subquery, and a function that emits its evaluation. */
   readonly subqueries = new Map<Expr, { plan: Plan; emit(): Code }>();
-  /** Whether the loops and rows of each node are counted. */
+  /** Whether the loops, rows and time of each node are counted. */
   counts = false;
   /** Whether the code is that of a generator. */
   canPause = true;
@@ -78,9 +81,11 @@ export class Compiler extends CodeBuilder {
     const operator = this.backend.compileNode(this, plan);
     if (!this.counts) return operator;
     const usage = this.constant(this.#usageOf(plan));
+    const now = this.js`${systemClock}.monotonic()`;
+    const [start, stop] = [`${usage}.ms -= ${now};`, `${usage}.ms += ${now};`];
     return {
-      open: `${usage}.loops++; ${operator.open}`,
-      next: (end) => `${operator.next(end)} ${usage}.rows++;`,
+      open: `${usage}.loops++; ${start} ${operator.open} ${stop}`,
+      next: (end) => `${start} ${operator.next(`{ ${stop} ${end} }`)} ${stop} ${usage}.rows++;`,
     };
   }
 
@@ -154,7 +159,7 @@ export class Compiler extends CodeBuilder {
 
   #usageOf(plan: Plan | undefined): Usage {
     const usage = (plan && this.usage.get(plan)) ??
-      { loops: 0, rows: 0, peakBytes: 0, diskBytes: 0 };
+      { loops: 0, rows: 0, ms: 0, peakBytes: 0, diskBytes: 0 };
     if (plan) this.usage.set(plan, usage);
     return usage;
   }

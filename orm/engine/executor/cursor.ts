@@ -9,9 +9,18 @@ import { BATCH_ROWS, type QueryRun } from "./query_run.ts";
 import type { ResultField } from "./result.ts";
 import { RowStore, Workspace } from "./workspace.ts";
 
+/** How a cursor was declared. */
+export interface CursorTraits {
+  readonly sql: string;
+  readonly hold?: boolean;
+  readonly scroll?: boolean;
+  readonly binary?: boolean | undefined;
+}
+
 /** A cursor computes its rows on demand, and keeps them if it may go back. They are numbered from 1. */
 export class OpenCursor {
   position = 0;
+  readonly createdMicros: number;
   /** Whether a loop reads it, which nothing in its body can close. */
   isPinned = false;
   #store: RowStore;
@@ -20,13 +29,13 @@ export class OpenCursor {
 
   constructor(
     readonly backend: StateContext,
-    readonly fields: ResultField[],
+    readonly fields: readonly ResultField[],
     /** The OIDs of the tables whose row ids follow the fields. */
     readonly tables: number[],
-    readonly run: QueryRun,
-    readonly hold: boolean,
-    readonly scroll: boolean,
+    readonly run: Pick<QueryRun, "isDone" | "fetch" | "close">,
+    readonly traits: CursorTraits,
   ) {
+    this.createdMicros = backend.statementMicros;
     this.#store = new RowStore(new Workspace(backend));
   }
 
@@ -79,7 +88,7 @@ export class OpenCursor {
 
   moveTo(position: number): void {
     this.position = position;
-    if (this.scroll || position === 0 || position !== this.#known) return;
+    if (this.traits.scroll || position === 0 || position !== this.#known) return;
     const current = this.#at(position);
     this.#store = new RowStore(this.#store.workspace.clear());
     this.#store.push(current);
@@ -98,6 +107,12 @@ export class Cursors extends Map<string, OpenCursor> {
 
   newName(): string {
     return `<unnamed portal ${++this.#unnamed}>`;
+  }
+
+  /** Adds a cursor until the work that opened it is rolled back. */
+  open(name: string, cursor: OpenCursor): void {
+    this.set(name, cursor);
+    cursor.backend.transaction.onRollback(() => this.get(name) === cursor && this.delete(name));
   }
 
   require(name: string): OpenCursor {

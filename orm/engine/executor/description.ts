@@ -11,6 +11,7 @@ export interface PlanNode {
   "Node Type": string;
   "Join Type"?: string;
   Strategy?: string;
+  Operation?: string;
   "Parent Relationship"?: string;
   "Relation Name"?: string;
   "Index Name"?: string;
@@ -23,6 +24,8 @@ export interface PlanNode {
   "Total Cost"?: number;
   "Plan Rows"?: number;
   "Rows Scanned"?: number;
+  /** In milliseconds. */
+  "Actual Total Time"?: number;
   "Actual Rows"?: number;
   "Actual Loops"?: number;
   /** In kilobytes. */
@@ -55,6 +58,7 @@ const NODE_TYPES: Record<Plan["kind"], string> = {
   cteScan: "CTE Scan",
   modify: "ModifyTable",
 };
+const OPERATIONS = { insert: "Insert", update: "Update", delete: "Delete", nothing: "Merge" };
 const JOIN_TYPES = { inner: "Inner", left: "Left", semi: "Semi", anti: "Anti" };
 
 function subqueriesIn(expr: Expr): Of<Expr, "subquery">[] {
@@ -65,7 +69,11 @@ export class PlanDescriber {
   readonly #costs = new Map<Plan, Cost>();
   readonly #described = new Set<Expr>();
 
-  constructor(readonly compiler: Compiler, readonly withCosts: boolean) {}
+  constructor(
+    readonly compiler: Compiler,
+    readonly withCosts: boolean,
+    readonly withTimes = false,
+  ) {}
 
   /** Filters and projections are shown as part of the node below them. */
   describe(plan: Plan): PlanNode {
@@ -130,6 +138,8 @@ export class PlanDescriber {
         return this.#indexUse(plan);
       case "join":
         return inputs[1]!["Node Type"] === "Hash" && { "Node Type": "Hash Join" };
+      case "modify":
+        return { Operation: plan.merge ? "Merge" : OPERATIONS[plan.actions[0]!.kind] };
       case "fullJoin":
         return { "Join Type": "Full" };
       case "hash":
@@ -162,6 +172,8 @@ export class PlanDescriber {
     const usage = this.compiler.usage.get(plan);
     if (!usage || !this.compiler.counts) return {};
     return {
+      ...this.withTimes &&
+        { "Actual Total Time": Number((usage.ms / (usage.loops || 1)).toFixed(3)) },
       "Actual Rows": Math.round(usage.rows / (usage.loops || 1)),
       "Actual Loops": usage.loops,
       ...usage.peakBytes > 0 && { "Peak Memory Usage": Math.ceil(usage.peakBytes / 1024) },

@@ -28,6 +28,7 @@ import {
 import type { Type } from "../types/mod.ts";
 import { rowFunction } from "./compiler.ts";
 import type { ExecutorContext } from "./context.ts";
+import { entryBytes, isMeasured, MAX_BTREE_ENTRY_BYTES, MAX_ENTRY_BYTES } from "./entry_size.ts";
 import { sortWithPauses } from "./paused_sort.ts";
 
 const ENTRY_BYTES = 128;
@@ -115,6 +116,7 @@ export class IndexAccess implements TreeHandle<IndexEntry> {
    */
   readonly keptKeys: TreeHandle<Tuple> | undefined;
   readonly #table: Table;
+  readonly #hasLongKeys: boolean;
   /** How many of the first two keys are integers in JavaScript. */
   readonly #ranked: number;
   /** The order by the first n keys. */
@@ -151,6 +153,7 @@ export class IndexAccess implements TreeHandle<IndexEntry> {
         a.tuple.position - b.tuple.position;
     const [first, second] = this.keys.map(({ type }) => isNativelyOrdered(type));
     this.#ranked = !first ? 0 : second ? 2 : 1;
+    this.#hasLongKeys = index.method === "btree" && this.keys.some(({ type }) => isMeasured(type));
     this.#hash = rowHasher(this.keys);
     this.constraint = backend.catalog.children(index.parent, "constraint").find((one) =>
       ownsIndex(one) && one.index === index.oid
@@ -236,6 +239,30 @@ export class IndexAccess implements TreeHandle<IndexEntry> {
     throw this.#duplicate("duplicate key value violates unique constraint", key, "already exists");
   }
 
+  /** Fails for a new key that is too large for PostgreSQL's pages. */
+  checkSize(key: Row): void {
+    const size = this.#hasLongKeys ? entryBytes(this.keys, key) : 0;
+    if (size <= MAX_BTREE_ENTRY_BYTES) return;
+    if (size > MAX_ENTRY_BYTES) {
+      throw new SqlError(
+        "54000",
+        `index row requires ${size} bytes, maximum size is ${MAX_ENTRY_BYTES}`,
+      );
+    }
+    const { name } = this.index;
+    throw violation(
+      this.backend,
+      this.#table,
+      "54000",
+      `index row size ${size} exceeds btree version 4 maximum ${MAX_BTREE_ENTRY_BYTES} for index "${name}"`,
+      {
+        constraint: name,
+        hint:
+          "Values larger than 1/3 of a buffer page cannot be indexed.\nConsider a function index of an MD5 hash of the value, or use full text indexing.",
+      },
+    );
+  }
+
   /** Fails if the type of a key has no order. */
   checkKeyTypes(): void {
     const unordered = this.keys.find(({ type }) => !type.compare);
@@ -264,6 +291,8 @@ export class IndexAccess implements TreeHandle<IndexEntry> {
     const found: IndexEntry[] = [];
     for (let cursor = new Cursor(heap), tuple; (tuple = cursor.next());) {
       const key = knownKey?.(tuple) ?? this.keyOf(this.complete(tuple).values) ?? LEFT_OUT;
+      // Folders of earlier versions may hold larger keys.
+      if (!isLoading && !knownKey) this.checkSize(key);
       if (this.keptKeys) transaction.writes.put(this.keptKeys, keptKey(key, tuple));
       if (key.length > 0) { for (const entry of this.#entries(key, tuple)) found.push(entry); }
       check(0);

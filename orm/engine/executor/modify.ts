@@ -2,7 +2,7 @@
 // to insert, and `affected` the tuple that counts for the result.
 import { NULL } from "../analyzer/coercion.ts";
 import { checkReplicaIdentity } from "../catalog/publications.ts";
-import { evaluate, isConstant } from "../planner/folding.ts";
+import { evaluate, isConstant, unfoldedParts } from "../planner/folding.ts";
 import type { Action, Plan } from "../plan/plan.ts";
 import { SqlError } from "../sql_error.ts";
 import type { Of } from "../syntax/ast.ts";
@@ -93,8 +93,10 @@ class ModifyCompiler {
 
   #update(action: Action): Code {
     const { c } = this, { values } = action;
+    const assigned = Array.from(values.values(), (value) => c.optimizer.fold(value));
+    c.optimizer.unfolded.push(...unfoldedParts(assigned));
     return c.js`affected = yield* ${this.#writer}
-        .update(x.effects, old, ${[...values.keys()]}, ${c.row([...values.values()])});
+        .update(x.effects, old, ${[...values.keys()]}, ${c.row(assigned)});
       if (affected) { ${this.#check(action, "affected.values")} }`;
   }
 

@@ -35,8 +35,11 @@ function sameTypes(a: readonly ResultField[], b: readonly ResultField[]): boolea
 
 /** A parsed statement with its cached plan. */
 export class Prepared {
-  /** The text, for `pg_prepared_statements`. */
+  /** The text. This and the next three are what `pg_prepared_statements` shows. */
   sql = "";
+  preparedMicros = 0;
+  isFromSql = false;
+  runs = 0;
   #compiled: CompiledQuery | undefined;
   #fingerprint: Fingerprint | undefined;
   /** The columns that the client has been told. */
@@ -114,6 +117,7 @@ export class Prepared {
   /** A query that only reads may stop after `maxRows`, and then its result has `more`. */
   execute(params: Row = [], maxRows = Infinity): Task<Result> {
     const { statement, backend } = this, task = this.#run(params, maxRows);
+    this.runs++;
     if (!backend.catalog.tracksStatements || !statement?.source || UNTRACKED.has(statement.kind)) {
       return task;
     }
@@ -200,6 +204,7 @@ export function prepare(
     open: true,
   });
   prepared.sql = sql;
+  prepared.preparedMicros = backend.statementMicros;
   prepared.fixResultType();
   return prepared;
 }

@@ -2,10 +2,9 @@ import type { Relation } from "../analyzer/relations.ts";
 import { fieldsOf } from "../analyzer/rows.ts";
 import type { Scope } from "../analyzer/scope.ts";
 import type { Names } from "../catalog/names.ts";
-import type { Expr } from "../plan/expr.ts";
 import type { Plan } from "../plan/plan.ts";
 import type { Row, RowStream } from "../plan/rows.ts";
-import { evaluate, isConstant } from "../planner/folding.ts";
+import { evaluate, unfoldedParts } from "../planner/folding.ts";
 import type { Task } from "../state/wait.ts";
 import { Compiler } from "./compiler.ts";
 import type { ExecutorContext } from "./context.ts";
@@ -21,7 +20,6 @@ export class CompiledQuery {
   /** Whether it neither changes nor locks rows, and so may be left unfinished. */
   readonly isStreamable: boolean;
   readonly #names: Names;
-  readonly #unfolded: Expr[] = [];
   readonly #start: (execution: Execution) => RowStream;
 
   constructor(scope: Scope<ExecutorContext>, { plan, columns }: Relation, counted = false) {
@@ -37,7 +35,7 @@ export class CompiledQuery {
     this.plan = c.optimizer.optimize(plan);
     if (this.plan.kind === "project") {
       this.plan.exprs = this.plan.exprs.map((expr) => c.optimizer.fold(expr));
-      this.#unfolded = this.plan.exprs.filter((expr) => expr.kind === "call" && isConstant(expr));
+      c.optimizer.unfolded.push(...unfoldedParts(this.plan.exprs));
     }
     this.#start = c.link(c.subroutine(() => c.yieldEach(this.plan, exprs)));
   }
@@ -48,12 +46,13 @@ export class CompiledQuery {
       !this.compiler.optimizer.estimates.isStale();
   }
 
-  /** Throws the error of a constant column such as `1 / 0`, which PostgreSQL reports before execution. */
+  /** Throws the error of a constant such as `1 / 0`, which PostgreSQL reports before execution. */
   checkConstants(): void {
-    for (const expr of this.#unfolded) evaluate(expr);
+    for (const expr of this.compiler.optimizer.unfolded) evaluate(expr);
   }
 
   open(params: Row = []): QueryRun {
+    this.checkConstants();
     return new QueryRun(this.compiler.scope.analysis, this.#start, params);
   }
 

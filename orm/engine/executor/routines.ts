@@ -36,6 +36,15 @@ function checkResult(
   throw new SqlError(
     "42P13",
     `return type mismatch in function declared to return ${result.sqlName}`,
+    {
+      detail: !fields
+        ? "Function's final statement must be SELECT or INSERT/UPDATE/DELETE RETURNING."
+        : isRow(result)
+        ? undefined
+        : fields.length === 1
+        ? `Actual return type is ${fields[0]!.type.sqlName}.`
+        : "Final statement must return exactly one column.",
+    },
   );
 }
 

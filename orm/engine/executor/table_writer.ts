@@ -275,6 +275,7 @@ export class TableWriter {
   ): Task {
     const oldKey = old && index.storedKeyOf(old);
     const key = tuple && index.keyOf(tuple.values);
+    if (key && !index.sameKey(oldKey, key)) index.checkSize(key);
     const guard = exclusionGuard(index);
     guard?.announce();
     if (guard && key) {

@@ -3,7 +3,7 @@ import { createHash } from "node:crypto";
 import { SqlError } from "../sql_error.ts";
 import { bufferOf, bytesOf, concatBytes, decodeUtf8, encodeUtf8 } from "../types/binary.ts";
 import { decodeEscapes, decodeHex, encodeEscapes, encodeHex } from "../types/bytes.ts";
-import { encodingName, singleByteEncoding } from "../types/encodings.ts";
+import { encodingName, encodingOf } from "../types/encodings.ts";
 import { invalidParameter, raise } from "../types/errors.ts";
 import type { Exact } from "../types/exact.ts";
 import { characterCount } from "../types/text.ts";
@@ -45,7 +45,9 @@ function formatNamed(name: string): Codec {
 }
 
 function encodingNamed(name: string): Codec {
-  return singleByteEncoding(encodingName(name)) ?? { toText: decodeUtf8, toBytes: encodeUtf8 };
+  const known = encodingName(name);
+  if (!known) throw invalidParameter(`invalid encoding name "${name}"`);
+  return encodingOf(known) ?? { toText: decodeUtf8, toBytes: encodeUtf8 };
 }
 
 function checkIndex(index: Exact, count: number): number {

@@ -74,3 +74,19 @@ export function fold(expr: Expr, context: t.CallContext): Expr {
   const value = isKnown ? tryEvaluate(folded) : undefined;
   return value === undefined ? narrowed(folded, context) : constant(expr.type, value);
 }
+
+/**
+ * The constant calls within folded expressions. PostgreSQL computes them while it plans, so they fail even
+ * if no row is read. Those that a CASE or a parameter may guard are left to the execution.
+ */
+export function unfoldedParts(exprs: readonly Expr[]): Expr[] {
+  const parts = [];
+  for (const expr of exprs) {
+    if (expr.kind === "call" && isConstant(expr)) parts.push(expr);
+    else if (expr.type === t.bool && isComputable(expr, "param")) break;
+    else if (expr.kind === "call" || expr.kind === "and" || expr.kind === "or") {
+      parts.push(...unfoldedParts(expr.args));
+    }
+  }
+  return parts;
+}

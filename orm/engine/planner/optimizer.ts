@@ -19,8 +19,9 @@ import { factor, hashKeys, partition, readsAny, readsOnly, rejectsNulls } from "
 import type { PlannerContext } from "./context.ts";
 import { asSemiJoin, joinLists } from "./decorrelation.ts";
 import { Estimates } from "./estimates.ts";
-import { fold } from "./folding.ts";
 import { bestPath } from "./indexes.ts";
+import { fold, unfoldedParts } from "./folding.ts";
+import { bestRange } from "./indexes.ts";
 import { inlineCommonTables } from "./inlining.ts";
 import { CORRELATED_RUNS, JoinOrder, type JoinStep } from "./join_order.ts";
 import { ascending, deduplicated, grouped, limited, ordered } from "./ordering.ts";
@@ -59,6 +60,8 @@ function isJoinKey(condition: Expr, operands: Plan[], others: Expr[]): boolean {
 
 export class Optimizer {
   readonly estimates: Estimates;
+  /** The constant expressions that folding has left, since they fail. */
+  readonly unfolded: Expr[] = [];
   readonly #switches = new Map<PlannerSwitch, boolean>();
 
   constructor(readonly backend: PlannerContext) {
@@ -88,6 +91,9 @@ export class Optimizer {
     if ("conditions" in plan) {
       plan.conditions = plan.conditions.flatMap((one) => conjuncts(this.fold(one))).flatMap(factor)
         .filter((one) => one.kind !== "const" || one.value !== true);
+      if (!plan.conditions.some(({ kind }) => kind === "const")) {
+        this.unfolded.push(...unfoldedParts(plan.conditions));
+      }
     }
     if (plan.kind === "lock" || plan.kind === "modify") {
       plan.recheck = recheckOf(plan.inputs[0]!, plan.tuple);

@@ -49,3 +49,8 @@ export function describeStep(names: Names, routine: Routine, step: Step): string
   const line = routine.body.slice(0, step.pos! - 1).split("\n").length;
   return `PL/pgSQL function ${name} line ${line} at ${nameOf(step)}`;
 }
+
+/** The context of a notice, from the innermost call; nothing outside routines. */
+export function describeFrames(frames: readonly (() => string)[]): string | undefined {
+  return frames.map((describe) => describe()).reverse().join("\n") || undefined;
+}

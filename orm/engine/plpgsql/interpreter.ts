@@ -14,7 +14,7 @@ import { CASE_SUBJECT, type Declaration, type Step } from "./ast.ts";
 import { catches, conditionCode } from "./conditions.ts";
 import { openCursor, useCursor } from "./cursors.ts";
 import type { Environment, Typed } from "./environment.ts";
-import { addContext, describeStep } from "./error_context.ts";
+import { addContext, describeFrames, describeStep } from "./error_context.ts";
 import { passesOf } from "./loops.ts";
 
 /** A transfer of control that is on its way out to its target. */
@@ -25,6 +25,8 @@ export class Interpreter {
   readonly results: t.Value[] = [];
   readonly #found: number;
   #rowCount = 0;
+  /** The innermost statement that has started. */
+  #current: Step | undefined;
   /** The error that is being handled. */
   #error: SqlError | undefined;
   /** The latest error that has this call in its context. */
@@ -44,14 +46,26 @@ export class Interpreter {
     const { scheduler } = this.env.backend;
     if ((scheduler.fuel -= 8) < 0) yield* scheduler.pause();
     for (const step of steps) {
+      const outer = this.#current;
       try {
+        if (step.pos !== undefined) this.#current = step;
         const jump = yield* this.#step(step);
         if (jump) return jump;
       } catch (error) {
         if (error instanceof SqlError && step.pos !== undefined) this.#locate(error, step);
         throw error;
+      } finally {
+        this.#current = outer;
       }
     }
+  }
+
+  /** The lines of a context for the statement that is running. */
+  describePlace(): string {
+    const step = this.#current;
+    if (!step) return `PL/pgSQL function ${this.routine.name}`;
+    const place = describeStep(this.env.backend.names, this.routine, step);
+    return step.kind === "sql" && step.sql ? `SQL statement "${step.sql}"\n${place}` : place;
   }
 
   /** Names the innermost statement only. An error that RAISE throws again keeps its first place. */
@@ -281,13 +295,18 @@ export class Interpreter {
       : level === "warning"
       ? "01000"
       : "00000";
-    const report = [code, message ?? errcode ?? code, { ...rest, dataType }] as const;
+    const report = [code, message ?? errcode ?? code, {
+      ...rest,
+      dataType,
+      routine: "exec_stmt_raise",
+    }] as const;
     if (level === "exception") throw new SqlError(...report);
     backend.notice(level.toUpperCase(), ...report);
   }
 
   #diagnostic(item: string): Typed {
     if (item === "row_count") return [this.#rowCount, t.int8];
+    if (item === "pg_context") return [describeFrames(this.env.backend.frames)!, t.text];
     const { code, message, fields } = this.#error ?? {};
     const items = new Map(Object.entries({
       returned_sqlstate: code,

@@ -70,6 +70,7 @@ export function compileProgram(
     const env = new Environment(backend, plans, conflict);
     for (const { variable, argument } of parameters) env.declare(variable, args[argument]);
     const call = new Interpreter(env, routine, result, outputs);
+    backend.frames.push(() => call.describePlace());
     try {
       const jump = yield* call.run([root]);
       if (jump && jump.kind !== "return") {
@@ -86,6 +87,8 @@ export function compileProgram(
         });
       }
       throw error;
+    } finally {
+      backend.frames.pop();
     }
   };
 }

@@ -33,6 +33,7 @@ import type { Implementation, Registry, SqlFunction } from "../functions/mod.ts"
 import type { Expr } from "../plan/expr.ts";
 import type { Plan } from "../plan/plan.ts";
 import type { Row } from "../plan/rows.ts";
+import { describeFrames } from "../plpgsql/error_context.ts";
 import { compileProgram } from "../plpgsql/program.ts";
 import { SqlError, type SqlErrorFields } from "../sql_error.ts";
 import { CALLS_PER_SEGMENT, CallStack } from "../state/call_stack.ts";
@@ -54,6 +55,7 @@ import { systemFunctions, systemObjects } from "../system/builtin_objects.ts";
 import type { SystemContext } from "../system/context.ts";
 import { ObjectNames } from "../system/object_names.ts";
 import { systemRows } from "../system/system_rows.ts";
+import { type Encoding, encodingOf } from "../types/encodings.ts";
 import type { Field, Type, Value } from "../types/mod.ts";
 import type { Database } from "./database.ts";
 import { originOfCall } from "./origin.ts";
@@ -63,6 +65,7 @@ const PLAN_SETTINGS = [
   "search_path",
   "row_security",
   "quote_all_identifiers",
+  "standard_conforming_strings",
   "session_replication_role",
   "timezone",
   "datestyle",
@@ -99,6 +102,7 @@ export class Backend implements SystemContext {
   readonly replayLog = new ReplayLog();
   readonly prepared = new Map<string, Prepared>();
   readonly cursors = new Cursors();
+  readonly frames: (() => string)[] = [];
   readonly scheduler: Scheduler = new Scheduler(this);
   readonly memory: MemoryAccount = new MemoryAccount(this);
   readonly advisoryLocks: Lock[] = [];
@@ -212,6 +216,10 @@ export class Backend implements SystemContext {
     return this.names.catalog;
   }
 
+  get clientEncoding(): Encoding | undefined {
+    return encodingOf(this.settings.get("client_encoding"));
+  }
+
   /** Whether triggers and foreign keys are switched off. */
   get isReplica(): boolean {
     return this.setting("session_replication_role") === "replica";
@@ -246,7 +254,7 @@ export class Backend implements SystemContext {
       severity,
       code,
       message,
-      fields: { ...originOfCall(this.notice), ...fields },
+      fields: { ...originOfCall(this.notice), where: describeFrames(this.frames), ...fields },
     });
   }
 
@@ -528,7 +536,7 @@ export class Backend implements SystemContext {
 
   #endTransaction(): void {
     if (this.cursors.size > 0) {
-      this.cursors.forEach(({ hold }, name) => hold || this.cursors.delete(name));
+      this.cursors.forEach(({ traits }, name) => traits.hold || this.cursors.delete(name));
     }
     this.#transaction?.end();
     this.#transaction = undefined;

@@ -109,7 +109,6 @@ const DEFINITIONS = new Map(Object.entries<[string, Normalize?]>({
   default_with_oids: ["off", fixed],
   ...Object.fromEntries(PLANNER_SWITCHES.map((name) => [`enable_${name}`, ["on", flag]])),
   ...MEMORY_SETTINGS,
-  // It applies only where standard_conforming_strings is off.
   escape_string_warning: ["on", flag],
   extra_float_digits: ["1", (value) => /^(?:[0-3]|-\d|-1[0-5])$/.test(value) ? value : undefined],
   idle_in_transaction_session_timeout: ["0", duration],
@@ -142,7 +141,7 @@ const DEFINITIONS = new Map(Object.entries<[string, Normalize?]>({
   server_version_num: [`${BASE_VERSION}0000`],
   session_replication_role: ["origin", oneOf("origin", "replica", "local")],
   ssl: ["off"],
-  standard_conforming_strings: ["on", fixed],
+  standard_conforming_strings: ["on", flag],
   statement_timeout: ["0", duration],
   synchronize_seqscans: ["off", flag],
   synchronous_commit: [

@@ -199,3 +199,30 @@ export function tokenize(source: string): Token[] {
   tokens.push({ kind: "end", text: "", start: source.length, end: source.length });
   return tokens;
 }
+
+/**
+ * Marks as `E'…'` each plain string that has a backslash, which is how `standard_conforming_strings = off`
+ * reads it. `found` gets the position of each, and the character after its first backslash.
+ */
+export function markEscapeStrings(
+  source: string,
+  found: (position: number, escaped: string) => void,
+): string {
+  let marked = "";
+  for (let at = 0, end; at < source.length; at = end) {
+    const blank = match(BLANK, source, at);
+    if (blank) end = at + blank.length;
+    else if (source.startsWith("/*", at)) end = skipComment(source, at);
+    else if (source[at] !== "'") end = readToken(source, at).end;
+    else {
+      const [text, close] = scanQuoted(source, at, "e'");
+      end = close;
+      if (text.includes("\\")) {
+        found(at + 1, text[text.indexOf("\\") + 1]!);
+        marked += " E";
+      }
+    }
+    marked += source.slice(at, end);
+  }
+  return marked;
+}

@@ -6,11 +6,13 @@ import { typeName } from "./type_names.ts";
 /** The attributes after CREATE TYPE … AS RANGE. */
 export function rangeType(p: Parser, name: Name): Definition {
   let subtype: TypeName | undefined, multirange: Name | undefined;
+  let collation: string | undefined;
   p.tuple(() => {
-    p.refuse("subtype_opclass", "subtype_diff", "collation", "canonical");
+    p.refuse("subtype_opclass", "subtype_diff", "canonical");
     if (p.accept("subtype =")) subtype = typeName(p);
+    else if (p.accept("collation =")) collation = qualifiedName(p).name;
     else multirange = p.required("multirange_type_name =", qualifiedName);
   });
   if (!subtype) throw syntaxError('type attribute "subtype" is required');
-  return { kind: "createRange", name, subtype, multirange };
+  return { kind: "createRange", name, subtype, multirange, collation };
 }

@@ -314,7 +314,13 @@ export type Definition =
     ifNotExists: boolean;
     schema: string | undefined;
   }
-  | { kind: "createRange"; name: Name; subtype: TypeName; multirange: Name | undefined }
+  | {
+    kind: "createRange";
+    collation: string | undefined;
+    name: Name;
+    subtype: TypeName;
+    multirange: Name | undefined;
+  }
   | { kind: "createEnum"; name: Name; labels: string[] }
   | { kind: "createComposite"; name: Name; columns: ColumnDefinition[] }
   | { kind: "createDomain"; name: Name; definition: ColumnDefinition }
@@ -389,7 +395,14 @@ export type Statement =
     /** The options of an EXPLAIN before it. */
     explain?: Map<string, string>;
   }
-  | { kind: "declare"; name: string; hold: boolean; scroll: boolean; query: Query }
+  | {
+    kind: "declare";
+    name: string;
+    hold: boolean;
+    scroll: boolean;
+    binary?: boolean;
+    query: Query;
+  }
   | {
     kind: "fetch";
     name: string;

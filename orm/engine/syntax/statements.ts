@@ -179,14 +179,19 @@ function fetch(p: Parser, move: boolean): Statement {
 
 function declare(p: Parser): Statement {
   const name = identifier(p);
-  p.refuse("binary");
-  p.choose("insensitive", "asensitive");
-  const scroll = p.choose("scroll", "no scroll") !== "no scroll";
+  const options = new Set<string>();
+  for (let one; (one = p.choose("binary", "insensitive", "asensitive", "scroll", "no scroll"));) {
+    options.add(one);
+  }
+  if (options.has("scroll") && options.has("no scroll")) {
+    throw new SqlError("42P11", "cannot specify both SCROLL and NO SCROLL");
+  }
   p.expect("cursor");
   return {
     kind: "declare",
     name,
-    scroll,
+    binary: options.has("binary"),
+    scroll: !options.has("no scroll"),
     hold: p.choose("with hold", "without hold") === "with hold",
     query: p.required("for", query),
   };

@@ -12,7 +12,7 @@ import type { SystemContext } from "./context.ts";
 import { located } from "./pg_views.ts";
 import { nodeTree, type SystemTable } from "./system_table.ts";
 
-export const UTF8_ENCODING = 6;
+const UTF8_ENCODING = 6;
 const DEFAULT_TABLESPACE = 1663;
 const HIDDEN_PASSWORD = "********";
 

@@ -17,8 +17,8 @@ import { type Library, STABLE, STABLE_NULLABLE } from "../functions/library.ts";
 import { builtins, type Implementation } from "../functions/mod.ts";
 import { SqlError } from "../sql_error.ts";
 import { withQuoting } from "../syntax/quote.ts";
+import { ENCODING_NAMES, findEncodingName } from "../types/encodings.ts";
 import * as t from "../types/mod.ts";
-import { UTF8_ENCODING } from "./access_catalogs.ts";
 import { findBuiltin } from "./builtin_entries.ts";
 import { addressOf, PG_TYPE } from "./catalog_rows.ts";
 import type { SystemContext } from "./context.ts";
@@ -247,7 +247,12 @@ export function addCatalogFunctions(library: Library): void {
   );
   define(
     "pg_encoding_to_char(int4) -> name",
-    (_, encoding) => encoding === UTF8_ENCODING ? "UTF8" : "",
+    (_, encoding) => ENCODING_NAMES[encoding] ?? "",
+  );
+  library.scalar(
+    "pg_char_to_encoding(name) -> int4",
+    (name) => ENCODING_NAMES.indexOf(findEncodingName(name) ?? ""),
+    STABLE,
   );
   library.set(
     "pg_options_to_table(text[]) -> (option_name text, option_value text)",

@@ -227,7 +227,7 @@ export function collations({ catalog, names }: CatalogContext): Record<string, n
     const used = new Set(
       catalog.objects.filter(isTable).flatMap(({ columns }) =>
         columns.flatMap(({ collation }) => collation ?? [])
-      ),
+      ).concat(catalog.ranges.flatMap(({ collation }) => collation?.name ?? [])),
     );
     return {
       ...Object.fromEntries([...used].map((name, i) => [name, 15_000 + i])),

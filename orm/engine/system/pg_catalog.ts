@@ -210,8 +210,11 @@ export const CATALOGS: Record<string, SystemTable> = {
         ...RANGE_FAMILIES.map((
           { range, multirange, subtype },
         ) => [range.oid, multirange.oid, subtype.oid]),
-        ...backend.catalog.ranges.map(({ family, subtype }) => [...family, subtype]),
-      ].map(([typid, multitypid, subtype]) => ({
+        ...backend.catalog.ranges.map((
+          { family, subtype, collation },
+        ) => [...family, subtype, collation && rows.collations(backend)[collation.name]]),
+      ].map(([typid, multitypid, subtype, collation]) => ({
+        collation,
         typid,
         multitypid,
         subtype,

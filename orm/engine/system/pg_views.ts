@@ -237,11 +237,16 @@ export const SYSTEM_VIEWS: Record<string, SystemTable> = {
     rows: (backend) => settingNames().map((name) => settingRow(backend.settings, name)),
   },
   pg_prepared_statements: {
-    columns: "name,statement parameter_types:regtype[]",
+    columns: `name,statement prepare_time:timestamptz parameter_types:regtype[] from_sql:bool
+      generic_plans,custom_plans:int8`,
     rows: ({ prepared }) =>
       [...prepared].filter(([name]) => name).map(([name, one]) => ({
         name,
         statement: one.sql,
+        prepare_time: one.preparedMicros + UNIX_EPOCH,
+        from_sql: one.isFromSql,
+        generic_plans: one.runs,
+        custom_plans: 0,
         parameter_types: one.parameterTypes.map(({ oid }) => oid),
       })),
   },
@@ -257,12 +262,15 @@ export const SYSTEM_VIEWS: Record<string, SystemTable> = {
       })),
   },
   pg_cursors: {
-    columns: "name is_holdable,is_scrollable:bool",
+    columns: "name,statement is_holdable,is_binary,is_scrollable:bool creation_time:timestamptz",
     rows: ({ cursors }) =>
-      [...cursors].map(([name, { hold, scroll }]) => ({
+      [...cursors].map(([name, { traits, createdMicros }]) => ({
         name,
-        is_holdable: hold,
-        is_scrollable: scroll,
+        statement: traits.sql,
+        is_holdable: traits.hold ?? false,
+        is_binary: traits.binary ?? false,
+        is_scrollable: traits.scroll ?? false,
+        creation_time: createdMicros + UNIX_EPOCH,
       })),
   },
   pg_locks: {

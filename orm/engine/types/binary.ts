@@ -54,6 +54,16 @@ export function decodeUtf8(bytes: Uint8Array): string {
   }
 }
 
+/** Decodes the text within a binary form. */
+export function receiveText(bytes: Uint8Array, { clientEncoding }: CallContext): string {
+  return clientEncoding?.toText(bytes) ?? decodeUtf8(bytes);
+}
+
+/** Encodes the text within a binary form. */
+export function sendText(text: string, { clientEncoding }: CallContext): Uint8Array {
+  return clientEncoding?.toBytes(text) ?? encodeUtf8(text);
+}
+
 export class Reader {
   readonly #bytes: Buffer;
   #at = 0;
@@ -90,8 +100,8 @@ export class Reader {
     return this.#bytes.subarray(this.#take(length), this.#at);
   }
 
-  cstring(): string {
-    const text = decodeUtf8(this.bytes(this.#bytes.indexOf(0, this.#at) - this.#at));
+  cstring(context: CallContext): string {
+    const text = receiveText(this.bytes(this.#bytes.indexOf(0, this.#at) - this.#at), context);
     this.#take(1);
     return text;
   }
@@ -131,8 +141,8 @@ export class Writer {
     return this;
   }
 
-  cstring(text: string): this {
-    return this.bytes(encodeUtf8(text)).int(1, 0);
+  cstring(text: string, context: CallContext): this {
+    return this.bytes(sendText(text, context)).int(1, 0);
   }
 
   /** Writes an element or an attribute, with its length. */
@@ -182,9 +192,9 @@ export function versionedText<T extends Value>(
   parse: (text: string) => T,
   format: (value: T) => string,
 ): BinaryForm<T> {
-  return binaryForm((reader) => {
+  return binaryForm((reader, context) => {
     const version = reader.int(1);
     if (version !== 1) throw invalidBinary(`unsupported version number ${version}`);
-    return parse(decodeUtf8(reader.bytes()));
-  }, (writer, value) => writer.int(1, 1).bytes(encodeUtf8(format(value))));
+    return parse(receiveText(reader.bytes(), context));
+  }, (writer, value, context) => writer.int(1, 1).bytes(sendText(format(value), context)));
 }

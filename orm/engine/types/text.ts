@@ -1,7 +1,7 @@
 /** Character types. Lengths count code points, and the order is that of the `C` collation. */
 import { detach } from "../../../_internal/detach.ts";
 import { SqlError } from "../sql_error.ts";
-import { binaryForm, decodeUtf8, encodeUtf8 } from "./binary.ts";
+import { binaryForm, encodeUtf8, receiveText, sendText } from "./binary.ts";
 import { invalidParameter } from "./errors.ts";
 import { type Identity, identity, type TypeNames } from "./identity.ts";
 import { charactersOf } from "./room.ts";
@@ -82,8 +82,8 @@ export function stringType(
     ...id,
     parse,
     format: (value) => value,
-    receive: (bytes) => parse(decodeUtf8(bytes)),
-    send: encodeUtf8,
+    receive: (bytes, context) => parse(receiveText(bytes, context)),
+    send: sendText,
   };
 }
 

@@ -118,26 +118,31 @@ export function formatQuery({ root }: TsQuery): string {
   return root === undefined ? "" : formatNode(root, 0);
 }
 
-function receiveNode(reader: Reader, depth: number): QueryNode {
+function receiveNode(reader: Reader, context: CallContext, depth: number): QueryNode {
   if (depth > MAX_DEPTH) throw tooDeep();
   const [tag, code] = [reader.int(1), reader.int(1)];
   if (tag === 1 && code >> 4 === 0) {
-    return { kind: "term", weights: code, isPrefix: reader.int(1) !== 0, lexeme: reader.cstring() };
+    return {
+      kind: "term",
+      weights: code,
+      isPrefix: reader.int(1) !== 0,
+      lexeme: reader.cstring(context),
+    };
   }
   const kind = CODES[code - 1];
   if (tag !== 2 || kind === undefined) throw invalidBinary();
   const distance = kind === "phrase" ? reader.int(2) : 1;
-  const last = receiveNode(reader, depth + 1);
-  const operands = kind === "not" ? [last] : [receiveNode(reader, depth + 1), last];
+  const last = receiveNode(reader, context, depth + 1);
+  const operands = kind === "not" ? [last] : [receiveNode(reader, context, depth + 1), last];
   return operation(kind, operands, distance);
 }
 
-function sendNodes(writer: Writer, query: TsQuery): void {
+function sendNodes(writer: Writer, query: TsQuery, context: CallContext): void {
   const nodes = nodesOf(query);
   writer.int(4, nodes.length);
   for (const node of nodes) {
     if (node.kind === "term") {
-      writer.int(1, 1).int(1, node.weights).int(1, +node.isPrefix).cstring(node.lexeme);
+      writer.int(1, 1).int(1, node.weights).int(1, +node.isPrefix).cstring(node.lexeme, context);
     } else writer.int(1, 2).int(1, CODES.indexOf(node.kind) + 1);
     if (node.kind === "phrase") writer.int(2, node.distance);
   }
@@ -161,7 +166,9 @@ export const tsquery: Type<TsQuery> = {
   },
   format: formatQuery,
   ...binaryForm<TsQuery>(
-    (reader) => ({ root: reader.int(4) === 0 ? undefined : receiveNode(reader, 0) }),
+    (reader, context) => ({
+      root: reader.int(4) === 0 ? undefined : receiveNode(reader, context, 0),
+    }),
     sendNodes,
   ),
   compare: (a, b) => nodesOf(a).length - nodesOf(b).length || compareText(hashKey(a), hashKey(b)),

@@ -127,20 +127,20 @@ export const tsvector: Type<TsVector> = {
     return vectorOf(entries);
   },
   format,
-  ...binaryForm<TsVector>((reader) => {
+  ...binaryForm<TsVector>((reader, context) => {
     const entries: [string, Position[]][] = [];
     for (let count = reader.int(4); count > 0; count--) {
-      const lexeme = reader.cstring();
+      const lexeme = reader.cstring(context);
       const words = Array.from({ length: reader.int(2) }, () => reader.int(2));
       const positions = words.map((word) => ({ at: word & MAX_POSITION, weight: word >> 14 & 3 }));
       if (lexeme === "" || positions.some(({ at }) => at === 0)) throw invalidBinary();
       entries.push([lexeme, positions]);
     }
     return vectorOf(entries);
-  }, (writer, vector) => {
+  }, (writer, vector, context) => {
     writer.int(4, vector.size);
     for (const [lexeme, positions] of vector) {
-      writer.cstring(lexeme).int(2, positions.length);
+      writer.cstring(lexeme, context).int(2, positions.length);
       for (const { at, weight } of positions) writer.int(2, weight << 14 | at);
     }
   }),

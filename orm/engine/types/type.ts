@@ -1,4 +1,5 @@
 import type { Clock } from "../../../_internal/time.ts";
+import type { Encoding } from "./encodings.ts";
 
 /**
  * A SQL value, which is immutable; `null` is NULL. Its static type says how to read it: `boolean`; `number`
@@ -46,6 +47,8 @@ export type SearchDefinition =
 export interface CallContext {
   /** The current value of a setting by its lower-case name, as SHOW prints it. */
   setting(name: string): string;
+  /** The encoding of text within binary forms, unless it is UTF-8. */
+  readonly clientEncoding?: Encoding | undefined;
   /** The time of the engine. */
   readonly clock: Clock;
   /** The start of the transaction in microseconds since 1970. */

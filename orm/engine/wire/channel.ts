@@ -5,7 +5,7 @@ import { originOf } from "../session/origin.ts";
 import { SqlError } from "../sql_error.ts";
 import type { Notice } from "../state/client.ts";
 import { decodeText, MAX_NAME_BYTES } from "../syntax/lexer.ts";
-import type { SingleByteEncoding } from "../types/encodings.ts";
+import type { Encoding } from "../types/encodings.ts";
 
 const FIELD_CODES = {
   detail: "D",
@@ -38,7 +38,7 @@ export class Message {
     readonly bytes: Buffer,
     readonly start: number,
     readonly end: number,
-    readonly encoding?: SingleByteEncoding,
+    readonly encoding?: Encoding,
   ) {
     this.#at = start;
   }
@@ -99,7 +99,7 @@ export class Message {
 
 class EncodingWriter extends MessageWriter {
   /** The client's encoding, unless it is UTF-8. */
-  encoding: SingleByteEncoding | undefined;
+  encoding: Encoding | undefined;
 
   override text(value: string): void {
     if (this.encoding) this.append(this.encoding.toBytes(value));

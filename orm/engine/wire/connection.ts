@@ -4,14 +4,11 @@ import { ByteWriter } from "../../../_internal/bytes/byte_writer.ts";
 import { turnIfDue } from "../../../_internal/event_loop.ts";
 import type { Tracer } from "../../../_internal/trace/tracer.ts";
 import { rootScope } from "../analyzer/stored.ts";
-import { clientEncoding, decodeValue } from "../commands/client_values.ts";
+import { decodeValue, standardized } from "../commands/client_values.ts";
 import { copyTarget } from "../commands/copy.ts";
-import { BINARY_HEADER } from "../commands/copy_binary.ts";
 import { findPrepared, storePrepared } from "../commands/prepared_statements.ts";
+import { OpenCursor } from "../executor/cursor.ts";
 import { prepare, Prepared } from "../executor/prepared.ts";
-import { BATCH_ROWS } from "../executor/query_run.ts";
-import type { Result } from "../executor/result.ts";
-import type { Row } from "../plan/rows.ts";
 import type { EngineServerLimits } from "../server_limits.ts";
 import { Backend, toSqlError } from "../session/backend.ts";
 import type { Database } from "../session/database.ts";
@@ -22,7 +19,8 @@ import { displayName, type SettingsState } from "../state/settings.ts";
 import type { Task } from "../state/wait.ts";
 import { parseStatements } from "../syntax/statements.ts";
 import { BUFFER_BYTES, type Channel, type Message, protocolViolation } from "./channel.ts";
-import { binaryFlags, sendDescription, sendRow } from "./rows.ts";
+import { Portal } from "./portal.ts";
+import { binaryFlags, sendCopyData, sendDescription, writeRow } from "./rows.ts";
 import { traceStatement } from "./trace.ts";
 
 const STATUS = { idle: "I", block: "T", failed: "E" };
@@ -42,15 +40,6 @@ const REPORTED = [
   "timezone",
 ];
 
-interface Portal {
-  prepared: Prepared;
-  params: Row;
-  binary: readonly boolean[];
-  /** How many of the result's `rows` have been sent. */
-  sent: number;
-  result?: Result;
-}
-
 export interface ConnectionOptions {
   readonly limits: EngineServerLimits;
   readonly tracer?: Tracer | undefined;
@@ -59,12 +48,12 @@ export interface ConnectionOptions {
 /** A client that has logged in. */
 export class Connection {
   readonly backend: Backend;
-  readonly #portals = new Map<string, Portal>();
   readonly #plans = new RecentPlans();
   readonly #templates = new Templates();
   readonly #reported = new Map<string, string>();
   #reportedState: SettingsState | undefined;
   readonly #notifications: [number, string, string][] = [];
+  #unnamed: Portal | undefined;
   #backlogBytes = 0;
   #isIdle = false;
 
@@ -158,7 +147,7 @@ export class Connection {
 
   #ready(): void {
     const { backend, channel } = this;
-    channel.out.encoding = clientEncoding(backend);
+    channel.out.encoding = backend.clientEncoding;
     for (const name of backend.settings.state === this.#reportedState ? [] : REPORTED) {
       const value = backend.setting(name);
       if (this.#reported.get(name) !== value) {
@@ -175,7 +164,7 @@ export class Connection {
     this.#reportedState = backend.settings.state;
     backend.inImplicitBlock = false;
     this.#isIdle = backend.state === "idle";
-    if (backend.state !== "block") this.#portals.clear();
+    if (backend.state !== "block") this.#unnamed = undefined;
     this.#deliver();
     channel.send("Z", (out) => out.text(STATUS[backend.state]));
   }
@@ -211,19 +200,14 @@ export class Connection {
       backend.execute(backend.retrying(() => match.template.prepare(backend)));
     const prepared = planned instanceof Promise ? await planned : planned;
     if (match && prepared) {
-      const portal = { prepared, params: match.params, binary: [], sent: 0 };
+      const portal = new Portal(prepared, match.params);
       return this.#execute(portal, 0, { commits: true });
     }
-    const statements = this.#templates.parse(sql);
+    const statements = this.#templates.parse(standardized(backend, sql));
     backend.inImplicitBlock = statements.length > 1;
     if (statements.length === 0) channel.send("I");
     for (const statement of statements) {
-      const portal: Portal = {
-        prepared: new Prepared(backend, statement),
-        params: [],
-        binary: [],
-        sent: 0,
-      };
+      const portal = this.#simplePortal(new Prepared(backend, statement));
       await this.#execute(portal, 0, { commits: statement === statements.at(-1) });
     }
   }
@@ -241,7 +225,9 @@ export class Connection {
     const key = `${oids} ${backend.query = sql}`;
     const known = name === "" && backend.state !== "failed" && this.#plans.find(key);
     const prepared = known ||
-      await backend.run(() => prepare(backend, parseStatements(sql), sql, types));
+      await backend.run(() =>
+        prepare(backend, parseStatements(standardized(backend, sql)), sql, types)
+      );
     if (name === "" && !known) this.#plans.keep(key, prepared);
     storePrepared(this.backend, name, prepared);
     this.channel.send("1");
@@ -257,7 +243,7 @@ export class Connection {
       codes(),
     ];
     const prepared = findPrepared(backend, name);
-    if (portal !== "" && (this.#portals.has(portal) || backend.cursors.has(portal))) {
+    if (portal !== "" && backend.cursors.has(portal)) {
       throw new SqlError("42P03", `cursor "${portal}" already exists`);
     }
     backend.query = prepared.sql;
@@ -273,37 +259,56 @@ export class Connection {
       }
       prepared.checkPlan();
       const flags = binaryFlags(inputCodes, types.length);
-      this.#closePortal(portal);
-      this.#portals.set(portal, {
-        prepared,
-        binary,
-        sent: 0,
-        params: values.map((bytes, i) => decodeValue(backend, types[i]!, bytes, flags[i])),
-      });
+      const params = values.map((bytes, i) => decodeValue(backend, types[i]!, bytes, flags[i]));
+      this.#openPortal(portal, new Portal(prepared, params, binary));
     });
     this.channel.send("2");
   }
 
+  /** A portal with a name is among the session's cursors. */
+  #openPortal(name: string, portal: Portal): void {
+    const { backend } = this;
+    if (name === "") {
+      this.#unnamed?.close();
+      this.#unnamed = portal;
+      return;
+    }
+    const { prepared } = portal;
+    const cursor = new OpenCursor(backend, prepared.describe() ?? [], [], portal, {
+      sql: prepared.sql,
+    });
+    backend.cursors.open(name, cursor);
+  }
+
   #closePortal(name: string): void {
-    this.#portals.get(name)?.result?.more?.close();
-    this.#portals.delete(name);
-    this.backend.cursors.delete(name);
+    if (name !== "") return void this.backend.cursors.delete(name);
+    this.#unnamed?.close();
+    this.#unnamed = undefined;
   }
 
   /** A cursor of DECLARE is a portal too, which fetches its next `maxRows` rows. */
   #portal(name: string, maxRows = 0): Portal {
-    const { backend } = this, portal = this.#portals.get(name);
-    if (portal) return portal;
-    if (!backend.cursors.has(name)) throw new SqlError("34000", `portal "${name}" does not exist`);
+    const { backend } = this;
+    const source = name === "" ? this.#unnamed : backend.cursors.get(name)?.run;
+    if (source instanceof Portal) {
+      if (backend.state === "failed") source.prepared.describe();
+      return source;
+    }
     const count = maxRows > 0 ? maxRows : Infinity;
-    const prepared = new Prepared(backend, {
-      kind: "fetch",
-      name,
-      mode: "scan",
-      count,
-      move: false,
-    });
-    return { prepared, params: [], binary: [], sent: 0 };
+    const fetch = new Prepared(backend, { kind: "fetch", name, mode: "scan", count, move: false });
+    // In a failed transaction this throws, as it would for a portal that the failure has closed.
+    fetch.describe();
+    if (!source) throw new SqlError("34000", `portal "${name}" does not exist`);
+    return this.#simplePortal(fetch);
+  }
+
+  /** Without a Bind message, only a cursor declared BINARY gives binary rows. */
+  #simplePortal(prepared: Prepared): Portal {
+    const { statement } = prepared;
+    const cursor = statement?.kind === "fetch"
+      ? this.backend.cursors.get(statement.name)
+      : undefined;
+    return new Portal(prepared, [], cursor?.traits.binary ? cursor.fields.map(() => true) : []);
   }
 
   #describe(kind: string, name: string): void {
@@ -345,20 +350,14 @@ export class Connection {
   /** Returns the number of rows sent. */
   *#run(portal: Portal, limit: number, simple?: { commits: boolean }): Task<number> {
     const { backend, channel } = this;
-    const { fields, copy } = portal.result ??= yield* portal.prepared.execute(
-      portal.params,
-      Math.min(limit, BATCH_ROWS),
-    );
-    channel.out.encoding = clientEncoding(backend);
-    if (simple && fields) sendDescription(channel, fields);
+    const { fields, copy } = portal.result ?? (yield* portal.refill(limit));
+    channel.out.encoding = backend.clientEncoding;
+    if (simple && fields) sendDescription(channel, fields, portal.binary);
     if (copy) this.#startCopy("H", copy.fields.length, copy.binary);
-    if (copy?.binary) {
-      portal.binary = copy.fields.map(() => true);
-      channel.send("d", (out) => out.append(BINARY_HEADER));
-    }
+    if (copy?.binary) portal.binary = copy.fields.map(() => true);
     if (copy?.header) channel.send("d", (out) => out.text(copy.header!));
     const sent = yield* this.#sendRows(portal, limit);
-    if (copy?.binary) channel.send("d", (out) => out.u16(-1));
+    if (copy?.binary) sendCopyData(channel, sent, (out) => out.u16(-1));
     if (copy) channel.send("c");
     if (simple?.commits) yield* backend.finish();
     return sent;
@@ -370,19 +369,21 @@ export class Connection {
     const result = portal.result!, { fields, copy, more } = result;
     let sent = 0;
     for (; sent < limit; sent++) {
-      if (more && portal.sent === result.rows.length) {
-        result.rows = yield* more.fetch(Math.min(limit - sent, BATCH_ROWS));
-        portal.sent = 0;
-      }
-      if (portal.sent === 0 && result.rows.length > 0 && backend.durability) {
+      if (more && portal.taken === result.rows.length) yield* portal.refill(limit - sent);
+      if (portal.taken === 0 && result.rows.length > 0 && backend.durability) {
         yield* backend.wait(backend.durability);
       }
       backend.deliverNotices();
-      if (portal.sent === result.rows.length) break;
-      const row = result.rows[portal.sent++]!;
-      if (copy?.binary) sendRow(channel, backend, copy.fields, portal.binary, row, "d");
-      else if (copy) channel.send("d", (out) => out.text(copy.line(row)));
-      else sendRow(channel, backend, fields!, portal.binary, row);
+      if (portal.taken === result.rows.length) break;
+      const row = result.rows[portal.taken++]!;
+      if (copy?.binary) {
+        sendCopyData(
+          channel,
+          sent,
+          (out) => writeRow(out, backend, copy.fields, portal.binary, row),
+        );
+      } else if (copy) channel.send("d", (out) => out.text(copy.line(row)));
+      else channel.send("D", (out) => writeRow(out, backend, fields!, portal.binary, row));
       if (channel.out.length > BUFFER_BYTES) yield* backend.wait(channel.drain());
     }
     return sent;

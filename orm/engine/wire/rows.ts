@@ -1,5 +1,7 @@
 // Values and row descriptions in the text and binary formats.
+import type { MessageWriter } from "../../postgres/internal.ts";
 import { checkBinary } from "../commands/client_values.ts";
+import { BINARY_HEADER } from "../commands/copy_binary.ts";
 import type { ResultField } from "../executor/result.ts";
 import { baseType } from "../plan/expr.ts";
 import type { Row } from "../plan/rows.ts";
@@ -40,24 +42,33 @@ export function sendDescription(
   });
 }
 
-export function sendRow(
-  channel: Channel,
+export function writeRow(
+  out: MessageWriter,
   backend: Backend,
   fields: readonly ResultField[],
   binary: readonly boolean[],
   row: Row,
-  type: "D" | "d" = "D",
 ): void {
-  channel.send(type, (out) => {
-    out.u16(row.length);
-    row.forEach((value, i) => {
-      const { type } = fields[i]!;
-      if (value === null) out.u32(-1);
-      else if (!binary[i]) out.sizedText(type.format(value, backend));
-      else {
-        checkBinary(backend, type);
-        out.sizedBytes(type.send!(value, backend));
-      }
-    });
+  out.u16(row.length);
+  row.forEach((value, i) => {
+    const { type } = fields[i]!;
+    if (value === null) out.u32(-1);
+    else if (!binary[i]) out.sizedText(type.format(value, backend));
+    else {
+      checkBinary(type);
+      out.sizedBytes(type.send!(value, backend));
+    }
+  });
+}
+
+/** Sends a row or the trailer of a binary COPY. Drivers expect the header in the first such message. */
+export function sendCopyData(
+  channel: Channel,
+  rowsBefore: number,
+  write: (out: MessageWriter) => void,
+): void {
+  channel.send("d", (out) => {
+    if (rowsBefore === 0) out.append(BINARY_HEADER);
+    write(out);
   });
 }

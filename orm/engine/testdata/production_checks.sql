@@ -1,0 +1,34 @@
+-- What PostgreSQL refuses although the engine could do it.
+\set VERBOSITY terse
+create function noise(n int) returns text language sql as $$ select string_agg(md5(g::text), '') from generate_series(1, n) g $$;
+create table k (id int8, s text, b bytea, unique (s));
+create index pair on k (id, b);
+insert into k (s) values (noise(84)), (repeat('a', 100000)), (repeat(noise(10), 100));
+insert into k (s) values (noise(85));
+insert into k (s) values (noise(300));
+insert into k (s) values (repeat(noise(20), 500));
+insert into k (s) values (repeat('é' || noise(3), 3000));
+insert into k (id, b) values (1, noise(90)::bytea);
+update k set s = noise(100) where length(s) = 100000;
+create table long_texts as select noise(100) s;
+create index on long_texts (s);
+create index on long_texts using hash (s);
+create index on long_texts (md5(s));
+create table t (v varchar(2), n int);
+update t set v = 'toolong';
+update t set n = n + 1 / 0;
+select * from t where 1 / 0 = 1;
+select n + 2147483647 * 2 from t;
+select * from t where false and 1 / 0 = 1;
+select case when false then 1 / 0 end from t;
+select 1 from (select 1 / 0 from t) s;
+create type mood as enum ('a');
+create table m (s text, x mood);
+insert into m values ('b');
+begin;
+alter type mood add value 'b';
+savepoint added;
+update m set x = s::mood;
+rollback to added;
+select '{b}'::mood[];
+rollback;

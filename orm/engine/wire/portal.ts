@@ -1,0 +1,46 @@
+import type { Prepared } from "../executor/prepared.ts";
+import { BATCH_ROWS } from "../executor/query_run.ts";
+import type { Result } from "../executor/result.ts";
+import type { Row } from "../plan/rows.ts";
+import type { Task } from "../state/wait.ts";
+
+/** A statement with its arguments, whose rows are taken in parts: by Execute, or by FETCH if it has a name. */
+export class Portal {
+  result: Result | undefined;
+  /** How many of the result's `rows` have been taken. */
+  taken = 0;
+
+  /** `binary` tells for each column whether it is sent in the binary format. */
+  constructor(
+    readonly prepared: Prepared,
+    public params: Row = [],
+    public binary: readonly boolean[] = [],
+  ) {}
+
+  get isDone(): boolean {
+    const { result } = this;
+    return result !== undefined && this.taken === result.rows.length &&
+      (result.more?.isDone ?? true);
+  }
+
+  /** Computes up to `maxRows` further rows, if all earlier ones have been taken. */
+  *refill(maxRows: number): Task<Result> {
+    const count = Math.min(maxRows, BATCH_ROWS);
+    if (!this.result) return this.result = yield* this.prepared.execute(this.params, count);
+    if (this.result.more && this.taken === this.result.rows.length) {
+      this.result.rows = yield* this.result.more.fetch(count);
+      this.taken = 0;
+    }
+    return this.result;
+  }
+
+  *fetch(maxRows: number): Task<Row[]> {
+    const rows = (yield* this.refill(maxRows)).rows.slice(this.taken, this.taken + maxRows);
+    this.taken += rows.length;
+    return rows;
+  }
+
+  close(): void {
+    this.result?.more?.close();
+  }
+}
