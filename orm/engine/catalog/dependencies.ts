@@ -73,7 +73,9 @@ function directNeeds(catalog: Catalog, object: CatalogObject): Address[] {
         ...object.keys.flatMap((key) => extensions(extensionOfClass(key.operatorClass))),
       ];
     case "extension":
-      return extensions(EXTENSIONS.get(object.name)?.requires);
+      return (object.requires ?? EXTENSIONS.get(object.name)?.requires ?? []).flatMap((name) =>
+        extensions(name)
+      );
     case "statistics object":
       return [[object.table], ...columns(object.keys, object.table)];
     case "publication member":

@@ -4,11 +4,23 @@ export interface Extension {
   version: string;
   /** The comment that PostgreSQL gives it, which dumps repeat. */
   comment: string;
-  requires?: string;
+  requires?: string[];
+  /** The schema that it must be installed in. */
+  schema?: string | undefined;
+  needsSuperuser?: boolean;
   /** The statements that create those of its members which are not built in. */
   script?: string;
   /** The operator classes that it adds. They are hints, like all others. */
   operatorClasses?: string[];
+}
+
+/** `crosstab2()` and its like, each with the type of its rows. */
+function crosstabScript(count: number): string {
+  const categories = Array.from({ length: count }, (_, i) => `category_${i + 1} text`);
+  const columns = `(row_name text, ${categories.join(", ")})`;
+  return `CREATE TYPE tablefunc_crosstab_${count} AS ${columns};
+    CREATE FUNCTION crosstab${count}(text) RETURNS SETOF tablefunc_crosstab_${count} STABLE STRICT
+    BEGIN ATOMIC SELECT * FROM crosstab($1) AS pivot ${columns}; END`;
 }
 
 export const EXTENSIONS = new Map(Object.entries<Extension>({
@@ -23,8 +35,9 @@ export const EXTENSIONS = new Map(Object.entries<Extension>({
   earthdistance: {
     version: "1.1",
     comment: "calculate great-circle distances on the surface of the Earth",
-    requires: "cube",
+    requires: ["cube"],
   },
+  fuzzystrmatch: { version: "1.1", comment: "determine similarities and distance between strings" },
   hstore: {
     version: "1.8",
     comment: "data type for storing sets of (key, value) pairs",
@@ -35,6 +48,7 @@ export const EXTENSIONS = new Map(Object.entries<Extension>({
     comment: "functions, operators, and index support for 1-D arrays of integers",
     operatorClasses: ["gin__int_ops", "gist__int_ops", "gist__intbig_ops"],
   },
+  isn: { version: "1.2", comment: "data types for international product numbering standards" },
   ltree: {
     version: "1.2",
     comment: "data type for hierarchical tree-like structures",
@@ -56,6 +70,11 @@ export const EXTENSIONS = new Map(Object.entries<Extension>({
   },
   pgcrypto: { version: "1.3", comment: "cryptographic functions" },
   plpgsql: { version: "1.0", comment: "PL/pgSQL procedural language" },
+  tablefunc: {
+    version: "1.0",
+    comment: "functions that manipulate whole tables, including crosstab",
+    script: [2, 3, 4].map(crosstabScript).join(";"),
+  },
   unaccent: {
     version: "1.1",
     comment: "text search dictionary that removes accents",

@@ -208,6 +208,10 @@ export type RangeType = Base<"range"> & {
   /** The collation by which bounds are ordered. */
   collation?: { name: string; locale: Locale } | undefined;
 };
+/** Only one that was read from files has `version` and `requires`; those of the others are built in. */
+export type InstalledExtension =
+  & Base<"extension">
+  & Optional<{ version: string; requires: string[] }>;
 export type Domain = Base<"domain"> & { value: Column };
 
 /** The keys of `settings` are the OIDs of the databases that they are for, or 0 for any. */
@@ -293,7 +297,7 @@ export type CatalogObject =
   | SearchObject
   | Base<"default privileges"> & { on: AclClass }
   | Base<"schema">
-  | Base<"extension">;
+  | InstalledExtension;
 
 export function isTable(object: CatalogObject): object is Table {
   return "columns" in object && object.parent === 0;

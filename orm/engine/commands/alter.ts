@@ -8,6 +8,7 @@ import {
   type CatalogObject,
   type EventTrigger,
   type Index,
+  type InstalledExtension,
   isOfKind,
   isRelation,
   isTable,
@@ -363,7 +364,7 @@ export function alter(
   ) throw wrongKind(object, reference.kind);
   const [first] = alterations;
   if (first?.kind === "updateExtension") {
-    return updateExtension(backend, object.name, first.version);
+    return updateExtension(backend, object as InstalledExtension, first.version);
   }
   const mode = alterationLock(object, alterations);
   claimTable(backend, object, "ALTER TABLE", mode);

@@ -167,11 +167,7 @@ function define(
     case "createSchema":
       return createSchema(backend, node);
     case "createExtension":
-      return createExtension(
-        backend,
-        node,
-        (member) => backend.complete(perform(rootScope(backend), member, [])),
-      );
+      return createExtension(backend, node);
     case "createCollation":
       return createCollation(backend, node);
     case "createStatistics":

@@ -1,15 +1,17 @@
 // CREATE and ALTER EXTENSION.
-import type { CatalogObject } from "../catalog/objects.ts";
+import { type InstalledExtension, PG_CATALOG } from "../catalog/objects.ts";
 import { quoteIdentifier } from "../syntax/quote.ts";
 import { parseStatements } from "../syntax/statements.ts";
 import { trigger } from "../types/mod.ts";
-import { EXTENSIONS } from "../catalog/extensions.ts";
+import { type Extension, EXTENSIONS } from "../catalog/extensions.ts";
 import { insufficientPrivilege } from "../catalog/rights.ts";
+import { Prepared } from "../executor/prepared.ts";
 import { SqlError, unsupported } from "../sql_error.ts";
 import type { Of } from "../syntax/ast.ts";
-import type { Definition, Statement } from "../syntax/statement_ast.ts";
+import type { Definition } from "../syntax/statement_ast.ts";
 import { placeFor, saveObject, skipping } from "./catalog_changes.ts";
 import type { CommandContext } from "./context.ts";
+import { ExtensionFiles } from "./extension_files.ts";
 
 /** The trigger function of the extension `moddatetime`. */
 const STAMP_TIME = `BEGIN
@@ -22,23 +24,41 @@ const STAMP_TIME = `BEGIN
   RETURN jsonb_populate_record(NEW, jsonb_build_object(TG_ARGV[0], now()));
 END`;
 
+/** The extensions that can be installed: the engine's own, and those in its readable folders. */
+export function availableExtensions(backend: CommandContext): Map<string, Extension> {
+  const all = new Map(EXTENSIONS);
+  for (const [name, files] of ExtensionFiles.list(backend)) {
+    if (!all.has(name)) all.set(name, files.describe());
+  }
+  return all;
+}
+
+/** The version of an extension that is installed. */
+export function installedVersion({ name, version }: InstalledExtension): string | undefined {
+  return version ?? EXTENSIONS.get(name)?.version;
+}
+
 /** Runs an extension's script in its schema, and marks the objects that it creates as members. */
 function createMembers(
   backend: CommandContext,
-  extension: Of<CatalogObject, "extension">,
+  extension: InstalledExtension,
   script: string,
-  define: (member: Definition) => void,
 ): void {
-  const path = quoteIdentifier(backend.catalog.get(extension.schema).name);
   const before = backend.catalog;
+  const path = [extension, ...extension.requires?.map((name) => before.extension(name)!) ?? []]
+    .filter((one) => one === extension || one.schema !== PG_CATALOG)
+    .map(({ schema }) => quoteIdentifier(before.get(schema).name));
   const leave = backend.settings.enter({
     ...extension,
     securityDefiner: false,
-    settings: [["search_path", path]],
+    settings: [["search_path", path.join(", ")], ["check_function_bodies", "off"], [
+      "client_min_messages",
+      "warning",
+    ]],
   });
   try {
-    for (const statement of parseStatements(script)) {
-      define((statement as Of<Statement, "definition">).definition);
+    for (const statement of parseStatements(script.replaceAll("@extschema@", () => path[0]!))) {
+      backend.complete(new Prepared(backend, statement).runNested([]));
     }
   } finally {
     leave();
@@ -48,39 +68,68 @@ function createMembers(
   }
 }
 
+function findFiles(backend: CommandContext, name: string): ExtensionFiles {
+  const files = ExtensionFiles.list(backend).get(name);
+  if (files) return files;
+  const error = unsupported(`extension "${name}"`);
+  error.fields.hint =
+    `If it is written in SQL, list the folder of ${name}.control in the engine's readableFolders option, or with --folder.`;
+  throw error;
+}
+
+function checkCreatable(
+  { names: { rights, shared } }: CommandContext,
+  name: string,
+  extension: Extension,
+): void {
+  const { needsSuperuser } = extension;
+  if (needsSuperuser ? rights.role.superuser : rights.has(shared.currentDatabase, "create")) return;
+  throw insufficientPrivilege(`permission denied to create extension "${name}"`, {
+    hint: `Must ${
+      needsSuperuser ? "be superuser" : "have CREATE privilege on current database"
+    } to create this extension.`,
+  });
+}
+
 export function createExtension(
   backend: CommandContext,
   node: Of<Definition, "createExtension">,
-  define: (member: Definition) => void,
 ): void {
-  const { name, ifNotExists, schema, version, cascade } = node;
+  const { name, ifNotExists, cascade } = node;
   if (ifNotExists && backend.catalog.extension(name)) {
     return skipping(backend, "42710", `extension "${name}" already exists`);
   }
-  const extension = EXTENSIONS.get(name);
-  if (!extension) throw unsupported(`extension "${name}"`);
-  if (version && version !== extension.version) {
+  const files = EXTENSIONS.has(name) ? undefined : findFiles(backend, name);
+  const extension = files?.describe() ?? EXTENSIONS.get(name)!;
+  const version = node.version ?? extension.version;
+  if (!files && version !== extension.version) {
     throw unsupported(`version ${version} of extension "${name}"`);
   }
-  const { rights, shared } = backend.names;
-  if (!rights.has(shared.currentDatabase, "create")) {
-    throw insufficientPrivilege(`permission denied to create extension "${name}"`, {
-      hint: "Must have CREATE privilege on current database to create this extension.",
-    });
-  }
-  const { requires, comment, script } = extension;
-  if (requires && !backend.catalog.extension(requires)) {
+  checkCreatable(backend, name, extension);
+  const { requires = [], comment, schema = node.schema } = extension;
+  for (const required of requires) {
+    if (backend.catalog.extension(required)) continue;
     if (!cascade) {
-      throw new SqlError("42704", `required extension "${requires}" is not installed`, {
+      throw new SqlError("42704", `required extension "${required}" is not installed`, {
         hint: "Use CREATE EXTENSION ... CASCADE to install required extensions too.",
       });
     }
-    backend.notice("NOTICE", "00000", `installing required extension "${requires}"`);
-    createExtension(backend, { ...node, name: requires, version: undefined }, define);
+    backend.notice("NOTICE", "00000", `installing required extension "${required}"`);
+    createExtension(backend, { ...node, name: required, version: undefined });
+  }
+  if (extension.schema && !backend.names.findSchema(extension.schema)) {
+    const [statement] = parseStatements(`CREATE SCHEMA ${quoteIdentifier(extension.schema)}`);
+    backend.complete(new Prepared(backend, statement).runNested([]));
   }
   const place = placeFor(backend, { schema, name });
-  const saved = saveObject(backend, { kind: "extension", ...place, comment });
-  if (script) createMembers(backend, saved, script, define);
+  const saved = saveObject(backend, {
+    kind: "extension",
+    ...place,
+    comment,
+    ...files && { version, requires },
+  });
+  const script = files?.script(undefined, version) ?? extension.script;
+  if (script) createMembers(backend, saved, script);
   if (name !== "moddatetime") return;
   saveObject(backend, {
     kind: "function",
@@ -98,17 +147,28 @@ export function createExtension(
   });
 }
 
-/** The engine has one version of each extension. */
+/** The engine has one version of each of its own extensions. */
 export function updateExtension(
   backend: CommandContext,
-  name: string,
+  extension: InstalledExtension,
   wanted: string | undefined,
 ): void {
-  const { version } = EXTENSIONS.get(name)!;
-  if (wanted && wanted !== version) throw unsupported(`version ${wanted} of extension "${name}"`);
-  backend.notice(
-    "NOTICE",
-    "00000",
-    `version "${version}" of extension "${name}" is already installed`,
+  const { name } = extension;
+  const current = installedVersion(extension);
+  const files = extension.version === undefined ? undefined : findFiles(backend, name);
+  const version = wanted ?? files?.describe().version ?? current!;
+  if (version === current) {
+    return backend.notice(
+      "NOTICE",
+      "00000",
+      `version "${version}" of extension "${name}" is already installed`,
+    );
+  }
+  if (!files) throw unsupported(`version ${wanted} of extension "${name}"`);
+  backend.names.rights.requireOwner(extension);
+  createMembers(
+    backend,
+    saveObject(backend, { ...extension, version }),
+    files.script(current, version),
   );
 }

@@ -11,6 +11,8 @@ import { defineDateTimeFormatting } from "./datetime_format.ts";
 import { defineDateTimeScanning } from "./datetime_scan.ts";
 import { defineEnumFunctions } from "./enum.ts";
 import { defineCube } from "./extensions/cube.ts";
+import { defineFuzzystrmatch } from "./extensions/fuzzystrmatch.ts";
+import { defineIsn } from "./extensions/isn.ts";
 import { defineIntarray } from "./extensions/intarray.ts";
 import { defineFloatFunctions } from "./float.ts";
 import { defineHashFunctions } from "./hash.ts";
@@ -58,7 +60,9 @@ export function builtins(): Registry {
   defineByteaFunctions(library);
   defineCitext(library);
   defineCube(library);
+  defineFuzzystrmatch(library);
   defineIntarray(library);
+  defineIsn(library);
   defineTrigrams(library);
   defineUnaccent(library);
   defineHstore(library);

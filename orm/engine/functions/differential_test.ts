@@ -41,7 +41,15 @@ const KNOWN_DIFFERENCES = [
 /** These hide built-in operators, use the platform's trigonometry or are not part of PostgreSQL. A script in testdata/ compares them. */
 /** Functions with syntax of their own or with paths, which testdata/xml.sql compares. */
 const XML_SCRIPTED = /^(?:xml(?!comment|agg|_)|xpath)/;
-const SCRIPTED_EXTENSIONS = ["cube", "earthdistance", "intarray", "unaccent", "vector"];
+const SCRIPTED_EXTENSIONS = [
+  "cube",
+  "earthdistance",
+  "fuzzystrmatch",
+  "intarray",
+  "isn",
+  "unaccent",
+  "vector",
+];
 
 interface Case {
   /** The cases of a group differ only in their inputs. */

@@ -21,7 +21,6 @@ import { asSemiJoin, joinLists } from "./decorrelation.ts";
 import { Estimates } from "./estimates.ts";
 import { bestPath } from "./indexes.ts";
 import { fold, unfoldedParts } from "./folding.ts";
-import { bestRange } from "./indexes.ts";
 import { inlineCommonTables } from "./inlining.ts";
 import { CORRELATED_RUNS, JoinOrder, type JoinStep } from "./join_order.ts";
 import { ascending, deduplicated, grouped, limited, ordered } from "./ordering.ts";

@@ -34,6 +34,7 @@ import { addSnapshotFunctions } from "./snapshot_functions.ts";
 import { addStatementFunctions } from "./statement_functions.ts";
 import { STATISTICS_VIEWS } from "./statistics_views.ts";
 import type { SystemTable } from "./system_table.ts";
+import { addTableFunctions } from "./table_functions.ts";
 import { CONFIGURATION_MAP, TEXT_SEARCH_CATALOGS } from "./text_search_catalogs.ts";
 
 const PLPGSQL_EXTENSION = 13003;
@@ -52,6 +53,7 @@ export const systemFunctions: () => Registry = lazy(() => {
   addLargeObjectFunctions(library);
   addPrivilegeFunctions(library);
   addStatementFunctions(library);
+  addTableFunctions(library);
   return library.registry;
 });
 

@@ -1,9 +1,9 @@
 import { localeOf, userCollation } from "../catalog/collations.ts";
 import { BOOTSTRAP_ROLE, ownerOf } from "../catalog/acl.ts";
 import { systemTypes } from "../catalog/builtin_types.ts";
-import { EXTENSIONS } from "../catalog/extensions.ts";
 import {
   type CatalogObject,
+  type InstalledExtension,
   isRelation,
   isRoutine,
   isTable,
@@ -14,6 +14,7 @@ import {
 } from "../catalog/objects.ts";
 import { isShared } from "../catalog/shared_objects.ts";
 import { hasIndexMethod, INDEX_METHODS } from "../commands/constraints.ts";
+import { installedVersion } from "../commands/extensions.ts";
 import { defaultDefinition } from "../deparser/definitions.ts";
 import { int8Value } from "../state/sequences.ts";
 import { RANGE_FAMILIES } from "../types/range.ts";
@@ -261,7 +262,7 @@ export const CATALOGS: Record<string, SystemTable> = {
     rows: (backend) =>
       rows.allOfKind(backend, "extension").map((one) => ({
         ...rows.named(backend, one),
-        version: EXTENSIONS.get(one.name)?.version,
+        version: installedVersion(one as InstalledExtension),
         relocatable: one.name !== "plpgsql",
       })),
   },

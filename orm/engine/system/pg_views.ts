@@ -1,10 +1,10 @@
 // PostgreSQL 15, chapter 54.
 import { ownerOf } from "../catalog/acl.ts";
 import type { CatalogContext } from "../catalog/context.ts";
-import { EXTENSIONS } from "../catalog/extensions.ts";
 import type { Names } from "../catalog/names.ts";
-import type { CatalogObject } from "../catalog/objects.ts";
+import type { CatalogObject, InstalledExtension } from "../catalog/objects.ts";
 import { PREDEFINED_ROLES } from "../catalog/shared_objects.ts";
+import { availableExtensions, installedVersion } from "../commands/extensions.ts";
 import { indexDefinition } from "../deparser/definitions.ts";
 import { ruleDefinition, viewDefinition } from "../deparser/stored.ts";
 import { int8Value } from "../state/sequences.ts";
@@ -186,26 +186,29 @@ export const SYSTEM_VIEWS: Record<string, SystemTable> = {
   pg_available_extension_versions: {
     columns:
       "name:name version installed,superuser,trusted,relocatable:bool schema:name requires:name[] comment",
-    rows: ({ catalog }) =>
-      [...EXTENSIONS].map(([name, { version, comment, requires }]) => ({
+    rows: (backend) =>
+      [...availableExtensions(backend)].map(([name, { version, comment, requires, schema }]) => ({
         name,
         version,
         comment,
-        installed: catalog.provides({ extension: name }),
+        schema,
+        installed: backend.catalog.provides({ extension: name }),
         superuser: true,
         trusted: true,
         relocatable: name !== "plpgsql",
-        requires: requires && [requires],
+        requires,
       })),
   },
   pg_available_extensions: {
     columns: "name:name default_version,installed_version,comment",
-    rows: ({ catalog }) =>
-      [...EXTENSIONS].map(([name, { version, comment }]) => ({
+    rows: (backend) =>
+      [...availableExtensions(backend)].map(([name, { version, comment }]) => ({
         name,
         comment,
         default_version: version,
-        installed_version: catalog.provides({ extension: name }) ? version : null,
+        installed_version: backend.catalog.provides({ extension: name })
+          ? installedVersion(backend.catalog.extension(name) as InstalledExtension)
+          : null,
       })),
   },
   pg_sequences: {

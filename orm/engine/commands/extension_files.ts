@@ -1,0 +1,87 @@
+// Extensions in SQL that are read from their own files (PostgreSQL 15, section 38.17).
+import { readdirSync } from "node:fs";
+import { join } from "node:path";
+import type { Extension } from "../catalog/extensions.ts";
+import { AllowedFile } from "../external/allowed_file.ts";
+import type { ExternalContext } from "../external/context.ts";
+import { SqlError } from "../sql_error.ts";
+import { isOn } from "../state/settings.ts";
+import { decodeText } from "../syntax/lexer.ts";
+
+const CONTROL_LINE = /^\s*(\w+)\s*=?\s*(?:'((?:[^']|'')*)'|([^\s#]+))/gm;
+
+/** The names in a folder, which need not exist. */
+function listFolder(folder: string): string[] {
+  try {
+    return readdirSync(folder);
+  } catch {
+    return [];
+  }
+}
+
+/** The files `NAME.control`, `NAME--VERSION.sql` and `NAME--FROM--TO.sql` in one of the readable folders. */
+export class ExtensionFiles {
+  private constructor(
+    readonly backend: ExternalContext,
+    readonly folder: string,
+    readonly name: string,
+  ) {}
+
+  /** All extensions that have a control file, by name. */
+  static list(backend: ExternalContext): Map<string, ExtensionFiles> {
+    const found = new Map<string, ExtensionFiles>();
+    for (const folder of backend.database.config.readableFolders.toReversed()) {
+      for (const file of listFolder(folder)) {
+        const name = /^((?:(?!--).)+)\.control$/.exec(file)?.[1];
+        if (name) found.set(name, new ExtensionFiles(backend, folder, name));
+      }
+    }
+    return found;
+  }
+
+  /** What the control file says. */
+  describe(): Extension {
+    const control = new Map(
+      Array.from(
+        this.#read(`${this.name}.control`).matchAll(CONTROL_LINE),
+        ([, key, quoted, bare]) => [key, bare ?? quoted!.replaceAll("''", "'")],
+      ),
+    );
+    const flag = (name: string, otherwise: string) => isOn(control.get(name) ?? otherwise, name);
+    return {
+      version: control.get("default_version") ?? "",
+      comment: control.get("comment") ?? "",
+      requires: control.get("requires")?.match(/[^\s,]+/g) ?? [],
+      schema: control.get("schema"),
+      needsSuperuser: flag("superuser", "true") && !flag("trusted", "false"),
+    };
+  }
+
+  /** The fewest scripts that lead to a version: from another one, or from nothing. */
+  script(from: string | undefined, to: string): string {
+    const steps = listFolder(this.folder).flatMap((file) => {
+      const [name, ...versions] = file.endsWith(".sql") ? file.slice(0, -4).split("--") : [];
+      return name === this.name ? { file, from: versions.at(-2), to: versions.at(-1) } : [];
+    });
+    const paths = new Map<string | undefined, string[]>([[from, []]]);
+    for (const [version, path] of paths) {
+      for (const step of steps) {
+        if (step.from === version && step.to && !paths.has(step.to)) {
+          paths.set(step.to, [...path, step.file]);
+        }
+      }
+    }
+    const path = paths.get(to);
+    if (path) return path.map((file) => this.#read(file).replace(/^\\echo.*/gm, "")).join("\n;\n");
+    throw new SqlError(
+      "22023",
+      from === undefined
+        ? `extension "${this.name}" has no installation script nor update path for version "${to}"`
+        : `extension "${this.name}" has no update path from version "${from}" to version "${to}"`,
+    );
+  }
+
+  #read(file: string): string {
+    return decodeText(new AllowedFile(this.backend, join(this.folder, file)).read());
+  }
+}
