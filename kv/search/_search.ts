@@ -37,6 +37,7 @@ const RULES: OptionRules<SearchRequest> = {
   sort: "array",
   after: "array",
   countUpTo: "nonNegative",
+  stopAfter: integer(1),
   facets: RECORD,
   highlight: RECORD,
   explain: "boolean",
@@ -134,9 +135,11 @@ class Search<Document> {
     const { offset = 0, limit = 10, countUpTo = 1_000, documents: form = "object", minScore } =
       request;
     const { segments } = context.view;
-    context.leaves = request.highlight && this.#leaves;
+    const leaves: QueryLeaf[] = [];
+    context.leaves = request.highlight && leaves;
     const plan = compile(context, request.query);
     context.leaves = undefined;
+    for (const leaf of leaves) this.#leaves.push(leaf);
     const postFilter = request.postFilter && compile(context, request.postFilter);
     const features = Object.entries(request.features ?? {}).map(([name, query]) =>
       [name, compile(context, query)] as const
@@ -144,15 +147,23 @@ class Search<Document> {
     const highlight = request.highlight &&
       createHighlighter(
         request.highlight,
-        this.#leaves,
+        leaves,
         (pattern) => context.view.mapping.matching(pattern),
+        (query) => this.#leavesOf(query),
       );
     const search: FacetSearch = { context, form, needsScores: false, scores: [], buckets: 0 };
     const facets = compileFacets(search, request.facets);
     const size = limit === 0 ? 0 : Math.max(offset + limit, request.rerank?.window ?? 0);
     const top = new TopHits(context, size, request.sort, request.after);
     const keep = facets === undefined ? "nothing" : search.needsScores ? "scores" : "documents";
-    const collector = new Collector(context, top, { plan, postFilter, minScore, countUpTo, keep });
+    const collector = new Collector(context, top, {
+      plan,
+      postFilter,
+      minScore,
+      countUpTo,
+      keep,
+      stopAfter: request.stopAfter,
+    });
     for (const [index, live] of segments.entries()) {
       if (!this.#inTime(() => collector.collect(live, index))) break;
       const turn = turnIfDue(live.segment.size >>> 8);
@@ -161,6 +172,7 @@ class Search<Document> {
     }
     result.total = collector.total;
     result.isTotalExact = collector.isTotalExact && !result.timedOut;
+    if (collector.stoppedEarly) result.stoppedEarly = true;
     search.scores = collector.scores;
     if (facets) {
       this.#inTime(() =>
@@ -190,6 +202,16 @@ class Search<Document> {
       result.hits.push(hit);
       if (visit?.(hit) === false) return;
     }
+  }
+
+  /** Finds the parts of a query that is only highlighted. */
+  #leavesOf(query: Query): QueryLeaf[] {
+    const leaves: QueryLeaf[] = [];
+    this.#context.leaves = leaves;
+    compile(this.#context, query);
+    this.#context.leaves = undefined;
+    for (const leaf of leaves) this.#leaves.push(leaf);
+    return leaves;
   }
 
   /** Adds the features, and orders the window by the caller's function. */
@@ -234,6 +256,8 @@ export async function search<Document>(
       request.postFilter,
       request.features,
       request.facets,
+      request.sort,
+      request.highlight,
     ]);
     if (analyzers.length > 0) await view.mapping.analysis.load(analyzers);
     await running.run(typeof given === "object" ? visitors.get(given) : undefined);

@@ -37,6 +37,8 @@ export interface TermsFacet extends BucketFacet, FieldFacet {
   include?: QueryValue[] | string;
   /** The values to leave out, likewise. */
   exclude?: QueryValue[] | string;
+  /** Keeps the values whose hash leaves the remainder `index` when it is divided by `count`. */
+  partition?: { index: number; count: number };
 }
 
 /** A bucket for each range of numbers, dates or addresses, in the given order. `to` is exclusive. */
@@ -51,8 +53,20 @@ export interface RangeFacet extends BucketFacet, FieldFacet {
 export interface HistogramFacet extends BucketFacet, FieldFacet {
   /** The kind of facet. */
   type: "histogram";
-  /** The width, for dates in milliseconds, or a unit of the calendar. */
-  interval: number | "second" | "minute" | "hour" | "day" | "week" | "month" | "quarter" | "year";
+  /** The width, for dates in milliseconds, or a unit of the calendar. `auto` is the finest unit, from seconds to years, of which the dates span at most `maxIntervals`. */
+  interval:
+    | number
+    | "auto"
+    | "second"
+    | "minute"
+    | "hour"
+    | "day"
+    | "week"
+    | "month"
+    | "quarter"
+    | "year";
+  /** For the interval `auto`. Default 100. */
+  maxIntervals?: number;
   /** Shifts the intervals. Default 0. */
   offset?: number;
   /** For dates. Default UTC. */
@@ -61,6 +75,34 @@ export interface HistogramFacet extends BucketFacet, FieldFacet {
   minCount?: number;
   /** Values that the buckets reach even without documents. */
   extend?: { min?: number; max?: number };
+}
+
+/** One of the fields of a {@linkcode CompositeFacet}. With an `interval`, its values are the starts of intervals. */
+export interface CompositeSource extends FieldFacet, Pick<HistogramFacet, "offset" | "timeZone"> {
+  /** The width of the intervals, as in a histogram. */
+  interval?: Exclude<HistogramFacet["interval"], "auto">;
+  /** Default false. */
+  descending?: boolean;
+  /** The place of the value null, which documents without a value then have. By default they are left out. */
+  absent?: "first" | "last";
+}
+
+/** A page of the `combinations` of some fields' values, in their order. There may be any number of them. */
+export interface CompositeFacet extends BucketFacet {
+  /** The kind of facet. */
+  type: "composite";
+  /** The fields. */
+  sources: CompositeSource[];
+  /** The number of combinations. Default 10. */
+  size?: number;
+  /** Continues behind a combination: its `keys`. */
+  after?: (QueryValue | null)[];
+}
+
+/** The documents that share a value of each source. */
+export interface Combination extends Omit<Bucket, "key"> {
+  /** The values. */
+  keys: (FieldValue | null)[];
 }
 
 /** The count, sum, minimum, maximum, average and sum of squares of a field's values. Of terms, only the count. */
@@ -103,7 +145,7 @@ export interface ScopeFacet extends BucketFacet {
   path?: string;
 }
 
-/** The best documents of a bucket. */
+/** The best documents of a bucket, or inside a `nested` facet its best objects. */
 export interface HitsFacet {
   /** The kind of facet. */
   type: "hits";
@@ -118,6 +160,7 @@ export type Facet =
   | TermsFacet
   | RangeFacet
   | HistogramFacet
+  | CompositeFacet
   | StatsFacet
   | PercentilesFacet
   | CardinalityFacet
@@ -139,6 +182,8 @@ export interface Bucket {
 export interface FacetResult {
   /** Of `terms`, `range` and `histogram`. */
   buckets?: Bucket[];
+  /** Of `composite`. */
+  combinations?: Combination[];
   /** Of `terms`: the sum of the counts of the buckets that `size` cut off. */
   otherCount?: number;
   /** The number of values (`stats`), of different values (`cardinality`), or of documents (facets with one bucket, `hits`). */

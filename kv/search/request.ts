@@ -14,6 +14,8 @@ export interface Sort {
   missing?: "first" | "last" | { value: QueryValue };
   /** The one of several values that counts. Default: `min` ascending, `max` descending. */
   mode?: "min" | "max" | "sum" | "avg" | "median";
+  /** Required for a field of nested objects. The values are those of all objects that match `filter`. */
+  nested?: { filter?: Query };
 }
 
 /** The counts from which scores are computed. Those of several indexes are added up, number by number. */
@@ -44,6 +46,8 @@ export interface SearchRequest {
   after?: (QueryValue | null)[];
   /** Count the matches exactly up to this number. Lower is faster. Default 1,000. */
   countUpTo?: number;
+  /** Ends the search after this many matches, taken in the order of writing. */
+  stopAfter?: number;
   /** Facets of all matches. */
   facets?: Facets;
   /** Marks the matches in the hits' texts. */
@@ -100,6 +104,8 @@ export interface Hit<Document = SearchDocument> extends StoredDocument<Document>
   score: number;
   /** The values by which it is sorted (null if missing), and then its `sequence`. */
   cursor: (FieldValue | null)[];
+  /** In a facet of nested objects: the object's field, and its place among all of that field in the document. */
+  nested?: { path: string; offset: number };
   /** Fragments by field. */
   highlights?: Record<string, string[]>;
   /** The reason for the score. */
@@ -118,6 +124,8 @@ export interface SearchResult<Document = SearchDocument> {
   isTotalExact: boolean;
   /** The results of the request's facets. */
   facets: Record<string, FacetResult>;
+  /** Present if `stopAfter` left matches out. */
+  stoppedEarly?: true;
   /** Whether time ran out, so that hits and counts are partial. */
   timedOut: boolean;
 }

@@ -11,6 +11,8 @@ export interface FacetScope {
   readonly context: QueryContext;
   /** Compiles the facets inside a bucket; undefined if there are none. */
   inner(facets: Facets | undefined): Runners | undefined;
+  /** Refuses a field that belongs to another level of nesting. */
+  requireInScope(field: string): void;
   /** Counts buckets against the limit, before they are made. */
   countBuckets(count: number): void;
   /** All documents, or all objects of the current nested field. */

@@ -9,17 +9,19 @@ import {
 } from "../../../_internal/options.ts";
 import { RECORD } from "../_json.ts";
 import { SearchError } from "../errors.ts";
-import type { Facet, Facets, FieldFacet, FilterFacet, HitsFacet, ScopeFacet } from "../facet.ts";
+import type { Facet, Facets, FilterFacet, HitsFacet, ScopeFacet } from "../facet.ts";
 import { INVALID_QUERY, invalidQuery, VALUE } from "../query/_check.ts";
 import { compile } from "../query/compile.ts";
 import type { QueryContext } from "../query/context.ts";
 import { type DocumentForm, hitOf } from "../query/hits.ts";
 import { TopHits } from "../query/top_hits.ts";
+import type { SearchDocument } from "../schema.ts";
 import { IntList } from "../storage/_packing.ts";
 import { type Bits, END, hasBit, makeBits, nextBit, previousBit, setBit } from "../storage/bits.ts";
 import type { FacetScope, Runner, Runners } from "./_runner.ts";
 import { countDocuments, type Documents } from "./_values.ts";
-import { histogramFacet, rangeFacet } from "./intervals.ts";
+import { compositeFacet } from "./composite.ts";
+import { histogramFacet, INTERVAL, rangeFacet } from "./intervals.ts";
 import { cardinalityFacet, percentilesFacet, statsFacet } from "./metrics.ts";
 import { termsFacet } from "./terms.ts";
 
@@ -39,16 +41,15 @@ const SHAPES: Record<Facet["type"], [Record<string, Rule>, ...string[]]> = {
     order: "array",
     include: LIST,
     exclude: LIST,
+    partition: "object",
   }, "field"],
   range: [{ ...FIELD, ...BUCKETS, ranges: "array" }, "field", "ranges"],
   histogram: [
     {
       ...FIELD,
       ...BUCKETS,
-      interval: either(
-        "positive",
-        oneOf("second", "minute", "hour", "day", "week", "month", "quarter", "year"),
-      ),
+      interval: either(INTERVAL, oneOf("auto")),
+      maxIntervals: integer(1),
       offset: "number",
       timeZone: "string",
       minCount: integer(0),
@@ -57,6 +58,7 @@ const SHAPES: Record<Facet["type"], [Record<string, Rule>, ...string[]]> = {
     "field",
     "interval",
   ],
+  composite: [{ ...BUCKETS, sources: "array", size: integer(1), after: "array" }, "sources"],
   stats: [FIELD, "field"],
   percentiles: [{ ...FIELD, percents: "array", sampleSize: integer(2) }, "field", "percents"],
   cardinality: [{ ...FIELD, sampleSize: integer(2) }, "field"],
@@ -135,12 +137,16 @@ class Scope implements FacetScope {
     });
   }
 
-  #runner(facet: Facet): Runner {
-    const home = "field" in facet ? this.context.field(facet.field)?.nestedPath : undefined;
+  requireInScope(field: string): void {
+    const home = this.context.field(field)?.nestedPath;
     if (home !== undefined && home !== this.#path) {
       const place = home === "" ? "a parent facet" : `a nested facet of "${home}"`;
-      throw invalidQuery(`"${(facet as FieldFacet).field}" is only counted inside ${place}`);
+      throw invalidQuery(`"${field}" is only counted inside ${place}`);
     }
+  }
+
+  #runner(facet: Facet): Runner {
+    if ("field" in facet) this.requireInScope(facet.field);
     switch (facet.type) {
       case "terms":
         return termsFacet(this, facet);
@@ -148,6 +154,8 @@ class Scope implements FacetScope {
         return rangeFacet(this, facet);
       case "histogram":
         return histogramFacet(this, facet);
+      case "composite":
+        return compositeFacet(this, facet);
       case "stats":
         return statsFacet(this, facet);
       case "percentiles":
@@ -227,29 +235,36 @@ class Scope implements FacetScope {
   #hits({ limit = 3, sort }: HitsFacet): Runner {
     const search = this.#search;
     const { segments } = this.context.view;
-    if (this.#path !== "") {
-      throw invalidQuery("nested objects cannot be hits; put a parent facet around it");
-    }
+    const path = this.#path;
     search.needsScores = true;
-    const start = (): TopHits => new TopHits(this.context, limit, sort);
+    const start = (): TopHits => new TopHits(this.context, limit, sort, undefined, path);
     start();
     return (documents) => {
       const top = start();
       documents.forEach((docs, index) => {
         if (docs.length === 0) return;
-        top.enter(segments[index]!.segment, index);
-        for (const doc of docs) top.offer(doc, () => search.scores[index]?.[doc] ?? 0);
+        const { segment } = segments[index]!;
+        top.enter(segment, index);
+        for (const doc of docs) {
+          const root = path === "" ? doc : nextBit(segment.level(""), doc);
+          top.offer(doc, () => search.scores[index]?.[root] ?? 0);
+        }
         top.leave();
       });
       this.countBuckets(top.best.length);
       return {
         count: countDocuments(documents),
         hits: top.best.map((ranked) => {
-          const record = segments[ranked.index]!.segment.stored.get(
-            ranked.doc,
-            search.form !== "none",
-          );
-          return hitOf(record, search.form, ranked.score, top.shown(ranked));
+          const { segment } = segments[ranked.index]!;
+          const root = path === "" ? ranked.doc : nextBit(segment.level(""), ranked.doc);
+          const record = segment.stored.get(root, search.form !== "none");
+          const hit = hitOf<SearchDocument>(record, search.form, ranked.score, top.shown(ranked));
+          if (path === "") return hit;
+          let offset = 0;
+          for (let doc = previousBit(segment.level(""), root) + 1; doc < ranked.doc; doc++) {
+            if (hasBit(segment.level(path), doc)) offset++;
+          }
+          return { ...hit, nested: { path, offset } };
         }),
       };
     };

@@ -1,12 +1,19 @@
 /** The facets of ranges and of intervals. */
-import { checkOptions, either } from "../../../_internal/options.ts";
+import { checkOptions, either, oneOf } from "../../../_internal/options.ts";
 import { dateRounding } from "../_dates.ts";
-import type { HistogramFacet, RangeFacet } from "../facet.ts";
+import type { CompositeSource, HistogramFacet, RangeFacet } from "../facet.ts";
 import { INVALID_QUERY, invalidQuery } from "../query/_check.ts";
 import { IntList } from "../storage/_packing.ts";
 import { bucket, type FacetScope, type Runner } from "./_runner.ts";
 import { countDocuments, FieldValues, type Rounding } from "./_values.ts";
+import { statsFacet } from "./metrics.ts";
 
+export const INTERVAL = either(
+  "positive",
+  oneOf("second", "minute", "hour", "day", "week", "month", "quarter", "year"),
+);
+/** The units of the interval `auto`, each with its greatest length. */
+const AUTO_UNITS_MS = { second: 1e3, minute: 6e4, hour: 36e5, day: 864e5, month: 31 * 864e5 };
 const BOUND = either("number", "string");
 const RANGE_RULES = { key: "string", from: BOUND, to: BOUND } as const;
 
@@ -56,11 +63,14 @@ interface Intervals {
   next(start: number): number;
 }
 
-function intervalsOf(
-  { interval, offset = 0, timeZone, field }: HistogramFacet,
-  isDate: boolean,
+export function intervalsOf(
+  { interval, offset = 0, timeZone, field }:
+    & CompositeSource
+    & Required<Pick<CompositeSource, "interval">>,
+  values: FieldValues,
 ): Intervals {
-  if (isDate) {
+  const isCalendar = typeof interval === "string" || timeZone !== undefined;
+  if (values.field ? values.field.type === "date" : isCalendar) {
     const { floor, next } = dateRounding(interval, timeZone, offset);
     // Neighbouring documents tend to share an interval, and calendars are slow.
     let [start, end] = [0, 0];
@@ -78,19 +88,32 @@ function intervalsOf(
   };
 }
 
+function autoHistogram(scope: FacetScope, facet: HistogramFacet): Runner {
+  const { maxIntervals = 100 } = facet;
+  const stats = statsFacet(scope, { ...facet, type: "stats" });
+  const byYear = histogramFacet(scope, { ...facet, interval: "year" });
+  const finer = Object.entries(AUTO_UNITS_MS).map(([unit, lengthMs]) => (
+    { lengthMs, run: histogramFacet(scope, { ...facet, interval: unit as "day" }) }
+  ));
+  return (documents) => {
+    const { min = null, max = null } = stats(documents);
+    const fitting = finer.find(({ lengthMs }) =>
+      (max ?? 0) - (min ?? 0) <= maxIntervals * lengthMs
+    );
+    return { ...(fitting?.run ?? byYear)(documents), min, max };
+  };
+}
+
 export function histogramFacet(scope: FacetScope, facet: HistogramFacet): Runner {
-  const { minCount = 0 } = facet;
+  const { minCount = 0, interval } = facet;
+  if (interval === "auto") return autoHistogram(scope, facet);
   const values = new FieldValues(scope.context, facet);
   values.requireNumbers("a histogram");
   const extend = checkOptions("a histogram's extend", facet.extend ?? {}, {
     min: "number",
     max: "number",
   }, INVALID_QUERY);
-  const isCalendar = typeof facet.interval === "string" || facet.timeZone !== undefined;
-  const { floor, next } = intervalsOf(
-    facet,
-    values.field ? values.field.type === "date" : isCalendar,
-  );
+  const { floor, next } = intervalsOf({ ...facet, interval }, values);
   const inner = scope.inner(facet.facets);
   return (documents) => {
     const keys: number[] = [];

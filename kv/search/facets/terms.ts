@@ -1,5 +1,6 @@
 /** The facet of the most frequent values. It keeps only as many candidates as it returns. */
-import { checkOptions, either, oneOf } from "../../../_internal/options.ts";
+import { Buffer } from "node:buffer";
+import { checkOptions, either, integer, oneOf } from "../../../_internal/options.ts";
 import { CHARACTER_BYTES, requireRoom } from "../_room.ts";
 import type { FacetResult, TermsFacet } from "../facet.ts";
 import { INVALID_QUERY, invalidQuery } from "../query/_check.ts";
@@ -64,6 +65,29 @@ function membership(
   return (key) => test(String(values.shown(key)));
 }
 
+/** MurmurHash3 (x86, 32 bits) with Elasticsearch's seed, so that terms fall into the same partitions. */
+function hashOf(text: string): number {
+  const bytes = Buffer.from(text);
+  const rotate = (word: number, bits: number): number => word << bits | word >>> 32 - bits;
+  let hash = 31;
+  for (let at = 0; at < bytes.length; at += 4) {
+    const width = Math.min(4, bytes.length - at);
+    hash ^= Math.imul(rotate(Math.imul(bytes.readUIntLE(at, width), 0xcc9e2d51), 15), 0x1b873593);
+    if (width === 4) hash = Math.imul(rotate(hash, 13), 5) + 0xe6546b64 | 0;
+  }
+  hash ^= bytes.length;
+  hash = Math.imul(hash ^ hash >>> 16, 0x85ebca6b);
+  hash = Math.imul(hash ^ hash >>> 13, 0xc2b2ae35);
+  return hash ^ hash >>> 16;
+}
+
+function partitionOf(given: NonNullable<TermsFacet["partition"]>): (key: Key) => boolean {
+  const rules = { index: integer(0), count: integer(1) };
+  const policy = { ...INVALID_QUERY, required: ["index", "count"] };
+  const { index, count } = checkOptions("a partition", given, rules, policy);
+  return (key) => (hashOf(`${key}`) % count + count) % count === index;
+}
+
 export function termsFacet(scope: FacetScope, facet: TermsFacet): Runner {
   const { size = 10, minCount = 1, include, exclude } = facet;
   const order = (facet.order ?? [{ by: "count", descending: true }]).map((one) =>
@@ -76,6 +100,7 @@ export function termsFacet(scope: FacetScope, facet: TermsFacet): Runner {
   const inner = scope.inner(facet.facets);
   const isIncluded = include === undefined ? undefined : membership(scope, values, include);
   const isExcluded = exclude === undefined ? undefined : membership(scope, values, exclude);
+  const isInPartition = facet.partition && partitionOf(facet.partition);
   const compare = comparison(order);
   const needsAll = order.some(({ by }) => typeof by !== "string");
   return (documents) => {
@@ -84,7 +109,7 @@ export function termsFacet(scope: FacetScope, facet: TermsFacet): Runner {
     const cut = (): Candidate[] => candidates = candidates.sort(compare).slice(0, size);
     values.count(documents, (key, count) => {
       if (isIncluded?.(key) === false || isExcluded?.(key)) return;
-      if (count < minCount) return;
+      if (count < minCount || isInPartition?.(key) === false) return;
       total += count;
       if (typeof key === "string") requireRoom(CHARACTER_BYTES * key.length);
       const length = candidates.push({ key, count });

@@ -10,6 +10,7 @@ import type { FieldValue, QueryValue } from "../schema.ts";
 import { Failure, illegal, unsupported } from "./_failure.ts";
 import { type FieldFacts, type ShardContext, type ShardFacts, useColumn } from "./_hits.ts";
 import { INDEX } from "./_index_field.ts";
+import { numberPrinter } from "./_number_format.ts";
 import { dictionary, isObject, type Json, own, type Reader } from "./_reader.ts";
 
 export interface FacetContext extends ShardContext {
@@ -157,8 +158,8 @@ export class Source {
   facet(context: FacetContext): FieldFacet {
     const { field } = this, missing = this.#missing;
     const isDate = useColumn(field, context) && context.fields[field]!.type === "date";
-    if (this.#format !== undefined && context.fields[field] && !isDate) {
-      throw unsupported(`[format] for the field [${field}], which is not a date,`);
+    if (this.#format !== undefined && /keyword|text|ip/.test(context.fields[field]?.type ?? "")) {
+      throw illegal(`Field [${field}] does not support custom formats`);
     }
     if (field === INDEX) return { field, missing: context.index };
     if (missing === undefined) return { field };
@@ -181,10 +182,13 @@ export class Source {
     return datePrinter(this.#format ?? context.fields[this.field]?.format, this.timeZone);
   }
 
-  /** Prints the values that are numbers only inside: dates and booleans. */
-  printer(context: RenderContext): ((value: number) => string) | undefined {
+  /** Prints dates and booleans, which are numbers only inside, and numbers that have a `format`. */
+  printer(context: RenderContext): ((value: number | string) => string) | undefined {
     const type = this.type(context);
     if (type === "boolean") return (value) => `${value !== 0}`;
-    return type === "date" ? this.datePrinter(context) : undefined;
+    if (type === "date") return this.datePrinter(context) as (value: number | string) => string;
+    return type === undefined || this.#format === undefined
+      ? undefined
+      : numberPrinter(this.#format);
   }
 }

@@ -1,6 +1,5 @@
 /** Reads a tree of aggregations. Those whose buckets are queries or scopes are defined here. */
 import type { Facet } from "../facet.ts";
-import type { Query } from "../query.ts";
 import {
   type Aggregation,
   type AggregationReader,
@@ -13,11 +12,11 @@ import {
   renderBucket,
 } from "./_aggregation.ts";
 import { remarkOn } from "./_classes.ts";
-import { readComposite } from "./_composite_aggregation.ts";
+import { readComposite, readMultiTerms } from "./_composite_aggregation.ts";
 import { malformed } from "./_failure.ts";
 import { METRIC_AGGREGATIONS } from "./_metric_aggregations.ts";
 import { PIPELINE_AGGREGATIONS } from "./_pipeline_aggregations.ts";
-import { translateQuery } from "./_query_dsl.ts";
+import { filterOf } from "./_query_dsl.ts";
 import { RANGE_AGGREGATIONS } from "./_range_aggregations.ts";
 import { dictionary, isObject, type Json, own, readAll, Reader } from "./_reader.ts";
 import { readTerms } from "./_terms_aggregation.ts";
@@ -29,11 +28,6 @@ function oneBucket(level: Level, facet: (context: FacetContext) => Facet): Aggre
     render: (parts, context) => renderBucket(level, parts, context),
     property: (metric) => metric === undefined || metric === "doc_count" ? "count" : undefined,
   };
-}
-
-/** The names and inner hits of these queries have no place in the hits. */
-function filterOf(json: unknown, context: FacetContext): Query {
-  return translateQuery(json, { ...context, named: new Map(), innerHits: [] });
 }
 
 const readFilters: AggregationReader = (reader, level) => {
@@ -68,6 +62,7 @@ const BUCKET_AGGREGATIONS: Readonly<Record<string, AggregationReader>> = {
   ...RANGE_AGGREGATIONS,
   terms: readTerms,
   composite: readComposite,
+  multi_terms: readMultiTerms,
   filters: readFilters,
   filter(reader, level) {
     const json = Object.fromEntries([reader.only("type of query")]);

@@ -1,7 +1,7 @@
 /** `_delete_by_query`, `_update_by_query` and `_reindex`: a write for each hit of a snapshot. */
 import { defined } from "../query_string/_leaves.ts";
 import { type Call, type Context, type Endpoint, Reply } from "./_call.ts";
-import { invalidRequest, toFailure } from "./_failure.ts";
+import { illegal, invalidRequest, toFailure } from "./_failure.ts";
 import type { RankedHit } from "./_hits.ts";
 import { resolve, singleIndex, type Target } from "./_names.ts";
 import { type Json, readAll, type Reader } from "./_reader.ts";
@@ -35,6 +35,9 @@ async function run(call: Call, context: Context, readJob: (body: Reader) => Job)
   const size = job.pageSize ?? parameters.integer("scroll_size", 1) ?? 1000;
   const body = defined<Json>({ query: job.query, size, _source: job.source });
   const writePage = async (hits: RankedHit[]) => {
+    if (job.source !== false && hits.some(({ hit }) => hit.text === undefined)) {
+      throw illegal("the documents cannot be read, since their mapping disables [_source]");
+    }
     const items = hits.slice(0, most - counts.total).map(job.itemOf);
     call.hasTakenEffect = true;
     await writeAll(items, false, context);

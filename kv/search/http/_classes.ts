@@ -29,7 +29,7 @@ export const CLASSES: Readonly<Record<string, { tuning?: string; refused?: strin
       max_adjacency_matrix_filters top_metrics_max_size analyze.max_token_count query.max_nested_depth
       highlight.max_analyzed_offset highlight.weight_matches_mode.enabled mapping.nested_fields.limit
       mapping.field_name_length.limit mapping.dimension_fields.limit`,
-    refused: `default_pipeline final_pipeline hidden=false blocks.read=false
+    refused: `default_pipeline final_pipeline hidden=false
       mode=standard routing_path blocks.metadata=false blocks.search_only=false knn=false knn.*
       append_only.enabled=false query_string.lenient=false query.parse.allow_unmapped_fields=true
       search.default_pipeline=_none ingestion_source.* remote_store.* derived_source.* time_series.*
@@ -69,6 +69,7 @@ export const CLASSES: Readonly<Record<string, { tuning?: string; refused?: strin
       retriever include_named_queries_score=false slice script_fields`,
   },
   "sort": { refused: "numeric_type" },
+  "nested": { refused: "max_children" },
   "collapse": { tuning: "max_concurrent_group_searches" },
   "inner_hits top_hits": {
     refused:

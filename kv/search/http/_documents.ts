@@ -65,7 +65,7 @@ async function find(name: string, id: string, filter: SourceFilter, context: Con
   const { cluster, catalog } = context, index = singleIndex(catalog, name, false);
   if (index === undefined) throw noSuchIndex(name);
   const stored = await cluster.call(cluster.ownerOf(id), "get", { index, id });
-  const source = stored ? filterSource(stored.text!, filter) : undefined;
+  const source = stored?.text && filterSource(stored.text, filter);
   const versions = stored &&
     { _version: stored.version, _seq_no: stored.sequence, _primary_term: 1 };
   const head = JSON.stringify({ _index: index, _id: id, ...versions, found: stored !== null });

@@ -66,6 +66,29 @@ const SHARED_KINDS: Readonly<Record<number, [status: number, type: string]>> = {
   503: [429, "circuit_breaking_exception"],
 };
 
+/** The library's words in its messages, and those of a request. */
+const WORDS: readonly [library: RegExp, request: string][] = [
+  [/"minimumShouldMatch"/, "[minimum_should_match]"],
+  [/"timeZone"/, "[time_zone]"],
+  [/"nullValue"/, "[null_value]"],
+  [/"positionGap"/, "[position_increment_gap]"],
+  [/"(?:positions|offsets)" cannot/, "[index_options] cannot"],
+  [/"after" is not the cursor/, "[search_after] does not have the sort values"],
+  [/the cursor's value/, "the value of [search_after]"],
+  [/set its "column"/, "set [fielddata]"],
+  [/"decay" and "randomSeed"/, "a decay and [random_score]"],
+  [/the schema lacks/, "the mapping is strict, and lacks"],
+  [/its sequence is/, "its seq_no is"],
+  [/into another folder/, "into another index"],
+  [/\ba parent facet\b/, "a [reverse_nested] aggregation"],
+  [/(?<=[ ])facet(?=s?[ :]|s?$)/g, "aggregation"],
+  [/\ba variant\b/, "a multi-field"],
+];
+
+function inRequestWords(message: string): string {
+  return WORDS.reduce((text, [library, request]) => text.replace(library, request), message);
+}
+
 export function toFailure(error: unknown): Failure {
   if (error instanceof Failure) return error;
   if (error instanceof SharedFailure) {
@@ -73,7 +96,9 @@ export function toFailure(error: unknown): Failure {
     return new Failure(status, type, error.message);
   }
   if (error instanceof NoRoom) return new Failure(429, "circuit_breaking_exception", error.message);
-  if (error instanceof SearchError) return new Failure(...KINDS[error.code], error.message);
+  if (error instanceof SearchError) {
+    return new Failure(...KINDS[error.code], inRequestWords(error.message));
+  }
   if (isDiskFull(error)) return new Failure(...KINDS.full, "the disk is full");
   return new Failure(500, "exception", messageOf(error));
 }

@@ -2,7 +2,13 @@
 import { shortestFloat32 } from "../../../_internal/float_text.ts";
 import { parseIp } from "../../../_internal/net/parse_ip.ts";
 import { dateParser, datePrinter } from "../_dates.ts";
-import { isIntegerText, JsonNumber, requireRoomForJson, stringifyExact } from "../_exact_json.ts";
+import {
+  isIntegerText,
+  JsonNumber,
+  parseExact,
+  requireRoomForJson,
+  stringifyExact,
+} from "../_exact_json.ts";
 import { compareLongs, isRounded, longBounds } from "../_longs.ts";
 import { CHARACTER_BYTES, requireRoom } from "../_room.ts";
 import { isInteger } from "../_values.ts";
@@ -13,6 +19,7 @@ import type { FieldType, FieldValue, QueryValue } from "../schema.ts";
 import { Failure, illegal, unsupported } from "./_failure.ts";
 import { INDEX } from "./_index_field.ts";
 import type { QueryContext } from "./_query_context.ts";
+import { filterOf } from "./_query_dsl.ts";
 import { isObject, type Json, plainValue, readAll, Reader } from "./_reader.ts";
 import { filterSource, readSourceFilter, type SourceFilter, withMember } from "./_source.ts";
 
@@ -43,6 +50,8 @@ export interface SortKey {
   sort: Sort;
   format: string | undefined;
   mayBeUnmapped: boolean;
+  /** The query for the nested objects whose values count. */
+  filter?: unknown;
 }
 
 export interface HitOptions {
@@ -59,11 +68,23 @@ export const BY_SCORE: SortKey = {
   mayBeUnmapped: false,
 };
 
+/** Returns the filter of the innermost level. */
+function readNestedSort(reader: Reader): { filter: unknown } {
+  if (reader.string("path") === undefined) reader.missing("path");
+  const inner = reader.inner("nested", readNestedSort);
+  if (inner && reader.any("filter")) {
+    throw unsupported("[filter] on an outer level of a nested sort");
+  }
+  return inner ?? { filter: reader.any("filter") };
+}
+
 function readSortKey(field: string, value: unknown): SortKey {
   if (/^_(?:script|geo_distance)$/.test(field)) throw unsupported(`sorting by [${field}]`);
   return readAll("sort", isObject(value) ? value : { order: value }, (reader) => {
     const order = reader.choice("order", "asc", "desc"), missing = reader.value("missing");
+    const nested = reader.inner("nested", readNestedSort);
     const sort = defined<Sort>({
+      nested: nested && {},
       field: field === "_shard_doc" ? "_doc" : field,
       descending: order ? order === "desc" : field === "_score",
       missing: missing === undefined || missing === "_last"
@@ -74,7 +95,7 @@ function readSortKey(field: string, value: unknown): SortKey {
       mode: reader.choice("mode", "min", "max", "sum", "avg", "median"),
     });
     const mayBeUnmapped = reader.string("unmapped_type") !== undefined;
-    return { sort, format: reader.string("format"), mayBeUnmapped };
+    return { sort, format: reader.string("format"), mayBeUnmapped, filter: nested?.filter };
   });
 }
 
@@ -127,7 +148,8 @@ function sortsMissingAsLong(sort: Sort, { fields }: ShardFacts): boolean {
 }
 
 export function sortFor(keys: SortKey[], context: ShardContext): Sort[] {
-  return keys.map(({ sort, mayBeUnmapped }) => {
+  return keys.map(({ sort, mayBeUnmapped, filter }) => {
+    if (filter !== undefined) sort = { ...sort, nested: { filter: filterOf(filter, context) } };
     const { field } = sort;
     if (field === "_score" || field === "_doc") return sort;
     if (useColumn(field, context)) {
@@ -237,12 +259,24 @@ function sortValueJson(value: FieldValue | null, { sort, format }: SortKey, shar
   return JSON.stringify(typeof value === "boolean" ? Number(value) : value);
 }
 
+/** Filters the text of a nested object. The patterns begin at its document. */
+export function showObjectSource(hit: ShardHit, path: string, source: SourceFilter): void {
+  const filtered = hit.text && filterSource(`{${JSON.stringify(path)}:${hit.text}}`, source);
+  if (filtered === undefined) delete hit.text;
+  else hit.text = stringifyExact(parseExact<Json>(filtered)[path] ?? {});
+}
+
+/** Elasticsearch computes scores with 32 bits, and prints no more digits than those have. */
+export function scoreJson(score: number | null): number | null {
+  return score && shortestFloat32(score);
+}
+
 /** With `showsTiebreak`, the sort values end with one that is unique, as those of a point in time do. */
 export function hitJson(ranked: RankedHit, options: HitOptions, showsTiebreak = false): string {
   const { hit, shard } = ranked, head: Json = { _index: shard.index, _id: hit.id };
   if (options.hasVersion) head._version = hit.version;
   if (options.hasSequence) Object.assign(head, { _seq_no: hit.sequence, _primary_term: 1 });
-  head._score = options.tracksScores ? hit.score : null;
+  head._score = options.tracksScores ? scoreJson(hit.score) : null;
   if (hit.highlights && Object.keys(hit.highlights).length > 0) head.highlight = hit.highlights;
   if (hit.explanation) head._explanation = hit.explanation;
   if (hit.extra ?? hit.highlights ?? hit.explanation) requireRoomForJson([head, hit.extra]);

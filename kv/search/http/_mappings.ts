@@ -226,8 +226,6 @@ function readDetection(reader: Reader): (text: string, usual: Field) => Field {
 }
 
 function readSource(reader: Reader): SourceFilter {
-  reader.choice("enabled", "true");
-  reader.finish();
   const isEnabled = reader.boolean("enabled") ?? true;
   const parts = { includes: reader.any("includes"), excludes: reader.any("excludes") };
   return isEnabled && (!(parts.includes ?? parts.excludes) || readSourceFilter(parts)!);

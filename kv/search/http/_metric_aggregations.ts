@@ -9,13 +9,20 @@ import {
   total,
 } from "./_aggregation.ts";
 import { illegal } from "./_failure.ts";
-import { compareHits, hitJson, readHitOptions, sortFor } from "./_hits.ts";
+import {
+  compareHits,
+  hitJson,
+  readHitOptions,
+  scoreJson,
+  showObjectSource,
+  sortFor,
+} from "./_hits.ts";
 import type { Json } from "./_reader.ts";
 
 /** The sizes of samples. Up to them results are exact, and beyond them within about 1 % and 0.1 %. */
 const HASHES = 10_000, RANKS = 1_000;
 const STATS = ["count", "min", "max", "avg", "sum"];
-const PERCENTS = [1, 5, 25, 50, 75, 95, 99];
+export const PERCENTS = [1, 5, 25, 50, 75, 95, 99];
 
 function statsOf(parts: Part[]) {
   const count = total(parts, "count"), sum = total(parts, "sum");
@@ -24,7 +31,7 @@ function statsOf(parts: Part[]) {
   return { count, min: extreme("min"), max: extreme("max"), avg: count ? sum / count : null, sum };
 }
 
-function spreadOf(parts: Part[], sigma: number): Json {
+export function spreadOf(parts: Part[], sigma: number): Json {
   const { count, sum, avg } = statsOf(parts), squares = total(parts, "sumOfSquares");
   const variance = (divisor: number) =>
     divisor > 0 ? Math.max(0, (squares - sum * sum / count) / divisor) : null;
@@ -174,8 +181,14 @@ export const METRIC_AGGREGATIONS: Readonly<Record<string, AggregationReader>> = 
         const ranked = parts.flatMap(({ shard, result: { hits = [] } }) =>
           hits.map((hit) => ({ hit, shard, tiebreak: hit.sequence }))
         ).sort(compareHits(options.sort));
-        const hits = ranked.slice(from, limit).map((hit) => parseExact(hitJson(hit, options)));
-        const best = options.sort.length === 0 ? ranked[0]?.hit.score ?? null : null;
+        const hits = ranked.slice(from, limit).map((one) => {
+          const { nested } = one.hit;
+          if (!nested) return parseExact(hitJson(one, options));
+          const hit = { ...one.hit };
+          showObjectSource(hit, nested.path, options.source);
+          return parseExact(hitJson({ ...one, hit }, { ...options, source: true }));
+        });
+        const best = options.sort.length === 0 ? scoreJson(ranked[0]?.hit.score ?? null) : null;
         const count = { value: total(parts, "count"), relation: "eq" };
         return { hits: { total: count, max_score: best, hits } };
       },

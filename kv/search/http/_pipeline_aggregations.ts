@@ -2,6 +2,8 @@
 import { JsonNumber } from "../_exact_json.ts";
 import { javaDouble, type Level, valueAt } from "./_aggregation.ts";
 import { illegal } from "./_failure.ts";
+import { PERCENTS, spreadOf } from "./_metric_aggregations.ts";
+import { numberPrinter } from "./_number_format.ts";
 import { isObject, type Json, own, readAll, Reader } from "./_reader.ts";
 import { compareBuckets } from "./_terms_aggregation.ts";
 
@@ -24,8 +26,22 @@ function pathOf(reader: Reader): string {
   return reader.strings("buckets_path")?.[0] ?? reader.missing("buckets_path");
 }
 
+/** Returns the function that adds `value_as_string` to a result, if there is a `format`. */
+function readFormat(reader: Reader): (result: Json) => Json {
+  const format = reader.string("format");
+  if (format === undefined) return (result) => result;
+  const print = numberPrinter(format);
+  return (result) => {
+    for (const name of ["value", "min", "max", "avg", "sum"]) {
+      if (typeof result[name] === "number") result[`${name}_as_string`] = print(result[name]);
+    }
+    return result;
+  };
+}
+
 function sibling(type: string, reduce: (values: number[], keys: string[]) => Json): PipelineReader {
   return (reader, name, level) => {
+    const formatted = readFormat(reader);
     const [outer, ...rest] = pathOf(reader).split(">"), valueOf = readValue(reader, rest.join(">"));
     level.siblings.push((results, context) => {
       const { buckets } = (own(results, outer!) ?? {}) as Json;
@@ -41,7 +57,7 @@ function sibling(type: string, reduce: (values: number[], keys: string[]) => Jso
         values.push(value);
         keys.push(isDouble ? javaDouble(Number(key)) : `${key}`);
       }
-      context.types.set(results[name] = reduce(values, keys), type);
+      context.types.set(results[name] = formatted(reduce(values, keys)), type);
     });
   };
 }
@@ -63,13 +79,14 @@ function extreme(name: "min" | "max"): PipelineReader {
 function difference(type: string, readLag: (reader: Reader) => number): PipelineReader {
   return (reader, name, level) => {
     const valueOf = readValue(reader, pathOf(reader)), lag = readLag(reader);
+    const formatted = readFormat(reader);
     level.parents.push((buckets, context) => {
       const values = buckets.map(valueOf);
       for (const [at, bucket] of buckets.entries()) {
         const now = values[at]!, before = values[at - lag];
         const value = now === null || before == null ? null : now - before;
         if (before === undefined || (value === null && type !== "derivative")) continue;
-        context.types.set(bucket[name] = { value }, type);
+        context.types.set(bucket[name] = formatted({ value }), type);
       }
       return buckets;
     });
@@ -82,14 +99,34 @@ export const PIPELINE_AGGREGATIONS: Readonly<Record<string, PipelineReader>> = {
   min_bucket: extreme("min"),
   max_bucket: extreme("max"),
   stats_bucket: sibling("stats_bucket", statsOf),
+  extended_stats_bucket(reader, name, level) {
+    const sigma = reader.number("sigma") ?? 2;
+    sibling("extended_stats_bucket", (values) => {
+      const stats = statsOf(values);
+      const sumOfSquares = values.reduce((sum, value) => sum + value * value, 0);
+      const shard = { index: "", fields: {} };
+      return { ...stats, ...spreadOf([{ shard, result: { ...stats, sumOfSquares } }], sigma) };
+    })(reader, name, level);
+  },
+  percentiles_bucket(reader, name, level) {
+    const percents = reader.values("percents")?.map(Number) ?? PERCENTS;
+    sibling("percentiles_bucket", (values) => {
+      values.sort((one, other) => one - other);
+      const at = (percent: number) =>
+        values[Math.round(percent / 100 * (values.length - 1))] ?? null;
+      return { values: Object.fromEntries(percents.map((one) => [javaDouble(one), at(one)])) };
+    })(reader, name, level);
+  },
   derivative: difference("derivative", () => 1),
   serial_diff: difference("simple_value", (reader) => reader.integer("lag", 1) ?? 1),
   cumulative_sum(reader, name, level) {
     const valueOf = readValue(reader, pathOf(reader));
+    const formatted = readFormat(reader);
     level.parents.push((buckets, context) => {
       let value = 0;
       for (const bucket of buckets) {
-        context.types.set(bucket[name] = { value: value += valueOf(bucket) ?? 0 }, "simple_value");
+        value += valueOf(bucket) ?? 0;
+        context.types.set(bucket[name] = formatted({ value }), "simple_value");
       }
       return buckets;
     });
@@ -101,12 +138,26 @@ export const PIPELINE_AGGREGATIONS: Readonly<Record<string, PipelineReader>> = {
       const read = (options: Reader) => options.choice("order", "asc", "desc") === "desc";
       return { path, descending: readAll("sort", isObject(how) ? how : { order: how }, read) };
     });
-    const values = order.filter(({ path }) => path !== "_key")
-      .map(({ path }) => readValue(reader, path));
+    const readers = order.map(({ path }) => path === "_key" ? undefined : readValue(reader, path));
+    const compare = compareBuckets(
+      order.map(({ path, descending }, at) => ({
+        path: path === "_key" ? path : `${at}`,
+        descending,
+      })),
+    );
     reader.ignore("gap_policy");
     level.parents.push((buckets) => {
-      const kept = buckets.filter((bucket) => values.every((valueOf) => valueOf(bucket) !== null));
-      return (order.length > 0 ? kept.sort(compareBuckets(order)) : kept).slice(from, from + size);
+      const ranked = buckets.map((bucket) => ({
+        bucket,
+        values: readers.map((read) => read?.(bucket)),
+      }))
+        .filter(({ values }) => !values.includes(null))
+        .map(({ bucket, values }) => ({
+          bucket,
+          rank: { ...Object.fromEntries(values.entries()), key: bucket.key },
+        }));
+      if (order.length > 0) ranked.sort((one, other) => compare(one.rank, other.rank));
+      return ranked.slice(from, from + size).map(({ bucket }) => bucket);
     });
   },
 };

@@ -4,6 +4,13 @@ import type { FieldLookup } from "../query_string/_leaves.ts";
 import type { SearchSnapshot } from "../snapshot.ts";
 import type { Json } from "./_reader.ts";
 
+/** A nested query that asks for `inner_hits`, with the ones inside it that do. */
+export interface InnerHits {
+  query: NestedQuery;
+  options: Json;
+  inside: InnerHits[];
+}
+
 export interface QueryContext {
   readonly index: string;
   readonly aliases: readonly string[];
@@ -14,7 +21,7 @@ export interface QueryContext {
   /** Receives the queries that have a `_name`. */
   readonly named: Map<string, Query>;
   /** Receives the nested queries that ask for `inner_hits`. */
-  readonly innerHits: [query: NestedQuery, options: Json][];
+  readonly innerHits: InnerHits[];
   /** Returns a query that is filled in before the search, by work that has to wait for something. */
   defer(make: (snapshot: SearchSnapshot) => Promise<Query>): Query;
 }

@@ -6,7 +6,7 @@ import { remarkOn } from "./_classes.ts";
 import { Failure, malformed, unsupported } from "./_failure.ts";
 import { readFunctionScore } from "./_function_score.ts";
 import { decideIndex, INDEX, unfitForIndex } from "./_index_field.ts";
-import type { QueryContext } from "./_query_context.ts";
+import type { InnerHits, QueryContext } from "./_query_context.ts";
 import { isObject, isValue, own, parseObject, readAll, Reader } from "./_reader.ts";
 import {
   CONSTANT_REWRITES,
@@ -53,7 +53,10 @@ function onField(
   return (reader, context) => {
     const [field, value] = reader.only("field");
     const options = new Reader(reader.owner, isValue(value) ? { [main]: value } : value);
-    return withCommon(options, context, () => read(field, options, context));
+    const query = withCommon(options, context, () => read(field, options, context));
+    // Nothing is indexed for an object that is not enabled.
+    const { type, definition } = context.mapping.field(field) ?? {};
+    return type === "object" && definition!.enabled === false ? NONE : query;
   };
 }
 
@@ -139,10 +142,11 @@ function readRange(field: string, options: Reader, { mapping }: QueryContext): Q
 
 function readNested(reader: Reader, context: QueryContext): Query {
   const path = reader.string("path") ?? reader.missing("path"), named = new Map<string, Query>();
+  const inside: InnerHits[] = [];
   const query = defined<NestedQuery>({
     type: "nested",
     path,
-    query: inner(reader, "query", { ...context, named }),
+    query: inner(reader, "query", { ...context, named, innerHits: inside }),
     scoreMode: reader.choice("score_mode", "avg", "max", "min", "sum", "none"),
   });
   const innerHits = reader.object("inner_hits"), mayLack = reader.boolean("ignore_unmapped");
@@ -151,7 +155,7 @@ function readNested(reader: Reader, context: QueryContext): Query {
     const reason = `[nested] failed to find nested object under path [${path}]`;
     throw new Failure(400, "query_shard_exception", reason);
   }
-  if (innerHits) context.innerHits.push([query, innerHits]);
+  context.innerHits.push(...innerHits ? [{ query, options: innerHits, inside }] : inside);
   for (const [name, part] of named) context.named.set(name, { ...query, query: part });
   return query;
 }
@@ -280,4 +284,9 @@ export function translateQuery(json: unknown, context: QueryContext): Query {
   const isField = names.length === 1 && /^(?:term|match$|range)/.test(type);
   if (isField) return decideIndex(translate(reader, context), context);
   return withCommon(reader, context, () => translate(reader, context));
+}
+
+/** Translates a query whose names and inner hits have no place in the hits. */
+export function filterOf(json: unknown, context: QueryContext): Query {
+  return translateQuery(json, { ...context, named: new Map(), innerHits: [] });
 }

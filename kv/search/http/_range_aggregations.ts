@@ -71,7 +71,7 @@ const readRanges: AggregationReader = (reader, level) => {
     }),
     render(parts, context) {
       const shares = byKey(parts),
-        print = isDate(context) ? source.datePrinter(context) : undefined;
+        print = isDate(context) ? source.datePrinter(context) : source.printer(context);
       const text = (bound: number | string = "*") =>
         typeof bound === "string" ? bound : (print ?? javaDouble)(bound);
       const buckets = resolve(context).map(({ key, from, to }, at) => {
@@ -104,6 +104,12 @@ export function readDateInterval(reader: Reader): number | CalendarUnit {
   throw illegal(`The supplied interval [${calendar}] could not be parsed as a calendar interval.`);
 }
 
+export function readOffset(reader: Reader): number | undefined {
+  return typeof reader.json.offset === "string"
+    ? reader.duration("offset")
+    : reader.number("offset");
+}
+
 function numberRounding(interval: number, offset: number) {
   const floor = (value: number) => Math.floor((value - offset) / interval) * interval + offset;
   return { floor, next: (key: number) => floor(key + interval * 1.5) };
@@ -117,8 +123,7 @@ const readHistogram: AggregationReader = (reader, level) => {
   if (typeof interval === "number" && interval < (isDate ? 1 : Number.MIN_VALUE)) {
     throw illegal(`[interval] must be >0 for the aggregation [${reader.owner}]`);
   }
-  const isText = isDate && typeof reader.json.offset === "string";
-  const offset = (isText ? reader.duration("offset") : reader.number("offset")) ?? 0;
+  const offset = (isDate ? readOffset(reader) : reader.number("offset")) ?? 0;
   const minCount = reader.integer("min_doc_count") ?? 0, isKeyed = reader.boolean("keyed");
   const [extended, hard] = ["extended_bounds", "hard_bounds"].map((name) =>
     reader.inner(name, (bounds) => [bounds.value("min"), bounds.value("max")])
@@ -173,10 +178,90 @@ const readHistogram: AggregationReader = (reader, level) => {
   };
 };
 
+/** The units of `auto_date_histogram`, each with its letter and the multiples that it may take. */
+const AUTO_UNITS: readonly [CalendarUnit, string, number[]][] = [
+  ["second", "s", [1, 5, 10, 30]],
+  ["minute", "m", [1, 5, 10, 30]],
+  ["hour", "h", [1, 3, 12]],
+  ["day", "d", [1, 7]],
+  ["month", "M", [1, 3]],
+  ["year", "y", [1, 5, 10, 20, 50, 100]],
+];
+const GREATEST_MULTIPLE = 30;
+const MAX_AUTO_BUCKETS = 2_184;
+
+/** Chooses the finest interval of which at most `most` cover two dates, and lists their starts. */
+function autoIntervals(
+  min: number,
+  max: number,
+  most: number,
+  units: typeof AUTO_UNITS,
+  timeZone?: string,
+) {
+  for (const [unit, letter, multiples] of units) {
+    const { floor, next } = dateRounding(unit, timeZone);
+    const limit = most * multiples.at(-1)!;
+    const keys: number[] = [];
+    for (let key = floor(min); key <= max && keys.length <= limit; key = next(key)) keys.push(key);
+    const multiple = multiples.find((one) => keys.length <= most * one);
+    if (multiple === undefined) continue;
+    return { interval: multiple + letter, starts: keys.filter((_, at) => at % multiple === 0) };
+  }
+  throw illegal(`the dates do not fit into [${most}] buckets of 100 years`);
+}
+
+/** The shards count in a unit that is at least as fine as the final one, and their buckets are merged. */
+const readAutoHistogram: AggregationReader = (reader, level) => {
+  const source = new Source(reader);
+  const { timeZone } = source;
+  const most = reader.integer("buckets", 1) ?? 10;
+  if (most > MAX_AUTO_BUCKETS) throw illegal(`[buckets] must be less than ${MAX_AUTO_BUCKETS}`);
+  const names = AUTO_UNITS.map(([unit]) => unit);
+  const units = AUTO_UNITS.slice(
+    names.indexOf(reader.choice("minimum_interval", ...names) ?? "second"),
+  );
+  return {
+    facet: (context) =>
+      defined<HistogramFacet>({
+        type: "histogram",
+        ...source.facet(context),
+        interval: "auto",
+        maxIntervals: most * GREATEST_MULTIPLE + 1,
+        timeZone,
+        minCount: 1,
+        facets: facetsOf(level, { ...context, isMerged: true }),
+      }),
+    render(parts, context) {
+      const ends = parts.flatMap(({ result: { min, max } }) => min == null ? [] : [min, max!]);
+      if (ends.length === 0) return { buckets: [], interval: `1${units[0]![1]}` };
+      const { interval, starts } = autoIntervals(
+        Math.min(...ends),
+        Math.max(...ends),
+        most,
+        units,
+        timeZone,
+      );
+      const groups = Map.groupBy(
+        byKey(parts),
+        ([key]) => starts.findLast((start) => start <= Number(key)),
+      );
+      const print = source.datePrinter(context);
+      const buckets = starts.map((key) => {
+        countBucket(context);
+        const shares = groups.get(key)?.flatMap(([, own]) => own) ?? [];
+        const inner = renderBucket(level, shares, { ...context, isMerged: true });
+        return { key_as_string: print(key), key, ...inner };
+      });
+      return { buckets: pipe(level, buckets, context), interval };
+    },
+  };
+};
+
 export const RANGE_AGGREGATIONS: Readonly<Record<string, AggregationReader>> = {
   range: readRanges,
   date_range: readRanges,
   ip_range: readRanges,
   histogram: readHistogram,
   date_histogram: readHistogram,
+  auto_date_histogram: readAutoHistogram,
 };

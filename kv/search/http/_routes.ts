@@ -54,7 +54,7 @@ const DEFINITIONS: Definition[] = [
     searches.multiSearch,
     `${TARGETS} ${RESULTS} max_concurrent_searches`,
   ],
-  ["GET POST", "[:index]/_count", searches.count, `${QUERY} min_score`],
+  ["GET POST", "[:index]/_count", searches.count, `${QUERY} min_score terminate_after`],
   ["GET POST", ":index/_explain/:id", searches.explain, searches.QUERY_PARAMETERS],
   ["GET POST", "_search/scroll/[:id]", continueScroll, "scroll scroll_id rest_total_hits_as_int"],
   ["DELETE", "_search/scroll/[:id]", clearScroll, "scroll_id"],

@@ -1,5 +1,5 @@
 /** A search of several shards: their statistics are added up, and then their results merged. */
-import { requireRoomForJson, stringifyExact } from "../_exact_json.ts";
+import { parseExact, requireRoomForJson, stringifyExact } from "../_exact_json.ts";
 import { loadAnalysis } from "../analysis/analyzer.ts";
 import type { ScoringStatistics } from "../request.ts";
 import type { QueryValue } from "../schema.ts";
@@ -8,11 +8,11 @@ import { withTypedKeys } from "./_aggregations.ts";
 import type { Context } from "./_call.ts";
 import { type ShardCounts, shardCounts, type ShardFailure } from "./_cluster.ts";
 import { Failure, toFailure } from "./_failure.ts";
-import { compareHits, hitJson, type RankedHit } from "./_hits.ts";
+import { compareHits, hitJson, type RankedHit, scoreJson, type ShardHit } from "./_hits.ts";
 import type { Target } from "./_names.ts";
 import { translateQuery } from "./_query_dsl.ts";
 import { dictionary, type Json } from "./_reader.ts";
-import type { SearchPlan } from "./_search_plan.ts";
+import { SearchPlan } from "./_search_plan.ts";
 import type { ShardRequest, ShardResult } from "./_shard_search.ts";
 import { mergeSuggestions } from "./_suggesters.ts";
 
@@ -105,12 +105,40 @@ function firstOfEachGroup(hits: RankedHit[]): RankedHit[] {
   return hits.filter(({ hit: { group } }) => !seen.has(group) && seen.add(group));
 }
 
+/** Gives the first hit of a group the `inner_hits` of `collapse`, by a search of that group. */
+async function addGroupHits(
+  hit: ShardHit,
+  { name, ...body }: Json,
+  outer: SearchPlan,
+  shards: Shard[],
+  { after: _, ...options }: SearchOptions,
+  context: Context,
+): Promise<void> {
+  const field = outer.collapse!;
+  const [value] = (hit.extra!.fields as Record<string, unknown[]>)[field]!;
+  const filter = value === null
+    ? { bool: { must_not: { exists: { field } } } }
+    : { term: { [field]: value } };
+  const query = { bool: { must: outer.query ?? [], filter } };
+  const plan = new SearchPlan({
+    size: 3,
+    ...body,
+    query,
+    post_filter: outer.postFilter,
+    track_total_hits: true,
+  });
+  const found = await search(plan, shards, options, context);
+  const { hits } = parseExact<Json>([...render(plan, found, { head: {} }, context)].join(""));
+  ((hit.extra!.inner_hits ??= dictionary()) as Json)[`${name ?? field}`] = { hits };
+}
+
 export async function search(
   plan: SearchPlan,
   shards: Shard[],
   options: SearchOptions,
-  { cluster, counts }: Context,
+  context: Context,
 ): Promise<Found> {
+  const { cluster, counts } = context;
   const { nowMs, after = plan.after, keepAliveMs, sharesStatistics, maxLength, signal } = options;
   const isMerged = shards.length > 1, width = Math.max(1, plan.hits.sort.length);
   const requests = shards.map(({ index, view, filter, aliases }, at): ShardRequest => {
@@ -170,6 +198,9 @@ export async function search(
   if (isMerged) hits.sort(compareHits(plan.hits.sort));
   if (plan.collapse !== undefined) hits = firstOfEachGroup(hits);
   if (isMerged || plan.collapse !== undefined) hits = hits.slice(plan.from, plan.from + plan.size);
+  for (const inner of plan.groupHits) {
+    for (const { hit } of hits) await addGroupHits(hit, inner, plan, shards, options, context);
+  }
   const results = each.filter((result) => result !== undefined);
   const count = results.reduce((count, { total }) => count + total, 0);
   const isExact = count <= plan.countUpTo && results.every(({ isTotalExact }) => isTotalExact);
@@ -210,6 +241,7 @@ export function render(
   const body: Json = {
     ...options.head,
     timed_out: results.some(({ timedOut }) => timedOut),
+    terminated_early: plan.terminateAfter && results.some(({ stoppedEarly }) => stoppedEarly),
     _shards: { ...found.counts, skipped: 0 },
   };
   if (plan.aggregations.aggregations.length > 0) {
@@ -224,7 +256,7 @@ export function render(
   const scores = plan.hits.sort.length > 0 ? [] : results.flatMap(({ maxScore }) => maxScore ?? []);
   const summary = {
     total: totalAsNumber ? total.value : plan.countUpTo < 0 ? undefined : total,
-    max_score: scores.length > 0 ? Math.max(...scores) : null,
+    max_score: scoreJson(scores.length > 0 ? Math.max(...scores) : null),
   };
   if (body.aggregations ?? body.suggest) requireRoomForJson(body);
   const head = `${stringifyExact(body).slice(0, -1)},"hits":${

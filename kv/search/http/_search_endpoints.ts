@@ -23,6 +23,7 @@ const OVERRIDES = [
   "track_scores",
   "track_total_hits",
   "min_score",
+  "terminate_after",
 ];
 const QUERY_OPTIONS = ["default_operator", "analyzer", "analyze_wildcard", "lenient"];
 export const QUERY_PARAMETERS = `q df ${QUERY_OPTIONS.join(" ")}`;
@@ -131,11 +132,22 @@ async function queryPlan(call: Call, context: Context, rest: Json = {}): Promise
 }
 
 export const count: Endpoint = async (call, context) => {
-  const { min_score } = call.parameters.json;
-  const plan = await queryPlan(call, context, { size: 0, track_total_hits: true, min_score });
+  const { min_score, terminate_after } = call.parameters.json;
+  const plan = await queryPlan(call, context, {
+    size: 0,
+    track_total_hits: true,
+    min_score,
+    terminate_after,
+  });
   const options = { nowMs: context.clock.now(), signal: call.request.signal };
-  const { total, counts } = await search(plan, shardsOf(call.targets(), context), options, context);
-  return { count: total.value, _shards: { ...counts, skipped: 0 } };
+  const { total, counts, results } = await search(
+    plan,
+    shardsOf(call.targets(), context),
+    options,
+    context,
+  );
+  const terminated_early = plan.terminateAfter && results.some(({ stoppedEarly }) => stoppedEarly);
+  return { terminated_early, count: total.value, _shards: { ...counts, skipped: 0 } };
 };
 
 export const explain: Endpoint = async (call, context) => {

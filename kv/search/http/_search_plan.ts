@@ -1,4 +1,5 @@
 /** The body of a search, read as far as that is possible without an index. */
+import type { Query } from "../query.ts";
 import { defined } from "../query_string/_leaves.ts";
 import type { QueryValue } from "../schema.ts";
 import type { HighlightOptions, HighlightStyle } from "../text/highlight_options.ts";
@@ -7,6 +8,8 @@ import { readLevel } from "./_aggregations.ts";
 import { illegal, invalidRequest, malformed } from "./_failure.ts";
 import { type HitOptions, readHitOptions } from "./_hits.ts";
 import { INDEX } from "./_index_field.ts";
+import type { QueryContext } from "./_query_context.ts";
+import { filterOf } from "./_query_dsl.ts";
 import { dictionary, isObject, isValue, type Json, readAll, Reader } from "./_reader.ts";
 import { readSuggesters, type Suggester } from "./_suggesters.ts";
 
@@ -38,6 +41,8 @@ function readStyle(reader: Reader): HighlightStyle {
     order: order === undefined ? undefined : order === "score" ? "score" : "text",
     noMatchLength: reader.integer("no_match_size"),
     requireFieldMatch: reader.boolean("require_field_match"),
+    // It is translated for each index.
+    query: reader.object("highlight_query") as Query | undefined,
   });
 }
 
@@ -46,6 +51,24 @@ export function readHighlight(reader: Reader): HighlightOptions {
     .flatMap((item) => Object.entries(new Reader("fields", item).json))
     .map(([name, style]): [string, HighlightStyle] => [name, readAll(name, style, readStyle)]);
   return { escapeHtml: false, ...readStyle(reader), fields: dictionary(fields) };
+}
+
+/** Translates the `highlight_query`s. */
+export function highlightFor(options: HighlightOptions, context: QueryContext): HighlightOptions {
+  const translated = (style: HighlightStyle): HighlightStyle =>
+    style.query ? { ...style, query: filterOf(style.query, context) } : style;
+  const fields = Object.entries(options.fields as Record<string, HighlightStyle>);
+  return {
+    ...translated(options),
+    fields: dictionary(fields.map(([name, style]) => [name, translated(style)])),
+  };
+}
+
+function readCollapse(reader: Reader): { field: string; innerHits: Json[] } {
+  const innerHits = (reader.list("inner_hits") ?? []).map((one) =>
+    new Reader("inner_hits", one).json
+  );
+  return { field: reader.string("field") ?? reader.missing("field"), innerHits };
 }
 
 function readRescore(reader: Reader): Rescore {
@@ -99,8 +122,13 @@ export class SearchPlan {
   readonly fields: { pattern: string; format?: string }[];
   /** Whether `docvalue_fields` asks for `_index`. */
   readonly showsIndex: boolean;
+  readonly showsId: boolean;
+  readonly terminateAfter: number | undefined;
+  readonly indexBoosts: [pattern: string, boost: number][];
   readonly rescore: Rescore | undefined;
   readonly collapse: string | undefined;
+  /** The searches that are run for each group of `collapse`. */
+  readonly groupHits: Json[];
   readonly pit: { id: string; keepAliveMs: number | undefined } | undefined;
 
   constructor(body: Json) {
@@ -126,11 +154,19 @@ export class SearchPlan {
     this.showsIndex = readFields(reader, "docvalue_fields").some(({ pattern }) =>
       pattern === INDEX
     );
+    this.showsId = this.fields.some(({ pattern }) => pattern === "_id");
+    this.terminateAfter = reader.integer("terminate_after") || undefined;
+    this.indexBoosts = (reader.list("indices_boost") ?? []).flatMap((item) => {
+      const boosts = new Reader("indices_boost", item);
+      return boosts.unread().map((name): [string, number] => [name, boosts.number(name) ?? 1]);
+    });
     if ("stored_fields" in body && !("_source" in body)) this.hits.source = false;
     const [rescore, second] = reader.list("rescore") ?? [];
     if (second) throw reader.error("supports only one [rescore]");
     this.rescore = rescore === undefined ? undefined : readAll("rescore", rescore, readRescore);
-    this.collapse = reader.inner("collapse", (one) => one.string("field") ?? one.missing("field"));
+    const collapse = reader.inner("collapse", readCollapse);
+    this.collapse = collapse?.field;
+    this.groupHits = collapse?.innerHits ?? [];
     this.pit = reader.inner("pit", (pit) => ({
       id: pit.string("id") ?? pit.missing("id"),
       keepAliveMs: pit.duration("keep_alive"),

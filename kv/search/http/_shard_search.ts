@@ -4,20 +4,17 @@ import { datePrinter } from "../_dates.ts";
 import { parseExact, stringifyExact } from "../_exact_json.ts";
 import type { FieldInfo } from "../_field_info.ts";
 import { mappingOf } from "../_internals.ts";
-import { CHARACTER_BYTES, NoRoom, requireRoom } from "../_room.ts";
 import { withVisitor } from "../_search.ts";
 import { fromIndexed, toIndexed } from "../_values.ts";
-import { SearchError } from "../errors.ts";
 import type { FacetResult } from "../facet.ts";
-import type { NestedQuery, Query } from "../query.ts";
-import { defined } from "../query_string/_leaves.ts";
+import type { Query } from "../query.ts";
+import { boosted, defined } from "../query_string/_leaves.ts";
 import type { ScoringStatistics, SearchRequest, SearchResult } from "../request.ts";
 import type { QueryValue } from "../schema.ts";
-import { SearchIndex } from "../search_index.ts";
 import type { SearchSnapshot } from "../snapshot.ts";
 import { type FacetContext, facetsOf } from "./_aggregation.ts";
 import type { Entry } from "./_catalog.ts";
-import { illegal, unsupported } from "./_failure.ts";
+import { illegal } from "./_failure.ts";
 import {
   BY_SCORE,
   cursorValue,
@@ -28,10 +25,11 @@ import {
   useColumn,
 } from "./_hits.ts";
 import { INDEX } from "./_index_field.ts";
+import { addInnerHits, showNestedHit } from "./_inner_hits.ts";
 import { translateQuery } from "./_query_dsl.ts";
-import { dictionary, type Json, plainValue, readAll } from "./_reader.ts";
-import { readHighlight, type SearchPlan } from "./_search_plan.ts";
-import { filterSource, readSourceFilter, valuesAt } from "./_source.ts";
+import { dictionary, type Json, plainValue } from "./_reader.ts";
+import { highlightFor, type SearchPlan } from "./_search_plan.ts";
+import { filterSource, matchesAny, type SourceFilter, valuesAt } from "./_source.ts";
 import type { SuggestEntry } from "./_suggesters.ts";
 
 export interface ShardRequest {
@@ -59,6 +57,7 @@ export interface ShardResult extends ShardFacts {
   total: number;
   isTotalExact: boolean;
   timedOut: boolean;
+  stoppedEarly?: true;
   maxScore: number | undefined;
   facets: Record<string, FacetResult>;
   suggestions: SuggestEntry[][];
@@ -120,7 +119,13 @@ export class ShardSearch {
   }
 
   #query(): Query {
-    const { plan, filter } = this.#request, query = this.#translate(plan.query) ?? { type: "all" };
+    const { plan, filter } = this.#request;
+    const { index, aliases } = this.#context;
+    const [, boost = 1] =
+      plan.indexBoosts.find(([pattern]) =>
+        [index, ...aliases].some((name) => matchesAny(pattern.split(","), name))
+      ) ?? [];
+    const query = boosted(this.#translate(plan.query) ?? { type: "all" }, boost);
     if (filter === undefined) return query;
     return { type: "bool", must: [query], filter: [this.#context.scope] };
   }
@@ -135,15 +140,24 @@ export class ShardSearch {
   #libraryRequest(signal: AbortSignal | undefined): SearchRequest {
     const context = this.#context, { plan, isMerged, after, statistics } = this.#request;
     const { hits, rescore, timeoutMs = -1 } = plan, skips = !isMerged && !plan.collapse;
+    const { maxResultWindow } = this.#entry.limits;
+    const reach = Math.max(plan.from + plan.size, rescore?.window ?? 0);
+    if (reach > maxResultWindow) {
+      throw illegal(
+        `Result window is too large, from + size must be less than or equal to: [${maxResultWindow}] but ` +
+          `was [${reach}]. Page with [search_after] or a scroll, or raise [index.max_result_window].`,
+      );
+    }
     const request = defined<SearchRequest>({
       query: this.#query(),
       postFilter: this.#translate(plan.postFilter),
-      minScore: plan.minScore,
+      minScore: plan.minScore && Math.fround(plan.minScore),
+      stopAfter: plan.terminateAfter,
       offset: skips ? plan.from : 0,
       limit: skips ? plan.size : plan.from + plan.size,
       sort: hits.sort.length > 0 ? sortFor(hits.sort, context) : undefined,
       countUpTo: Math.max(0, plan.countUpTo),
-      highlight: plan.highlight,
+      highlight: plan.highlight && highlightFor(plan.highlight, context),
       explain: plan.explains,
       documents: "text",
       statistics,
@@ -182,12 +196,14 @@ export class ShardSearch {
       [best] = (await snapshot.search({ ...plain, offset: 0, limit: 1, countUpTo: 0 })).hits;
     }
     if (plan.collapse !== undefined) hits = await this.#collapse(plain, result);
-    for (const [query, options] of this.#context.innerHits) {
-      await this.#addInnerHits(hits, query, options);
+    if (this.#context.innerHits.length > 0) {
+      const statistics = (query: Query) => this.#request.statistics ?? snapshot.statistics(query);
+      await addInnerHits(hits, { entry: this.#entry, context: this.#context, statistics });
+      for (const hit of hits) this.#filter(hit);
     }
-    if (this.#context.innerHits.length > 0) { for (const hit of hits) this.#filter(hit); }
+    this.#prepareHitsOf(result.facets);
     for (const { run } of plan.suggesters) {
-      suggestions.push(await run(snapshot, index, plan.hits.source));
+      suggestions.push(await run(snapshot, index, this.#entry.source && plan.hits.source));
     }
     return {
       ...result,
@@ -217,10 +233,23 @@ export class ShardSearch {
     );
   }
 
-  #filter(hit: ShardHit): void {
-    const text = hit.text && filterSource(hit.text, this.#request.plan.hits.source);
+  #filter(hit: ShardHit, source: SourceFilter = this.#request.plan.hits.source): void {
+    const kept = hit.text && filterSource(hit.text, this.#entry.source);
+    const text = kept && filterSource(kept, source);
     if (text === undefined) delete hit.text;
     else hit.text = text;
+  }
+
+  /** Leaves in the hits of facets only what the mapping lets responses show. */
+  #prepareHitsOf(facets: Record<string, FacetResult> = {}): void {
+    for (const { hits = [], buckets, combinations, facets: inner } of Object.values(facets)) {
+      for (const hit of hits) {
+        if (hit.nested) showNestedHit(hit, this.#context.mapping, this.#entry.source);
+        else this.#filter(hit, true);
+      }
+      for (const bucket of buckets ?? combinations ?? []) this.#prepareHitsOf(bucket.facets);
+      if (inner) this.#prepareHitsOf(inner);
+    }
   }
 
   /** Pages through the hits until it has the first of enough groups. */
@@ -248,7 +277,7 @@ export class ShardSearch {
   /** Returns the function that gives a hit its `fields`, its group and its `matched_queries`, if it needs any. */
   #extras(): ((hit: ShardHit) => void) | undefined {
     const { named, mapping, index } = this.#context;
-    const { fields: wanted, showsIndex, collapse } = this.#request.plan;
+    const { fields: wanted, showsIndex, showsId, collapse } = this.#request.plan;
     if (named.size + wanted.length === 0 && collapse === undefined) return undefined;
     const collapsed = collapse === undefined ? undefined : this.#collapsedField(collapse);
     const fields = wanted.flatMap(({ pattern, format }) =>
@@ -264,6 +293,7 @@ export class ShardSearch {
         shown[collapsed.name] = [value];
       }
       if (showsIndex) shown[INDEX] = [index];
+      if (showsId) shown._id = [hit.id];
       for (const { field, format } of fields) {
         const values = fieldValues(document, field, format);
         if (values.length > 0) shown[field.name] = values;
@@ -273,68 +303,5 @@ export class ShardSearch {
         ...Object.keys(shown).length > 0 && { fields: shown },
       };
     };
-  }
-
-  /** Searches a scratch index that has each nested object of the hits as a document of its own. */
-  async #addInnerHits(hits: ShardHit[], query: NestedQuery, json: Json): Promise<void> {
-    const { path } = query, { index, mapping } = this.#context;
-    if (mapping.field(path.slice(0, Math.max(0, path.lastIndexOf("."))))?.nestedPath) {
-      throw unsupported("[inner_hits] of a nested field inside another");
-    }
-    const { name, from, size, source, highlight } = readAll("inner_hits", json, (reader) => ({
-      name: reader.string("name") ?? path,
-      from: reader.integer("from") ?? 0,
-      size: reader.integer("size") ?? 3,
-      source: readSourceFilter(reader.any("_source")) ?? true,
-      highlight: reader.inner("highlight", readHighlight),
-    }));
-    const objects = hits.map(({ text }) => {
-      requireRoom(CHARACTER_BYTES * text!.length);
-      return valuesAt(parseExact(text!), path).map((one) => stringifyExact({ [path]: one }));
-    });
-    const limit = objects.reduce((sum, { length }) => sum + length, 0);
-    const limits = { ...this.#entry.limits, maxResultWindow: limit + 1 };
-    await using scratch = await SearchIndex.open(undefined, {
-      ...this.#entry.index.schema(),
-      limits,
-    });
-    const outcomes = await scratch.bulk(
-      objects.flatMap((own, at) =>
-        own.map((one, offset) => ({
-          type: "put",
-          id: `${at} ${offset}`,
-          document: one,
-        }))
-      ),
-    );
-    if (outcomes.some((one) => one instanceof SearchError && one.code === "full")) {
-      throw new NoRoom();
-    }
-    const found = await scratch.search(defined<SearchRequest>({
-      query: { ...query, scoreMode: "max", boost: 1 },
-      statistics: this.#request.statistics ?? this.#snapshot.statistics(query),
-      limit,
-      highlight,
-      documents: "text",
-    }));
-    const groups = Map.groupBy(found.hits, ({ id }) => parseInt(id));
-    for (const [at, hit] of hits.entries()) {
-      const own = groups.get(at) ?? [];
-      const shown = own.slice(from, from + size).map(({ id, score, text: whole, highlights }) => {
-        requireRoom(CHARACTER_BYTES * whole!.length);
-        const text = filterSource(whole!, source);
-        return {
-          _index: index,
-          _id: hit.id,
-          _nested: { field: path, offset: Number(id.split(" ")[1]) },
-          _score: score,
-          _source: text && parseExact<Json>(text)[path],
-          highlight: highlights,
-        };
-      });
-      const total = { value: own.length, relation: "eq" };
-      const all = ((hit.extra ??= {}).inner_hits ??= dictionary()) as Json;
-      all[name] = { hits: { total, max_score: own[0]?.score ?? null, hits: shown } };
-    }
   }
 }

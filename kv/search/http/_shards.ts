@@ -12,7 +12,7 @@ import type { ScoringStatistics, StoredDocument } from "../request.ts";
 import type { Schema } from "../schema.ts";
 import type { SearchSnapshot } from "../snapshot.ts";
 import type { WriteConditions, WriteResult } from "../write.ts";
-import type { Catalog, Change } from "./_catalog.ts";
+import type { Catalog, Change, Entry } from "./_catalog.ts";
 import { Failure, type FailureJson, illegal, overLimit, toFailure } from "./_failure.ts";
 import { type Json, merged } from "./_reader.ts";
 import { SearchPlan } from "./_search_plan.ts";
@@ -120,8 +120,18 @@ export class Shards {
     });
   }
 
+  #readable(index: string): Entry {
+    const entry = this.#catalog.entry(index);
+    if (!entry.tuning.isUnreadable) return entry;
+    const reason = `index [${index}] blocked by: [FORBIDDEN/7/index read (api)];`;
+    throw new Failure(403, "cluster_block_exception", reason);
+  }
+
   async get({ index, id }: { index: string; id: string }): Promise<StoredDocument | null> {
-    return await this.#catalog.entry(index).index.get(id, { documents: "text" }) ?? null;
+    const entry = this.#readable(index);
+    const stored = await entry.index.get(id, { documents: "text" });
+    if (stored === undefined) return null;
+    return defined<StoredDocument>({ ...stored, text: filterSource(stored.text!, entry.source) });
   }
 
   schema({ index }: { index: string }): Schema {
@@ -191,7 +201,7 @@ export class Shards {
     request: ShardRequest,
     run: (search: ShardSearch, snapshot: SearchSnapshot) => Promise<Result>,
   ): Promise<Result> {
-    const { index, view, keepAliveMs, plan } = request, entry = this.#catalog.entry(index);
+    const { index, view, keepAliveMs, plan } = request, entry = this.#readable(index);
     if (!(plan instanceof SearchPlan)) request = { ...request, plan: new SearchPlan(plan) };
     request.aliases ??= Object.keys(this.#catalog.info(index).aliases);
     const kept = view === undefined ? undefined : this.#find(view);

@@ -1,11 +1,14 @@
 /** The term, phrase and completion suggesters. */
 import { parseExact } from "../_exact_json.ts";
+import { mappingOf } from "../_internals.ts";
 import { CHARACTER_BYTES, requireRoom } from "../_room.ts";
+import type { Analyzer } from "../analysis/analyzer.ts";
 import { defined } from "../query_string/_leaves.ts";
 import type { SearchSnapshot } from "../snapshot.ts";
 import { complete, type CompleteOptions } from "../text/complete.ts";
 import {
   didYouMean,
+  type PhraseSuggestion,
   type PhraseSuggestOptions,
   suggestTerms,
   type TermSuggestOptions,
@@ -46,6 +49,30 @@ function readCandidates(reader: Reader) {
 
 function whole(text: string, options: Option[]): SuggestEntry[] {
   return [{ text, offset: 0, length: text.length, options }];
+}
+
+function analyzerOf(snapshot: SearchSnapshot, { field, analyzer }: PhraseSuggestOptions): Analyzer {
+  const mapping = mappingOf(snapshot);
+  if (analyzer !== undefined) return mapping.analysis.analyzer(analyzer);
+  return mapping.field(field)!.searchAnalyzer ?? mapping.analysis.analyzer("keyword");
+}
+
+/** Lists the terms of a suggestion: its corrections as they are, and the words between them analyzed. */
+function wordsOf(text: string, changes: PhraseSuggestion["changes"], analyzer: Analyzer) {
+  const words: { term: string; isNew: boolean }[] = [];
+  let from = 0;
+  for (const change of [...changes, undefined]) {
+    let reached = 0;
+    analyzer.analyze(text.slice(from, change?.start), (term, _, start, end) => {
+      // Of synonyms and shingles, only the first token of each stretch counts.
+      if (start < reached || term === "") return;
+      words.push({ term, isNew: false });
+      reached = end;
+    });
+    if (change) words.push({ term: text.slice(change.start, change.end), isNew: true });
+    from = change?.end ?? from;
+  }
+  return words;
 }
 
 const KINDS: Readonly<Record<string, (reader: Reader, common: Common) => Suggester["run"]>> = {
@@ -93,14 +120,15 @@ const KINDS: Readonly<Record<string, (reader: Reader, common: Common) => Suggest
       whole(
         common.text,
         (await didYouMean(snapshot, options)).map(({ text, score, changes }) => {
-          const highlighted = tags && changes.reduceRight(
-            (now, { start, end }) =>
-              [now.slice(0, start), tags[0], now.slice(start, end), tags[1], now.slice(end)].join(
-                "",
-              ),
-            text,
+          const words = wordsOf(text, changes, analyzerOf(snapshot, options));
+          const marked = words.map(({ term, isNew }) =>
+            isNew ? `${tags?.[0]}${term}${tags?.[1]}` : term
           );
-          return { text, highlighted, score };
+          return {
+            text: words.map(({ term }) => term).join(" "),
+            highlighted: tags && marked.join(" "),
+            score,
+          };
         }),
       );
   },

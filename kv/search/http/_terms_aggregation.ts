@@ -9,6 +9,7 @@ import {
   countBucket,
   facetsOf,
   type Level,
+  type Part,
   pipe,
   renderBucket,
   Source,
@@ -17,7 +18,7 @@ import {
 } from "./_aggregation.ts";
 import { illegal } from "./_failure.ts";
 import { compareValues, jsonValue } from "./_hits.ts";
-import { type Json, Reader } from "./_reader.ts";
+import { isObject, type Json, Reader } from "./_reader.ts";
 
 export type Order = { path: string; descending: boolean }[];
 
@@ -66,15 +67,25 @@ function readSelection(reader: Reader, name: string): QueryValue[] | string | un
   return typeof reader.json[name] === "string" ? reader.string(name) : reader.values(name);
 }
 
+function readPartition(reader: Reader): TermsFacet["partition"] {
+  const index = reader.integer("partition") ?? reader.missing("partition");
+  const count = reader.integer("num_partitions", index + 1) ?? reader.missing("num_partitions");
+  return { index, count };
+}
+
 export const readTerms: AggregationReader = (reader, level) => {
   const source = new Source(reader), size = reader.integer("size", 1) ?? 10;
   const shardSize = Math.max(size, reader.integer("shard_size", -1) ?? Math.ceil(size * 1.5 + 10));
   const minCount = reader.integer("min_doc_count") ?? 1;
   const order = readOrder(reader) ?? [{ path: "_count", descending: true }];
-  const [include, exclude] = [readSelection(reader, "include"), readSelection(reader, "exclude")];
+  const partition = isObject(reader.json.include)
+    ? reader.inner("include", readPartition)
+    : undefined;
+  const include = partition ? undefined : readSelection(reader, "include");
+  const exclude = readSelection(reader, "exclude");
   const [{ path: first, descending } = { path: "_key" }] = order;
   const isByCount = first === "_count" && descending;
-  reader.choice("show_term_doc_count_error", "false");
+  const showsError = reader.boolean("show_term_doc_count_error");
   return {
     facet(context) {
       const { isMerged } = context, native = facetOrder(order, level);
@@ -88,6 +99,7 @@ export const readTerms: AggregationReader = (reader, level) => {
         order: native,
         include,
         exclude,
+        partition,
         facets: facetsOf(level, context),
       });
     },
@@ -97,7 +109,7 @@ export const readTerms: AggregationReader = (reader, level) => {
         const key = typeof value === "boolean" ? Number(value) : value;
         const head = {
           key: jsonValue(key, source.type(context)),
-          ...print && { key_as_string: print(Number(key)) },
+          ...print && { key_as_string: print(key) },
         };
         // Buckets that are only rendered to be compared do not count against the limit.
         const values = isByValue ? renderBucket(level, shares, { ...context }) : {};
@@ -105,14 +117,18 @@ export const readTerms: AggregationReader = (reader, level) => {
       }).filter(({ rank }) => rank.doc_count >= minCount);
       const compare = compareBuckets(order, source.type(context));
       const dropped = candidates.sort((one, other) => compare(one.rank, other.rank)).splice(size);
+      const cut = parts.filter(({ result }) => context.isMerged && isByCount && result.otherCount);
+      /** The most that the shards which have not sent a share can have. */
+      const errorOf = (shares: Part[]) =>
+        cut.filter(({ shard }) => !shares.some((share) => share.shard === shard))
+          .reduce((sum, { result }) => sum + (result.buckets!.at(-1)?.count ?? 0), 0);
       const buckets = candidates.map(({ head, shares }) => {
         countBucket(context);
-        return { ...head, ...renderBucket(level, shares, context) };
+        const error = showsError && { doc_count_error_upper_bound: errorOf(shares) };
+        return { ...head, ...error, ...renderBucket(level, shares, context) };
       });
-      const cut = parts.filter(({ result }) => context.isMerged && isByCount && result.otherCount);
       return {
-        doc_count_error_upper_bound: cut
-          .reduce((sum, { result }) => sum + (result.buckets!.at(-1)?.count ?? 0), 0),
+        doc_count_error_upper_bound: errorOf([]),
         sum_other_doc_count: dropped
           .reduce((sum, { rank }) => sum + rank.doc_count, total(parts, "otherCount")),
         buckets: pipe(level, buckets, context),

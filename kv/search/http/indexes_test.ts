@@ -62,8 +62,8 @@ Deno.test("a definition that is not supported is refused by name, and leaves no 
       [field({ type: "long", analyzer: "english" }), /\[analyzer\]/],
       [field({ type: "text", analyzer: "elvish" }), /elvish/],
       [field({ type: "date", format: "qq" }), /qq/],
-      [{ mappings: { _source: { enabled: false } } }, /\[enabled\]/],
-      [{ settings: { default_pipeline: "x" } }, /\[index.default_pipeline\]/],
+      [{ mappings: { enabled: false } }, /\[enabled\]/],
+      [{ settings: { mode: "time_series" } }, /\[index.mode\]/],
       [{ mapping: {} }, /\[mapping\]/],
     ]
   ) assertMatch(await api.error("PUT /a", body), message);

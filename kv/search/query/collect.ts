@@ -15,6 +15,7 @@ export interface CollectOptions {
   readonly postFilter: Plan | undefined;
   readonly minScore: number | undefined;
   readonly countUpTo: number;
+  readonly stopAfter: number | undefined;
   /** What facets need of every match. */
   readonly keep: "nothing" | "documents" | "scores";
 }
@@ -22,6 +23,7 @@ export interface CollectOptions {
 export class Collector {
   total = 0;
   isTotalExact = true;
+  stoppedEarly = false;
   /** For each segment its matches, and if they are kept the score of each document. */
   readonly matches: IntList[] = [];
   readonly scores: (Float32Array | undefined)[] = [];
@@ -36,7 +38,7 @@ export class Collector {
   }
 
   collect(live: LiveSegment, index: number): void {
-    const { plan, postFilter, keep } = this.#options;
+    const { plan, postFilter, keep, stopAfter } = this.#options;
     const scorer = plan(live, index);
     if (scorer === undefined) return;
     const filter = postFilter?.(live, index);
@@ -49,7 +51,7 @@ export class Collector {
     try {
       // Facets need every match but no score, so the best hits are found in a second walk that skips.
       const isTwice = keep === "documents" && !postFilter && this.#top.isByScore &&
-        !this.#top.isEmpty;
+        !this.#top.isEmpty && stopAfter === undefined;
       const next = this.#visitAll(live, index, scorer, passes, !isTwice && !this.#top.isEmpty);
       if (isTwice) this.#visitBest(live, 0, plan(live, index)!, undefined);
       else if (next < END) this.#visitBest(live, next, scorer, passes);
@@ -66,12 +68,13 @@ export class Collector {
     passes: ((doc: number) => boolean) | undefined,
     ranks: boolean,
   ): number {
-    const { minScore, countUpTo } = this.#options;
+    const { minScore, countUpTo, stopAfter } = this.#options;
     const { hidden } = live;
     const top = this.#top;
     const matches = this.matches[index];
     const scores = this.scores[index];
-    const canSkip = matches === undefined && (top.isByScore || top.isBySequence || top.isEmpty);
+    const canSkip = matches === undefined && stopAfter === undefined &&
+      (top.isByScore || top.isBySequence || top.isEmpty);
     const score = (): number => scorer.score();
     // A common word alone may reach the limit, which saves scoring every match up to it.
     const countsAll = hidden === undefined && passes === undefined && minScore === undefined;
@@ -84,6 +87,10 @@ export class Collector {
       if ((++seen & POLL_MASK) === 0) this.#context.poll(POLL_MASK);
       if (hidden !== undefined && hasBit(hidden, doc)) continue;
       if (minScore !== undefined && scorer.score() < minScore) continue;
+      if (this.total === stopAfter) {
+        this.stoppedEarly = true;
+        return END;
+      }
       matches?.push(doc);
       if (scores !== undefined) scores[doc] = scorer.score();
       if (passes !== undefined && !passes(doc)) continue;

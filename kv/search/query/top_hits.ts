@@ -11,12 +11,15 @@ import { CHARACTER_BYTES, requireRoom } from "../_room.ts";
 import { fromIndexed, isNumeric } from "../_values.ts";
 import type { Sort } from "../request.ts";
 import type { FieldValue } from "../schema.ts";
+import { hasBit, previousBit } from "../storage/bits.ts";
 import type { Column } from "../storage/column.ts";
 import { compareTerms, type Dictionary } from "../storage/dictionary.ts";
 import { LongColumn } from "../storage/long_column.ts";
 import { type Segment, SEQUENCE } from "../storage/segment.ts";
 import { INVALID_QUERY, invalidQuery } from "./_check.ts";
+import { compile } from "./compile.ts";
 import type { QueryContext } from "./context.ts";
+import type { Scorer } from "./scorer.ts";
 import { exactOf, termOf } from "./value_plans.ts";
 
 /** A value as it is indexed, or null for none. */
@@ -32,6 +35,8 @@ interface Criterion {
   /** The key of a document without a value. */
   readonly missingKey: number;
   readonly missingValue: Indexed;
+  /** For a field of nested objects: the level of the hits, and the objects that count. */
+  readonly nested?: { readonly path: string; objects(index: number): Scorer | undefined };
 }
 
 export interface Ranked {
@@ -47,6 +52,7 @@ const SORT_RULES = {
   descending: "boolean",
   missing: either(oneOf("first", "last"), "object"),
   mode: oneOf("min", "max", "sum", "avg", "median"),
+  nested: "object",
 } as const;
 const SCORE = "_score";
 const BY_SCORE: Criterion = {
@@ -86,7 +92,7 @@ function indexed({ field, name }: Pick<Criterion, "field" | "name">, value: unkn
   return isNumber && field.type !== "long" ? Number(value) : exactOf(field, value);
 }
 
-function criterionOf(context: QueryContext, given: Sort): Criterion {
+function criterionOf(context: QueryContext, given: Sort, path: string): Criterion {
   const sort = checkOptions("a sort", given ?? null, SORT_RULES, {
     ...INVALID_QUERY,
     required: ["field"],
@@ -98,14 +104,25 @@ function criterionOf(context: QueryContext, given: Sort): Criterion {
   if (!isOwn && !field && !sort.missing && context.view.mapping.flat.entries.length > 0) {
     throw invalidQuery(`the index has no field "${name}" to sort by`);
   }
-  if (field?.nestedPath) {
-    throw invalidQuery(`"${name}" is in nested objects, which cannot be sorted by`);
+  const home = field?.nestedPath ?? path;
+  if (home !== path && (!sort.nested || !home.startsWith(path))) {
+    throw invalidQuery(
+      `"${name}" is at another level of nested objects, which a sort must name with "nested"`,
+    );
   }
+  const { filter } = checkOptions(
+    "a nested sort",
+    sort.nested ?? {},
+    { filter: "object" },
+    INVALID_QUERY,
+  );
+  const plan = home !== path && compile(context, filter, home);
   const hasTerms = field !== undefined && !isNumeric(field.type);
   if (hasTerms && mode !== "min" && mode !== "max") throw invalidQuery(`"${name}" has no ${mode}`);
   return {
     name: name === "_doc" ? SEQUENCE : name,
     field,
+    ...plan && { nested: { path, objects: (index) => plan(context.view.segments[index]!, index) } },
     hasTerms,
     sign: descending ? -1 : 1,
     mode,
@@ -116,7 +133,11 @@ function criterionOf(context: QueryContext, given: Sort): Criterion {
   };
 }
 
-function pick(column: Column, count: number, mode: Criterion["mode"]): number {
+function pick(
+  column: Pick<Column, "values" | "start">,
+  count: number,
+  mode: Criterion["mode"],
+): number {
   const { values, start } = column;
   if (count === 1 || mode === "min") return values[start]!;
   if (mode === "max") return values[start + count - 1]!;
@@ -150,8 +171,12 @@ class Keys {
   readonly #dictionary: Dictionary | undefined;
   readonly #longs: LongColumn | undefined;
   readonly #missing: Long;
+  readonly #segment: Segment;
+  readonly #objects: Scorer | undefined;
 
-  constructor(criterion: Criterion, segment: Segment) {
+  constructor(criterion: Criterion, segment: Segment, index: number) {
+    this.#segment = segment;
+    this.#objects = criterion.nested?.objects(index);
     const { name, field, hasTerms } = this.#criterion = criterion;
     this.#column = field ? columnOf(segment, field) : segment.column(name);
     this.#dictionary = hasTerms ? segment.dictionary(name) : undefined;
@@ -162,10 +187,33 @@ class Keys {
   of(doc: number, score: () => number): Long {
     const { name, sign, mode } = this.#criterion;
     if (name === SCORE) return sign * score();
+    if (this.#criterion.nested) return this.#ofObjects(doc);
     const count = this.#column?.seek(doc) ?? 0;
     if (count === 0) return this.#missing;
     if (this.#longs === undefined) return sign * pick(this.#column!, count, mode);
     return signed(sign, pickLong(this.#longs.valuesOf(doc), mode));
+  }
+
+  /** Documents must come in ascending order. */
+  #ofObjects(doc: number): Long {
+    const { sign, mode, nested, field } = this.#criterion;
+    const [objects, column] = [this.#objects, this.#column];
+    if (objects === undefined || column === undefined) return this.#missing;
+    const level = this.#segment.level(field!.nestedPath);
+    const first = previousBit(this.#segment.level(nested!.path), doc) + 1;
+    const values: Long[] = [];
+    if (objects.doc < first) objects.advance(first);
+    for (; objects.doc < doc; objects.advance(objects.doc + 1)) {
+      const count = hasBit(level, objects.doc) ? column.seek(objects.doc) : 0;
+      const own = count > 0 && this.#longs?.valuesOf(objects.doc) ||
+        column.values.subarray(column.start, column.start + count);
+      for (const value of own) values.push(value);
+    }
+    if (values.length === 0) return this.#missing;
+    values.sort(compareLongs);
+    if (this.#longs) return signed(sign, pickLong(values, mode));
+    return sign *
+      pick({ values: Float64Array.from(values, Number), start: 0 }, values.length, mode);
   }
 
   /** A term that the segment lacks falls between two ordinals, on its side of the value for missing ones. */
@@ -226,8 +274,11 @@ export class TopHits {
     size: number,
     sort: readonly Sort[] = [],
     after?: readonly unknown[],
+    path = "",
   ) {
-    const criteria = sort.length > 0 ? sort.map((one) => criterionOf(context, one)) : [BY_SCORE];
+    const criteria = sort.length > 0
+      ? sort.map((one) => criterionOf(context, one, path))
+      : [BY_SCORE];
     const { length } = this.#criteria = criteria;
     this.#size = size;
     this.isEmpty = size === 0;
@@ -260,7 +311,9 @@ export class TopHits {
   }
 
   enter(segment: Segment, index: number): void {
-    const keys = this.#keys = this.#criteria.map((criterion) => new Keys(criterion, segment));
+    const keys = this.#keys = this.#criteria.map((criterion) =>
+      new Keys(criterion, segment, index)
+    );
     const keysOf = (values: Indexed[] | undefined): Long[] | undefined =>
       values?.map((value, i) => keys[i]!.keyOf(value));
     this.#index = index;

@@ -33,7 +33,7 @@ export function requireHeap(bytes: number): void {
   if (heapUsedBytes() + bytes <= heapGuard.limitBytes) return;
   throw new SearchError(
     "full",
-    "Cannot index the document: the heap has no room for it; split it, or raise --max-old-space-size",
+    "Cannot index the document: the heap has no room for it at the moment. Try again shortly; if that fails too, split the document or raise --max-old-space-size",
   );
 }
 

@@ -11,6 +11,7 @@ import type { FieldInfo, QueryLeaf } from "../_field_info.ts";
 import { RECORD } from "../_json.ts";
 import { CHARACTER_BYTES, requireRoom } from "../_room.ts";
 import type { TokenSink } from "../analysis/analyzer.ts";
+import type { Query } from "../query.ts";
 import { requiring } from "./_arguments.ts";
 import { cutFragments, type Fragment, scoreOf, wordEdge } from "./_fragments.ts";
 import { type Mark, markFinder } from "./_marks.ts";
@@ -23,7 +24,7 @@ export interface FieldText {
   tokens(sink: TokenSink): void;
 }
 
-type Style = Required<HighlightStyle>;
+type Style = Required<Omit<HighlightStyle, "query">> & Pick<HighlightStyle, "query">;
 
 const DEFAULT_STYLE: Style = {
   preTag: "<em>",
@@ -44,6 +45,7 @@ const STYLE_RULES: OptionRules<HighlightStyle> = {
   order: oneOf("text", "score"),
   noMatchLength: integer(0),
   requireFieldMatch: "boolean",
+  query: "object",
 };
 const RULES: OptionRules<HighlightOptions> = {
   ...STYLE_RULES,
@@ -114,6 +116,7 @@ export function createHighlighter(
   options: HighlightOptions,
   leaves: QueryLeaf[],
   matching: (pattern: string) => FieldInfo[],
+  leavesOf: (query: Query) => QueryLeaf[],
 ): (text: (field: FieldInfo) => FieldText) => Record<string, string[]> {
   const { fields = leaves.map(({ field }) => field), ...shared } = checkOptions(
     "highlight",
@@ -136,7 +139,9 @@ export function createHighlighter(
     }
   }
   const plans = [...styles].flatMap(([field, style]) => {
-    const own = leaves.filter((leaf) => !style.requireFieldMatch || leaf.field === field.name);
+    const own = (style.query ? leavesOf(style.query) : leaves).filter((leaf) =>
+      !style.requireFieldMatch || leaf.field === field.name
+    );
     return own.length > 0 || style.noMatchLength > 0 ? { field, style, find: markFinder(own) } : [];
   });
   return (textOf) =>

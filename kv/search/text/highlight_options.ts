@@ -1,4 +1,5 @@
 /** The options of highlighting. */
+import type { Query } from "../query.ts";
 
 /** The form of a field's fragments. */
 export interface HighlightStyle {
@@ -18,6 +19,8 @@ export interface HighlightStyle {
   noMatchLength?: number;
   /** False also marks the words that the query looks for in other fields. Default true. */
   requireFieldMatch?: boolean;
+  /** The query whose matches are marked. Default: that of the search. */
+  query?: Query;
 }
 
 /** The fields to highlight, and the form that they share. */
