@@ -379,6 +379,7 @@ const ENGINE_OPTIONS = {
   "--data <folder>": "The data folder. [default: in memory]",
   "--folder <folder>...": "Let foreign tables and COPY read the files under this folder.",
   "--locale <name>": "The order of text, such as en_US.UTF-8. [default: C]",
+  "--pg-version <major>": "The version of PostgreSQL, from 13 to 18. [default: 15]",
   "--max-query-bytes <size>": "The memory of one statement. [default: 12.5 % of the heap]",
   "--max-database-bytes <size>": "The memory of one database. [default: 70 % of the heap]",
 } as const;
@@ -397,6 +398,10 @@ async function openEngine(given: Given<typeof ENGINE_OPTIONS>, log: Log): Promis
     if (bytes === 0) throw new UsageError(`--${name} must be above 0.`);
     return bytes;
   };
+  const version = text["pg-version"];
+  if (version !== undefined && !/^1[3-8]$/.test(version)) {
+    throw new UsageError("--pg-version must be a major version from 13 to 18.");
+  }
   const maxQueryBytes = limit("max-query-bytes");
   const maxDatabaseBytes = limit("max-database-bytes");
   const { Engine } = await import("./engine/mod.ts");
@@ -404,6 +409,7 @@ async function openEngine(given: Given<typeof ENGINE_OPTIONS>, log: Log): Promis
     readableFolders: lists.folder,
     log,
     ...text.locale !== undefined && { locale: text.locale },
+    ...version !== undefined && { version: Number(version) },
     ...maxQueryBytes && { maxQueryBytes },
     ...maxDatabaseBytes && { maxDatabaseBytes },
   });

@@ -21,10 +21,10 @@ import { Folder } from "./session/folder.ts";
 import { logIn } from "./session/login.ts";
 import { repairFolder } from "./session/repair.ts";
 import { SqlError } from "./sql_error.ts";
-import { BASE_VERSION } from "./state/settings.ts";
 import type { AttachOptions, HostFunction, TableSource } from "./table_source.ts";
 import { LocalSocket } from "./wire/local_socket.ts";
 import { serveClient } from "./wire/startup.ts";
+import { BASE_VERSION, LATEST_VERSION } from "./versions.ts";
 
 /** Options of {@linkcode Engine.open}. */
 export interface EngineOptions {
@@ -35,7 +35,8 @@ export interface EngineOptions {
   /** The order of strings in databases that name none, such as `en_US.UTF-8`. @default {"C"} */
   locale?: string;
   /**
-   * The major version of PostgreSQL that it reports, from 13 to 18. The SQL stays that of 15.
+   * The major version of PostgreSQL that it stands for, from 13 to 18. It decides which syntax, functions and
+   * catalog columns exist. Versions 13 and 14 have those of 15.
    *
    * @default {15}
    */
@@ -75,7 +76,7 @@ const RULES = {
   database: "string",
   user: "string",
   locale: "string",
-  version: integer(13, 18),
+  version: integer(13, LATEST_VERSION),
   settings: "object",
   maxQueryBytes: "any",
   maxDatabaseBytes: "any",

@@ -183,7 +183,7 @@ export class LocalSession implements EngineSession {
 
   #prepare(sql: string, hasParams: boolean): Prepared[] {
     const { backend } = this;
-    const statements = parseStatements(standardized(backend, sql));
+    const statements = parseStatements(standardized(backend, sql), backend.version);
     if (statements.length > 1) {
       if (hasParams) {
         throw new SqlError("42601", "cannot insert multiple commands into a prepared statement");

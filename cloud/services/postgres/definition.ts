@@ -41,7 +41,7 @@ export interface PostgresSettings {
   databases?: readonly string[];
   /** Whether any password is accepted, like `POSTGRES_HOST_AUTH_METHOD=trust`. A stack's own password overrides it. */
   trust?: boolean;
-  /** The major version that the server reports, from 13 to 18; 15 by default. The SQL stays that of 15. */
+  /** The major version of PostgreSQL, from 13 to 18; 15 by default. Versions 13 and 14 have the SQL of 15. */
   version?: number;
   /** The order of strings, such as `en_US.utf8`; by default `C`, which is that of code points. */
   locale?: string;
@@ -92,7 +92,7 @@ export const POSTGRES = {
     trust: { rule: "boolean", flag: { help: "Accept any password." } },
     version: {
       rule: VERSION,
-      flag: { value: "major", parse: Number, help: "Report this version, from 13 to 18." },
+      flag: { value: "major", parse: Number, help: "The version of PostgreSQL, from 13 to 18." },
     },
     locale: { rule: "string", flag: { value: "name", help: "Order strings by this locale." } },
     timeZone: { rule: "string", flag: { value: "name", help: "The time zone of sessions." } },

@@ -21,7 +21,7 @@ const STANDARD_FORMS = new Map(Object.entries<(args: string[]) => string>({
   extract: ([field, source]) =>
     `EXTRACT(${field!.replace(/^'(\w+)'::text$|::text$/, "$1")} FROM ${source})`,
   position: ([text, part]) => `POSITION((${part}) IN (${text}))`,
-  timezone: ([zone, value]) => `(${value} AT TIME ZONE ${zone})`,
+  timezone: ([zone, value]) => value ? `(${value} AT TIME ZONE ${zone})` : `(${zone} AT LOCAL)`,
   overlaps: ([a, b, c, d]) => `((${a}, ${b}) OVERLAPS (${c}, ${d}))`,
   substring: keyed("SUBSTRING", "FROM", "FOR"),
   overlay: keyed("OVERLAY", "PLACING", "FROM", "FOR"),
@@ -60,6 +60,7 @@ export function callText(
   texts: string[],
   columns: readonly Field[] = [],
 ): string {
+  if (fn.print) return fn.print(texts);
   const xmlForm = node.standard && XML_FORMS.get(fn.name);
   if (xmlForm) {
     return xmlForm(

@@ -25,6 +25,8 @@ import { castByName, describeCall, type ResolvedCall, resolveFunction } from "./
 import { resolveHypothetical } from "./hypothetical.ts";
 import type { Scope } from "./scope.ts";
 import { windowCall } from "./windows.ts";
+import { jsonPredicate, resolveJsonConstructor } from "./json_constructors.ts";
+import { resolveJsonQuery } from "./json_queries.ts";
 
 /** Binds a function. With `VARIADIC array`, the number of arguments is known only at run time. */
 function bind<R>(
@@ -96,7 +98,7 @@ function checkDecorations(node: Call, { fn, args }: ResolvedCall): void {
   }
 }
 
-export function resolveCall(scope: Scope, node: Call): ResolvedCall {
+function resolveOrdinary(scope: Scope, node: Call): ResolvedCall {
   const nodes = node.withinGroup
     ? [...node.args, ...node.order!.map(({ expr }) => expr)]
     : node.args;
@@ -104,7 +106,13 @@ export function resolveCall(scope: Scope, node: Call): ResolvedCall {
   const given = nodes.map((arg) => scope.analyzeExpr(arg)).filter(({ kind, type }) =>
     kind !== "param" || type !== t.voidType
   );
-  const resolved = resolveHypothetical(scope, node, given) ?? resolveFunction(scope, node, given);
+  return resolveHypothetical(scope, node, given) ?? resolveFunction(scope, node, given);
+}
+
+export function resolveCall(scope: Scope, node: Call): ResolvedCall {
+  const resolved = !node.json
+    ? resolveOrdinary(scope, node)
+    : (node.json.passing ? resolveJsonQuery : resolveJsonConstructor)(scope, node, node.json);
   checkDecorations(node, resolved);
   scope.trace?.calls.set(node, resolved);
   return resolved;
@@ -265,6 +273,11 @@ export function buildCall(scope: Scope, node: Call, resolved: ResolvedCall): Exp
 }
 
 export function analyzeCall(scope: Scope, node: Call): Expr {
+  if (node.json) {
+    if (node.name.name === "is_json") return jsonPredicate(scope, node, node.json);
+    const resolved = resolveCall(scope, node);
+    return { ...buildCall(scope, node, resolved), typmod: resolved.fn.typmod };
+  }
   const type = castByName(scope, node);
   return type
     ? callOfCast(scope, scope.analyzeExpr(node.args[0]!), type)

@@ -151,12 +151,15 @@ function missingEntry(scope: Scope, name: string, position: number): SqlError {
   if (!entry) {
     return new SqlError("42P01", `missing FROM-clause entry for table "${name}"`, { position });
   }
-  const hint = entry.name === name
-    ? `There is an entry for table "${name}", ${OUT_OF_REACH}`
-    : `Perhaps you meant to reference the table alias "${entry.name}".`;
+  const advice = entry.name === name
+    ? {
+      [scope.version >= 16 ? "detail" : "hint"]:
+        `There is an entry for table "${name}", ${OUT_OF_REACH}`,
+    }
+    : { hint: `Perhaps you meant to reference the table alias "${entry.name}".` };
   return new SqlError("42P01", `invalid reference to FROM-clause entry for table "${name}"`, {
     position,
-    hint,
+    ...advice,
   });
 }
 

@@ -327,6 +327,12 @@ function analyzeNode(scope: Scope, node: Expression): Expr {
         typmod: value.typmod,
       };
     }
+    case "mergeAction":
+      if (scope.mergeAction) return scope.mergeAction;
+      throw syntaxError(
+        "MERGE_ACTION() can only be used in the RETURNING list of a MERGE command",
+        pos,
+      );
     case "default":
       throw syntaxError("DEFAULT is not allowed in this context", pos);
   }
@@ -368,7 +374,9 @@ export function columnName(node: Expression, lastResort = true): string | undefi
     case "column":
       return node.names.at(-1);
     case "call":
-      return node.name.name === "xmlisdocument" ? undefined : node.name.name;
+      return node.standard && /^(?:xmlisdocument|is_json)$/.test(node.name.name)
+        ? undefined
+        : node.name.name;
     case "keyword":
       return node.name;
     case "indirection":
@@ -381,7 +389,9 @@ export function columnName(node: Expression, lastResort = true): string | undefi
       return (node.otherwise && columnName(node.otherwise, false)) ??
         (lastResort ? "case" : undefined);
     case "subquery":
-      return node.mode === "scalar" ? queryName(node.query) : node.mode;
+      return node.mode === "scalar" ? node.name ?? queryName(node.query) : node.mode;
+    case "mergeAction":
+      return "merge_action";
     case "array":
     case "row":
     case "coalesce":
@@ -403,7 +413,9 @@ function targetColumns(scope: Scope, { expr: node, alias }: Target): NamedExpr[]
   if (node.kind === "column" && node.star) return expandStar(scope, node.names, node.pos);
   const expr = analyzeExpr(scope, node);
   if (node.kind === "expand") return expandKnownFields(scope, expr);
-  const inner = node.kind === "subquery" && node.mode === "scalar" ? expr.args[0] : undefined;
+  const inner = node.kind === "subquery" && node.mode === "scalar" && !node.name
+    ? expr.args[0]
+    : undefined;
   return [{
     name: alias ?? (inner?.kind === "slot" ? inner.name : columnName(node)) ?? "?column?",
     expr,

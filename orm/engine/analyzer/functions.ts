@@ -21,10 +21,18 @@ import { requireExecute } from "./privileges.ts";
 import { recordOf } from "./rows.ts";
 import type { Scope } from "./scope.ts";
 import { storedExpr } from "./stored.ts";
+import { LATEST_VERSION, needsVersion } from "../versions.ts";
+import { JSON_FORM_VERSIONS } from "../syntax/sql_json.ts";
 
 const MAX_ARGUMENTS = 100;
 
-export type Callable = (SqlFunction | WindowSignature) & { routine?: Routine };
+export type Callable = (SqlFunction | WindowSignature) & {
+  routine?: Routine;
+  /** For a form with clauses of its own, writes it as SQL, given its arguments as SQL. */
+  print?(args: string[], order?: string): string;
+  /** The type modifier of its result. */
+  typmod?: number;
+};
 export interface ResolvedCall {
   fn: Callable;
   args: Expr[];
@@ -37,7 +45,7 @@ interface Overload extends Candidate {
   places: number[];
 }
 
-function overloadsNamed(scope: Scope, { name, pos }: Call): Callable[] {
+function overloadsNamed(scope: Scope, { name, pos }: Call, version = scope.version): Callable[] {
   const { names, catalog } = scope.backend;
   const routines = scope.overloads(`function ${nameText(name)}`, name, isRoutine);
   if (name.schema !== undefined && !scope.stored) names.schema(name.schema, pos);
@@ -50,7 +58,7 @@ function overloadsNamed(scope: Scope, { name, pos }: Call): Callable[] {
   ].flatMap((
     byName,
   ): Callable[] => byName.get(name.name) ?? []);
-  const reached = provided.filter((fn) => names.reaches(schema, fn));
+  const reached = provided.filter((fn) => names.reaches(schema, fn) && (fn.since ?? 0) <= version);
   const defined = routines.map((routine) => scope.backend.routineFunction(routine));
   if (!reached.some(({ extension }) => extension)) return [...reached, ...defined];
   // The functions of an extension are in its schema. Stored SQL has only the routines that it chose.
@@ -144,10 +152,15 @@ function choose(scope: Scope, node: Call, given: Expr[]): Overload {
   ) {
     throw unsupported(`function ${describeCall(node, given)}`, position);
   }
-  throw new SqlError("42883", `function ${describeCall(node, given)} does not exist`, {
+  const error = new SqlError("42883", `function ${describeCall(node, given)} does not exist`, {
     position,
     hint: `No function matches the given name and argument types. ${advice}`,
   });
+  const later = overloadsNamed(scope, node, LATEST_VERSION)
+    .flatMap((fn) => arrange(fn, node, given.length) ?? []);
+  const since = bestMatches(scope.backend, later, types)[0]?.fn.since ??
+    JSON_FORM_VERSIONS.get(node.name.name) ?? 0;
+  throw since > scope.backend.version ? needsVersion(error, since) : error;
 }
 
 export function resolveFunction(scope: Scope, node: Call, given: Expr[]): ResolvedCall {
@@ -186,7 +199,7 @@ export function resolveFunction(scope: Scope, node: Call, given: Expr[]): Resolv
 
 /** Whether a name with one argument is a cast, as in `int4(x)`, and to which type. */
 export function castByName(scope: Scope, node: Call): t.Type | undefined {
-  if (node.args.length !== 1) return undefined;
+  if (node.args.length !== 1 || node.json) return undefined;
   const { names, catalog } = scope.backend;
   const bound = scope.stored?.names[`type ${nameText(node.name)}`];
   const type = bound

@@ -6,7 +6,7 @@ import { SqlError } from "../sql_error.ts";
 import { parseStatements } from "../syntax/statements.ts";
 import type { AnalyzerContext } from "./context.ts";
 import { isPolymorphic } from "./overloads.ts";
-import { routineParameters } from "./routine_bodies.ts";
+import { bodyStatements, routineParameters } from "./routine_bodies.ts";
 import { definitionScope } from "./stored.ts";
 
 /** The body of an SQL function that is one expression, which PostgreSQL puts in place of a call. */
@@ -16,7 +16,7 @@ function inlined(backend: AnalyzerContext, routine: Routine): Expr | undefined {
     routine.language !== "sql" || routine.securityDefiner || routine.settings.length > 0 ||
     parameters.types.some((type) => isPolymorphic(type!))
   ) return undefined;
-  const [statement, second] = parseStatements(routine.body);
+  const [statement, second] = bodyStatements(backend, routine);
   if (second || statement?.kind !== "plannable") return undefined;
   const { plan } = backend.analyzer.analyzePlannable(
     definitionScope(backend, parameters),

@@ -24,9 +24,10 @@ function isContextual(type: t.Type): boolean {
 }
 
 /** The session as the input function of a type sees it, with some of its members replaced. */
-function inputContext({ analysis, backend }: Scope, dateStyle?: string): t.CallContext {
+function inputContext({ analysis, backend, version }: Scope, dateStyle?: string): t.CallContext {
   return {
     ...neutralContext(backend),
+    version,
     readsStored: false,
     setting: (name) => name === "datestyle" && dateStyle || backend.setting(name),
     ...backend.objectNames && { objectNames: backend.objectNames },
@@ -89,7 +90,10 @@ export function readLiteral(
   check: (value: t.Value) => t.Value,
 ): t.Value {
   const { backend, stored, recording } = scope;
-  if (!isContextual(type)) return check(type.parse(text, backend, typmod));
+  if (!isContextual(type)) {
+    const context = scope.version > backend.version ? inputContext(scope) : backend;
+    return check(type.parse(text, context, typmod));
+  }
   if (isAlias(type)) return readAlias(scope, text, type);
   if (type.labels) checkCommitted(backend, type, text);
   // The fields of an interval, as in `interval '1' day`, decide what its numbers mean.

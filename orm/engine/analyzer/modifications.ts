@@ -1,9 +1,17 @@
 import { lazy } from "../catalog/lazy.ts";
 import { type Index, liveColumns, ownsIndex, type Table } from "../catalog/objects.ts";
-import { conjuncts, constant, type Expr, junction, sameExpr, type Slot } from "../plan/expr.ts";
+import {
+  conjuncts,
+  constant,
+  type Expr,
+  junction,
+  sameExpr,
+  type Slot,
+  TRUE,
+} from "../plan/expr.ts";
 import { type Action, type Conflict, filter, join, type Plan, SINGLE_ROW } from "../plan/plan.ts";
 import { SqlError, unsupported } from "../sql_error.ts";
-import type { MergeClause, Modification, Of, OnConflict, Plannable } from "../syntax/ast.ts";
+import type { MergeClause, Modification, Of, OnConflict, Plannable, Query } from "../syntax/ast.ts";
 import { syntaxError } from "../syntax/parser.ts";
 import { any as anyType } from "../types/mod.ts";
 import { analyzeSet, rowBuilder, valuesOrDefaults } from "./assignments.ts";
@@ -20,6 +28,7 @@ import type { NamedExpr, RangeEntry, Scope } from "./scope.ts";
 import { expandSets } from "./select.ts";
 import { indexExprs, rowExpr } from "./stored.ts";
 import { WriteTarget } from "./write_target.ts";
+import { analyzeReturning, returningList } from "./returning.ts";
 
 /** The parts of a `modify` node that differ among the statements, and the names for RETURNING. */
 interface Parts {
@@ -209,47 +218,66 @@ function mergeValues(
   if (clause.kind !== "insert") {
     return analyzeSet(scope, target, slots, clause.kind === "update" ? clause.set : []);
   }
-  const { source } = clause;
-  if (source && (source.kind !== "values" || source.rows.length > 1)) {
-    throw syntaxError("INSERT in MERGE takes one row of VALUES");
-  }
+  const source = clause.source as Of<Query, "values"> | undefined;
   const build = rowBuilder(scope, target, clause);
   return byColumn(target.table, build(valuesOrDefaults(scope, source?.rows[0] ?? [])));
 }
 
+/** Joins the sides of MERGE so as to keep the unmatched rows that its clauses ask for. */
+function mergeJoin(
+  { clauses }: Of<Modification, "merge">,
+  source: Plan,
+  target: Plan,
+  conditions: Expr[],
+): Plan {
+  if (!clauses.some(({ bySource }) => bySource)) return join("left", source, target, conditions);
+  if (clauses.every(({ matched }) => matched)) return join("left", target, source, conditions);
+  return {
+    kind: "fullJoin",
+    inputs: [source, target],
+    slots: [],
+    conditions,
+    keys: [],
+    probes: [],
+  };
+}
+
 function merge(outer: Scope, target: WriteTarget, node: Of<Modification, "merge">): Parts {
-  if (target.table.kind === "view") throw unsupported("MERGE into a view");
   const { plan, slots, entries } = scanTarget(outer, target);
+  outer.level.entries.splice(-1, 1, ...entries);
   const source = analyzeFromItem(outer, node.source);
-  const both = outer.with({ entries: combineEntries(entries, source.entries) });
+  if (source.entries.some(({ name }) => name === target.name.name)) {
+    throw new SqlError("42712", `name "${target.name.name}" specified more than once`, {
+      detail: "The name is used both as MERGE target table and data source.",
+    });
+  }
+  const both = outer.with({ entries: [...source.entries, ...entries] });
   const on = conjuncts(condition(both.in("JOIN conditions"), node.on, "JOIN/ON"));
-  const input = () => join("left", source.plan, plan(), on);
+  // The mark is NULL for a target row without a source.
+  const marked = node.clauses.some(({ bySource }) => bySource) &&
+    project(outer, SINGLE_ROW, [{ name: "", expr: TRUE }]);
+  const input = () =>
+    mergeJoin(node, marked ? join("inner", source.plan, marked.plan) : source.plan, plan(), on);
   const tuple = entries[0]!.presence!;
   const actions = node.clauses.map((clause, i) => {
-    if (
-      node.clauses.slice(0, i).some((earlier) =>
-        earlier.matched === clause.matched && !earlier.condition
-      )
-    ) throw syntaxError("unreachable WHEN clause specified after unconditional WHEN clause");
-    const scope = (clause.matched ? both : outer.with({ entries: source.entries })).in(
-      "MERGE WHEN conditions",
+    const { matched, bySource } = clause;
+    const isUnreachable = node.clauses.slice(0, i).some((earlier) =>
+      earlier.matched === matched && earlier.bySource === bySource && !earlier.condition
     );
+    if (isUnreachable) {
+      throw syntaxError("unreachable WHEN clause specified after unconditional WHEN clause");
+    }
+    const visible = bySource ? entries : matched ? both.entries : source.entries;
+    const scope = outer.with({ entries: visible }).in("MERGE WHEN conditions");
     const when = junction("and", [
-      isTest(scope, tuple, "null", clause.matched),
+      isTest(scope, tuple, "null", matched),
+      ...marked ? [isTest(scope, marked.columns[0]!.expr, "null", !bySource)] : [],
       ...conjuncts(clause.condition && condition(scope, clause.condition, "WHEN")),
     ]);
     return { kind: clause.kind, when, values: mergeValues(scope, target, slots, clause) };
   });
-  return { input, slots, entries, tuple, actions };
-}
-
-function returningList(
-  scope: Scope,
-  { returning }: Modification,
-  entries: readonly RangeEntry[],
-): NamedExpr[] | undefined {
-  return returning?.flatMap((item) => analyzeTarget(scope.with({ entries }).in("RETURNING"), item))
-    .map(({ name, expr }) => ({ name, expr: resolveUnknown(scope, expr) }));
+  const returned = source.entries.map((entry) => marked ? { ...entry, nullable: true } : entry);
+  return { input, slots, entries: [...returned, ...entries], tuple, actions };
 }
 
 function analyzeChange(scope: Scope, node: Modification): Change {
@@ -261,8 +289,8 @@ function analyzeChange(scope: Scope, node: Modification): Change {
     : statement.kind === "merge"
     ? merge(scope, target, statement)
     : updateOrDelete(scope, target, statement);
-  scope.trace?.entries.set(node, entries[0]!);
-  const returned = returningList(scope, node, entries);
+  scope.trace?.entries.set(node, entries.at(node.kind === "merge" ? -1 : 0)!);
+  const { columns: returned, outcome } = analyzeReturning(scope, target, node, entries);
   for (const action of parts.actions.concat(parts.conflict?.update ?? [])) {
     target.secure(action, slots);
   }
@@ -294,6 +322,7 @@ function analyzeChange(scope: Scope, node: Modification): Change {
         inputs: [rows],
         slots: slotNumbers(slots),
         merge: node.kind === "merge",
+        outcome,
         ...parts,
       }, returned),
     returning({ plan, columns }) {

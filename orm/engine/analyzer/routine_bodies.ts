@@ -1,6 +1,6 @@
 // The statements in functions and procedures of the language SQL.
 import type { CatalogContext } from "../catalog/context.ts";
-import { inputsOf, type Routine } from "../catalog/objects.ts";
+import { inputsOf, type Routine, versionOf } from "../catalog/objects.ts";
 import type { Of, Plannable } from "../syntax/ast.ts";
 import type { Statement } from "../syntax/statement_ast.ts";
 import { parseStatements } from "../syntax/statements.ts";
@@ -27,9 +27,13 @@ export function routineParameters(
   };
 }
 
+export function bodyStatements(backend: CatalogContext, { body, boundBody }: Routine): Statement[] {
+  return parseStatements(body, boundBody ? versionOf(boundBody) : backend.version);
+}
+
 /** Analyzes the statements of BEGIN ATOMIC or RETURN. */
-export function analyzeBoundBody(scope: Scope, { body }: Routine): Plannable[] {
-  return parseStatements(body).map((statement) => {
+export function analyzeBoundBody(scope: Scope, routine: Routine): Plannable[] {
+  return parseStatements(routine.body, scope.version).map((statement) => {
     const { query } = statement as Of<Statement, "plannable">;
     scope.backend.analyzer.analyzePlannable(scope, query);
     return query;

@@ -3,6 +3,7 @@ import {
   FIRST_USER_OID,
   type StoredSql,
   type Table,
+  versionOf,
 } from "../catalog/objects.ts";
 import type { Rights } from "../catalog/rights.ts";
 import { type Expr, rewrite, type Slot } from "../plan/expr.ts";
@@ -186,6 +187,8 @@ export class Scope<Host extends AnalyzerContext = AnalyzerContext> {
   driver: { node: Plannable; plan: Plan; hasWith: boolean } | undefined;
   /** Supplies the meaning of names, for SQL that the catalog has kept. */
   stored: StoredSql | undefined;
+  /** In the RETURNING list of MERGE, the value of `merge_action()`. */
+  mergeAction: Expr | undefined;
   /** The owner of the view or rule that this place is in. */
   owner: Rights | undefined;
   /** The views, policies and rules that this place is in. */
@@ -201,12 +204,17 @@ export class Scope<Host extends AnalyzerContext = AnalyzerContext> {
     return this.analysis.backend;
   }
 
+  /** The version of PostgreSQL whose SQL this is. Stored SQL keeps its meaning under any other. */
+  get version(): number {
+    return this.stored ? versionOf(this.stored) : this.backend.version;
+  }
+
   /** The rights with which relations are used here. */
   get rights(): Rights {
     return this.owner ?? this.backend.names.rights;
   }
 
-  with(changes: Partial<Omit<Scope, "analysis" | "backend">>): Scope<Host> {
+  with(changes: Partial<Omit<Scope, "analysis" | "backend" | "version">>): Scope<Host> {
     return Object.assign(new Scope(this.analysis), this, changes);
   }
 

@@ -1,6 +1,12 @@
 // SQL that the catalog keeps: views, defaults, checks and index expressions.
 import { detach } from "../../../_internal/detach.ts";
-import type { Domain, Index, StoredSql, Table } from "../catalog/objects.ts";
+import {
+  type Domain,
+  type Index,
+  type StoredSql,
+  type Table,
+  versionOf,
+} from "../catalog/objects.ts";
 import { call, type Expr, type Slot } from "../plan/expr.ts";
 import { SqlError } from "../sql_error.ts";
 import type { Query } from "../syntax/ast.ts";
@@ -15,11 +21,12 @@ import { coerce, coerceToColumn, NULL } from "./coercion.ts";
 import type { AnalyzerContext } from "./context.ts";
 import type { Relation } from "./relations.ts";
 import { Analysis, type Parameters, type RangeEntry, Scope, visibleNames } from "./scope.ts";
+import { BASE_VERSION } from "../versions.ts";
 
 const trees = new WeakMap<StoredSql, unknown>();
 
 function parsed<T>(stored: StoredSql, rule: (p: Parser) => T): T {
-  if (!trees.has(stored)) trees.set(stored, parseWhole(stored.sql, rule));
+  if (!trees.has(stored)) trees.set(stored, parseWhole(stored.sql, rule, versionOf(stored)));
   return trees.get(stored) as T;
 }
 
@@ -42,8 +49,9 @@ export function recordingScope<Host extends AnalyzerContext>(
   sql: string,
   parameters?: Parameters,
 ): Scope<Host> & { recording: StoredSql } {
+  const version = backend.version > BASE_VERSION ? backend.version : undefined;
   return Object.assign(definitionScope(backend, parameters), {
-    recording: { sql: detach(sql), names: {}, columns: {}, uses: [], literals: {} },
+    recording: { sql: detach(sql), names: {}, columns: {}, uses: [], literals: {}, version },
   });
 }
 

@@ -18,6 +18,8 @@ export class Trace {
   readonly calls = new Map<Call, ResolvedCall>();
   /** For a join, the entry with all its columns. */
   readonly entries = new Map<FromItem | Modification | OnConflict, RangeEntry>();
+  /** The rows `old` and `new` of RETURNING. */
+  readonly rowVersions = new Map<Modification, RangeEntry[]>();
   /** The columns of USING and NATURAL. */
   readonly merged = new Map<FromItem, NamedExpr[]>();
   readonly results = new Map<Query, NamedExpr[]>();

@@ -4,7 +4,15 @@ import { lazy } from "../catalog/lazy.ts";
 import { isTable, type Table } from "../catalog/objects.ts";
 import { conjuncts, type Expr } from "../plan/expr.ts";
 import { SqlError } from "../sql_error.ts";
-import type { Assignment, ColumnTarget, Modification, Name, Of, Query } from "../syntax/ast.ts";
+import type {
+  Assignment,
+  ColumnTarget,
+  Insertion,
+  Modification,
+  Name,
+  Of,
+  Query,
+} from "../syntax/ast.ts";
 import { condition, resolveUnknown } from "./coercion.ts";
 import { tableEntry } from "./columns.ts";
 import { analyzeTarget } from "./expressions.ts";
@@ -160,31 +168,36 @@ export function retarget(
     throw new SqlError(
       "0A000",
       `cannot ${
-        node.kind === "insert" ? "insert into" : "update"
+        node.kind === "update" ? "update" : `${node.kind} into`
       } column "${target.name}" of view "${view.name}"`,
       { detail: "View columns that are not columns of their base relation are not updatable." },
     );
   };
   const renameAll = (set: Assignment[]) =>
     set.map((one) => ({ ...one, targets: one.targets.map(rename) }));
+  const insertedColumns = ({ source, columns }: Insertion) => {
+    const width = () =>
+      !source
+        ? 0
+        : source.kind === "values"
+        ? source.rows[0]!.length
+        : scope.analyzeQuery(source, true).columns.length;
+    return (columns ?? own.slice(0, width()).map((name) => ({ name, pos: 0, path: [] }))).map(
+      rename,
+    );
+  };
   if (node.kind === "merge") {
-    throw new SqlError("0A000", `cannot execute MERGE on relation "${view.name}"`, {
-      detail: "This operation is not supported for views.",
+    const clauses = node.clauses.map((clause) => {
+      if (clause.kind === "insert") return { ...clause, columns: insertedColumns(clause) };
+      return clause.kind === "update" ? { ...clause, set: renameAll(clause.set) } : clause;
     });
+    return { ...node, clauses };
   }
   if (node.kind !== "insert") return { ...node, set: renameAll(node.set) };
-  const { source, onConflict } = node;
-  const width = () =>
-    !source
-      ? 0
-      : source.kind === "values"
-      ? source.rows[0]!.length
-      : scope.analyzeQuery(source, true).columns.length;
-  const targets = node.columns ??
-    own.slice(0, width()).map((name) => ({ name, pos: 0, path: [] }));
+  const { onConflict } = node;
   return {
     ...node,
-    columns: targets.map(rename),
+    columns: insertedColumns(node),
     onConflict: onConflict?.set ? { ...onConflict, set: renameAll(onConflict.set) } : onConflict,
   };
 }

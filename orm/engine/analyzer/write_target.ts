@@ -12,6 +12,7 @@ import { replacesStatement, rulesOn } from "./rules.ts";
 import type { RangeEntry, Scope } from "./scope.ts";
 import { columnDefault, rowEntry } from "./stored.ts";
 import { retarget, type TargetView, viewTarget } from "./view_targets.ts";
+import { needsVersion } from "../versions.ts";
 
 /** The table that a statement changes. */
 export function targetTable(scope: Scope, name: Name): Table {
@@ -39,12 +40,45 @@ function handlesChanges(scope: Scope, view: Table, kind: string): boolean {
   return false;
 }
 
-export function targetView(scope: Scope, name: Name, kind: string): TargetView {
+/** Whether triggers handle the actions of MERGE on a view, which they must do for all or for none. */
+function handlesMerge(scope: Scope, view: Table, kinds: string[]): boolean {
+  const refusal = (detail: string) =>
+    new SqlError("0A000", `cannot execute MERGE on relation "${view.name}"`, { detail });
+  if (scope.version < 17) {
+    throw needsVersion(refusal("This operation is not supported for views."), 17);
+  }
+  if (scope.backend.catalog.children(view.oid, "rule").length > 0) {
+    throw refusal("MERGE is not supported for relations with rules.");
+  }
+  const handled = kinds.filter((kind) => handlesChanges(scope, view, kind));
+  if (handled.length === 0 || handled.length === kinds.length) return handled.length > 0;
+  throw new SqlError("0A000", `cannot merge into view "${view.name}"`, {
+    detail:
+      "MERGE is not supported for views with INSTEAD OF triggers for some actions but not all.",
+    hint:
+      "To enable merging into the view, either provide a full set of INSTEAD OF triggers or drop the existing INSTEAD OF triggers.",
+  });
+}
+
+/** For MERGE, `actions` are the kinds of its changes. */
+export function targetView(scope: Scope, name: Name, kind: string, actions?: string[]): TargetView {
   const view = scope.relation(name);
+  if (actions && view.kind === "materialized view") {
+    throw new SqlError("0A000", `cannot execute MERGE on relation "${view.name}"`, {
+      detail: "This operation is not supported for materialized views.",
+    });
+  }
   const isView = view.kind === "view" && view.oid >= FIRST_USER_OID;
   if (isView) scope.analysis.locks.push([view, "row exclusive"]);
-  if (isView && !handlesChanges(scope, view, kind)) {
-    return viewTarget(scope, view, kind, (inner, base) => targetView(inner, base, kind));
+  if (
+    isView && !(actions ? handlesMerge(scope, view, actions) : handlesChanges(scope, view, kind))
+  ) {
+    return viewTarget(
+      scope,
+      view,
+      actions?.[0] ?? kind,
+      (inner, base) => targetView(inner, base, kind, actions),
+    );
   }
   const table = isView ? view : targetTable(scope, name);
   return {
@@ -86,7 +120,10 @@ export class WriteTarget {
   #isRead = false;
 
   constructor(readonly scope: Scope, node: Modification) {
-    this.#path = targetView(scope, node.table, node.kind);
+    const actions = node.kind === "merge"
+      ? node.clauses.map(({ kind }) => kind).filter((kind) => kind !== "nothing")
+      : undefined;
+    this.#path = targetView(scope, node.table, node.kind, actions);
     this.#named = scope.relation(node.table) as Table;
     this.table = this.#path.table;
     this.authorize = this.#path.authorize;

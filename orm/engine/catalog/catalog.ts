@@ -66,8 +66,13 @@ export const byName = BY_NAME.compare;
 
 /** The system schemas and their relations. */
 export interface BuiltinObjects<Definition = { restricted?: boolean; keys?: object }> {
+  /** The major version of PostgreSQL that they are of. */
+  version: number;
   all: CatalogObject[];
+  /** It also has the relations of later versions, to which stored views may refer. */
   byOid: Map<number, CatalogObject>;
+  /** The first version of each of those, by name. */
+  later: Map<string, number>;
   byName: Map<string, CatalogObject[]>;
   /** The system relations. Only superusers may read a restricted one. `keys` has the indexed columns. */
   definitions: ReadonlyMap<number, Definition>;
@@ -101,7 +106,10 @@ export class Catalog {
   static of(snapshot: Snapshot, builtins: BuiltinObjects): Catalog {
     const root = snapshot.tree(BY_OID) ?? BY_OID;
     let catalog = Catalog.#versions.get(root);
-    if (!catalog) Catalog.#versions.set(root, catalog = new Catalog(snapshot, builtins));
+    if (catalog?.builtins !== builtins) {
+      catalog = new Catalog(snapshot, builtins);
+      Catalog.#versions.set(root, catalog);
+    }
     return catalog;
   }
 

@@ -24,7 +24,7 @@ postgresTest(
       ...[
         ...builtins().functions.values(),
         ...systemFunctions().functions.values(),
-        systemObjects().all,
+        systemObjects(15).all,
       ].flat().map(({ name }) => name),
       ...settingNames(),
       ...systemTypes().byName.keys(),

@@ -19,6 +19,7 @@ import {
 } from "./objects.ts";
 import { permissionDenied, type Rights } from "./rights.ts";
 import type { SharedObjects } from "./shared_objects.ts";
+import { needsVersion } from "../versions.ts";
 
 /** The index of a table's column. */
 export function columnIndex(table: Table, name: string, position?: number): number {
@@ -118,9 +119,11 @@ export class Names {
     if (
       (schema === "pg_catalog" || schema === "information_schema") && isMissing(schema, name.name)
     ) throw unsupported(`system relation "${name.name}"`, name.pos);
-    throw new SqlError("42P01", `relation "${nameText(name)}" does not exist`, {
+    const error = new SqlError("42P01", `relation "${nameText(name)}" does not exist`, {
       position: name.pos,
     });
+    const since = this.catalog.builtins.later.get(name.name);
+    throw since ? needsVersion(error, since) : error;
   }
 
   /** Whether a built-in type or function can be meant by a name with this schema. */

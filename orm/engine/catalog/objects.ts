@@ -24,6 +24,7 @@ import type * as t from "../types/mod.ts";
 import type { SearchDefinition } from "../types/type.ts";
 import type { Acl } from "./acl.ts";
 import type { PartitionBound, PartitionKey } from "./inheritance.ts";
+import { BASE_VERSION } from "../versions.ts";
 
 export const PG_CATALOG = 11;
 export const PUBLIC = 2200;
@@ -46,6 +47,12 @@ export interface StoredSql {
   readonly literals: Record<string, string>;
   /** For an expression over a row, the name of its table at the time; for a body, that of its routine. */
   readonly table?: string;
+  /** The version whose grammar and functions it was written for, if that is later than 15. */
+  readonly version?: number | undefined;
+}
+
+export function versionOf(stored: StoredSql): number {
+  return stored.version ?? BASE_VERSION;
 }
 
 type Base<Kind extends string> = {

@@ -57,7 +57,12 @@ function createMembers(
     ]],
   });
   try {
-    for (const statement of parseStatements(script.replaceAll("@extschema@", () => path[0]!))) {
+    for (
+      const statement of parseStatements(
+        script.replaceAll("@extschema@", () => path[0]!),
+        backend.version,
+      )
+    ) {
       backend.complete(new Prepared(backend, statement).runNested([]));
     }
   } finally {

@@ -278,7 +278,9 @@ export function changeLineage(
     const check = mode && startDetaching(backend, parent, child, mode);
     unlink(backend, parent, child);
     if (check) {
-      addConstraints(backend, child.oid, [parseWhole(`CHECK (${check})`, tableConstraint)!]);
+      addConstraints(backend, child.oid, [
+        parseWhole(`CHECK (${check})`, tableConstraint, backend.version)!,
+      ]);
     }
     for (const key of keys) {
       backend.transaction.lockTable(backend.catalog.get(key.parent), "share");
@@ -322,7 +324,7 @@ function counterpart(
   if (known) return isCheck && !known.copyOf ? { ...known, local: true } : known;
   if (original.kind === "index") copyIndex(backend, original, child.oid);
   else {addConstraints(backend, child.oid, [{
-      ...parseWhole(define(original), tableConstraint)!,
+      ...parseWhole(define(original), tableConstraint, backend.version)!,
       notValid: !original.valid,
       name: isCheck || !candidates().some((one) => one.name === name) ? name : undefined,
     }]);}
@@ -385,6 +387,7 @@ function copyTrigger(
       parseWhole(
         rowDefinition(backend, original.when, parent, false, RULE_ROWS.update),
         sourcedExpression,
+        backend.version,
       ),
     );
   saveObject(backend, {

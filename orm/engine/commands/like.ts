@@ -48,7 +48,13 @@ export function copyColumn(
   };
   const sql = including.has(generated ? "generated" : "defaults") &&
     defaultDefinition(backend, table, index);
-  if (sql) column[generated ? "generated" : "default"] = parseWhole(sql, sourcedExpression);
+  if (sql) {
+    column[generated ? "generated" : "default"] = parseWhole(
+      sql,
+      sourcedExpression,
+      backend.version,
+    );
+  }
   if (including.has("storage")) column.storage = table.columns[index]!.storage;
   if (including.has("compression")) column.compression = table.columns[index]!.compression;
   if (including.has("comments")) column.comment = comment;
@@ -71,7 +77,7 @@ export function expandLike(
   return [
     ...liveColumns(table).map((index) => copyColumn(backend, table, index, like.including)),
     ...constraints.map((one) => ({
-      ...parseWhole(constraintDefinition(backend, one), tableConstraint)!,
+      ...parseWhole(constraintDefinition(backend, one), tableConstraint, backend.version)!,
       name: one.type === "check" ? one.name : undefined,
       comment: one.type === "check" && like.including.has("comments") ? one.comment : undefined,
     })),
@@ -83,6 +89,7 @@ export function copyIndex(backend: CommandContext, index: Index, oid: number): I
   const { definition } = parseWhole(
     indexDefinition(backend, index),
     (p) => p.required("create", create),
+    backend.version,
   );
   return createIndex(backend, {
     ...definition as Of<Definition, "createIndex">,

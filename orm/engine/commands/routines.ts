@@ -272,7 +272,10 @@ export function createRoutine(
     inBody(
       backend,
       saved,
-      () => saved.language === "sql" ? validateSql(backend, saved) : validateProgram(saved),
+      () =>
+        saved.language === "sql"
+          ? validateSql(backend, saved)
+          : validateProgram(saved, backend.version),
     );
   }
 }

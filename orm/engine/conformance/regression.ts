@@ -46,11 +46,15 @@ function statementEndingAt(script: readonly string[], line: number): string {
   return script.slice(start + 1, line).join(" ").replace(/\s+/g, " ").slice(0, 300);
 }
 
-/** The scripts share one database, so one that is run alone may miss the tables of another. */
+/**
+ * The scripts share one database, so one that is run alone may miss the tables of another. The `psql` in
+ * `PATH` must be of the suite's version.
+ */
 export async function* runRegression(
   { folder, names, open }: RunOptions,
+  suite: "postgres" | "postgres18" = "postgres",
 ): AsyncIterable<FileResult> {
-  const root = `${folder}/postgres`;
+  const root = `${folder}/${suite}`;
   await using target = await open();
   const psql = [
     "psql",
@@ -69,7 +73,7 @@ export async function* runRegression(
       PG_DLSUFFIX: ".so",
     });
   await run("test_setup");
-  for (const [name, lines] of readApplicable("postgres")) {
+  for (const [name, lines] of readApplicable(suite)) {
     if (!isSelected(name, names)) continue;
     const script = echoedLines(Deno.readTextFileSync(`${root}/sql/${name}.sql`));
     const expected = splitOutput(script, Deno.readTextFileSync(`${root}/expected/${name}.out`));

@@ -7,8 +7,9 @@ import type { Runner } from "./suite.ts";
 import { openDatabase, openEngine } from "./targets.ts";
 
 const RUNNERS = new Map<string, Runner>(
-  Object.entries({
+  Object.entries<Runner>({
     postgres: runRegression,
+    postgres18: (options) => runRegression(options, "postgres18"),
     isolation: runIsolation,
     sqlite: runSqlite,
     duckdb: runDuckdb,
@@ -29,7 +30,8 @@ if (runner === undefined || names.some((name) => name.startsWith("-"))) {
 }
 const url = Deno.args.find((argument) => argument.startsWith("--url="))?.slice("--url=".length);
 const folder = Deno.realPathSync(`${SUITES}/sql`);
-const open = () => url === undefined ? openEngine(folder) : openDatabase(url);
+const version = suite === "postgres18" ? 18 : 15;
+const open = () => url === undefined ? openEngine(folder, version) : openDatabase(url);
 const start = systemClock.monotonic();
 let passed = 0;
 let all = 0;

@@ -26,9 +26,9 @@ export type Runner = (options: RunOptions) => AsyncIterable<FileResult>;
 
 /**
  * Reads a list in `lists/`: the files of a suite that are run, in order, each with the lines at which the
- * cases begin that PostgreSQL 15.18 answers as published.
+ * cases begin that PostgreSQL 15.18, or for `postgres18` 18.6, answers as published.
  */
-export function readApplicable(suite: "postgres" | "duckdb"): Map<string, number[]> {
+export function readApplicable(suite: "postgres" | "postgres18" | "duckdb"): Map<string, number[]> {
   const rows = Deno.readTextFileSync(new URL(`./lists/${suite}.txt`, import.meta.url)).trim()
     .split(/\r?\n/).map((row) => row.split(" "));
   return new Map(rows.map(([file, ...lines]) => [file!, lines.map(Number)]));

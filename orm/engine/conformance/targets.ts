@@ -4,10 +4,10 @@ import { Engine, EngineServer } from "../mod.ts";
 import type { Target } from "./suite.ts";
 
 /** A new engine behind a server. It may read the files under `folder`. */
-export async function openEngine(folder: string): Promise<Target> {
+export async function openEngine(folder: string, version = 15): Promise<Target> {
   await using stack = new AsyncDisposableStack();
   const engine = stack.use(
-    await Engine.open(undefined, { readableFolders: [folder], database: "regression" }),
+    await Engine.open(undefined, { readableFolders: [folder], database: "regression", version }),
   );
   const { url } = stack.use(await EngineServer.start({ engine, port: 0 }));
   return Object.assign(stack.move(), { url });

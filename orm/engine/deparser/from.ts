@@ -32,7 +32,10 @@ export class FromPrinter {
   constructor(readonly p: Printer, readonly items: FromItem[]) {
     for (const item of items.flatMap(leaves)) {
       const { table, name } = this.#entry(item);
-      this.#names.set(item, claimName(p.relations, item.alias?.name ?? table?.name ?? name!));
+      this.#names.set(
+        item,
+        claimName(p.relations, item.alias?.name ?? table?.name ?? name ?? "unnamed_subquery"),
+      );
     }
   }
 
@@ -80,7 +83,9 @@ export class FromPrinter {
     // XMLTABLE defines its columns inside its parentheses.
     const isXmlTable = item.kind === "functions" &&
       text.replace(/^LATERAL /, "").startsWith("XMLTABLE(");
-    const isRenamed = item.kind === "functions" || (!entry.table && aliases.length > 0) ||
+    const isJsonTable = item.kind === "functions" && (item.calls[0] as Call).json?.rows;
+    const isRenamed = (item.kind === "functions" && !isJsonTable) ||
+      (!entry.table && aliases.length > 0) ||
       outputs.some(({ name }, i) => name !== own[i]!.name);
     const list = outputs.map(({ name, expr }, i) =>
       clauses(

@@ -57,6 +57,7 @@ export class Printer extends ExprPrinter {
   routine: Routine | undefined;
   /** The aliases of USING clauses, each with the first of its columns. */
   readonly usingAliases: { written: string; name: string; first: Expr }[] = [];
+  #depth = 0;
   readonly #labels = new Map<ColumnKey, { relation: string; name: string }>();
 
   constructor(
@@ -91,15 +92,18 @@ export class Printer extends ExprPrinter {
     return table.columns[visibleNames(this.scope, table).indexOf(name)]!;
   }
 
-  /** Prints something whose names end with it. */
-  nested(print: () => string): string {
+  /** Prints something whose names end with it. With `hasOneSource`, an outermost query names its columns alone. */
+  nested(print: () => string, hasOneSource = false): string {
     const { relations, commonTables, qualifies } = this;
     Object.assign(this, {
       relations: new Set(relations),
       commonTables: new Set(commonTables),
-      qualifies: true,
+      qualifies: !hasOneSource || this.#depth > 0 || relations.size > 0 ||
+        this.routine !== undefined,
     });
+    this.#depth++;
     const text = print();
+    this.#depth--;
     Object.assign(this, { relations, commonTables, qualifies });
     return text;
   }
@@ -171,7 +175,9 @@ export class Printer extends ExprPrinter {
     const { fn, args, site } = this.trace.calls.get(node)!;
     const { over, filter, withinGroup } = node;
     const texts = args.map((arg) => this.expr(arg));
-    if (node.standard) return callText(this.backend, node, fn, texts, site.result.fields);
+    if (node.standard && !fn.print) {
+      return callText(this.backend, node, fn, texts, site.result.fields);
+    }
     // With DISTINCT, a key must be spelled like its argument, casts included.
     const key = (one: Expression) =>
       this.key(
@@ -186,7 +192,8 @@ export class Printer extends ExprPrinter {
       !withinGroup && order,
     );
     return clauses(
-      `${functionName(this.backend, fn)}(${inner})`,
+      fn.print?.(texts, order).replaceAll(BREAK, this.newline()) ??
+        `${functionName(this.backend, fn)}(${inner})`,
       withinGroup && `WITHIN GROUP (${order})`,
       filter && `FILTER (WHERE ${this.node(filter)})`,
       over && `OVER ${typeof over === "string" ? quoteIdentifier(over) : this.window(over)}`,
@@ -198,6 +205,7 @@ export class Printer extends ExprPrinter {
     const label = this.#labels.get(columnKey(expr));
     if (label) return this.#qualified(label.relation, label.name);
     if (expr.kind === "slot" && syntax?.kind === "call") return this.call(syntax);
+    if (syntax?.kind === "mergeAction") return "MERGE_ACTION()";
     if (expr.kind === "subquery") return this.#subquery(expr);
     if (expr.kind === "call" && expr.id === "row") {
       return expr.print(expr.args.map((arg) => this.value(arg)));

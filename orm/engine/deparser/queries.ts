@@ -16,6 +16,7 @@ import * as t from "../types/mod.ts";
 import { FromPrinter } from "./from.ts";
 import { identifiers, type Printer, QUERY_INDENT } from "./printer.ts";
 import { clauses } from "./text.ts";
+import { type Expr, sameExpr } from "../plan/expr.ts";
 
 /** The names that a query's columns must have, and the types of its untyped literals. */
 type Shape = Optional<{ names: string[]; types: (t.Type | undefined)[]; anonymous: boolean }>;
@@ -185,11 +186,29 @@ function compoundText(p: Printer, node: Exclude<Query, { kind: "select" }>, shap
   );
 }
 
+/** Since version 16, such a query is printed without the name of its FROM item before each column. */
+function hasOneSource(p: Printer, node: Query, { names }: Shape): boolean {
+  if (p.backend.version < 16 || node.kind !== "select") return false;
+  if (node.from.length !== 1 || node.from[0]!.kind === "join") return false;
+  if (!node.order && !Array.isArray(node.distinct)) return true;
+  // A bare name in ORDER BY or DISTINCT ON means a column of the result, if there is one of that name.
+  const { table, columns } = p.trace.entries.get(node.from[0]!)!;
+  const sourceName = (expr: Expr) =>
+    expr.kind === "slot" && table && expr.origin
+      ? table.columns[expr.origin[1]]?.name
+      : columns.find((one) => sameExpr(one.expr, expr))?.name;
+  const taken = columns.map(({ expr }) => sourceName(expr));
+  return node.targets.flatMap((target) => p.trace.targets.get(target)!).every((column, i) => {
+    const name = names?.[i] ?? column.name;
+    return !taken.includes(name) || sourceName(column.expr) === name;
+  });
+}
+
 export function printQuery(p: Printer, node: Query, shape: Shape = {}): string {
   return p.nested(() => {
     if (node.kind !== "select") return withText(p, node.with) + compoundText(p, node, shape);
     const from = new FromPrinter(p, node.from);
     return withText(p, node.with) +
       p.indented(QUERY_INDENT, () => selectText(p, node, from, shape));
-  });
+  }, hasOneSource(p, node, shape));
 }

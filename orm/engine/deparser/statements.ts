@@ -1,4 +1,4 @@
-// INSERT, UPDATE and DELETE, as rules and the bodies of functions hold them.
+// INSERT, UPDATE, DELETE and MERGE, as rules and the bodies of functions hold them.
 import type { AnalyzerContext } from "../analyzer/context.ts";
 import type { Parameters, RangeEntry } from "../analyzer/scope.ts";
 import { definitionScope } from "../analyzer/stored.ts";
@@ -8,7 +8,9 @@ import type {
   Assignment,
   ColumnTarget,
   Insertion,
+  MergeClause,
   Modification,
+  Of,
   OnConflict,
   Plannable,
   Subscript,
@@ -92,8 +94,40 @@ function insertionText(
   );
 }
 
+function mergeActionText(p: Printer, entry: RangeEntry, clause: MergeClause): string {
+  if (clause.kind === "update") return `UPDATE SET ${assignmentsText(p, entry.table!, clause.set)}`;
+  if (clause.kind !== "insert") return clause.kind === "delete" ? "DELETE" : "DO NOTHING";
+  return `INSERT ${p.indented(3, () => insertionText(p, entry, clause))}`;
+}
+
+function mergeText(p: Printer, entry: RangeEntry, node: Of<Modification, "merge">): string {
+  const unmatched = node.clauses.some(({ bySource }) => bySource)
+    ? "NOT MATCHED BY TARGET"
+    : "NOT MATCHED";
+  const source = p.clause("   USING", new FromPrinter(p, [node.source]).print());
+  const branches = node.clauses.map((clause) =>
+    p.clause(
+      "   WHEN",
+      clause.bySource ? "NOT MATCHED BY SOURCE" : clause.matched ? "MATCHED" : unmatched,
+    ) +
+    p.clause("    AND", clause.condition && p.node(clause.condition)) +
+    p.clause("    THEN", mergeActionText(p, entry, clause))
+  );
+  return source + p.clause("   ON", p.node(node.on)) + branches.join("");
+}
+
+function returningText(p: Printer, node: Modification): string | undefined {
+  if (!node.returning) return undefined;
+  const names = new Map(
+    p.trace.rowVersions.get(node)?.map((row) => [row.name!, p.declare(row, row.name!)]),
+  );
+  const aliases = node.rowAliases?.map(({ row, name }) =>
+    `${row.toUpperCase()} AS ${quoteIdentifier(names.get(name)!)}`
+  );
+  return clauses(aliases && `WITH (${aliases.join(", ")})`, targetsText(p, node.returning));
+}
+
 function modificationText(p: Printer, node: Modification): string {
-  if (node.kind === "merge") throw unsupported("MERGE in a stored statement");
   const entry = p.trace.entries.get(node)!;
   const table = entry.table!;
   const name = p.declare(entry, node.alias ?? table.name);
@@ -102,6 +136,7 @@ function modificationText(p: Printer, node: Modification): string {
     p.backend.names.print(table),
     name !== table.name && clauses(node.kind === "insert" && "AS", quoteIdentifier(name)),
   );
+  if (node.kind === "merge") return ` MERGE INTO ${target}${mergeText(p, entry, node)}`;
   if (node.kind === "insert") {
     return ` INSERT INTO ${target} ${insertionText(p, entry, node)}${
       node.onConflict ? conflictText(p, table, node.onConflict) : ""
@@ -123,7 +158,7 @@ function printStatement(p: Printer, node: Plannable, anonymous: boolean): string
     withText(p, node.with) +
     p.indented(QUERY_INDENT, () =>
       modificationText(p, node) +
-      p.clause("  RETURNING", node.returning && targetsText(p, node.returning)))
+      p.clause("  RETURNING", returningText(p, node)))
   );
 }
 

@@ -40,7 +40,8 @@ export function rowDefinition(
   );
   entries.forEach((entry, i) => p.declare(entry, rows?.[i] ?? table.name));
   p.qualifies = rows !== undefined;
-  return layOut(p.expr(p.scope.with({ entries }).analyzeExpr(parseWhole(sql.sql, expression))));
+  const node = parseWhole(sql.sql, expression, p.scope.version);
+  return layOut(p.expr(p.scope.with({ entries }).analyzeExpr(node)));
 }
 
 function actionDefinition(

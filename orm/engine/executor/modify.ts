@@ -3,14 +3,16 @@
 import { NULL } from "../analyzer/coercion.ts";
 import { checkReplicaIdentity } from "../catalog/publications.ts";
 import { evaluate, isConstant, unfoldedParts } from "../planner/folding.ts";
-import type { Action, Plan } from "../plan/plan.ts";
+import { type Action, outcomeSlots, type Plan } from "../plan/plan.ts";
 import { SqlError } from "../sql_error.ts";
 import type { Of } from "../syntax/ast.ts";
 import type { Code } from "./code_builder.ts";
 import type { Compiler, Operator } from "./compiler.ts";
 import { findConflict } from "./conflicts.ts";
-import { type RowWriter, rowWriter } from "./hierarchy_writer.ts";
+import { type RowWriter, rowWriter, seenThrough } from "./hierarchy_writer.ts";
 import { compileRecheck, RowLocker } from "./row_locks.ts";
+import { homeOf } from "../catalog/inherited_tuples.ts";
+import type { Tuple } from "../storage/versions.ts";
 
 type Modify = Of<Plan, "modify">;
 
@@ -40,7 +42,7 @@ class ModifyCompiler {
     )
       .join(" else ");
     const locks = plan.actions.some(({ kind }) => kind === "update" || kind === "delete");
-    const each = `let old, row, affected; ${locks ? this.#retrying(steps) : steps}
+    const each = `let old, row, affected, action; ${locks ? this.#retrying(steps) : steps}
       if (affected) yield ${result}; ${c.tick(8)}`;
     const loop = c.forEach(plan.inputs[0]!, each);
     return (locks ? c.js`const locker = new ${RowLocker}(x, ${plan.table});` : "") +
@@ -86,7 +88,7 @@ class ModifyCompiler {
       if (newest !== old) { old = newest; continue; }
       ${
       isDelete
-        ? c.js`affected = yield* ${this.#writer}.delete(x.effects, old);`
+        ? c.js`action = "DELETE"; affected = yield* ${this.#writer}.delete(x.effects, old);`
         : this.#update(action)
     }`;
   }
@@ -95,7 +97,7 @@ class ModifyCompiler {
     const { c } = this, { values } = action;
     const assigned = Array.from(values.values(), (value) => c.optimizer.fold(value));
     c.optimizer.unfolded.push(...unfoldedParts(assigned));
-    return c.js`affected = yield* ${this.#writer}
+    return c.js`action = "UPDATE"; affected = yield* ${this.#writer}
         .update(x.effects, old, ${[...values.keys()]}, ${c.row(assigned)});
       if (affected) { ${this.#check(action, "affected.values")} }`;
   }
@@ -105,7 +107,8 @@ class ModifyCompiler {
     // As in PostgreSQL, a bad constant fails before a default uses up a sequence value.
     const values = plan.table.columns.map((_, i) => action.values.get(i) ?? NULL)
       .map((one) => isConstant(one) ? c.constant(evaluate(one)) : c.expr(one));
-    return c.js`if (row = yield* ${this.#writer}.prepareInsert([${values.join()}])) {
+    return c
+      .js`action = "INSERT"; if (row = yield* ${this.#writer}.prepareInsert([${values.join()}])) {
       ${this.#check(action, "row")}
       ${plan.conflict ? `${this.#conflict()} else` : ""}
       affected = yield* ${this.#writer}.insert(x.effects, row);
@@ -132,16 +135,31 @@ class ModifyCompiler {
   }
 }
 
+/** The value of a slot of the node's outcome, if it is one. */
+function outcomeValue(c: Compiler, { outcome, table }: Modify, slot: number): Code | undefined {
+  if (!outcome) return undefined;
+  if (slot === outcome.action) return "action";
+  const isOld = outcome.old.includes(slot);
+  const at = (isOld ? outcome.old : outcome.new).indexOf(slot);
+  if (at < 0) return undefined;
+  const shaped = (old: Tuple) => seenThrough(c.backend, table, homeOf(table, old));
+  const tuple = isOld ? c.js`${shaped}(old)` : "affected";
+  const value = at < table.columns.length ? `${tuple}.values[${at}]` : tuple;
+  return `(action === "${isOld ? "INSERT" : "DELETE"}" ? null : ${value})`;
+}
+
 /** It produces the affected rows, with the rows that they were joined with. */
 export function modify(c: Compiler, plan: Modify): Operator {
   const tuple = plan.tuple?.kind === "slot" ? [plan.tuple.slot] : [];
-  const slots = [...new Set([...c.live(plan), ...tuple])].filter((slot) => c.isRead(slot));
+  const slots = [...new Set([...c.live(plan), ...tuple, ...outcomeSlots(plan.outcome)])].filter((
+    slot,
+  ) => c.isRead(slot));
   const valueOf = (slot: number) =>
     plan.slots.includes(slot)
       ? `affected.values[${plan.slots.indexOf(slot)}]`
       : tuple.includes(slot)
       ? "affected"
-      : c.read(slot);
+      : outcomeValue(c, plan, slot) ?? c.read(slot);
   const routine = c.subroutine(() =>
     new ModifyCompiler(c, plan).compile(`[${slots.map(valueOf)}]`)
   );

@@ -1,7 +1,7 @@
 // Calls of user-defined functions and procedures.
 import { assignValue, constrain, findConversion, isRow } from "../analyzer/coercion.ts";
 import { isPolymorphic } from "../analyzer/overloads.ts";
-import { routineParameters } from "../analyzer/routine_bodies.ts";
+import { bodyStatements, routineParameters } from "../analyzer/routine_bodies.ts";
 import type { Catalog } from "../catalog/catalog.ts";
 import { inputsOf, outputsOf, type Routine } from "../catalog/objects.ts";
 import type { CallSite, SqlFunction } from "../functions/mod.ts";
@@ -81,7 +81,7 @@ function compileSql(
   isValidation = false,
 ): RoutineBody {
   const parameters = routineParameters(backend, routine, inputs);
-  const statements = parseStatements(routine.body).map((statement) =>
+  const statements = bodyStatements(backend, routine).map((statement) =>
     new Prepared(backend, statement, parameters)
   );
   if (isValidation) {

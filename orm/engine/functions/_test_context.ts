@@ -1,5 +1,6 @@
 import { systemClock } from "../../../_internal/time.ts";
 import type { CallContext } from "../types/type.ts";
+import { BASE_VERSION } from "../versions.ts";
 
 export const DEFAULT_SETTINGS: Readonly<Record<string, string>> = {
   timezone: "America/New_York",
@@ -18,6 +19,7 @@ export function testContext(settings = DEFAULT_SETTINGS): CallContext {
   const now = systemClock.now() * 1000;
   return {
     setting: (name) => settings[name]!,
+    version: BASE_VERSION,
     clock: systemClock,
     transactionMicros: now,
     statementMicros: now,

@@ -28,7 +28,9 @@ import {
   toLocal,
 } from "../types/time_zone.ts";
 import { defineComparisons } from "./comparison.ts";
-import type { Library } from "./library.ts";
+import { Library } from "./library.ts";
+import { type Cast, Registry } from "./registry.ts";
+import type { Type } from "../types/type.ts";
 
 export function midnightOf(days: number): Timestamp {
   if (isInfinite(days)) return days;
@@ -136,4 +138,12 @@ export function defineDateTimeCasts(library: Library): void {
   library.cast("interval -> time", "assignment", ({ micros }: Interval) => timeOf(micros));
   defineZoneConversions(library);
   defineMixedComparisons(library);
+}
+
+let casts: Registry | undefined;
+
+/** The conversion between two types of dates and times, if there is one. */
+export function dateTimeCast(source: Type, target: Type): Cast["convert"] {
+  if (!casts) defineDateTimeCasts(new Library(casts = new Registry()));
+  return casts.findCast(source, target)?.convert;
 }

@@ -13,7 +13,7 @@ import { subscriptError } from "./array_subscripts.ts";
 import { hstoreToJson } from "./extensions/hstore.ts";
 import { BINARY, FLAVORS, type JsonFlavor } from "./json_flavor.ts";
 import { type Library, STABLE, STABLE_NULLABLE } from "./library.ts";
-import type { CallSite } from "./registry.ts";
+import type { Accumulator, CallSite } from "./registry.ts";
 import { joinText } from "./sequence.ts";
 
 const NUMBERS = new Set(
@@ -34,7 +34,12 @@ function scalarText(type: t.Type, value: t.Value, context: t.CallContext): strin
 }
 
 /** The JSON text of a value, with `separator` between its outermost members. */
-function toJson(declared: t.Type, value: t.Value, context: t.CallContext, separator = ","): string {
+export function toJson(
+  declared: t.Type,
+  value: t.Value,
+  context: t.CallContext,
+  separator = ",",
+): string {
   if (value === null) return "null";
   const type = baseOf(declared);
   if (value instanceof t.SqlArray) {
@@ -61,13 +66,70 @@ function toJson(declared: t.Type, value: t.Value, context: t.CallContext, separa
 /** An argument's type. Those of a spread array share the last. */
 const typeAt = ({ args }: CallSite, at: number) => args[at] ?? args.at(-1)!;
 
-function member(site: CallSite, at: number, key: t.Value, value: t.Value): string {
+function keyText(site: CallSite, at: number, key: t.Value): string {
   if (isStructured(key) || isJson(typeAt(site, at))) {
     throw invalidParameter("key value must be scalar, not array, composite, or json");
   }
-  return `${JSON.stringify(scalarText(typeAt(site, at), key, site.context))} : ${
-    toJson(typeAt(site, at + 1), value, site.context)
-  }`;
+  return JSON.stringify(scalarText(typeAt(site, at), key, site.context));
+}
+
+function member(site: CallSite, at: number, key: t.Value, value: t.Value): string {
+  return `${keyText(site, at, key)} : ${toJson(typeAt(site, at + 1), value, site.context)}`;
+}
+
+export interface MemberRules {
+  absentOnNull?: boolean | undefined;
+  uniqueKeys?: boolean | undefined;
+}
+
+/** Returns a function that gives the text of each member of one object, unless that is left out. */
+export function memberWriter(
+  flavor: JsonFlavor,
+  site: CallSite,
+  { absentOnNull, uniqueKeys }: MemberRules,
+): (key: t.Value, value: t.Value, at?: number) => string | undefined {
+  const seen = uniqueKeys ? new Set<string>() : undefined;
+  return (key, value, at = 0) => {
+    if (key === null) {
+      throw flavor === BINARY || site.context.version < 16
+        ? invalidParameter("field name must not be null")
+        : new SqlError("22004", "null value not allowed for object key");
+    }
+    if (seen) {
+      const name = keyText(site, at, key);
+      const shown = flavor === BINARY ? "" : `: ${name}`;
+      if (seen.has(name)) throw new SqlError("22030", `duplicate JSON object key value${shown}`);
+      seen.add(name);
+    }
+    return value === null && absentOnNull ? undefined : member(site, at, key, value);
+  };
+}
+
+export function objectAggregate(
+  flavor: JsonFlavor,
+  site: CallSite,
+  rules: MemberRules,
+): () => Accumulator {
+  const finish = (members: readonly string[]) =>
+    flavor.fromSource(`{ ${joinText(members.filter(Boolean), ", ")} }`);
+  return () => {
+    const write = memberWriter(flavor, site, rules);
+    return collecting((key, value) => write(key, value) ?? "", finish)();
+  };
+}
+
+export function arrayAggregate(
+  flavor: JsonFlavor,
+  { args, context }: CallSite,
+  { absentOnNull }: MemberRules,
+): () => Accumulator {
+  return collecting(
+    (value) =>
+      value === null && absentOnNull
+        ? ""
+        : (isStructured(value) ? "\n " : "") + toJson(args[0]!, value, context),
+    (items) => flavor.fromSource(`[${joinText(items.filter(Boolean), ", ").replace(/^\n /, "")}]`),
+  );
 }
 
 function buildObject(flavor: JsonFlavor, site: CallSite, values: t.Value[]): string {
@@ -141,20 +203,24 @@ function defineBuilders(library: Library, flavor: JsonFlavor): void {
     `${name}_object(text[] [, text[]]) -> ${name}`,
     (first, second) => fromSource(objectOfTexts(first, second)),
   );
-  library.aggregate(`${name}_agg(anyelement) -> ${name}`, ({ args, context }) =>
-    collecting(
-      (value) => (isStructured(value) ? "\n " : "") + toJson(args[0]!, value, context),
-      (items) => fromSource(`[${joinText(items, ", ").replace(/^\n /, "")}]`),
-    ), STABLE_NULLABLE);
-  library.aggregate(
-    `${name}_object_agg(any, any) -> ${name}`,
-    (site) =>
-      collecting((key, value) => {
-        if (key === null) throw invalidParameter("field name must not be null");
-        return member(site, 0, key, value);
-      }, (members) => fromSource(`{ ${joinText(members, ", ")} }`)),
-    STABLE_NULLABLE,
-  );
+  for (const suffix of ["", "_strict", "_unique", "_unique_strict"]) {
+    const owner = suffix ? library.since(16) : library;
+    const rules = {
+      absentOnNull: suffix.endsWith("strict"),
+      uniqueKeys: suffix.includes("unique"),
+    };
+    owner.aggregate(
+      `${name}_object_agg${suffix}(any, any) -> ${name}`,
+      (site) => objectAggregate(flavor, site, rules),
+      STABLE_NULLABLE,
+    );
+    if (rules.uniqueKeys) continue;
+    owner.aggregate(
+      `${name}_agg${suffix}(anyelement) -> ${name}`,
+      (site) => arrayAggregate(flavor, site, rules),
+      STABLE_NULLABLE,
+    );
+  }
 }
 
 export function defineJsonBuilders(library: Library): void {

@@ -16,7 +16,7 @@ import { entriesFor } from "./json_access.ts";
 import { BINARY, FLAVORS, type JsonFlavor } from "./json_flavor.ts";
 import { type Library, STABLE, STABLE_NULLABLE } from "./library.ts";
 
-class Populator {
+export class Populator {
   constructor(readonly flavor: JsonFlavor, readonly context: CallContext) {}
 
   /** Fields that the object lacks keep their values in `base`. */
@@ -37,6 +37,14 @@ class Populator {
   checked(type: Type, value: Value): Value {
     if (type.base) this.context.checkDomain?.(type, value);
     return value;
+  }
+
+  /** An array or a row as JSON_QUERY makes it, for which a string does not count as the text form. */
+  structure({ type, typmod }: Field, json: Value): Value {
+    const { element, fields } = baseOf(type);
+    return fields
+      ? this.row(fields, null, json)
+      : this.#array({ name: "", type: element!, typmod }, json);
   }
 
   #value(field: Field, old: Value, json: Value): Value {
@@ -72,7 +80,7 @@ class Populator {
       if (kind(value) !== "array") {
         const place = path.length === 0 ? "value" : `array element [${path.join("][")}]`;
         throw new SqlError("22P02", "expected JSON array", {
-          hint: `See the ${place} of key "${element.name}".`,
+          hint: element.name ? `See the ${place} of key "${element.name}".` : undefined,
         });
       }
       const members = items(value);

@@ -60,7 +60,7 @@ export class PathEvaluator {
   constructor(
     readonly path: JsonPath,
     readonly document: Jsonb,
-    readonly variables: Map<string, Jsonb> | undefined,
+    readonly variables: ReadonlyMap<string, Item> | undefined,
     readonly context: CallContext,
     readonly useZone: boolean,
   ) {}
@@ -173,7 +173,7 @@ export class PathEvaluator {
     if (step.kind === "method") {
       return step.name === "keyvalue"
         ? this.#pairs(item)
-        : [applyScalarMethod(step.name, item, step.template, this.context)];
+        : [applyScalarMethod(step, item, this.context, this.useZone)];
     }
     if (step.kind !== "key") {
       return item instanceof Map

@@ -76,7 +76,16 @@ function withoutOptional(list: string): string[] {
 }
 
 export class Library {
-  constructor(readonly registry: Registry, readonly extension?: string) {}
+  constructor(
+    readonly registry: Registry,
+    readonly extension?: string,
+    readonly version?: number,
+  ) {}
+
+  /** A library for the functions that a version of PostgreSQL has added. */
+  since(version: number): Library {
+    return new Library(this.registry, this.extension, version);
+  }
 
   /** A function or an operator. Trailing arguments may be optional: `f(text [, int4 [, int4])`. */
   scalar(signature: string, implementation: Implementation, traits?: Traits): void {
@@ -131,6 +140,7 @@ export class Library {
         name,
         bind,
         extension: this.extension,
+        since: this.version,
         ...parseResult(match[7]!),
         ...traits,
       };

@@ -31,6 +31,8 @@ export interface Signature {
   readonly volatility?: "stable" | "volatile";
   /** The extension that must be installed for the function to be visible. */
   readonly extension?: string;
+  /** The first version of PostgreSQL that has it, if that is later than 15. */
+  readonly since?: number | undefined;
 }
 
 /** A function or an operator that returns one value. */

@@ -81,6 +81,18 @@ export interface Conflict {
   update: Action | undefined;
 }
 
+/** The slots that tell RETURNING what happened to a row. Each row has its columns and then its tuple, or NULLs. */
+export interface Outcome {
+  /** INSERT, UPDATE or DELETE. */
+  action: number;
+  old: number[];
+  new: number[];
+}
+
+export function outcomeSlots(outcome: Outcome | undefined): number[] {
+  return outcome ? [outcome.action, ...outcome.old, ...outcome.new] : [];
+}
+
 /** How to test a newer version of a scanned row: fill the scan's `slots`, and see if `plan` has a row. */
 export interface Recheck {
   slots: number[];
@@ -143,7 +155,7 @@ export type Plan =
     | { kind: "cteScan"; source: Slot }
     // Its slots have the old row while the actions are evaluated, and then the row for RETURNING.
     | { kind: "modify"; table: Table; actions: Action[]; merge: boolean }
-      & Optional<{ tuple: Expr; conflict: Conflict; recheck: Recheck }>
+      & Optional<{ tuple: Expr; conflict: Conflict; recheck: Recheck; outcome: Outcome }>
   );
 
 export const SINGLE_ROW: Plan = { kind: "values", inputs: [], slots: [], rows: [[]] };
@@ -280,6 +292,9 @@ export class SlotUsage {
     if ("inputs" in node) {
       if (node.kind === "cteScan") this.commonTables.push(node.source.slot);
       for (const slot of node.slots) this.#filled.add(slot);
+      if (node.kind === "modify") {
+        outcomeSlots(node.outcome).forEach((slot) => this.#filled.add(slot));
+      }
       for (const input of node.inputs) this.add(input);
       for (const expr of expressionsOf(node)) this.add(expr);
       return this;

@@ -162,7 +162,7 @@ export class Environment {
       : {};
     const types = fields.map(({ type }) => type);
     let result: Result = { command: "", rows: [] };
-    for (const statement of parseStatements(text)) {
+    for (const statement of parseStatements(text, this.backend.version)) {
       result = yield* new Prepared(this.backend, wrap?.(statement) ?? statement, { types })
         .runNested(params);
     }

@@ -44,16 +44,18 @@ function textUntil(p: Parser, ...ends: string[]): string {
   return p.textFrom(pos);
 }
 
-function select(text: string): Statement {
-  return parseWhole(`SELECT ${text}`, statement);
+function select(p: Parser, text: string): Statement {
+  return parseWhole(`SELECT ${text}`, statement, p.version);
 }
 
 function value(p: Parser, ...ends: string[]): Statement {
-  return select(textUntil(p, ...ends) || p.fail());
+  return select(p, textUntil(p, ...ends) || p.fail());
 }
 
 function source(p: Parser): Source {
-  if (!p.accept("execute")) return { statement: parseWhole(textUntil(p, "loop"), statement) };
+  if (!p.accept("execute")) {
+    return { statement: parseWhole(textUntil(p, "loop"), statement, p.version) };
+  }
   return { text: value(p, "using", "loop"), using: p.optional("using", () => value(p, "loop")) };
 }
 
@@ -79,7 +81,7 @@ function boundCursor(p: Parser): BoundCursor {
     : [];
   if (parameters.length > 0) p.expect(")");
   if (!p.accept("is")) p.expect("for");
-  return { scroll, parameters, query: parseWhole(textUntil(p), statement) };
+  return { scroll, parameters, query: parseWhole(textUntil(p), statement, p.version) };
 }
 
 function cursorArgument(p: Parser): CursorArgument {
@@ -165,7 +167,7 @@ function branch(p: Parser, word: "if" | "case"): Step {
   if (word === "case") p.expect("when");
   do {
     conditions.push(
-      subject ? select(`"${CASE_SUBJECT}" IN (${textUntil(p, "then")})`) : value(p, "then"),
+      subject ? select(p, `"${CASE_SUBJECT}" IN (${textUntil(p, "then")})`) : value(p, "then"),
     );
     bodies.push(p.required("then", steps));
   } while (word === "if" ? p.choose("elsif", "elseif") : p.accept("when"));
@@ -206,9 +208,9 @@ function iteration(p: Parser): Iteration {
     name: targets[0]!.name,
     reverse,
     bounds: [
-      select(first),
+      select(p, first),
       value(p, "by", "loop"),
-      p.accept("by") ? value(p, "loop") : select("1"),
+      p.accept("by") ? value(p, "loop") : select(p, "1"),
     ],
   };
 }
@@ -248,7 +250,7 @@ function raise(p: Parser): Step {
     level,
     format,
     condition,
-    args: select(args.join()),
+    args: select(p, args.join()),
     options: p.accept("using") ? p.list(option) : [],
   };
 }
@@ -259,7 +261,7 @@ function assertion(p: Parser): Step {
     kind: "raise",
     level: "exception",
     condition: "assert_failure",
-    options: [["message", p.optional(",", value) ?? select("'assertion failed'")]],
+    options: [["message", p.optional(",", value) ?? select(p, "'assertion failed'")]],
   };
   return {
     kind: "assert",
@@ -274,7 +276,12 @@ function countedFetch(p: Parser): Step | undefined {
   if (!direction || p.at("all")) return undefined;
   const count = value(p, "from", "in");
   const sql = `${verb} ${direction} 1 ${textUntil(p, "into")}`;
-  return { kind: "sql", source: { statement: parseWhole(sql, statement) }, count, ...into(p) };
+  return {
+    kind: "sql",
+    source: { statement: parseWhole(sql, statement, p.version) },
+    count,
+    ...into(p),
+  };
 }
 
 function sqlStep(p: Parser): Step {
@@ -282,7 +289,7 @@ function sqlStep(p: Parser): Step {
     const text = textUntil(p) || p.fail();
     return {
       kind: "sql",
-      source: { statement: select(text) },
+      source: { statement: select(p, text) },
       discard: true,
       sql: `SELECT ${text}`,
     };
@@ -292,11 +299,16 @@ function sqlStep(p: Parser): Step {
   const targets = into(p);
   if (!isDynamic) {
     const sql = `${before} ${textUntil(p)}`.trim();
-    return { kind: "sql", source: { statement: parseWhole(sql, statement) }, sql, ...targets };
+    return {
+      kind: "sql",
+      source: { statement: parseWhole(sql, statement, p.version) },
+      sql,
+      ...targets,
+    };
   }
   return {
     kind: "sql",
-    source: { text: select(before), using: p.optional("using", () => value(p, "into")) },
+    source: { text: select(p, before), using: p.optional("using", () => value(p, "into")) },
     discard: true,
     ...targets ?? into(p),
   };
@@ -386,7 +398,10 @@ function step(p: Parser): Step {
   }
 }
 
-export function parseProgram(body: string): { root: Step; conflict: VariableConflict } {
+export function parseProgram(
+  body: string,
+  version: number,
+): { root: Step; conflict: VariableConflict } {
   return parseWhole(body, (p) => {
     const conflict = p.accept("# variable_conflict")
       ? p.choose("error", "use_variable", "use_column") ?? p.fail()
@@ -395,5 +410,5 @@ export function parseProgram(body: string): { root: Step; conflict: VariableConf
     const root = block(p, blockLabel(p));
     p.accept(";");
     return { root, conflict };
-  });
+  }, version);
 }

@@ -42,8 +42,8 @@ function returnsValue(step: Step): boolean {
 }
 
 /** Checks the body of a new routine. */
-export function validateProgram(routine: Routine): void {
-  if (!returnsValue(parseProgram(routine.body).root)) return;
+export function validateProgram(routine: Routine, version: number): void {
+  if (!returnsValue(parseProgram(routine.body, version).root)) return;
   if (routine.kind === "procedure") {
     throw new SqlError("42601", "RETURN cannot have a parameter in a procedure");
   }
@@ -61,7 +61,7 @@ export function compileProgram(
   inputs: readonly t.Field[],
   result: t.Type,
 ): RoutineBody {
-  const { root, conflict } = parseProgram(routine.body);
+  const { root, conflict } = parseProgram(routine.body, backend.version);
   const plans: PlanCache = new Map();
   const label = routine.name;
   const parameters = parametersOf(routine, inputs, result);

@@ -94,6 +94,7 @@ export function toSqlError(error: unknown): SqlError {
 /** The engine's side of one session. It runs one statement at a time. */
 export class Backend implements SystemContext {
   readonly pid: number;
+  readonly version: number;
   readonly clock: Clock;
   readonly settings: Settings;
   readonly analyzer = ANALYZER;
@@ -138,6 +139,7 @@ export class Backend implements SystemContext {
   /** Whether the transaction began after a write had failed, and so sees only what is durable. */
   #followsFailure = false;
   #idleTimer: Timer | undefined;
+  #transactionTimer: Timer | undefined;
 
   constructor(
     readonly database: Database,
@@ -145,6 +147,7 @@ export class Backend implements SystemContext {
     settings: Iterable<[string, string]> = [],
   ) {
     if (database.isClosed) throw new SqlError("57P03", "the database system is shutting down");
+    this.version = database.config.version;
     this.clock = database.config.clock;
     this.startMicros = this.statementMicros = this.clock.now() * 1000;
     const system = [...database.cluster.settings, ...database.config.settings];
@@ -179,7 +182,7 @@ export class Backend implements SystemContext {
     if (
       known && known.version === version && known.change === change && known.settings === settings
     ) return known.names;
-    const catalog = Catalog.of(new Snapshot(forest, writes), systemObjects());
+    const catalog = Catalog.of(new Snapshot(forest, writes), systemObjects(this.version));
     if (known?.names.catalog === catalog && known.settings === settings) {
       return Object.assign(known, { version, change }).names;
     }
@@ -542,6 +545,22 @@ export class Backend implements SystemContext {
     this.#transaction = undefined;
     this.state = "idle";
     this.settings.endTransaction();
+    this.#limitTransaction(false);
+  }
+
+  /** Starts or stops the timer of `transaction_timeout`. */
+  #limitTransaction(isRunning: boolean): void {
+    const limitMs = isRunning ? this.settings.timeouts.wholeTransaction : 0;
+    if (limitMs > 0) {
+      this.#transactionTimer ??= this.clock.after(
+        limitMs,
+        () =>
+          this.close(new SqlError("25P04", "terminating connection due to transaction timeout")),
+      );
+    } else if (this.#transactionTimer) {
+      this.#transactionTimer.cancel();
+      this.#transactionTimer = undefined;
+    }
   }
 
   #stamp(now: number): void {
@@ -557,6 +576,7 @@ export class Backend implements SystemContext {
     this.isActive = true;
     this.#stamp(now);
     this.scheduler.startStatement(now, this.settings.timeouts.statement);
+    this.#limitTransaction(true);
   }
 
   #endStatement(): void {
@@ -566,6 +586,7 @@ export class Backend implements SystemContext {
     this.#transaction?.endStatement();
     this.replayLog.clear();
     this.deliverNotices();
+    this.#limitTransaction(this.#transaction !== undefined);
     const kind = this.state === "idle" ? "session" : "transaction";
     const idleMs = this.settings.timeouts[kind];
     if (idleMs > 0) {

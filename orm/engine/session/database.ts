@@ -72,7 +72,7 @@ export class Database implements DatabaseState {
   }
 
   committedCatalog(): Catalog {
-    return Catalog.of(new Snapshot(this.forest, NO_WRITES), systemObjects());
+    return Catalog.of(new Snapshot(this.forest, NO_WRITES), systemObjects(this.config.version));
   }
 
   /** Starts a session of the first role without a client. */

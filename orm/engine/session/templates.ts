@@ -74,7 +74,7 @@ export class Template {
     if (backend.catalog.tracksStatements) return undefined;
     if (this.#prepared?.isCurrent) return this.#prepared;
     this.#prepared = attempt(() => {
-      const [statement] = parseStatements(this.text);
+      const [statement] = parseStatements(this.text, backend.version);
       if (statement?.kind !== "plannable") return undefined;
       const types = Array.from({ length: this.parameterCount }, () => int4);
       const prepared = new Prepared(backend, statement, { types });
@@ -118,8 +118,8 @@ export class Templates {
   }
 
   /** Parses a query that has no template. */
-  parse(sql: string): ReturnType<typeof parseStatements> {
-    if (!CONTROL.test(sql)) return parseStatements(sql);
+  parse(sql: string, version: number): ReturnType<typeof parseStatements> {
+    if (!CONTROL.test(sql)) return parseStatements(sql, version);
     let statements = this.#controls.get(sql);
     if (!statements) this.#controls.set(sql, statements = parseStatements(sql));
     return statements;

@@ -1,10 +1,12 @@
 import type { CallContext } from "../types/mod.ts";
 import { initialSetting } from "./settings.ts";
+import { LATEST_VERSION } from "../versions.ts";
 
 /** A context in which text forms depend neither on settings nor on the names of objects. */
 export function neutralContext(backend: CallContext): CallContext {
   return {
     setting: initialSetting,
+    version: LATEST_VERSION,
     clock: backend.clock,
     transactionMicros: 0,
     statementMicros: 0,

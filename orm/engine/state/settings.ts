@@ -9,9 +9,7 @@ import { canonicalSetting, type Value } from "../types/mod.ts";
 import type { StateContext } from "./context.ts";
 import { MEMORY_SETTINGS, normalSize, PLANNER_SWITCHES, sizeInBytes } from "./planner_settings.ts";
 import { type ServerSetting, serverSettings } from "./server_settings.ts";
-
-/** The major version of PostgreSQL whose SQL and catalogs the engine has. */
-export const BASE_VERSION = 15;
+import { BASE_VERSION, needsVersion } from "../versions.ts";
 
 /** Returns the form that SHOW prints, or `undefined` for an invalid value. */
 type Normalize = (value: string, name: string, current: string) => string | undefined;
@@ -44,7 +42,9 @@ export function milliseconds(text: string): number {
 }
 
 /** The limits on a statement, on an idle session and on an idle transaction; 0 means none. */
-type Timeouts = Readonly<Record<"statement" | "session" | "transaction", number>>;
+type Timeouts = Readonly<
+  Record<"statement" | "session" | "transaction" | "wholeTransaction", number>
+>;
 
 /** The Boolean value of a setting or an option. */
 export function isOn(value: string, name: string): boolean {
@@ -216,7 +216,7 @@ const DEFINITIONS = new Map(Object.entries<[string, Normalize?]>({
 }));
 
 /** Settings that PostgreSQL 17 has added and its dumps set. `pg_settings` does not list them. */
-const SINCE_17 = new Map<string, [string, Normalize]>([["transaction_timeout", ["0", fixed]]]);
+const SINCE_17 = new Map<string, [string, Normalize]>([["transaction_timeout", ["0", duration]]]);
 
 /** Sessions ask for these at once, which must not cost building the table of the rarer settings. */
 const NOT_FOR_SERVERS = /\.|^(?:role|session_authorization|is_superuser)$/;
@@ -325,9 +325,9 @@ export function settingRow(settings: Settings, name: string): Record<string, Val
 }
 
 function unknownSetting(name: string): SqlError {
-  return isMissing("setting", name)
-    ? unsupported(`configuration parameter "${name}"`)
-    : new SqlError("42704", `unrecognized configuration parameter "${name}"`);
+  if (isMissing("setting", name)) return unsupported(`configuration parameter "${name}"`);
+  const error = new SqlError("42704", `unrecognized configuration parameter "${name}"`);
+  return SINCE_17.has(name) ? needsVersion(error, 17) : error;
 }
 
 type Values = ReadonlyMap<string, string>;
@@ -443,6 +443,7 @@ export class Settings {
     if (this.#timeouts?.source === current) return this.#timeouts.limits;
     const limits = {
       statement: milliseconds(this.get("statement_timeout")),
+      wholeTransaction: this.#version >= 17 ? milliseconds(this.get("transaction_timeout")) : 0,
       session: milliseconds(this.get("idle_session_timeout")),
       transaction: milliseconds(this.get("idle_in_transaction_session_timeout")),
     };

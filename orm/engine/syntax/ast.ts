@@ -36,6 +36,70 @@ export type Call =
     withinGroup: boolean;
     filter: Expression;
     over: Window | string;
+    /** The clauses of a form of SQL/JSON. */
+    json: JsonClauses;
+  }>;
+
+/** FORMAT JSON. */
+export interface JsonFormat {
+  pos: number;
+  encoding: string | undefined;
+}
+
+/** The result ON EMPTY or ON ERROR. */
+export interface JsonBehavior {
+  kind:
+    | "error"
+    | "null"
+    | "true"
+    | "false"
+    | "unknown"
+    | "empty array"
+    | "empty object"
+    | "default";
+  pos: number;
+  value?: Expression;
+}
+
+/** The clauses that say what a form of SQL/JSON, or a column of JSON_TABLE, yields. */
+export type JsonOutput = Optional<{
+  type: TypeName;
+  format: JsonFormat;
+  wrapper: "without" | "with conditional" | "with unconditional";
+  quotes: "keep" | "omit";
+  onEmpty: JsonBehavior;
+  onError: JsonBehavior;
+}>;
+
+export interface JsonColumn extends JsonOutput {
+  kind: "ordinality" | "exists" | "value";
+  name: string;
+  pos: number;
+  path: Expression;
+}
+
+/** The rows of JSON_TABLE or of a NESTED PATH in it. */
+export interface JsonRows {
+  name: string | undefined;
+  path: Expression;
+  columns: JsonColumn[];
+  nested: JsonRows[];
+}
+
+export type JsonClauses =
+  & JsonOutput
+  & Optional<{
+    /** For each argument, its FORMAT clause. */
+    formats: (JsonFormat | undefined)[];
+    /** The names of the last arguments, which are variables of the path. */
+    passing: string[];
+    absentOnNull: boolean;
+    uniqueKeys: boolean;
+    /** The kind of item that IS JSON asks for. */
+    item: "scalar" | "array" | "object";
+    /** Whether it is the aggregate that `JSON_ARRAY(SELECT …)` stands for. */
+    ofQuery: boolean;
+    rows: JsonRows;
   }>;
 
 export type Expression =
@@ -57,7 +121,7 @@ export type Expression =
       | { kind: "in"; arg: Expression; list: Expression[]; negated: boolean }
       | { kind: "anyArray"; operator: string; all: boolean; arg: Expression; array: Expression }
       | { kind: "anyQuery"; operator: string; all: boolean; arg: Expression; query: Query }
-      | { kind: "subquery"; mode: "exists" | "scalar" | "array"; query: Query }
+      | { kind: "subquery"; mode: "exists" | "scalar" | "array"; query: Query; name?: string }
       | { kind: "keyword"; name: string; text: string; value: Expression }
       | { kind: "cast"; arg: Expression; type: TypeName }
       | {
@@ -69,7 +133,7 @@ export type Expression =
       | { kind: "indirection"; arg: Expression; step: Indirection }
       | { kind: "expand"; arg: Expression }
       | { kind: "collate"; arg: Expression; collation: string }
-      | { kind: "default" }
+      | { kind: "default" | "mergeAction" }
     );
 
 export interface Direction {
@@ -208,16 +272,24 @@ export type OnConflict =
     }
   >;
 export type MergeClause =
-  & { matched: boolean; condition: Expression | undefined }
+  // A row that is NOT MATCHED BY SOURCE counts as `matched`, as it has a target.
+  & { matched: boolean; bySource: boolean; condition: Expression | undefined }
   & (
     { kind: "insert" } & Insertion | { kind: "update"; set: Assignment[] } | {
       kind: "delete" | "nothing";
     }
   );
 
+/** An item of RETURNING WITH. */
+export interface RowAlias {
+  row: "old" | "new";
+  name: string;
+  pos: number;
+}
+
 export type Modification =
   & { table: Name }
-  & Optional<{ with: With; alias: string; returning: Target[] }>
+  & Optional<{ with: With; alias: string; returning: Target[]; rowAliases: RowAlias[] }>
   & (
     | { kind: "insert"; onConflict: OnConflict | undefined } & Insertion
     | {

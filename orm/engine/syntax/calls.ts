@@ -14,6 +14,7 @@ import { identifier, label, optionValue, type Parser, syntaxError, words } from 
 import { expression, operand } from "./recursion.ts";
 import { builtinType, typeModifiers } from "./type_names.ts";
 import { xmlFunction } from "./xml.ts";
+import { jsonFunction } from "./sql_json.ts";
 
 const CLOCK_TYPES = new Map(
   Object.entries({
@@ -102,11 +103,14 @@ export function specialFunction(p: Parser): Expression | undefined {
     });
   }
   if (!p.at("(", 1)) {
-    const target = SESSION_FUNCTIONS.get(name);
+    const target = name === "system_user" && p.version >= 16 ? name : SESSION_FUNCTIONS.get(name);
     return target && p.accept(name) ? keyword(builtinCall(target, [], pos)) : undefined;
   }
   p.refuse("treat");
   if (name.startsWith("xml")) return xmlFunction(p);
+  const json = name.startsWith("json") && jsonFunction(p, orderBy);
+  if (json) return json.kind === "call" && name.endsWith("agg") ? filterAndWindow(p, json) : json;
+  if (p.acceptSince(17, "merge_action ( )")) return { kind: "mergeAction", pos };
   if (p.accept("trim")) return p.parenthesized(() => trim(p, pos));
   const args = SPECIAL_ARGUMENTS.get(name);
   return args && p.accept(name) ? builtinCall(name, p.parenthesized(args), pos) : undefined;
@@ -137,6 +141,10 @@ export function functionCall(p: Parser, name: Name, pos: number): Call {
   }
   call.withinGroup = p.accept("within group");
   if (call.withinGroup) call.order = p.parenthesized(() => orderBy(p) ?? p.fail());
+  return filterAndWindow(p, call);
+}
+
+function filterAndWindow(p: Parser, call: Call): Call {
   if (p.accept("filter")) call.filter = p.parenthesized(() => p.required("where", expression));
   if (p.accept("over")) call.over = p.at("(") ? windowDefinition(p) : identifier(p);
   return call;

@@ -169,7 +169,7 @@ function view(p: Parser, head: NewRelation, replace: boolean, recursive: boolean
     const sql = `WITH RECURSIVE ${name} (${
       (columns ?? p.fail()).map(quoteIdentifier)
     }) AS (${body.sql}) TABLE ${name}`;
-    body = { ...body, sql, node: parseWhole(sql, query) };
+    body = { ...body, sql, node: parseWhole(sql, query, p.version) };
   }
   if (p.accept("with")) {
     options.check_option = p.choose("local", "cascaded") ?? "cascaded";

@@ -13,6 +13,7 @@ import {
 import { atQuery, atQueryTail, query, queryTail } from "./queries.ts";
 import { quoteIdentifier } from "./quote.ts";
 import { atStandardType, intervalFields, scalarTypeName, typeName } from "./type_names.ts";
+import { jsonPredicate } from "./sql_json.ts";
 
 // Binding powers (PostgreSQL 15, table 4.2).
 const NOT = 3, IS = 4, COMPARISON = 5, PATTERN = 6, OTHER = 7, SIGN = 13;
@@ -47,7 +48,7 @@ const PATTERN_OPERATORS = { like: "~~", ilike: "~~*", "similar to": "~" };
 
 function infixPower(p: Parser): number {
   if (p.at("similar to") || (p.at("not") && NEGATABLE.has(p.keyword(1)))) return PATTERN;
-  if (p.at("at time zone")) return 11;
+  if (p.at("at time zone") || (p.version >= 17 && p.at("at local"))) return 11;
   // A keyword that ends an item of a select list is its name.
   if (
     p.peek().kind === "word" && !p.keyword().endsWith("null") && (p.at(",", 1) || p.at("from", 1))
@@ -119,6 +120,7 @@ function infix(p: Parser, arg: Expression, power: number): Expression {
   if (p.accept("::")) return { kind: "cast", pos, arg, type: typeName(p) };
   if (p.accept("collate")) return { kind: "collate", pos, arg, collation: qualifiedName(p).name };
   if (p.accept("at time zone")) return builtinCall("timezone", [expression(p, power), arg], pos);
+  if (p.accept("at local")) return builtinCall("timezone", [arg], pos);
   if (p.accept("overlaps")) {
     const right = primary(p);
     if (arg.kind === "row" && right.kind === "row") {
@@ -160,6 +162,8 @@ function isTest(p: Parser, arg: Expression): Expression {
     return negate(negated, { kind: "distinct", pos, args: [arg, expression(p, IS)] });
   }
   if (p.accept("document")) return negate(negated, builtinCall("xmlisdocument", [arg], pos));
+  const json = jsonPredicate(p, arg, pos);
+  if (json) return negate(negated, json);
   const form = p.choose("nfc", "nfd", "nfkc", "nfkd") ?? "nfc";
   p.expect("normalized");
   return negate(

@@ -1,6 +1,7 @@
 // PostgreSQL 15, section 4.1.
 import { Buffer } from "node:buffer";
 import { SqlError } from "../sql_error.ts";
+import { LATEST_VERSION } from "../versions.ts";
 
 export interface Token {
   readonly kind:
@@ -23,6 +24,15 @@ export const MAX_NAME_BYTES = 63;
 const BLANK = /[ \t\n\r\f]+|--[^\n\r]*/y;
 const WORD = /[A-Za-z_\x80-\uffff][\w$\x80-\uffff]*/y;
 const NUMBER = /(?:\d+(?:\.(?!\.)\d*)?|\.\d+)(?:[eE][+-]?\d+)?/y;
+/** Since version 16, digits may be grouped by underscores, and integers may have another base. */
+const DIGITS = String.raw`\d(?:_?\d)*`;
+const GROUPED_NUMBER = new RegExp(
+  String.raw`0x(?:_?[\da-f])+|0o(?:_?[0-7])+|0b(?:_?[01])+|` +
+    String.raw`(?:${DIGITS}(?:\.(?!\.)(?:${DIGITS})?)?|\.${DIGITS})(?:e[+-]?${DIGITS})?`,
+  "iy",
+);
+const BASE_NAMES: Record<string, string> = { b: "binary", o: "octal", x: "hexadecimal" };
+const EXPONENT_SIGN = /e[+-]/iy;
 const PARAM = /\$\d+/y;
 const DOLLAR_TAG = /\$(?:[A-Za-z_\x80-\uffff][\w\x80-\uffff]*)?\$/y;
 const OPERATOR = /(?:(?!--|\/\*)[-+*/<>=~!@#%^&|`?]){1,63}/y;
@@ -143,7 +153,21 @@ function readQuoted(source: string, start: number, opening: string): Token {
   return { kind: "quoted", text: truncateName(text), start, end };
 }
 
-function readToken(source: string, start: number): Token {
+/** Its text is in decimal digits, without underscores. */
+function readNumber(source: string, start: number, raw: string, version: number): Token {
+  const end = start + raw.length;
+  const junk = match(WORD, source, end);
+  if (junk) {
+    const base = version >= 16 && raw === "0" && BASE_NAMES[junk.toLowerCase().replace(/_$/, "")];
+    const problem = base ? `invalid ${base} integer` : "trailing junk after numeric literal";
+    throw lexicalError(problem, raw + (match(EXPONENT_SIGN, source, end) ?? junk), start);
+  }
+  const digits = version >= 16 ? raw.replaceAll("_", "") : raw;
+  const hasBase = version >= 16 && /^0[box]/i.test(digits);
+  return { kind: "number", text: hasBase ? String(BigInt(digits)) : digits, start, end };
+}
+
+function readToken(source: string, start: number, version: number): Token {
   const token = (kind: Token["kind"], raw: string, text = raw) => ({
     kind,
     text,
@@ -158,12 +182,14 @@ function readToken(source: string, start: number): Token {
   if ((raw = match(WORD, source, start))) {
     return token("word", raw, truncateName(raw.replace(/[A-Z]+/g, (upper) => upper.toLowerCase())));
   }
-  if ((raw = match(NUMBER, source, start))) {
-    const junk = match(WORD, source, start + raw.length);
-    if (junk) throw lexicalError("trailing junk after numeric literal", raw + junk, start);
-    return token("number", raw);
+  if ((raw = match(version >= 16 ? GROUPED_NUMBER : NUMBER, source, start))) {
+    return readNumber(source, start, raw, version);
   }
-  if ((raw = match(PARAM, source, start))) return token("param", raw, raw.slice(1));
+  if ((raw = match(PARAM, source, start))) {
+    const junk = match(WORD, source, start + raw.length);
+    if (junk) throw lexicalError("trailing junk after parameter", raw + junk, start);
+    return token("param", raw, raw.slice(1));
+  }
   if ((raw = match(DOLLAR_TAG, source, start))) {
     const close = source.indexOf(raw, start + raw.length);
     if (close < 0) {
@@ -184,14 +210,14 @@ function readToken(source: string, start: number): Token {
 }
 
 /** The tokens of `source`; the last has the kind `end`. */
-export function tokenize(source: string): Token[] {
+export function tokenize(source: string, version = LATEST_VERSION): Token[] {
   const tokens: Token[] = [];
   for (let at = 0; at < source.length;) {
     const blank = match(BLANK, source, at);
     if (blank) at += blank.length;
     else if (source.startsWith("/*", at)) at = skipComment(source, at);
     else {
-      const token = readToken(source, at);
+      const token = readToken(source, at, version);
       tokens.push(token);
       at = token.end;
     }
@@ -213,7 +239,7 @@ export function markEscapeStrings(
     const blank = match(BLANK, source, at);
     if (blank) end = at + blank.length;
     else if (source.startsWith("/*", at)) end = skipComment(source, at);
-    else if (source[at] !== "'") end = readToken(source, at).end;
+    else if (source[at] !== "'") end = readToken(source, at, LATEST_VERSION).end;
     else {
       const [text, close] = scanQuoted(source, at, "e'");
       end = close;

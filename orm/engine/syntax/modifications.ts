@@ -9,6 +9,8 @@ import type {
   Modification,
   OnConflict,
   Plannable,
+  Query,
+  RowAlias,
 } from "./ast.ts";
 import { expression, indirections } from "./expressions.ts";
 import { identifier, type Parser, qualifiedName } from "./parser.ts";
@@ -30,7 +32,12 @@ function assignments(p: Parser): Assignment[] {
   });
 }
 
-function insertion(p: Parser): Insertion {
+/** MERGE takes only one row of values. */
+function oneRow(p: Parser): Query {
+  return { kind: "values", rows: [p.required("values", () => p.tuple(expression))] };
+}
+
+function insertion(p: Parser, source: (p: Parser) => Query = query): Insertion {
   const hasColumns = p.at("(") &&
     !["select", "with", "values (", "table", "("].some((word) => p.at(word, 1));
   const columns = hasColumns ? p.tuple(columnTarget) : undefined;
@@ -39,7 +46,7 @@ function insertion(p: Parser): Insertion {
   return {
     columns,
     overriding,
-    source: !columns && p.accept("default values") ? undefined : query(p),
+    source: !columns && p.accept("default values") ? undefined : source(p),
   };
 }
 
@@ -65,12 +72,20 @@ function onConflict(p: Parser): OnConflict | undefined {
 }
 
 function mergeClause(p: Parser): MergeClause {
-  const matched = !p.accept("not");
-  p.expect("matched");
-  const head = { matched, condition: p.optional("and", expression) };
+  const bySource = p.acceptSince(17, "not matched by source");
+  const matched = bySource || !p.accept("not");
+  if (!bySource) p.expect("matched");
+  if (!matched) p.acceptSince(17, "by target");
+  const head = { matched, bySource, condition: p.optional("and", expression) };
   p.expect("then");
   if (p.accept("do nothing")) return { ...head, kind: "nothing" };
-  if (!matched) return { ...head, kind: "insert", ...p.required("insert", insertion) };
+  if (!matched) {
+    return {
+      ...head,
+      kind: "insert",
+      ...p.required("insert", () => insertion(p, oneRow)),
+    };
+  }
   return p.accept("delete")
     ? { ...head, kind: "delete" }
     : { ...head, kind: "update", set: p.required("update", assignments) };
@@ -103,13 +118,20 @@ function modification(p: Parser, kind: Modification["kind"]): Modification {
   return { kind, table, alias, set, from, where, currentOf };
 }
 
+function rowAlias(p: Parser): RowAlias {
+  return {
+    pos: p.pos,
+    row: p.choose("old", "new") ?? p.fail(),
+    name: p.required("as", identifier),
+  };
+}
+
 export function plannable(p: Parser): Plannable {
   const ctes = withClause(p);
   const kind = p.choose("insert", "update", "delete", "merge");
   if (!kind) return query(p, ctes);
-  return {
-    ...modification(p, kind),
-    with: ctes,
-    returning: kind !== "merge" && p.accept("returning") ? p.list(target) : undefined,
-  };
+  const node = { ...modification(p, kind), with: ctes };
+  if (!p.acceptSince(kind === "merge" ? 17 : 0, "returning")) return node;
+  const rowAliases = p.acceptSince(18, "with") ? p.tuple(rowAlias) : undefined;
+  return { ...node, rowAliases, returning: p.list(target) };
 }

@@ -33,8 +33,9 @@ export class Parser {
   /** Expressions with their ends, by their starts. An operand in parentheses counts as two levels. */
   readonly nesting = new Trampoline<number, [Expression, number]>(2 * MAX_NESTING);
 
-  constructor(readonly source: string, readonly grammar: Grammar) {
-    this.#tokens = tokenize(source);
+  /** `version` is the major version of PostgreSQL whose grammar applies. */
+  constructor(readonly source: string, readonly grammar: Grammar, readonly version: number) {
+    this.#tokens = tokenize(source, version);
     let depth = 0;
     for (const { kind, text } of this.#tokens) {
       if (
@@ -78,6 +79,11 @@ export class Parser {
     if (!this.at(phrase)) return false;
     this.index += phrase.includes(" ") ? phrase.split(" ").length : 1;
     return true;
+  }
+
+  /** Consumes a phrase that the grammar has from some version on. */
+  acceptSince(version: number, phrase: string): boolean {
+    return this.version >= version && this.accept(phrase);
   }
 
   /** Consumes the first of the phrases that matches. */

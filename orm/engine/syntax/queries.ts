@@ -27,6 +27,7 @@ import { expression, operand, plannable, primary } from "./recursion.ts";
 import { sourced } from "./table_elements.ts";
 import { typeName } from "./type_names.ts";
 import { xmlTable } from "./xml.ts";
+import { jsonTable } from "./sql_json.ts";
 
 const MAX_GROUPING_SETS = 4096;
 const QUERY_TAILS = words("union intersect except order limit offset fetch for )");
@@ -282,7 +283,8 @@ function tablePrimary(p: Parser, nested = false): FromItem {
   const position = p.pos;
   if (p.at("(")) {
     const item = { ...p.parenthesized(() => parenthesizedItem(p, lateral)), alias: alias(p) };
-    if (item.kind !== "subquery" || item.alias || (nested && atQueryTail(p))) return item;
+    const needsAlias = item.kind === "subquery" && !item.alias && p.version < 16;
+    if (!needsAlias || (nested && atQueryTail(p))) return item;
     throw new SqlError("42601", "subquery in FROM must have an alias", {
       position,
       hint: "For example, FROM (SELECT ...) [AS] foo.",
@@ -290,7 +292,7 @@ function tablePrimary(p: Parser, nested = false): FromItem {
   }
   if (p.at("xmltable (")) return xmlTable(p, alias);
   const isCall = !p.at("only") && p.at("(", p.at(".", 1) ? 3 : 1);
-  const call = isCall ? primary(p) : specialFunction(p);
+  const call = isCall ? jsonTable(p) ?? primary(p) : specialFunction(p);
   const calls = call ? [call] : p.optional("rows from", () => p.tuple(rowsFromItem));
   if (calls) {
     return { kind: "functions", calls, ordinality: p.accept("with ordinality"), alias: alias(p) };

@@ -15,24 +15,36 @@ export const KEYWORDS: ReadonlySet<string> = new Set(
   xmlparse xmlpi xmlroot xmlserialize xmltable`.split(/\s+/),
 );
 
-let quotesAll = false;
+/** The versions from which further words are among them. */
+const LATER_KEYWORDS = new Map(
+  Object.entries({
+    16: "json_array json_arrayagg json_object json_objectagg system_user",
+    17: "json json_exists json_query json_scalar json_serialize json_table json_value merge_action",
+  }).flatMap(([since, words]) => words.split(" ").map((word) => [word, Number(since)])),
+);
 
-/** Runs synchronous printing code under a session's `quote_all_identifiers`. */
-export function withQuoting<T>(session: { setting(name: string): string }, print: () => T): T {
-  const before = quotesAll;
+let quotesAll = false;
+let version = 0;
+
+/** Runs synchronous printing code under a session's `quote_all_identifiers` and key words. */
+export function withQuoting<T>(
+  session: { version: number; setting(name: string): string },
+  print: () => T,
+): T {
+  const before = { quotesAll, version };
+  version = session.version;
   quotesAll = session.setting("quote_all_identifiers") === "on";
   try {
     return print();
   } finally {
-    quotesAll = before;
+    ({ quotesAll, version } = before);
   }
 }
 
 /** Quotes a name if it would not be read back as it is. */
 export function quoteIfNeeded(name: string): string {
-  return /^[a-z_][a-z_\d]*$/.test(name) && !KEYWORDS.has(name)
-    ? name
-    : `"${name.replaceAll('"', '""')}"`;
+  const isKeyword = KEYWORDS.has(name) || (LATER_KEYWORDS.get(name) ?? Infinity) <= version;
+  return /^[a-z_][a-z_\d]*$/.test(name) && !isKeyword ? name : `"${name.replaceAll('"', '""')}"`;
 }
 
 /** Like {@linkcode quoteIfNeeded}, but within {@linkcode withQuoting} it may quote every name. */

@@ -4,7 +4,7 @@ import type { Expression, Plannable, Query } from "./ast.ts";
 import { functionCall } from "./calls.ts";
 import { create, execute, withData } from "./create.ts";
 import { expression } from "./expressions.ts";
-import { GRAMMAR } from "./grammar.ts";
+import { GRAMMAR, parseWhole } from "./grammar.ts";
 import { grant, reassignOwned } from "./grants.ts";
 import { plannable } from "./modifications.ts";
 import {
@@ -467,11 +467,17 @@ export function statement(p: Parser): Statement {
 }
 
 /** Parses statements separated by semicolons. */
-export function parseStatements(sql: string): (Statement & { source?: string })[] {
+export function parseStatements(
+  sql: string,
+  version?: number,
+): (Statement & { source?: string })[] {
   if (sql.length > MAX_QUERY_LENGTH) {
     throw new SqlError("54000", `a query can have at most ${MAX_QUERY_LENGTH} characters`);
   }
-  const p = new Parser(sql, GRAMMAR);
+  return parseWhole(sql, statementList, version);
+}
+
+function statementList(p: Parser): (Statement & { source?: string })[] {
   const statements = [];
   while (p.peek().kind !== "end") {
     if (p.accept(";")) continue;

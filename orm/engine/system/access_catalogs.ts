@@ -81,7 +81,13 @@ function localeColumns({ provider, locale }: Locale): Record<string, string> {
       datctype: locale === "C" ? "C.UTF-8" : locale,
     };
   }
-  return { datlocprovider: "i", datcollate: "C", datctype: "C.UTF-8", daticulocale: locale };
+  return {
+    datlocprovider: "i",
+    datcollate: "C",
+    datctype: "C.UTF-8",
+    daticulocale: locale,
+    datlocale: locale,
+  };
 }
 
 export const ACCESS_CATALOGS: Record<string, SystemTable> = {

@@ -17,6 +17,7 @@ const FIRST_CAST_OID = 10_000;
 
 interface Origin {
   extension?: string | undefined;
+  since?: number | undefined;
 }
 /** `form` is the function's `prokind`. */
 export type BuiltinRoutine = Routine & Origin & { form: string; directArgs: number | undefined };
@@ -35,7 +36,7 @@ function place(fn: Listed) {
     extension,
     oid = oidOfName((extension ? `${extension}.` : "") + signatureText(fn)),
   } = fn;
-  return { oid, name, extension, schema: PG_CATALOG, parent: 0 };
+  return { oid, name, extension, since: fn.since, schema: PG_CATALOG, parent: 0 };
 }
 
 function parametersOf({ args, argNames, variadic, columns = [] }: Signature): Parameter[] {
@@ -126,7 +127,11 @@ function allEntries(backend: AnalyzerContext): Map<number, BuiltinEntry> {
 }
 
 /** A member of an extension is in the extension's schema, if that is installed. */
-function installed({ catalog }: AnalyzerContext, entry: BuiltinEntry): BuiltinEntry | undefined {
+function installed(
+  { catalog, version }: AnalyzerContext,
+  entry: BuiltinEntry,
+): BuiltinEntry | undefined {
+  if (entry.since && entry.since > version) return undefined;
   if (!entry.extension) return entry;
   const extension = catalog.extension(entry.extension);
   return extension && (entry.kind === "cast" ? entry : { ...entry, schema: extension.schema });

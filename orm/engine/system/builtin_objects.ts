@@ -36,6 +36,7 @@ import { STATISTICS_VIEWS } from "./statistics_views.ts";
 import type { SystemTable } from "./system_table.ts";
 import { addTableFunctions } from "./table_functions.ts";
 import { CONFIGURATION_MAP, TEXT_SEARCH_CATALOGS } from "./text_search_catalogs.ts";
+import { columnsInVersion, LATER_VIEWS } from "./later_catalogs.ts";
 
 const PLPGSQL_EXTENSION = 13003;
 
@@ -69,7 +70,14 @@ function columnsOf({ columns, prefix = "" }: SystemTable): Table["columns"] {
   });
 }
 
-export const systemObjects: () => BuiltinObjects<SystemTable> = lazy(() => {
+const objectsByVersion: BuiltinObjects<SystemTable>[] = [];
+
+export function systemObjects(version: number): BuiltinObjects<SystemTable> {
+  return objectsByVersion[version] ??= objectsOf(version);
+}
+
+function objectsOf(version: number): BuiltinObjects<SystemTable> {
+  const later = new Map<string, number>();
   const all: CatalogObject[] = [
     ...BUILTIN_TRIGGERS,
     { kind: "schema", oid: PG_CATALOG, name: "pg_catalog", schema: 0, parent: 0 },
@@ -97,12 +105,16 @@ export const systemObjects: () => BuiltinObjects<SystemTable> = lazy(() => {
       STATISTICS_VIEWS,
       AUXILIARY_CATALOGS,
       { pg_ts_config_map: CONFIGURATION_MAP },
+      LATER_VIEWS,
     ]
   ) {
     for (const [name, table] of Object.entries(tables)) {
       const oid = table.oid ?? VIEW_OIDS[name];
       if (oid === undefined) throw new TypeError(`The system view ${name} is not in VIEW_OIDS`);
-      const columns = lazy(() => columnsOf(table));
+      const columns = lazy(() =>
+        columnsInVersion(name, columnsOf(table), version, (columns) => columnsOf({ columns }))
+      );
+      if (table.since && table.since > version) later.set(name, table.since);
       definitions.set(oid, table);
       all.push({
         kind: table.oid ? "table" : "view",
@@ -117,10 +129,13 @@ export const systemObjects: () => BuiltinObjects<SystemTable> = lazy(() => {
     }
   }
   all.push(...SEARCH_OBJECTS);
+  const present = all.filter(({ name }) => !later.has(name));
   return {
-    all,
+    version,
+    all: present,
+    later,
     definitions,
     byOid: new Map(all.map((object) => [object.oid, object])),
-    byName: Map.groupBy(all, ({ name }) => name),
+    byName: Map.groupBy(present, ({ name }) => name),
   };
-});
+}

@@ -257,7 +257,9 @@ export function attributeRows(backend: SystemContext, relation: Relation): Syste
       typid: column.dropped ? 0 : column.type,
       num: i + 1,
       typmod: column.typmod,
-      stattarget: column.statistics ?? -1,
+      stattarget: (column.statistics ?? -1) < 0 && backend.version >= 17
+        ? null
+        : column.statistics ?? -1,
       compression: column.compression?.[0],
       options: optionTexts(column.options),
       ...column.storage && { storage: column.storage === "extended" ? "x" : column.storage[0] },
@@ -338,6 +340,7 @@ export function constraintRow(backend: SystemContext, one: Constraint): SystemRo
     deferrable: one.deferrable,
     deferred: one.deferred,
     validated: one.valid,
+    enforced: true,
     islocal: !one.copyOf,
     inhcount: one.copyOf && 1,
     parentid: one.type === "check" ? 0 : one.copyOf,

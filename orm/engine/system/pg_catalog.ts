@@ -309,7 +309,9 @@ export const CATALOGS: Record<string, SystemTable> = {
           isdeterministic: !isLenient,
           encoding: -1,
           ...name !== "default" &&
-            (provider === "icu" ? { iculocale: locale } : { collate: locale, ctype: locale }),
+            (provider === "icu"
+              ? { iculocale: locale, locale }
+              : { collate: locale, ctype: locale }),
         };
       }),
   },

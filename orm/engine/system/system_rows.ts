@@ -124,6 +124,6 @@ export function systemRows(backend: SystemContext, table: Table): ComputedRelati
       [backend.sequences.counter(object)].map(({ last, called }) => [int8Value(last), 0, called]);
     return { all, find: all };
   }
-  const definition = systemObjects().definitions.get(table.oid);
+  const definition = systemObjects(backend.version).definitions.get(table.oid);
   return definition && new SystemRelation(backend, table, definition);
 }

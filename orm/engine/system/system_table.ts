@@ -29,6 +29,8 @@ export interface SystemTable {
    * catalog, a missing Boolean, number or "char" is false, zero or empty; anything else missing is NULL.
    */
   columns: string;
+  /** The first version of PostgreSQL that has it, if that is later than 15. */
+  since?: number;
   /** Whether only superusers may read it. */
   restricted?: boolean;
   /** If set, the result of `rows()` is cached until definitions change. */

@@ -3,6 +3,9 @@
  * takes the last one plus 3, since its row type and that type's array follow it.
  */
 export const VIEW_OIDS: Readonly<Record<string, number>> = {
+  pg_stat_io: 13187,
+  pg_stat_checkpointer: 13190,
+  pg_wait_events: 13193,
   pg_roles: 13196,
   pg_user: 13199,
   pg_shadow: 13202,

@@ -13,6 +13,7 @@ import {
   PRECEDENCE,
 } from "./jsonpath_syntax.ts";
 import type { Type } from "./type.ts";
+import { LATEST_VERSION } from "../versions.ts";
 
 const quote = (text: string) => JSON.stringify(text);
 
@@ -37,7 +38,9 @@ function printStep(step: PathStep): string {
     case "filter":
       return `?(${print(step.predicate)})`;
     case "method":
-      return `.${step.name}(${step.template === undefined ? "" : quote(step.template)})`;
+      return `.${step.name}(${
+        step.template === undefined ? step.modifiers : quote(step.template)
+      })`;
     default:
       return step.kind;
   }
@@ -82,14 +85,14 @@ function format({ strict, root }: JsonPath): string {
     ("operator" in root || root.kind === "regex" ? `(${print(root)})` : print(root));
 }
 
-function parse(input: string): JsonPath {
+function parse(input: string, version = LATEST_VERSION): JsonPath {
   if (input.trim() === "") throw invalidSyntax("jsonpath", input);
-  return new JsonPathParser(input).parse();
+  return new JsonPathParser(input, version).parse();
 }
 
 export const jsonpath: Type<JsonPath> = {
   ...identity("jsonpath", [4072, 4073], "U", -1),
-  parse,
+  parse: (input, context) => parse(input, context.version),
   format,
-  ...versionedText(parse, format),
+  ...versionedText((text) => parse(text), format),
 };

@@ -4,6 +4,7 @@ import { Decimal } from "./decimal.ts";
 import { tooDeep } from "./errors.ts";
 import { JSON_NULL, type Jsonb } from "./json.ts";
 import { Scanner } from "./scanner.ts";
+import { needsVersion } from "../versions.ts";
 
 export type PathStep =
   | { kind: "key"; name: string }
@@ -11,7 +12,15 @@ export type PathStep =
   | { kind: "descendants"; first: number; last: number }
   | { kind: "subscripts"; ranges: PathNode[][] }
   | { kind: "filter"; predicate: PathNode }
-  | { kind: "method"; name: string; template?: string | undefined };
+  | PathMethod;
+
+/** `modifiers` are a precision and a scale. */
+export type PathMethod = {
+  kind: "method";
+  name: string;
+  template: string | undefined;
+  modifiers: number[];
+};
 
 export type PathNode =
   | { kind: "$" | "@" | "last" }
@@ -45,6 +54,20 @@ export const PRECEDENCE: readonly (readonly string[])[] = [
 const COMPARISON_LEVEL = 2;
 const MAX_DEPTH = 250;
 const METHODS = ["abs", "ceiling", "datetime", "double", "floor", "keyvalue", "size", "type"];
+/** The methods of version 17, and the most numbers that each takes. */
+const LATER_METHODS = new Map(Object.entries({
+  bigint: 0,
+  boolean: 0,
+  date: 0,
+  decimal: 2,
+  integer: 0,
+  number: 0,
+  string: 0,
+  time: 1,
+  time_tz: 1,
+  timestamp: 1,
+  timestamp_tz: 1,
+}));
 const CONSTANTS = new Map<string, Jsonb>([["null", JSON_NULL], ["true", true], ["false", false]]);
 const LETTER = String.raw`(?:\\u\{\w+\}|\\.|[^\s?%$.[\]{}()|&!=<>@#,*:+/"\\-])`;
 const NUMBER = String.raw`(?:(?:0|[1-9]\d*)(?:\.\d*)?|\.\d+)(?:[eE][+-]?\d+)?`;
@@ -81,6 +104,10 @@ export class JsonPathParser extends Scanner {
   #token = "";
   #filters = 0;
   #subscripts = 0;
+
+  constructor(text: string, readonly version: number) {
+    super(text);
+  }
 
   parse(): JsonPath {
     this.#advance();
@@ -232,10 +259,24 @@ export class JsonPathParser extends Scanner {
   #member(): PathStep {
     const token = NAME.test(this.#token) ? this.#advance() : this.#fail();
     const name = token.toLowerCase();
-    if (!METHODS.includes(name) || !this.#take("(")) return { kind: "key", name: unescape(token) };
+    const most = LATER_METHODS.get(name);
+    if (most !== undefined && this.version < 17 && this.#token === "(") {
+      throw needsVersion(
+        new SqlError("42601", 'syntax error at or near "(" of jsonpath input'),
+        17,
+      );
+    }
+    const isMethod = most !== undefined || METHODS.includes(name);
+    if (!isMethod || !this.#take("(")) return { kind: "key", name: unescape(token) };
+    const modifiers: number[] = [];
+    while (modifiers.length < (most ?? 0) && this.#token !== ")") {
+      if (modifiers.length > 0) this.#expect(",");
+      const sign = name === "decimal" && /^[+-]$/.test(this.#token) ? this.#advance() : "";
+      modifiers.push(/^\d+$/.test(this.#token) ? Number(sign + this.#advance()) : this.#fail());
+    }
     const template = name === "datetime" && this.#token !== ")" ? this.#string() : undefined;
     this.#expect(")");
-    return { kind: "method", name, template };
+    return { kind: "method", name, template, modifiers };
   }
 
   #string(): string {

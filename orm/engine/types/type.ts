@@ -49,6 +49,8 @@ export interface CallContext {
   setting(name: string): string;
   /** The encoding of text within binary forms, unless it is UTF-8. */
   readonly clientEncoding?: Encoding | undefined;
+  /** The major version of PostgreSQL that the engine stands for. */
+  readonly version: number;
   /** The time of the engine. */
   readonly clock: Clock;
   /** The start of the transaction in microseconds since 1970. */

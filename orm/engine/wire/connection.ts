@@ -203,7 +203,7 @@ export class Connection {
       const portal = new Portal(prepared, match.params);
       return this.#execute(portal, 0, { commits: true });
     }
-    const statements = this.#templates.parse(standardized(backend, sql));
+    const statements = this.#templates.parse(standardized(backend, sql), backend.version);
     backend.inImplicitBlock = statements.length > 1;
     if (statements.length === 0) channel.send("I");
     for (const statement of statements) {
@@ -226,7 +226,7 @@ export class Connection {
     const known = name === "" && backend.state !== "failed" && this.#plans.find(key);
     const prepared = known ||
       await backend.run(() =>
-        prepare(backend, parseStatements(standardized(backend, sql)), sql, types)
+        prepare(backend, parseStatements(standardized(backend, sql), backend.version), sql, types)
       );
     if (name === "" && !known) this.#plans.keep(key, prepared);
     storePrepared(this.backend, name, prepared);
