@@ -36,11 +36,11 @@ function bind<R>(
     name: string;
     bind(site: CallSite): Implementation<R>;
   },
-  site: CallSite,
+  site: ResolvedCall["site"],
   node: Call,
   none: R,
 ): Implementation<R> {
-  if (!node.variadic || !fn.variadic) return fn.bind(site);
+  if (!(node.variadic || site.isSpread) || !fn.variadic) return fn.bind(site);
   const { element } = site.args.at(-1)!;
   if (!element) {
     throw new SqlError("42804", "VARIADIC argument must be an array", {

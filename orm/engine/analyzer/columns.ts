@@ -92,6 +92,8 @@ function systemColumn(
       ({ tuple }) => tuple.rowId === tuple.position ? 0 : backend.transaction.id,
     );
   }
+  // No version that a statement can see has been deleted, and locks are not kept in rows.
+  if (name === "xmax" && presence && table.oid >= FIRST_USER_OID) return column(t.xid, () => 0);
   throw unsupported(`system column "${name}"`, position);
 }
 

@@ -123,9 +123,13 @@ function fill(
 
 /** The target of a change also yields its rows as tuples, for triggers. */
 function viewScan(scope: Scope, view: Table, name: string, slots: Slot[], isTarget: boolean) {
-  const inner = viewScope(scope, view).analyzeQuery(
-    withLocking(scope, name, storedTree(view.query!)),
-  );
+  // Printing a definition needs only the columns, and must work for a view that refers to itself.
+  const inner = scope.trace
+    ? {
+      plan: SINGLE_ROW,
+      columns: slots.map(({ name, type }) => ({ name, expr: { ...NULL, type } })),
+    }
+    : viewScope(scope, view).analyzeQuery(withLocking(scope, name, storedTree(view.query!)));
   if (hasOption(view, "security_barrier")) inner.plan = securityBarrier(inner.plan);
   const exprs = inner.columns.map(({ expr }) => expr);
   const row = isTarget

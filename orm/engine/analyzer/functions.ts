@@ -1,4 +1,5 @@
 // Finds the function that a call means and arranges its arguments.
+import { functionKey, systemPrivileges } from "../catalog/acl.ts";
 import { inDefaultOrder } from "./collations.ts";
 import { systemTypes } from "../catalog/builtin_types.ts";
 import { mayLackOverload, refuseMissingFunction } from "../catalog/missing.ts";
@@ -36,7 +37,8 @@ export type Callable = (SqlFunction | WindowSignature) & {
 export interface ResolvedCall {
   fn: Callable;
   args: Expr[];
-  site: CallSite;
+  /** `isSpread` says that the last argument is an array with the values of a variadic parameter. */
+  site: CallSite & { isSpread?: boolean | undefined };
 }
 
 interface Overload extends Candidate {
@@ -103,7 +105,7 @@ function defaultArgument(scope: Scope, fn: Callable, place: number): Expr {
     return coerce(
       scope.with({ stored }),
       storedExpr(scope, stored),
-      declaredType(fn, place),
+      declaredType(fn, place, true),
       "assignment",
     );
   }
@@ -168,6 +170,8 @@ export function resolveFunction(scope: Scope, node: Call, given: Expr[]): Resolv
   if (fn.routine) {
     scope.bindOverload(`function ${nameText(node.name)}`, fn.routine);
     requireExecute(scope, fn.routine);
+  } else if (!scope.backend.names.rights.role.superuser) {
+    requireExecute(scope, systemPrivileges(scope.backend.catalog, "function", functionKey(fn)));
   }
   scope.use(
     scope.backend.catalog.extension(fn.extension) ?? fn.routine,
@@ -176,9 +180,11 @@ export function resolveFunction(scope: Scope, node: Call, given: Expr[]): Resolv
     { length: Math.max(fn.args.length, given.length) },
     (_, place) => given[places.indexOf(place)] ?? defaultArgument(scope, fn, place),
   );
+  const isSpread = node.variadic ||
+    (fn.routine !== undefined && fn.variadic && !places.includes(fn.args.length - 1));
   const { args: typed, resolve } = instantiate(
     scope,
-    ordered.map((_, place) => declaredType(fn, place, node.variadic)),
+    ordered.map((_, place) => declaredType(fn, place, isSpread)),
     ordered,
   );
   const isExtreme = !fn.routine && (fn.name === "min" || fn.name === "max");
@@ -193,6 +199,7 @@ export function resolveFunction(scope: Scope, node: Call, given: Expr[]): Resolv
       args: args.map(({ type }) => fn.routine ? type : baseType(type)),
       result,
       context: scope.backend,
+      isSpread,
     },
   };
 }

@@ -1,6 +1,6 @@
 // The privileges that a statement needs. One that it lacks fails it when it runs, not when it is prepared.
 import type { Privilege } from "../catalog/acl.ts";
-import type { Routine, Table } from "../catalog/objects.ts";
+import type { Routine, SystemPrivileges, Table } from "../catalog/objects.ts";
 import { permissionDenied } from "../catalog/rights.ts";
 import type { Expr } from "../plan/expr.ts";
 import { isOn } from "../state/settings.ts";
@@ -44,7 +44,10 @@ export function guardColumn(scope: Scope, table: Table, expr: Expr, index: numbe
 }
 
 /** Even in a view, functions are called with the rights of the current role. */
-export function requireExecute({ analysis, backend }: Scope, routine: Routine): void {
+export function requireExecute(
+  { analysis, backend }: Scope,
+  routine: Routine | SystemPrivileges,
+): void {
   if (!backend.names.rights.has(routine, "execute")) analysis.denial ??= permissionDenied(routine);
 }
 

@@ -314,6 +314,9 @@ export class Scope<Host extends AnalyzerContext = AnalyzerContext> {
         position: name.pos,
       });
     }
+    if (name.modifiers.some(Number.isNaN)) {
+      throw new SqlError("22P02", "type modifiers must be integers", { position: name.pos });
+    }
     return {
       type,
       typmod: located(name.pos, () => type.modifier!.encode(name.modifiers, this.backend)),

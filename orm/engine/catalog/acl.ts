@@ -1,4 +1,5 @@
 // Owners and access control lists (PostgreSQL 15, section 5.7).
+import { SqlError } from "../sql_error.ts";
 import type { AclClass } from "../syntax/access_ast.ts";
 import type { Catalog } from "./catalog.ts";
 import {
@@ -8,6 +9,7 @@ import {
   isTable,
   isType,
   PUBLIC,
+  type SystemPrivileges,
 } from "./objects.ts";
 
 /** The grantee PUBLIC. */
@@ -42,6 +44,9 @@ export const ACL_CLASSES = {
   schema: { all: "UC", open: "", code: "n" },
   database: { all: "CTc", open: "Tc", code: "d" },
   language: { all: "U", open: "U", code: "l" },
+  tablespace: { all: "C", open: "", code: "t" },
+  "foreign-data wrapper": { all: "U", open: "", code: "F" },
+  server: { all: "U", open: "", code: "S" },
 } as const satisfies Record<AclClass, unknown>;
 
 /** The privileges that one role has given another, as letters. */
@@ -69,6 +74,8 @@ export function privilegeLetter(name: string): string | undefined {
 export function aclClassOf(object: CatalogObject): AclClass | undefined {
   const { kind } = object;
   if (kind === "sequence" || kind === "schema" || kind === "database") return kind;
+  if (kind === "foreign-data wrapper" || kind === "server") return kind;
+  if (kind === "system privileges") return object.on;
   if (isTable(object) && kind !== "composite") return "table";
   return isType(object) ? "type" : isRoutine(object) ? "function" : undefined;
 }
@@ -89,10 +96,12 @@ export function defaultAcl(kind: AclClass, owner: number): Acl {
 export function aclOf(catalog: Catalog, object: CatalogObject): Acl {
   const kind = aclClassOf(object);
   if (object.acl || !kind) return object.acl ?? [];
+  const changed = object.oid < FIRST_USER_OID && systemPrivileges(catalog, kind, object.name).acl;
+  if (changed) return changed;
   const grantor = ownerOf(catalog, object);
   const acl = defaultAcl(kind, grantor);
   if (
-    object.oid >= FIRST_USER_OID || kind === "database" ||
+    object.oid >= FIRST_USER_OID || object.kind === "system privileges" || kind === "database" ||
     catalog.builtins.definitions.get(object.oid)?.restricted
   ) return acl;
   return [...acl, {
@@ -101,6 +110,35 @@ export function aclOf(catalog: Catalog, object: CatalogObject): Acl {
     granted: kind === "schema" ? "U" : "r",
     grantable: "",
   }];
+}
+
+/** The object that holds the privileges of a built-in one. Its OID is 0 until they are changed. */
+export function systemPrivileges(catalog: Catalog, on: AclClass, name: string): SystemPrivileges {
+  const stored = catalog.named(name).filter((one) => one.kind === "system privileges").find((one) =>
+    one.on === on
+  );
+  return stored ??
+    { kind: "system privileges", on, name, oid: 0, schema: 0, parent: 0, owner: BOOTSTRAP_ROLE };
+}
+
+/** Like `systemPrivileges()` for a language or a tablespace, which must exist. */
+export function namedPrivileges(
+  catalog: Catalog,
+  on: "language" | "tablespace",
+  name: string,
+): SystemPrivileges {
+  const known = on === "language"
+    ? ["internal", "c", "sql", "plpgsql", "typescript"]
+    : ["pg_default", "pg_global"];
+  if (!known.includes(name)) throw new SqlError("42704", `${on} "${name}" does not exist`);
+  return systemPrivileges(catalog, on, name);
+}
+
+/** The name under which the privileges of a built-in function are kept. */
+export function functionKey(
+  { name, args }: { name: string; args: readonly { sqlName: string }[] },
+): string {
+  return `${name}(${args.map(({ sqlName }) => sqlName)})`;
 }
 
 function sameParties(a: AclItem, b: AclItem): boolean {

@@ -71,6 +71,8 @@ function directNeeds(catalog: Catalog, object: CatalogObject): Address[] {
       return [
         ...columns([...object.keys.map(({ source }) => source), ...object.include]),
         ...object.keys.flatMap((key) => extensions(extensionOfClass(key.operatorClass))),
+        ...object.keys.flatMap((key) => catalog.named(key.operatorClass ?? ""))
+          .filter(({ kind }) => kind === "operator class").map(({ oid }): Address => [oid]),
       ];
     case "extension":
       return (object.requires ?? EXTENSIONS.get(object.name)?.requires ?? []).flatMap((name) =>
@@ -86,6 +88,15 @@ function directNeeds(catalog: Catalog, object: CatalogObject): Address[] {
       return extensions(
         object.template === "unaccent" && !object.installed ? "unaccent" : undefined,
       );
+    case "table":
+      return [[object.foreign?.declared?.server ?? 0]];
+    case "server":
+      return [[object.wrapper]];
+    case "operator class":
+      return [
+        ...typeAddress(catalog, object.type),
+        ...object.members.map(({ oid }): Address => [oid]),
+      ];
     case "event trigger":
       return [[object.routine]];
     case "sequence":
@@ -151,6 +162,9 @@ export function dependenciesOf(catalog: Catalog, object: CatalogObject): Depende
   );
   for (const other of object.kind === "range" ? object.family : []) {
     if (other !== oid) found.push({ part: [oid], on: [other], automatic: true });
+  }
+  if (object.kind === "operator class") {
+    found.push({ part: [oid], on: [object.family], automatic: true });
   }
   if (object.installed) found.push({ part: [oid], on: [object.installed.by], automatic: true });
   if (object.copyOf) found.push({ part: [oid], on: [object.copyOf], automatic: true });
@@ -218,6 +232,7 @@ export function describeObject(names: Names, object: CatalogObject): string {
       object.schema ? ` in schema ${catalog.get(object.schema).name}` : ""
     }`;
   }
+  if (object.kind === "system privileges") return `${object.on} ${object.name}`;
   if (object.kind === "publication member") {
     return `publication of ${describePart(names, [object.target])} in ${
       describePart(names, [object.parent])

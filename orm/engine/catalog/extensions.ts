@@ -37,6 +37,12 @@ export const EXTENSIONS = new Map(Object.entries<Extension>({
     comment: "calculate great-circle distances on the surface of the Earth",
     requires: ["cube"],
   },
+  file_fdw: {
+    version: "1.0",
+    comment: "foreign-data wrapper for flat file access",
+    needsSuperuser: true,
+    script: "CREATE FOREIGN DATA WRAPPER file_fdw",
+  },
   fuzzystrmatch: { version: "1.1", comment: "determine similarities and distance between strings" },
   hstore: {
     version: "1.8",

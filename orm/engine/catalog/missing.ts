@@ -64,8 +64,8 @@ export const MISSING_NAMES = {
     float8_var_pop float8_var_samp float8abs float8larger float8smaller float8um float8up
     flt4_mul_cash flt8_mul_cash fmgr_c_validator fmgr_internal_validator fmgr_sql_validator
     getpgusername gin_clean_pending_list gin_cmp_tslexeme gin_compare_jsonb
-    has_foreign_data_wrapper_privilege has_language_privilege has_parameter_privilege
-    has_server_privilege has_tablespace_privilege hash_aclitem hash_aclitem_extended hash_array
+    has_parameter_privilege
+    hash_aclitem hash_aclitem_extended hash_array
     hash_array_extended hash_multirange hash_multirange_extended hash_numeric hash_numeric_extended
     hash_range hash_range_extended hash_record hash_record_extended hashbpchar hashbpcharextended
     hashchar hashcharextended hashenum hashenumextended hashfloat4 hashfloat4extended hashfloat8
@@ -121,11 +121,11 @@ export const MISSING_NAMES = {
     path_n_eq path_n_ge path_n_gt path_n_le path_n_lt path_npoints path_send path_sub_pt pclose
     percent_rank pg_backup_start pg_backup_stop
     pg_collation_actual_version pg_collation_for pg_column_compression pg_column_is_updatable
-    pg_conf_load_time pg_config pg_control_checkpoint pg_control_init
+    pg_config pg_control_checkpoint pg_control_init
     pg_control_recovery pg_copy_logical_replication_slot pg_copy_physical_replication_slot
     pg_create_logical_replication_slot pg_create_physical_replication_slot pg_create_restore_point
-    pg_current_logfile pg_current_wal_flush_lsn pg_current_wal_insert_lsn
-    pg_current_wal_lsn pg_cursor pg_database_collation_actual_version pg_ddl_command_send
+    pg_current_logfile
+    pg_cursor pg_database_collation_actual_version pg_ddl_command_send
     pg_dependencies_send pg_drop_replication_slot pg_encoding_max_length
     pg_extension_config_dump pg_extension_update_paths pg_filenode_relation
     pg_get_backend_memory_contexts pg_get_catalog_foreign_keys pg_get_function_arg_default
@@ -135,16 +135,16 @@ export const MISSING_NAMES = {
     pg_get_wal_resource_managers pg_hba_file_rules pg_ident_file_mappings pg_identify_object
     pg_identify_object_as_address pg_import_system_collations
     pg_index_has_property pg_indexam_has_property pg_indexam_progress_phasename
-    pg_is_wal_replay_paused pg_jit_available pg_last_committed_xact pg_last_wal_receive_lsn
-    pg_last_wal_replay_lsn pg_last_xact_replay_timestamp pg_lock_status
+    pg_is_wal_replay_paused pg_last_committed_xact
+    pg_lock_status
     pg_log_backend_memory_contexts pg_logical_emit_message pg_logical_slot_get_binary_changes
     pg_logical_slot_get_changes pg_logical_slot_peek_binary_changes pg_logical_slot_peek_changes
     pg_ls_archive_statusdir pg_ls_dir pg_ls_logdir pg_ls_logicalmapdir pg_ls_logicalsnapdir
     pg_ls_replslotdir pg_ls_tmpdir pg_ls_waldir pg_lsn_cmp pg_lsn_eq pg_lsn_ge pg_lsn_gt
     pg_lsn_hash pg_lsn_hash_extended pg_lsn_larger pg_lsn_le pg_lsn_lt pg_lsn_mi pg_lsn_mii
     pg_lsn_ne pg_lsn_pli pg_lsn_send pg_lsn_smaller pg_mcv_list_items pg_mcv_list_send
-    pg_ndistinct_send pg_nextoid pg_node_tree_send pg_notification_queue_usage
-    pg_postmaster_start_time pg_prepared_statement pg_prepared_xact pg_promote pg_read_binary_file
+    pg_ndistinct_send pg_nextoid pg_node_tree_send
+    pg_prepared_statement pg_prepared_xact pg_promote pg_read_binary_file
     pg_read_file pg_read_file_old pg_relation_filenode pg_relation_filepath
     pg_replication_origin_advance pg_replication_origin_create
     pg_replication_origin_drop pg_replication_origin_oid pg_replication_origin_progress
@@ -154,7 +154,7 @@ export const MISSING_NAMES = {
     pg_rotate_logfile pg_rotate_logfile_old pg_safe_snapshot_blocking_pids pg_sequence_parameters
     pg_settings_get_flags pg_show_all_file_settings pg_show_all_settings
     pg_show_replication_origin_status pg_snapshot_send
-    pg_stat_clear_snapshot pg_stat_file pg_stat_force_next_flush
+    pg_stat_file
     pg_stat_get_activity pg_stat_get_analyze_count pg_stat_get_archiver
     pg_stat_get_autoanalyze_count pg_stat_get_autovacuum_count pg_stat_get_backend_activity
     pg_stat_get_backend_activity_start pg_stat_get_backend_client_addr
@@ -192,8 +192,8 @@ export const MISSING_NAMES = {
     pg_stat_get_xact_numscans pg_stat_get_xact_tuples_deleted pg_stat_get_xact_tuples_fetched
     pg_stat_get_xact_tuples_hot_updated pg_stat_get_xact_tuples_inserted
     pg_stat_get_xact_tuples_returned pg_stat_get_xact_tuples_updated pg_stat_have_stats
-    pg_stat_reset pg_stat_reset_replication_slot pg_stat_reset_shared
-    pg_stat_reset_single_function_counters pg_stat_reset_single_table_counters pg_stat_reset_slru
+    pg_stat_reset_replication_slot pg_stat_reset_shared
+    pg_stat_reset_single_function_counters pg_stat_reset_slru
     pg_stat_reset_subscription_stats pg_stop_making_pinned_objects pg_switch_wal
     pg_tablespace_databases pg_tablespace_size
     pg_wal_replay_pause pg_wal_replay_resume pg_walfile_name
@@ -203,7 +203,7 @@ export const MISSING_NAMES = {
     point_vert poly_above poly_below poly_center poly_contain poly_contain_pt poly_contained
     poly_distance poly_left poly_npoints poly_overabove poly_overbelow poly_overlap poly_overleft
     poly_overright poly_right poly_same poly_send popen postgresql_fdw_validator
-    pt_contained_circle pt_contained_poly query_to_xml query_to_xml_and_xmlschema
+    pt_contained_circle pt_contained_poly query_to_xml_and_xmlschema
     query_to_xmlschema querytree radius range_adjacent range_adjacent_multirange range_after
     range_after_multirange range_before range_before_multirange range_cmp range_contained_by
     range_contained_by_multirange range_contains range_contains_elem range_contains_multirange
@@ -215,7 +215,7 @@ export const MISSING_NAMES = {
     regclasssend regcollationsend regconfigsend regdictionarysend regnamespacesend regoperatorsend
     regopersend regproceduresend regprocsend regrolesend regtypesend satisfies_hash_partition
     schema_to_xml schema_to_xml_and_xmlschema schema_to_xmlschema similar_escape slope
-    spg_poly_quad_compress table_to_xml table_to_xml_and_xmlschema table_to_xmlschema text_larger
+    spg_poly_quad_compress table_to_xml_and_xmlschema table_to_xmlschema text_larger
     text_pattern_ge text_pattern_gt text_pattern_le text_pattern_lt text_smaller textanycat
     texteqname textgename textgtname texticlike texticnlike texticregexeq texticregexne textlen
     textlename textlike textltname textnename textnlike textregexeq textregexne tideq tidge tidgt
@@ -272,32 +272,32 @@ export const MISSING_NAMES = {
     transform_null_equals unix_socket_directories
     xmlbinary`,
   pg_catalog: `
-    pg_backend_memory_contexts pg_config pg_file_settings pg_group
+    pg_backend_memory_contexts pg_config pg_file_settings
     pg_hba_file_rules pg_ident_file_mappings pg_replication_origin
     pg_replication_origin_status pg_shdepend pg_shmem_allocations
     pg_stat_archiver pg_stat_bgwriter
     pg_stat_database_conflicts pg_stat_gssapi pg_stat_progress_analyze pg_stat_progress_basebackup
-    pg_stat_progress_cluster pg_stat_progress_copy pg_stat_progress_create_index
-    pg_stat_progress_vacuum pg_stat_recovery_prefetch pg_stat_replication_slots
+    pg_stat_progress_cluster pg_stat_progress_copy
+    pg_stat_recovery_prefetch pg_stat_replication_slots
     pg_stat_slru pg_stat_subscription pg_stat_subscription_stats
-    pg_stat_user_functions pg_stat_wal pg_stat_wal_receiver
+    pg_stat_wal
     pg_stat_xact_all_tables pg_stat_xact_sys_tables pg_stat_xact_user_functions
     pg_stat_xact_user_tables pg_statio_all_sequences
     pg_statio_sys_sequences
-    pg_statio_user_sequences pg_statistic pg_statistic_ext_data pg_stats
+    pg_statio_user_sequences pg_statistic pg_statistic_ext_data
     pg_stats_ext pg_stats_ext_exprs pg_subscription_rel
     pg_user_mapping`,
   information_schema: `
-    administrable_role_authorizations applicable_roles attributes character_sets
+    administrable_role_authorizations applicable_roles character_sets
     check_constraint_routine_usage collation_character_set_applicability collations
-    column_column_usage column_domain_usage column_options column_udt_usage constraint_table_usage
-    data_type_privileges domain_constraints domain_udt_usage element_types
+    column_column_usage column_domain_usage column_options column_udt_usage
+    data_type_privileges domain_udt_usage
     foreign_data_wrapper_options foreign_data_wrappers foreign_server_options foreign_servers
-    foreign_table_options foreign_tables information_schema_catalog_name role_udt_grants
+    foreign_table_options role_udt_grants
     role_usage_grants routine_column_usage routine_routine_usage routine_sequence_usage
     routine_table_usage sql_features sql_implementation_info sql_parts sql_sizing transforms
     triggered_update_columns udt_privileges usage_privileges user_defined_types
-    user_mapping_options user_mappings view_column_usage view_routine_usage`,
+    user_mapping_options user_mappings view_routine_usage`,
   type: `
     fdw_handler
     gtsvector index_am_handler internal language_handler pg_brin_bloom_summary
@@ -306,32 +306,12 @@ export const MISSING_NAMES = {
 };
 
 const MISSING_COLUMNS: Record<string, string> = {
-  columns: `
-    character_set_catalog character_set_schema collation_catalog collation_schema
-    interval_precision interval_type is_self_referencing maximum_cardinality scope_catalog
-    scope_name scope_schema`,
-  domains: `
-    character_octet_length character_set_catalog character_set_name character_set_schema
-    collation_catalog collation_name collation_schema datetime_precision dtd_identifier
-    interval_precision interval_type maximum_cardinality numeric_precision_radix scope_catalog
-    scope_name scope_schema`,
-  parameters: `
-    as_locator character_maximum_length character_octet_length character_set_catalog
-    character_set_name character_set_schema collation_catalog collation_name collation_schema
-    datetime_precision dtd_identifier interval_precision interval_type is_result
-    maximum_cardinality numeric_precision numeric_precision_radix numeric_scale parameter_default
-    scope_catalog scope_name scope_schema`,
-  pg_amop: "amopmethod amoppurpose amopsortfamily",
-  pg_amproc: "amproc",
   pg_matviews: "hasindexes",
   pg_partitioned_table: "partcollation partexprs",
   pg_rewrite: "ev_action ev_qual",
   pg_seclabels: "objname objnamespace objtype",
   pg_stat_ssl: "bits client_dn client_serial issuer_dn",
   pg_subscription: "subskiplsn",
-  role_routine_grants: "specific_catalog specific_name specific_schema",
-  role_table_grants: "with_hierarchy",
-  routine_privileges: "specific_catalog specific_name specific_schema",
   routines: `
     as_locator character_maximum_length character_octet_length character_set_catalog
     character_set_name character_set_schema collation_catalog collation_name collation_schema
@@ -350,18 +330,6 @@ const MISSING_COLUMNS: Record<string, string> = {
     schema_level_routine scope_catalog scope_name scope_schema sql_data_access sql_path
     to_sql_specific_catalog to_sql_specific_name to_sql_specific_schema type_udt_catalog
     type_udt_name type_udt_schema udt_catalog udt_name udt_schema`,
-  schemata: `
-    default_character_set_catalog default_character_set_name default_character_set_schema sql_path`,
-  table_constraints: "enforced nulls_distinct",
-  table_privileges: "with_hierarchy",
-  tables: `
-    commit_action is_typed reference_generation self_referencing_column_name
-    user_defined_type_catalog user_defined_type_name user_defined_type_schema`,
-  triggers: `
-    action_condition action_order action_reference_new_row action_reference_new_table
-    action_reference_old_row action_reference_old_table created`,
-  views: `
-    is_insertable_into is_trigger_deletable is_trigger_insertable_into is_trigger_updatable`,
 };
 
 /** Functions of the grammar and of extensions, which a new database does not list. */

@@ -52,7 +52,7 @@ Deno.test("a missing built-in fails with 0A000, and an unknown name as in Postgr
       "set transform_null_equals = on": "0A000",
       "set nothing = on": "42704",
       "select null::gtsvector": "0A000",
-      "select query_to_xml('select', true, true, '')": "0A000",
+      "select query_to_xmlschema('select', true, true, '')": "0A000",
     })
   ) await assertFails(db.query(text), code);
 });

@@ -278,6 +278,23 @@ export type EventTrigger = Base<"event trigger"> & {
   enabled: Firing;
 };
 
+export type ForeignWrapper = Base<"foreign-data wrapper"> & { options: Record<string, string> };
+export type ForeignServer =
+  & Base<"server">
+  & { wrapper: number; options: Record<string, string> }
+  & Optional<{ type: string; version: string }>;
+export type OperatorFamily = Base<"operator family"> & { method: string };
+/** It is a hint: no index compares its keys by the members. */
+export type OperatorClass = Base<"operator class"> & {
+  method: string;
+  type: number;
+  family: number;
+  isDefault: boolean;
+  members: { kind: "operator" | "function"; number: number; oid: number }[];
+};
+/** Holds the privileges of a built-in object, which cannot change itself. Its name is that of the object. */
+export type SystemPrivileges = Base<"system privileges"> & { on: AclClass };
+
 export type SearchObject = Base<SearchDefinition["kind"]> & SearchDefinition;
 export type SearchConfiguration = SearchObject & { kind: "text search configuration" };
 
@@ -301,6 +318,11 @@ export type CatalogObject =
   | Publication
   | PublicationMember
   | EventTrigger
+  | ForeignWrapper
+  | ForeignServer
+  | OperatorFamily
+  | OperatorClass
+  | SystemPrivileges
   | SearchObject
   | Base<"default privileges"> & { on: AclClass }
   | Base<"schema">

@@ -25,7 +25,7 @@ import { insufficientPrivilege, permissionDenied } from "../catalog/rights.ts";
 import { isShared } from "../catalog/shared_objects.ts";
 import { findSearchObject } from "../catalog/text_search.ts";
 import type { Row } from "../plan/rows.ts";
-import { SqlError } from "../sql_error.ts";
+import { SqlError, unsupported } from "../sql_error.ts";
 import { completeTuple } from "../state/missing_values.ts";
 import { collect } from "../storage/btree.ts";
 import { detachMembers } from "../storage/detach_values.ts";
@@ -70,7 +70,9 @@ function clash(
       ? new SqlError("42723", `operator ${name} already exists`)
       : undefined;
   }
-  if (kind !== other.kind || object.parent !== other.parent) return undefined;
+  if (kind !== other.kind || kind === "system privileges" || object.parent !== other.parent) {
+    return undefined;
+  }
   return new SqlError(
     kind === "schema" ? "42P06" : "42710",
     `${kind} "${name}"${
@@ -330,17 +332,19 @@ export function findObject(
   if (kind === "text search configuration" || kind === "text search dictionary") {
     return findSearchObject(names, kind, name);
   }
+  if (kind === "language" || kind === "tablespace") throw unsupported(`changing a ${kind}`);
   if (kind === "schema") return catalog.get(names.schema(name.name));
   const table = reference.table &&
     (reference.ofDomain
       ? findObject(backend, { kind: "domain", name: reference.table })
       : names.relation({ ...reference.table, pos: undefined }));
-  const [found, word] = table || ["extension", "publication", "event trigger"].includes(kind)
+  const [found, word] = table ||
+      ["extension", "publication", "event trigger", "foreign-data wrapper", "server"].includes(kind)
     ? [
       catalog.named(name.name).find((one) => one.kind === kind && one.parent === (table?.oid ?? 0)),
       kind,
     ]
-    : kind === "statistics object" || kind === "collation"
+    : ["statistics object", "collation", "operator class", "operator family"].includes(kind)
     ? [names.lookUp(name, (one): one is CatalogObject => one.kind === kind)[0], kind]
     : kind === "type" || kind === "domain"
     ? [names.lookUp(name, isType)[0], "type"]

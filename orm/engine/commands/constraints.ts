@@ -134,6 +134,12 @@ export function saveIndex(backend: CommandContext, index: Index): Index {
     { ...backend.catalog.get(index.parent), layout: backend.database.newOid() },
     "share",
   );
+  const classes = index.keys.flatMap(({ operatorClass = "" }) =>
+    backend.catalog.named(operatorClass)
+  );
+  if (index.unique && classes.some(({ kind }) => kind === "operator class")) {
+    throw unsupported("a unique index with an operator class of your own");
+  }
   indexAccess(backend, saveObject(backend, index)).checkKeyTypes();
   checkMethod(backend, index);
   return index;
@@ -164,7 +170,17 @@ function indexKey(
   const expr = analyzeExpr(scope, node);
   requireImmutable(backend, expr, "functions in index expression must be marked IMMUTABLE");
   const family = rest.operatorClass?.replace(/(?:_pattern|_path)?_ops$/, "");
-  const isAdded = backend.catalog.extension(extensionOfClass(rest.operatorClass));
+  const extension = extensionOfClass(rest.operatorClass);
+  const isAdded = backend.catalog.extension(extension);
+  if (extension && !isAdded) {
+    throw new SqlError("42704", `operator class "${rest.operatorClass}" does not exist`, {
+      hint: `It is part of the extension ${extension}.`,
+    });
+  }
+  const isOwn = backend.catalog.named(rest.operatorClass ?? "").some(({ kind }) =>
+    kind === "operator class"
+  );
+  if (isOwn) return { ...rest, source: expr.kind === "slot" ? expr.origin![1] : stored };
   if (
     family && !isAdded && family !== "range" && family !== "array" && family !== "enum" &&
     !backend.names.findType({ name: family })

@@ -52,6 +52,7 @@ import {
 import { createRoutine } from "./routines.ts";
 import { createRule } from "./rules.ts";
 import { alterSequence } from "./sequences.ts";
+import { defineServerObject } from "./server_objects.ts";
 import { createStatistics } from "./statistics_objects.ts";
 import { clusterTables, reindex } from "./table_storage.ts";
 import { appendColumns, createTable } from "./tables.ts";
@@ -180,6 +181,12 @@ function define(
       return createPublication(backend, node);
     case "createEventTrigger":
       return createEventTrigger(backend, node);
+    case "createWrapper":
+    case "createServer":
+    case "createOperatorFamily":
+    case "createOperatorClass":
+    case "createLanguage":
+      return defineServerObject(backend, node);
     case "createRange":
       return createRange(backend, node);
     case "createEnum":
@@ -209,6 +216,8 @@ function define(
     case "createTrigger":
       return createTrigger(backend, node);
     case "alter":
+      // Dumps of old servers give PL/pgSQL to the first role, whose it is.
+      if (node.object.kind === "language" && node.alterations[0]?.kind === "owner") return;
       return alter(backend, node);
     case "drop":
       return drop(backend, node);

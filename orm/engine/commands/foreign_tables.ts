@@ -1,13 +1,16 @@
 import { resolve } from "node:path";
+import type { ForeignServer } from "../catalog/objects.ts";
 import { AllowedFile } from "../external/allowed_file.ts";
 import { formatOf } from "../external/formats.ts";
-import { SqlError } from "../sql_error.ts";
+import { SqlError, unsupported } from "../sql_error.ts";
+import { isOn } from "../state/settings.ts";
 import type { Of } from "../syntax/ast.ts";
 import { parseWhole } from "../syntax/grammar.ts";
 import { quoteIdentifier } from "../syntax/quote.ts";
 import type { Definition, Foreign } from "../syntax/statement_ast.ts";
 import { tableElement } from "../syntax/table_elements.ts";
 import type { CommandContext } from "./context.ts";
+import { findServer } from "./server_objects.ts";
 import { createTable } from "./tables.ts";
 
 const VALID_VALUES: Record<string, RegExp> = {
@@ -42,12 +45,51 @@ function checkForeignOptions({ server, options }: Foreign): void {
   }
 }
 
+/** The options of `file_fdw` as those of the server `files`. Columns go by position, whatever the header says. */
+function asFileOptions(
+  { format = "text", header = "off", ...rest }: Foreign["options"],
+): Foreign["options"] {
+  if (format !== "csv") throw unsupported(`format "${format}" of file_fdw`);
+  return {
+    delimiter: ",",
+    ...rest,
+    format,
+    header: "off",
+    skip: isOn(header, "header") ? "1" : "0",
+  };
+}
+
+function createOnServer(
+  backend: CommandContext,
+  node: Of<Definition, "createTable">,
+  server: ForeignServer,
+): void {
+  const declared = { server: server.oid, options: node.foreign!.options };
+  const { name, installed } = backend.catalog.get(server.wrapper);
+  backend.names.rights.require(server, "usage");
+  if (name !== "file_fdw" || !installed) {
+    return createTable(backend, {
+      ...node,
+      foreign: { server: "none", options: { wrapper: name }, declared },
+    });
+  }
+  backend.names.rights.requirePredefined(
+    "pg_read_server_files",
+    'specify the "filename" option of a file_fdw foreign table',
+  );
+  const foreign = { server: "files", options: asFileOptions(declared.options), declared };
+  checkForeignOptions(foreign);
+  createTable(backend, { ...node, foreign });
+}
+
 /** A table over a file that is given no columns gets those of the file. */
 export function createForeignTable(
   backend: CommandContext,
   node: Of<Definition, "createTable">,
 ): void {
   const { server, options: given } = node.foreign!;
+  const own = findServer(backend, server);
+  if (own) return createOnServer(backend, node, own);
   backend.names.rights.requireSuperuser("create a foreign table");
   checkForeignOptions(node.foreign!);
   if (server === "host") return createTable(backend, node);

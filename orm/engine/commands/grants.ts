@@ -7,9 +7,12 @@ import {
   defaultAcl,
   defaultsName,
   findDefaults,
+  functionKey,
   letters,
+  namedPrivileges,
   ownerOf,
   privilegeLetter,
+  systemPrivileges,
   withGrant,
   withoutGrant,
 } from "../catalog/acl.ts";
@@ -20,17 +23,20 @@ import {
   type Column,
   FIRST_USER_OID,
   isOfKind,
+  isRoutine,
   isTable,
   PUBLIC,
+  type SystemPrivileges,
   type Table,
 } from "../catalog/objects.ts";
 import { permissionDenied, type Rights } from "../catalog/rights.ts";
+import { builtins } from "../functions/mod.ts";
 import { sameStructure } from "../plan/expr.ts";
 import { SqlError, unsupported } from "../sql_error.ts";
 import type { AclClass, GrantClauses } from "../syntax/access_ast.ts";
 import type { Of } from "../syntax/ast.ts";
 import { syntaxError } from "../syntax/parser.ts";
-import type { Definition } from "../syntax/statement_ast.ts";
+import type { Definition, ObjectReference } from "../syntax/statement_ast.ts";
 import { findObject, newPlace, removeObject, saveObject } from "./catalog_changes.ts";
 import type { CommandContext } from "./context.ts";
 import { granteeOf, roleOf } from "./roles.ts";
@@ -164,6 +170,51 @@ function changedColumns(
   });
 }
 
+function grantOnBuiltin(
+  backend: CommandContext,
+  node: GrantClauses,
+  holder: SystemPrivileges,
+  initial = aclOf(backend.catalog, holder),
+): void {
+  if (node.items.some(({ columns }) => columns)) {
+    throw unsupported("a column privilege of a built-in object");
+  }
+  const acl = changedAcl(
+    backend,
+    node,
+    { ...holder, acl: initial },
+    lettersOf(node.items, holder.on),
+  );
+  const oid = holder.oid || backend.database.newOid();
+  // Saving a new object would give it the default privileges.
+  saveObject(
+    backend,
+    { ...saveObject(backend, { ...holder, oid }), acl },
+    "share update exclusive",
+  );
+}
+
+/** The privileges of a language, a tablespace or a built-in function, none of which is in the catalog. */
+function builtinHolder(
+  backend: CommandContext,
+  { kind, name, args }: ObjectReference,
+): SystemPrivileges | undefined {
+  const { names, catalog } = backend;
+  if (kind === "language" || kind === "tablespace") {
+    return namedPrivileges(catalog, kind, name.name);
+  }
+  if (kind !== "function" && kind !== "routine") return undefined;
+  const types = args?.map((arg) => names.type(arg).oid).join();
+  const [found, rival] = [builtins(), backend.systemFunctions()].flatMap(({ functions }) =>
+    functions.get(name.name) ?? []
+  )
+    .filter((fn) =>
+      names.reaches(name.schema, fn) && (!args || fn.args.map(({ oid }) => oid).join() === types)
+    );
+  if (!found || rival || names.lookUp(name, isRoutine).length > 0) return undefined;
+  return systemPrivileges(catalog, "function", functionKey(found));
+}
+
 function grantOn(
   backend: CommandContext,
   node: Of<Definition, "grant">,
@@ -174,7 +225,12 @@ function grantOn(
     throw wrongKind(object, node.on);
   }
   if (object.oid < FIRST_USER_OID && object.oid !== PUBLIC && kind !== "database") {
-    throw unsupported("changing the privileges of a system catalog");
+    return grantOnBuiltin(
+      backend,
+      node,
+      systemPrivileges(backend.catalog, kind, object.name),
+      aclOf(backend.catalog, object),
+    );
   }
   if (kind !== "table" && node.items.some(({ columns }) => columns)) {
     throw invalidGrant("column privileges are only valid for relations");
@@ -196,7 +252,11 @@ export function grantPrivileges(backend: CommandContext, node: Of<Definition, "g
     throw new SqlError("0A000", "grantor must be current user");
   }
   for (const spec of node.grantees) granteeOf(backend, spec);
-  for (const reference of node.objects) grantOn(backend, node, findObject(backend, reference));
+  for (const reference of node.objects) {
+    const holder = builtinHolder(backend, reference);
+    if (holder) grantOnBuiltin(backend, node, holder);
+    else grantOn(backend, node, findObject(backend, reference));
+  }
   const schemas = node.schemas.map((name) => names.schema(name));
   for (const object of catalog.objects.filter(({ schema }) => schemas.includes(schema))) {
     if (node.on === "table" ? aclClassOf(object) === "table" : isOfKind(object, node.on)) {

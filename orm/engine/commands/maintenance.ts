@@ -1,6 +1,7 @@
 import { findTable } from "../catalog/find_table.ts";
 import { columnIndex } from "../catalog/names.ts";
 import { FIRST_USER_OID, isTable } from "../catalog/objects.ts";
+import { TableActivity } from "../state/database_state.ts";
 import { TABLE_LOCKS } from "../storage/locks.ts";
 import type { Of } from "../syntax/ast.ts";
 import type { Statement } from "../syntax/statement_ast.ts";
@@ -10,7 +11,7 @@ import { refuseInBlock } from "./transactions.ts";
 /** ANALYZE and VACUUM take new statistics. Old row versions are freed as soon as no snapshot has them. */
 export function maintain(
   backend: CommandContext,
-  { tag, tables, full, skipLocked }: Of<Statement, "maintain">,
+  { tag, tables, full, skipLocked, analyzes }: Of<Statement, "maintain">,
 ): void {
   if (tag === "VACUUM") refuseInBlock(backend, tag);
   if (tag === "CHECKPOINT") {
@@ -29,6 +30,11 @@ export function maintain(
       const mode = full ? "access exclusive" : "share update exclusive";
       if (skipLocked && !backend.transaction.tryAcquire(-table.oid, TABLE_LOCKS[mode])) continue;
       backend.transaction.lockTable(table, mode);
+      const { runs, latestMicros } = TableActivity.of(backend.database, table.oid);
+      for (const command of analyzes && tag === "VACUUM" ? [tag, "ANALYZE" as const] : [tag]) {
+        runs[command]++;
+        latestMicros[command] = backend.statementMicros;
+      }
     }
     backend.database.statistics.analyze(backend, table);
   }

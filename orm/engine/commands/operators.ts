@@ -55,8 +55,18 @@ export function defineCast(backend: CommandContext, node: Of<Definition, "create
       `must be owner of type ${source.sqlName} or type ${target.sqlName}`,
     );
   }
-  if ([source, target].some(({ base, category }) => base || "PX".includes(category))) {
-    throw unsupported("a cast of a domain or a pseudo-type");
+  for (const [side, type] of Object.entries({ source, target })) {
+    if ("PX".includes(type.category)) {
+      throw new SqlError("42809", `${side} data type ${type.sqlName} is a pseudo-type`);
+    }
+  }
+  // PostgREST finds such casts in the catalog, and calls their functions itself.
+  if (source.base || target.base) {
+    backend.notice(
+      "WARNING",
+      "42809",
+      `cast will be ignored because the ${source.base ? "source" : "target"} data type is a domain`,
+    );
   }
   if (source.oid === target.oid) {
     throw new SqlError("42P17", "source data type and target data type are the same");

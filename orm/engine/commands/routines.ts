@@ -43,7 +43,6 @@ function parameterOf(backend: CommandContext, node: ParameterDefinition): Parame
   if (node.default && mode === "out") {
     throw invalid("only input parameters can have default values");
   }
-  if (node.default && mode === "variadic") throw unsupported("a default of a VARIADIC parameter");
   return {
     name,
     mode,

@@ -16,12 +16,13 @@ import type { Expr } from "../plan/expr.ts";
 import type { Row } from "../plan/rows.ts";
 import { SqlError } from "../sql_error.ts";
 import type { Task } from "../state/wait.ts";
-import type { Of } from "../syntax/ast.ts";
+import type { Name, Of } from "../syntax/ast.ts";
 import { syntaxError } from "../syntax/parser.ts";
 import type { Definition } from "../syntax/statement_ast.ts";
-import { findOwnTable, placeRelation, relationAt, saveObject } from "./catalog_changes.ts";
+import { findOwnTable, placeRelation, relationAt, rowsOf, saveObject } from "./catalog_changes.ts";
 import { uniqueColumns } from "./constraints.ts";
 import type { CommandContext } from "./context.ts";
+import { dropObjects } from "./drop.ts";
 import { changedOptions } from "./options.ts";
 import { checkColumns, replaceRows, storeRows } from "./tables.ts";
 
@@ -134,7 +135,24 @@ function checkConcurrentRefresh(
   );
 }
 
+/** Makes room for the view that a rule ON SELECT defines, and returns its name. */
+function vacate(backend: CommandContext, name: Name): Name {
+  const table = findOwnTable(backend, name, "table", "view");
+  if (table.kind === "table") {
+    backend.transaction.lockTable(table, "access exclusive");
+    if (rowsOf(backend, table.oid).length > 0) {
+      throw new SqlError(
+        "55000",
+        `could not convert table "${table.name}" to a view because it is not empty`,
+      );
+    }
+    dropObjects(backend, [[table.oid]], false);
+  }
+  return { name: table.name, schema: backend.catalog.get(table.schema).name };
+}
+
 export function createView(backend: CommandContext, node: Of<Definition, "createView">): void {
+  if (node.isRule) node = { ...node, name: vacate(backend, node.name) };
   const scope = recordingScope(backend, node.query.sql);
   const columns = columnsOf(analyzeQuery(scope, node.query.node), node.columns);
   if (node.query.node.with?.tables.some(({ query }) => "table" in query)) {

@@ -3,6 +3,7 @@
 import { referencesInto } from "../catalog/inheritance.ts";
 import type { Table } from "../catalog/objects.ts";
 import { pathConditions, type Plan } from "../plan/plan.ts";
+import { TableActivity } from "../state/database_state.ts";
 import { heapOf } from "../storage/versions.ts";
 import type { ExecutorContext } from "./context.ts";
 
@@ -33,5 +34,6 @@ export function deleteInBulk(backend: ExecutorContext, table: Table): number | u
   transaction.footprint?.read(heap);
   transaction.writes.clear(table.oid);
   for (const { oid } of indexes) transaction.writes.clearIndex(oid);
+  TableActivity.of(backend.database, table.oid).deleted += rows.size;
   return rows.size;
 }

@@ -39,6 +39,25 @@ export class OpenCursor {
     this.#store = new RowStore(new Workspace(backend));
   }
 
+  /** A cursor over rows that have been computed. */
+  static ofRows(
+    backend: StateContext,
+    fields: readonly ResultField[],
+    rows: readonly Row[],
+  ): OpenCursor {
+    const run = {
+      isDone: true,
+      // deno-lint-ignore require-yield
+      *fetch() {
+        return [];
+      },
+      close() {},
+    };
+    const cursor = new OpenCursor(backend, fields, [], run, { sql: "", scroll: true });
+    for (const row of rows) cursor.#store.push(row);
+    return cursor;
+  }
+
   get #known(): number {
     return this.#forgotten + this.#store.length;
   }

@@ -6,6 +6,7 @@ import { referencesInto } from "../catalog/inheritance.ts";
 import { type Constraint, liveColumns, type Table } from "../catalog/objects.ts";
 import type { Row } from "../plan/rows.ts";
 import { SqlError, type SqlErrorFields } from "../sql_error.ts";
+import { TableActivity } from "../state/database_state.ts";
 import type { Task } from "../state/wait.ts";
 import { heapOf, type TreeHandle, type Tuple } from "../storage/versions.ts";
 import { rowFunction } from "./compiler.ts";
@@ -255,6 +256,10 @@ export class TableWriter {
     const like = old?.values ?? (effects.isDetached ? values : this.#lastInserted);
     const tuple = values && transaction.addTuple(this.#heap, values, like, old?.rowId);
     if (!old) this.#lastInserted = values;
+    TableActivity.of(
+      this.backend.database,
+      this.table.oid,
+    )[!old ? "inserted" : values ? "updated" : "deleted"]++;
     for (const index of this.indexes) yield* this.#reindex(effects, index, old, tuple);
     if (old && checksKeys) {
       for (const guard of this.#incoming) {

@@ -55,6 +55,12 @@ class ForeignScan {
 
   start(): Iterator<Row[]> | AsyncIterator<Row[]> {
     const request = this.#request;
+    if (this.table.foreign!.server === "none") {
+      throw new SqlError(
+        "55000",
+        `foreign-data wrapper "${request.options.wrapper}" has no handler`,
+      );
+    }
     try {
       const scan: Scan = this.table.foreign!.server === "host"
         ? scanObjects(request, this.#ending.signal)

@@ -11,6 +11,7 @@ import {
 } from "../types/range.ts";
 import type { Type, Value } from "../types/type.ts";
 import { collecting, folding } from "./accumulators.ts";
+import { defineComparisons } from "./comparison.ts";
 import { Library, NULLABLE } from "./library.ts";
 import { Registry, type SqlFunction } from "./registry.ts";
 
@@ -132,6 +133,7 @@ export function rangeRegistry(family: RangeFamily, constructors: readonly string
   const [library, written] = [new Library(new Registry()), RANGE_FAMILIES[0]!];
   defineTests(library, family, written);
   defineConstructors(library, family, written);
+  for (const type of [family.range, family.multirange]) defineComparisons(library, type, type);
   const parts = ["range", "multirange", "subtype"] as const;
   const actual = (type: Type) => family[parts.find((part) => written[part] === type)!] ?? type;
   const { functions, operators } = library.registry;

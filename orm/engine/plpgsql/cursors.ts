@@ -1,5 +1,6 @@
 // A cursor variable holds the name of an SQL cursor (PostgreSQL 15, section 43.7).
 import { rootScope } from "../analyzer/stored.ts";
+import { OpenCursor } from "../executor/cursor.ts";
 import type { Result } from "../executor/result.ts";
 import { SqlError } from "../sql_error.ts";
 import type { Task } from "../state/wait.ts";
@@ -46,9 +47,7 @@ export function* openCursor(env: Environment, step: Of<Step, "open">): Task<stri
   if (!cursor === !step.source) throw syntaxError(`cursor "${step.name}" needs exactly one query`);
   const name = (env.values[index] ??= env.backend.cursors.newName()) as string;
   const declaring = (statement: Statement): Statement => {
-    if (statement.kind !== "plannable" || "table" in statement.query) {
-      throw new SqlError("42P11", "cannot open this statement as a cursor");
-    }
+    if (statement.kind !== "plannable" || "table" in statement.query) return statement;
     return {
       kind: "declare",
       name,
@@ -58,7 +57,16 @@ export function* openCursor(env: Environment, step: Of<Step, "open">): Task<stri
     };
   };
   const scope = cursor ? yield* boundEnvironment(env, index, step.args) : env;
-  yield* scope.run(step.source ?? { statement: cursor!.query }, declaring);
+  const { backend } = env;
+  if (backend.cursors.has(name)) throw new SqlError("42P03", `cursor "${name}" already in use`);
+  const { fields, rows, command } = yield* scope.run(
+    step.source ?? { statement: cursor!.query },
+    declaring,
+  );
+  if (backend.cursors.has(name)) return name;
+  if (!fields) throw new SqlError("42P11", `cannot open ${command} query as cursor`);
+  // Any other statement with rows, such as EXECUTE or one with RETURNING, has run to its end.
+  backend.cursors.open(name, OpenCursor.ofRows(backend, fields, rows));
   return name;
 }
 

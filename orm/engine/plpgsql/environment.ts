@@ -17,6 +17,7 @@ import { parseStatements } from "../syntax/statements.ts";
 import * as t from "../types/mod.ts";
 import type { BoundCursor, Source } from "./ast.ts";
 import type { PlpgsqlContext } from "./context.ts";
+import { addContext } from "./error_context.ts";
 
 /** A variable. One of type `record` takes on the fields of what is assigned to it. */
 export interface Variable extends t.Field {
@@ -163,8 +164,13 @@ export class Environment {
     const types = fields.map(({ type }) => type);
     let result: Result = { command: "", rows: [] };
     for (const statement of parseStatements(text, this.backend.version)) {
-      result = yield* new Prepared(this.backend, wrap?.(statement) ?? statement, { types })
-        .runNested(params);
+      const prepared = new Prepared(this.backend, wrap?.(statement) ?? statement, { types });
+      try {
+        result = yield* prepared.runNested(params);
+      } catch (error) {
+        if (error instanceof SqlError && !wrap) addContext(error, `SQL statement "${text}"`);
+        throw error;
+      }
     }
     return result;
   }

@@ -17,6 +17,7 @@ export class Cluster {
   readonly databases = new Map<string, Database>();
   /** The next unused numbers. */
   readonly next = { oid: FIRST_USER_OID, position: 1, pid: 1, transaction: 1 };
+  readonly startMicros: number;
   /** The `system_identifier` of `pg_control_system()`. */
   identifier = Math.floor(Math.random() * 2 ** 53);
   /** The values of ALTER SYSTEM. */
@@ -31,6 +32,7 @@ export class Cluster {
   log: Log | undefined;
 
   constructor(readonly config: DatabaseConfig) {
+    this.startMicros = config.clock.now() * 1000;
     this.first = this.create(config.database);
   }
 

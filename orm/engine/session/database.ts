@@ -8,6 +8,7 @@ import type {
   DatabaseState,
   ExportedSnapshot,
   PreparedTransaction,
+  TableActivity,
 } from "../state/database_state.ts";
 import { StatementStatistics } from "../state/statement_statistics.ts";
 import { LockManager } from "../storage/locks.ts";
@@ -53,6 +54,7 @@ export class Database implements DatabaseState {
   readonly preparedTransactions = new Map<string, PreparedTransaction>();
   readonly exportedSnapshots = new Map<string, ExportedSnapshot>();
   readonly counts = { commits: 0, rollbacks: 0 };
+  readonly activity = new Map<number, TableActivity>();
   readonly statements: StatementStatistics;
   readonly backends = new Map<number, Backend>();
 

@@ -40,6 +40,19 @@ export interface ExportedSnapshot {
   horizon: readonly number[];
 }
 
+/** As in PostgreSQL, rows count even if their transaction is rolled back. */
+export class TableActivity {
+  inserted = 0;
+  updated = 0;
+  deleted = 0;
+  readonly runs = { ANALYZE: 0, VACUUM: 0 };
+  readonly latestMicros: { ANALYZE?: number; VACUUM?: number } = {};
+
+  static of({ activity }: DatabaseState, table: number): TableActivity {
+    return activity.get(table) ?? activity.set(table, new TableActivity()).get(table)!;
+  }
+}
+
 /** The data and the locks that the sessions of one database share. */
 export interface DatabaseState {
   readonly config: DatabaseConfig;
@@ -54,6 +67,8 @@ export interface DatabaseState {
   readonly exportedSnapshots: Map<string, ExportedSnapshot>;
   /** The transactions that have ended since the database was opened. */
   readonly counts: { commits: number; rollbacks: number };
+  /** What has been done to each table since then, by OID. */
+  readonly activity: Map<number, TableActivity>;
   readonly statements: StatementStatistics;
   newOid(): number;
   setCounter(id: number, counter: Counter): void;

@@ -69,4 +69,7 @@ export type AclClass =
   | "type"
   | "schema"
   | "database"
-  | "language";
+  | "language"
+  | "tablespace"
+  | "foreign-data wrapper"
+  | "server";

@@ -30,6 +30,12 @@ import { rangeType } from "./range_types.ts";
 import { roleSpec } from "./roles.ts";
 import { routine } from "./routines.ts";
 import { rule } from "./rules.ts";
+import {
+  createOperatorClass,
+  createOperatorFamily,
+  createServer,
+  createWrapper,
+} from "./server_objects.ts";
 import type {
   Definition,
   NewRelation,
@@ -54,13 +60,12 @@ import {
 } from "./table_elements.ts";
 import { createSearchConfiguration, createSearchDictionary } from "./text_search.ts";
 
-const UNSUPPORTED_OBJECTS = ("access method,default conversion,procedural,trusted,conversion," +
-  "foreign,language,large object,operator class,operator family," +
-  "server,subscription,tablespace,text search parser,text search template,transform")
+const UNSUPPORTED_OBJECTS = ("access method,default conversion,conversion,foreign,large object," +
+  "subscription,tablespace,text search parser,text search template,transform")
   .split(",");
 
 const REPLACEABLE = words(
-  "view recursive function procedure aggregate trigger rule language transform",
+  "view recursive function procedure aggregate trigger rule language procedural trusted transform",
 );
 
 /** The kind of object after a verb such as CREATE. */
@@ -68,6 +73,10 @@ export function objectKind(p: Parser, verb: string): ObjectKind {
   if (p.accept("aggregate")) return "function";
   if (p.accept("statistics")) return "statistics object";
   if (p.accept("foreign table")) return "foreign table";
+  if (p.accept("foreign data wrapper")) return "foreign-data wrapper";
+  if (
+    p.choose("language", "procedural language", "trusted language", "trusted procedural language")
+  ) return "language";
   const refused = p.choose(...UNSUPPORTED_OBJECTS);
   if (refused) throw unsupported(`${verb} ${refused.toUpperCase()}`);
   return p.choose(
@@ -85,7 +94,10 @@ export function objectKind(p: Parser, verb: string): ObjectKind {
     "trigger",
     "constraint",
     "policy",
+    "operator class",
+    "operator family",
     "operator",
+    "server",
     "cast",
     "rule",
     "routine",
@@ -101,7 +113,7 @@ export function objectKind(p: Parser, verb: string): ObjectKind {
 
 /** A kind of object as command tags name it. */
 export function tagNoun(kind: ObjectKind): string {
-  return kind === "statistics object" ? "STATISTICS" : kind.toUpperCase();
+  return kind === "statistics object" ? "STATISTICS" : kind.replace("-", " ").toUpperCase();
 }
 
 function tableOptions(p: Parser): { options: Options | undefined; onCommit: OnCommit | undefined } {
@@ -328,6 +340,11 @@ export function create(p: Parser): Tagged {
     "text search dictionary": createSearchDictionary,
     publication: createPublication,
     "event trigger": createEventTrigger,
+    "foreign-data wrapper": createWrapper,
+    server: createServer,
+    "operator class": createOperatorClass,
+    "operator family": createOperatorFamily,
+    language: () => ({ kind: "createLanguage", name: optionValue(p), replace }),
   };
   const definition = rules[kind]?.(p) ?? p.fail();
   return {

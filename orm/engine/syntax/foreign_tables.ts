@@ -1,5 +1,5 @@
-import { SqlError } from "../sql_error.ts";
-import { identifier, label, type Parser, stringLiteral } from "./parser.ts";
+import { identifier, type Parser } from "./parser.ts";
+import { genericOptions } from "./server_objects.ts";
 import type { Definition, NewRelation } from "./statement_ast.ts";
 import { tableElement } from "./table_elements.ts";
 
@@ -9,12 +9,6 @@ export function foreignTable(p: Parser, head: NewRelation): Definition {
   const elements = p.tupleOrEmpty(tableElement);
   p.refuse("inherits");
   const server = p.required("server", identifier);
-  const pairs = p.accept("options") ? p.tuple(() => [label(p), stringLiteral(p)] as const) : [];
-  const seen = new Set();
-  for (const [name] of pairs) {
-    if (seen.has(name)) throw new SqlError("42710", `option "${name}" provided more than once`);
-    seen.add(name);
-  }
-  const foreign = { server, options: Object.fromEntries(pairs) };
+  const foreign = { server, options: genericOptions(p) };
   return { kind: "createTable", ...head, elements, onCommit: undefined, foreign };
 }

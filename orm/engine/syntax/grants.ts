@@ -53,9 +53,12 @@ function grantTarget(p: Parser) {
     };
   }
   const isBare = ["to", "from", ",", "."].includes(p.keyword(1));
-  if (!isBare) p.refuse("foreign", "language", "large object", "parameter", "tablespace");
-  const on = !isBare &&
+  if (!isBare) p.refuse("large object", "parameter");
+  const on = p.accept("foreign data wrapper") && "foreign-data wrapper" as const ||
+    p.accept("foreign server") && "server" as const || !isBare &&
       p.choose(
+        "language",
+        "tablespace",
         "table",
         "sequence",
         "function",
@@ -65,7 +68,8 @@ function grantTarget(p: Parser) {
         "database",
         "type",
         "domain",
-      ) || "table" as const;
+      ) ||
+    "table" as const;
   return { kind: "grant" as const, on, objects: p.list(() => objectReference(p, on)), schemas: [] };
 }
 

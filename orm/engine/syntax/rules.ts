@@ -1,8 +1,9 @@
 // CREATE RULE.
-import { unsupported } from "../sql_error.ts";
+import { SqlError } from "../sql_error.ts";
 import type { Of, Plannable, Sourced } from "./ast.ts";
 import { plannable } from "./modifications.ts";
 import { identifier, type Parser, qualifiedName, stringLiteral } from "./parser.ts";
+import { query } from "./queries.ts";
 import type { Definition, Statement } from "./statement_ast.ts";
 import { sourced, sourcedExpression } from "./table_elements.ts";
 
@@ -31,7 +32,25 @@ function ruleActions(p: Parser): Sourced<RuleAction>[] {
 export function rule(p: Parser, replace: boolean): Definition {
   const name = identifier(p);
   p.expect("as on");
-  if (p.at("select")) throw unsupported("a rule ON SELECT", p.pos);
+  if (p.accept("select to")) {
+    // Dumps of old servers write views that depend on each other like this.
+    const view = qualifiedName(p);
+    if (name !== "_RETURN") {
+      throw new SqlError("42P17", `view rule for "${view.name}" must be named "_RETURN"`);
+    }
+    const body = p.required("do instead", () => sourced(p, query));
+    return {
+      kind: "createView",
+      name: view,
+      isRule: true,
+      replace,
+      query: body,
+      columns: undefined,
+      options: undefined,
+      temporary: false,
+      ifNotExists: false,
+    };
+  }
   return {
     kind: "createRule",
     name,

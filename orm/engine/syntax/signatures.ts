@@ -36,6 +36,7 @@ export function objectReference(p: Parser, kind: ObjectKind): ObjectReference {
     };
   }
   const name = { ...tableName(p), pos: undefined };
+  if (kind === "operator class" || kind === "operator family") p.required("using", label);
   if (kind === "constraint" && !p.at("is", 2) && p.accept("on domain")) {
     return { kind, name, table: qualifiedName(p), ofDomain: true };
   }

@@ -17,6 +17,7 @@ import type {
 import type { AuxiliaryDefinition, Published } from "./auxiliary_objects.ts";
 import type { Lineage } from "./partitions.ts";
 import type { RuleAction, RuleEvent } from "./rules.ts";
+import type { ServerDefinition } from "./server_objects.ts";
 import type { Options } from "./storage_clauses.ts";
 import type { MappingChange, SearchCreation } from "./text_search.ts";
 
@@ -128,6 +129,12 @@ export type ObjectKind =
   | "text search dictionary"
   | "publication"
   | "event trigger"
+  | "foreign-data wrapper"
+  | "server"
+  | "operator class"
+  | "operator family"
+  | "language"
+  | "tablespace"
   | "role"
   | "database";
 export type ObjectReference =
@@ -240,6 +247,7 @@ export interface Tagged {
 export type Definition =
   | AccessDefinition
   | AuxiliaryDefinition
+  | ServerDefinition
   | SearchCreation
   /** The query gives the key of each row to change, then the new values of `columns`. Without any, it deletes. */
   | { kind: "changeCatalog"; table: string; columns: string[]; query: Query }
@@ -283,6 +291,10 @@ export type Definition =
       }
     >
   | { kind: "createView"; replace: boolean; columns: string[] | undefined; query: Sourced<Query> }
+    & Optional<{
+      /** Whether it was written as a rule ON SELECT, which also turns an empty table into a view. */
+      isRule: boolean;
+    }>
     & NewRelation
   | { kind: "createSequence"; options: SequenceOptions } & Omit<NewRelation, "options">
   | {
@@ -429,7 +441,8 @@ export type Statement =
   | { kind: "lock"; tables: Name[]; mode: TableLockMode; nowait: boolean }
   | {
     kind: "maintain";
-    tag: string;
+    tag: "ANALYZE" | "CHECKPOINT" | "VACUUM";
+    analyzes?: boolean;
     tables: (Name & { columns: string[] | undefined })[];
     full?: boolean;
     skipLocked?: boolean;
@@ -442,9 +455,11 @@ export type Firing = boolean | "replica" | "always";
 
 /** Where the rows of a foreign table come from. */
 export interface Foreign {
-  /** `files`, or `host` for what `Engine.attach()` was given. */
+  /** `files`, `host` for what `Engine.attach()` was given, or `none` for a wrapper without a handler. */
   server: string;
   options: Record<string, string>;
+  /** The OID of the user's server, and the options as written, from which the two above derive. */
+  declared?: { server: number; options: Record<string, string> };
 }
 
 export type ColumnStorage = "plain" | "external" | "extended" | "main";

@@ -237,7 +237,7 @@ const VACUUM_OPTIONS = words(
   "full freeze analyze disable_page_skipping index_cleanup process_toast truncate parallel",
 );
 
-function maintain(p: Parser, tag: string): Statement {
+function maintain(p: Parser, tag: "ANALYZE" | "VACUUM"): Statement {
   const { pos } = p;
   const options = optionList(p);
   for (const word of ["full", "freeze", "verbose", "analyze"]) {
@@ -255,6 +255,7 @@ function maintain(p: Parser, tag: string): Statement {
     kind: "maintain",
     tag,
     full: isSet("full"),
+    analyzes: isSet("analyze"),
     skipLocked: isSet("skip_locked"),
     tables: p.atStatementEnd() ? [] : p.list(table),
   };
@@ -296,13 +297,16 @@ function refresh(p: Parser): Statement {
 
 function cluster(p: Parser): Statement {
   p.refuse("verbose");
+  // The form from before PostgreSQL 8.3 names the index first.
+  const index = p.at("on", 1) ? identifier(p) : undefined;
+  if (index) p.expect("on");
   return {
     kind: "definition",
     tag: "CLUSTER",
     definition: {
       kind: "cluster",
       table: p.atStatementEnd() ? undefined : qualifiedName(p),
-      index: p.optional("using", identifier),
+      index: index ?? p.optional("using", identifier),
     },
   };
 }

@@ -1,6 +1,13 @@
 import { SqlError } from "../sql_error.ts";
 import type { TypeName } from "./ast.ts";
-import { dottedNames, type Parser, qualifiedName, signedNumber, toName } from "./parser.ts";
+import {
+  dottedNames,
+  optionValue,
+  type Parser,
+  qualifiedName,
+  signedNumber,
+  toName,
+} from "./parser.ts";
 
 /** The standard's names of types, longer phrases before their prefixes. */
 const STANDARD_NAMES: Record<string, string> = {
@@ -70,7 +77,12 @@ function floatType(bits = 53): TypeName {
 export function scalarTypeName(p: Parser, beforeLiteral = false): TypeName {
   const phrase = p.choose(...PHRASES);
   if (phrase === undefined) {
-    return { ...qualifiedName(p), modifiers: typeModifiers(p), array: false };
+    const name = qualifiedName(p);
+    // Types of extensions take words too, as in `geometry(Point, 4326)`. None that the engine has does.
+    const modifiers = p.at("(") && !beforeLiteral
+      ? p.tuple(optionValue).map(Number)
+      : typeModifiers(p);
+    return { ...name, modifiers, array: false };
   }
   const name = STANDARD_NAMES[phrase]!;
   const modifiers = typeModifiers(p);

@@ -27,7 +27,7 @@ function nullConstant(pos: number): Expression {
 }
 
 /** Escapes what an XML name cannot have. The name of a column also must not look like a prefix or like `xml`. */
-function xmlName(name: string, isColumn = false): string {
+export function xmlName(name: string, isColumn = false): string {
   const invalid = /^[^\p{L}_]|_(?=x)|[^\p{L}\p{M}\p{Nd}_.:·-]/u.source;
   return name.replace(
     new RegExp(isColumn ? `${invalid}|:|^[xX](?=[mM][lL])` : invalid, "gu"),

@@ -13,7 +13,7 @@ import { located } from "./pg_views.ts";
 import { nodeTree, type SystemTable } from "./system_table.ts";
 
 const UTF8_ENCODING = 6;
-const DEFAULT_TABLESPACE = 1663;
+export const DEFAULT_TABLESPACE = 1663;
 const HIDDEN_PASSWORD = "********";
 
 function roleTable(prefix: string, columns: string, restricted = false): SystemTable {
@@ -107,6 +107,17 @@ export const ACCESS_CATALOGS: Record<string, SystemTable> = {
   ),
   pg_user: roleTable("", USER_COLUMNS),
   pg_shadow: roleTable("", USER_COLUMNS, true),
+  pg_group: {
+    columns: "groname:name grosysid:oid grolist:oid[]",
+    rows: ({ names: { shared: { roles } } }) =>
+      roles.filter(({ login }) => !login).map(({ name, oid }) => ({
+        groname: name,
+        grosysid: oid,
+        grolist: roles.filter(({ memberOf }) => memberOf.some(({ role }) => role === oid)).map((
+          member,
+        ) => member.oid),
+      })),
+  },
   pg_auth_members: {
     oid: 1261,
     columns: "roleid,member,grantor:oid admin_option:bool",

@@ -1,4 +1,6 @@
 // The built-in schemas with their relations, types and functions, each built on first use.
+import { USAGE_VIEWS } from "./information_usage.ts";
+import { CLASS_CATALOGS } from "./operator_classes.ts";
 import { VIEW_OIDS } from "./view_oids.ts";
 import { systemTypes } from "../catalog/builtin_types.ts";
 import type { BuiltinObjects } from "../catalog/catalog.ts";
@@ -32,11 +34,12 @@ import { addServerFunctions, SERVER_CATALOGS } from "./server_objects.ts";
 import { addSessionFunctions } from "./session_functions.ts";
 import { addSnapshotFunctions } from "./snapshot_functions.ts";
 import { addStatementFunctions } from "./statement_functions.ts";
-import { STATISTICS_VIEWS } from "./statistics_views.ts";
+import { addStatisticsFunctions, STATISTICS_VIEWS } from "./statistics_views.ts";
 import type { SystemTable } from "./system_table.ts";
 import { addTableFunctions } from "./table_functions.ts";
 import { CONFIGURATION_MAP, TEXT_SEARCH_CATALOGS } from "./text_search_catalogs.ts";
 import { columnsInVersion, LATER_VIEWS } from "./later_catalogs.ts";
+import { addXmlFunctions } from "./xml_functions.ts";
 
 const PLPGSQL_EXTENSION = 13003;
 
@@ -54,7 +57,9 @@ export const systemFunctions: () => Registry = lazy(() => {
   addLargeObjectFunctions(library);
   addPrivilegeFunctions(library);
   addStatementFunctions(library);
+  addStatisticsFunctions(library);
   addTableFunctions(library);
+  addXmlFunctions(library);
   return library.registry;
 });
 
@@ -95,11 +100,12 @@ function objectsOf(version: number): BuiltinObjects<SystemTable> {
   for (
     const tables of [
       CATALOGS,
-      OPERATOR_CATALOGS,
+      { ...OPERATOR_CATALOGS, ...CLASS_CATALOGS },
       ACCESS_CATALOGS,
       { ...TEXT_SEARCH_CATALOGS, pg_init_privs: INITIAL_PRIVILEGES, ...EMPTY_CATALOGS },
       SYSTEM_VIEWS,
       INFORMATION_VIEWS,
+      USAGE_VIEWS,
       SERVER_CATALOGS,
       LARGE_OBJECT_CATALOGS,
       STATISTICS_VIEWS,
@@ -120,7 +126,9 @@ function objectsOf(version: number): BuiltinObjects<SystemTable> {
         kind: table.oid ? "table" : "view",
         oid,
         name,
-        schema: tables === INFORMATION_VIEWS ? INFORMATION_SCHEMA : PG_CATALOG,
+        schema: tables === INFORMATION_VIEWS || tables === USAGE_VIEWS
+          ? INFORMATION_SCHEMA
+          : PG_CATALOG,
         parent: 0,
         get columns() {
           return columns();

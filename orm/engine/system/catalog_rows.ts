@@ -71,6 +71,11 @@ const CATALOG_NAMES: Record<string, string> = {
   rule: "rewrite",
   "statistics object": "statistic_ext",
   "event trigger": "event_trigger",
+  "foreign-data wrapper": "foreign_data_wrapper",
+  server: "foreign_server",
+  "operator class": "opclass",
+  "operator family": "opfamily",
+  "system privileges": "init_privs",
   "text search configuration": "ts_config",
   "text search dictionary": "ts_dict",
 };
@@ -248,8 +253,12 @@ function physical(type: t.Type): SystemRow {
 }
 
 export function attributeRows(backend: SystemContext, relation: Relation): SystemRow[] {
+  // In a catalog, the columns before the first of varying length are never NULL.
+  let isFixedPart = relation.kind === "table" &&
+    backend.catalog.builtins.definitions.has(relation.oid);
   return columnsOf(backend, relation).map((column, i) => {
     const type = backend.catalog.type(column.type);
+    isFixedPart &&= type.length > 0;
     return {
       ...physical(type),
       relid: relation.oid,
@@ -265,7 +274,7 @@ export function attributeRows(backend: SystemContext, relation: Relation): Syste
       ...column.storage && { storage: column.storage === "extended" ? "x" : column.storage[0] },
       cacheoff: -1,
       ndims: type.element && 1,
-      notnull: column.notNull,
+      notnull: column.notNull || isFixedPart,
       hasdef: column.default !== undefined,
       identity: column.identity && (column.identity === "always" ? "a" : "d"),
       generated: column.generated ? "s" : "",
@@ -418,7 +427,10 @@ export function indexRow(backend: SystemContext, index: Index): SystemRow {
       ...index.include,
     ]),
     collation: keys.map(({ type }) => physical(type).collation),
-    class: operatorClassesOf(backend, index).map(operatorClassOid),
+    class: operatorClassesOf(backend, index).map((name) =>
+      backend.catalog.named(name).find(({ kind }) => kind === "operator class")?.oid ??
+        operatorClassOid(name)
+    ),
     option: index.keys.map((key) => Number(key.descending) + 2 * Number(key.nullsFirst)),
     exprs: nodeTree((pretty) =>
       keys.filter(({ kind }) => kind !== "slot").map((key) => printExpr(key, backend, pretty)).join(
@@ -529,6 +541,48 @@ export function triggerRow(backend: CatalogContext, one: Trigger): SystemRow {
     newtable: one.transitions?.new,
     attr: numbered(one.columns),
   };
+}
+
+/** The OIDs of PostgreSQL's trigger functions for a deleted key. Those for an updated one follow them. */
+const ACTION_FUNCTIONS = {
+  cascade: 1646,
+  restrict: 1648,
+  "set null": 1650,
+  "set default": 1652,
+  "no action": 1654,
+};
+const CHECK_FUNCTION = 1644;
+
+/** The four triggers by which PostgreSQL enforces a foreign key. They are only listed. */
+export function keyTriggerRows({ catalog }: CatalogContext, key: Constraint): SystemRow[] {
+  if (key.type !== "foreign") return [];
+  const triggers = [
+    { event: EVENT_BITS.delete, action: key.onDelete, foid: ACTION_FUNCTIONS[key.onDelete] },
+    { event: EVENT_BITS.update, action: key.onUpdate, foid: ACTION_FUNCTIONS[key.onUpdate] + 1 },
+    { event: EVENT_BITS.insert, foid: CHECK_FUNCTION },
+    { event: EVENT_BITS.update, foid: CHECK_FUNCTION + 1 },
+  ];
+  return triggers.map(({ event, action, foid }, i) => {
+    const [relid, constrrelid] = action ? [key.target, key.parent] : [key.parent, key.target];
+    const oid = memberOid(key.oid, i);
+    const mayWait = !action || action === "no action";
+    return {
+      oid,
+      name: `RI_ConstraintTrigger_${action ? "a" : "c"}_${oid}`,
+      relid,
+      foid,
+      type: event + 1,
+      enabled: catalog.get(relid).skipsForeignKeys ? "D" : "O",
+      isinternal: true,
+      constrrelid,
+      constrindid: key.index,
+      constraint: key.oid,
+      deferrable: key.deferrable && mayWait,
+      initdeferred: key.deferred && mayWait,
+      attr: [],
+      args: new Uint8Array(),
+    };
+  });
 }
 
 export function dependencyRows({ catalog }: CatalogContext, object: CatalogObject): SystemRow[] {

@@ -15,6 +15,8 @@ export interface SystemContext extends CommandContext {
 }
 
 interface SystemCluster {
+  /** When the engine was opened. */
+  readonly startMicros: number;
   /** The `system_identifier` of `pg_control_system()`. */
   readonly identifier: number;
   readonly databases: ReadonlyMap<

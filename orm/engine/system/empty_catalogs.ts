@@ -6,16 +6,11 @@ function catalog(oid: number, prefix: string, columns: string): SystemTable {
 
 /** Catalogs of objects that cannot be created here. Tools join them all the same. */
 export const EMPTY_CATALOGS: Record<string, SystemTable> = {
-  pg_amop: catalog(2602, "amop", "oid,family,lefttype,righttype:oid strategy:int2 opr:oid"),
-  pg_amproc: catalog(2603, "amproc", "oid,family,lefttype,righttype:oid num:int2"),
-
   pg_conversion: catalog(
     2607,
     "con",
     "oid:oid name:name namespace,owner:oid forencoding,toencoding:int4 proc:regproc default:bool",
   ),
-
-  pg_opfamily: catalog(2753, "opf", "oid,method:oid name:name namespace,owner:oid"),
 
   pg_seclabel: catalog(3596, "", "objoid,classoid:oid objsubid:int4 provider,label"),
 

@@ -1,5 +1,6 @@
-// PostgreSQL 15, chapter 37. Only objects that users have created are listed.
+// PostgreSQL 15, chapter 37. Except in `tables`, only objects that users have created are listed.
 import { type Acl, aclOf, EVERYBODY, ownerOf, withGrant } from "../catalog/acl.ts";
+import { userCollation } from "../catalog/collations.ts";
 import type { CatalogContext } from "../catalog/context.ts";
 import {
   type CatalogObject,
@@ -9,13 +10,20 @@ import {
   isTable,
   liveColumns,
   type Table,
+  type Trigger,
 } from "../catalog/objects.ts";
 import { updatableColumns, updateObstacle } from "../commands/views.ts";
-import { checkExpression, defaultDefinition, triggerAction } from "../deparser/definitions.ts";
+import {
+  checkExpression,
+  defaultDefinition,
+  triggerAction,
+  triggerDefinition,
+} from "../deparser/definitions.ts";
 import { viewDefinition } from "../deparser/stored.ts";
 import { indexAccess } from "../executor/indexes.ts";
 import type { Library } from "../functions/library.ts";
 import { baseType } from "../plan/expr.ts";
+import type { TriggerEvent } from "../syntax/statement_ast.ts";
 import * as t from "../types/mod.ts";
 import { explodeAcl } from "./acl_text.ts";
 import { definer } from "./catalog_functions.ts";
@@ -37,16 +45,27 @@ const BINARY_PRECISIONS: Record<string, number> = {
   float8: 53,
 };
 
-function yesOrNo(value: unknown): string {
+export function yesOrNo(value: unknown): string {
   return value ? "YES" : "NO";
 }
 
 /** The three columns that identify an object. */
-function path(noun: string): string {
+export function path(noun: string): string {
   return `${noun}_catalog,${noun}_schema,${noun}_name:name`;
 }
 
-function identify(
+/** The columns that describe a type, in the order that most views have. */
+export const TYPE_COLUMNS = `data_type:varchar character_maximum_length,character_octet_length:int4
+  ${path("character_set")} ${
+  path("collation")
+} numeric_precision,numeric_precision_radix,numeric_scale,
+  datetime_precision:int4 interval_type:varchar interval_precision:int4`;
+/** The columns that follow those, which mostly concern features that PostgreSQL lacks. */
+export const UDT_COLUMNS = `${path("udt")} ${
+  path("scope")
+} maximum_cardinality:int4 dtd_identifier:name`;
+
+export function identify(
   { catalog, database }: SystemContext,
   noun: string,
   object: CatalogObject | undefined,
@@ -73,7 +92,7 @@ function accessible(
   );
 }
 
-function tablesAndViews(backend: CatalogContext, among = backend.catalog.objects): Table[] {
+export function tablesAndViews(backend: CatalogContext, among = backend.catalog.objects): Table[] {
   return accessible(backend, among).filter(isTable).filter(({ kind }) =>
     kind === "table" || kind === "view"
   );
@@ -89,6 +108,8 @@ function grantsView(noun: "table" | "routine", ofColumns = false): SystemTable {
       ...identify(backend, noun, object),
       grantor: shared.roleName(grantor),
       grantee: grantee === EVERYBODY ? "PUBLIC" : shared.roleName(grantee),
+      ...identify(backend, "specific", object, `${object.name}_${object.oid}`),
+      with_hierarchy: yesOrNo(privilege_type === "SELECT"),
       privilege_type,
       is_grantable: yesOrNo(grantable || grantee === ownerOf(catalog, object)),
     }));
@@ -105,9 +126,14 @@ function grantsView(noun: "table" | "routine", ofColumns = false): SystemTable {
       ).map((row) => ({ ...row, column_name: name }))
     );
   return {
-    columns: `grantor,grantee:name ${path(noun)}${
-      ofColumns ? " column_name:name" : ""
-    } privilege_type,is_grantable:varchar`,
+    columns: [
+      "grantor,grantee:name",
+      noun === "routine" ? path("specific") : [],
+      path(noun),
+      ofColumns ? "column_name:name" : [],
+      "privilege_type,is_grantable:varchar",
+      noun === "table" && !ofColumns ? "with_hierarchy:varchar" : [],
+    ].flat().join(" "),
     rows: (backend) =>
       (noun === "table" ? tablesAndViews(backend) : backend.catalog.objects.filter(isRoutine))
         .flatMap((one) =>
@@ -119,10 +145,15 @@ function grantsView(noun: "table" | "routine", ofColumns = false): SystemTable {
 }
 
 export function isUpdatable(backend: SystemContext, table: Table): boolean {
-  return table.query ? !updateObstacle(backend, table) : !table.foreign;
+  return table.query ? !updateObstacle(backend, table) : table.kind !== "view" && !table.foreign;
 }
 
-function typeFacts(backend: SystemContext, oid: number, typmod = -1): SystemRow {
+function intervalFields({ names }: CatalogContext, typmod: number): string | null {
+  return names.printType(t.interval, typmod).slice("interval".length).replace(/^\(\d\)/, "").trim()
+    .toUpperCase() || null;
+}
+
+export function typeFacts(backend: SystemContext, oid: number, typmod = -1): SystemRow {
   const type = baseType(backend.catalog.type(oid));
   const owner = backend.catalog.typeOwner(type.oid);
   const [first, second] =
@@ -136,6 +167,7 @@ function typeFacts(backend: SystemContext, oid: number, typmod = -1): SystemRow 
     ...(type.category === "S" && type !== t.name &&
       { character_octet_length: first ? 4 * first : 2 ** 30 }),
     ...("DT".includes(type.category) && { datetime_precision: type === t.date ? 0 : first ?? 6 }),
+    interval_type: type === t.interval ? intervalFields(backend, typmod) : null,
     ...(type === t.numeric &&
       { numeric_precision: first, numeric_precision_radix: 10, numeric_scale: second }),
     ...(bits &&
@@ -157,7 +189,9 @@ function columnRow(backend: SystemContext, table: Table, index: number): SystemR
     column_name: name,
     ordinal_position: index + 1,
     is_nullable: yesOrNo(!notNull),
-    collation_name: collation,
+    ...collation &&
+      identify(backend, "collation", userCollation(backend.catalog, collation), collation),
+    is_self_referencing: "NO",
     [generated ? "generation_expression" : "column_default"]: defaultDefinition(
       backend,
       table,
@@ -191,7 +225,7 @@ const withReferrers: Finder = (catalog, name) =>
   ]);
 
 /** A view with any number of rows for each constraint of a table. */
-function constraintView(
+export function constraintView(
   columns: string,
   rows: (one: Constraint, table: Table, backend: SystemContext) => SystemRow[],
 ): SystemTable {
@@ -215,6 +249,38 @@ function constraintView(
               ...row,
             }))
           ),
+  };
+}
+
+function hasInsteadTrigger({ catalog }: CatalogContext, view: Table, event: TriggerEvent): string {
+  return yesOrNo(
+    catalog.children(view.oid, "trigger").some(({ timing, events }) =>
+      timing === "instead of" && events.includes(event)
+    ),
+  );
+}
+
+/** The place of a trigger among those that fire at the same point, which is by name. */
+function firingOrder({ catalog }: CatalogContext, one: Trigger, event: TriggerEvent): number {
+  return catalog.children(one.parent, "trigger").filter(({ name, timing, forEachRow, events }) =>
+    name <= one.name && timing === one.timing && forEachRow === one.forEachRow &&
+    events.includes(event)
+  ).length;
+}
+
+function tableRow(backend: SystemContext, table: Table): SystemRow {
+  const isTemporary = backend.catalog.isTemporary(table);
+  return {
+    ...identify(backend, "table", table),
+    table_type: table.kind === "view"
+      ? "VIEW"
+      : isTemporary
+      ? "LOCAL TEMPORARY"
+      : table.foreign
+      ? "FOREIGN"
+      : "BASE TABLE",
+    is_insertable_into: yesOrNo(isUpdatable(backend, table)),
+    is_typed: "NO",
   };
 }
 
@@ -266,10 +332,7 @@ export function addInformationFunctions(library: Library): void {
   }
   define(
     "_pg_interval_type(oid, int4) -> text",
-    ({ names }, oid, typmod) =>
-      oid === t.interval.oid &&
-        names.printType(t.interval, typmod).slice("interval".length).replace(/^\(\d\)/, "").trim()
-          .toUpperCase() || null,
+    (backend, oid, typmod) => oid === t.interval.oid ? intervalFields(backend, typmod) : null,
   );
 }
 
@@ -288,26 +351,20 @@ export const INFORMATION_VIEWS: Record<string, SystemTable> = {
       })),
   },
   domains: {
-    columns: `${
-      path("domain")
-    } data_type:varchar character_maximum_length,numeric_precision,numeric_scale:int4 domain_default:varchar ${
-      path("udt")
-    }`,
+    columns: `${path("domain")} ${TYPE_COLUMNS} domain_default:varchar ${UDT_COLUMNS}`,
     rows: (backend) =>
       backend.catalog.ofKind("domain").map((one) => ({
         ...typeFacts(backend, one.oid, one.value.typmod),
+        dtd_identifier: "1",
         domain_default: defaultDefinition(backend, one),
       })),
   },
   parameters: {
-    columns: `${
-      path("specific")
-    } ordinal_position:int4 parameter_mode:varchar parameter_name:name data_type:varchar ${
-      path("udt")
-    }`,
+    columns: `${path("specific")} ordinal_position:int4 parameter_mode,is_result,as_locator:varchar
+      parameter_name:name ${TYPE_COLUMNS} ${UDT_COLUMNS} parameter_default:varchar`,
     rows: (backend) =>
       backend.catalog.objects.filter(isRoutine).flatMap((one) =>
-        one.parameters.map(({ name, mode, type }, i) => ({
+        one.parameters.map(({ name, mode, type, default: initial }, i) => ({
           ...identify(backend, "specific", one, `${one.name}_${one.oid}`),
           ...typeFacts(backend, type),
           ordinal_position: i + 1,
@@ -317,6 +374,15 @@ export const INFORMATION_VIEWS: Record<string, SystemTable> = {
             ? "OUT"
             : mode.toUpperCase(),
           parameter_name: name || null,
+          is_result: "NO",
+          as_locator: "NO",
+          dtd_identifier: String(i + 1),
+          parameter_default: initial &&
+            defaultDefinition(backend, {
+              ...one,
+              kind: "domain",
+              value: { name, type, typmod: -1, default: initial },
+            }),
         }))
       ),
   },
@@ -332,7 +398,9 @@ export const INFORMATION_VIEWS: Record<string, SystemTable> = {
       ),
   },
   schemata: {
-    columns: "catalog_name,schema_name,schema_owner:name",
+    columns: `catalog_name,schema_name,schema_owner:name ${
+      path("default_character_set")
+    } sql_path:varchar`,
     rows: (backend) =>
       accessible(backend, allOfKind(backend, "schema")).map((
         schema,
@@ -343,29 +411,29 @@ export const INFORMATION_VIEWS: Record<string, SystemTable> = {
       })),
   },
   tables: {
-    columns: `${path("table")} table_type,is_insertable_into:varchar`,
+    columns: `${
+      path("table")
+    } table_type:varchar self_referencing_column_name:name reference_generation:varchar
+      ${path("user_defined_type")} is_insertable_into,is_typed,commit_action:varchar`,
     keys: { table_name: withName },
     rowsOf: (backend, object) =>
-      tablesAndViews(backend, [object]).map((table) => ({
-        ...identify(backend, "table", table),
-        table_type: table.query
-          ? "VIEW"
-          : backend.catalog.isTemporary(table)
-          ? "LOCAL TEMPORARY"
-          : table.foreign
-          ? "FOREIGN"
-          : "BASE TABLE",
-        is_insertable_into: yesOrNo(isUpdatable(backend, table)),
-      })),
+      tablesAndViews(backend, [object]).map((table) => tableRow(backend, table)),
+    builtinRows: (backend) =>
+      backend.catalog.builtins.all.filter(isTable).map((table) => tableRow(backend, table)),
   },
   views: {
-    columns: `${path("table")} view_definition,check_option,is_updatable:varchar`,
+    columns: `${path("table")} view_definition,check_option,is_updatable,is_insertable_into,
+      is_trigger_updatable,is_trigger_deletable,is_trigger_insertable_into:varchar`,
     rows: (backend) =>
       backend.catalog.ofKind("view").map((view) => ({
         ...identify(backend, "table", view),
         view_definition: viewDefinition(backend, view),
         check_option: view.options?.check_option?.toUpperCase() ?? "NONE",
         is_updatable: yesOrNo(isUpdatable(backend, view)),
+        is_insertable_into: yesOrNo(isUpdatable(backend, view)),
+        is_trigger_updatable: hasInsteadTrigger(backend, view, "update"),
+        is_trigger_deletable: hasInsteadTrigger(backend, view, "delete"),
+        is_trigger_insertable_into: hasInsteadTrigger(backend, view, "insert"),
       })),
   },
   columns: {
@@ -373,10 +441,12 @@ export const INFORMATION_VIEWS: Record<string, SystemTable> = {
       path("table"),
       `column_name:name ordinal_position:int4 column_default,is_nullable,data_type:varchar
       character_maximum_length,character_octet_length,numeric_precision,numeric_precision_radix,numeric_scale,
-      datetime_precision:int4 character_set_name,collation_name:name`,
+      datetime_precision:int4 interval_type:varchar interval_precision:int4`,
+      path("character_set"),
+      path("collation"),
       path("domain"),
-      path("udt"),
-      `dtd_identifier:name is_identity,identity_generation,identity_start,identity_increment,
+      UDT_COLUMNS,
+      `is_self_referencing,is_identity,identity_generation,identity_start,identity_increment,
       identity_maximum,identity_minimum,identity_cycle,is_generated,generation_expression,
       is_updatable:varchar`,
     ].join(" "),
@@ -387,13 +457,17 @@ export const INFORMATION_VIEWS: Record<string, SystemTable> = {
       ),
   },
   table_constraints: constraintView(
-    `${path("table")} constraint_type,is_deferrable,initially_deferred:varchar`,
-    (
-      one,
-    ) => [{
+    `${
+      path("table")
+    } constraint_type,is_deferrable,initially_deferred,enforced,nulls_distinct:varchar`,
+    (one, _, { catalog }) => [{
       constraint_type: CONSTRAINT_TYPES[one.type],
       is_deferrable: yesOrNo(one.deferrable),
       initially_deferred: yesOrNo(one.deferred),
+      enforced: "YES",
+      nulls_distinct: one.type === "unique"
+        ? yesOrNo(!catalog.get<Index>(one.index).nullsNotDistinct)
+        : null,
     }],
   ),
   check_constraints: constraintView(
@@ -477,7 +551,9 @@ export const INFORMATION_VIEWS: Record<string, SystemTable> = {
     columns: `${
       path("trigger")
     } event_manipulation:varchar event_object_catalog,event_object_schema,event_object_table:name
-      action_statement,action_orientation,action_timing:varchar`,
+      action_order:int4 action_condition,action_statement,action_orientation,action_timing:varchar
+      action_reference_old_table,action_reference_new_table,action_reference_old_row,
+      action_reference_new_row:name created:timestamptz`,
     rows: (backend) =>
       backend.catalog.ofKind("trigger").flatMap((one) =>
         one.events.map((event) => ({
@@ -485,6 +561,12 @@ export const INFORMATION_VIEWS: Record<string, SystemTable> = {
           ...identify(backend, "event_object", one),
           event_manipulation: event.toUpperCase(),
           event_object_table: backend.catalog.get(one.parent).name,
+          action_order: firingOrder(backend, one, event),
+          action_condition: / WHEN \((.+)\) EXECUTE FUNCTION/s.exec(
+            triggerDefinition(backend, one, false),
+          )?.[1],
+          action_reference_old_table: one.transitions?.old,
+          action_reference_new_table: one.transitions?.new,
           action_orientation: one.forEachRow ? "ROW" : "STATEMENT",
           action_statement: triggerAction(backend, one),
           action_timing: one.timing.toUpperCase(),

@@ -112,12 +112,14 @@ export function addInspectionFunctions(library: Library): void {
   for (
     const kind of [
       "conversion",
-      "opclass",
-      "opfamily",
       "ts_parser",
       "ts_template",
     ]
   ) define(`pg_${kind}_is_visible(oid) -> bool`, () => true);
+  define("pg_opclass_is_visible|pg_opfamily_is_visible(oid) -> bool", ({ catalog, names }, oid) => {
+    const own = catalog.find(oid);
+    return !own?.kind.startsWith("operator ") || names.isVisible(own);
+  });
   define("pg_relation_is_updatable(regclass, bool) -> int4", updatableEvents);
   define("pg_index_column_has_property(regclass, int4, text) -> bool", indexColumnProperty);
   define("pg_trigger_depth() -> int4", ({ triggerDepth }) => triggerDepth);

@@ -22,6 +22,7 @@ import { builtinRoutines } from "./builtin_entries.ts";
 import * as rows from "./catalog_rows.ts";
 import type { SystemContext } from "./context.ts";
 import { inheritsRows, partitionedRows } from "./hierarchy.ts";
+import { classDependencies, classRows, ownClass } from "./operator_classes.ts";
 import {
   nodeTree,
   partsOf,
@@ -168,14 +169,16 @@ export const CATALOGS: Record<string, SystemTable> = {
     prefix: "opc",
     columns: "oid,method:oid name:name namespace,owner,family,intype:oid default:bool keytype:oid",
     rows: (backend) =>
-      rows.operatorClasses(backend).map((name) => ({
+      rows.operatorClasses(backend).filter((name) => !ownClass(backend, name)).map((
+        name,
+      ): SystemRow => ({
         oid: rows.operatorClassOid(name),
         name,
         method: INDEX_METHODS.get("btree"),
         namespace: PG_CATALOG,
         owner: BOOTSTRAP_ROLE,
         default: !/_pat|_trgm/.test(name),
-      })),
+      })).concat(classRows(backend)),
   },
   pg_sequence: {
     oid: 2224,
@@ -229,7 +232,10 @@ export const CATALOGS: Record<string, SystemTable> = {
       constrrelid,constrindid,constraint:oid deferrable,initdeferred:bool nargs:int2 attr:int2vector
       args:bytea qual oldtable,newtable:name`,
     rows: (backend) =>
-      backend.catalog.ofKind("trigger").map((one) => rows.triggerRow(backend, one)),
+      backend.catalog.ofKind("trigger").map((one) => rows.triggerRow(backend, one)).concat(
+        backend.catalog.ofKind("constraint").flatMap((one) => rows.keyTriggerRows(backend, one)),
+      ),
+    cachedBy: "definitions",
   },
   pg_rewrite: {
     oid: rows.PG_REWRITE,
@@ -244,6 +250,7 @@ export const CATALOGS: Record<string, SystemTable> = {
     rows: (backend) =>
       backend.catalog.objects.flatMap((one) => rows.dependencyRows(backend, one)).concat(
         rows.memberRows(backend),
+        classDependencies(backend),
       ),
   },
   pg_description: {

@@ -1,17 +1,36 @@
 // PostgreSQL 15, table 9.67.
-import { ACL_CLASSES, aclClassOf, defaultAcl, privilegeLetter } from "../catalog/acl.ts";
+import {
+  ACL_CLASSES,
+  aclClassOf,
+  defaultAcl,
+  functionKey,
+  namedPrivileges,
+  privilegeLetter,
+  systemPrivileges,
+} from "../catalog/acl.ts";
 import { aclitem } from "../catalog/builtin_types.ts";
 import { wrongKind } from "../catalog/find_table.ts";
 import { columnIndex } from "../catalog/names.ts";
-import { type CatalogObject, isTable, liveColumns, PG_CATALOG } from "../catalog/objects.ts";
+import {
+  type CatalogObject,
+  inputsOf,
+  isRoutine,
+  isTable,
+  liveColumns,
+  PG_CATALOG,
+} from "../catalog/objects.ts";
 import type { Rights } from "../catalog/rights.ts";
+import { findObject } from "../commands/catalog_changes.ts";
 import { granteeOf } from "../commands/roles.ts";
 import { type Library, STABLE } from "../functions/library.ts";
 import { SqlError } from "../sql_error.ts";
 import type { AclClass } from "../syntax/access_ast.ts";
 import * as t from "../types/mod.ts";
+import { DEFAULT_TABLESPACE } from "./access_catalogs.ts";
 import { aclTexts, explodeAcl, parseAclItem } from "./acl_text.ts";
+import { findBuiltin } from "./builtin_entries.ts";
 import { definer } from "./catalog_functions.ts";
+import { LANGUAGES } from "./catalog_rows.ts";
 import type { SystemContext } from "./context.ts";
 
 /** A name or an OID. */
@@ -38,10 +57,23 @@ function unrecognized(privilege: string): SqlError {
 }
 
 function objectOf(
-  { names, catalog, objectNames }: SystemContext,
-  kind: Exclude<AclClass, "language">,
+  backend: SystemContext,
+  kind: AclClass,
   key: Key,
 ): CatalogObject | undefined {
+  const { names, catalog, objectNames } = backend;
+  if (kind === "language" || kind === "tablespace") {
+    const oids = Object.entries(
+      kind === "language" ? LANGUAGES : { pg_default: DEFAULT_TABLESPACE },
+    );
+    const name = typeof key === "string" ? key : oids.find(([, oid]) => oid === key)?.[0];
+    return name === undefined ? name : namedPrivileges(catalog, kind, name);
+  }
+  if (kind === "foreign-data wrapper" || kind === "server") {
+    return typeof key === "string"
+      ? findObject(backend, { kind, name: { name: key } })
+      : catalog.find(key);
+  }
   if (kind === "database") {
     return typeof key === "string" ? names.shared.database(key) : names.shared.findDatabase(key);
   }
@@ -50,6 +82,11 @@ function objectOf(
     : kind === "schema"
     ? names.schema(key)
     : objectNames.parse(NAME_TYPES[kind], key);
+  const builtin = kind === "function" && !catalog.find(oid) && findBuiltin(backend, oid);
+  if (builtin && isRoutine(builtin)) {
+    const args = inputsOf(builtin).map(({ type }) => catalog.type(type));
+    return systemPrivileges(catalog, kind, functionKey({ name: builtin.name, args }));
+  }
   if (kind !== "type") return catalog.find(oid);
   const object = catalog.typeOwner(oid);
   // Built-in and row types are as open as the schema pg_catalog.
@@ -58,7 +95,7 @@ function objectOf(
     : catalog.findType(oid) && catalog.find(PG_CATALOG);
 }
 
-function inquiry(kind: Exclude<AclClass, "language">): Inquiry {
+function inquiry(kind: AclClass): Inquiry {
   return (backend, rights, [key, column], privilege, option) => {
     const [object, letter] = [objectOf(backend, kind, key!), privilegeLetter(privilege)];
     if (!letter || !ACL_CLASSES[kind].all.includes(letter)) throw unrecognized(privilege);
@@ -108,8 +145,21 @@ function addInquiry(library: Library, name: string, targets: string[], inquire: 
 export function addPrivilegeFunctions(library: Library): void {
   library.registry.addCast({ source: aclitem, target: t.text, context: "implicit" });
   const keys = ["text", "oid"];
-  for (const kind of ["table", "sequence", "function", "type", "schema", "database"] as const) {
-    addInquiry(library, `has_${kind}_privilege`, keys, inquiry(kind));
+  for (
+    const kind of [
+      "table",
+      "sequence",
+      "function",
+      "type",
+      "schema",
+      "database",
+      "language",
+      "tablespace",
+      "foreign-data wrapper",
+      "server",
+    ] as const
+  ) {
+    addInquiry(library, `has_${kind.replace(/\W/g, "_")}_privilege`, keys, inquiry(kind));
   }
   addInquiry(library, "has_any_column_privilege", keys, inquiry("column"));
   addInquiry(
@@ -136,7 +186,7 @@ export function addPrivilegeFunctions(library: Library): void {
   );
   definer(library)("acldefault(char, oid) -> text[]", (backend, code, owner) => {
     const kind = (Object.keys(ACL_CLASSES) as AclClass[]).find((one) =>
-      ACL_CLASSES[one].code.replace("S", "s") === code
+      (one === "sequence" ? "s" : ACL_CLASSES[one].code) === code
     );
     return new t.SqlArray(aclTexts(backend, kind ? defaultAcl(kind, owner) : [])!);
   });

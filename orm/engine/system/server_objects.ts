@@ -1,11 +1,14 @@
 // Catalogs and functions about the server, its connections and its foreign tables.
 import { BOOTSTRAP_ROLE } from "../catalog/acl.ts";
 import type { CatalogContext } from "../catalog/context.ts";
+import { optionTexts } from "../deparser/text.ts";
 import { type Library, VOLATILE } from "../functions/library.ts";
+import { UNIX_EPOCH } from "../types/calendar.ts";
 import * as t from "../types/mod.ts";
 import { definer } from "./catalog_functions.ts";
+import { named } from "./catalog_rows.ts";
 import type { SystemContext } from "./context.ts";
-import type { SystemTable } from "./system_table.ts";
+import type { SystemRow, SystemTable } from "./system_table.ts";
 
 /** Each built-in server has a wrapper with the same name and OID. */
 const SERVERS: Record<string, number> = { files: 13020, host: 13021 };
@@ -14,13 +17,22 @@ function foreignTables({ catalog }: CatalogContext) {
   return catalog.ofKind("table").flatMap(({ oid, foreign }) => foreign ? { oid, ...foreign } : []);
 }
 
-/** Only those in use, so that the dump of any other database does not name them. */
-function servers(backend: CatalogContext) {
-  const names = new Set(foreignTables(backend).map(({ server }) => server));
-  return Array.from(
-    names,
-    (name) => ({ name, oid: SERVERS[name], fdw: SERVERS[name], owner: BOOTSTRAP_ROLE }),
+/** The built-in ones only while in use, so that the dump of any other database does not name them. */
+function servers(backend: CatalogContext, kind: "server" | "foreign-data wrapper"): SystemRow[] {
+  const used = new Set(
+    foreignTables(backend).flatMap(({ server, declared }) => declared ? [] : server),
   );
+  return [
+    ...Array.from(
+      used,
+      (name) => ({ name, oid: SERVERS[name], fdw: SERVERS[name], owner: BOOTSTRAP_ROLE }),
+    ),
+    ...backend.catalog.ofKind(kind).map((one) => ({
+      ...named(backend, one),
+      options: optionTexts(one.options),
+      ...one.kind === "server" && { fdw: one.wrapper, type: one.type, version: one.version },
+    })),
+  ];
 }
 
 export const SERVER_CATALOGS: Record<string, SystemTable> = {
@@ -28,23 +40,23 @@ export const SERVER_CATALOGS: Record<string, SystemTable> = {
     oid: 2328,
     prefix: "fdw",
     columns: "oid:oid name:name owner,handler,validator:oid acl:text[] options:text[]",
-    rows: servers,
+    rows: (backend) => servers(backend, "foreign-data wrapper"),
   },
   pg_foreign_server: {
     oid: 1417,
     prefix: "srv",
     columns: "oid:oid name:name owner,fdw:oid type,version acl:text[] options:text[]",
-    rows: servers,
+    rows: (backend) => servers(backend, "server"),
   },
   pg_foreign_table: {
     oid: 3118,
     prefix: "ft",
     columns: "relid,server:oid options:text[]",
     rows: (backend) =>
-      foreignTables(backend).map(({ oid, server, options }) => ({
+      foreignTables(backend).map(({ oid, server, options, declared }) => ({
         relid: oid,
-        server: SERVERS[server],
-        options: Object.entries(options).map((pair) => pair.join("=")),
+        server: declared?.server ?? SERVERS[server],
+        options: optionTexts(declared?.options ?? options),
       })),
   },
   pg_user_mappings: {
@@ -61,6 +73,12 @@ export const SERVER_CATALOGS: Record<string, SystemTable> = {
   },
 };
 
+function lsnText(position: number): string {
+  return [Math.floor(position / 2 ** 32), position % 2 ** 32].map((half) => half.toString(16)).join(
+    "/",
+  );
+}
+
 export function addServerFunctions(library: Library): void {
   const stable = definer(library);
   for (const side of ["client", "server"] as const) {
@@ -70,6 +88,18 @@ export function addServerFunctions(library: Library): void {
       (backend) => backend.client.link && t.inet.parse(backend.client.link[side].address, backend),
     );
   }
+  for (const name of ["pg_postmaster_start_time", "pg_conf_load_time"]) {
+    stable(`${name}() -> timestamptz`, ({ database }) => database.cluster.startMicros + UNIX_EPOCH);
+  }
+  // The position of the next row stands in for that of the log, as it grows with the writes too.
+  definer(library, VOLATILE)(
+    "pg_current_wal_lsn|pg_current_wal_insert_lsn|pg_current_wal_flush_lsn() -> pg_lsn",
+    (backend) => t.pgLsn.parse(lsnText(backend.database.next.position), backend),
+  );
+  stable("pg_last_wal_receive_lsn|pg_last_wal_replay_lsn() -> pg_lsn", () => null);
+  stable("pg_last_xact_replay_timestamp() -> timestamptz", () => null);
+  stable("pg_jit_available() -> bool", () => false);
+  stable("pg_notification_queue_usage() -> float8", () => 0);
   library.set(
     "pg_control_system() -> (system_identifier int8)",
     ({ context }) => () => [(context as SystemContext).database.cluster.identifier],

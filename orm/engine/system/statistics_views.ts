@@ -1,17 +1,110 @@
 // The views of PostgreSQL 15, section 28.2. Counters that the engine does not keep are NULL.
+import { liveColumns, type Table } from "../catalog/objects.ts";
+import { type Library, VOLATILE } from "../functions/library.ts";
+import { TableActivity } from "../state/database_state.ts";
 import { heapOf } from "../storage/versions.ts";
+import { UNIX_EPOCH } from "../types/calendar.ts";
+import type { Value } from "../types/mod.ts";
+import { definer } from "./catalog_functions.ts";
 import type { SystemContext } from "./context.ts";
 import { located } from "./pg_views.ts";
 import type { SystemRow, SystemTable } from "./system_table.ts";
 
+/** The most values that `pg_stats` lists for a column. */
+const STATISTICS_TARGET = 100;
+
+function storedTables({ catalog }: SystemContext): Table[] {
+  return [...catalog.ofKind("table"), ...catalog.ofKind("materialized view")];
+}
+
 function tableRows(backend: SystemContext): SystemRow[] {
-  const { catalog, transaction } = backend;
-  return [...catalog.ofKind("table"), ...catalog.ofKind("materialized view")].map((table) => ({
-    ...located(backend, table, "rel"),
-    relid: table.oid,
-    n_live_tup: transaction.latest(heapOf(table.oid))?.size ?? 0,
-    n_dead_tup: 0,
-  }));
+  return storedTables(backend).map((table) => {
+    const { inserted, updated, deleted, runs, latestMicros } = TableActivity.of(
+      backend.database,
+      table.oid,
+    );
+    return {
+      ...located(backend, table, "rel"),
+      relid: table.oid,
+      n_tup_ins: inserted,
+      n_tup_upd: updated,
+      n_tup_del: deleted,
+      n_live_tup: backend.transaction.latest(heapOf(table.oid))?.size ?? 0,
+      n_dead_tup: 0,
+      last_vacuum: latestMicros.VACUUM && latestMicros.VACUUM + UNIX_EPOCH,
+      last_analyze: latestMicros.ANALYZE && latestMicros.ANALYZE + UNIX_EPOCH,
+      vacuum_count: runs.VACUUM,
+      analyze_count: runs.ANALYZE,
+      autovacuum_count: 0,
+      autoanalyze_count: 0,
+    };
+  });
+}
+
+/** A row of `pg_stats`, from the planner's sample. */
+function columnStatistics(backend: SystemContext, table: Table, index: number): SystemRow {
+  const { name, type } = backend.catalog.field(table.columns[index]!);
+  const statistics = backend.database.statistics.of(backend, table);
+  const { distinct, values } = statistics.column(
+    index,
+    type,
+    backend.missingValues(table)[index] ?? null,
+  );
+  const present = values.filter(({ value }) => value !== null);
+  const share = present.reduce((sum, one) => sum + one.share, 0);
+  const count = distinct - Number(present.length < values.length);
+  const common = distinct > values.length
+    ? []
+    : present.filter((one) => one.share * statistics.rows > 1.5)
+      .sort((a, b) => b.share - a.share).slice(0, STATISTICS_TARGET);
+  const width = ({ value }: { value: Value }) =>
+    type.length > 0 ? type.length : 1 + type.format(value!, backend).length;
+  return {
+    ...located(backend, table, "table"),
+    attname: name,
+    inherited: false,
+    null_frac: Math.fround(
+      values.reduce((sum, one) => sum + (one.value === null ? one.share : 0), 0),
+    ),
+    avg_width: Math.trunc(present.reduce((sum, one) => sum + width(one) * one.share / share, 1e-6)),
+    // A negative number is a share of the rows.
+    n_distinct: Math.fround(
+      count > statistics.rows / 10 ? -count / statistics.rows : Math.round(count),
+    ),
+    ...common.length > 0 && {
+      most_common_vals: common.map(({ value }) => type.format(value!, backend)),
+      most_common_freqs: common.map((one) => Math.fround(one.share)),
+    },
+  };
+}
+
+/** Only the columns that the role may read, of tables that have been analyzed. */
+function columnRows(backend: SystemContext): SystemRow[] {
+  const { names: { rights }, database, transaction } = backend;
+  return storedTables(backend).filter((table) =>
+    database.activity.get(table.oid)?.runs.ANALYZE && transaction.latest(heapOf(table.oid)) &&
+    !rights.isRestricted(table)
+  ).flatMap((table) =>
+    liveColumns(table).filter((i) => rights.has(table, "select", i)).map((i) =>
+      columnStatistics(backend, table, i)
+    )
+  );
+}
+
+export function addStatisticsFunctions(library: Library): void {
+  const define = definer(library, VOLATILE);
+  define("pg_stat_clear_snapshot|pg_stat_force_next_flush() -> void", () => "");
+  define("pg_stat_reset() -> void", ({ names, database }) => {
+    names.rights.requireSuperuser("reset statistics");
+    database.activity.clear();
+    Object.assign(database.counts, { commits: 0, rollbacks: 0 });
+    return "";
+  });
+  define("pg_stat_reset_single_table_counters(oid) -> void", ({ names, database }, oid) => {
+    names.rights.requireSuperuser("reset statistics");
+    database.activity.delete(oid);
+    return "";
+  });
 }
 
 function indexRows(backend: SystemContext): SystemRow[] {
@@ -74,6 +167,31 @@ export const STATISTICS_VIEWS: Record<string, SystemTable> = {
       session_time,active_time,idle_in_transaction_time:float8 sessions,sessions_abandoned,
       sessions_fatal,sessions_killed:int8 stats_reset:timestamptz`,
     rows: databaseRows,
+  },
+  pg_stats: {
+    columns:
+      `schemaname,tablename,attname:name inherited:bool null_frac:float4 avg_width:int4 n_distinct:float4
+      most_common_vals:text[] most_common_freqs:float4[] histogram_bounds:text[] correlation:float4
+      most_common_elems:text[] most_common_elem_freqs,elem_count_histogram:float4[]`,
+    rows: columnRows,
+  },
+  pg_stat_user_functions: {
+    columns: "funcid:oid schemaname,funcname:name calls:int8 total_time,self_time:float8",
+  },
+  pg_stat_progress_vacuum: {
+    columns: `pid:int4 datid:oid datname:name relid:oid phase heap_blks_total,heap_blks_scanned,
+      heap_blks_vacuumed,index_vacuum_count,max_dead_tuples,num_dead_tuples:int8`,
+  },
+  pg_stat_progress_create_index: {
+    columns:
+      `pid:int4 datid:oid datname:name relid,index_relid:oid command,phase lockers_total,lockers_done,
+      current_locker_pid,blocks_total,blocks_done,tuples_total,tuples_done,partitions_total,partitions_done:int8`,
+  },
+  pg_stat_wal_receiver: {
+    columns:
+      `pid:int4 status receive_start_lsn:pg_lsn receive_start_tli:int4 written_lsn,flushed_lsn:pg_lsn
+      received_tli:int4 last_msg_send_time,last_msg_receipt_time:timestamptz latest_end_lsn:pg_lsn
+      latest_end_time:timestamptz slot_name,sender_host sender_port:int4 conninfo`,
   },
   pg_stat_replication: {
     columns: `pid:int4 usesysid:oid usename:name application_name client_addr:inet client_hostname

@@ -29,6 +29,7 @@ function toValue(value: t.Value | undefined, type: t.Type, isCatalog: boolean): 
 interface BuiltinRows {
   /** The extensions and range types that they were computed for. */
   provided: CatalogObject[];
+  database: string;
   rows: Row[];
   indexes: Map<t.Value, Row[]>[];
 }
@@ -86,13 +87,15 @@ class SystemRelation implements ComputedRelation {
   #builtins(): BuiltinRows {
     const { backend, backend: { catalog }, table } = this;
     const provided = [...catalog.ofKind("extension"), ...catalog.ofKind("range")];
+    // The rows of a view name the database.
+    const database = table.kind === "view" ? backend.database.config.database : "";
     const known = builtinRows.get(table);
     if (
-      known?.provided.length === provided.length &&
+      known?.provided.length === provided.length && known.database === database &&
       known.provided.every((one, i) => one === provided[i])
     ) return known;
     const rows = this.#computed(() => this.definition.builtinRows?.(backend));
-    builtinRows.set(table, { provided, rows, indexes: [] });
+    builtinRows.set(table, { provided, database, rows, indexes: [] });
     return builtinRows.get(table)!;
   }
 

@@ -13,7 +13,7 @@ type Texts = (string | null)[];
 /** The rows of a query as text, in which form the extension compares and passes on values. */
 function queryTexts(backend: SystemContext, sql: string): Texts[] {
   const { fields = [], rows } = backend.complete(
-    prepare(backend, parseStatements(sql), sql).runNested([]),
+    prepare(backend, parseStatements(sql, backend.version), sql).runNested([]),
   );
   return rows.map((row) =>
     row.map((value, i) => value === null ? null : fields[i]!.type.format(value, backend))

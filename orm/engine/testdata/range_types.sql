@@ -11,3 +11,4 @@ select typname, typtype from pg_type where typname in ('span', 'chapters') order
 drop type timerange;
 drop type span;
 select null::chapters;
+select during = '[09:00,12:00)', during < '[10:00,11:00)', timemultirange(during) <> '{}' from shifts order by during;

@@ -1,5 +1,6 @@
 /** Collations. One is carried by a variant of a string type that has the same OID and another order. */
 import { SqlError, unsupported } from "../sql_error.ts";
+import { arrayOf } from "./array.ts";
 import { CODE_POINT_ORDER, type Order } from "./locale.ts";
 import { bpchar, citext, lowerCase, name, text, trimBlanks, varchar } from "./text.ts";
 import type { Type } from "./type.ts";
@@ -12,6 +13,7 @@ export function isCollatable(type: Type): boolean {
 export function collated(type: Type, name: string, order: Order, explicit: boolean): Type {
   if (!isCollatable(type)) {
     if (order === CODE_POINT_ORDER) return type;
+    if (type.element && !type.base) return arrayOf(collated(type.element, name, order, explicit));
     throw unsupported(`a collation on type ${type.sqlName}`);
   }
   const { oid } = type.base ?? type;

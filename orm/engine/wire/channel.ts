@@ -24,6 +24,9 @@ const FIELD_CODES = {
 /** How much is read ahead of the current message, and written before waiting for the client. */
 export const BUFFER_BYTES = 64 * 1024;
 
+/** The size of PostgreSQL's buffer for output. */
+const HELD_BYTES = 8192;
+
 export function protocolViolation(message: string): SqlError {
   return new SqlError("08P01", message);
 }
@@ -114,6 +117,8 @@ export class Channel {
   /** How much of the first chunk has been taken. */
   #offset = 0;
   #buffered = 0;
+  /** Whether the output has a message that PostgreSQL sends at once. */
+  #isAwaited = false;
   /** A wait that was cancelled may still be among those that this wakes. */
   #change: PromiseWithResolvers<void> | undefined;
 
@@ -148,10 +153,10 @@ export class Channel {
     for (let more; (more = this.pending(maxBytes, typed));) await more;
   }
 
-  /** Nothing if the next message is complete; otherwise a promise after which it may be. */
-  pending(maxBytes: number, typed = true): Promise<void> | undefined {
+  /** Nothing if the next message is complete; otherwise a promise after which it may be. With `mayHold`, the results of a pipeline wait for Sync or Flush. */
+  pending(maxBytes: number, typed = true, mayHold = false): Promise<void> | undefined {
     for (let count; (count = this.#awaited(maxBytes, typed)) > 0;) {
-      this.flush();
+      if (!mayHold || this.#isAwaited || this.out.length > HELD_BYTES) this.flush();
       if (this.stream.writableNeedDrain) return this.#event();
       if (this.#buffered < count) {
         if (this.stream.isPaused()) this.stream.resume();
@@ -182,6 +187,7 @@ export class Channel {
       throw error;
     }
     this.out.end(start);
+    this.#isAwaited ||= type === "Z" || type === "E" || type === "N";
   }
 
   /** Sends an error or a notice. */
@@ -209,6 +215,7 @@ export class Channel {
 
   flush(): void {
     if (this.out.length === 0) return;
+    this.#isAwaited = false;
     // Unlike `Buffer.from()` on Deno, this takes a small buffer from a pool.
     const bytes = Buffer.allocUnsafe(this.out.length);
     bytes.set(this.out.take());

@@ -80,7 +80,9 @@ export class Connection {
     const { channel } = this;
     this.#ready();
     for (let skipping = false;;) {
-      for (let more; (more = channel.pending(this.options.limits.maxMessageBytes));) await more;
+      for (let more; (more = channel.pending(this.options.limits.maxMessageBytes, true, true));) {
+        await more;
+      }
       const message = channel.take(), { type } = message;
       if (type === "X") return;
       if (!"QPBDECSHFdcf".includes(type)) {

@@ -41,7 +41,8 @@ function plainText(value: t.Value, type: t.Type, context: t.CallContext): string
   return isTime ? schemaTime(value, type, context) : type.format(value, context);
 }
 
-function contentText(value: t.Value, type: t.Type, context: t.CallContext): string {
+/** A value as the content of an element. */
+export function contentText(value: t.Value, type: t.Type, context: t.CallContext): string {
   const text = plainText(value, type, context);
   return type === t.xml || type === t.bytea || type.element ? text : escapeText(text);
 }

@@ -1,0 +1,99 @@
+// Foreign-data wrappers and servers, and operator classes and families, which are hints.
+import type { CatalogObject, ForeignServer } from "../catalog/objects.ts";
+import { SqlError, unsupported } from "../sql_error.ts";
+import type { Of } from "../syntax/ast.ts";
+import type { ServerDefinition } from "../syntax/server_objects.ts";
+import { findObject, newPlace, placeFor, saveObject, skipping } from "./catalog_changes.ts";
+import { hasIndexMethod } from "./constraints.ts";
+import type { CommandContext } from "./context.ts";
+
+/** A server that a user has created. */
+export function findServer({ catalog }: CommandContext, name: string): ForeignServer | undefined {
+  return catalog.named(name).find((one) => one.kind === "server");
+}
+
+function createServer(backend: CommandContext, node: Of<ServerDefinition, "createServer">): void {
+  const { name, type, version, options } = node;
+  if (node.ifNotExists && findServer(backend, name)) {
+    return skipping(backend, "42710", `server "${name}" already exists`);
+  }
+  const wrapper = findObject(backend, {
+    kind: "foreign-data wrapper",
+    name: { name: node.wrapper },
+  });
+  backend.names.rights.require(wrapper, "usage");
+  saveObject(backend, {
+    kind: "server",
+    ...newPlace(backend, name),
+    wrapper: wrapper.oid,
+    type,
+    version,
+    options,
+  });
+}
+
+function createFamily(
+  backend: CommandContext,
+  { name, method }: Pick<Of<ServerDefinition, "createOperatorFamily">, "name" | "method">,
+): CatalogObject {
+  backend.names.rights.requireSuperuser("create an operator family");
+  if (!hasIndexMethod(backend, method)) throw unsupported(`access method "${method}"`);
+  return saveObject(backend, { kind: "operator family", ...placeFor(backend, name), method });
+}
+
+function createClass(
+  backend: CommandContext,
+  node: Of<ServerDefinition, "createOperatorClass">,
+): void {
+  const { names, objectNames } = backend;
+  const { method, isDefault } = node;
+  names.rights.requireSuperuser("create an operator class");
+  const type = names.type(node.type);
+  // PostgreSQL would then compare and sort the type by it, unless it is a domain.
+  if (isDefault && !type.base && (method === "btree" || method === "hash")) {
+    throw unsupported(`a default operator class for type ${type.sqlName}`);
+  }
+  const place = placeFor(backend, node.name);
+  const family = node.family
+    ? findObject(backend, { kind: "operator family", name: node.family })
+    : backend.catalog.named(place.name).find(({ kind, schema }) =>
+      kind === "operator family" && schema === place.schema
+    ) ??
+      createFamily(backend, node);
+  const members = node.members.map(({ kind, number, text }) => ({
+    kind,
+    number,
+    oid: objectNames!.parse(kind === "operator" ? "regoperator" : "regprocedure", text),
+  }));
+  saveObject(backend, {
+    kind: "operator class",
+    ...place,
+    method,
+    isDefault,
+    type: type.oid,
+    family: family.oid,
+    members,
+  });
+}
+
+export function defineServerObject(backend: CommandContext, node: ServerDefinition): void {
+  switch (node.kind) {
+    case "createWrapper":
+      backend.names.rights.requireSuperuser("create a foreign-data wrapper");
+      return void saveObject(backend, {
+        kind: "foreign-data wrapper",
+        ...newPlace(backend, node.name),
+        options: node.options,
+      });
+    case "createServer":
+      return createServer(backend, node);
+    case "createOperatorFamily":
+      return void createFamily(backend, node);
+    case "createOperatorClass":
+      return createClass(backend, node);
+    case "createLanguage":
+      // Dumps of old servers create PL/pgSQL.
+      if (node.name !== "plpgsql") throw unsupported(`language "${node.name}"`);
+      if (!node.replace) throw new SqlError("42710", `language "${node.name}" already exists`);
+  }
+}

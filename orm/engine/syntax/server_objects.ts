@@ -1,0 +1,111 @@
+// Foreign-data wrappers and servers, operator classes and families, and CREATE LANGUAGE.
+import { SqlError } from "../sql_error.ts";
+import type { Name, Optional, TypeName } from "./ast.ts";
+import {
+  identifier,
+  label,
+  operatorReference,
+  type Parser,
+  qualifiedName,
+  signedNumber,
+  stringLiteral,
+} from "./parser.ts";
+import { typeName } from "./type_names.ts";
+
+/** An operator or a function of an operator class, as `regoperator` or `regprocedure` reads it. */
+export interface ClassMember {
+  kind: "operator" | "function";
+  number: number;
+  text: string;
+}
+
+export type ServerDefinition =
+  | { kind: "createWrapper"; name: string; options: Record<string, string> }
+  | {
+    kind: "createServer";
+    name: string;
+    ifNotExists: boolean;
+    wrapper: string;
+    options: Record<string, string>;
+  }
+    & Optional<{ type: string; version: string }>
+  | { kind: "createOperatorFamily"; name: Name; method: string }
+  | {
+    kind: "createOperatorClass";
+    name: Name;
+    method: string;
+    isDefault: boolean;
+    type: TypeName;
+    members: ClassMember[];
+  }
+    & Optional<{ family: Name }>
+  | { kind: "createLanguage"; name: string; replace: boolean };
+
+/** `OPTIONS (name 'value', …)`, if it comes next. */
+export function genericOptions(p: Parser): Record<string, string> {
+  const pairs = p.accept("options") ? p.tuple(() => [label(p), stringLiteral(p)] as const) : [];
+  const seen = new Set();
+  for (const [name] of pairs) {
+    if (seen.has(name)) throw new SqlError("42710", `option "${name}" provided more than once`);
+    seen.add(name);
+  }
+  return Object.fromEntries(pairs);
+}
+
+export function createWrapper(p: Parser): ServerDefinition {
+  const name = identifier(p);
+  while (p.choose("no handler", "no validator"));
+  p.refuse("handler", "validator");
+  return { kind: "createWrapper", name, options: genericOptions(p) };
+}
+
+export function createServer(p: Parser): ServerDefinition {
+  return {
+    kind: "createServer",
+    ifNotExists: p.accept("if not exists"),
+    name: identifier(p),
+    type: p.optional("type", stringLiteral),
+    version: p.optional("version", stringLiteral),
+    wrapper: p.required("foreign data wrapper", identifier),
+    options: genericOptions(p),
+  };
+}
+
+export function createOperatorFamily(p: Parser): ServerDefinition {
+  return {
+    kind: "createOperatorFamily",
+    name: qualifiedName(p),
+    method: p.required("using", identifier),
+  };
+}
+
+/** `type` is the text of the class's type, which the operands have unless others are given. */
+function classMember(p: Parser, type: string): ClassMember {
+  p.refuse("storage");
+  const kind = p.choose("operator", "function") ?? p.fail();
+  const number = Number(signedNumber(p));
+  if (kind === "function" && p.at("(")) p.tuple(typeName);
+  const { pos } = p;
+  (kind === "operator" ? operatorReference : qualifiedName)(p);
+  const hasTypes = p.at("(") && p.tuple(typeName);
+  const text = p.textFrom(pos) + (hasTypes ? "" : `(${type}, ${type})`);
+  p.refuse("for order by");
+  p.accept("for search");
+  return { kind, number, text };
+}
+
+export function createOperatorClass(p: Parser): ServerDefinition {
+  const head = {
+    name: qualifiedName(p),
+    isDefault: p.accept("default"),
+    type: p.required("for type", typeName),
+  };
+  const typeText = p.textFrom(head.type.pos!);
+  return {
+    kind: "createOperatorClass",
+    ...head,
+    method: p.required("using", identifier),
+    family: p.optional("family", qualifiedName),
+    members: p.required("as", () => p.list(() => classMember(p, typeText))),
+  };
+}

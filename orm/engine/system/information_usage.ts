@@ -1,0 +1,127 @@
+// The views of the information schema about types, and about what objects use (PostgreSQL 15, chapter 37).
+import { isTable, liveColumns, type Table } from "../catalog/objects.ts";
+import type { SystemContext } from "./context.ts";
+import {
+  constraintView,
+  identify,
+  path,
+  tablesAndViews,
+  TYPE_COLUMNS,
+  typeFacts,
+  UDT_COLUMNS,
+  yesOrNo,
+} from "./information_schema.ts";
+import type { SystemRow, SystemTable } from "./system_table.ts";
+
+function elementRows(backend: SystemContext, table: Table): SystemRow[] {
+  return liveColumns(table).flatMap((i) => {
+    const { element } = backend.catalog.type(table.columns[i]!.type);
+    return !element ? [] : {
+      ...identify(backend, "object", table),
+      ...typeFacts(backend, element.oid),
+      object_type: table.kind === "composite" ? "USER-DEFINED TYPE" : "TABLE",
+      collection_type_identifier: String(i + 1),
+      dtd_identifier: `a${i + 1}`,
+    };
+  });
+}
+
+function attributeRows(backend: SystemContext, type: Table): SystemRow[] {
+  return liveColumns(type).map((i) => {
+    const column = type.columns[i]!;
+    const facts = typeFacts(backend, column.type, column.typmod);
+    return {
+      ...facts,
+      ...identify(backend, "udt", type),
+      attribute_name: column.name,
+      ordinal_position: i + 1,
+      is_nullable: "YES",
+      attribute_udt_catalog: facts.udt_catalog,
+      attribute_udt_schema: facts.udt_schema,
+      attribute_udt_name: facts.udt_name,
+      dtd_identifier: String(i + 1),
+      is_derived_reference_attribute: "NO",
+    };
+  });
+}
+
+export const USAGE_VIEWS: Record<string, SystemTable> = {
+  information_schema_catalog_name: {
+    columns: "catalog_name:name",
+    rows: ({ database }) => [{ catalog_name: database.config.database }],
+  },
+  element_types: {
+    columns: `${path("object")} object_type:varchar collection_type_identifier:name ${TYPE_COLUMNS}
+      domain_default:varchar ${UDT_COLUMNS}`,
+    rows: (backend) =>
+      [...tablesAndViews(backend), ...backend.catalog.ofKind("composite")].flatMap((table) =>
+        elementRows(backend, table)
+      ),
+  },
+  attributes: {
+    columns: `${
+      path("udt")
+    } attribute_name:name ordinal_position:int4 attribute_default,is_nullable:varchar
+      ${TYPE_COLUMNS} ${path("attribute_udt")} ${
+      path("scope")
+    } maximum_cardinality:int4 dtd_identifier:name
+      is_derived_reference_attribute:varchar`,
+    rows: (backend) =>
+      backend.catalog.ofKind("composite").flatMap((type) => attributeRows(backend, type)),
+  },
+  domain_constraints: {
+    columns: `${path("constraint")} ${path("domain")} is_deferrable,initially_deferred:varchar`,
+    rows: (backend) =>
+      backend.catalog.ofKind("domain").flatMap((domain) =>
+        backend.catalog.children(domain.oid, "constraint").map((one) => ({
+          ...identify(backend, "constraint", one),
+          ...identify(backend, "domain", domain),
+          is_deferrable: yesOrNo(one.deferrable),
+          initially_deferred: yesOrNo(one.deferred),
+        }))
+      ),
+  },
+  constraint_table_usage: {
+    ...constraintView(
+      path("table"),
+      (one, table, backend) =>
+        one.type === "check" ? [] : [
+          identify(
+            backend,
+            "table",
+            one.type === "foreign" ? backend.catalog.get(one.target) : table,
+          ),
+        ],
+    ),
+    columns: `${path("table")} ${path("constraint")}`,
+  },
+  view_column_usage: {
+    columns: `${path("view")} ${path("table")} column_name:name`,
+    rows: (backend) =>
+      backend.catalog.ofKind("view").flatMap((view) =>
+        [...new Map(view.query!.uses.map((use) => [use.join(), use])).values()].flatMap(
+          ([oid, column]) => {
+            const table = backend.catalog.find(oid);
+            return !table || !isTable(table) || column === undefined ||
+                !backend.names.rights.owns(table)
+              ? []
+              : {
+                ...identify(backend, "view", view),
+                ...identify(backend, "table", table),
+                column_name: table.columns[column]!.name,
+              };
+          },
+        )
+      ),
+  },
+  foreign_tables: {
+    columns: `${path("foreign_table")} foreign_server_catalog,foreign_server_name:name`,
+    rows: (backend) =>
+      tablesAndViews(backend).filter(({ foreign }) => foreign).map((table) => ({
+        ...identify(backend, "foreign_table", table),
+        foreign_server_catalog: backend.database.config.database,
+        foreign_server_name: backend.catalog.find(table.foreign!.declared?.server ?? 0)?.name ??
+          table.foreign!.server,
+      })),
+  },
+};

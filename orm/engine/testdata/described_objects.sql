@@ -1,0 +1,33 @@
+-- What the catalogs and the information schema say about keys, types and activity.
+\a
+create table parent (id int primary key, tags varchar(9)[] collate "und-x-icu", span interval day, unique nulls not distinct (span));
+create table child (id int references parent on delete cascade deferrable, kind text);
+select tgrelid::regclass, tgtype, tgisinternal, tgdeferrable, tgfoid, tgconstrrelid::regclass from pg_trigger order by 5;
+select attname, attnotnull from pg_attribute where attrelid = 'pg_namespace'::regclass and attnum > 0;
+select table_schema, table_name, table_type, is_typed from information_schema.tables where table_name in ('pg_class', 'pg_views', 'child') order by 2;
+select column_name, interval_type, collation_schema, collation_name, is_self_referencing from information_schema.columns where table_name = 'parent' order by 1;
+select object_name, object_type, collection_type_identifier, data_type, udt_name, dtd_identifier from information_schema.element_types where object_schema = 'public';
+select table_name, constraint_name from information_schema.constraint_table_usage where table_schema = 'public' order by 2;
+select constraint_name, enforced, nulls_distinct from information_schema.table_constraints where table_name = 'parent' and constraint_type <> 'CHECK' order by 1;
+create type pair as (a int, b varchar(3));
+select udt_name, attribute_name, data_type, character_maximum_length, attribute_udt_name from information_schema.attributes where udt_schema = 'public';
+create view kinds as select kind from child where id > 0;
+select view_name, table_name, column_name from information_schema.view_column_usage where view_schema = 'public' order by 3;
+create function keep(n int default 7) returns int language sql as 'select n';
+select parameter_name, parameter_default from information_schema.parameters where specific_schema = 'public';
+create trigger quiet before update on child for each row when (old.id > 0) execute function suppress_redundant_updates_trigger();
+select trigger_name, action_order, action_condition from information_schema.triggers;
+insert into parent values (1, '{a}', '1'), (2, '{B}', '2'), (3, null, '3');
+select tags, xmax from parent order by tags;
+insert into child select 1, (array['a', 'a', 'b', 'b', 'b', null])[n] from generate_series(1, 6) n;
+update parent set tags = null where id = 2;
+delete from parent where id = 3;
+analyze child;
+select pg_stat_force_next_flush();
+select relname, n_tup_ins, n_tup_upd, n_tup_del, analyze_count, last_analyze is null from pg_stat_user_tables order by 1;
+select attname, null_frac, avg_width, n_distinct, most_common_vals, most_common_freqs from pg_stats where tablename = 'child' order by 1;
+select pg_postmaster_start_time() <= now(), pg_current_wal_lsn() > '0/0', pg_last_wal_replay_lsn();
+select query_to_xml('select 1 "a b", null n, ''<'' s', true, false, ''), table_to_xml('parent', false, true, 'urn:x');
+select polygon '((0,0),(2,0),(0,2))' ~= '((0,2),(2,0),(0,0))', polygon '((0,0),(2,0),(0,2))' @> point '(1,1)', point '(2,2)' <@ polygon '((0,0),(2,0),(0,2))';
+prepare ids as select id from parent order by 1;
+do $$ declare c refcursor; n int; begin open c for execute 'execute ids'; fetch c into n; raise notice '%', n; end $$;
