@@ -2,14 +2,28 @@ import { assertEquals } from "@std/assert";
 import { SUITES } from "../testing/suites.ts";
 
 const WORD_COUNTS = {
+  armenian: 101780,
+  basque: 21386,
+  catalan: 48897,
+  danish: 23830,
+  dutch: 45669,
   english: 29417,
+  estonian: 57861,
+  finnish: 49962,
   french: 20805,
   german: 35033,
+  hungarian: 30000,
+  irish: 186280,
+  italian: 35495,
+  lithuanian: 86105,
+  norwegian: 20628,
   porter: 30428,
   portuguese: 32016,
+  romanian: 26752,
   russian: 49785,
   spanish: 28390,
   swedish: 30623,
+  turkish: 96325,
 };
 
 function readLines(language: string, file: string): Promise<string[] | undefined> {

@@ -33,6 +33,16 @@ export class Word {
     return at >= 0 && at < this.text.length && this.#vowels.includes(this.text[at]!);
   }
 
+  /** Turns letters into capitals, which are not vowels: some between vowels, and others after any vowel. */
+  markConsonants(between: string, after = ""): void {
+    for (let at = 1; at < this.text.length; at++) {
+      const letter = this.text[at]!;
+      const isMarked = after.includes(letter) || (between.includes(letter) && this.isVowel(at + 1));
+      if (!isMarked || !this.isVowel(at - 1)) continue;
+      this.text = this.text.slice(0, at) + letter.toUpperCase() + this.text.slice(at + 1);
+    }
+  }
+
   /** Returns the region after the first vowel, or non-vowel, from an offset on. */
   after(isVowel: boolean, from: number): number {
     while (from < this.text.length && this.isVowel(from) !== isVowel) from++;
@@ -44,7 +54,7 @@ export class Word {
     return this.after(false, this.after(true, from));
   }
 
-  /** Returns the region RV of Spanish and Portuguese. */
+  /** Returns the region RV of the Romance languages. */
   romanceRegion(): number {
     if (!this.isVowel(1)) return this.after(true, 2);
     return this.isVowel(0) ? this.after(false, 2) : 3;

@@ -86,7 +86,7 @@ function floor(ms: number, unit: number | CalendarUnit, zone: TimeZone): number 
   return Math.min(ms, toInstant(localMs, zone, isShort ? ms : -Infinity));
 }
 
-function add(ms: number, count: number, unit: CalendarUnit, zone: TimeZone): number {
+export function addToDate(ms: number, count: number, unit: CalendarUnit, zone: TimeZone): number {
   const localMs = ms + zone.offsetAt(ms);
   if (!isMonths(unit)) {
     const stepMs = count * UNIT_MS[unit];
@@ -105,8 +105,8 @@ function applyMath(ms: number, math: string, zone: TimeZone, roundUp: boolean): 
     const found = step.exec(math);
     if (!found) return NaN;
     const [, sign, count, letter] = found, unit = MATH_UNITS[letter!]!;
-    if (sign) ms = add(ms, Number(sign + (count || "1")), unit, zone);
-    else if (roundUp) ms = add(floor(ms, unit, zone), 1, unit, zone) - 1;
+    if (sign) ms = addToDate(ms, Number(sign + (count || "1")), unit, zone);
+    else if (roundUp) ms = addToDate(floor(ms, unit, zone), 1, unit, zone) - 1;
     else ms = floor(ms, unit, zone);
   }
   return Number.isSafeInteger(ms) ? ms : NaN;

@@ -49,3 +49,13 @@ export function joinLong(nearest: number, remainder: number): Long {
 export function compareLongs(a: Long, b: Long): number {
   return a < b ? -1 : a > b ? 1 : 0;
 }
+
+/** The closest other number in a direction. */
+export function beside(number: Long, direction: 1 | -1): Long {
+  if (typeof number === "bigint") return toLong(number + BigInt(direction));
+  if (number === 0) return direction * Number.MIN_VALUE;
+  if (number === direction * Infinity) return number;
+  const float = Float64Array.of(number);
+  new BigInt64Array(float.buffer)[0]! += BigInt(direction * Math.sign(number));
+  return float[0]!;
+}

@@ -3,10 +3,11 @@ import { checkOptions, either, integer, oneOf, type OptionRules } from "../../_i
 import { dateParser } from "./_dates.ts";
 import { copyExact } from "./_exact_json.ts";
 import type { FieldInfo } from "./_field_info.ts";
-import { RECORD } from "./_json.ts";
+import { isRecord, RECORD } from "./_json.ts";
 import { isNumeric, toIndexed } from "./_values.ts";
 import type { Analysis } from "./analysis/analyzer.ts";
 import { SearchError } from "./errors.ts";
+import { type Encoding, encodingOf, partsOf } from "./fields/encodings.ts";
 import type { Dynamic, Field, Fields, FieldType, Schema } from "./schema.ts";
 import type { FieldLayout } from "./storage/field_buffer.ts";
 import { ID, NESTED, SEQUENCE, VERSION } from "./storage/segment.ts";
@@ -24,6 +25,9 @@ export interface MappedField extends FieldInfo, FieldLayout {
   readonly variants: MappedField[];
   /** For objects: the treatment of unknown fields inside. */
   readonly dynamic: Dynamic;
+  readonly encode?: Encoding | undefined;
+  /** Whether it only serves its main field, so that patterns do not find it. */
+  readonly isHidden?: boolean;
 }
 
 export const INVALID_ARGUMENT = {
@@ -33,11 +37,19 @@ export const DYNAMIC_RULE = oneOf(true, false, "strict");
 
 const NUMBERS: FieldType[] = ["long", "integer", "short", "byte", "double", "float"];
 const SCALARS: FieldType[] = [...NUMBERS, "date", "boolean", "ip"];
-const LEAVES: FieldType[] = ["text", "keyword", ...SCALARS];
+const LEAVES: FieldType[] = [
+  "text",
+  "keyword",
+  ...SCALARS,
+  "range",
+  "geo_point",
+  "completion",
+  "features",
+];
 const OBJECTS: FieldType[] = ["object", "nested"];
 
 const FIELD_RULES: OptionRules<Field> = {
-  type: oneOf(...LEAVES, ...OBJECTS),
+  type: oneOf(...LEAVES, ...OBJECTS, "alias"),
   analyzer: "string",
   searchAnalyzer: "string",
   phraseAnalyzer: "string",
@@ -55,6 +67,15 @@ const FIELD_RULES: OptionRules<Field> = {
   format: "string",
   nullValue: either("string", "number", "boolean"),
   unsigned: "boolean",
+  path: "string",
+  of: oneOf("integer", "long", "float", "double", "date", "ip"),
+  nanos: "boolean",
+  shingles: integer(2, 4),
+  relations: {
+    expected: "lists of names by name",
+    test: (value) => isRecord(value) && Object.values(value as object).every(Array.isArray),
+  },
+  completion: RECORD,
   ignoreMalformed: "boolean",
   coerce: "boolean",
   copyTo: "strings",
@@ -67,8 +88,8 @@ const FIELD_RULES: OptionRules<Field> = {
 
 /** The types on which an option has an effect, if that is not all. */
 const APPLIES_TO: Partial<Record<keyof Field, FieldType[]>> = {
-  analyzer: ["text"],
-  searchAnalyzer: ["text"],
+  analyzer: ["text", "completion"],
+  searchAnalyzer: ["text", "completion"],
   phraseAnalyzer: ["text"],
   normalizer: ["keyword"],
   similarity: ["text", "keyword", "boolean"],
@@ -78,10 +99,16 @@ const APPLIES_TO: Partial<Record<keyof Field, FieldType[]>> = {
   column: ["text"],
   positionGap: ["text"],
   ignoreAbove: ["keyword"],
-  format: ["date"],
+  format: ["date", "range"],
   nullValue: ["keyword", ...SCALARS],
   unsigned: ["long"],
-  ignoreMalformed: SCALARS,
+  path: ["alias"],
+  of: ["range"],
+  nanos: ["date"],
+  shingles: ["text"],
+  relations: ["keyword"],
+  completion: ["completion"],
+  ignoreMalformed: [...SCALARS, "geo_point"],
   coerce: NUMBERS,
   copyTo: LEAVES,
   variants: LEAVES,
@@ -101,6 +128,16 @@ const FIXED: Partial<Record<keyof Field, unknown>> = {
   format: undefined,
   nullValue: undefined,
   enabled: true,
+  of: undefined,
+  nanos: false,
+  shingles: undefined,
+};
+
+/** The option without which a type means nothing. */
+const REQUIRED: Partial<Record<FieldType, keyof Field>> = {
+  alias: "path",
+  range: "of",
+  completion: "completion",
 };
 
 const RESERVED = [ID, NESTED, SEQUENCE, VERSION, "_score", "_doc"];
@@ -133,8 +170,10 @@ function checkField(name: string, given: Field | FieldType, isVariant: boolean):
     if (field[option as keyof Field] === undefined || types.includes(field.type)) continue;
     throw refusal(name, `"${option}" does not apply to the type ${field.type}`);
   }
+  const required = REQUIRED[field.type];
+  if (required && field[required] === undefined) throw refusal(name, `it needs "${required}"`);
   if (field.offsets && field.positions === false) throw refusal(name, "offsets need positions");
-  if (isVariant && (isObjectType(field.type) || field.copyTo || field.variants)) {
+  if (isVariant && (!LEAVES.includes(field.type) || field.copyTo || field.variants)) {
     throw refusal(name, "a variant cannot be an object, be copied, or have variants");
   }
   return field;
@@ -175,6 +214,11 @@ export function mergeEntries(
     const before = implied.delete(name) && isObjectType(definition.type)
       ? undefined
       : all.get(name)?.[1];
+    // Older versions indexed these as plain keywords and dates, and such fields stay as they are.
+    const isOlder = definition.type === "completion"
+      ? before?.type === "keyword"
+      : definition.nanos && before?.type === "date" && !before.nanos;
+    if (isOlder && JSON.stringify(before!.meta) === JSON.stringify(definition.meta)) continue;
     for (const [option, usual] of before ? Object.entries(FIXED) : []) {
       const [was, now] = [before!, definition].map((one) => one[option as keyof Field] ?? usual);
       if (was === now || option === "enabled" && definition.enabled === undefined) continue;
@@ -229,6 +273,35 @@ export class Mapping {
       }
       if (field.isVariant) this.#fields.get(parentOf(name))!.variants.push(field);
       this.#fields.set(name, field);
+      this.#addParts(field);
+    }
+    for (const { name, type, definition, nestedPath } of this.#fields.values()) {
+      if (type !== "alias") continue;
+      const target = this.#fields.get(definition.path!);
+      if (target && LEAVES.includes(target.type) && target.nestedPath === nestedPath) continue;
+      throw refusal(
+        name,
+        `an alias needs a field with values in the same nested object, which "${definition.path}" is not`,
+      );
+    }
+  }
+
+  #addParts(field: MappedField): void {
+    for (const { suffix, definition, encode, wrap } of partsOf(field)) {
+      const part: MappedField = {
+        ...this.#resolve([field.name + suffix, definition, true]),
+        sourcePath: field.sourcePath,
+        nestedPath: field.nestedPath,
+        isHidden: suffix[0] === "#",
+        encode,
+        ...wrap &&
+          {
+            analyzer: wrap(field.analyzer!, false),
+            searchAnalyzer: wrap(field.searchAnalyzer!, true),
+          },
+      };
+      field.variants.push(part);
+      this.#fields.set(part.name, part);
     }
   }
 
@@ -236,6 +309,7 @@ export class Mapping {
     const { type, normalizer, analyzer, searchAnalyzer } = definition;
     const parent = this.#fields.get(parentOf(name));
     const isText = type === "text";
+    const isAnalyzed = isText || type === "completion";
     const usual = analyzer ?? "default";
     const forQueries = searchAnalyzer ?? analyzer ?? "default_search";
     const normalize = normalizer === undefined ? undefined : this.analysis.normalizer(normalizer);
@@ -248,8 +322,9 @@ export class Mapping {
       sourcePath: isVariant ? parentOf(name) : name,
       nestedPath: type === "nested" ? name : parent?.nestedPath ?? "",
       dynamic: definition.dynamic ?? parent?.dynamic ?? this.flat.dynamic ?? true,
-      analyzer: isText ? this.analysis.analyzer(usual) : normalize,
-      searchAnalyzer: isText ? this.analysis.analyzer(forQueries) : normalize,
+      encode: encodingOf(definition),
+      analyzer: isAnalyzed ? this.analysis.analyzer(usual) : normalize,
+      searchAnalyzer: isAnalyzed ? this.analysis.analyzer(forQueries) : normalize,
       kind: isText ? "words" : type === "boolean" ? "flags" : isNumeric(type) ? "numbers" : "terms",
       detail: !isText || definition.positions === false ? 0 : definition.offsets ? 3 : 1,
       hasNorms: isText && definition.norms !== false,
@@ -257,19 +332,22 @@ export class Mapping {
     };
   }
 
+  /** Returns a field, or for an alias the field that it stands for. */
   field(name: string): MappedField | undefined {
-    return this.#fields.get(name);
+    const field = this.#fields.get(name);
+    return field?.type === "alias" ? this.#fields.get(field.definition.path!) : field;
   }
 
   all(): MappedField[] {
-    return [...this.#fields.values()];
+    return [...this.#fields.values()].filter(({ isHidden }) => !isHidden);
   }
 
   /** The searchable fields whose names fit a pattern. */
   matching(pattern: string): MappedField[] {
-    const found = pattern.includes("*")
-      ? this.all().filter(({ name }) => fitsPattern(pattern, name))
-      : [this.#fields.get(pattern)].filter((field) => field !== undefined);
+    const names = pattern.includes("*")
+      ? this.all().map(({ name }) => name).filter((name) => fitsPattern(pattern, name))
+      : [pattern];
+    const found = [...new Set(names.flatMap((name) => this.field(name) ?? []))];
     return found.filter(({ type, definition }) =>
       !isObjectType(type) && definition.enabled !== false
     );

@@ -9,7 +9,7 @@ import {
   losesDigits,
   parseExact,
 } from "./_exact_json.ts";
-import { isRounded, longBounds } from "./_longs.ts";
+import { isRounded, type Long, longBounds } from "./_longs.ts";
 import {
   type FieldEntry,
   flatten,
@@ -19,6 +19,7 @@ import {
 } from "./_mapping.ts";
 import { isNumeric, toIndexed } from "./_values.ts";
 import { SearchError } from "./errors.ts";
+import { isCoordinates } from "./fields/geo.ts";
 import type { SearchIndexOptions, SearchLimits } from "./options.ts";
 import type { Field } from "./schema.ts";
 import type { Row } from "./storage/segment_buffer.ts";
@@ -58,6 +59,12 @@ function usualField(value: unknown, digits: string | undefined): Field {
   return { type: "text", variants: { keyword: { type: "keyword", ignoreAbove: 256 } } };
 }
 
+function addValue(row: Row, field: MappedField, value: string | Long): void {
+  const values = row.values.get(field.name);
+  if (values === undefined) row.values.set(field.name, { layout: field, values: [value] });
+  else values.values.push(value);
+}
+
 /** A document on its way into the index. */
 export class Rows {
   /** The nested objects, innermost first, and then the document. */
@@ -71,6 +78,7 @@ export class Rows {
   readonly #open: Row[] = [];
   /** The document's text, for as long as its numbers may have been rewritten by parsing. */
   #uncheckedText: string | undefined;
+  readonly #document: unknown;
 
   constructor(text: string, mapping: Mapping, options?: RowOptions) {
     this.mapping = mapping;
@@ -83,6 +91,7 @@ export class Rows {
     }
     if (!isObject(document)) throw invalid(`it is ${describeJson(document)}, not an object`);
     this.#uncheckedText = text;
+    this.#document = document;
     try {
       this.#row(document, undefined, 1);
     } catch (error) {
@@ -130,7 +139,10 @@ export class Rows {
     depth: number,
     arrays: number,
   ): void {
-    if (Array.isArray(value)) {
+    if (
+      Array.isArray(value) &&
+      !(isCoordinates(value) && this.mapping.field(name)?.type === "geo_point")
+    ) {
       if (arrays === MAX_ARRAY_DEPTH) {
         throw invalid(`the arrays in "${name}" are nested too deeply`);
       }
@@ -139,7 +151,9 @@ export class Rows {
     }
     const field = this.mapping.field(name) ?? this.#define(name, parent, value);
     if (field === undefined) return;
-    if (!isObjectType(field.type)) {
+    if (field.name !== name) {
+      this.#refuse(invalid(`"${name}" is an alias, which cannot be written to`));
+    } else if (!isObjectType(field.type)) {
       this.#leaf(field, value, this.#open.at(-1)!);
       if (field.definition.copyTo) this.#copy(field.definition.copyTo, value);
     } else if (value === null || field.definition.enabled === false) return;
@@ -212,16 +226,21 @@ export class Rows {
       field.type !== "date";
     const value = given === null || isBlank ? nullValue : given;
     if (value === undefined || enabled === false) return;
-    if (typeof value === "number" && (!isNumeric(field.type) || isRounded(value))) {
+    if (
+      typeof value === "number"
+        ? !isNumeric(field.type) || isRounded(value)
+        : field.type === "range"
+    ) {
       this.#requireDigits();
     }
     if (ignoreAbove < Infinity && !isContainer(value) && String(value).length > ignoreAbove) return;
-    const indexed = toIndexed(field, value);
-    if (indexed !== undefined) {
-      const values = row.values.get(field.name);
-      if (values === undefined) row.values.set(field.name, { layout: field, values: [indexed] });
-      else values.values.push(indexed);
-    } else if (!ignoreMalformed) {
+    const indexed = field.encode
+      ? field.encode(field, value, this.#document)
+      : toIndexed(field, value);
+    if (Array.isArray(indexed)) {
+      for (const one of indexed) addValue(row, field, one);
+    } else if (indexed !== undefined) addValue(row, field, indexed);
+    else if (!ignoreMalformed) {
       const hint = field.type === "long" && Math.abs(Number(value)) >= 2 ** 63
         ? ", which has 64 bits; a keyword keeps all digits"
         : "";

@@ -21,6 +21,7 @@ import type { Query } from "./query.ts";
 import { Collector } from "./query/collect.ts";
 import { compile, namedAnalyzers } from "./query/compile.ts";
 import { OutOfTime, QueryContext, type View } from "./query/context.ts";
+import { COMPUTED, type Extended } from "./query/extensions.ts";
 import { explainAll, hitOf, probe, textsOf } from "./query/hits.ts";
 import type { Plan } from "./query/scorer.ts";
 import { type Ranked, TopHits } from "./query/top_hits.ts";
@@ -110,10 +111,11 @@ class Search<Document> {
   readonly #timeoutMs: number;
   readonly #leaves: QueryLeaf[] = [];
 
-  constructor(view: View, request: SearchRequest) {
+  constructor(view: View, request: SearchRequest, { [COMPUTED]: computed }: Extended) {
     this.#request = request;
     this.#timeoutMs = Math.min(request.timeoutMs ?? Infinity, view.limits.searchTimeoutMs);
     this.#context = new QueryContext(view, this.#timeoutMs);
+    this.#context.computed = computed;
     this.#context.shared = request.statistics;
   }
 
@@ -151,7 +153,7 @@ class Search<Document> {
         (pattern) => context.view.mapping.matching(pattern),
         (query) => this.#leavesOf(query),
       );
-    const search: FacetSearch = { context, form, needsScores: false, scores: [], buckets: 0 };
+    const search: FacetSearch = { context, form, needsScores: false, buckets: 0 };
     const facets = compileFacets(search, request.facets);
     const size = limit === 0 ? 0 : Math.max(offset + limit, request.rerank?.window ?? 0);
     const top = new TopHits(context, size, request.sort, request.after);
@@ -173,7 +175,7 @@ class Search<Document> {
     result.total = collector.total;
     result.isTotalExact = collector.isTotalExact && !result.timedOut;
     if (collector.stoppedEarly) result.stoppedEarly = true;
-    search.scores = collector.scores;
+    context.scores = collector.scores;
     if (facets) {
       this.#inTime(() =>
         result.facets = facets(segments.map((_, i) => collector.matches[i]?.view() ?? NO_DOCS))
@@ -198,6 +200,7 @@ class Search<Document> {
         hit.highlights = highlight(
           textsOf(context, this.#leaves, ranked, parseExact(record.text)),
         );
+        this.#nameByAliases(hit.highlights);
       }
       result.hits.push(hit);
       if (visit?.(hit) === false) return;
@@ -212,6 +215,18 @@ class Search<Document> {
     this.#context.leaves = undefined;
     for (const leaf of leaves) this.#leaves.push(leaf);
     return leaves;
+  }
+
+  /** Gives highlights the names by which the request asked for them. */
+  #nameByAliases(highlights: Record<string, string[]>): void {
+    const { fields = [] } = this.#request.highlight!;
+    const names: readonly string[] = Array.isArray(fields) ? fields : Object.keys(fields);
+    for (const name of names) {
+      const target = this.#context.view.mapping.field(name)?.name ?? name;
+      if (target === name || !Object.hasOwn(highlights, target)) continue;
+      highlights[name] = highlights[target]!;
+      if (!names.includes(target)) delete highlights[target];
+    }
   }
 
   /** Adds the features, and orders the window by the caller's function. */
@@ -249,7 +264,7 @@ export async function search<Document>(
 ): Promise<SearchResult<Document>> {
   const request = checkRequest(given, view);
   request.signal?.throwIfAborted();
-  const running = new Search<Document>(retain(view), request);
+  const running = new Search<Document>(retain(view), request, Object(given));
   try {
     const analyzers = namedAnalyzers([
       request.query,

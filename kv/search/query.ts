@@ -128,6 +128,8 @@ export interface RangeQuery extends BoostedQuery {
   format?: string;
   /** The time zone of dates that name none. Default UTC. */
   timeZone?: string;
+  /** For a `range` field: whether its value `intersects` this range (the default), `contains` it, or lies `within` it. */
+  relation?: "intersects" | "contains" | "within";
 }
 
 /** Finds documents that have a value in a field, with a constant score. */

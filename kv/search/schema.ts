@@ -17,6 +17,8 @@ export type QueryValue = FieldValue | bigint | JsonNumber;
 /**
  * The type of a field. `text` is split into words, and `keyword` is matched whole. A `long` holds
  * 64-bit integers. The objects of a `nested` array are matched one by one, where `object` mixes their values.
+ * An `alias` is another name of a field. A `range` holds `{ gte, lt }` and the like. Only the HTTP API
+ * searches `geo_point`, `completion` and `features`, which are Elasticsearch's.
  */
 export type FieldType =
   | "text"
@@ -30,6 +32,11 @@ export type FieldType =
   | "date"
   | "boolean"
   | "ip"
+  | "alias"
+  | "range"
+  | "geo_point"
+  | "completion"
+  | "features"
   | "object"
   | "nested";
 
@@ -71,6 +78,18 @@ export interface Field {
   nullValue?: FieldValue;
   /** For `long`: take 0 to 2^64 - 1, in place of -2^63 to 2^63 - 1. Default false. */
   unsigned?: boolean;
+  /** For `alias`: the full name of the field that it stands for. */
+  path?: string;
+  /** For `range`: the type of its bounds. */
+  of?: "integer" | "long" | "float" | "double" | "date" | "ip";
+  /** For `date`: compare with nanoseconds in `term` and `range` queries. Dates are then from 1970 to 2262. Default false. */
+  nanos?: boolean;
+  /** For `text`: also index up to this many words in a row, as `field._2gram` and so on, and their starts as `field._index_prefix`. */
+  shingles?: number;
+  /** For `keyword`: the names of children by that of their parent. A child's value is `{ name, parent }`, with its parent's id. */
+  relations?: Record<string, string[]>;
+  /** For `completion`: the settings that the server takes from a mapping. */
+  completion?: unknown;
   /** Leave out a value that does not fit, instead of refusing the document. Default false. */
   ignoreMalformed?: boolean;
   /** For numbers: false refuses `"5"`, and fractions in integer fields. Default true. */

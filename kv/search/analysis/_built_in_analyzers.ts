@@ -18,14 +18,19 @@ function stop(parameters: Parameters, fallback: string): object[] {
   return stopwords === "_none_" ? [] : [{ type: "stop", stopwords }];
 }
 
-function language(name: string, stemmer: string, first: unknown[] = [], last: unknown[] = []) {
+function language(
+  name: string,
+  stemmer: string,
+  first: unknown[] = ["lowercase"],
+  last: unknown[] = [],
+) {
   return (parameters: Parameters): Recipe => {
     const keywords = parameters.strings("stem_exclusion", []);
     const marker = keywords.length > 0 ? [{ type: "keyword_marker", keywords }] : [];
     const stops = stop(parameters, `_${name}_`);
     return {
       tokenizer: "standard",
-      filters: ["lowercase", ...first, ...stops, ...marker, ...last, {
+      filters: [...first, ...stops, ...marker, ...last, {
         type: "stemmer",
         language: stemmer,
       }],
@@ -34,6 +39,18 @@ function language(name: string, stemmer: string, first: unknown[] = [], last: un
 }
 
 const POSSESSIVE = { type: "stemmer", language: "possessive_english" };
+
+function elision(articles: string): object {
+  return { type: "elision", articles: articles.split(" "), articles_case: true };
+}
+
+/** The languages whose analyzer only removes stop words and stems. */
+const PLAIN_LANGUAGES =
+  "armenian basque danish estonian finnish hungarian lithuanian norwegian russian swedish";
+const ITALIAN_ARTICLES =
+  "c l all dall dell nell sull coll pell gl agl dagl degl negl sugl un m t s v d";
+/** The words that the Dutch stemmer gets wrong. */
+const DUTCH_STEMS = ["fiets => fiets", "bromfiets => bromfiets", "ei => eier", "kind => kinder"];
 
 export const ANALYZERS: Factories<Recipe> = {
   standard: (parameters) => ({
@@ -79,11 +96,26 @@ export const ANALYZERS: Factories<Recipe> = {
       }],
     };
   },
-  english: language("english", "english", [POSSESSIVE]),
-  french: language("french", "light_french", ["elision"]),
-  german: language("german", "light_german", [], ["german_normalization"]),
+  english: language("english", "english", ["lowercase", POSSESSIVE]),
+  french: language("french", "light_french", ["lowercase", "elision"]),
+  german: language("german", "light_german", ["lowercase"], ["german_normalization"]),
   portuguese: language("portuguese", "light_portuguese"),
-  russian: language("russian", "russian"),
   spanish: language("spanish", "light_spanish"),
-  swedish: language("swedish", "swedish"),
+  catalan: language("catalan", "catalan", [elision("d l m n s t"), "lowercase"]),
+  dutch: language("dutch", "dutch", ["lowercase"], [{
+    type: "stemmer_override",
+    rules: DUTCH_STEMS,
+  }]),
+  irish: language("irish", "irish", [
+    { type: "stop", stopwords: ["h", "n", "t"], ignore_case: true },
+    elision("d m b"),
+    { type: "lowercase", language: "irish" },
+  ]),
+  italian: language("italian", "light_italian", [elision(ITALIAN_ARTICLES), "lowercase"]),
+  romanian: language("romanian", "romanian"),
+  turkish: language("turkish", "turkish", ["apostrophe", {
+    type: "lowercase",
+    language: "turkish",
+  }]),
+  ...Object.fromEntries(PLAIN_LANGUAGES.split(" ").map((name) => [name, language(name, name)])),
 };

@@ -110,8 +110,16 @@ const ARTICLES = [
   "puisqu",
 ];
 
+const LOWERCASE_OF = {
+  turkish: mapCharacters((term) => lowerCase(term.replace(/I\u0307|İ/g, "i").replaceAll("I", "ı"))),
+  irish: mapCharacters((term) => lowerCase(term.replace(/^[nt](?=[AEIOUÁÉÍÓÚ])/, "$&-"))),
+};
+
 export const FILTERS: Factories<Filter, Analyze> = {
-  lowercase: () => LOWERCASE,
+  lowercase(parameters) {
+    const language = parameters.string("language", "any");
+    return parameters.pick("language", language, { any: LOWERCASE, ...LOWERCASE_OF });
+  },
   uppercase: () => mapCharacters(upperCase),
   asciifolding(parameters) {
     if (!parameters.boolean("preserve_original", false)) return mapCharacters(foldToAscii);
@@ -183,6 +191,7 @@ export const FILTERS: Factories<Filter, Analyze> = {
     const language = parameters.string("language", parameters.string("name", "english"));
     return stemFilter(parameters.pick("stemmer", language.toLowerCase(), SNOWBALL_STEMMERS));
   },
+  kstem: () => stemFilter(STEMMERS.light_english!),
   porter_stem: () => stemFilter(STEMMERS.porter!),
   keyword_marker(parameters) {
     const isKeyword = readWords(parameters, parameters.strings("keywords"), "ignore_case");

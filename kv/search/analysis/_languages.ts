@@ -9,14 +9,28 @@ type Stem = (word: string) => string;
 type Stemmers = Readonly<Record<string, () => Promise<Stem>>>;
 
 export const SNOWBALL_STEMMERS: Stemmers = {
+  armenian: async () => (await import("../../../_internal/stemmers/armenian.ts")).stem,
+  basque: async () => (await import("../../../_internal/stemmers/basque.ts")).stem,
+  catalan: async () => (await import("../../../_internal/stemmers/catalan.ts")).stem,
+  danish: async () => (await import("../../../_internal/stemmers/danish.ts")).stem,
+  dutch: async () => (await import("../../../_internal/stemmers/dutch.ts")).stem,
   english: async () => (await import("../../../_internal/stemmers/english.ts")).stem,
+  estonian: async () => (await import("../../../_internal/stemmers/estonian.ts")).stem,
+  finnish: async () => (await import("../../../_internal/stemmers/finnish.ts")).stem,
   french: async () => (await import("../../../_internal/stemmers/french.ts")).stem,
   german: async () => (await import("../../../_internal/stemmers/german.ts")).stem,
+  hungarian: async () => (await import("../../../_internal/stemmers/hungarian.ts")).stem,
+  irish: async () => (await import("../../../_internal/stemmers/irish.ts")).stem,
+  italian: async () => (await import("../../../_internal/stemmers/italian.ts")).stem,
+  lithuanian: async () => (await import("../../../_internal/stemmers/lithuanian.ts")).stem,
+  norwegian: async () => (await import("../../../_internal/stemmers/norwegian.ts")).stem,
   porter: async () => (await import("../../../_internal/stemmers/porter.ts")).stem,
   portuguese: async () => (await import("../../../_internal/stemmers/portuguese.ts")).stem,
+  romanian: async () => (await import("../../../_internal/stemmers/romanian.ts")).stem,
   russian: async () => (await import("../../../_internal/stemmers/russian.ts")).stem,
   spanish: async () => (await import("../../../_internal/stemmers/spanish.ts")).stem,
   swedish: async () => (await import("../../../_internal/stemmers/swedish.ts")).stem,
+  turkish: async () => (await import("../../../_internal/stemmers/turkish.ts")).stem,
 };
 
 const revisedPorter = async () =>
@@ -46,6 +60,8 @@ export const STEMMERS: Stemmers = {
   possessive_english: () => Promise.resolve(withoutPossessive),
   light_french: async () => (await import("./_light_stemmers.ts")).lightFrench,
   light_german: async () => (await import("./_light_stemmers.ts")).lightGerman,
+  light_italian: async () => (await import("./_light_stemmers.ts")).lightItalian,
+  light_english: async () => (await import("./_kstem.ts")).kstem,
   light_portuguese: async () => (await import("./_light_stemmers.ts")).lightPortuguese,
   light_spanish: async () => (await import("./_light_stemmers.ts")).lightSpanish,
 };
@@ -105,6 +121,9 @@ async function snowballWords(language: Language): Promise<Iterable<string>> {
   return [...stopWords(language), ...added].filter((word) => !removed.includes(word));
 }
 
+const LUCENE_LISTS = `armenian basque catalan danish dutch estonian finnish hungarian irish
+  italian lithuanian norwegian romanian turkish`.split(/\s+/);
+
 const STOP_LISTS: Readonly<Record<string, () => Iterable<string> | Promise<Iterable<string>>>> = {
   _none_: () => [],
   _english_: () => ENGLISH.split(/\s+/),
@@ -116,6 +135,10 @@ const STOP_LISTS: Readonly<Record<string, () => Iterable<string> | Promise<Itera
   _russian_: () => snowballWords("russian"),
   _spanish_: () => snowballWords("spanish"),
   _swedish_: () => snowballWords("swedish"),
+  ...Object.fromEntries(LUCENE_LISTS.map((language) => [
+    `_${language}_`,
+    async () => (await import("./_stop_words.ts")).STOP_WORDS[language]!.split(/\s+/),
+  ])),
 };
 
 /** Makes the filter `stop`. */

@@ -90,3 +90,9 @@ export function lightFrench(text: string): string {
   }
   return tidyFrench(word);
 }
+
+export function lightItalian(word: string): string {
+  if (word.length < 6) return word;
+  const plain = word.replace(/[àáâäòóôöèéêëùúûüìíîï]/g, (letter) => letter.normalize("NFD")[0]!);
+  return plain.replace(/(?:[ih][ei]|i[ao]|[aeio])$/, "");
+}

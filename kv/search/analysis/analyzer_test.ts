@@ -216,7 +216,7 @@ Deno.test("loadAnalysis() refuses what it would otherwise ignore", async () => {
     [{ analyzer: { a: { tokenizer: "constructor" } } }, "there is no tokenizer"],
     [{ filter: { unused: { type: "ngram", min_gram: 3 } } }, '"max_gram"'],
     [{ filter: { a: { type: "stop", stopwords_path: "a.txt" } } }, "Files are not read"],
-    [{ filter: { a: { type: "stemmer", language: "finnish" } } }, 'no stemmer "finnish"'],
+    [{ filter: { a: { type: "stemmer", language: "greek" } } }, 'no stemmer "greek"'],
     [{ tokenizer: { a: { type: "pattern", pattern: "(?<=a)" } } }, "RE2's syntax"],
     [
       { char_filter: { a: { type: "pattern_replace", pattern: "a", replacement: "$1" } } },

@@ -3,10 +3,11 @@ import { partitionPoint } from "../../../_internal/partition_point.ts";
 import { JsonNumber } from "../_exact_json.ts";
 import { compareLongs, joinLong, type Long, remainderOf } from "../_longs.ts";
 import type { MappedField } from "../_mapping.ts";
+import { CHARACTER_BYTES, requireRoom } from "../_room.ts";
 import { fromIndexed, isNumeric } from "../_values.ts";
 import type { FieldFacet } from "../facet.ts";
 import { invalidQuery } from "../query/_check.ts";
-import type { QueryContext } from "../query/context.ts";
+import type { ComputedField, QueryContext } from "../query/context.ts";
 import { columnField, columnOf } from "../query/top_hits.ts";
 import { exactOf, termOf } from "../query/value_plans.ts";
 import type { FieldValue, QueryValue } from "../schema.ts";
@@ -66,6 +67,8 @@ function tally(numbers: Float64Array): Tally {
   return { values: numbers.subarray(0, size), counts };
 }
 
+/** A guess at the heap that a computed text's list of documents takes. */
+const GROUP_BYTES = 128;
 /** Leaves room for the remainders on both sides of a double. */
 const RANK_STEP = 4_096;
 
@@ -87,13 +90,15 @@ export class FieldValues {
   readonly hasTerms: boolean;
   readonly #context: QueryContext;
   readonly #name: string;
+  readonly #computed: ComputedField | undefined;
   readonly #missing: Key | undefined;
 
   constructor(context: QueryContext, { field: name, missing }: FieldFacet) {
     const field = this.field = columnField(context, name);
     this.hasTerms = field ? !isNumeric(field.type) : typeof missing === "string";
     this.#context = context;
-    this.#name = name;
+    this.#name = field?.name ?? name;
+    this.#computed = context.computed?.get(name);
     this.#missing = missing === undefined ? undefined : this.keyOf(missing);
   }
 
@@ -131,6 +136,7 @@ export class FieldValues {
    */
   read(index: number, docs: Int32Array, round?: Rounding, owners?: IntList): Float64Array {
     this.#context.poll(1 + (docs.length >>> 4));
+    if (this.#computed) return this.#readComputed(index, docs, round, owners);
     const { segment } = this.#context.view.segments[index]!;
     const column = docs.length > 0 && this.field ? columnOf(segment, this.field) : undefined;
     const missing = this.#missing === undefined ? undefined : this.numberIn(index, this.#missing);
@@ -154,6 +160,43 @@ export class FieldValues {
       }
     }
     return values.subarray(0, size);
+  }
+
+  /** Lists each document's computed values. */
+  *#compute(index: number, docs: Int32Array): Iterable<[doc: number, values: Key[]]> {
+    const compute = this.#computed!.compute(
+      this.#context,
+      this.#context.view.segments[index]!.segment,
+    );
+    for (const doc of docs) {
+      const values = compute(doc, () => this.#context.scores[index]?.[doc] ?? 0);
+      yield [doc, values.length === 0 && this.#missing !== undefined ? [this.#missing] : values];
+    }
+  }
+
+  #readComputed(index: number, docs: Int32Array, round?: Rounding, owners?: IntList): Float64Array {
+    const numbers: number[] = [];
+    for (const [doc, values] of this.#compute(index, docs)) {
+      const own = values.map((value) => this.hasTerms ? 0 : Number(value));
+      for (const value of round ? new Set(own.map(round)) : own) {
+        numbers.push(value);
+        owners?.push(doc);
+      }
+    }
+    return Float64Array.from(numbers);
+  }
+
+  /** Returns the documents of each computed text, which has no ordinal to stand for it. */
+  #groupComputed(index: number, docs: Int32Array): Map<Key, number[]> {
+    const groups = new Map<Key, number[]>();
+    for (const [doc, values] of this.#compute(index, docs)) {
+      for (const value of new Set(values)) {
+        if (groups.get(value)?.push(doc)) continue;
+        requireRoom(GROUP_BYTES + CHARACTER_BYTES * `${value}`.length);
+        groups.set(value, [doc]);
+      }
+    }
+    return groups;
   }
 
   /**
@@ -197,6 +240,12 @@ export class FieldValues {
   }
 
   #tally(index: number, docs: Int32Array, round?: Rounding): Tally & { keyOf(value: number): Key } {
+    if (this.#computed && this.hasTerms) {
+      const groups = this.#groupComputed(index, docs);
+      const keys = [...groups.keys()].sort(compareKeys);
+      const counts = Int32Array.from(keys, (key) => groups.get(key)!.length);
+      return { values: Float64Array.from(keys.keys()), counts, keyOf: (at) => keys[at]! };
+    }
     const longs = round ? undefined : this.#longs(index, docs);
     if (longs === undefined) {
       const numbers = this.read(index, docs, round ?? (this.hasTerms ? undefined : same));
@@ -246,6 +295,10 @@ export class FieldValues {
   /** Returns the documents that have each of some values. */
   partition(documents: Documents, keys: readonly Key[], round?: Rounding): Documents[] {
     const bySegment = documents.map((docs, index) => {
+      if (this.#computed && this.hasTerms) {
+        const groups = this.#groupComputed(index, docs);
+        return keys.map((key) => new Int32Array(groups.get(key) ?? []));
+      }
       const lists = new Map<Key, number[]>();
       const longs = round ? undefined : this.#longs(index, docs);
       const wanted = keys.map((key) => {

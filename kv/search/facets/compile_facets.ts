@@ -85,8 +85,6 @@ export interface FacetSearch {
   readonly form: DocumentForm;
   /** Set by compiling a facet that needs `scores`. */
   needsScores: boolean;
-  /** For each segment, the score of each match. */
-  scores: readonly (Float32Array | undefined)[];
   buckets: number;
 }
 
@@ -147,6 +145,9 @@ class Scope implements FacetScope {
 
   #runner(facet: Facet): Runner {
     if ("field" in facet) this.requireInScope(facet.field);
+    if ("field" in facet && this.context.computed?.get(facet.field)?.needsScores) {
+      this.#search.needsScores = true;
+    }
     switch (facet.type) {
       case "terms":
         return termsFacet(this, facet);
@@ -247,7 +248,7 @@ class Scope implements FacetScope {
         top.enter(segment, index);
         for (const doc of docs) {
           const root = path === "" ? doc : nextBit(segment.level(""), doc);
-          top.offer(doc, () => search.scores[index]?.[root] ?? 0);
+          top.offer(doc, () => this.context.scores[index]?.[root] ?? 0);
         }
         top.leave();
       });

@@ -5,13 +5,24 @@
 import { dateParser, datePrinter } from "../_dates.ts";
 import { JsonNumber } from "../_exact_json.ts";
 import type { Facet, FacetResult, Facets, FieldFacet } from "../facet.ts";
+import { javaDouble } from "../painless/values.ts";
 import type { Query } from "../query.ts";
+import type { ComputedField } from "../query/context.ts";
 import type { FieldValue, QueryValue } from "../schema.ts";
 import { Failure, illegal, unsupported } from "./_failure.ts";
-import { type FieldFacts, type ShardContext, type ShardFacts, useColumn } from "./_hits.ts";
+import {
+  type FieldFacts,
+  type ShardContext,
+  type ShardFacts,
+  useColumn,
+  useComputed,
+} from "./_hits.ts";
 import { INDEX } from "./_index_field.ts";
 import { numberPrinter } from "./_number_format.ts";
 import { dictionary, isObject, type Json, own, type Reader } from "./_reader.ts";
+import { scriptField } from "./_scripts.ts";
+
+export { javaDouble };
 
 export interface FacetContext extends ShardContext {
   /** Whether the results of other shards will be merged with this one's. */
@@ -133,11 +144,14 @@ export function valueAt(bucket: Json, path: string): number | null {
   throw illegal(`No aggregation with a single number found for the path [${path}]`);
 }
 
-/** Prints a number as Java prints a double, as in the keys of ranges and percentiles. */
-export function javaDouble(value: number): string {
-  const isPlain = value === 0 || (Math.abs(value) >= 1e-3 && Math.abs(value) < 1e7);
-  const [digits, exponent] = isPlain ? [`${value}`] : value.toExponential().split("e");
-  return (digits!.includes(".") ? digits : `${digits}.0`) + (exponent ? `E${+exponent}` : "");
+/** The type of a script's values, which the request names or the aggregation implies. */
+function scriptTypeOf(reader: Reader): "keyword" | "double" | "long" | "date" {
+  const given = reader.string("value_type") ?? "";
+  if (given === "date" || reader.owner.includes("date")) return "date";
+  if (/^(?:long|integer|short|byte)$/.test(given)) return "long";
+  const isText = given === "string" ||
+    given === "" && /terms|cardinality|value_count/.test(reader.owner);
+  return isText ? "keyword" : "double";
 }
 
 /** The field that an aggregation reads, with the way in which its dates are written. */
@@ -146,10 +160,13 @@ export class Source {
   readonly timeZone: string | undefined;
   readonly #missing: QueryValue | undefined;
   readonly #format: string | undefined;
+  readonly #computed: ComputedField | undefined;
 
   constructor(reader: Reader) {
-    if ("script" in reader.json) throw unsupported(`[script] in [${reader.owner}]`);
-    this.field = reader.string("field") ?? reader.missing("field");
+    const script = reader.any("script");
+    const field = reader.string("field");
+    if (script !== undefined) this.#computed = scriptField(script, scriptTypeOf(reader), field);
+    this.field = this.#computed?.name ?? field ?? reader.missing("field");
     this.timeZone = reader.string("time_zone");
     this.#missing = reader.value("missing");
     this.#format = reader.string("format");
@@ -157,6 +174,7 @@ export class Source {
 
   facet(context: FacetContext): FieldFacet {
     const { field } = this, missing = this.#missing;
+    if (this.#computed) useComputed(this.#computed, context);
     const isDate = useColumn(field, context) && context.fields[field]!.type === "date";
     if (this.#format !== undefined && /keyword|text|ip/.test(context.fields[field]?.type ?? "")) {
       throw illegal(`Field [${field}] does not support custom formats`);

@@ -14,6 +14,7 @@ import {
 import { remarkOn } from "./_classes.ts";
 import { readComposite, readMultiTerms } from "./_composite_aggregation.ts";
 import { malformed } from "./_failure.ts";
+import { GEO_BUCKET_AGGREGATIONS, GEO_METRIC_AGGREGATIONS } from "./_geo_aggregations.ts";
 import { METRIC_AGGREGATIONS } from "./_metric_aggregations.ts";
 import { PIPELINE_AGGREGATIONS } from "./_pipeline_aggregations.ts";
 import { filterOf } from "./_query_dsl.ts";
@@ -60,6 +61,7 @@ const readFilters: AggregationReader = (reader, level) => {
 
 const BUCKET_AGGREGATIONS: Readonly<Record<string, AggregationReader>> = {
   ...RANGE_AGGREGATIONS,
+  ...GEO_BUCKET_AGGREGATIONS,
   terms: readTerms,
   composite: readComposite,
   multi_terms: readMultiTerms,
@@ -101,7 +103,7 @@ export function readLevel(outer: Reader): Level {
     const reader = new Reader(name, json), inside = readLevel(reader), meta = reader.object("meta");
     const [kind, body] = reader.only("type of aggregation");
     const pipeline = own(PIPELINE_AGGREGATIONS, kind), bucket = own(BUCKET_AGGREGATIONS, kind);
-    const read = bucket ?? own(METRIC_AGGREGATIONS, kind);
+    const read = bucket ?? own(METRIC_AGGREGATIONS, kind) ?? own(GEO_METRIC_AGGREGATIONS, kind);
     if (!read && !pipeline) {
       throw malformed(
         `Unknown aggregation type [${kind}]: ${remarkOn("type of aggregation", kind)}`,

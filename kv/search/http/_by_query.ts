@@ -1,14 +1,17 @@
 /** `_delete_by_query`, `_update_by_query` and `_reindex`: a write for each hit of a snapshot. */
+import { turnIfDue } from "../../../_internal/event_loop.ts";
 import { defined } from "../query_string/_leaves.ts";
 import { type Call, type Context, type Endpoint, Reply } from "./_call.ts";
 import { illegal, invalidRequest, toFailure } from "./_failure.ts";
 import type { RankedHit } from "./_hits.ts";
+import { lookUp } from "./_lookups.ts";
 import { resolve, singleIndex, type Target } from "./_names.ts";
 import { type Json, readAll, type Reader } from "./_reader.ts";
+import { readScript, runUpdate } from "./_scripts.ts";
 import { scan } from "./_scroll.ts";
 import { queryOf } from "./_search_endpoints.ts";
 import { readSourceFilter, type SourceFilter } from "./_source.ts";
-import { describe, type Item, readRefresh, writeAll } from "./_writing.ts";
+import { describe, type Item, newId, readRefresh, writeAll } from "./_writing.ts";
 
 interface Job {
   targets: Target[];
@@ -16,21 +19,56 @@ interface Job {
   pageSize?: number | undefined;
   /** The part of each document that its item needs. */
   source: SourceFilter;
-  itemOf(hit: RankedHit): Item;
+  /** Returns nothing for a document that a script leaves alone. */
+  itemOf(hit: RankedHit): Item | undefined;
+}
+
+/** Reads a request's script, and returns the function that applies it to the item of a hit. */
+function readChange(
+  body: Reader,
+  mayMove: boolean,
+): (item: Item, hit: RankedHit) => Item | undefined {
+  const script = body.any("script");
+  if (script === undefined) return (item) => item;
+  readScript(script, ["ctx"]);
+  return (item, { hit: { id, version }, shard: { index } }) => {
+    const facts = { _index: index, _id: id, _version: version, op: "index" };
+    const { text, ctx } = runUpdate(script, item.write.text!, facts);
+    if (text === undefined) return undefined;
+    const ownIndex = `${ctx.get("_index")}`;
+    const ownId = ctx.get("_id")?.toString() ?? newId();
+    if (!mayMove && (ownIndex !== index || ownId !== id)) {
+      throw illegal("Modifying [_index] or [_id] not allowed");
+    }
+    return {
+      index: ownIndex === index ? item.index : ownIndex,
+      write: { ...item.write, id: ownId, text: text ?? undefined },
+    };
+  };
 }
 
 async function run(call: Call, context: Context, readJob: (body: Reader) => Job): Promise<Reply> {
   const { parameters } = call, refresh = readRefresh(parameters), written = new Set<string>();
   const either = <Value>(body: Reader, read: (reader: Reader) => Value | undefined) =>
     [read(body), read(parameters)].findLast((value) => value !== undefined);
-  const { job, most, proceeds } = readAll("request", await call.json(), (body) => ({
+  const json = await call.json();
+  await lookUp(json, context);
+  const { job, most, proceeds } = readAll("request", json, (body) => ({
     job: readJob(body),
     most: either(body, (one) => one.integer("max_docs", 1)) ?? Infinity,
     proceeds: either(body, (one) => one.choice("conflicts", "abort", "proceed")) === "proceed",
   }));
   // There are no tasks to wait for later.
   parameters.choice("wait_for_completion", "true");
-  const counts = { total: 0, created: 0, updated: 0, deleted: 0, batches: 0, version_conflicts: 0 };
+  const counts = {
+    total: 0,
+    created: 0,
+    updated: 0,
+    deleted: 0,
+    batches: 0,
+    version_conflicts: 0,
+    noops: 0,
+  };
   const failures: (Json & { status: number })[] = [];
   const size = job.pageSize ?? parameters.integer("scroll_size", 1) ?? 1000;
   const body = defined<Json>({ query: job.query, size, _source: job.source });
@@ -38,10 +76,18 @@ async function run(call: Call, context: Context, readJob: (body: Reader) => Job)
     if (job.source !== false && hits.some(({ hit }) => hit.text === undefined)) {
       throw illegal("the documents cannot be read, since their mapping disables [_source]");
     }
-    const items = hits.slice(0, most - counts.total).map(job.itemOf);
+    const taken = hits.slice(0, most - counts.total);
+    const items: Item[] = [];
+    for (const hit of taken) {
+      const item = job.itemOf(hit);
+      if (item) items.push(item);
+      // Each script may use its whole budget.
+      await turnIfDue();
+    }
     call.hasTakenEffect = true;
     await writeAll(items, false, context);
-    counts.total += items.length;
+    counts.total += taken.length;
+    counts.noops += taken.length - items.length;
     counts.batches++;
     for (const item of items) {
       const { status, result, error: cause } = describe(item);
@@ -66,7 +112,7 @@ async function run(call: Call, context: Context, readJob: (body: Reader) => Job)
   }
   const indexes = refresh ? [...written] : [];
   await context.cluster.each(indexes, "maintain", (index) => ({ index, action: "_refresh" }));
-  const rest = { noops: 0, retries: { bulk: 0, search: 0 }, throttled_millis: 0, failures };
+  const rest = { retries: { bulk: 0, search: 0 }, throttled_millis: 0, failures };
   const status = Math.max(200, ...failures.map(({ status }) => status));
   return Reply.of({ took: call.tookMs, timed_out: false, ...counts, ...rest }, status);
 }
@@ -80,7 +126,13 @@ function inPlace(isDelete: boolean): Endpoint {
         index,
         write: { id, conditions: { ifSequence: sequence }, text: isDelete ? undefined : text },
       });
-      return { targets: call.targets(), query, source: !isDelete, itemOf };
+      const change = isDelete ? (item: Item) => item : readChange(body, false);
+      return {
+        targets: call.targets(),
+        query,
+        source: !isDelete,
+        itemOf: (hit) => change(itemOf(hit), hit),
+      };
     });
 }
 
@@ -93,6 +145,7 @@ export const reindex: Endpoint = (call, context) =>
       index: dest.string("index") ?? dest.missing("index"),
       conditions: { ifAbsent: dest.choice("op_type", "index", "create") === "create" },
     })) ?? body.missing("dest");
+    const change = readChange(body, true);
     return body.inner("source", (source): Job => {
       const names = source.strings("index") ?? source.missing("index");
       const targets = resolve(context.catalog, names.join());
@@ -105,10 +158,11 @@ export const reindex: Endpoint = (call, context) =>
         query: source.any("query"),
         source: filter,
         pageSize: source.integer("size", 1),
-        itemOf: ({ hit: { id, text } }) => ({
-          index,
-          write: { id, conditions, text },
-        }),
+        itemOf: (ranked) =>
+          change(
+            { index, write: { id: ranked.hit.id, conditions, text: ranked.hit.text } },
+            ranked,
+          ),
       };
     }) ?? body.missing("source");
   });

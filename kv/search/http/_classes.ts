@@ -66,7 +66,7 @@ export const CLASSES: Readonly<Record<string, { tuning?: string; refused?: strin
     tuning: "stats",
     refused:
       `profile=false ext search_pipeline verbose_pipeline=false derived runtime_mappings knn rank
-      retriever include_named_queries_score=false slice script_fields`,
+      retriever include_named_queries_score=false slice`,
   },
   "sort": { refused: "numeric_type" },
   "nested": { refused: "max_children" },
@@ -84,8 +84,7 @@ export const CLASSES: Readonly<Record<string, { tuning?: string; refused?: strin
       fragment_offset matched_fields`,
   },
   "type of query": {
-    refused:
-      `agentic common combined_fields distance_feature geo_polygon geo_shape xy_shape shape hybrid
+    refused: `agentic common combined_fields distance_feature geo_shape xy_shape shape hybrid
       intervals knn neural neural_sparse sparse_vector text_expansion semantic percolate sltr template type
       rule span_containing field_masking_span span_field_masking span_first span_multi span_not span_or
       span_within`,

@@ -4,6 +4,7 @@ import { messageOf } from "../../../_internal/message_of.ts";
 import { Failure as SharedFailure } from "../../../web/api/internal.ts";
 import { NoRoom } from "../_room.ts";
 import { SearchError, type SearchErrorCode } from "../errors.ts";
+import { ScriptError } from "../painless/values.ts";
 
 /** The `error` of a response or of a bulk item. */
 export interface Cause {
@@ -96,11 +97,24 @@ export function toFailure(error: unknown): Failure {
     return new Failure(status, type, error.message);
   }
   if (error instanceof NoRoom) return new Failure(429, "circuit_breaking_exception", error.message);
+  if (error instanceof ScriptError) {
+    const { phase, source: script, exception: type, message: reason } = error;
+    const details = { script_stack: [], script, lang: "painless", caused_by: { type, reason } };
+    return new Failure(400, "script_exception", `${phase} error`, details);
+  }
   if (error instanceof SearchError) {
     return new Failure(...KINDS[error.code], inRequestWords(error.message));
   }
   if (isDiskFull(error)) return new Failure(...KINDS.full, "the disk is full");
   return new Failure(500, "exception", messageOf(error));
+}
+
+/** An update reports the failure of its script as the cause of another. */
+export function updateFailure(error: unknown): Failure {
+  if (!(error instanceof ScriptError)) return toFailure(error);
+  return new Failure(400, "illegal_argument_exception", "failed to execute script", {
+    caused_by: toFailure(error).error,
+  });
 }
 
 export function illegal(reason: string): Failure {

@@ -1,18 +1,28 @@
 /** The DSL's `function_score`. */
 import { MODIFIERS } from "../query/_check.ts";
+import { type Extended, MEASURE } from "../query/extensions.ts";
 import type { FunctionQuery, Query, ScoreFunction } from "../query.ts";
 import { defined } from "../query_string/_leaves.ts";
+import { readGeoDecay } from "./_geo.ts";
 import type { QueryContext } from "./_query_context.ts";
 import { durationMs, plainValue, readAll, type Reader } from "./_reader.ts";
+import { readScoreScript } from "./_scripts.ts";
 
 type Decay = NonNullable<ScoreFunction["decay"]>;
 
 const SHAPES = ["gauss", "exp", "linear"] as const;
 
-function readDecay(reader: Reader, shape: Decay["shape"], { mapping }: QueryContext): Decay {
+function readDecay(
+  reader: Reader,
+  shape: typeof SHAPES[number],
+  { mapping }: QueryContext,
+): ScoreFunction & Extended {
   reader.choice("multi_value_mode", "min");
   const [field, body] = reader.only("field"), isDate = mapping.field(field)?.type === "date";
-  return readAll(field, body, (options) => {
+  if (mapping.field(field)?.type === "geo_point") {
+    return { [MEASURE]: readAll(field, body, (options) => readGeoDecay(field, options, shape)) };
+  }
+  const decay = readAll(field, body, (options) => {
     const distance = (name: string) => {
       if (!isDate || typeof options.json[name] !== "string") return options.number(name);
       return durationMs(options.string(name)!, name);
@@ -29,6 +39,7 @@ function readDecay(reader: Reader, shape: Decay["shape"], { mapping }: QueryCont
       decay: options.number("decay"),
     });
   });
+  return { decay };
 }
 
 function readSeed(reader: Reader, nowMs: number): number {
@@ -39,7 +50,8 @@ function readSeed(reader: Reader, nowMs: number): number {
 
 function readFunction(reader: Reader, context: QueryContext): ScoreFunction {
   const shape = SHAPES.find((name) => name in reader.json);
-  return defined<ScoreFunction>({
+  const script = reader.inner("script_score", readScoreScript);
+  const plain = defined<ScoreFunction>({
     weight: reader.number("weight"),
     field: reader.inner(
       "field_value_factor",
@@ -51,9 +63,10 @@ function readFunction(reader: Reader, context: QueryContext): ScoreFunction {
           missing: factor.number("missing"),
         }),
     ),
-    decay: shape && reader.inner(shape, (decay) => readDecay(decay, shape, context)),
     randomSeed: reader.inner("random_score", (random) => readSeed(random, context.nowMs)),
   });
+  const decay = shape && reader.inner(shape, (options) => readDecay(options, shape, context));
+  return { ...plain, ...decay, ...script && { [MEASURE]: script } };
 }
 
 export function readFunctionScore(
@@ -69,7 +82,7 @@ export function readFunctionScore(
         const filter = optional(options.list("filter")?.at(-1));
         return { ...readFunction(options, context), ...filter && { filter } };
       })
-    ) ?? [readFunction(reader, context)].filter((one) => Object.keys(one).length > 0);
+    ) ?? [readFunction(reader, context)].filter((one) => Reflect.ownKeys(one).length > 0);
   const scoreMode = reader.choice("score_mode", "multiply", "sum", "avg", "first", "max", "min");
   return defined<FunctionQuery>({
     type: "function",

@@ -12,15 +12,19 @@ import {
 import { compareLongs, isRounded, longBounds } from "../_longs.ts";
 import { CHARACTER_BYTES, requireRoom } from "../_room.ts";
 import { isInteger } from "../_values.ts";
-import { EMPTY_FIELD } from "../query/context.ts";
+import { NANOS } from "../fields/encodings.ts";
+import { nanosOf, printNanos } from "../fields/nanos.ts";
+import { type ComputedField, EMPTY_FIELD } from "../query/context.ts";
 import { defined } from "../query_string/_leaves.ts";
 import type { Hit, Sort } from "../request.ts";
 import type { FieldType, FieldValue, QueryValue } from "../schema.ts";
 import { Failure, illegal, unsupported } from "./_failure.ts";
+import { distanceField } from "./_geo.ts";
 import { INDEX } from "./_index_field.ts";
 import type { QueryContext } from "./_query_context.ts";
 import { filterOf } from "./_query_dsl.ts";
 import { isObject, type Json, plainValue, readAll, Reader } from "./_reader.ts";
+import { scriptField } from "./_scripts.ts";
 import { filterSource, readSourceFilter, type SourceFilter, withMember } from "./_source.ts";
 
 /** As much of a field as the server that merges results must know. */
@@ -28,6 +32,8 @@ export interface FieldFacts {
   type: FieldType;
   format: string | undefined;
   unsigned?: boolean | undefined;
+  /** Whether it is a date that is sorted by nanoseconds. */
+  nanos?: boolean | undefined;
 }
 
 /** The origin of a result. */
@@ -37,7 +43,10 @@ export interface ShardFacts {
   fields: Record<string, FieldFacts>;
 }
 
-export interface ShardContext extends QueryContext, ShardFacts {}
+export interface ShardContext extends QueryContext, ShardFacts {
+  /** Receives the fields that scripts and distances make. */
+  readonly computed: Map<string, ComputedField>;
+}
 
 export interface ShardHit extends Hit<unknown> {
   /** Further members of its JSON. */
@@ -52,6 +61,9 @@ export interface SortKey {
   mayBeUnmapped: boolean;
   /** The query for the nested objects whose values count. */
   filter?: unknown;
+  computed?: ComputedField;
+  /** The field of points, if it is by distance. */
+  points?: string;
 }
 
 export interface HitOptions {
@@ -78,8 +90,46 @@ function readNestedSort(reader: Reader): { filter: unknown } {
   return inner ?? { filter: reader.any("filter") };
 }
 
+function readComputedKey(kind: string, reader: Reader): SortKey {
+  const descending = reader.choice("order", "asc", "desc") === "desc";
+  const mode = reader.choice("mode", "min", "max", "sum", "avg", "median");
+  const keyOf = (computed: ComputedField, mayBeUnmapped: boolean): SortKey => ({
+    // A document without a point is infinitely far away.
+    sort: defined<Sort>({
+      field: computed.name,
+      descending,
+      mode,
+      missing: descending ? "first" : "last",
+    }),
+    format: undefined,
+    mayBeUnmapped,
+    computed,
+  });
+  if (kind === "_script") {
+    const type = reader.choice("type", "number", "string") ?? reader.missing("type");
+    return keyOf(
+      scriptField(
+        reader.any("script") ?? reader.missing("script"),
+        type === "number" ? "double" : "keyword",
+      ),
+      false,
+    );
+  }
+  const mayBeUnmapped = reader.boolean("ignore_unmapped") ?? false;
+  reader.choice("validation_method", "strict", "coerce", "ignore_malformed");
+  let points = "";
+  const computed = distanceField(reader, () => {
+    const entry = reader.only("field");
+    [points] = entry;
+    return entry;
+  });
+  return { ...keyOf(computed, mayBeUnmapped), points };
+}
+
 function readSortKey(field: string, value: unknown): SortKey {
-  if (/^_(?:script|geo_distance)$/.test(field)) throw unsupported(`sorting by [${field}]`);
+  if (/^_(?:script|geo_distance)$/.test(field)) {
+    return readAll(field, value, (reader) => readComputedKey(field, reader));
+  }
   return readAll("sort", isObject(value) ? value : { order: value }, (reader) => {
     const order = reader.choice("order", "asc", "desc"), missing = reader.value("missing");
     const nested = reader.inner("nested", readNestedSort);
@@ -117,13 +167,25 @@ export function readHitOptions(reader: Reader): HitOptions {
   };
 }
 
+/** Notes a computed field that is sorted or aggregated, and returns its name. */
+export function useComputed(field: ComputedField, context: ShardContext): string {
+  context.computed.set(field.name, field);
+  useColumn(field.name, context);
+  return field.name;
+}
+
+/** The type by which a field's sort values are compared. */
+function sortTypeOf({ field }: Sort, { fields }: ShardFacts): FieldType | undefined {
+  return fields[field]?.nanos ? "long" : fields[field]?.type;
+}
+
 /** Notes a field that is sorted or aggregated, and tells whether the index has it. */
 export function useColumn(name: string, context: ShardContext): boolean {
   if (name === "_id" || name === INDEX) {
     context.fields[name] = { type: "keyword", format: undefined };
     return true;
   }
-  const field = context.mapping.field(name);
+  const field = context.computed.get(name) ?? context.mapping.field(name);
   if (!field) return false;
   if (field.type === "text" && !field.definition.column) {
     throw illegal(
@@ -131,8 +193,8 @@ export function useColumn(name: string, context: ShardContext): boolean {
         `aggregated: use a keyword field, or set fielddata=true when you create [${name}].`,
     );
   }
-  const { format, unsigned } = field.definition;
-  context.fields[name] = { type: field.type, format, unsigned };
+  const { format, unsigned, nanos } = field.definition;
+  context.fields[name] = { type: field.type, format, unsigned, nanos };
   return true;
 }
 
@@ -143,21 +205,28 @@ function missingLong(sort: Sort, { fields }: ShardFacts): FieldValue {
 }
 
 /** A `long` can really have that value, so it stands in for a missing one: both must tie in `search_after`. */
-function sortsMissingAsLong(sort: Sort, { fields }: ShardFacts): boolean {
-  return fields[sort.field]?.type === "long" && typeof sort.missing !== "object";
+function sortsMissingAsLong(sort: Sort, shard: ShardFacts): boolean {
+  return sortTypeOf(sort, shard) === "long" && typeof sort.missing !== "object";
 }
 
 export function sortFor(keys: SortKey[], context: ShardContext): Sort[] {
-  return keys.map(({ sort, mayBeUnmapped, filter }) => {
+  return keys.map(({ sort, mayBeUnmapped, filter, computed, points }) => {
     if (filter !== undefined) sort = { ...sort, nested: { filter: filterOf(filter, context) } };
     const { field } = sort;
+    if (points !== undefined && !mayBeUnmapped && !context.mapping.field(points)) {
+      throw illegal(`failed to find mapper for [${points}] for geo distance based sort`);
+    }
+    if (computed) useComputed(computed, context);
     if (field === "_score" || field === "_doc") return sort;
     if (useColumn(field, context)) {
       if (field === INDEX) {
         return { ...sort, field: EMPTY_FIELD.name, missing: { value: context.index } };
       }
-      if (!sortsMissingAsLong(sort, context)) return sort;
-      return { ...sort, missing: { value: missingLong(sort, context) } };
+      const own = context.fields[field]!.nanos
+        ? { ...sort, field: context.mapping.field(field)!.name + NANOS }
+        : sort;
+      if (!sortsMissingAsLong(sort, context)) return own;
+      return { ...own, missing: { value: missingLong(sort, context) } };
     }
     if (mayBeUnmapped) return { missing: "last", ...sort };
     const reason = `No mapping found for [${field}] in order to sort on`;
@@ -171,7 +240,11 @@ export function cursorValue(
   { sort, format }: SortKey,
   shard: ShardFacts,
 ): QueryValue | null {
-  const type = shard.fields[sort.field]?.type;
+  const type = sortTypeOf(sort, shard);
+  const { nanos, format: usual } = shard.fields[sort.field] ?? {};
+  if (nanos && typeof given === "string" && (format || !isIntegerText(given))) {
+    return nanosOf(dateParser(format ?? usual)(given), given);
+  }
   if (type === "long") {
     // A client in JavaScript rounds the value for a missing one, and so sends it back out of range.
     const [least, most] = longBounds(shard.fields[sort.field]!.unsigned);
@@ -237,7 +310,7 @@ export function compareHits(keys: SortKey[]): (one: RankedHit, other: RankedHit)
       if (left === null || right === null) {
         return (left === null) === (sort.missing === "first") ? -1 : 1;
       }
-      const order = compareValues(left, right, one.shard.fields[sort.field]?.type);
+      const order = compareValues(left, right, sortTypeOf(sort, one.shard));
       if (order !== 0) return sort.descending ? -order : order;
     }
     return one.tiebreak - other.tiebreak;
@@ -245,7 +318,13 @@ export function compareHits(keys: SortKey[]): (one: RankedHit, other: RankedHit)
 }
 
 function sortValueJson(value: FieldValue | null, { sort, format }: SortKey, shard: ShardFacts) {
-  const type = shard.fields[sort.field]?.type ?? "long";
+  const type = sortTypeOf(sort, shard) ?? "long";
+  if (
+    format && shard.fields[sort.field]?.nanos && value !== null &&
+    value !== missingLong(sort, shard)
+  ) {
+    return JSON.stringify(printNanos(BigInt(value), format));
+  }
   if (value === null) {
     const isHighest = (sort.missing === "first") === sort.descending;
     if (type === "float" || type === "double") return isHighest ? '"Infinity"' : '"-Infinity"';
@@ -254,7 +333,7 @@ function sortValueJson(value: FieldValue | null, { sort, format }: SortKey, shar
   }
   if (type === "date" && format) return JSON.stringify(datePrinter(format)(Number(value)));
   if (type === "float") return `${jsonValue(shortestFloat32(Number(value)), type)}`;
-  const shown = jsonValue(value, shard.fields[sort.field]?.type);
+  const shown = jsonValue(value, sortTypeOf(sort, shard));
   if (shown instanceof JsonNumber) return shown.source;
   return JSON.stringify(typeof value === "boolean" ? Number(value) : value);
 }

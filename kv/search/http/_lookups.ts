@@ -5,6 +5,7 @@ import { noSuchIndex } from "./_failure.ts";
 import { singleIndex } from "./_names.ts";
 import { isObject, isValue, type Json, readAll } from "./_reader.ts";
 import { valuesAt } from "./_source.ts";
+import { storedSource } from "./_stored_scripts.ts";
 
 async function documentOf(name: string, id: string, context: Context): Promise<Json> {
   const { catalog, cluster } = context;
@@ -30,12 +31,17 @@ async function lookUpExample(example: Json, context: Context): Promise<void> {
   example.doc = await documentOf(`${example._index}`, `${example._id}`, context);
 }
 
-function collect(json: unknown, work: ((context: Context) => Promise<void>)[]): void {
+function collect(json: unknown, work: ((context: Context) => unknown)[]): void {
   if (!isContainer(json)) return;
   for (const [name, inner] of Object.entries(json)) {
     // The parameters of a script and an example's document are data.
     if (name === "params" || name === "doc") continue;
-    if (name === "terms" && isObject(inner)) {
+    if (name === "script" && isObject(inner) && typeof inner.id === "string") {
+      work.push(({ catalog }) => {
+        inner.source = storedSource(catalog, inner.id as string);
+        delete inner.id;
+      });
+    } else if (name === "terms" && isObject(inner)) {
       for (const [field, lookup] of Object.entries(inner)) {
         if (!isObject(lookup) || !("index" in lookup && "id" in lookup)) continue;
         work.push((context) => lookUpTerms(inner, field, context));
@@ -46,13 +52,14 @@ function collect(json: unknown, work: ((context: Context) => Promise<void>)[]): 
         work.push((context) => lookUpExample(example, context));
       }
     }
-    if (name !== "terms" || !isObject(inner)) collect(inner, work);
+    const isTerms = name === "terms" && isObject(inner);
+    collect(isTerms ? { script: inner.script } : inner, work);
   }
 }
 
-/** Puts the values of `terms` lookups, and the documents that `more_like_this` names, into a body. */
+/** Puts the values of `terms` lookups, stored scripts, and the documents that `more_like_this` names, into a body. */
 export async function lookUp(body: unknown, context: Context): Promise<void> {
-  const work: ((context: Context) => Promise<void>)[] = [];
+  const work: ((context: Context) => unknown)[] = [];
   collect(body, work);
   for (const one of work) await one(context);
 }

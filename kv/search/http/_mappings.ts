@@ -15,6 +15,7 @@ import type {
   Similarity,
 } from "../schema.ts";
 import { remarkOn } from "./_classes.ts";
+import { readCompletionSettings } from "./_completion.ts";
 import {
   dictionary,
   isObject,
@@ -33,7 +34,19 @@ const TYPES: Readonly<Record<string, FieldType>> = {
   match_only_text: "text",
   keyword: "keyword",
   wildcard: "keyword",
-  completion: "keyword",
+  search_as_you_type: "text",
+  completion: "completion",
+  join: "keyword",
+  alias: "alias",
+  geo_point: "geo_point",
+  rank_feature: "float",
+  rank_features: "features",
+  integer_range: "range",
+  long_range: "range",
+  float_range: "range",
+  double_range: "range",
+  date_range: "range",
+  ip_range: "range",
   binary: "keyword",
   long: "long",
   unsigned_long: "long",
@@ -62,6 +75,7 @@ const NAMES = {
   null_value: "nullValue",
   copy_to: "copyTo",
   enabled: "enabled",
+  path: "path",
 } as const;
 
 function readDynamic(reader: Reader): Dynamic | undefined {
@@ -99,10 +113,53 @@ function readNullValue(reader: Reader): FieldValue | undefined {
   return value === undefined ? undefined : plainValue(value);
 }
 
+function readRelations(reader: Reader): Record<string, string[]> {
+  return Object.fromEntries(reader.unread().map((name) => [name, reader.strings(name) ?? []]));
+}
+
+/** Reads the options of a type whose values are not single words or numbers. */
+function readComposite(
+  reader: Reader,
+  kind: string,
+  settings: Settings,
+): Partial<Field> | undefined {
+  switch (TYPES[kind]) {
+    case "alias":
+      return { path: reader.string("path") ?? reader.missing("path") };
+    case "features":
+      return {};
+    case "range":
+      reader.choice("coerce", "true");
+      return defined({
+        of: kind.split("_")[0] as Field["of"],
+        format: kind === "date_range" ? reader.string("format") : undefined,
+      });
+    case "geo_point":
+      reader.choice("ignore_z_value", "true");
+      return defined({
+        ignoreMalformed: reader.boolean("ignore_malformed") ??
+          flagOf(settings, "mapping.ignore_malformed"),
+        copyTo: reader.strings("copy_to"),
+      });
+    case "completion":
+      return defined({
+        analyzer: reader.string("analyzer") ?? "simple",
+        searchAnalyzer: reader.string("search_analyzer"),
+        completion: readCompletionSettings(reader),
+        variants: readFields(reader.object("fields"), settings),
+      });
+  }
+  return kind === "join"
+    ? { relations: reader.inner("relations", readRelations) ?? {} }
+    : undefined;
+}
+
 function readLeaf(reader: Reader, kind: string, settings: Settings): Partial<Field> {
   const type = TYPES[kind]!, isIndexed = reader.boolean("index") !== false;
   if (kind === "binary") return { enabled: false };
-  if (kind === "completion") return { normalizer: "lowercase" };
+  if (kind.startsWith("rank_feature")) reader.boolean("positive_score_impact");
+  const composite = readComposite(reader, kind, settings);
+  if (composite) return composite;
   if (kind === "scaled_float") reader.number("scaling_factor");
   if (type === "keyword") reader.ignore("index_options");
   if (type === "keyword") reader.choice("norms", "false");
@@ -113,6 +170,10 @@ function readLeaf(reader: Reader, kind: string, settings: Settings): Partial<Fie
     ...type === "text" && !isIndexed && !reader.json.fields && { enabled: false },
     ...type === "keyword" &&
       { normalizer: reader.string("normalizer"), ignoreAbove: reader.integer("ignore_above") },
+    shingles: kind === "search_as_you_type"
+      ? reader.integer("max_shingle_size", 2) ?? 3
+      : undefined,
+    nanos: kind === "date_nanos" || undefined,
     unsigned: kind === "unsigned_long" || undefined,
     format: type === "date" ? reader.string("format") : undefined,
     similarity: hasTerms ? readSimilarity(reader, settings) : undefined,

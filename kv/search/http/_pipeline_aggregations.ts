@@ -1,10 +1,12 @@
 /** The aggregations that work on the results of others. */
 import { JsonNumber } from "../_exact_json.ts";
+import { asBoolean, asDouble, type Value } from "../painless/values.ts";
 import { javaDouble, type Level, valueAt } from "./_aggregation.ts";
 import { illegal } from "./_failure.ts";
 import { PERCENTS, spreadOf } from "./_metric_aggregations.ts";
 import { numberPrinter } from "./_number_format.ts";
 import { isObject, type Json, own, readAll, Reader } from "./_reader.ts";
+import { readScript } from "./_scripts.ts";
 import { compareBuckets } from "./_terms_aggregation.ts";
 
 type PipelineReader = (reader: Reader, name: string, level: Level) => void;
@@ -93,6 +95,21 @@ function difference(type: string, readLag: (reader: Reader) => number): Pipeline
   };
 }
 
+/** Returns the function that runs a script on the values of a bucket. It gives undefined for one with a gap. */
+function readBucketScript(reader: Reader, skipsGaps: boolean): (bucket: Json) => Value | undefined {
+  const given = reader.any("buckets_path") ?? reader.missing("buckets_path");
+  const paths = Object.entries(typeof given === "string" ? { _value: given } : given as Json)
+    .map(([name, path]) =>
+      [Array.isArray(given) ? `_value${name}` : name, readValue(reader, `${path}`)] as const
+    );
+  const script = readScript(reader.any("script") ?? reader.missing("script"), ["_value"]);
+  return (bucket) => {
+    const values = new Map(paths.map(([name, valueOf]) => [name, valueOf(bucket) ?? NaN]));
+    if (skipsGaps && [...values.values()].some(Number.isNaN)) return undefined;
+    return script([values.get("_value") ?? null], values);
+  };
+}
+
 export const PIPELINE_AGGREGATIONS: Readonly<Record<string, PipelineReader>> = {
   avg_bucket: sibling("simple_value", (values) => ({ value: statsOf(values).avg })),
   sum_bucket: sibling("simple_value", (values) => ({ value: statsOf(values).sum })),
@@ -130,6 +147,25 @@ export const PIPELINE_AGGREGATIONS: Readonly<Record<string, PipelineReader>> = {
       }
       return buckets;
     });
+  },
+  bucket_script(reader, name, level) {
+    const run = readBucketScript(reader, true);
+    level.parents.push((buckets, context) => {
+      for (const bucket of buckets) {
+        const result = run(bucket) ?? null;
+        if (result === null) continue;
+        const value = asDouble(result);
+        context.types.set(
+          bucket[name] = { value: Number.isFinite(value) ? value : null },
+          "simple_value",
+        );
+      }
+      return buckets;
+    });
+  },
+  bucket_selector(reader, _, level) {
+    const run = readBucketScript(reader, false);
+    level.parents.push((buckets) => buckets.filter((bucket) => asBoolean(run(bucket))));
   },
   bucket_sort(reader, _, level) {
     const from = reader.integer("from") ?? 0, size = reader.integer("size", 1) ?? Infinity;

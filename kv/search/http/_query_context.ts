@@ -18,6 +18,8 @@ export interface QueryContext {
   /** The setting `index.query.default_field`. */
   readonly defaultFields: string[] | undefined;
   readonly nowMs: number;
+  /** Whether other servers hold a part of the index. */
+  readonly isSpread?: boolean;
   /** Receives the queries that have a `_name`. */
   readonly named: Map<string, Query>;
   /** Receives the nested queries that ask for `inner_hits`. */

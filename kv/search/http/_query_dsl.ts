@@ -5,9 +5,13 @@ import { boosted, defined } from "../query_string/_leaves.ts";
 import { remarkOn } from "./_classes.ts";
 import { Failure, malformed, unsupported } from "./_failure.ts";
 import { readFunctionScore } from "./_function_score.ts";
+import { GEO_QUERIES } from "./_geo.ts";
 import { decideIndex, INDEX, unfitForIndex } from "./_index_field.ts";
+import { readHasChild, readHasParent, readParentId } from "./_join.ts";
 import type { InnerHits, QueryContext } from "./_query_context.ts";
+import { readRankFeature } from "./_rank_feature.ts";
 import { isObject, isValue, own, parseObject, readAll, Reader } from "./_reader.ts";
+import { readScriptQuery, readScriptScore } from "./_scripts.ts";
 import {
   CONSTANT_REWRITES,
   readFuzziness,
@@ -118,11 +122,13 @@ function readRange(field: string, options: Reader, { mapping }: QueryContext): Q
   const [from, to] = [options.value("from"), options.value("to")];
   const lower = options.boolean("include_lower") === false ? "gt" : "gte";
   const upper = options.boolean("include_upper") === false ? "lt" : "lte";
+  const definition = mapping.field(field)?.definition;
   const range = defined<RangeQuery>({
     type: "range",
     field,
     // Dashboards send these for any field that they take for the time.
-    ...mapping.field(field)?.type === "date" && dates,
+    ...(definition?.of ?? definition?.type) === "date" && dates,
+    relation: options.choice("relation", "intersects", "contains", "within"),
     [lower]: from,
     [upper]: to,
   });
@@ -135,7 +141,6 @@ function readRange(field: string, options: Reader, { mapping }: QueryContext): Q
     }
     if (value !== undefined) range[name] = value;
   }
-  options.choice("relation", "intersects");
   const isOpen = (range.gt ?? range.gte ?? range.lt ?? range.lte) === undefined;
   return isOpen ? { type: "exists", field } : range;
 }
@@ -269,6 +274,13 @@ const TRANSLATORS: Readonly<Record<string, Translator>> = {
     ));
     return { type: "best", queries: [...pins, inner(reader, "organic", context)] };
   },
+  ...GEO_QUERIES,
+  script: readScriptQuery,
+  script_score: (reader, context) => readScriptScore(reader, inner(reader, "query", context)),
+  rank_feature: readRankFeature,
+  has_child: (reader, context) => readHasChild(reader, context, inner(reader, "query", context)),
+  has_parent: (reader, context) => readHasParent(reader, context, inner(reader, "query", context)),
+  parent_id: readParentId,
   nested: readNested,
   function_score: (reader, context) =>
     readFunctionScore(reader, context, (query) => translateQuery(query, context)),

@@ -11,6 +11,7 @@ import { INDEX } from "./_index_field.ts";
 import type { QueryContext } from "./_query_context.ts";
 import { filterOf } from "./_query_dsl.ts";
 import { dictionary, isObject, isValue, type Json, readAll, Reader } from "./_reader.ts";
+import { readScriptFields, type ScriptFields } from "./_script_fields.ts";
 import { readSuggesters, type Suggester } from "./_suggesters.ts";
 
 export interface Rescore {
@@ -120,6 +121,7 @@ export class SearchPlan {
   readonly highlight: HighlightOptions | undefined;
   readonly suggesters: Suggester[];
   readonly fields: { pattern: string; format?: string }[];
+  readonly scriptFields: ScriptFields | undefined;
   /** Whether `docvalue_fields` asks for `_index`. */
   readonly showsIndex: boolean;
   readonly showsId: boolean;
@@ -160,7 +162,10 @@ export class SearchPlan {
       const boosts = new Reader("indices_boost", item);
       return boosts.unread().map((name): [string, number] => [name, boosts.number(name) ?? 1]);
     });
-    if ("stored_fields" in body && !("_source" in body)) this.hits.source = false;
+    this.scriptFields = reader.inner("script_fields", readScriptFields);
+    if (("stored_fields" in body || this.scriptFields) && !("_source" in body)) {
+      this.hits.source = false;
+    }
     const [rescore, second] = reader.list("rescore") ?? [];
     if (second) throw reader.error("supports only one [rescore]");
     this.rescore = rescore === undefined ? undefined : readAll("rescore", rescore, readRescore);

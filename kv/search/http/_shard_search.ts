@@ -7,7 +7,9 @@ import { mappingOf } from "../_internals.ts";
 import { withVisitor } from "../_search.ts";
 import { fromIndexed, toIndexed } from "../_values.ts";
 import type { FacetResult } from "../facet.ts";
+import { printNanos, toNanos } from "../fields/nanos.ts";
 import type { Query } from "../query.ts";
+import { COMPUTED } from "../query/extensions.ts";
 import { boosted, defined } from "../query_string/_leaves.ts";
 import type { ScoringStatistics, SearchRequest, SearchResult } from "../request.ts";
 import type { QueryValue } from "../schema.ts";
@@ -15,6 +17,7 @@ import type { SearchSnapshot } from "../snapshot.ts";
 import { type FacetContext, facetsOf } from "./_aggregation.ts";
 import type { Entry } from "./_catalog.ts";
 import { illegal } from "./_failure.ts";
+import { pointsAt } from "./_geo.ts";
 import {
   BY_SCORE,
   cursorValue,
@@ -45,6 +48,8 @@ export interface ShardRequest {
   nowMs: number;
   /** With other shards, it returns the hits before `from` too. */
   isMerged: boolean;
+  /** Whether other servers hold a part of the index. */
+  isSpread?: boolean;
   /** The sort values after which to go on, and the last sequence number to pass over among ties. */
   after?: { values: (QueryValue | null)[]; sequence: number | undefined } | undefined;
   statistics?: ScoringStatistics | undefined;
@@ -67,11 +72,18 @@ export interface ShardResult extends ShardFacts {
 const RESCORE = "rescore";
 const COLLAPSE_PAGE = 200;
 
-function fieldValues(document: unknown, field: FieldInfo, format?: string): QueryValue[] {
+function fieldValues(document: unknown, field: FieldInfo, format?: string): unknown[] {
+  if (field.type === "geo_point") return pointsAt(document, field.sourcePath);
+  if (field.definition.relations || /range|completion|features/.test(field.type)) {
+    return valuesAt(document, field.sourcePath);
+  }
   const print = field.type === "date" && datePrinter(format ?? field.definition.format);
   return valuesAt(document, field.sourcePath).flatMap((value) => {
     const indexed = toIndexed(field, value);
     if (indexed === undefined) return [];
+    if (field.definition.nanos) {
+      return printNanos(BigInt(toNanos(field, value)), format ?? field.definition.format);
+    }
     if (print) return print(indexed as number);
     const isFloat = field.type === "float";
     return jsonValue(
@@ -101,6 +113,8 @@ export class ShardSearch {
       mapping: mappingOf(snapshot),
       defaultFields: entry.tuning.defaultFields,
       fields: dictionary<never>(),
+      isSpread: request.isSpread ?? false,
+      computed: new Map(),
       named: new Map(),
       innerHits: [],
       scope: { type: "all" } as Query,
@@ -182,7 +196,7 @@ export class ShardSearch {
         rescore.combine(first, features[RESCORE] ?? null);
       request.rerank = { window: rescore.window, score };
     }
-    return request;
+    return Object.assign(request, { [COMPUTED]: context.computed });
   }
 
   async run(signal: AbortSignal | undefined): Promise<ShardResult> {
@@ -277,11 +291,17 @@ export class ShardSearch {
   /** Returns the function that gives a hit its `fields`, its group and its `matched_queries`, if it needs any. */
   #extras(): ((hit: ShardHit) => void) | undefined {
     const { named, mapping, index } = this.#context;
-    const { fields: wanted, showsIndex, showsId, collapse } = this.#request.plan;
-    if (named.size + wanted.length === 0 && collapse === undefined) return undefined;
+    const { fields: wanted, showsIndex, showsId, collapse, scriptFields } = this.#request.plan;
+    if (named.size + wanted.length === 0 && collapse === undefined && !scriptFields) {
+      return undefined;
+    }
     const collapsed = collapse === undefined ? undefined : this.#collapsedField(collapse);
     const fields = wanted.flatMap(({ pattern, format }) =>
-      mapping.matching(pattern).map((field) => ({ field, format }))
+      mapping.matching(pattern).map((field) => ({
+        field,
+        format,
+        name: pattern.includes("*") ? field.name : pattern,
+      }))
     );
     return (hit) => {
       const document = (fields.length > 0 || collapsed) && parseExact(hit.text!);
@@ -289,15 +309,16 @@ export class ShardSearch {
       const shown: Json = dictionary();
       if (collapsed) {
         const [value = null] = fieldValues(document, collapsed);
-        hit.group = stringifyExact(value === null ? null : plainValue(value));
-        shown[collapsed.name] = [value];
+        hit.group = stringifyExact(value === null ? null : plainValue(value as QueryValue));
+        shown[collapse!] = [value];
       }
       if (showsIndex) shown[INDEX] = [index];
       if (showsId) shown._id = [hit.id];
-      for (const { field, format } of fields) {
+      for (const { field, format, name } of fields) {
         const values = fieldValues(document, field, format);
-        if (values.length > 0) shown[field.name] = values;
+        if (values.length > 0) shown[name] = values;
       }
+      scriptFields?.(hit, mappingOf(this.#snapshot), shown);
       hit.extra = {
         ...matched.length > 0 && { matched_queries: matched },
         ...Object.keys(shown).length > 0 && { fields: shown },

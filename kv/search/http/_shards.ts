@@ -13,15 +13,20 @@ import type { Schema } from "../schema.ts";
 import type { SearchSnapshot } from "../snapshot.ts";
 import type { WriteConditions, WriteResult } from "../write.ts";
 import type { Catalog, Change, Entry } from "./_catalog.ts";
-import { Failure, type FailureJson, illegal, overLimit, toFailure } from "./_failure.ts";
+import { Failure, type FailureJson, illegal, overLimit, updateFailure } from "./_failure.ts";
 import { type Json, merged } from "./_reader.ts";
+import { runUpdate } from "./_scripts.ts";
 import { SearchPlan } from "./_search_plan.ts";
 import { type ShardRequest, type ShardResult, ShardSearch } from "./_shard_search.ts";
 import { filterSource, type SourceFilter } from "./_source.ts";
 import type { SearchHttpLimits } from "./limits.ts";
 
 export interface Update {
-  doc: Json;
+  /** Either the fields to merge into the document, or the script that changes it. */
+  doc?: Json | undefined;
+  script?: unknown;
+  /** Whether the script also runs on `upsert`. */
+  isUpsertScripted?: boolean | undefined;
   upsert?: Json | undefined;
   detectsNoop: boolean;
   /** The part of the new document that the outcome has as its `text`. */
@@ -53,12 +58,25 @@ interface Kept {
   users: number;
 }
 
-function operationOf({ id, conditions, text, update }: Write, found: (text: string) => void) {
+function operationOf(
+  { id, conditions, text, update }: Write,
+  facts: Json,
+  found: (text: string) => void,
+) {
   if (text !== undefined) return { type: "put", id, document: text, ...conditions } as const;
   if (update === undefined) return { type: "delete", id, ...conditions } as const;
   const change = (_: unknown, currentText: string | undefined) => {
+    const { script, upsert, isUpsertScripted } = update;
+    const before = currentText ?? (upsert && isUpsertScripted ? stringifyExact(upsert) : undefined);
+    if (script !== undefined && before !== undefined) {
+      const op = currentText === undefined ? "create" : "index";
+      const next = runUpdate(script, before, { ...facts, _id: id, op }).text;
+      const shown = next === null ? undefined : filterSource(next ?? before, update.source);
+      if (shown !== undefined) found(shown);
+      return next;
+    }
     const current = currentText === undefined ? undefined : parseExact<Json>(currentText);
-    const document = current ? merged(current, update.doc) : update.upsert;
+    const document = current ? merged(current, update.doc!) : upsert;
     if (document === undefined) return undefined;
     // The new text, and the old one to compare it with.
     requireRoom(2 * CHARACTER_BYTES * (currentText?.length ?? 0));
@@ -101,6 +119,7 @@ export class Shards {
       const reason = `index [${request.index}] blocked by: [FORBIDDEN/8/index write (api)];`;
       throw new Failure(403, "cluster_block_exception", reason);
     }
+    const facts = { _index: request.index, _now: this.#clock.now() };
     const texts: string[] = [];
     let textsLength = 0;
     const keep = (at: number, text: string) => {
@@ -110,12 +129,12 @@ export class Shards {
       texts[at] = text;
     };
     const results = await index.bulk(
-      request.writes.map((write, at) => operationOf(write, (text) => keep(at, text))),
+      request.writes.map((write, at) => operationOf(write, facts, (text) => keep(at, text))),
     );
     // The writes stand, also if the index has been closed meanwhile.
     if (request.refresh) callSafely(() => index.refresh());
     return results.map((result, at) => {
-      if (result instanceof SearchError) return toFailure(result).json;
+      if (result instanceof SearchError) return updateFailure(result).json;
       return texts[at] === undefined ? result : { ...result, text: texts[at] };
     });
   }
@@ -203,6 +222,7 @@ export class Shards {
   ): Promise<Result> {
     const { index, view, keepAliveMs, plan } = request, entry = this.#readable(index);
     if (!(plan instanceof SearchPlan)) request = { ...request, plan: new SearchPlan(plan) };
+    request.isSpread = this.#catalog.state.node[1] > 1;
     request.aliases ??= Object.keys(this.#catalog.info(index).aliases);
     const kept = view === undefined ? undefined : this.#find(view);
     if (kept && keepAliveMs !== undefined) this.#prolong(view!, kept, keepAliveMs);

@@ -13,6 +13,7 @@ import {
   suggestTerms,
   type TermSuggestOptions,
 } from "../text/suggest.ts";
+import { readFuzziness, suggestCompletions, type Suggestion } from "./_completion.ts";
 import { malformed } from "./_failure.ts";
 import { type Json, own, readAll, Reader } from "./_reader.ts";
 import { filterSource, type SourceFilter } from "./_source.ts";
@@ -132,18 +133,30 @@ const KINDS: Readonly<Record<string, (reader: Reader, common: Common) => Suggest
         }),
       );
   },
-  completion(reader, { field, text, limit }) {
-    reader.boolean("skip_duplicates");
-    const edits = reader.json.fuzzy === true || reader.json.fuzzy === false
-      ? Number(reader.boolean("fuzzy"))
-      : reader.inner("fuzzy", (fuzzy) => {
-        const given = fuzzy.string("fuzziness") ?? "1";
-        return /^auto/i.test(given) ? (text.length > 5 ? 2 : 1) : Number(given);
-      });
-    const maxEdits = text.length < 3 ? 0 : edits;
-    const options = defined<CompleteOptions>({ field, prefix: text, limit, maxEdits });
+  completion(reader, { field: name, text, limit }) {
+    const fuzzy = typeof reader.json.fuzzy === "boolean"
+      ? reader.boolean("fuzzy") ? readFuzziness(new Reader("fuzzy", {})) : undefined
+      : reader.inner("fuzzy", readFuzziness);
+    const skipsDuplicates = reader.boolean("skip_duplicates") ?? false;
+    const request = {
+      prefix: text,
+      limit,
+      skipsDuplicates,
+      fuzzy,
+      contexts: reader.object("contexts") ?? {},
+    };
+    const suggest = (snapshot: SearchSnapshot): Promise<Suggestion[]> => {
+      const field = mappingOf(snapshot).field(name);
+      if (field?.type === "completion") return suggestCompletions(snapshot, field, request);
+      // Older versions indexed a completion field as a keyword.
+      const maxEdits = fuzzy && (fuzzy.edits ?? (text.length > 5 ? 2 : 1));
+      return complete(
+        snapshot,
+        defined<CompleteOptions>({ field: name, prefix: text, limit, maxEdits }),
+      );
+    };
     return async (snapshot, index, filter) => {
-      const found = (await complete(snapshot, options)).map(async ({ text, score, id }) => {
+      const found = (await suggest(snapshot)).map(async ({ text, score, id, contexts }) => {
         const source = filterSource((await snapshot.get(id, { documents: "text" }))!.text!, filter);
         requireRoom(CHARACTER_BYTES * (source?.length ?? 0));
         return {
@@ -152,6 +165,7 @@ const KINDS: Readonly<Record<string, (reader: Reader, common: Common) => Suggest
           _id: id,
           _score: score,
           _source: source && parseExact(source),
+          contexts,
         };
       });
       return whole(text, await Promise.all(found));

@@ -5,6 +5,7 @@ import type { WriteConditions } from "../write.ts";
 import type { Context } from "./_call.ts";
 import { autoCreate } from "./_creation.ts";
 import { Failure, invalidRequest, toFailure, unsupported } from "./_failure.ts";
+import { lookUp } from "./_lookups.ts";
 import { singleIndex } from "./_names.ts";
 import { type Json, readAll, type Reader } from "./_reader.ts";
 import type { Outcome, Write } from "./_shards.ts";
@@ -55,13 +56,16 @@ export function readConditions(reader: Reader, ifAbsent: boolean): WriteConditio
 
 /** Reads the body of an update into an item. */
 export function readUpdate(json: Json, item: Item): void {
-  if ("script" in json) throw unsupported("[script] in an update");
   item.write.update = readAll("UpdateRequest", json, (reader) => {
     const doc = reader.object("doc"), upsert = reader.object("upsert");
-    if (doc === undefined) throw invalidRequest("script or doc is missing");
+    const script = reader.any("script");
+    if ((doc ?? script) === undefined) throw invalidRequest("script or doc is missing");
+    if (doc && script !== undefined) throw invalidRequest("can't provide both script and doc");
     item.source = readSourceFilter(reader.any("_source")) ?? item.source;
     return {
       doc,
+      script,
+      isUpsertScripted: reader.boolean("scripted_upsert"),
       upsert: reader.boolean("doc_as_upsert") ? doc : upsert,
       detectsNoop: reader.boolean("detect_noop") ?? true,
       source: item.source ?? false,
@@ -89,6 +93,7 @@ export async function writeAll(items: Item[], refresh: boolean, context: Context
   for (const item of items) {
     if (item.outcome) continue;
     try {
+      if (item.write.update?.script) await lookUp({ script: item.write.update.script }, context);
       if (item.requiresAlias || !catalog.has(item.index)) {
         const known = refused.get(item.index);
         if (known) item.outcome = known;
@@ -120,7 +125,9 @@ export function describe({ index, write, outcome }: Item): Json & { status: numb
     return { _index, _id, status: outcome.status, error: { ...outcome.error, index } };
   }
   const { result, version, sequence } = outcome!;
-  if (result === "not_found" && write.update) {
+  // The script of an upsert may decide against it.
+  const isDeclined = result === "not_found" && write.update?.upsert !== undefined;
+  if (result === "not_found" && write.update && !isDeclined) {
     const error = {
       type: "document_missing_exception",
       reason: `[${_id}]: document missing`,
@@ -132,11 +139,11 @@ export function describe({ index, write, outcome }: Item): Json & { status: numb
     _index,
     _id,
     _version: version,
-    result: result === "unchanged" ? "noop" : result,
+    result: result === "unchanged" || isDeclined ? "noop" : result,
     _shards: ONE_SHARD,
     _seq_no: sequence,
     _primary_term: 1,
-    status: STATUSES[result],
+    status: isDeclined ? 200 : STATUSES[result],
   };
 }
 

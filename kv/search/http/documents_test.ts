@@ -51,7 +51,10 @@ Deno.test("_update merges objects, upserts, and notices when nothing changes", a
   assertEquals((await update({ doc: { o: { l: [2] } } })).get._source, { o: { x: 1, l: [2] } });
   assertEquals((await update({ doc: { o: { x: 1 } } })).result, "noop");
   assertEquals((await update({ doc: {}, detect_noop: false }))._version, 3);
-  assertMatch(await api.error("POST /notes/_update/1", { script: "x" }), /^400.*\[script\]/);
+  assertMatch(
+    await api.error("POST /notes/_update/1", { script: "x" }),
+    /^400.*failed to execute script/,
+  );
 });
 
 Deno.test("_bulk reports each item, and writes nothing of a malformed request", async () => {

@@ -101,6 +101,7 @@ const SHAPES: Record<Query["type"], Shape> = {
     lte: VALUE,
     format: "string",
     timeZone: "string",
+    relation: oneOf("intersects", "contains", "within"),
   }, "field"],
   exists: [{ field: "string" }, "field"],
   all: [{}],

@@ -6,6 +6,7 @@ import { checkFunction, checkQuery, invalidQuery, requiredClauses } from "./_che
 import { allOf } from "./conjunction.ts";
 import type { QueryContext } from "./context.ts";
 import { anyOf } from "./disjunction.ts";
+import { checked, type CheckedPlan, type Extended, MEASURE, PLANNER } from "./extensions.ts";
 import { functionPlan } from "./function_scorer.ts";
 import { matchPlan } from "./match_plan.ts";
 import { NestedScorer } from "./nested_scorer.ts";
@@ -54,11 +55,18 @@ function boolPlan(context: QueryContext, query: BoolQuery, scope: Scope): Plan {
   );
   if (required > 0) must.push(anyOf(should, required));
   if (must.length + filter.length === 0) filter.push(everything(0));
-  return allOf({
-    must,
-    filter,
+  const candidates = (plans: CheckedPlan[]): Plan[] => plans.map((plan) => plan.candidates ?? plan);
+  const plan = allOf({
+    must: candidates(must),
+    filter: candidates(filter),
     optional: required === 0 && should.length > 0 ? anyOf(should) : undefined,
     excluded: mustNot.length > 0 ? anyOf(mustNot) : undefined,
+  });
+  const tests = [...must, ...filter].flatMap((clause: CheckedPlan) => clause.test ?? []);
+  if (tests.length === 0) return plan;
+  return checked({ ...scope, context }, plan, (_, segment) => {
+    const all = tests.map((test) => test(context, segment));
+    return (doc, score) => all.every((passes) => passes(doc, score));
   });
 }
 
@@ -135,6 +143,12 @@ function planOf(context: QueryContext, given: Query, outer: Scope): Plan {
   const scope = { ...outer, boost: outer.boost * (query.boost ?? 1), depth: outer.depth + 1 };
   const { boost, path } = scope;
   if (Math.fround(boost) === Infinity) throw invalidQuery("its boost is too large");
+  const planner = (given as Extended)[PLANNER];
+  if (planner && query.type === "best") {
+    context.countClauses(1);
+    const inner = query.queries.map((one) => planOf(context, one, { ...scope, boost: 1 }));
+    return planner({ context, boost, path }, inner);
+  }
   switch (query.type) {
     case "all":
       context.countClauses(1);
@@ -156,7 +170,10 @@ function planOf(context: QueryContext, given: Query, outer: Scope): Plan {
     case "nested":
       return nestedPlan(context, query, scope);
     case "function": {
-      const functions = query.functions.map(checkFunction);
+      const functions = query.functions.map((one) => ({
+        ...checkFunction(one),
+        [MEASURE]: (one as Extended)[MEASURE],
+      }));
       context.countClauses(functions.length);
       const inner = planOf(context, query.query ?? { type: "all" }, scope);
       const filters = unseen(

@@ -8,7 +8,7 @@ import type { FuzzyOptions } from "../query.ts";
 import type { ScoringStatistics } from "../request.ts";
 import { compareTerms } from "../storage/dictionary.ts";
 import type { FieldStatistics, LiveSegment } from "../storage/live_segment.ts";
-import { ID } from "../storage/segment.ts";
+import { ID, type Segment } from "../storage/segment.ts";
 import { Levenshtein } from "./levenshtein.ts";
 
 /** The state of an index at one moment. */
@@ -28,6 +28,18 @@ export interface Term {
   readonly ordinals: readonly number[];
   /** The number of live documents that have it. */
   readonly documents: number;
+}
+
+/** Prepares for a segment, and then gives something for each of its documents. */
+export type PerDocument<Result> = (
+  context: QueryContext,
+  segment: Segment,
+) => (doc: number, score: () => number) => Result;
+
+/** A field that is computed for sorting or facets. Its values come in ascending order. */
+export interface ComputedField extends MappedField {
+  readonly compute: PerDocument<(string | number)[]>;
+  readonly needsScores?: boolean;
 }
 
 export const ID_FIELD: MappedField = {
@@ -61,6 +73,9 @@ export class QueryContext {
   recorded: Map<string, Map<string, number>> | undefined;
   /** Statistics that replace the index's own. */
   shared: ScoringStatistics | undefined;
+  computed: ReadonlyMap<string, ComputedField> | undefined;
+  /** For each segment the score of each match, if facets need them. */
+  scores: readonly (Float32Array | undefined)[] = [];
   #deadlineMs: number;
   #clauses = 0;
   #polls = 0;

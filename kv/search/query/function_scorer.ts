@@ -7,10 +7,11 @@ import { END, hasBit } from "../storage/bits.ts";
 import { type Segment, SEQUENCE } from "../storage/segment.ts";
 import { invalidQuery } from "./_check.ts";
 import type { QueryContext } from "./context.ts";
+import { type Extended, MEASURE } from "./extensions.ts";
 import { explanation, type Plan, Scorer } from "./scorer.ts";
 
 /** Gives a function's value for each document of a segment. */
-type Measure = (segment: Segment) => (doc: number) => number;
+type Measure = (segment: Segment) => (doc: number, score: () => number) => number;
 
 const MODIFIERS: Record<string, (value: number) => number> = {
   none: (value) => value,
@@ -26,7 +27,7 @@ const MODIFIERS: Record<string, (value: number) => number> = {
 };
 
 /** Each takes the distance in units of the scale, and the value at one such unit. */
-const SHAPES = {
+export const SHAPES = {
   gauss: (distance: number, decay: number): number => decay ** (distance * distance),
   exp: (distance: number, decay: number): number => decay ** distance,
   linear: (distance: number, decay: number): number => Math.max(0, 1 - distance * (1 - decay)),
@@ -52,7 +53,7 @@ function fieldMeasure(
   }
   const modify = MODIFIERS[modifier]!;
   return (segment) => {
-    const column = segment.column(name);
+    const column = segment.column(field?.name ?? name);
     return (doc) => {
       const value = column?.first(doc, missing) ?? missing;
       if (Number.isNaN(value)) throw invalidQuery(`a document lacks "${name}"; set "missing"`);
@@ -73,7 +74,7 @@ function decayMeasure(
     throw invalidQuery(`the decay of "${name}" needs an origin of its type`);
   }
   return (segment) => {
-    const column = segment.column(name);
+    const column = segment.column(field.name);
     return (doc) => {
       const count = column?.seek(doc) ?? 0;
       let distance = count === 0 ? 0 : Infinity;
@@ -100,6 +101,8 @@ function randomMeasure(seed: number): Measure {
 
 function measureOf(context: QueryContext, given: ScoreFunction): [Measure, string] {
   const { field, decay, randomSeed } = given;
+  const custom = (given as Extended)[MEASURE];
+  if (custom) return [(segment) => custom(context, segment), "a computed value"];
   if (field) return [fieldMeasure(context, field), `the value of ${field.name}`];
   if (decay) return [decayMeasure(context, decay), `the closeness of ${decay.field}`];
   if (randomSeed !== undefined) return [randomMeasure(randomSeed), "a random number"];
@@ -108,7 +111,7 @@ function measureOf(context: QueryContext, given: ScoreFunction): [Measure, strin
 
 interface Factor {
   readonly filter: Scorer | undefined;
-  readonly value: (doc: number) => number;
+  readonly value: ReturnType<Measure>;
   readonly weight: number;
   readonly description: string;
 }
@@ -118,6 +121,7 @@ class FunctionScorer extends Scorer {
   readonly #factors: readonly Factor[];
   readonly #query: FunctionQuery;
   readonly #counts: (doc: number) => boolean;
+  readonly #innerScore = (): number => this.#inner.score();
 
   /** @param counts Tells whether a document may be scored, which can fail for one that is not searched. */
   constructor(
@@ -154,7 +158,7 @@ class FunctionScorer extends Scorer {
     let weights = 0;
     for (const factor of this.#factors) {
       if (!this.#applies(factor)) continue;
-      const value = factor.weight * factor.value(this.doc);
+      const value = factor.weight * factor.value(this.doc, this.#innerScore);
       if (scoreMode === "first") return Math.min(value, maxBoost);
       const join = JOINS[scoreMode === "avg" ? "sum" : scoreMode];
       result = result === undefined ? value : join(result, value);
@@ -179,7 +183,7 @@ class FunctionScorer extends Scorer {
   explain(): Explanation {
     const { scoreMode = "multiply", boostMode = "multiply" } = this.#query;
     const factors = this.#factors.filter((factor) => this.#applies(factor)).map((factor) =>
-      explanation(factor.weight * factor.value(this.doc), factor.description)
+      explanation(factor.weight * factor.value(this.doc, this.#innerScore), factor.description)
     );
     return explanation(this.score(), `function score, ${boostMode} of:`, [
       this.#inner.explain(),

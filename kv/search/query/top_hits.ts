@@ -2,6 +2,7 @@
  * The best documents in an order. Within a segment every criterion is a number, lower first, and terms
  * are their ordinals; between segments the real values are compared.
  */
+import { Buffer } from "node:buffer";
 import { BinaryHeap } from "@std/data-structures";
 import { checkOptions, either, oneOf } from "../../../_internal/options.ts";
 import { JsonNumber } from "../_exact_json.ts";
@@ -18,7 +19,7 @@ import { LongColumn } from "../storage/long_column.ts";
 import { type Segment, SEQUENCE } from "../storage/segment.ts";
 import { INVALID_QUERY, invalidQuery } from "./_check.ts";
 import { compile } from "./compile.ts";
-import type { QueryContext } from "./context.ts";
+import type { ComputedField, QueryContext } from "./context.ts";
 import type { Scorer } from "./scorer.ts";
 import { exactOf, termOf } from "./value_plans.ts";
 
@@ -67,7 +68,10 @@ const BY_SCORE: Criterion = {
 
 /** Finds a field for sorting or facets. */
 export function columnField(context: QueryContext, name: string): MappedField | undefined {
-  const field = context.field(name);
+  const field = context.computed?.get(name) ?? context.field(name);
+  if (field?.encode && field.type !== "keyword" && !field.isHidden) {
+    throw invalidQuery(`"${name}" of type ${field.type} cannot be sorted or counted`);
+  }
   if (field?.type !== "text" || field.definition.column) return field;
   const variant = field.variants.find(({ type }) => type === "keyword");
   const advice = variant ? `use "${variant.name}"` : 'use a keyword field, or set its "column"';
@@ -120,7 +124,7 @@ function criterionOf(context: QueryContext, given: Sort, path: string): Criterio
   const hasTerms = field !== undefined && !isNumeric(field.type);
   if (hasTerms && mode !== "min" && mode !== "max") throw invalidQuery(`"${name}" has no ${mode}`);
   return {
-    name: name === "_doc" ? SEQUENCE : name,
+    name: name === "_doc" ? SEQUENCE : field?.name ?? name,
     field,
     ...plan && { nested: { path, objects: (index) => plan(context.view.segments[index]!, index) } },
     hasTerms,
@@ -239,6 +243,52 @@ class Keys {
   }
 }
 
+/** The longest computed text that can be sorted by. */
+const MAX_KEY_BYTES = 1_024;
+
+/** A computed criterion. Its texts have no ordinals, so the key of one is its bytes as an integer. */
+class ComputedKeys {
+  readonly #criterion: Criterion;
+  readonly #compute: ReturnType<ComputedField["compute"]>;
+
+  constructor(criterion: Criterion, compute: ReturnType<ComputedField["compute"]>) {
+    this.#criterion = criterion;
+    this.#compute = compute;
+  }
+
+  of(doc: number, score: () => number): Long {
+    const { mode, hasTerms, missingValue } = this.#criterion;
+    const all = this.#compute(doc, score);
+    if (all.length === 0) return this.keyOf(missingValue);
+    if (hasTerms || all.length === 1) return this.keyOf(all.at(mode === "max" ? -1 : 0)!);
+    return this.keyOf(
+      pick({ values: Float64Array.from(all as number[]), start: 0 }, all.length, mode),
+    );
+  }
+
+  keyOf(value: Indexed): Long {
+    const { sign, missingKey } = this.#criterion;
+    if (typeof value !== "string") return value === null ? missingKey : signed(sign, value);
+    const bytes = Buffer.from(value);
+    if (bytes.length > MAX_KEY_BYTES) {
+      throw invalidQuery(`a computed text to sort by has more than ${MAX_KEY_BYTES} bytes`);
+    }
+    return signed(
+      sign,
+      BigInt(`0x1${bytes.toString("hex")}`) << BigInt(8 * (MAX_KEY_BYTES - bytes.length)),
+    );
+  }
+
+  valueOf(key: Long): Indexed {
+    const { sign, missingKey } = this.#criterion;
+    if (typeof key === "number") return key === missingKey ? null : signed(sign, key);
+    return Buffer.from(signed(sign, key).toString(16).slice(1), "hex").toString().split(
+      "\0",
+      1,
+    )[0]!;
+  }
+}
+
 function compareKeys(a: readonly Long[], b: readonly Long[], count: number): number {
   for (let i = 0; i < count; i++) {
     if (a[i]! < b[i]!) return -1;
@@ -256,12 +306,13 @@ export class TopHits {
   readonly isBySequence: boolean;
   /** Whether no hits are wanted. */
   readonly isEmpty: boolean;
+  readonly #context: QueryContext;
   readonly #criteria: readonly Criterion[];
   readonly #size: number;
   readonly #after: Indexed[] | undefined;
   readonly #afterSequence: number;
   #index = 0;
-  #keys: Keys[] = [];
+  #keys: (Keys | ComputedKeys)[] = [];
   #sequences: Column | undefined;
   #afterKeys: Long[] | undefined;
   /** The keys that a document must beat. */
@@ -280,6 +331,7 @@ export class TopHits {
       ? sort.map((one) => criterionOf(context, one, path))
       : [BY_SCORE];
     const { length } = this.#criteria = criteria;
+    this.#context = context;
     this.#size = size;
     this.isEmpty = size === 0;
     this.isByScore = length === 1 && criteria[0]!.name === SCORE && criteria[0]!.sign < 0;
@@ -311,9 +363,10 @@ export class TopHits {
   }
 
   enter(segment: Segment, index: number): void {
-    const keys = this.#keys = this.#criteria.map((criterion) =>
-      new Keys(criterion, segment, index)
-    );
+    const keys = this.#keys = this.#criteria.map((criterion) => {
+      const compute = this.#context.computed?.get(criterion.name)?.compute(this.#context, segment);
+      return compute ? new ComputedKeys(criterion, compute) : new Keys(criterion, segment, index);
+    });
     const keysOf = (values: Indexed[] | undefined): Long[] | undefined =>
       values?.map((value, i) => keys[i]!.keyOf(value));
     this.#index = index;

@@ -1,9 +1,12 @@
 /** Plans for exact values, ranges and patterns. All but a single term have a constant score. */
 import { parseIp } from "../../../_internal/net/parse_ip.ts";
 import { describeJson } from "../_exact_json.ts";
-import { compareLongs, integersAround, isRounded, type Long, toLong } from "../_longs.ts";
+import { beside, compareLongs, integersAround, isRounded, type Long } from "../_longs.ts";
 import type { MappedField } from "../_mapping.ts";
 import { type DateOptions, ipTerm, isNumeric, toExact, toNumber, toTerm } from "../_values.ts";
+import { NANOS } from "../fields/encodings.ts";
+import { toNanos } from "../fields/nanos.ts";
+import { intervalOf, termInterval } from "../fields/ranges.ts";
 import type { QueryValue } from "../schema.ts";
 import type { PatternQuery, RangeQuery } from "../query.ts";
 import { END, makeBits } from "../storage/bits.ts";
@@ -46,7 +49,7 @@ function boundsOf(field: MappedField, value: unknown, dates?: DateOptions): [Lon
 
 /** Reads a bound or a value of a field with terms. */
 export function termOf(field: MappedField, value: unknown): string {
-  const term = toTerm(field, value);
+  const term = field.encode && field.type !== "keyword" ? undefined : toTerm(field, value);
   if (term === undefined) throw misfit(field, value);
   return term;
 }
@@ -86,7 +89,7 @@ function numbersPlan(
 }
 
 /** Matches the documents of the terms that `pick` lists for a dictionary. */
-function termSetPlan(
+export function termSetPlan(
   context: QueryContext,
   { field: { name }, boost }: Target,
   description: string,
@@ -138,7 +141,9 @@ function addressesOf(field: MappedField, value: QueryValue): [string, string] {
 
 export function valuePlan(context: QueryContext, target: Target, value: QueryValue): Plan {
   const { field } = target;
-  if (field.type === "date") return rangePlan(context, target, { gte: value, lte: value });
+  if (field.type === "date" || field.type === "range") {
+    return rangePlan(context, target, { gte: value, lte: value });
+  }
   if (field.kind === "numbers") return numbersPlan(context, target, boundsOf(field, value));
   if (field.type !== "ip") {
     return termPlan(context, target, [context.term(field.name, termOf(field, value))]);
@@ -156,7 +161,8 @@ export function valuesPlan(
   const { maxTerms } = context.view.limits;
   if (values.length > maxTerms) throw invalidQuery(`it has more than ${maxTerms} terms`);
   if (values.length === 0) return NOTHING;
-  const areRanges = field.type === "date" && values.some((value) => typeof value === "string") ||
+  const areRanges = field.type === "range" ||
+    field.type === "date" && values.some((value) => typeof value === "string") ||
     field.type === "ip" && values.some((value) => String(value).includes("/"));
   if (areRanges) {
     const plans = values.map((value) => valuePlan(context, target, value));
@@ -179,14 +185,29 @@ export function valuesPlan(
   );
 }
 
-/** The closest other number in a direction. */
-function beside(number: Long, direction: 1 | -1): Long {
-  if (typeof number === "bigint") return toLong(number + BigInt(direction));
-  if (number === 0) return direction * Number.MIN_VALUE;
-  if (number === direction * Infinity) return number;
-  const float = Float64Array.of(number);
-  new BigInt64Array(float.buffer)[0]! += BigInt(direction * Math.sign(number));
-  return float[0]!;
+/** Matches the values of a `range` field by their relation to a range. */
+function intervalPlan(
+  context: QueryContext,
+  target: Target,
+  { gt, gte, lt, lte, relation = "intersects" }: Omit<RangeQuery, "type" | "field">,
+  dates: DateOptions,
+): Plan {
+  const [from, to] = intervalOf(target.field, { gt, gte, lt, lte }, dates) ?? [];
+  if (from === undefined || to === undefined) throw misfit(target.field, gt ?? gte ?? lt ?? lte);
+  if (from > to) return NOTHING;
+  const test = (term: string): boolean => {
+    const [least, greatest] = termInterval(term);
+    if (relation === "within") return least >= from && greatest <= to;
+    return relation === "contains"
+      ? least <= from && greatest >= to
+      : least <= to && greatest >= from;
+  };
+  return termSetPlan(context, target, "a range", () => false, function* (dictionary) {
+    for (let ordinal = 0; ordinal < dictionary.count; ordinal++) {
+      context.poll();
+      if (test(dictionary.term(ordinal))) yield ordinal;
+    }
+  });
 }
 
 export function rangePlan(
@@ -196,18 +217,23 @@ export function rangePlan(
 ): Plan {
   const { field } = target;
   const { gt, gte, lt, lte, format, timeZone } = range;
-  if (field.type !== "date" && (format ?? timeZone) !== undefined) {
+  if ((field.definition.of ?? field.type) !== "date" && (format ?? timeZone) !== undefined) {
     throw invalidQuery(
       `"format" and "timeZone" are for dates, and "${field.name}" has the type ${field.type}`,
     );
   }
+  const dates = { nowMs: context.nowMs, ...format && { format }, ...timeZone && { timeZone } };
+  if (field.type === "range") return intervalPlan(context, target, range, dates);
   if (isNumeric(field.type)) {
-    const dates = { nowMs: context.nowMs, ...format && { format }, ...timeZone && { timeZone } };
-    const read = (value: QueryValue | undefined, roundUp: boolean, open: number): [Long, Long] =>
-      value === undefined ? [open, open] : boundsOf(field, value, { ...dates, roundUp });
+    const nanos = field.definition.nanos ? context.field(field.name + NANOS) : undefined;
+    const read = (value: QueryValue | undefined, roundUp: boolean, open: number): [Long, Long] => {
+      if (value === undefined) return [open, open];
+      const bounds = boundsOf(field, value, { ...dates, roundUp });
+      return nanos ? bounds.fill(toNanos(field, value, { ...dates, roundUp })) : bounds;
+    };
     const lower = [read(gte, false, -Infinity)[0], beside(read(gt, true, -Infinity)[1], 1)];
     const upper = [read(lte, true, Infinity)[1], beside(read(lt, false, Infinity)[0], -1)];
-    return numbersPlan(context, target, [
+    return numbersPlan(context, { ...target, field: nanos ?? field }, [
       lower.sort(compareLongs)[1]!,
       upper.sort(compareLongs)[0]!,
     ]);

@@ -53,7 +53,7 @@ const MAX_WORDS = 100;
 const MAX_TRIED_TERMS = 1_000;
 
 /** The fewest edits, with swaps, that turn a prefix into some start of a term. */
-function prefixDistance(prefix: readonly string[], term: string, maxEdits: number): number {
+export function prefixDistance(prefix: readonly string[], term: string, maxEdits: number): number {
   let before: number[] = [];
   let row = Array.from({ length: prefix.length + 1 }, (_, index) => index);
   let best = prefix.length;
