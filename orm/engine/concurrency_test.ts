@@ -1,4 +1,5 @@
-import { assertEquals } from "@std/assert";
+import { assert, assertEquals } from "@std/assert";
+import { delay } from "@std/async";
 import { assertFails, engineWith, untilBlocked, valuesOf } from "./_test_helpers.ts";
 import type { Engine, EngineSession } from "./mod.ts";
 
@@ -213,4 +214,25 @@ Deno.test("an update fails on a row that its own function has changed, and skips
     create function f() returns int language sql as 'delete from t where column1 = 2 returning 0'`);
   await assertFails(db.query("update t set column1 = f()"), "27000");
   assertEquals((await db.query("update t set column1 = 0 from t other")).rowCount, 2);
+});
+
+sessionsTest("A routine of definitions lets others run, and can be cancelled", async (a, b) => {
+  const [pid] = await valuesOf(a, "select pg_backend_pid()");
+  await a.query("create sequence rounds");
+  // It runs no loop, whose passes would count as work.
+  const round = "perform nextval('rounds'); alter table t add c int; alter table t drop c;";
+  const running = assertFails(a.query(`do $$ begin ${round.repeat(1000)} end $$`), "57014");
+  while (!(await valuesOf(b, "select is_called from rounds"))[0]) await delay(1);
+  await b.query("select pg_cancel_backend($1)", [pid]);
+  await running;
+  assert((await valuesOf(b, "select last_value::int from rounds"))[0] as number < 300);
+});
+
+sessionsTest("A reader does not block the renaming of an enum label", async (a, b) => {
+  await a.query(`create type mood as enum ('sad', 'ok');
+    create table m (v mood primary key default 'sad'); insert into m values ('sad'), ('ok')`);
+  await a.query("begin; declare c cursor for select v from m order by v");
+  await b.query("set lock_timeout = '1s'; alter type mood rename value 'sad' to 'blue'");
+  assertEquals(await valuesOf(a, "fetch all c"), ["sad", "ok"]);
+  assertEquals(await valuesOf(a, "select v from m where v = 'blue'"), ["blue"]);
 });

@@ -115,7 +115,7 @@ Deno.test("A full engine on disk refuses what it has no room for, and rows can b
     const codes = [];
     for (const sql of [
       "CREATE INDEX ON o (u)",
-      "DELETE FROM o WHERE u >= 0",
+      "DELETE FROM o WHERE u >= 0 RETURNING id",
       "DELETE FROM o WHERE id < 500",
       "TRUNCATE o",
       "INSERT INTO o SELECT generate_series(1, 5000)",
@@ -150,6 +150,27 @@ Deno.test("DELETE of a whole table makes room on a full heap", async () => {
   }
   await using db = await Engine.open(folder.path);
   assertEquals((await db.query("SELECT count(*)::int n FROM o")).rows, [{ n: 15_000 }]);
+});
+
+Deno.test("DELETE with a condition makes room on a full heap", async () => {
+  using folder = temporaryFolder();
+  const survivors =
+    "SELECT count(*)::int n, sum(id)::int s, (SELECT u FROM o WHERE id = 200) FROM o";
+  const [code, isCounted, refill, expected] = await run(
+    64,
+    "{}",
+    `await db.query("CREATE TABLE o (id int PRIMARY KEY, u int)");
+    const fill = "INSERT INTO o SELECT g, g FROM generate_series($1::int, $1 + 9999) g";
+    let code, n = 0;
+    while ((code = await codeOf(db.query(fill, [n]))) === "ok") n += 10_000;
+    const { rowCount } = await db.query("DELETE FROM o WHERE u % 100 NOT IN (0, 2)");
+    const refill = await codeOf(db.query("INSERT INTO o VALUES (1, 1); DELETE FROM o WHERE id = 2"));
+    report([code, rowCount === n / 100 * 98, refill, (await db.query("${survivors}")).rows]);`,
+    folder.path,
+  ) as unknown[];
+  assertEquals([code, isCounted, refill], ["53200", true, "ok"]);
+  await using db = await Engine.open(folder.path);
+  assertEquals((await db.query(survivors)).rows, expected);
 });
 
 Deno.test("Engine.open() names the flag if a folder is larger than the heap", async () => {

@@ -144,12 +144,15 @@ export function constrain(backend: AnalyzerContext, type: t.Type, value: t.Value
     return backend.domainCheck(type)(constrain(backend, type.base, value));
   }
   if (type.labels && value !== null) checkCommitted(backend, type, value as string);
-  else if (value instanceof t.SqlRow) {
-    value.fields.forEach((field, i) => constrain(backend, field.type, value.values[i]!));
-  } else if (value instanceof t.SqlArray && type.element) {
-    for (const one of value.values) constrain(backend, type.element, one);
-  }
-  return value;
+  if (!(value instanceof t.SqlRow || value instanceof t.SqlArray && type.element)) return value;
+  // A domain may pad or round a part.
+  const parts = value.values.map((part, i) =>
+    constrain(backend, value instanceof t.SqlRow ? value.fields[i]!.type : type.element!, part)
+  );
+  if (parts.every((part, i) => Object.is(part, value.values[i]))) return value;
+  return value instanceof t.SqlRow
+    ? new t.SqlRow(value.fields, parts)
+    : new t.SqlArray(parts, value.lengths, value.lowerBounds);
 }
 
 export function applyModifier(type: t.Type, value: t.Value, typmod: number): t.Value {

@@ -50,6 +50,7 @@ function levelOf({ kind }: CatalogObject, change: Alteration): TableLockMode {
     case "sequence":
       return "share row exclusive";
     case "addValue":
+    case "renameValue":
       return "exclusive";
     default:
       return "access exclusive";

@@ -25,7 +25,7 @@ import type { Row } from "../plan/rows.ts";
 import { SqlError } from "../sql_error.ts";
 import { find } from "../storage/btree.ts";
 import { heapOf } from "../storage/versions.ts";
-import type { Expression, Of, Sourced } from "../syntax/ast.ts";
+import type { Expression, Of, Sourced, TableLockMode } from "../syntax/ast.ts";
 import { parseWhole } from "../syntax/grammar.ts";
 import type { ColumnDefinition, Definition, SequenceOptions } from "../syntax/statement_ast.ts";
 import { sourcedExpression } from "../syntax/table_elements.ts";
@@ -54,11 +54,16 @@ const SERIALS = new Map(
 );
 
 /** Replaces all rows of a table and rebuilds its indexes. No trigger fires. */
-export function replaceRows(backend: CommandContext, oid: number, rows: readonly Row[]): void {
+export function replaceRows(
+  backend: CommandContext,
+  oid: number,
+  rows: readonly Row[],
+  mode: TableLockMode = "access exclusive",
+): void {
   saveObject(
     backend,
     { ...backend.catalog.get(oid), layout: backend.database.newOid(), missing: undefined },
-    "access exclusive",
+    mode,
   );
   storeRows(backend, oid, rows);
 }
@@ -105,13 +110,15 @@ export function rewriteValues(
   change: (value: t.Value) => t.Value,
 ): void {
   const holders = tablesHolding(backend, type);
+  // A running query keeps the old rows together with the old labels, so only writers must be kept out.
+  const mode = backend.catalog.find(type)?.kind === "enum" ? "exclusive" : "access exclusive";
   rewriteLiterals(backend, before, type, change);
   for (const { oid } of holders) {
     const table = backend.catalog.get(oid);
     const types = table.columns.map((column) => backend.catalog.type(column.type));
     const convert = (row: Row) =>
       row.map((value, i) => changeParts(value, types[i]!, type, change));
-    replaceRows(backend, table.oid, rowsOf(backend, table.oid).map(convert));
+    replaceRows(backend, table.oid, rowsOf(backend, table.oid).map(convert), mode);
   }
   for (const index of backend.catalog.ofKind("index")) {
     if (!holders.some(({ oid }) => oid === index.parent)) rewriteKeys(backend, index, type, change);
@@ -132,11 +139,12 @@ export function checkColumns(backend: CatalogContext, table: Table): Table {
   if (columns.length > MAX_COLUMNS) {
     throw new SqlError("54011", `tables can have at most ${MAX_COLUMNS} columns`);
   }
-  columns.forEach(({ name, type: oid }, i) => {
-    const type = backend.catalog.type(oid);
-    if (columns.findIndex((other) => other.name === name) < i) {
-      throw new SqlError("42701", `column "${name}" specified more than once`);
-    }
+  const { catalog } = backend;
+  const names = new Set<string>();
+  columns.forEach(({ name, type: oid }) => {
+    const type = catalog.type(oid);
+    if (names.has(name)) throw new SqlError("42701", `column "${name}" specified more than once`);
+    names.add(name);
     if (table.kind === "table" && SYSTEM_COLUMNS.has(name)) {
       throw new SqlError("42701", `column name "${name}" conflicts with a system column name`);
     }

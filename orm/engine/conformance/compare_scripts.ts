@@ -24,7 +24,7 @@ async function outcomeOf(connection: PostgresConnection, sql: string): Promise<O
     return [`${command} ${rowCount}`, ...lines.sort()];
   } catch (error) {
     if (!(error instanceof PostgresError)) throw error;
-    return [`ERROR ${error.code}`];
+    return [`ERROR ${error.sqlState}`];
   }
 }
 

@@ -108,7 +108,8 @@ const SETTINGS = [
   ...["hashjoin", "nestloop", "seqscan", "indexscan", "hashagg"].map((name) =>
     `SET enable_${name} = $b`
   ),
-  "SET extra_float_digits = 1 - $n",
+  "SET extra_float_digits = -$n",
+  "RESET extra_float_digits",
 ];
 
 /** A definition that holds literals, and the statements that show what it means. */
@@ -175,6 +176,8 @@ class ScriptGenerator {
       ["wrapped[]", inQuotes.flatMap((text) => [`{${text}}`, `{${text},NULL}`])],
       ["boxed", inQuotes.map((text) => `(${text})`)],
     ];
+    // PostgreSQL has no operators for a domain over an enum; the engine has.
+    if (name === "mood") shapes.splice(1, 1);
     const [type, values] = this.#below(2) === 0 ? shapes[0]! : this.#pick(shapes);
     this.#base = name;
     this.#type = type;

@@ -8,7 +8,7 @@ import type { Task } from "../state/wait.ts";
 import type { Plannable } from "../syntax/ast.ts";
 import type { Statement } from "../syntax/statement_ast.ts";
 import { type Type, unknown } from "../types/mod.ts";
-import { deleteInBulk, emptiedTable } from "./bulk_delete.ts";
+import { bulkDeletion, deleteInBulk } from "./bulk_delete.ts";
 import type { ExecutorContext } from "./context.ts";
 import { CompiledQuery } from "./query.ts";
 import type { Result, ResultField } from "./result.ts";
@@ -136,8 +136,8 @@ export class Prepared {
         }
         const fields = this.describe(), compiled = this.#compiled!;
         const run = compiled.open(params);
-        const emptied = !fields && emptiedTable(compiled.plan);
-        const count = emptied ? deleteInBulk(backend, emptied) : undefined;
+        const bulk = !fields && bulkDeletion(compiled);
+        const count = bulk ? yield* deleteInBulk(compiled, bulk, params) : undefined;
         if (count !== undefined) return { command: "DELETE", count, rows: [] };
         const rows = yield* run.fetch(compiled.isStreamable ? maxRows : Infinity);
         return {
@@ -158,6 +158,9 @@ export class Prepared {
     const kind = this.statement?.kind;
     if (kind === "transaction") throw unsupported("transaction control in a routine");
     if (kind === "copyFrom" || kind === "copyTo") throw unsupported("COPY in a routine");
+    const { scheduler } = this.backend;
+    // Planning and definitions count no work of their own, and may take milliseconds.
+    if (!this.#compiled || --scheduler.fuel < 0) yield* scheduler.pause();
     try {
       return yield* this.#run(params, Infinity);
     } catch (error) {

@@ -29,9 +29,10 @@ export class QueryRun {
     const { backend, backend: { transaction, routine }, locks, writes, denial } = analysis;
     if (writes) backend.checkWritable(writes);
     if (denial) throw denial;
-    for (const lock of locks) transaction.lockTable(lock[0], lock[1]);
     // A stable or immutable function sees the database as the query that calls it does.
     const inherited = routine && routine.volatility !== "volatile" && transaction.activeSnapshot;
+    const seen = inherited ? inherited.forest : undefined;
+    for (const lock of locks) transaction.lockTable(lock[0], lock[1], seen);
     this.#analysis = analysis;
     this.#execution = new Execution(backend, params, inherited || transaction.snapshot());
     this.#rows = start(this.#execution);

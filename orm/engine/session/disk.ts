@@ -106,7 +106,7 @@ export class Disk {
   /** Queues a commit that is about to become visible. */
   write(backend: Backend, writes: WriteSet): void {
     const operations = [...writes].flatMap(([id, log]) => [
-      ...log.cleared ? this.#deletions(id, log) : [],
+      ...log.cleared ? this.#deletions(backend, id, log) : [],
       ...this.#operations(backend, id, () => changesOf(log)),
     ]);
     if (operations.length + this.changedCounters.size > 0) {
@@ -169,14 +169,34 @@ export class Disk {
     return this.prefix.length === 0 ? key : Buffer.concat([this.prefix, key]);
   }
 
-  #deletions(id: number, log: TreeLog): Operation[] {
+  #deletions(backend: Backend, id: number, log: TreeLog): Operation[] {
     const heap = treeOf(this.database.forest, heapOf(id));
     // The entries of an index have no position, and are not on disk.
     if (!heap?.size || itemAt(heap, 0).position === undefined) return [];
+    if (log.remainder) return this.#gaps(backend, id, log.remainder as Tree<Tuple>);
     const end = itemAt(heap, heap.size - 1).position + 1;
     // Later rows get greater positions, but REINDEX stores keys under the old ones, and so overwrites them.
     if (changesOf(log).some(({ item }) => (item as Tuple).position < end)) return [];
     return [{ type: "deleteRange", from: this.#key(ROW, id), to: this.#key(ROW, id, end) }];
+  }
+
+  /** The deletions of the runs of committed rows that `remainder` lacks. */
+  #gaps(backend: Backend, id: number, remainder: Tree<Tuple>): Operation[] {
+    const all = new Cursor(treeOf(this.database.forest, heapOf(id)));
+    const kept = new Cursor(remainder);
+    const operations: Operation[] = [];
+    for (let tuple = all.next(); tuple; tuple = all.next()) {
+      const survivor = kept.next();
+      if (tuple === survivor) continue;
+      const first = tuple.position;
+      let last = first;
+      while ((tuple = all.next()) !== survivor) last = tuple!.position;
+      backend.memory.checkHeadroom(0);
+      const from = this.#key(ROW, id, first);
+      const to = this.#key(ROW, id, last + 1);
+      operations.push(first === last ? operation(from) : { type: "deleteRange", from, to });
+    }
+    return operations;
   }
 
   /** The changes to one tree, if it is stored. */

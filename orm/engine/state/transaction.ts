@@ -229,10 +229,11 @@ export class Transaction {
     while (!this.tryAcquire(resource, mode)) yield* scheduler.acquire({ pid, resource, mode });
   }
 
-  lockTable({ oid, name }: CatalogObject, mode: TableLockMode): void {
+  /** Fails if the table has been rewritten since `seen`, the committed state that is going to be read. */
+  lockTable({ oid, name }: CatalogObject, mode: TableLockMode, seen = this.#pinned): void {
     this.lock(-oid, TABLE_LOCKS[mode]);
-    if (!this.#pinned) return;
-    const [then, now] = [this.#pinned, this.backend.database.forest].map((forest) =>
+    if (!seen || seen === this.backend.database.forest) return;
+    const [then, now] = [seen, this.backend.database.forest].map((forest) =>
       find(treeOf(forest, BY_OID), (object) => object.oid - oid) as Table | undefined
     );
     if (then && then.layout !== now?.layout) {

@@ -106,6 +106,16 @@ export function update<T>(
   return parent;
 }
 
+/** The tree with only the items that pass a test. It shares the nodes that lose nothing. */
+export function retain<T>(tree: Tree<T>, test: (item: T) => boolean): Tree<T> {
+  if (!tree) return undefined;
+  const children = tree.children?.flatMap((child) => retain(child, test) ?? []);
+  const items = children?.map((child) => child.items.at(-1)!) ?? tree.items.filter(test);
+  if (items.length === 0) return undefined;
+  const node = createNode(items.slice(), children, newBatch());
+  return node.size === tree.size ? tree : node;
+}
+
 /** The first item in the probe's range. */
 export function find<T>(tree: Tree<T>, probe: Probe<T>): T | undefined {
   while (tree?.children) tree = tree.children[search(tree.items, probe)];

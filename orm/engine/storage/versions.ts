@@ -2,7 +2,7 @@
 // pointer and the garbage collector frees old versions. A transaction logs its changes for each tree,
 // and sees a tree as that log applied to a committed version of it.
 import type { Value } from "../types/mod.ts";
-import { difference, find, newBatch, type Tree, update } from "./btree.ts";
+import { Cursor, difference, find, newBatch, type Tree, update } from "./btree.ts";
 import { rowBytes } from "./sizes.ts";
 
 /** One version of a row. */
@@ -79,8 +79,10 @@ export interface Change {
 /** A transaction's changes to one tree. */
 export interface TreeLog {
   handle: TreeHandle<unknown>;
-  /** Whether the changes start from an empty tree. */
+  /** Whether the changes start from `remainder` rather than from the committed tree. */
   readonly cleared: boolean;
+  /** What is left of the committed tree, which is usually nothing. */
+  readonly remainder: Tree<unknown>;
   last: Change | undefined;
   length: number;
   /** The size of the added items less that of the removed ones. */
@@ -101,7 +103,7 @@ export function changesOf(log: TreeLog, since?: Change): Change[] {
 }
 
 function apply(log: TreeLog, forest: Forest): Tree<unknown> {
-  const base = log.cleared ? undefined : treeOf(forest, log.handle);
+  const base = log.cleared ? log.remainder : treeOf(forest, log.handle);
   const known = log.applied.find((one) => one.base === base);
   if (known && known.last === log.last) return known.tree;
   const { compare, sizeOf } = log.handle;
@@ -191,16 +193,25 @@ export class Writes {
     this.#start(heapOf(id), true);
   }
 
+  /** Replaces a tree by a part of its committed version, which a lock must keep from changing. */
+  reduce<T>(handle: TreeHandle<T>, remainder: Tree<T>): void {
+    const log = this.#start(handle, true, { remainder });
+    for (let cursor = new Cursor(remainder), item; (item = cursor.next());) {
+      log.bytes += handle.sizeOf!(item);
+    }
+  }
+
   /** Removes the entries of an index, and the keys that it keeps. */
   clearIndex(oid: number): void {
     this.clear(oid);
     this.clear(keptKeysOf(oid).id);
   }
 
-  #start(handle: TreeHandle<unknown>, cleared: boolean, from?: TreeLog): TreeLog {
+  #start(handle: TreeHandle<unknown>, cleared: boolean, from?: Partial<TreeLog>): TreeLog {
     const log = {
       handle,
       cleared,
+      remainder: from?.remainder,
       last: from?.last,
       length: from?.length ?? 0,
       bytes: from?.bytes ?? 0,

@@ -7,3 +7,6 @@ alter type address drop attribute street, add attribute zip int;
 alter type address drop attribute city;
 select *, to_json(recipient), (sender).land from letters;
 insert into letters values ('(c,)');
+-- The elements of an array of a domain get its modifier.
+create domain padded as char(3); create domain cents as numeric(8, 2); create type priced as (p cents[]);
+select '{a}'::padded[], '{1.004}'::cents[], '({1.005})'::priced;

@@ -352,6 +352,7 @@ export class Connection {
   /** Returns the number of rows sent. */
   *#run(portal: Portal, limit: number, simple?: { commits: boolean }): Task<number> {
     const { backend, channel } = this;
+    if (simple && backend.inImplicitBlock) yield* backend.nextStatement();
     const { fields, copy } = portal.result ?? (yield* portal.refill(limit));
     channel.out.encoding = backend.clientEncoding;
     if (simple && fields) sendDescription(channel, fields, portal.binary);
