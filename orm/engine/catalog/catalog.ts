@@ -92,6 +92,7 @@ export class Catalog {
   #rangeRegistries: Registry[] | undefined;
   #tracksStatements: boolean | undefined;
   #all: CatalogObject[] | undefined;
+  #searched: Set<string> | undefined;
   #heirs: Table[] | undefined;
 
   private constructor(snapshot: Snapshot, readonly builtins: BuiltinObjects) {
@@ -145,9 +146,25 @@ export class Catalog {
   }
 
   named(name: string): CatalogObject[] {
-    return collect(this.#byName, (object) => compareNames(object.name, name)).concat(
-      this.builtins.byName.get(name) ?? [],
-    );
+    this.#searched?.add(name);
+    return this.definedAs(name).concat(this.builtins.byName.get(name) ?? []);
+  }
+
+  /** Like `named()` without the built-in objects. */
+  definedAs(name: string): CatalogObject[] {
+    return collect(this.#byName, (object) => compareNames(object.name, name));
+  }
+
+  /** Runs `work`, and adds the names that it searches for to `searched`. */
+  watching<T>(searched: Set<string>, work: () => T): T {
+    const outer = this.#searched;
+    this.#searched = searched;
+    try {
+      return work();
+    } finally {
+      this.#searched = outer;
+      if (outer) searched.forEach((name) => outer.add(name));
+    }
   }
 
   schema(name: string): CatalogObject | undefined {

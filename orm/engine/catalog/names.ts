@@ -43,6 +43,8 @@ export class Names {
     readonly searchPath: string,
     readonly temporarySchema: string,
     readonly rights: Rights,
+    /** The role and the settings that plans depend on, as one text. */
+    readonly settings = "",
   ) {
     const listed = (searchPath.match(/"(?:[^"]|"")*"|[^\s,]+/g) ?? []).map((name) =>
       name[0] === '"' ? name.slice(1, -1).replaceAll('""', '"') : name.toLowerCase()

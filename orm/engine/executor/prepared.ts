@@ -1,5 +1,7 @@
 import { analyzePlannable } from "../analyzer/modifications.ts";
 import { Analysis, type Parameters, Scope } from "../analyzer/scope.ts";
+import { BuiltinBasis } from "../catalog/builtin_basis.ts";
+import { FIRST_USER_OID } from "../catalog/objects.ts";
 import type { Plan } from "../plan/plan.ts";
 import type { Row } from "../plan/rows.ts";
 import { SqlError, unsupported } from "../sql_error.ts";
@@ -96,7 +98,7 @@ export class Prepared {
       return statement && this.backend.describeUtility(this.#scope(), statement);
     }
     if (!this.isCurrent) {
-      const compiled = compileQuery(this.#scope(), statement.query);
+      const compiled = this.#compile(statement.query);
       if (this.#promised && !sameTypes(this.#promised, compiled.fields)) {
         throw new SqlError("0A000", "cached plan must not change result type", {
           routine: "RevalidateCachedQuery",
@@ -167,6 +169,17 @@ export class Prepared {
       if (error instanceof SqlError) error.fields.position = undefined;
       throw error;
     }
+  }
+
+  #compile(query: Plannable): CompiledQuery {
+    const { backend: { names }, parameters } = this;
+    const searched = new Set<string>();
+    const compiled = names.catalog.watching(searched, () => compileQuery(this.#scope(), query));
+    // These can bring in the objects of users without a name.
+    const isBound = parameters.stored || parameters.variable ||
+      parameters.types.some((type) => type && (type.oid >= FIRST_USER_OID || type.fields));
+    if (!isBound && !("table" in query)) compiled.basis = BuiltinBasis.of(names, searched);
+    return compiled;
   }
 
   #scope(): Scope<ExecutorContext> {

@@ -1,6 +1,7 @@
 import type { Relation } from "../analyzer/relations.ts";
 import { fieldsOf } from "../analyzer/rows.ts";
 import type { Scope } from "../analyzer/scope.ts";
+import type { BuiltinBasis } from "../catalog/builtin_basis.ts";
 import type { Names } from "../catalog/names.ts";
 import type { Plan } from "../plan/plan.ts";
 import type { Row, RowStream } from "../plan/rows.ts";
@@ -19,7 +20,9 @@ export class CompiledQuery {
   readonly compiler: Compiler;
   /** Whether it neither changes nor locks rows, and so may be left unfinished. */
   readonly isStreamable: boolean;
-  readonly #names: Names;
+  /** If present, the plan outlasts the definitions that leave this as it is. */
+  basis: BuiltinBasis | undefined;
+  #names: Names;
   readonly #start: (execution: Execution) => RowStream;
 
   constructor(scope: Scope<ExecutorContext>, { plan, columns }: Relation, counted = false) {
@@ -42,8 +45,10 @@ export class CompiledQuery {
 
   /** Whether definitions, settings and table sizes are still those that it was planned for. */
   get isCurrent(): boolean {
-    return this.#names === this.compiler.backend.names &&
-      !this.compiler.optimizer.estimates.isStale();
+    const { backend: { names }, optimizer } = this.compiler;
+    if (names !== this.#names && !this.basis?.holdsIn(names)) return false;
+    this.#names = names;
+    return !optimizer.estimates.isStale();
   }
 
   /** Throws the error of a constant such as `1 / 0`, which PostgreSQL reports before execution. */

@@ -190,13 +190,16 @@ export class Backend implements SystemContext {
       this.#namesByKey.clear();
     }
     const { currentRole } = this.settings;
-    const key = [currentRole, ...PLAN_SETTINGS.map((name) => this.settings.get(name))].join("\0");
+    const key = known?.settings === settings
+      ? known.names.settings
+      : [currentRole, ...PLAN_SETTINGS.map((name) => this.settings.get(name))].join("\0");
     const names = this.#namesByKey.get(key) ??
       new Names(
         catalog,
         this.setting("search_path"),
         `pg_temp_${this.pid}`,
         new Rights(new SharedObjects(catalog, this.database), currentRole),
+        key,
       );
     this.#namesByKey.set(key, names);
     this.#resolved = { names, version, change, settings };

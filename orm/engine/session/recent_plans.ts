@@ -13,6 +13,16 @@ export class RecentPlans {
     return prepared?.isCurrent ? prepared : undefined;
   }
 
+  /** The statement, whether its plan is still valid or not. It then counts as the latest. */
+  reuse(text: string): Prepared | undefined {
+    const prepared = this.#plans.get(text);
+    if (!prepared) return undefined;
+    this.#plans.delete(text);
+    this.#plans.set(text, prepared);
+    prepared.forgetClock();
+    return prepared;
+  }
+
   keep(text: string, prepared: Prepared): void {
     if (text.length > MAX_LENGTH || prepared.hasClockLiteral) return;
     if (this.#plans.size >= MAX_PLANS) this.#plans.delete(this.#plans.keys().next().value!);

@@ -86,8 +86,6 @@ export class Template {
   }
 }
 
-/** Statements that control a transaction, which are the same each time. */
-const CONTROL = /^(?:begin|commit|end|rollback);?$/i;
 /** How many of the latest templates are tried before the regular expressions. */
 const RECENT_TEMPLATES = 16;
 
@@ -95,7 +93,6 @@ const RECENT_TEMPLATES = 16;
 export class Templates {
   readonly #known = new Map<string, Template>();
   readonly #recent: Template[] = [];
-  readonly #controls = new Map<string, ReturnType<typeof parseStatements>>();
 
   /** The template of a query and the values of its parameters, if it has come before. */
   match(sql: string): { template: Template; params: number[] } | undefined {
@@ -115,13 +112,5 @@ export class Templates {
       this.#known.set(text, template = new Template(text, params.length));
     } else if (this.#recent.unshift(template) > RECENT_TEMPLATES) this.#recent.pop();
     return template.isDue() ? { template, params } : undefined;
-  }
-
-  /** Parses a query that has no template. */
-  parse(sql: string, version: number): ReturnType<typeof parseStatements> {
-    if (!CONTROL.test(sql)) return parseStatements(sql, version);
-    let statements = this.#controls.get(sql);
-    if (!statements) this.#controls.set(sql, statements = parseStatements(sql));
-    return statements;
   }
 }

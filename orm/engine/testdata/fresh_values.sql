@@ -18,3 +18,19 @@ create function stamp() returns timestamptz language sql as $$ select 'now'::tim
 create function span() returns tstzrange language sql as $$ select '[now,)'::tstzrange $$;
 select stamp() = now(), lower(span()) = now();
 select stamp() = now(), lower(span()) = now();
+-- A plan about built-in objects is kept across definitions, but not across those that change its meaning.
+create schema shadow; set search_path = shadow, pg_catalog, public;
+select count(*) > 0, length(1::int2::text), 'pg_am'::regclass::oid < 16384 from pg_am;
+create table unrelated (a int);
+select count(*) > 0, length(1::int2::text), 'pg_am'::regclass::oid < 16384 from pg_am;
+create table pg_am (a int);
+select count(*) > 0, length(1::int2::text), 'pg_am'::regclass::oid < 16384 from pg_am;
+select * from pg_am;
+alter table pg_am add b int;
+select * from pg_am;
+drop table pg_am;
+select count(*) > 0, length(1::int2::text), 'pg_am'::regclass::oid < 16384 from pg_am;
+select count(*) from pg_attribute where attrelid = to_regclass('unrelated') and attnum > 0;
+alter table unrelated add b int;
+select count(*) from pg_attribute where attrelid = to_regclass('unrelated') and attnum > 0;
+reset search_path;

@@ -134,6 +134,11 @@ export class Channel {
     stream.on("error", () => stream.destroy());
   }
 
+  /** Whether some of the next message has arrived. */
+  get hasInput(): boolean {
+    return this.#buffered > 0;
+  }
+
   /** Agrees to a request for TLS, and leaves the stream to the handshake. */
   yieldToTls(): void {
     if (this.#buffered > 0) throw protocolViolation("received unencrypted data after SSL request");

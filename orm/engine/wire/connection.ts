@@ -24,6 +24,8 @@ import { binaryFlags, sendCopyData, sendDescription, writeRow } from "./rows.ts"
 import { traceStatement } from "./trace.ts";
 
 const STATUS = { idle: "I", block: "T", failed: "E" };
+/** The statements that clients send many times over. */
+const REPEATED_KINDS = ["plannable", "transaction"];
 const REPORTED = [
   "application_name",
   "client_encoding",
@@ -49,6 +51,8 @@ export interface ConnectionOptions {
 export class Connection {
   readonly backend: Backend;
   readonly #plans = new RecentPlans();
+  /** Those of the simple protocol, whose columns may change from one run to the next. */
+  readonly #simplePlans = new RecentPlans();
   readonly #templates = new Templates();
   readonly #reported = new Map<string, string>();
   #reportedState: SettingsState | undefined;
@@ -99,7 +103,10 @@ export class Connection {
         skipping = !endsCycle;
       }
       if (endsCycle) this.#ready();
-      const pause = channel.out.length > BUFFER_BYTES ? channel.drain() : endsCycle && turnIfDue();
+      // Waiting for the next message lets others run too.
+      const pause = channel.out.length > BUFFER_BYTES
+        ? channel.drain()
+        : endsCycle && channel.hasInput && turnIfDue();
       if (pause) await pause;
     }
   }
@@ -205,13 +212,29 @@ export class Connection {
       const portal = new Portal(prepared, match.params);
       return this.#execute(portal, 0, { commits: true });
     }
-    const statements = this.#templates.parse(standardized(backend, sql), backend.version);
+    const statements = this.#statementsOf(standardized(backend, sql));
     backend.inImplicitBlock = statements.length > 1;
     if (statements.length === 0) channel.send("I");
-    for (const statement of statements) {
-      const portal = this.#simplePortal(new Prepared(backend, statement));
-      await this.#execute(portal, 0, { commits: statement === statements.at(-1) });
+    // Each plan is dropped once it has run, since a script may have thousands.
+    statements.reverse();
+    for (let statement; (statement = statements.pop());) {
+      const portal = this.#simplePortal(statement);
+      await this.#execute(portal, 0, { commits: statements.length === 0 });
     }
+  }
+
+  #statementsOf(sql: string): Prepared[] {
+    const { backend } = this;
+    const known = this.#simplePlans.reuse(sql);
+    if (known) return [known];
+    const statements = parseStatements(sql, backend.version).map((one) =>
+      new Prepared(backend, one)
+    );
+    const [only] = statements;
+    if (statements.length === 1 && REPEATED_KINDS.includes(only!.statement!.kind)) {
+      this.#simplePlans.keep(sql, only!);
+    }
+    return statements;
   }
 
   async #parse(name: string, sql: string, oids: number[]): Promise<void> {
