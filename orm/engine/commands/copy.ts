@@ -22,7 +22,7 @@ import type { Task } from "../state/wait.ts";
 import type { Of } from "../syntax/ast.ts";
 import { tableQuery } from "../syntax/queries.ts";
 import type { Statement } from "../syntax/statement_ast.ts";
-import type { Field, Value } from "../types/mod.ts";
+import { type Field, int2, int4, type Value } from "../types/mod.ts";
 import { decodeClientText, decodeValue } from "./client_values.ts";
 import type { CommandContext } from "./context.ts";
 import { readBinary } from "./copy_binary.ts";
@@ -115,6 +115,7 @@ function columnParser(backend: CommandContext, { type, typmod }: Field): (text: 
   const known = new Map<string, Value>();
   // A field is a slice of the whole input. Numbers, times and booleans keep none of their text.
   const keepsText = !"NDTB".includes(type.category);
+  if (type === int2 || type === int4) return (text) => type.parse(text, backend);
   const parse = (text: string) =>
     parseValue(backend, type, keepsText ? detach(text) : text, typmod);
   return (text) => {
@@ -162,11 +163,12 @@ export function* copyFrom(
         throw new SqlError("22P04", `missing data for column "${fields[texts.length]!.name}"`);
       }
       const values = defaults([]);
-      fields.forEach(({ type, typmod }, i) =>
-        values[columns[i]!] = typeof texts[i] === "string"
-          ? parsers[i]!(texts[i])
-          : decodeValue(backend, type, texts[i]!, true, typmod)
-      );
+      for (let i = 0; i < fields.length; i++) {
+        const text = texts[i]!;
+        values[columns[i]!] = typeof text === "string"
+          ? parsers[i]!(text)
+          : decodeValue(backend, fields[i]!.type, text, true, fields[i]!.typmod);
+      }
       if (!isWanted(values)) continue;
       const row = yield* writer.prepareInsert(values);
       if (row && (yield* writer.insert(effects, row))) count++;

@@ -127,7 +127,20 @@ export class CopyFormat {
   }
 
   *read(data: string): Generator<Fields> {
+    const special = this.#csv ? undefined : /[\\\r]/g;
+    // Up to here, lines are simply split.
+    let plainEnd = 0;
     for (let at = 0; at < data.length;) {
+      if (special && plainEnd <= at) {
+        special.lastIndex = at;
+        plainEnd = special.test(data) ? special.lastIndex - 1 : data.length;
+      }
+      const lineEnd = plainEnd > at ? data.indexOf("\n", at) : -1;
+      if (lineEnd >= 0 && lineEnd < plainEnd) {
+        yield this.#split(data, at, lineEnd);
+        at = lineEnd + 1;
+        continue;
+      }
       END_MARKER.lastIndex = at;
       if (END_MARKER.test(data)) return;
       const fields: Fields = [];
@@ -142,6 +155,19 @@ export class CopyFormat {
       if (data.startsWith("\r\n", at - 1)) at++;
       yield fields;
     }
+  }
+
+  /** The fields of a line of text without escapes. */
+  #split(data: string, start: number, end: number): Fields {
+    const delimiter = this.#delimiter.charCodeAt(0);
+    const fields: Fields = [];
+    for (let at = start; at <= end; at++) {
+      if (at < end && data.charCodeAt(at) !== delimiter) continue;
+      const text = data.slice(start, at);
+      fields.push(text === this.#null ? null : text);
+      start = at + 1;
+    }
+    return fields;
   }
 
   #endsField(character: string | undefined): boolean {

@@ -8,7 +8,7 @@ import type { Row } from "../plan/rows.ts";
 import { TableActivity } from "../state/database_state.ts";
 import type { Task } from "../state/wait.ts";
 import { retain } from "../storage/btree.ts";
-import { heapOf, type Tuple } from "../storage/versions.ts";
+import { heapOf, keptKeysOf, type Tuple } from "../storage/versions.ts";
 import type { Of } from "../syntax/ast.ts";
 import { Compiler } from "./compiler.ts";
 import { indexAccess } from "./indexes.ts";
@@ -88,20 +88,19 @@ export function* deleteInBulk(
   const remainder = retain(rows, survives);
   // On disk, a remainder must consist of committed rows and keys.
   const indexes = catalog.children(plan.table.oid, "index");
-  const hasChanges = [plan.table, ...indexes].some(({ oid }) =>
-    transaction.writes.current.get(oid)?.last
-  );
+  const stored = [heap, ...indexes.map(({ oid }) => keptKeysOf(oid))];
+  const hasChanges = stored.some(({ id }) => transaction.writes.current.get(id)?.last);
   if (remainder && hasChanges) return undefined;
   for (const index of indexes) {
     const access = indexAccess(backend, index);
     const { keptKeys } = access;
     const entries = retain(transaction.latest(access), ({ tuple }) => survives(tuple));
-    transaction.writes.reduce(access, entries);
+    transaction.writes.replace(access, entries);
     if (keptKeys) {
-      transaction.writes.reduce(keptKeys, retain(transaction.latest(keptKeys), survives));
+      transaction.writes.replace(keptKeys, retain(transaction.latest(keptKeys), survives));
     }
   }
-  transaction.writes.reduce(heap, remainder);
+  transaction.writes.replace(heap, remainder);
   const count = rows!.size - (remainder?.size ?? 0);
   TableActivity.of(backend.database, plan.table.oid).deleted += count;
   return count;

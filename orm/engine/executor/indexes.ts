@@ -15,7 +15,15 @@ import { ascendingOrder, type Row, rowHasher } from "../plan/rows.ts";
 import { SqlError, type SqlErrorFields } from "../sql_error.ts";
 import { completeTuple } from "../state/missing_values.ts";
 import type { Task } from "../state/wait.ts";
-import { collect, Cursor, difference, find, type Probe, type Tree } from "../storage/btree.ts";
+import {
+  collect,
+  Cursor,
+  difference,
+  find,
+  fromSorted,
+  type Probe,
+  type Tree,
+} from "../storage/btree.ts";
 import { type Terms, termsOf } from "../storage/index_terms.ts";
 import { ROW_LOCKS } from "../storage/locks.ts";
 import {
@@ -32,8 +40,8 @@ import { entryBytes, isMeasured, MAX_BTREE_ENTRY_BYTES, MAX_ENTRY_BYTES } from "
 import { sortWithPauses } from "./paused_sort.ts";
 
 const ENTRY_BYTES = 128;
-/** The memory that sorting, logging and committing an entry take beside the entry itself. */
-const LOGGED_ENTRY_BYTES = 80;
+/** The memory that sorting entries and making a tree of them take beside each entry itself. */
+const SORTED_ENTRY_BYTES = 32;
 const MAX_RANK = 2 ** 30 - 1;
 const LEFT_OUT: Row = [];
 
@@ -300,19 +308,16 @@ export class IndexAccess implements TreeHandle<IndexEntry> {
       if (this.keptKeys) transaction.latest(this.keptKeys);
       yield* scheduler.pause();
     }
-    check(found.length * LOGGED_ENTRY_BYTES);
+    check(found.length * SORTED_ENTRY_BYTES);
     const entries = yield* sortWithPauses(scheduler, found, this.compare);
     for (let i = 0; i < entries.length; i++) {
       const { key } = entries[i]!;
       if (this.mustBeUnique(key) && this.sameKey(key, entries[i + 1]?.key)) {
         throw this.#twin(key);
       }
-      transaction.writes.put(this, entries[i]!);
-      if (--scheduler.fuel >= 0) continue;
-      // Otherwise the commit would build the whole tree, without a pause.
-      transaction.latest(this);
-      yield* scheduler.pause();
+      if (--scheduler.fuel < 0) yield* scheduler.pause();
     }
+    transaction.writes.replace(this, fromSorted(entries));
     return heap;
   }
 

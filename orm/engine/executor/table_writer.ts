@@ -247,7 +247,8 @@ export class TableWriter {
     isMove = false,
   ): Task<Tuple | undefined> {
     const { transaction } = this.backend;
-    const checksKeys = !isMove && !this.backend.isReplica && !this.table.skipsForeignKeys;
+    const checksKeys = this.#incoming.length + this.#outgoing.length > 0 && !isMove &&
+      !this.backend.isReplica && !this.table.skipsForeignKeys;
     if (old && !transaction.isLatest(this.table, old)) {
       throw alreadyModified(values ? "updated" : "deleted");
     }

@@ -173,7 +173,7 @@ export class Disk {
     const heap = treeOf(this.database.forest, heapOf(id));
     // The entries of an index have no position, and are not on disk.
     if (!heap?.size || itemAt(heap, 0).position === undefined) return [];
-    if (log.remainder) return this.#gaps(backend, id, log.remainder as Tree<Tuple>);
+    if (log.replacement) return this.#gaps(backend, id, log.replacement as Tree<Tuple>);
     const end = itemAt(heap, heap.size - 1).position + 1;
     // Later rows get greater positions, but REINDEX stores keys under the old ones, and so overwrites them.
     if (changesOf(log).some(({ item }) => (item as Tuple).position < end)) return [];

@@ -106,6 +106,23 @@ export function update<T>(
   return parent;
 }
 
+/** The tree of items that are in order, in linear time. */
+export function fromSorted<T>(sorted: T[]): Tree<T> {
+  const batch = newBatch();
+  let items = sorted;
+  let nodes: Node<T>[] | undefined;
+  while (items.length > MAX_ITEMS) {
+    const level: Node<T>[] = [];
+    for (let start = 0; start < items.length; start += MAX_ITEMS) {
+      const end = start + MAX_ITEMS;
+      level.push(createNode(items.slice(start, end), nodes?.slice(start, end), batch));
+    }
+    nodes = level;
+    items = level.map((node) => node.items.at(-1)!);
+  }
+  return items.length > 0 ? createNode(items.slice(), nodes, batch) : undefined;
+}
+
 /** The tree with only the items that pass a test. It shares the nodes that lose nothing. */
 export function retain<T>(tree: Tree<T>, test: (item: T) => boolean): Tree<T> {
   if (!tree) return undefined;

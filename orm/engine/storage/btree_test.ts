@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { randomIntegers } from "../../../_internal/testing/random.ts";
-import { collect, Cursor, newBatch, type Tree, update } from "./btree.ts";
+import { collect, Cursor, find, fromSorted, newBatch, retain, type Tree, update } from "./btree.ts";
 
 Deno.test("every version of a B-tree keeps matching a sorted set (seed 7)", () => {
   const random = randomIntegers(7);
@@ -28,5 +28,18 @@ Deno.test("every version of a B-tree keeps matching a sorted set (seed 7)", () =
       ...range.reverse(),
       undefined,
     ]);
+  }
+});
+
+Deno.test("fromSorted() and retain() make trees that can be searched and changed", () => {
+  for (const size of [0, 1, 32, 33, 1025, 2000]) {
+    const items = Array.from({ length: size }, (_, i) => i);
+    const isKept = (item: number) => item % 3 === 0 && (item < 40 || item > 1100);
+    const whole = fromSorted(items);
+    const part = update(retain(whole, isKept), (item) => item - 50, 50, newBatch());
+    const expected = [...items.filter(isKept), 50].sort((a, b) => a - b);
+    assertEquals(collect(whole), items);
+    assertEquals([collect(part), part!.size], [expected, expected.length]);
+    assertEquals(expected.map((one) => find(part, (item) => item - one)), expected);
   }
 });

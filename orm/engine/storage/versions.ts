@@ -2,7 +2,7 @@
 // pointer and the garbage collector frees old versions. A transaction logs its changes for each tree,
 // and sees a tree as that log applied to a committed version of it.
 import type { Value } from "../types/mod.ts";
-import { Cursor, difference, find, newBatch, type Tree, update } from "./btree.ts";
+import { Cursor, difference, find, fromSorted, newBatch, type Tree, update } from "./btree.ts";
 import { rowBytes } from "./sizes.ts";
 
 /** One version of a row. */
@@ -79,10 +79,10 @@ export interface Change {
 /** A transaction's changes to one tree. */
 export interface TreeLog {
   handle: TreeHandle<unknown>;
-  /** Whether the changes start from `remainder` rather than from the committed tree. */
+  /** Whether the changes start from `replacement` rather than from the committed tree. */
   readonly cleared: boolean;
-  /** What is left of the committed tree, which is usually nothing. */
-  readonly remainder: Tree<unknown>;
+  /** What takes the place of the committed tree, which is usually nothing. */
+  readonly replacement: Tree<unknown>;
   last: Change | undefined;
   length: number;
   /** The size of the added items less that of the removed ones. */
@@ -102,8 +102,20 @@ export function changesOf(log: TreeLog, since?: Change): Change[] {
   return changes.reverse();
 }
 
+/** The items of a log that only adds them, each after the last, as loading a table does. */
+function ascendingItems({ handle, last, length }: TreeLog): unknown[] | undefined {
+  const items = new Array(length);
+  for (let change = last, i = length - 1; change; change = change.previous, i--) {
+    if (change.removed || (i < length - 1 && handle.compare(change.item, items[i + 1]) >= 0)) {
+      return;
+    }
+    items[i] = change.item;
+  }
+  return items;
+}
+
 function apply(log: TreeLog, forest: Forest): Tree<unknown> {
-  const base = log.cleared ? log.remainder : treeOf(forest, log.handle);
+  const base = log.cleared ? log.replacement : treeOf(forest, log.handle);
   const known = log.applied.find((one) => one.base === base);
   if (known && known.last === log.last) return known.tree;
   const { compare, sizeOf } = log.handle;
@@ -117,7 +129,9 @@ function apply(log: TreeLog, forest: Forest): Tree<unknown> {
     for (const item of difference(start.base, base, compare)) change(item, true);
     for (const item of difference(base, start.base, compare)) change(item, false);
   }
-  for (const { item, removed } of changesOf(log, start?.last)) change(item, removed);
+  const sorted = !start && !base && ascendingItems(log);
+  if (sorted) tree = fromSorted(sorted);
+  else for (const { item, removed } of changesOf(log, start?.last)) change(item, removed);
   const result = { base, last: log.last, tree };
   const other = log.applied.find((one) => one !== known);
   log.applied = other ? [result, other] : [result];
@@ -193,10 +207,13 @@ export class Writes {
     this.#start(heapOf(id), true);
   }
 
-  /** Replaces a tree by a part of its committed version, which a lock must keep from changing. */
-  reduce<T>(handle: TreeHandle<T>, remainder: Tree<T>): void {
-    const log = this.#start(handle, true, { remainder });
-    for (let cursor = new Cursor(remainder), item; (item = cursor.next());) {
+  /**
+   * Replaces a whole tree, which a lock must keep from changing. One that is stored on disk can only be replaced
+   * by a part of its committed version.
+   */
+  replace<T>(handle: TreeHandle<T>, replacement: Tree<T>): void {
+    const log = this.#start(handle, true, { replacement });
+    for (let cursor = new Cursor(replacement), item; (item = cursor.next());) {
       log.bytes += handle.sizeOf!(item);
     }
   }
@@ -211,7 +228,7 @@ export class Writes {
     const log = {
       handle,
       cleared,
-      remainder: from?.remainder,
+      replacement: from?.replacement,
       last: from?.last,
       length: from?.length ?? 0,
       bytes: from?.bytes ?? 0,

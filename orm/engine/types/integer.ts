@@ -31,12 +31,25 @@ function parseInteger(
   throw new SqlError("22003", `value "${input}" is out of range for type ${type}`);
 }
 
+/** The value of up to nine plain digits, if it is below `limit`. This spares most input a regular expression. */
+function shortDigits(input: string, limit: number): number | undefined {
+  if (input.length === 0 || input.length > 9) return undefined;
+  let value = 0;
+  for (let i = 0; i < input.length; i++) {
+    const digit = input.charCodeAt(i) - 48;
+    if (digit < 0 || digit > 9) return undefined;
+    value = value * 10 + digit;
+  }
+  return value < limit ? value : undefined;
+}
+
 function signed(id: Identity): Type<number> {
   const size = id.length as 2 | 4;
   const limit = 2 ** (size * 8 - 1);
   return {
     ...id,
-    parse: (input) => Number(parseInteger(input, id.sqlName, -limit, limit - 1)) | 0,
+    parse: (input) =>
+      shortDigits(input, limit) ?? Number(parseInteger(input, id.sqlName, -limit, limit - 1)) | 0,
     format: (value) => String(value),
     ...binaryForm((reader) => reader.int(size), (writer, value) => writer.int(size, value)),
     compare: (a, b) => a - b,

@@ -441,7 +441,9 @@ export class Connection {
       }
       if (message.type !== "d") continue;
       const length = message.end - message.start;
-      this.backend.checkMemory(data.length + length);
+      if (data.length % BUFFER_BYTES + length >= BUFFER_BYTES) {
+        this.backend.checkMemory(data.length + length);
+      }
       data.range(message.bytes, message.start, length);
     }
   }
