@@ -35,15 +35,29 @@ function isSame(a: unknown, b: unknown): boolean {
   return stringifyExact(a) === stringifyExact(b);
 }
 
+/** The names of the analyzers that fields are indexed with, and all words that their definitions lead to. */
+function namesForIndexing({ entries, analysis = {} }: FlatSchema): Set<string> {
+  const names = new Set(
+    entries.flatMap(([, { type, analyzer = "default", normalizer = [] }]) =>
+      type === "text" ? analyzer : normalizer
+    ),
+  );
+  for (const name of names) {
+    const parts = Object.values(analysis).flatMap((all) => Object.values(all?.[name] ?? {}).flat());
+    for (const word of parts.flatMap((part) => `${part}`.split(","))) names.add(word.trim());
+  }
+  return names;
+}
+
 /** Joins two sets of analyzers. What terms on disk may depend on cannot change. */
 function mergeAnalysis(old: FlatSchema, added: AnalysisSettings): AnalysisSettings {
   const merged: Record<string, object> = { ...old.analysis };
-  const usesDefault = old.entries.some(([, { type, analyzer }]) => type === "text" && !analyzer);
+  const used = namesForIndexing(old);
   for (const [kind, definitions] of Object.entries(added)) {
     const before = old.analysis?.[kind as keyof AnalysisSettings] ?? {};
     for (const [name, definition] of Object.entries(definitions ?? {})) {
-      const isInUse = Object.hasOwn(before, name) ||
-        kind === "analyzer" && name === "default" && usesDefault;
+      const isInUse = used.has(name) &&
+        (Object.hasOwn(before, name) || kind === "analyzer" && name === "default");
       if (!isInUse || isSame(before[name], definition)) continue;
       throw new SearchError(
         "invalid_argument",

@@ -1,4 +1,5 @@
 /** The endpoints for aliases. All actions of a request take effect at once. */
+import { defined } from "../query_string/_leaves.ts";
 import { type Context, type Endpoint, Reply } from "./_call.ts";
 import type { Change } from "./_catalog.ts";
 import { ACKNOWLEDGED, checkAliasName, readAlias } from "./_creation.ts";
@@ -19,7 +20,7 @@ function readAction(json: unknown, { catalog }: Context) {
     const list = (one: string, many: string) =>
       reader.commas(one) ?? reader.commas(many) ?? reader.missing(one);
     const expression = list("index", "indices").join();
-    const indexes = resolve(catalog, expression).map(({ index }) => index);
+    const indexes = resolve(catalog, expression, undefined, true).map(({ index }) => index);
     if (indexes.length === 0) throw noSuchIndex(expression);
     const aliases = kind === "remove_index" ? [] : list("alias", "aliases");
     return {
@@ -65,7 +66,10 @@ async function apply(json: unknown[], context: Context): Promise<object> {
     if (mustExist && changes.length === before) throw notFound(aliases);
     if (alias.filter === undefined) continue;
     const plan = new SearchPlan({ query: alias.filter, size: 0, track_total_hits: false });
-    const shards = shardsOf(indexes.map((index) => ({ index })), context);
+    const shards = shardsOf(
+      indexes.filter((name) => !catalog.info(name).isClosed).map((index) => ({ index })),
+      context,
+    );
     await search(plan, shards, { nowMs: clock.now(), allowsPartial: false }, context);
   }
   if (
@@ -85,11 +89,10 @@ export const updateAliases: Endpoint = async (call, context) => {
   return await apply(actions, context);
 };
 
-export const putAlias: Endpoint = async (call, context) =>
-  await apply(
-    [{ add: { ...await call.json(), index: call.path.index, alias: call.path.name } }],
-    context,
-  );
+export const putAlias: Endpoint = async (call, context) => {
+  const named = defined<Json>({ index: call.path.index, alias: call.path.name });
+  return await apply([{ add: { ...named, ...await call.json() } }], context);
+};
 
 export const deleteAlias: Endpoint = ({ path: { index, name } }, context) =>
   apply([{ remove: { index, alias: name } }], context);

@@ -14,7 +14,7 @@ import {
   SMALL_JSON_BYTES,
 } from "./_call.ts";
 import { sourceParameter } from "./_documents.ts";
-import { Failure, illegal, invalidRequest, overLimit, toFailure, unsupported } from "./_failure.ts";
+import { Failure, illegal, invalidRequest, overLimit, toFailure } from "./_failure.ts";
 import { isObject, parseObject, readAll } from "./_reader.ts";
 import { ResponseBody } from "./_response_body.ts";
 import { readSourceFilter } from "./_source.ts";
@@ -57,6 +57,7 @@ function readAction(text: string, line: number, call: Call): Action {
       index,
       write: { id: id ?? newId(), conditions: readConditions(reader, isCreate) },
       requiresAlias: reader.boolean("require_alias") ?? call.parameters.boolean("require_alias"),
+      pipeline: reader.string("pipeline") ?? call.parameters.string("pipeline"),
       source: name === "update"
         ? readSourceFilter(reader.any("_source")) ?? sourceParameter(call.parameters)
         : undefined,
@@ -187,8 +188,7 @@ class Bulk {
 }
 
 export const bulk: Endpoint = async (call, context) => {
-  const pipeline = call.parameters.string("pipeline") ?? "_none", job = new Bulk(call, context);
-  if (pipeline !== "_none") throw unsupported(`the ingest pipeline [${pipeline}]`);
+  const job = new Bulk(call, context);
   try {
     return await job.run();
   } catch (error) {

@@ -11,10 +11,11 @@ import { readScript, runUpdate } from "./_scripts.ts";
 import { scan } from "./_scroll.ts";
 import { queryOf } from "./_search_endpoints.ts";
 import { readSourceFilter, type SourceFilter } from "./_source.ts";
+import type { Task } from "./_tasks.ts";
 import { describe, type Item, newId, readRefresh, writeAll } from "./_writing.ts";
 
 interface Job {
-  targets: Target[];
+  targets(): Target[];
   query: unknown;
   pageSize?: number | undefined;
   /** The part of each document that its item needs. */
@@ -41,25 +42,24 @@ function readChange(
       throw illegal("Modifying [_index] or [_id] not allowed");
     }
     return {
+      ...item,
       index: ownIndex === index ? item.index : ownIndex,
       write: { ...item.write, id: ownId, text: text ?? undefined },
     };
   };
 }
 
-async function run(call: Call, context: Context, readJob: (body: Reader) => Job): Promise<Reply> {
-  const { parameters } = call, refresh = readRefresh(parameters), written = new Set<string>();
-  const either = <Value>(body: Reader, read: (reader: Reader) => Value | undefined) =>
-    [read(body), read(parameters)].findLast((value) => value !== undefined);
-  const json = await call.json();
-  await lookUp(json, context);
-  const { job, most, proceeds } = readAll("request", json, (body) => ({
-    job: readJob(body),
-    most: either(body, (one) => one.integer("max_docs", 1)) ?? Infinity,
-    proceeds: either(body, (one) => one.choice("conflicts", "abort", "proceed")) === "proceed",
-  }));
-  // There are no tasks to wait for later.
-  parameters.choice("wait_for_completion", "true");
+/** Throttled batches are no longer than this, so that the job's snapshots outlive the pauses. */
+const MAX_PAUSE_SECONDS = 30;
+
+async function carryOut(
+  job: Job & { most: number; proceeds: boolean; refresh: boolean },
+  task: Task,
+  call: Call,
+  context: Context,
+) {
+  const { most, proceeds } = job;
+  const written = new Set<string>();
   const counts = {
     total: 0,
     created: 0,
@@ -68,9 +68,14 @@ async function run(call: Call, context: Context, readJob: (body: Reader) => Job)
     batches: 0,
     version_conflicts: 0,
     noops: 0,
+    retries: { bulk: 0, search: 0 },
+    throttled_millis: 0,
+    requests_per_second: task.rate === Infinity ? -1 : task.rate,
+    throttled_until_millis: 0,
   };
+  task.status = counts;
   const failures: (Json & { status: number })[] = [];
-  const size = job.pageSize ?? parameters.integer("scroll_size", 1) ?? 1000;
+  const size = Math.min(job.pageSize ?? 1000, Math.ceil(task.rate * MAX_PAUSE_SECONDS));
   const body = defined<Json>({ query: job.query, size, _source: job.source });
   const writePage = async (hits: RankedHit[]) => {
     if (job.source !== false && hits.some(({ hit }) => hit.text === undefined)) {
@@ -93,15 +98,19 @@ async function run(call: Call, context: Context, readJob: (body: Reader) => Job)
       const { status, result, error: cause } = describe(item);
       if (status === 409) counts.version_conflicts++;
       if (!cause) written.add(item.index);
-      if (!cause && status < 400) counts[result as "created"]++;
+      if (!cause && status < 400) counts[result === "noop" ? "noops" : result as "created"]++;
       else if (cause && (status !== 409 || !proceeds)) {
         failures.push({ index: item.index, id: item.write.id, cause, status });
       }
     }
   };
   try {
-    for await (const { hits } of scan(body, job.targets, context)) {
+    let previous = 0;
+    for await (const { hits } of scan(body, job.targets(), context)) {
+      if (previous > 0) counts.throttled_millis += await task.pace(previous);
+      if (task.isCancelled) break;
       await writePage(hits);
+      previous = hits.length;
       if (failures.length > 0 || counts.total === most) break;
     }
   } catch (error) {
@@ -110,25 +119,50 @@ async function run(call: Call, context: Context, readJob: (body: Reader) => Job)
     const { status, error: cause } = toFailure(error);
     failures.push({ cause, status });
   }
-  const indexes = refresh ? [...written] : [];
+  const indexes = job.refresh ? [...written] : [];
   await context.cluster.each(indexes, "maintain", (index) => ({ index, action: "_refresh" }));
-  const rest = { retries: { bulk: 0, search: 0 }, throttled_millis: 0, failures };
-  const status = Math.max(200, ...failures.map(({ status }) => status));
-  return Reply.of({ took: call.tookMs, timed_out: false, ...counts, ...rest }, status);
+  const canceled = task.isCancelled ? "by user request" : undefined;
+  return { took: call.tookMs, timed_out: false, ...counts, canceled, failures };
+}
+
+async function run(
+  action: string,
+  call: Call,
+  context: Context,
+  readJob: (body: Reader) => Job,
+): Promise<Reply> {
+  const { parameters } = call;
+  const json = await call.json();
+  await lookUp(json, context);
+  const either = <Value>(body: Reader, read: (reader: Reader) => Value | undefined) =>
+    [read(body), read(parameters)].findLast((value) => value !== undefined);
+  const job = readAll("request", json, (body) => ({
+    pageSize: parameters.integer("scroll_size", 1),
+    ...defined<Job>(readJob(body)),
+    most: either(body, (one) => one.integer("max_docs", 1) ?? one.integer("size", 1)) ?? Infinity,
+    proceeds: either(body, (one) => one.choice("conflicts", "abort", "proceed")) === "proceed",
+    refresh: readRefresh(parameters),
+  }));
+  const work = (task: Task) => carryOut(job, task, call, context);
+  const result = await context.tasks.run(`indices:data/write/${action}`, parameters, work);
+  const failures = "failures" in result ? result.failures : [];
+  return Reply.of(result, Math.max(200, ...failures.map(({ status }) => status)));
 }
 
 function inPlace(isDelete: boolean): Endpoint {
   return (call, context) =>
-    run(call, context, (body) => {
+    run(isDelete ? "delete/byquery" : "update/byquery", call, context, (body) => {
+      const pipeline = call.parameters.string("pipeline");
       const query = queryOf(call.parameters, { query: body.any("query") });
       if (isDelete && query === undefined) throw invalidRequest("query is missing");
       const itemOf = ({ shard: { index }, hit: { id, sequence, text } }: RankedHit): Item => ({
         index,
+        pipeline,
         write: { id, conditions: { ifSequence: sequence }, text: isDelete ? undefined : text },
       });
       const change = isDelete ? (item: Item) => item : readChange(body, false);
       return {
-        targets: call.targets(),
+        targets: () => call.targets(),
         query,
         source: !isDelete,
         itemOf: (hit) => change(itemOf(hit), hit),
@@ -140,10 +174,14 @@ export const deleteByQuery = inPlace(true);
 export const updateByQuery = inPlace(false);
 
 export const reindex: Endpoint = (call, context) =>
-  run(call, context, (body) => {
-    const { index, conditions } = body.inner("dest", (dest) => ({
+  run("reindex", call, context, (body) => {
+    const { index, ifAbsent, pipeline, keepsVersions } = body.inner("dest", (dest) => ({
       index: dest.string("index") ?? dest.missing("index"),
-      conditions: { ifAbsent: dest.choice("op_type", "index", "create") === "create" },
+      ifAbsent: dest.choice("op_type", "index", "create") === "create",
+      pipeline: dest.string("pipeline"),
+      keepsVersions: dest.choice("version_type", "internal", "external", "external_gt")?.startsWith(
+        "external",
+      ),
     })) ?? body.missing("dest");
     const change = readChange(body, true);
     return body.inner("source", (source): Job => {
@@ -154,15 +192,16 @@ export const reindex: Endpoint = (call, context) =>
         throw invalidRequest(`reindex cannot write into an index its reading from [${index}]`);
       }
       return {
-        targets,
+        targets: () => targets,
         query: source.any("query"),
         source: filter,
         pageSize: source.integer("size", 1),
-        itemOf: (ranked) =>
-          change(
-            { index, write: { id: ranked.hit.id, conditions, text: ranked.hit.text } },
-            ranked,
-          ),
+        itemOf(ranked) {
+          const { id, text, version } = ranked.hit;
+          const write = { id, conditions: keepsVersions ? { version } : { ifAbsent }, text };
+          const requiresAlias = call.parameters.boolean("require_alias");
+          return change({ index, pipeline, requiresAlias, write }, ranked);
+        },
       };
     }) ?? body.missing("source");
   });

@@ -12,6 +12,7 @@ import type { Cluster } from "./_cluster.ts";
 import { Failure, illegal, overLimit, unsupported } from "./_failure.ts";
 import { resolve, type Target } from "./_names.ts";
 import { dictionary, type Json, parseObject, Reader } from "./_reader.ts";
+import type { Tasks } from "./_tasks.ts";
 import type { SearchHttpLimits } from "./limits.ts";
 
 /** The parts of a server that its endpoints use. */
@@ -22,6 +23,7 @@ export interface Context {
   readonly clock: Clock;
   readonly counts: { searches: number; documentsWritten: number };
   readonly pendingBytes: Quota;
+  readonly tasks: Tasks;
 }
 
 /** A response whose body is written already, or whose status is not 200. */
@@ -97,8 +99,11 @@ export class Call extends ApiCall {
     return resolve(this.#context.catalog, this.path.index, this.parameters);
   }
 
+  /** Unlike {@linkcode targets}, it includes closed indexes unless the request says otherwise. */
   indexes(): string[] {
-    return this.targets().map(({ index }) => index);
+    return resolve(this.#context.catalog, this.path.index, this.parameters, true).map(({ index }) =>
+      index
+    );
   }
 
   /** Whether the body is short, plain and of a known length. */

@@ -44,6 +44,7 @@ export type Change =
   | { type: "create"; name: string; info: IndexInfo; mappings: Json; mayExist: boolean }
   | { type: "publish"; name: string }
   | { type: "delete"; names: string[] }
+  | { type: "closed"; names: string[]; isClosed: boolean }
   | { type: "mappings"; name: string; mappings: Json }
   | { type: "settings"; name: string; settings: Json }
   | { type: "aliases"; changes: [index: string, alias: string, definition: Alias | null][] }
@@ -245,6 +246,13 @@ export class Catalog {
           const info = own(indexes, name) ?? NO_INFO;
           const aliases = withEntry(info.aliases, alias, definition);
           indexes = withEntry(indexes, name, { ...info, aliases });
+        }
+        return this.#save({ indexes });
+      }
+      case "closed": {
+        let { indexes } = this.state;
+        for (const name of change.names) {
+          indexes = withEntry(indexes, name, { ...this.info(name), isClosed: change.isClosed });
         }
         return this.#save({ indexes });
       }

@@ -29,8 +29,8 @@ export const CLASSES: Readonly<Record<string, { tuning?: string; refused?: strin
       max_adjacency_matrix_filters top_metrics_max_size analyze.max_token_count query.max_nested_depth
       highlight.max_analyzed_offset highlight.weight_matches_mode.enabled mapping.nested_fields.limit
       mapping.field_name_length.limit mapping.dimension_fields.limit`,
-    refused: `default_pipeline final_pipeline hidden=false
-      mode=standard routing_path blocks.metadata=false blocks.search_only=false knn=false knn.*
+    refused:
+      `mode=standard routing_path blocks.metadata=false blocks.search_only=false knn=false knn.*
       append_only.enabled=false query_string.lenient=false query.parse.allow_unmapped_fields=true
       search.default_pipeline=_none ingestion_source.* remote_store.* derived_source.* time_series.*
       uuid provided_name creation_date* version.* format verified_before_close`,
@@ -57,10 +57,12 @@ export const CLASSES: Readonly<Record<string, { tuning?: string; refused?: strin
   "parameters": {
     // The id alone decides where a document goes.
     tuning: `routing preference local timeout master_timeout cluster_manager_timeout
-      wait_for_active_shards human error_trace`,
+      wait_for_active_shards human error_trace task_execution_timeout cancel_after_time_interval stats
+      search_timeout request_cache`,
     refused:
       `search_pipeline=_none verbose_pipeline=false phase_took=false profile=false suggest_field
-      suggest_mode suggest_size suggest_text include_named_queries_score=false`,
+      suggest_mode suggest_size suggest_text include_named_queries_score=false stored_fields terminate_after from sort
+      allow_partial_pit_creation=false`,
   },
   "search": {
     tuning: "stats",

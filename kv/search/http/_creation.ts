@@ -8,7 +8,7 @@ import { Failure, illegal, noSuchIndex } from "./_failure.ts";
 import { readMappings } from "./_mappings.ts";
 import { checkIndexName, indexesOf } from "./_names.ts";
 import { dictionary, type Json, merged, own, readAll, Reader } from "./_reader.ts";
-import { readSettings, type Settings, withSettings } from "./_settings.ts";
+import { readSettings, type Settings, shownSettings, withSettings } from "./_settings.ts";
 import { matchesAny } from "./_source.ts";
 
 interface Definition {
@@ -20,15 +20,18 @@ interface Definition {
 export const ACKNOWLEDGED = { acknowledged: true };
 
 export function readAlias(reader: Reader): Alias {
-  // The id alone decides where a document goes.
-  reader.ignore("routing", "index_routing", "search_routing");
+  // Routing is only stored: the id alone decides where a document goes.
+  const routing = reader.string("routing");
   return defined({
     filter: reader.object("filter"),
     is_write_index: reader.boolean("is_write_index"),
+    is_hidden: reader.boolean("is_hidden"),
+    index_routing: reader.string("index_routing") ?? routing,
+    search_routing: reader.string("search_routing") ?? routing,
   });
 }
 
-function readDefinition(reader: Reader): Definition {
+export function readDefinition(reader: Reader): Definition {
   const aliases = Object.entries(reader.object("aliases") ?? {});
   return {
     settings: withSettings({}, reader.object("settings") ?? {}),
@@ -59,9 +62,12 @@ function combine(all: Definition[]): Definition {
 
 function readTemplate(kind: TemplateKind, json: Json, { state }: Catalog) {
   return readAll(kind, json, (reader) => {
-    reader.ignore("version", "_meta");
+    reader.ignore("version", "_meta", "deprecated", "allow_auto_create");
+    const optional = reader.strings("ignore_missing_component_templates") ?? [];
     const components = kind === "index_template" ? reader.strings("composed_of") ?? [] : [];
-    const parts = components.map((name): Definition => {
+    const parts = components.filter((name) =>
+      !optional.includes(name) || own(state.templates.component_template, name)
+    ).map((name): Definition => {
       const component = own(state.templates.component_template, name);
       if (component) return readAll(name, component.template ?? {}, readDefinition);
       throw illegal(
@@ -140,20 +146,68 @@ export const createIndex: Endpoint = async (call, context) => {
   return { ...ACKNOWLEDGED, shards_acknowledged: true, index };
 };
 
+function shownDefinition({ settings, mappings, aliases }: Definition): Json {
+  return { settings: shownSettings(settings, "index.", false), mappings, aliases };
+}
+
+/** Shows a template as Elasticsearch does, whatever the form in which it was sent. */
+function shownTemplate(kind: TemplateKind, json: Json, isFlat = false): Json {
+  const withShown = (body: Json) =>
+    body.settings
+      ? {
+        ...body,
+        settings: shownSettings(withSettings({}, body.settings as Json), "index.", isFlat),
+      }
+      : body;
+  if (kind === "template") {
+    return { order: 0, settings: {}, mappings: {}, aliases: {}, ...withShown(json) };
+  }
+  const template = json.template && withShown(json.template as Json);
+  return { ...kind === "index_template" && { composed_of: [] }, ...json, template };
+}
+
+/** Shows the definition that a template gives, or with `isIndex` the one that an index of some name would get. */
+export function simulateTemplate(isIndex: boolean): Endpoint {
+  return async (call, { catalog }) => {
+    const { name = "" } = call.path;
+    const body = await call.json();
+    const json = Object.keys(body).length > 0
+      ? body
+      : isIndex
+      ? undefined
+      : catalog.stored("index_template", name);
+    if (!json && !isIndex) {
+      throw illegal(`unable to simulate template [${name}] that does not exist`);
+    }
+    const given = json && readTemplate("index_template", json, catalog);
+    const fits = given && (!isIndex || matchesAny(given.patterns, name));
+    const definitions = fits ? [given.definition] : templatesFor(name, catalog);
+    if (definitions.length === 0) return {};
+    return { template: shownDefinition(combine(definitions)), overlapping: [] };
+  };
+}
+
 export function templateEndpoints(kind: TemplateKind): Record<"get" | "put" | "delete", Endpoint> {
   const missing = (name: string) =>
     new Failure(404, "resource_not_found_exception", `${kind} matching [${name}] not found`);
   return {
-    get({ path: { name = "*" } }, { catalog }) {
+    get({ path: { name = "*" }, parameters }, { catalog }) {
       const found = Object.entries(catalog.state.templates[kind])
-        .filter(([one]) => matchesAny(name.split(","), one));
+        .filter(([one]) => matchesAny(name.split(","), one))
+        .map((
+          [one, json],
+        ): [string, Json] => [one, shownTemplate(kind, json, parameters.boolean("flat_settings"))]);
       const isMissing = found.length === 0 && name !== "*";
       if (kind === "template") return Reply.of(dictionary(found), isMissing ? 404 : 200);
       if (isMissing) throw missing(name);
       return { [`${kind}s`]: found.map(([name, body]) => ({ name, [kind]: body })) };
     },
     async put(call, { catalog, cluster }) {
-      const name = call.path.name!, json = await call.json();
+      const name = call.path.name!;
+      const json = {
+        ...defined<Json>({ order: call.parameters.integer("order", -Infinity) }),
+        ...await call.json(),
+      };
       const { patterns, definition: { settings, mappings } } = readTemplate(kind, json, catalog);
       readSettings(settings);
       readMappings(mappings, settings);

@@ -28,6 +28,9 @@ import type { Settings } from "./_settings.ts";
 export interface Alias {
   filter?: Json;
   is_write_index?: boolean;
+  is_hidden?: boolean;
+  index_routing?: string;
+  search_routing?: string;
 }
 
 export interface IndexInfo {
@@ -37,6 +40,7 @@ export interface IndexInfo {
   /** The mapping without its fields. */
   root: Json;
   aliases: Record<string, Alias>;
+  isClosed?: boolean;
 }
 
 export type TemplateKind = "index_template" | "component_template" | "template";

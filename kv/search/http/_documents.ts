@@ -31,6 +31,7 @@ function itemOf({ path, parameters }: Call, ifAbsent: boolean): Item {
     index: path.index!,
     write: { id: path.id ?? newId(), conditions: readConditions(parameters, ifAbsent) },
     requiresAlias: parameters.boolean("require_alias"),
+    pipeline: parameters.string("pipeline"),
     source: sourceParameter(parameters),
   };
 }
@@ -61,7 +62,7 @@ export const updateDocument: Endpoint = async (call, context) => {
 export const deleteDocument: Endpoint = (call, context) =>
   writeOne(itemOf(call, false), call, context);
 
-async function find(name: string, id: string, filter: SourceFilter, context: Context) {
+export async function find(name: string, id: string, filter: SourceFilter, context: Context) {
   const { cluster, catalog } = context, index = singleIndex(catalog, name, false);
   if (index === undefined) throw noSuchIndex(name);
   const stored = await cluster.call(cluster.ownerOf(id), "get", { index, id });
@@ -69,18 +70,31 @@ async function find(name: string, id: string, filter: SourceFilter, context: Con
   const versions = stored &&
     { _version: stored.version, _seq_no: stored.sequence, _primary_term: 1 };
   const head = JSON.stringify({ _index: index, _id: id, ...versions, found: stored !== null });
-  return { isFound: stored !== null, source, json: withMember(head, "_source", source) };
+  return {
+    isFound: stored !== null,
+    version: stored?.version,
+    source,
+    json: withMember(head, "_source", source),
+  };
+}
+
+async function findOne({ path, parameters }: Call, filter: SourceFilter, context: Context) {
+  const found = await find(path.index!, path.id!, filter, context);
+  const version = parameters.integer("version") ?? found.version;
+  if (!found.isFound || version === found.version) return found;
+  const reason =
+    `[${path.id}]: version conflict, current version [${found.version}] is different than the one provided [${version}]`;
+  throw new Failure(409, "version_conflict_engine_exception", reason);
 }
 
 export const getDocument: Endpoint = async (call, context) => {
-  const { path, parameters } = call;
-  const found = await find(path.index!, path.id!, sourceParameter(parameters) ?? true, context);
+  const found = await findOne(call, sourceParameter(call.parameters) ?? true, context);
   return new ResponseBody(call).add([found.json]).reply(found.isFound ? 200 : 404);
 };
 
 export const getSource: Endpoint = async (call, context) => {
   const { path: { index, id }, parameters } = call;
-  const { source } = await find(index!, id!, sourceParameter(parameters) || true, context);
+  const { source } = await findOne(call, sourceParameter(parameters) || true, context);
   if (source !== undefined) return new ResponseBody(call).add([source]).reply();
   throw new Failure(404, "resource_not_found_exception", `Document not found [${index}]/[${id}]`);
 };

@@ -9,15 +9,15 @@ import type { Call, Context, Endpoint } from "./_call.ts";
 import { ACKNOWLEDGED } from "./_creation.ts";
 import { illegal, invalidRequest, noSuchIndex } from "./_failure.ts";
 import { mappingOfField, mappingsOf } from "./_mappings.ts";
-import { indexesOf, resolve, singleIndex } from "./_names.ts";
+import { indexesOf, singleIndex, stateOf } from "./_names.ts";
 import { dictionary, isObject, type Json, merged, readAll } from "./_reader.ts";
 import { search, shardsOf } from "./_search.ts";
 import { SearchPlan } from "./_search_plan.ts";
-import { checkChangeable, shownSettings } from "./_settings.ts";
+import { checkChangeable, defaultSettings, shownSettings, withSettings } from "./_settings.ts";
 import { matchesAny } from "./_source.ts";
 
 /** Each server adds the fields that its own documents bring, so their schemas are merged. */
-async function schemasOf(indexes: string[], { cluster }: Context): Promise<Schema[]> {
+export async function schemasOf(indexes: string[], { cluster }: Context): Promise<Schema[]> {
   const { results, failed } = await cluster.each(indexes, "schema", (index) => ({ index }));
   return results.map((schemas, at) => {
     if (schemas.length === 0) throw failed.find(({ index }) => index === indexes[at])!.failure;
@@ -25,7 +25,12 @@ async function schemasOf(indexes: string[], { cluster }: Context): Promise<Schem
   });
 }
 
-function settingsOf(name: string, call: Call, { catalog, cluster }: Context): Json {
+function settingsOf(
+  name: string,
+  call: Call,
+  { catalog, cluster, limits }: Context,
+  isDefaults = false,
+): Json {
   const { settings, uuid, createdAtMs } = catalog.info(name);
   const all = {
     number_of_shards: cluster.nodes.length,
@@ -36,7 +41,10 @@ function settingsOf(name: string, call: Call, { catalog, cluster }: Context): Js
     provided_name: name,
   };
   const patterns = call.path.name?.split(",") ?? ["*"];
-  const wanted = Object.entries(all).filter(([key]) => matchesAny(patterns, `index.${key}`));
+  const wanted = Object.entries(isDefaults ? defaultSettings(limits) : all)
+    .filter(([key]) => !isDefaults || !(key in all)).filter(([key]) =>
+      matchesAny(patterns, `index.${key}`)
+    );
   const isFlat = call.parameters.boolean("flat_settings") ?? false;
   return shownSettings(dictionary(wanted), "index.", isFlat);
 }
@@ -51,7 +59,9 @@ export function describeIndexes(...parts: string[]): Endpoint {
       const { aliases, root } = context.catalog.info(name);
       const mappings = schemas[at] && mappingsOf(schemas[at], root);
       const all: Json = { aliases, mappings, settings: settingsOf(name, call, context) };
-      return [name, Object.fromEntries(parts.map((part) => [part, all[part]]))];
+      const defaults = call.parameters.boolean("include_defaults") &&
+        { defaults: settingsOf(name, call, context, true) };
+      return [name, { ...Object.fromEntries(parts.map((part) => [part, all[part]])), ...defaults }];
     }));
   };
 }
@@ -75,35 +85,51 @@ export const deleteIndexes: Endpoint = async (call, { catalog, cluster }) => {
   return ACKNOWLEDGED;
 };
 
-export const putMappings: Endpoint = async (call, { cluster }) => {
+export const putMappings: Endpoint = async (call, { catalog, cluster }) => {
   const mappings = await call.json();
+  const name = call.parameters.boolean("write_index_only") &&
+    singleIndex(catalog, call.path.index!, true);
   await cluster.change(
-    ...call.indexes().map((name) => ({ type: "mappings", name, mappings } as const)),
+    ...(name ? [name] : call.indexes()).map((
+      name,
+    ) => ({ type: "mappings", name, mappings } as const)),
   );
   return ACKNOWLEDGED;
 };
 
-export const putSettings: Endpoint = async (call, { cluster }) => {
+export const putSettings: Endpoint = async (call, { catalog, cluster }) => {
   const body = await call.json(), settings = isObject(body.settings) ? body.settings : body;
   if (Object.keys(settings).length === 0) throw invalidRequest("no settings to update");
   checkChangeable(settings);
+  const preserves = call.parameters.boolean("preserve_existing");
+  const changesOf = (name: string) =>
+    preserves ? { ...withSettings({}, settings), ...catalog.info(name).settings } : settings;
   await cluster.change(
-    ...call.indexes().map((name) => ({ type: "settings", name, settings } as const)),
+    ...call.indexes().map((
+      name,
+    ) => ({ type: "settings", name, settings: changesOf(name) } as const)),
   );
   return ACKNOWLEDGED;
 };
 
-/** `_refresh`, `_flush` or `_forcemerge`. */
+/** `_refresh`, `_flush`, `_forcemerge` or `_cache`. */
 export function maintain(action: string): Endpoint {
-  return async (call, { cluster }) => {
+  return (call, { cluster, tasks }) => {
+    const indexes = call.targets().map(({ index }) => index);
     const most = call.parameters.integer("max_num_segments", -1) ?? -1;
     const request = (index: string) => ({ index, action, maxSegments: Math.max(1, most) });
-    return { _shards: (await cluster.each(call.indexes(), "maintain", request)).counts };
+    const work = async () => ({
+      _shards: (await cluster.each(indexes, "maintain", request)).counts,
+    });
+    return action === "_forcemerge"
+      ? tasks.run("indices:admin/forcemerge", call.parameters, work)
+      : work();
   };
 }
 
 export const analyze: Endpoint = async (call, { catalog }) => {
-  const name = call.path.index, index = name && singleIndex(catalog, name, false);
+  const name = call.path.index ?? call.parameters.string("index"),
+    index = name && singleIndex(catalog, name, false);
   if (name !== undefined && index === undefined) throw noSuchIndex(name);
   const mapping = index ? mappingOf(catalog.entry(index).index) : undefined;
   const { text, chain } = readAll("analyze", await call.json(), (body) => {
@@ -143,7 +169,7 @@ export const fieldCapabilities: Endpoint = async (call, context) => {
   }));
   const patterns = call.parameters.commas("fields") ?? listed;
   if (!patterns?.length) throw invalidRequest("no fields specified");
-  let indices = call.indexes();
+  let indices = call.targets().map(({ index }) => index);
   if (filter !== undefined) {
     const plan = new SearchPlan({ query: filter, size: 0, track_total_hits: 1 });
     const options = { nowMs: context.clock.now(), allowsPartial: false };
@@ -170,6 +196,18 @@ export const fieldCapabilities: Endpoint = async (call, context) => {
       ((fields[name] ??= {})[type] ??= capabilities).indices!.push(indices[at]!);
     }
   }
+  for (const byType of call.parameters.boolean("include_unmapped") ? Object.values(fields) : []) {
+    const lacking = indices.filter((name) =>
+      !Object.values(byType).some((one) => one.indices!.includes(name))
+    );
+    if (lacking.length === 0) continue;
+    byType.unmapped = {
+      type: "unmapped",
+      searchable: false,
+      aggregatable: false,
+      indices: lacking,
+    };
+  }
   for (const types of Object.values(fields).map(Object.values)) {
     if (types.length === 1) delete types[0].indices;
   }
@@ -183,7 +221,7 @@ export const resolveIndexes: Endpoint = ({ path }, { catalog }) => {
     indices: all.filter((name) => matchesAny(patterns, name)).map((name) => ({
       name,
       aliases: aliasesOf(name).length > 0 ? aliasesOf(name) : undefined,
-      attributes: ["open"],
+      attributes: [catalog.info(name).isClosed ? "closed" : "open"],
     })),
     aliases: [...new Set(all.flatMap(aliasesOf))].filter((name) => matchesAny(patterns, name))
       .sort()
@@ -202,8 +240,11 @@ export const getDataStreams: Endpoint = ({ path }) => {
 /** The part of the cluster's state from which clients learn that an index is open. */
 export const getMetadata: Endpoint = (call, context) => {
   const { catalog } = context;
-  const indices = resolve(catalog, call.path.index, call.parameters).map(({ index }) =>
-    [index, { state: "open", aliases: Object.keys(catalog.info(index).aliases) }] as const
+  const indices = call.indexes().map((index) =>
+    [index, {
+      state: stateOf(catalog, index),
+      aliases: Object.keys(catalog.info(index).aliases),
+    }] as const
   );
   return { metadata: { indices: Object.fromEntries(indices) } };
 };

@@ -39,21 +39,34 @@ export function indexesOf(catalog: Names, alias: string): string[] {
 }
 
 /** Resolves a list such as `logs-*,-logs-old,current`, by the parameters that say what may be missing. */
-export function resolve(catalog: Names, expression = "_all", parameters?: Reader): Target[] {
-  if (catalog.has(expression)) return [{ index: expression }];
+export function resolve(
+  catalog: Names,
+  expression = "_all",
+  parameters?: Reader,
+  takesClosed = false,
+): Target[] {
+  if (catalog.has(expression) && !catalog.info(expression).isClosed) return [{ index: expression }];
   const mayLack = parameters?.boolean("ignore_unavailable");
   const mayBeEmpty = parameters?.boolean("allow_no_indices") ?? true;
-  const expands = parameters?.commas("expand_wildcards")?.some((kind) => /open|all/.test(kind));
+  const kinds = parameters?.commas("expand_wildcards") ??
+    (takesClosed ? ["open", "closed"] : ["open"]);
+  const expands = (kind: string) => kinds.includes(kind) || kinds.includes("all");
   const filters = new Map<string, unknown[]>();
   for (const item of expression.split(",")) {
     const isExclusion = item[0] === "-" && expression.includes("*");
     const pattern = item === "_all" || item === "" ? "*" : item.slice(isExclusion ? 1 : 0);
     const isPattern = pattern.includes("*");
     let isFound = false;
-    for (const name of isPattern && expands === false ? [] : catalog.names()) {
-      const ways = Object.entries(catalog.info(name).aliases)
-        .filter(([alias]) => fitsPattern(pattern, alias)).map(([, { filter }]) => filter);
-      if (fitsPattern(pattern, name)) ways.push(undefined);
+    const fits = (name: string, isHidden?: boolean) =>
+      fitsPattern(pattern, name) && (!isHidden || !isPattern || expands("hidden"));
+    for (const name of catalog.names()) {
+      const { aliases, isClosed, settings } = catalog.info(name);
+      if (
+        isPattern ? !expands(isClosed ? "closed" : "open") : isClosed && mayLack && !takesClosed
+      ) continue;
+      const ways = Object.entries(aliases)
+        .filter(([alias, { is_hidden }]) => fits(alias, is_hidden)).map(([, { filter }]) => filter);
+      if (fits(name, `${settings.hidden}` === "true")) ways.push(undefined);
       if (ways.length === 0) continue;
       isFound = true;
       if (isExclusion) filters.delete(name);
@@ -79,4 +92,8 @@ export function singleIndex(catalog: Names, name: string, isWrite: boolean): str
       ? `no write index is defined for alias [${name}]: set is_write_index on one of its indices`
       : `alias [${name}] has more than one index associated with it [${all.join(", ")}]`,
   );
+}
+
+export function stateOf(catalog: Names, index: string): "open" | "close" {
+  return catalog.info(index).isClosed ? "close" : "open";
 }

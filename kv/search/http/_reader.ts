@@ -214,7 +214,9 @@ export class Reader {
 
   /** The names that nothing has read yet. */
   unread(): string[] {
-    return Object.keys(this.json).filter((name) => !this.#read.has(name));
+    return Object.keys(this.json).filter((name) =>
+      !this.#read.has(name) && this.json[name] !== undefined
+    );
   }
 
   /** Reads the one member that is left, such as the field of a query. */

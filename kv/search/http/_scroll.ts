@@ -210,6 +210,11 @@ export const openPit: Endpoint = async (call, context) => {
   return { pit_id: id, _shards, creation_time: context.clock.now() };
 };
 
+export const closeAllPits: Endpoint = async (_, { cluster }) => {
+  for (const node of cluster.nodes) await cluster.call(node, "release", { kind: "pit" });
+  return { pits: [] };
+};
+
 export const closePit: Endpoint = async (call, context) => {
   const name = isOpenSearch(call.url) ? "pit_id" : "id";
   const ids = readAll("pit", await call.json(), (body) => body.strings(name) ?? body.missing(name));

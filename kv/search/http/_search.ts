@@ -48,7 +48,7 @@ export interface Found {
 }
 
 /** Errors in the request itself, which Elasticsearch finds before it asks any shard. */
-const REQUEST_ERRORS = ["parsing_exception", "index_not_found_exception"];
+const REQUEST_ERRORS = ["parsing_exception", "index_not_found_exception", "index_closed_exception"];
 
 export function shardsOf(targets: Target[], { cluster }: Context): Shard[] {
   return targets.flatMap((target) => cluster.nodes.map((node) => ({ ...target, node })));

@@ -1,8 +1,9 @@
 /** `_search`, `_msearch`, `_count` and `_explain`. */
 import { turnIfDue } from "../../../_internal/event_loop.ts";
+import { parseExact } from "../_exact_json.ts";
 import { defined } from "../query_string/_leaves.ts";
 import { type Call, type Context, decodeJson, type Endpoint, linesOf, Reply } from "./_call.ts";
-import { sourceParameter } from "./_documents.ts";
+import { find, sourceParameter } from "./_documents.ts";
 import { illegal, invalidRequest, noSuchIndex, toFailure } from "./_failure.ts";
 import { lookUp } from "./_lookups.ts";
 import { resolve, singleIndex } from "./_names.ts";
@@ -90,11 +91,24 @@ async function respond(
   }, context);
 }
 
-export const searchEndpoint: Endpoint = async (call, context) => {
-  const { path: { index }, parameters } = call;
-  const pieces = await respond(call, { index, parameters, body: await call.json() }, context);
-  return new ResponseBody(call).add(pieces).reply();
-};
+/** Turns what a request has into the body of a search. */
+type BodyMaker = (json: Json, context: Context) => Json;
+
+export function searchWith(bodyOf: BodyMaker): Endpoint {
+  return async (call, context) => {
+    const { path: { index }, parameters } = call;
+    const body = bodyOf(await call.json(), context);
+    return new ResponseBody(call).add(await respond(call, { index, parameters, body }, context))
+      .reply();
+  };
+}
+
+export const searchEndpoint = searchWith((json) => json);
+export const multiSearch = multiSearchWith((json) => json);
+
+export function multiSearchWith(bodyOf: BodyMaker): Endpoint {
+  return (call, context) => searchAll(call, bodyOf, context);
+}
 
 function readHeader(json: Json, call: Call) {
   const header = new Reader("msearch", json, "illegal_argument_exception");
@@ -105,7 +119,7 @@ function readHeader(json: Json, call: Call) {
   return { index, parameters: new Reader("msearch", { ...call.parameters.json, ...json }) };
 }
 
-export const multiSearch: Endpoint = async (call, context) => {
+async function searchAll(call: Call, bodyOf: BodyMaker, context: Context): Promise<Reply> {
   const lines = (await Array.fromAsync(linesOf(call.chunks()))).flat().map(decodeJson);
   const searches = [], responses = new ResponseBody(call);
   for (let at = 0; at < lines.length; at += 2) {
@@ -113,7 +127,12 @@ export const multiSearch: Endpoint = async (call, context) => {
     if (header === "" && !body) continue;
     if (!body) throw illegal(`the search on line [${at + 1}] has no body`);
     const { index, parameters } = readHeader(parseObject(header || "{}"), call);
-    searches.push({ index, parameters, body: parseObject(body), head: { status: 200 } });
+    searches.push({
+      index,
+      parameters,
+      body: bodyOf(parseObject(body), context),
+      head: { status: 200 },
+    });
   }
   if (searches.length === 0) throw invalidRequest("no requests added");
   for (const [at, one] of searches.entries()) {
@@ -123,9 +142,13 @@ export const multiSearch: Endpoint = async (call, context) => {
     await turnIfDue(64);
   }
   return responses.add(["]}"]).reply(200, `{"took":${call.tookMs},"responses":[`);
-};
+}
 
-async function queryPlan(call: Call, context: Context, rest: Json = {}): Promise<SearchPlan> {
+export async function queryPlan(
+  call: Call,
+  context: Context,
+  rest: Json = {},
+): Promise<SearchPlan> {
   const body = readAll("request", await call.json(), (reader) => ({ query: reader.any("query") }));
   await lookUp(body, context);
   return new SearchPlan(defined<Json>({ query: queryOf(call.parameters, body), ...rest }));
@@ -167,5 +190,8 @@ export const explain: Endpoint = async (call, context) => {
   const [found] =
     (await search(narrowed, shardsOf(call.targets(), context), options, context)).hits;
   const explanation = found?.hit.explanation ?? { value: 0, description: "no match", details: [] };
-  return { ...head, matched: found !== undefined, explanation };
+  const filter = sourceParameter(call.parameters);
+  const source = filter && (await find(index, id, filter, context)).source;
+  const get = source && { found: true, _source: parseExact(source) };
+  return { ...head, matched: found !== undefined, explanation, get: get || undefined };
 };

@@ -128,3 +128,19 @@ export function shownSettings(settings: Settings, prefix: string, isFlat: boolea
   );
   return isFlat ? flat : unflattened(flat);
 }
+
+/** The values of the settings that have an effect, in an index that does not set them. */
+export function defaultSettings(limits: SearchLimits): Settings {
+  return {
+    ...Object.fromEntries(Object.entries(LIMITS).map(([name, limit]) => [name, limits[limit]])),
+    "refresh_interval": "1s",
+    "query.default_field": ["*"],
+    "default_pipeline": "_none",
+    "final_pipeline": "_none",
+    "hidden": false,
+    "blocks.read": false,
+    "blocks.write": false,
+    "blocks.read_only": false,
+    "blocks.read_only_allow_delete": false,
+  };
+}

@@ -11,6 +11,7 @@ import { defined } from "../query_string/_leaves.ts";
 import type { ScoringStatistics, StoredDocument } from "../request.ts";
 import type { Schema } from "../schema.ts";
 import type { SearchSnapshot } from "../snapshot.ts";
+import type { SegmentStats } from "../stats.ts";
 import type { WriteConditions, WriteResult } from "../write.ts";
 import type { Catalog, Change, Entry } from "./_catalog.ts";
 import { Failure, type FailureJson, illegal, overLimit, updateFailure } from "./_failure.ts";
@@ -19,6 +20,8 @@ import { runUpdate } from "./_scripts.ts";
 import { SearchPlan } from "./_search_plan.ts";
 import { type ShardRequest, type ShardResult, ShardSearch } from "./_shard_search.ts";
 import { filterSource, type SourceFilter } from "./_source.ts";
+import type { TaskInfo, TaskRequest, Tasks } from "./_tasks.ts";
+import type { VectorRequest } from "./_term_vectors.ts";
 import type { SearchHttpLimits } from "./limits.ts";
 
 export interface Update {
@@ -90,12 +93,14 @@ function operationOf(
 
 export class Shards {
   readonly #catalog: Catalog;
+  readonly #tasks: Tasks;
   readonly #limits: SearchHttpLimits;
   readonly #clock: Clock;
   readonly #kept = new Map<string, Kept>();
 
-  constructor(catalog: Catalog, limits: SearchHttpLimits, clock: Clock) {
+  constructor(catalog: Catalog, tasks: Tasks, limits: SearchHttpLimits, clock: Clock) {
     this.#catalog = catalog;
+    this.#tasks = tasks;
     this.#limits = limits;
     this.#clock = clock;
   }
@@ -114,7 +119,7 @@ export class Shards {
   }
 
   async write(request: { index: string; writes: Write[]; refresh: boolean }): Promise<Outcome[]> {
-    const { index, tuning } = this.#catalog.entry(request.index);
+    const { index, tuning } = this.#open(request.index);
     if (tuning.isReadOnly) {
       const reason = `index [${request.index}] blocked by: [FORBIDDEN/8/index write (api)];`;
       throw new Failure(403, "cluster_block_exception", reason);
@@ -139,8 +144,13 @@ export class Shards {
     });
   }
 
+  #open(index: string): Entry {
+    if (!this.#catalog.info(index).isClosed) return this.#catalog.entry(index);
+    throw new Failure(400, "index_closed_exception", "closed", { index });
+  }
+
   #readable(index: string): Entry {
-    const entry = this.#catalog.entry(index);
+    const entry = this.#open(index);
     if (!entry.tuning.isUnreadable) return entry;
     const reason = `index [${index}] blocked by: [FORBIDDEN/7/index read (api)];`;
     throw new Failure(403, "cluster_block_exception", reason);
@@ -164,8 +174,22 @@ export class Shards {
     return { documents, deleted, sizeBytes, segments: segments.length };
   }
 
+  segments({ index }: { index: string }): SegmentStats[] {
+    return this.#open(index).index.stats().segments;
+  }
+
+  async termVectors(request: VectorRequest): Promise<Json> {
+    const { termVectors } = await import("./_term_vectors.ts");
+    return await termVectors(this.#readable(request.index), request);
+  }
+
+  tasks(request: TaskRequest): Promise<TaskInfo[]> {
+    return this.#tasks.select(request);
+  }
+
   async maintain(request: { index: string; action: string; maxSegments?: number }): Promise<void> {
     const { index } = this.#catalog.entry(request.index), { action, maxSegments } = request;
+    if (action === "_cache") return;
     if (action === "_flush") return await index.flush();
     if (action === "_forcemerge") await index.merge(defined({ maxSegments }));
     index.refresh();

@@ -2,6 +2,7 @@
 import { type Call, type Context, type Endpoint, Reply } from "./_call.ts";
 import { ACKNOWLEDGED } from "./_creation.ts";
 import { illegal } from "./_failure.ts";
+import { stateOf } from "./_names.ts";
 import { dictionary, own, readAll } from "./_reader.ts";
 import { flattened, shownSettings } from "./_settings.ts";
 import type { Figures } from "./_shards.ts";
@@ -51,7 +52,7 @@ export const nodes: Endpoint = ({ url }, { cluster }) => ({
   })),
 });
 
-function sum(all: Figures[]): Figures {
+export function sumFigures(all: Figures[]): Figures {
   const of = (name: keyof Figures) => all.reduce((total, figures) => total + figures[name], 0);
   return {
     documents: of("documents"),
@@ -67,7 +68,7 @@ async function survey(call: Call, { cluster }: Context) {
   const indexes = names.map((name, at) => ({
     name,
     health: results[at]!.length === cluster.nodes.length ? "green" : "red",
-    ...sum(results[at]!),
+    ...sumFigures(results[at]!),
   }));
   return { indexes, counts };
 }
@@ -121,11 +122,11 @@ export const stats: Endpoint = async (call, context) => {
     return [name, {
       uuid: context.catalog.info(name).uuid,
       health,
-      status: "open",
+      status: stateOf(context.catalog, name),
       ...shown(index),
     }];
   }));
-  return { _shards: counts, _all: shown(sum(indexes)), indices };
+  return { _shards: counts, _all: shown(sumFigures(indexes)), indices };
 };
 
 export const getClusterSettings: Endpoint = ({ parameters }, { catalog }) => {
@@ -188,7 +189,7 @@ export const catIndices: Endpoint = async (call, context) => {
   const wanted = call.parameters.choice("health", "green", "yellow", "red");
   const rows = (await survey(call, context)).indexes.map((index) => ({
     "health": index.health,
-    "status": "open",
+    "status": stateOf(context.catalog, index.name),
     "index": index.name,
     "uuid": context.catalog.info(index.name).uuid,
     "pri": context.cluster.nodes.length,
@@ -226,7 +227,7 @@ export const catHealth: Endpoint = async (call, context) => {
 };
 
 export const catCount: Endpoint = async (call, context) =>
-  timed(call, context, { count: sum((await survey(call, context)).indexes).documents });
+  timed(call, context, { count: sumFigures((await survey(call, context)).indexes).documents });
 
 export const catAliases: Endpoint = (call, { catalog }) => {
   const rows = catalog.names().flatMap((index) =>

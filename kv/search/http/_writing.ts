@@ -16,12 +16,16 @@ export interface Item {
   index: string;
   write: Write;
   requiresAlias?: boolean | undefined;
+  /** The ingest pipeline, in place of the index's default. `_none` is none. */
+  pipeline?: string | undefined;
   /** The part of an updated document that the response shows. */
   source?: SourceFilter | undefined;
   outcome?: Outcome;
 }
 
 const STATUSES = { created: 201, updated: 200, deleted: 200, unchanged: 200, not_found: 404 };
+/** The outcome that Elasticsearch reports for a document that a pipeline has dropped. */
+const DROPPED = { result: "unchanged", version: -3, sequence: 0 } as const;
 const ONE_SHARD = { total: 1, successful: 1, failed: 0 };
 /** Ids with a common start keep the dictionary small. */
 const ids = { prefix: "", next: 0 };
@@ -44,10 +48,6 @@ export function readConditions(reader: Reader, ifAbsent: boolean): WriteConditio
       "[version] needs version_type=external; for optimistic concurrency control use " +
         "`if_seq_no` and `if_primary_term`",
     );
-  }
-  const pipeline = reader.string("pipeline") ?? "_none";
-  if (pipeline !== "_none" && pipeline !== "") {
-    throw unsupported(`the ingest pipeline [${pipeline}]`);
   }
   // The primary term is always 1, so with another no sequence number can be the right one.
   const expected = term !== undefined && term > 1 ? Number.MAX_SAFE_INTEGER : ifSequence;
@@ -86,19 +86,61 @@ async function indexFor({ index, write, requiresAlias }: Item, context: Context)
   return found ?? await autoCreate(index, Boolean(write.text ?? write.update), context);
 }
 
+function hasPipeline({ write, pipeline, index }: Item, { catalog }: Context): boolean {
+  const { default_pipeline, final_pipeline } = catalog.info(index).settings;
+  return write.text !== undefined && Boolean(pipeline || default_pipeline || final_pipeline);
+}
+
+/** Runs the pipelines of an item, each of which may change its index and id, or drop it. */
+async function runPipelines(item: Item, context: Context): Promise<void> {
+  const { ingest } = await import("./_ingest.ts");
+  const tuningOf = async () => {
+    item.index = await indexFor(item, context);
+    item.requiresAlias = false;
+    return context.catalog.entry(item.index).tuning;
+  };
+  const run = (name = "_none") => {
+    if (name === "_none") return;
+    const result = ingest(
+      name,
+      { index: item.index, id: item.write.id, text: item.write.text! },
+      context,
+    );
+    if (result === undefined) item.outcome = { ...DROPPED, id: item.write.id };
+    else {
+      item.index = result.index;
+      item.write = { ...item.write, id: result.id, text: result.text };
+    }
+  };
+  run(item.pipeline || (await tuningOf()).defaultPipeline);
+  if (!item.outcome) run((await tuningOf()).finalPipeline);
+  if (!item.outcome) await tuningOf();
+}
+
 /** Carries out the items that have no outcome yet, those of one id in order. It never rejects. */
 export async function writeAll(items: Item[], refresh: boolean, context: Context): Promise<void> {
   const { cluster, catalog, counts } = context, batches = new Map<string, Item[]>();
   const refused = new Map<string, Outcome>();
   for (const item of items) {
     if (item.outcome) continue;
+    if (item.write.text === undefined) item.pipeline = undefined;
     try {
       if (item.write.update?.script) await lookUp({ script: item.write.update.script }, context);
-      if (item.requiresAlias || !catalog.has(item.index)) {
+      if (!item.pipeline && (item.requiresAlias || !catalog.has(item.index))) {
         const known = refused.get(item.index);
         if (known) item.outcome = known;
         else item.index = await indexFor(item, context);
       }
+      // The name is that of an index by now, unless the request has a pipeline.
+      if (!item.pipeline) item.requiresAlias = false;
+      if (!item.outcome && item.write.update && catalog.entry(item.index).source === false) {
+        throw new Failure(
+          400,
+          "document_source_missing_exception",
+          `[${item.write.id}]: document source missing`,
+        );
+      }
+      if (!item.outcome && hasPipeline(item, context)) await runPipelines(item, context);
     } catch (error) {
       item.outcome = toFailure(error).json;
       // A missing server is waited for only once.

@@ -22,6 +22,7 @@ import { countedStream, ResponseBody } from "./_response_body.ts";
 import { route } from "./_routes.ts";
 import { Shards } from "./_shards.ts";
 import { filterPaths } from "./_source.ts";
+import { Tasks } from "./_tasks.ts";
 import { DEFAULT_SEARCH_HTTP_LIMITS } from "./limits.ts";
 import { HANDLER_POLICY, HANDLER_RULES, type SearchHandlerOptions } from "./options.ts";
 
@@ -160,11 +161,12 @@ export async function createHandler(options: SearchHandlerOptions = {}): Promise
   const log = safeLog(options.log ?? failureLog());
   const catalog = await Catalog.open({ ...options, place: placeOf(options), limits, log, clock })
     .catch(asSearchError);
-  const shards = new Shards(catalog, limits, clock);
+  const tasks = new Tasks(placeOf(options)[0], clock);
+  const shards = new Shards(catalog, tasks, limits, clock);
   const cluster = new Cluster(shards, options, limits, clock);
   const counts = { requests: 0, searches: 0, documentsWritten: 0 };
   const pendingBytes = new Quota("maxPendingBytes", limits.maxPendingBytes);
-  const context: Context = { catalog, cluster, limits, clock, counts, pendingBytes };
+  const context: Context = { catalog, cluster, limits, clock, counts, pendingBytes, tasks };
   let closed: Promise<void> | undefined;
 
   const handle = async (request: Request, info?: ConnectionInfo) => {
@@ -192,7 +194,8 @@ export async function createHandler(options: SearchHandlerOptions = {}): Promise
     };
     return await access.respond(request, info, answer, describe);
   };
-  const close = () => closed ??= cluster.close().finally(() => catalog.close());
+  const close = () =>
+    closed ??= tasks.close().then(() => cluster.close()).finally(() => catalog.close());
   return Object.assign(handle, {
     index: (name: string) => indexOf(name, context),
     stats: () => ({

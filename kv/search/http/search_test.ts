@@ -53,7 +53,7 @@ Deno.test("_search refuses what it does not support, by name", async () => {
     ]
   ) assertMatch(await api.error("POST /shop/_search", body), message);
   assertMatch(await api.error("GET /shop/_search?profile=true"), /^400.*\[profile\]/);
-  assertMatch(await api.error("PUT /_ingest/pipeline/x", {}), /^400.*_ingest/);
+  assertMatch(await api.error("PUT /_snapshot/x", {}), /^400.*_snapshot/);
   assertMatch(await api.error("DELETE /shop/_search"), /^405/);
   const { responses } = await api.ok("POST /shop/_msearch", [
     {},

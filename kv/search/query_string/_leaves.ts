@@ -170,7 +170,7 @@ export class Leaves {
       return { type: "bool", should: place.map(({ value }) => ({ type, field, value })) };
     });
     if (parts.length < 2) return parts[0] ?? { type: "none" };
-    const needsAll = this.#options.operator === "and" && !this.#options.simple;
+    const needsAll = this.#options.operator === "and";
     return needsAll ? { type: "bool", must: parts } : { type: "bool", should: parts };
   }
 
