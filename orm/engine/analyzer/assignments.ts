@@ -1,5 +1,5 @@
 // The new values of columns in INSERT and UPDATE.
-import { liveColumns } from "../catalog/objects.ts";
+import { type Column, liveColumns, type Table } from "../catalog/objects.ts";
 import { baseType, constant, type Expr } from "../plan/expr.ts";
 import { SqlError } from "../sql_error.ts";
 import type { Assignment, ColumnTarget, Expression, Insertion } from "../syntax/ast.ts";
@@ -10,6 +10,7 @@ import { analyzeList, subquery } from "./expressions.ts";
 import { rowOf } from "./rows.ts";
 import type { Scope } from "./scope.ts";
 import type { TargetView } from "./view_targets.ts";
+import { identitySource } from "../catalog/inheritance.ts";
 
 type Destination = Pick<TargetView, "table" | "authorize" | "defaultOf">;
 
@@ -25,6 +26,13 @@ export function valuesOrDefaults(scope: Scope, nodes: Expression[]): Given[] {
   }
   scope.trace?.rows.set(nodes, given);
   return given;
+}
+
+/** A column, or the one of a partitioned table whose identity it shares. */
+function assignedColumn({ backend }: Scope, table: Table, index: number): Column {
+  if (!table.bound) return table.columns[index]!;
+  const [owner, at] = identitySource(backend.catalog, table, index);
+  return owner.columns[at]!;
 }
 
 function refusePartialDefault({ path, pos }: ColumnTarget): void {
@@ -90,7 +98,7 @@ export function rowBuilder(
     const values = new Array<Expr>(table.columns.length);
     row.forEach((value, i) => {
       const index = indexes[i]!;
-      const column = table.columns[index]!;
+      const column = assignedColumn(scope, table, index);
       scope.recording?.uses.push([table.oid, index]);
       if (!value) return refusePartialDefault(targets[i]!);
       if (column.generated || (column.identity === "always" && !overriding)) {
@@ -146,7 +154,7 @@ export function analyzeSet(
     assignment.targets.forEach((target, i) => {
       const { name, path } = target;
       const index = targetColumn(scope, table, target);
-      const column = table.columns[index]!;
+      const column = assignedColumn(scope, table, index);
       const value = given[i];
       if (path.length === 0 && values.has(index)) {
         throw syntaxError(`multiple assignments to same column "${name}"`);

@@ -22,6 +22,7 @@ import { isTest } from "./operators.ts";
 import { requirePrivilege, type Watched } from "./privileges.ts";
 import { rowOf } from "./rows.ts";
 import { type NamedExpr, type RangeEntry, type Scope, visibleNames } from "./scope.ts";
+import { needsVersion } from "../versions.ts";
 
 /** The prefix of a column that `*` leaves out. No name in SQL can have it. */
 export const HIDDEN = "\0";
@@ -151,7 +152,11 @@ const OUT_OF_REACH = "but it cannot be referenced from this part of the query.";
 function missingEntry(scope: Scope, name: string, position: number): SqlError {
   const entry = allEntries(scope).find((one) => one.name === name || one.table?.name === name);
   if (!entry) {
-    return new SqlError("42P01", `missing FROM-clause entry for table "${name}"`, { position });
+    const error = new SqlError("42P01", `missing FROM-clause entry for table "${name}"`, {
+      position,
+    });
+    const isRowVersion = scope.clause === "RETURNING" && (name === "old" || name === "new");
+    return isRowVersion && scope.version < 18 ? needsVersion(error, 18) : error;
   }
   const advice = entry.name === name
     ? {
@@ -196,11 +201,13 @@ function missingColumn(scope: Scope, names: string[], position: number): SqlErro
     )
   ) return unsupported(`catalog column "${name}"`, position);
   const hint = columnHint(allEntries(scope), name, names.at(-2));
-  return new SqlError(
-    "42703",
-    `column ${names.length > 1 ? names.slice(-2).join(".") : `"${name}"`} does not exist`,
-    { position, hint },
+  const shown = names.length > 1 ? names.slice(-2).join(".") : `"${name}"`;
+  const error = new SqlError("42703", `column ${shown} does not exist`, { position, hint });
+  const [since] = allEntries(scope).flatMap(({ table }) =>
+    table && table.oid < FIRST_USER_OID &&
+      scope.backend.catalog.builtins.laterColumn(table.name, name) || []
   );
+  return since ? needsVersion(error, since) : error;
 }
 
 function wholeRow(scope: Scope, entry: RangeEntry): Expr {

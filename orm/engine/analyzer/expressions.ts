@@ -1,6 +1,11 @@
 import { inDefaultOrder } from "./collations.ts";
 import type { CatalogContext } from "../catalog/context.ts";
-import { printCollation, userCollation, withCollation } from "../catalog/collations.ts";
+import {
+  LATER_COLLATIONS,
+  printCollation,
+  userCollation,
+  withCollation,
+} from "../catalog/collations.ts";
 import {
   baseType,
   call,
@@ -45,6 +50,7 @@ import {
 import type { Relation } from "./relations.ts";
 import { rowOf } from "./rows.ts";
 import { located, type NamedExpr, type Scope } from "./scope.ts";
+import { needsVersion } from "../versions.ts";
 
 const MAX_PARAMETERS = 65_535;
 
@@ -80,8 +86,14 @@ export function checkCollation(
   collation: string | undefined,
   type: t.Type,
   position?: number,
+  version = context.version,
 ): void {
   if (collation === undefined) return;
+  const since = LATER_COLLATIONS.get(collation)?.since ?? 0;
+  if (since > version && !userCollation(context.catalog, collation)) {
+    const message = `collation "${collation}" for encoding "UTF8" does not exist`;
+    throw needsVersion(new SqlError("42704", message, { position }), since);
+  }
   if (!"SX".includes((type.element ?? type).category)) {
     throw new SqlError("42804", `collations are not supported by type ${type.sqlName}`, {
       position,
@@ -312,7 +324,7 @@ function analyzeNode(scope: Scope, node: Expression): Expr {
     }
     case "collate": {
       const value = resolveUnknown(scope, analyze(node.arg));
-      checkCollation(scope.backend, node.collation, value.type, pos);
+      checkCollation(scope.backend, node.collation, value.type, pos, scope.version);
       scope.use(userCollation(scope.backend.catalog, node.collation));
       const id = `COLLATE ${quoteIdentifier(node.collation)}`;
       const marked = call(value.type, [value], {

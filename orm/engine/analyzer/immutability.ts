@@ -3,7 +3,6 @@ import type { Routine } from "../catalog/objects.ts";
 import { contains, type Expr, hasSubquery } from "../plan/expr.ts";
 import { SINGLE_ROW } from "../plan/plan.ts";
 import { SqlError } from "../sql_error.ts";
-import { parseStatements } from "../syntax/statements.ts";
 import type { AnalyzerContext } from "./context.ts";
 import { isPolymorphic } from "./overloads.ts";
 import { bodyStatements, routineParameters } from "./routine_bodies.ts";

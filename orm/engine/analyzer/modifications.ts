@@ -10,16 +10,15 @@ import {
   TRUE,
 } from "../plan/expr.ts";
 import { type Action, type Conflict, filter, join, type Plan, SINGLE_ROW } from "../plan/plan.ts";
-import { SqlError, unsupported } from "../sql_error.ts";
+import { SqlError } from "../sql_error.ts";
 import type { MergeClause, Modification, Of, OnConflict, Plannable, Query } from "../syntax/ast.ts";
 import { syntaxError } from "../syntax/parser.ts";
 import { any as anyType } from "../types/mod.ts";
 import { analyzeSet, rowBuilder, valuesOrDefaults } from "./assignments.ts";
-import { coerceToColumn, condition, resolveUnknown } from "./coercion.ts";
+import { coerceToColumn, condition } from "./coercion.ts";
 import { tableEntry } from "./columns.ts";
 import { withCommonTables } from "./common_tables.ts";
 import { currentOf } from "./current_of.ts";
-import { analyzeTarget } from "./expressions.ts";
 import { analyzeFrom, analyzeFromItem, combineEntries, scanTable } from "./from.ts";
 import { isTest } from "./operators.ts";
 import { project, type Relation, slotNumbers } from "./relations.ts";
@@ -86,7 +85,7 @@ function arbiters(scope: Scope, table: Table, slots: Slot[], node: OnConflict): 
         `constraint "${node.constraint}" for table "${table.name}" does not exist`,
       );
     }
-    if (constraint.type === "exclusion" && node.set) {
+    if ((constraint.type === "exclusion" || constraint.period) && node.set) {
       throw new SqlError("42809", "ON CONFLICT DO UPDATE not supported with exclusion constraints");
     }
     if (ownsIndex(constraint)) {
@@ -117,7 +116,8 @@ function arbiters(scope: Scope, table: Table, slots: Slot[], node: OnConflict): 
     );
     return covers(plain, wanted) && covers(wanted, plain) && covers(known, conjuncts(where));
   });
-  if (found.length > 0) return found;
+  // A dump creates routines and rules before indexes.
+  if (found.length > 0 || scope.analysis.isDefinition) return found;
   throw new SqlError(
     "42P10",
     "there is no unique or exclusion constraint matching the ON CONFLICT specification",

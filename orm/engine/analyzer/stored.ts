@@ -22,6 +22,7 @@ import type { AnalyzerContext } from "./context.ts";
 import type { Relation } from "./relations.ts";
 import { Analysis, type Parameters, type RangeEntry, Scope, visibleNames } from "./scope.ts";
 import { BASE_VERSION } from "../versions.ts";
+import { identitySource } from "../catalog/inheritance.ts";
 
 const trees = new WeakMap<StoredSql, unknown>();
 
@@ -160,9 +161,10 @@ export function columnDefault(scope: Scope, table: Table, index: number): Expr {
   const column = table.columns[index]!;
   if (column.generated) return NULL;
   const field = catalog.field(column);
-  if (column.identity) {
-    const { oid } = catalog.children(table.oid, "sequence").find((sequence) =>
-      sequence.column === index
+  const [owner, at] = identitySource(catalog, table, index);
+  if (owner.columns[at]!.identity) {
+    const { oid } = catalog.children(owner.oid, "sequence").find((sequence) =>
+      sequence.column === at
     )!;
     return call(field.type, [], {
       id: "identity",

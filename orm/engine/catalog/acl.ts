@@ -31,12 +31,13 @@ export const PRIVILEGES = {
   create: "C",
   temporary: "T",
   connect: "c",
+  maintain: "m",
 } as const;
 export type Privilege = keyof typeof PRIVILEGES;
 
 /** For each class of objects: all its privileges, those that PUBLIC starts with, and its code in the catalogs. */
 export const ACL_CLASSES = {
-  table: { all: "arwdDxt", open: "", code: "r" },
+  table: { all: "arwdDxtm", open: "", code: "r" },
   column: { all: "arwx", open: "", code: "c" },
   sequence: { all: "rwU", open: "", code: "S" },
   function: { all: "X", open: "X", code: "f" },
@@ -85,8 +86,14 @@ export function ownerOf(catalog: Catalog, object: CatalogObject): number {
     (object.oid === PUBLIC ? DATABASE_OWNER : BOOTSTRAP_ROLE);
 }
 
-export function defaultAcl(kind: AclClass, owner: number): Acl {
-  const { all, open } = ACL_CLASSES[kind];
+/** The letters of all privileges on a class. MAINTAIN came with version 17. */
+export function allPrivileges({ builtins }: Catalog, kind: AclClass): string {
+  const { all } = ACL_CLASSES[kind];
+  return builtins.version >= 17 ? all : all.replace(PRIVILEGES.maintain, "");
+}
+
+export function defaultAcl(catalog: Catalog, kind: AclClass, owner: number): Acl {
+  const [all, open] = [allPrivileges(catalog, kind), ACL_CLASSES[kind].open];
   return [{ grantee: EVERYBODY, granted: open }, { grantee: owner, granted: all }].filter((
     { granted },
   ) => granted && kind !== "column").map((item) => ({ ...item, grantor: owner, grantable: "" }));
@@ -99,7 +106,7 @@ export function aclOf(catalog: Catalog, object: CatalogObject): Acl {
   const changed = object.oid < FIRST_USER_OID && systemPrivileges(catalog, kind, object.name).acl;
   if (changed) return changed;
   const grantor = ownerOf(catalog, object);
-  const acl = defaultAcl(kind, grantor);
+  const acl = defaultAcl(catalog, kind, grantor);
   if (
     object.oid >= FIRST_USER_OID || object.kind === "system privileges" || kind === "database" ||
     catalog.builtins.definitions.get(object.oid)?.restricted
@@ -209,7 +216,7 @@ export function initialAcl(
   const [global, local] = [0, object.schema].map((schema) =>
     findDefaults(catalog, owner, kind, schema)?.acl
   );
-  return local?.reduce(withGrant, global ?? defaultAcl(kind, owner)).toSorted((a, b) =>
+  return local?.reduce(withGrant, global ?? defaultAcl(catalog, kind, owner)).toSorted((a, b) =>
     a.grantee - b.grantee
   ) ?? global;
 }

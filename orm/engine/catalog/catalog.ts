@@ -73,6 +73,8 @@ export interface BuiltinObjects<Definition = { restricted?: boolean; keys?: obje
   byOid: Map<number, CatalogObject>;
   /** The first version of each of those, by name. */
   later: Map<string, number>;
+  /** The later version that gives a system relation a column of this name, if one does. */
+  laterColumn(relation: string, column: string): number | undefined;
   byName: Map<string, CatalogObject[]>;
   /** The system relations. Only superusers may read a restricted one. `keys` has the indexed columns. */
   definitions: ReadonlyMap<number, Definition>;

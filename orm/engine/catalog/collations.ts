@@ -13,8 +13,24 @@ export function userCollation(catalog: Catalog, name: string | undefined): Colla
   return catalog.named(name).find((one) => one.kind === "collation");
 }
 
+/** The collations that later versions have added, each with its version. */
+export const LATER_COLLATIONS: ReadonlyMap<string, Locale & { since: number }> = new Map([
+  ["unicode", { since: 16, provider: "icu", locale: "und" }],
+  ["pg_c_utf8", { since: 17, provider: "libc", locale: "C.UTF-8" }],
+  ["pg_unicode_fast", { since: 18, provider: "libc", locale: "C.UTF-8" }],
+]);
+
+/** The provider `builtin` of version 17 orders by code point, as the C library's C.UTF-8 does. */
+export function builtinProviderLocale(locale: string | undefined): Locale {
+  if (/^(?:C|C\.UTF-?8|PG_UNICODE_FAST)$/.test(locale ?? "")) {
+    return { provider: "libc", locale: locale === "C" ? locale : "C.UTF-8" };
+  }
+  throw new SqlError("42809", `invalid locale name "${locale}" for builtin provider`);
+}
+
 /** The locale of a collation that PostgreSQL makes from those of ICU and of the system. */
 export function builtinLocale(name: string): Locale | undefined {
+  if (LATER_COLLATIONS.has(name)) return LATER_COLLATIONS.get(name);
   const locale: Locale = name.endsWith("-x-icu")
     ? { provider: "icu", locale: name.slice(0, -"-x-icu".length) }
     : { provider: "libc", locale: name === "ucs_basic" ? "C" : name };

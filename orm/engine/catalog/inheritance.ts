@@ -56,3 +56,16 @@ export function indexCopies(catalog: Catalog, index: Index): Index[] {
     ? catalog.ofKind("index").filter(({ copyOf }) => descendsFrom(catalog, copyOf, [index.oid]))
     : [];
 }
+
+/** The table and column whose identity a column has. Since version 17, a partition shares that of the table above. */
+export function identitySource(catalog: Catalog, table: Table, index: number): [Table, number] {
+  const { name, identity, dropped } = table.columns[index]!;
+  if (identity || dropped || !table.bound || catalog.builtins.version < 17) return [table, index];
+  const parent = parentsOf(catalog, table)[0]!;
+  const above = identitySource(
+    catalog,
+    parent,
+    parent.columns.findIndex((one) => one.name === name && !one.dropped),
+  );
+  return above[0].columns[above[1]]!.identity ? above : [table, index];
+}

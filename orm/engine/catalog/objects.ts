@@ -92,7 +92,15 @@ export type Column =
     /** The default, or the expression of a generated column. */
     default: StoredSql;
     generated: boolean;
+    /** Whether a generated column is declared VIRTUAL. Its values are stored all the same. */
+    virtual: boolean;
+    notNullTraits: NotNullTraits;
   }>;
+
+/** The traits of a column's NOT NULL, which version 18 treats as a constraint. */
+export type NotNullTraits = Optional<
+  { name: string; notValid: boolean; noInherit: boolean; comment: string }
+>;
 
 /** Anything with columns. Its row type has the next OID, and the array of that type the one after. */
 export type Table =
@@ -155,6 +163,11 @@ export type Constraint =
   & Base<"constraint">
   & Deferral
   & { columns: number[]; valid: boolean }
+  & Optional<{
+    notEnforced: boolean;
+    /** Whether the last column of a key is WITHOUT OVERLAPS. Its index is that of an exclusion constraint. */
+    period: boolean;
+  }>
   & (
     | { type: "check"; expr: StoredSql; noInherit?: boolean | undefined }
     | { type: "primary" | "unique" | "exclusion"; index: number }
@@ -223,9 +236,13 @@ export type Domain = Base<"domain"> & { value: Column };
 
 /** The keys of `settings` are the OIDs of the databases that they are for, or 0 for any. */
 type LoginRules = { connectionLimit: number; settings: Record<number, Record<string, string>> };
+/** Without `inherit` the member's own attribute applies, and without `set` it may SET ROLE. */
+export type Membership =
+  & { role: number; grantor: number; admin: boolean }
+  & Optional<{ inherit: boolean; set: boolean }>;
 /** `password` is in its stored form, and `validUntil` in epoch milliseconds. */
 export type Role = Base<"role"> & Record<RoleFlag, boolean> & LoginRules & {
-  memberOf: { role: number; grantor: number; admin: boolean }[];
+  memberOf: Membership[];
 } & Optional<{ password: string; validUntil: number }>;
 export type DatabaseEntry = Base<"database"> & LoginRules & {
   allowsConnections: boolean;

@@ -16,6 +16,7 @@ import { plainRole, PREDEFINED_ROLES, type SharedObjects } from "./shared_object
 const BLANKET_PRIVILEGES: [number, Partial<Record<AclClass, string>>][] = [
   [PREDEFINED_ROLES.pg_read_all_data, { table: "r", sequence: "r", schema: "U" }],
   [PREDEFINED_ROLES.pg_write_all_data, { table: "awd", sequence: "w", schema: "U" }],
+  [PREDEFINED_ROLES.pg_maintain, { table: "m" }],
 ];
 
 export function insufficientPrivilege(message: string, fields?: SqlErrorFields): SqlError {
@@ -64,6 +65,10 @@ export class Rights {
 
   isMemberOf(role: number): boolean {
     return this.role.superuser || this.shared.memberships(this.role.oid, false).has(role);
+  }
+
+  canSetRole(role: number): boolean {
+    return this.role.superuser || this.shared.memberships(this.role.oid, "set").has(role);
   }
 
   isAdminOf(oid: number): boolean {
@@ -136,8 +141,17 @@ export class Rights {
     );
   }
 
+  /** Fails unless it owns a table or an index, or may maintain it. */
+  requireMaintainer(object: CatalogObject): void {
+    const table = object.kind === "index" ? this.shared.catalog.get(object.parent) : object;
+    if (this.shared.catalog.builtins.version < 17 || !isTable(table)) this.requireOwner(object);
+    else if (!this.owns(table) && !this.has(table, "maintain")) throw permissionDenied(object);
+  }
+
   requireMember({ oid, name }: Role): void {
-    if (!this.isMemberOf(oid)) throw insufficientPrivilege(`must be member of role "${name}"`);
+    if (this.canSetRole(oid)) return;
+    const need = this.shared.catalog.builtins.version >= 16 ? "able to SET ROLE" : "member of role";
+    throw insufficientPrivilege(`must be ${need} "${name}"`);
   }
 
   requireSuperuser(action: string): void {

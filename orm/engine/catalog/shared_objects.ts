@@ -17,6 +17,7 @@ export const PREDEFINED_ROLES = {
   pg_read_server_files: 4569,
   pg_signal_backend: 4200,
   pg_checkpoint: 4544,
+  pg_maintain: 6337,
 } as const;
 
 export function isShared(object: CatalogObject): object is Role | DatabaseEntry {
@@ -77,6 +78,8 @@ const BUILTIN_ROLES: Role[] = [
   })),
 ];
 
+const ROLES_BEFORE_17 = BUILTIN_ROLES.filter(({ oid }) => oid !== PREDEFINED_ROLES.pg_maintain);
+
 const BUILTIN_DATABASES: DatabaseEntry[] = [
   plainDatabase(FIRST_DATABASE, ""),
   ...[plainDatabase(1, "template1"), plainDatabase(4, "template0")].map((one) => ({
@@ -104,7 +107,11 @@ export class SharedObjects {
   constructor(readonly catalog: Catalog, readonly host: CatalogOwner) {}
 
   get roles(): Role[] {
-    return this.#all(BUILTIN_ROLES);
+    return this.#all(this.#builtinRoles);
+  }
+
+  get #builtinRoles(): Role[] {
+    return this.catalog.builtins.version >= 17 ? BUILTIN_ROLES : ROLES_BEFORE_17;
   }
 
   get databases(): DatabaseEntry[] {
@@ -129,7 +136,7 @@ export class SharedObjects {
   }
 
   findRole(key: string | number): Role | undefined {
-    return this.#find(BUILTIN_ROLES, key);
+    return this.#find(this.#builtinRoles, key);
   }
 
   findDatabase(key: string | number): DatabaseEntry | undefined {
@@ -152,15 +159,17 @@ export class SharedObjects {
     return this.findRole(oid)?.name ?? `unknown (OID=${oid})`;
   }
 
-  /** A role and all that it is a member of; with `inherited`, only those whose privileges it has. */
-  memberships(oid: number, inherited: boolean): Set<number> {
+  /** A role and all that it is a member of; with `true` only those whose privileges it has, with `set` those that it can become. */
+  memberships(oid: number, only: boolean | "set"): Set<number> {
     const found = new Set([oid]);
     const databaseOwner = this.findDatabase(this.host.config.database)?.owner ?? BOOTSTRAP_ROLE;
     for (const each of found) {
       const role = this.findRole(each);
-      if (!role || (inherited && !role.inherit)) continue;
-      for (const membership of role.memberOf) found.add(membership.role);
-      if (each === databaseOwner) found.add(DATABASE_OWNER);
+      if (!role) continue;
+      for (const { role: group, inherit = role.inherit, set = true } of role.memberOf) {
+        if (only === "set" ? set : !only || inherit) found.add(group);
+      }
+      if (each === databaseOwner && (only !== true || role.inherit)) found.add(DATABASE_OWNER);
     }
     return found;
   }

@@ -63,6 +63,7 @@ import { checkColumns, reshapeStored } from "./tables.ts";
 import { changeMappings } from "./text_search.ts";
 import { addLabel, renameLabel } from "./types.ts";
 import { checkViewOptions } from "./views.ts";
+import { asColumnChange, keepNotNullNames } from "./not_null.ts";
 
 export function checkSchemaName(name: string): void {
   if (name.startsWith("pg_")) {
@@ -187,6 +188,9 @@ function alterTable(backend: CommandContext, table: Table, change: Alteration): 
         () => dropObjects(backend, [[table.oid, columnIndex(table, change.name)]], change.cascade),
       );
     case "validate": {
+      if (findConstraint(backend, table, change.name).notEnforced) {
+        throw new SqlError("55000", "cannot validate NOT ENFORCED constraint");
+      }
       const constraint = saveObject(backend, {
         ...findConstraint(backend, table, change.name),
         valid: true,
@@ -204,7 +208,19 @@ function alterTable(backend: CommandContext, table: Table, change: Alteration): 
         );
       }
       if (constraint.type !== "foreign") throw wrongKind(constraint, "foreign key constraint");
-      return void saveObject(backend, { ...constraint, ...change.deferral });
+      const { deferral, enforced } = change;
+      if (enforced === undefined || enforced === !constraint.notEnforced) {
+        return void saveObject(backend, { ...constraint, ...deferral });
+      }
+      return validateForeignKey(
+        backend,
+        saveObject(backend, {
+          ...constraint,
+          ...deferral,
+          notEnforced: !enforced,
+          valid: enforced,
+        }),
+      );
     }
     case "enable":
       return setFiring(backend, table, change);
@@ -292,6 +308,9 @@ function alterHierarchy(
 ): void {
   if (visited.has(oid)) return;
   const [target] = visited.add(oid);
+  if (change.kind === "rename" || change.kind === "renameColumn") {
+    keepNotNullNames(backend, backend.catalog.get(oid));
+  }
   const object = backend.catalog.get(oid);
   const children = childrenOf(backend.catalog, object);
   backend.names.rights.requireOwner(object);
@@ -385,7 +404,8 @@ function alterAll(
   const original = new Snapshot(backend.database.forest, backend.transaction.writes.freeze());
   const parts = alterations[1] ? alterations.flatMap(withSeparateConstraints) : alterations;
   for (const change of parts.toSorted((a, b) => pass(a) - pass(b))) {
-    alterHierarchy(backend, object.oid, withOriginal(change, original), only);
+    const part = asColumnChange(backend, backend.catalog.get(object.oid), change);
+    if (part) alterHierarchy(backend, object.oid, withOriginal(part, original), only);
   }
   if (object.kind === "trigger") handDown(backend, object.parent);
   if (object.kind !== "table") return;

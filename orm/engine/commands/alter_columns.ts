@@ -41,7 +41,9 @@ import {
   reshapeStored,
   rewriteRows,
   storeColumnDefault,
+  storeGeneration,
 } from "./tables.ts";
+import { checkVirtualType } from "./generated_columns.ts";
 
 export function duplicateColumn(table: Table, name: string): SqlError | undefined {
   if (table.columns.some((column) => column.name === name)) {
@@ -100,9 +102,13 @@ function checkRetypable({ catalog, names }: CatalogContext, table: Table, index:
       ? "by a view or rule"
       : kind === "trigger" || kind === "policy"
       ? `in a ${kind} definition`
-      : kind === "table"
-      ? "by a generated column"
       : table.kind === "composite" && "in an expression";
+    if (kind === "table") {
+      const [used, user] = [index, part[1]!].map((i) => table.columns[i]?.name);
+      throw new SqlError("0A000", "cannot alter type of a column used by a generated column", {
+        detail: `Column "${used}" is used by generated column "${user}".`,
+      });
+    }
     if (use) {
       throw new SqlError("0A000", `cannot alter type of a column used ${use}`, {
         detail: `${kind.endsWith("view") ? "rule _RETURN on " : ""}${
@@ -134,6 +140,7 @@ function changeType(
   });
   const { type, typmod } = scope.type(change.type);
   checkCollation(backend, change.collation, type);
+  checkVirtualType(column, type);
   const problem = `column "${column.name}" cannot be cast automatically to type ${type.sqlName}`;
   const value = tryCoerce(
     scope,
@@ -199,6 +206,30 @@ function changeType(
     table.oid,
     rows.map((row, i) => row.with(index, convert(tuples?.[i]?.values ?? row)[0]!)),
   );
+  revalidateForeignKeys(backend, table, index);
+}
+
+function changeExpression(
+  backend: CommandContext,
+  table: Table,
+  index: number,
+  { expr }: Of<ColumnChange, "expression">,
+): void {
+  const { name, generated } = table.columns[index]!;
+  if (!generated) {
+    throw new SqlError(
+      "55000",
+      `column "${name}" of relation "${table.name}" is not a generated column`,
+    );
+  }
+  const changed = changeColumn(backend, table.oid, index, {
+    default: storeGeneration(backend, table, index, expr),
+  });
+  rewriteRows(backend, table.oid, tableWriter(backend, changed).generate);
+  revalidateForeignKeys(backend, table, index);
+}
+
+function revalidateForeignKeys(backend: CommandContext, table: Table, index: number): void {
   for (const { part } of dependentsOf(backend.catalog, [table.oid, index])) {
     const object = backend.catalog.find(part[0])!;
     if (object.kind === "constraint" && object.type === "foreign") {
@@ -212,7 +243,7 @@ function changedAttributes(
   backend: CommandContext,
   table: Table,
   index: number,
-  change: Exclude<ColumnChange, { kind: "type" }>,
+  change: Exclude<ColumnChange, { kind: "type" | "expression" }>,
 ): Partial<Column> | undefined {
   const column = table.columns[index]!;
   const refuse = (problem: string, code = "55000") => {
@@ -236,7 +267,12 @@ function changedAttributes(
       if (!change.notNull && primaryKeyOf(backend, table)?.columns.includes(index)) {
         throw new SqlError("42P16", `column "${column.name}" is in a primary key`);
       }
-      return { notNull: change.notNull };
+      return {
+        notNull: change.notNull,
+        notNullTraits: change.notNull && column.notNullTraits
+          ? { ...column.notNullTraits, notValid: false }
+          : undefined,
+      };
     case "addIdentity":
       if (!column.notNull) refuse("must be declared NOT NULL before identity can be added");
       if (column.identity || column.default) {
@@ -253,9 +289,19 @@ function changedAttributes(
       dropObjects(backend, [[identitySequence(backend, table, index).oid]], false);
       return { identity: undefined };
     case "dropExpression":
+      if (column.virtual) {
+        throw new SqlError(
+          "0A000",
+          "ALTER TABLE / DROP EXPRESSION is not supported for virtual generated columns",
+          {
+            detail:
+              `Column "${column.name}" of relation "${table.name}" is a virtual generated column.`,
+          },
+        );
+      }
       return column.generated
         ? { generated: false, default: undefined }
-        : refuse("is not a stored generated column");
+        : refuse(`is not a ${backend.version < 18 ? "stored " : ""}generated column`);
   }
 }
 
@@ -266,6 +312,7 @@ export function alterColumn(
   change: ColumnChange,
 ): void {
   if (change.kind === "type") changeType(backend, table, index, change);
+  else if (change.kind === "expression") changeExpression(backend, table, index, change);
   else {changeColumn(
       backend,
       table.oid,

@@ -1,5 +1,10 @@
 // CREATE COLLATION.
-import { builtinLocale, localeOf, userCollation } from "../catalog/collations.ts";
+import {
+  builtinLocale,
+  builtinProviderLocale,
+  localeOf,
+  userCollation,
+} from "../catalog/collations.ts";
 import { SqlError, unsupported } from "../sql_error.ts";
 import { isOn } from "../state/settings.ts";
 import type { Of } from "../syntax/ast.ts";
@@ -10,7 +15,7 @@ import { type Locale, orderOfLocale } from "../types/locale.ts";
 import { placeFor, saveObject, skipping } from "./catalog_changes.ts";
 import type { CommandContext } from "./context.ts";
 
-function localeFrom(options: Options): Locale {
+function localeFrom(options: Options, version: number): Locale {
   const {
     provider = "libc",
     lc_collate,
@@ -23,6 +28,7 @@ function localeFrom(options: Options): Locale {
   const [stray] = Object.keys(others);
   if (stray) throw syntaxError(`collation attribute "${stray}" not recognized`);
   const kind = provider.toLowerCase();
+  if (kind === "builtin" && version >= 17) return builtinProviderLocale(locale);
   if (kind !== "libc" && kind !== "icu") {
     throw new SqlError("42P17", `unrecognized collation provider: ${provider}`);
   }
@@ -52,7 +58,7 @@ export function createCollation(
   const { source } = node;
   const { provider, locale, isLenient = false } = typeof source === "string"
     ? localeOf(backend, source)
-    : localeFrom(source);
+    : localeFrom(source, backend.version);
   const order = orderOfLocale({ provider, locale, isLenient }), builtin = builtinLocale(name);
   if (other || name === "default" || (builtin && orderOfLocale(builtin) !== order)) {
     throw unsupported(`a second collation named "${name}"`);

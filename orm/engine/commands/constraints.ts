@@ -49,6 +49,9 @@ import type { CommandContext } from "./context.ts";
 import { admitWriters, awaitUsers } from "./lock_levels.ts";
 import { changedOptions } from "./options.ts";
 import { refuseInBlock } from "./transactions.ts";
+import { refuseVirtual, refuseVirtualKeys } from "./generated_columns.ts";
+import { addNotNull } from "./not_null.ts";
+import { needsVersion } from "../versions.ts";
 
 /** All are kept as B-trees, which serve equality and order. */
 export const INDEX_METHODS = new Map(
@@ -126,6 +129,7 @@ function checkMethod(backend: CommandContext, index: Index): void {
 
 /** Saves an index, which is not filled yet. */
 export function saveIndex(backend: CommandContext, index: Index): Index {
+  refuseVirtualKeys(backend.catalog.get(index.parent), index);
   if (index.keys.length > MAX_INDEX_KEYS) {
     throw new SqlError("54011", `cannot use more than ${MAX_INDEX_KEYS} columns in an index`);
   }
@@ -287,7 +291,8 @@ function common(
     ...place,
     deferrable: node.deferrable,
     deferred: node.deferred,
-    valid: !node.notValid,
+    valid: !node.notValid && !node.notEnforced,
+    notEnforced: node.notEnforced || undefined,
     comment: node.comment,
   } as const;
 }
@@ -361,6 +366,39 @@ function keyIndex(
   });
 }
 
+/** The index of a key WITHOUT OVERLAPS, which excludes equal values with overlapping periods. */
+function periodIndex(
+  backend: CommandContext,
+  table: Table,
+  node: Of<ConstraintDefinition, "key">,
+  name: string,
+): Index {
+  const sources = keyColumns(table, node.columns, "named in key");
+  if (sources.length < 2) {
+    throw new SqlError("42601", "constraint using WITHOUT OVERLAPS needs at least two columns");
+  }
+  const period = backend.catalog.field(table.columns[sources.at(-1)!]!);
+  if (period.type.category !== "R") {
+    throw new SqlError(
+      "42804",
+      `column "${period.name}" in WITHOUT OVERLAPS is not a range or multirange type`,
+    );
+  }
+  const index = addIndex(backend, {
+    kind: "index",
+    ...newPlace(backend, name, table.schema, table.oid),
+    method: "gist",
+    options: changedOptions("index", node.options),
+    unique: false,
+    nullsNotDistinct: false,
+    keys: sources.map((source) => ({ source, descending: false, nullsFirst: false })),
+    include: keyColumns(table, node.include, "named in key"),
+    exclusion: sources.map((_, i) => i < sources.length - 1 ? "=" : "&&"),
+  });
+  exclusionGuard(indexAccess(backend, index))!.validate();
+  return index;
+}
+
 export function primaryKeyOf({ catalog }: CatalogContext, table: Table): Constraint | undefined {
   return catalog.children(table.oid, "constraint").find(({ type }) => type === "primary");
 }
@@ -380,12 +418,23 @@ function key(
     node.primary ? [] : [...node.columns, ...node.include],
     node.primary ? "pkey" : "key",
   );
-  const index = keyIndex(backend, table, node, head.name);
-  const columns = uniqueColumns(index);
+  refuseVirtual(
+    table,
+    keyColumns(table, node.columns, "named in key"),
+    node.primary ? "primary keys" : "unique constraints",
+  );
+  const index = (node.period ? periodIndex : keyIndex)(backend, table, node, head.name);
+  const columns = index.keys.map(({ source }) => source as number);
   if (node.primary) {
     for (const column of columns) changeColumn(backend, table.oid, column, { notNull: true });
   }
-  return { ...head, type: node.primary ? "primary" : "unique", columns, index: index.oid };
+  return {
+    ...head,
+    type: node.primary ? "primary" : "unique",
+    columns,
+    index: index.oid,
+    period: node.period || undefined,
+  };
 }
 
 function exclusion(
@@ -393,8 +442,11 @@ function exclusion(
   table: Table,
   node: Of<ConstraintDefinition, "exclusion">,
 ): Constraint {
-  if (table.partitionKey) {
-    throw new SqlError("0A000", "exclusion constraints are not supported on partitioned tables");
+  if (table.partitionKey && backend.version < 17) {
+    throw needsVersion(
+      new SqlError("0A000", "exclusion constraints are not supported on partitioned tables"),
+      17,
+    );
   }
   const odd = node.operators.find((one) => !["=", "<>", "&&", "-|-", "~="].includes(one));
   if (odd) throw new SqlError("42809", `operator ${odd} is not commutative`);
@@ -463,7 +515,7 @@ function foreignKey(
 ): Constraint {
   const { catalog } = backend;
   const target = findTable(backend, node.target, "table");
-  if (table.partitionKey && node.notValid) {
+  if (table.partitionKey && node.notValid && backend.version < 18) {
     throw new SqlError(
       "42809",
       `cannot add NOT VALID foreign key on partitioned table "${table.name}" referencing relation "${target.name}"`,
@@ -510,6 +562,7 @@ function foreignKey(
       `invalid ON ${writer} action for foreign key constraint containing generated column`,
     );
   }
+  refuseVirtual(table, columns, "foreign key constraints");
   const key: ForeignKey = {
     ...common(backend, table, node, node.columns, "fkey"),
     type: "foreign",
@@ -554,7 +607,7 @@ export function addConstraints(
   nodes: ConstraintDefinition[],
 ): void {
   const rank = (node: ConstraintDefinition) =>
-    node.kind === "check"
+    node.kind === "check" || node.kind === "notNull"
       ? 0
       : node.kind === "foreign"
       ? 3
@@ -564,6 +617,10 @@ export function addConstraints(
   const keys = new Set<string>();
   for (const node of nodes.toSorted((a, b) => rank(a) - rank(b))) {
     const table = backend.catalog.get(oid);
+    if (node.kind === "notNull") {
+      addNotNull(backend, table, node);
+      continue;
+    }
     if (node.kind === "check" && mergesWithInherited(backend, table, node)) continue;
     if (node.kind === "key") {
       const signature = JSON.stringify([

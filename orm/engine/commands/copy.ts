@@ -27,6 +27,7 @@ import { decodeClientText, decodeValue } from "./client_values.ts";
 import type { CommandContext } from "./context.ts";
 import { readBinary } from "./copy_binary.ts";
 import { CopyFormat } from "./copy_format.ts";
+import { lazy } from "../catalog/lazy.ts";
 
 type CopyFrom = Of<Statement, "copyFrom">;
 
@@ -73,6 +74,7 @@ export function copyTarget(
       statement.options,
       columns.map((i) => table.columns[i]!.name),
       "FROM",
+      scope.backend.version,
     ),
   };
 }
@@ -103,7 +105,7 @@ function readRecords(
   backend: CatalogContext,
   format: CopyFormat,
   data: string | Buffer,
-): Iterable<(string | Uint8Array | null)[]> {
+): Iterable<(string | Uint8Array | null | undefined)[]> {
   if (format.binary) return readBinary(typeof data === "string" ? Buffer.from(data) : data);
   return format.read(typeof data === "string" ? data : decodeClientText(backend, data));
 }
@@ -122,6 +124,44 @@ function columnParser(backend: CommandContext, { type, typmod }: Field): (text: 
     if (type.base || known.size === MAX_SHARED_VALUES) return parse(text);
     return known.get(text) ?? known.set(text, parse(text)).get(text)!;
   };
+}
+
+/** Counts the rows that ON_ERROR skips. */
+class Rejections {
+  #count = 0;
+
+  constructor(readonly backend: CommandContext, readonly format: CopyFormat) {}
+
+  /** Rethrows the error of a field unless its row may be skipped. */
+  add(error: unknown, line: number, column: string, text: unknown): void {
+    const { rejectLimit, verbosity } = this.format;
+    if (rejectLimit === 0 || !(error instanceof SqlError) || !/^2[23]/.test(error.code)) {
+      throw error;
+    }
+    if (verbosity === "verbose") {
+      const shown = text === null ? "null input" : `"${text}"`;
+      this.backend.notice(
+        "NOTICE",
+        "00000",
+        `skipping row due to data type incompatibility at line ${line} for column "${column}": ${shown}`,
+      );
+    }
+    if (++this.#count <= rejectLimit) return;
+    throw new SqlError(
+      "22P02",
+      `skipped more than REJECT_LIMIT (${rejectLimit}) rows due to data type incompatibility`,
+    );
+  }
+
+  report(): void {
+    if (this.#count === 0 || this.format.verbosity === "silent") return;
+    const rows = this.#count === 1 ? "row was" : "rows were";
+    this.backend.notice(
+      "NOTICE",
+      "00000",
+      `${this.#count} ${rows} skipped due to data type incompatibility`,
+    );
+  }
 }
 
 /** `input` is all that the client sent for COPY FROM STDIN. */
@@ -146,6 +186,10 @@ export function* copyFrom(
   effects.isDetached = !format.binary;
   const isWanted = rowFilter(scope, table, statement);
   let [line, count] = [0, 0];
+  const ownDefaults = columns.map((i) =>
+    lazy(() => rowFunction(scope, [], [columnDefault(scope, table, i)]))
+  );
+  const rejections = new Rejections(backend, format);
   const parsers = fields.map((field) => columnParser(backend, field));
   backend.transaction.snapshot();
   yield* writer.triggers.beforeStatement("insert");
@@ -163,11 +207,18 @@ export function* copyFrom(
         throw new SqlError("22P04", `missing data for column "${fields[texts.length]!.name}"`);
       }
       const values = defaults([]);
-      for (let i = 0; i < fields.length; i++) {
-        const text = texts[i]!;
-        values[columns[i]!] = typeof text === "string"
-          ? parsers[i]!(text)
-          : decodeValue(backend, fields[i]!.type, text, true, fields[i]!.typmod);
+      let at = 0;
+      try {
+        for (; at < fields.length; at++) {
+          const text = texts[at];
+          const { type, typmod } = fields[at]!;
+          if (typeof text === "string") values[columns[at]!] = parsers[at]!(text);
+          else if (text === undefined) values[columns[at]!] = ownDefaults[at]!()([])[0]!;
+          else values[columns[at]!] = decodeValue(backend, type, text, true, typmod);
+        }
+      } catch (error) {
+        rejections.add(error, line, fields[at]!.name, texts[at]);
+        continue;
       }
       if (!isWanted(values)) continue;
       const row = yield* writer.prepareInsert(values);
@@ -177,6 +228,7 @@ export function* copyFrom(
     if (error instanceof SqlError) error.fields.where ??= `COPY ${table.name}, line ${line}`;
     throw error;
   }
+  rejections.report();
   writer.triggers.afterStatement(effects, "insert");
   yield* effects.finish();
   return { command: "COPY", count, rows: [] };
@@ -199,7 +251,7 @@ export function* copyTo(
   const compiled = compileQuery(scope, query);
   const { fields } = compiled;
   const names = fields.map((field) => field.name);
-  const format = new CopyFormat(options, names, "TO");
+  const format = new CopyFormat(options, names, "TO", scope.backend.version);
   const line = (row: Row) =>
     format.write(
       row.map((value, i) => value === null ? null : fields[i]!.type.format(value, scope.backend)),

@@ -2,6 +2,7 @@
 import { isOn } from "../state/settings.ts";
 import { SqlError, unsupported } from "../sql_error.ts";
 import { decodeByteEscapes } from "../syntax/lexer.ts";
+import { needsVersion } from "../versions.ts";
 
 type Direction = "FROM" | "TO";
 type Fields = (string | null)[];
@@ -18,6 +19,10 @@ const OPTIONS = [
   "force_null",
   "force_not_null",
 ];
+/** The versions that have added further options. */
+const LATER_OPTIONS = new Map(
+  Object.entries({ default: 16, on_error: 17, log_verbosity: 17, reject_limit: 18 }),
+);
 const LETTERS = "bfnrtv";
 const CONTROLS = "\b\f\n\r\t\v";
 const ESCAPE = /((?:\\[0-7]{1,3}|\\x[\da-fA-F]{1,2})+)|\\([^])/g;
@@ -46,7 +51,28 @@ function forcedColumns(
   return columns.map((name) => names.includes(name));
 }
 
+function choiceOf(options: ReadonlyMap<string, string>, name: string, choices: string[]): string {
+  const value = options.get(name) ?? choices[0]!;
+  if (choices.includes(value.toLowerCase())) return value.toLowerCase();
+  throw new SqlError("22023", `COPY ${name.toUpperCase()} "${value}" not recognized`);
+}
+
+/** The number of rows with malformed values that may be skipped. */
+function rejectLimitOf(options: ReadonlyMap<string, string>): number {
+  const ignores = choiceOf(options, "on_error", ["stop", "ignore"]) === "ignore";
+  const limit = options.get("reject_limit");
+  if (limit === undefined) return ignores ? Infinity : 0;
+  if (!ignores) {
+    throw new SqlError("22023", "COPY REJECT_LIMIT requires ON_ERROR to be set to IGNORE");
+  }
+  if (Number(limit) > 0) return Number(limit);
+  throw new SqlError("22023", `REJECT_LIMIT (${limit}) must be greater than zero`);
+}
+
 export class CopyFormat {
+  readonly rejectLimit: number;
+  readonly verbosity: string;
+  readonly #default: string | undefined;
   readonly header: boolean;
   readonly binary: boolean;
   readonly #csv: boolean;
@@ -63,10 +89,24 @@ export class CopyFormat {
     options: ReadonlyMap<string, string>,
     readonly columns: readonly string[],
     direction: Direction,
+    version: number,
   ) {
     for (const name of options.keys()) {
-      if (!OPTIONS.includes(name)) throw unsupported(`COPY option "${name}"`);
+      const since = LATER_OPTIONS.get(name);
+      if (!since && !OPTIONS.includes(name)) throw unsupported(`COPY option "${name}"`);
+      if (since && since > version) {
+        throw needsVersion(new SqlError("42601", `option "${name}" not recognized`), since);
+      }
+      if (direction === "TO" && (name === "default" || name === "on_error")) {
+        throw new SqlError(
+          name === "default" ? "0A000" : "22023",
+          `COPY ${name.toUpperCase()} cannot be used with COPY TO`,
+        );
+      }
     }
+    this.rejectLimit = rejectLimitOf(options);
+    this.verbosity = choiceOf(options, "log_verbosity", ["default", "verbose", "silent"]);
+    this.#default = options.get("default");
     const format = options.get("format") ?? "text";
     if (!["text", "csv", "binary"].includes(format)) {
       throw new SqlError("22023", `COPY format "${format}" not recognized`);
@@ -91,6 +131,12 @@ export class CopyFormat {
     this.#matchesHeader = direction === "FROM" && options.get("header") === "match";
     this.header = this.#matchesHeader || isOn(options.get("header") ?? "off", "header");
     this.#null = options.get("null") ?? (this.#csv ? "" : "\\N");
+    if (this.#default === this.#null) {
+      throw new SqlError(
+        "0A000",
+        "NULL specification and DEFAULT specification cannot be the same",
+      );
+    }
     this.#delimiter = character("delimiter", this.#csv ? "," : "\t");
     this.#quote = character("quote", '"');
     this.#escape = character("escape", this.#quote);
@@ -126,8 +172,9 @@ export class CopyFormat {
     ).join(this.#delimiter) + "\n";
   }
 
-  *read(data: string): Generator<Fields> {
-    const special = this.#csv ? undefined : /[\\\r]/g;
+  /** A field that asks for its column's default is `undefined`. */
+  *read(data: string): Generator<(string | null | undefined)[]> {
+    const special = this.#csv || this.#default !== undefined ? undefined : /[\\\r]/g;
     // Up to here, lines are simply split.
     let plainEnd = 0;
     for (let at = 0; at < data.length;) {
@@ -143,13 +190,14 @@ export class CopyFormat {
       }
       END_MARKER.lastIndex = at;
       if (END_MARKER.test(data)) return;
-      const fields: Fields = [];
+      const fields: (string | null | undefined)[] = [];
       do {
         const [text, end] = this.#csv ? this.#readCsv(data, at) : this.#readText(data, at);
         const isNull = data.slice(at, end) === this.#null
           ? !this.#forceNotNull[fields.length]
           : text === this.#null && this.#forceNull[fields.length];
-        fields.push(isNull ? null : text);
+        const isDefault = this.#default !== undefined && data.slice(at, end) === this.#default;
+        fields.push(isNull ? null : isDefault ? undefined : text);
         at = end;
       } while (data[at++] === this.#delimiter);
       if (data.startsWith("\r\n", at - 1)) at++;

@@ -14,6 +14,7 @@ import { removeObject, saveObject, unlessMissing } from "./catalog_changes.ts";
 import type { CommandContext } from "./context.ts";
 import { checkConnectionLimit } from "./roles.ts";
 import { refuseInBlock } from "./transactions.ts";
+import { builtinProviderLocale } from "../catalog/collations.ts";
 
 /** How long sessions that are about to end are waited for. */
 const GRACE_MS = 1000, POLL_MS = 10;
@@ -106,7 +107,10 @@ export function createDatabase(
     lc_collate = locale,
     lc_ctype = locale,
     locale_provider,
-    icu_locale,
+    icu_locale = backend.version >= 16 && locale_provider?.toLowerCase() === "icu"
+      ? locale
+      : undefined,
+    builtin_locale = locale,
     ...others
   } = Object
     .fromEntries(options);
@@ -118,7 +122,10 @@ export function createDatabase(
   if (!source.isTemplate && !rights.owns(source)) {
     throw insufficientPrivilege(`permission denied to copy database "${template}"`);
   }
-  const chosen = chosenLocale(locale_provider, lc_collate, icu_locale) ?? source.locale;
+  const isBuiltin = backend.version >= 17 && locale_provider?.toLowerCase() === "builtin";
+  const chosen = isBuiltin
+    ? builtinProviderLocale(builtin_locale)
+    : chosenLocale(locale_provider, lc_collate, icu_locale) ?? source.locale;
   if (lc_ctype !== undefined) orderOfLocale({ provider: "libc", locale: lc_ctype });
   saveObject(
     backend,

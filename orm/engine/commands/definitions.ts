@@ -60,6 +60,7 @@ import { createSearchConfiguration, createSearchDictionary } from "./text_search
 import { createTrigger } from "./triggers.ts";
 import { saveEnum } from "./types.ts";
 import { createTableAs, createView, refresh } from "./views.ts";
+import { changeNotNull, findNotNull } from "./not_null.ts";
 
 function createSchema(
   backend: CommandContext,
@@ -97,6 +98,13 @@ function comment(
   backend: CommandContext,
   { object: reference, column, text }: Of<Definition, "comment">,
 ): void {
+  const table = reference.kind === "constraint" && reference.table &&
+    backend.names.lookUp(reference.table, isTable)[0];
+  const notNull = table && findNotNull(backend, table, reference.name.name);
+  if (notNull) {
+    backend.names.rights.requireOwner(table);
+    return changeNotNull(backend, table.oid, notNull.column, { comment: text });
+  }
   const object = findObject(backend, reference);
   if (column === undefined && !isOfKind(object, reference.kind)) {
     throw wrongKind(object, reference.kind);

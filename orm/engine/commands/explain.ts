@@ -1,22 +1,33 @@
 import { systemClock } from "../../../_internal/time.ts";
-import type { Scope } from "../analyzer/scope.ts";
+import { Analysis, Scope } from "../analyzer/scope.ts";
 import { PlanDescriber, type PlanNode } from "../executor/description.ts";
 import { compileQuery } from "../executor/prepared.ts";
 import { BATCH_ROWS } from "../executor/query_run.ts";
 import type { Result } from "../executor/result.ts";
 import type { Row } from "../plan/rows.ts";
-import { unsupported } from "../sql_error.ts";
+import { SqlError, unsupported } from "../sql_error.ts";
 import { isOn } from "../state/settings.ts";
 import type { Task } from "../state/wait.ts";
 import type { Of } from "../syntax/ast.ts";
 import type { Statement } from "../syntax/statement_ast.ts";
 import * as t from "../types/mod.ts";
 import type { CommandContext } from "./context.ts";
+import { needsVersion } from "../versions.ts";
 
 export type { PlanNode };
 
 /** There are no buffers and no WAL records, and PostgreSQL too prints only counts above zero. */
-const OPTIONS = ["format", "analyze", "costs", "summary", "timing", "buffers", "wal", "verbose"];
+const OPTIONS = [
+  "format",
+  "analyze",
+  "costs",
+  "summary",
+  "timing",
+  "buffers",
+  "wal",
+  "verbose",
+  "generic_plan",
+];
 const AGGREGATES: Record<string, string> = { Sorted: "GroupAggregate", Hashed: "HashAggregate" };
 
 function title(
@@ -70,6 +81,18 @@ export function* explain(
     isOn(statement.options.get(name) ?? otherwise, name);
   const fields = explainFields(statement);
   const analyze = option("analyze", "off");
+  if (statement.options.has("generic_plan") && scope.backend.version < 16) {
+    throw needsVersion(new SqlError("42601", 'unrecognized EXPLAIN option "generic_plan"'), 16);
+  }
+  if (option("generic_plan", "off")) {
+    if (analyze) {
+      throw new SqlError(
+        "22023",
+        "EXPLAIN options ANALYZE and GENERIC_PLAN cannot be used together",
+      );
+    }
+    scope = new Scope(new Analysis(scope.backend, { types: [], open: true }));
+  }
   const query = compileQuery(scope, statement.query, analyze);
   if (scope.analysis.denial) throw scope.analysis.denial;
   const start = systemClock.monotonic();

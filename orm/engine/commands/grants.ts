@@ -4,6 +4,7 @@ import {
   ACL_CLASSES,
   aclClassOf,
   aclOf,
+  allPrivileges,
   defaultAcl,
   defaultsName,
   findDefaults,
@@ -40,14 +41,24 @@ import type { Definition, ObjectReference } from "../syntax/statement_ast.ts";
 import { findObject, newPlace, removeObject, saveObject } from "./catalog_changes.ts";
 import type { CommandContext } from "./context.ts";
 import { granteeOf, roleOf } from "./roles.ts";
+import { needsVersion } from "../versions.ts";
 
 function invalidGrant(message: string): SqlError {
   return new SqlError("0LP01", message);
 }
 
-function lettersOf(items: GrantClauses["items"], kind: AclClass): string {
-  const { all } = ACL_CLASSES[kind];
+function lettersOf(
+  { catalog, version }: CommandContext,
+  { revoke }: GrantClauses,
+  items: GrantClauses["items"],
+  kind: AclClass,
+): string {
+  // A folder may have privileges from a later version.
+  const all = revoke ? ACL_CLASSES[kind].all : allPrivileges(catalog, kind);
   const given = items.map(({ name }) => {
+    if (name === "maintain" && version < 17) {
+      throw needsVersion(syntaxError(`unrecognized privilege type "${name}"`), 17);
+    }
     const found = name === "all" ? all : privilegeLetter(name);
     if (!found) throw syntaxError(`unrecognized privilege type "${name}"`);
     if (!all.includes(found)) {
@@ -162,7 +173,12 @@ function changedColumns(
   );
   return table.columns.map((column, i) => {
     // Revoking from a table also revokes from its columns.
-    const given = lettersOf(node.items.filter((_, at) => listed[at]!.includes(i)), "column") +
+    const given = lettersOf(
+      backend,
+      node,
+      node.items.filter((_, at) => listed[at]!.includes(i)),
+      "column",
+    ) +
       (node.revoke && column.acl ? whole : "");
     const wanted = letters((one) => given.includes(one) && ACL_CLASSES.column.all.includes(one));
     const acl = wanted ? changedAcl(backend, node, table, wanted, i) : column.acl;
@@ -183,7 +199,7 @@ function grantOnBuiltin(
     backend,
     node,
     { ...holder, acl: initial },
-    lettersOf(node.items, holder.on),
+    lettersOf(backend, node, node.items, holder.on),
   );
   const oid = holder.oid || backend.database.newOid();
   // Saving a new object would give it the default privileges.
@@ -235,7 +251,7 @@ function grantOn(
   if (kind !== "table" && node.items.some(({ columns }) => columns)) {
     throw invalidGrant("column privileges are only valid for relations");
   }
-  const whole = lettersOf(node.items.filter(({ columns }) => !columns), kind);
+  const whole = lettersOf(backend, node, node.items.filter(({ columns }) => !columns), kind);
   const changed = whole ? { ...object, acl: changedAcl(backend, node, object, whole) } : object;
   saveObject(
     backend,
@@ -274,7 +290,7 @@ export function saveDefaults(
   change: (acl: Acl) => Acl,
 ): void {
   const old = findDefaults(backend.catalog, owner, on, schema);
-  const standard = schema ? [] : defaultAcl(on, owner);
+  const standard = schema ? [] : defaultAcl(backend.catalog, on, owner);
   const acl = change(old?.acl ?? standard).toSorted((a, b) => a.grantee - b.grantee);
   if (!sameStructure(acl, standard)) {
     saveObject(backend, {
@@ -306,7 +322,8 @@ export function alterDefaultPrivileges(
         role.oid,
         node.on,
         schema,
-        (acl) => applyTo(backend, acl, node, role.oid, lettersOf(node.items, node.on)),
+        (acl) =>
+          applyTo(backend, acl, node, role.oid, lettersOf(backend, node, node.items, node.on)),
       );
     }
   }

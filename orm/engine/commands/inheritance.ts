@@ -38,6 +38,8 @@ import { awaitUsers } from "./lock_levels.ts";
 import { checkUniqueKeys, storeBound, storeKey, validateBounds } from "./partitions.ts";
 import { storeRowCondition } from "./rules.ts";
 import { refuseInBlock } from "./transactions.ts";
+import { differentKind } from "./generated_columns.ts";
+import { keepNotNullNames } from "./not_null.ts";
 
 export function inheritedColumn(
   backend: CommandContext,
@@ -52,7 +54,46 @@ export function inheritedColumn(
       new Set(["defaults", "generated", "storage", "compression"]),
     ),
     inherited: true,
+    ...parent.columns[index]!.notNullTraits?.noInherit && { notNull: false },
   };
+}
+
+/** Checks a column's own default or generation against what it inherits. Since version 16 it may have its own expression. */
+function checkGeneration(
+  { version }: CommandContext,
+  old: ColumnDefinition,
+  column: ColumnDefinition,
+  isOverridden: boolean,
+): void {
+  const { name, generated } = column;
+  const conflict = (message: string, hint?: string) => new SqlError("42611", message, { hint });
+  if (column.inherited && old.generated?.sql !== generated?.sql) {
+    if (version < 16 || !old.generated || !generated) {
+      throw conflict(`inherited column "${name}" has a generation conflict`);
+    }
+    if (!isOverridden) {
+      throw conflict(
+        `column "${name}" inherits conflicting generation expressions`,
+        "To resolve the conflict, specify a generation expression explicitly.",
+      );
+    }
+  }
+  if (!column.inherited && generated && (version < 16) === (old.generated !== undefined)) {
+    const hint = version < 16
+      ? undefined
+      : "A child table column cannot be generated unless its parent column is.";
+    throw conflict(`child column "${name}" specifies generation expression`, hint);
+  }
+  if (old.generated && (column.default || column.identity)) {
+    throw conflict(
+      `column "${name}" inherits from generated column but specifies ${
+        column.default ? "default" : "identity"
+      }`,
+    );
+  }
+  if (old.generated && generated && !old.virtual !== !column.virtual) {
+    throw differentKind(name, old.virtual, "42611");
+  }
 }
 
 /** The columns of a new table: those of its parents, merged with its own. */
@@ -70,12 +111,17 @@ export function mergeColumns(
     const old = merged[at];
     if (column.isOption) {
       if (!old) throw new SqlError("42703", `column "${column.name}" does not exist`);
-      if (column.identity || column.generated || old.generated) {
-        throw unsupported("an identity or a generated column in a partition");
+      if (column.identity) {
+        throw new SqlError("0A000", "identity columns are not supported on partitions");
       }
+      if (backend.version < 16 && (column.generated || old.generated)) {
+        throw unsupported("a generated column in a partition");
+      }
+      checkGeneration(backend, old, column, false);
       merged[at] = {
         ...old,
         default: column.default ?? old.default,
+        generated: column.generated ?? old.generated,
         notNull: old.notNull || column.notNull,
       };
       continue;
@@ -96,26 +142,12 @@ export function mergeColumns(
         ? { detail: "User-specified column moved to the position of the inherited column." }
         : {},
     );
-    if (
-      column.inherited
-        ? old.generated?.sql !== column.generated?.sql
-        : old.generated && column.generated
-    ) {
-      throw new SqlError(
-        "42611",
-        column.inherited
-          ? `inherited column "${column.name}" has a generation conflict`
-          : `child column "${column.name}" specifies generation expression`,
-      );
-    }
-    if (old.generated && (column.default || column.identity)) {
-      throw new SqlError(
-        "42611",
-        `column "${column.name}" inherits from generated column but specifies ${
-          column.default ? "default" : "identity"
-        }`,
-      );
-    }
+    checkGeneration(
+      backend,
+      old,
+      column,
+      own.some(({ name, generated }) => name === column.name && generated),
+    );
     merged[at] = {
       ...old,
       ...column,
@@ -126,7 +158,12 @@ export function mergeColumns(
   return merged;
 }
 
-function checkColumnsMatch(parent: Table, child: Table, isPartition: boolean): void {
+function checkColumnsMatch(
+  { version }: CommandContext,
+  parent: Table,
+  child: Table,
+  isPartition: boolean,
+): void {
   const map = columnMap(child, parent);
   for (const i of liveColumns(parent)) {
     const [{ name, type, typmod, notNull, generated, collation }, own] = [
@@ -139,10 +176,15 @@ function checkColumnsMatch(parent: Table, child: Table, isPartition: boolean): v
       ? `child table "${child.name}" has different type for column "${name}"`
       : own.collation !== collation
       ? `child table "${child.name}" has different collation for column "${name}"`
-      : notNull && !own.notNull
+      : notNull && !own.notNull && !parent.columns[i]!.notNullTraits?.noInherit
       ? `column "${name}" in child table must be marked NOT NULL`
       : generated && !own.generated && `column "${name}" in child table must be a generated column`;
     if (problem) throw new SqlError("42804", problem);
+    if (version >= 16 && own!.generated && !generated) {
+      throw new SqlError("42804", `column "${name}" in child table must not be a generated column`);
+    }
+    const { virtual } = parent.columns[i]!;
+    if (generated && !virtual !== !own!.virtual) throw differentKind(name, virtual, "42804");
   }
   const extra = isPartition && child.columns.find(({ dropped }, i) => !dropped && !map.includes(i));
   if (extra) {
@@ -175,7 +217,18 @@ function link(backend: CommandContext, parent: Table, child: Table, node: Lineag
   if (catalog.isTemporary(parent) !== catalog.isTemporary(child)) {
     throw unsupported("a hierarchy of temporary and permanent tables");
   }
-  checkColumnsMatch(parent, child, node !== undefined);
+  const identity = node && backend.version >= 17 &&
+    child.columns.find((one) => one.identity && !one.dropped);
+  if (identity) {
+    throw new SqlError(
+      "55000",
+      `table "${child.name}" being attached contains an identity column "${identity.name}"`,
+      {
+        detail: "The new partition may not contain an identity column.",
+      },
+    );
+  }
+  checkColumnsMatch(backend, parent, child, node !== undefined);
   saveObject(backend, {
     ...child,
     inherits: [...child.inherits ?? [], parent.oid],
@@ -272,7 +325,11 @@ export function changeLineage(
   >,
 ): void {
   const other = findOwnTable(backend, name, "table");
-  const [parent, child] = kind === "attach" || kind === "detach" ? [table, other] : [other, table];
+  const [parent, original] = kind === "attach" || kind === "detach"
+    ? [table, other]
+    : [other, table];
+  keepNotNullNames(backend, original);
+  const child = backend.catalog.get(original.oid);
   if (kind === "detach" || kind === "disinherit") {
     const keys = referencesInto(backend.catalog, parent);
     const check = mode && startDetaching(backend, parent, child, mode);
@@ -414,10 +471,14 @@ function handDownTo(
       saveObject(backend, { ...counterpart(backend, original, child), copyOf: original.oid });
     }
   } else if (original.kind === "constraint" && copy.kind === "constraint" && !ownsIndex(original)) {
-    const { deferrable, deferred } = original,
+    const { deferrable, deferred, notEnforced } = original,
       { name } = original.type === "check" ? original : copy;
-    const changed = { ...copy, name, deferrable, deferred, valid: copy.valid || original.valid };
+    const valid = !notEnforced && (copy.valid || original.valid);
+    const changed = { ...copy, name, deferrable, deferred, notEnforced, valid };
     if (!sameStructure(changed, copy)) saveObject(backend, changed);
+    if (changed.type === "foreign" && copy.notEnforced && !notEnforced) {
+      validateForeignKey(backend, changed);
+    }
   }
 }
 
@@ -470,6 +531,16 @@ export function checkColumnChange(
       notNull && name === change.name
     )
   ) throw new SqlError("42P16", `column "${change.name}" is marked NOT NULL in parent table`);
+  if (
+    change.kind === "alterColumn" && change.change.kind === "dropExpression" && table === target
+  ) {
+    const isInherited = parentsOf(catalog, table).some(({ columns }) =>
+      columns.some(({ name, generated }) => generated && name === change.name)
+    );
+    if (isInherited) {
+      throw new SqlError("42P16", "cannot drop generation expression from inherited column");
+    }
+  }
   const verb = change.kind === "dropColumn"
     ? "drop"
     : change.kind === "renameColumn"
@@ -511,7 +582,7 @@ export function changeForChild(
         );
       }
       if (child.columns.some(({ name }) => name === change.column.name)) {
-        checkColumnsMatch(parent, child, false);
+        checkColumnsMatch(backend, parent, child, false);
         return void backend.notice(
           "NOTICE",
           "00000",

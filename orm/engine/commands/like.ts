@@ -22,6 +22,7 @@ import { typeName } from "../syntax/type_names.ts";
 import { saveObject } from "./catalog_changes.ts";
 import { createIndex } from "./constraints.ts";
 import type { CommandContext } from "./context.ts";
+import { notNullsOf } from "../catalog/not_null.ts";
 
 type Like = Of<TableElement, "like">;
 
@@ -55,6 +56,7 @@ export function copyColumn(
       backend.version,
     );
   }
+  if (sql) column.virtual = table.columns[index]!.virtual;
   if (including.has("storage")) column.storage = table.columns[index]!.storage;
   if (including.has("compression")) column.compression = table.columns[index]!.compression;
   if (including.has("comments")) column.comment = comment;
@@ -76,6 +78,15 @@ export function expandLike(
   );
   return [
     ...liveColumns(table).map((index) => copyColumn(backend, table, index, like.including)),
+    ...notNullsOf(backend.catalog, table).map(({ name, column, noInherit = false }) => ({
+      kind: "notNull" as const,
+      name,
+      column: table.columns[column]!.name,
+      noInherit,
+      deferrable: false,
+      deferred: false,
+      notValid: false,
+    })),
     ...constraints.map((one) => ({
       ...parseWhole(constraintDefinition(backend, one), tableConstraint, backend.version)!,
       name: one.type === "check" ? one.name : undefined,

@@ -162,15 +162,19 @@ export function validateBounds(backend: CommandContext, parent: Table, attached:
 
 /** Each partition enforces uniqueness on its own, so equal keys must go to the same one. */
 export function checkUniqueKeys(backend: CommandContext, table: Table): void {
-  for (const index of backend.catalog.children(table.oid, "index").filter(({ unique }) => unique)) {
-    if (
-      partitionMap(backend, table).keys.every((key) =>
-        key.kind === "slot" && index.keys.some(({ source }) => source === key.origin![1])
-      )
-    ) continue;
+  for (const index of backend.catalog.children(table.oid, "index")) {
+    const { unique, exclusion } = index;
+    if (!unique && !exclusion) continue;
+    const equal = index.keys.filter((_, i) => !exclusion || exclusion[i] === "=");
+    const isCovered = partitionMap(backend, table).keys.every((key) =>
+      key.kind === "slot" && equal.some(({ source }) => source === key.origin![1])
+    );
+    if (isCovered) continue;
     throw new SqlError(
       "0A000",
-      "unique constraint on partitioned table must include all partitioning columns",
+      `${
+        unique ? "unique" : "EXCLUDE"
+      } constraint on partitioned table must include all partitioning columns`,
     );
   }
 }

@@ -16,6 +16,7 @@ import * as t from "../types/mod.ts";
 import { removeObject, saveObject, unlessMissing } from "./catalog_changes.ts";
 import type { CommandContext } from "./context.ts";
 import { storedPassword } from "./passwords.ts";
+import { sameStructure } from "../plan/expr.ts";
 
 const POSTGRES_EPOCH_MS = -UNIX_EPOCH / 1000;
 
@@ -81,7 +82,7 @@ function changeMembership(
   backend: CommandContext,
   role: Role,
   member: Role,
-  { revoke, option, grantor: spec }: Partial<GrantClauses>,
+  { revoke, option, membership, grantor: spec }: Partial<GrantClauses>,
 ): void {
   const { rights, shared } = backend.names;
   const grantor = (spec ? roleOf(backend, spec) : rights.role).oid;
@@ -102,15 +103,16 @@ function changeMembership(
   const relation = (verb: string) =>
     `role "${member.name}" ${verb} a member of role "${role.name}"`;
   if (revoke && !old) return backend.notice("WARNING", "01000", relation("is not"));
-  if (!revoke && old && (old.admin || !option)) {
+  const inherit = backend.version >= 16 ? member.inherit : undefined;
+  const base = old ?? { role: role.oid, admin: false, inherit };
+  const changed = { ...base, grantor, ...option && { admin: !revoke }, ...membership };
+  if (!revoke && old && sameStructure({ ...changed, grantor: old.grantor }, old)) {
     return backend.notice("NOTICE", "00000", relation("is already"));
   }
   if (!revoke && shared.memberships(role.oid, false).has(member.oid)) {
     throw new SqlError("0LP01", `role "${role.name}" is a member of role "${member.name}"`);
   }
-  const kept = revoke && !option
-    ? []
-    : [{ role: role.oid, grantor, admin: !revoke && option === true }];
+  const kept = revoke && !option && !membership ? [] : [changed];
   backend.transaction.lockTable(role, "access share");
   saveObject(backend, {
     ...member,

@@ -1,6 +1,6 @@
 // Persistence, replica identity, CLUSTER and REINDEX.
 import type { CatalogContext } from "../catalog/context.ts";
-import { wrongKind } from "../catalog/find_table.ts";
+import { findTable, wrongKind } from "../catalog/find_table.ts";
 import { type Index, isRelation, isTable, type Sequence, type Table } from "../catalog/objects.ts";
 import { indexAccess } from "../executor/indexes.ts";
 import { rowComparator } from "../plan/rows.ts";
@@ -8,7 +8,7 @@ import { SqlError, unsupported } from "../sql_error.ts";
 import type { Task } from "../state/wait.ts";
 import type { Of } from "../syntax/ast.ts";
 import type { Definition } from "../syntax/statement_ast.ts";
-import { claimTable, findObject, findOwnTable, rowsOf, saveObject } from "./catalog_changes.ts";
+import { claimTable, findObject, rowsOf, saveObject } from "./catalog_changes.ts";
 import { checkPersistence, fillIndex, saveIndex } from "./constraints.ts";
 import type { CommandContext } from "./context.ts";
 import { awaitUsers, lockIndex } from "./lock_levels.ts";
@@ -85,11 +85,12 @@ export function clusterTables(
   const { catalog, rights } = backend.names;
   if (!name) refuseInBlock(backend, "CLUSTER");
   const tables = name
-    ? [findOwnTable(backend, name, "table", "materialized view")]
+    ? [findTable(backend, name, "table", "materialized view")]
     : catalog.objects.filter(isTable).filter((one) =>
       catalog.find(one.clusteredOn ?? 0) && rights.owns(one)
     );
   for (const table of tables) {
+    rights.requireMaintainer(table);
     sortRows(backend, index ? setClusterIndex(backend, table, index) : table);
   }
 }
@@ -100,7 +101,7 @@ export function* reindex(
 ): Task {
   const { catalog, rights } = backend.names;
   const object = findObject(backend, reference);
-  rights.requireOwner(object);
+  rights.requireMaintainer(object);
   if (concurrently || !isRelation(object)) {
     refuseInBlock(backend, `REINDEX ${concurrently ? "CONCURRENTLY" : object.kind.toUpperCase()}`);
   }

@@ -40,6 +40,7 @@ import { applyLineage, handDown, mergeColumns } from "./inheritance.ts";
 import { copyIndexes, expandLike } from "./like.ts";
 import { changedOptions } from "./options.ts";
 import { alterSequence, INTEGER_TYPES } from "./sequences.ts";
+import { checkVirtualExpression, checkVirtualType } from "./generated_columns.ts";
 
 const MAX_COLUMNS = 1600;
 const SERIALS = new Map(
@@ -219,7 +220,7 @@ export function storeColumnDefault(
   return expr.kind === "const" && expr.value === null ? undefined : stored;
 }
 
-function storeGeneration(
+export function storeGeneration(
   backend: CommandContext,
   table: Table,
   index: number,
@@ -239,7 +240,10 @@ function storeGeneration(
     );
   }
   requireImmutable(backend, expr, "generation expression is not immutable");
-  coerceToColumn(scope, expr, backend.catalog.field(table.columns[index]!), "default expression");
+  const column = table.columns[index]!;
+  checkVirtualType(column, backend.catalog.type(column.type));
+  if (column.virtual) checkVirtualExpression(expr);
+  coerceToColumn(scope, expr, backend.catalog.field(column), "default expression");
   return stored;
 }
 
@@ -300,6 +304,7 @@ export function appendColumns(
   const added = nodes.map((node) => ({
     ...bareColumn(backend, node),
     generated: node.generated !== undefined,
+    virtual: node.virtual || undefined,
     comment: node.comment,
     inherited: node.inherited,
   }));

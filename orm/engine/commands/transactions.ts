@@ -200,7 +200,7 @@ export function lockTables(
   if (!backend.inBlock) throw needsBlock("LOCK TABLE");
   for (const name of tables) {
     const named = backend.names.relation(name);
-    backend.names.rights.require(named, ...lockPrivileges(mode));
+    backend.names.rights.require(named, "maintain", ...lockPrivileges(mode));
     for (const table of name.only ? [named] : relationsBehind(backend, named, mode)) {
       if (nowait && !backend.transaction.tryAcquire(-table.oid, TABLE_LOCKS[mode])) {
         throw new SqlError("55P03", `could not obtain lock on relation "${table.name}"`);

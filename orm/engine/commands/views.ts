@@ -8,7 +8,7 @@ import { definitionScope, recordingScope, rootScope, storedQuery } from "../anal
 import { viewTarget } from "../analyzer/view_targets.ts";
 import { targetView } from "../analyzer/write_target.ts";
 import type { CatalogContext } from "../catalog/context.ts";
-import { wrongKind } from "../catalog/find_table.ts";
+import { findTable, wrongKind } from "../catalog/find_table.ts";
 import type { Column, StoredSql, Table } from "../catalog/objects.ts";
 import { CompiledQuery } from "../executor/query.ts";
 import type { Result } from "../executor/result.ts";
@@ -225,7 +225,8 @@ export function* refresh(
   backend: CommandContext,
   { name, withData, concurrently }: Of<Definition, "refresh">,
 ): Task {
-  const view = findOwnTable(backend, name, "materialized view");
+  const view = findTable(backend, name, "materialized view");
+  backend.names.rights.requireMaintainer(view);
   backend.transaction.lockTable(view, concurrently ? "exclusive" : "access exclusive");
   if (concurrently) checkConcurrentRefresh(backend, view, withData);
   else saveObject(backend, { ...view, unpopulated: !withData });

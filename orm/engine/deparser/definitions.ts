@@ -91,7 +91,7 @@ export function constraintDefinition(
   const tail = clauses(
     one.deferrable && "DEFERRABLE",
     one.deferred && "INITIALLY DEFERRED",
-    !one.valid && "NOT VALID",
+    one.notEnforced ? "NOT ENFORCED" : !one.valid && "NOT VALID",
   );
   if (one.type === "check") {
     return clauses(
@@ -102,11 +102,13 @@ export function constraintDefinition(
   }
   if (one.type === "foreign") return clauses(foreignKeyDefinition(backend, one), tail);
   const index = backend.catalog.get<Index>(one.index);
-  if (index.exclusion) return clauses(exclusionDefinition(backend, index, pretty), tail);
+  if (index.exclusion && !one.period) {
+    return clauses(exclusionDefinition(backend, index, pretty), tail);
+  }
   return clauses(
     one.type === "primary" ? "PRIMARY KEY" : "UNIQUE",
     index.nullsNotDistinct && "NULLS NOT DISTINCT",
-    `(${columnList(backend, one.parent, one.columns)})`,
+    `(${columnList(backend, one.parent, one.columns)}${one.period ? " WITHOUT OVERLAPS" : ""})`,
     includeClause(backend, index),
     tail,
   );

@@ -3,7 +3,6 @@ import type { AnalyzerContext } from "../analyzer/context.ts";
 import type { Parameters, RangeEntry } from "../analyzer/scope.ts";
 import { definitionScope } from "../analyzer/stored.ts";
 import type { StoredSql, Table } from "../catalog/objects.ts";
-import { unsupported } from "../sql_error.ts";
 import type {
   Assignment,
   ColumnTarget,

@@ -74,6 +74,7 @@ export class ExclusionGuard {
 
   *check(key: Row, tuple: Tuple): Task {
     if (!this.backend.transaction.isLatest(this.#table, tuple)) return;
+    if (this.access.constraint?.period) this.#checkPeriod(key);
     const rival = yield* this.findRival(key, tuple);
     if (rival) {
       throw this.#violation("conflicting key value violates", key, "existing key", rival.key);
@@ -91,6 +92,20 @@ export class ExclusionGuard {
 
   get #table(): Table {
     return this.backend.catalog.get(this.access.index.parent);
+  }
+
+  /** An empty period overlaps nothing, and so would let a key repeat. */
+  #checkPeriod(key: Row): void {
+    const { type } = this.access.keys.at(-1)!;
+    if (key.at(-1) === null || !["empty", "{}"].includes(type.format(key.at(-1)!, this.backend))) {
+      return;
+    }
+    const { name, columns } = this.#table;
+    const column = columns[this.access.constraint!.columns.at(-1)!]!.name;
+    throw new SqlError(
+      "23514",
+      `empty WITHOUT OVERLAPS value found in column "${column}" in relation "${name}"`,
+    );
   }
 
   #openWriters(): Transaction[] {

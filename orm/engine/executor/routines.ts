@@ -8,7 +8,6 @@ import type { CallSite, SqlFunction } from "../functions/mod.ts";
 import type { Row } from "../plan/rows.ts";
 import { SqlError } from "../sql_error.ts";
 import { pausing } from "../state/wait.ts";
-import { parseStatements } from "../syntax/statements.ts";
 import * as t from "../types/mod.ts";
 import type { ExecutorContext, RoutineBody } from "./context.ts";
 import { compileHostFunction } from "./host_functions.ts";

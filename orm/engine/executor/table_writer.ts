@@ -54,7 +54,7 @@ export class TableWriter {
     const { catalog } = backend;
     const scope = rootScope(backend);
     const { slots } = tableEntry(scope, table);
-    const constraints = catalog.children(table.oid, "constraint");
+    const constraints = catalog.children(table.oid, "constraint").filter((one) => !one.notEnforced);
     const checks = this.#checks = constraints.filter((one) => one.type === "check").sort(byName);
     this.#evaluateChecks = rowFunction(
       scope,
@@ -82,7 +82,7 @@ export class TableWriter {
     this.#outgoing = constraints.filter((one) => one.type === "foreign").map((key) =>
       new ForeignKeyGuard(backend, key, tableWriter)
     );
-    this.#incoming = referencesInto(catalog, table).map((key) =>
+    this.#incoming = referencesInto(catalog, table).filter((key) => !key.notEnforced).map((key) =>
       new ForeignKeyGuard(backend, key, tableWriter)
     );
   }
@@ -170,7 +170,9 @@ export class TableWriter {
   /** Checks a stored row against the table's changed definition. */
   revalidate(values: Row): void {
     const { backend, table } = this;
-    const column = this.#nullColumn(values);
+    const column = table.columns.find(({ notNull, notNullTraits }, i) =>
+      notNull && !notNullTraits?.notValid && values[i] === null
+    )?.name;
     if (column) {
       throw violation(
         backend,
@@ -231,6 +233,9 @@ export class TableWriter {
       backend.catalog.rowType(this.target).fields!,
       liveColumns(this.target).map((i) => shown[i]!),
     )
+      .map((text, i) =>
+        this.target.columns[liveColumns(this.target)[i]!]!.virtual ? "virtual" : text
+      )
       .map((text) =>
         text.length > MAX_DESCRIBED_LENGTH ? `${text.slice(0, MAX_DESCRIBED_LENGTH)}...` : text
       );

@@ -115,6 +115,11 @@ function defineSums(library: Library): void {
       () => folding(addFloats, (sum, count) => (sum + 0) / count),
     );
   }
+  library.since(16).aggregate(
+    "any_value(anyelement) -> anyelement",
+    () => folding((first) => first),
+  );
+  for (const type of ["bytea", "record"]) defineExtremes(library.since(18), type);
   library.aggregate("avg(numeric) -> numeric", () => () => new NumericSum(true));
   library.aggregate("avg(interval) -> interval", () => folding(addIntervals, divideInterval));
 }

@@ -47,6 +47,8 @@ import { defineUtilities } from "./utilities.ts";
 import { defineUuidFunctions } from "./uuid.ts";
 import { defineXmlConstructors } from "./xml/constructors.ts";
 import { defineXmlQueries } from "./xml/queries.ts";
+import { defineRandomFunctions } from "./random.ts";
+import { defineArrayOrder } from "./array_order.ts";
 
 let registry: Registry | undefined;
 
@@ -56,6 +58,7 @@ export function builtins(): Registry {
   const library = new Library(new Registry());
   defineAggregates(library);
   defineArrayFunctions(library);
+  defineArrayOrder(library);
   defineBitFunctions(library);
   defineByteaFunctions(library);
   defineCitext(library);
@@ -95,6 +98,7 @@ export function builtins(): Registry {
   defineTextSearch(library);
   defineGeometryFunctions(library);
   defineMoneyFunctions(library);
+  defineRandomFunctions(library);
   defineRangeFunctions(library);
   defineUtilities(library);
   defineUuidFunctions(library);

@@ -22,7 +22,13 @@ import {
 import { checkDate, type ZonedTime } from "../types/datetime.ts";
 import { DateTimeParser } from "../types/datetime_input.ts";
 import { formatTimestamp } from "../types/datetime_output.ts";
-import { type Interval, intervalOf, spanOf } from "../types/duration.ts";
+import {
+  infiniteInterval,
+  infinitySign,
+  type Interval,
+  intervalOf,
+  spanOf,
+} from "../types/duration.ts";
 import { raise } from "../types/errors.ts";
 import * as exact from "../types/exact.ts";
 import { formatFloat } from "../types/float.ts";
@@ -54,7 +60,11 @@ function addMonths(local: Timestamp, months: number): Timestamp {
 }
 
 /** Adds months and days on the local calendar, then elapsed time. */
-function advance(value: Timestamp, { months, days, micros }: Interval, zone = UTC): Timestamp {
+export function advance(value: Timestamp, by: Interval, zone = UTC): Timestamp {
+  const { months, days, micros } = by;
+  if (infinitySign(by)) {
+    return Number(value) + infinitySign(by) * Infinity || raise(overflow("timestamp out of range"));
+  }
   if (isInfinite(value)) return value;
   if (months !== 0) value = instantIn(addMonths(toLocal(value, zone), months), zone);
   if (days !== 0) value = instantIn(timestampOf(days, toLocal(value, zone)), zone);
@@ -65,6 +75,21 @@ function difference(a: Timestamp, b: Timestamp, what: string): exact.Exact {
   return isInfinite(a) || isInfinite(b)
     ? raise(overflow(`cannot subtract infinite ${what}`))
     : exact.subtract(a, b);
+}
+
+/** Since version 17, an infinite timestamp gives an infinite interval. */
+function infiniteDifference(
+  context: CallContext,
+  a: Timestamp,
+  b: Timestamp,
+): Interval | undefined {
+  const isInfinity = context.version >= 17 && (isInfinite(a) || isInfinite(b));
+  return isInfinity ? infiniteInterval(Number(a) - Number(b)) : undefined;
+}
+
+function advanceTime(time: number, by: Interval): number {
+  if (infinitySign(by)) throw overflow("cannot add infinite interval to time");
+  return timeOf(exact.add(time, by.micros));
 }
 
 /** Subtracts field by field. A borrowed month has the length of the earlier date's. */
@@ -101,6 +126,7 @@ function* series(
   step: Interval,
   zone: TimeZone,
 ): Iterable<Timestamp> {
+  if (infinitySign(step)) throw new SqlError("22023", "step size cannot be infinite");
   const direction = exact.compare(spanOf(step), 0) || zeroStep();
   for (
     let value = start;
@@ -249,21 +275,48 @@ function defineTimestamps(
   const today = (context: CallContext) =>
     timestampOf(dayOf(toLocal(currentTimestamp(context), sessionZone(context))));
   defineShifts(library, type, (value, by, context) => advance(value, by, zoneOf(context)));
-  library.scalar(`${type} - ${type} -> interval`, (a, b) => inDays(difference(a, b, "timestamps")));
+  library.generic(
+    `${type} - ${type} -> interval`,
+    ({ context }) => (a, b) =>
+      infiniteDifference(context, a, b) ?? inDays(difference(a, b, "timestamps")),
+  );
   library.contextual(
     `age(${type}, ${type}) -> interval`,
-    (context, a, b) => age(localIn(a, zoneOf(context)), localIn(b, zoneOf(context))),
+    (context, a, b) =>
+      infiniteDifference(context, a, b) ??
+        age(localIn(a, zoneOf(context)), localIn(b, zoneOf(context))),
     traits,
   );
   library.contextual(
     `age(${type}) -> interval`,
-    (context, value) => age(today(context), localIn(value, zoneOf(context))),
+    (context, value) =>
+      infiniteDifference(context, 0, value) ?? age(today(context), localIn(value, zoneOf(context))),
   );
   library.scalar(`date_bin(interval, ${type}, ${type}) -> ${type}`, bin);
   library.set(
     `generate_series(${type}, ${type}, interval) -> ${type}`,
     ({ context }) => (start, stop, step) => series(start, stop, step, zoneOf(context)),
     traits,
+  );
+}
+
+/** The forms of `+`, `-` and `generate_series` that take a time zone. */
+function defineZonedShifts(library: Library): void {
+  for (const name of ["date_add", "date_subtract"]) {
+    const shift = (value: Timestamp, by: Interval, zone: TimeZone) =>
+      advance(value, name === "date_add" ? by : negateInterval(by), zone);
+    library.contextual(
+      `${name}(timestamptz, interval) -> timestamptz`,
+      (context, value, by) => shift(value, by, sessionZone(context)),
+    );
+    library.scalar(
+      `${name}(timestamptz, interval, text) -> timestamptz`,
+      (value, by, zone) => shift(value, by, requireZone(zone)),
+    );
+  }
+  library.set(
+    "generate_series(timestamptz, timestamptz, interval, text) -> timestamptz",
+    () => (start, stop, step, zone) => series(start, stop, step, requireZone(zone)),
   );
 }
 
@@ -284,12 +337,12 @@ export function defineDateTimeFunctions(library: Library): void {
   library.scalar("date - date -> int4", (a, b) => difference(a, b, "dates"));
   library.scalar("time - time -> interval", (a, b) => intervalOf(0, 0, a - b));
   defineShifts(library, "date", (days, by) => advance(midnightOf(days), by));
-  defineShifts(library, "time", (time, by: Interval) => timeOf(exact.add(time, by.micros)));
+  defineShifts(library, "time", advanceTime);
   defineShifts(
     library,
     "timetz",
     ({ time, offset }: ZonedTime, by: Interval) => ({
-      time: timeOf(exact.add(time, by.micros)),
+      time: advanceTime(time, by),
       offset,
     }),
   );
@@ -299,4 +352,5 @@ export function defineDateTimeFunctions(library: Library): void {
     library.scalar(`isfinite(${type}) -> bool`, (value) => !isInfinite(value));
   }
   defineConstructors(library);
+  defineZonedShifts(library.since(16));
 }

@@ -13,7 +13,7 @@ import {
   timestampOf,
 } from "../types/calendar.ts";
 import { type ZonedTime, zonedTime } from "../types/datetime.ts";
-import { type Interval, intervalOf } from "../types/duration.ts";
+import { infinitySign, type Interval, intervalOf } from "../types/duration.ts";
 import { invalidParameter, raise } from "../types/errors.ts";
 import * as exact from "../types/exact.ts";
 import * as t from "../types/mod.ts";
@@ -57,7 +57,22 @@ function zoneOfInterval(value: Interval, context: t.CallContext): TimeZone {
   );
 }
 
+function timeIn(value: ZonedTime, zone: TimeZone, context: t.CallContext): ZonedTime {
+  const offset = zone.offsetAt(instantOf(currentTimestamp(context)));
+  return { time: modulo(value.time + (offset - value.offset) * SECOND, DAY), offset };
+}
+
 function defineZoneConversions(library: Library): void {
+  for (const [from, to] of [[t.timestamptz, t.timestamp], [t.timestamp, t.timestamptz]] as const) {
+    library.since(17).contextual(
+      `timezone(${from.name}) -> ${to.name}`,
+      (context, value) => dateTimeCast(from, to)!(value, context),
+    );
+  }
+  library.since(17).contextual(
+    "timezone(timetz) -> timetz",
+    (context, value) => timeIn(value, sessionZone(context), context),
+  );
   for (const [type, zoneOf] of Object.entries({ text: requireZone, interval: zoneOfInterval })) {
     library.contextual(
       `timezone(${type}, timestamptz) -> timestamp`,
@@ -69,10 +84,10 @@ function defineZoneConversions(library: Library): void {
       (context, zone, value) => isInfinite(value) ? value : instantIn(value, zoneOf(zone, context)),
       {},
     );
-    library.contextual(`timezone(${type}, timetz) -> timetz`, (context, zone, value: ZonedTime) => {
-      const offset = zoneOf(zone, context).offsetAt(instantOf(currentTimestamp(context)));
-      return { time: modulo(value.time + (offset - value.offset) * SECOND, DAY), offset };
-    });
+    library.contextual(
+      `timezone(${type}, timetz) -> timetz`,
+      (context, zone, value) => timeIn(value, zoneOf(zone, context), context),
+    );
   }
 }
 
@@ -135,7 +150,12 @@ export function defineDateTimeCasts(library: Library): void {
   library.cast("time -> interval", "implicit", (time) => intervalOf(0, 0, time));
   library.cast("time -> timetz", "implicit", zonedTime);
   library.cast("timetz -> time", "assignment", ({ time }: ZonedTime) => time);
-  library.cast("interval -> time", "assignment", ({ micros }: Interval) => timeOf(micros));
+  library.cast("interval -> time", "assignment", (value: Interval) => {
+    if (infinitySign(value)) {
+      throw new SqlError("22008", "cannot convert infinite interval to time");
+    }
+    return timeOf(value.micros);
+  });
   defineZoneConversions(library);
   defineMixedComparisons(library);
 }

@@ -22,7 +22,14 @@ import {
 } from "../types/calendar.ts";
 import type { ZonedTime } from "../types/datetime.ts";
 import { Decimal } from "../types/decimal.ts";
-import { findUnit, type Interval, spanOf, UNIT_MICROS, UNIT_MONTHS } from "../types/duration.ts";
+import {
+  findUnit,
+  infinitySign,
+  type Interval,
+  spanOf,
+  UNIT_MICROS,
+  UNIT_MONTHS,
+} from "../types/duration.ts";
 import { invalidParameter, raise } from "../types/errors.ts";
 import * as exact from "../types/exact.ts";
 import { truncateInterval } from "../types/interval.ts";
@@ -94,6 +101,10 @@ function timestampField(unit: string, value: Timestamp, zone?: TimeZone): FieldV
 
 function intervalField(unit: string, value: Interval): FieldValue {
   const { months, days, micros } = value;
+  if (infinitySign(value)) {
+    const grows = /^(?:hour|day|year|decade|century|millennium|epoch)$/.test(unit);
+    return grows ? infinitySign(value) * Infinity : null;
+  }
   // A year counts as 365.25 days here, not as twelve months of 30.
   if (unit === "epoch") {
     return new Decimal(exact.add(spanOf(value), exact.multiply(months / 12 | 0, 5.25 * DAY)), 6);

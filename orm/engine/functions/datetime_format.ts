@@ -20,7 +20,7 @@ import {
   weekdayOf,
   yearOfEra,
 } from "../types/calendar.ts";
-import type { Interval } from "../types/duration.ts";
+import { infinitySign, type Interval } from "../types/duration.ts";
 import { memoize } from "../types/memoize.ts";
 import {
   formatOffset,
@@ -183,7 +183,9 @@ function formatTimestamp(value: Timestamp, template: string, zone?: TimeZone): s
   });
 }
 
-function formatInterval({ months, days: day, micros }: Interval, template: string): string | null {
+function formatInterval(value: Interval, template: string): string | null {
+  if (infinitySign(value)) return null;
+  const { months, days: day, micros } = value;
   const [year, month] = [months / 12 | 0, months % 12];
   const days = daysOf(year, month, day);
   const derived = {

@@ -298,11 +298,11 @@ function* callCases(definition: SqlFunction, pick: ReturnType<typeof picker>): I
 for (const kind of ["operators", "functions"] as const) {
   postgresTest(`${kind} give PostgreSQL's results and errors`, async () => {
     const pick = picker();
-    // Left out: those that depend on chance, on the clock or on a row type.
+    // Left out: those that depend on chance, on the clock or on a row type, and those of later versions.
     const definitions = [...builtins()[kind].values()].flat().filter((
-      { name, args, volatility, extension },
+      { name, args, volatility, extension, since },
     ) =>
-      !SCRIPTED_EXTENSIONS.includes(extension!) && volatility !== "volatile" &&
+      !since && !SCRIPTED_EXTENSIONS.includes(extension!) && volatility !== "volatile" &&
       args.length > (name === "age" ? 1 : 0) &&
       !name.includes("_record") && !XML_SCRIPTED.test(name)
     );

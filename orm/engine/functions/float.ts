@@ -106,7 +106,7 @@ function widthBucket(operand: number, first: number, last: number, count: number
 /** The state of SplitMix64 in the sessions that have called `setseed`. */
 const seeds = new WeakMap<CallContext, bigint>();
 
-function random(context: CallContext): number {
+export function random(context: CallContext): number {
   const seed = seeds.get(context);
   if (seed === undefined) return Math.random();
   let bits = BigInt.asUintN(64, seed + 0x9e3779b97f4a7c15n);

@@ -1,19 +1,33 @@
 /** The arithmetic of intervals. */
 import { DAY, HOUR, MINUTE, SECOND, timestampOf } from "../types/calendar.ts";
-import { type Interval, intervalOf, spanOf } from "../types/duration.ts";
+import {
+  infiniteInterval,
+  infinitySign,
+  type Interval,
+  intervalOf,
+  spanOf,
+} from "../types/duration.ts";
 import { divisionByZero, outOfRange, raise } from "../types/errors.ts";
 import * as exact from "../types/exact.ts";
 import type { Library } from "./library.ts";
 
 export function addIntervals(a: Interval, b: Interval): Interval {
+  if (infinitySign(a) || infinitySign(b)) {
+    return infiniteInterval(infinitySign(a) + infinitySign(b));
+  }
   return intervalOf(a.months + b.months, a.days + b.days, exact.add(a.micros, b.micros));
 }
 
 export function subtractIntervals(a: Interval, b: Interval): Interval {
+  if (infinitySign(a) || infinitySign(b)) {
+    return infiniteInterval(infinitySign(a) - infinitySign(b));
+  }
   return intervalOf(a.months - b.months, a.days - b.days, exact.subtract(a.micros, b.micros));
 }
 
-export function negateInterval({ months, days, micros }: Interval): Interval {
+export function negateInterval(value: Interval): Interval {
+  if (infinitySign(value)) return infiniteInterval(-infinitySign(value));
+  const { months, days, micros } = value;
   return intervalOf(-months, -days, exact.negate(micros));
 }
 
@@ -23,6 +37,7 @@ function wholeMicros(micros: number): exact.Exact {
 
 /** Scales each field. Fractions of months spill into days, and those of days into time. */
 function scale(value: Interval, by: (amount: number) => number): Interval {
+  if (infinitySign(value)) return infiniteInterval(by(infinitySign(value) * Infinity));
   const toSixPlaces = (amount: number) => exact.roundEven(amount * 1e6) / 1e6;
   const months = by(value.months);
   const days = by(value.days);
@@ -62,20 +77,22 @@ export function defineIntervalFunctions(library: Library): void {
     (factor, value) => multiplyInterval(value, factor),
   );
   library.scalar("interval / float8 -> interval", divideInterval);
-  library.scalar(
-    "justify_hours(interval) -> interval",
+  const justify = (name: string, change: (value: Interval) => Interval) =>
+    library.scalar(
+      `justify_${name}(interval) -> interval`,
+      (value) => infinitySign(value) ? value : change(value),
+    );
+  justify(
+    "hours",
     ({ months, days, micros }: Interval) => inDays(timestampOf(days, micros), months),
   );
-  library.scalar(
-    "justify_days(interval) -> interval",
-    ({ months, days, micros }: Interval) => inMonths(months * 30 + days, micros),
-  );
-  library.scalar(
-    "justify_interval(interval) -> interval",
+  justify("days", ({ months, days, micros }: Interval) => inMonths(months * 30 + days, micros));
+  justify(
+    "interval",
     (value) =>
       inMonths(Number(exact.divide(spanOf(value), DAY)), exact.remainder(spanOf(value), DAY)),
   );
-  library.scalar("isfinite(interval) -> bool", () => true);
+  library.scalar("isfinite(interval) -> bool", (value) => infinitySign(value) === 0);
   const fields = ["years", "months", "weeks", "days", "hours", "mins"].map((name) =>
     `${name} int4 = 0`
   ).join(", ");

@@ -17,11 +17,11 @@ function expect(
   throw invalidParameter(message(actual === "array" || actual === "object"));
 }
 
-function stripNulls(source: string): string {
+function stripNulls(source: string, inArrays = false): string {
   return new JsonParser<string>(source, {
     string: (value) => JSON.stringify(value),
     literal: (literal) => literal,
-    array: (items) => `[${items}]`,
+    array: (items) => `[${items.filter((item) => !inArrays || item !== "null")}]`,
     object: (entries) =>
       `{${
         entries.flatMap(([key, value]) => value === "null" ? [] : `${JSON.stringify(key)}:${value}`)
@@ -110,6 +110,10 @@ export function defineJsonAccess(library: Library): void {
     library.scalar(
       `${type}_strip_nulls(${type}) -> ${type}`,
       (value) => flavor.fromSource(stripNulls(flavor.toSource(value))),
+    );
+    library.since(18).scalar(
+      `${type}_strip_nulls(target ${type}, strip_in_arrays bool) -> ${type}`,
+      (value, inArrays) => flavor.fromSource(stripNulls(flavor.toSource(value), inArrays)),
     );
   }
 }

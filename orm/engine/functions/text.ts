@@ -227,6 +227,8 @@ export function defineTextFunctions(library: Library): void {
   }
   library.scalar("bit_length(text) -> int4", (text) => Buffer.byteLength(text) * 8);
   library.scalar("lower(text) -> text", lowerCase);
+  library.since(18).scalar("casefold(text) -> text", lowerCase);
+  library.since(17).scalar("unicode_assigned(text) -> bool", (text) => !/\p{Cn}/u.test(text));
   library.scalar("upper(text) -> text", upperCase);
   library.scalar(
     "initcap(text) -> text",

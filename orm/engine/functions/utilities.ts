@@ -6,6 +6,9 @@ import type { Numeric } from "../types/numeric.ts";
 import { checkInt8 } from "./integer.ts";
 import type { Library } from "./library.ts";
 import { numericToInteger } from "./numeric.ts";
+import { crc32 } from "node:zlib";
+import { crc32c } from "../../../_internal/bytes/crc32c.ts";
+import { escapeText } from "./xml/nodes.ts";
 
 const UNITS = ["bytes", "kB", "MB", "GB", "TB", "PB"];
 
@@ -30,7 +33,24 @@ function parseSize(text: string): exact.Exact {
   });
 }
 
+function defineLaterConversions(library: Library): void {
+  const [since17, since18] = [library.since(17), library.since(18)];
+  since17.scalar("xmltext(text) -> xml", (text) => escapeText(text).replaceAll('"', "&quot;"));
+  since18.scalar("crc32(bytea) -> int8", (bytes) => crc32(bytes));
+  since18.scalar("crc32c(bytea) -> int8", (bytes) => crc32c(bytes) >>> 0);
+  since18.scalar("reverse(bytea) -> bytea", (bytes: Uint8Array) => bytes.toReversed());
+  for (const [type, bits] of [["int4", 32], ["int8", 64]] as const) {
+    for (const [name, base] of [["to_bin", 2], ["to_oct", 8]] as const) {
+      since17.scalar(
+        `${name}(${type}) -> text`,
+        (value) => BigInt.asUintN(bits, BigInt(value)).toString(base),
+      );
+    }
+  }
+}
+
 export function defineUtilities(library: Library): void {
+  defineLaterConversions(library);
   library.scalar("pg_size_pretty(int8) -> text", (size) => prettySize(new Decimal(size)));
   library.scalar("pg_size_pretty(numeric) -> text", prettySize);
   library.scalar("pg_size_bytes(text) -> int8", parseSize);

@@ -589,7 +589,7 @@ export class Backend implements SystemContext {
     this.#transaction?.endStatement();
     this.replayLog.clear();
     this.deliverNotices();
-    this.#limitTransaction(this.#transaction !== undefined);
+    this.#limitTransaction(this.state !== "idle" || this.#transaction !== undefined);
     const kind = this.state === "idle" ? "session" : "transaction";
     const idleMs = this.settings.timeouts[kind];
     if (idleMs > 0) {

@@ -35,10 +35,18 @@ import type { Database } from "./database.ts";
 import type { Folder } from "./folder.ts";
 import { loadIndexes } from "./index_loader.ts";
 import { rowReader } from "./row_reader.ts";
+import { BASE_VERSION } from "../versions.ts";
 
 export const HEADER = 0, OBJECT = 1, COUNTER = 2, ROW = 3, CLUSTER = 4, FURTHER_DATABASE = 5;
 /** The format from which a folder may have each feature; see folder.ts. */
-export const FORMATS = { first: 1, garbage: 2, shortRows: 3, keptKeys: 4, latest: 4 } as const;
+export const FORMATS = {
+  first: 1,
+  garbage: 2,
+  shortRows: 3,
+  keptKeys: 4,
+  laterSql: 5,
+  latest: 5,
+} as const;
 const PART_BYTES = 256 * 1024;
 const decoder = new TextDecoder();
 
@@ -206,6 +214,7 @@ export class Disk {
     changes: () => Omit<Change, "previous">[],
   ): Operation[] {
     if (id === BY_OID.id) {
+      if (backend.version > BASE_VERSION) this.folder.require(FORMATS.laterSql);
       return changes().map(({ item, removed }) => {
         const object = item as CatalogObject;
         if (isTable(object) && object.missing) this.folder.require(FORMATS.shortRows);

@@ -324,6 +324,11 @@ export function settingRow(settings: Settings, name: string): Record<string, Val
   };
 }
 
+/** Whether it is a characteristic of the current transaction, which ends with that. */
+function isOfTransaction(name: string): boolean {
+  return name.startsWith("transaction_") && name !== "transaction_timeout";
+}
+
 function unknownSetting(name: string): SqlError {
   if (isMissing("setting", name)) return unsupported(`configuration parameter "${name}"`);
   const error = new SqlError("42704", `unrecognized configuration parameter "${name}"`);
@@ -402,7 +407,7 @@ export class Settings {
   inherit({ loginRole, state }: Settings, only: "all" | "roles" = "all"): void {
     const values = [...state.current].filter(([name]) =>
       name !== DEFINER &&
-      (only === "roles" ? ROLE_KEYS.includes(name) : !name.startsWith("transaction_"))
+      (only === "roles" ? ROLE_KEYS.includes(name) : !isOfTransaction(name))
     );
     const session = new Map([...this.state.session, ...values]);
     this.loginRole = loginRole;
@@ -428,7 +433,7 @@ export class Settings {
     if (initial === undefined) return this.#roleSetting(name) ?? current.get(name);
     if (current.size === 0) return initial;
     return current.get(name) ??
-      (name.startsWith("transaction_") ? current.get(`default_${name}`) : undefined) ?? initial;
+      (isOfTransaction(name) ? current.get(`default_${name}`) : undefined) ?? initial;
   }
 
   get(name: string): string {
@@ -475,7 +480,7 @@ export class Settings {
 
   resetAll(): void {
     for (const name of this.state.current.keys()) {
-      if (!name.startsWith("transaction_") && !ROLE_KEYS.includes(name)) {
+      if (!isOfTransaction(name) && !ROLE_KEYS.includes(name)) {
         this.#store(name, this.resetValue(name), false);
       }
     }
@@ -549,7 +554,7 @@ export class Settings {
     const { rights, shared } = this.backend.names;
     const { oid } = shared.role(value, "22023");
     const isAllowed = name === "role"
-      ? rights.of(this.sessionRole).isMemberOf(oid)
+      ? rights.of(this.sessionRole).canSetRole(oid)
       : oid === this.loginRole || rights.of(this.loginRole).role.superuser;
     if (!isAllowed) {
       throw insufficientPrivilege(`permission denied to set ${name.replace("_", " ")} "${value}"`);
@@ -579,7 +584,7 @@ export class Settings {
 
   #store(name: string, value: string, local: boolean): void {
     const { session, current } = this.state;
-    const lasting = !local && !name.startsWith("transaction_")
+    const lasting = !local && !isOfTransaction(name)
       ? value
       : name.includes(".") && !DEFINITIONS.has(name)
       ? session.get(name) ?? ""

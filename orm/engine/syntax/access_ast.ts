@@ -25,6 +25,8 @@ export type RoleOptions = Partial<
 export type SettingClause = Optional<{ name: string; value: string; fromCurrent: boolean }>;
 
 /** The parts that all forms of GRANT and REVOKE have. */
+export type MembershipOptions = Partial<Record<"admin" | "inherit" | "set", boolean>>;
+
 export interface GrantClauses {
   revoke: boolean;
   /** The privileges, where "all" is all of them, or the roles. */
@@ -32,6 +34,8 @@ export interface GrantClauses {
   grantees: RoleSpec[];
   /** With the grant or admin option; for REVOKE, only that option. */
   option: boolean;
+  /** The options of a membership. For REVOKE, the one that is taken away is `false`. */
+  membership?: MembershipOptions | undefined;
   grantor: RoleSpec | undefined;
   cascade: boolean;
 }

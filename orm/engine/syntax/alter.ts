@@ -37,11 +37,13 @@ import {
   attributeDefinition,
   columnDefinition,
   deferral,
+  enforcement,
   identityKind,
   identityOptions,
   sequenceOption,
   sequenceOptions,
   sourcedExpression,
+  storageKind,
   tableConstraint,
 } from "./table_elements.ts";
 import { mappingChange } from "./text_search.ts";
@@ -66,11 +68,11 @@ const TABLE_TRAITS: Record<string, TableTraits> = {
 
 function columnHints(p: Parser): ColumnHints | undefined {
   if (p.accept("set storage")) {
-    return { storage: p.choose("plain", "external", "extended", "main") ?? p.fail() };
+    return { storage: storageKind(p) };
   }
   if (p.accept("set compression")) return { compression: compression(p) };
   if (!p.accept("set statistics")) return undefined;
-  const target = Math.trunc(Number(signedNumber(p)));
+  const target = p.acceptSince(17, "default") ? -1 : Math.trunc(Number(signedNumber(p)));
   if (target < -1) throw new SqlError("22023", `statistics target ${target} is too low`);
   return { statistics: Math.min(target, MAX_STATISTICS_TARGET) };
 }
@@ -117,6 +119,9 @@ function switchAlteration(p: Parser): Alteration | undefined {
 function columnChange(p: Parser): ColumnChange {
   if (p.accept("set default")) return { kind: "default", expr: sourcedExpression(p) };
   if (p.accept("drop default")) return { kind: "default", expr: undefined };
+  if (p.acceptSince(17, "set expression as")) {
+    return { kind: "expression", expr: p.parenthesized(sourcedExpression) };
+  }
   if (p.accept("set not null")) return { kind: "notNull", notNull: true };
   if (p.accept("drop not null")) return { kind: "notNull", notNull: false };
   if (p.choose("type", "set data type")) {
@@ -181,7 +186,18 @@ function tableAlteration(p: Parser): Alteration {
   if (p.choose("drop column", "drop")) return { kind: "dropColumn", ...dropping(p) };
   if (p.accept("validate constraint")) return { kind: "validate", name: identifier(p) };
   if (p.accept("alter constraint")) {
-    return { kind: "alterConstraint", name: identifier(p), deferral: deferral(p) };
+    const name = identifier(p);
+    const first = enforcement(p);
+    const { index } = p;
+    const timing = deferral(p);
+    const hasTiming = p.index > index;
+    const enforced = first ?? enforcement(p);
+    return {
+      kind: "alterConstraint",
+      name,
+      enforced,
+      deferral: hasTiming || enforced === undefined ? timing : undefined,
+    };
   }
   if (p.choose("alter column", "alter")) {
     return { kind: "alterColumn", name: identifier(p), change: columnChange(p) };

@@ -1,5 +1,5 @@
 // GRANT, REVOKE, default privileges, owned objects and policies.
-import type { GrantClauses, PolicyClauses, RoleSpec } from "./access_ast.ts";
+import type { GrantClauses, MembershipOptions, PolicyClauses, RoleSpec } from "./access_ast.ts";
 import {
   cascade,
   distinctOptions,
@@ -24,14 +24,26 @@ function grantee(p: Parser): RoleSpec {
   return roleSpec(p);
 }
 
+/** The options of GRANT ROLE since version 16. */
+function membershipOptions(p: Parser): MembershipOptions | undefined {
+  if (p.at("with grant") || !p.acceptSince(16, "with")) return undefined;
+  return Object.fromEntries(p.list(() => [
+    p.choose("admin", "inherit", "set") ?? p.fail(),
+    (p.choose("option", "true", "false") ?? p.fail()) !== "false",
+  ]));
+}
+
 /** `target` parses whatever is between the privileges and the grantees. */
 function grantClauses<T>(p: Parser, revoke: boolean, target: (p: Parser) => T): GrantClauses & T {
   const onlyOption = revoke && p.choose("grant option for", "admin option for") !== undefined;
+  const revoked = revoke &&
+    ["inherit", "set"].find((name) => p.acceptSince(16, `${name} option for`));
   return {
     revoke,
     items: p.list(grantItem),
     ...target(p),
     grantees: p.required(revoke ? "from" : "to", () => p.list(grantee)),
+    membership: revoke ? revoked ? { [revoked]: false } : undefined : membershipOptions(p),
     option: revoke ? onlyOption : p.choose("with grant option", "with admin option") !== undefined,
     grantor: p.optional("granted by", roleSpec),
     cascade: revoke && cascade(p),

@@ -188,6 +188,9 @@ function readToken(source: string, start: number, version: number): Token {
   if ((raw = match(PARAM, source, start))) {
     const junk = match(WORD, source, start + raw.length);
     if (junk) throw lexicalError("trailing junk after parameter", raw + junk, start);
+    if (version >= 18 && Number(raw.slice(1)) >= 2 ** 31) {
+      throw lexicalError("parameter number too large", raw, start);
+    }
     return token("param", raw, raw.slice(1));
   }
   if ((raw = match(DOLLAR_TAG, source, start))) {

@@ -97,7 +97,9 @@ function atomicBody(p: Parser): string {
   const statements = [];
   while (!p.accept("end")) {
     if (p.accept(";")) continue;
-    if (!atQuery(p) && !["(", "insert", "update", "delete", "return"].includes(p.keyword())) {
+    if (
+      !atQuery(p) && !["(", "insert", "update", "delete", "merge", "return"].includes(p.keyword())
+    ) {
       throw p.peek().kind === "word"
         ? unsupported(`${p.keyword().toUpperCase()} in BEGIN ATOMIC`, p.pos)
         : p.fail();

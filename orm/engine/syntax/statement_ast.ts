@@ -43,10 +43,13 @@ export type ConstraintBody =
     where: Sourced<Expression> | undefined;
   }
   | { kind: "check"; expr: Sourced<Expression>; noInherit?: boolean }
+  | { kind: "notNull"; column: string; noInherit: boolean }
   | {
     kind: "key";
     primary: boolean;
     columns: string[];
+    /** Whether the last column is WITHOUT OVERLAPS. */
+    period?: boolean;
     include: string[];
     nullsNotDistinct: boolean;
     index?: string;
@@ -62,6 +65,7 @@ export type ConstraintBody =
   };
 export type ConstraintDefinition = ConstraintBody & Deferral & {
   name: string | undefined;
+  notEnforced?: boolean;
   notValid: boolean;
   comment?: string | undefined;
 };
@@ -94,6 +98,7 @@ export type ColumnDefinition =
     collation: string;
     default: Sourced<Expression>;
     generated: Sourced<Expression>;
+    virtual: boolean;
     identity: Identity;
     sequence: SequenceOptions;
   }>;
@@ -143,6 +148,7 @@ export type ObjectReference =
 
 export type ColumnChange =
   | { kind: "default"; expr: Sourced<Expression> | undefined }
+  | { kind: "expression"; expr: Sourced<Expression> }
   | { kind: "hints"; hints: ColumnHints }
   | { kind: "options"; options: Options }
   | { kind: "notNull"; notNull: boolean }
@@ -170,7 +176,12 @@ export type Alteration =
   | { kind: "firing"; enabled: Firing }
   | { kind: "updateExtension"; version: string | undefined }
   | { kind: "addConstraint"; constraint: ConstraintDefinition }
-  | { kind: "alterConstraint"; name: string; deferral: Deferral }
+  | {
+    kind: "alterConstraint";
+    name: string;
+    deferral: Deferral | undefined;
+    enforced: boolean | undefined;
+  }
   | { kind: "dropColumn" | "dropConstraint"; name: string; ifExists: boolean; cascade: boolean }
   | { kind: "alterColumn"; name: string; change: ColumnChange }
   | {

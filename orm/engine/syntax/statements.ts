@@ -4,7 +4,7 @@ import type { Expression, Plannable, Query } from "./ast.ts";
 import { functionCall } from "./calls.ts";
 import { create, execute, withData } from "./create.ts";
 import { expression } from "./expressions.ts";
-import { GRAMMAR, parseWhole } from "./grammar.ts";
+import { parseWhole } from "./grammar.ts";
 import { grant, reassignOwned } from "./grants.ts";
 import { plannable } from "./modifications.ts";
 import {
@@ -13,7 +13,7 @@ import {
   label,
   optionalColumns,
   optionValue,
-  Parser,
+  type Parser,
   qualifiedName,
   signedNumber,
   stringLiteral,

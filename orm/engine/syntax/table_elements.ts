@@ -91,6 +91,25 @@ export function deferral(p: Parser): Deferral {
   return { deferred, deferrable: deferred || clauses.has("deferrable") };
 }
 
+/** Whether ENFORCED or NOT ENFORCED comes next. */
+export function enforcement(p: Parser): boolean | undefined {
+  return p.acceptSince(18, "enforced") || (p.acceptSince(18, "not enforced") ? false : undefined);
+}
+
+function keyColumns(p: Parser): { columns: string[]; period: boolean } {
+  return p.parenthesized(() => ({
+    columns: p.list(identifier),
+    period: p.acceptSince(18, "without overlaps"),
+  }));
+}
+
+function referencingColumn(p: Parser): string {
+  if (p.version >= 18 && p.at("period") && !p.at(",", 1) && !p.at(")", 1)) {
+    throw unsupported("a foreign key with PERIOD", p.pos);
+  }
+  return identifier(p);
+}
+
 function references(p: Parser, columns: string[]): ConstraintBody {
   const target = p.required("references", qualifiedName);
   const targetColumns = optionalColumns(p);
@@ -157,9 +176,11 @@ function constraintBody(p: Parser, column?: string): ConstraintBody | undefined 
       noInherit: p.accept("no inherit"),
     };
   }
-  const columns = () => column === undefined ? p.tuple(identifier) : [column];
+  if (column === undefined && p.acceptSince(18, "not null")) {
+    return { kind: "notNull", column: identifier(p), noInherit: p.accept("no inherit") };
+  }
   if (column === undefined ? p.accept("foreign key") : p.at("references")) {
-    return references(p, columns());
+    return references(p, column === undefined ? p.tuple(referencingColumn) : [column]);
   }
   const word = p.choose("primary key", "unique");
   if (!word) return undefined;
@@ -171,7 +192,11 @@ function constraintBody(p: Parser, column?: string): ConstraintBody | undefined 
   if (column === undefined && p.accept("using index")) {
     return { ...key, columns: [], include: [], index: identifier(p) };
   }
-  return { ...key, columns: columns(), ...indexParameters(p) };
+  return {
+    ...key,
+    ...column === undefined ? keyColumns(p) : { columns: [column] },
+    ...indexParameters(p),
+  };
 }
 
 function constraint(
@@ -181,13 +206,20 @@ function constraint(
 ): ConstraintDefinition | undefined {
   const body = constraintBody(p, column);
   if (!body) return undefined;
-  const node = {
-    ...body,
-    name,
-    ...deferral(p),
-    notValid: column === undefined && p.accept("not valid"),
-  };
-  if (node.kind === "check") node.noInherit ||= p.accept("no inherit");
+  const node: ConstraintDefinition = { ...body, name, ...deferral(p), notValid: false };
+  for (let before = -1; before < p.index;) {
+    before = p.index;
+    node.notValid ||= column === undefined && p.accept("not valid");
+    if ("noInherit" in node) node.noInherit ||= p.accept("no inherit");
+    const { pos } = p;
+    const enforced = enforcement(p);
+    if (enforced === undefined) continue;
+    if (node.kind !== "check" && node.kind !== "foreign") {
+      throw syntaxError(`misplaced ${enforced ? "" : "NOT "}ENFORCED clause`, pos);
+    }
+    node.notEnforced = !enforced;
+    if (!node.deferrable) Object.assign(node, deferral(p));
+  }
   if ("include" in node && node.notValid) {
     throw new SqlError(
       "0A000",
@@ -225,16 +257,26 @@ function defaultClause(p: Parser): Partial<ColumnDefinition> {
   };
 }
 
+/** Nothing stands for DEFAULT. */
+export function storageKind(p: Parser): ColumnDefinition["storage"] {
+  if (p.acceptSince(16, "default")) return undefined;
+  return p.choose("plain", "external", "extended", "main") ?? p.fail();
+}
+
 function columnAttribute(p: Parser): Partial<ColumnDefinition> | undefined {
   if (p.accept("not null")) return { notNull: true };
   if (p.accept("compression")) return { compression: compression(p) };
+  if (p.acceptSince(16, "storage")) return { storage: storageKind(p) };
   if (p.accept("null")) return { notNull: false };
   if (p.accept("collate")) return { collation: qualifiedName(p).name };
   if (p.accept("default")) return defaultClause(p);
   if (p.accept("generated always as (")) {
     const generated = sourcedExpression(p);
-    p.expect(") stored");
-    return { generated };
+    p.expect(")");
+    const virtual = p.version >= 18 && !p.at("stored");
+    if (virtual) p.accept("virtual");
+    else p.expect("stored");
+    return { generated, virtual };
   }
   return p.optional(
     "generated",
@@ -250,13 +292,25 @@ export function columnDefinition(
   const column: ColumnDefinition = { kind: "column", name, type, constraints: [] };
   while (true) {
     const { pos } = p;
-    const found = constraint(p, p.optional("constraint", identifier), name);
+    const label = p.optional("constraint", identifier);
+    const found = constraint(p, label, name);
     if (found) {
       column.constraints.push(found);
       continue;
     }
     const attribute = columnAttribute(p);
     if (!attribute) return column;
+    const noInherit = attribute.notNull === true && p.acceptSince(18, "no inherit");
+    if (attribute.notNull && p.version >= 18 && (label !== undefined || noInherit)) {
+      column.constraints.push({
+        kind: "notNull",
+        name: label,
+        column: name,
+        noInherit,
+        ...deferral(p),
+        notValid: false,
+      });
+    }
     if ([column, attribute].every((one) => one.default ?? one.generated ?? one.identity)) {
       throw syntaxError(`multiple default values specified for column "${name}"`, pos);
     }

@@ -7,7 +7,7 @@ import { expiryOf } from "../commands/roles.ts";
 import { rowDefinition } from "../deparser/stored.ts";
 import { optionTexts } from "../deparser/text.ts";
 import { aclTexts } from "./acl_text.ts";
-import { descriptionRows, named } from "./catalog_rows.ts";
+import { descriptionRows, memberOid, named } from "./catalog_rows.ts";
 import type { SystemContext } from "./context.ts";
 import { located } from "./pg_views.ts";
 import { nodeTree, type SystemTable } from "./system_table.ts";
@@ -122,8 +122,11 @@ export const ACCESS_CATALOGS: Record<string, SystemTable> = {
     oid: 1261,
     columns: "roleid,member,grantor:oid admin_option:bool",
     rows: ({ names }) =>
-      names.shared.roles.flatMap(({ oid, memberOf }) =>
-        memberOf.map(({ role, grantor, admin }) => ({
+      names.shared.roles.flatMap(({ oid, memberOf, inherit: byDefault }) =>
+        memberOf.map(({ role, grantor, admin, inherit = byDefault, set = true }, i) => ({
+          oid: memberOid(oid, i),
+          inherit_option: inherit,
+          set_option: set,
           roleid: role,
           member: oid,
           grantor,

@@ -38,8 +38,9 @@ import { addStatisticsFunctions, STATISTICS_VIEWS } from "./statistics_views.ts"
 import type { SystemTable } from "./system_table.ts";
 import { addTableFunctions } from "./table_functions.ts";
 import { CONFIGURATION_MAP, TEXT_SEARCH_CATALOGS } from "./text_search_catalogs.ts";
-import { columnsInVersion, LATER_VIEWS } from "./later_catalogs.ts";
+import { columnsInVersion, LATER_VIEWS, versionAdding } from "./later_catalogs.ts";
 import { addXmlFunctions } from "./xml_functions.ts";
+import { addLaterFunctions } from "./later_functions.ts";
 
 const PLPGSQL_EXTENSION = 13003;
 
@@ -50,6 +51,7 @@ export const systemFunctions: () => Registry = lazy(() => {
   addInspectionFunctions(library);
   addInformationFunctions(library);
   addKeywordFunctions(library);
+  addLaterFunctions(library);
   addSnapshotFunctions(library);
   addAuxiliaryFunctions(library);
   addEventFunctions(library);
@@ -141,6 +143,7 @@ function objectsOf(version: number): BuiltinObjects<SystemTable> {
   return {
     version,
     all: present,
+    laterColumn: (relation, column) => versionAdding(relation, column, version),
     later,
     definitions,
     byOid: new Map(all.map((object) => [object.oid, object])),

@@ -20,9 +20,10 @@ import { withQuoting } from "../syntax/quote.ts";
 import { ENCODING_NAMES, findEncodingName } from "../types/encodings.ts";
 import * as t from "../types/mod.ts";
 import { findBuiltin } from "./builtin_entries.ts";
-import { addressOf, PG_TYPE } from "./catalog_rows.ts";
+import { addressOf, memberOid, memberOwner, PG_TYPE } from "./catalog_rows.ts";
 import type { SystemContext } from "./context.ts";
 import { partitionAncestors, partitionKeyDefinition, partitionTree } from "./hierarchy.ts";
+import { notNullDefinition, notNullsOf } from "../catalog/not_null.ts";
 
 type Arguments = Parameters<Implementation>;
 
@@ -96,10 +97,19 @@ function addDefinitions(library: Library): void {
       withDefaults,
       one.kind,
     );
-  about(
-    "pg_get_constraintdef(oid [, bool])",
-    (backend, one, pretty) =>
-      one.kind === "constraint" && constraintDefinition(backend, one, pretty),
+  definer(library)(
+    "pg_get_constraintdef(oid [, bool]) -> text",
+    (backend, oid, pretty) =>
+      withQuoting(backend, () => {
+        const one = backend.catalog.find(oid);
+        if (one?.kind === "constraint") return constraintDefinition(backend, one, pretty);
+        const table = memberOwner(backend.catalog, oid);
+        const notNull = table &&
+          notNullsOf(backend.catalog, table).find(({ column }) =>
+            memberOid(table.oid, column) === oid
+          );
+        return notNull && notNullDefinition(table, notNull);
+      }),
   );
   about(
     "pg_get_triggerdef(oid [, bool])",

@@ -6,7 +6,7 @@ import type { Catalog } from "../catalog/catalog.ts";
 import type { CatalogContext } from "../catalog/context.ts";
 import { dependenciesOf, hasForeignKeys, persistenceOf } from "../catalog/dependencies.ts";
 import { isForeign } from "../catalog/foreign.ts";
-import { parentsOf } from "../catalog/inheritance.ts";
+import { identitySource, parentsOf } from "../catalog/inheritance.ts";
 import {
   type CatalogObject,
   type Column,
@@ -21,6 +21,7 @@ import {
   PUBLIC,
   type Relation,
   type Routine,
+  type Table,
   type Trigger,
   typeOidOf,
 } from "../catalog/objects.ts";
@@ -42,6 +43,7 @@ import { ioColumns } from "./builtin_functions.ts";
 import type { SystemContext } from "./context.ts";
 import { hierarchyFacts } from "./hierarchy.ts";
 import { nodeTree, type SystemRow, type SystemTable } from "./system_table.ts";
+import { notNullsOf } from "../catalog/not_null.ts";
 
 export const LANGUAGES: Record<string, number> = {
   internal: 12,
@@ -93,9 +95,21 @@ export function allOfKind(
   return [...catalog.builtins.all.filter((one) => one.kind === kind), ...catalog.ofKind(kind)];
 }
 
-/** An OID for a default or an enum label, which are not objects of their own here. */
+const MEMBER_STRIDE = 601;
+const PG_CONSTRAINT = 2606;
+
+/** An OID for a default, a NOT NULL constraint or an enum label, which are not objects of their own here. */
 export function memberOid(owner: number, index: number): number {
-  return 2 ** 31 + (owner * 601 + index) % 2 ** 31;
+  return 2 ** 31 + (owner * MEMBER_STRIDE + index) % 2 ** 31;
+}
+
+/** The table with a column that has this member OID. Tables are three OIDs apart, and have fewer than 1,803 columns. */
+export function memberOwner(catalog: Catalog, oid: number): Table | undefined {
+  const nearest = Math.floor((oid - 2 ** 31) / MEMBER_STRIDE);
+  const near = [0, 1, 2].map((back) => catalog.find(nearest - back));
+  const owns = (one: CatalogObject | undefined): one is Table =>
+    one?.kind === "table" && one.columns.some((_, i) => memberOid(one.oid, i) === oid);
+  return oid < 2 ** 31 ? undefined : near.find(owns) ?? catalog.ofKind("table").find(owns);
 }
 
 export function named(backend: CatalogContext, object: CatalogObject): SystemRow {
@@ -258,6 +272,10 @@ export function attributeRows(backend: SystemContext, relation: Relation): Syste
     backend.catalog.builtins.definitions.has(relation.oid);
   return columnsOf(backend, relation).map((column, i) => {
     const type = backend.catalog.type(column.type);
+    const [owner, at] = relation.kind === "table"
+      ? identitySource(backend.catalog, relation, i)
+      : [];
+    const { identity } = owner ? owner.columns[at!]! : column;
     isFixedPart &&= type.length > 0;
     return {
       ...physical(type),
@@ -276,8 +294,8 @@ export function attributeRows(backend: SystemContext, relation: Relation): Syste
       ndims: type.element && 1,
       notnull: column.notNull || isFixedPart,
       hasdef: column.default !== undefined,
-      identity: column.identity && (column.identity === "always" ? "a" : "d"),
-      generated: column.generated ? "s" : "",
+      identity: identity && (identity === "always" ? "a" : "d"),
+      generated: column.generated ? column.virtual && backend.version >= 18 ? "v" : "s" : "",
       acl: column.acl?.[0] && aclTexts(backend, column.acl),
       isdropped: column.dropped,
       islocal: !column.inherited && !(isTable(relation) && relation.bound),
@@ -349,7 +367,8 @@ export function constraintRow(backend: SystemContext, one: Constraint): SystemRo
     deferrable: one.deferrable,
     deferred: one.deferred,
     validated: one.valid,
-    enforced: true,
+    enforced: !one.notEnforced,
+    period: one.period,
     islocal: !one.copyOf,
     inhcount: one.copyOf && 1,
     parentid: one.type === "check" ? 0 : one.copyOf,
@@ -372,6 +391,25 @@ export function constraintRow(backend: SystemContext, one: Constraint): SystemRo
         fmatchtype: one.matchFull ? "f" : "s",
       }),
   };
+}
+
+export function notNullRows({ catalog }: CatalogContext, table: Table): SystemRow[] {
+  return notNullsOf(catalog, table).map((one) => ({
+    oid: memberOid(table.oid, one.column),
+    name: one.name,
+    namespace: table.schema,
+    type: "n",
+    enforced: true,
+    validated: !one.notValid,
+    relid: table.oid,
+    islocal: one.isLocal,
+    inhcount: one.inheritedCount,
+    noinherit: one.noInherit,
+    key: [one.column + 1],
+    fupdtype: " ",
+    fdeltype: " ",
+    fmatchtype: " ",
+  }));
 }
 
 function operatorClassesOf(backend: SystemContext, index: Index): string[] {
@@ -413,7 +451,7 @@ export function indexRow(backend: SystemContext, index: Index): SystemRow {
     natts: keys.length + index.include.length,
     nkeyatts: keys.length,
     isexclusion: index.exclusion !== undefined,
-    isunique: index.unique,
+    isunique: index.unique || constraint?.period,
     nullsnotdistinct: index.nullsNotDistinct,
     isprimary: constraint?.type === "primary",
     immediate: !constraint?.deferrable,
@@ -638,9 +676,16 @@ function internalDependencies(catalog: Catalog, object: CatalogObject): SystemRo
 
 export function descriptionRows(catalog: Catalog, object: CatalogObject): SystemRow[] {
   const [classoid, objoid] = addressOf(catalog, object);
-  return [object, ...isTable(object) ? object.columns : []].flatMap(({ comment }, objsubid) =>
+  const columns = isTable(object) ? object.columns : [];
+  const own = [object, ...columns].flatMap(({ comment }, objsubid) =>
     comment ? { classoid, objoid, objsubid, description: comment } : []
   );
+  return own.concat(columns.flatMap(({ notNullTraits }, i) => {
+    const description = notNullTraits?.comment;
+    return description
+      ? { classoid: PG_CONSTRAINT, objoid: memberOid(objoid, i), objsubid: 0, description }
+      : [];
+  }));
 }
 
 /** The query of a view counts as its rule for SELECT. */

@@ -26,6 +26,7 @@ const COLUMN_CHANGES: Record<number, Record<string, string>> = {
     pg_database: "dathasloginevt:bool>datallowconn datlocale:text>daticulocale -daticulocale",
     pg_replication_slots: `inactive_since:timestamptz>two_phase invalidation_reason:text
       failover,synced:bool`,
+    pg_stats: "range_length_histogram:text range_empty_frac:float4 range_bounds_histogram:text",
     pg_statistic_ext: "-stxstattarget stxstattarget:int2>stxkeys",
     pg_subscription: "subfailover:bool>subrunasowner",
   },
@@ -44,6 +45,24 @@ const COLUMN_CHANGES: Record<number, Record<string, string>> = {
   },
 };
 
+function changesOf(relation: string): { since: number; change: string }[] {
+  const key = relation.replace(/_(?:all|sys|user)_/, "_*_");
+  return Object.entries(COLUMN_CHANGES).flatMap(([since, relations]) =>
+    relations[key]?.split(/\s+/).map((change) => ({ since: Number(since), change })) ?? []
+  );
+}
+
+/** The first version after `version` that adds a column. */
+export function versionAdding(
+  relation: string,
+  column: string,
+  version: number,
+): number | undefined {
+  return changesOf(relation).find(({ since, change }) =>
+    since > version && change.split(":")[0]!.split(",").includes(column)
+  )?.since;
+}
+
 /** The columns of a relation in a version, from those that it had at first. `parse` reads `a,b:type`. */
 export function columnsInVersion<Column extends { name: string }>(
   relation: string,
@@ -51,11 +70,8 @@ export function columnsInVersion<Column extends { name: string }>(
   version: number,
   parse: (group: string) => readonly Column[],
 ): Column[] {
-  const key = relation.replace(/_(?:all|sys|user)_/, "_*_");
-  const changes = Object.entries(COLUMN_CHANGES).filter(([since]) => Number(since) <= version)
-    .flatMap(([, relations]) => relations[key]?.split(/\s+/) ?? []);
   let columns = [...original];
-  for (const change of changes) {
+  for (const { change } of changesOf(relation).filter(({ since }) => since <= version)) {
     if (change[0] === "-") {
       columns = columns.filter(({ name }) => name !== change.slice(1));
       continue;

@@ -142,12 +142,24 @@ export const CATALOGS: Record<string, SystemTable> = {
       relid,typid,indid,parentid,frelid:oid fupdtype,fdeltype,fmatchtype:char islocal:bool inhcount:int4
       noinherit:bool key,fkey:int2[] pfeqop,ppeqop,ffeqop:oid[] fdelsetcols:int2[] exclop:oid[] bin`,
     keys: {
-      oid: withOid,
-      conname: withName,
+      oid: (catalog, oid) => [catalog.find(Number(oid)) ?? rows.memberOwner(catalog, Number(oid))],
+      // Names of NOT NULL constraints are not indexed.
+      conname: (
+        catalog,
+        name,
+      ) => [
+        ...withName(catalog, name),
+        ...catalog.builtins.version >= 18 ? catalog.ofKind("table") : [],
+      ],
       conrelid: (catalog, oid) =>
-        oid === 0 ? catalog.ofKind("constraint") : catalog.children(Number(oid), "constraint"),
+        oid === 0
+          ? catalog.ofKind("constraint")
+          : [catalog.find(Number(oid)), ...catalog.children(Number(oid), "constraint")],
     },
-    rowsOf: (backend, one) => one.kind === "constraint" ? [rows.constraintRow(backend, one)] : [],
+    rowsOf(backend, one) {
+      if (one.kind === "constraint") return [rows.constraintRow(backend, one)];
+      return isTable(one) ? rows.notNullRows(backend, one) : [];
+    },
   },
   pg_index: {
     oid: 2610,
@@ -256,7 +268,16 @@ export const CATALOGS: Record<string, SystemTable> = {
   pg_description: {
     oid: 2609,
     columns: "objoid,classoid:oid objsubid:int4 description",
-    keys: { objoid: (catalog, oid) => [catalog.find(Number(oid)), catalog.typeOwner(Number(oid))] },
+    keys: {
+      objoid: (
+        catalog,
+        oid,
+      ) => [
+        catalog.find(Number(oid)),
+        catalog.typeOwner(Number(oid)),
+        rows.memberOwner(catalog, Number(oid)),
+      ],
+    },
     ...ofAllObjects(({ catalog }, one) =>
       !isShared(one) && (one.comment || isTable(one)) ? rows.descriptionRows(catalog, one) : []
     ),

@@ -2,6 +2,7 @@
 import {
   ACL_CLASSES,
   aclClassOf,
+  allPrivileges,
   defaultAcl,
   functionKey,
   namedPrivileges,
@@ -98,7 +99,9 @@ function objectOf(
 function inquiry(kind: AclClass): Inquiry {
   return (backend, rights, [key, column], privilege, option) => {
     const [object, letter] = [objectOf(backend, kind, key!), privilegeLetter(privilege)];
-    if (!letter || !ACL_CLASSES[kind].all.includes(letter)) throw unrecognized(privilege);
+    if (!letter || !allPrivileges(backend.catalog, kind).includes(letter)) {
+      throw unrecognized(privilege);
+    }
     if (!object) return undefined;
     if (kind === "sequence" && object.kind !== kind) throw wrongKind(object, kind);
     const has = (index?: number) =>
@@ -110,8 +113,9 @@ function inquiry(kind: AclClass): Inquiry {
   };
 }
 
-const hasRole: Inquiry = (_, rights, [key], privilege, option) => {
+const hasRole: Inquiry = (backend, rights, [key], privilege, option) => {
   const oid = typeof key === "number" ? key : rights.shared.role(key!).oid;
+  if (privilege === "set" && backend.version >= 16) return rights.canSetRole(oid);
   if (privilege !== "usage" && privilege !== "member") throw unrecognized(privilege);
   return option
     ? rights.isAdminOf(oid)
@@ -188,6 +192,6 @@ export function addPrivilegeFunctions(library: Library): void {
     const kind = (Object.keys(ACL_CLASSES) as AclClass[]).find((one) =>
       (one === "sequence" ? "s" : ACL_CLASSES[one].code) === code
     );
-    return new t.SqlArray(aclTexts(backend, kind ? defaultAcl(kind, owner) : [])!);
+    return new t.SqlArray(aclTexts(backend, kind ? defaultAcl(backend.catalog, kind, owner) : [])!);
   });
 }

@@ -9,6 +9,25 @@ export interface Interval {
   readonly micros: exact.Exact;
 }
 
+/** As in PostgreSQL 17, the infinities have all fields at their limits, and so sort and travel like other values. */
+const LONGEST: Interval = { months: 2 ** 31 - 1, days: 2 ** 31 - 1, micros: 2n ** 63n - 1n };
+const SHORTEST: Interval = { months: -(2 ** 31), days: -(2 ** 31), micros: -(2n ** 63n) };
+
+/** 1 or -1 for an infinite interval, and 0 for any other. */
+export function infinitySign({ months, days, micros }: Interval): number {
+  if (typeof micros === "number") return 0;
+  const limit = micros > 0 ? LONGEST : SHORTEST;
+  return micros === limit.micros && months === limit.months && days === limit.days
+    ? Math.sign(months)
+    : 0;
+}
+
+/** The infinite interval with the sign of a number. NaN stands for an undefined result, such as infinity minus itself. */
+export function infiniteInterval(sign: number): Interval {
+  if (Number.isNaN(sign) || sign === 0) throw outOfRange("interval", "22008");
+  return sign > 0 ? LONGEST : SHORTEST;
+}
+
 /** Creates an interval, unless a field overflows. */
 export function intervalOf(months: number, days: number, micros: exact.Exact): Interval {
   if (exact.fitsInt32(months) && exact.fitsInt32(days) && exact.fitsInt64(micros)) {

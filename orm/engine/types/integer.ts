@@ -4,7 +4,8 @@ import { binaryForm } from "./binary.ts";
 import { invalidSyntax } from "./errors.ts";
 import * as exact from "./exact.ts";
 import { type Identity, identity } from "./identity.ts";
-import type { Type } from "./type.ts";
+import type { CallContext, Type } from "./type.ts";
+import { plainDigits } from "./digits.ts";
 
 export const bool: Type<boolean> = {
   ...identity("bool", [16, 1000], "B", 1, "boolean"),
@@ -19,14 +20,18 @@ export const bool: Type<boolean> = {
   compare: (a, b) => Number(a) - Number(b),
 };
 
+const DECIMAL = /^\s*[+-]?\d+\s*$/;
+
 function parseInteger(
   input: string,
+  context: CallContext,
   type: string,
   min: exact.Exact,
   max: exact.Exact,
 ): exact.Exact {
-  if (!/^\s*[+-]?\d+\s*$/.test(input)) throw invalidSyntax(type, input);
-  const value = Number.isFinite(Number(input)) ? exact.parse(input) : Infinity;
+  const text = DECIMAL.test(input) ? input : plainDigits(input, type, context);
+  if (text !== input && !DECIMAL.test(text)) throw invalidSyntax(type, input);
+  const value = Number.isFinite(Number(text)) ? exact.parse(text) : Infinity;
   if (value >= min && value <= max) return value;
   throw new SqlError("22003", `value "${input}" is out of range for type ${type}`);
 }
@@ -48,8 +53,9 @@ function signed(id: Identity): Type<number> {
   const limit = 2 ** (size * 8 - 1);
   return {
     ...id,
-    parse: (input) =>
-      shortDigits(input, limit) ?? Number(parseInteger(input, id.sqlName, -limit, limit - 1)) | 0,
+    parse: (input, context) =>
+      shortDigits(input, limit) ??
+        Number(parseInteger(input, context, id.sqlName, -limit, limit - 1)) | 0,
     format: (value) => String(value),
     ...binaryForm((reader) => reader.int(size), (writer, value) => writer.int(size, value)),
     compare: (a, b) => a - b,
@@ -59,7 +65,8 @@ function signed(id: Identity): Type<number> {
 function unsigned(id: Identity): Type<number> {
   return {
     ...signed(id),
-    parse: (input) => Number(parseInteger(input, id.sqlName, -(2 ** 31), 2 ** 32 - 1)) >>> 0,
+    parse: (input, context) =>
+      Number(parseInteger(input, context, id.sqlName, -(2 ** 31), 2 ** 32 - 1)) >>> 0,
     ...binaryForm((reader) => reader.int(4) >>> 0, (writer, value) => writer.int(4, value)),
   };
 }
@@ -75,7 +82,8 @@ export const cid: Type<number> = unsigned(identity("cid", [29, 1012], "U", 4));
 
 export const int8: Type<exact.Exact> = {
   ...identity("int8", [20, 1016], "N", 8, "bigint"),
-  parse: (input) => parseInteger(input, "bigint", -0x8000000000000000n, 0x7fffffffffffffffn),
+  parse: (input, context) =>
+    parseInteger(input, context, "bigint", -0x8000000000000000n, 0x7fffffffffffffffn),
   format: (value) => String(value),
   ...binaryForm((reader) => reader.int64(), (writer, value) => writer.int64(value)),
   compare: exact.compare,

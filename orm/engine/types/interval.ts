@@ -3,11 +3,21 @@ import { binaryForm } from "./binary.ts";
 import { clockOf, MINUTE, SECOND } from "./calendar.ts";
 import { checkPrecision, roundMicros } from "./datetime.ts";
 import { formatTime } from "./datetime_output.ts";
-import { type Interval, intervalOf, spanOf, UNIT_MICROS, UNIT_MONTHS } from "./duration.ts";
+import {
+  infiniteInterval,
+  infinitySign,
+  type Interval,
+  intervalOf,
+  spanOf,
+  UNIT_MICROS,
+  UNIT_MONTHS,
+} from "./duration.ts";
 import * as exact from "./exact.ts";
 import { identity } from "./identity.ts";
 import { IntervalParser } from "./interval_input.ts";
 import type { Modifier, Type } from "./type.ts";
+import { needsVersion } from "../versions.ts";
+import { invalidSyntax } from "./errors.ts";
 
 const LABELS = ["year", "mon", "day", "hour", "min", "sec"];
 
@@ -68,7 +78,9 @@ export const INTERVAL_STYLES: Readonly<Record<string, (value: Interval) => strin
 };
 
 /** Drops the fields that are less significant than `unit`. */
-export function truncateInterval({ months, days, micros }: Interval, unit: string): Interval {
+export function truncateInterval(value: Interval, unit: string): Interval {
+  if (infinitySign(value)) return value;
+  const { months, days, micros } = value;
   if (unit in UNIT_MONTHS) return intervalOf(months - months % UNIT_MONTHS[unit]!, 0, 0);
   return intervalOf(
     months,
@@ -100,7 +112,7 @@ const modifier: Modifier<Interval> = {
   },
   apply(value, typmod) {
     const last = fieldsOf(typmod).at(-1) ?? "second";
-    if (last !== "second") return truncateInterval(value, last);
+    if (last !== "second" || infinitySign(value)) return truncateInterval(value, last);
     return intervalOf(value.months, value.days, roundMicros(value.micros, typmod & ANY_PRECISION));
   },
 };
@@ -109,9 +121,19 @@ export const interval: Type<Interval> = {
   ...identity("interval", [1186, 1187], "T", 16),
   preferred: true,
   modifier,
-  parse: (input, context, typmod = -1) =>
-    new IntervalParser(input, fieldsOf(typmod)).parse(context.setting("intervalstyle")),
-  format: (value, context) => INTERVAL_STYLES[context.setting("intervalstyle")]!(value),
+  parse(input, context, typmod = -1) {
+    const sign = /^\s*([+-]?)\s*infinity\s*$/i.exec(input)?.[1];
+    if (sign === undefined) {
+      return new IntervalParser(input, fieldsOf(typmod)).parse(context.setting("intervalstyle"));
+    }
+    if (context.version < 17) throw needsVersion(invalidSyntax("interval", input, "22007"), 17);
+    return infiniteInterval(sign === "-" ? -1 : 1);
+  },
+  format(value, context) {
+    const sign = infinitySign(value);
+    if (sign !== 0) return sign > 0 ? "infinity" : "-infinity";
+    return INTERVAL_STYLES[context.setting("intervalstyle")]!(value);
+  },
   ...binaryForm<Interval>(
     (reader) => ({ micros: reader.int64(), days: reader.int(4), months: reader.int(4) }),
     (writer, { months, days, micros }) => writer.int64(micros).int(4, days).int(4, months),

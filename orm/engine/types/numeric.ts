@@ -7,6 +7,7 @@ import * as exact from "./exact.ts";
 import { compareFloats, parseSpecial } from "./float.ts";
 import { identity } from "./identity.ts";
 import type { Modifier, Type } from "./type.ts";
+import { plainDigits } from "./digits.ts";
 
 /** A value of `numeric`. Only NaN and the infinities are numbers. */
 export type Numeric = Decimal | number;
@@ -99,8 +100,9 @@ const modifier: Modifier<Numeric> = {
 export const numeric: Type<Numeric> = {
   ...identity("numeric", [1700, 1231], "N", -1),
   modifier,
-  parse: (input) =>
+  parse: (input, context) =>
     Decimal.parse(input.trim()) ?? parseSpecial(input.trim()) ??
+      Decimal.parse(plainDigits(input, "numeric", context)) ??
       raise(invalidSyntax("numeric", input)),
   format: (value) => value.toString(),
   ...binaryForm(read, write),

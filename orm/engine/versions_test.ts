@@ -1,0 +1,125 @@
+import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
+import { ManualClock } from "../../_internal/manual_clock.ts";
+import { assertFails, valuesOf } from "./_test_helpers.ts";
+import { Engine, SqlError } from "./mod.ts";
+
+const read = (name: string) =>
+  Deno.readTextFile(new URL(`testdata/later/${name}`, import.meta.url));
+
+/** The last row of some statements as `psql -At` prints it. They leave no trace. */
+async function lastRow(engine: Engine, sql: string): Promise<string> {
+  await using fork = engine.fork();
+  const { rows } = await fork.query<unknown[]>(sql, [], { raw: true });
+  return rows.at(-1)!.join("|");
+}
+
+async function withFolder(run: (path: string) => Promise<void>): Promise<void> {
+  const path = await Deno.makeTempDir();
+  try {
+    await run(path);
+  } finally {
+    await Deno.remove(path, { recursive: true });
+  }
+}
+
+for (const version of [16, 17, 18]) {
+  Deno.test(`version ${version} has its additions, and the one before refuses them`, async () => {
+    const settings = { timezone: "UTC" };
+    await using earlier = await Engine.open(undefined, { version: version - 1, settings });
+    await using engine = await Engine.open(undefined, { version, settings });
+    for (const block of (await read("cases.txt")).trim().split(/\r?\n\r?\n/).slice(1)) {
+      const [head, row, code] = block.split(/\r?\n/);
+      if (parseInt(head!) !== version) continue;
+      const sql = head!.slice(3);
+      assertEquals(await lastRow(engine, sql), row, sql);
+      const error = await assertRejects(() => lastRow(earlier, sql), SqlError, undefined, sql);
+      assertEquals(error.code, code, `${sql}: ${error.message}`);
+      assertStringIncludes(error.fields.hint ?? "", `--pg-version to ${version}`, sql);
+    }
+  });
+}
+
+Deno.test("definitions of version 18 work after a restart, also under version 15", () =>
+  withFolder(async (path) => {
+    {
+      await using engine = await Engine.open(path, { version: 18 });
+      await engine.query(await read("schema.sql"));
+    }
+    for (const [index, version] of [18, 15, 18].entries()) {
+      await using engine = await Engine.open(path, { version });
+      const price = 5000 + index;
+      assertEquals(await valuesOf(engine, "table sizes"), ["tea", 1, "tea", 2]);
+      assertEquals(await valuesOf(engine, "select * from restock($1)", price), [
+        "INSERT",
+        null,
+        price,
+      ]);
+      const added =
+        "select doubled, shelf_life::text, substr(id::text, 15, 1) from items where price = $1";
+      assertEquals(await valuesOf(engine, added, price), [2 * price, "infinity", "7"]);
+      await assertFails(
+        engine.query("insert into items (price, note, document) values (1, '', '[]')"),
+        "23514",
+      );
+      await assertFails(
+        engine.query("insert into bookings values ('[1,1]', '(,)'), ('[1,1]', '(,)')"),
+        "23P01",
+      );
+      await assertFails(engine.query("insert into bookings values ('[1,1]', 'empty')"), "23514");
+      const [definition] = await valuesOf(engine, "select pg_get_viewdef('sizes')");
+      assertStringIncludes(String(definition), "JSON_TABLE(");
+    }
+  }));
+
+Deno.test("definitions of version 15 keep their own functions where version 18 has the names", () =>
+  withFolder(async (path) => {
+    {
+      await using engine = await Engine.open(path);
+      await engine.query(`create function uuidv7() returns text return 'mine';
+        create function json_value(text, text) returns text return $1 || $2;
+        create table t (a text default uuidv7());
+        create view v as select json_value(a, '!') from t`);
+    }
+    await using engine = await Engine.open(path, { version: 18 });
+    assertEquals(await valuesOf(engine, "insert into t default values; table v"), ["mine!"]);
+  }));
+
+Deno.test("COPY takes DEFAULT, and ON_ERROR skips malformed rows up to REJECT_LIMIT", async () => {
+  await using engine = await Engine.open(undefined, { version: 18 });
+  await engine.query("create table t (a int, b text default 'none')");
+  const copyData = '1,D\nx,y\n2,"D"\nz,y\n';
+  const copy = (limit: number) =>
+    engine.query(
+      `copy t from stdin (format csv, default 'D', on_error ignore, reject_limit ${limit})`,
+      [],
+      { copyData },
+    );
+  await assertFails(copy(1), "22P02");
+  assertEquals((await copy(2)).rowCount, 2);
+  assertEquals(await valuesOf(engine, "table t"), [1, "none", 2, "D"]);
+});
+
+Deno.test("transaction_timeout ends a session whose transaction lasts too long", async () => {
+  const clock = new ManualClock();
+  await using engine = await Engine.open(undefined, { version: 17, clock });
+  await using session = engine.session();
+  await session.query("set transaction_timeout = '1s'");
+  await clock.advance(2_000);
+  await session.query("begin");
+  await clock.advance(600);
+  assertEquals(await valuesOf(session, "select 1"), [1]);
+  await clock.advance(600);
+  await assertFails(session.query("select 1"), "25P04");
+});
+
+Deno.test("MAINTAIN and the options of a membership decide what a role may do", async () => {
+  await using engine = await Engine.open(undefined, { version: 17 });
+  await engine.query(`create role keeper; create role ada login; grant keeper to ada with set false;
+    create materialized view m as select 'a' < 'B' collate unicode as sorted`);
+  await using session = engine.session({ user: "ada" });
+  await assertFails(session.query("set role keeper"), "42501");
+  await assertFails(session.query("refresh materialized view m"), "42501");
+  await engine.query("grant maintain on m to keeper");
+  await session.query("refresh materialized view m");
+  assert((await valuesOf(engine, "table m"))[0]);
+});
