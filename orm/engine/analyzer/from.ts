@@ -71,6 +71,8 @@ function hierarchyScan(scope: Scope, table: Table, slots: number[]): Plan {
   const members = table.partitionKey
     ? backend.partitionLeaves(table)
     : withDescendants(backend.catalog, table);
+  scope.analysis.hasDetachingPartition ||= table.partitionKey !== undefined &&
+    withDescendants(backend.catalog, table).some(({ detaching }) => detaching);
   if (!members.some((member) => member !== table)) {
     return { kind: "scan", table, inputs: [], slots };
   }

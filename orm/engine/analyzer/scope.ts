@@ -63,6 +63,8 @@ export class Analysis<Host extends AnalyzerContext = AnalyzerContext> {
   isDefinition = false;
   /** Whether the value of a literal, such as `'today'`, was read from the clock. */
   hasClockLiteral = false;
+  /** Whether it reads a table from which a partition is being detached, so that the snapshot decides the plan. */
+  hasDetachingPartition = false;
 
   constructor(readonly backend: Host, readonly parameters: Parameters = { types: [] }) {}
 }

@@ -28,6 +28,15 @@ export function withDescendants(catalog: Catalog, table: Table): Table[] {
   return [...tables];
 }
 
+/** Like `withDescendants()`, without the partitions that are being detached. */
+export function attachedTree(catalog: Catalog, table: Table): Table[] {
+  const tables = new Set([table]);
+  for (const each of tables) {
+    for (const child of childrenOf(catalog, each)) if (!child.detaching) tables.add(child);
+  }
+  return [...tables];
+}
+
 /** For each column of `to`, its index in `from`, or -1. */
 export function columnMap(from: Table, to: Table): number[] {
   return to.columns.map(({ name }) => from.columns.findIndex((column) => column.name === name));
@@ -68,4 +77,21 @@ export function identitySource(catalog: Catalog, table: Table, index: number): [
     parent.columns.findIndex((one) => one.name === name && !one.dropped),
   );
   return above[0].columns[above[1]]!.identity ? above : [table, index];
+}
+
+/** The constraint that a foreign key on a partition was copied from, or else the key itself. */
+export function rootKey(catalog: Catalog, key: ForeignKey): ForeignKey {
+  return key.copyOf ? rootKey(catalog, catalog.get<ForeignKey>(key.copyOf)) : key;
+}
+
+/** PostgreSQL adds a numbered constraint for each partition that a key refers to, and its errors name that one. */
+export function derivedKeyName(catalog: Catalog, given: ForeignKey, partition: Table): string {
+  const key = rootKey(catalog, given);
+  const number = withDescendants(catalog, catalog.get(key.target)).findIndex(({ oid }) =>
+    oid === partition.oid
+  );
+  if (number <= 0) return key.name;
+  const { name, columns } = catalog.get(key.parent);
+  const stem = [name, ...key.columns.map((i) => columns[i]!.name), "fkey"].join("_");
+  return stem + (key.name === stem ? number : number - 1 || "");
 }

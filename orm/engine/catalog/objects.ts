@@ -118,6 +118,8 @@ export type Table =
     inherits: number[];
     partitionKey: PartitionKey;
     bound: PartitionBound;
+    /** Whether DETACH CONCURRENTLY has begun for this partition. */
+    detaching: boolean;
     onCommit: OnCommit;
     /** Changes whenever the rows are rewritten or an index is built. */
     layout: number;

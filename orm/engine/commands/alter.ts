@@ -385,6 +385,16 @@ export function alter(
   if (first?.kind === "updateExtension") {
     return updateExtension(backend, object as InstalledExtension, first.version);
   }
+  if (object.kind === "table" && object.detaching) {
+    throw new SqlError(
+      "55000",
+      `cannot alter partition "${object.name}" with an incomplete detach`,
+      {
+        hint:
+          "Use ALTER TABLE ... DETACH PARTITION ... FINALIZE to complete the pending detach operation.",
+      },
+    );
+  }
   const mode = alterationLock(object, alterations);
   claimTable(backend, object, "ALTER TABLE", mode);
   if (mode === "access exclusive" && object.kind === "index") lockIndex(backend, object);

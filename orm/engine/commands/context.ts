@@ -61,6 +61,8 @@ export interface CommandContext extends PlpgsqlContext {
   droppedParts: DroppedPart[] | undefined;
   /** Runs the checks and triggers that were put off until the commit. */
   beforeCommit(): Task;
+  /** Runs work that cannot be suspended, again after each wait. */
+  retrying<T>(work: () => T): Task<T>;
   commit(): void;
   rollback(): void;
 }

@@ -21,11 +21,13 @@ import {
   placeRelation,
   saveObject,
   skipping,
+  unlessMissing,
 } from "./catalog_changes.ts";
 import { changeCatalog } from "./catalog_writes.ts";
 import { defineIndex, fillIndex } from "./constraints.ts";
 import type { CommandContext } from "./context.ts";
 import { alterDatabase, createDatabase, dropDatabase, renameDatabase } from "./databases.ts";
+import { startDetaching } from "./detach.ts";
 import { createDomain } from "./domains.ts";
 import { drop, truncate } from "./drop.ts";
 import { createEventTrigger, hasEvents, withEvents } from "./event_triggers.ts";
@@ -262,7 +264,16 @@ function* perform(
 ): Task<Result | undefined> {
   if (definition.kind === "changeCatalog") return yield* changeCatalog(scope, definition, params);
   if (definition.kind === "createTableAs") return yield* createTableAs(scope, definition, params);
-  if (definition.kind === "refresh") yield* refresh(scope.backend, definition);
+  const [first] = definition.kind === "alter" ? definition.alterations : [];
+  if (definition.kind === "alter" && first?.kind === "detach" && first.mode === "concurrently") {
+    const { backend } = scope;
+    if (
+      definition.ifExists &&
+      !unlessMissing(backend, true, () => findObject(backend, definition.object))
+    ) return;
+    yield* startDetaching(backend, definition.object.name, first.other);
+    yield* backend.retrying(() => alter(backend, definition));
+  } else if (definition.kind === "refresh") yield* refresh(scope.backend, definition);
   else if (definition.kind === "reindex") yield* reindex(scope.backend, definition);
   else if (definition.kind === "createIndex") {
     const index = defineIndex(scope.backend, definition);

@@ -3,7 +3,7 @@ import type { CatalogContext } from "../catalog/context.ts";
 import { dependentsOf, describePart, type Part } from "../catalog/dependencies.ts";
 import { findTable, wrongKind } from "../catalog/find_table.ts";
 import { refuseForeign } from "../catalog/foreign.ts";
-import { referencesInto, withDescendants } from "../catalog/inheritance.ts";
+import { attachedTree, referencesInto } from "../catalog/inheritance.ts";
 import { type CatalogObject, isOfKind, type Table } from "../catalog/objects.ts";
 import { Effects } from "../executor/effects.ts";
 import { TableTriggers } from "../executor/triggers.ts";
@@ -224,7 +224,7 @@ export function truncate(
     backend.names.rights.require(table, "truncate");
     refuseForeign(table, "truncating");
     if (!name.only || !table.partitionKey) {
-      return name.only ? table : withDescendants(catalog, table);
+      return name.only ? table : attachedTree(catalog, table);
     }
     throw new SqlError("42809", "cannot truncate only a partitioned table", {
       hint: "Do not specify the ONLY keyword, or use TRUNCATE ONLY on the partitions directly.",

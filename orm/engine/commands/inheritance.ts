@@ -7,7 +7,6 @@ import {
   columnMap,
   descendsFrom,
   parentsOf,
-  referencesInto,
   withDescendants,
 } from "../catalog/inheritance.ts";
 import {
@@ -31,13 +30,12 @@ import type { Lineage } from "../syntax/partitions.ts";
 import type { Alteration, ColumnDefinition } from "../syntax/statement_ast.ts";
 import { sourcedExpression, tableConstraint } from "../syntax/table_elements.ts";
 import { claimTable, findOwnTable, removeObject, saveObject } from "./catalog_changes.ts";
-import { addConstraints, validateForeignKey } from "./constraints.ts";
+import { addConstraints } from "./constraints.ts";
 import type { CommandContext } from "./context.ts";
+import { removingPartition } from "./detach.ts";
 import { copyColumn, copyIndex } from "./like.ts";
-import { awaitUsers } from "./lock_levels.ts";
 import { checkUniqueKeys, storeBound, storeKey, validateBounds } from "./partitions.ts";
 import { storeRowCondition } from "./rules.ts";
-import { refuseInBlock } from "./transactions.ts";
 import { differentKind } from "./generated_columns.ts";
 import { keepNotNullNames } from "./not_null.ts";
 
@@ -262,6 +260,7 @@ function unlink(backend: CommandContext, parent: Table, child: Table): void {
     ...child,
     columns,
     bound: undefined,
+    detaching: undefined,
     inherits: child.inherits.filter((oid) => oid !== parent.oid),
   });
   for (
@@ -293,26 +292,13 @@ export function applyLineage(
   }
 }
 
-/** DETACH CONCURRENTLY. Returns the condition of the check that takes the place of the bound, if one does. */
-function startDetaching(
-  backend: CommandContext,
-  parent: Table,
-  child: Table,
-  mode: "concurrently" | "finalize",
-): string | undefined {
-  if (mode === "finalize") {
+/** The end of DETACH CONCURRENTLY. Returns the condition of the check that takes the place of the bound, if one does. */
+function finishDetaching(backend: CommandContext, parent: Table, child: Table): string | undefined {
+  if (!child.detaching) {
     throw new SqlError("55000", `cannot complete detaching partition "${child.name}"`, {
       detail: "There's no pending concurrent detach.",
     });
   }
-  refuseInBlock(backend, "ALTER TABLE ... DETACH CONCURRENTLY");
-  if (childrenOf(backend.catalog, parent).some(({ bound }) => bound?.kind === "default")) {
-    throw new SqlError(
-      "55000",
-      "cannot detach partitions concurrently when a default partition exists",
-    );
-  }
-  awaitUsers(backend, parent, "all");
   return parent.partitionKey?.strategy === "hash" ? undefined : partitionConstraint(backend, child);
 }
 
@@ -331,17 +317,18 @@ export function changeLineage(
   keepNotNullNames(backend, original);
   const child = backend.catalog.get(original.oid);
   if (kind === "detach" || kind === "disinherit") {
-    const keys = referencesInto(backend.catalog, parent);
-    const check = mode && startDetaching(backend, parent, child, mode);
-    unlink(backend, parent, child);
+    const check = mode && finishDetaching(backend, parent, child);
+    removingPartition(
+      backend,
+      parent,
+      child,
+      "access exclusive",
+      () => unlink(backend, parent, child),
+    );
     if (check) {
       addConstraints(backend, child.oid, [
         parseWhole(`CHECK (${check})`, tableConstraint, backend.version)!,
       ]);
-    }
-    for (const key of keys) {
-      backend.transaction.lockTable(backend.catalog.get(key.parent), "share");
-      validateForeignKey(backend, key);
     }
     return;
   }

@@ -84,6 +84,11 @@ export function awaitUsers(
   transaction.lock(-table.oid, users === "all" ? AFTER_ALL_USERS : AFTER_WRITERS);
 }
 
+/** Gives up the lock by which `awaitUsers()` has waited for all users of a table. */
+export function admitReaders({ transaction }: CommandContext, table: number): void {
+  transaction.unlock(-table, (mode) => mode === AFTER_ALL_USERS);
+}
+
 /** Gives up the locks on a table that hold up its writers. The result waits for those and excludes them again. */
 export function admitWriters({ transaction }: CommandContext, table: number): () => Task {
   transaction.unlock(

@@ -43,7 +43,7 @@ for (
     await writer.query("begin; insert into p values (1)");
     const change = db.session().query(statement);
     await untilBlocked(db);
-    await db.query("set lock_timeout = '1ms'; insert into p values (1)");
+    await db.query("set lock_timeout = '1ms'; insert into p1 values (1)");
     await writer.query("commit");
     await change;
     assertEquals(await valuesOf(db, "select count(*) from p1 where id = 1"), [2]);

@@ -149,6 +149,7 @@ export function validateBounds(backend: CommandContext, parent: Table, attached:
       oid === attached || bound!.kind === "default"
     )
   ) {
+    backend.transaction.lockTable(child, "access exclusive");
     for (const leaf of leavesOf(backend, child)) {
       backend.transaction.lockTable(leaf, "access exclusive");
       if (rowsOf(backend, leaf.oid).every((row) => isWithinBounds(backend, leaf, row))) continue;

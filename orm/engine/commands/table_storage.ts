@@ -11,7 +11,7 @@ import type { Definition } from "../syntax/statement_ast.ts";
 import { claimTable, findObject, rowsOf, saveObject } from "./catalog_changes.ts";
 import { checkPersistence, fillIndex, saveIndex } from "./constraints.ts";
 import type { CommandContext } from "./context.ts";
-import { awaitUsers, lockIndex } from "./lock_levels.ts";
+import { admitReaders, awaitUsers, lockIndex } from "./lock_levels.ts";
 import { replaceRows } from "./tables.ts";
 import { refuseInBlock } from "./transactions.ts";
 
@@ -115,8 +115,9 @@ export function* reindex(
     if (
       object.kind !== "database" && ![index.oid, index.parent, index.schema].includes(object.oid)
     ) continue;
-    if (concurrently) awaitUsers(backend, catalog.get(index.parent), "writers");
+    if (concurrently) awaitUsers(backend, catalog.get(index.parent), "all");
     claimTable(backend, catalog.get(index.parent), "REINDEX", "share");
+    if (concurrently) admitReaders(backend, index.parent);
     if (!concurrently) lockIndex(backend, index);
     const repaired = saveIndex(backend, { ...index, unbuilt: undefined, assumed: undefined });
     yield* fillIndex(backend, repaired, false);

@@ -291,21 +291,19 @@ function* dispatch(
       return "NOTIFY";
     case "prepare": {
       const types = statement.types.map((name) => scope.type(name).type);
-      storePrepared(
+      const prepared = prepare(
         backend,
-        statement.name,
-        prepare(
-          backend,
-          [{
-            kind: "plannable",
-            query: statement.query,
-            source: statement.source ?? statement.sql,
-          }],
-          statement.sql,
-          types,
-        ),
+        [{
+          kind: "plannable",
+          query: statement.query,
+          source: statement.source ?? statement.sql,
+        }],
+        statement.sql,
+        types,
       );
-      findPrepared(backend, statement.name).isFromSql = true;
+      prepared.isFromSql = true;
+      prepared.lockTables();
+      storePrepared(backend, statement.name, prepared);
       return "PREPARE";
     }
     case "deallocate":

@@ -1,6 +1,6 @@
 import { assignValue, findConversion } from "../analyzer/coercion.ts";
 import { columnDefault, rootScope } from "../analyzer/stored.ts";
-import { indexCopies } from "../catalog/inheritance.ts";
+import { attachedTree, derivedKeyName, indexCopies, rootKey } from "../catalog/inheritance.ts";
 import type { ForeignKey, Index, Table } from "../catalog/objects.ts";
 import { familyOf, unchanged } from "../plan/expr.ts";
 import { type Row, rowHasher } from "../plan/rows.ts";
@@ -14,7 +14,7 @@ import { rowFunction } from "./compiler.ts";
 import type { ExecutorContext } from "./context.ts";
 import type { Effects } from "./effects.ts";
 import { describeValues, type IndexAccess, indexAccess, violation } from "./indexes.ts";
-import { convertRow } from "./partitions.ts";
+import { convertRow, refuseMovedRow } from "./partitions.ts";
 import type { TableWriter } from "./table_writer.ts";
 
 /** The conversion of a referencing value for comparison with the referenced ones, if there is one. */
@@ -50,9 +50,12 @@ export class ForeignKeyGuard {
     this.#child = catalog.get(key.parent);
     this.#parent = catalog.get(key.target);
     this.#index = indexAccess(backend, catalog.get<Index>(key.index));
+    const attached = new Set(attachedTree(catalog, this.#parent).map(({ oid }) => oid));
     this.#indexes = [
       this.#index,
-      ...indexCopies(catalog, this.#index.index).map((one) => indexAccess(backend, one)),
+      ...indexCopies(catalog, this.#index.index).filter(({ parent }) => attached.has(parent)).map((
+        one,
+      ) => indexAccess(backend, one)),
     ];
     const columns = this.#index.index.keys.map(({ source }) =>
       key.columns[key.targetColumns.indexOf(source as number)]!
@@ -112,7 +115,7 @@ export class ForeignKeyGuard {
     }
     const action = values ? this.key.onUpdate : this.key.onDelete;
     effects.after(
-      () => this.#enforce(effects, action, old, values),
+      () => this.#enforce(effects, action, home, old, values),
       action === "no action" ? this.key : undefined,
       this.key.target,
     );
@@ -127,9 +130,11 @@ export class ForeignKeyGuard {
       const { tuple } = found;
       // A concurrent change of the parent matters only if it changed the key.
       const hasKey = () => index.lookUp(key)[0]?.rowId === tuple.rowId;
+      const { forest } = this.backend.database;
       if ((yield* transaction.lockRow(table, tuple, "key share", undefined, hasKey)) || hasKey()) {
         return true;
       }
+      refuseMovedRow(this.backend, table, tuple, forest);
     }
     return false;
   }
@@ -140,7 +145,13 @@ export class ForeignKeyGuard {
     }
   }
 
-  *#enforce(effects: Effects, action: string, old: Row, values: Row | undefined): Task {
+  *#enforce(
+    effects: Effects,
+    action: string,
+    home: Table,
+    old: Row,
+    values: Row | undefined,
+  ): Task {
     const key = this.#index.keyOf(old)!;
     if (action !== "no action" && action !== "restrict") {
       yield* this.#propagate(effects, key, action, values);
@@ -150,11 +161,16 @@ export class ForeignKeyGuard {
       return;
     }
     if ((yield* this.#lockChildren(key, "key share", 1)).length === 0) return;
+    const { catalog } = this.backend;
+    const child = catalog.get(rootKey(catalog, this.key).parent);
+    const name = derivedKeyName(catalog, this.key, home);
     this.#fail(
-      `update or delete on table "${this.#parent.name}" violates foreign key constraint "${this.key.name}" on table "${this.#child.name}"`,
+      `update or delete on table "${home.name}" violates foreign key constraint "${name}" on table "${child.name}"`,
       `${
         this.#describe(this.#parent, this.key.targetColumns, old)
-      } is still referenced from table "${this.#child.name}".`,
+      } is still referenced from table "${child.name}".`,
+      child,
+      name,
     );
   }
 
@@ -233,10 +249,10 @@ export class ForeignKeyGuard {
     })`;
   }
 
-  #fail(message: string, detail: string): never {
-    throw violation(this.backend, this.#child, "23503", message, {
+  #fail(message: string, detail: string, table = this.#child, constraint = this.key.name): never {
+    throw violation(this.backend, table, "23503", message, {
       detail,
-      constraint: this.key.name,
+      constraint,
     });
   }
 }

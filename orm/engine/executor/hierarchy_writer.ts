@@ -5,7 +5,8 @@ import type { Table } from "../catalog/objects.ts";
 import { checkReplicaIdentity } from "../catalog/publications.ts";
 import type { Row } from "../plan/rows.ts";
 import { unsupported } from "../sql_error.ts";
-import type { Task } from "../state/wait.ts";
+import { type Task, Wait } from "../state/wait.ts";
+import { TABLE_LOCKS } from "../storage/locks.ts";
 import type { Tuple } from "../storage/versions.ts";
 import type { ExecutorContext } from "./context.ts";
 import type { Effects } from "./effects.ts";
@@ -47,6 +48,7 @@ class HierarchyWriter implements RowWriter {
     let leaf = table;
     while (leaf.partitionKey) {
       leaf = partitionMap(backend, leaf).route(convertRow(backend, values, table, leaf));
+      if (leaf.bound!.kind === "default") yield* this.#enterDefault(leaf, values);
     }
     const writer = this.#writer(leaf);
     const stored = yield* writer.prepareInsert(convertRow(backend, values, table, leaf));
@@ -109,6 +111,18 @@ class HierarchyWriter implements RowWriter {
     return deleted;
   }
 
+  /** While a row waits for the default partition, another one may be attached that takes such rows. */
+  *#enterDefault(partition: Table, values: Row): Task {
+    const { backend } = this;
+    if (backend.transaction.tryAcquire(-partition.oid, TABLE_LOCKS["row exclusive"])) return;
+    yield* backend.transaction.acquire(-partition.oid, TABLE_LOCKS["row exclusive"]);
+    const current = backend.catalog.find(partition.oid);
+    if (current?.kind === "table") {
+      tableWriter(backend, current).checkBounds(convertRow(backend, values, this.table, partition));
+    }
+    throw new Wait(0);
+  }
+
   *#move(effects: Effects, old: Tuple, values: Row): Task<Tuple | undefined> {
     const { table, tuple } = homeOf(this.table, old);
     yield* this.backend.transaction.lockRow(table, tuple, "update");
@@ -116,7 +130,8 @@ class HierarchyWriter implements RowWriter {
     if (!(yield* source.delete(effects, tuple, true))) return undefined;
     const prepared = yield* this.prepareInsert(convertRow(this.backend, values, table, this.table));
     const [writer, row] = prepared ? this.destination(prepared) : [];
-    const moved = writer && this.#expose(writer.table, yield* writer.insert(effects, row!));
+    const moved = writer &&
+      this.#expose(writer.table, yield* writer.insert(effects, row!, tuple.rowId));
     source.rowMoved(
       effects,
       tuple.values,

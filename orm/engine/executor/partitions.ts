@@ -2,6 +2,7 @@
 import { tableEntry } from "../analyzer/columns.ts";
 import type { Scope } from "../analyzer/scope.ts";
 import { rootScope, rowExpr } from "../analyzer/stored.ts";
+import { BY_OID } from "../catalog/catalog.ts";
 import type { CatalogContext } from "../catalog/context.ts";
 import {
   type BoundValue,
@@ -15,6 +16,8 @@ import type { Expr, Slot } from "../plan/expr.ts";
 import { printExpr } from "../plan/print.ts";
 import type { Row } from "../plan/rows.ts";
 import { SqlError } from "../sql_error.ts";
+import { difference, find } from "../storage/btree.ts";
+import { type Forest, heapOf, treeOf, type Tuple } from "../storage/versions.ts";
 import type { Of } from "../syntax/ast.ts";
 import { compareMembers } from "../types/array.ts";
 import type { Type, Value } from "../types/mod.ts";
@@ -59,6 +62,13 @@ export function readBound(backend: ExecutorContext, type: Type, text: string): V
   return backend.settings.withDefaults(() => type.parse(text, backend));
 }
 
+/** A partition that is being detached still belongs to its parent for the snapshots from before that began. */
+function isAttached({ transaction }: ExecutorContext, { oid, detaching }: Table): boolean {
+  if (!detaching) return true;
+  const seen = find(transaction.visible(BY_OID), (object) => object.oid - oid);
+  return seen?.kind === "table" && !seen.detaching;
+}
+
 /** The partitions of one table, in the order of their bounds. */
 export class PartitionMap {
   readonly keys: Expr[];
@@ -90,7 +100,7 @@ export class PartitionMap {
 
   route(row: Row): Table {
     const found = this.find(row);
-    if (found) return found;
+    if (found && isAttached(this.backend, found)) return found;
     const { backend, keys, table } = this;
     const names = keys.map((key) => printExpr(key, backend)).join(", ");
     const values = this.#keyOf(row).map((value, i) =>
@@ -171,6 +181,35 @@ export function isWithinBounds(backend: ExecutorContext, table: Table, row: Row)
 /** The tables that hold the rows of a partitioned table. */
 export function leavesOf(backend: ExecutorContext, table: Table): Table[] {
   return table.partitionKey
-    ? partitionMap(backend, table).partitions.flatMap((one) => leavesOf(backend, one.table))
+    ? partitionMap(backend, table).partitions.flatMap((one) =>
+      isAttached(backend, one.table) ? leavesOf(backend, one.table) : []
+    )
     : [table];
+}
+
+/** Fails if a row that is gone from its partition has been committed to another one since the version `since`. */
+export function refuseMovedRow(
+  backend: ExecutorContext,
+  home: Table,
+  { rowId }: Tuple,
+  since: Forest,
+): void {
+  let root = home;
+  while (root.bound) root = parentsOf(backend.catalog, root)[0]!;
+  for (const leaf of leavesOf(backend, root).filter(({ oid }) => oid !== home.oid)) {
+    const heap = heapOf(leaf.oid);
+    for (
+      const added of difference(
+        treeOf(backend.database.forest, heap),
+        treeOf(since, heap),
+        heap.compare,
+      )
+    ) {
+      if (added.rowId !== rowId) continue;
+      throw new SqlError(
+        "40001",
+        "tuple to be locked was already moved to another partition due to concurrent update",
+      );
+    }
+  }
 }

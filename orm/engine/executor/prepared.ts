@@ -111,6 +111,13 @@ export class Prepared {
       : this.#compiled!.fields;
   }
 
+  /** Takes the locks that its run will need, once it has been described. */
+  lockTables(): void {
+    for (const [table, mode] of this.#compiled?.compiler.scope.analysis.locks ?? []) {
+      this.backend.transaction.lockTable(table, mode);
+    }
+  }
+
   /** Throws what PostgreSQL would when it plans the statement, once it has been described. */
   checkPlan(): void {
     this.#compiled?.checkConstants();

@@ -48,7 +48,7 @@ export class CompiledQuery {
     const { backend: { names }, optimizer } = this.compiler;
     if (names !== this.#names && !this.basis?.holdsIn(names)) return false;
     this.#names = names;
-    return !optimizer.estimates.isStale();
+    return !optimizer.estimates.isStale() && !this.compiler.scope.analysis.hasDetachingPartition;
   }
 
   /** Throws the error of a constant such as `1 / 0`, which PostgreSQL reports before execution. */

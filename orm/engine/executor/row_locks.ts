@@ -12,6 +12,7 @@ import type { Code } from "./code_builder.ts";
 import type { Compiler, Operator } from "./compiler.ts";
 import type { Execution } from "./execution.ts";
 import { seenThrough } from "./hierarchy_writer.ts";
+import { refuseMovedRow } from "./partitions.ts";
 import { alreadyModified, tableWriter } from "./table_writer.ts";
 
 /** Locks the rows of a table for one run of a statement. */
@@ -41,8 +42,7 @@ export class RowLocker {
     if (isUnaffected()) return seen;
     const newest = this.#versionsOf(table).get(tuple.rowId);
     if (!newest || !transaction.isCommitted(table, newest)) {
-      // It may have moved to another partition, where only a new snapshot finds it.
-      if (this.table.partitionKey) throw new Wait(0);
+      refuseMovedRow(backend, table, tuple, snapshot.forest);
       return null;
     }
     if (!transaction.isLatest(table, newest)) return undefined;

@@ -115,8 +115,9 @@ export class TableWriter {
     );
   }
 
-  *insert(effects: Effects, prepared: Row): Task<Tuple> {
-    const tuple = (yield* this.#replace(effects, undefined, prepared))!;
+  /** A row that comes from another partition keeps its `rowId`. */
+  *insert(effects: Effects, prepared: Row, rowId?: number): Task<Tuple> {
+    const tuple = (yield* this.#replace(effects, undefined, prepared, false, rowId))!;
     this.triggers.afterRow(effects, "insert", undefined, prepared);
     return tuple;
   }
@@ -158,12 +159,15 @@ export class TableWriter {
   rowMoved(effects: Effects, old: Row, values: Row | undefined): void {
     if (this.backend.isReplica || this.table.skipsForeignKeys) return;
     for (const guard of this.#incoming) {
-      guard.parentChanged(
-        effects,
-        this.table,
-        old,
-        guard.key.target === this.table.oid ? undefined : values,
-      );
+      if (guard.key.target === this.table.oid) {
+        guard.parentChanged(effects, this.table, old, undefined);
+      } else {
+        const root = this.backend.catalog.get(guard.key.target);
+        const [before, after] = [old, values].map((row) =>
+          row && convertRow(this.backend, row, this.table, root)
+        );
+        guard.parentChanged(effects, root, before!, after);
+      }
     }
   }
 
@@ -250,6 +254,7 @@ export class TableWriter {
     old: Tuple | undefined,
     values: Row | undefined,
     isMove = false,
+    rowId = old?.rowId,
   ): Task<Tuple | undefined> {
     const { transaction } = this.backend;
     const checksKeys = this.#incoming.length + this.#outgoing.length > 0 && !isMove &&
@@ -260,7 +265,7 @@ export class TableWriter {
     if (!values) this.backend.memory.checkHeadroom(0);
     if (old) transaction.writes.remove(this.#heap, old);
     const like = old?.values ?? (effects.isDetached ? values : this.#lastInserted);
-    const tuple = values && transaction.addTuple(this.#heap, values, like, old?.rowId);
+    const tuple = values && transaction.addTuple(this.#heap, values, like, rowId);
     if (!old) this.#lastInserted = values;
     TableActivity.of(
       this.backend.database,

@@ -1,6 +1,6 @@
 // Inheritance and partitions as the system catalogs show them.
 import type { CatalogContext } from "../catalog/context.ts";
-import { type BoundValue, childrenOf, parentsOf, withDescendants } from "../catalog/inheritance.ts";
+import { attachedTree, type BoundValue, childrenOf, parentsOf } from "../catalog/inheritance.ts";
 import type { CatalogObject, Relation, Table } from "../catalog/objects.ts";
 import { partitionMap, readBound } from "../executor/partitions.ts";
 import { printExpr } from "../plan/print.ts";
@@ -66,7 +66,12 @@ export function inheritsRows({ catalog }: CatalogContext): SystemRow[] {
       ? [one.copyOf]
       : [];
   return catalog.objects.flatMap((one) =>
-    parents(one).map((parent, i) => ({ relid: one.oid, parent, seqno: i + 1 }))
+    parents(one).map((parent, i) => ({
+      relid: one.oid,
+      parent,
+      seqno: i + 1,
+      detachpending: one.kind === "table" && one.detaching,
+    }))
   );
 }
 
@@ -96,7 +101,12 @@ export function partitionedRows(backend: SystemContext): SystemRow[] {
 export function partitionTree(backend: CatalogContext, oid: number): t.Value[][] {
   const depth = (table: number) => [...partitionAncestors(backend, table)].length;
   if (depth(oid) === 0) return [];
-  return withDescendants(backend.catalog, backend.catalog.get(oid)).map((
+  return attachedTree(backend.catalog, backend.catalog.get(oid)).map((
     one,
-  ) => [one.oid, one.inherits?.[0] ?? null, !one.partitionKey, depth(one.oid) - depth(oid)]);
+  ) => [
+    one.oid,
+    !one.detaching && one.inherits?.[0] || null,
+    !one.partitionKey,
+    depth(one.oid) - depth(oid),
+  ]);
 }
