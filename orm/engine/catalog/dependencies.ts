@@ -90,6 +90,8 @@ function directNeeds(catalog: Catalog, object: CatalogObject): Address[] {
       );
     case "table":
       return [[object.foreign?.declared?.server ?? 0]];
+    case "range":
+      return [[object.difference ?? 0]];
     case "server":
       return [[object.wrapper]];
     case "operator class":

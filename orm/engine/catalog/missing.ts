@@ -63,7 +63,7 @@ export const MISSING_NAMES = {
     float8_regr_sxx float8_regr_sxy float8_regr_syy float8_stddev_pop float8_stddev_samp
     float8_var_pop float8_var_samp float8abs float8larger float8smaller float8um float8up
     flt4_mul_cash flt8_mul_cash fmgr_c_validator fmgr_internal_validator fmgr_sql_validator
-    getpgusername gin_clean_pending_list gin_cmp_tslexeme gin_compare_jsonb
+    gin_clean_pending_list gin_cmp_tslexeme gin_compare_jsonb
     has_parameter_privilege
     hash_aclitem hash_aclitem_extended hash_array
     hash_array_extended hash_multirange hash_multirange_extended hash_numeric hash_numeric_extended
@@ -72,8 +72,8 @@ export const MISSING_NAMES = {
     hashfloat8extended hashinet hashinetextended hashint2 hashint2extended hashint4
     hashint4extended hashint8 hashint8extended hashmacaddr hashmacaddr8 hashmacaddr8extended
     hashmacaddrextended hashname hashnameextended hashoid hashoidextended hashoidvector
-    hashoidvectorextended hashtid hashtidextended height in_range inet_merge
-    inet_same_family inet_send inetand inetmi inetmi_int8 inetnot inetor inetpl int24div int24eq
+    hashoidvectorextended hashtid hashtidextended height in_range
+    inet_send int24div int24eq
     int24ge int24gt int24le int24lt int24mi int24mul int24ne int24pl int28div int28eq int28ge
     int28gt int28le int28lt int28mi int28mul int28ne int28pl int2_avg_accum int2_avg_accum_inv
     int2_mul_cash int2_sum int2abs int2int4_sum int2mod int2not int2shl int2shr int2up
@@ -83,7 +83,7 @@ export const MISSING_NAMES = {
     int4not int4range_canonical int4range_subdiff int4shl int4shr int4up int82div int82eq int82ge
     int82gt int82le int82lt int82mi int82mul int82ne int82pl int84div int84eq int84ge int84gt
     int84le int84lt int84mi int84mul int84ne int84pl int8_avg int8_mul_cash int8_sum int8abs
-    int8dec int8dec_any int8inc_any int8inc_float8_float8 int8mod int8not int8pl_inet
+    int8dec int8dec_any int8inc_any int8inc_float8_float8 int8mod int8not
     int8range_canonical int8range_subdiff int8shl int8shr int8up integer_pl_date inter_lb inter_sb
     inter_sl interval_accum interval_accum_inv interval_avg interval_cmp interval_combine
     interval_div interval_eq interval_ge interval_gt interval_hash interval_hash_extended
@@ -120,14 +120,14 @@ export const MISSING_NAMES = {
     path_add_pt path_contain_pt path_distance path_div_pt path_inter path_length path_mul_pt
     path_n_eq path_n_ge path_n_gt path_n_le path_n_lt path_npoints path_send path_sub_pt pclose
     percent_rank pg_backup_start pg_backup_stop
-    pg_collation_actual_version pg_collation_for pg_column_compression pg_column_is_updatable
+    pg_collation_actual_version pg_collation_for pg_column_compression
     pg_config pg_control_checkpoint pg_control_init
     pg_control_recovery pg_copy_logical_replication_slot pg_copy_physical_replication_slot
     pg_create_logical_replication_slot pg_create_physical_replication_slot pg_create_restore_point
     pg_current_logfile
     pg_cursor pg_database_collation_actual_version pg_ddl_command_send
     pg_dependencies_send pg_drop_replication_slot pg_encoding_max_length
-    pg_extension_config_dump pg_extension_update_paths pg_filenode_relation
+    pg_extension_update_paths pg_filenode_relation
     pg_get_backend_memory_contexts pg_get_catalog_foreign_keys pg_get_function_arg_default
     pg_get_multixact_members pg_get_object_address pg_get_publication_tables
     pg_get_replica_identity_index pg_get_replication_slots pg_get_shmem_allocations
@@ -145,7 +145,7 @@ export const MISSING_NAMES = {
     pg_lsn_ne pg_lsn_pli pg_lsn_send pg_lsn_smaller pg_mcv_list_items pg_mcv_list_send
     pg_ndistinct_send pg_nextoid pg_node_tree_send
     pg_prepared_statement pg_prepared_xact pg_promote pg_read_binary_file
-    pg_read_file pg_read_file_old pg_relation_filenode pg_relation_filepath
+    pg_read_file pg_read_file_old pg_relation_filepath
     pg_replication_origin_advance pg_replication_origin_create
     pg_replication_origin_drop pg_replication_origin_oid pg_replication_origin_progress
     pg_replication_origin_session_is_setup pg_replication_origin_session_progress
@@ -237,7 +237,7 @@ export const MISSING_NAMES = {
     timestamptz_smaller timestamptztypmodin timetypmodin timetz_cmp timetz_eq timetz_ge timetz_gt
     timetz_hash timetz_hash_extended timetz_larger timetz_le timetz_lt timetz_mi_interval timetz_ne
     timetz_pl_interval timetz_send timetz_smaller timetzdate_pl timetztypmodin to_ascii ts_debug
-    ts_match_tq ts_match_tt ts_parse ts_rewrite ts_stat tsq_mcontained
+    ts_match_tq ts_match_tt ts_parse ts_rewrite tsq_mcontained
     tsq_mcontains tsquery_cmp tsquery_eq tsquery_ge tsquery_gt tsquery_le tsquery_lt tsquery_ne
     tsquerysend tsrange_subdiff tstzrange_subdiff tsvector_cmp tsvector_eq tsvector_ge tsvector_gt
     tsvector_le tsvector_lt tsvector_ne tsvectorsend txid_snapshot_send
@@ -256,8 +256,7 @@ export const MISSING_NAMES = {
     hba_file
     ident_file
     krb_server_keyfile
-    listen_addresses lo_compat_privileges local_preload_libraries
-    log_filename log_line_prefix
+    lo_compat_privileges local_preload_libraries
     recovery_end_command recovery_init_sync_method
     recovery_min_apply_delay recovery_prefetch recovery_target recovery_target_action
     recovery_target_inclusive recovery_target_lsn recovery_target_name recovery_target_time
@@ -306,7 +305,6 @@ export const MISSING_NAMES = {
 };
 
 const MISSING_COLUMNS: Record<string, string> = {
-  pg_matviews: "hasindexes",
   pg_partitioned_table: "partcollation partexprs",
   pg_rewrite: "ev_action ev_qual",
   pg_seclabels: "objname objnamespace objtype",
@@ -349,7 +347,7 @@ export function refuseMissingFunction({ schema = "pg_catalog", name, pos }: Name
 /** Built-in functions and operators that lack some of their forms, and the argument types of those. */
 const INCOMPLETE: [RegExp, RegExp][] = [
   [/./, /^(?:point|box|circle|line|lseg|path|polygon)$/],
-  [/^(?:[-+&|~]|trunc|min|max|age)$/, /^(?:inet|cidr|macaddr8?|pg_lsn|tid|xid|_aclitem)$/],
+  [/^(?:[-+&|~]|trunc|min|max|age)$/, /^(?:macaddr8?|pg_lsn|tid|xid|_aclitem)$/],
   [/^(?:@@@|\*[<=>]+|ts_headline|pg_(?:get_viewdef|relation_size|terminate_backend))$/, /./],
   [/^(?:(?:var)?bit|interval|numeric|time(?:stamp)?(?:tz)?|varchar|bpchar)$/, /^(?:int4|date)$/],
 ];

@@ -130,6 +130,7 @@ export type Table =
 export type IndexKey = Direction & {
   source: number | StoredSql;
   operatorClass?: string | undefined;
+  classOptions?: string[];
 };
 export type Index = Base<"index"> & {
   method: string;
@@ -227,13 +228,20 @@ export type RangeType = Base<"range"> & {
   subtype: number;
   family: [number, number];
   constructors: string[];
+  /** The OID of the function `subtype_diff`, which is a hint. */
+  difference?: number | undefined;
   /** The collation by which bounds are ordered. */
   collation?: { name: string; locale: Locale } | undefined;
 };
 /** Only one that was read from files has `version` and `requires`; those of the others are built in. */
 export type InstalledExtension =
   & Base<"extension">
-  & Optional<{ version: string; requires: string[] }>;
+  & Optional<{
+    version: string;
+    requires: string[];
+    /** The tables whose rows dumps include, each with its WHERE clause. */
+    dumped: Record<number, string>;
+  }>;
 export type Domain = Base<"domain"> & { value: Column };
 
 /** The keys of `settings` are the OIDs of the databases that they are for, or 0 for any. */

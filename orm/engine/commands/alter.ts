@@ -40,7 +40,7 @@ import { addConstraints, validateForeignKey } from "./constraints.ts";
 import type { CommandContext } from "./context.ts";
 import { alterDomain } from "./domains.ts";
 import { dropObjects } from "./drop.ts";
-import { updateExtension } from "./extensions.ts";
+import { changeMembership, updateExtension } from "./extensions.ts";
 import {
   attachIndex,
   changeForChild,
@@ -382,6 +382,7 @@ export function alter(
     reference.kind === "table" ? object.kind === "composite" : !isOfKind(object, reference.kind)
   ) throw wrongKind(object, reference.kind);
   const [first] = alterations;
+  if (first?.kind === "extensionMember") return changeMembership(backend, object, first);
   if (first?.kind === "updateExtension") {
     return updateExtension(backend, object as InstalledExtension, first.version);
   }

@@ -55,6 +55,8 @@ export interface CommandContext extends PlpgsqlContext {
   hasTemporarySchema: boolean;
   /** The lock that changing an object takes. ALTER lowers it for the forms that need less. */
   definitionLock: TableLockMode;
+  /** The OID of the extension whose script is running. */
+  creatingExtension: number | undefined;
   /** The event whose triggers are running. */
   definitionEvent: DefinitionEvent | undefined;
   /** Collects the drops of a statement that has event triggers. */

@@ -1,5 +1,6 @@
 // CREATE and ALTER EXTENSION.
-import { type InstalledExtension, PG_CATALOG } from "../catalog/objects.ts";
+import { describePart } from "../catalog/dependencies.ts";
+import { type CatalogObject, type InstalledExtension, PG_CATALOG } from "../catalog/objects.ts";
 import { quoteIdentifier } from "../syntax/quote.ts";
 import { parseStatements } from "../syntax/statements.ts";
 import { trigger } from "../types/mod.ts";
@@ -8,8 +9,8 @@ import { insufficientPrivilege } from "../catalog/rights.ts";
 import { Prepared } from "../executor/prepared.ts";
 import { SqlError, unsupported } from "../sql_error.ts";
 import type { Of } from "../syntax/ast.ts";
-import type { Definition } from "../syntax/statement_ast.ts";
-import { placeFor, saveObject, skipping } from "./catalog_changes.ts";
+import type { Alteration, Definition } from "../syntax/statement_ast.ts";
+import { findObject, placeFor, saveObject, skipping } from "./catalog_changes.ts";
 import type { CommandContext } from "./context.ts";
 import { ExtensionFiles } from "./extension_files.ts";
 
@@ -56,7 +57,9 @@ function createMembers(
       "warning",
     ]],
   });
+  const outer = backend.creatingExtension;
   try {
+    backend.creatingExtension = extension.oid;
     for (
       const statement of parseStatements(
         script.replaceAll("@extschema@", () => path[0]!),
@@ -66,6 +69,7 @@ function createMembers(
       backend.complete(new Prepared(backend, statement).runNested([]));
     }
   } finally {
+    backend.creatingExtension = outer;
     leave();
   }
   for (const member of backend.catalog.objects.filter(({ oid }) => !before.find(oid))) {
@@ -176,4 +180,43 @@ export function updateExtension(
     saveObject(backend, { ...extension, version }),
     files.script(current, version),
   );
+}
+
+/** ALTER EXTENSION … ADD and DROP. */
+export function changeMembership(
+  backend: CommandContext,
+  extension: CatalogObject,
+  { isAdded, member }: Of<Alteration, "extensionMember">,
+): void {
+  const { names, catalog } = backend;
+  const object = findObject(backend, member);
+  names.rights.requireOwner(object);
+  const current = catalog.find(object.installed?.by ?? 0);
+  if (isAdded ? current : current !== extension) {
+    const state = isAdded ? "is already" : "is not";
+    const { name } = isAdded ? current! : extension;
+    throw new SqlError(
+      "55000",
+      `${describePart(names, [object.oid])} ${state} a member of extension "${name}"`,
+    );
+  }
+  const parts = catalog.objects.filter((one) => one === object || one.parent === object.oid);
+  for (const part of parts) {
+    saveObject(backend, {
+      ...part,
+      installed: isAdded ? { by: extension.oid, acl: part.acl } : undefined,
+    });
+  }
+}
+
+/** `pg_extension_config_dump()`. */
+export function dumpRowsOf(backend: CommandContext, table: number, condition: string): void {
+  const extension = backend.catalog.find(backend.creatingExtension ?? 0);
+  if (extension?.kind !== "extension") {
+    throw new SqlError(
+      "0A000",
+      "pg_extension_config_dump() can only be called from an SQL script executed by CREATE EXTENSION",
+    );
+  }
+  saveObject(backend, { ...extension, dumped: { ...extension.dumped, [table]: condition } });
 }

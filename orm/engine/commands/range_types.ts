@@ -2,6 +2,7 @@ import { localeOf } from "../catalog/collations.ts";
 import { SqlError, unsupported } from "../sql_error.ts";
 import type { Of } from "../syntax/ast.ts";
 import { truncateName } from "../syntax/lexer.ts";
+import { quoteIdentifier } from "../syntax/quote.ts";
 import type { Definition } from "../syntax/statement_ast.ts";
 import { isCollatable } from "../types/collation.ts";
 import { placeFor, saveObject } from "./catalog_changes.ts";
@@ -21,6 +22,12 @@ export function createRange(backend: CommandContext, node: Of<Definition, "creat
   const collation = node.collation === undefined
     ? undefined
     : { name: node.collation, locale: localeOf(backend, node.collation) };
+  const routine = node.difference &&
+    [node.difference.schema ?? [], node.difference.name].flat().map(quoteIdentifier).join(".");
+  const operand = backend.names.printType(subtype);
+  const difference = routine
+    ? backend.objectNames!.parse("regprocedure", `${routine}(${operand}, ${operand})`)
+    : undefined;
   const derived = name.includes("range")
     ? name.replace("range", "multirange")
     : `${name}_multirange`;
@@ -34,6 +41,7 @@ export function createRange(backend: CommandContext, node: Of<Definition, "creat
       family: [range.oid, multirange.oid],
       constructors: [range.name, multirange.name],
       collation,
+      difference,
     });
   }
 }

@@ -303,6 +303,7 @@ function* dispatch(
       );
       prepared.isFromSql = true;
       prepared.lockTables();
+      transaction.snapshot();
       storePrepared(backend, statement.name, prepared);
       return "PREPARE";
     }

@@ -150,7 +150,13 @@ function indexKeys(backend: ExecutorContext, index: Index, pretty: boolean): str
     return !!name && name !== usual && `COLLATE ${printCollation(backend, name)}`;
   };
   return index.keys.map((key, i) =>
-    clauses(texts[i], collationText(keys[i]!), classText(key.operatorClass), directionText(key))
+    clauses(
+      texts[i],
+      collationText(keys[i]!),
+      classText(key.operatorClass),
+      key.classOptions && `(${key.classOptions.join(", ")})`,
+      directionText(key),
+    )
   );
 }
 

@@ -1,5 +1,7 @@
 /** Functions of IP addresses (PostgreSQL 15, section 9.12). */
+import { SqlError } from "../sql_error.ts";
 import { invalidParameter, raise } from "../types/errors.ts";
+import * as exact from "../types/exact.ts";
 import { formatHost, formatNetwork, hostMask, type Network, networkOf } from "../types/network.ts";
 import { defineExtremes } from "./aggregates.ts";
 import type { Library } from "./library.ts";
@@ -16,7 +18,64 @@ function withPrefix(value: Network, prefix: number): Network {
     : raise(invalidParameter(`invalid mask length: ${prefix}`));
 }
 
+function requireSameFamily(a: Network, b: Network, action: string): void {
+  if (a.width !== b.width) {
+    throw invalidParameter(`cannot ${action} inet values of different sizes`);
+  }
+}
+
+function shifted(value: Network, offset: bigint): Network {
+  const address = value.address + offset;
+  return address >> BigInt(value.width) === 0n
+    ? { ...value, address }
+    : raise(new SqlError("22003", "result is out of range"));
+}
+
+/** The smallest network that contains both. */
+function merged(a: Network, b: Network): Network {
+  if (a.width !== b.width) throw invalidParameter("cannot merge addresses from different families");
+  let prefix = Math.min(a.prefix, b.prefix);
+  while (!covers({ ...a, prefix }, b)) prefix--;
+  return networkOf(a, prefix);
+}
+
+function defineArithmetic(library: Library): void {
+  library.scalar(
+    "inet + int8 as inetpl -> inet",
+    (value, offset) => shifted(value, BigInt(offset)),
+  );
+  library.scalar(
+    "int8 + inet as int8pl_inet -> inet",
+    (offset, value) => shifted(value, BigInt(offset)),
+  );
+  library.scalar(
+    "inet - int8 as inetmi_int8 -> inet",
+    (value, offset) => shifted(value, -BigInt(offset)),
+  );
+  library.scalar("inet - inet as inetmi -> int8", (a: Network, b: Network) => {
+    requireSameFamily(a, b, "subtract");
+    const distance = exact.of(a.address - b.address);
+    return exact.fitsInt64(distance)
+      ? distance
+      : raise(new SqlError("22003", "result is out of range"));
+  });
+  library.scalar(
+    "~ inet as inetnot -> inet",
+    (value: Network) => ({ ...value, address: BigInt.asUintN(value.width, ~value.address) }),
+  );
+  for (const [symbol, name] of [["&", "and"], ["|", "or"]] as const) {
+    library.scalar(`inet ${symbol} inet as inet${name} -> inet`, (a: Network, b: Network) => {
+      requireSameFamily(a, b, name.toUpperCase());
+      const address = name === "and" ? a.address & b.address : a.address | b.address;
+      return { width: a.width, prefix: Math.max(a.prefix, b.prefix), address };
+    });
+  }
+  library.scalar("inet_merge(inet, inet) -> cidr", merged);
+  library.scalar("inet_same_family(inet, inet) -> bool", (a, b) => a.width === b.width);
+}
+
 export function defineNetworkFunctions(library: Library): void {
+  defineArithmetic(library);
   const host = ({ width }: Network, address: bigint): Network => ({
     width,
     prefix: width,

@@ -120,6 +120,7 @@ export class Backend implements SystemContext {
   hasTemporarySchema = false;
   triggerDepth = 0;
   definitionLock: TableLockMode = "access exclusive";
+  creatingExtension: number | undefined;
   definitionEvent: DefinitionEvent | undefined;
   droppedParts: DroppedPart[] | undefined;
   /** The innermost routine that is running. */

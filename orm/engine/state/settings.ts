@@ -74,6 +74,9 @@ const fixed: Normalize = (value, name, current) => {
   return current;
 };
 
+const english: Normalize = (value, ...rest) =>
+  /^(?:C|POSIX|en)\b|^en_/.test(value) ? value : fixed(value, ...rest);
+
 const number = (min: number, max: number): Normalize => (value) =>
   Number(value) >= min && Number(value) <= max && value ? String(Number(value)) : undefined;
 /** A size, in pages of 8 kB without a unit. */
@@ -119,13 +122,10 @@ const DEFINITIONS = new Map(Object.entries<[string, Normalize?]>({
 
   lc_collate: ["C"],
   lc_ctype: ["C.UTF-8"],
-  lc_messages: [
-    "C",
-    (value, ...rest) => /^(?:C|POSIX|en)\b|^en_/.test(value) ? value : fixed(value, ...rest),
-  ],
+  lc_messages: ["C", english],
   lc_monetary: ["C", fixed],
-  lc_numeric: ["C", fixed],
-  lc_time: ["C", fixed],
+  lc_numeric: ["C", english],
+  lc_time: ["C", english],
   lock_timeout: ["0", duration],
   max_identifier_length: ["63"],
   max_prepared_transactions: ["100"],

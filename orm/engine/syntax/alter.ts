@@ -249,6 +249,14 @@ function alteration(p: Parser, kind: ObjectKind): Alteration {
   if (kind === "extension" && p.accept("update")) {
     return { kind: "updateExtension", version: p.optional("to", optionValue) };
   }
+  const verb = kind === "extension" && p.choose("add", "drop");
+  if (verb) {
+    return {
+      kind: "extensionMember",
+      isAdded: verb === "add",
+      member: objectReference(p, objectKind(p, "ALTER EXTENSION of")),
+    };
+  }
   if (kind === "policy") return { kind, ...policyClauses(p) };
   if (["function", "procedure", "routine"].includes(kind)) {
     return { kind: "routine", ...routineClauses(p) };

@@ -1,5 +1,4 @@
 // INSERT, UPDATE, DELETE and MERGE.
-import { unsupported } from "../sql_error.ts";
 import type {
   Assignment,
   ColumnTarget,
@@ -52,7 +51,8 @@ function insertion(p: Parser, source: (p: Parser) => Query = query): Insertion {
 
 function conflictKey(p: Parser): Expression {
   const key = expression(p);
-  if (p.atIdentifier()) throw unsupported("an operator class in ON CONFLICT", p.pos);
+  // Operator classes are hints, and so do not tell indexes apart.
+  if (p.atIdentifier()) qualifiedName(p);
   return key;
 }
 

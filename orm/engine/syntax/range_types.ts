@@ -7,12 +7,14 @@ import { typeName } from "./type_names.ts";
 export function rangeType(p: Parser, name: Name): Definition {
   let subtype: TypeName | undefined, multirange: Name | undefined;
   let collation: string | undefined;
+  let difference: Name | undefined;
   p.tuple(() => {
-    p.refuse("subtype_opclass", "subtype_diff", "canonical");
+    p.refuse("subtype_opclass", "canonical");
     if (p.accept("subtype =")) subtype = typeName(p);
     else if (p.accept("collation =")) collation = qualifiedName(p).name;
+    else if (p.accept("subtype_diff =")) difference = qualifiedName(p);
     else multirange = p.required("multirange_type_name =", qualifiedName);
   });
   if (!subtype) throw syntaxError('type attribute "subtype" is required');
-  return { kind: "createRange", name, subtype, multirange, collation };
+  return { kind: "createRange", name, subtype, multirange, collation, difference };
 }

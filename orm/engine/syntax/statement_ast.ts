@@ -174,6 +174,7 @@ export type Alteration =
   | { kind: "statisticsTarget"; target: number }
   | { kind: "publish"; verb: "add" | "set" | "drop"; members: Published[] }
   | { kind: "firing"; enabled: Firing }
+  | { kind: "extensionMember"; isAdded: boolean; member: ObjectReference }
   | { kind: "updateExtension"; version: string | undefined }
   | { kind: "addConstraint"; constraint: ConstraintDefinition }
   | {
@@ -239,6 +240,7 @@ export interface TriggerTraits extends Deferral {
 export interface IndexKeyDefinition extends Direction {
   expr: Sourced<Expression>;
   operatorClass?: string | undefined;
+  classOptions?: string[];
 }
 export interface NewRelation {
   name: Name;
@@ -339,6 +341,7 @@ export type Definition =
   }
   | {
     kind: "createRange";
+    difference: Name | undefined;
     collation: string | undefined;
     name: Name;
     subtype: TypeName;

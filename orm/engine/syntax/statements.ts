@@ -244,8 +244,10 @@ function maintain(p: Parser, tag: "ANALYZE" | "VACUUM"): Statement {
     if (p.accept(word)) options.set(word, "true");
   }
   for (const name of options.keys()) {
-    if (name === "verbose") throw unsupported(`${tag} VERBOSE`);
-    if (name !== "skip_locked" && !(tag === "VACUUM" && VACUUM_OPTIONS.has(name))) {
+    if (
+      name !== "skip_locked" && name !== "verbose" &&
+      !(tag === "VACUUM" && VACUUM_OPTIONS.has(name))
+    ) {
       throw syntaxError(`unrecognized ${tag} option "${name}"`, pos + 1);
     }
   }
@@ -296,7 +298,7 @@ function refresh(p: Parser): Statement {
 }
 
 function cluster(p: Parser): Statement {
-  p.refuse("verbose");
+  p.accept("verbose");
   // The form from before PostgreSQL 8.3 names the index first.
   const index = p.at("on", 1) ? identifier(p) : undefined;
   if (index) p.expect("on");
@@ -312,14 +314,16 @@ function cluster(p: Parser): Statement {
 }
 
 function reindex(p: Parser): Statement {
-  if (p.at("(") || p.at("system")) throw unsupported("this form of REINDEX", p.pos);
+  const options = optionList(p);
+  if (options.has("tablespace") || p.at("system")) throw unsupported("this form of REINDEX", p.pos);
   const kind = p.choose("index", "table", "schema", "database") ?? p.fail();
   return {
     kind: "definition",
     tag: "REINDEX",
     definition: {
       kind: "reindex",
-      concurrently: p.accept("concurrently"),
+      concurrently: p.accept("concurrently") ||
+        /^(?:true|on|1)$/i.test(options.get("concurrently") ?? ""),
       object: objectReference(p, kind),
     },
   };

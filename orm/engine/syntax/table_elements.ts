@@ -1,13 +1,15 @@
 // Columns, constraints and sequence options, as CREATE and ALTER share them.
-import { SqlError, unsupported } from "../sql_error.ts";
+import { SqlError } from "../sql_error.ts";
 import type { Expression, Sourced } from "./ast.ts";
 import { direction } from "./calls.ts";
 import {
   distinctOptions,
   dottedNames,
   identifier,
+  label,
   operatorReference,
   optionalColumns,
+  optionValue,
   type Parser,
   qualifiedName,
   signedNumber,
@@ -137,8 +139,9 @@ export function nullsNotDistinct(p: Parser): boolean {
 export function indexElement(p: Parser): IndexKeyDefinition {
   const expr = sourcedExpression(p);
   const operatorClass = p.atIdentifier() && !p.at("nulls") ? qualifiedName(p).name : undefined;
-  if (p.at("(")) throw unsupported("an option of an operator class", p.pos);
-  return { expr, operatorClass, ...direction(p) };
+  const classOptions = operatorClass && p.at("(") &&
+    p.tuple(() => `${label(p)}='${p.required("=", optionValue)}'`);
+  return { expr, operatorClass, ...classOptions && { classOptions }, ...direction(p) };
 }
 
 function indexParameters(p: Parser): { include: string[]; options: Options | undefined } {

@@ -2,6 +2,7 @@
 import type { CatalogContext } from "../catalog/context.ts";
 import { type CatalogObject, type Index, isTable } from "../catalog/objects.ts";
 import { rowsOf } from "../commands/catalog_changes.ts";
+import { updatableColumns } from "../commands/views.ts";
 import { indexAccess } from "../executor/indexes.ts";
 import { type Library, STABLE, VOLATILE } from "../functions/library.ts";
 import { SqlError, unsupported } from "../sql_error.ts";
@@ -122,6 +123,24 @@ export function addInspectionFunctions(library: Library): void {
   });
   define("pg_relation_is_updatable(regclass, bool) -> int4", updatableEvents);
   define("pg_index_column_has_property(regclass, int4, text) -> bool", indexColumnProperty);
+  define(
+    "pg_column_is_updatable(regclass, int2, bool) -> bool",
+    (backend, oid, column, withTriggers) => {
+      const table = backend.catalog.find(oid);
+      const needed = EVENT_BITS.update! | EVENT_BITS.delete!;
+      if (
+        column <= 0 || (updatableEvents(backend, oid, withTriggers) & needed) !== needed
+      ) return false;
+      return table?.kind !== "view" || !isUpdatable(backend, table) ||
+        Boolean(updatableColumns(backend, table)[column - 1]);
+    },
+  );
+  define("pg_relation_filenode(regclass) -> oid", ({ catalog }, oid) => {
+    const relation = catalog.find(oid);
+    return relation && relation.kind !== "view" && !(isTable(relation) && relation.partitionKey)
+      ? oid
+      : null;
+  });
   define("pg_trigger_depth() -> int4", ({ triggerDepth }) => triggerDepth);
   define("pg_client_encoding() -> name", (backend) => backend.setting("client_encoding"));
   define("getdatabaseencoding() -> name", (backend) => backend.setting("server_encoding"));

@@ -227,9 +227,15 @@ export const CATALOGS: Record<string, SystemTable> = {
           { range, multirange, subtype },
         ) => [range.oid, multirange.oid, subtype.oid]),
         ...backend.catalog.ranges.map((
-          { family, subtype, collation },
-        ) => [...family, subtype, collation && rows.collations(backend)[collation.name]]),
-      ].map(([typid, multitypid, subtype, collation]) => ({
+          { family, subtype, collation, difference },
+        ) => [
+          ...family,
+          subtype,
+          collation && rows.collations(backend)[collation.name],
+          difference,
+        ]),
+      ].map(([typid, multitypid, subtype, collation, subdiff]) => ({
+        subdiff,
         collation,
         typid,
         multitypid,
@@ -292,6 +298,8 @@ export const CATALOGS: Record<string, SystemTable> = {
         ...rows.named(backend, one),
         version: installedVersion(one as InstalledExtension),
         relocatable: one.name !== "plpgsql",
+        ..."dumped" in one && one.dumped &&
+          { config: Object.keys(one.dumped).map(Number), condition: Object.values(one.dumped) },
       })),
   },
   pg_am: {

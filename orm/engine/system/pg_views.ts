@@ -152,10 +152,12 @@ export const SYSTEM_VIEWS: Record<string, SystemTable> = {
       })),
   },
   pg_matviews: {
-    columns: "schemaname,matviewname,matviewowner,tablespace:name ispopulated:bool definition",
+    columns:
+      "schemaname,matviewname,matviewowner,tablespace:name hasindexes,ispopulated:bool definition",
     rows: (backend) =>
       backend.catalog.ofKind("materialized view").map((view) => ({
         ...located(backend, view, "matview"),
+        hasindexes: backend.catalog.children(view.oid, "index").length > 0,
         ispopulated: !view.unpopulated,
         definition: viewDefinition(backend, view),
       })),

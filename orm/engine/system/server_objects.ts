@@ -1,6 +1,7 @@
 // Catalogs and functions about the server, its connections and its foreign tables.
 import { BOOTSTRAP_ROLE } from "../catalog/acl.ts";
 import type { CatalogContext } from "../catalog/context.ts";
+import { dumpRowsOf } from "../commands/extensions.ts";
 import { optionTexts } from "../deparser/text.ts";
 import { type Library, VOLATILE } from "../functions/library.ts";
 import { UNIX_EPOCH } from "../types/calendar.ts";
@@ -98,6 +99,13 @@ export function addServerFunctions(library: Library): void {
   );
   stable("pg_last_wal_receive_lsn|pg_last_wal_replay_lsn() -> pg_lsn", () => null);
   stable("pg_last_xact_replay_timestamp() -> timestamptz", () => null);
+  definer(library, VOLATILE)(
+    "pg_extension_config_dump(regclass, text) -> void",
+    (backend, table, condition) => {
+      dumpRowsOf(backend, table, condition);
+      return "";
+    },
+  );
   stable("pg_jit_available() -> bool", () => false);
   stable("pg_notification_queue_usage() -> float8", () => 0);
   library.set(

@@ -151,7 +151,7 @@ export function addSessionFunctions(library: Library): void {
     (backend) => `PostgreSQL ${backend.setting("server_version")} (groundwork SQL engine)`,
   );
   stable("current_database() -> name", ({ database }) => database.config.database);
-  stable("current_user() -> name", ({ names }) => names.rights.role.name);
+  stable("current_user|getpgusername() -> name", ({ names }) => names.rights.role.name);
   stable(
     "session_user() -> name",
     ({ names, settings }) => names.shared.roleName(settings.sessionRole),

@@ -1,20 +1,27 @@
-// The extension `tablefunc` (PostgreSQL 15, appendix F.43), whose functions run queries.
+// Functions that run a query: `ts_stat`, and those of the extension `tablefunc` (PostgreSQL 15, appendix F.43).
 import { parseValue } from "../analyzer/coercion.ts";
 import { prepare } from "../executor/prepared.ts";
+import type { Result } from "../executor/result.ts";
 import { Library, STABLE, VOLATILE } from "../functions/library.ts";
+import { baseType } from "../plan/expr.ts";
 import { SqlError } from "../sql_error.ts";
 import { parseStatements } from "../syntax/statements.ts";
 import { invalidParameter } from "../types/errors.ts";
-import { type Field, SqlRow } from "../types/mod.ts";
+import { type Field, SqlRow, tsvector, type Value } from "../types/mod.ts";
+import type { TsVector } from "../types/tsvector.ts";
 import type { SystemContext } from "./context.ts";
 
 type Texts = (string | null)[];
 
-/** The rows of a query as text, in which form the extension compares and passes on values. */
-function queryTexts(backend: SystemContext, sql: string): Texts[] {
-  const { fields = [], rows } = backend.complete(
+export function runQuery(backend: SystemContext, sql: string): Result {
+  return backend.complete(
     prepare(backend, parseStatements(sql, backend.version), sql).runNested([]),
   );
+}
+
+/** The rows of a query as text, in which form the extension compares and passes on values. */
+function queryTexts(backend: SystemContext, sql: string): Texts[] {
+  const { fields = [], rows } = runQuery(backend, sql);
   return rows.map((row) =>
     row.map((value, i) => value === null ? null : fields[i]!.type.format(value, backend))
   );
@@ -119,8 +126,35 @@ function* normalNumbers(count: number, mean: number, deviation: number): Iterabl
   }
 }
 
-export function addTableFunctions({ registry }: Library): void {
-  const library = new Library(registry, "tablefunc");
+/** For each lexeme of a query's vectors, the number of vectors and of occurrences. */
+function lexemeCounts(backend: SystemContext, sql: string, weights = ""): Value[][] {
+  const { fields = [], rows } = runQuery(backend, sql);
+  if (fields.length !== 1 || baseType(fields[0]!.type) !== tsvector) {
+    throw invalidParameter("ts_stat query must return one tsvector column");
+  }
+  const counts = new Map<string, [documents: number, entries: number]>();
+  for (
+    const [lexeme, positions] of rows.flatMap(([vector]) => [...vector as TsVector | null ?? []])
+  ) {
+    const found = weights
+      ? positions.filter(({ weight }) => weights.toUpperCase().includes("DCBA"[weight]!)).length
+      : Math.max(1, positions.length);
+    const [documents, entries] = counts.get(lexeme) ?? [0, 0];
+    if (found > 0) counts.set(lexeme, [documents + 1, entries + found]);
+  }
+  return Array.from(counts, ([lexeme, numbers]) => [lexeme, ...numbers]);
+}
+
+export function addTableFunctions(builtin: Library): void {
+  builtin.set(
+    "ts_stat(text [, text]) -> (word text, ndoc int4, nentry int4)",
+    ({ context, result }) => (sql, weights) =>
+      lexemeCounts(context as SystemContext, sql, weights).map((row) =>
+        new SqlRow(result.fields!, row)
+      ),
+    VOLATILE,
+  );
+  const library = new Library(builtin.registry, "tablefunc");
   const define = <A extends unknown[]>(
     call: string,
     run: (backend: SystemContext, width: number, ...args: A) => Texts[],

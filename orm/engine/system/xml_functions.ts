@@ -1,11 +1,10 @@
 // Tables and queries as XML (PostgreSQL 15, section 9.15.4), without their schemas.
-import { prepare } from "../executor/prepared.ts";
 import { type Library, VOLATILE } from "../functions/library.ts";
 import { contentText } from "../functions/xml/constructors.ts";
-import { parseStatements } from "../syntax/statements.ts";
 import { xmlName } from "../syntax/xml.ts";
 import { definer } from "./catalog_functions.ts";
 import type { SystemContext } from "./context.ts";
+import { runQuery } from "./table_functions.ts";
 
 /** `table` names the document's element, or in a forest that of each row. */
 function queryToXml(
@@ -16,9 +15,7 @@ function queryToXml(
   isForest: boolean,
   namespace: string,
 ): string {
-  const { fields = [], rows } = backend.complete(
-    prepare(backend, parseStatements(sql, backend.version), sql).runNested([]),
-  );
+  const { fields = [], rows } = runQuery(backend, sql);
   const attributes = ` xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"${
     namespace && ` xmlns="${namespace}"`
   }`;

@@ -1,0 +1,76 @@
+import { assertEquals } from "@std/assert";
+import { assertFails, valuesOf } from "../_test_helpers.ts";
+import { Engine } from "../mod.ts";
+
+const FILES = {
+  "greet.control": `# A comment.
+    comment = 'It''s polite'
+    default_version = '2.0'
+    requires = 'plpgsql, citext'
+    schema = manners`,
+  "greet--1.0.sql": `\\echo Use CREATE EXTENSION. \\quit
+    CREATE TABLE words (word citext);
+    INSERT INTO words VALUES ('Hello');
+    SELECT pg_extension_config_dump('words', 'WHERE word <> ''Hello''')`,
+  "greet--1.0--2.0.sql":
+    "CREATE FUNCTION greet() RETURNS text LANGUAGE sql AS 'SELECT word::text FROM @extschema@.words'",
+};
+
+Deno.test("CREATE EXTENSION reads an extension from a readable folder, and it outlasts its files", async () => {
+  const root = await Deno.makeTempDir();
+  try {
+    const folder = `${root}/extensions`;
+    await Deno.mkdir(folder);
+    for (const [name, text] of Object.entries(FILES)) {
+      await Deno.writeTextFile(`${folder}/${name}`, text);
+    }
+    {
+      await using db = await Engine.open(`${root}/data`, { readableFolders: [folder] });
+      await assertFails(db.query("create extension greet"), "42704");
+      await assertFails(db.query("create extension greet version '3.0' cascade"), "22023");
+      await assertFails(db.query("create role app; set role app; create extension greet"), "42501");
+      await db.query("create extension greet version '1.0' cascade");
+      await assertFails(db.query("select manners.greet()"), "42883");
+      await db.query("alter extension greet update");
+      assertEquals(
+        await valuesOf(
+          db,
+          "select installed_version, comment from pg_available_extensions where name = 'greet'",
+        ),
+        ["2.0", "It's polite"],
+      );
+    }
+    await using db = await Engine.open(`${root}/data`);
+    assertEquals(
+      await valuesOf(
+        db,
+        "select manners.greet(), extversion, extcondition from pg_extension where extname = 'greet'",
+      ),
+      ["Hello", "2.0", ["WHERE word <> 'Hello'"]],
+    );
+    await assertFails(db.query("drop table manners.words"), "2BP01");
+    await assertFails(db.query("drop extension citext"), "2BP01");
+    await db.query("drop extension greet");
+    await assertFails(db.query("table manners.words"), "42P01");
+    await assertFails(db.query("create extension greet"), "0A000");
+  } finally {
+    await Deno.remove(root, { recursive: true });
+  }
+});
+
+Deno.test("file_fdw reads the columns of a CSV file by position", async () => {
+  const folder = await Deno.makeTempDir();
+  try {
+    await Deno.writeTextFile(`${folder}/people.csv`, "name,id\n1,Ada\n");
+    await using db = await Engine.open(undefined, { readableFolders: [folder] });
+    const table = (name: string, file: string) =>
+      `create foreign table ${name} (id int, name text) server csv options (filename '${file}', format 'csv', header 'true')`;
+    await db.query("create extension file_fdw; create server csv foreign data wrapper file_fdw");
+    await db.query(table("people", `${folder}/people.csv`));
+    assertEquals(await valuesOf(db, "table people"), [1, "Ada"]);
+    await db.query(table("outside", `${folder}/../people.csv`));
+    await assertFails(db.query("table outside"), "42501");
+  } finally {
+    await Deno.remove(folder, { recursive: true });
+  }
+});

@@ -1,0 +1,70 @@
+import { assertEquals } from "@std/assert";
+import { Buffer } from "node:buffer";
+import { frame, STARTUP } from "../_test_helpers.ts";
+import { Engine } from "../mod.ts";
+
+const query = (sql: string) => frame("Q", `${sql}\0`);
+const parse = (sql: string) => frame("P", `\0${sql}\0\0\0`);
+/** Binds the unnamed statement, without parameters, for rows in the format with this code. */
+const bind = (portal: string, format = "\0") =>
+  frame("B", `${portal}\0\0\0\0\0\0\0\x01\0${format}`);
+const execute = (portal: string, rows: number) =>
+  frame("E", `${portal}\0\0\0\0${String.fromCharCode(rows)}`);
+const SYNC = frame("S");
+
+/** The rows, data of COPY, command tags and error codes with which the engine answers. */
+async function answers(...messages: Buffer[]): Promise<string[]> {
+  await using engine = await Engine.open();
+  const socket = engine.socket();
+  socket.write(Buffer.concat([STARTUP, ...messages, frame("X")]));
+  const bytes = Buffer.concat(await Array.fromAsync(socket));
+  const found = [];
+  for (let at = 0, end; at < bytes.length; at = end) {
+    end = at + 1 + bytes.readInt32BE(at + 1);
+    const [type, body] = [String.fromCharCode(bytes[at]!), bytes.toString("latin1", at + 5, end)];
+    if (type === "D") found.push(body.slice(6));
+    if (type === "d") found.push(`${body.length} bytes`);
+    if (type === "C") found.push(body.slice(0, -1));
+    if (type === "E") found.push(/\0C(\w+)/.exec(body)![1]!);
+  }
+  return found;
+}
+
+Deno.test("a binary COPY has its header in the first message", async () => {
+  assertEquals(await answers(query("copy (select 1) to stdout (format binary)")), [
+    "29 bytes",
+    "2 bytes",
+    "COPY 1",
+  ]);
+  assertEquals(await answers(query("copy (select 1 limit 0) to stdout (format binary)")), [
+    "21 bytes",
+    "COPY 0",
+  ]);
+});
+
+Deno.test("a portal is a cursor, and fails with its transaction", async () => {
+  assertEquals(
+    await answers(
+      query("begin"),
+      ...[parse("select generate_series(1, 9)"), bind("p"), execute("p", 1), SYNC],
+      query("move 5 p; fetch p; select name from pg_cursors"),
+      ...[execute("p", 1), SYNC],
+      query("declare p cursor for select 1"),
+      ...[execute("p", 1), SYNC],
+    ),
+    ["BEGIN", "1", "MOVE 5", "7", "FETCH 1", "p", "SELECT 1", "8", "42P03", "25P02"],
+  );
+});
+
+Deno.test("text within a binary value is in the client's encoding", async () => {
+  assertEquals(
+    await answers(
+      query("set client_encoding = latin9"),
+      parse("select chr(8364)"),
+      bind("", "\x01"),
+      execute("", 0),
+      SYNC,
+    ),
+    ["SET", "\xa4", "SELECT 1"],
+  );
+});
