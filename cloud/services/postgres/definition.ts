@@ -49,6 +49,8 @@ export interface PostgresSettings {
   timeZone?: string;
   /** Settings of the server, like `postgres -c name=value`. */
   settings?: Readonly<Record<string, string | number | boolean>>;
+  /** The folders whose files `COPY`, foreign tables and `CREATE EXTENSION` may read; none by default. */
+  readableFolders?: readonly string[];
   /** Files or folders that run at the first start, as those in the official image's `/docker-entrypoint-initdb.d` do. */
   initScripts?: string | URL | readonly (string | URL)[];
   /** Environment variables for `initScripts`. */
@@ -99,6 +101,16 @@ export const POSTGRES = {
     settings: {
       rule: VALUES,
       flag: { name: "setting", value: "name=value", collects: "map", help: "Like postgres -c." },
+    },
+    readableFolders: {
+      rule: "strings",
+      isPath: true,
+      flag: {
+        name: "readable-folder",
+        value: "path",
+        collects: "list",
+        help: "Let SQL read data and extensions from this folder.",
+      },
     },
     initScripts: {
       rule: "strings",

@@ -226,6 +226,7 @@ function convertType(
   typmod: number,
 ): Expr | undefined {
   if (expr.type.oid === type.oid || (type === t.anyarray && expr.type.element)) return expr;
+  if (expr.type === t.unknown && expr.kind === "param") return typeParameter(scope, expr, type);
   if (type.base) {
     const inner = tryCoerce(
       scope,
@@ -239,7 +240,6 @@ function convertType(
         run: scope.backend.domainCheck(type),
       });
   }
-  if (expr.type === t.unknown && expr.kind === "param") return typeParameter(scope, expr, type);
   if (expr.type === t.unknown && expr.kind === "const") {
     return {
       ...expr,

@@ -256,7 +256,7 @@ export const MISSING_NAMES = {
     hba_file
     ident_file
     krb_server_keyfile
-    lo_compat_privileges local_preload_libraries
+    listen_addresses lo_compat_privileges local_preload_libraries log_filename log_line_prefix
     recovery_end_command recovery_init_sync_method
     recovery_min_apply_delay recovery_prefetch recovery_target recovery_target_action
     recovery_target_inclusive recovery_target_lsn recovery_target_name recovery_target_time

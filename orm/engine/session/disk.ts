@@ -47,6 +47,20 @@ export const FORMATS = {
   laterSql: 5,
   latest: 5,
 } as const;
+
+/** Whether the versions that know only format 4 would ignore or misread an object. */
+function needsLaterFormat(object: CatalogObject): boolean {
+  switch (object.kind) {
+    case "table":
+      return Boolean(object.detaching || object.foreign?.declared);
+    case "range":
+      return object.collation !== undefined;
+    case "extension":
+      return object.version !== undefined || /^(?:file_fdw|fuzzystrmatch|isn|tablefunc)$/.test(object.name);
+    default:
+      return /^(?:foreign-data wrapper|server|operator \w+|system privileges)$/.test(object.kind);
+  }
+}
 const PART_BYTES = 256 * 1024;
 const decoder = new TextDecoder();
 
@@ -217,6 +231,7 @@ export class Disk {
       if (backend.version > BASE_VERSION) this.folder.require(FORMATS.laterSql);
       return changes().map(({ item, removed }) => {
         const object = item as CatalogObject;
+        if (needsLaterFormat(object)) this.folder.require(FORMATS.laterSql);
         if (isTable(object) && object.missing) this.folder.require(FORMATS.shortRows);
         return operation(this.#key(OBJECT, object.oid), removed ? undefined : object);
       });

@@ -36,8 +36,7 @@ const TABLES = {
     checkpoint_warning=30/s:0.. db_user_namespace=off fsync=on full_page_writes=on
     hot_standby_feedback=off krb_caseins_users=off log_autovacuum_min_duration=600000/ms:-1..
     log_checkpoints=on log_destination=stderr log_directory=log log_file_mode=384:0..511
-    log_hostname=off log_filename=postgresql-%Y-%m-%d_%H%M%S.log log_line_prefix=
-    log_recovery_conflict_waits=off log_rotation_age=1440/min:0..35791394
+    log_hostname=off log_recovery_conflict_waits=off log_rotation_age=1440/min:0..35791394
     log_rotation_size=10240/kB:0..2097151 log_startup_progress_interval=10000/ms:0..
     log_timezone=UTC log_truncate_on_rotation=off max_pred_locks_per_page=2:0..
     max_pred_locks_per_relation=-2:-2147483648.. max_slot_wal_keep_size=-1/MB:-1..
@@ -56,8 +55,7 @@ const TABLES = {
     archive_mode=off:always,on,off autovacuum_freeze_max_age=200000000:100000..2000000000
     autovacuum_max_workers=3:1..262143
     autovacuum_multixact_freeze_max_age=400000000:10000..2000000000 bonjour=off bonjour_name=
-    cluster_name= listen_addresses=localhost
-    data_sync_retry=off dynamic_shared_memory_type=posix:posix,sysv,mmap
+    cluster_name= data_sync_retry=off dynamic_shared_memory_type=posix:posix,sysv,mmap
     event_source=PostgreSQL external_pid_file= hot_standby=on huge_page_size=0/kB:0..
     huge_pages=try:off,on,try ignore_invalid_pages=off jit_provider=llvmjit logging_collector=off
     max_connections=100:1..262143 max_files_per_process=1000:64.. max_locks_per_transaction=64:10..

@@ -101,6 +101,8 @@ export class Connection {
       } catch (error) {
         this.#fail(toSqlError(error));
         skipping = !endsCycle;
+        // The client can then stop sending the rest of its pipeline.
+        if (skipping) channel.flush();
       }
       if (endsCycle) this.#ready();
       // Waiting for the next message lets others run too.
