@@ -56,7 +56,8 @@ function needsLaterFormat(object: CatalogObject): boolean {
     case "range":
       return object.collation !== undefined;
     case "extension":
-      return object.version !== undefined || /^(?:file_fdw|fuzzystrmatch|isn|tablefunc)$/.test(object.name);
+      return object.version !== undefined ||
+        /^(?:file_fdw|fuzzystrmatch|isn|tablefunc)$/.test(object.name);
     default:
       return /^(?:foreign-data wrapper|server|operator \w+|system privileges)$/.test(object.kind);
   }

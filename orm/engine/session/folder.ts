@@ -17,7 +17,8 @@
 // Format 4 may also have the keys of indexes. A folder gets it when it first stores one.
 //
 // Format 5 may also have definitions with the features of PostgreSQL 16 to 18. A folder gets it when it first
-// stores a definition under one of those versions, and opens under any version all the same.
+// stores a definition under one of those versions, and opens under any version all the same. It also gets it with
+// the objects that `needsLaterFormat()` of disk.ts lists.
 import { Buffer } from "node:buffer";
 import { resolve } from "node:path";
 import { fileURLToPath } from "node:url";

@@ -39,3 +39,6 @@ end $$;
 do $$ begin
   if true then raise notice '%', place(); end if;
 end $$;
+create domain positive as int check (value > 0);
+prepare typed as select $1::positive;
+select parameter_types from pg_prepared_statements where name = 'typed';
