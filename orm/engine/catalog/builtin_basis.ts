@@ -2,7 +2,14 @@ import type { Names } from "./names.ts";
 import type { CatalogObject } from "./objects.ts";
 
 /** The kinds of objects on which any statement may depend, whether it names them or not. */
-const AMBIENT_KINDS = ["schema", "extension", "range", "role", "database"] as const;
+const AMBIENT_KINDS = [
+  "schema",
+  "extension",
+  "range",
+  "role",
+  "database",
+  "system privileges",
+] as const;
 
 function isAmbient({ kind }: CatalogObject): boolean {
   return AMBIENT_KINDS.some((one) => one === kind) && kind !== "range";
@@ -13,7 +20,7 @@ function sameItems(a: readonly unknown[], b: readonly unknown[]): boolean {
 }
 
 /**
- * What the plan of a statement about built-in objects has taken from the catalog. Drivers send such statements
+ * The part of the catalog that a plan about built-in objects depends on. Drivers send such statements
  * between their definitions, few of which affect them.
  */
 export class BuiltinBasis {

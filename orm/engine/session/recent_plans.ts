@@ -6,6 +6,7 @@ const MAX_LENGTH = 10_000;
 /** The plans of a session's latest statements that have no name, by their text. */
 export class RecentPlans {
   readonly #plans = new Map<string, Prepared>();
+  #settings: unknown;
 
   /** Only a plan that is still valid. */
   find(text: string): Prepared | undefined {
@@ -13,8 +14,13 @@ export class RecentPlans {
     return prepared?.isCurrent ? prepared : undefined;
   }
 
-  /** The statement, whether its plan is still valid or not. It then counts as the latest. */
-  reuse(text: string): Prepared | undefined {
+  /**
+   * The statement, whether its plan is still valid or not. It then counts as the latest. All are dropped once
+   * `settings` is another object, since any setting may affect the constants of a plan.
+   */
+  reuse(text: string, settings: unknown): Prepared | undefined {
+    if (settings !== this.#settings && this.#plans.size > 0) this.#plans.clear();
+    this.#settings = settings;
     const prepared = this.#plans.get(text);
     if (!prepared) return undefined;
     this.#plans.delete(text);

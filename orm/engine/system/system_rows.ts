@@ -27,7 +27,7 @@ function toValue(value: t.Value | undefined, type: t.Type, isCatalog: boolean): 
 
 /** The rows of built-in objects, with an index for each column that has been searched. */
 interface BuiltinRows {
-  /** The extensions and range types that they were computed for. */
+  /** The extensions, range types and privileges that they were computed for. */
   provided: CatalogObject[];
   database: string;
   rows: Row[];
@@ -86,7 +86,11 @@ class SystemRelation implements ComputedRelation {
 
   #builtins(): BuiltinRows {
     const { backend, backend: { catalog }, table } = this;
-    const provided = [...catalog.ofKind("extension"), ...catalog.ofKind("range")];
+    const provided = [
+      ...catalog.ofKind("extension"),
+      ...catalog.ofKind("range"),
+      ...catalog.ofKind("system privileges"),
+    ];
     // The rows of a view name the database.
     const database = table.kind === "view" ? backend.database.config.database : "";
     const known = builtinRows.get(table);

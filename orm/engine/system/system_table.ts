@@ -39,7 +39,7 @@ export interface SystemTable {
   rows?(backend: SystemContext): SystemRow[];
   /** The rows of an object that is not built in. They are cached until definitions or its own size change. */
   rowsOf?(backend: SystemContext, object: CatalogObject): SystemRow[];
-  /** The rows that come before those. They are cached for as long as extensions and range types stay the same. */
+  /** The rows that come before those. They are cached until extensions, range types or their privileges change. */
   builtinRows?(backend: SystemContext): SystemRow[];
   /** The indexes of a relation with `rowsOf()`, by the full name of their column. */
   keys?: Record<string, Finder>;

@@ -34,3 +34,7 @@ select count(*) from pg_attribute where attrelid = to_regclass('unrelated') and 
 alter table unrelated add b int;
 select count(*) from pg_attribute where attrelid = to_regclass('unrelated') and attnum > 0;
 reset search_path;
+select '\x61'::bytea::text, (1 / 3::float8)::text;
+set bytea_output = escape;
+set extra_float_digits = 0;
+select '\x61'::bytea::text, (1 / 3::float8)::text;
