@@ -18,7 +18,7 @@ export interface DateFormat {
 }
 
 /** The numbers that were read, by their letters, and the zone. */
-type Parts = { [letter in "y" | "M" | "d" | "D" | "H" | "h" | "a" | "m" | "s" | "S"]?: number } & {
+type Parts = { [letter in "y" | "Y" | "w" | "e" | "Q" | "M" | "d" | "D" | "H" | "h" | "a" | "m" | "s" | "S"]?: number } & {
   zone?: TimeZone;
 };
 
@@ -51,6 +51,9 @@ const NAMED: Readonly<Record<string, string>> = {
   year: "yyyy",
   year_month: "yyyy-MM",
   year_month_day: "yyyy-MM-dd",
+  week_date: "YYYY-'W'ww-e",
+  weekyear_week: "YYYY-'W'ww",
+  weekyear_week_day: "YYYY-'W'ww-e",
   ordinal_date: "yyyy-DDD",
   hour: "HH",
   hour_minute: "HH:mm",
@@ -66,11 +69,20 @@ const NAMED: Readonly<Record<string, string>> = {
   basic_time: "HHmmss.SSSXX",
   basic_time_no_millis: "HHmmssXX",
 };
+/** The Thursday of a date's week, which decides the year and the number of that week in ISO 8601. */
+function thursdayOf(local: Date): Date {
+  return new Date(+local + (3 - (local.getUTCDay() + 6) % 7) * 86_400_000);
+}
+
 const NUMBERS: Readonly<Record<string, (local: Date) => number>> = {
   y: (local) => local.getUTCFullYear(),
   M: (local) => local.getUTCMonth() + 1,
   d: (local) => local.getUTCDate(),
   D: (local) => Math.floor((+local - dayStart(local.getUTCFullYear(), 1, 0)) / 86_400_000),
+  Y: (local) => thursdayOf(local).getUTCFullYear(),
+  w: (local) => Math.ceil(NUMBERS.D!(thursdayOf(local)) / 7),
+  e: (local) => local.getUTCDay() || 7,
+  Q: (local) => Math.floor(local.getUTCMonth() / 3) + 1,
   H: (local) => local.getUTCHours(),
   h: (local) => local.getUTCHours() % 12 || 12,
   m: (local) => local.getUTCMinutes(),
@@ -92,8 +104,8 @@ function digitsEnd(text: string, at: number, most: number): number {
 }
 
 function numberElement(letter: string, width: number, isLenient: boolean): Element {
-  const isShortYear = letter === "y" && width === 2, valueOf = NUMBERS[letter]!;
-  const most = width > 1 ? width : letter === "y" ? 4 : letter === "D" ? 3 : 2;
+  const isShortYear = /[yY]/.test(letter) && width === 2, valueOf = NUMBERS[letter]!;
+  const most = width > 1 ? width : /[yY]/.test(letter) ? 4 : letter === "D" ? 3 : 2;
   return {
     read(text, at, parts) {
       const end = digitsEnd(text, at, most);
@@ -165,8 +177,11 @@ function group(elements: Element[], isOptional: boolean): Element {
   };
 }
 
-function elementOf(token: string, isNamed: boolean, isLenient: boolean): Element | undefined {
-  const letter = /[uY]/.test(token[0]!) ? "y" : token[0]!, width = token.length;
+function elementOf(token: string, isNamed: boolean, isLenient: boolean, hasWeeks: boolean): Element | undefined {
+  const isYear = token[0] === "u" || (token[0] === "Y" && !hasWeeks);
+  const letter = isYear ? "y" : token[0]!;
+  const width = token.length;
+  if (/[Qe]/.test(letter) && width > 2) return undefined;
   const names = (all: string[]) => width > 3 ? all : all.map((name) => name.slice(0, 3));
   if (letter === "M" && width > 2) return nameElement(names(MONTHS), (at) => at.getUTCMonth(), "M");
   if (letter === "E") return nameElement(names(WEEKDAYS), (at) => at.getUTCDay());
@@ -183,13 +198,16 @@ function elementOf(token: string, isNamed: boolean, isLenient: boolean): Element
 }
 
 function instantOf(parts: Parts, zone: TimeZone, roundUp: boolean): number {
-  const { y = 1970, M = 1, d = 1, D = 1, h, a = 1 } = parts, most = roundUp ? 1 : 0;
+  const { y = parts.Y ?? 1970, w, e = 1, Q = 1, M = 3 * Q - 2, d = 1, D = 1, h, a = 1 } = parts, most = roundUp ? 1 : 0;
   const { H = h === undefined ? 23 * most : h % 12 + 12 * (a - 1) } = parts;
   const { m = 59 * most, s = 59 * most, S = 999 * most } = parts;
   const isValid = M >= 1 && M <= 12 && d >= 1 && d <= daysInMonth(y, M) && H < 24 && m < 60 &&
     s < 60 && D >= 1 && D <= 337 + daysInMonth(y, 2) && (h ?? 1) <= 12;
   if (!isValid) return NaN;
-  const localMs = dayStart(y, M, d + D - 1) + ((H * 60 + m) * 60 + s) * 1000 + S;
+  if (w === 0 || (w ?? 1) > 53 || e < 1 || e > 7) return NaN;
+  // The first week is that of the 4th of January.
+  const day = w === undefined || parts.d ? d + D - 1 : 7 * w + e - 3 - NUMBERS.e!(new Date(dayStart(y, 1, 4)));
+  const localMs = dayStart(y, M, day) + ((H * 60 + m) * 60 + s) * 1000 + S;
   return toInstant(localMs, parts.zone ?? zone);
 }
 
@@ -203,7 +221,7 @@ function patternFormat(pattern: string, isNamed: boolean, isLenient: boolean): D
     if (token === "[") open.push([]);
     else if (token === "]" && open.length > 1) close();
     else {
-      const element = elementOf(token, isNamed, isLenient);
+      const element = elementOf(token, isNamed, isLenient, /w/.test(pattern.replace(/'.*?'/g, "")));
       if (!element) throw invalid(pattern, `"${token}" is not supported`);
       open.at(-1)!.push(element);
     }

@@ -14,7 +14,7 @@ import { fill, hasContents } from "./_settings.ts";
 import { ELASTICSEARCH, type ElasticsearchSettings } from "./definition.ts";
 
 /** The requests that make a copy of a server, each with the documents of the index that it creates. */
-type Data = { path: string; body: unknown; index?: string; documents?: WriteOperation[] }[];
+type Data = { path: string; body: unknown; method?: string; index?: string; documents?: WriteOperation[] }[];
 
 const READ_PATH =
   /\/_(?:analyze|count|explain|field_caps|mget|msearch|pit|refresh|search|validate)(?:\/|$)/;
@@ -28,8 +28,8 @@ const PAGE_SIZE = 1_000;
 const settings: ElasticsearchSettings = workerData;
 const { password } = settings;
 
-async function call(handler: SearchHandler, path: string, body?: unknown) {
-  const init = body === undefined ? {} : { method: "PUT", body: JSON.stringify(body) };
+async function call(handler: SearchHandler, path: string, body?: unknown, method = "PUT") {
+  const init = body === undefined ? {} : { method, body: JSON.stringify(body) };
   const headers = { authorization: `Basic ${Buffer.from(`:${password}`).toString("base64")}` };
   const response = await handler(new Request(`http://localhost/${path}`, { ...init, headers }));
   if (!response.ok) throw new Error(`Cannot copy /${path}: ${await response.text()}`);
@@ -52,13 +52,21 @@ async function documentsOf(index: SearchIndex, limit: number): Promise<WriteOper
 
 async function capture(handler: SearchHandler): Promise<Data> {
   const data: Data = [];
-  for (const index of Object.keys(await call(handler, "_alias"))) {
+  const { metadata } = await call(handler, "_cluster/state/metadata?expand_wildcards=all");
+  for (const [id, body] of Object.entries(metadata.stored_scripts)) {
+    data.push({ path: `_scripts/${encodeURIComponent(id)}`, body: { script: body } });
+  }
+  for (const { id, config } of metadata.ingest.pipeline) {
+    data.push({ path: `_ingest/pipeline/${encodeURIComponent(id)}`, body: config });
+  }
+  for (const [index, { state }] of Object.entries<{ state: string }>(metadata.indices)) {
     const path = encodeURIComponent(index);
     const { aliases, mappings, settings } = (await call(handler, path))[index];
     const { uuid: _1, creation_date: _2, provided_name: _3, version: _4, ...own } = settings.index;
     const limit = Math.min(PAGE_SIZE, own.max_result_window ?? PAGE_SIZE);
     const documents = await documentsOf(await handler.index(index), limit);
     data.push({ path, body: { aliases, mappings, settings: { index: own } }, index, documents });
+    if (state === "close") data.push({ path: `${path}/_close`, body: {}, method: "POST" });
   }
   // Templates come last, or they would apply to the indexes that are older than they are.
   for (const kind of ["component_template", "index_template"]) {
@@ -82,8 +90,8 @@ const driver = httpDriver<Data[number]>({
   async open(data, clock) {
     // A test sees its failures in the responses.
     const handler = await createHandler({ clock, log: () => {}, ...password && { password } });
-    for (const { path, body, index: name, documents = [] } of data) {
-      await call(handler, path, body);
+    for (const { path, body, method, index: name, documents = [] } of data) {
+      await call(handler, path, body, method);
       if (name === undefined) continue;
       const index = await handler.index(name);
       for (const result of await index.bulk(documents)) if (result instanceof Error) throw result;

@@ -148,7 +148,9 @@ export function valueAt(bucket: Json, path: string): number | null {
 function scriptTypeOf(reader: Reader): "keyword" | "double" | "long" | "date" {
   const given = reader.string("value_type") ?? "";
   if (given === "date" || reader.owner.includes("date")) return "date";
-  if (/^(?:long|integer|short|byte)$/.test(given)) return "long";
+  // Metrics read a script's numbers as they are.
+  const isWhole = /^(?:long|integer|short|byte)$/.test(given);
+  if (isWhole && /terms|cardinality/.test(reader.owner)) return "long";
   const isText = given === "string" ||
     given === "" && /terms|cardinality|value_count/.test(reader.owner);
   return isText ? "keyword" : "double";

@@ -106,7 +106,7 @@ export function readLevel(outer: Reader): Level {
     const read = bucket ?? own(METRIC_AGGREGATIONS, kind) ?? own(GEO_METRIC_AGGREGATIONS, kind);
     if (!read && !pipeline) {
       throw malformed(
-        `Unknown aggregation type [${kind}]: ${remarkOn("type of aggregation", kind)}`,
+        `Unknown aggregation type [${kind}]: ${remarkOn("aggregation_type", kind)}`,
       );
     }
     if (!bucket && Object.values(inside).some((list) => list.length > 0)) {

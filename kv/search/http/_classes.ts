@@ -48,7 +48,7 @@ export const CLASSES: Readonly<Record<string, { tuning?: string; refused?: strin
       `include_in_parent=false include_in_root=false split_queries_on_whitespace=false boost=1
       subobjects=true fielddata=false fielddata_frequency_filter locale script on_script_error`,
   },
-  "type of field": {
+  "field_type": {
     refused:
       `percolator version aggregate_metric_double flat_object flattened constant_keyword histogram
       murmur3 token_count geo_shape xy_point xy_shape point shape semantic semantic_text knn_vector
@@ -85,7 +85,7 @@ export const CLASSES: Readonly<Record<string, { tuning?: string; refused?: strin
     refused: `boundary_chars boundary_scanner=sentence boundary_scanner_locale fragmenter=span
       fragment_offset matched_fields`,
   },
-  "type of query": {
+  "query_type": {
     refused: `agentic common combined_fields distance_feature geo_shape xy_shape shape hybrid
       intervals knn neural neural_sparse sparse_vector text_expansion semantic percolate sltr template type
       rule span_containing field_masking_span span_field_masking span_first span_multi span_not span_or
@@ -100,7 +100,7 @@ export const CLASSES: Readonly<Record<string, { tuning?: string; refused?: strin
     tuning: "routing fail_on_unsupported_field",
     refused: "per_field_analyzer version version_type",
   },
-  "type of aggregation": {
+  "aggregation_type": {
     refused: `adjacency_matrix boxplot cumulative_cardinality diversified_sampler matrix_stats
       median_absolute_deviation moving_avg moving_percentiles moving_fn normalize rare_terms rate sampler
       random_sampler scripted_metric significant_terms significant_text t_test top_metrics string_stats

@@ -237,7 +237,7 @@ export const getDataStreams: Endpoint = ({ path }) => {
   return { data_streams: [] };
 };
 
-/** The part of the cluster's state from which clients learn that an index is open. */
+/** The part of the cluster's state from which clients learn whether an index is open, and what is stored. */
 export const getMetadata: Endpoint = (call, context) => {
   const { catalog } = context;
   const indices = call.indexes().map((index) =>
@@ -246,5 +246,7 @@ export const getMetadata: Endpoint = (call, context) => {
       aliases: Object.keys(catalog.info(index).aliases),
     }] as const
   );
-  return { metadata: { indices: Object.fromEntries(indices) } };
+  const { script = {}, pipeline = {} } = catalog.state.templates;
+  const ingest = { pipeline: Object.entries(pipeline).map(([id, config]) => ({ id, config })) };
+  return { metadata: { indices: Object.fromEntries(indices), stored_scripts: script, ingest } };
 };

@@ -1,14 +1,17 @@
 /** Ingest pipelines: their endpoints, and their work on the documents of writes. */
 import { stringifyExact } from "../_exact_json.ts";
 import { CHARACTER_BYTES, requireRoom } from "../_room.ts";
+import { asBoolean, fromJson, toJson } from "../painless/values.ts";
 import { type Context, type Endpoint, Reply } from "./_call.ts";
 import type { Catalog } from "./_catalog.ts";
 import { ACKNOWLEDGED } from "./_creation.ts";
 import { Failure, illegal, toFailure } from "./_failure.ts";
 import { IngestDocument } from "./_ingest_document.ts";
 import { onValue, type Processor, PROCESSORS, template } from "./_processors.ts";
-import { dictionary, type Json, own, parseObject, readAll, Reader } from "./_reader.ts";
+import { dictionary, isObject, type Json, own, parseObject, readAll, Reader } from "./_reader.ts";
+import { type BoundScript, readScript } from "./_scripts.ts";
 import { matchesAny } from "./_source.ts";
+import { storedSource } from "./_stored_scripts.ts";
 
 const ERROR = "parse_exception";
 const MAX_PIPELINES = 100;
@@ -72,11 +75,32 @@ function readCall(reader: Reader, catalog: Catalog): Processor {
   };
 }
 
+function scriptOf(json: unknown, catalog: Catalog): BoundScript {
+  if (!isObject(json) || json.id === undefined) return readScript(json, ["ctx"]);
+  const { id, ...rest } = json;
+  return (values) => readScript({ ...rest, source: storedSource(catalog, `${id}`) }, ["ctx"])(values);
+}
+
+function readScriptProcessor(reader: Reader, catalog: Catalog): Processor {
+  const json = Object.fromEntries(["source", "id", "lang", "params"].map((name) => [name, reader.any(name)]));
+  const script = scriptOf(json, catalog);
+  return (document) => {
+    const ctx = fromJson(document.fields);
+    script([ctx]);
+    document.fields = toJson(ctx) as Json;
+  };
+}
+
 function readProcessor(reader: Reader, catalog: Catalog): Processor {
-  const read = own({ ...PROCESSORS, foreach: readForeach, pipeline: readCall }, reader.owner);
+  const read = own({ ...PROCESSORS, foreach: readForeach, pipeline: readCall, script: readScriptProcessor }, reader.owner);
   if (!read) throw new Failure(400, ERROR, `No processor type exists with name [${reader.owner}]`);
   reader.ignore("tag", "description");
-  return guarded(read(reader, catalog), reader, catalog, reader.boolean("ignore_failure"));
+  const run = read(reader, catalog);
+  const condition = reader.any("if") === undefined ? undefined : scriptOf(reader.any("if"), catalog);
+  const runIfDue: Processor = (document) => {
+    if (!condition || asBoolean(condition([fromJson(document.fields)]))) run(document);
+  };
+  return guarded(runIfDue, reader, catalog, reader.boolean("ignore_failure"));
 }
 
 function readPipeline(json: unknown, catalog: Catalog): Processor {
@@ -180,7 +204,7 @@ export const simulatePipeline: Endpoint = async (call, { catalog, clock }) => {
       return { error: { root_cause: [cause], ...cause } };
     }
     const { _index, _id, _ingest } = document.fields;
-    const { timestamp } = _ingest as Json;
+    const { timestamp } = (_ingest ?? {}) as Json;
     return document.isDropped
       ? null
       : { doc: { _index, _id, _source: document.source, _ingest: { timestamp } } };

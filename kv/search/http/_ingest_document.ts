@@ -12,7 +12,7 @@ function inside(container: unknown, key: string): unknown {
 
 export class IngestDocument {
   /** The source, with `_index`, `_id` and `_ingest` beside its fields. */
-  readonly fields: Json;
+  fields: Json;
   isDropped = false;
   /** The number of pipelines that have been started. */
   runs = 0;

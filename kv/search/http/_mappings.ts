@@ -190,7 +190,7 @@ function readField(name: string, json: unknown, settings: Settings): Field {
   return readAll(name, json, (reader) => {
     const kind = reader.string("type") ?? "object", type = own(TYPES, kind);
     if (!type) {
-      const remark = remarkOn("type of field", kind);
+      const remark = remarkOn("field_type", kind);
       throw reader.error(`has the type [${kind}], which is not supported: ${remark}`);
     }
     reader.part = "field";

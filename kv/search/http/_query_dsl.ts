@@ -290,7 +290,7 @@ const TRANSLATORS: Readonly<Record<string, Translator>> = {
 export function translateQuery(json: unknown, context: QueryContext): Query {
   const [type, body] = readAll("query", json, (reader) => reader.only("type of query"));
   const translate = own(TRANSLATORS, type);
-  if (!translate) throw malformed(`unknown query [${type}]: ${remarkOn("type of query", type)}`);
+  if (!translate) throw malformed(`unknown query [${type}]: ${remarkOn("query_type", type)}`);
   const reader = new Reader(type, body), names = Object.keys(reader.json);
   // In `{ "term": { "boost": 3 } }`, that is the name of a field.
   const isField = names.length === 1 && /^(?:term|match$|range)/.test(type);

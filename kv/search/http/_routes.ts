@@ -54,6 +54,7 @@ function lazily<Module>(load: () => Promise<Module>): (name: keyof Module) => En
   return (name) => async (call, context) => await ((await load())[name] as Endpoint)(call, context);
 }
 
+const execute = lazily(() => import("./_execute_script.ts"));
 const ingest = lazily(() => import("./_ingest.ts"));
 const inspection = lazily(() => import("./_inspection.ts"));
 const lifecycle = lazily(() => import("./_index_lifecycle.ts"));
@@ -225,6 +226,7 @@ const DEFINITIONS: Definition[] = [
     ],
     ["DELETE", `_${kind}/:name`, templateEndpoints(kind).delete],
   ]),
+  ["GET POST", "_scripts/painless/_execute", execute("executeScript")],
   ["GET", "_scripts/:id", scripts("getScript")],
   ["POST PUT", "_scripts/:id/[:name]", scripts("putScript"), "context"],
   ["DELETE", "_scripts/:id", scripts("deleteScript")],

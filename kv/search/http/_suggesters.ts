@@ -107,7 +107,7 @@ const KINDS: Readonly<Record<string, (reader: Reader, common: Common) => Suggest
       ...common,
       ...candidates,
       analyzer: reader.string("analyzer"),
-      maxErrors: reader.number("max_errors") ?? 1,
+      maxErrors: reader.number("max_errors") ?? 0.5,
       confidence: reader.number("confidence"),
       realWordLikelihood: reader.number("real_word_error_likelihood"),
     });

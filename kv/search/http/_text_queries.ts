@@ -166,5 +166,7 @@ export function readMoreLikeThis(reader: Reader, context: QueryContext): Query {
     include: reader.boolean("include"),
   });
   if (options.fields?.includes(INDEX)) throw unfitForIndex("[more_like_this]");
+  // A field that the index lacks has no terms.
+  if (options.fields) options.fields = options.fields.filter((name) => context.mapping.matching(name).length > 0);
   return context.defer((snapshot) => moreLikeThis(snapshot, options));
 }
