@@ -48,6 +48,9 @@ export const CLASSES: Readonly<Record<string, { tuning?: string; refused?: strin
       `include_in_parent=false include_in_root=false split_queries_on_whitespace=false boost=1
       subobjects=true fielddata=false fielddata_frequency_filter locale script on_script_error`,
   },
+  "field_of_another_type": {
+    refused: "properties fields dynamic ignore_above copy_to similarity null_value",
+  },
   "field_type": {
     refused:
       `percolator version aggregate_metric_double flat_object flattened constant_keyword histogram
@@ -62,7 +65,7 @@ export const CLASSES: Readonly<Record<string, { tuning?: string; refused?: strin
     refused:
       `search_pipeline=_none verbose_pipeline=false phase_took=false profile=false suggest_field
       suggest_mode suggest_size suggest_text include_named_queries_score=false stored_fields terminate_after from sort
-      allow_partial_pit_creation=false`,
+      allow_partial_pit_creation=false allow_partial_results index type version version_type`,
   },
   "search": {
     tuning: "stats",
@@ -95,13 +98,20 @@ export const CLASSES: Readonly<Record<string, { tuning?: string; refused?: strin
   "match multi_match": { refused: "cutoff_frequency" },
   "regexp query_string": { tuning: "max_determinized_states" },
   "query_string": { refused: "enable_position_increments=true quote_analyzer" },
+  "terms": { refused: "value_type=default" },
+  "geo_distance": { refused: "unit=m" },
+  "has_child has_parent": { refused: "inner_hits" },
+  "geo_bounds geo_centroid": { refused: "missing script count location" },
+  "geohash_grid geotile_grid": { refused: "bounds" },
+  "bucket_script bucket_selector": { refused: "format gap_policy=skip" },
   "terms_set": { refused: "minimum_should_match_script" },
   "more_like_this like unlike": {
     tuning: "routing fail_on_unsupported_field",
     refused: "per_field_analyzer version version_type",
   },
   "aggregation_type": {
-    refused: `adjacency_matrix boxplot cumulative_cardinality diversified_sampler matrix_stats
+    refused:
+      `adjacency_matrix children parent boxplot cumulative_cardinality diversified_sampler matrix_stats
       median_absolute_deviation moving_avg moving_percentiles moving_fn normalize rare_terms rate sampler
       random_sampler scripted_metric significant_terms significant_text t_test top_metrics string_stats
       variable_width_histogram percentile_ranks weighted_avg`,
@@ -109,7 +119,7 @@ export const CLASSES: Readonly<Record<string, { tuning?: string; refused?: strin
   "terms multi_terms": { tuning: "execution_hint collect_mode shard_min_doc_count" },
   "cardinality": { tuning: "precision_threshold execution_hint" },
   "percentiles": { tuning: "tdigest hdr" },
-  [`${METRICS} terms histogram date_histogram range date_range ip_range cardinality percentiles`]: {
+  [`${METRICS} histogram date_histogram range date_range ip_range cardinality percentiles`]: {
     tuning: "value_type",
   },
   "date_histogram auto_date_histogram": { refused: "interval params offset" },
@@ -142,6 +152,7 @@ export function classOf(
 
 /** Ends the message about a name that nothing has read. */
 export function remarkOn(part: string, name: string, value?: unknown): string {
+  if (classOf(`${part}_of_another_type`, name)) return "this type of field does not take it";
   return classOf(part, name, value) === "refused"
     ? "this server lacks that feature"
     : "the name is unknown";

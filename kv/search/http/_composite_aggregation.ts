@@ -33,6 +33,7 @@ function readSource(json: unknown): Dimension & { name: string; hasFormat: boole
   if (!/^(?:terms|(?:date_)?histogram)$/.test(kind)) throw unsupported(`the source [${kind}]`);
   return readAll(kind, given, (reader) => {
     const source = new Source(reader);
+    reader.ignore("value_type");
     const descending = reader.choice("order", "asc", "desc") === "desc";
     const place = reader.choice("missing_order", "default", "first", "last") ?? "default";
     const usual = descending ? "last" : "first";

@@ -23,10 +23,14 @@ export const executeScript: Endpoint = async (call, { catalog }) => {
   const index = singleIndex(catalog, name, false);
   if (index === undefined) throw noSuchIndex(name);
   const reader = new Reader(kind, { script });
-  const query = kind === "filter" ? readScriptQuery(reader) : readScriptScore(reader, { type: "all" });
+  const query = kind === "filter"
+    ? readScriptQuery(reader)
+    : readScriptScore(reader, { type: "all" });
   await using scratch = await SearchIndex.open(undefined, catalog.entry(index).index.schema());
   await scratch.put("_id", stringifyExact(document));
   scratch.refresh();
   const [hit] = (await scratch.search({ query, documents: "none" })).hits;
-  return { result: kind === "filter" ? hit !== undefined : jsonValue(scoreJson(hit!.score)!, "double") };
+  return {
+    result: kind === "filter" ? hit !== undefined : jsonValue(scoreJson(hit!.score)!, "double"),
+  };
 };

@@ -78,11 +78,14 @@ function readCall(reader: Reader, catalog: Catalog): Processor {
 function scriptOf(json: unknown, catalog: Catalog): BoundScript {
   if (!isObject(json) || json.id === undefined) return readScript(json, ["ctx"]);
   const { id, ...rest } = json;
-  return (values) => readScript({ ...rest, source: storedSource(catalog, `${id}`) }, ["ctx"])(values);
+  return (values) =>
+    readScript({ ...rest, source: storedSource(catalog, `${id}`) }, ["ctx"])(values);
 }
 
 function readScriptProcessor(reader: Reader, catalog: Catalog): Processor {
-  const json = Object.fromEntries(["source", "id", "lang", "params"].map((name) => [name, reader.any(name)]));
+  const json = Object.fromEntries(
+    ["source", "id", "lang", "params"].map((name) => [name, reader.any(name)]),
+  );
   const script = scriptOf(json, catalog);
   return (document) => {
     const ctx = fromJson(document.fields);
@@ -92,11 +95,18 @@ function readScriptProcessor(reader: Reader, catalog: Catalog): Processor {
 }
 
 function readProcessor(reader: Reader, catalog: Catalog): Processor {
-  const read = own({ ...PROCESSORS, foreach: readForeach, pipeline: readCall, script: readScriptProcessor }, reader.owner);
+  const read = own({
+    ...PROCESSORS,
+    foreach: readForeach,
+    pipeline: readCall,
+    script: readScriptProcessor,
+  }, reader.owner);
   if (!read) throw new Failure(400, ERROR, `No processor type exists with name [${reader.owner}]`);
   reader.ignore("tag", "description");
   const run = read(reader, catalog);
-  const condition = reader.any("if") === undefined ? undefined : scriptOf(reader.any("if"), catalog);
+  const condition = reader.any("if") === undefined
+    ? undefined
+    : scriptOf(reader.any("if"), catalog);
   const runIfDue: Processor = (document) => {
     if (!condition || asBoolean(condition([fromJson(document.fields)]))) run(document);
   };

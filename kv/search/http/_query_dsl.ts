@@ -74,7 +74,7 @@ function innerList(reader: Reader, name: string, context: QueryContext): Query[]
 
 function pattern(type: "prefix" | "wildcard" | "regexp"): Translator {
   return onField("value", (field, options) => {
-    const value = options.string("value") ?? options.string(type) ?? options.missing("value");
+    const value = options.string(type) ?? options.string("value") ?? options.missing("value");
     const caseInsensitive = options.boolean("case_insensitive") ?? false;
     options.choice("rewrite", ...CONSTANT_REWRITES);
     const text = type === "regexp" ? withFlags(value, options) : value;
@@ -203,7 +203,6 @@ const TRANSLATORS: Readonly<Record<string, Translator>> = {
   span_term: readTerm,
   span_near: readSpanNear,
   terms(reader) {
-    if (reader.json.value_type === "default") reader.ignore("value_type");
     const [field, list] = reader.only("field");
     if (isObject(list)) {
       throw reader.error("requires a lookup to have [index], [id] and [path], outside an alias");
@@ -245,7 +244,7 @@ const TRANSLATORS: Readonly<Record<string, Translator>> = {
       must: innerList(reader, "must", context),
       filter: innerList(reader, "filter", context),
       should: innerList(reader, "should", context),
-      mustNot: innerList(reader, "must_not", context),
+      mustNot: innerList(reader, "must_not", context) ?? innerList(reader, "mustNot", context),
       minimumShouldMatch: reader.string("minimum_should_match"),
     });
   },

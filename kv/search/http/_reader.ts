@@ -221,7 +221,10 @@ export class Reader {
 
   /** Reads the one member that is left, such as the field of a query. */
   only(what: string): [name: string, value: unknown] {
-    const names = this.unread();
+    const all = this.unread();
+    const names = all.length === 1
+      ? all
+      : all.filter((name) => !classOf(this.part, name, this.json[name]));
     if (names.length === 1) return [names[0]!, this.any(names[0]!)];
     const found = names.length === 0 ? "none" : `[${names.slice(0, 5).join("], [")}]`;
     throw this.error(`requires exactly one ${what}, but has ${found}`);

@@ -112,9 +112,10 @@ export function multiSearchWith(bodyOf: BodyMaker): Endpoint {
 
 function readHeader(json: Json, call: Call) {
   const header = new Reader("msearch", json, "illegal_argument_exception");
-  const index = header.strings("index")?.join() || call.path.index;
+  const index = (header.strings("index") ?? header.strings("indices"))?.join() || call.path.index;
   header.ignore("search_type", "preference", "routing", "request_cache", "expand_wildcards");
   header.ignore("ignore_unavailable", "allow_no_indices", "allow_partial_search_results");
+  header.ignore("ignore_throttled", "ccs_minimize_roundtrips", "cancel_after_time_interval");
   header.finish();
   return { index, parameters: new Reader("msearch", { ...call.parameters.json, ...json }) };
 }

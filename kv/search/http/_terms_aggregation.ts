@@ -85,6 +85,7 @@ export const readTerms: AggregationReader = (reader, level) => {
   const exclude = readSelection(reader, "exclude");
   const [{ path: first, descending } = { path: "_key" }] = order;
   const isByCount = first === "_count" && descending;
+  reader.ignore("value_type");
   const showsError = reader.boolean("show_term_doc_count_error");
   return {
     facet(context) {

@@ -167,6 +167,8 @@ export function readMoreLikeThis(reader: Reader, context: QueryContext): Query {
   });
   if (options.fields?.includes(INDEX)) throw unfitForIndex("[more_like_this]");
   // A field that the index lacks has no terms.
-  if (options.fields) options.fields = options.fields.filter((name) => context.mapping.matching(name).length > 0);
+  if (options.fields) {
+    options.fields = options.fields.filter((name) => context.mapping.matching(name).length > 0);
+  }
   return context.defer((snapshot) => moreLikeThis(snapshot, options));
 }
