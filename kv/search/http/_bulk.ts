@@ -37,7 +37,9 @@ const NAMES = ["create", "delete", "index", "update"];
 
 function readAction(text: string, line: number, call: Call): Action {
   const entries = Object.entries(parseObject(text)), [name = "", metadata] = entries[0] ?? [];
-  if (entries.length !== 1 || !NAMES.includes(name) || !isObject(metadata)) {
+  // Like Elasticsearch it passes over further members, in which shippers count their attempts.
+  const hasSecond = entries.slice(1).some(([other]) => NAMES.includes(other));
+  if (hasSecond || !NAMES.includes(name) || !isObject(metadata)) {
     throw illegal(
       `Malformed action/metadata line [${line}], expected one of [${NAMES.join(", ")}] with an ` +
         `object but found [${name}]`,

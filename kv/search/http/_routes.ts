@@ -38,14 +38,13 @@ const JOB =
 const BY_QUERY = `${QUERY} ${JOB} size ${SOURCE} search_type version`;
 const GET = `${SOURCE} realtime refresh version version_type`;
 const SETTINGS = `${TARGETS} flat_settings include_defaults`;
-const STATS =
-  "expand_wildcards level fields completion_fields fielddata_fields groups forbid_closed_indices " +
-  "include_segment_file_sizes include_unloaded_segments";
+const STATS = `${TARGETS} level fields completion_fields fielddata_fields groups ` +
+  "forbid_closed_indices include_segment_file_sizes include_unloaded_segments";
 const VECTORS = "fields field_statistics term_statistics offsets positions payloads realtime";
 const TASKS = "actions nodes parent_task_id wait_for_completion";
 const CAT = "format h s v bytes";
 const HEALTH = "wait_for_status wait_for_no_relocating_shards wait_for_no_initializing_shards " +
-  "wait_for_events expand_wildcards";
+  "wait_for_nodes wait_for_events expand_wildcards";
 /** Escaping a batch of documents as JSON strings can make it several times as long. */
 const NODE_BODY_FACTOR = 4;
 
@@ -232,6 +231,7 @@ const DEFINITIONS: Definition[] = [
   ["DELETE", "_scripts/:id", scripts("deleteScript")],
 
   ["GET", "", status.root],
+  ["GET", "_nodes/[:id]/stats/[:name]", status.nodeStats],
   ["GET", "_nodes/[_all]/[http]", status.nodes],
   ["GET", "_cluster/health/[:index]", status.health, HEALTH],
   ["GET", "_cluster/settings", status.getClusterSettings, "flat_settings"],
@@ -239,6 +239,8 @@ const DEFINITIONS: Definition[] = [
   ["GET", "[:index]/_stats/[:name]", status.stats, STATS],
   ["GET", "_cat/indices/[:index]", status.catIndices, `${CAT} health expand_wildcards pri`],
   ["GET", "_cat/count/[:index]", status.catCount, CAT],
+  ["GET", "_cat/shards/[:index]", status.catShards, CAT],
+  ["GET", "_cat/plugins", status.catPlugins, CAT],
   ["GET", "_cat/health", status.catHealth, CAT],
   ["GET", "_cat/aliases/[:name]", status.catAliases, CAT],
   ["POST", "_node/:id/:name", receive],

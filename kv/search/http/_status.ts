@@ -13,6 +13,7 @@ type Row = Record<string, string | number | { bytes: number }>;
 /** The release whose API this is. Clients and shippers choose their dialect by it. */
 const VERSION = "8.17.0";
 const CLUSTER = "groundwork";
+const ROLES = ["data", "ingest", "master"];
 const UNITS = ["b", "kb", "mb", "gb", "tb"];
 const SHORT_COLUMNS = { h: "health", s: "status", i: "index", dc: "docs.count", ss: "store.size" };
 /** The first two take effect. The others, which set-up scripts send, concern disks and replicas. */
@@ -48,7 +49,7 @@ export const nodes: Endpoint = ({ url }, { cluster }) => ({
     const { hostname, port, protocol } = new URL(cluster.urls[node] ?? url);
     const http = { publish_address: `${hostname}:${port || (protocol === "http:" ? 80 : 443)}` };
     const name = `node-${node}`;
-    return [name, { name, version: VERSION, roles: ["data", "master"], http }];
+    return [name, { name, version: VERSION, roles: ROLES, http }];
   })),
 });
 
@@ -103,20 +104,31 @@ async function healthOf(call: Call, context: Context) {
 
 export const health: Endpoint = async (call, context) => {
   const wanted = call.parameters.choice("wait_for_status", "green", "yellow", "red") ?? "red";
-  const body = await healthOf(call, context), isLate = body.status === "red" && wanted !== "red";
+  const body = await healthOf(call, context);
+  const [, relation = "", count] =
+    /^([<>]?=?)(\d+)$/.exec(call.parameters.string("wait_for_nodes") ?? ">=1") ?? [];
+  if (count === undefined) {
+    throw illegal("[wait_for_nodes] must be a number, or one behind <, <=, > or >=");
+  }
+  const side = ["<", "=", ">"][1 + Math.sign(body.number_of_nodes - Number(count))]!;
+  const isLate = (body.status === "red" && wanted !== "red") || !(relation || "=").includes(side);
   return Reply.of({ ...body, timed_out: isLate }, isLate ? 408 : 200);
 };
 
+function shownFigures({ documents, deleted, sizeBytes, segments }: Figures): object {
+  return {
+    docs: { count: documents, deleted },
+    store: { size_in_bytes: sizeBytes },
+    segments: { count: segments },
+  };
+}
+
 export const stats: Endpoint = async (call, context) => {
   const { indexes, counts } = await survey(call, context);
-  const shown = ({ documents, deleted, sizeBytes, segments }: Figures) => {
-    const total = {
-      docs: { count: documents, deleted },
-      store: { size_in_bytes: sizeBytes },
-      segments: { count: segments },
-    };
-    return { primaries: total, total };
-  };
+  const shown = (figures: Figures) => ({
+    primaries: shownFigures(figures),
+    total: shownFigures(figures),
+  });
   const indices = dictionary(indexes.map((index) => {
     const { name, health } = index;
     return [name, {
@@ -127,6 +139,26 @@ export const stats: Endpoint = async (call, context) => {
     }];
   }));
   return { _shards: counts, _all: shown(sumFigures(indexes)), indices };
+};
+
+/** The figures of this server, whichever the path selects. */
+export const nodeStats: Endpoint = async (_, { catalog, cluster, clock, counts }) => {
+  const own = await Promise.allSettled(
+    catalog.names().map((index) => cluster.call(cluster.place, "figures", { index })),
+  );
+  const figures = sumFigures(
+    own.flatMap((result) => result.status === "fulfilled" ? result.value : []),
+  );
+  const indices = {
+    ...shownFigures(figures),
+    indexing: { index_total: counts.documentsWritten },
+    search: { query_total: counts.searches },
+  };
+  const name = `node-${cluster.place}`;
+  return {
+    cluster_name: CLUSTER,
+    nodes: { [name]: { timestamp: clock.now(), name, roles: ROLES, indices } },
+  };
 };
 
 export const getClusterSettings: Endpoint = ({ parameters }, { catalog }) => {
@@ -228,6 +260,30 @@ export const catHealth: Endpoint = async (call, context) => {
 
 export const catCount: Endpoint = async (call, context) =>
   timed(call, context, { count: sumFigures((await survey(call, context)).indexes).documents });
+
+export const catShards: Endpoint = async (call, { cluster }) => {
+  const rows = await Promise.all(
+    call.indexes().flatMap((index) =>
+      cluster.nodes.map(async (shard) => {
+        const figures = await cluster.call(shard, "figures", { index }).catch(() => undefined);
+        const store = { bytes: figures?.sizeBytes ?? 0 };
+        const state = figures ? "STARTED" : "UNASSIGNED";
+        return {
+          index,
+          shard,
+          prirep: "p",
+          state,
+          docs: figures?.documents ?? 0,
+          store,
+          node: `node-${shard}`,
+        };
+      })
+    ),
+  );
+  return table(call, ["index", "shard", "prirep", "state", "docs", "store", "node"], rows);
+};
+
+export const catPlugins: Endpoint = (call) => table(call, ["name", "component", "version"], []);
 
 export const catAliases: Endpoint = (call, { catalog }) => {
   const rows = catalog.names().flatMap((index) =>

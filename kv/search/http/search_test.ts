@@ -252,3 +252,38 @@ Deno.test("the total is a lower bound only if more documents match than are coun
   await api.ok("DELETE /shop/_doc/2?refresh");
   assertEquals(await total(1), { value: 1, relation: "eq" });
 });
+
+Deno.test("composite pages through more combinations than maxBuckets, in both directions", async () => {
+  await using api = await open({ limits: { maxBuckets: 400 } });
+  const numbers = Array.from({ length: 900 }, (_, n) => n);
+  // The first 300 values of the first source have no combination.
+  await api.load("a", numbers.map((n) => ({ n, ...n >= 300 && { m: n % 7 } })));
+  for (const order of ["asc", "desc"]) {
+    const sources = [{ n: { terms: { field: "n", order } } }, { m: { terms: { field: "m" } } }];
+    const seen = [];
+    let after;
+    do {
+      const aggs = { c: { composite: { sources, size: 250, after } } };
+      const { c } = (await api.ok("POST /a/_search", { size: 0, aggs })).aggregations;
+      seen.push(...c.buckets.map(({ key }) => key.n));
+      after = c.after_key;
+    } while (after);
+    assertEquals(order === "asc" ? seen : seen.reverse(), numbers.slice(300));
+  }
+});
+
+Deno.test("errors speak of the request, and tell a lacking feature from an unknown name", async () => {
+  await using api = await openShop();
+  for (
+    const [body, message] of [
+      [{ from: 10_000 }, /Result window is too large.*search_after/],
+      [{ aggs: { a: { terms: { field: "parts.color" } } } }, /inside a nested aggregation/],
+      [
+        { query: { bool: { should: { match_all: {} }, minimum_should_match: "x" } } },
+        /\[minimum_should_match\]/,
+      ],
+      [{ query: { intervals: {} } }, /lacks that feature/],
+      [{ query: { mtach: {} } }, /the name is unknown/],
+    ]
+  ) assertMatch(await api.error("POST /shop/_search", body), message);
+});
