@@ -164,3 +164,11 @@ Deno.test("An OR reads an index for each of its arms, and each row once", async 
   assertMatch(await planOf("SELECT FROM t WHERE a = 4 OR c = 2"), /Seq Scan/);
   assertMatch(await planOf("SELECT FROM t WHERE a > 4 OR b = 2"), /Seq Scan/);
 });
+
+Deno.test("A kept plan follows the settings of the casts that it has folded", async () => {
+  await using db = await engineWith("SET bytea_output = hex");
+  const sql = "SELECT '\\x61'::bytea::text a, (1 / 3::float8)::text b";
+  assertEquals(await valuesOf(db, sql), ["\\x61", "0.3333333333333333"]);
+  await db.query("SET bytea_output = escape; SET extra_float_digits = 0");
+  assertEquals(await valuesOf(db, sql), ["a", "0.333333333333333"]);
+});

@@ -70,6 +70,8 @@ const PLAN_SETTINGS = [
   "timezone",
   "datestyle",
   "intervalstyle",
+  "bytea_output",
+  "extra_float_digits",
   "work_mem",
   ...PLANNER_SWITCHES.map((name) => `enable_${name}`),
 ];
