@@ -12,7 +12,7 @@ import { findService } from "../services/catalog.ts";
 import { idOf } from "./defined_service.ts";
 import { loadSelection, type Selection } from "./load_services.ts";
 import { ask, findRunning, FolderLock } from "./_running.ts";
-import { defaultDataDir, LOCK_FILE } from "./_stack_folder.ts";
+import { defaultDataDir, findUpwards, LOCK_FILE, PROJECTS_FOLDER } from "./_stack_folder.ts";
 import { Stack, StackError } from "./stack.ts";
 
 /** The services that keep something, on ports and with a password that nobody knows. */
@@ -63,7 +63,12 @@ export function backup(dataDir = defaultDataDir(), file: string): Promise<number
       });
       return await save(response.body!, file) + warnings(dataDir, leftOutOf(dataDir), file);
     }
-    if (!await isFolder(dataDir)) throw new BackupError(`There is no folder ${dataDir}`);
+    if (!await isFolder(dataDir)) {
+      const advice = findUpwards([PROJECTS_FOLDER]) === undefined
+        ? ""
+        : ". A Compose project has no backups: save its data with pg_dump or each service's own tool";
+      throw new BackupError(`There is no folder ${dataDir}${advice}`);
+    }
     if (!await holdsStack(dataDir)) {
       throw new BackupError(`There is no stack's data in ${dataDir}; name its folder with --data`);
     }
