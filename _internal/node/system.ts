@@ -47,6 +47,7 @@ export const consoleSize = (): { columns: number; rows: number } => ({
 });
 
 // Timers of Node.js are objects, except where a program has replaced them.
+export const unrefTimer = (timer: unknown): void => void (timer as NodeJS.Timeout).unref?.();
 
 export const addSignalListener = (signal: NodeJS.Signals, listener: () => void): void =>
   void process.on(signal, listener);

@@ -1,5 +1,6 @@
 /** Lines on their way to a stream or a file, in batches that nobody waits for. */
 import { PRIVATE_FILE_MODE } from "../../_internal/disk/private_files.ts";
+import { writeAll } from "../../_internal/net/byte_stream.ts";
 import { deadline, sleep } from "../../_internal/time.ts";
 
 /** Options of a sink. */
@@ -56,9 +57,7 @@ class StreamTarget implements Target {
 
   async write(bytes: Uint8Array): Promise<void> {
     try {
-      for (let sent = 0; sent < bytes.length;) {
-        sent += await this.#stream.write(bytes.subarray(sent));
-      }
+      await writeAll(this.#stream, bytes);
     } catch (error) {
       // Who read has left for good: there is nobody to write for.
       if (!(error instanceof Deno.errors.BrokenPipe)) throw error;
