@@ -1,6 +1,7 @@
 /**
  * Scripts of requests in `testdata/`. A line `METHOD /path body` is a request, and a line that starts with
- * `=` is the outcome that OpenSearch 3.5 gave for the one before it. A body of `_bulk` is a list of its lines.
+ * `=` is the outcome that OpenSearch 3.5 gave for the one before it. Scores have
+ * Elasticsearch's factor 2.2, by the similarity `LegacyBM25`. A body of `_bulk` is a list of its lines.
  */
 import type { Client } from "./_test_client.ts";
 

@@ -25,6 +25,14 @@ export const MAPPINGS = {
     when: { type: "date" },
     flag: { type: "boolean" },
     host: { type: "ip" },
+    spot: { type: "geo_point" },
+    span: { type: "integer_range" },
+    rank: { type: "rank_feature" },
+    moment: { type: "date_nanos" },
+    typed: { type: "search_as_you_type" },
+    label: { type: "alias", path: "tag" },
+    cost: { type: "alias", path: "price" },
+    prose: { type: "alias", path: "body" },
     parts: {
       type: "nested",
       properties: { name: { type: "keyword" }, size: { type: "long" }, note: { type: "text" } },
@@ -73,6 +81,8 @@ export class Generator {
   date = (): string => new Date(START_MS + this.int(0, 365 * 24) * DAY_MS / 24).toISOString();
   host = (): string =>
     this.pick(`10.0.${this.int(0, 2)}.${this.int(1, 12)}`, `::${this.int(1, 3)}`);
+  spot = (): number[] => [this.next() * 20, 40 + this.next() * 15];
+  moment = (): string => `2024-01-01T00:00:00.00${this.int(1_000_000, 3_000_000)}Z`;
   textField = (): string => this.pick("title", "body", "story");
 
   document(serial: number): object {
@@ -88,6 +98,14 @@ export class Generator {
       when: often(this.date()),
       flag: often(this.next() < 0.4),
       host: often(this.host()),
+      spot: often(this.pick<unknown>(this.spot(), this.some(1, 2, this.spot))),
+      span: often({
+        gte: this.int(-5, 20),
+        [this.pick("lt", "lte")]: this.maybe(this.int(21, 40), 0.8),
+      }),
+      rank: often(1 + this.price()),
+      moment: often(this.moment()),
+      typed: often(this.words(1, 6)),
       parts: this.some(
         0,
         3,
@@ -138,6 +156,53 @@ export class Generator {
       );
     return this.some(1, 4, () => (this.maybe("-", 0.15) ?? "") + atom())
       .reduce((text, part) => text + this.pick(" ", " ", " + ", " | ") + part);
+  }
+
+  /** A script whose result is a number that is not negative. */
+  #script(): object {
+    const source = this.pick(
+      "doc['price'].empty ? 1 : doc['price'].value * params.factor",
+      "long sum = 0; for (def one : doc['count']) { sum += one * one } return sum / params.factor % 50",
+      "doc['when'].size() == 0 ? 0 : doc['when'].value.monthValue + Math.sqrt(doc['serial'].value)",
+      "doc['label'].stream().filter(tag -> tag.length() > params.factor).count()",
+    );
+    return { source, params: { factor: this.int(1, 3) } };
+  }
+
+  /** A query on a point, a range, an alias or another of the further types, or one with a script. */
+  #special(): object {
+    const [left, bottom] = this.spot() as [number, number];
+    const relation = this.pick("intersects", "contains", "within");
+    const typed = `${this.words(0, 2)} ${this.word().slice(0, 2)}`;
+    const test = {
+      source: "doc['serial'].value % params.n == 0 && !doc['tag'].empty",
+      params: { n: this.int(2, 5) },
+    };
+    return this.pick<object>(
+      { geo_distance: { spot: this.spot(), distance: `${this.int(50, 700)}km` } },
+      { geo_bounding_box: { spot: { left, bottom, right: left + 6, top: bottom + 4 } } },
+      { range: { span: { gte: this.int(-8, 22), lte: this.int(22, 44), relation } } },
+      { term: { span: this.count() } },
+      { range: { moment: this.#range(this.moment) } },
+      {
+        rank_feature: {
+          field: "rank",
+          ...this.pick<object>({ saturation: { pivot: 20 } }, { log: { scaling_factor: 2 } }),
+        },
+      },
+      {
+        multi_match: {
+          query: typed,
+          type: "bool_prefix",
+          fields: ["typed", "typed._2gram", "typed._3gram"],
+        },
+      },
+      { match: { prose: this.words(1, 2) } },
+      { terms: { label: this.some(1, 2, this.tag) } },
+      { range: { cost: this.#range(this.price) } },
+      { script: { script: test } },
+      { script_score: { query: { match: { title: this.word() } }, script: this.#script() } },
+    );
   }
 
   #leaf(): object {
@@ -245,6 +310,9 @@ export class Generator {
         }),
       }),
       () => ({ exists: { field: this.pick("title", "tag", "price", "host", "nothing"), boost } }),
+      () => this.#special(),
+      () => this.#special(),
+      () => this.#special(),
       ...this.expands ? expanding : [],
     )();
   }
@@ -257,6 +325,8 @@ export class Generator {
     const modifier = this.pick("log1p", "sqrt", "none", "ln2p");
     const kind = this.pick<object>(
       { weight: 2 },
+      { script_score: { script: this.#script() } },
+      { exp: { spot: { origin: this.spot(), scale: "400km" } } },
       { field_value_factor: { field: "price", modifier, missing: 1, factor: this.maybe(1.5) } },
       { [this.pick("gauss", "exp", "linear")]: decay, weight: this.maybe(3) },
     );
@@ -317,6 +387,10 @@ export class Generator {
         },
       },
       { [this.pick("min", "max")]: { field: "when" } },
+      {
+        [this.pick("sum", "max")]: this.pick<object>({ script: this.#script() }, { field: "cost" }),
+      },
+      { [this.pick("geo_bounds", "geo_centroid")]: { field: "spot" } },
       { [this.pick("value_count", "cardinality")]: { field: any } },
     );
   }
@@ -405,6 +479,23 @@ export class Generator {
       }),
       () => ({ range: { field: this.pick("count", "price"), ranges: bounds(this.count) }, aggs }),
       () => ({ date_range: { field: "when", ranges: bounds(this.date) }, aggs }),
+      () => ({ geohash_grid: { field: "spot", precision: 2 }, aggs }),
+      () => ({
+        geo_distance: {
+          field: "spot",
+          origin: this.spot(),
+          unit: "km",
+          ranges: [{ to: 300 }, { from: 200 }],
+        },
+        aggs,
+      }),
+      () => ({
+        terms: {
+          ...this.pick<object>({ field: "label" }, { script: "doc['tag'].size() + ' tags'" }),
+          ...terms,
+        },
+        aggs,
+      }),
       () => ({ filter: this.query(0), aggs }),
       ...depth === 2 ? [() => ({ composite: this.#composite(), aggs })] : [],
       () => ({
@@ -432,10 +523,22 @@ export class Generator {
 
   search(): object {
     const key = () => {
-      const field = this.pick("count", "price", "tag", "when", "host", "title.raw");
+      const order = this.pick("asc", "desc");
+      if (this.next() < 0.1) return { _geo_distance: { spot: this.spot(), order, unit: "km" } };
+      if (this.next() < 0.1) return { _script: { script: this.#script(), type: "number", order } };
+      const field = this.pick(
+        "count",
+        "price",
+        "tag",
+        "when",
+        "host",
+        "title.raw",
+        "cost",
+        "moment",
+      );
       // With `sum`, OpenSearch skips documents by their single values, and so loses the best ones.
       const mode = field === "count" ? this.maybe(this.pick("min", "max")) : undefined;
-      return { [field]: { order: this.pick("asc", "desc"), missing: this.maybe("_first"), mode } };
+      return { [field]: { order, missing: this.maybe("_first"), mode } };
     };
     return {
       query: this.query(),

@@ -70,7 +70,8 @@ class StringBuilder extends HostObject {
 /** A number in place of a collection is a capacity. */
 const newList: Static = ([items], budget) =>
   typeof items === "object" ? itemsOf(items, budget) : [];
-const newSet: Static = (parameters, budget) => new Set(newList(parameters, budget) as Value[]);
+const newSet: Static = (parameters, budget) =>
+  new Set((newList(parameters, budget) as Value[]).map((item) => budget.scan(item)));
 const newMap: Static = ([other], budget) => {
   const map = new Map<Value, Value>();
   if (typeof other === "object") putAll(map, other, budget);

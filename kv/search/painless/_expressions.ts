@@ -72,6 +72,10 @@ function constant(value: Value): Expression {
   return { run: () => value, depth: 0 };
 }
 
+function argumentsOf(parts: readonly Expression[], frame: Frame): Value[] {
+  return parts.map(({ run }) => frame.budget.scan(run(frame)));
+}
+
 export function defaultOf(type: string): Value {
   if (type === "boolean") return false;
   return /^(?:byte|short|int|long|float|double)$/.test(type) ? cast(0n, type, false) : null;
@@ -269,7 +273,7 @@ export abstract class ExpressionCompiler {
     if (call === undefined) return this.#node(this.userCall(name, parts), ...parts);
     return this.#node((frame) => {
       frame.budget.step();
-      return call(parts.map(({ run }) => run(frame)), frame.budget);
+      return call(argumentsOf(parts, frame), frame.budget);
     }, ...parts);
   }
 
@@ -383,7 +387,7 @@ export abstract class ExpressionCompiler {
   #placeIn(owner: Expression, key: Expression): (frame: Frame) => Place {
     return (frame) => {
       const self = owner.run(frame);
-      const name = key.run(frame);
+      const name = frame.budget.scan(key.run(frame));
       return {
         get: () => getItem(self, name),
         set(value) {
@@ -397,7 +401,11 @@ export abstract class ExpressionCompiler {
   #item(owner: Expression): Expression {
     const key = this.expression();
     this.expect("]");
-    const node = this.#node((frame) => getItem(owner.run(frame), key.run(frame)), owner, key);
+    const node = this.#node(
+      (frame) => getItem(owner.run(frame), frame.budget.scan(key.run(frame))),
+      owner,
+      key,
+    );
     return { ...node, place: this.#placeIn(owner, key) };
   }
 
@@ -410,7 +418,7 @@ export abstract class ExpressionCompiler {
         const self = owner.run(frame);
         if (self === null && isNullSafe) return null;
         if (parts === undefined) return getField(self, name, frame.budget);
-        return callMethod(self, name, parts.map(({ run }) => run(frame)), frame.budget);
+        return callMethod(self, name, argumentsOf(parts, frame), frame.budget);
       },
       owner,
       ...parts ?? [],

@@ -70,7 +70,11 @@ const STRINGS: Methods<string> = {
   charAt: (text, [at]) => text[indexIn(text.length, at)]!,
   substring: (text, bounds) => text.slice(...boundsIn(text.length, bounds)),
   indexOf: (text, [part, from = 0n]) => BigInt(text.indexOf(asString(part), asDouble(from))),
-  lastIndexOf: (text, [part]) => BigInt(text.lastIndexOf(asString(part))),
+  lastIndexOf(text, [part], budget) {
+    // Unlike the search forwards, it may compare the whole part at each place.
+    budget.step(Math.floor(text.length * asString(part).length / ITEMS_PER_STEP ** 2));
+    return BigInt(text.lastIndexOf(asString(part)));
+  },
   contains: (text, [part]) => text.includes(asString(part)),
   startsWith: (text, [part]) => text.startsWith(asString(part)),
   endsWith: (text, [part]) => text.endsWith(asString(part)),
@@ -104,7 +108,7 @@ function add(self: Collection, items: Value[], budget: Budget): boolean {
   budget.allocate(ITEM_BYTES * items.length);
   for (const item of items) {
     if (Array.isArray(self)) self.push(item);
-    else self.add(item);
+    else self.add(budget.scan(item));
   }
   return sizeOf(self) > before;
 }
@@ -113,20 +117,22 @@ function sizeOf(self: Collection): number {
   return Array.isArray(self) ? self.length : self.size;
 }
 
-/** The keys or the values of a map, with the way in which removing one of them changes the map. */
-const views = new WeakMap<Collection, (index: number) => void>();
+/** The keys or the values of a map, with the way in which removing some of them changes the map. */
+const views = new WeakMap<Collection, (removed: boolean[]) => void>();
 
 function viewOf(map: Dictionary, items: Collection, budget: Budget): Collection {
   budget.allocate(2 * ITEM_BYTES * map.size);
-  const keys = [...map.keys()];
-  views.set(items, (index) => map.delete(keys.splice(index, 1)[0]!));
+  let keys = [...map.keys()];
+  views.set(items, (removed) => {
+    keys = keys.filter((key, at) => !removed[at] || !map.delete(key));
+  });
   return items;
 }
 
 function removeIf(self: Collection, test: (item: Value) => boolean, budget: Budget): boolean {
   const items = itemsOf(self, budget);
   const removed = items.map(test);
-  for (let at = items.length - 1; at >= 0; at--) if (removed[at]) views.get(self)?.(at);
+  views.get(self)?.(removed);
   if (Array.isArray(self)) self.length = 0;
   else self.clear();
   add(self, items.filter((_, at) => !removed[at]), budget);
@@ -136,7 +142,7 @@ function removeIf(self: Collection, test: (item: Value) => boolean, budget: Budg
 export function sort(list: Value[], order: Value | undefined, budget: Budget): Value[] {
   return list.sort((a, b) => {
     budget.step();
-    return order ? asDouble(asLambda(order)(a, b)) : compare(a, b);
+    return order ? asDouble(asLambda(order)(a, b)) : compare(budget.scan(a), b);
   });
 }
 

@@ -3,6 +3,7 @@
  * or a `float` is a number, so that `7 / 2` is 3 and `7 / 2.0` is 3.5.
  */
 import { isIntegerText, JsonNumber } from "../_exact_json.ts";
+import { requireRoom } from "../_room.ts";
 import { SearchError } from "../errors.ts";
 
 export type Value =
@@ -28,7 +29,7 @@ export abstract class HostObject {
   member?(key: Value): Value;
 }
 
-/** A script that does not compile, or that fails. `cause` has the name of Java's exception. */
+/** A script that does not compile, or that fails. `exception` is the name of Java's exception. */
 export class ScriptError extends SearchError {
   phase: "compile" | "runtime" = "runtime";
   source = "";
@@ -62,16 +63,18 @@ export class Budget {
   }
 
   allocate(bytes: number): void {
-    if ((this.#bytes += bytes) <= MAX_ALLOCATED_BYTES) return;
+    // What the runs for many documents leave in their shared parameters adds up.
+    if ((this.#bytes += bytes) <= MAX_ALLOCATED_BYTES) return requireRoom(bytes);
     throw new ScriptError(
       `The script has allocated more than ${MAX_ALLOCATED_BYTES} bytes.`,
       "painless_error",
     );
   }
 
-  /** Counts a pass over a text. */
-  scan(text: string): void {
-    this.step(Math.floor(text.length / CHARACTERS_PER_STEP));
+  /** Counts a pass over a value, if it is a text, and returns it. */
+  scan<Given extends Value>(value: Given): Given {
+    if (typeof value === "string") this.step(Math.floor(value.length / CHARACTERS_PER_STEP));
+    return value;
   }
 
   /** Counts a value inside others. Lists and maps may contain themselves. */
@@ -204,8 +207,7 @@ export function toText(value: Value, budget: Budget, depth = 0): string {
 
 /** Java's `equals()`, for which 1 and 1.0 differ. */
 export function equals(a: Value, b: Value, budget: Budget, depth = 0): boolean {
-  if (typeof a === "string") budget.scan(a);
-  if (a === b) return true;
+  if (budget.scan(a) === b) return true;
   const same = (one: Value, other: Value | undefined): boolean => {
     budget.descend(depth);
     return other !== undefined && equals(one, other, budget, depth + 1);

@@ -81,7 +81,7 @@ class RefinedScorer extends Scorer {
 }
 
 export function rescored(
-  { context }: PlanScope,
+  { context }: Pick<PlanScope, "context">,
   plan: Plan,
   score: PerDocument<number>,
   description: string,

@@ -6,7 +6,14 @@ import { allOf } from "./conjunction.ts";
 import type { QueryContext } from "./context.ts";
 import { anyOf } from "./disjunction.ts";
 import { everything, NOTHING, type Plan } from "./scorer.ts";
-import { fuzzyPlan, phrasePlan, type PhraseSlot, type Target, termPlan } from "./term_plans.ts";
+import {
+  alternativesPlan,
+  fuzzyPlan,
+  phrasePlan,
+  type PhraseSlot,
+  type Target,
+  termPlan,
+} from "./term_plans.ts";
 import { MISFIT, patternPlan, requireText, termOf, valuePlan } from "./value_plans.ts";
 
 interface Token {
@@ -95,6 +102,9 @@ class TextPlanner {
     }
     const isGraph = tokens.some(({ length }) => length > 1);
     const paths = isGraph ? this.#paths(tokens) : [slotsOf(tokens)];
+    if (isGraph && mode === "phrase" && !this.#query.slop) {
+      return this.#inEachField((target) => alternativesPlan(this.#context, target, paths));
+    }
     return anyOf(paths.map((slots) => this.#phrase(slots, mode === "phrasePrefix")));
   }
 

@@ -99,3 +99,14 @@ export class Weight implements ImpactScorer {
     ]);
   }
 }
+
+/** A weight whose score is the frequency itself, so that the frequencies of several phrases can be added up. */
+export class Occurrences extends Weight {
+  override score(frequency: number): number {
+    return frequency;
+  }
+
+  override explain(subject: string, frequency: number): Explanation {
+    return explanation(frequency, `the occurrences of ${subject}`);
+  }
+}

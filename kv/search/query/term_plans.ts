@@ -6,15 +6,18 @@ import type { Segment } from "../storage/segment.ts";
 import { invalidQuery } from "./_check.ts";
 import type { QueryContext, Term } from "./context.ts";
 import { anyOf } from "./disjunction.ts";
+import { rescored } from "./extensions.ts";
 import { matchExactly, matchLoosely, matchNear, PhraseScorer, Slot } from "./phrase_scorer.ts";
 import { NOTHING, type Plan } from "./scorer.ts";
-import { Weight } from "./similarity.ts";
+import { Occurrences, Weight } from "./similarity.ts";
 import { type Postings, TermScorer, UnionCursor } from "./term_scorer.ts";
 
 /** A field with the boost of its matches. */
 export interface Target {
   readonly field: MappedField;
   readonly boost: number;
+  /** Makes a match's score the number of its occurrences. */
+  readonly counts?: boolean;
 }
 
 /** A place in a phrase, with the terms that may stand there. */
@@ -23,9 +26,18 @@ export interface PhraseSlot {
   terms: string[];
 }
 
-function weigh(context: QueryContext, { field, boost }: Target, frequencies: number[]): Weight {
+function weigh(
+  context: QueryContext,
+  { field, boost, counts }: Target,
+  frequencies: number[],
+): Weight {
   const { name, definition: { similarity = "bm25" } } = field;
-  return new Weight(similarity, context.statistics(name), frequencies, boost);
+  return new (counts ? Occurrences : Weight)(
+    similarity,
+    context.statistics(name),
+    frequencies,
+    boost,
+  );
 }
 
 function postingsOf(
@@ -133,4 +145,23 @@ export function phrasePlan(
     rivals.forEach((others, i) => walks[i]!.rivals = others.map((other) => walks[other]!));
     return new PhraseScorer(walks, match, weight, segment.norms(name), subject);
   };
+}
+
+/** Scores the ways to write one exact phrase as Lucene's spans do: as one term, which is as rare as all words together. */
+export function alternativesPlan(
+  context: QueryContext,
+  target: Target,
+  paths: PhraseSlot[][],
+): Plan {
+  const { name } = target.field;
+  const words = new Set(paths.flat().flatMap(({ terms }) => terms));
+  const frequencies = Array.from(words, (text) => context.term(name, text).documents);
+  const weight = weigh(context, target, frequencies.filter((count) => count > 0));
+  const occurrences = anyOf(
+    paths.map((slots) => phrasePlan(context, { ...target, counts: true }, slots, 0)),
+  );
+  return rescored({ context }, occurrences, (_, segment) => {
+    const norms = segment.norms(name);
+    return (doc, frequency) => weight.score(frequency(), norms?.[doc] ?? 1);
+  }, `a phrase with synonyms in ${name}, from:`);
 }
