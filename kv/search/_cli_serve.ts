@@ -24,6 +24,7 @@ export const SERVE: Command<CommandContext> = command({
     "--allow-origin <origin>...": "A site whose pages may use the API.",
     "--node <url>...": "Each of the servers that share the indexes, in the same order for all.",
     "--node-number <number>": "This server's place among them, from 0.",
+    "--threads <number>": "The most threads that search. [default: the cores, up to 8]",
     ...limitFlags(LIMITS),
   },
   aliases: {
@@ -43,6 +44,7 @@ export const SERVE: Command<CommandContext> = command({
       allowedOrigins: lists["allow-origin"],
       nodes: lists.node.length > 0 ? lists.node : undefined,
       node: readNumber("node-number", text["node-number"], 0, lists.node.length - 1),
+      threads: readNumber("threads", text.threads, 1, 256),
       limits: readLimitFlags(LIMITS, text, "ms"),
       signal: context.signal,
     });

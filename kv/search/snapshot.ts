@@ -1,6 +1,6 @@
 /** A fixed view of an index. */
 import { checkOptions, checkValue } from "../../_internal/options.ts";
-import { registerMapping } from "./_internals.ts";
+import { registerMapping, registerView } from "./_internals.ts";
 import { INVALID_ARGUMENT } from "./_mapping.ts";
 import { count, FORM_RULE, search } from "./_search.ts";
 import { release, retain } from "./_view.ts";
@@ -35,6 +35,7 @@ export class SearchSnapshot<Document = SearchDocument> implements Disposable {
     this.#onClose = onClose;
     this.documents = view.segments.reduce((sum, live) => sum + live.documents, 0);
     registerMapping(this, () => view.mapping);
+    registerView(this, view);
   }
 
   #open(): View {

@@ -246,6 +246,9 @@ export class FieldValues {
       const counts = Int32Array.from(keys, (key) => groups.get(key)!.length);
       return { values: Float64Array.from(keys.keys()), counts, keyOf: (at) => keys[at]! };
     }
+    const ordinals = this.hasTerms && this.#missing === undefined &&
+      this.#tallyOrdinals(index, docs);
+    if (ordinals) return { ...ordinals, keyOf: (value) => this.#keyAt(index, value) };
     const longs = round ? undefined : this.#longs(index, docs);
     if (longs === undefined) {
       const numbers = this.read(index, docs, round ?? (this.hasTerms ? undefined : same));
@@ -264,6 +267,18 @@ export class FieldValues {
       return joinLong(nearest[rank]!, code - rank * RANK_STEP);
     };
     return { ...tally(codes.subarray(0, size)), keyOf };
+  }
+
+  /** Counts terms straight from their column, unless the field has many more of them than there are documents. */
+  #tallyOrdinals(index: number, docs: Int32Array): Tally | undefined {
+    const { segment } = this.#context.view.segments[index]!;
+    const terms = segment.dictionary(this.#name)?.count ?? Infinity;
+    if (terms > 8 * docs.length) return undefined;
+    this.#context.poll(1 + (docs.length >>> 4));
+    const counts = new Int32Array(terms);
+    columnOf(segment, this.field!)!.count(docs, counts);
+    const values = Float64Array.from(counts.keys()).filter((ordinal) => counts[ordinal]! > 0);
+    return { values, counts: counts.filter((count) => count > 0) };
   }
 
   /** Lists each document's different values, unless doubles hold them all. */

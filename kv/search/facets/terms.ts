@@ -118,8 +118,10 @@ export function termsFacet(scope: FacetScope, facet: TermsFacet): Runner {
     }, minCount === 0 ? { others: scope.everything() } : {});
     if (!needsAll) cut();
     if (inner !== undefined) {
-      const parts = values.partition(documents, candidates.map(({ key }) => key));
-      candidates.forEach((candidate, i) => candidate.facets = inner(parts[i]!));
+      // Splitting the documents costs more than counting them, so it is done only for a facet that reads them.
+      const isRead = Object.keys(facet.facets!).length > 0;
+      const parts = isRead ? values.partition(documents, candidates.map(({ key }) => key)) : [];
+      candidates.forEach((candidate, i) => candidate.facets = inner(parts[i] ?? []));
     }
     const buckets = cut().map(({ key, count, facets }) => bucket(values.shown(key), count, facets));
     return { buckets, otherCount: buckets.reduce((rest, { count }) => rest - count, total) };

@@ -38,6 +38,11 @@ export interface Entry {
   source: ReadMappings["source"];
 }
 
+/** The part of an entry that a search reads. */
+export interface SearchedEntry extends Pick<Entry, "tuning" | "limits" | "source"> {
+  readonly index: Pick<SearchIndex, "schema">;
+}
+
 /** A change that every server makes. Each can be repeated. */
 export type Change =
   /** The index stays hidden from requests until it is published, when all servers have it. */

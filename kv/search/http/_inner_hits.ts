@@ -6,7 +6,7 @@ import { defined, type FieldLookup } from "../query_string/_leaves.ts";
 import type { ScoringStatistics, SearchRequest } from "../request.ts";
 import type { NestedQuery } from "../query.ts";
 import { SearchIndex } from "../search_index.ts";
-import type { Entry } from "./_catalog.ts";
+import type { SearchedEntry } from "./_catalog.ts";
 import {
   hitJson,
   readHitOptions,
@@ -33,7 +33,7 @@ interface Owner extends NestedObject {
 }
 
 export interface InnerHitsScope {
-  entry: Entry;
+  entry: SearchedEntry;
   context: ShardContext;
   statistics(query: NestedQuery): ScoringStatistics;
 }

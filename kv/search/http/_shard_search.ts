@@ -15,7 +15,7 @@ import type { ScoringStatistics, SearchRequest, SearchResult } from "../request.
 import type { QueryValue } from "../schema.ts";
 import type { SearchSnapshot } from "../snapshot.ts";
 import { type FacetContext, facetsOf } from "./_aggregation.ts";
-import type { Entry } from "./_catalog.ts";
+import type { SearchedEntry } from "./_catalog.ts";
 import { illegal } from "./_failure.ts";
 import { pointsAt } from "./_geo.ts";
 import {
@@ -94,13 +94,13 @@ function fieldValues(document: unknown, field: FieldInfo, format?: string): unkn
 }
 
 export class ShardSearch {
-  readonly #entry: Entry;
+  readonly #entry: SearchedEntry;
   readonly #snapshot: SearchSnapshot;
   readonly #request: ShardRequest;
   readonly #context: FacetContext;
   readonly #deferred: (() => Promise<unknown>)[] = [];
 
-  constructor(entry: Entry, snapshot: SearchSnapshot, request: ShardRequest) {
+  constructor(entry: SearchedEntry, snapshot: SearchSnapshot, request: ShardRequest) {
     const { index, aliases = [], nowMs, isMerged, filter } = request;
     this.#entry = entry;
     this.#snapshot = snapshot;

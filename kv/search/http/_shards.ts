@@ -17,6 +17,7 @@ import type { Catalog, Change, Entry } from "./_catalog.ts";
 import { Failure, type FailureJson, illegal, overLimit, updateFailure } from "./_failure.ts";
 import { type Json, merged } from "./_reader.ts";
 import { runUpdate } from "./_scripts.ts";
+import type { LazyThreads } from "./_lazy_threads.ts";
 import { SearchPlan } from "./_search_plan.ts";
 import { type ShardRequest, type ShardResult, ShardSearch } from "./_shard_search.ts";
 import { filterSource, type SourceFilter } from "./_source.ts";
@@ -96,9 +97,17 @@ export class Shards {
   readonly #tasks: Tasks;
   readonly #limits: SearchHttpLimits;
   readonly #clock: Clock;
+  readonly #threads: LazyThreads;
   readonly #kept = new Map<string, Kept>();
 
-  constructor(catalog: Catalog, tasks: Tasks, limits: SearchHttpLimits, clock: Clock) {
+  constructor(
+    catalog: Catalog,
+    tasks: Tasks,
+    threads: LazyThreads,
+    limits: SearchHttpLimits,
+    clock: Clock,
+  ) {
+    this.#threads = threads;
     this.#catalog = catalog;
     this.#tasks = tasks;
     this.#limits = limits;
@@ -115,6 +124,7 @@ export class Shards {
   }
 
   change(change: Change): Promise<void> {
+    for (const name of change.type === "delete" ? change.names : []) this.#threads.forget(name);
     return this.#catalog.apply(change);
   }
 
@@ -242,7 +252,7 @@ export class Shards {
 
   async #withSearch<Result>(
     request: ShardRequest,
-    run: (search: ShardSearch, snapshot: SearchSnapshot) => Promise<Result>,
+    run: (search: ShardSearch, snapshot: SearchSnapshot, request: ShardRequest) => Promise<Result>,
   ): Promise<Result> {
     const { index, view, keepAliveMs, plan } = request, entry = this.#readable(index);
     if (!(plan instanceof SearchPlan)) request = { ...request, plan: new SearchPlan(plan) };
@@ -253,7 +263,7 @@ export class Shards {
     const snapshot = kept?.snapshot ?? entry.index.snapshot();
     if (kept) kept.users++;
     try {
-      return await run(new ShardSearch(entry, snapshot, request), snapshot);
+      return await run(new ShardSearch(entry, snapshot, request), snapshot, request);
     } finally {
       const isOver = kept && --kept.users === 0 && !this.#kept.has(view!);
       if (isOver || !kept?.snapshot) snapshot.close();
@@ -265,6 +275,15 @@ export class Shards {
   }
 
   search(request: ShardRequest, signal?: AbortSignal): Promise<ShardResult> {
-    return this.#withSearch(request, (search) => search.run(signal));
+    return this.#withSearch(request, (search, snapshot, complete) => {
+      // A thread has only the newest state of an index, which a scroll may not see.
+      if (request.view !== undefined) return search.run(signal);
+      return this.#threads.search(
+        this.#catalog.entry(request.index),
+        snapshot,
+        complete,
+        () => search.run(signal),
+      );
+    });
   }
 }

@@ -18,6 +18,7 @@ import { Catalog } from "./_catalog.ts";
 import { Cluster, placeOf } from "./_cluster.ts";
 import { create } from "./_creation.ts";
 import { Failure, toFailure } from "./_failure.ts";
+import { LazyThreads } from "./_lazy_threads.ts";
 import { countedStream, ResponseBody } from "./_response_body.ts";
 import { route } from "./_routes.ts";
 import { Shards } from "./_shards.ts";
@@ -162,7 +163,10 @@ export async function createHandler(options: SearchHandlerOptions = {}): Promise
   const catalog = await Catalog.open({ ...options, place: placeOf(options), limits, log, clock })
     .catch(asSearchError);
   const tasks = new Tasks(placeOf(options)[0], clock);
-  const shards = new Shards(catalog, tasks, limits, clock);
+  // A thread reads files, and knows only the real time.
+  const mayUseThreads = options.dataDir !== undefined && clock === systemClock;
+  const threads = new LazyThreads(mayUseThreads ? options.threads : 1);
+  const shards = new Shards(catalog, tasks, threads, limits, clock);
   const cluster = new Cluster(shards, options, limits, clock);
   const counts = { requests: 0, searches: 0, documentsWritten: 0 };
   const pendingBytes = new Quota("maxPendingBytes", limits.maxPendingBytes);
@@ -195,7 +199,10 @@ export async function createHandler(options: SearchHandlerOptions = {}): Promise
     return await access.respond(request, info, answer, describe);
   };
   const close = () =>
-    closed ??= tasks.close().then(() => cluster.close()).finally(() => catalog.close());
+    closed ??= tasks.close().then(() => cluster.close()).finally(() => {
+      threads.close();
+      return catalog.close();
+    });
   return Object.assign(handle, {
     index: (name: string) => indexOf(name, context),
     stats: () => ({

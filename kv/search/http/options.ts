@@ -31,6 +31,11 @@ export interface SearchHandlerOptions {
   node?: number | undefined;
   /** The certificates to trust and to present when calling the other servers. */
   nodeTls?: ClientTlsOptions | undefined;
+  /**
+   * The most threads that search, the server's own included. The others start only once searches of
+   * indexes in `dataDir` have kept it busy for a second. Default: the number of cores, up to 8.
+   */
+  threads?: number | undefined;
   /** Limits in place of {@linkcode DEFAULT_SEARCH_HTTP_LIMITS}. */
   limits?: Partial<SearchHttpLimits> | undefined;
   /** Receives new and deleted indexes, and failures. By default, only failures go to the console. */
@@ -53,6 +58,7 @@ export const HANDLER_RULES: OptionRules<SearchHandlerOptions> = {
   nodes: "strings",
   node: integer(0),
   nodeTls: "object",
+  threads: integer(1, 256),
   limits: "object",
   log: "log",
   clock: "clock",

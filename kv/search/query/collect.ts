@@ -1,6 +1,6 @@
 /** The loop over one segment's matches. */
 import { IntList } from "../storage/_packing.ts";
-import { END, hasBit } from "../storage/bits.ts";
+import { countBits, END, hasBit, listBits, makeBits } from "../storage/bits.ts";
 import { COLUMN_SHIFT } from "../storage/column.ts";
 import type { LiveSegment } from "../storage/live_segment.ts";
 import { SEQUENCE } from "../storage/segment.ts";
@@ -9,6 +9,8 @@ import type { Plan, Scorer } from "./scorer.ts";
 import type { TopHits } from "./top_hits.ts";
 
 const POLL_MASK = 63;
+/** With fewer matches than one in this many documents, a set takes longer than a walk. */
+const SPARSEST_SET = 512;
 
 export interface CollectOptions {
   readonly plan: Plan;
@@ -49,6 +51,11 @@ export class Collector {
     if (keep === "scores") this.scores[index] = new Float32Array(live.segment.size);
     this.#top.enter(live.segment, index);
     try {
+      if (this.#countsAsSet(scorer, live.segment.size)) {
+        this.#countSet(live, index, scorer);
+        if (!this.#top.isEmpty) this.#visitBest(live, 0, plan(live, index)!, undefined);
+        return;
+      }
       // Facets need every match but no score, so the best hits are found in a second walk that skips.
       const isTwice = keep === "documents" && !postFilter && this.#top.isByScore &&
         !this.#top.isEmpty && stopAfter === undefined;
@@ -57,6 +64,35 @@ export class Collector {
       else if (next < END) this.#visitBest(live, next, scorer, passes);
     } finally {
       this.#top.leave();
+    }
+  }
+
+  /** Tells whether the matches are best counted as a set, which spares scoring each one that counts. */
+  #countsAsSet({ addTo, cost, least }: Scorer, size: number): boolean {
+    const { postFilter, minScore, stopAfter, countUpTo, keep } = this.#options;
+    const isPlain = (postFilter ?? minScore ?? stopAfter) === undefined && keep !== "scores";
+    if (addTo === undefined || !isPlain || !(this.#top.isByScore || this.#top.isEmpty)) {
+      return false;
+    }
+    if (cost < size / SPARSEST_SET) return false;
+    return keep === "documents" || (this.isTotalExact && this.total + least <= countUpTo);
+  }
+
+  #countSet({ segment, hidden }: LiveSegment, index: number, scorer: Scorer): void {
+    const bits = makeBits(segment.size);
+    scorer.addTo!(bits);
+    this.#context.poll(bits.length);
+    for (let word = 0; hidden && word < bits.length; word++) bits[word]! &= ~hidden[word]!;
+    const count = countBits(bits);
+    const matches = this.matches[index];
+    this.total += count;
+    if (matches !== undefined) {
+      matches.reserve(count);
+      matches.length = count;
+      listBits(bits, matches.values);
+    } else if (this.total > this.#options.countUpTo) {
+      this.total = Math.floor(this.#options.countUpTo) + 1;
+      this.isTotalExact = false;
     }
   }
 

@@ -28,6 +28,9 @@ class Disjunction extends Scorer {
       best = Math.max(best, max);
     }
     this.max = this.#combine(sum, best);
+    if (required <= 1 && clauses.every(({ addTo }) => addTo)) {
+      this.addTo = (bits) => clauses.forEach(({ addTo }) => addTo!(bits));
+    }
   }
 
   #combine(sum: number, best: number): number {

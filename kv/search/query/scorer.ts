@@ -40,6 +40,9 @@ export abstract class Scorer {
     return END;
   }
 
+  /** Adds all matches to a set, which uses the scorer up. It is present only where that is much faster than a walk. */
+  addTo: ((bits: Bits) => void) | undefined;
+
   /** Allows it to pass over documents that score at most this. */
   raise(_floor: number): void {}
 }

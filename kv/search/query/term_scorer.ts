@@ -1,7 +1,7 @@
 /** The scorer of one term, or of several that count as one. */
 import type { Explanation } from "../request.ts";
 import { END } from "../storage/bits.ts";
-import type { ImpactScorer, PostingsCursor } from "../storage/postings.ts";
+import { type ImpactScorer, PostingsCursor } from "../storage/postings.ts";
 import { Scorer } from "./scorer.ts";
 import type { Weight } from "./similarity.ts";
 
@@ -89,7 +89,10 @@ export class TermScorer extends Scorer {
     this.#norms = norms;
     this.#subject = subject;
     this.cost = cursor.cost;
-    if (!(cursor instanceof UnionCursor)) this.least = cursor.cost;
+    if (cursor instanceof PostingsCursor) {
+      this.least = cursor.cost;
+      this.addTo = (bits) => cursor.addTo(bits);
+    }
     this.max = cursor.max(weight);
   }
 

@@ -54,8 +54,21 @@ export function unpack(
   }
   const skipped = first * width;
   at += Math.floor(skipped / 8);
-  let bits = 8 - skipped % 8;
-  let held = bytes[at++]! >>> 8 - bits;
+  let bits = 8 - (skipped & 7);
+  let held = bytes[at++]! >> 8 - bits;
+  if (width <= 8) {
+    // Nearly all gaps and frequencies are this narrow, and need at most one more byte each.
+    for (let i = 0, mask = (1 << width) - 1; i < count; i++) {
+      if (bits < width) {
+        held |= bytes[at++]! << bits;
+        bits += 8;
+      }
+      out[i] = held & mask;
+      held >>= width;
+      bits -= width;
+    }
+    return;
+  }
   const low = width > NARROW_BITS ? 8 : 0;
   const high = width - low;
   const mask = (1 << high) - 1;

@@ -34,3 +34,22 @@ export function previousBit(bits: Bits, index: number): number {
   do index--; while (index >= 0 && !hasBit(bits, index));
   return index;
 }
+
+export function countBits(bits: Bits): number {
+  let count = 0;
+  for (let word = 0; word < bits.length; word++) {
+    const pairs = bits[word]! - (bits[word]! >>> 1 & 0x5555_5555);
+    const nibbles = (pairs & 0x3333_3333) + (pairs >>> 2 & 0x3333_3333);
+    count += Math.imul(nibbles + (nibbles >>> 4) & 0x0f0f_0f0f, 0x0101_0101) >>> 24;
+  }
+  return count;
+}
+
+/** Writes the members in ascending order into a list that has room for them. */
+export function listBits(bits: Bits, list: Int32Array): void {
+  for (let word = 0, at = 0; word < bits.length; word++) {
+    for (let held = bits[word]!; held !== 0; held &= held - 1) {
+      list[at++] = word * 32 + 31 - Math.clz32(held & -held);
+    }
+  }
+}

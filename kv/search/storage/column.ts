@@ -149,6 +149,21 @@ export class Column {
     return this.seek(doc) === 0 ? otherwise : this.values[this.start]!;
   }
 
+  /** For a column of ordinals: adds to `counts` how often each occurs in some documents, which ascend. */
+  count(docs: Int32Array, counts: Int32Array): void {
+    for (let i = 0; i < docs.length;) {
+      const last = docs[i]! | COLUMN_MASK;
+      const { starts, values } = this.block(last >>> COLUMN_SHIFT);
+      for (; i < docs.length && docs[i]! <= last; i++) {
+        const index = docs[i]! & COLUMN_MASK;
+        const end = starts === undefined ? index + 1 : starts[index + 1]!;
+        for (let at = starts === undefined ? index : starts[index]!; at < end; at++) {
+          counts[values[at]! | 0]!++;
+        }
+      }
+    }
+  }
+
   /** Tells whether a block may have a value between two bounds, inclusive. */
   overlaps(block: number, min: number, max: number): boolean {
     const table = this.#table;

@@ -11,7 +11,7 @@
  */
 import { ByteWriter } from "../../../_internal/bytes/byte_writer.ts";
 import { ByteCursor, IntList, pack, packedEnd, unpack } from "./_packing.ts";
-import { END } from "./bits.ts";
+import { type Bits, END, makeBits, setBit } from "./bits.ts";
 import type { TermEntry } from "./dictionary.ts";
 import type { PagedReader } from "./paged_file.ts";
 
@@ -187,7 +187,7 @@ export class PostingsCursor {
   #shallow = 0;
   #size = 0;
   #index = 0;
-  #hasFrequencies = false;
+  #frequenciesKnown = 0;
   /** The block's first `#summed` documents have `#occurrences` occurrences. */
   #summed = 0;
   #occurrences = 0;
@@ -238,19 +238,43 @@ export class PostingsCursor {
     for (let i = 0; i < size; i++) documents[i] = previous += documents[i]! + 1;
     this.#block = block;
     this.#size = size;
-    this.#hasFrequencies = false;
+    this.#frequenciesKnown = 0;
     this.#summed = this.#occurrences = 0;
     return previous >= target;
   }
 
+  /** Adds all documents to a set, on a cursor that has not moved. The set of a common term is cached. */
+  addTo(bits: Bits): void {
+    if (this.cost < Math.max(BLOCK, bits.length)) return this.#mark(bits);
+    const { shelf } = this.#file;
+    // Between two offsets, since the term's own is the key of its list.
+    const key = this.#entry.offset + 0.5;
+    let own = shelf.get<Bits>(key);
+    if (own === undefined) {
+      own = makeBits(32 * bits.length);
+      this.#mark(own);
+      shelf.set(key, own, own.byteLength);
+    }
+    for (let word = 0; word < own.length; word++) bits[word]! |= own[word]!;
+  }
+
+  #mark(bits: Bits): void {
+    while (this.#load(0)) {
+      for (let i = 0; i < this.#size; i++) setBit(bits, this.#documents[i]!);
+    }
+  }
+
   /** The number of occurrences in the current document. */
   frequency(): number {
-    if (!this.#hasFrequencies) {
-      const at = packedEnd(this.#bytes, this.#skips[this.#block + 1]!, this.#size);
-      unpack(this.#bytes, at, 0, this.#size, this.#frequencies);
-      this.#hasFrequencies = true;
-    }
+    if (this.#frequenciesKnown <= this.#index) this.#decodeFrequencies();
     return this.#frequencies[this.#index]! + 1;
+  }
+
+  /** Stops at the current document the first time in a block, since a cursor that skips often needs no other. */
+  #decodeFrequencies(): void {
+    const at = packedEnd(this.#bytes, this.#skips[this.#block + 1]!, this.#size);
+    this.#frequenciesKnown = this.#frequenciesKnown > 0 ? this.#size : this.#index + 1;
+    unpack(this.#bytes, at, 0, this.#frequenciesKnown, this.#frequencies);
   }
 
   /** Fills `positions` for the current document, and returns their number. */
@@ -282,6 +306,7 @@ export class PostingsCursor {
     places.length += count * detail;
     for (let i = 0; i < count; i++) values[length + i * detail] = positions[i]!;
     if (detail === 1) return;
+    if (this.#frequenciesKnown < this.#size) this.#decodeFrequencies();
     let all = this.#size;
     for (let i = 0; i < this.#size; i++) all += this.#frequencies[i]!;
     const bytes = this.#positionBytes;
