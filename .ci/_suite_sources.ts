@@ -104,6 +104,12 @@ export const SOURCES: readonly Source[] = [
     paths: below("", "english french german porter portuguese russian spanish swedish".split(" ")),
   },
   {
+    folder: "search/snowball",
+    origin: "snowballstem/snowball-data@f08c4d63b9bc223aa7a1e706f4e8db8dd4ced28a",
+    paths: below("", `armenian basque catalan danish dutch estonian finnish hungarian irish italian
+      lithuanian norwegian romanian turkish`.split(/\s+/)),
+  },
+  {
     folder: "tsdb/logql",
     origin: "grafana/lezer-logql@510c1471858a11bc98016449840a0502bb5fae72",
     paths: below("test/", ["expression.txt"]),

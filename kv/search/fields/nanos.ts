@@ -12,7 +12,7 @@ const DEFAULT_FORMAT = "strict_date_optional_time_nanos";
 export function nanosOf(ms: number, text: string, roundsUp = false): Long {
   if (!Number.isFinite(ms)) return NaN;
   const isOpen = roundsUp && !/:\d\d[.,]\d|^\d+\./.test(text);
-  const rest = BELOW_MILLISECONDS.exec(text)?.[1]!.padEnd(6, "0") ?? (isOpen ? 999_999 : 0);
+  const rest = BELOW_MILLISECONDS.exec(text)?.[1]?.padEnd(6, "0") ?? (isOpen ? 999_999 : 0);
   return toLong(BigInt(Math.floor(ms)) * NANOS_PER_MS + BigInt(rest));
 }
 

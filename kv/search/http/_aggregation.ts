@@ -9,7 +9,7 @@ import { javaDouble } from "../painless/values.ts";
 import type { Query } from "../query.ts";
 import type { ComputedField } from "../query/context.ts";
 import type { FieldValue, QueryValue } from "../schema.ts";
-import { Failure, illegal, unsupported } from "./_failure.ts";
+import { Failure, illegal } from "./_failure.ts";
 import {
   type FieldFacts,
   type ShardContext,

@@ -176,7 +176,7 @@ function readBox(reader: Reader): Area {
       lon: cell.lon + (isEast ? cell.width : 0),
     };
   };
-  const known = /^BBOX\s*\((.*)\)$/i.exec(reader.string("wkt") ?? "")?.[1]!.split(",").map(Number);
+  const known = /^BBOX\s*\((.*)\)$/i.exec(reader.string("wkt") ?? "")?.[1]?.split(",").map(Number);
   const topLeft = corner("top_left", true, false);
   const topRight = corner("top_right", true, true);
   const bottomLeft = corner("bottom_left", false, false);

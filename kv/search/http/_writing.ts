@@ -4,7 +4,7 @@ import { defined } from "../query_string/_leaves.ts";
 import type { WriteConditions } from "../write.ts";
 import type { Context } from "./_call.ts";
 import { autoCreate } from "./_creation.ts";
-import { Failure, invalidRequest, toFailure, unsupported } from "./_failure.ts";
+import { Failure, invalidRequest, toFailure } from "./_failure.ts";
 import { lookUp } from "./_lookups.ts";
 import { singleIndex } from "./_names.ts";
 import { type Json, readAll, type Reader } from "./_reader.ts";

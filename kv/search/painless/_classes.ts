@@ -1,4 +1,5 @@
 /** The static methods, constants and constructors that a script may name. */
+import { systemClock } from "../../../_internal/time.ts";
 import { join, putAll, sort } from "./_methods.ts";
 import { DATE_CONSTANTS, DATE_FUNCTIONS, DateTime } from "./dates.ts";
 import {
@@ -142,8 +143,8 @@ export const STATICS: ReadonlyMap<string, Static> = new Map(Object.entries<Stati
   "Collectors.toSet": () => (items) => new Set(asList(items)),
   "Collectors.joining": ([separator = ""], budget) => (items) =>
     join(asList(items), asString(separator), budget),
-  "System.currentTimeMillis": () => BigInt(Date.now()),
-  "new Date": ([ms]) => new DateTime(ms === undefined ? Date.now() : asDouble(ms), "Z", true),
+  "System.currentTimeMillis": () => BigInt(systemClock.now()),
+  "new Date": ([ms]) => new DateTime(ms === undefined ? systemClock.now() : asDouble(ms), "Z", true),
   "new ArrayList": newList,
   "new LinkedList": newList,
   "new HashSet": newSet,
