@@ -104,10 +104,13 @@ export const SOURCES: readonly Source[] = [
     paths: below("", "english french german porter portuguese russian spanish swedish".split(" ")),
   },
   {
-    folder: "search/snowball",
+    folder: "search/snowball/2024",
     origin: "snowballstem/snowball-data@f08c4d63b9bc223aa7a1e706f4e8db8dd4ced28a",
-    paths: below("", `armenian basque catalan danish dutch estonian finnish hungarian irish italian
-      lithuanian norwegian romanian turkish`.split(/\s+/)),
+    paths: below(
+      "",
+      `armenian basque catalan danish dutch estonian finnish hungarian irish italian
+      lithuanian norwegian romanian turkish`.split(/\s+/),
+    ),
   },
   {
     folder: "tsdb/logql",

@@ -20,7 +20,7 @@ import {
 import { INDEX } from "./_index_field.ts";
 import { numberPrinter } from "./_number_format.ts";
 import { dictionary, isObject, type Json, own, type Reader } from "./_reader.ts";
-import { scriptField } from "./_scripts.ts";
+import { scriptField } from "./fields/scripts.ts";
 
 export { javaDouble };
 

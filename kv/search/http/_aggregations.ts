@@ -14,7 +14,7 @@ import {
 import { remarkOn } from "./_classes.ts";
 import { readComposite, readMultiTerms } from "./_composite_aggregation.ts";
 import { malformed } from "./_failure.ts";
-import { GEO_BUCKET_AGGREGATIONS, GEO_METRIC_AGGREGATIONS } from "./_geo_aggregations.ts";
+import { GEO_BUCKET_AGGREGATIONS, GEO_METRIC_AGGREGATIONS } from "./fields/geo_aggregations.ts";
 import { METRIC_AGGREGATIONS } from "./_metric_aggregations.ts";
 import { PIPELINE_AGGREGATIONS } from "./_pipeline_aggregations.ts";
 import { filterOf } from "./_query_dsl.ts";

@@ -7,7 +7,7 @@ import type { RankedHit } from "./_hits.ts";
 import { lookUp } from "./_lookups.ts";
 import { resolve, singleIndex, type Target } from "./_names.ts";
 import { type Json, readAll, type Reader } from "./_reader.ts";
-import { readScript, runUpdate } from "./_scripts.ts";
+import { readScript, runUpdate } from "./fields/scripts.ts";
 import { scan } from "./_scroll.ts";
 import { queryOf } from "./_search_endpoints.ts";
 import { readSourceFilter, type SourceFilter } from "./_source.ts";

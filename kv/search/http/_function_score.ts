@@ -3,10 +3,10 @@ import { MODIFIERS } from "../query/_check.ts";
 import { type Extended, MEASURE } from "../query/extensions.ts";
 import type { FunctionQuery, Query, ScoreFunction } from "../query.ts";
 import { defined } from "../query_string/_leaves.ts";
-import { readGeoDecay } from "./_geo.ts";
+import { readGeoDecay } from "./fields/geo.ts";
 import type { QueryContext } from "./_query_context.ts";
 import { durationMs, plainValue, readAll, type Reader } from "./_reader.ts";
-import { readScoreScript } from "./_scripts.ts";
+import { readScoreScript } from "./fields/scripts.ts";
 
 type Decay = NonNullable<ScoreFunction["decay"]>;
 

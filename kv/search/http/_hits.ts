@@ -19,12 +19,12 @@ import { defined } from "../query_string/_leaves.ts";
 import type { Hit, Sort } from "../request.ts";
 import type { FieldType, FieldValue, QueryValue } from "../schema.ts";
 import { Failure, illegal, unsupported } from "./_failure.ts";
-import { distanceField } from "./_geo.ts";
+import { distanceField } from "./fields/geo.ts";
 import { INDEX } from "./_index_field.ts";
 import type { QueryContext } from "./_query_context.ts";
 import { filterOf } from "./_query_dsl.ts";
 import { isObject, type Json, plainValue, readAll, Reader } from "./_reader.ts";
-import { scriptField } from "./_scripts.ts";
+import { scriptField } from "./fields/scripts.ts";
 import { filterSource, readSourceFilter, type SourceFilter, withMember } from "./_source.ts";
 
 /** As much of a field as the server that merges results must know. */

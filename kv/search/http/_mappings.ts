@@ -15,7 +15,7 @@ import type {
   Similarity,
 } from "../schema.ts";
 import { remarkOn } from "./_classes.ts";
-import { readCompletionSettings } from "./_completion.ts";
+import { readCompletionSettings } from "./fields/completion.ts";
 import {
   dictionary,
   isObject,

@@ -6,7 +6,7 @@ import { illegal } from "./_failure.ts";
 import { PERCENTS, spreadOf } from "./_metric_aggregations.ts";
 import { numberPrinter } from "./_number_format.ts";
 import { isObject, type Json, own, readAll, Reader } from "./_reader.ts";
-import { readScript } from "./_scripts.ts";
+import { readScript } from "./fields/scripts.ts";
 import { compareBuckets } from "./_terms_aggregation.ts";
 
 type PipelineReader = (reader: Reader, name: string, level: Level) => void;

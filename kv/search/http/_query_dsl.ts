@@ -5,13 +5,13 @@ import { boosted, defined } from "../query_string/_leaves.ts";
 import { remarkOn } from "./_classes.ts";
 import { Failure, malformed, unsupported } from "./_failure.ts";
 import { readFunctionScore } from "./_function_score.ts";
-import { GEO_QUERIES } from "./_geo.ts";
+import { GEO_QUERIES } from "./fields/geo.ts";
 import { decideIndex, INDEX, unfitForIndex } from "./_index_field.ts";
-import { readHasChild, readHasParent, readParentId } from "./_join.ts";
+import { readHasChild, readHasParent, readParentId } from "./fields/join.ts";
 import type { InnerHits, QueryContext } from "./_query_context.ts";
-import { readRankFeature } from "./_rank_feature.ts";
+import { readRankFeature } from "./fields/rank_feature.ts";
 import { isObject, isValue, own, parseObject, readAll, Reader } from "./_reader.ts";
-import { readScriptQuery, readScriptScore } from "./_scripts.ts";
+import { readScriptQuery, readScriptScore } from "./fields/scripts.ts";
 import {
   CONSTANT_REWRITES,
   readFuzziness,

@@ -11,7 +11,7 @@ import { INDEX } from "./_index_field.ts";
 import type { QueryContext } from "./_query_context.ts";
 import { filterOf } from "./_query_dsl.ts";
 import { dictionary, isObject, isValue, type Json, readAll, Reader } from "./_reader.ts";
-import { readScriptFields, type ScriptFields } from "./_script_fields.ts";
+import { readScriptFields, type ScriptFields } from "./fields/script_fields.ts";
 import { readSuggesters, type Suggester } from "./_suggesters.ts";
 
 export interface Rescore {

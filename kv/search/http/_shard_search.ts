@@ -17,7 +17,7 @@ import type { SearchSnapshot } from "../snapshot.ts";
 import { type FacetContext, facetsOf } from "./_aggregation.ts";
 import type { SearchedEntry } from "./_catalog.ts";
 import { illegal } from "./_failure.ts";
-import { pointsAt } from "./_geo.ts";
+import { pointsAt } from "./fields/geo.ts";
 import {
   BY_SCORE,
   cursorValue,

@@ -13,7 +13,7 @@ import {
   suggestTerms,
   type TermSuggestOptions,
 } from "../text/suggest.ts";
-import { readFuzziness, suggestCompletions, type Suggestion } from "./_completion.ts";
+import { readFuzziness, suggestCompletions, type Suggestion } from "./fields/completion.ts";
 import { malformed } from "./_failure.ts";
 import { type Json, own, readAll, Reader } from "./_reader.ts";
 import { filterSource, type SourceFilter } from "./_source.ts";

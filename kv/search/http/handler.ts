@@ -18,7 +18,7 @@ import { Catalog } from "./_catalog.ts";
 import { Cluster, placeOf } from "./_cluster.ts";
 import { create } from "./_creation.ts";
 import { Failure, toFailure } from "./_failure.ts";
-import { LazyThreads } from "./_lazy_threads.ts";
+import { LazyThreads } from "./threads/lazy_threads.ts";
 import { countedStream, ResponseBody } from "./_response_body.ts";
 import { route } from "./_routes.ts";
 import { Shards } from "./_shards.ts";

@@ -144,7 +144,8 @@ export const STATICS: ReadonlyMap<string, Static> = new Map(Object.entries<Stati
   "Collectors.joining": ([separator = ""], budget) => (items) =>
     join(asList(items), asString(separator), budget),
   "System.currentTimeMillis": () => BigInt(systemClock.now()),
-  "new Date": ([ms]) => new DateTime(ms === undefined ? systemClock.now() : asDouble(ms), "Z", true),
+  "new Date": ([ms]) =>
+    new DateTime(ms === undefined ? systemClock.now() : asDouble(ms), "Z", true),
   "new ArrayList": newList,
   "new LinkedList": newList,
   "new HashSet": newSet,

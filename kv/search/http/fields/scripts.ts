@@ -1,11 +1,11 @@
 /** The places where a request has a script: updates, queries, sorts, fields and aggregations. */
-import { parseExact, stringifyExact } from "../_exact_json.ts";
-import type { Long } from "../_longs.ts";
-import type { MappedField } from "../_mapping.ts";
-import { fromIndexed, isInteger } from "../_values.ts";
-import { arcMeters, geohashOf, type GeoPoint, planeMeters, termPoint } from "../fields/geo.ts";
-import { DateTime } from "../painless/dates.ts";
-import { compileScript } from "../painless/script.ts";
+import { parseExact, stringifyExact } from "../../_exact_json.ts";
+import type { Long } from "../../_longs.ts";
+import type { MappedField } from "../../_mapping.ts";
+import { fromIndexed, isInteger } from "../../_values.ts";
+import { arcMeters, geohashOf, type GeoPoint, planeMeters, termPoint } from "../../fields/geo.ts";
+import { DateTime } from "../../painless/dates.ts";
+import { compileScript } from "../../painless/script.ts";
 import {
   asBoolean,
   asDouble,
@@ -17,14 +17,14 @@ import {
   toJson,
   toText,
   type Value,
-} from "../painless/values.ts";
-import type { Query } from "../query.ts";
-import { type ComputedField, ID_FIELD, type PerDocument } from "../query/context.ts";
-import { checked, customQuery, rescored, valuesIn } from "../query/extensions.ts";
-import { everything } from "../query/scorer.ts";
-import { compareTerms } from "../storage/dictionary.ts";
-import { illegal } from "./_failure.ts";
-import { isObject, type Json, readAll, type Reader } from "./_reader.ts";
+} from "../../painless/values.ts";
+import type { Query } from "../../query.ts";
+import { type ComputedField, ID_FIELD, type PerDocument } from "../../query/context.ts";
+import { checked, customQuery, rescored, valuesIn } from "../../query/extensions.ts";
+import { everything } from "../../query/scorer.ts";
+import { compareTerms } from "../../storage/dictionary.ts";
+import { illegal } from "../_failure.ts";
+import { isObject, type Json, readAll, type Reader } from "../_reader.ts";
 
 /** A script with its parameters. `extra` gives it further ones, and `values` are those of its variables. */
 export type BoundScript = (

@@ -1,6 +1,6 @@
 /** The aggregations of points. Each is a plain one over a field that is computed from them. */
-import { geohashOf, type GeoPoint } from "../fields/geo.ts";
-import type { ComputedField } from "../query/context.ts";
+import { geohashOf, type GeoPoint } from "../../fields/geo.ts";
+import type { ComputedField } from "../../query/context.ts";
 import {
   type Aggregation,
   type AggregationReader,
@@ -9,13 +9,13 @@ import {
   javaDouble,
   type Part,
   total,
-} from "./_aggregation.ts";
-import { distanceField, overPoints } from "./_geo.ts";
-import { useComputed } from "./_hits.ts";
-import { RANGE_AGGREGATIONS } from "./_range_aggregations.ts";
-import { type Json, readAll, type Reader } from "./_reader.ts";
-import { computedField } from "./_scripts.ts";
-import { readTerms } from "./_terms_aggregation.ts";
+} from "../_aggregation.ts";
+import { distanceField, overPoints } from "./geo.ts";
+import { useComputed } from "../_hits.ts";
+import { RANGE_AGGREGATIONS } from "../_range_aggregations.ts";
+import { type Json, readAll, type Reader } from "../_reader.ts";
+import { computedField } from "./scripts.ts";
+import { readTerms } from "../_terms_aggregation.ts";
 
 /** The latitude at which the square map of web tiles ends. */
 const MAX_TILE_LATITUDE = 85.0511287798066;

@@ -1,9 +1,9 @@
 /** Starts the threads that search only once a server is busy, so that most servers never load them. */
-import { systemClock } from "../../../_internal/time.ts";
-import type { SearchSnapshot } from "../snapshot.ts";
-import type { Entry } from "./_catalog.ts";
-import type { ShardRequest, ShardResult } from "./_shard_search.ts";
-import type { SearchThreads } from "./_threads.ts";
+import { systemClock } from "../../../../_internal/time.ts";
+import type { SearchSnapshot } from "../../snapshot.ts";
+import type { Entry } from "../_catalog.ts";
+import type { ShardRequest, ShardResult } from "../_shard_search.ts";
+import type { SearchThreads } from "./search_threads.ts";
 
 /** Threads start when searches have taken this long within a period. */
 const BUSY_MS = 1_000;
@@ -51,7 +51,7 @@ export class LazyThreads {
     this.#mayStart = false;
     const count = this.#count ??
       Math.min(MAX_DEFAULT_THREADS, (await import("node:os")).availableParallelism());
-    const { SearchThreads } = await import("./_threads.ts");
+    const { SearchThreads } = await import("./search_threads.ts");
     if (count === 1 || this.#isClosed) return;
     this.#threads = new SearchThreads(count - 1, () => {
       this.#threads = undefined;

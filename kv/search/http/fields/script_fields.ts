@@ -1,13 +1,13 @@
 /** `script_fields`: values that scripts compute for each hit. */
-import { parseExact } from "../_exact_json.ts";
-import { compareLongs, type Long } from "../_longs.ts";
-import type { Mapping } from "../_mapping.ts";
-import { Rows } from "../_rows.ts";
-import { fromJson, ScriptError, toJson } from "../painless/values.ts";
-import { ID_FIELD } from "../query/context.ts";
-import { compareTerms } from "../storage/dictionary.ts";
-import { type Json, readAll, type Reader } from "./_reader.ts";
-import { Doc, readScript } from "./_scripts.ts";
+import { parseExact } from "../../_exact_json.ts";
+import { compareLongs, type Long } from "../../_longs.ts";
+import type { Mapping } from "../../_mapping.ts";
+import { Rows } from "../../_rows.ts";
+import { fromJson, ScriptError, toJson } from "../../painless/values.ts";
+import { ID_FIELD } from "../../query/context.ts";
+import { compareTerms } from "../../storage/dictionary.ts";
+import { type Json, readAll, type Reader } from "../_reader.ts";
+import { Doc, readScript } from "./scripts.ts";
 
 /** Adds the fields of a hit, whose `text` is its whole document. */
 export type ScriptFields = (

@@ -1,20 +1,20 @@
 /** The completion suggester, and the mapping of its field. */
-import type { FieldInfo } from "../_field_info.ts";
+import type { FieldInfo } from "../../_field_info.ts";
 import {
   type CompletionContext,
   type CompletionEntry,
   completionForms,
   type CompletionSettings,
   readCompletionTerm,
-} from "../fields/completion.ts";
-import { geohashCell, geohashOf } from "../fields/geo.ts";
-import { customQuery } from "../query/extensions.ts";
-import { termSetPlan } from "../query/value_plans.ts";
-import type { SearchSnapshot } from "../snapshot.ts";
-import { prefixDistance } from "../text/complete.ts";
-import { illegal } from "./_failure.ts";
-import { metersOf, pointOf } from "./_geo.ts";
-import { isObject, type Json, own, readAll, Reader } from "./_reader.ts";
+} from "../../fields/completion.ts";
+import { geohashCell, geohashOf } from "../../fields/geo.ts";
+import { customQuery } from "../../query/extensions.ts";
+import { termSetPlan } from "../../query/value_plans.ts";
+import type { SearchSnapshot } from "../../snapshot.ts";
+import { prefixDistance } from "../../text/complete.ts";
+import { illegal } from "../_failure.ts";
+import { metersOf, pointOf } from "./geo.ts";
+import { isObject, type Json, own, readAll, Reader } from "../_reader.ts";
 
 export interface Suggestion {
   text: string;

@@ -1,10 +1,10 @@
 /** The queries that follow a `join` field from children to their parents, and back. */
-import { getOrInsert } from "../../../_internal/get_or_insert.ts";
-import type { FieldInfo } from "../_field_info.ts";
-import { requireRoom } from "../_room.ts";
-import { PARENT } from "../fields/encodings.ts";
-import type { Query } from "../query.ts";
-import { ID_FIELD, type PerDocument } from "../query/context.ts";
+import { getOrInsert } from "../../../../_internal/get_or_insert.ts";
+import type { FieldInfo } from "../../_field_info.ts";
+import { requireRoom } from "../../_room.ts";
+import { PARENT } from "../../fields/encodings.ts";
+import type { Query } from "../../query.ts";
+import { ID_FIELD, type PerDocument } from "../../query/context.ts";
 import {
   checked,
   customQuery,
@@ -12,11 +12,11 @@ import {
   type PlanScope,
   rescored,
   valuesIn,
-} from "../query/extensions.ts";
-import type { Plan } from "../query/scorer.ts";
-import { Failure, unsupported } from "./_failure.ts";
-import type { QueryContext } from "./_query_context.ts";
-import { own, type Reader } from "./_reader.ts";
+} from "../../query/extensions.ts";
+import type { Plan } from "../../query/scorer.ts";
+import { Failure, unsupported } from "../_failure.ts";
+import type { QueryContext } from "../_query_context.ts";
+import { own, type Reader } from "../_reader.ts";
 
 /** A guess at the heap that a parent's id and scores take. */
 const PARENT_BYTES = 200;

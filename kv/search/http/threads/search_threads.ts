@@ -2,18 +2,18 @@
  * Threads that search an index beside the server's own. Segments never change, so a thread opens their
  * files itself, and is told only which ones a search sees and which of their documents are deleted.
  */
-import { getOrInsert } from "../../../_internal/get_or_insert.ts";
-import { systemClock, type Timer } from "../../../_internal/time.ts";
-import { parseExact, stringifyExact } from "../_exact_json.ts";
-import { viewOf } from "../_internals.ts";
-import { CHARACTER_BYTES, requireRoom } from "../_room.ts";
-import type { View } from "../query/context.ts";
-import type { SearchSnapshot } from "../snapshot.ts";
-import type { Bits } from "../storage/bits.ts";
-import { MemoryFile } from "../storage/paged_file.ts";
-import type { Entry } from "./_catalog.ts";
-import { Failure, type FailureJson } from "./_failure.ts";
-import type { ShardRequest, ShardResult } from "./_shard_search.ts";
+import { getOrInsert } from "../../../../_internal/get_or_insert.ts";
+import { systemClock, type Timer } from "../../../../_internal/time.ts";
+import { parseExact, stringifyExact } from "../../_exact_json.ts";
+import { viewOf } from "../../_internals.ts";
+import { CHARACTER_BYTES, requireRoom } from "../../_room.ts";
+import type { View } from "../../query/context.ts";
+import type { SearchSnapshot } from "../../snapshot.ts";
+import type { Bits } from "../../storage/bits.ts";
+import { MemoryFile } from "../../storage/paged_file.ts";
+import type { Entry } from "../_catalog.ts";
+import { Failure, type FailureJson } from "../_failure.ts";
+import type { ShardRequest, ShardResult } from "../_shard_search.ts";
 
 export interface SegmentState {
   id: number;

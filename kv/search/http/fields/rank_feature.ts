@@ -1,12 +1,12 @@
 /** The `rank_feature` query, which scores by a number that says how good a document is. */
-import { roundFeature } from "../fields/encodings.ts";
-import type { Query } from "../query.ts";
-import type { PerDocument } from "../query/context.ts";
-import { checked, customQuery, eachMatch, rescored, valuesIn } from "../query/extensions.ts";
-import { illegal } from "./_failure.ts";
-import { mappingOfField } from "./_mappings.ts";
-import type { QueryContext } from "./_query_context.ts";
-import type { Json, Reader } from "./_reader.ts";
+import { roundFeature } from "../../fields/encodings.ts";
+import type { Query } from "../../query.ts";
+import type { PerDocument } from "../../query/context.ts";
+import { checked, customQuery, eachMatch, rescored, valuesIn } from "../../query/extensions.ts";
+import { illegal } from "../_failure.ts";
+import { mappingOfField } from "../_mappings.ts";
+import type { QueryContext } from "../_query_context.ts";
+import type { Json, Reader } from "../_reader.ts";
 
 /** Returns a function of the feature and of the pivot that Lucene would guess. */
 function readFunction(

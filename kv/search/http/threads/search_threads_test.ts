@@ -1,17 +1,17 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
-import { temporaryFolder } from "../../../_internal/testing/folders.ts";
-import { sleep } from "../../../_internal/time.ts";
-import { parseExact, stringifyExact } from "../_exact_json.ts";
-import { DEFAULT_SEARCH_LIMITS } from "../options.ts";
-import { SearchIndex } from "../search_index.ts";
-import type { Entry } from "./_catalog.ts";
-import { Failure } from "./_failure.ts";
-import { readMappings } from "./_mappings.ts";
-import { SearchPlan } from "./_search_plan.ts";
-import { readSettings } from "./_settings.ts";
-import { ShardSearch } from "./_shard_search.ts";
-import { Generator, makeDocuments, MAPPINGS } from "./_test_random.ts";
-import { SearchThreads } from "./_threads.ts";
+import { temporaryFolder } from "../../../../_internal/testing/folders.ts";
+import { sleep } from "../../../../_internal/time.ts";
+import { parseExact, stringifyExact } from "../../_exact_json.ts";
+import { DEFAULT_SEARCH_LIMITS } from "../../options.ts";
+import { SearchIndex } from "../../search_index.ts";
+import type { Entry } from "../_catalog.ts";
+import { Failure } from "../_failure.ts";
+import { readMappings } from "../_mappings.ts";
+import { SearchPlan } from "../_search_plan.ts";
+import { readSettings } from "../_settings.ts";
+import { ShardSearch } from "../_shard_search.ts";
+import { Generator, makeDocuments, MAPPINGS } from "../_test_random.ts";
+import { SearchThreads } from "./search_threads.ts";
 
 Deno.test("a thread finds what the server's own does, through writes, deletes and merges", async () => {
   using folder = temporaryFolder();

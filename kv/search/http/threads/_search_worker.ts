@@ -1,21 +1,21 @@
-/** The other side of `_threads.ts`. It handles one request after the other, and only reads. */
-import { RealFileSystem } from "../../../_internal/disk/file_system.ts";
-import { getOrInsert } from "../../../_internal/get_or_insert.ts";
-import { systemClock } from "../../../_internal/time.ts";
-import { parseExact, requireRoomForJson, stringifyExact } from "../_exact_json.ts";
-import { analyzerNames, type FlatSchema, Mapping } from "../_mapping.ts";
-import { loadAnalysis } from "../analysis/analyzer.ts";
-import type { View } from "../query/context.ts";
-import { SearchSnapshot } from "../snapshot.ts";
-import { Cache } from "../storage/cache.ts";
-import { LiveSegment } from "../storage/live_segment.ts";
-import { MemoryFile, PagedReader } from "../storage/paged_file.ts";
-import { Segment } from "../storage/segment.ts";
-import { toFailure } from "./_failure.ts";
-import type { Json } from "./_reader.ts";
-import { SearchPlan } from "./_search_plan.ts";
-import { type ShardRequest, ShardSearch } from "./_shard_search.ts";
-import type { IndexState, SegmentState, ThreadReply, ThreadRequest } from "./_threads.ts";
+/** The other side of `search_threads.ts`. It handles one request after the other, and only reads. */
+import { RealFileSystem } from "../../../../_internal/disk/file_system.ts";
+import { getOrInsert } from "../../../../_internal/get_or_insert.ts";
+import { systemClock } from "../../../../_internal/time.ts";
+import { parseExact, requireRoomForJson, stringifyExact } from "../../_exact_json.ts";
+import { analyzerNames, type FlatSchema, Mapping } from "../../_mapping.ts";
+import { loadAnalysis } from "../../analysis/analyzer.ts";
+import type { View } from "../../query/context.ts";
+import { SearchSnapshot } from "../../snapshot.ts";
+import { Cache } from "../../storage/cache.ts";
+import { LiveSegment } from "../../storage/live_segment.ts";
+import { MemoryFile, PagedReader } from "../../storage/paged_file.ts";
+import { Segment } from "../../storage/segment.ts";
+import { toFailure } from "../_failure.ts";
+import type { Json } from "../_reader.ts";
+import { SearchPlan } from "../_search_plan.ts";
+import { type ShardRequest, ShardSearch } from "../_shard_search.ts";
+import type { IndexState, SegmentState, ThreadReply, ThreadRequest } from "./search_threads.ts";
 
 interface OpenIndex {
   readonly cache: Cache;

@@ -1,5 +1,5 @@
 /** The queries on `geo_point` fields, and distances for sorting and scoring. */
-import type { MappedField } from "../_mapping.ts";
+import type { MappedField } from "../../_mapping.ts";
 import {
   arcMeters,
   EARTH_RADIUS_METERS,
@@ -10,17 +10,17 @@ import {
   planeMeters,
   pointTerm,
   termPoint,
-} from "../fields/geo.ts";
-import type { Query } from "../query.ts";
-import type { ComputedField, PerDocument } from "../query/context.ts";
-import { customQuery, valuesIn } from "../query/extensions.ts";
-import { SHAPES } from "../query/function_scorer.ts";
-import { termSetPlan } from "../query/value_plans.ts";
-import { Failure, illegal } from "./_failure.ts";
-import type { QueryContext } from "./_query_context.ts";
-import { isObject, readAll, type Reader } from "./_reader.ts";
-import { computedField } from "./_scripts.ts";
-import { valuesAt } from "./_source.ts";
+} from "../../fields/geo.ts";
+import type { Query } from "../../query.ts";
+import type { ComputedField, PerDocument } from "../../query/context.ts";
+import { customQuery, valuesIn } from "../../query/extensions.ts";
+import { SHAPES } from "../../query/function_scorer.ts";
+import { termSetPlan } from "../../query/value_plans.ts";
+import { Failure, illegal } from "../_failure.ts";
+import type { QueryContext } from "../_query_context.ts";
+import { isObject, readAll, type Reader } from "../_reader.ts";
+import { computedField } from "./scripts.ts";
+import { valuesAt } from "../_source.ts";
 
 const UNITS: readonly [meters: number, ...names: string[]][] = [
   [0.001, "mm", "millimeters"],
