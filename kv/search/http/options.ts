@@ -33,7 +33,8 @@ export interface SearchHandlerOptions {
   nodeTls?: ClientTlsOptions | undefined;
   /**
    * The most threads that search, the server's own included. The others start only once searches of
-   * indexes in `dataDir` have kept it busy for a second. Default: the number of cores, up to 8.
+   * indexes in `dataDir` have kept it busy for a second. Default: the number of cores, up to 8,
+   * or 1 with a heap of less than 512 MiB.
    */
   threads?: number | undefined;
   /** Limits in place of {@linkcode DEFAULT_SEARCH_HTTP_LIMITS}. */

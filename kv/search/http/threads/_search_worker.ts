@@ -93,11 +93,9 @@ async function handle({ index, state, search }: ThreadRequest): Promise<void> {
   // A merge may have removed a file that the server still has open. The server then searches by itself.
   if (state) await update(index, state).catch(() => forget(index));
   const current = indexes.get(index)?.current;
-  const reply: ThreadReply = {
-    id: search.id,
-    ...current && { text: await run(current, search.text) },
-  };
-  thread.postMessage(reply);
+  if (current === undefined) return thread.postMessage({ id: search.id } satisfies ThreadReply);
+  const json = new TextEncoder().encode(await run(current, search.text));
+  thread.postMessage({ id: search.id, json } satisfies ThreadReply);
 }
 
 let last = Promise.resolve();

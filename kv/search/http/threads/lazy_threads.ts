@@ -1,4 +1,5 @@
 /** Starts the threads that search only once a server is busy, so that most servers never load them. */
+import { heapLimitBytes } from "../../../../_internal/memory.ts";
 import { systemClock } from "../../../../_internal/time.ts";
 import type { SearchSnapshot } from "../../snapshot.ts";
 import type { Entry } from "../_catalog.ts";
@@ -8,6 +9,9 @@ import type { SearchThreads } from "./search_threads.ts";
 /** Threads start when searches have taken this long within a period. */
 const BUSY_MS = 1_000;
 const PERIOD_MS = 10_000;
+/** Each thread has a heap as large as the server's, which whoever keeps that small would not want. */
+const MIN_HEAP_BYTES = 2 ** 29;
+const MAX_HITS = 100;
 const MAX_DEFAULT_THREADS = 8;
 
 export class LazyThreads {
@@ -18,10 +22,10 @@ export class LazyThreads {
   #busyMs = 0;
   #periodEndMs = 0;
 
-  /** @param count The number of threads with the server's own. Default: that of the cores. */
+  /** @param count The number of threads with the server's own. Default: that of the cores, or 1 with a small heap. */
   constructor(count: number | undefined) {
     this.#count = count;
-    this.#mayStart = count !== 1;
+    this.#mayStart = count === undefined ? heapLimitBytes() >= MIN_HEAP_BYTES : count > 1;
   }
 
   /** Has a thread search, or else calls `searchHere`. */
@@ -31,6 +35,8 @@ export class LazyThreads {
     request: ShardRequest,
     searchHere: () => Promise<ShardResult>,
   ): Promise<ShardResult> {
+    // A long page costs more to pass between threads than to find.
+    if (request.plan.size > MAX_HITS) return await searchHere();
     if (this.#threads) {
       return await this.#threads.search(entry, snapshot, request) ?? await searchHere();
     }

@@ -2,6 +2,7 @@
  * Threads that search an index beside the server's own. Segments never change, so a thread opens their
  * files itself, and is told only which ones a search sees and which of their documents are deleted.
  */
+import { decodeUtf8Loosely } from "../../../../_internal/bytes/utf8.ts";
 import { getOrInsert } from "../../../../_internal/get_or_insert.ts";
 import { systemClock, type Timer } from "../../../../_internal/time.ts";
 import { parseExact, stringifyExact } from "../../_exact_json.ts";
@@ -38,10 +39,11 @@ export interface ThreadRequest {
   search?: { id: number; text: string };
 }
 
-/** The first reply says that the thread is ready. Without `text`, the thread could not open the index. */
+/** The first reply says that the thread is ready. Without `json`, the thread could not open the index. */
 export interface ThreadReply {
   id: number;
-  text?: string;
+  /** As bytes, which stay outside the heap until it is known to have room. */
+  json?: Uint8Array;
 }
 
 /** The searches that a thread may have, so that it has work while the server's own thread is busy. */
@@ -67,16 +69,16 @@ interface Sent {
 class Thread {
   isReady = false;
   isLost = false;
-  readonly waiting = new Map<number, (text: string | undefined) => void>();
+  readonly waiting = new Map<number, (json: ThreadReply["json"]) => void>();
   readonly #sent = new Map<string, Sent>();
   readonly #worker = new Worker(new URL("./_search_worker.ts", import.meta.url), {
     type: "module",
   });
 
   constructor() {
-    this.#worker.onmessage = ({ data: { id, text } }: MessageEvent<ThreadReply>) => {
+    this.#worker.onmessage = ({ data: { id, json } }: MessageEvent<ThreadReply>) => {
       this.isReady = true;
-      this.waiting.get(id)?.(text);
+      this.waiting.get(id)?.(json);
       this.waiting.delete(id);
     };
     this.#worker.onerror = (event) => {
@@ -108,16 +110,16 @@ class Thread {
     return { tuning, limits, source, schema, segments };
   }
 
-  async search(entry: Entry, view: View, request: ShardRequest): Promise<string | undefined> {
+  async search(entry: Entry, view: View, request: ShardRequest): Promise<ThreadReply["json"]> {
     const { index } = request;
     const search = { id: ++lastId, text: stringifyExact(request) };
-    const reply = new Promise<string | undefined>((resolve) =>
+    const reply = new Promise<ThreadReply["json"]>((resolve) =>
       this.waiting.set(search.id, resolve)
     );
     this.#post({ index, state: this.#changes(index, entry, view), search });
-    const text = await reply;
-    if (text === undefined) this.forget(index);
-    return text;
+    const json = await reply;
+    if (json === undefined) this.forget(index);
+    return json;
   }
 
   #post(request: ThreadRequest): void {
@@ -174,10 +176,11 @@ export class SearchThreads {
     const [thread] = this.#threads
       .filter(({ isReady, isLost, waiting }) => isReady && !isLost && waiting.size < MAX_QUEUED)
       .sort((one, other) => one.waiting.size - other.waiting.size);
-    const text = await thread?.search(entry, viewOf(snapshot), request);
-    if (text === undefined) return undefined;
-    requireRoom(CHARACTER_BYTES * text.length);
-    const reply = parseExact<ShardResult | FailureJson>(text);
+    const json = await thread?.search(entry, viewOf(snapshot), request);
+    if (json === undefined) return undefined;
+    // The text, and the strings that are parsed from it.
+    requireRoom(2 * CHARACTER_BYTES * json.length);
+    const reply = parseExact<ShardResult | FailureJson>(decodeUtf8Loosely(json, 0, json.length));
     if ("error" in reply) throw Failure.from(reply);
     return reply;
   }
