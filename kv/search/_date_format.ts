@@ -18,9 +18,14 @@ export interface DateFormat {
 }
 
 /** The numbers that were read, by their letters, and the zone. */
-type Parts = { [letter in "y" | "Y" | "w" | "e" | "Q" | "M" | "d" | "D" | "H" | "h" | "a" | "m" | "s" | "S"]?: number } & {
-  zone?: TimeZone;
-};
+type Parts =
+  & {
+    [letter in "y" | "Y" | "w" | "e" | "Q" | "M" | "d" | "D" | "H" | "h" | "a" | "m" | "s" | "S"]?:
+      number;
+  }
+  & {
+    zone?: TimeZone;
+  };
 
 interface Element {
   /** Returns the position behind it, or -1. */
@@ -177,7 +182,12 @@ function group(elements: Element[], isOptional: boolean): Element {
   };
 }
 
-function elementOf(token: string, isNamed: boolean, isLenient: boolean, hasWeeks: boolean): Element | undefined {
+function elementOf(
+  token: string,
+  isNamed: boolean,
+  isLenient: boolean,
+  hasWeeks: boolean,
+): Element | undefined {
   const isYear = token[0] === "u" || (token[0] === "Y" && !hasWeeks);
   const letter = isYear ? "y" : token[0]!;
   const width = token.length;
@@ -198,7 +208,8 @@ function elementOf(token: string, isNamed: boolean, isLenient: boolean, hasWeeks
 }
 
 function instantOf(parts: Parts, zone: TimeZone, roundUp: boolean): number {
-  const { y = parts.Y ?? 1970, w, e = 1, Q = 1, M = 3 * Q - 2, d = 1, D = 1, h, a = 1 } = parts, most = roundUp ? 1 : 0;
+  const { y = parts.Y ?? 1970, w, e = 1, Q = 1, M = 3 * Q - 2, d = 1, D = 1, h, a = 1 } = parts,
+    most = roundUp ? 1 : 0;
   const { H = h === undefined ? 23 * most : h % 12 + 12 * (a - 1) } = parts;
   const { m = 59 * most, s = 59 * most, S = 999 * most } = parts;
   const isValid = M >= 1 && M <= 12 && d >= 1 && d <= daysInMonth(y, M) && H < 24 && m < 60 &&
@@ -206,7 +217,9 @@ function instantOf(parts: Parts, zone: TimeZone, roundUp: boolean): number {
   if (!isValid) return NaN;
   if (w === 0 || (w ?? 1) > 53 || e < 1 || e > 7) return NaN;
   // The first week is that of the 4th of January.
-  const day = w === undefined || parts.d ? d + D - 1 : 7 * w + e - 3 - NUMBERS.e!(new Date(dayStart(y, 1, 4)));
+  const day = w === undefined || parts.d
+    ? d + D - 1
+    : 7 * w + e - 3 - NUMBERS.e!(new Date(dayStart(y, 1, 4)));
   const localMs = dayStart(y, M, day) + ((H * 60 + m) * 60 + s) * 1000 + S;
   return toInstant(localMs, parts.zone ?? zone);
 }

@@ -14,7 +14,13 @@ import { fill, hasContents } from "./_settings.ts";
 import { ELASTICSEARCH, type ElasticsearchSettings } from "./definition.ts";
 
 /** The requests that make a copy of a server, each with the documents of the index that it creates. */
-type Data = { path: string; body: unknown; method?: string; index?: string; documents?: WriteOperation[] }[];
+type Data = {
+  path: string;
+  body: unknown;
+  method?: string;
+  index?: string;
+  documents?: WriteOperation[];
+}[];
 
 const READ_PATH =
   /\/_(?:analyze|count|explain|field_caps|mget|msearch|pit|refresh|search|validate)(?:\/|$)/;

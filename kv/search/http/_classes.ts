@@ -97,7 +97,7 @@ export const CLASSES: Readonly<Record<string, { tuning?: string; refused?: strin
   "bool": { refused: "adjust_pure_negative=true" },
   "match multi_match": { refused: "cutoff_frequency" },
   "regexp query_string": { tuning: "max_determinized_states" },
-  "query_string": { refused: "enable_position_increments=true quote_analyzer" },
+  "query_string": { tuning: "enable_position_increments", refused: "quote_analyzer" },
   "terms": { refused: "value_type=default" },
   "geo_distance": { refused: "unit=m" },
   "has_child has_parent": { refused: "inner_hits" },
