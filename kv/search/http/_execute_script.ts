@@ -7,7 +7,7 @@ import { noSuchIndex } from "./_failure.ts";
 import { jsonValue, scoreJson } from "./_hits.ts";
 import { singleIndex } from "./_names.ts";
 import { readAll, Reader } from "./_reader.ts";
-import { readScript, readScriptQuery, readScriptScore } from "./_scripts.ts";
+import { readScript, readScriptQuery, readScriptScore } from "./fields/scripts.ts";
 
 export const executeScript: Endpoint = async (call, { catalog }) => {
   const { script, kind, setup } = readAll("execute", await call.json(), (body) => ({

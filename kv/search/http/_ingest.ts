@@ -9,7 +9,7 @@ import { Failure, illegal, toFailure } from "./_failure.ts";
 import { IngestDocument } from "./_ingest_document.ts";
 import { onValue, type Processor, PROCESSORS, template } from "./_processors.ts";
 import { dictionary, isObject, type Json, own, parseObject, readAll, Reader } from "./_reader.ts";
-import { type BoundScript, readScript } from "./_scripts.ts";
+import { type BoundScript, readScript } from "./fields/scripts.ts";
 import { matchesAny } from "./_source.ts";
 import { storedSource } from "./_stored_scripts.ts";
 
