@@ -54,7 +54,7 @@ function lazily<Module>(load: () => Promise<Module>): (name: keyof Module) => En
 }
 
 const execute = lazily(() => import("./_execute_script.ts"));
-const ingest = lazily(() => import("./_ingest.ts"));
+const ingest = lazily(() => import("./ingest/pipelines.ts"));
 const inspection = lazily(() => import("./_inspection.ts"));
 const lifecycle = lazily(() => import("./_index_lifecycle.ts"));
 const scripts = lazily(() => import("./_stored_scripts.ts"));

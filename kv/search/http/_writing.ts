@@ -93,7 +93,7 @@ function hasPipeline({ write, pipeline, index }: Item, { catalog }: Context): bo
 
 /** Runs the pipelines of an item, each of which may change its index and id, or drop it. */
 async function runPipelines(item: Item, context: Context): Promise<void> {
-  const { ingest } = await import("./_ingest.ts");
+  const { ingest } = await import("./ingest/pipelines.ts");
   const tuningOf = async () => {
     item.index = await indexFor(item, context);
     item.requiresAlias = false;

@@ -1,16 +1,16 @@
 /** The processors of ingest pipelines. */
 import { Buffer, isUtf8 } from "node:buffer";
-import { dateParser, datePrinter } from "../_dates.ts";
-import { copyExact, isContainer, JsonNumber, stringifyExact } from "../_exact_json.ts";
-import { CHARACTER_BYTES, requireRoom } from "../_room.ts";
-import { Parameters } from "../analysis/_parameters.ts";
-import { matchesOf, readReplacement } from "../analysis/_patterns.ts";
-import { Failure, illegal } from "./_failure.ts";
+import { dateParser, datePrinter } from "../../_dates.ts";
+import { copyExact, isContainer, JsonNumber, stringifyExact } from "../../_exact_json.ts";
+import { CHARACTER_BYTES, requireRoom } from "../../_room.ts";
+import { Parameters } from "../../analysis/_parameters.ts";
+import { matchesOf, readReplacement } from "../../analysis/_patterns.ts";
+import { Failure, illegal } from "../_failure.ts";
 import { compileDissect, compileGrok, type Extractor, regexpOf } from "./_grok.ts";
-import { compareValues, jsonValue } from "./_hits.ts";
+import { compareValues, jsonValue } from "../_hits.ts";
 import type { IngestDocument } from "./_ingest_document.ts";
-import { compileMustache } from "./_mustache.ts";
-import { dictionary, own, parseObject, type Reader } from "./_reader.ts";
+import { compileMustache } from "../_mustache.ts";
+import { dictionary, own, parseObject, type Reader } from "../_reader.ts";
 
 export type Processor = (document: IngestDocument) => void;
 

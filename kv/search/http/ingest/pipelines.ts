@@ -1,17 +1,17 @@
 /** Ingest pipelines: their endpoints, and their work on the documents of writes. */
-import { stringifyExact } from "../_exact_json.ts";
-import { CHARACTER_BYTES, requireRoom } from "../_room.ts";
-import { asBoolean, fromJson, toJson } from "../painless/values.ts";
-import { type Context, type Endpoint, Reply } from "./_call.ts";
-import type { Catalog } from "./_catalog.ts";
-import { ACKNOWLEDGED } from "./_creation.ts";
-import { Failure, illegal, toFailure } from "./_failure.ts";
+import { stringifyExact } from "../../_exact_json.ts";
+import { CHARACTER_BYTES, requireRoom } from "../../_room.ts";
+import { asBoolean, fromJson, toJson } from "../../painless/values.ts";
+import { type Context, type Endpoint, Reply } from "../_call.ts";
+import type { Catalog } from "../_catalog.ts";
+import { ACKNOWLEDGED } from "../_creation.ts";
+import { Failure, illegal, toFailure } from "../_failure.ts";
 import { IngestDocument } from "./_ingest_document.ts";
 import { onValue, type Processor, PROCESSORS, template } from "./_processors.ts";
-import { dictionary, isObject, type Json, own, parseObject, readAll, Reader } from "./_reader.ts";
-import { type BoundScript, readScript } from "./fields/scripts.ts";
-import { matchesAny } from "./_source.ts";
-import { storedSource } from "./_stored_scripts.ts";
+import { dictionary, isObject, type Json, own, parseObject, readAll, Reader } from "../_reader.ts";
+import { type BoundScript, readScript } from "../fields/scripts.ts";
+import { matchesAny } from "../_source.ts";
+import { storedSource } from "../_stored_scripts.ts";
 
 const ERROR = "parse_exception";
 const MAX_PIPELINES = 100;

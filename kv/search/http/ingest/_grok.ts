@@ -1,7 +1,7 @@
 /** The patterns of the processors `grok` and `dissect`, as regular expressions that match in linear time. */
-import { Re2, Re2Error } from "../../../parser/regexp/mod.ts";
-import { illegal } from "./_failure.ts";
-import { type Json, own } from "./_reader.ts";
+import { Re2, Re2Error } from "../../../../parser/regexp/mod.ts";
+import { illegal } from "../_failure.ts";
+import { type Json, own } from "../_reader.ts";
 
 /** Returns the fields that it finds in a text, with the types that the pattern gives them. */
 export type Extractor = (

@@ -1,7 +1,7 @@
 /** A document on its way through an ingest pipeline. */
-import { isContainer } from "../_exact_json.ts";
-import { illegal } from "./_failure.ts";
-import { dictionary, isObject, type Json, own } from "./_reader.ts";
+import { isContainer } from "../../_exact_json.ts";
+import { illegal } from "../_failure.ts";
+import { dictionary, isObject, type Json, own } from "../_reader.ts";
 
 const MAX_PATH_PARTS = 100;
 
