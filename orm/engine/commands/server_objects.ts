@@ -12,7 +12,10 @@ export function findServer({ catalog }: CommandContext, name: string): ForeignSe
   return catalog.named(name).find((one) => one.kind === "server");
 }
 
-function createServer(backend: CommandContext, node: Of<ServerDefinition, "createServer">): void {
+function createForeignServer(
+  backend: CommandContext,
+  node: Of<ServerDefinition, "createServer">,
+): void {
   const { name, type, version, options } = node;
   if (node.ifNotExists && findServer(backend, name)) {
     return skipping(backend, "42710", `server "${name}" already exists`);
@@ -86,7 +89,7 @@ export function defineServerObject(backend: CommandContext, node: ServerDefiniti
         options: node.options,
       });
     case "createServer":
-      return createServer(backend, node);
+      return createForeignServer(backend, node);
     case "createOperatorFamily":
       return void createFamily(backend, node);
     case "createOperatorClass":

@@ -31,9 +31,9 @@ import { roleSpec } from "./roles.ts";
 import { routine } from "./routines.ts";
 import { rule } from "./rules.ts";
 import {
+  createForeignServer,
   createOperatorClass,
   createOperatorFamily,
-  createServer,
   createWrapper,
 } from "./server_objects.ts";
 import type {
@@ -341,7 +341,7 @@ export function create(p: Parser): Tagged {
     publication: createPublication,
     "event trigger": createEventTrigger,
     "foreign-data wrapper": createWrapper,
-    server: createServer,
+    server: createForeignServer,
     "operator class": createOperatorClass,
     "operator family": createOperatorFamily,
     language: () => ({ kind: "createLanguage", name: optionValue(p), replace }),

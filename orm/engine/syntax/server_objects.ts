@@ -59,7 +59,7 @@ export function createWrapper(p: Parser): ServerDefinition {
   return { kind: "createWrapper", name, options: genericOptions(p) };
 }
 
-export function createServer(p: Parser): ServerDefinition {
+export function createForeignServer(p: Parser): ServerDefinition {
   return {
     kind: "createServer",
     ifNotExists: p.accept("if not exists"),
