@@ -150,7 +150,8 @@ function extreme(scope: Scope, kind: "greatest" | "least", given: Expr[]): Expr 
 function nullIf(scope: Scope, given: Expr[], position: number): Expr {
   if (given.length !== 2) throw syntaxError("NULLIF takes two arguments", position);
   const { args, run } = applyOperator(scope, "=", given, position);
-  return call(args[0]!.type, args, {
+  // The operator takes any record, but the result keeps its composite type.
+  return call(given[0]!.type.fields ? given[0]!.type : args[0]!.type, args, {
     id: "nullif",
     strict: false,
     run: (a, b) => a !== null && b !== null && run(a, b) ? null : a,

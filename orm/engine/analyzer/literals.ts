@@ -81,6 +81,19 @@ function readAlias(scope: Scope, text: string, type: t.Type): number {
   return oid;
 }
 
+/** The value that a literal had when its statement was prepared. A label that was renamed is still in its place. */
+function earlierValue(
+  { analysis, recording }: Scope,
+  text: string,
+  type: t.Type,
+): t.Value | undefined {
+  const known = analysis.literals?.get(`${type.oid} ${text}`);
+  if (!known || recording || type.base) return undefined;
+  const [then, now] = [known.type.labels, type.labels];
+  if (!then || !now) return known.value;
+  return then.length === now.length ? now[then.indexOf(known.value as string)] : undefined;
+}
+
 /** `check` applies the constraints of domains, which a value that was stored has passed before. */
 export function readLiteral(
   scope: Scope,
@@ -95,6 +108,8 @@ export function readLiteral(
     return check(type.parse(text, context, typmod));
   }
   if (isAlias(type)) return readAlias(scope, text, type);
+  const earlier = stored ? undefined : earlierValue(scope, text, type);
+  if (earlier !== undefined) return earlier;
   if (type.labels) checkCommitted(backend, type, text);
   // The fields of an interval, as in `interval '1' day`, decide what its numbers mean.
   const fields = (type.element ?? type).category === "T" && typmod >= 0 ? `(${typmod})` : "";
@@ -106,5 +121,8 @@ export function readLiteral(
       : type.parse(text, inputContext(scope), typmod),
   );
   if (recording) recording.literals[key] = type.format(value, neutralContext(backend));
+  if (!stored && "DE".includes(type.category)) {
+    (scope.analysis.literals ??= new Map()).set(`${type.oid} ${text}`, { type, value });
+  }
   return value;
 }

@@ -322,13 +322,16 @@ export function inList(
       position,
     );
   }
+  const items = list.map((item) =>
+    type?.fields && item.type === t.unknown ? coerce(scope, item, type) : item
+  );
   return sharing(
     scope,
     left,
     (value) =>
       junction(
         negated ? "and" : "or",
-        list.map((item) => binary(scope, operator, value, item, position)),
+        items.map((item) => binary(scope, operator, value, item, position)),
       ),
   );
 }

@@ -65,6 +65,8 @@ export class Analysis<Host extends AnalyzerContext = AnalyzerContext> {
   hasClockLiteral = false;
   /** Whether it reads a table from which a partition is being detached, so that the snapshot decides the plan. */
   hasDetachingPartition = false;
+  /** The dates and enum labels that its literals stand for. A prepared statement passes them on to its next analysis. */
+  literals: Map<string, { type: t.Type; value: t.Value }> | undefined;
 
   constructor(readonly backend: Host, readonly parameters: Parameters = { types: [] }) {}
 }

@@ -168,6 +168,7 @@ export function* fillIndex(backend: CommandContext, index: Index, concurrently: 
 function indexKey(
   backend: CommandContext,
   table: Table,
+  method: string,
   { expr: { sql, node }, ...rest }: IndexKeyDefinition,
 ): IndexKey {
   const [scope, stored] = rowScope(backend, table, sql, "index expression");
@@ -177,9 +178,13 @@ function indexKey(
   const extension = extensionOfClass(rest.operatorClass);
   const isAdded = backend.catalog.extension(extension);
   if (extension && !isAdded) {
-    throw new SqlError("42704", `operator class "${rest.operatorClass}" does not exist`, {
-      hint: `It is part of the extension ${extension}.`,
-    });
+    throw new SqlError(
+      "42704",
+      `operator class "${rest.operatorClass}" does not exist for access method "${method}"`,
+      {
+        hint: `It is part of the extension ${extension}.`,
+      },
+    );
   }
   const isOwn = backend.catalog.named(rest.operatorClass ?? "").some(({ kind }) =>
     kind === "operator class"
@@ -268,7 +273,7 @@ export function defineIndex(
     options: changedOptions("index", node.options),
     incomplete: node.table.only && table.partitionKey &&
       childrenOf(backend.catalog, table).length > 0,
-    keys: node.keys.map((key) => indexKey(backend, table, key)),
+    keys: node.keys.map((key) => indexKey(backend, table, method, key)),
     include: keyColumns(table, node.include, "named in key"),
   });
 }

@@ -16,5 +16,6 @@ export function storePrepared(backend: CommandContext, name: string, prepared: P
   if (name !== "" && backend.prepared.has(name)) {
     throw new SqlError("42P05", `prepared statement "${name}" already exists`);
   }
+  prepared.isNamed = name !== "";
   backend.prepared.set(name, prepared);
 }

@@ -42,6 +42,8 @@ export class Prepared {
   preparedMicros = 0;
   isFromSql = false;
   runs = 0;
+  /** Whether the client keeps it under a name. Its literals then keep their values when settings change. */
+  isNamed = false;
   #compiled: CompiledQuery | undefined;
   #fingerprint: Fingerprint | undefined;
   /** The columns that the client has been told. */
@@ -193,7 +195,9 @@ export class Prepared {
     const { types, open } = this.parameters;
     // An enum may have gained labels since the last analysis.
     if (open) types.forEach((type, i) => types[i] = type && this.backend.typeByOid(type.oid));
-    return new Scope(new Analysis(this.backend, this.parameters));
+    const analysis = new Analysis(this.backend, this.parameters);
+    if (this.isNamed) analysis.literals = this.#compiled?.compiler.scope.analysis.literals;
+    return new Scope(analysis);
   }
 
   #checkState(): void {

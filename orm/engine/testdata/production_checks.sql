@@ -32,3 +32,4 @@ update m set x = s::mood;
 rollback to added;
 select '{b}'::mood[];
 rollback;
+create index on m using gin (s gin_trgm_ops);
