@@ -30,7 +30,7 @@ import type { Lineage } from "../syntax/partitions.ts";
 import type { Alteration, ColumnDefinition } from "../syntax/statement_ast.ts";
 import { sourcedExpression, tableConstraint } from "../syntax/table_elements.ts";
 import { claimTable, findOwnTable, removeObject, saveObject } from "./catalog_changes.ts";
-import { addConstraints } from "./constraints.ts";
+import { addConstraints, validateForeignKey } from "./constraints.ts";
 import type { CommandContext } from "./context.ts";
 import { removingPartition } from "./detach.ts";
 import { copyColumn, copyIndex } from "./like.ts";
