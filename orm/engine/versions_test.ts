@@ -55,8 +55,8 @@ Deno.test("definitions of version 18 work after a restart, also under version 15
         price,
       ]);
       const added =
-        "select doubled, shelf_life::text, substr(id::text, 15, 1) from items where price = $1";
-      assertEquals(await valuesOf(engine, added, price), [2 * price, "infinity", "7"]);
+        "select doubled, isfinite(shelf_life), substr(id::text, 15, 1) from items where price = $1";
+      assertEquals(await valuesOf(engine, added, price), [2 * price, false, "7"]);
       await assertFails(
         engine.query("insert into items (price, note, document) values (1, '', '[]')"),
         "23514",
@@ -122,4 +122,17 @@ Deno.test("MAINTAIN and the options of a membership decide what a role may do", 
   await engine.query("grant maintain on m to keeper");
   await session.query("refresh materialized view m");
   assert((await valuesOf(engine, "table m"))[0]);
+});
+
+Deno.test("since version 16, CREATEROLE reaches only the roles that one has created", async () => {
+  await using engine = await Engine.open(undefined, { version: 16 });
+  await engine.query("create role ada login createrole; create role other");
+  await using session = engine.session({ user: "ada" });
+  await session.query("create role own; alter role own login; grant own to other");
+  for (
+    const sql of ["set role own", "alter role other login", "grant other to ada", "drop role other"]
+  ) {
+    await assertFails(session.query(sql), "42501");
+  }
+  await session.query("grant own to ada with set true; set role own; reset role; drop role own");
 });

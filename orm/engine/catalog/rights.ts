@@ -78,6 +78,12 @@ export class Rights {
       );
   }
 
+  /** Whether CREATEROLE lets it change a role. Since version 16, that also takes the admin option. */
+  manages(oid: number): boolean {
+    return this.hasAttribute("createrole") &&
+      (this.shared.catalog.builtins.version < 16 || this.isAdminOf(oid));
+  }
+
   owns(object: CatalogObject): boolean {
     return this.hasPrivilegesOf(ownerOf(this.shared.catalog, object));
   }

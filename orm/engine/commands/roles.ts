@@ -87,7 +87,7 @@ function changeMembership(
   const { rights, shared } = backend.names;
   const grantor = (spec ? roleOf(backend, spec) : rights.role).oid;
   if (role.superuser) rights.requireSuperuser("alter superusers");
-  if (!rights.hasAttribute("createrole") && !rights.isAdminOf(role.oid)) {
+  if (!rights.manages(role.oid) && !rights.isAdminOf(role.oid)) {
     throw insufficientPrivilege(`must have admin option on role "${role.name}"`);
   }
   if (grantor !== rights.role.oid) rights.requireSuperuser("set grantor");
@@ -148,6 +148,16 @@ export function createRole(
     backend,
     withOptions(backend, plainRole(backend.database.newOid(), name), attributes),
   );
+  if (backend.version >= 16 && !rights.role.superuser) {
+    const membership = {
+      role: role.oid,
+      grantor: BOOTSTRAP_ROLE,
+      admin: true,
+      inherit: false,
+      set: false,
+    };
+    saveObject(backend, { ...rights.role, memberOf: [...rights.role.memberOf, membership] });
+  }
   for (const spec of inRoles) {
     changeMembership(backend, roleOf(backend, spec), roleOf(backend, name), {});
   }
@@ -168,7 +178,7 @@ export function checkRoleChange(
     });
   }
   if (role.superuser) rights.requireSuperuser("alter superusers");
-  if (!rights.hasAttribute("createrole") && !(bySelf && role.oid === rights.role.oid)) {
+  if (!rights.manages(role.oid) && !(bySelf && role.oid === rights.role.oid)) {
     throw insufficientPrivilege("permission denied");
   }
 }
@@ -239,6 +249,7 @@ function dropRole(backend: CommandContext, role: Role): void {
     );
   }
   if (role.superuser) rights.requireSuperuser("drop superusers");
+  if (!rights.manages(oid)) throw insufficientPrivilege("permission denied to drop role");
   if (oid < FIRST_USER_OID) {
     throw new SqlError(
       "2BP01",

@@ -1,10 +1,10 @@
 // CREATE STATISTICS. The object is a hint.
-import { analyzeExpr } from "../analyzer/expressions.ts";
+import { analyzeExpr, columnName } from "../analyzer/expressions.ts";
 import { SqlError } from "../sql_error.ts";
 import type { Of } from "../syntax/ast.ts";
 import { syntaxError } from "../syntax/parser.ts";
 import type { Definition } from "../syntax/statement_ast.ts";
-import { findOwnTable, placeFor, saveObject, skipping } from "./catalog_changes.ts";
+import { findOwnTable, generateName, placeFor, saveObject, skipping } from "./catalog_changes.ts";
 import { rowScope } from "./constraints.ts";
 import type { CommandContext } from "./context.ts";
 
@@ -17,7 +17,18 @@ export function createStatistics(
 ): void {
   const table = findOwnTable(backend, node.table, "table", "materialized view");
   backend.transaction.lockTable(table, "share update exclusive");
-  const place = placeFor(backend, node.name);
+  const place = placeFor(
+    backend,
+    node.name ?? {
+      schema: backend.catalog.get(table.schema).name,
+      name: generateName(
+        backend,
+        table,
+        node.keys.map((key) => columnName(key.node) ?? "expr"),
+        "stat",
+      ),
+    },
+  );
   const exists = backend.catalog.named(place.name).some(({ kind, schema }) =>
     kind === "statistics object" && schema === place.schema
   );

@@ -100,7 +100,10 @@ export function* reindex(
   { object: reference, concurrently }: Of<Definition, "reindex">,
 ): Task {
   const { catalog, rights } = backend.names;
-  const object = findObject(backend, reference);
+  // REINDEX DATABASE needs no name since version 16.
+  const object = reference.name.name
+    ? findObject(backend, reference)
+    : rights.shared.currentDatabase;
   rights.requireMaintainer(object);
   if (concurrently || !isRelation(object)) {
     refuseInBlock(backend, `REINDEX ${concurrently ? "CONCURRENTLY" : object.kind.toUpperCase()}`);

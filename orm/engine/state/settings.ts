@@ -215,8 +215,18 @@ const DEFINITIONS = new Map(Object.entries<[string, Normalize?]>({
   constraint_exclusion: ["partition", oneOf("partition", "on", "off")],
 }));
 
-/** Settings that PostgreSQL 17 has added and its dumps set. `pg_settings` does not list them. */
-const SINCE_17 = new Map<string, [string, Normalize]>([["transaction_timeout", ["0", duration]]]);
+/** Settings of later versions, each after the version that added it. `pg_settings` does not list them. */
+const LATER_SETTINGS = new Map(Object.entries<[number, [string, Normalize]]>({
+  createrole_self_grant: [16, ["", fixed]],
+  debug_parallel_query: [16, ["off", oneOf("off", "on", "regress")]],
+  enable_presorted_aggregate: [16, ["on", flag]],
+  scram_iterations: [16, ["4096", fixed]],
+  enable_group_by_reordering: [17, ["on", flag]],
+  event_triggers: [17, ["on", fixed]],
+  transaction_timeout: [17, ["0", duration]],
+  enable_distinct_reordering: [18, ["on", flag]],
+  enable_self_join_elimination: [18, ["on", flag]],
+}));
 
 /** Sessions ask for these at once, which must not cost building the table of the rarer settings. */
 const NOT_FOR_SERVERS = /\.|^(?:role|session_authorization|is_superuser)$/;
@@ -228,7 +238,8 @@ function serverSetting(name: string): ServerSetting | undefined {
 }
 
 function definitionOf(name: string, version = BASE_VERSION): [string, Normalize?] | undefined {
-  const known = DEFINITIONS.get(name) ?? (version >= 17 ? SINCE_17.get(name) : undefined);
+  const later = LATER_SETTINGS.get(name);
+  const known = later && later[0] <= version ? later[1] : DEFINITIONS.get(name);
   const setting = known ? undefined : serverSetting(name);
   if (!setting) return known;
   if (setting.context === "internal") return [setting.initial];
@@ -332,7 +343,8 @@ function isOfTransaction(name: string): boolean {
 function unknownSetting(name: string): SqlError {
   if (isMissing("setting", name)) return unsupported(`configuration parameter "${name}"`);
   const error = new SqlError("42704", `unrecognized configuration parameter "${name}"`);
-  return SINCE_17.has(name) ? needsVersion(error, 17) : error;
+  const later = LATER_SETTINGS.get(name);
+  return later ? needsVersion(error, later[0]) : error;
 }
 
 type Values = ReadonlyMap<string, string>;

@@ -22,7 +22,7 @@ export type AuxiliaryDefinition =
   | { kind: "createCollation"; name: Name; ifNotExists: boolean; source: string | Options }
   | {
     kind: "createStatistics";
-    name: Name;
+    name: Name | undefined;
     ifNotExists: boolean;
     kinds: string[];
     keys: Sourced<Expression>[];
@@ -56,7 +56,7 @@ export function createStatistics(p: Parser): AuxiliaryDefinition {
   return {
     kind: "createStatistics",
     ifNotExists: p.accept("if not exists"),
-    name: qualifiedName(p),
+    name: p.version >= 16 && (p.at("on") || p.at("(")) ? undefined : qualifiedName(p),
     kinds: optionalColumns(p) ?? [],
     keys: p.required("on", () => p.list(sourcedExpression)),
     table: { ...p.required("from", qualifiedName), pos: undefined },

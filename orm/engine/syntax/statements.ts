@@ -237,6 +237,10 @@ const VACUUM_OPTIONS = words(
   "full freeze analyze disable_page_skipping index_cleanup process_toast truncate parallel",
 );
 
+const VACUUM_OPTIONS_OF_16 = words(
+  "buffer_usage_limit process_main skip_database_stats only_database_stats",
+);
+
 function maintain(p: Parser, tag: "ANALYZE" | "VACUUM"): Statement {
   const { pos } = p;
   const options = optionList(p);
@@ -244,6 +248,7 @@ function maintain(p: Parser, tag: "ANALYZE" | "VACUUM"): Statement {
     if (p.accept(word)) options.set(word, "true");
   }
   for (const name of options.keys()) {
+    if (p.version >= 16 && VACUUM_OPTIONS_OF_16.has(name)) continue;
     if (
       name !== "skip_locked" && name !== "verbose" &&
       !(tag === "VACUUM" && VACUUM_OPTIONS.has(name))
@@ -324,7 +329,9 @@ function reindex(p: Parser): Statement {
       kind: "reindex",
       concurrently: p.accept("concurrently") ||
         /^(?:true|on|1)$/i.test(options.get("concurrently") ?? ""),
-      object: objectReference(p, kind),
+      object: kind === "database" && p.version >= 16 && p.atStatementEnd()
+        ? { kind, name: { name: "" } }
+        : objectReference(p, kind),
     },
   };
 }

@@ -472,8 +472,11 @@ export const INFORMATION_VIEWS: Record<string, SystemTable> = {
   ),
   check_constraints: constraintView(
     "check_clause:varchar",
-    (one, _, backend) =>
-      one.type === "check" ? [{ check_clause: `(${checkExpression(backend, one)})` }] : [],
+    (one, _, backend) => {
+      if (one.type !== "check") return [];
+      const text = checkExpression(backend, one);
+      return [{ check_clause: backend.version >= 17 ? text : `(${text})` }];
+    },
   ),
   key_column_usage: constraintView(
     `${path("table")} column_name:name ordinal_position,position_in_unique_constraint:int4`,

@@ -130,7 +130,7 @@ export const interval: Type<Interval> = {
     return infiniteInterval(sign === "-" ? -1 : 1);
   },
   format(value, context) {
-    const sign = infinitySign(value);
+    const sign = context.version >= 17 ? infinitySign(value) : 0;
     if (sign !== 0) return sign > 0 ? "infinity" : "-infinity";
     return INTERVAL_STYLES[context.setting("intervalstyle")]!(value);
   },
