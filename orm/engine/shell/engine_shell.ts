@@ -1,5 +1,4 @@
 import { END_OF_DATA, printable, splitStatements } from "../../internal.ts";
-import { clientEncoding } from "../commands/client_values.ts";
 import { clusters } from "../engine.ts";
 import { quoteLiteral } from "../functions/mod.ts";
 import { LocalSession } from "../local_session.ts";
@@ -60,7 +59,7 @@ export class EngineShell implements AsyncDisposable {
 
   /** Decodes input if the session's `client_encoding` is a single-byte encoding. */
   decode(lines: Uint8Array): string | undefined {
-    return clientEncoding(this.#session.backend)?.toText(lines);
+    return this.#session.backend.clientEncoding?.toText(lines);
   }
 
   /** Runs the statements that the lines complete. It prints as it goes, so `output` is empty. */
