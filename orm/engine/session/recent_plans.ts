@@ -6,7 +6,7 @@ const MAX_LENGTH = 10_000;
 /** The plans of a session's latest statements that have no name, by their text. */
 export class RecentPlans {
   readonly #plans = new Map<string, Prepared>();
-  #settings: unknown;
+  #settings = "";
 
   /** Only a plan that is still valid. */
   find(text: string): Prepared | undefined {
@@ -16,9 +16,9 @@ export class RecentPlans {
 
   /**
    * The statement, whether its plan is still valid or not. It then counts as the latest. All are dropped once
-   * `settings` is another object, since any setting may affect the constants of a plan.
+   * `settings` changes, since any setting may affect the constants of a plan.
    */
-  reuse(text: string, settings: unknown): Prepared | undefined {
+  reuse(text: string, settings: string): Prepared | undefined {
     if (settings !== this.#settings && this.#plans.size > 0) this.#plans.clear();
     this.#settings = settings;
     const prepared = this.#plans.get(text);

@@ -370,6 +370,7 @@ export class Settings {
   loginRole = BOOTSTRAP_ROLE;
   #initial = NONE;
   #isStarting = true;
+  #signature: { source: Values; text: string } | undefined;
   #timeouts: { source: Values; limits: Timeouts } | undefined;
   readonly #requested: (readonly [string, string])[];
 
@@ -452,6 +453,18 @@ export class Settings {
     const value = this.find(name);
     if (value === undefined) throw unknownSetting(name);
     return value;
+  }
+
+  /** The values that have been set, as one text. It leaves out the modes that each BEGIN may give. */
+  get signature(): string {
+    const { current } = this.state;
+    if (this.#signature?.source === current) return this.#signature.text;
+    let text = "";
+    for (const [name, value] of current) {
+      if (!name.startsWith("transaction_")) text += `${name}\0${value}\0`;
+    }
+    this.#signature = { source: current, text };
+    return text;
   }
 
   /** The timeouts in milliseconds, which every step of every statement asks for. */

@@ -227,7 +227,7 @@ export class Connection {
 
   #statementsOf(sql: string): Prepared[] {
     const { backend } = this;
-    const known = this.#simplePlans.reuse(sql, backend.settings.state.current);
+    const known = this.#simplePlans.reuse(sql, backend.settings.signature);
     if (known) return [known];
     const statements = parseStatements(sql, backend.version).map((one) =>
       new Prepared(backend, one)
