@@ -7,6 +7,7 @@
  * A key lists the parts of a request to which its names apply, and a name may have a `*`. Any other name is
  * one that Elasticsearch does not know either.
  */
+import { getOrInsert } from "../../../_internal/get_or_insert.ts";
 import { isContainer } from "../_exact_json.ts";
 import { fitsPattern } from "../_mapping.ts";
 
@@ -14,7 +15,7 @@ const METRICS = "min max avg sum value_count stats extended_stats";
 const PIPELINES = "avg_bucket sum_bucket min_bucket max_bucket stats_bucket percentiles_bucket " +
   "extended_stats_bucket derivative serial_diff cumulative_sum";
 
-export const CLASSES: Readonly<Record<string, { tuning?: string; refused?: string }>> = {
+const CLASSES: Readonly<Record<string, { tuning?: string; refused?: string }>> = {
   "settings": {
     tuning: `number_of_* auto_expand_* routing.* routing_partition_size allocation.* unassigned.*
       replication.type segment_replication.* write.wait_for_active_shards priority shard.* check_on_startup
@@ -100,7 +101,6 @@ export const CLASSES: Readonly<Record<string, { tuning?: string; refused?: strin
   "query_string": { tuning: "enable_position_increments", refused: "quote_analyzer" },
   "terms": { refused: "value_type=default" },
   "geo_distance": { refused: "unit=m" },
-  "has_child has_parent": { refused: "inner_hits" },
   "geo_bounds geo_centroid": { refused: "missing script count location" },
   "geohash_grid geotile_grid": { refused: "bounds" },
   "bucket_script bucket_selector": { refused: "format gap_policy=skip" },
@@ -127,9 +127,21 @@ export const CLASSES: Readonly<Record<string, { tuning?: string; refused?: strin
   [PIPELINES]: { refused: "unit" },
 };
 
-function entriesFor(part: string, kind: "tuning" | "refused"): string[] {
-  return Object.entries(CLASSES).filter(([parts]) => parts.split(" ").includes(part))
-    .flatMap(([, classes]) => classes[kind]?.split(/\s+/) ?? []);
+/** The entries of each part that has any, split when they are first needed. */
+let entries: Map<string, string[]> | undefined;
+
+function entriesFor(part: string, kind: "tuning" | "refused"): readonly string[] {
+  if (entries === undefined) {
+    entries = new Map();
+    for (const [parts, classes] of Object.entries(CLASSES)) {
+      for (const [name, text] of Object.entries(classes)) {
+        for (const one of parts.split(" ")) {
+          getOrInsert(entries, `${name} ${one}`, () => []).push(...text.split(/\s+/));
+        }
+      }
+    }
+  }
+  return entries.get(`${kind} ${part}`) ?? [];
 }
 
 /** Returns the class of a name, unless it has none. A refused name that asks for nothing counts as tuning. */

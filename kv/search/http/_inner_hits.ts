@@ -1,4 +1,4 @@
-/** Nested objects as hits: in `inner_hits`, and in a `top_hits` inside a `nested` aggregation. */
+/** Hits inside hits: nested objects in `inner_hits` and `top_hits`, and the relatives of a join. */
 import { parseExact, stringifyExact } from "../_exact_json.ts";
 import { CHARACTER_BYTES, NoRoom, requireRoom } from "../_room.ts";
 import { SearchError } from "../errors.ts";
@@ -6,6 +6,7 @@ import { defined, type FieldLookup } from "../query_string/_leaves.ts";
 import type { ScoringStatistics, SearchRequest } from "../request.ts";
 import type { NestedQuery } from "../query.ts";
 import { SearchIndex } from "../search_index.ts";
+import type { SearchSnapshot } from "../snapshot.ts";
 import type { SearchedEntry } from "./_catalog.ts";
 import {
   hitJson,
@@ -16,10 +17,10 @@ import {
   showObjectSource,
   sortFor,
 } from "./_hits.ts";
-import type { InnerHits } from "./_query_context.ts";
+import type { InnerHits, JoinedHits } from "./_query_context.ts";
 import { dictionary, type Json, readAll } from "./_reader.ts";
 import { highlightFor, readHighlight } from "./_search_plan.ts";
-import { type SourceFilter, valuesAt } from "./_source.ts";
+import { filterSource, type SourceFilter, valuesAt } from "./_source.ts";
 
 /** A nested object, and its place at each level: the field below the one before, and the offset in it. */
 interface NestedObject {
@@ -35,6 +36,7 @@ interface Owner extends NestedObject {
 export interface InnerHitsScope {
   entry: SearchedEntry;
   context: ShardContext;
+  snapshot: SearchSnapshot;
   statistics(query: NestedQuery): ScoringStatistics;
 }
 
@@ -84,6 +86,29 @@ export function showNestedHit(hit: ShardHit, mapping: FieldLookup, source: Sourc
   showObject(hit, path, found ?? { object: {}, places: [] }, source);
 }
 
+function readOptions(json: Json, usualName: string) {
+  return readAll("inner_hits", json, (reader) => ({
+    name: reader.string("name") ?? usualName,
+    from: reader.integer("from") ?? 0,
+    size: reader.integer("size") ?? 3,
+    options: readHitOptions(reader),
+    highlight: reader.inner("highlight", readHighlight),
+  }));
+}
+
+function attach(
+  hit: ShardHit,
+  name: string,
+  count: number,
+  best: number | null,
+  hits: unknown[],
+): void {
+  const all = ((hit.extra ??= {}).inner_hits ??= dictionary()) as Json;
+  all[name] = {
+    hits: { total: { value: count, relation: "eq" }, max_score: scoreJson(best), hits },
+  };
+}
+
 /** Searches a scratch index that has each nested object of the owners as a document of its own. */
 async function addTo(
   owners: Owner[],
@@ -94,17 +119,7 @@ async function addTo(
   const { query, inside } = wanted;
   const { path } = query;
   const { entry, context } = scope;
-  const { name, from, size, options, highlight } = readAll(
-    "inner_hits",
-    wanted.options,
-    (reader) => ({
-      name: reader.string("name") ?? path,
-      from: reader.integer("from") ?? 0,
-      size: reader.integer("size") ?? 3,
-      options: readHitOptions(reader),
-      highlight: reader.inner("highlight", readHighlight),
-    }),
-  );
+  const { name, from, size, options, highlight } = readOptions(wanted.options, path);
   const objects = owners.map((owner) => objectsIn(owner, outer, path, context.mapping));
   const limit = objects.reduce((sum, { length }) => sum + length, 0);
   const limits = { ...entry.limits, maxResultWindow: limit + 1 };
@@ -142,15 +157,44 @@ async function addTo(
     });
     const scores = options.tracksScores ? own.map(({ score }) => score) : [];
     const best = scores.length > 0 ? scores.reduce((one, other) => Math.max(one, other)) : null;
-    const all = ((hit.extra ??= {}).inner_hits ??= dictionary()) as Json;
-    all[name] = {
-      hits: { total: { value: own.length, relation: "eq" }, max_score: scoreJson(best), hits },
-    };
+    attach(hit, name, own.length, best, hits);
   }
+}
+
+async function addRelatives(
+  { hit, object }: Owner,
+  wanted: JoinedHits,
+  scope: InnerHitsScope,
+): Promise<void> {
+  const { context, entry, snapshot } = scope;
+  const { name, from, size, options, highlight } = readOptions(wanted.options, wanted.name);
+  const found = await snapshot.search(defined<SearchRequest>({
+    query: wanted.relativesOf(hit.id, object),
+    offset: from,
+    limit: size,
+    sort: sortFor(options.sort, context),
+    highlight: highlight && highlightFor(highlight, context),
+    countUpTo: Infinity,
+    documents: "text",
+  }));
+  const hits = found.hits.map((one) => {
+    const shown = defined<ShardHit>({ ...one, text: filterSource(one.text!, entry.source) });
+    return parseExact(hitJson({ hit: shown, shard: context, tiebreak: 0 }, options));
+  });
+  attach(
+    hit,
+    name,
+    found.total,
+    options.sort.length > 0 ? null : found.hits[0]?.score ?? null,
+    hits,
+  );
 }
 
 /** Gives hits, which must have their whole documents, the inner hits that the queries ask for. */
 export async function addInnerHits(hits: ShardHit[], scope: InnerHitsScope): Promise<void> {
   const owners = hits.map((hit) => ({ ...documentOf(hit), hit }));
-  for (const wanted of scope.context.innerHits) await addTo(owners, "", wanted, scope);
+  for (const wanted of scope.context.innerHits) {
+    if ("query" in wanted) await addTo(owners, "", wanted, scope);
+    else for (const owner of owners) await addRelatives(owner, wanted, scope);
+  }
 }

@@ -11,6 +11,14 @@ export interface InnerHits {
   inside: InnerHits[];
 }
 
+/** A join that asks for `inner_hits`. */
+export interface JoinedHits {
+  name: string;
+  options: Json;
+  /** Returns the query for the children or the parent of a document. */
+  relativesOf(id: string, document: unknown): Query;
+}
+
 export interface QueryContext {
   readonly index: string;
   readonly aliases: readonly string[];
@@ -22,8 +30,8 @@ export interface QueryContext {
   readonly isSpread?: boolean;
   /** Receives the queries that have a `_name`. */
   readonly named: Map<string, Query>;
-  /** Receives the nested queries that ask for `inner_hits`. */
-  readonly innerHits: InnerHits[];
+  /** Receives the nested queries and joins that ask for `inner_hits`. */
+  readonly innerHits: (InnerHits | JoinedHits)[];
   /** Returns a query that is filled in before the search, by work that has to wait for something. */
   defer(make: (snapshot: SearchSnapshot) => Promise<Query>): Query;
 }

@@ -165,6 +165,13 @@ function readNested(reader: Reader, context: QueryContext): Query {
   return query;
 }
 
+function joined(reader: Reader, context: QueryContext): Query {
+  const innerHits: InnerHits[] = [];
+  const query = inner(reader, "query", { ...context, innerHits });
+  if (innerHits.length > 0) throw unsupported(`[inner_hits] inside the query of [${reader.owner}]`);
+  return query;
+}
+
 function readSpanNear(reader: Reader, context: QueryContext): Query {
   const terms = (innerList(reader, "clauses", context) ?? []).map((clause) => {
     if (clause.type === "term") return clause;
@@ -277,8 +284,8 @@ const TRANSLATORS: Readonly<Record<string, Translator>> = {
   script: readScriptQuery,
   script_score: (reader, context) => readScriptScore(reader, inner(reader, "query", context)),
   rank_feature: readRankFeature,
-  has_child: (reader, context) => readHasChild(reader, context, inner(reader, "query", context)),
-  has_parent: (reader, context) => readHasParent(reader, context, inner(reader, "query", context)),
+  has_child: (reader, context) => readHasChild(reader, context, joined(reader, context)),
+  has_parent: (reader, context) => readHasParent(reader, context, joined(reader, context)),
   parent_id: readParentId,
   nested: readNested,
   function_score: (reader, context) =>

@@ -212,7 +212,12 @@ export class ShardSearch {
     if (plan.collapse !== undefined) hits = await this.#collapse(plain, result);
     if (this.#context.innerHits.length > 0) {
       const statistics = (query: Query) => this.#request.statistics ?? snapshot.statistics(query);
-      await addInnerHits(hits, { entry: this.#entry, context: this.#context, statistics });
+      await addInnerHits(hits, {
+        entry: this.#entry,
+        context: this.#context,
+        snapshot,
+        statistics,
+      });
       for (const hit of hits) this.#filter(hit);
     }
     this.#prepareHitsOf(result.facets);

@@ -17,6 +17,7 @@ import type { Plan } from "../../query/scorer.ts";
 import { Failure, unsupported } from "../_failure.ts";
 import type { QueryContext } from "../_query_context.ts";
 import { own, type Reader } from "../_reader.ts";
+import { valuesAt } from "../_source.ts";
 
 /** A guess at the heap that a parent's id and scores take. */
 const PARENT_BYTES = 200;
@@ -95,13 +96,21 @@ function ofTypes({ name }: FieldInfo, values: string[], must: Query[] = []): Que
   return { type: "bool", must, filter: [{ type: "terms", field: name, values }] };
 }
 
+function having(field: string, values: string[]): Query {
+  return { type: "terms", field, values, boost: 0 };
+}
+
 export function readHasChild(reader: Reader, context: QueryContext, query: Query): Query {
   const child = reader.string("type") ?? reader.missing("type");
   const mode = reader.choice("score_mode", "none", "avg", "sum", "min", "max") ?? "none";
   const least = reader.integer("min_children") ?? 1;
   const most = reader.integer("max_children") ?? Infinity;
+  const options = reader.object("inner_hits");
   const { field, names } = relationOf(reader, context, parentsOf(child)) ?? {};
   if (field === undefined) return { type: "none" };
+  const relativesOf = (id: string) =>
+    ofTypes(field, [child], [query, having(field.name + PARENT, [id])]);
+  if (options) context.innerHits.push({ name: child, options, relativesOf });
   const scoreOf = (scores: Scores): number | undefined => {
     if (scores.count < least || scores.count > most) return undefined;
     return mode === "none" ? 1 : mode === "avg" ? scores.sum / scores.count : scores[mode];
@@ -115,8 +124,14 @@ export function readHasChild(reader: Reader, context: QueryContext, query: Query
 export function readHasParent(reader: Reader, context: QueryContext, query: Query): Query {
   const parent = reader.string("parent_type") ?? reader.missing("parent_type");
   const isScored = reader.boolean("score");
+  const options = reader.object("inner_hits");
   const { field, names } = relationOf(reader, context, (relations) => own(relations, parent)) ?? {};
   if (field === undefined) return { type: "none" };
+  const relativesOf = (_: string, document: unknown) => {
+    const ids = valuesAt(document, `${field.sourcePath}.parent`).map(String);
+    return ofTypes(field, [parent], [query, having(ID_FIELD.name, ids)]);
+  };
+  if (options) context.innerHits.push({ name: parent, options, relativesOf });
   return customQuery(
     [ofTypes(field, [parent], [query]), ofTypes(field, names!)],
     (scope, plans) =>
