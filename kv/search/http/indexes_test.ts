@@ -153,7 +153,11 @@ Deno.test("clients learn that an index is open, and is not a data stream", async
   await using api = await open();
   await api.ok("PUT /blog");
   assertEquals(await api.ok("GET /_cluster/state/metadata/blog"), {
-    metadata: { indices: { blog: { state: "open", aliases: [] } } },
+    metadata: {
+      stored_scripts: {},
+      ingest: { pipeline: [] },
+      indices: { blog: { state: "open", aliases: [] } },
+    },
   });
   assertMatch(await api.error("GET /_data_stream/blog?expand_wildcards=all"), /^404/);
   assertEquals(await api.ok("GET /_data_stream/*"), { data_streams: [] });
