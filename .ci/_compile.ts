@@ -19,8 +19,8 @@ const OPTIONS: ts.CompilerOptions = {
 };
 
 const STD = /(\bfrom |\bimport\(|\bimport\.meta\.resolve\(|^import )(["'])@std\/([^"']+)\2/gm;
-/** Workers, and programs that are started, by the URL of their file. */
-const FILE_URL = /(new URL\(\s*"|import\.meta\.resolve\(\s*")(\.{1,2}\/[^"]+)\.ts"/g;
+/** Files that are named by a URL, and the imports that the compiler overlooks in a block with `using`. */
+const FILE_URL = /(new URL\(\s*"|\bimport\(\s*"|import\.meta\.resolve\(\s*")(\.{1,2}\/[^"]+)\.ts"/g;
 
 const COMPILER = ["_compile.ts", "_module_parts.ts", "_rewrite.ts"]
   .map((name) => Deno.readTextFileSync(join(ROOT, ".ci", name))).join();

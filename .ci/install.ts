@@ -42,6 +42,8 @@ async function installAndUse(folder: string, source: string): Promise<void> {
   }
   const help = await run(folder, [NPX, "groundwork", "redis", "--help"]);
   assertStringIncludes(help, "npx groundwork redis <command>");
+  // It imports its code late, as several commands do.
+  await run(folder, [NPX, "groundwork", "postgres", "shell"]);
   await withStack(folder, [NPX, "groundwork"], async (url) => {
     await checkPages(url);
     await checkWorkers(url);
