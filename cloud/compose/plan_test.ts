@@ -70,7 +70,7 @@ Deno.test("`readPlan()` reads PostgreSQL's images", async () => {
     (await serverOf(`image: "${image}", ${password}`)).settings["version"];
   assertEquals(await versionOf("public.ecr.aws/docker/library/postgres:14.2@sha256:00"), 14);
   assertEquals(await versionOf("pgvector/pgvector:0.8.0-pg17"), 17);
-  assertEquals(await versionOf("postgres:alpine3.20"), undefined);
+  assertEquals(await versionOf("postgres:alpine3.20"), 18);
   assertEquals((await serverOf(`image: "postgres:9.6", ${password}`)).unused, ["version 9"]);
   const bitnami = await serverOf(
     "image: bitnami/postgresql, environment: [POSTGRESQL_USERNAME=a, POSTGRESQL_PASSWORD=b]",

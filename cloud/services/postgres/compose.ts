@@ -48,10 +48,12 @@ function readLocale(container: Container): string {
   return isAlpine(container) && !/^(?:C|POSIX)$/.test(locale) ? "C.UTF-8" : locale;
 }
 
-/** The tag begins with it, or has it after `pg`. */
+const NEWEST_VERSION = 18;
+
+/** The tag begins with it, or has it after `pg`. Tags without one, such as `latest`, mean the newest. */
 function readVersion(container: Container): number | undefined {
   const [, digits] = /(?:^|-)pg(\d+)/.exec(container.tag) ?? /^(\d+)/.exec(container.tag) ?? [];
-  if (digits === undefined) return undefined;
+  if (digits === undefined) return NEWEST_VERSION;
   if (POSTGRES.settings.version.rule.test(Number(digits))) return Number(digits);
   container.ignore(`version ${digits}`);
   return undefined;
