@@ -88,6 +88,8 @@ export async function* scan(
         const found = await search(plan, [shard], options, context);
         options.after = afterOf(found, plan);
         if (options.after) yield found;
+        // The page stays reachable while the next is read, but its documents need not.
+        for (const { hit } of found.hits) delete hit.text;
       } while (options.after);
     }
   } finally {
