@@ -32,7 +32,7 @@ export const MAPPINGS = {
     typed: { type: "search_as_you_type" },
     label: { type: "alias", path: "tag" },
     cost: { type: "alias", path: "price" },
-    prose: { type: "alias", path: "body" },
+    prose: { type: "alias", path: "title" },
     parts: {
       type: "nested",
       properties: { name: { type: "keyword" }, size: { type: "long" }, note: { type: "text" } },
@@ -104,7 +104,8 @@ export class Generator {
         [this.pick("lt", "lte")]: this.maybe(this.int(21, 40), 0.8),
       }),
       rank: often(1 + this.price()),
-      moment: often(this.moment()),
+      // OpenSearch never answers a search that sorts a missing `date_nanos` first.
+      moment: this.moment(),
       typed: often(this.words(1, 6)),
       parts: this.some(
         0,
@@ -175,7 +176,7 @@ export class Generator {
     const relation = this.pick("intersects", "contains", "within");
     const typed = `${this.words(0, 2)} ${this.word().slice(0, 2)}`;
     const test = {
-      source: "doc['serial'].value % params.n == 0 && !doc['tag'].empty",
+      source: "!doc['tag'].empty && doc['serial'].value % params.n == 0",
       params: { n: this.int(2, 5) },
     };
     return this.pick<object>(
@@ -390,7 +391,7 @@ export class Generator {
       {
         [this.pick("sum", "max")]: this.pick<object>({ script: this.#script() }, { field: "cost" }),
       },
-      { [this.pick("geo_bounds", "geo_centroid")]: { field: "spot" } },
+      { geo_centroid: { field: "spot" } },
       { [this.pick("value_count", "cardinality")]: { field: any } },
     );
   }
@@ -497,6 +498,8 @@ export class Generator {
         aggs,
       }),
       () => ({ filter: this.query(0), aggs }),
+      // Inside a bucket, OpenSearch sometimes fails to compute the bounds.
+      ...depth === 2 ? [() => ({ geo_bounds: { field: "spot" } })] : [],
       ...depth === 2 ? [() => ({ composite: this.#composite(), aggs })] : [],
       () => ({
         filters: {
