@@ -39,7 +39,7 @@ function invalidResult(detail: string): SqlError {
 function runsOf(rows: Texts[]): Texts[][] {
   const runs: Texts[][] = [];
   for (const row of rows) {
-    if (runs.at(-1)?.[0]![0] === row[0]) runs.at(-1)!.push(row);
+    if (runs.at(-1)?.[0]?.[0] === row[0]) runs.at(-1)!.push(row);
     else runs.push([row]);
   }
   return runs;
