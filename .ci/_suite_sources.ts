@@ -84,6 +84,12 @@ export const SOURCES: readonly Source[] = [
     paths: below("", ["cts.json"]),
   },
   {
+    folder: "search/opensearch_api",
+    origin:
+      "opensearch-project/opensearch-api-specification@fbe9edebac41d098c67e2d379667184368c4ab6c",
+    paths: below("", ["spec", "tests/default/_core", "tests/default/indices"]),
+  },
+  {
     folder: "search/elasticsearch",
     origin: "quickwit-oss/quickwit@9fd01432a734d5b0a52d8d9b4251023caa179f5b",
     paths: below("quickwit/rest-api-tests/scenarii/", [

@@ -35,7 +35,7 @@ function readLines(folder: string, file: string): Promise<string[] | undefined> 
 for (const [folder, count] of Object.entries(WORD_COUNTS)) {
   const language = folder.split("/").at(-1);
   const words = await readLines(folder, "voc.txt");
-  const reason = words ? "" : " (ignored: the suite search/snowball is absent)";
+  const reason = words ? "" : ` (ignored: search/snowball/${folder} is absent)`;
   Deno.test(
     `the ${language} stemmer gives Snowball's ${count} stems${reason}`,
     { ignore: !words },
