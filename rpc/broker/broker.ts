@@ -64,7 +64,10 @@ export class Broker implements AsyncDisposable {
   #folderTimer: Timer | undefined;
   #closed: Promise<void> | undefined;
 
-  private constructor(options: BrokerOptions, store: LogStore | undefined, file: Definitions) {
+  private constructor(
+    options: BrokerOptions,
+    { store, file }: { store: LogStore | undefined; file: Definitions },
+  ) {
     const { limits, log, clock = systemClock, autoCreateTopics, defaultPartitions } = this
       .#options = options as ReturnType<typeof checkBrokerOptions>;
     const replication = options.replication ?? standalone(store!);
@@ -113,7 +116,7 @@ export class Broker implements AsyncDisposable {
       : LogStore.open(path, { sync, clock, log, maxMemoryBytes });
     let broker: Broker | undefined;
     try {
-      broker = new Broker(checked, store, file);
+      broker = new Broker(checked, { store, file });
       await broker.#amqp.core.start();
       await broker.#declare(file);
       await broker.#listen();

@@ -18,6 +18,10 @@ import { loginOf, POSTGRES, type PostgresSettings } from "./definition.ts";
 export interface SqlServiceOptions extends PostgresSettings {
   /** Port that must be free; without it 5432, or the next free one. 0 for any. */
   port?: number;
+  /** Databases that are created at each start if they are missing. */
+  databases?: readonly string[];
+  /** SQL files, or folders of them, that run at the first start in the first of `databases`. */
+  init?: readonly string[];
 }
 
 /**

@@ -22,6 +22,8 @@ import { REDIS, type RedisSettings } from "./definition.ts";
 export interface RedisServiceOptions extends RedisSettings {
   /** Port that must be free; without it 6379, or the next free one. 0 for any. */
   port?: number;
+  /** Files with a command on each line, or folders of `.redis` files, that run at the first start. */
+  init?: readonly string[];
 }
 
 const APPEND_FILE = "appendonly.aof";
