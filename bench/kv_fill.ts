@@ -24,6 +24,7 @@ interface Store {
 
 const STORES: Record<string, (path: string) => Promise<Store>> = {
   groundwork: (path) => Database.open(path),
+  workers: (path) => Database.open(path, { compaction: "worker" }),
   async "classic-level"(path) {
     const encodings = { keyEncoding: "view", valueEncoding: "view" };
     const db = new ClassicLevel<Uint8Array, Uint8Array>(path, encodings);
@@ -90,9 +91,12 @@ for (let i = 0; i < ROUNDS; i++) {
   for (const [name, open] of Object.entries(STORES)) (results[name] ??= []).push(await round(open));
 }
 for (const figure of Object.keys(results["groundwork"]![0]!)) {
-  const [group, unit] = `kv: ${figure}`.split(", ");
-  const [ours, peerValue] = Object.values(results)
-    .map((rounds) => quantile(rounds.map((each) => each[figure]!), 0.5)) as [number, number];
-  const row = { group, unit, ours, peer: "classic-level", peerValue, ratio: peerValue / ours };
-  console.log(JSON.stringify(row));
+  const [name, unit] = `kv: ${figure}`.split(", ");
+  const median = (store: string) => quantile(results[store]!.map((each) => each[figure]!), 0.5);
+  const peerValue = median("classic-level");
+  for (const [store, group] of [["groundwork", name], ["workers", `${name} with workers`]]) {
+    const ours = median(store!);
+    const row = { group, unit, ours, peer: "classic-level", peerValue, ratio: peerValue / ours };
+    console.log(JSON.stringify(row));
+  }
 }

@@ -4,7 +4,7 @@
  */
 import { turnIfDue } from "../_internal/event_loop.ts";
 import { checkOptions } from "../_internal/options.ts";
-import type { Clock } from "../_internal/time.ts";
+import { type Clock, deadline } from "../_internal/time.ts";
 import {
   checkBytes,
   checkOperations,
@@ -53,7 +53,9 @@ export interface EngineOptions {
   readonly blockBytes: number;
   readonly compression: Compression;
   readonly retainLogBytes: number;
+  /** Whether a worker merges tables, for which it must see the same files. */
   readonly worker: boolean;
+  readonly flushWorker: boolean;
   readonly clock: Clock;
 }
 
@@ -73,6 +75,11 @@ export interface CutLog {
 const FLUSH_PACE = 2;
 /** The most steps that a flush takes. */
 const FLUSH_SLICES = 64;
+/** While the worker flushes, from how full a memtable writes are slowed, wait for it, and flush by themselves. */
+const SLOW_FROM = 1;
+const WAIT_FROM = 1.5;
+const TAKE_BACK_FROM = 2;
+const SLOWDOWN_MS = 2;
 /** How full the memtable is when a background sync of its log starts, which leaves little for the one at the end. */
 const SYNC_AHEAD_FROM = 0.75;
 /** Writes without a sync reach the inventory in steps of at most this, since each costs as much as a write. */
@@ -84,6 +91,8 @@ interface Frozen {
   readonly log: { number: number; sizeBytes: number };
   dueBytes: number;
   hasFailed?: true;
+  /** Settles when the worker is done with it, whatever came of that. */
+  inWorker?: Promise<void> | undefined;
 }
 
 function isOnlySnapshot(options: ReadOptions | null): boolean {
@@ -420,9 +429,29 @@ export class Engine {
   /** Writes some of the frozen memtable; after the last of it, tables take its place. */
   #advanceFlush(bytes: number): void {
     if (this.#frozen === undefined) return;
-    const { flush, log } = this.#frozen;
-    const added = flush.step(bytes)?.map((table) => ({ level: 0, table }));
-    if (added === undefined) return;
+    this.#frozen.inWorker = undefined;
+    const tables = this.#frozen.flush.step(bytes);
+    if (tables !== undefined) this.#installFlush(tables);
+  }
+
+  #flushInWorker(frozen: Frozen): void {
+    frozen.inWorker = frozen.flush.runInWorker((tables) => {
+      if (this.poison === undefined) this.guard("a flush", () => this.#installFlush(tables));
+    }).then(() => {
+      frozen.inWorker = undefined;
+    });
+  }
+
+  /** Delays the answer to a write while the worker is behind: many short waits in place of a long one. */
+  async #waitForWorker(done: Promise<void>, inWorker: Promise<void>): Promise<void> {
+    await done;
+    if (this.memtable.sizeBytes > WAIT_FROM * this.options.memtableBytes) await inWorker;
+    else await deadline(inWorker, SLOWDOWN_MS, () => {});
+  }
+
+  #installFlush(tables: readonly Table[]): void {
+    const { flush, log } = this.#frozen!;
+    const added = tables.map((table) => ({ level: 0, table }));
     try {
       this.apply({ logNumber: this.logNumber, removed: [], added });
     } catch (error) {
@@ -458,8 +487,13 @@ export class Engine {
   /** Makes room in the memtable for a batch. */
   #makeRoom(size: number): void {
     const filled = (this.memtable.sizeBytes + size) / this.options.memtableBytes;
-    if (filled > 1) return this.guard("a flush", () => this.#rotate());
-    this.#paceFlush(size);
+    const isInWorker = this.#frozen?.inWorker !== undefined;
+    if (filled > (isInWorker ? TAKE_BACK_FROM : 1) && this.memtable.count > 0) {
+      this.guard("a flush", () => this.#rotate());
+      if (this.options.flushWorker && this.#frozen) this.#flushInWorker(this.#frozen);
+      return;
+    }
+    if (!isInWorker) this.#paceFlush(size);
     if (filled > SYNC_AHEAD_FROM && this.log!.sizeBytes > CHUNK_BYTES) this.#commits.syncAhead();
   }
 
@@ -556,6 +590,10 @@ export class Engine {
     if (count > 0) this.#commit(operations, count, size);
     const done = sync ? this.#commits.syncSoon() : this.#commits.drainSoon();
     if (this.compactor.stalled) return this.compactor.relief(done);
+    const inWorker = this.#frozen?.inWorker;
+    if (inWorker && this.memtable.sizeBytes > SLOW_FROM * this.options.memtableBytes) {
+      return this.#waitForWorker(done, inWorker);
+    }
     const turn = turnIfDue(count + (size >> 12));
     return turn === undefined ? done : done.then(() => turn);
   }
@@ -682,6 +720,7 @@ export class Engine {
     this.#closeDone = promise;
     try {
       await this.compactor.pause();
+      await this.#frozen?.inWorker;
       this.checkFolder();
       if (this.closed || this.readOnly || this.poison !== undefined) return;
       if (this.durable !== this.sequence || this.#commits.syncing) await this.#commits.syncSoon();

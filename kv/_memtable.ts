@@ -31,6 +31,12 @@ function heightOf(sequence: number): number {
   return height;
 }
 
+/** What another thread needs to list the versions of a memtable in order. */
+export type MemtableCopy = Pick<
+  Memtable,
+  "arena" | "nodes" | "waiting" | "waitingCount" | "first" | "shared"
+>;
+
 /** A set of versions of keys that grows. */
 export class Memtable {
   arena: Uint8Array<ArrayBuffer>;
@@ -59,6 +65,14 @@ export class Memtable {
   /** Bytes held. */
   get sizeBytes(): number {
     return this.arenaUsed + this.nodesUsed * 4 + this.count * 12;
+  }
+
+  copy(): MemtableCopy {
+    const { waitingCount, first, shared } = this;
+    const arena = this.arena.slice(0, this.arenaUsed);
+    const nodes = this.nodes.slice(0, this.nodesUsed);
+    const waiting = this.waiting.slice(0, waitingCount);
+    return { arena, nodes, waiting, waitingCount, first, shared };
   }
 
   sequenceOf(node: number): number {

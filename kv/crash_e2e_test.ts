@@ -5,9 +5,9 @@ const soak = Deno.env.get("GROUNDWORK_SOAK") === "1";
 const text = (value: Uint8Array) => new TextDecoder().decode(value);
 
 const WRITER = `
-const [module, path, from] = Deno.args;
+const [module, path, from, compaction] = Deno.args;
 const { Database } = await import(module);
-const db = await Database.open(path, { memtableBytes: 30000 });
+const db = await Database.open(path, { memtableBytes: 30000, compaction });
 const bytes = (text) => new TextEncoder().encode(text);
 for (let i = Number(from); ; i++) {
   const value = bytes(String(i).repeat(20));
@@ -22,7 +22,7 @@ Deno.test("`Database` keeps every acknowledged batch, whole, when its process is
   const script = `${path}.ts`;
   await Deno.writeTextFile(script, WRITER);
   let acknowledged = -1;
-  for (let round = 0; round < (soak ? 100 : 3); round++) {
+  for (let round = 0; round < (soak ? 100 : 4); round++) {
     const child = new Deno.Command(Deno.execPath(), {
       args: [
         "run",
@@ -33,11 +33,12 @@ Deno.test("`Database` keeps every acknowledged batch, whole, when its process is
         module,
         path,
         String(acknowledged + 1),
+        round % 2 ? "worker" : "thread",
       ],
       stdout: "piped",
     }).spawn();
     let output = "";
-    const stop = acknowledged + 50 + round * 37 % 300;
+    const stop = acknowledged + (round % 2 ? 250 : 50) + round * 37 % 300;
     for await (const chunk of child.stdout) {
       output += text(chunk);
       if (Number(output.trim().split("\n").at(-1)) < stop) continue;

@@ -118,8 +118,9 @@ export interface DatabaseOptions {
   /** Bytes of logs kept for `changes()` although their batches are in tables. Default 16 MiB. */
   readonly retainLogBytes?: number;
   /**
-   * Where tables are merged: in this thread, in slices paid for by writes and idle time, or in a
-   * worker, which leaves this thread alone and takes a second core. Default `"thread"`.
+   * Where tables are built and merged: in this thread, in slices paid for by writes and idle time, or in
+   * workers, which need a second core. While they are behind, a memtable may grow to twice its size.
+   * Default `"thread"`.
    */
   readonly compaction?: "thread" | "worker";
   /** The file system. Default: the machine's. */
@@ -179,6 +180,7 @@ function engineOptions(options: DatabaseOptions): EngineOptions {
     compression: options.compression ?? "snappy",
     retainLogBytes: options.retainLogBytes ?? 16 * MIB,
     worker: options.compaction === "worker" && (options.fileSystem?.shared ?? true),
+    flushWorker: options.compaction === "worker",
     clock: options.clock ?? callerClock,
   };
 }

@@ -1,4 +1,6 @@
-import { assert, assertEquals } from "@std/assert";
+import { assert, assertEquals, assertRejects } from "@std/assert";
+import { FLUSH_THREAD, FlushThread } from "./_flush_thread.ts";
+import { Memtable } from "./_memtable.ts";
 import { Database, type DatabaseOptions, MemoryFileSystem } from "./mod.ts";
 
 const keyOf = (i: number) => new TextEncoder().encode(`${i}`.padStart(6, "0"));
@@ -64,4 +66,75 @@ Deno.test("`maxOpenTables` bounds descriptors, while indexes stay in memory", as
   };
   for (let i = 0; i < 30; i++) assertEquals(db.getSync(keyOf(i % 10)), VALUE);
   assertEquals([held.size, db.stats().tableCache.tables], [2, 10]);
+});
+
+const IN_WORKER: DatabaseOptions = { memtableBytes: 20_000, compaction: "worker" };
+
+function tablesOf(fileSystem: MemoryFileSystem): Uint8Array[] {
+  return fileSystem.list("/db").filter((name) => name.endsWith(".ldb"))
+    .map((name) => fileSystem.contents(`/db/${name}`));
+}
+
+/** Replaces the worker until it is disposed. */
+function replaceWorker(encode: FlushThread["encode"]): Disposable {
+  FLUSH_THREAD.encode = encode;
+  return { [Symbol.dispose]: () => Reflect.deleteProperty(FLUSH_THREAD, "encode") };
+}
+
+Deno.test("A worker's flush gives the same tables as one in this thread", async () => {
+  const replies: unknown[][] = [];
+  const encode = FLUSH_THREAD.encode.bind(FLUSH_THREAD);
+  using _ = replaceWorker(async (request) => replies[replies.length] = await encode(request));
+  const [here, away] = [await justRotated(), await justRotated(IN_WORKER)];
+  await Promise.all([here.db.close(), away.db.close()]);
+  assertEquals(replies.map((tables) => tables.length), [1]);
+  assertEquals(tablesOf(away.fileSystem).length, 1);
+  assertEquals(tablesOf(away.fileSystem), tablesOf(here.fileSystem));
+});
+
+Deno.test("A worker flushes a memtable that a reader has put in order in part", async () => {
+  const fileSystem = new MemoryFileSystem();
+  await using db = await Database.open("/db", { fileSystem, ...IN_WORKER });
+  for (let i = 0; i < 1000; i++) {
+    await db.put(keyOf(i * 7 % 1000), VALUE);
+    if (i % 90 === 0) assertEquals(count(db), i + 1);
+  }
+  assert(db.stats().counters.flushes >= 3);
+  assertEquals([...db.keys()], Array.from({ length: 1000 }, (_, i) => keyOf(i)));
+});
+
+Deno.test("Writers that don't wait take a flush back from a worker that is behind", async () => {
+  const late = Promise.withResolvers<void>();
+  const encode = FLUSH_THREAD.encode.bind(FLUSH_THREAD);
+  using _ = replaceWorker((request) => late.promise.then(() => encode(request)));
+  const { db, written, fileSystem } = await justRotated(IN_WORKER);
+  const writes = [];
+  while (db.stats().counters.flushes === 0) {
+    writes.push(db.put(keyOf(written + writes.length), VALUE));
+  }
+  assert(writes.length > 1.9 * written && writes.length < 2.1 * written, `${writes.length}`);
+  late.resolve();
+  await Promise.all(writes);
+  await db.close();
+  assertEquals(tablesOf(fileSystem).length, 2);
+  await using again = await Database.open("/db", { fileSystem });
+  assertEquals(count(again), written + writes.length);
+});
+
+Deno.test("A flush goes on in this thread when the worker fails", async () => {
+  const broken = new FlushThread(new URL("data:text/javascript,throw new Error('broken')"));
+  using _ = replaceWorker((request) => broken.encode(request));
+  const { db, written } = await justRotated(IN_WORKER);
+  await using _db = db;
+  for (let i = written; i < 5 * written; i++) await db.put(keyOf(i), VALUE);
+  assert(db.stats().counters.flushes >= 2);
+  assertEquals(count(db), 5 * written);
+  const plan = {
+    oldest: 0,
+    expired: undefined,
+    deeper: [],
+    compression: "none",
+    blockBytes: 1,
+  } as const;
+  await assertRejects(() => broken.encode({ plan, copy: new Memtable().copy() }), Error, "broken");
 });

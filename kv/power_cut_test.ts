@@ -34,6 +34,7 @@ async function work(
   steps: number,
   onError: (error: unknown) => void,
   failure: { struck: boolean } = { struck: false },
+  compaction: "thread" | "worker" = "thread",
 ): Promise<History> {
   const next = randomIntegers(seed);
   const history: History = {
@@ -41,7 +42,7 @@ async function work(
     acknowledged: [{ changes: 0, batches: 0 }],
     settled: 0,
   };
-  const open = () => Database.open(PATH, { ...OPTIONS, fileSystem });
+  const open = () => Database.open(PATH, { ...OPTIONS, fileSystem, compaction });
   const durable = (batches: number) => {
     history.acknowledged.push({ changes: fileSystem.changes, batches });
   };
@@ -192,9 +193,17 @@ Deno.test("`Database` opens after any power cut with every durable batch and no 
   for (let run = 0; run < runs; run++) {
     const seed = first + run;
     const fileSystem = new MemoryFileSystem();
-    const history = await work(fileSystem, seed, 120, (error) => {
+    const fail = (error: unknown) => {
       throw new Error(`seed ${seed}`, { cause: error });
-    });
+    };
+    const history = await work(
+      fileSystem,
+      seed,
+      120,
+      fail,
+      undefined,
+      run % 2 ? "thread" : "worker",
+    );
     const next = randomIntegers(seed + 1e6);
     for (let cut = 0; cut < cuts; cut++) {
       const changes = next(fileSystem.changes + 1);
@@ -233,13 +242,16 @@ Deno.test("`Database` keeps readers alive and loses nothing when any call fails"
         return kind;
       };
       const next = randomIntegers(index);
+      const compaction = next(3) === 0 ? "worker" : "thread";
       try {
-        const history = await work(fileSystem, seed, steps, () => {}, failure);
+        const history = await work(fileSystem, seed, steps, () => {}, failure, compaction);
         fileSystem.fail = undefined;
         await check(fileSystem.crash(() => 1), history, Infinity);
         await check(fileSystem.crash(next), history, Infinity);
       } catch (error) {
-        throw new Error(`${kind} at call ${index}`, { cause: error });
+        throw new Error(`${kind} at call ${index}, with compaction in a ${compaction}`, {
+          cause: error,
+        });
       }
     }
   }

@@ -1,0 +1,47 @@
+/** The thread that encodes full memtables: this side of it. */
+import { Worker } from "node:worker_threads";
+import type { EncodedTable, EncodeRequest } from "./_flush_worker.ts";
+
+/** A worker that starts on first use and keeps the process alive only while it has work. */
+export class FlushThread {
+  readonly #script: URL;
+  #worker: Worker | undefined;
+  /** Replies come in the order of the requests. */
+  readonly #waiting: PromiseWithResolvers<EncodedTable[]>[] = [];
+  #failure: unknown;
+
+  constructor(script: URL = new URL("./_flush_worker.ts", import.meta.url)) {
+    this.#script = script;
+  }
+
+  /** Takes the arrays of the copy. Once the worker has failed, this rejects for good. */
+  async encode(request: EncodeRequest): Promise<EncodedTable[]> {
+    if (this.#failure !== undefined) throw this.#failure;
+    const worker = this.#worker ??= this.#start();
+    const { arena, nodes, waiting } = request.copy;
+    worker.postMessage(request, [arena.buffer, nodes.buffer, waiting.buffer]);
+    worker.ref();
+    const reply = Promise.withResolvers<EncodedTable[]>();
+    this.#waiting.push(reply);
+    return await reply.promise;
+  }
+
+  #start(): Worker {
+    // The flags of a test runner would load its transpiler and its mocks into the thread.
+    const worker = new Worker(this.#script, { execArgv: [] });
+    const fail = (error: unknown) => {
+      this.#failure ??= error;
+      for (const { reject } of this.#waiting.splice(0)) reject(error);
+    };
+    worker.on("message", (tables: EncodedTable[]) => {
+      this.#waiting.shift()?.resolve(tables);
+      if (this.#waiting.length === 0) worker.unref();
+    });
+    worker.on("error", fail);
+    worker.on("exit", () => fail(new Error("The thread for flushes has ended")));
+    return worker;
+  }
+}
+
+/** All databases share one, as in LevelDB: a new thread needs several flushes until V8 has optimized it. */
+export const FLUSH_THREAD: FlushThread = new FlushThread();
