@@ -17,11 +17,15 @@ export interface BodyWire {
   fail(code: "invalid_response" | "connection_lost" | "closed", why: unknown): unknown;
 }
 
-/** Copies the next bytes out of an input. */
-export function takeBytes(input: Input, count: number): Uint8Array {
+function viewBytes(input: Input, count: number): Uint8Array {
   const { buffer, start } = input;
   input.start += count;
-  return new Uint8Array(buffer.buffer, buffer.byteOffset + start, count).slice();
+  return new Uint8Array(buffer.buffer, buffer.byteOffset + start, count);
+}
+
+/** Copies the next bytes out of an input. */
+export function takeBytes(input: Input, count: number): Uint8Array {
+  return viewBytes(input, count).slice();
 }
 
 export class ResponseBody implements BodySource {
@@ -30,6 +34,8 @@ export class ResponseBody implements BodySource {
   readonly #chunks: ChunkDecoder | undefined;
   /** `Infinity` where the end of the connection or the last chunk tells. */
   #left: number;
+  /** The last piece lies in the connection's buffer, which no other response may use yet. */
+  #isEndLent = false;
 
   constructor(wire: BodyWire, { chunked, contentLength }: ResponseHead) {
     this.#wire = wire;
@@ -37,31 +43,36 @@ export class ResponseBody implements BodySource {
     this.#left = contentLength < 0 ? Infinity : contentLength;
   }
 
-  async read(): Promise<Uint8Array | null> {
+  async read(mayLend = false): Promise<Uint8Array | null> {
     const wire = this.#wire;
+    if (this.#isEndLent) wire.finish();
+    this.#isEndLent = false;
     while (this.#left > 0) {
-      const bytes = this.#chunks === undefined ? this.#takePlain() : this.#takeChunks(this.#chunks);
+      const bytes = this.#chunks === undefined
+        ? this.#takePlain(mayLend)
+        : this.#takeChunks(this.#chunks);
       if (bytes.length === 0 && this.#left > 0 && !await wire.fillBody()) {
         if (this.#chunks !== undefined || this.#left < Infinity) {
           throw wire.fail("connection_lost", "the connection ended in the middle of the body");
         }
         this.#left = 0;
       }
-      if (this.#left === 0) wire.finish();
+      this.#isEndLent = this.#left === 0 && mayLend && bytes.length > 0;
+      if (this.#left === 0 && !this.#isEndLent) wire.finish();
       if (bytes.length > 0) return bytes;
     }
     return null;
   }
 
   cancel(): void {
-    if (this.#left > 0) this.#wire.fail("closed", "the response was cancelled");
+    if (this.#left > 0 || this.#isEndLent) this.#wire.fail("closed", "the response was cancelled");
   }
 
-  #takePlain(): Uint8Array {
+  #takePlain(mayLend: boolean): Uint8Array {
     const { input } = this.#wire;
     const count = Math.min(this.#left, input.end - input.start);
     this.#left -= count;
-    return takeBytes(input, count);
+    return mayLend ? viewBytes(input, count) : takeBytes(input, count);
   }
 
   #takeChunks(chunks: ChunkDecoder): Uint8Array {

@@ -6,8 +6,11 @@ export type Field = readonly [name: string, value: string];
 
 /** A body that comes piece by piece. It must be read to its end or cancelled. */
 export interface BodySource {
-  /** The next piece, never empty and the caller's own; `null` at the end. */
-  read(): Promise<Uint8Array | null>;
+  /**
+   * The next piece, never empty; `null` at the end. It is the caller's own, unless `mayLend` is set:
+   * then it may be overwritten once `read()` is called again.
+   */
+  read(mayLend?: boolean): Promise<Uint8Array | null>;
   /** Drops the rest. */
   cancel(): void;
   /** The fields behind the body, once `read()` has returned `null`. */

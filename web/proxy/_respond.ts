@@ -2,7 +2,7 @@
 import { systemClock, type Timer } from "../../_internal/time.ts";
 import { turnIfDue } from "../../_internal/event_loop.ts";
 import { type ConnectionInfo, markStreaming, type UpgradedConnection } from "../internal.ts";
-import { streamOf, withCheckedFields } from "../server/internal.ts";
+import { lendingStreamOf, streamOf, withCheckedFields } from "../server/internal.ts";
 import {
   discard,
   type Field,
@@ -42,8 +42,8 @@ function bodyOf(response: IncomingResponse, info: ConnectionInfo): BodyInit | nu
   }
   if (body instanceof Uint8Array) return body.length === 0 ? null : body as Uint8Array<ArrayBuffer>;
   info.sendTrailers?.(() => headersOf(safeTrailers(body.trailers)));
-  const stream = streamOf(body);
-  return fieldValue(fields, "content-length") ? stream : markStreaming(stream);
+  if (fieldValue(fields, "content-length")) return lendingStreamOf(body);
+  return markStreaming(streamOf(body));
 }
 
 async function tunnel(near: UpgradedConnection, far: UpgradedConnection): Promise<void> {

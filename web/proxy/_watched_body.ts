@@ -21,9 +21,10 @@ export class WatchedBody implements BodySource {
     return this.#source.trailers;
   }
 
-  async read(): Promise<Uint8Array | null> {
+  async read(mayLend = false): Promise<Uint8Array | null> {
     try {
-      const chunk = await this.#source.read();
+      // A watcher of the data may keep it.
+      const chunk = await this.#source.read(mayLend && this.#watcher?.data === undefined);
       if (chunk === null) this.#end(true);
       else this.#watcher?.data?.(chunk);
       return chunk;

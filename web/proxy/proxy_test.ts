@@ -1,5 +1,6 @@
 import { gzipSync } from "node:zlib";
 import { assert, assertEquals, assertRejects } from "@std/assert";
+import { equals } from "@std/bytes";
 import { until } from "../../_internal/testing/until.ts";
 import { App } from "../app.ts";
 import { streamPair } from "../../_internal/net/byte_stream.ts";
@@ -400,3 +401,26 @@ Deno.test("`onActive` counts at an upstream that a reload has removed, and retri
   assertEquals(await rig.text(), "new");
   assertEquals(changes, ["10.0.0.1:80 1", "10.0.0.1:80 -1", "10.0.0.3:80 1", "10.0.0.3:80 -1"]);
 });
+
+for (const cache of [false, true]) {
+  Deno.test(`\`ReverseProxy\` keeps long bodies apart on shared connections${cache ? ", and in its cache" : ""}`, async () => {
+    const bodyOf = (n: number) => new Uint8Array(70_000 + 9_001 * n).map((_, i) => (i + n) % 251);
+    const ports = new Set<number>();
+    await using origin = startServer((request, { remoteAddr }) => {
+      ports.add((remoteAddr as Deno.NetAddr).port);
+      const body = bodyOf(Number(request.url.split("/").pop()));
+      return new Response(body, { headers: { "cache-control": "max-age=1000" } });
+    });
+    await using rig = await startRig({
+      routes: [{ upstreams: [origin.url], limits: { maxConnections: 2 } }],
+      ...cache && { cache: {} },
+    });
+    await Promise.all(Array.from({ length: 8 }, async (_, client) => {
+      for (const n of [client, client + 8, client]) {
+        const body = await (await rig.request(`/${n}`)).bytes();
+        assert(equals(body, bodyOf(n)), `the body of /${n}`);
+      }
+    }));
+    assert(ports.size <= 2, `${ports.size} connections`);
+  });
+}

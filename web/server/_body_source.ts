@@ -27,6 +27,30 @@ export function streamOf<Chunk>(
   }, { highWaterMark: 0 });
 }
 
+/** A body whose pieces may lie in its own buffer, until it is read again. */
+interface Lender {
+  read(mayLend?: boolean): Promise<Uint8Array | null>;
+  cancel(): void;
+}
+
+const LENDER = Symbol("lender");
+type LendingStream = ReadableStream<Uint8Array> & { [LENDER]?: Lender };
+
+/** As {@linkcode streamOf}. A server that gets the stream untouched sends the pieces without copying them. */
+export function lendingStreamOf(source: Lender): ReadableStream<Uint8Array> {
+  const stream: LendingStream = streamOf(source);
+  stream[LENDER] = source;
+  return stream;
+}
+
+/** Reads past the stream's queue, if it is one of {@linkcode lendingStreamOf}. */
+export function borrowFrom(
+  stream: LendingStream,
+): (() => Promise<{ done: boolean; value: Uint8Array | null }>) | undefined {
+  const lender = stream[LENDER];
+  return lender && (() => lender.read(true).then((value) => ({ done: value === null, value })));
+}
+
 /** Makes a real request, which takes the body. `cancel` is called if its reader gives up. */
 export function realRequest(
   source: ChunkedRequest,

@@ -6,6 +6,7 @@ import type { Handler, ProtocolHandler, ProtocolHost } from "../handler.ts";
 import type { Http1Limits } from "./http1_limits.ts";
 import { HttpError } from "../http_error.ts";
 import { dropBody, listOf } from "../_headers.ts";
+import { borrowFrom } from "./_body_source.ts";
 import { Exchange, ExchangeInfo, fieldLines, type Wire } from "./_http1_exchange.ts";
 import {
   Framing,
@@ -609,6 +610,7 @@ export class Http1Connection implements Wire {
     const output = this.#output;
     const reader = body.getReader();
     this.#streaming = reader;
+    const borrow = borrowFrom(body);
     let sent = 0;
     try {
       this.#phase = "writing";
@@ -617,7 +619,7 @@ export class Http1Connection implements Wire {
       if (this.input.ended) this.#halfClosedAtMs ||= this.host.clock.nowMs;
       else this.input.read();
       while (true) {
-        const reading = reader.read();
+        const reading = borrow?.() ?? reader.read();
         // Chunks that are already available go out together with the head.
         if (!await settlesSoon(reading)) output.send();
         this.#isBetweenChunks = framing === Framing.Chunked;

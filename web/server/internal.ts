@@ -1,5 +1,5 @@
 /** The parts of `web/server` that other units of the package use. Users cannot import this file. */
-export { streamOf } from "./_body_source.ts";
+export { lendingStreamOf, streamOf } from "./_body_source.ts";
 export { LazyRequest } from "./_http1_request.ts";
 export { withCheckedFields } from "./_http1_response.ts";
 export { TakenStream } from "./_taken_stream.ts";
