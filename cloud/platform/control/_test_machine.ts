@@ -103,7 +103,7 @@ export class Machine {
       { settings: { env, command }, isJob } = program.assignment!;
     if (program.isStopping || isJob) {
       program.isRunning = false;
-      this.#set(id, { state: "exited", exitCode: command![0] === "false" ? 1 : 0 }, NEVER);
+      this.#set(id, { state: "exited", exitCode: command?.[0] === "false" ? 1 : 0 }, NEVER);
     } else if (state === "backoff") this.#launch(id);
     else if (env.KIND === "crashes" || this.isFull || state === "ready") this.crash(id);
     else if (env.KIND === "hangs") program.nextMs = NEVER;

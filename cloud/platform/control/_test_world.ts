@@ -224,7 +224,7 @@ export class World {
   }
 
   /** Checks what really runs, whatever the state says, when a program has started. */
-  checkLaunch(machine: Machine, { id, isJob, app, release, settings }: Assignment): void {
+  checkLaunch(machine: Machine, { id, name, app, release, settings }: Assignment): void {
     this.launches++;
     const running = this.running(machine), node = this.state.nodes.get(machine.name)!;
     assert(
@@ -239,7 +239,7 @@ export class World {
       );
       assertEquals(users.map(({ id }) => id), [id], `the volume ${name} is used twice`);
     }
-    const job = isJob && this.state.release(app, release)?.request;
+    const job = name.endsWith("-before") && this.state.release(app, release)?.request;
     assert(
       !job || !this.#jobs.has(job),
       `the command before release ${release} of ${app} ran twice`,

@@ -68,10 +68,7 @@ export class TestHosts implements AsyncDisposable {
         name,
         others: () => [...this.#routes.keys()].filter((other) => other !== name),
         handle: (prefix, handler) => void routes.set(prefix, handler),
-        fetch: async (node, path, init) =>
-          await this.#routes.get(node)!.get(/^\/\w+\//.exec(path)![0])!(
-            new Request(`http://node${path}`, init),
-          ),
+        fetch: (node, path, init) => this.fetch(node, path, init),
       },
       variables: () => Promise.resolve({ DB_URL: "from the node", CACHE_URL: "from the node" }),
       onChange() {},
@@ -80,6 +77,11 @@ export class TestHosts implements AsyncDisposable {
     this.#routes.set(name, routes);
     this.#hosts.push(host);
     return host;
+  }
+
+  async fetch(node: string, path: string, init?: RequestInit): Promise<Response> {
+    const handler = this.#routes.get(node)!.get(/^\/\w+\//.exec(path)![0])!;
+    return await handler(new Request(`http://node${path}`, init));
   }
 
   /** Stores a folder with these files. */
