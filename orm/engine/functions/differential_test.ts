@@ -1,5 +1,11 @@
-/** Calls the built-in types, casts, operators and functions beside PostgreSQL's, on seeded inputs. */
+/**
+ * Calls the built-in types, casts, operators and functions beside PostgreSQL's, on seeded inputs.
+ *
+ * The unit tests compare with the outcomes in `testdata/outcomes`. The tests that ask a real server
+ * write those anew if `GROUNDWORK_RECORD_OUTCOMES` is set.
+ */
 import { assert } from "@std/assert";
+import { createHash } from "node:crypto";
 import { randomIntegers } from "../../../_internal/testing/random.ts";
 import { cluster, postgresTest } from "../../postgres/_test_cluster.ts";
 import { PostgresConnection } from "../../postgres/mod.ts";
@@ -13,10 +19,17 @@ import { builtins, quoteLiteral, type SqlFunction } from "./mod.ts";
 
 const SEED = Number(Deno.env.get("GROUNDWORK_SEED") ?? 1);
 const ROUNDS = Deno.env.get("GROUNDWORK_SOAK") ? 60 : 4;
+const RECORDED = { seed: 1, rounds: 8 };
 const TYPES = [...t.BUILTIN_TYPES, t.arrayOf(t.int4), t.arrayOf(t.text)].filter(({ name }) =>
   name in SAMPLES
 );
-const context = testContext();
+const context = { ...testContext() };
+
+type Settings = typeof DEFAULT_SETTINGS;
+
+function contextWith(settings: Settings): t.CallContext {
+  return { ...context, setting: (name) => settings[name]! };
+}
 
 /** Functions of floats whose last digit depends on the mathematical library. */
 const APPROXIMATE =
@@ -82,7 +95,7 @@ function outcome({ ours, type }: Case, session: t.CallContext): string {
 
 let database: string | undefined;
 
-async function assertAgreement(cases: Case[], settings = DEFAULT_SETTINGS): Promise<void> {
+async function askServer(cases: Case[], settings: Settings): Promise<string[]> {
   const isNew = database === undefined;
   await using connection = await PostgresConnection.connect(
     database ??= await cluster.createDatabase(),
@@ -97,10 +110,63 @@ async function assertAgreement(cases: Case[], settings = DEFAULT_SETTINGS): Prom
     "SELECT outcome(unnest($1::text[]))",
     [cases.map(({ sql }) => sql)],
   );
-  const session = testContext(settings);
+  return rows.map(({ outcome }) => outcome);
+}
+
+/** A comparison with a server, or with what one has answered. */
+interface Trial {
+  seed: number;
+  rounds: number;
+  assertAgreement(cases: Case[], settings?: Settings): Promise<void>;
+}
+
+function digestOf(sql: string, settings: Settings): string {
+  return createHash("md5").update(settings.datestyle + sql).digest("base64url").slice(0, 8);
+}
+
+/** Registers a test twice: against the outcomes recorded in a file, and against a server. */
+function comparisonTest(name: string, file: string, run: (trial: Trial) => Promise<void>): void {
+  const url = new URL(`../testdata/outcomes/${file}.txt`, import.meta.url);
+  Deno.test(`${name} (recorded)`, () => {
+    // The first line is the time of the recording, on which the offset of a `timetz` depends.
+    const [time, ...lines] = Deno.readTextFileSync(url).trimEnd().split(/\r?\n/);
+    context.transactionMicros = context.statementMicros = Date.parse(time!) * 1000;
+    const outcomes = new Map(lines.map((line) => [line.slice(0, 8), JSON.parse(line.slice(9))]));
+    return run({
+      ...RECORDED,
+      assertAgreement(cases, settings = DEFAULT_SETTINGS) {
+        const expected = cases.map(({ sql }) => outcomes.get(digestOf(sql, settings)));
+        compare(cases, expected.map((text) => text ?? "(not recorded)"), settings, RECORDED.seed);
+        return Promise.resolve();
+      },
+    });
+  });
+  postgresTest(name, async () => {
+    const records = Deno.env.get("GROUNDWORK_RECORD_OUTCOMES") !== undefined;
+    const { seed, rounds } = records ? RECORDED : { seed: SEED, rounds: ROUNDS };
+    const now = new Date();
+    const lines = new Set([now.toISOString()]);
+    context.transactionMicros = context.statementMicros = now.getTime() * 1000;
+    await run({
+      seed,
+      rounds,
+      async assertAgreement(cases, settings = DEFAULT_SETTINGS) {
+        const expected = await askServer(cases, settings);
+        for (const [at, { sql }] of cases.entries()) {
+          lines.add(`${digestOf(sql, settings)} ${JSON.stringify(expected[at])}`);
+        }
+        if (records) Deno.writeTextFileSync(url, `${[...lines].join("\n")}\n`);
+        compare(cases, expected, settings, seed);
+      },
+    });
+  });
+}
+
+function compare(cases: Case[], outcomes: string[], settings: Settings, seed: number): void {
+  const session = contextWith(settings);
   const differences = new Map<string, string>();
   cases.forEach((one, at) => {
-    const [expected, actual] = [rows[at]!.outcome, outcome(one, session)];
+    const [expected, actual] = [outcomes[at]!, outcome(one, session)];
     const close = one.type === t.float8 && APPROXIMATE.test(one.group) &&
       Math.abs(+expected / +actual - 1) < 1e-12;
     if (
@@ -114,7 +180,7 @@ async function assertAgreement(cases: Case[], settings = DEFAULT_SETTINGS): Prom
   });
   assert(
     cases.length > 0 && differences.size === 0,
-    `seed ${SEED}, ${cases.length} cases:\n${[...differences.values()].join("\n")}`,
+    `seed ${seed}, ${cases.length} cases:\n${[...differences.values()].join("\n")}`,
   );
 }
 
@@ -137,58 +203,66 @@ function parseValid(type: t.Type, texts: string[]): Input[] {
 
 const validInputs = memoize((type: t.Type) => parseValid(type, SAMPLES[type.name] ?? []));
 
-function picker(): <T>(choices: readonly T[]) => T {
-  const below = randomIntegers(SEED);
+function picker(seed: number): <T>(choices: readonly T[]) => T {
+  const below = randomIntegers(seed);
   return (choices) => choices[below(choices.length)]!;
 }
 
-postgresTest("types read and print text as PostgreSQL does, in every style", async () => {
-  const styles = [
-    {},
-    {
-      datestyle: "SQL, DMY",
-      intervalstyle: "sql_standard",
-      timezone: "Europe/Berlin",
-      extra_float_digits: "0",
-    },
-    { datestyle: "Postgres, YMD", intervalstyle: "postgres_verbose", bytea_output: "escape" },
-    {
-      datestyle: "German, DMY",
-      intervalstyle: "iso_8601",
-      timezone: "Asia/Tokyo",
-      extra_float_digits: "-3",
-    },
-  ];
-  for (const style of styles) {
-    const settings = Object.assign({}, DEFAULT_SETTINGS, style) as typeof DEFAULT_SETTINGS;
-    await assertAgreement(
-      TYPES.flatMap((type) =>
-        SAMPLES[type.name]!.map((text) => (
-          {
-            group: text,
-            sql: `SELECT ${literal(text, type)}`,
-            type,
-            ours: () => [type.parse(text, testContext(settings))],
-          }
-        ))
-      ),
-      settings,
-    );
-  }
-});
+comparisonTest(
+  "types read and print text as PostgreSQL does, in every style",
+  "text_forms",
+  async (trial) => {
+    const styles = [
+      {},
+      {
+        datestyle: "SQL, DMY",
+        intervalstyle: "sql_standard",
+        timezone: "Europe/Berlin",
+        extra_float_digits: "0",
+      },
+      { datestyle: "Postgres, YMD", intervalstyle: "postgres_verbose", bytea_output: "escape" },
+      {
+        datestyle: "German, DMY",
+        intervalstyle: "iso_8601",
+        timezone: "Asia/Tokyo",
+        extra_float_digits: "-3",
+      },
+    ];
+    for (const style of styles) {
+      const settings = Object.assign({}, DEFAULT_SETTINGS, style) as typeof DEFAULT_SETTINGS;
+      await trial.assertAgreement(
+        TYPES.flatMap((type) =>
+          SAMPLES[type.name]!.map((text) => (
+            {
+              group: text,
+              sql: `SELECT ${literal(text, type)}`,
+              type,
+              ours: () => [type.parse(text, contextWith(settings))],
+            }
+          ))
+        ),
+        settings,
+      );
+    }
+  },
+);
 
-postgresTest("types write PostgreSQL's binary forms and read them back", async () => {
-  await assertAgreement(
-    TYPES.filter(({ extension }) => !extension).flatMap((type) =>
-      validInputs(type).map(({ sql, value }) => ({
-        group: type.name,
-        sql: `SELECT substr(record_send(ROW(${sql})), 13)`,
-        type: t.bytea,
-        ours: () => [type.send!(type.receive!(type.send!(value, context), context), context)],
-      }))
-    ),
-  );
-});
+comparisonTest(
+  "types write PostgreSQL's binary forms and read them back",
+  "binary_forms",
+  async (trial) => {
+    await trial.assertAgreement(
+      TYPES.filter(({ extension }) => !extension).flatMap((type) =>
+        validInputs(type).map(({ sql, value }) => ({
+          group: type.name,
+          sql: `SELECT substr(record_send(ROW(${sql})), 13)`,
+          type: t.bytea,
+          ours: () => [type.send!(type.receive!(type.send!(value, context), context), context)],
+        }))
+      ),
+    );
+  },
+);
 
 Deno.test("hash keys are the same exactly for equal values", () => {
   for (const type of TYPES.filter(({ compare }) => compare)) {
@@ -201,11 +275,11 @@ Deno.test("hash keys are the same exactly for equal values", () => {
   }
 });
 
-postgresTest("casts convert as PostgreSQL's do", async () => {
+comparisonTest("casts convert as PostgreSQL's do", "casts", async (trial) => {
   const casts = TYPES.flatMap((source) =>
     TYPES.flatMap((target) => builtins().findCast(source, target) ?? [])
   );
-  await assertAgreement(
+  await trial.assertAgreement(
     casts.flatMap(({ source, target, convert }) =>
       validInputs(source).map(({ sql, value }) => ({
         group: `${source.name} ${target.name}`,
@@ -255,8 +329,11 @@ function callCase(
   return { group: definition.name, sql: callSql(definition, inputs), type: result, ours };
 }
 
-function* callCases(definition: SqlFunction, pick: ReturnType<typeof picker>): Iterable<Case> {
+function* callCases(definition: SqlFunction, { seed, rounds }: Trial): Iterable<Case> {
   const { name, variadic, strict = true } = definition;
+  // Each overload has its own sequence, so that a new function leaves the other recordings valid.
+  const signature = `${seed} ${name} ${definition.args.map((type) => type.name)}`;
+  const pick = picker(createHash("md5").update(signature).digest().readUInt32BE());
   const declared = variadic ? [...definition.args, definition.args.at(-1)!] : definition.args;
   const concrete = (type: t.Type) => {
     if (type === t.any || type === t.anyelement && name.includes("json")) return pick(TYPES);
@@ -274,7 +351,7 @@ function* callCases(definition: SqlFunction, pick: ReturnType<typeof picker>): I
   });
   for (
     let round = 0;
-    round < ROUNDS * (special.some(Boolean) && name !== "crypt" ? 3 : 1);
+    round < rounds * (special.some(Boolean) && name !== "crypt" ? 3 : 1);
     round++
   ) {
     const args = declared.map(concrete);
@@ -296,8 +373,7 @@ function* callCases(definition: SqlFunction, pick: ReturnType<typeof picker>): I
 }
 
 for (const kind of ["operators", "functions"] as const) {
-  postgresTest(`${kind} give PostgreSQL's results and errors`, async () => {
-    const pick = picker();
+  comparisonTest(`${kind} give PostgreSQL's results and errors`, kind, async (trial) => {
     // Left out: those that depend on chance, on the clock or on a row type, and those of later versions.
     const definitions = [...builtins()[kind].values()].flat().filter((
       { name, args, volatility, extension, since },
@@ -306,32 +382,41 @@ for (const kind of ["operators", "functions"] as const) {
       args.length > (name === "age" ? 1 : 0) &&
       !name.includes("_record") && !XML_SCRIPTED.test(name)
     );
-    await assertAgreement(definitions.flatMap((definition) => [...callCases(definition, pick)]));
+    await trial.assertAgreement(
+      definitions.flatMap((definition) => [...callCases(definition, trial)]),
+    );
   });
 }
 
-postgresTest("random regular expressions capture what PostgreSQL's do", async () => {
-  const pick = picker();
-  const some = (counts: number[], make: () => string) => Array.from({ length: pick(counts) }, make);
-  const atom = (depth: number): string =>
-    depth > 0 && pick([true, false]) ? `(${expression(depth - 1)})` : pick(list`a ¦ b ¦ . ¦ [bc]`);
-  const quantifiers = list` ¦  ¦  ¦ * ¦ + ¦ ? ¦ *? ¦ +? ¦ {2} ¦ {0,2}`;
-  const expression = (depth: number) =>
-    some([1, 1, 2], () => some([1, 2, 3], () => atom(depth) + pick(quantifiers)).join("")).join(
-      "|",
-    );
-  const matches = builtins().functions.get("regexp_matches")!.find(({ args }) =>
-    args.length === 3 && args[0] === t.text
-  )!;
-  await assertAgreement(Array.from({ length: ROUNDS * 50 }, (_, at) => {
-    const inputs = parseValid(t.text, [
-      some([3, 8], () => pick([..."aabc"])).join(""),
-      expression(pick([1, 2])),
-      "g",
-    ]);
-    return {
-      ...callCase(matches, [...matches.args], matches.result, [inputs]),
-      group: String(at % 8),
-    };
-  }));
-});
+comparisonTest(
+  "random regular expressions capture what PostgreSQL's do",
+  "regular_expressions",
+  async (trial) => {
+    const pick = picker(trial.seed);
+    const some = (counts: number[], make: () => string) =>
+      Array.from({ length: pick(counts) }, make);
+    const atom = (depth: number): string =>
+      depth > 0 && pick([true, false])
+        ? `(${expression(depth - 1)})`
+        : pick(list`a ¦ b ¦ . ¦ [bc]`);
+    const quantifiers = list` ¦  ¦  ¦ * ¦ + ¦ ? ¦ *? ¦ +? ¦ {2} ¦ {0,2}`;
+    const expression = (depth: number) =>
+      some([1, 1, 2], () => some([1, 2, 3], () => atom(depth) + pick(quantifiers)).join("")).join(
+        "|",
+      );
+    const matches = builtins().functions.get("regexp_matches")!.find(({ args }) =>
+      args.length === 3 && args[0] === t.text
+    )!;
+    await trial.assertAgreement(Array.from({ length: trial.rounds * 50 }, (_, at) => {
+      const inputs = parseValid(t.text, [
+        some([3, 8], () => pick([..."aabc"])).join(""),
+        expression(pick([1, 2])),
+        "g",
+      ]);
+      return {
+        ...callCase(matches, [...matches.args], matches.result, [inputs]),
+        group: String(at % 8),
+      };
+    }));
+  },
+);
