@@ -66,7 +66,7 @@ export function compileMustache(text: string, isJson: boolean): (params: Json) =
     const value = valueOf(name, scopes);
     if (kind === "" && isJson) return JSON.stringify(textOf(value)).slice(1, -1);
     if (kind !== "#" && kind !== "^") return textOf(value);
-    if (name === "url") return encodeURIComponent(run(parts, scopes).toWellFormed());
+    if (name === "url") return `${new URLSearchParams({ "": run(parts, scopes) })}`.slice(1);
     const join = /^join(?: delimiter='(.*)')?$/.exec(name);
     if (join || name === "toJson") {
       const argument = valueOf(run(parts, scopes).trim(), scopes);

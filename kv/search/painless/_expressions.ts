@@ -111,7 +111,9 @@ export abstract class ExpressionCompiler {
     });
     this.#parser = new PrattParser<string, Expression>(LEXER, {
       atoms: {
-        integer: token((text) => BigInt.asIntN(64, BigInt(text.replace(/l$/i, "")))),
+        integer: token((text) =>
+          BigInt.asIntN(64, BigInt(text.replace(/l$/i, "").replace(/^0(?=[0-7]+$)/, "0o")))
+        ),
         decimal: token((text) => cast(parseFloat(text), /f$/i.test(text) ? "float" : "def", true)),
         string: token((text) => text.slice(1, -1).replace(/\\(.)/g, "$1")),
         pattern: () => {
