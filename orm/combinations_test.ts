@@ -181,12 +181,13 @@ databaseTest("`{ unicode: true }` folds the case of all letters", async (db) => 
   await assertRejects(() => db.createTable(checked), DatabaseError, "other programs");
 });
 
+// The engine's `lower` ignores collations.
 databaseTest("`text()` folds the case of A to Z only", async (db) => {
   await db.createTable(users);
   await db.insert(users).values({ name: "ÉMILE" });
   const fields = { low: lower(users.name), fits: ilike(users.name, "ém%") };
   assertEquals(await db.select(fields).from(users).first(), { low: "Émile", fits: false });
-});
+}, { onEngine: false });
 
 databaseTest(
   "a column of the database's own text type folds case as the database does",

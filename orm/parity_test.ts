@@ -65,7 +65,7 @@ import {
   table,
   upper,
 } from "./mod.ts";
-import { cluster, postgresTest } from "./postgres/_test_cluster.ts";
+import { cluster, postgresTest, serverTest } from "./postgres/_test_cluster.ts";
 import {
   artists,
   categories,
@@ -730,7 +730,7 @@ Deno.test("One program that uses every feature runs on SQLite", async () => {
   assert(results.size > 100, String(results.size));
 });
 
-postgresTest(
+serverTest(
   "One program that uses every feature gives the same on SQLite and PostgreSQL",
   async () => {
     await using one = memory();

@@ -114,7 +114,7 @@ async function check(db: Database): Promise<void> {
   }
 }
 
-databaseTest("random operations agree with a plain model", check);
+databaseTest("random operations agree with a plain model", check, { onEngine: false });
 
 Deno.test("random operations agree with a plain model (the SQL engine)", async () => {
   await using db = open("engine::memory:");

@@ -1,6 +1,6 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { memory, open, Shell } from "./mod.ts";
-import { cluster, postgresTest } from "./postgres/_test_cluster.ts";
+import { cluster, serverTest } from "./postgres/_test_cluster.ts";
 
 Deno.test("`Shell.feed()` runs statements over several lines and draws tables", async () => {
   await using db = memory();
@@ -98,7 +98,7 @@ Deno.test("`Shell.feed()` keeps a transaction to one session, and rolls back wha
   assertStringIncludes((await shell.feed("SELECT count(*) AS n FROM t;\n")).output, "│ 1 │");
 });
 
-postgresTest(
+serverTest(
   "`Shell` on PostgreSQL describes tables, draws plans, and keeps transactions together",
   async () => {
     await using db = open(await cluster.createDatabase());

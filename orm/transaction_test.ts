@@ -1,6 +1,6 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import { DatabaseError, integer, memory, open, sql, table } from "./mod.ts";
-import { cluster, postgresTest } from "./postgres/_test_cluster.ts";
+import { cluster, serverTest } from "./postgres/_test_cluster.ts";
 import { databaseTest } from "./testdata/databases.ts";
 
 const numbers = table("numbers", { n: integer() });
@@ -57,7 +57,7 @@ Deno.test("SQLite's error at COMMIT has its result code", async () => {
   assertEquals([error.code, error.sqlState], ["foreign_key", "787"]);
 });
 
-postgresTest(
+serverTest(
   "`retries` covers a changed schema, and a COMMIT that was never sent has a known outcome",
   async () => {
     await using db = open(await cluster.createDatabase(), { maxConnections: 1 });

@@ -19,7 +19,7 @@ import {
   table,
   text,
 } from "../mod.ts";
-import { cluster, postgresTest } from "../postgres/_test_cluster.ts";
+import { cluster, serverTest } from "../postgres/_test_cluster.ts";
 import { modelsIn, roundTrip, sourceOf } from "../testdata/round_trip.ts";
 
 const modelsOf = async (db: Database) => await modelsIn(await sourceOf(db));
@@ -124,7 +124,7 @@ const VALUES: Readonly<Record<string, string>> = {
   "spot": "(1,x)",
 };
 
-postgresTest(
+serverTest(
   "Models of a PostgreSQL database know every type, and write back what they read (Deno)",
   async () => {
     await using db = open(await cluster.createDatabase());
@@ -168,7 +168,7 @@ postgresTest(
   },
 );
 
-postgresTest("What lives beside the tables of PostgreSQL survives every migration", async () => {
+serverTest("What lives beside the tables of PostgreSQL survives every migration", async () => {
   const url = await cluster.createDatabase();
   await using db = open(url);
   await db.script(`CREATE EXTENSION IF NOT EXISTS citext;
@@ -213,7 +213,7 @@ postgresTest("What lives beside the tables of PostgreSQL survives every migratio
   assertEquals(fingerprint(await introspect(other)), fingerprint(after));
 });
 
-postgresTest(
+serverTest(
   "A change to a parent table leaves foreign keys to its other columns alone",
   async () => {
     await using db = open(await cluster.createDatabase());

@@ -24,7 +24,7 @@ import {
   text,
   view,
 } from "../mod.ts";
-import { cluster, postgresTest } from "../postgres/_test_cluster.ts";
+import { cluster, serverTest } from "../postgres/_test_cluster.ts";
 import { databaseTest } from "../testdata/databases.ts";
 import released from "../testdata/released_migrations.json" with { type: "json" };
 import { releasedModels } from "../testdata/released_models.ts";
@@ -80,7 +80,7 @@ databaseTest(
   },
 );
 
-postgresTest("Tables in other schemas are migrated, and their neighbours left alone", async () => {
+serverTest("Tables in other schemas are migrated, and their neighbours left alone", async () => {
   await using db = open(await cluster.createDatabase());
   await db.script("CREATE SCHEMA auth; CREATE TABLE auth.theirs (id bigint PRIMARY KEY)");
   const inAuth = tableWith({ schema: "auth" });
@@ -112,7 +112,7 @@ postgresTest("Tables in other schemas are migrated, and their neighbours left al
   assertEquals([await db.hasTable(models[0]!), await db.hasTable(models[1]!)], [true, false]);
 });
 
-postgresTest("A trial of hand-written migrations never reaches the real tables", async () => {
+serverTest("A trial of hand-written migrations never reaches the real tables", async () => {
   const url = await cluster.createDatabase();
   await using db = open(`${url}&options=-c lock_timeout=1000`);
   await db.script("CREATE TABLE users AS SELECT 1 AS id");
@@ -149,7 +149,7 @@ const ELABORATE = `CREATE EXTENSION pg_trgm;
   CREATE TRIGGER written INSTEAD OF INSERT ON states FOR EACH ROW EXECUTE FUNCTION pass();
   CREATE MATERIALIZED VIEW cached AS TABLE states; CREATE UNIQUE INDEX ON cached (team)`;
 
-postgresTest(
+serverTest(
   "A baseline makes everything again, and a change of type keeps all of it",
   async () => {
     await using db = open(await cluster.createDatabase());

@@ -30,6 +30,8 @@ export interface TestCluster {
   readonly password: string;
   /** Whether the server is the private one, with the roles and certificates described below. */
   readonly isPrivate: boolean;
+  /** Set where the server is an engine in this process; see {@linkcode serverTest}. */
+  readonly isInProcess?: boolean;
   /** Makes an empty database and gives its URL (superuser, `sslmode=disable`). */
   createDatabase(): Promise<string>;
   /** Starts a standby of the private server, with the same roles, on a port of its own. */
@@ -365,8 +367,8 @@ async function open(): Promise<TestCluster | string> {
 
 const found = await open();
 
-/** The server; only tests that {@linkcode postgresTest} registered may read it. */
-export const cluster: TestCluster = typeof found === "string"
+/** The server; only tests that {@linkcode postgresTest} or {@linkcode serverTest} registered may read it. */
+export let cluster: TestCluster = typeof found === "string"
   ? undefined as unknown as TestCluster
   : found;
 
@@ -384,4 +386,39 @@ export function postgresTest(
     (options.needsPrivate && !cluster.isPrivate ? "needs the private server" : undefined);
   if (reason === undefined) Deno.test(`${name} (e2e)`, run);
   else Deno.test({ name: `${name} (e2e) (ignored: ${reason})`, ignore: true, fn: run });
+}
+
+/**
+ * Registers a test twice: as {@linkcode postgresTest} does, and as a unit test during which
+ * {@linkcode cluster} is a new SQL engine in this process, without TLS and further roles.
+ */
+export function serverTest(
+  name: string,
+  run: (test: Deno.TestContext) => Promise<void>,
+  options: { needsPrivate?: boolean } = {},
+): void {
+  postgresTest(name, run, options);
+  Deno.test(`${name} (engine)`, async (test) => {
+    const { Engine, EngineServer } = await import("../engine/mod.ts");
+    await using engine = await Engine.open(undefined, { settings: { timezone: "UTC" } });
+    await using server = await EngineServer.start({ engine, port: 0, password: "postgres" });
+    const url = (database: string) =>
+      `postgres://postgres:postgres@127.0.0.1:${server.port}/${database}?sslmode=disable`;
+    const outer = cluster;
+    let databases = 0;
+    cluster = {
+      ...existing(url("postgres")),
+      isInProcess: true,
+      async createDatabase() {
+        const name = `gw_${++databases}`;
+        await engine.query(`CREATE DATABASE ${name}`);
+        return url(name);
+      },
+    };
+    try {
+      await run(test);
+    } finally {
+      cluster = outer;
+    }
+  });
 }

@@ -1,7 +1,7 @@
 import { assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { DatabaseError } from "../errors.ts";
 import { findPassword } from "./_password_file.ts";
-import { cluster, postgresTest } from "./_test_cluster.ts";
+import { cluster, postgresTest, serverTest } from "./_test_cluster.ts";
 import { fakeServer, join, message } from "./_test_server.ts";
 import { PostgresConnection } from "./connection.ts";
 import { ConnectError } from "./errors.ts";
@@ -141,7 +141,7 @@ postgresTest("`allow` and `prefer` try the other way where one is refused", asyn
   assertEquals(other.encrypted, false);
 }, { needsPrivate: true });
 
-postgresTest("settings of the URL and of the options are joined", async () => {
+serverTest("settings of the URL and of the options are joined", async () => {
   const url = `${await cluster.createDatabase()}&options=-c%20search_path%3Dtenant7`;
   await using pool = new PostgresPool(url, { settings: { application_name: "x" } });
   const read =
@@ -149,7 +149,7 @@ postgresTest("settings of the URL and of the options are joined", async () => {
   assertEquals((await pool.query(read)).rows, [{ path: "tenant7", name: "x" }]);
 });
 
-postgresTest("a session whose text would be garbled is refused", async () => {
+serverTest("a session whose text would be garbled is refused", async () => {
   const url = `${cluster.url}&options=-c%20client_encoding%3DLATIN1`;
   await using connection = await PostgresConnection.connect(url);
   assertEquals(connection.parameters.get("client_encoding"), "UTF8");
@@ -197,7 +197,7 @@ Deno.test("a pooler that does not know IntervalStyle is asked without it", async
   await connection.close();
 });
 
-postgresTest("a session is handed on without locks and settings, whoever left them", async () => {
+serverTest("a session is handed on without locks and settings, whoever left them", async () => {
   await using pool = new PostgresPool(cluster.url, { max: 1 });
   const left = async () =>
     (await pool.query(
@@ -217,7 +217,7 @@ postgresTest("a session is handed on without locks and settings, whoever left th
   assertEquals(await left(), clean);
 });
 
-postgresTest("a cursor whose connection is lost does not end as if it were complete", async () => {
+serverTest("a cursor whose connection is lost does not end as if it were complete", async () => {
   await using pool = new PostgresPool(cluster.url);
   for (const inTransaction of [false, true]) {
     let rows = 0;
@@ -239,7 +239,7 @@ postgresTest("a cursor whose connection is lost does not end as if it were compl
   }
 });
 
-postgresTest(
+serverTest(
   "a cursor that is left half-read holds up nobody, nor does a query in its loop",
   async () => {
     await using pool = new PostgresPool(cluster.url, { max: 1 });

@@ -1,6 +1,6 @@
 import { assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { DatabaseError } from "../errors.ts";
-import { cluster, postgresTest } from "./_test_cluster.ts";
+import { cluster, serverTest } from "./_test_cluster.ts";
 import { PostgresConnection } from "./connection.ts";
 import { TypeRegistry } from "./types.ts";
 import { Interval, json, Range } from "./values.ts";
@@ -139,7 +139,7 @@ CREATE DOMAIN gw_positive AS int4 CHECK (value > 0);
 CREATE TYPE gw_span AS RANGE (subtype = float8);
 `;
 
-postgresTest(
+serverTest(
   "every type reads the same in both formats, and writes back what it read",
   async () => {
     await using connection = await PostgresConnection.connect(await cluster.createDatabase());
@@ -172,7 +172,7 @@ postgresTest(
   },
 );
 
-postgresTest("integers of 64 bits are read as the caller wants them", async () => {
+serverTest("integers of 64 bits are read as the caller wants them", async () => {
   await using connection = await PostgresConnection.connect(cluster.url);
   const read = async (value: string, integers: "bigint" | "number" | "mixed" | "string") => {
     const { rows } = await connection.query(`SELECT ${value}::int8 AS v`, [], { integers });
@@ -191,7 +191,7 @@ postgresTest("integers of 64 bits are read as the caller wants them", async () =
   assertEquals((await connection.query("SELECT 1 AS v")).rows, [{ v: 1 }]);
 });
 
-postgresTest("an anonymous record reads as its fields", async () => {
+serverTest("an anonymous record reads as its fields", async () => {
   await using connection = await PostgresConnection.connect(cluster.url);
   const text = "SELECT row(1, 'x', NULL, 2.5) AS v";
   assertEquals((await connection.query(text)).rows, [{ v: ["1", "x", null, "2.5"] }]);
@@ -200,7 +200,7 @@ postgresTest("an anonymous record reads as its fields", async () => {
   assertEquals(rows, [{ v: [1, "x", null, "2.5"] }]);
 });
 
-postgresTest("`TypeRegistry.register()` sets how values are read and written", async () => {
+serverTest("`TypeRegistry.register()` sets how values are read and written", async () => {
   const types = new TypeRegistry();
   types.register(600, {
     parse: (text) => text.slice(1, -1).split(",").map(Number),
@@ -216,7 +216,7 @@ postgresTest("`TypeRegistry.register()` sets how values are read and written", a
   }
 });
 
-postgresTest(
+serverTest(
   "values that cannot stand for their type are refused, and the connection lives on",
   async () => {
     await using connection = await PostgresConnection.connect(cluster.url);
@@ -251,7 +251,7 @@ postgresTest(
   },
 );
 
-postgresTest("the built-in types are those of the server", async () => {
+serverTest("the built-in types are those of the server", async () => {
   await using connection = await PostgresConnection.connect(cluster.url);
   const types = new TypeRegistry();
   const { rows } = await connection.query<{ oid: number; name: string; element: number }>(

@@ -2,11 +2,11 @@ import { assert, assertEquals, assertRejects } from "@std/assert";
 import { delay } from "@std/async";
 import { stub } from "@std/testing/mock";
 import { DatabaseError } from "../errors.ts";
-import { cluster, freePort, postgresTest } from "./_test_cluster.ts";
+import { cluster, freePort, postgresTest, serverTest } from "./_test_cluster.ts";
 import { PostgresListener } from "./listener.ts";
 import { PostgresPool } from "./pool.ts";
 
-postgresTest(
+serverTest(
   "`listen()` gives what is sent on a channel of any name, to all who listen",
   async () => {
     await using pool = new PostgresPool(cluster.url, { max: 1 });
@@ -29,7 +29,7 @@ postgresTest(
   },
 );
 
-postgresTest("a listener connects and listens again when its connection is lost", async () => {
+serverTest("a listener connects and listens again when its connection is lost", async () => {
   await using pool = new PostgresPool(cluster.url, { max: 1 });
   const events: string[] = [];
   let restored!: () => void;

@@ -13,7 +13,7 @@ import {
   text,
   timestamp,
 } from "./mod.ts";
-import { cluster, postgresTest } from "./postgres/_test_cluster.ts";
+import { cluster, postgresTest, serverTest } from "./postgres/_test_cluster.ts";
 
 const accounts = table("accounts", {
   id: integer().primaryKey(),
@@ -95,7 +95,7 @@ postgresTest(
   },
 );
 
-postgresTest("Transactions that fail to serialize run again", async () => {
+serverTest("Transactions that fail to serialize run again", async () => {
   await using db = open(await cluster.createDatabase());
   await db.createTable(accounts);
   await db.insert(accounts).values([{ name: "a", balance: "10" }, { name: "b", balance: "10" }])
@@ -128,7 +128,7 @@ postgresTest("Transactions that fail to serialize run again", async () => {
   assertEquals((await assertRejects(twice, DatabaseError)).code, "serialization");
 });
 
-postgresTest("Isolation levels, read-only transactions, and locks on rows", async () => {
+serverTest("Isolation levels, read-only transactions, and locks on rows", async () => {
   await using db = open(await cluster.createDatabase());
   await db.createTable(accounts);
   await db.insert(accounts).values([{ name: "a" }, { name: "b" }]).run();
@@ -208,7 +208,7 @@ postgresTest("Values at the edges come back as they were", async () => {
   assertEquals(far.code, "bad_value");
 });
 
-postgresTest("`Select.explain()` and `Database.ping()` on PostgreSQL", async () => {
+serverTest("`Select.explain()` and `Database.ping()` on PostgreSQL", async () => {
   await using db = open(await cluster.createDatabase());
   await db.ping();
   await db.createTable(accounts);

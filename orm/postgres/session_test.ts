@@ -1,6 +1,6 @@
 /** Sessions that outlive a schema, a server's role or the network. */
 import { assertEquals, assertRejects } from "@std/assert";
-import { cluster, postgresTest } from "./_test_cluster.ts";
+import { cluster, postgresTest, serverTest } from "./_test_cluster.ts";
 import {
   DatabaseError,
   insertQuery,
@@ -16,7 +16,7 @@ const connect = async () => await PostgresConnection.connect(await cluster.creat
 const codeOf = async (query: Promise<unknown>) =>
   (await assertRejects(() => query, DatabaseError)).code;
 
-postgresTest("A value that cannot be read fails its query, not the connection", async () => {
+serverTest("A value that cannot be read fails its query, not the connection", async () => {
   await using db = await PostgresConnection.connect(cluster.url);
   const { rows } = await db.query("SELECT '1 2'::int2vector AS a, '3 4'::oidvector AS b");
   assertEquals(rows, [{ a: "1 2", b: "3 4" }]);
@@ -53,7 +53,7 @@ postgresTest("Mistakes in a call are named", async () => {
   if (SOAK) assertEquals(await codeOf(db.query("SELECT repeat('x', 540000000)")), "bad_value");
 });
 
-postgresTest("Prepared statements follow a column's new type", async () => {
+serverTest("Prepared statements follow a column's new type", async () => {
   await using db = await connect();
   await db.script("SET TimeZone = 'America/New_York'");
   const noon = new Date("2025-01-01T12:00:00Z");
@@ -74,7 +74,7 @@ postgresTest("Prepared statements follow a column's new type", async () => {
   }
 });
 
-postgresTest("A composite has the fields that its type has now", async () => {
+serverTest("A composite has the fields that its type has now", async () => {
   await using db = await connect();
   await db.script(`CREATE TYPE address AS (street text, city text);
     CREATE TABLE t AS SELECT ARRAY[('Via Appia', 'Rome')::address] AS a`);
@@ -156,7 +156,7 @@ postgresTest(
   { needsPrivate: true },
 );
 
-postgresTest(
+serverTest(
   "A pool lets go of a session that is no longer what `target_session_attrs` asks for",
   async () => {
     const closed = Promise.withResolvers<unknown>();
@@ -173,7 +173,7 @@ postgresTest(
   },
 );
 
-postgresTest("Pipelined callers see the settings of `onConnect`, not each other's", async () => {
+serverTest("Pipelined callers see the settings of `onConnect`, not each other's", async () => {
   await using pool = new PostgresPool(cluster.url, {
     max: 1,
     onConnect: (connection) => connection.query("SET app.tenant = 'none'"),
@@ -185,7 +185,7 @@ postgresTest("Pipelined callers see the settings of `onConnect`, not each other'
   assertEquals(rows, [{ tenant: "none" }]);
 });
 
-postgresTest("Objects go in by `insertQuery()`, and come out under `columnName`", async () => {
+serverTest("Objects go in by `insertQuery()`, and come out under `columnName`", async () => {
   await using pool = new PostgresPool(await cluster.createDatabase(), {
     columnName: (name) => name.toUpperCase(),
   });

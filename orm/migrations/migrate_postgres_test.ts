@@ -28,7 +28,7 @@ import {
   type TableBase,
   text,
 } from "../mod.ts";
-import { cluster, postgresTest } from "../postgres/_test_cluster.ts";
+import { cluster, postgresTest, serverTest } from "../postgres/_test_cluster.ts";
 
 const soak = Deno.env.get("GROUNDWORK_SOAK") === "1";
 const PAIRS = soak ? 2_000 : 20;
@@ -57,7 +57,7 @@ async function steps(db: Database): Promise<[Migration, Migration]> {
   return [first!, second!];
 }
 
-postgresTest(
+serverTest(
   "Migrations on PostgreSQL rename, change and take back, and keep the rows",
   async () => {
     await using db = open(await cluster.createDatabase());
@@ -85,7 +85,7 @@ postgresTest(
   },
 );
 
-postgresTest("`migrateUp()` goes on from an older table of migrations on PostgreSQL", async () => {
+serverTest("`migrateUp()` goes on from an older table of migrations on PostgreSQL", async () => {
   await using db = open(await cluster.createDatabase());
   const migrations = await steps(db);
   await migrateUp(db, migrations, { steps: 1 });
@@ -99,7 +99,7 @@ postgresTest("`migrateUp()` goes on from an older table of migrations on Postgre
   );
 });
 
-postgresTest("`introspect()` and `modelSource()` read a PostgreSQL database", async () => {
+serverTest("`introspect()` and `modelSource()` read a PostgreSQL database", async () => {
   await using db = open(await cluster.createDatabase());
   await db.createTables(users2, posts2);
   assertEquals(
@@ -130,7 +130,7 @@ postgresTest("Two clients that migrate at once apply each step once", async () =
   assertEquals(done.flat().sort(), ["0001_start", "0002_people"]);
 });
 
-postgresTest(
+serverTest(
   "A migration without a transaction that stops is dirty, and goes on where it stopped",
   async () => {
     await using db = open(await cluster.createDatabase());
@@ -152,7 +152,7 @@ CREATE INDEX CONCURRENTLY t_b ON t ((a + 1));
   },
 );
 
-postgresTest(
+serverTest(
   "`modelSource()` writes models that make the PostgreSQL schema they were read from",
   async () => {
     await using db = open(await cluster.createDatabase());
@@ -183,11 +183,12 @@ async function countRows(db: Database, target: SchemaDescription): Promise<[stri
   return result;
 }
 
-postgresTest(
+serverTest(
   "Random pairs of schemas on PostgreSQL: the difference makes the target, rows stay",
   async () => {
     await using db = open(await cluster.createDatabase());
-    for (let seed = 1; seed <= PAIRS; seed++) {
+    const pairs = cluster.isInProcess ? 3 : PAIRS;
+    for (let seed = 1; seed <= pairs; seed++) {
       const pick = randomIntegers(seed);
       const [before, after] = [randomModels(pick), randomModels(pick)];
       await fillModels(db, before);
@@ -208,7 +209,7 @@ postgresTest(
   },
 );
 
-postgresTest(
+serverTest(
   "A migration on PostgreSQL whose client is lost at any statement leaves nothing, and the next run goes on",
   async () => {
     const url = await cluster.createDatabase();
@@ -248,7 +249,7 @@ postgresTest(
   },
 );
 
-postgresTest(
+serverTest(
   "A migration on PostgreSQL adds a label to an enum and makes it the default",
   async () => {
     const tasks = (preset: string, ...labels: string[]) =>
@@ -272,7 +273,7 @@ postgresTest(
   },
 );
 
-postgresTest("A migration for SQLite that fails on PostgreSQL says so", async () => {
+serverTest("A migration for SQLite that fails on PostgreSQL says so", async () => {
   await using db = open(await cluster.createDatabase());
   const migration = await generateMigration([], [users1, posts1], "start");
   await assertRejects(() => migrateUp(db, [migration!]), DatabaseError, "was generated for SQLite");

@@ -1,7 +1,7 @@
 import { assert, assertEquals, assertInstanceOf, assertRejects } from "@std/assert";
 import { delay } from "@std/async";
 import { DatabaseError } from "../errors.ts";
-import { cluster, freePort, postgresTest } from "./_test_cluster.ts";
+import { cluster, freePort, postgresTest, serverTest } from "./_test_cluster.ts";
 import { ConnectionLostError, PostgresError } from "./errors.ts";
 import { type PoolOptions, PostgresPool } from "./pool.ts";
 
@@ -129,7 +129,7 @@ postgresTest(
   },
 );
 
-postgresTest(
+serverTest(
   "`begin()` commits, rolls back, nests savepoints, and tells a swallowed failure",
   async () => {
     await using pool = makePool({ max: 2 });
@@ -258,7 +258,7 @@ postgresTest("a pool that cannot connect says so to each caller, and recovers", 
   assertEquals(pool.statistics, { open: 0, opening: 0, idle: 0, waiting: 0 });
 });
 
-postgresTest(
+serverTest(
   "`cursor()`, `copyIn()` and `copyOut()` of a pool give their connection back",
   async () => {
     await using pool = makePool({ max: 1 });
@@ -278,7 +278,7 @@ postgresTest(
   },
 );
 
-postgresTest("a query beside a savepoint that fails is not undone with it", async () => {
+serverTest("a query beside a savepoint that fails is not undone with it", async () => {
   await using pool = new PostgresPool(await cluster.createDatabase());
   await pool.script("CREATE TABLE t (v text)");
   await pool.begin(async (transaction) => {
@@ -298,7 +298,7 @@ postgresTest("a query beside a savepoint that fails is not undone with it", asyn
   assertEquals((await pool.query("SELECT v FROM t")).rows, [{ v: "beside" }]);
 });
 
-postgresTest("temporary objects do not reach the next caller, however they were made", async () => {
+serverTest("temporary objects do not reach the next caller, however they were made", async () => {
   await using pool = makePool({ max: 1 });
   for (
     const text of [
@@ -315,7 +315,7 @@ postgresTest("temporary objects do not reach the next caller, however they were 
   }
 });
 
-postgresTest("`script()` reads a type the first time as it does later", async () => {
+serverTest("`script()` reads a type the first time as it does later", async () => {
   await using pool = new PostgresPool(await cluster.createDatabase());
   await pool.script("CREATE TYPE mood AS ENUM ('a')");
   const results = await pool.script("SELECT ARRAY['a']::mood[] AS v; SELECT 1 AS v");

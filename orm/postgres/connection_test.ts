@@ -1,7 +1,7 @@
 import { assert, assertEquals, assertInstanceOf, assertRejects } from "@std/assert";
 import { delay } from "@std/async";
 import { DatabaseError } from "../errors.ts";
-import { cluster, freePort, postgresTest } from "./_test_cluster.ts";
+import { cluster, freePort, postgresTest, serverTest } from "./_test_cluster.ts";
 import { PostgresConnection } from "./connection.ts";
 import { ConnectError, ConnectionLostError, PostgresError, type ServerFields } from "./errors.ts";
 import type { ConnectionOptions } from "./options.ts";
@@ -120,7 +120,7 @@ postgresTest("a Unix socket is found by its folder", async () => {
   assertEquals((await connection.query("SELECT inet_client_addr() AS a")).rows, [{ a: null }]);
 }, { needsPrivate: true });
 
-postgresTest("`query()` gives rows, fields, command and count, prepared and not", async () => {
+serverTest("`query()` gives rows, fields, command and count, prepared and not", async () => {
   await using connection = await connect();
   await connection.script("CREATE TEMP TABLE t (id int4 PRIMARY KEY, name text)");
   for (const prepare of [true, true, false, false]) {
@@ -154,7 +154,7 @@ postgresTest("`query()` gives rows, fields, command and count, prepared and not"
   );
 });
 
-postgresTest(
+serverTest(
   "queries of one tick are answered in order, and an error rejects its own alone",
   async () => {
     await using connection = await connect();
@@ -197,7 +197,7 @@ postgresTest(
   },
 );
 
-postgresTest("without kept statements everything works as well", async () => {
+serverTest("without kept statements everything works as well", async () => {
   await using connection = await connect({ prepare: false });
   await connection.script("CREATE TYPE gw_unkept AS ENUM ('a', 'b')");
   const at = new Date("2024-01-01");
@@ -218,7 +218,7 @@ postgresTest("without kept statements everything works as well", async () => {
   await connection.script("DROP TYPE gw_unkept");
 });
 
-postgresTest("errors carry what the server says", async () => {
+serverTest("errors carry what the server says", async () => {
   await using connection = await connect();
   await connection.script(`CREATE TEMP TABLE a (id int4 PRIMARY KEY, n int4 NOT NULL CHECK (n > 0));
     CREATE TEMP TABLE b (a int4 REFERENCES a)`);
@@ -243,7 +243,7 @@ postgresTest("errors carry what the server says", async () => {
   assert((await fail("SELECT lenght('x')")).hint!.includes("No function matches"));
 });
 
-postgresTest(
+serverTest(
   "statements are kept up to a limit, and parsed again when they have become stale",
   async () => {
     await using connection = await connect({ maxStatements: 3 });
@@ -296,7 +296,7 @@ postgresTest(
   },
 );
 
-postgresTest("`batch()` is one round trip, and all or nothing", async () => {
+serverTest("`batch()` is one round trip, and all or nothing", async () => {
   await using connection = await connect();
   await connection.script("CREATE TEMP TABLE t (id int4 PRIMARY KEY, at timestamptz)");
   const insert = "INSERT INTO t VALUES ($1, $2) RETURNING id";
@@ -418,7 +418,7 @@ postgresTest("COPY brings 100,000 rows in and out, as streams", async () => {
   assertEquals([lines[0], lines[count - 1]], ["0\tname 0", "99999\tname 99999"]);
 });
 
-postgresTest(
+serverTest(
   "a COPY that fails, is aborted or is cancelled leaves the connection usable",
   async () => {
     await using connection = await connect();
@@ -540,7 +540,7 @@ postgresTest("a backend that is killed fails what ran, and what waited was not s
   await connection.close();
 });
 
-postgresTest("notices, settings and notifications reach their callbacks", async () => {
+serverTest("notices, settings and notifications reach their callbacks", async () => {
   const notices: ServerFields[] = [];
   const settings: string[] = [];
   await using connection = await connect({
@@ -579,7 +579,7 @@ postgresTest("`close()` waits for what runs, and refuses what comes later", asyn
   await destroyed.ended;
 });
 
-postgresTest("the limits of statements, parameters and waiting queries hold", async () => {
+serverTest("the limits of statements, parameters and waiting queries hold", async () => {
   await using connection = await connect({ maxQueued: 3 });
   const many = Array.from({ length: 65_536 }, (_, i) => i);
   const error = await assertRejects(() => connection.query("SELECT 1", many), DatabaseError);
@@ -600,7 +600,7 @@ postgresTest("the limits of statements, parameters and waiting queries hold", as
   assertEquals((results[3] as PromiseRejectedResult).reason.code, "busy");
 });
 
-postgresTest("`describe()` tells a statement's parameters and columns", async () => {
+serverTest("`describe()` tells a statement's parameters and columns", async () => {
   await using connection = await connect();
   const { parameters, fields } = await connection.describe(
     "SELECT $1::int4 + 1 AS a, $2::text AS b",
