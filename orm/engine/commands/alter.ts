@@ -319,8 +319,19 @@ function alterHierarchy(
   backend.names.rights.requireOwner(object);
   checkColumnChange(backend, object, change, backend.catalog.get(target!));
   if (change.kind === "dropConstraint") releaseChecks(backend, object, change.name, only);
+  const added = change.kind === "addConstraint" ? change.constraint : undefined;
+  if (only && children.length > 0 && added?.kind === "check" && !added.noInherit) {
+    throw new SqlError("42P16", "constraint must be added to child tables too");
+  }
   alterObject(backend, object, change);
   for (const child of children) {
+    // A partition gets the key itself, and any other child only its NOT NULL.
+    if (added?.kind === "key" && added.primary && !only && !child.bound) {
+      const notNull = { kind: "notNull", notNull: true } as const;
+      for (const name of added.columns) {
+        alterHierarchy(backend, child.oid, { kind: "alterColumn", name, change: notNull });
+      }
+    }
     const next = changeForChild(
       backend,
       backend.catalog.get(oid),

@@ -276,7 +276,10 @@ export function findOwnTable(
   return table;
 }
 
-function findRoutine({ names }: CatalogContext, { kind, name, args }: ObjectReference): Routine {
+function findRoutine(
+  { names }: CatalogContext,
+  { kind, name, args, isAggregate }: ObjectReference,
+): Routine {
   const types = args?.map((arg) => names.type(arg));
   const found = names.lookUp(name, isRoutine).filter((routine) =>
     !types ||
@@ -292,6 +295,15 @@ function findRoutine({ names }: CatalogContext, { kind, name, args }: ObjectRefe
   }
   if (!types && found.length > 1) {
     throw new SqlError("42725", `${kind} name "${nameText(name)}" is not unique`);
+  }
+  if (isAggregate === false && found[0].aggregate) {
+    throw new SqlError("42809", `"${nameText(name)}" is an aggregate function`, {
+      hint: "Use DROP AGGREGATE to drop aggregate functions.",
+    });
+  }
+  if (isAggregate && !found[0].aggregate) {
+    const signature = `${nameText(name)}(${types?.map(({ sqlName }) => sqlName).join(", ") ?? ""})`;
+    throw new SqlError("42809", `function ${signature} is not an aggregate`);
   }
   return found[0];
 }

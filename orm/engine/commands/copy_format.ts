@@ -119,6 +119,9 @@ export class CopyFormat {
     }
     const character = (name: string, otherwise: string) => {
       const value = options.get(name) ?? otherwise;
+      if (name === "delimiter" && /^[\r\n]$/.test(value)) {
+        throw new SqlError("22023", "COPY delimiter cannot be newline or carriage return");
+      }
       if (!/^[^\r\n\x80-\uffff]$/.test(value)) {
         throw new SqlError("0A000", `COPY ${name} must be a single one-byte character`);
       }
@@ -140,9 +143,28 @@ export class CopyFormat {
     this.#delimiter = character("delimiter", this.#csv ? "," : "\t");
     this.#quote = character("quote", '"');
     this.#escape = character("escape", this.#quote);
+    this.#checkAmbiguity(version);
     this.#forceQuote = forcedColumns(options, "force_quote", columns, direction);
     this.#forceNull = forcedColumns(options, "force_null", columns, direction);
     this.#forceNotNull = forcedColumns(options, "force_not_null", columns, direction);
+  }
+
+  /** Refuses options with which the rows could not be read back. */
+  #checkAmbiguity(version: number): void {
+    if (/[\r\n]/.test(this.#null)) {
+      throw new SqlError("22023", "COPY null representation cannot use newline or carriage return");
+    }
+    if (!this.#csv && /[\\.a-z\d]/.test(this.#delimiter)) {
+      throw new SqlError("22023", `COPY delimiter cannot be "${this.#delimiter}"`);
+    }
+    if (this.#csv && this.#delimiter === this.#quote) {
+      throw new SqlError("22023", "COPY delimiter and quote must be different");
+    }
+    const part = this.#null.includes(this.#delimiter)
+      ? "COPY delimiter"
+      : this.#csv && this.#null.includes(this.#quote) && "CSV quote character";
+    const code = version >= 17 ? "22023" : "0A000";
+    if (part) throw new SqlError(code, `${part} must not appear in the NULL specification`);
   }
 
   checkHeader(names: readonly unknown[]): void {

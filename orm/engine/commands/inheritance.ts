@@ -156,9 +156,17 @@ export function mergeColumns(
       column,
       own.some(({ name, generated }) => name === column.name && generated),
     );
+    const conflicts = column.inherited && old.default && column.default &&
+      old.default.sql !== column.default.sql;
+    if (conflicts && !own.some((one) => one.name === column.name && one.default)) {
+      throw new SqlError("42611", `column "${column.name}" inherits conflicting default values`, {
+        hint: "To resolve the conflict, specify a default explicitly.",
+      });
+    }
     merged[at] = {
       ...old,
       ...column,
+      default: column.default ?? old.default,
       inherited: column.inherited,
       notNull: old.notNull || column.notNull,
     };
@@ -265,7 +273,11 @@ function unlink(backend: CommandContext, parent: Table, child: Table): void {
   }
   saveObject(backend, { ...parent, layout: backend.database.newOid() }, "share update exclusive");
   claimTable(backend, child, "ALTER TABLE");
-  const columns = child.columns.map((column) => ({ ...column, inherited: false }));
+  const others = parentsOf(backend.catalog, child).filter(({ oid }) => oid !== parent.oid);
+  const stillInherited = new Set(others.flatMap(({ columns }) => columns.map(({ name }) => name)));
+  const columns = child.columns.map((column) =>
+    stillInherited.has(column.name) ? column : { ...column, inherited: false }
+  );
   saveObject(backend, {
     ...child,
     columns,
@@ -324,6 +336,12 @@ export function changeLineage(
   const [parent, original] = kind === "attach" || kind === "detach"
     ? [table, other]
     : [other, table];
+  if (kind === "disinherit" && original.bound) {
+    throw new SqlError("42809", "cannot change inheritance of a partition");
+  }
+  if (kind === "detach" && !parent.partitionKey) {
+    throw new SqlError("42P17", `table "${parent.name}" is not partitioned`);
+  }
   keepNotNullNames(backend, original);
   const child = backend.catalog.get(original.oid);
   if (kind === "detach" || kind === "disinherit") {

@@ -31,6 +31,13 @@ function* findRival(
   }
 }
 
+/** Stands in for the move of an updated row to another partition. */
+export function refuseMove(): never {
+  throw new SqlError("0A000", "invalid ON UPDATE specification", {
+    detail: "The result tuple would appear in a different partition than the original tuple.",
+  });
+}
+
 /** The row that a new one conflicts with, locked if it is to be updated. */
 export function* findConflict(
   { backend, backend: { transaction }, snapshot, changedRows }: Execution,

@@ -76,6 +76,7 @@ class HierarchyWriter implements RowWriter {
     old: Tuple,
     columns: readonly number[],
     assigned: Row,
+    move = (values: Row): Task<Tuple | undefined> => this.#move(effects, old, values),
   ): Task<Tuple | undefined> {
     const { table, tuple } = homeOf(this.table, old);
     const map = columnMap(table, this.table);
@@ -87,7 +88,7 @@ class HierarchyWriter implements RowWriter {
         tuple,
         columns.map((i) => map[i]!),
         assigned,
-        (values) => this.#move(effects, old, values),
+        move,
       ),
     );
     if (updated && this.triggers.hasTransitions) {

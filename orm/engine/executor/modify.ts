@@ -8,7 +8,7 @@ import { SqlError } from "../sql_error.ts";
 import type { Of } from "../syntax/ast.ts";
 import type { Code } from "./code_builder.ts";
 import type { Compiler, Operator } from "./compiler.ts";
-import { findConflict } from "./conflicts.ts";
+import { findConflict, refuseMove } from "./conflicts.ts";
 import { type RowWriter, rowWriter, seenThrough } from "./hierarchy_writer.ts";
 import { compileRecheck, RowLocker } from "./row_locks.ts";
 import { homeOf } from "../catalog/inherited_tuples.ts";
@@ -97,8 +97,9 @@ class ModifyCompiler {
     const { c } = this, { values } = action;
     const assigned = Array.from(values.values(), (value) => c.optimizer.fold(value));
     c.optimizer.unfolded.push(...unfoldedParts(assigned));
+    const move = this.plan.conflict ? c.js`${refuseMove}` : c.js`undefined`;
     return c.js`action = "UPDATE"; affected = yield* ${this.#writer}
-        .update(x.effects, old, ${[...values.keys()]}, ${c.row(assigned)});
+        .update(x.effects, old, ${[...values.keys()]}, ${c.row(assigned)}, ${move});
       if (affected) { ${this.#check(action, "affected.values")} }`;
   }
 

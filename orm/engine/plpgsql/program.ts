@@ -2,12 +2,15 @@ import { outputsOf, type Routine } from "../catalog/objects.ts";
 import type { RoutineBody } from "../executor/context.ts";
 import { SqlError } from "../sql_error.ts";
 import type { Task } from "../state/wait.ts";
+import type { Of } from "../syntax/ast.ts";
 import * as t from "../types/mod.ts";
 import type { Step } from "./ast.ts";
 import type { PlpgsqlContext } from "./context.ts";
 import { Environment, type PlanCache, type Variable } from "./environment.ts";
 import { Interpreter } from "./interpreter.ts";
 import { parseProgram } from "./parser.ts";
+
+type Enclosing = Of<Step, "block" | "loop">;
 
 /** The parameters in the order in which `$n` counts them. A trigger has inputs but no parameters. */
 function parametersOf(
@@ -28,31 +31,73 @@ function parametersOf(
   return all;
 }
 
-function returnsValue(step: Step): boolean {
-  switch (step.kind) {
-    case "block":
-      return [step, ...step.handlers].some(({ body }) => body.some(returnsValue));
-    case "branch":
-      return [...step.bodies, step.otherwise ?? []].flat().some(returnsValue);
-    case "loop":
-      return step.body.some(returnsValue);
-    default:
-      return step.kind === "return" && step.value !== undefined;
+function checkReturn(
+  routine: Routine,
+  step: Of<Step, "return" | "returnNext" | "returnQuery">,
+): void {
+  const hasOutputs = outputsOf(routine).length > 0;
+  if (step.kind !== "return" && !routine.returnsSet) {
+    const word = step.kind === "returnNext" ? "NEXT" : "QUERY";
+    throw new SqlError("42804", `cannot use RETURN ${word} in a non-SETOF function`);
   }
-}
-
-/** Checks the body of a new routine. */
-export function validateProgram(routine: Routine, version: number): void {
-  if (!returnsValue(parseProgram(routine.body, version).root)) return;
-  if (routine.kind === "procedure") {
+  if (step.kind === "returnQuery" || !step.value) return;
+  if (step.kind === "returnNext") {
+    if (!hasOutputs) return;
+    throw new SqlError(
+      "42804",
+      "RETURN NEXT cannot have a parameter in function with OUT parameters",
+    );
+  }
+  // The routine of a DO block has no OID.
+  if (routine.kind === "procedure" && routine.oid !== 0) {
     throw new SqlError("42601", "RETURN cannot have a parameter in a procedure");
   }
   const kind = routine.returnsSet
     ? "returning set"
     : routine.returns === t.voidType.oid
     ? "returning void"
-    : outputsOf(routine).length > 0 && "with OUT parameters";
+    : hasOutputs && "with OUT parameters";
   if (kind) throw new SqlError("42804", `RETURN cannot have a parameter in function ${kind}`);
+}
+
+function checkJump({ kind, label }: Of<Step, "exit" | "continue">, outer: Enclosing[]): void {
+  const target = outer.findLast((one) => label ? one.label === label : one.kind === "loop");
+  if (target?.kind === "loop" || (target && kind === "exit")) return;
+  const message = target
+    ? `block label "${label}" cannot be used in CONTINUE`
+    : label
+    ? `there is no label "${label}" attached to any block or loop enclosing this statement`
+    : `${kind.toUpperCase()} cannot be used outside a loop${
+      kind === "exit" ? ", unless it has a label" : ""
+    }`;
+  throw new SqlError("42601", message);
+}
+
+function checkStep(routine: Routine, step: Step, outer: Enclosing[]): void {
+  switch (step.kind) {
+    case "block":
+    case "loop": {
+      const parts = step.kind === "block" ? [step, ...step.handlers] : [step];
+      const enclosing = [...outer, step];
+      return parts.flatMap(({ body }) => body).forEach((one) => checkStep(routine, one, enclosing));
+    }
+    case "branch":
+      return [...step.bodies, step.otherwise ?? []].flat().forEach((one) =>
+        checkStep(routine, one, outer)
+      );
+    case "exit":
+    case "continue":
+      return checkJump(step, outer);
+    case "return":
+    case "returnNext":
+    case "returnQuery":
+      return checkReturn(routine, step);
+  }
+}
+
+/** Checks the body of a new routine. */
+export function validateProgram(routine: Routine, version: number): void {
+  checkStep(routine, parseProgram(routine.body, version).root, []);
 }
 
 export function compileProgram(
@@ -111,5 +156,6 @@ export function* runBlock(backend: PlpgsqlContext, body: string): Task {
     returns: t.voidType.oid,
     returnsSet: false,
   };
+  validateProgram(routine, backend.version);
   yield* backend.inRoutine(routine, () => compileProgram(backend, routine, [], t.voidType)([]));
 }

@@ -308,6 +308,7 @@ export function alter(p: Parser): Tagged {
 export function drop(p: Parser): Tagged {
   if (p.accept("owned by")) return dropOwned(p);
   const isAggregate = p.at("aggregate");
+  const expected = (isAggregate || p.at("function")) && { isAggregate };
   const kind = objectKind(p, "DROP");
 
   return {
@@ -316,7 +317,7 @@ export function drop(p: Parser): Tagged {
       kind: "drop",
       concurrently: kind === "index" && p.accept("concurrently"),
       ifExists: p.accept("if exists"),
-      objects: p.list(() => objectReference(p, kind)),
+      objects: p.list(() => ({ ...objectReference(p, kind), ...expected })),
       cascade: cascade(p),
     },
   };

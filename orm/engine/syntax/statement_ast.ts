@@ -148,7 +148,7 @@ export type ObjectKind =
   | "database";
 export type ObjectReference =
   & { kind: ObjectKind; name: Name }
-  & Optional<{ table: Name; args: TypeName[]; ofDomain: boolean }>;
+  & Optional<{ table: Name; args: TypeName[]; ofDomain: boolean; isAggregate: boolean }>;
 
 export type ColumnChange =
   | { kind: "default"; expr: Sourced<Expression> | undefined }

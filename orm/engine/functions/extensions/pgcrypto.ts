@@ -90,6 +90,25 @@ function resized(bytes: Uint8Array, length: number): Uint8Array {
   return Uint8Array.from({ length }, (_, at) => bytes[at] ?? 0);
 }
 
+/** The mode CBC (NIST SP 800-38A, section 6.2) over a cipher in the mode ECB. */
+function chained(
+  run: (bytes: Uint8Array) => Uint8Array,
+  input: Uint8Array,
+  start: Uint8Array,
+  encrypts: boolean,
+): Uint8Array {
+  const output = new Uint8Array(input.length);
+  let previous = start;
+  const mixed = (block: Uint8Array) => block.map((byte, i) => byte ^ previous[i]!);
+  for (let at = 0; at < input.length; at += BLOCK_BYTES) {
+    const block = input.subarray(at, at + BLOCK_BYTES);
+    const result = encrypts ? run(mixed(block)) : mixed(run(block));
+    output.set(result, at);
+    previous = encrypts ? result : block;
+  }
+  return output;
+}
+
 function runCipher(
   name: string,
   data: Uint8Array,
@@ -109,13 +128,18 @@ function runCipher(
   const missing = encrypts && padding !== "none" ? BLOCK_BYTES - data.length % BLOCK_BYTES : 0;
   const input = resized(data, data.length + missing).fill(missing, data.length);
   if (input.length % BLOCK_BYTES !== 0) throw failure();
+  const start = resized(vector, BLOCK_BYTES);
+  // Deno has AES-192 only in the mode ECB.
+  const needsChaining = mode === "cbc" && size === 24;
   const cipher = (encrypts ? createCipheriv : createDecipheriv)(
-    `aes-${size * 8}-${mode}`,
+    `aes-${size * 8}-${needsChaining ? "ecb" : mode}`,
     resized(key, size),
-    mode === "cbc" ? resized(vector, BLOCK_BYTES) : null,
+    mode === "cbc" && !needsChaining ? start : null,
   );
   cipher.setAutoPadding(false);
-  const output = concatBytes([cipher.update(input), cipher.final()]);
+  const run = (bytes: Uint8Array) => cipher.update(bytes);
+  const blocks = needsChaining ? chained(run, input, start, encrypts) : run(input);
+  const output = concatBytes([blocks, cipher.final()]);
   if (encrypts || padding === "none") return output;
   const added = output.at(-1) ?? 0;
   if (added < 1 || added > BLOCK_BYTES || output.subarray(-added).some((byte) => byte !== added)) {
