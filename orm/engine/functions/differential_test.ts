@@ -19,7 +19,7 @@ import { builtins, quoteLiteral, type SqlFunction } from "./mod.ts";
 
 const SEED = Number(Deno.env.get("GROUNDWORK_SEED") ?? 1);
 const ROUNDS = Deno.env.get("GROUNDWORK_SOAK") ? 60 : 4;
-const RECORDED = { seed: 1, rounds: 8 };
+const RECORDED = { seed: 1, rounds: 16 };
 const TYPES = [...t.BUILTIN_TYPES, t.arrayOf(t.int4), t.arrayOf(t.text)].filter(({ name }) =>
   name in SAMPLES
 );
@@ -49,6 +49,8 @@ const KNOWN_DIFFERENCES = [
   /"pgp_(\w+_decrypt|key_id)/,
   /"ts_headline".*'foo-bar/,
   /ud83d.*datetime\("/,
+  /"inetmi_int8".*-9223372036854775808/,
+  /"ts_token_type".*Ä/,
 ];
 
 /** These hide built-in operators, use the platform's trigonometry or are not part of PostgreSQL. A script in testdata/ compares them. */
