@@ -18,6 +18,11 @@ import { inspect, processTable, type Sample, sample, summarize } from "./describ
 import { bodyOf, type Call, empty, json, messages, queryOf, streamed } from "./http.ts";
 
 const TAR = "application/x-tar", SAMPLE_MS = 1_000, MAX_REMEMBERED_EXITS = 1_000;
+const FILTER_VALUES = {
+  status: /^(?:created|restarting|running|removing|paused|exited|dead)$/,
+  health: /^(?:starting|healthy|unhealthy|none)$/,
+  exited: /^-?\d+$/,
+};
 
 /** The containers that end with each client's connection, by the name that it has given it. */
 export type Owners = Map<string, Set<ManagedContainer>>;
@@ -26,6 +31,10 @@ function containerFilter(
   engine: Engine,
   filters: string | undefined,
 ): (record: ContainerRecord) => boolean {
+  for (const [name, pattern] of Object.entries(FILTER_VALUES)) {
+    const wrong = parseFilters(filters).get(name)?.find((value) => !pattern.test(value));
+    if (wrong !== undefined) throw invalid(`invalid filter '${name}=${wrong}'`);
+  }
   return filterBy<ContainerRecord>(filters, ({ Config }) => Config.Labels, {
     id: ({ Id }, value) => Id.startsWith(value),
     name: ({ Name }, value) => matchesName(Name, value),

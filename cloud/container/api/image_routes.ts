@@ -65,19 +65,27 @@ const runFields = (config: object): RunConfig =>
     ),
   );
 
-function describe(images: ImageStore, image: Image): object {
+function isReferenced(name: string, pattern: string): boolean {
+  return [name, parseReference(name).short].some((text) => matchesWildcards(pattern, text));
+}
+
+/** With `patterns`, it has only the names that match one. */
+function describe(images: ImageStore, image: Image, patterns: string[] = []): object {
+  const names = [...image.names].filter((name) =>
+    patterns.length === 0 || patterns.some((pattern) => isReferenced(name, pattern))
+  );
   return {
     Id: image.id,
-    RepoTags: tagsOf(image),
-    RepoDigests: [...image.names].filter((name) => name.includes("@")),
+    RepoTags: names.filter((name) => !name.includes("@")),
+    RepoDigests: names.filter((name) => name.includes("@")),
     Size: images.sizeOf(image),
     VirtualSize: images.sizeOf(image),
   };
 }
 
-export function summarizeImage(images: ImageStore, image: Image): object {
+export function summarizeImage(images: ImageStore, image: Image, patterns?: string[]): object {
   return {
-    ...describe(images, image),
+    ...describe(images, image, patterns),
     ParentId: image.parent ?? "",
     Created: Math.floor(createdMs(image) / 1_000),
     Labels: image.config.config?.Labels ?? null,
@@ -174,10 +182,7 @@ export function addImageRoutes(app: App, engine: Engine): void {
   ) =>
     filterBy<Image>(filters, ({ config }) => config.config?.Labels, {
       dangling,
-      reference: ({ names }, value) =>
-        [...names].some((name) =>
-          [name, parseReference(name).short].some((text) => matchesWildcards(value, text))
-        ),
+      reference: ({ names }, value) => [...names].some((name) => isReferenced(name, value)),
       before: (image, value) => createdMs(image) < createdMs(images.get(value)),
       since: (image, value) => createdMs(image) > createdMs(images.get(value)),
       until: (image, value) => createdMs(image) < parseTime(value),
@@ -189,7 +194,8 @@ export function addImageRoutes(app: App, engine: Engine): void {
       .filter(
         imageFilter(filters, (image, value) => (tagsOf(image).length === 0) === isTrue(value)),
       ).sort((a, b) => createdMs(b) - createdMs(a));
-    return json(found.map((image) => summarizeImage(images, image)));
+    const patterns = parseFilters(filters).get("reference");
+    return json(found.map((image) => summarizeImage(images, image, patterns)));
   });
   app.post("/images/create", (c) => {
     const { fromImage, fromSrc, repo, tag: version, message, platform } = queryOf(c),
@@ -255,13 +261,20 @@ export function addImageRoutes(app: App, engine: Engine): void {
         image.config;
     if (action === "history") {
       const sizes = images.layerSizes(image);
+      // The images of the last steps, as far as they are here.
+      const steps: Image[] = [];
+      for (let one = images.find(image.id); one && steps.length < history.length;) {
+        steps.push(one);
+        one = one.parent ? images.find(one.parent) : undefined;
+      }
+      const tags = steps.map(tagsOf).map((names) => names.length > 0 ? names : null);
       return json(
         history.map((step, index) => ({
-          Id: index === history.length - 1 ? image.id : "<missing>",
+          Id: steps[history.length - 1 - index]?.id ?? "<missing>",
           Created: Math.floor(Date.parse(step.created ?? "") / 1_000) || 0,
           CreatedBy: step.created_by ?? "",
           Comment: step.comment ?? "",
-          Tags: null,
+          Tags: tags[history.length - 1 - index] ?? null,
           Size: step.empty_layer ? 0 : sizes.shift() ?? 0,
         })).reverse(),
       );

@@ -293,6 +293,7 @@ export function addStreamRoutes(app: App, engine: Engine): void {
     if (!config.Cmd?.length) throw invalid("No exec command specified");
     parseKeys(config.DetachKeys);
     container.requireRunning();
+    container.refuseIfPaused();
     for (const [id, { started, exitCode }] of execs) {
       if (execs.size <= MAX_FINISHED_EXECS) break;
       if (!started || exitCode !== undefined) execs.delete(id);

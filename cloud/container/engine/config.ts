@@ -146,6 +146,14 @@ export function checkHostConfig(host: HostConfig): void {
   }
   if (host.NanoCpus && host.NanoCpus < 1e7) throw invalid("A CPU limit must be at least 0.01");
   if (host.Memory && host.Memory < 6 << 20) throw invalid("A memory limit must be at least 6 MB");
+  const { Memory = 0, MemorySwap = 0, MemoryReservation = 0 } = host;
+  if (MemorySwap > 0 && !(Memory > 0 && Memory <= MemorySwap)) {
+    throw invalid("The limit of memory and swap needs a memory limit that is not larger");
+  }
+  if (Memory > 0 && Memory < MemoryReservation) {
+    throw invalid("A memory reservation cannot be larger than the limit");
+  }
+  if (host.RestartPolicy?.MaximumRetryCount! < 0) throw invalid("A retry count cannot be negative");
   for (const [key, bindings = []] of Object.entries(host.PortBindings ?? {})) {
     if (portKeys(key)[0]!.endsWith("/sctp")) throw unsupported(`SCTP ports (${key})`);
     for (const { HostIp, HostPort } of bindings) {

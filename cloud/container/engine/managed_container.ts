@@ -175,6 +175,11 @@ export class ManagedContainer {
     return this.#process;
   }
 
+  refuseIfPaused(): void {
+    if (this.record.State.Status !== "paused") return;
+    throw new ContainerError("conflict", `container ${this.record.Id} is paused`);
+  }
+
   user(name = this.record.Config.User ?? ""): User {
     const { GroupAdd = [] } = this.record.HostConfig;
     if (name === "" && GroupAdd.length === 0) return { uid: 0, gid: 0, additionalGids: [] };
@@ -297,6 +302,7 @@ export class ManagedContainer {
       if (this.#isRemoved) {
         throw new ContainerError("not_found", `No such container: ${this.record.Id}`);
       }
+      this.refuseIfPaused();
       if (this.#process) return false;
       this.#timers.abort();
       [this.record.isStopped, this.record.RestartCount, this.#quickRestarts] = [false, 0, 0];
@@ -559,9 +565,7 @@ export class ManagedContainer {
   exec(config: ExecConfig): Promise<ContainerProcess> {
     return this.lock.run(async () => {
       const { record } = this, { identity } = this.requireRunning();
-      if (record.State.Status === "paused") {
-        throw new ContainerError("conflict", `container ${record.Id} is paused`);
-      }
+      this.refuseIfPaused();
       const user = this.user(config.User || undefined);
       const [height = 0, width = 0] = config.ConsoleSize ?? [],
         consoleSize: TerminalSize = { height, width };
