@@ -108,7 +108,8 @@ async function addNodes(folder: string, count: number, signal: AbortSignal): Pro
 
 /** Runs before anything is written, or the folder would remember a setting with which it cannot start. */
 async function checkSettings(settings: Record<string, unknown>): Promise<void> {
-  const { driver, trustedProxies, certificates } = settings;
+  const { checkNodeSettings } = await import("../_node_settings.ts");
+  const { driver, trustedProxies, certificates } = checkNodeSettings(settings);
   if (trustedProxies || certificates) (await import("../mesh/_ingress.ts")).checkIngress(settings);
   if (driver === "container") (await import("../host/_driver.ts")).checkDriver(driver);
 }
