@@ -151,7 +151,8 @@ async function runScript(file: URL): Promise<void> {
   );
 }
 
-for (const name of [...Deno.readDirSync(FOLDER)].map(({ name }) => name).sort()) {
+const scripts = [...Deno.readDirSync(FOLDER)].filter(({ isFile }) => isFile);
+for (const name of scripts.map(({ name }) => name).sort()) {
   Deno.test(
     `The script ${name} gives its outputs`,
     { ignore: !HAS_FAKE_KERNEL },

@@ -1,4 +1,6 @@
 import { assertEquals } from "@std/assert";
+import { Socket } from "node:dgram";
+import { replace } from "../_test_kernel.ts";
 import { answer } from "./name_server.ts";
 
 const A = 1;
@@ -21,4 +23,29 @@ Deno.test("A container's DNS server gives its neighbours' IPv4 addresses, and fa
     assertEquals(reply.slice(12), [...question, ...records]);
   }
   assertEquals(await answer(new Uint8Array(5), zone), undefined);
+});
+
+Deno.test("A container's DNS server passes on only the reply of the server that it has asked", async () => {
+  using stack = new DisposableStack();
+  const query = Uint8Array.of(7, 9, 1, 0, 0, 1, 0, 0, 0, 0, 0, 0, 1, 97, 0, 0, A, 0, 1);
+  // Nothing is sent: the first server fails, and the second's reply comes after four stray ones.
+  replace(
+    stack,
+    Socket.prototype,
+    "send",
+    function (this: Socket, _: unknown, port: number, address: string) {
+      if (address === "192.0.2.1") return this.emit("error", new Error());
+      this.emit("message", Uint8Array.of(7, 9, 1), { address, port: port + 1 });
+      this.emit("message", Uint8Array.of(7, 9, 2), { address: "192.0.2.9", port });
+      for (const reply of [[8, 9, 3], [7, 8, 4], [7, 9, 5]]) {
+        this.emit(
+          "message",
+          Uint8Array.from(reply),
+          { address, port },
+        );
+      }
+    },
+  );
+  const reply = await answer(query, { ...zone, upstreams: () => ["192.0.2.1", "192.0.2.2"] });
+  assertEquals(reply, Uint8Array.of(7, 9, 5));
 });

@@ -91,3 +91,19 @@ Deno.test("The default profile refuses namespaces, and hides what it does not kn
     "seccomp listeners",
   );
 });
+
+Deno.test("`compileSeccomp()` takes each argument and known flags, and refuses the rest", () => {
+  const compile = (rule: object, flags: string[] = []) =>
+    compileSeccomp({
+      defaultAction: "SCMP_ACT_ALLOW",
+      flags,
+      syscalls: [{ names: ["read"], action: "SCMP_ACT_KILL", ...rule }],
+    });
+  const argument = (index: number) => ({ args: [{ index, op: "SCMP_CMP_EQ", value: 1 }] });
+  assertEquals(compile(argument(5), ["SECCOMP_FILTER_FLAG_LOG"]).flags, 2);
+  for (const index of [-1, 6]) {
+    assertThrows(() => compile(argument(index)), ContainerError, `no argument ${index}`);
+  }
+  assertThrows(() => compile({ names: "read" }), ContainerError, "a rule has no names");
+  assertThrows(() => compile({}, ["OTHER"]), ContainerError, "Not supported: OTHER");
+});
