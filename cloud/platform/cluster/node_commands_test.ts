@@ -203,3 +203,19 @@ Deno.test(
     assertEquals([...nodes, ...apps].map(({ name }) => name), ["node-1", "web"]);
   },
 );
+
+Deno.test("`serve` refuses a setting that no node starts with, before the folder remembers it", async () => {
+  using folder = temporaryFolder();
+  for (
+    const [option, word] of [["--label=name=a", "labels"], ["--node-timeout=2h", "nodeTimeoutMs"], [
+      "--trusted-proxy=a",
+      "trustedProxies",
+    ]]
+  ) {
+    assertMatch(
+      await command("serve", `--data=${folder.path}`, ...FREE_PORTS, option!),
+      new RegExp(word!),
+    );
+    assertEquals([...Deno.readDirSync(folder.path)], []);
+  }
+});

@@ -43,6 +43,7 @@ Deno.test(
       ],
     );
     await until(() => textOf(`${hosts.folder.path}/one/volumes/a/x`));
+    await until(async () => (await linesOf(host, "app")).length);
     assertEquals(await linesOf(host, "app"), ["k:original from the node"]);
     const [usage] = await host.usage();
     assert(usage!.memoryBytes > 0 && usage!.memoryBytes < 2 ** 25, `${usage!.memoryBytes}`);

@@ -1,7 +1,7 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import { Resolver } from "node:dns/promises";
 import { once } from "node:events";
-import { sleep } from "../../../_internal/time.ts";
+import { VirtualTime } from "../_test_stubs.ts";
 import type { Endpoint } from "../contract.ts";
 import { readQuestion, TYPES, writeAnswer } from "../../../_internal/net/dns.ts";
 import { socketFor } from "./_datagrams.ts";
@@ -124,11 +124,12 @@ Deno.test("A server that is closing asks no further resolver", async () => {
   const resolversFor = () => [resolver, resolver];
   const server = await DnsServer.start({ hostname, port: 0, zone, resolversFor });
   const query = Uint8Array.of(0, 1, 1, 0, 0, 1, 0, 0, 0, 0, 0, 0, 1, 97, 1, 98, 0, 0, 1, 0, 1);
+  using time = new VirtualTime();
   client.send(query, server.port, hostname);
   await once(silent, "message");
-  await server.close();
+  await Promise.all([server.close(), time.pass(2_000)]);
   // A second question would have been sent by now, and so would come first.
-  await sleep(0);
+  await time.pass();
   client.send("end", resolver.port, hostname);
   const [next] = await once(silent, "message");
   await Promise.all([silent, client].map((socket) => new Promise((done) => socket.close(done))));

@@ -3,9 +3,11 @@ import { type ByteStream, closeStream } from "../../../_internal/net/byte_stream
 import { listen } from "../../../_internal/net/listen.ts";
 import { TestAuthority } from "../../../_internal/testing/certificates.ts";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
+import { systemClock } from "../../../_internal/time.ts";
 import { http2 } from "../../../web/http2/mod.ts";
 import { HttpClient, type HttpClientRequestInit } from "../../../web/http_client/mod.ts";
 import { type Handler, serve } from "../../../web/server/mod.ts";
+import { replace } from "../_test_stubs.ts";
 import type { StatusReport } from "../api.ts";
 import type { Endpoint, Handler as PeerHandler, Member, Route } from "../contract.ts";
 import { type MeasuredMesh, type MeshOptions, openMesh } from "./mesh.ts";
@@ -31,6 +33,7 @@ export class Rig implements AsyncDisposable {
   readonly removed = new Set<string>();
   readonly folder = temporaryFolder();
   readonly #cleanUps: (() => unknown)[] = [];
+  readonly #ticks = new Map<string, () => void>();
   #serial = 0;
 
   static async start(nodes: number): Promise<Rig> {
@@ -55,6 +58,12 @@ export class Rig implements AsyncDisposable {
       ...more,
     } as Member;
     const ports = { httpHostname: "127.0.0.1", httpPort: 0, meshPort: 0, dnsPort: 0 };
+    using stack = new DisposableStack();
+    const { every } = systemClock;
+    replace(stack, systemClock, "every", (intervalMs: number, run: () => void) => {
+      this.#ticks.set(name, run);
+      return every(intervalMs, run);
+    });
     const mesh = await openMesh({
       member,
       peers: { name },
@@ -65,6 +74,11 @@ export class Rig implements AsyncDisposable {
     });
     this.meshes.set(name, mesh);
     return mesh;
+  }
+
+  /** Runs a mesh's periodic work now, which spares the wait for its next second. */
+  tick(node = "node-1"): void {
+    this.#ticks.get(node)!();
   }
 
   mesh(node = "node-1"): MeasuredMesh {

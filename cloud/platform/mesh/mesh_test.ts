@@ -6,6 +6,7 @@ import { dial } from "../../../_internal/net/dial.ts";
 import { listen } from "../../../_internal/net/listen.ts";
 import { Http2Client } from "../../../web/http2/mod.ts";
 import { eventually } from "../../../_internal/testing/until.ts";
+import { sleep } from "../../../_internal/time.ts";
 import { HttpClient } from "../../../web/http_client/mod.ts";
 import { connectWebSocket, upgradeWebSocket } from "../../../web/websocket/mod.ts";
 import { readSome } from "./_streams.ts";
@@ -166,6 +167,7 @@ Deno.test("a node that accepts and then says nothing is avoided until it respond
   await wall.close();
   await rig.mesh("node-2")[Symbol.asyncDispose]();
   (await rig.open("node-2", { meshPort: port })).update([], [far]);
+  rig.tick();
   await eventually(async () => await rig.text("app.local") === "200 far");
 });
 
@@ -245,6 +247,8 @@ Deno.test("a published port carries any protocol, and one that is taken is a pro
   assertEquals(await next(client), "hello");
   rig.mesh().update([], []);
   const idle = idleOf(rig, replica.id);
+  await rig.mesh().variables();
+  for (const _ of [1, 2]) rig.tick("node-2");
   await eventually(() => rig.mesh("node-2").problems().length === 0);
   assertEquals(idle.isIdle, false);
   await send(client, "half closed");
@@ -307,8 +311,12 @@ Deno.test("a further port has a variable of its own, and HTTP passes it unchange
 Deno.test("inFlight() reports the requests that entered here", async () => {
   await using rig = await Rig.start(2);
   const release = Promise.withResolvers<void>();
-  rig.update([routeOf("app", [rig.httpReplica("node-2", () => release.promise.then(say("ok")))])]);
+  let arrived = 0;
+  const replica = rig.httpReplica("node-2", () => (arrived++, release.promise.then(say("ok"))));
+  rig.update([routeOf("app", [replica])]);
   const texts = [1, 2, 3].map(() => rig.text("app.local"));
+  await eventually(() => arrived === 3);
+  for (const _ of [1, 2, 3]) await sleep(2).then(() => rig.tick());
   await eventually(() => rig.mesh().inFlight().app! > 2);
   assert(rig.mesh().inFlight().app! < 3.001);
   assertEquals(rig.mesh("node-2").inFlight(), { app: 0 });
