@@ -128,3 +128,16 @@ postgresTest("word similarity equals PostgreSQL's on texts with repeated words",
     FROM generate_series(1, 500) n, translate(md5(n::text), '0123456789abcdef', 'aaaaabbbbbccc   ') t`;
   assertEquals(await first(ours, sql), await first(theirs, sql));
 });
+
+Deno.test("only the secret key opens a PGP message for a public key", async () => {
+  await using db = await Engine.open();
+  await db.query("CREATE EXTENSION pgcrypto");
+  const [publicKey, secretKey] = rsaKeys();
+  const [sealed] = await first(db, "SELECT pgp_pub_encrypt('Grüße', $1)", [publicKey]);
+  const open = (key) =>
+    first(db, "SELECT pgp_pub_decrypt($1, $2), pgp_key_id($1) = pgp_key_id($2)", [sealed, key]);
+  assertEquals(await open(secretKey), ["Grüße", true]);
+  await assertRejects(() => open(publicKey), Error, "Cannot decrypt with public key");
+  const damaged = secretKey.with(-1, secretKey.at(-1) ^ 1);
+  await assertRejects(() => open(damaged), Error, "Wrong key or corrupt data");
+});
