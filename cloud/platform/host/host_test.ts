@@ -5,7 +5,7 @@ import { until } from "../../../_internal/testing/until.ts";
 import { frame, unframe } from "../../container/internal.ts";
 import { CONTROL } from "../cluster/_dial.ts";
 import { PlatformError } from "../platform_error.ts";
-import { isShielded, listeningPorts } from "./_driver.ts";
+import { isShielded, listeningPorts, writeSecrets } from "./_driver.ts";
 import { namesIn, textOf } from "./_files.ts";
 import { familyOf, type ProcessRow } from "./_process_table.ts";
 import { assignment, linesOf, reaches, TestHosts } from "./_test_hosts.ts";
@@ -227,3 +227,17 @@ Deno.test("`listeningPorts()` leaves out the UDP sockets of clients", () => {
   const table = ["0035", "8000"].map((port) => ` 1: 00000000:${port} 00000000:0000 07 \n`).join("");
   assertEquals([listeningPorts(table, "udp"), listeningPorts(table, "tcp")], [["53/udp"], []]);
 });
+
+Deno.test(
+  "`writeSecrets()` lets any user of a container read them, whatever the umask",
+  { ignore },
+  async () => {
+    await using hosts = new TestHosts();
+    const folder = `${hosts.folder.path}/secrets`;
+    await writeSecrets(folder, [{ name: "key", value: new Uint8Array(1) }]);
+    assertEquals([folder, `${folder}/key`].map((path) => Deno.statSync(path).mode! & 0o777), [
+      0o755,
+      0o444,
+    ]);
+  },
+);

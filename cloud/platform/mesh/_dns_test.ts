@@ -135,3 +135,16 @@ Deno.test("A server that is closing asks no further resolver", async () => {
   await Promise.all([silent, client].map((socket) => new Promise((done) => socket.close(done))));
   assertEquals(`${next}`, "end");
 });
+
+Deno.test("DNS answers by TCP, also a query that arrives in parts, and hangs up on what is none", async () => {
+  await using server = await start();
+  using connection = await Deno.connect({ hostname: "127.0.0.1", port: server.port });
+  const name = [4, ...new TextEncoder().encode("shop"), 5, ...new TextEncoder().encode("local"), 0];
+  const query = [0, 7, 1, 0, 0, 1, 0, 0, 0, 0, 0, 0, ...name, 0, TYPES.a, 0, 1];
+  for (const part of [[0], [query.length, ...query], [0, 1, 0]]) {
+    await connection.write(Uint8Array.from(part));
+  }
+  const reply = await new Response(connection.readable).bytes();
+  // Its length, its ID, and an address for each of the two nodes.
+  assertEquals([reply[1], reply[3], reply[9]], [reply.length - 2, 7, 2]);
+});

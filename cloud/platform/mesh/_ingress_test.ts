@@ -140,3 +140,24 @@ Deno.test("One node orders a domain's certificate, all use it, and a failure is 
   await tickUntil(() => stored("a.example"));
   assertEquals(ordered.slice(2), ["bad.example", "a.example"]);
 });
+
+Deno.test("A certificate's file is read again every tenth tick, and one that is damaged stays in use", async () => {
+  await using stack = new AsyncDisposableStack();
+  const path = `${stack.use(temporaryFolder()).path}/own.pem`, authority = new TestAuthority();
+  const write = (domain: string) => {
+    const { cert, key } = authority.issue(domain, [domain]);
+    Deno.writeTextFileSync(path, cert + key);
+  };
+  write("a.example");
+  const { ingress, route, get } = open(stack, { certificates: [path] });
+  const tick = (count: number) => Array.from({ length: count }, () => ingress.tick());
+  route(routeOf("a", [], { domains: ["a.example", "b.example"] }));
+  await until(async () => await get("a.example") === "308 https://a.example/");
+  write("b.example");
+  tick(9);
+  assertEquals(await get("b.example"), "a");
+  tick(1);
+  Deno.writeTextFileSync(path, "");
+  tick(10);
+  assertEquals([await get("b.example"), ingress.problems().length], ["308 https://b.example/", 1]);
+});

@@ -1,0 +1,39 @@
+import { assertEquals } from "@std/assert";
+import { temporaryFolder } from "../../../_internal/testing/folders.ts";
+import { PlatformError } from "../platform_error.ts";
+import { readNodeFile } from "./_folder.ts";
+import { askToStop, runNode } from "./_node_process.ts";
+import { localConnection } from "./connection.ts";
+import { EtcdServer } from "../../../raft/etcd/server.ts";
+
+Deno.test("`runNode()` leaves the replicas after a failure, unless the node was removed or told to stop them", async () => {
+  await using etcd = await EtcdServer.start({ port: 0 });
+  const cases = [
+    ["stop", "stop", "stop"],
+    ["leave", "leave", "leave"],
+    [new PlatformError("failed", "broken"), "leave", "broken"],
+    [new PlatformError("unauthorized", "removed"), "stop", "removed"],
+  ] as const;
+  using folder = temporaryFolder();
+  for (const [end, replicas, outcome] of cases) {
+    const closed: string[] = [], finished = new Promise<never>(() => {});
+    const node = {
+      httpUrl: "",
+      finished,
+      close: (how: string) => Promise.resolve(void closed.push(how)),
+    };
+    let asked: Promise<unknown> | undefined;
+    const options = { folder: folder.path, port: 0, etcd: { urls: [etcd.url] } };
+    const result = await runNode(options, () => Promise.resolve(node), () => {
+      if (end instanceof Error) throw end;
+      // The response may lose the race with the end of the node.
+      asked = askToStop(
+        localConnection(readNodeFile(folder.path)!),
+        end,
+        new AbortController().signal,
+      ).catch(() => {});
+    }).catch(({ message }) => message);
+    await asked;
+    assertEquals([closed, result], [[replicas], outcome]);
+  }
+});

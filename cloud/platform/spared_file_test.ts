@@ -1,0 +1,16 @@
+import { assertEquals, assertThrows } from "@std/assert";
+import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import { PlatformError } from "./platform_error.ts";
+import { readSpared, writeSpared } from "./spared_file.ts";
+
+Deno.test("`readSpared()` falls back on the copy, and fails only if neither is whole", () => {
+  using folder = temporaryFolder();
+  const path = `${folder.path}/file`, read = () => readSpared(path, "Restore it");
+  assertEquals(read(), undefined);
+  writeSpared(path, "[1]");
+  Deno.writeTextFileSync(path, "[");
+  assertEquals(read(), [1]);
+  Deno.removeSync(`${path}.spare`);
+  assertThrows(read, PlatformError, "it is damaged. Restore it");
+  assertThrows(() => readSpared(folder.path, ""), PlatformError, "Cannot read");
+});
