@@ -168,10 +168,12 @@ serverTest(
   },
 );
 
-serverTest("What lives beside the tables of PostgreSQL survives every migration", async () => {
-  const url = await cluster.createDatabase();
-  await using db = open(url);
-  await db.script(`CREATE EXTENSION IF NOT EXISTS citext;
+serverTest(
+  "What lives beside the tables of PostgreSQL survives every migration (Deno)",
+  async () => {
+    const url = await cluster.createDatabase();
+    await using db = open(url);
+    await db.script(`CREATE EXTENSION IF NOT EXISTS citext;
     CREATE FUNCTION public.start() RETURNS integer IMMUTABLE LANGUAGE sql AS 'SELECT 7';
     CREATE TABLE public.users (id bigserial PRIMARY KEY, email citext, n integer DEFAULT public.start(),
       CONSTRAINT small CHECK (n < public.start() * 10));
@@ -181,37 +183,41 @@ serverTest("What lives beside the tables of PostgreSQL survives every migration"
     CREATE TABLE events_2025 PARTITION OF events FOR VALUES FROM ('2025-01-01') TO ('2026-01-01');
     CREATE VIEW mails AS SELECT email, n FROM users;
     INSERT INTO users (email) VALUES ('A@b.c'); INSERT INTO events VALUES (1, '2025-05-05')`);
-  const tables = await modelsOf(db);
-  const before = await introspect(db);
-  const migrations = await adoptDatabase(db, []);
-  assertEquals(fingerprint(await describeMigrations(migrations, db)), fingerprint(before));
-  assertEquals(await generateMigration(migrations, tables, "x", {}, db), undefined);
-  const users = table("users", {
-    id: integer().databaseType("bigserial").primaryKey(),
-    email: text().unique().databaseType("citext"),
-    n: integer().databaseType("bigint").notNull().default(sql`start()`),
-  }, () => ({ checks: { small: sql`(n < (start() * 10))` } }));
-  const events = tables.find((one) => one[TABLE].name === "events")!;
-  // A hand-written step that names the schema is tried on a copy, never on the table itself.
-  migrations.push({
-    name: "0002_hand",
-    up: "ALTER TABLE public.users ADD COLUMN note text;",
-    down: "",
-  });
-  const step = await generateMigration(migrations, [users, events], "wider", {}, db);
-  assertEquals(step!.up.match(/-- loses: .*/g), ["-- loses: column users.note"]);
-  assertEquals((await introspect(db)).tables.get("users")!.columns.length, 3);
-  await migrateUp(db, [...migrations, step!], { allowLoss: ["column users.note"] });
-  assertEquals((await checkSchema(db, [users, events])).statements, []);
-  const after = await introspect(db);
-  assertEquals([...after.others.keys()], [...before.others.keys()]);
-  assertEquals([...after.tables.get("users")!.indexes.keys()], ["users_email_key", "users_lower"]);
-  assertEquals(await db.query(sql`SELECT * FROM mails`), [{ email: "A@b.c", n: 7 }]);
-  // A fresh database gets the same.
-  await using other = open(await cluster.createDatabase());
-  await migrateUp(other, [...migrations, step!], { allowLoss: true });
-  assertEquals(fingerprint(await introspect(other)), fingerprint(after));
-});
+    const tables = await modelsOf(db);
+    const before = await introspect(db);
+    const migrations = await adoptDatabase(db, []);
+    assertEquals(fingerprint(await describeMigrations(migrations, db)), fingerprint(before));
+    assertEquals(await generateMigration(migrations, tables, "x", {}, db), undefined);
+    const users = table("users", {
+      id: integer().databaseType("bigserial").primaryKey(),
+      email: text().unique().databaseType("citext"),
+      n: integer().databaseType("bigint").notNull().default(sql`start()`),
+    }, () => ({ checks: { small: sql`(n < (start() * 10))` } }));
+    const events = tables.find((one) => one[TABLE].name === "events")!;
+    // A hand-written step that names the schema is tried on a copy, never on the table itself.
+    migrations.push({
+      name: "0002_hand",
+      up: "ALTER TABLE public.users ADD COLUMN note text;",
+      down: "",
+    });
+    const step = await generateMigration(migrations, [users, events], "wider", {}, db);
+    assertEquals(step!.up.match(/-- loses: .*/g), ["-- loses: column users.note"]);
+    assertEquals((await introspect(db)).tables.get("users")!.columns.length, 3);
+    await migrateUp(db, [...migrations, step!], { allowLoss: ["column users.note"] });
+    assertEquals((await checkSchema(db, [users, events])).statements, []);
+    const after = await introspect(db);
+    assertEquals([...after.others.keys()], [...before.others.keys()]);
+    assertEquals([...after.tables.get("users")!.indexes.keys()], [
+      "users_email_key",
+      "users_lower",
+    ]);
+    assertEquals(await db.query(sql`SELECT * FROM mails`), [{ email: "A@b.c", n: 7 }]);
+    // A fresh database gets the same.
+    await using other = open(await cluster.createDatabase());
+    await migrateUp(other, [...migrations, step!], { allowLoss: true });
+    assertEquals(fingerprint(await introspect(other)), fingerprint(after));
+  },
+);
 
 serverTest(
   "A change to a parent table leaves foreign keys to its other columns alone",

@@ -80,37 +80,40 @@ databaseTest(
   },
 );
 
-serverTest("Tables in other schemas are migrated, and their neighbours left alone", async () => {
-  await using db = open(await cluster.createDatabase());
-  await db.script("CREATE SCHEMA auth; CREATE TABLE auth.theirs (id bigint PRIMARY KEY)");
-  const inAuth = tableWith({ schema: "auth" });
-  const theirs = inAuth("theirs", { id: integer().primaryKey() });
-  const modelsFor = (name: string, ...roles: string[]) => {
-    const accounts = inAuth("users", {
-      id: integer().databaseType("bigserial").primaryKey(),
-      role: enumeration(...roles).databaseType("auth.role").named(name),
-      other: integer().references(() => theirs.id),
-    }, (t) => ({ indexes: [{ columns: [t.role] }] }));
-    return [accounts, table("users", { account: integer().references(() => accounts.id) })];
-  };
-  const history: Migration[] = [];
-  await step(db, history, modelsFor("role", "b"));
-  await db.script("INSERT INTO auth.users (role) VALUES ('b'); INSERT INTO users VALUES (1)");
-  const models = modelsFor("rank", "a", "b");
-  await step(db, history, models, { columns: { "auth.users.role": "rank" } });
-  assertEquals<unknown>(await db.select().from(models[0]!).find(), [{
-    id: 1,
-    role: "b",
-    other: null,
-  }]);
-  assertEquals(await db.query(sql`SELECT enum_range(NULL::auth.role) AS r`), [{ r: "{a,b}" }]);
-  assertEquals(
-    (await checkSchema(db, await modelsIn(await sourceOf(db, ["auth"])))).statements,
-    [],
-  );
-  await db.dropTable(models[1]!);
-  assertEquals([await db.hasTable(models[0]!), await db.hasTable(models[1]!)], [true, false]);
-});
+serverTest(
+  "Tables in other schemas are migrated, and their neighbours left alone (Deno)",
+  async () => {
+    await using db = open(await cluster.createDatabase());
+    await db.script("CREATE SCHEMA auth; CREATE TABLE auth.theirs (id bigint PRIMARY KEY)");
+    const inAuth = tableWith({ schema: "auth" });
+    const theirs = inAuth("theirs", { id: integer().primaryKey() });
+    const modelsFor = (name: string, ...roles: string[]) => {
+      const accounts = inAuth("users", {
+        id: integer().databaseType("bigserial").primaryKey(),
+        role: enumeration(...roles).databaseType("auth.role").named(name),
+        other: integer().references(() => theirs.id),
+      }, (t) => ({ indexes: [{ columns: [t.role] }] }));
+      return [accounts, table("users", { account: integer().references(() => accounts.id) })];
+    };
+    const history: Migration[] = [];
+    await step(db, history, modelsFor("role", "b"));
+    await db.script("INSERT INTO auth.users (role) VALUES ('b'); INSERT INTO users VALUES (1)");
+    const models = modelsFor("rank", "a", "b");
+    await step(db, history, models, { columns: { "auth.users.role": "rank" } });
+    assertEquals<unknown>(await db.select().from(models[0]!).find(), [{
+      id: 1,
+      role: "b",
+      other: null,
+    }]);
+    assertEquals(await db.query(sql`SELECT enum_range(NULL::auth.role) AS r`), [{ r: "{a,b}" }]);
+    assertEquals(
+      (await checkSchema(db, await modelsIn(await sourceOf(db, ["auth"])))).statements,
+      [],
+    );
+    await db.dropTable(models[1]!);
+    assertEquals([await db.hasTable(models[0]!), await db.hasTable(models[1]!)], [true, false]);
+  },
+);
 
 serverTest("A trial of hand-written migrations never reaches the real tables", async () => {
   const url = await cluster.createDatabase();
@@ -150,7 +153,7 @@ const ELABORATE = `CREATE EXTENSION pg_trgm;
   CREATE MATERIALIZED VIEW cached AS TABLE states; CREATE UNIQUE INDEX ON cached (team)`;
 
 serverTest(
-  "A baseline makes everything again, and a change of type keeps all of it",
+  "A baseline makes everything again, and a change of type keeps all of it (Deno)",
   async () => {
     await using db = open(await cluster.createDatabase());
     await db.script(`${ELABORATE}; GRANT SELECT ON states TO pg_monitor;

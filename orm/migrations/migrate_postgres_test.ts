@@ -153,7 +153,7 @@ CREATE INDEX CONCURRENTLY t_b ON t ((a + 1));
 );
 
 serverTest(
-  "`modelSource()` writes models that make the PostgreSQL schema they were read from",
+  "`modelSource()` writes models that make the PostgreSQL schema they were read from (Deno)",
   async () => {
     await using db = open(await cluster.createDatabase());
     const folder = await Deno.makeTempDir();
