@@ -296,8 +296,12 @@ export class MvccStore {
     if (request.countOnly) return { kvs: [], more: false, count };
     const field = SORT_FIELDS[request.sortTarget];
     if (field === "value") admit?.(found.length, valueBytesOf(found));
-    const versions = this.#sorted(found.filter(filterOf(request)), field);
-    if (request.sortOrder === DESCEND) versions.reverse();
+    const kept = found.filter(filterOf(request));
+    // Reversed twice, so that ties stay in the order of their keys.
+    const isDescending = request.sortOrder === DESCEND;
+    if (isDescending && field !== undefined && field !== "key") kept.reverse();
+    const versions = this.#sorted(kept, field);
+    if (isDescending) versions.reverse();
     const limit = Number(request.limit);
     const more = limit > 0 && versions.length > limit;
     if (more) versions.length = limit;
