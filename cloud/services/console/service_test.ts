@@ -170,7 +170,9 @@ Deno.test("`createConsoleApp()` tells its status as JSON", async () => {
 });
 
 Deno.test("`createConsoleApp()` streams a snapshot, requests and seconds until the stack stops", async () => {
-  const { context: given, controller } = context([service("files")]);
+  let nowMs = 0;
+  const metrics = new RequestMetrics({ now: () => nowMs });
+  const { context: given, controller } = context([service("files")], { metrics });
   const app = createConsoleApp(given);
   const response = await app.request("/events");
   assertMatch(response.headers.get("content-type")!, /^text\/event-stream/);
@@ -191,6 +193,7 @@ Deno.test("`createConsoleApp()` streams a snapshot, requests and seconds until t
     status: 200,
     durationMs: 1,
   });
+  nowMs = 1_000;
   await until(
     /event: requests\ndata: \{"requests":\[\{"sequence":1,.*"path":"\/now".*"skipped":0\}\n\n/,
   );
