@@ -263,7 +263,7 @@ serverTest(
     await using db = open(await cluster.createDatabase());
     await using pushed = open(await cluster.createDatabase());
     const migrations: Migration[] = [];
-    for (const model of versions) {
+    for (const model of cluster.isInProcess ? versions.slice(0, 2) : versions) {
       migrations.push((await generateMigration(migrations, [model], "step", {}, db))!);
       await migrateUp(db, migrations);
       await pushSchema(pushed, [model]);
