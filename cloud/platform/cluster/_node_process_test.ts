@@ -2,7 +2,7 @@ import { assertEquals } from "@std/assert";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
 import { PlatformError } from "../platform_error.ts";
 import { readNodeFile } from "./_folder.ts";
-import { askToStop, runNode } from "./_node_process.ts";
+import { askToStop, runNode, stopNode } from "./_node_process.ts";
 import { localConnection } from "./connection.ts";
 import { EtcdServer } from "../../../raft/etcd/server.ts";
 
@@ -36,4 +36,6 @@ Deno.test("`runNode()` leaves the replicas after a failure, unless the node was 
     await asked;
     assertEquals([closed, result], [[replicas], outcome]);
   }
+  const report = await stopNode(folder.path, "stop", new AbortController().signal);
+  assertEquals(report, "node-1 was not running.");
 });
