@@ -1,6 +1,6 @@
 /**
  * Runs the scripts in `testdata/`: the command line and the operations, on the simulated cluster of `control/`. No
- * other program has these commands, so the outputs are written from the manual and the documented messages.
+ * other program has these commands, so the outputs are written by hand, from the messages in the source.
  *
  *     = TITLE               begins a test, on three nodes with 512 MB each
  *     $ WORDS [| PATTERN]   `groundwork platform WORDS`, and its lines that match; they follow, indented
