@@ -49,11 +49,11 @@ export function checkNewLines(
 }
 
 /** The error for a batch of which some lines were refused and the others stored. */
-export function refusalError(refusals: readonly Refusal[], stored: number): LogsError {
+export function refusalError(refusals: readonly Refusal[], total: number): LogsError {
   const count = refusals.reduce((sum, { entries }) => sum + entries.length, 0);
   const reasons = refusals.slice(0, MAX_REASONS).map(({ reason }) => reason);
   return new LogsError(
     "bad_data",
-    `${reasons.join("\n")}\ntotal ignored: ${count} out of ${count + stored}`,
+    `${reasons.join("\n")}\ntotal ignored: ${count} out of ${total}`,
   );
 }

@@ -115,7 +115,7 @@ export class LogStore implements AsyncDisposable {
       agent: "",
       id: "",
     });
-    if (receipt.refusals.length > 0) throw refusalError(receipt.refusals, receipt.lines);
+    if (receipt.refusals.length > 0) throw refusalError(receipt.refusals, entries.length);
   }
 
   /**

@@ -184,10 +184,15 @@ export class Intake {
     return receipt;
   }
 
+  /** The number of lines in the request, with those that are refused. */
+  get total(): number {
+    return [...this.#runs.values()].reduce((sum, { entries }) => sum + entries.length, 0);
+  }
+
   /** Stores the lines, and responds as Loki does. */
   async acknowledge(): Promise<Response> {
-    const { refusals, lines } = await this.store();
-    if (refusals.length > 0) throw refusalError(refusals, lines);
+    const { refusals } = await this.store();
+    if (refusals.length > 0) throw refusalError(refusals, this.total);
     return new Response(null, { status: 204 });
   }
 }

@@ -69,8 +69,8 @@ export const pushOtlp: Endpoint = async (exchange) => {
       }
     }
   }
-  const { refusals, lines } = await intake.store();
+  const { refusals } = await intake.store();
   const rejected = refusals.reduce((sum, { entries }) => sum + entries.length, 0);
-  const reason = refusals.length === 0 ? undefined : refusalError(refusals, lines).message;
+  const reason = refusals.length === 0 ? undefined : refusalError(refusals, intake.total).message;
   return otlp.respond(call, "rejectedLogRecords", rejected, reason);
 };

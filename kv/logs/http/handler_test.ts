@@ -158,7 +158,8 @@ Deno.test("the push stores the valid lines of a batch once, and tells a fast sou
     first.body,
     "max entry size '10' bytes exceeded for stream '{source=\"web\"}'",
   );
-  assertEquals((await it.post(PUSH, body, headers)).status, 204);
+  const again = await it.post(PUSH, body, headers);
+  assertEquals([again.status, again.body], [400, first.body]);
   const next = await it.post(PUSH, body, { ...headers, "x-groundwork-batch": "2" });
   assertEquals([next.status, next.headers.get("retry-after"), await texts(it.logs)], [429, "1", [
     "short",

@@ -168,12 +168,13 @@ export class Store {
   async append({ runs: given, agent, id }: Batch): Promise<Receipt> {
     this.contents.checkOpen();
     const key = `${agent}\n${id}`, earlier = this.#pending.get(key);
+    const { runs, refusals } = this.#admission.sort(given, this.settings.discoverLabels);
     if (earlier || this.#batchIds.has(agent, id)) {
       await earlier;
       this.#counts.duplicateBatches++;
-      return { lines: 0, isDuplicate: true, refusals: [] };
+      // The sender has missed the first response, and must still learn which lines were refused.
+      return { lines: 0, isDuplicate: true, refusals };
     }
-    const { runs, refusals } = this.#admission.sort(given, this.settings.discoverLabels);
     if (runs.length > 0) {
       const added = this.#newStreams(runs);
       this.#admission.charge(runs);
