@@ -225,10 +225,24 @@ const LEVEL_ALIASES: ReadonlyMap<string, string> = new Map(Object.entries({
   60: "fatal",
 }));
 
+/** OpenTelemetry has four severity numbers for each of these, from 1 on. */
+const SEVERITIES = ["trace", "debug", "info", "warn", "error", "fatal"];
+
+function levelOfSeverity(number: string | undefined): string | undefined {
+  return number ? SEVERITIES[Math.floor((Number(number) - 1) / 4)] ?? "unknown" : undefined;
+}
+
+/** A field that holds something other than a level, as in `level=3`, does not count. */
+function levelInText(text: string): string {
+  const stated = LEVEL_FIELD.exec(text)?.[1]?.toLowerCase() ?? "";
+  if (LEVEL_ALIASES.has(stated) || LEVEL_WORD.test(stated)) return stated;
+  return LEVEL_WORD.exec(text)?.[0] ?? "unknown";
+}
+
 /** Adds `detected_level`, by which Grafana colours its histogram. Loki does so as lines arrive. */
 export const detectLevel: Stage = (line) => {
   const found = LEVEL_NAMES.map((name) => line.get(name)).find(Boolean) ??
-    LEVEL_FIELD.exec(line.text)?.[1] ?? LEVEL_WORD.exec(line.text)?.[0] ?? "unknown";
+    levelOfSeverity(line.get("severity_number")) ?? levelInText(line.text);
   const level = found.toLowerCase();
   if (!line.get(LEVEL_LABEL)) line.labels.set(LEVEL_LABEL, LEVEL_ALIASES.get(level) ?? level);
   return true;
