@@ -127,3 +127,59 @@ Deno.test("formatSize() keeps three digits at most", () => {
   const sizes = [0, 999, 999_999, 45_012_345, 12_440_000_000];
   assertEquals(sizes.map(formatSize), ["0 B", "999 B", "1 MB", "45 MB", "12.4 GB"]);
 });
+
+Deno.test("the commands refuse flags that contradict each other or lack a value", async () => {
+  const cases: [args: string, message: string, env?: Record<string, string>][] = [
+    ["search --json --raw", "--json and --raw exclude each other"],
+    ["search --url ftp://a", "--url needs HOST:PORT"],
+    ["export", "--output is missing"],
+    ["export --output a --date today --to now", "--date excludes --from and --to"],
+    ["export --output a --date now", "--date needs a day"],
+    ["server --port 0", "is set but empty", { GROUNDWORK_LOGS_TOKEN: "" }],
+  ];
+  for (const [args, message, env] of cases) {
+    // No case gets as far as connecting, and this address would stop one that did.
+    const { code, err } = await start(args.split(" "), { GROUNDWORK_LOGS_URL: "none://", ...env })
+      .ended;
+    assertEquals(code, 2, args);
+    assertStringIncludes(err, message);
+  }
+});
+
+Deno.test("`export --date` writes exactly one day, and `tail` ends quietly when it is stopped", async () => {
+  using folder = temporaryFolder();
+  const limits = { maxPastMs: Infinity, maxFutureMs: Infinity };
+  await using server = await LogServer.start({ port: 0, limits });
+  const times = ["09T23:59:59", "10T00:00:00", "10T23:59:59", "11T00:00:00"];
+  await server.store.write(
+    { source: "a" },
+    times.map((line) => ({ line, time: `2025-01-${line}Z` })),
+  );
+  const env = { GROUNDWORK_LOGS_URL: server.url }, path = `${folder.path}/day`;
+  const flags = ["--utc", "--date", "2025-01-10", "--format", "raw", "--output", path];
+  const { code, out, err } = await start(["export", ...flags], env).ended;
+  assertEquals([code, err], [0, ""]);
+  assertMatch(out, /^Exported 2 lines/);
+  assertEquals(fs.readFileSync(path, "utf8"), "10T00:00:00\n10T23:59:59\n");
+
+  const tail = start(["tail", "-n", "1", "--raw"], env);
+  await until(() => tail.printed.out !== "");
+  assertEquals(await tail.stop(), { code: 0, out: "11T00:00:00\n", err: "" });
+});
+
+Deno.test("`server` tells on standard error how it can be reached", async () => {
+  const notesOf = async (...flags: string[]) => {
+    const server = start(["server", "--port", "0", ...flags]);
+    await until(() => server.printed.out.includes("Storage used"));
+    return (await server.stop()).err.replace(/\d+/g, "N").trimEnd().split("\n");
+  };
+  const url = "Agents and clients take --url http://N.N.N.N:N";
+  const inMemory = "The lines are in memory; give --data to keep them.";
+  assertEquals(await notesOf(), [url, "Only this machine can connect; see --host.", inMemory]);
+  const notes = await notesOf("--host", "127.0.0.1", "--syslog-port", "0", "--log-format", "json");
+  assertEquals(notes.map((note) => /"m(?:sg|essage)":"(.*?)"/.exec(note)?.[1]), [
+    url,
+    inMemory,
+    "Syslog is on port N, UDP and TCP.",
+  ]);
+});

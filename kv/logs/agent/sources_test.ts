@@ -170,3 +170,19 @@ Deno.test("A source's wrong encoding, zone, address or filter is named", async (
     await assertRejects(() => rig.start({ sources: [source] }), LogsError, part);
   }
 });
+
+Deno.test("An aggregator's incomplete certificates, and a source's empty label or pattern, are named", async () => {
+  await using rig = setUp();
+  const file = rig.path("secret"), secure = `https://${rig.url}`;
+  Deno.writeTextFileSync(file, "text");
+  const cases: [object, string][] = [
+    [{ aggregators: [{ url: secure, cert_file: file }] }, "cert_file and key_file go together"],
+    [{ aggregators: [{ url: secure, key_file: file }] }, "cert_file and key_file go together"],
+    [{ aggregators: [{ url: rig.url, ca_file: file }] }, "certificates need https://"],
+    [{ aggregators: [{ url: rig.url, cert_file: file, key_file: file }] }, "need https://"],
+    [{ aggregators: [`http://me@${rig.url}`] }, "give credentials as username and token"],
+    [{ sources: [{ path: "a", labels: { app: "" } }] }, '"app" has no value'],
+    [{ sources: [{ path: "a", parser: { format: "regexp", pattern: "a" } }] }, "it has no group"],
+  ];
+  for (const [config, part] of cases) await assertRejects(() => rig.start(config), LogsError, part);
+});

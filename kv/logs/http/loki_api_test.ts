@@ -114,3 +114,36 @@ Deno.test("/metrics tells of requests, refused lines and agents, and needs the t
   for (const line of expected) assertStringIncludes(text, `\n${line}\n`);
   assertMatch(text, /^process_start_time_seconds \d/m);
 });
+
+Deno.test("A repeated batch gets the same refusal, and is stored and counted once", async () => {
+  await using logs = await openStore({ limits: { maxLineBytes: 5 } });
+  await using handler = createHandler(logs);
+  const values = ["short", "too long", "tiny"].map((line) => [`${NOW}000000`, line]);
+  const headers = { [HEADERS.agent]: "web-01", [HEADERS.batch]: "1" };
+  const push = async () => {
+    const init = pushOf([{ stream: { a: "b" }, values }], headers);
+    const response = await handler(new Request(`${API}/push`, init));
+    return `${response.status} ${await response.text()}`;
+  };
+  const first = await push();
+  assertMatch(first, /^400 max entry size .*\ntotal ignored: 1 out of 3\s*$/);
+  assertEquals(await push(), first);
+  assertEquals([(await logs.count()).lines, logs.stats().linesRefused], [2, 1]);
+});
+
+Deno.test("Loki's API refuses a limit of 0, too many selectors and a stream without values", async () => {
+  await using logs = await openStore();
+  await using handler = createHandler(logs);
+  const statusOf = async (path: string, init?: RequestInit) => {
+    const response = await handler(new Request(`${API}/${path}`, init));
+    await response.text();
+    return response.status;
+  };
+  const series = (count: number) => statusOf(`series?${'match[]={a="b"}&'.repeat(count)}`);
+  assertEquals([await series(100), await series(101)], [200, 400]);
+  assertEquals(await statusOf('query_range?query={a="b"}&limit=0'), 400);
+  assertEquals(await statusOf('query_range?query=rate({a="b"}[1m])&start=200&end=100'), 400);
+  for (const stream of [null, { stream: { a: "b" } }]) {
+    assertEquals(await statusOf("push", pushOf([stream])), 400);
+  }
+});

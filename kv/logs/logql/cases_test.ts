@@ -1,0 +1,67 @@
+import { assertEquals, assertThrows } from "@std/assert";
+import { checkCases, sortedJson } from "../_test_cases.ts";
+import { found, NOW, openStore } from "../_test_helpers.ts";
+import { LogsError } from "../errors.ts";
+import { parseLabels, parseQuery } from "./parse.ts";
+
+const MAX_QUERY_BYTES = 1000;
+
+async function resultOf(pipeline: string, input: string): Promise<string> {
+  await using logs = await openStore();
+  const lines = input.split("\n").map((row, at) => {
+    const [line, metadata = "{}"] = row.split(" | ");
+    return { line, time: NOW - 1000 + at, metadata: JSON.parse(metadata) };
+  });
+  await logs.write({ app: "api" }, lines);
+  try {
+    return (await found(logs, { query: `{app="api"} ${pipeline}` })).map(({ line, fields }) => {
+      const { __error_details__: _, ...shown } = fields ?? {};
+      return Object.keys(shown).length === 0 ? line : `${line} ${sortedJson(shown)}`;
+    }).join("\n");
+  } catch (error) {
+    if (error instanceof LogsError && error.code === "bad_data") return "refused";
+    throw error;
+  }
+}
+
+Deno.test("LogQL's pipelines give the lines and fields that Loki defines", () =>
+  checkCases(
+    "pipelines.txt",
+    false,
+    (cases) => Promise.all(cases.map(({ title, input }) => resultOf(title, input))),
+  ));
+
+Deno.test("parseQuery() takes parentheses around a selector and a range", () => {
+  const kinds = {
+    '(({a="b"} |= "x"))': "logs",
+    'rate((({a="b"}))[1m])': "metric",
+    'rate((({a="b"})[1m] |= "x"))': "metric",
+  };
+  for (const [query, kind] of Object.entries(kinds)) {
+    assertEquals(Object.keys(parseQuery(query, MAX_QUERY_BYTES)), [kind], query);
+  }
+});
+
+Deno.test("parseQuery() names what is wrong with a metric query", () => {
+  const rate = 'rate({a="b"}[1m])';
+  const messages = {
+    [`1 and ${rate}`]: "left leg",
+    [`${rate} or 1`]: "right leg",
+    [`topk(${rate})`]: "parameter required for operation topk",
+    [`topk(0, ${rate})`]: "invalid parameter",
+    [`topk(1.5, ${rate})`]: "invalid parameter",
+    [`approx_topk(1, ${rate}) by (a)`]: "grouping not allowed",
+    [`approx_topk(1, ${rate}) without ()`]: "grouping not allowed",
+    'rate({a="b"}[0s])': "at least 1ms",
+    'rate((({a="b"}[1m]))': ")",
+    '(({a="b"})': ")",
+  };
+  for (const [query, part] of Object.entries(messages)) {
+    assertThrows(() => parseQuery(query, MAX_QUERY_BYTES), LogsError, part, query);
+  }
+});
+
+Deno.test("parseLabels() reads pairs, and nothing after them", () => {
+  assertEquals(parseLabels('{a="1", b="2",}'), [["a", "1"], ["b", "2"]]);
+  assertThrows(() => parseLabels('{a="1"} b'), LogsError, "the end of the labels");
+});
