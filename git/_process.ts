@@ -25,6 +25,8 @@ export interface Process {
   out: (data: Uint8Array) => void;
   err: (data: Uint8Array) => void;
   isTerminal(stream: Stream): boolean;
+  /** Runs a program and waits for it. */
+  execute(program: string, options: Deno.CommandOptions): Omit<Deno.CommandOutput, "signal">;
   /** Called before a partial clone blocks to fetch objects. It may throw to prevent that. */
   beforeLazyFetch?: ((ids: readonly string[]) => void) | undefined;
   /** The `http` options of the context that runs this one. Opaque, since transports build on this file. */
@@ -49,6 +51,7 @@ const REAL: Process = {
   out: writerOf("stdout"),
   err: writerOf("stderr"),
   isTerminal: (stream) => Deno[stream].isTerminal(),
+  execute: (program, options) => new Deno.Command(program, options).outputSync(),
 };
 
 let storage: AsyncLocalStorage<Process> | undefined;
@@ -72,6 +75,7 @@ export interface ProcessOptions {
   input?: Uint8Array | undefined;
   out?: Process["out"] | undefined;
   err?: Process["err"] | undefined;
+  execute?: Process["execute"];
   beforeLazyFetch?: Process["beforeLazyFetch"];
   http?: Process["http"];
 }
@@ -107,6 +111,7 @@ export function withProcess<T>(options: ProcessOptions, run: () => T): T {
     },
     out: options.out ?? parent.out,
     err: options.err ?? parent.err,
+    execute: options.execute ?? parent.execute,
     beforeLazyFetch: options.beforeLazyFetch,
     http: options.http,
     isTerminal: (stream) => !redirected.has(stream) && parent.isTerminal(stream),

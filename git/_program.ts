@@ -68,7 +68,7 @@ export function runProgram(
   command: readonly ByteString[],
   options: ProgramOptions = {},
 ): { code: number; stdout: Uint8Array; stderr: Uint8Array } {
-  const { redirected, out, err } = currentProcess();
+  const { redirected, out, err, execute } = currentProcess();
   // A synchronous child cannot be fed through a pipe, so its input is a file.
   using input = options.input === undefined ? undefined : temporaryFile(options.input);
   let script = 'exec "$@"';
@@ -77,13 +77,13 @@ export function runProgram(
   if (options.stderr === "stdout") script += " 2>&1";
   const pipesOut = options.stdout === "capture" || redirected.has("stdout");
   const pipesErr = options.stderr === "capture" || redirected.has("stderr");
-  const result = new Deno.Command(shellPath(), {
+  const result = execute(shellPath(), {
     ...childSettings(options),
     args: ["-c", script, "git", ...command].map(decodeText),
     stdin: options.inherit && !redirected.has("stdin") ? "inherit" : "null",
     stdout: pipesOut ? "piped" : "inherit",
     stderr: pipesErr ? "piped" : "inherit",
-  }).outputSync();
+  });
   const stdout = pipesOut ? result.stdout : new Uint8Array();
   const stderr = pipesErr ? result.stderr : new Uint8Array();
   if (options.stdout !== "capture") out(stdout);
