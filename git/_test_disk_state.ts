@@ -101,7 +101,7 @@ export function readDiskState(root: string): DiskState {
 }
 
 /** Reads the entries of an index of version 2 or 3; see gitformat-index(5). */
-function readIndex(content: string, key: string, state: DiskState): void {
+export function readIndex(content: string, key: string, state: DiskState): void {
   const data = Buffer.from(content, "latin1");
   for (let left = data.readUInt32BE(8), at = 12; left > 0; left--) {
     const flags = data.readUInt16BE(at + 60);
