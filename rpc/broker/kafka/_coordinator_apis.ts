@@ -67,8 +67,11 @@ async function commit(
     offsets.push({ ...place, offset, leaderEpoch, metadata, time, retentionMs });
   });
   const { error } = await answer(context, (state) => {
-    if (!state.groups.get(groupId) && request.generation >= 0) throw refusal("illegal_generation");
-    state.groups.open(groupId).checkCommit(request, "transactionalId" in request);
+    const isTransactional = "transactionalId" in request;
+    if (!state.groups.get(groupId) && request.generation >= 0) {
+      throw refusal(isTransactional ? "unknown_member_id" : "illegal_generation");
+    }
+    state.groups.open(groupId).checkCommit(request, isTransactional);
     store(state, offsets);
   });
   const code = error === ERRORS.producer_fenced ? ERRORS.invalid_producer_epoch : error;
@@ -165,8 +168,12 @@ export function groupApis(context: CoordinatorApiContext): Handlers<
 
     OffsetDelete: ({ groupId, topics }) =>
       answer(context, async ({ groups }) => {
+        if (groupId === "") throw refusal("invalid_group_id");
         const group = groups.get(groupId);
         if (group === undefined) throw refusal("group_id_not_found");
+        if (group.state !== "Empty" && group.protocolType !== "consumer") {
+          throw refusal("non_empty_group");
+        }
         const offsets = groups.offsetsOf(groupId);
         return {
           topics: await eachPartition(topics, (topic, partition) => {

@@ -164,7 +164,7 @@ export class Group {
     const holder = this.#static(instanceId);
     if (holder && holder.memberId !== memberId) throw refusal("fenced_instance_id");
     const member = this.#members.get(memberId);
-    if (member === undefined) throw refusal("unknown_member_id");
+    if (member === undefined || instanceId !== null && !holder) throw refusal("unknown_member_id");
     if (generation !== this.#generation) throw refusal("illegal_generation");
     return member;
   }
@@ -188,7 +188,9 @@ export class Group {
     if (this.state !== "PreparingRebalance") {
       this.state = "PreparingRebalance";
       for (const member of members) {
-        if (member.onSync) this.#answer(member, "rebalance_in_progress");
+        if (!member.onSync) continue;
+        this.#answer(member, "rebalance_in_progress");
+        this.#touch(member);
       }
       this.#startTimer(members.map((member) => member.rebalanceTimeoutMs), () => this.#endJoin());
     }
@@ -242,7 +244,11 @@ export class Group {
     this.#startTimer(
       joined.flatMap((one) => [one.rebalanceTimeoutMs, one.sessionTimeoutMs]),
       () => {
-        for (const member of joined) if (!member.onSync) this.#remove(member, "unknown_member_id");
+        for (const { memberId } of joined) {
+          // A repeated join has replaced the object.
+          const member = this.#members.get(memberId);
+          if (member && !member.onSync) this.#remove(member, "unknown_member_id");
+        }
         this.rebalance();
       },
     );
@@ -380,12 +386,16 @@ export class Group {
       this.state = "Stable";
       this.#timer?.cancel();
       for (const each of this.#members.values()) {
+        if (each.onSync) this.#touch(each);
         each.onSync?.({ protocolType, protocol, assignment: each.assignment });
         each.onSync = undefined;
       }
     }, () => {
       if (!isCurrent()) return;
-      for (const each of this.#members.values()) this.#answer(each, "coordinator_not_available");
+      for (const each of this.#members.values()) {
+        if (each.onSync) this.#touch(each);
+        this.#answer(each, "coordinator_not_available");
+      }
       this.rebalance();
     });
     return synced;
@@ -408,8 +418,10 @@ export class Group {
 
   /** Checks that a client may commit offsets: it is a current member, or the group has none. */
   checkCommit(request: Identity & { generation: number }, isTransactional: boolean): void {
-    const isOutsider = request.generation < 0 && request.memberId === "";
-    if (isOutsider && (isTransactional || this.state === "Empty")) return;
+    const isAnonymous = request.memberId === "" && request.instanceId === null;
+    if (request.generation < 0 && (this.state === "Empty" || isTransactional && isAnonymous)) {
+      return;
+    }
     const member = this.#find(request, request.generation);
     if (isTransactional) return;
     if (this.state === "CompletingRebalance") throw refusal("rebalance_in_progress");
