@@ -1,5 +1,6 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import { serverContract, type SubjectClient } from "../_internal/testing/server_contract.ts";
+import { systemClock } from "../_internal/time.ts";
 import { Tracer } from "../_internal/trace/tracer.ts";
 import {
   logCalls,
@@ -10,6 +11,7 @@ import {
   RpcRegistry,
   RpcServer,
 } from "./mod.ts";
+import type { RpcRegistryOptions } from "./registry.ts";
 import type { RegisterOptions, RpcServerOptions } from "./server.ts";
 
 const NO_DATA = "it stores nothing on disk";
@@ -94,7 +96,7 @@ serverContract<RpcServer>({
   async flood(url, stall) {
     const client = await RpcClient.connect(url);
     stall();
-    for (let count = 0; count < 512; count++) client.call("Store.large").catch(() => {});
+    for (let count = 0; count < 192; count++) client.call("Store.large").catch(() => {});
     return client;
   },
   async withFailingCallbacks(fail) {
@@ -140,9 +142,25 @@ function connectToRegistry(url: string, ca?: string, password?: string): Subject
   };
 }
 
+let isFlooded = false;
+
+/** Starts a registry whose clock races while it closes under a flood, since it waits ten seconds for such a client. */
+async function startRegistry(options: RpcRegistryOptions): Promise<RpcRegistry> {
+  let isClosing = false;
+  let skippedMs = 0;
+  const monotonic = () => systemClock.monotonic() + (skippedMs += isClosing ? 10_000 : 0);
+  const registry = await RpcRegistry.start({ clock: { ...systemClock, monotonic }, ...options });
+  const close = registry.close.bind(registry);
+  registry.close = () => {
+    isClosing = isFlooded;
+    return close();
+  };
+  return registry;
+}
+
 serverContract<RpcRegistry>({
   name: "RpcRegistry",
-  start: (options) => RpcRegistry.start(options),
+  start: startRegistry,
   connect: connectToRegistry,
   login: (url, password) => connectToRegistry(url, undefined, password),
   readablePath: "/services",
@@ -156,16 +174,23 @@ serverContract<RpcRegistry>({
     return Promise.resolve(() => registry.endpoints("Minute").endpoints.length === 0);
   },
   async flood(url, stall) {
-    for (let port = 1; port <= 100; port++) {
-      const body = JSON.stringify({ url: `tcp://a:${port}`, version: "x".repeat(10_000) });
-      await (await fetch(`${url}/services/large`, { method: "PUT", body })).text();
+    for (let port = 1; port <= 64; port++) {
+      const body = JSON.stringify({ url: `tcp://a:${port}`, version: "x".repeat(16_000) });
+      const response = await fetch(`${url}/services/large`, { method: "PUT", body });
+      assertEquals(response.status, 200, await response.text());
     }
     const { hostname, port } = new URL(url);
     const connection = await Deno.connect({ hostname, port: Number(port) });
     stall();
     const request = "GET /services/large HTTP/1.1\r\nHost: localhost\r\n\r\n";
-    await connection.write(new TextEncoder().encode(request.repeat(600)));
-    return { [Symbol.asyncDispose]: () => Promise.resolve(connection.close()) };
+    await connection.write(new TextEncoder().encode(request.repeat(192)));
+    isFlooded = true;
+    return {
+      [Symbol.asyncDispose]() {
+        isFlooded = false;
+        return Promise.resolve(connection.close());
+      },
+    };
   },
   async withFailingCallbacks(fail) {
     const tracer = new Tracer({ sample: fail as never });

@@ -42,7 +42,11 @@ Deno.test("encodeMessagePack() takes the shortest form, and it comes back", () =
     );
   }
   for (const count of [15, 16, 70_000]) {
-    assertEquals(decodeMessagePack(encodeMessagePack(members(count))), members(count));
+    const value = members(count);
+    assertEquals(
+      JSON.stringify(decodeMessagePack(encodeMessagePack(value))),
+      JSON.stringify(value),
+    );
   }
 });
 

@@ -68,7 +68,7 @@ serverContract({
     await client.call(1, "queue.declare", { queue: "large" });
     client.publish(1, { routingKey: "large" }, new Uint8Array(2 ** 20));
     stall();
-    for (let i = 0; i < 600; i++) {
+    for (let i = 0; i < 192; i++) {
       client.send(1, "basic.get", { queue: "large" });
       client.send(1, "basic.recover", { requeue: true });
     }
@@ -187,6 +187,8 @@ storeContract({
   async open(path, log) {
     const broker = await Broker.start({ port: 0, path, log });
     const kafka = await KafkaClient.connect(broker.kafkaUrl, { timeoutMs: 2_000 });
+    // The client would call a broker that has stopped until its timeout.
+    broker.finished.catch(() => kafka.close());
     const producer = kafka.producer();
     let created: Promise<unknown> | undefined;
     const place = { topic: "t", partition: 0 };

@@ -286,7 +286,7 @@ Deno.test("generated code and the general encoder and decoder agree", async () =
     }
     return message;
   };
-  for (let run = 0; run < 300; run++) {
+  for (let run = 0; run < (Deno.env.get("GROUNDWORK_SOAK") ? 300 : 80); run++) {
     const message = build(3);
     const bytes = Every.encode(message);
     const writer = new ProtobufWriter();

@@ -2,7 +2,7 @@ import { assert, assertEquals, assertThrows } from "@std/assert";
 import * as zlib from "node:zlib";
 import { ManualClock } from "../../../_internal/manual_clock.ts";
 import { runtimeHas } from "../../../_internal/runtime_has.ts";
-import { seeded } from "../_test_helpers.ts";
+import { IS_SOAK, seeded } from "../_test_helpers.ts";
 import { zstdDecompress, zstdStore } from "../log/_zstd.ts";
 import { bytes, readAll, testBroker, text } from "./_test_broker.ts";
 import { BROKER_RESOURCE, TOPIC_RESOURCE } from "./protocol/apis.ts";
@@ -131,7 +131,7 @@ Deno.test({
   ignore: !runtimeHas.zstd,
   fn() {
     const source = Deno.readFileSync(new URL("../amqp/testdata/management.cases", import.meta.url));
-    for (let seed = 0; seed < 40; seed++) {
+    for (let seed = 0; seed < (IS_SOAK ? 40 : 15); seed++) {
       const random = seeded(seed);
       const pieces = Array.from({ length: 1 + random(seed % 8 ? 40 : 3_000) }, () => {
         const start = random(source.length);
