@@ -1,9 +1,14 @@
-import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
+import { assert, assertEquals, assertMatch, assertRejects, assertThrows } from "@std/assert";
+import { activityOf } from "../../_internal/activity.ts";
 import { ManualClock } from "../../_internal/manual_clock.ts";
+import { closeStream } from "../../_internal/net/byte_stream.ts";
+import { dial } from "../../_internal/net/dial.ts";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { bytes, connect, text } from "./_test_helpers.ts";
+import { AmqpClient } from "./amqp/_client.ts";
 import { KafkaClient } from "./client/mod.ts";
+import { readAll, requester } from "./kafka/_test_broker.ts";
 import { AmqpError, Broker, type BrokerOptions } from "./mod.ts";
 
 Deno.test("`consume()` retries with backoff, keeps the reason, and `redrive()` starts anew", async () => {
@@ -133,4 +138,55 @@ Deno.test("`dropConnections()` requeues what a client had", async () => {
   await assertRejects(() => client.next(), AmqpError, "closed the connection");
   assertEquals((await broker.amqp.queues())[0]!.ready, 1);
   await assertRejects(() => broker.rebalance("nobody"), Error, "does not exist");
+});
+
+Deno.test("The console's activity shows both protocols, without polls that succeed", async () => {
+  await using broker = await Broker.start({ port: 0 });
+  await broker.kafka.createTopic("t");
+  const stream = await dial({ hostname: "127.0.0.1", port: broker.kafkaPort });
+  using _closing = { [Symbol.dispose]: () => closeStream(stream) };
+  const send = requester(stream);
+  using client = await AmqpClient.connect(broker.url);
+  const activity = activityOf(broker);
+  const seen: string[] = [];
+  activity.record = ({ client, text, error }) =>
+    void seen.push(`${client}: ${text}${error ? ` ! ${error}` : ""}`);
+  activity.isWatched = true;
+  for (const name of ["t", "absent"]) {
+    await send("Fetch", { topics: [{ name, partitions: [{ partition: 0 }] }] }, 12);
+  }
+  await send("OffsetFetch", { groupId: "g", topics: [{ name: "t", partitions: [0] }] }, 7);
+  await send("Heartbeat", { groupId: "g" });
+  await client.call(1, "queue.declare", { queue: "q", durable: true });
+  await assertRejects(() => client.call(1, "queue.purge", { queue: "absent" }));
+  assertEquals(seen.slice(0, 4), [
+    "Kafka test: Fetch absent ! unknown_topic_or_partition",
+    "Kafka test: OffsetFetch group g t",
+    "Kafka test: Heartbeat group g ! unknown_member_id",
+    "AMQP guest: queue.declare queue='q' durable=true",
+  ]);
+  assertMatch(seen[4]!, /^AMQP guest: queue.purge queue='absent' ! .*no queue 'absent'/);
+});
+
+Deno.test("A topic gets an exchange's headers as text, and refuses what is delayed or too large", async () => {
+  await using broker = await Broker.start({ port: 0 });
+  await broker.kafka.createTopic("t", { configs: { "max.message.bytes": 1_000 } });
+  await broker.amqp.declareExchange("t", "x-kafka-topic");
+  const headers = {
+    none: null,
+    number: 1,
+    date: new Date(0),
+    table: { big: 2n ** 60n, list: [true] },
+  };
+  await broker.amqp.publish({ exchange: "t" }, "a", { headers });
+  const [record] = await readAll(broker.kafka, "t");
+  assertEquals(record!.key, null);
+  assertEquals(
+    Object.keys(headers).map((name) => record!.headers[name] && text(record!.headers[name])),
+    [null, "1", "1970-01-01T00:00:00.000Z", '{"big":"1152921504606846976","list":[true]}'],
+  );
+  for (const [body, delayMs] of [["b", 1_000], ["b".repeat(1_000), 0]] as const) {
+    const sent = broker.amqp.publish({ exchange: "t" }, body, { delayMs });
+    await assertRejects(() => sent, Error, "a queue has refused it");
+  }
 });

@@ -44,3 +44,18 @@ Deno.test("`OffsetSet` agrees with a `Set`", () => {
   }
   assertEquals([...set], [...model].sort());
 });
+
+Deno.test("A field table reads the narrow numbers that other clients write", () => {
+  const cases: [type: string, bytes: number[], value: number][] = [
+    ["b", [0xfe], -2],
+    ["B", [0xfe], 254],
+    ["s", [0xff, 0xfe], -2],
+    ["u", [0xff, 0xfe], 65_534],
+    ["i", [0xff, 0xff, 0xff, 0xfe], 2 ** 32 - 2],
+    ["f", [0x3f, 0xc0, 0, 0], 1.5],
+    ["D", [2, 0, 0, 0, 150], 1.5],
+  ];
+  for (const [type, bytes, value] of cases) {
+    assertEquals(decodeTable(Uint8Array.of(1, 0x61, type.charCodeAt(0), ...bytes)).a, value, type);
+  }
+});

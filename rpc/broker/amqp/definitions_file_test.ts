@@ -1,7 +1,10 @@
-import { assertEquals, assertRejects } from "@std/assert";
+import { assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
 import { Broker, DefinitionsError } from "../mod.ts";
 import { AmqpClient } from "./_client.ts";
+import { readDefinitions } from "./_definitions_file.ts";
+import { Settings } from "./_settings.ts";
+import { DEFAULT_AMQP_LIMITS } from "./limits.ts";
 
 const ALL = { configure: ".*", write: ".*", read: ".*" };
 const BINDING = { vhost: "shop", source: "events", destination_type: "queue" };
@@ -114,4 +117,26 @@ Deno.test("`definitions` or `topics` with a fault are refused before the data fo
   const topics = { good: {}, bad: { configs: { "retention.ms": "long" } } };
   await assertRejects(() => Broker.start({ port: 0, dataDir, topics }), TypeError, "topic bad");
   assertEquals([...Deno.readDirSync(folder.path)], []);
+});
+
+Deno.test("`readDefinitions()` passes over what RabbitMQ exports of its own, and names each fault", () => {
+  const settings = new Settings({ vhosts: ["/"], users: new Map() });
+  const read = (file: object) => readDefinitions(file, { limits: DEFAULT_AMQP_LIMITS, settings });
+  const { declared, ignored } = read({
+    vhosts: [{ name: "v", limits: { "max-queues": 1 } }],
+    global_parameters: [{ name: "internal_cluster_id", value: "a" }, { name: "own", value: 1 }],
+    exchanges: [{ name: "" }],
+    bindings: [{ source: "", destination: "q" }],
+    ...{ extra: 1, nothing: [], nameless: [{}] },
+  });
+  const names = declared.flatMap((one) => one.kind === "setting" ? [one.name] : []);
+  assertEquals(names, ["v", "own"]);
+  assertEquals(ignored, ["extra", "nameless", "the limits of vhosts"]);
+  const faults: [object, string][] = [
+    [{ queues: [{ name: "" }] }, '"name" is empty'],
+    [{ queues: [1] }, 'an item of "queues" must be an object'],
+    [{ users: [{ name: "a", password: "b", hashing_algorithm: "crc" }] }, "crc is not supported"],
+    [{ global_parameters: [{ name: "a", value: "x".repeat(2 ** 20) }] }, "it exceeds"],
+  ];
+  for (const [file, reason] of faults) assertThrows(() => read(file), Error, reason);
 });

@@ -4,6 +4,7 @@ import { streamPair, writeAll } from "../../../_internal/net/byte_stream.ts";
 import { until } from "../../../_internal/testing/until.ts";
 import { bytes, connect, headersOf, seeded, TestClient, text } from "../_test_helpers.ts";
 import { AmqpError, Broker, type BrokerOptions, type FieldTable } from "../mod.ts";
+import { encodeTable } from "./_fields.ts";
 import { changeProperties, decodeProperties, NO_PROPERTIES } from "./_message.ts";
 import { PROTOCOL_HEADER } from "./_methods.ts";
 
@@ -353,4 +354,23 @@ amqpTest("a client that misses its heartbeats is dropped", async ({ broker }) =>
   const frame = new Uint8Array(8);
   await near.read(frame);
   assertEquals([...frame], [8, 0, 0, 0, 0, 0, 0, 0xce]);
+});
+
+amqpTest("AMQPLAIN logs in, and an unknown mechanism does not", async ({ broker }) => {
+  const cases = [
+    ["AMQPLAIN", "guest", "connection.tune"],
+    ["AMQPLAIN", "wrong", "access_refused"],
+    ["EXTERNAL", "guest", "command_invalid"],
+  ] as const;
+  for (const [mechanism, PASSWORD, outcome] of cases) {
+    const [near, far] = streamPair();
+    broker.serve("amqp", far);
+    using client = new TestClient(near);
+    client.writer.append(PROTOCOL_HEADER);
+    const response = encodeTable({ LOGIN: "guest", PASSWORD });
+    const clientProperties = { capabilities: { authentication_failure_close: true } };
+    client.send(0, "connection.start-ok", { mechanism, response, clientProperties });
+    await client.expect("connection.start");
+    assertEquals(await client.next().then(({ name }) => name, ({ code }) => code), outcome);
+  }
 });

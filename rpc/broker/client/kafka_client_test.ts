@@ -1,10 +1,13 @@
 import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
+import { ManualClock } from "../../../_internal/manual_clock.ts";
 import { makeCertificates } from "../../../_internal/testing/certificates.ts";
 import { startRelay } from "../../../_internal/testing/relay.ts";
 import { until } from "../../../_internal/testing/until.ts";
 import { codecs } from "../../../kv/mod.ts";
 import { bytes, readAll, testBroker, text } from "../kafka/_test_broker.ts";
+import { IS_SOAK } from "../_test_helpers.ts";
 import { Broker } from "../mod.ts";
+import { MAX_RECORDS } from "./_offsets.ts";
 import { KafkaClient, KafkaError } from "./mod.ts";
 
 Deno.test("KafkaClient logs in by each mechanism over TLS, and is refused with a wrong password", async () => {
@@ -137,7 +140,7 @@ Deno.test("a consumer yields the records before one that it cannot decode, and n
 Deno.test("a poll of tiny records is bounded, and the next ones bring the rest in order", async () => {
   await using broker = await Broker.start({ port: 0 });
   const { kafka } = broker;
-  const [partitions, each] = [3, 70_000];
+  const [partitions, each] = [3, IS_SOAK ? 70_000 : MAX_RECORDS / 2];
   await kafka.createTopic("t", { partitions });
   const values = (_: unknown, index: number) => ({ partition: index % partitions, value: "" });
   await kafka.producer().send("t", Array.from({ length: partitions * each }, values));
@@ -147,5 +150,41 @@ Deno.test("a poll of tiny records is bounded, and the next ones bring the rest i
     const records = await consumer.poll();
     assert(records.length < partitions * each);
     assert(records.every(({ partition, offset }) => offset === next[partition]!++));
+  }
+});
+
+Deno.test("a consumer's heartbeat finds new partitions, and a rebalance", async () => {
+  await using broker = testBroker({ clock: new ManualClock() });
+  const { client } = broker;
+  await client.createTopic("t");
+  await using consumer = client.consumer({ groupId: "g", topics: ["t"], sessionTimeoutMs: 30 });
+  const generation = () => (consumer.progress() as { generation?: number }).generation;
+  const pollUntil = (isDone: () => boolean) =>
+    until(() => consumer.poll({ waitMs: 10 }).then(isDone));
+  await pollUntil(() => generation() === 1);
+  await broker.service.rebalance("g");
+  await pollUntil(() => generation() === 2);
+  await broker.raw().send("CreatePartitions", { topics: [{ name: "t", partitions: 2 }] });
+  await client.topics(["t"]);
+  await pollUntil(() => consumer.assignment.length === 2);
+  assertEquals(generation(), 3);
+});
+
+Deno.test("a consumer skips what has been deleted, and a static one stays in its group", async () => {
+  await using broker = testBroker({ clock: new ManualClock() });
+  const { client } = broker;
+  await client.producer().send("t", [{ value: "a" }, { value: "b" }]);
+  await client.commit("g", [{ topic: "t", partition: 0, offset: 0 }]);
+  const raw = broker.raw();
+  await raw.send("DeleteRecords", {
+    topics: [{ name: "t", partitions: [{ partition: 0, offset: 1 }] }],
+  });
+  const memberCount = async (groupId: string) =>
+    (await raw.send("DescribeGroups", { groups: [groupId] })).groups[0]!.members.length;
+  for (const [groupId, instanceId] of [["g", undefined], ["h", "i"]] as const) {
+    const consumer = client.consumer({ groupId, topics: ["t"], instanceId });
+    assertEquals((await consumer.poll()).map(({ value }) => text(value)), ["b"]);
+    await consumer.close();
+    assertEquals(await memberCount(groupId), instanceId ? 1 : 0);
   }
 });

@@ -1,7 +1,7 @@
 /** Kafka's side of a broker on a free port, and requests that are sent as they are given. */
 import type { FileSystem } from "../../../_internal/disk/file_system.ts";
 import type { LogEntry } from "../../../_internal/log.ts";
-import { streamPair, writeAll } from "../../../_internal/net/byte_stream.ts";
+import { type ByteStream, streamPair, writeAll } from "../../../_internal/net/byte_stream.ts";
 import { listen, type ListenOptions } from "../../../_internal/net/listen.ts";
 import type { KafkaClient, KafkaRecord } from "../client/mod.ts";
 import { LogStore, standalone } from "../log/mod.ts";
@@ -25,6 +25,22 @@ export async function readAll(client: KafkaClient, topic: string): Promise<Kafka
     }
   }
   return all.flat();
+}
+
+/** Returns the function that sends a request on a stream, and reads its response. */
+export function requester(stream: ByteStream) {
+  const reader = new PieceReader(stream);
+  return async <Name extends ApiName>(
+    api: Name,
+    request: NewRequest<Name>,
+    version: number = APIS[api].versions[1],
+  ) => {
+    const header = { api, version, correlationId: 1, clientId: "test" };
+    await writeAll(stream, encodeRequest(header, request));
+    const start = await reader.read(4);
+    if (start === undefined) throw new Error("The broker has closed the connection");
+    return decodeResponse(header, (await reader.read(int32At(start, 0)))!);
+  };
 }
 
 export function testBroker(
@@ -51,19 +67,7 @@ export function testBroker(
     raw(listener?: KafkaListener) {
       const [stream, served] = streamPair();
       const ended = service.serve(served, listener);
-      const reader = new PieceReader(stream);
-      const send = async <Name extends ApiName>(
-        api: Name,
-        request: NewRequest<Name>,
-        version: number = APIS[api].versions[1],
-      ) => {
-        const header = { api, version, correlationId: 1, clientId: "test" };
-        await writeAll(stream, encodeRequest(header, request));
-        const start = await reader.read(4);
-        if (start === undefined) throw new Error("The broker has closed the connection");
-        return decodeResponse(header, (await reader.read(int32At(start, 0)))!);
-      };
-      return { stream, ended, send };
+      return { stream, ended, send: requester(stream) };
     },
     async [Symbol.asyncDispose]() {
       await Promise.all(listeners.map((listener) => listener.close()));
