@@ -188,3 +188,12 @@ Deno.test("a consumer skips what has been deleted, and a static one stays in its
     assertEquals(await memberCount(groupId), instanceId ? 1 : 0);
   }
 });
+
+Deno.test("a key goes to the partition that Kafka's own producer chooses", async () => {
+  await using broker = testBroker();
+  await broker.client.createTopic("t", { partitions: 13 });
+  const keys = ["a", "ab", "abc", "abcd", "abcde", "größe", "a longer key"];
+  const sent = await broker.client.producer().send("t", keys.map((key) => ({ key, value: "" })));
+  // Worked out from murmur2() in Utils.java of Kafka 3.9.
+  assertEquals(sent.map(({ partition }) => partition), [5, 10, 12, 11, 12, 1, 9]);
+});
