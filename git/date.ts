@@ -151,11 +151,13 @@ export function parseDate(text: ByteString, now: number = currentTime()): GitTim
     if ((match[3] === "." || a > 12) && b <= 12) [day, month] = [a, b - 1];
     else [month, day] = [a - 1, b];
   }
-  if (hour < 0 && (match = take(/(^|\s)(\d{1,2}):(\d{2})(?::(\d{2})(?:\.\d+)?)?/)) !== undefined) {
+  if (
+    hour < 0 &&
+    (match = take(/(^|\s)(\d{1,2}):(\d{1,2})(?::(\d{1,2})(?:\.\d+)?)?(?:\s*([ap]m)\b)?/i)) !==
+      undefined
+  ) {
     [hour, minute, second] = [Number(match[2]), Number(match[3]), Number(match[4] ?? 0)];
-    if ((match = take(/^(\s*)(am|pm)\b/i)) !== undefined) {
-      hour = (hour % 12) + (match[2]!.toLowerCase() === "pm" ? 12 : 0);
-    }
+    if (match[5] !== undefined) hour = (hour % 12) + (match[5].toLowerCase() === "pm" ? 12 : 0);
   }
   if ((match = take(/(?:^|\s)([+-])(\d{2}):?(\d{2})(?=$|[\s(])/)) !== undefined) {
     zone = (match[1] === "-" ? -1 : 1) * (Number(match[2]) * 60 + Number(match[3]));
@@ -261,9 +263,17 @@ function readApproximateDate(
     rest = rest.replace(iso[0], " ");
     touched = true;
   }
+  const numeric = /(\d{1,2})([./])(\d{1,2})\2(\d{4})/.exec(rest);
+  if (numeric !== null) {
+    const [a, b] = [Number(numeric[1]), Number(numeric[3])];
+    [setDay, setMonth] = (numeric[2] === "." || a > 12) && b <= 12 ? [a, b - 1] : [b, a - 1];
+    rest = rest.replace(numeric[0], ` ${numeric[4]} `);
+  }
   let relative = false;
   for (const word of rest.toLowerCase().match(/[a-z]+|\d+/g) ?? []) {
     if (/^\d/.test(word)) {
+      // A number that no unit took is the day of the month.
+      if (number !== undefined && number < 32 && setDay < 0) setDay = number;
       number = Number(word);
       if (word.length === 4 && number > 1969 && number < 2100) {
         setYear = number;
@@ -327,12 +337,9 @@ function readApproximateDate(
     if (word.length >= 3) {
       const weekday = FULL_DAYS.findIndex((name) => name.startsWith(word));
       if (weekday >= 0) {
-        let diff = date.getDay() - weekday;
-        let n = number ?? 0;
+        // The first one back is between one and seven days ago.
+        const diff = (date.getDay() - weekday + 6) % 7 + 1 + 7 * ((number ?? 1) - 1);
         number = undefined;
-        if (diff <= 0) n++;
-        diff += 7 * n;
-        if (diff > 7 && n === 1 && date.getDay() - weekday > 0) diff -= 7;
         date.setTime(date.getTime() - diff * 86400_000);
         touched = relative = true;
         continue;

@@ -287,7 +287,10 @@ function mailSubject(commit: Commit, context: PrettyContext): ByteString {
   const mail = context.mail;
   const label = `Subject: ${mail?.subjectPrefix ?? "[PATCH] "}`;
   const subject = mail?.keepSubject
-    ? skipBlankLines(commit.message).split(/\n[\t ]*\n/)[0]!.replace(/\n(?=.)/g, "\n ")
+    ? skipBlankLines(commit.message).split(/\n[\t ]*\n/)[0]!.replace(/[\t\r ]*$/gm, "").replace(
+      /\n$/,
+      "",
+    )
     : subjectOf(commit.message);
   let out = needsEncoding(subject)
     ? label + encodeHeader(subject, label.length, false)

@@ -11,6 +11,7 @@ import type { RevListOptions } from "../rev_list.ts";
 import type { LogColors } from "../verbs/_colors.ts";
 import { die } from "../verbs/context.ts";
 import { hasWildcard, wildmatch } from "../wildmatch.ts";
+import type { Mailmap } from "../mailmap.ts";
 import type { Cli } from "./_cli.ts";
 import { optionTable } from "./_option_table.ts";
 import { compilePattern, configuredPatternType, type PatternType } from "./_pattern.ts";
@@ -297,7 +298,7 @@ export function parseLogOptions(cli: Cli, args: ByteString[]): LogSettings {
   return s;
 }
 
-function setPretty(cli: Cli, s: LogSettings, text: ByteString): void {
+function setPretty(cli: Cli, s: LogSettings, text: ByteString, aliases: ByteString[] = []): void {
   if (text.startsWith("format:")) {
     [s.pretty, s.format, s.terminator] = ["format", text.slice(7), false];
   } else if (text.startsWith("tformat:")) {
@@ -310,7 +311,10 @@ function setPretty(cli: Cli, s: LogSettings, text: ByteString): void {
     if (style === undefined) {
       const custom = cli.config.get(`pretty.${text}`);
       if (custom === undefined) die(`invalid --pretty format: ${text}`);
-      return setPretty(cli, s, custom);
+      if (aliases.includes(text)) {
+        die(`invalid --pretty format: '${aliases[0]}' references an alias which points to itself`);
+      }
+      return setPretty(cli, s, custom, [...aliases, text]);
     }
     s.pretty = style;
   }
@@ -439,11 +443,19 @@ function matcher(sources: ByteString[], settings: LogSettings): (text: ByteStrin
 }
 
 /** Whether a commit has what `--author`, `--committer` and `--grep` look for. */
-export function commitFilter(settings: LogSettings): ((commit: Commit) => boolean) | undefined {
+export function commitFilter(
+  settings: LogSettings,
+  mailmap?: () => Mailmap,
+): ((commit: Commit) => boolean) | undefined {
   if (settings.authors.length + settings.committers.length + settings.greps.length === 0) {
     return undefined;
   }
-  const ident = (line: ByteString): ByteString => line.replace(/ \d+ [+-]\d+$/, "");
+  const people = mailmap?.();
+  const ident = (line: ByteString): ByteString =>
+    line.replace(/ \d+ [+-]\d+$/, "").replace(/^(.*?) <(.*)>$/, (whole, name, email) => {
+      const mapped = people?.lookup(name, email);
+      return mapped === undefined ? whole : `${mapped.name} <${mapped.email}>`;
+    });
   const byAuthor = settings.authors.length > 0
     ? matcher(settings.authors, { ...settings, allMatch: false })
     : undefined;

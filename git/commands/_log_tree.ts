@@ -407,7 +407,7 @@ export class LogTree {
       columns: terminalColumns(this.#cli),
       graphWidth: this.graph?.width ?? 0,
       ...(this.#settings.expandTabs === undefined ? {} : { expandTabs: this.#settings.expandTabs }),
-      mark: this.#options.mark?.(commit.id) ?? ">",
+      mark: this.#options.mark?.(commit.id) || ">",
       color: this.#colors.on,
       autoColor: (kind) => kind === "commit" ? this.#colors.diff("commit") : this.#colors.reset,
       reflog,
@@ -521,7 +521,7 @@ export class LogTree {
     else if (!this.#userFormat) {
       let line = this.#colors.diff("commit");
       if (style !== "oneline") line += "commit ";
-      if (this.graph === undefined) line += mark;
+      if (this.graph === undefined && mark !== "") line += `${mark} `;
       line += name(id) + related();
       if (this.#parent !== undefined) line += ` (from ${name(this.#parent)})`;
       line += this.#colors.reset + refs();

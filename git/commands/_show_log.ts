@@ -13,6 +13,7 @@ import { walkCommits, type WalkedCommit } from "../rev_list.ts";
 import { DiffOutput } from "../verbs/_diff_output.ts";
 import { makePathspec, parseRevs, type RevArguments } from "../verbs/_revisions.ts";
 import { die } from "../verbs/context.ts";
+import { readMailmap } from "../mailmap.ts";
 import type { Cli } from "./_cli.ts";
 import { parseDiffOptions } from "./_diff_arguments.ts";
 import { commitFilter, type LogSettings, parseLogOptions } from "./_log_options.ts";
@@ -128,7 +129,7 @@ export function showLog(
 ): number {
   const store = cli.repo.objects;
   const pathspec = revs.paths.length > 0 ? makePathspec(cli, revs.paths) : undefined;
-  const keep = commitFilter(settings);
+  const keep = commitFilter(settings, settings.mailmap ? () => readMailmap(cli.repo) : undefined);
   const side = revs.symmetric !== undefined && settings.leftRight ? leftSide(cli, revs) : undefined;
   const boundary = settings.boundary ? boundaryOf(cli, revs) : undefined;
   const follow = settings.follow === true && revs.paths.length === 1 && !settings.walkReflogs;
@@ -144,7 +145,7 @@ export function showLog(
       : picked.has(id)
       ? "="
       : side === undefined
-      ? settings.cherryMark && !settings.graph ? "+" : ""
+      ? settings.cherryMark && !settings.graph ? "+" : settings.leftRight ? ">" : ""
       : side.has(id)
       ? "<"
       : ">";

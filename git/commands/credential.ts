@@ -97,11 +97,9 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
     cli.out(encodeText(lines.map((line) => `${line}\n`).join("")));
     return 0;
   }
-  if (username === undefined || password === undefined) {
-    if (action === "reject") await source.reject(url, { username: username ?? "", password: "" });
-    return 0;
+  if (action === "reject") await source.reject(url, { username, password });
+  else if (username !== undefined && password !== undefined) {
+    await source.approve(url, { username, password });
   }
-  if (action === "approve") await source.approve(url, { username, password });
-  else await source.reject(url, { username, password });
   return 0;
 }

@@ -7,6 +7,7 @@ import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import { type ByteString, concatBytes } from "../_bytes.ts";
 import { makeDirectories, nativePath } from "../_files.ts";
 import { formatDate } from "../date.ts";
+import { patchId } from "../diff/patch_id.ts";
 import { diffTrees } from "../diff/tree_diff.ts";
 import { commitLinks } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
@@ -55,7 +56,7 @@ interface PatchOptions {
   reroll: ByteString;
   nameLength: number;
   ignoreIfInUpstream: boolean;
-
+  binary: boolean;
   root: boolean;
   always: boolean;
   noStat: boolean;
@@ -103,6 +104,7 @@ const PATCH_OPTIONS = optionTable<PatchOptions>({
   "--zero-commit": (o) => o.zeroCommit = true,
   "--filename-max-length": (o, { value }) => o.nameLength = Number(value()),
   "--ignore-if-in-upstream": (o) => o.ignoreIfInUpstream = true,
+  "--no-binary": (o) => o.binary = false,
   "--root": (o) => o.root = true,
   "--always": (o) => o.always = true,
   "-p --no-stat": (o) => o.noStat = true,
@@ -114,11 +116,11 @@ const PATCH_OPTIONS = optionTable<PatchOptions>({
 
 function parsePatchOptions(cli: Cli, args: readonly ByteString[]): [PatchOptions, ByteString[]] {
   const { config } = cli;
-  const numbered = config.get("format.numbered");
+  const numbered = config.entry("format.numbered");
   const attach = config.entry("format.attach");
   const o: PatchOptions = {
     stdout: false,
-    numbered: numbered === undefined || numbered === "auto"
+    numbered: numbered === undefined || numbered.value === "auto"
       ? undefined
       : config.bool("format.numbered", false),
     numberedFiles: false,
@@ -149,15 +151,15 @@ function parsePatchOptions(cli: Cli, args: readonly ByteString[]): [PatchOptions
     reroll: "",
     nameLength: config.int("format.filenamemaxlength") ?? DEFAULT_NAME_LENGTH,
     ignoreIfInUpstream: false,
-
+    binary: true,
     root: false,
     always: false,
     noStat: false,
     quiet: false,
     description: "",
   };
-  const coverSetting = config.get("format.coverletter");
-  if (coverSetting === "auto") o.coverAuto = true;
+  const coverSetting = config.entry("format.coverletter");
+  if (coverSetting?.value === "auto") o.coverAuto = true;
   else if (coverSetting !== undefined) o.cover = config.bool("format.coverletter", false);
   const threadSetting = config.get("format.thread");
   if (threadSetting === "deep" || threadSetting === "shallow") o.thread = threadSetting;
@@ -215,6 +217,11 @@ export function run(cli: Cli, args: ByteString[]): number {
     ...settings.walk,
     maxParents: 1,
   })];
+  if (o.ignoreIfInUpstream) {
+    const upstream = walkCommits(store, { include: exclude, exclude: include });
+    const applied = new Set([...upstream].flatMap(({ id }) => patchId(store, id) ?? []));
+    commits = commits.filter(({ id }) => !applied.has(patchId(store, id) ?? ""));
+  }
   if (settings.maxCount >= 0) commits = commits.slice(0, settings.maxCount);
 
   const total = commits.length;
@@ -225,6 +232,7 @@ export function run(cli: Cli, args: ByteString[]): number {
   } else if (!diff.patch && !diff.noPatch && !diff.raw && !diff.numstat && !diff.nameOnly) {
     diff.patch = true;
   }
+  diff.output.binary = o.binary;
   diff.output.statWidth ??= MAIL_WIDTH;
   diff.color ??= "never";
   diff.applyConfig(cli);

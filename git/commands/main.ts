@@ -315,6 +315,9 @@ async function dispatch(
       });
     }
     const words = splitWords(alias);
+    if (words.length === 0) {
+      throw new Exit(1, `expansion of alias '${name}' failed; '' is not a git command\n`);
+    }
     // Options in front of the aliased command are taken as if typed.
     if (words[0]?.startsWith("-")) return await main([...words, ...args]);
     // The lookup may have moved to the top of the worktree; the command starts where it was typed.

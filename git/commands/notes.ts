@@ -129,27 +129,38 @@ export function run(cli: Cli, args: ByteString[]): number {
       }
       if (command === "append") {
         text ??= edited(id, "");
-        text = before === "" ? text : `${before}\n${text}`;
+        text = before === "" || text === "" ? before + text : `${before}\n${text}`;
       } else if (text === undefined) text = edited(id, before);
       else if (o.list("reedit-message").length > 0) text = edited(id, text);
       put(id, text, command, o.flag("allow-empty"));
       return 0;
     }
     case "copy": {
-      const from = object(o.rest[0]), to = object(o.rest[1]);
-      const note = findNote(store, tree, from);
-      if (note === undefined) {
-        return cli.error(`missing notes on source object ${from}. Cannot copy.`);
-      }
+      const pairs = o.flag("stdin")
+        ? [...cli.stdinLines()].map((line) => line.split(" "))
+        : [o.rest];
       const notes = new Map(listNotes(store, tree));
-      if (notes.has(to) && !o.flag("force")) {
-        return cli.error(
-          `Cannot copy notes. Found existing notes for object ${to}. Use '-f' to overwrite existing notes`,
-        );
+      let code = 0;
+      let copied = false;
+      for (const pair of pairs) {
+        if (o.flag("stdin") && pair.length < 2) die(`malformed input line: '${pair[0]}'.`);
+        const from = object(pair[0]), to = object(pair[1]);
+        const note = notes.get(from);
+        if (note === undefined) {
+          if (!o.flag("stdin")) {
+            code = cli.error(`missing notes on source object ${from}. Cannot copy.`);
+          }
+        } else if (notes.has(to) && !o.flag("force")) {
+          code = cli.error(
+            `Cannot copy notes. Found existing notes for object ${to}. Use '-f' to overwrite existing notes`,
+          );
+        } else {
+          notes.set(to, note);
+          copied = true;
+        }
       }
-      notes.set(to, note);
-      save(notes, "Notes added by 'git notes copy'");
-      return 0;
+      if (copied) save(notes, "Notes added by 'git notes copy'");
+      return code;
     }
     case "remove": {
       const notes = new Map(listNotes(store, tree));

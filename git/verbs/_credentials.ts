@@ -46,7 +46,7 @@ export class CommandCredentials implements CredentialSource {
 
   #describe(
     url: URL,
-    credential: { username?: string | undefined; password?: string },
+    credential: { username?: string | undefined; password?: string | undefined },
   ): ByteString {
     const usePath = this.usesPath(url) || !/^https?:$/.test(url.protocol);
     const lines = [
@@ -127,7 +127,10 @@ export class CommandCredentials implements CredentialSource {
   }
 
   // deno-lint-ignore require-await
-  async reject(url: URL, credential: Credential): Promise<void> {
+  async reject(
+    url: URL,
+    credential: { username?: string | undefined; password?: string | undefined },
+  ): Promise<void> {
     for (const helper of this.#helpers(url)) {
       this.#run(helper, "erase", this.#describe(url, credential));
     }

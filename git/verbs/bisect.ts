@@ -254,6 +254,12 @@ export class Bisect {
       !good.every((id) => isAncestor(store, id, bad))
     ) {
       for (const base of mergeBases(store, bad, good)) {
+        if (base === bad && this.read("BISECT_EXPECTED_REV") !== bad) {
+          throw new Exit(
+            1,
+            `Some ${terms.good} revs are not ancestors of the ${terms.bad} rev.\ngit bisect cannot work properly in this case.\nMaybe you mistook ${terms.good} and ${terms.bad} revs?\n`,
+          );
+        }
         if (base === bad) {
           throw new Exit(
             3,
@@ -278,23 +284,15 @@ export class Bisect {
         context.out("Bisecting: a merge base must be tested\n");
         return await this.#go(base);
       }
-      if (good.some((id) => isAncestor(store, bad, id))) {
-        throw new Exit(
-          1,
-          `error: Some ${terms.good} revs are not ancestors of the ${terms.bad} rev.\ngit bisect cannot work properly in this case.\nMaybe you mistook ${terms.good} and ${terms.bad} revs?\n`,
-        );
-      }
-      this.write("BISECT_ANCESTORS_OK", "");
     }
+    this.write("BISECT_ANCESTORS_OK", "");
     const spec = this.#paths();
     const list = [
       ...walkCommits(store, { include: [bad], exclude: good, pathspec: spec, firstParent }),
     ].reverse();
     if (list.length === 0) {
-      throw new Exit(
-        4,
-        `${bad} was both ${terms.good} and ${terms.bad}\n`,
-      );
+      context.out(`${bad} was both ${terms.good} and ${terms.bad}\n`);
+      return 1;
     }
     const weights = weigh(list);
     const skipped = new Set(skip);
