@@ -31,7 +31,7 @@ function heightOf(sequence: number): number {
   return height;
 }
 
-/** What another thread needs to list the versions of a memtable in order. */
+/** The parts of a memtable from which another thread can list its versions in order. */
 export type MemtableCopy = Pick<
   Memtable,
   "arena" | "nodes" | "waiting" | "waitingCount" | "first" | "shared"
