@@ -1,5 +1,6 @@
 /** The thread that encodes full memtables: this side of it. */
 import { Worker } from "node:worker_threads";
+import { parcel } from "../_internal/parcel.ts";
 import type { EncodedTable, EncodeRequest } from "./_flush_worker.ts";
 
 /** A worker that starts on first use and keeps the process alive only while it has work. */
@@ -19,7 +20,7 @@ export class FlushThread {
     if (this.#failure !== undefined) throw this.#failure;
     const worker = this.#worker ??= this.#start();
     const { arena, nodes, waiting } = request.copy;
-    worker.postMessage(request, [arena.buffer, nodes.buffer, waiting.buffer]);
+    worker.postMessage(parcel(request), [arena.buffer, nodes.buffer, waiting.buffer]);
     worker.ref();
     const reply = Promise.withResolvers<EncodedTable[]>();
     this.#waiting.push(reply);

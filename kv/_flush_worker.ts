@@ -1,6 +1,7 @@
 /** Sorts copies of memtables and encodes them as tables. It touches no file, so its work can be dropped at any time. */
 import { parentPort } from "node:worker_threads";
 import { MemoryFileSystem } from "../_internal/disk/memory_file_system.ts";
+import { type Parcel, unwrap } from "../_internal/parcel.ts";
 import { CompactionJob, type CompactionPlan } from "./_compaction.ts";
 import { Memtable, type MemtableCopy } from "./_memtable.ts";
 
@@ -32,7 +33,7 @@ function encode({ plan, copy }: EncodeRequest): EncodedTable[] {
   }));
 }
 
-parentPort?.on("message", (request: EncodeRequest) => {
-  const tables = encode(request);
+parentPort?.on("message", (request: Parcel<EncodeRequest>) => {
+  const tables = encode(unwrap(request));
   parentPort!.postMessage(tables, tables.map(({ bytes }) => bytes.buffer as ArrayBuffer));
 });

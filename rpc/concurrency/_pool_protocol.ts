@@ -1,5 +1,6 @@
 /** The messages between a pool and its workers. A worker has one call at a time. */
 import type { MessagePort, Transferable } from "node:worker_threads";
+import type { Parcel } from "../../_internal/parcel.ts";
 import type { ErrorData } from "../internal.ts";
 
 export const CALL = 0, CANCEL = 1, READY = 2, RESULT = 3, FAILURE = 4;
@@ -13,11 +14,11 @@ export interface Link {
   readonly data?: unknown;
 }
 
-export type ToWorker = [typeof CALL, method: string, args: unknown[]] | [
+export type ToWorker = [typeof CALL, method: string, args: Parcel<unknown[]>] | [
   typeof CANCEL,
   callNumber: number,
 ];
-export type FromWorker = [typeof READY] | [typeof RESULT, unknown] | [
+export type FromWorker = [typeof READY] | [typeof RESULT, Parcel<unknown>] | [
   typeof FAILURE,
   ErrorData,
   { stack?: string },

@@ -1,4 +1,5 @@
 import { receiveMessageOnPort, workerData as link } from "node:worker_threads";
+import { parcel, unwrap } from "../../_internal/parcel.ts";
 import { systemClock } from "../../_internal/time.ts";
 import { describeError, enterContext, offerOf, type RpcContext, RpcError } from "../internal.ts";
 import {
@@ -66,7 +67,10 @@ export function serveWorker(service: object): void {
       describeError(error),
       error instanceof Error ? { stack: error.stack } : {},
     ]);
-  const succeed = (value: unknown) => port.postMessage([RESULT, value], takeTransfers([value]));
+  const succeed = (value: unknown) => {
+    const transfers = takeTransfers([value]);
+    port.postMessage([RESULT, parcel(value, transfers)], transfers);
+  };
   /** Tells whether it has answered a call. */
   const handle = (message: ToWorker): boolean => {
     if (message[0] === CANCEL) {
@@ -74,7 +78,7 @@ export function serveWorker(service: object): void {
       return false;
     }
     started = started + 1 | 0;
-    const [, name, args] = message;
+    const name = message[1], args = unwrap(message[2]);
     const outer = enterContext(current = new Call(name, args));
     try {
       const method = methods.get(name);

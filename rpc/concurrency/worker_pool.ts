@@ -2,6 +2,7 @@ import { availableParallelism } from "node:os";
 import { MessageChannel, type Transferable, Worker } from "node:worker_threads";
 import { messageOf } from "../../_internal/message_of.ts";
 import { checkOptions, either, integer, oneOf } from "../../_internal/options.ts";
+import { parcel, unwrap } from "../../_internal/parcel.ts";
 import { absolutePath } from "../../_internal/platform.ts";
 import {
   onAbort,
@@ -169,7 +170,7 @@ export class WorkerPool<Service extends object> implements AsyncDisposable {
       if (message[0] === READY) ready.resolve(void (isReady = true));
       else if (message[0] === FAILURE) {
         thread.call?.reject(Object.assign(restoreError(message[1]), message[2]));
-      } else thread.call?.resolve(message[1]);
+      } else thread.call?.resolve(unwrap(message[1]));
       this.#feed(thread);
     });
     // The worker alone decides whether the pool keeps the process alive.
@@ -222,7 +223,8 @@ export class WorkerPool<Service extends object> implements AsyncDisposable {
       const request = thread.call.data;
       request.thread = thread;
       try {
-        thread.port.postMessage([CALL, request.method, request.args], request.transfers);
+        const { method, args, transfers } = request;
+        thread.port.postMessage([CALL, method, parcel(args, transfers)], transfers);
         Atomics.add(thread.calls, 0, 1);
         return void Atomics.notify(thread.calls, 0);
       } catch (error) {

@@ -1,4 +1,6 @@
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
+import { once } from "node:events";
+import { MessageChannel } from "node:worker_threads";
 import { RpcError } from "../internal.ts";
 import { SharedChannel, SharedMutex, transfer, WorkerPool, type WorkerPoolOptions } from "./mod.ts";
 import type { service } from "./testdata/pool_worker.ts";
@@ -29,6 +31,14 @@ Deno.test("`WorkerPool` calls, transfers, bounds its queue, cancels and replaces
     const bytes = new Uint8Array([1, 2, 3]);
     assertEquals([...await calls.reverse(transfer(bytes, [bytes.buffer]))], [3, 2, 1]);
     assertEquals(bytes.length, 0);
+  });
+
+  await t.step("a port that is transferred works as one of `node:worker_threads`", async () => {
+    const { port1, port2 } = new MessageChannel();
+    await calls.answerOn(transfer(port2, [port2]));
+    port1.postMessage(1);
+    assertEquals(await once(port1, "message"), [2]);
+    port1.close();
   });
 
   await t.step("calls that wait keep their arguments as they were", async () => {

@@ -1,9 +1,10 @@
 /** Calls in both directions between two threads, and byte streams that are read across them. */
+import { type Parcel, parcel, unwrap } from "../../../_internal/parcel.ts";
 
 /** The part of a worker, or of its `parentPort`, that carries messages. */
 export interface Port {
-  postMessage(message: unknown): void;
-  on(event: "message", listener: (message: Message) => void): unknown;
+  postMessage(message: Parcel<Message>): void;
+  on(event: "message", listener: (message: Parcel<Message>) => void): unknown;
 }
 
 // deno-lint-ignore no-explicit-any
@@ -30,7 +31,7 @@ export class Channel<Remote extends Methods<Remote>> {
       readStream: (id: number) => this.#read(id),
       cancelStream: (id: number) => this.takeBack(id),
     };
-    port.on("message", (message) => void this.#receive(message));
+    port.on("message", (message) => void this.#receive(unwrap(message)));
   }
 
   /** Calls a method of the other end. Arguments, results and errors are copied. */
@@ -46,7 +47,7 @@ export class Channel<Remote extends Methods<Remote>> {
     method: Name,
     ...args: Parameters<Remote[Name]>
   ): void {
-    if (this.#closedBy === undefined) this.#port.postMessage({ id: 0, method, args });
+    if (this.#closedBy === undefined) this.#port.postMessage(parcel({ id: 0, method, args }));
   }
 
   /** Lets the other end read a stream, by the number that this returns. */
@@ -92,7 +93,7 @@ export class Channel<Remote extends Methods<Remote>> {
   #call<Result>(method: string, args: unknown[]): Promise<Result> {
     if (this.#closedBy !== undefined) return Promise.reject(this.#closedBy);
     const [id, reply] = [this.#nextId++, Promise.withResolvers<unknown>()];
-    this.#port.postMessage({ id, method, args });
+    this.#port.postMessage(parcel({ id, method, args }));
     this.#pending.set(id, reply);
     return reply.promise as Promise<Result>;
   }
@@ -121,9 +122,9 @@ export class Channel<Remote extends Methods<Remote>> {
     const run = () => this.#methods[message.method]!(...message.args);
     if (id === 0) return void run();
     try {
-      this.#port.postMessage({ id, value: await run() });
+      this.#port.postMessage(parcel({ id, value: await run() }));
     } catch (error) {
-      this.#port.postMessage({ id, error: portable(error) });
+      this.#port.postMessage(parcel({ id, error: portable(error) }));
     }
   }
 }

@@ -1,4 +1,5 @@
 import process from "node:process";
+import type { MessagePort } from "node:worker_threads";
 import { callContext } from "../../mod.ts";
 import { serveWorker, SharedChannel, SharedMutex, transfer, workerData } from "../mod.ts";
 
@@ -10,6 +11,7 @@ export const service = {
   },
   unclonable: () => () => {},
   reverse: (bytes: Uint8Array<ArrayBuffer>) => transfer(bytes.reverse(), [bytes.buffer]),
+  answerOn: (port: MessagePort) => port.once("message", (n) => port.postMessage(n + 1)) && 0,
   untilCancelled() {
     const { signal } = callContext();
     return new Promise((resolve) => signal.addEventListener("abort", resolve)).then(() => {});
