@@ -77,9 +77,10 @@ const FLUSH_PACE = 2;
 const FLUSH_SLICES = 64;
 /** While the worker flushes, from how full a memtable writes are slowed, wait for it, and flush by themselves. */
 const SLOW_FROM = 1;
-const WAIT_FROM = 1.5;
+const WAIT_FROM = 1.8;
 const TAKE_BACK_FROM = 2;
-const SLOWDOWN_MS = 2;
+/** A write waits this long for each whole memtable by which the worker is behind. */
+const SLOWDOWN_MS = 10;
 /** How full the memtable is when a background sync of its log starts, which leaves little for the one at the end. */
 const SYNC_AHEAD_FROM = 0.75;
 /** Writes without a sync reach the inventory in steps of at most this, since each costs as much as a write. */
@@ -445,8 +446,9 @@ export class Engine {
   /** Delays the answer to a write while the worker is behind: many short waits in place of a long one. */
   async #waitForWorker(done: Promise<void>, inWorker: Promise<void>): Promise<void> {
     await done;
-    if (this.memtable.sizeBytes > WAIT_FROM * this.options.memtableBytes) await inWorker;
-    else await deadline(inWorker, SLOWDOWN_MS, () => {});
+    const filled = this.memtable.sizeBytes / this.options.memtableBytes;
+    if (filled > WAIT_FROM) await inWorker;
+    else await deadline(inWorker, Math.max(0, filled - SLOW_FROM) * SLOWDOWN_MS, () => {});
   }
 
   #installFlush(tables: readonly Table[]): void {
