@@ -98,12 +98,15 @@ export class Rig implements AsyncDisposable {
     };
   }
 
-  /** Returns a port that refuses connections. It is the end of an open one, so no listener is given it meanwhile. */
+  /**
+   * Returns a port that refuses connections. It is the server's end of an open one, so no other socket is given it.
+   * Linux shares the port of a client's end among clients, and one that got it would connect to itself.
+   */
   async deadPort(): Promise<number> {
     using listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
     const [client, server] = await Promise.all([Deno.connect(listener.addr), listener.accept()]);
     this.#cleanUps.push(() => [client, server].forEach(closeStream));
-    return client.localAddr.port;
+    return server.localAddr.port;
   }
 
   httpReplica(node: string, handler: Handler): Endpoint {
