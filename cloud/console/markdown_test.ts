@@ -1,6 +1,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { renderMarkdown } from "./markdown.ts";
 
+const REPEATS = Deno.env.get("GROUNDWORK_SOAK") ? 5_000 : 500;
 const render = (text: string) => renderMarkdown(text, (path) => `/at/${path}`);
 
 Deno.test("`renderMarkdown()` renders what READMEs are made of", () => {
@@ -65,7 +66,7 @@ Deno.test("`renderMarkdown()` takes no longer for a hostile text than for anothe
   const texts = ["*", "**a", "[", "[a](", "![", "`", "- ", "> ", "_a_", "|", "<!--", "<a ", "\\"];
   for (const part of texts) {
     for (const separator of ["", " ", "\n", "\n\n"]) {
-      assert(render((part + separator).repeat(5_000)).length < 2_000_000, part);
+      assert(render((part + separator).repeat(REPEATS)).length < 2_000_000, part);
     }
   }
   assert(render(`${"  ".repeat(50)}- a\n`.repeat(50)).length > 0);

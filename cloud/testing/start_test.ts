@@ -146,27 +146,10 @@ Deno.test("startPostgres()", async (t) => {
 });
 
 Deno.test("startPostgres() names the migration that fails", async () => {
-  const cases = [["SELECT nope", "42703"], ["SELECT 1;\nSELEC 2", "1_bad.sql:2: syntax error"], [
-    "BEGIN; CREATE TABLE t ()",
-    "does not commit",
-  ]];
-  for (const [sql, reason] of cases) {
-    using folder = folderWith({ "1_bad.sql": sql! });
-    const start = () => startPostgres({ migrations: folder.path });
-    const { code, message } = await assertRejects(start, TestServiceError, "1_bad.sql");
-    assertEquals([code, message.includes(reason!)], ["migration_failed", true]);
-  }
-});
-
-Deno.test("startPostgres() runs a dump, and a migration that turns transactions off", async () => {
-  using folder = folderWith({
-    "1_dump.sql": "\\restrict k\nCREATE TABLE t (n int);\nCOPY t (n) FROM stdin;\n1\n2\n\\.\n",
-    "2_index.sql": "-- +goose NO TRANSACTION\nCREATE INDEX CONCURRENTLY ON t (n);\n" +
-      "INSERT INTO t VALUES (4);\n-- The end\n",
-  });
-  await using db = await startPostgres({ migrations: folder.path });
-  await using client = await PostgresConnection.connect(db.url);
-  assertEquals(await valueOf(client, "SELECT sum(n)::int FROM t"), 7);
+  using folder = folderWith({ "1_bad.sql": "SELECT 1;\nSELEC 2" });
+  const start = () => startPostgres({ migrations: folder.path });
+  const { code } = await assertRejects(start, TestServiceError, "1_bad.sql:2: syntax error");
+  assertEquals(code, "migration_failed");
 });
 
 Deno.test("the start functions refuse options that have no effect", async () => {
@@ -229,30 +212,29 @@ Deno.test("startRedis()", async (t) => {
     await fork.stop();
     assertEquals((await assertRejects(() => grandchild.reset(), TestServiceError)).code, "stopped");
   });
-});
 
-Deno.test("each fork of an idle Redis template has the template's latest data", async () => {
-  await using template = await startRedis();
-  const run = async ({ url }: { url: string }, ...command: [string, ...string[]]) => {
-    await using redis = await RedisClient.connect(url);
-    return await redis.command(...command);
-  };
-  const assertForksHave = async (value: string | null) => {
-    for (let count = 0; count < 3; count++) {
-      await using fork = await template.fork();
-      assertEquals(await run(fork, "GETSET", "k", "changed in a fork"), value);
+  await step("each fork of an idle template has the template's latest data", async () => {
+    const run = async ({ url }: { url: string }, ...command: [string, ...string[]]) => {
+      await using redis = await RedisClient.connect(url);
+      return await redis.command(...command);
+    };
+    const assertForksHave = async (value: string | null) => {
+      for (let count = 0; count < 3; count++) {
+        await using fork = await server.fork();
+        assertEquals(await run(fork, "GETSET", "k", "changed in a fork"), value);
+      }
+    };
+    for (const value of ["first", "second"]) {
+      await run(server, "SET", "k", value, "EX", "3600");
+      await assertForksHave(value);
     }
-  };
-  for (const value of ["first", "second"]) {
-    await run(template, "SET", "k", value, "EX", "3600");
-    await assertForksHave(value);
-  }
-  await template.advanceTime(DAY_MS);
-  await assertForksHave(null);
-  await run(template, "SET", "k", "third");
-  await assertForksHave("third");
-  await template.reset();
-  await assertForksHave(null);
+    await server.advanceTime(DAY_MS);
+    await assertForksHave(null);
+    await run(server, "SET", "k", "third");
+    await assertForksHave("third");
+    await server.reset();
+    await assertForksHave(null);
+  });
 });
 
 Deno.test("startEtcd() forks, expires leases, refuses writes and resets", async () => {

@@ -1,6 +1,7 @@
-import { assertEquals, assertThrows } from "@std/assert";
+import { assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { join } from "@std/path";
-import { readMigrations } from "./_migrations.ts";
+import { Engine } from "../../../orm/engine/mod.ts";
+import { migrate, readMigrations } from "./_migrations.ts";
 import { folderWith } from "../../testing/_test_folder.ts";
 import { TestServiceError } from "../../testing/test_service_error.ts";
 
@@ -39,4 +40,31 @@ Deno.test("readMigrations() refuses a folder that it would run only in part, or 
     const read = () => readMigrations(join(folder.path, name));
     assertEquals(assertThrows(read, TestServiceError, message).code, "bad_migrations");
   }
+});
+
+Deno.test("migrate() names the migration that fails", async () => {
+  await using engine = await Engine.open();
+  for (
+    const [sql, reason] of [["SELECT nope", "42703"], [
+      "BEGIN; CREATE TABLE t ()",
+      "does not commit",
+    ]]
+  ) {
+    using folder = folderWith({ "1_bad.sql": sql! });
+    const run = () => migrate(engine, "postgres", folder.path);
+    const { code, message } = await assertRejects(run, TestServiceError, "1_bad.sql");
+    assertEquals([code, message.includes(reason!)], ["migration_failed", true]);
+  }
+});
+
+Deno.test("migrate() runs a dump, and a migration that turns transactions off", async () => {
+  using folder = folderWith({
+    "1_dump.sql": "\\restrict k\nCREATE TABLE t (n int);\nCOPY t (n) FROM stdin;\n1\n2\n\\.\n",
+    "2_index.sql": "-- +goose NO TRANSACTION\nCREATE INDEX CONCURRENTLY ON t (n);\n" +
+      "INSERT INTO t VALUES (4);\n-- The end\n",
+  });
+  await using engine = await Engine.open();
+  await migrate(engine, "postgres", folder.path);
+  await using session = engine.session({ database: "postgres" });
+  assertEquals((await session.query("SELECT sum(n)::int FROM t")).rows, [{ sum: 7 }]);
 });
