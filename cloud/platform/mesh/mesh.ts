@@ -302,7 +302,7 @@ class NodeMesh implements MeasuredMesh {
 }
 
 /** Reads an address of `getServers()`, which has a port only if that is not 53. */
-function resolverOf(server: string): { hostname: string; port: number } {
+export function resolverOf(server: string): { hostname: string; port: number } {
   if (!server.startsWith("[") && !isIPv4(server.split(":")[0]!)) {
     return { hostname: server, port: 53 };
   }
