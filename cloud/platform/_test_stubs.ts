@@ -1,4 +1,5 @@
 /** Stand-ins for the clock, the terminal and single properties, each undone when its stack is disposed. */
+import process from "node:process";
 import { immediate, systemClock, type Timer } from "../../_internal/time.ts";
 
 export const EPOCH_MS: number = Date.UTC(2030, 0, 1);
@@ -69,4 +70,18 @@ export class VirtualTime implements Disposable {
   [Symbol.dispose](): void {
     Object.assign(systemClock, this.#real);
   }
+}
+
+/** Makes the source take this machine for another system. */
+export function pretendPlatform(stack: DisposableStack, platform: "darwin" | "win32"): void {
+  replace(stack, process, "platform", platform);
+  replace(stack, Deno, "build", { ...Deno.build, os: platform === "win32" ? "windows" : platform });
+}
+
+/** Sets an environment variable, or without a value removes it. */
+export function setVariable(stack: DisposableStack, name: string, value?: string): void {
+  const set = (text: string | undefined) =>
+    text === undefined ? Deno.env.delete(name) : Deno.env.set(name, text);
+  stack.adopt(Deno.env.get(name), set);
+  set(value);
 }

@@ -1,4 +1,5 @@
 import { assertEquals } from "@std/assert";
+import process from "node:process";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
 import { PlatformError } from "../platform_error.ts";
 import { readNodeFile } from "./_folder.ts";
@@ -38,4 +39,29 @@ Deno.test("`runNode()` leaves the replicas after a failure, unless the node was 
   }
   const report = await stopNode(folder.path, "stop", new AbortController().signal);
   assertEquals(report, "node-1 was not running.");
+});
+
+Deno.test("`runNode()` follows signals, also during its start, and stops the replicas of an erased folder", async () => {
+  await using etcd = await EtcdServer.start({ port: 0 });
+  using folder = temporaryFolder();
+  const signal = (name: "SIGINT" | "SIGTERM") => () => process.listeners(name).at(-1)!(name);
+  const options = { folder: folder.path, port: 0, etcd: { urls: [etcd.url] } };
+  async function run(onReady: () => void, finished: Promise<"stopped"> = new Promise(() => {})) {
+    let closed: string | undefined;
+    const node = {
+      httpUrl: "",
+      finished,
+      close: (how: string) => Promise.resolve(void (closed = how)),
+    };
+    await runNode(options, () => Promise.resolve(node), onReady).catch(() => {});
+    return closed;
+  }
+  const remove = (...names: string[]) => () => {
+    for (const name of names) Deno.removeSync(`${folder.path}/${name}`);
+    signal("SIGTERM")();
+  };
+  assertEquals(await runNode(options, () => new Promise(signal("SIGINT")), () => {}), "stop");
+  assertEquals(await run(() => {}, Promise.resolve("stopped")), "stop");
+  assertEquals(await run(remove("node.lock")), "leave");
+  assertEquals(await run(remove("node.lock", "node.json", "node.json.spare")), "stop");
 });

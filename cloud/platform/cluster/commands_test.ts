@@ -33,6 +33,16 @@ Deno.test("readNodeOptions() returns only the options that are given", () => {
       },
     },
   );
+  assertEquals(
+    read(
+      "init --data a --etcd a,b --etcd-prefix /c/ --trusted-proxy none --acme-agree --acme-directory https://a",
+    ),
+    {
+      folder: "",
+      etcd: { urls: ["a", "b"], prefix: "/c/" },
+      settings: { trustedProxies: [], acme: { agreesToTerms: true, directoryUrl: "https://a" } },
+    },
+  );
   for (
     const wrong of [
       "--driver docker",
@@ -42,6 +52,9 @@ Deno.test("readNodeOptions() returns only the options that are given", () => {
       "--node-timeout soon",
       "--acme-email ada@example.com",
       "--etcd-prefix /a/",
+      "--node-timeout 1s",
+      "--acme-agree --acme-email ada",
+      "--acme-agree --acme-directory nowhere",
     ]
   ) assertThrows(() => read(`init --data a ${wrong}`), UsageError, "--");
 });

@@ -1,6 +1,7 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import { createHash } from "node:crypto";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
+import { replace, VirtualTime } from "../_test_stubs.ts";
 import type { Peers } from "../contract.ts";
 import { PlatformError } from "../platform_error.ts";
 import { Artifacts } from "./_artifacts.ts";
@@ -26,4 +27,45 @@ Deno.test("`Artifacts` goes on to the next node after a damaged copy, and names 
   Deno.writeTextFileSync(`${folder.path}/${namesIn(folder.path)[0]}`, "rotten");
   await assertRejects(read, Error, "damaged on here");
   assertEquals(namesIn(folder.path), []);
+});
+
+Deno.test("`Artifacts` refuses an empty release, and names a full disk", async () => {
+  using folder = temporaryFolder(), stack = new DisposableStack();
+  Deno.writeTextFileSync(`${folder.path}/left.part`, "");
+  const peers = { name: "here", others: () => ["a", "b"], fetch: () => new Response("x") };
+  const artifacts = new Artifacts(
+    folder.path,
+    peers as unknown as Peers,
+    new AbortController().signal,
+  );
+  await assertRejects(() => artifacts.write(ReadableStream.from([])), PlatformError, "it is empty");
+  await assertRejects(() => artifacts.ensure("../a"), PlatformError, "Invalid digest");
+  replace(stack, Deno, "openSync", () => {
+    throw Object.assign(new Error(), { code: "ENOSPC" });
+  });
+  const { message } = await assertRejects(
+    () => artifacts.ensure(`sha256:${"0".repeat(64)}`),
+    PlatformError,
+  );
+  assertEquals([message, namesIn(folder.path)], [
+    "Cannot store the release: the disk of here is full",
+    [],
+  ]);
+});
+
+Deno.test("`Artifacts` gives up on a node after ten silent seconds", async () => {
+  using folder = temporaryFolder(), time = new VirtualTime();
+  const fetch = (_: string, path: string, { signal }: { signal: AbortSignal }) =>
+    new Promise((resolve, reject) => {
+      if (path.endsWith("?probe")) resolve(new Response());
+      else signal.addEventListener("abort", () => reject(signal.reason));
+    });
+  const peers = { others: () => ["a"], fetch } as unknown as Peers;
+  const artifacts = new Artifacts(folder.path, peers, new AbortController().signal);
+  const reason = artifacts.ensure(`sha256:${"0".repeat(64)}`).catch(({ message }) => message);
+  await time.pass(10_000);
+  assertEquals(
+    String(await Promise.race([reason, time.pass()])).includes("a: it does not respond"),
+    true,
+  );
 });

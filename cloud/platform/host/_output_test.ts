@@ -44,3 +44,41 @@ Deno.test("`readOutput()` splits long lines, keeps the end of a flood, and count
   const { lines, droppedBytes, missedFiles } = readOutput(files, START, 4, false);
   assertEquals([lines.map(({ line }) => line), droppedBytes, missedFiles], [["b"], 18_005, 2]);
 });
+
+Deno.test("`readOutput()` reads a backlog in steps, and skips whole records of a flood", () => {
+  using folder = temporaryFolder();
+  // Each record is a time of one byte and a line of 99.
+  const decode = (bytes: Uint8Array): [{ timeMs: number; bytes: Uint8Array }[], number] => [
+    Array.from({ length: Math.floor(bytes.length / 100) }, (_, index) => (
+      { timeMs: bytes[100 * index]!, bytes: bytes.subarray(100 * index + 1, 100 * index + 100) }
+    )),
+    0,
+  ];
+  Deno.writeTextFileSync(`${folder.path}/log.0`, `\x07${"a".repeat(98)}\n`.repeat(400));
+  Deno.writeTextFileSync(`${folder.path}/log.1`, `\x09${"b".repeat(98)}\n`.repeat(3));
+  const read = (from: Position, allowanceBytes: number) => {
+    const { lines, position, hasMore, droppedBytes } = readOutput(
+      { folder: folder.path, prefix: "log.", decode },
+      from,
+      allowanceBytes,
+      true,
+    );
+    return {
+      position,
+      summary: [
+        lines.length,
+        position.file,
+        position.offset,
+        position.timeMs,
+        hasMore,
+        droppedBytes,
+      ],
+    };
+  };
+  const first = read(START, 1e6);
+  assertEquals(first.summary, [331, 0, 33_100, 7, true, 0]);
+  assertEquals(read(first.position, 1e6).summary, [72, 1, 300, 9, false, 0]);
+  // The record in which the gap ends is dropped too.
+  assertEquals(read(START, 550).summary, [5, 1, 300, 9, false, 398 * 99]);
+  assertEquals(read(START, 150).summary, [1, 1, 300, 9, false, 40_000 + 2 * 99]);
+});

@@ -119,3 +119,37 @@ Deno.test("`pack()` takes a file, an empty folder or all of a folder for a mount
   assertEquals(await paths("a"), ["mounted", "mounted/.dockerignore", "mounted/b"]);
   assertEquals([await paths("a/b"), await paths("empty")], [["mounted"], ["mounted"]]);
 });
+
+Deno.test("`pack()` has hard links only in a root file system, and owners only in a mount", async () => {
+  using folder = temporaryFolder();
+  write(folder.path, { a: "text", c: "", d: "" });
+  Deno.linkSync(`${folder.path}/a`, `${folder.path}/b`);
+  if (Deno.uid() === 0) Deno.chownSync(`${folder.path}/a`, 7, 7);
+  const { uid } = Deno.statSync(`${folder.path}/a`);
+  for (
+    const [kind, second, owner] of [["rootfs", "hardlink", 0], ["folder", "file", 0], [
+      "mount",
+      "file",
+      uid,
+    ]] as const
+  ) {
+    const reader = new TarReader(ReadableStream.from(pack(folder.path, kind)), {
+        fileSystem: true,
+      }),
+      headers: TarHeader[] = [];
+    for (let header; (header = await reader.next());) {
+      if (header.kind !== "folder") headers.push(header);
+    }
+    assertEquals([headers.map(({ kind }) => kind), headers[0]!.uid ?? 0], [[
+      "file",
+      second,
+      "file",
+      "file",
+    ], owner]);
+  }
+  await assertRejects(
+    () => pathsOf(pack(`${folder.path}/a`, "folder")),
+    PlatformError,
+    "it is not a folder",
+  );
+});

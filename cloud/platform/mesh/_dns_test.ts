@@ -1,12 +1,13 @@
 import { assertEquals, assertRejects } from "@std/assert";
+import type { Socket } from "node:dgram";
 import { Resolver } from "node:dns/promises";
 import { once } from "node:events";
-import { VirtualTime } from "../_test_stubs.ts";
+import { replace, VirtualTime } from "../_test_stubs.ts";
 import type { Endpoint } from "../contract.ts";
 import { readQuestion, TYPES, writeAnswer } from "../../../_internal/net/dns.ts";
 import { socketFor } from "./_datagrams.ts";
 import { DnsServer } from "./_dns_server.ts";
-import { routeOf } from "./_test_rig.ts";
+import { Rig, routeOf } from "./_test_rig.ts";
 import { lookUp } from "./_zone.ts";
 
 function endpoint(node: number, port: number): Endpoint {
@@ -147,4 +148,75 @@ Deno.test("DNS answers by TCP, also a query that arrives in parts, and hangs up 
   const reply = await new Response(connection.readable).bytes();
   // Its length, its ID, and an address for each of the two nodes.
   assertEquals([reply[1], reply[3], reply[9]], [reply.length - 2, 7, 2]);
+});
+
+Deno.test("DNS passes on a question by TCP as it came, and fails if no resolver answers", async () => {
+  await using machine = await start({ zone: { routeOf: (app) => app === "a" ? shop : undefined } });
+  let resolvers = [{ hostname: "127.0.0.1", port: machine.port }];
+  await using server = await start({ resolversFor: () => resolvers });
+  async function ask(name: string): Promise<number[]> {
+    using connection = await Deno.connect({ hostname: "127.0.0.1", port: server.port });
+    const query = [0, 7, 1, 0, 0, 1, 0, 0, 0, 0, 0, 0, 1, name.charCodeAt(0), 0, 0, TYPES.a, 0, 1];
+    await connection.write(Uint8Array.of(0, query.length, ...query));
+    await connection.closeWrite();
+    const reply = await new Response(connection.readable).bytes();
+    // Whether it recurses, its code, and the number of its records.
+    return [reply[5]! >> 7, reply[5]! & 15, reply[9]!];
+  }
+  assertEquals(await ask("a"), [0, 0, 2]);
+  await using rig = new Rig();
+  resolvers = [{ hostname: "127.0.0.1", port: await rig.deadPort() }];
+  assertEquals(await ask("a"), [1, 2, 0]);
+  resolvers = [];
+  assertEquals(await ask("a"), [0, 5, 0]);
+});
+
+Deno.test("DNS takes only the reply that has the question's ID and comes from the resolver", async () => {
+  const hostname = "127.0.0.1", sockets = [1, 2, 3].map(() => socketFor(hostname));
+  const [resolver, stranger, client] = sockets as [Socket, Socket, Socket];
+  await using _ = {
+    [Symbol.asyncDispose]: async () =>
+      void await Promise.all(sockets.map((one) => once(one.close(), "close"))),
+  };
+  await once(resolver.bind(0, hostname), "listening");
+  await using server = await start({
+    resolversFor: () => [{ hostname, port: resolver.address().port }],
+  });
+  using _time = new VirtualTime();
+  client.send(
+    Uint8Array.of(3, 4, 1, 0, 0, 1, 0, 0, 0, 0, 0, 0, 1, 97, 0, 0, 1, 0, 1),
+    server.port,
+    hostname,
+  );
+  const [, { port }] = await once(resolver, "message"), reply = once(client, "message");
+  for (
+    const [from, ...bytes] of [[stranger, 3, 4, 0], [resolver, 3, 0, 1], [resolver, 0, 4, 2], [
+      resolver,
+      3,
+      4,
+      3,
+    ]] as const
+  ) {
+    await new Promise((sent) => from.send(Uint8Array.from(bytes), port, hostname, sent));
+  }
+  assertEquals([...(await reply)[0]], [3, 4, 3]);
+});
+
+Deno.test("`DnsServer.start()` tries further ports only if it may pick one", async () => {
+  using stack = new DisposableStack();
+  for (
+    const [port, error, expected] of [
+      [0, new Deno.errors.AddrInUse(), 20],
+      [0, new Error(), 1],
+      [1, new Deno.errors.AddrInUse(), 1],
+    ] as const
+  ) {
+    let tries = 0;
+    replace(stack, Deno, "listen", () => {
+      tries++;
+      throw error;
+    });
+    await assertRejects(() => start({ port }));
+    assertEquals(tries, expected);
+  }
 });

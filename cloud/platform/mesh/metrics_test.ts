@@ -6,10 +6,12 @@ import {
   assertStringIncludes,
 } from "@std/assert";
 import { ExponentialHistogram } from "../../../web/telemetry/mod.ts";
+import { VirtualTime } from "../_test_stubs.ts";
 import { PlatformError } from "../platform_error.ts";
 import { seriesOf } from "./_series.ts";
 import { Rig, routeOf } from "./_test_rig.ts";
 import { TrafficMeter } from "./_traffic.ts";
+import { type MetricsOptions, openMetrics } from "./metrics.ts";
 
 Deno.test("metrics count each request once, on whichever node it entered and was served", async () => {
   await using rig = await Rig.start(2);
@@ -63,4 +65,29 @@ Deno.test("old requests leave the recent traffic and stay in the total", () => {
   for (let tick = 0; tick < 5; tick++) meter.tick();
   const { recent, durations, responses } = meter.snapshot("app");
   assertEquals([recent.requestsPerSecond, durations.count, responses[5]], [0, 1, 1]);
+});
+
+Deno.test("the history is opened only once there is an application, and again after a failure", async () => {
+  using time = new VirtualTime();
+  const apps: object[] = [], logged: string[] = [];
+  const metrics = openMetrics({
+    peers: { others: () => [], handle() {} },
+    mesh: { traffic: () => [] },
+    usage: () => Promise.resolve([]),
+    status: () => ({ apps }),
+    vanished: () => new Error("it is gone"),
+    log: ({ message }: { message: string }) => logged.push(message),
+  } as unknown as MetricsOptions);
+  await time.pass(15_000);
+  assertEquals([logged, await metrics.report()], [[], []]);
+  apps.push({ name: "a" }, { name: "b" });
+  await time.pass(30_000);
+  assertEquals(logged, Array(2).fill("the history of metrics was not opened"));
+  const usage = async (name?: string) =>
+    (await metrics.report(name)).map((
+      { name, cpuPercent, memoryBytes },
+    ) => [name, cpuPercent, memoryBytes]);
+  assertEquals([await usage(), await usage("b")], [[["a", 0, 0], ["b", 0, 0]], [["b", 0, 0]]]);
+  await metrics.close();
+  assertEquals(await metrics.handle(new Request("http://node/api/v1/labels")), undefined);
 });
