@@ -102,12 +102,10 @@ export class Planner {
     return least(open, (store) => [costOf([...kept, store], rule), this.#weight(store)]);
   }
 
-  /** Returns the follower that should lead in place of the leader, or of the store `except`. */
-  successor(region: RegionView, rule: Rule, except?: number): StoreView | undefined {
+  /** Returns the follower that should lead in place of the leader. */
+  successor(region: RegionView, rule: Rule): StoreView | undefined {
     const { leader, inSync } = region.report;
-    const able = region.voters.filter((id) =>
-      id !== leader && id !== except && inSync.includes(id)
-    );
+    const able = region.voters.filter((id) => id !== leader && inSync.includes(id));
     return least(this.#stores(able), (store) => [
       isOpen(store, rule) ? 0 : 1,
       mayLead(store, rule) ? 0 : 1,
