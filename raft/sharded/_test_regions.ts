@@ -112,6 +112,14 @@ export class MemoryRegions implements Regions {
     };
   }
 
+  /** Runs a command on the first region, and keeps its writes. */
+  within<Result>(command: (region: RegionWriter) => Result): Result {
+    const changes: (() => void)[] = [];
+    const result = command(this.#open(this.#routes[0]!, changes));
+    for (const change of changes) change();
+    return result;
+  }
+
   async read(
     route: Route,
     request: Uint8Array,
