@@ -6,14 +6,15 @@
  *     < STATUS JSON                        etcd's answer
  *     ! REASON                             a known difference: our answer is another one
  *
- * Bytes are written as text. A user's password is `pw`.
+ * Bytes are written as text. A user's password is `pw`. `headless` before the JSON compares the rest of an answer
+ * that has a header only here; `keys.txt` has that difference.
  */
 import { assertEquals, assertNotEquals } from "@std/assert";
 import { withServer } from "../testdata/cluster.ts";
 import { RealEtcd } from "../testdata/real_etcd.ts";
 
 const FOLDER = new URL("./testdata/", import.meta.url);
-const REQUEST = /^> (\S+)(?: as (\w+))?(?: take (\d+))? (.*)$/;
+const REQUEST = /^> (\S+)(?: as (\w+))?(?: take (\d+))?( headless)? (.*)$/;
 /** These differ between two runs of etcd, or repeat another field. */
 const IGNORED = new Set([
   "cluster_id",
@@ -51,7 +52,7 @@ async function readLines(body: ReadableStream<Uint8Array>, count: number): Promi
 }
 
 async function answerOf(url: string, line: string, tokens: Map<string, string>): Promise<string> {
-  const [, path, user, count = "1", json] = REQUEST.exec(line)!;
+  const [, path, user, count = "1", headless, json] = REQUEST.exec(line)!;
   const post = (path: string, body: string, authorization = "") =>
     fetch(`${url}/v3/${path}`, {
       method: "POST",
@@ -68,6 +69,7 @@ async function answerOf(url: string, line: string, tokens: Map<string, string>):
   );
   const response = await post(path, requests.join(""), tokens.get(user));
   const answers = (await readLines(response.body!, Number(count))).map((text) => JSON.parse(text));
+  if (headless) delete answers[0].header;
   // etcd refuses the tokens of before a change of users or roles.
   if (path.startsWith("auth/") && !/get|list/.test(path)) tokens.clear();
   return `< ${response.status} ${JSON.stringify(convert(answers, bytes, atob)).slice(1, -1)}`;

@@ -17,7 +17,7 @@ import { StateFolder } from "./_state_folder.ts";
 import { EtcdMember } from "./member.ts";
 
 const api = await etcdApi();
-const SEEDS = Deno.env.has("GROUNDWORK_SOAK") ? 100 : 2;
+const [SEEDS, CUT_STEP] = Deno.env.has("GROUNDWORK_SOAK") ? [100, 4] : [1, 9];
 
 function entriesOf(requests: AnyMessage[], first = 1): Entry[] {
   return requests.map((request, i) => ({
@@ -100,7 +100,7 @@ Deno.test("a power cut leaves the state of some entry since the last snapshot, a
       snapshots.push({ data, changes: fileSystem.changes });
     }
     const whole = inMemory(log);
-    for (let cut = seed % 4; cut <= fileSystem.changes; cut += 4) {
+    for (let cut = seed % 4; cut <= fileSystem.changes; cut += CUT_STEP) {
       const { data } = snapshots.findLast(({ changes }) => changes <= cut) ?? {};
       await using after = await open(fileSystem.crash((count) => random.below(count), cut), data);
       assertEquals(
@@ -236,3 +236,80 @@ for (const [kind, files] of Object.entries(OLD_FOLDERS)) {
     }
   });
 }
+
+Deno.test("a database is refused for a snapshot of a newer format, or one that is ahead of it", async () => {
+  await using member = await open();
+  member.machine.apply(entriesOf([{ put: { key: bytes("a") } }]));
+  assertEquals(await member.machine.snapshot(), bytes("state 1 1"));
+  const cases = {
+    "state 2 1": "format 2 needs a newer version",
+    "state 1 2": "it ends at entry 1, but the log needs it up to 2",
+  };
+  for (const [note, reason] of Object.entries(cases)) {
+    const folder = new StateFolder("/data", member.fileSystem.crash(() => 0));
+    await using machine = new DurableState(new EtcdState(api), api, { folder });
+    const snapshot = { index: 1, term: 1, confState: EMPTY_CONF_STATE, data: bytes(note) };
+    await assertRejects(() => machine.open({ snapshot, isNew: false }), RaftError, reason);
+  }
+});
+
+Deno.test("DurableState.salvage() says whether the database, a snapshot or the log has everything", async () => {
+  const log = entriesOf([..."ab"].map((key) => ({ put: { key: bytes(key) } })));
+  const older = new EtcdState(api);
+  older.apply(log);
+  const snapshotAt = (index: number, data: Uint8Array) => ({
+    index,
+    term: 1,
+    confState: EMPTY_CONF_STATE,
+    data,
+  });
+  const [note, backup] = [snapshotAt(2, bytes("state 1 2")), await older.snapshot()];
+  const cases = [
+    [true, undefined, 0, "true 1"],
+    [true, note, 0, "true 1"],
+    [true, snapshotAt(1, backup), 0, "true 1"],
+    [true, snapshotAt(2, backup), 0, "true 2"],
+    [false, undefined, 0, "false 0"],
+    [false, undefined, 1, "true 0"],
+    [false, note, 1, "false 0"],
+    [false, note, 2, "true 0"],
+  ] as const;
+  await using member = await open();
+  member.machine.apply(log.slice(0, 1));
+  await member.machine.snapshot();
+  for (const [at, [hasDatabase, snapshot, replayableIndex, expected]] of cases.entries()) {
+    const state = new EtcdState(api);
+    const fileSystem = hasDatabase ? member.fileSystem.crash(() => 0) : new MemoryFileSystem();
+    await using machine = new DurableState(state, api, {
+      folder: new StateFolder("/data", fileSystem),
+    });
+    assertEquals(
+      `${await machine.salvage(snapshot, replayableIndex)} ${state.store.keyCount}`,
+      expected,
+      `case ${at}`,
+    );
+  }
+});
+
+Deno.test("DurableState holds writes back while its queue is long, and exports in chunks", async () => {
+  await using member = await open();
+  const { machine, fileSystem } = member;
+  const puts = (count: number, valueBytes: number) =>
+    Array(count).fill({ put: { key: bytes("a"), value: new Uint8Array(valueBytes) } });
+  machine.apply(entriesOf(puts(5, 100_000)));
+  {
+    using chunks = machine.exportState();
+    assertEquals([...chunks].map(({ length }) => Math.floor(length / 100_000)), [3, 2]);
+  }
+  const short = machine.snapshot();
+  assertEquals(machine.isBacklogged, false);
+  await short;
+  fileSystem.fail = ({ name }) => name === "append" ? "ENOSPC" : undefined;
+  machine.apply(entriesOf(puts(1, 2 ** 23), 6));
+  const long = machine.snapshot().catch(() => {});
+  assertEquals(machine.isBacklogged, true);
+  // Waiting would not help.
+  await eventually(() => machine.diskError);
+  assertEquals(machine.isBacklogged, false);
+  await Promise.all([machine.close().catch(() => {}), long]);
+});
