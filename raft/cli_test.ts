@@ -112,6 +112,7 @@ for (const group of [["etcd"], []]) {
     const output = (line: string) => void lines.push(line);
     const stop = new AbortController();
     const flags = ["--port=0", `--data=${folder.path}/data`, "--log-format=json", ...password];
+    if (group.length > 0) flags.push("--bcrypt-cost=4");
     const served = main([...group, "serve", ...flags], { output, error: output }, stop.signal);
     const url = await eventually(() => /Listening on ([^,]+)/.exec(lines.join())?.[1]);
     const ask = (...args: string[]) => run(...group, ...args, "--endpoint", url);

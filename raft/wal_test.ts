@@ -5,6 +5,8 @@ import { Random } from "../_internal/random.ts";
 import type { Entry } from "./types.ts";
 import { type WalContents, WriteAheadLog } from "./_wal.ts";
 
+const soak = Deno.env.has("GROUNDWORK_SOAK");
+
 const METADATA = { memberId: 0xfedc_ba98_7654_3210n, clusterId: 7n };
 
 /** A disk on which everything happens at once. */
@@ -83,7 +85,7 @@ Deno.test("WriteAheadLog finds each bit that changed, and never ends before it w
   const size = original.findLastIndex((byte) => byte !== 0) + 1;
   const missed: string[] = [];
   for (let at = 0; at < size; at++) {
-    for (let bit = 0; bit < 8; bit++) {
+    for (let bit = soak ? 0 : at % 8; bit < 8; bit += soak ? 1 : 8) {
       const bytes = original.slice();
       bytes[at]! ^= 1 << bit;
       disk.create(name).write(bytes, 0);
@@ -99,7 +101,7 @@ Deno.test("WriteAheadLog finds each bit that changed, and never ends before it w
 });
 
 Deno.test("WriteAheadLog ends before what a crash has torn", () => {
-  for (let seed = 0; seed < 300; seed++) {
+  for (let seed = 0; seed < (soak ? 300 : 60); seed++) {
     const disk = newDisk(seed);
     const log = create(disk, 3000);
     const random = new Random(seed);

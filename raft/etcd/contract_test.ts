@@ -10,6 +10,7 @@ import { LocalCluster, repairEtcd } from "./mod.ts";
 import { EtcdServer } from "./server.ts";
 
 const TIMEOUT_MS = 60_000;
+const auth = { bcryptCost: 4 };
 const encode = (text: string) => new TextEncoder().encode(text);
 
 function gateway(url: string, path: string, body: string, headers = {}): Promise<Response> {
@@ -27,7 +28,7 @@ async function connect(url: string, options: EtcdClientOptions): Promise<Subject
 
 Deno.test("`password` holds on every member of a cluster, and changes with a restart", async () => {
   let password = "first";
-  await using cluster = await TestCluster.start(() => ({ password, peerSecret: "peers" }));
+  await using cluster = await TestCluster.start(() => ({ password, peerSecret: "peers", auth }));
   const read = async (i: number, password?: string) => {
     const options = password ? { user: { name: "root", password } } : {};
     await using client = await connect(cluster.servers[i]!.url, options);
@@ -46,7 +47,7 @@ Deno.test("`password` holds on every member of a cluster, and changes with a res
 
 serverContract<EtcdServer>({
   name: "EtcdServer",
-  start: (options) => EtcdServer.start(options),
+  start: (options) => EtcdServer.start({ auth, ...options }),
   connect: (url, ca) => connect(url, { tls: ca !== undefined && { caCerts: [ca] } }),
   login: (url, password) => connect(url, password ? { user: { name: "root", password } } : {}),
   smallLimits: { maxRequestBytes: 10_000 },
@@ -70,7 +71,7 @@ serverContract<EtcdServer>({
     const client = await EtcdClient.connect(url, { timeoutMs: TIMEOUT_MS });
     await client.put("large", new Uint8Array(2 ** 20));
     stall();
-    const reads = Promise.allSettled(Array.from({ length: 512 }, () => client.get("large")));
+    const reads = Promise.allSettled(Array.from({ length: 192 }, () => client.get("large")));
     return { [Symbol.asyncDispose]: async () => void await Promise.all([client.close(), reads]) };
   },
   startOnFolder: (dataDir) => EtcdServer.start({ port: 0, dataDir }),

@@ -5,7 +5,7 @@ import { bytes, connect, enableAuth, temporaryFolder, withServer } from "../test
 import { pause } from "../testdata/processes.ts";
 import { EtcdMember } from "./member.ts";
 
-const LEASES = Deno.env.has("GROUNDWORK_SOAK") ? 100_000 : 3000;
+const LEASES = Deno.env.has("GROUNDWORK_SOAK") ? 100_000 : 1100;
 const HOUR_MS = 3_600_000;
 
 Deno.test(`${LEASES} leases that expire at once end in batches, with other writes between them`, async () => {
@@ -28,7 +28,7 @@ Deno.test(`${LEASES} leases that expire at once end in batches, with other write
     counts.add(member.stats().leases);
   }
   assert([...counts].some((count) => count > 1 && count < LEASES), "no write got in between");
-  assert(counts.size <= LEASES / 1000 + 1, `${counts.size} batches`);
+  assert(counts.size <= Math.ceil(LEASES / 1000) + 1, `${counts.size} batches`);
   await member.close();
   await using again = await EtcdMember.start({ dataDir: folder.path });
   const { kvs } = await again.call("KV", "range", { key: bytes("k"), rangeEnd: bytes("l") });

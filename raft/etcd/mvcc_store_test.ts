@@ -17,7 +17,7 @@ async function contents(member: EtcdMember, revision: number): Promise<Record<st
 }
 
 Deno.test("every revision since a compaction reads like a model's, also after a restore", async () => {
-  for (let seed = 0; seed < 5; seed++) {
+  for (let seed = 0; seed < (Deno.env.has("GROUNDWORK_SOAK") ? 5 : 1); seed++) {
     const random = new Random(seed);
     await using member = await EtcdMember.start();
     const models: Record<string, number>[] = [{}, {}];

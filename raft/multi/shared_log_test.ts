@@ -22,7 +22,7 @@ function contents(log: SharedLog) {
 }
 
 Deno.test("SharedLog comes back from a power cut as it was at some point since the last sync", async () => {
-  for (let seed = 0; seed < (Deno.env.has("GROUNDWORK_SOAK") ? 3_000 : 40); seed++) {
+  for (let seed = 0; seed < (Deno.env.has("GROUNDWORK_SOAK") ? 3_000 : 6); seed++) {
     const random = new Random(seed);
     let fs = new MemoryFileSystem();
     let log = new SharedLog(fs, "/log", 2_048);

@@ -242,13 +242,23 @@ export class ListAppend implements Workload {
 }
 
 /** Runs one seed, which also chooses the workload and how much history is kept. */
-export async function simulateTransactions(seed: number): Promise<SimulationResult> {
+export async function simulateTransactions(
+  seed: number,
+  durationMs?: number,
+): Promise<SimulationResult> {
   const kind = seed % 4;
   const workload = kind % 2 === 0
     ? new Bank()
     : new ListAppend(kind === 1 ? "serializable" : "snapshot");
   const duty = collectGarbage(HISTORIES_MS[Math.floor(seed / 4) % HISTORIES_MS.length]!);
-  const result = await simulate({ seed, commands: COMMANDS, workload, duty, clients: 4 });
+  const result = await simulate({
+    seed,
+    commands: COMMANDS,
+    workload,
+    duty,
+    clients: 4,
+    durationMs,
+  });
   if (workload instanceof Bank) result.counts.audits = workload.audits;
   else {result.counts.commits = workload.history.filter(({ outcome }) =>
       outcome === "committed"

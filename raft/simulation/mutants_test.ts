@@ -1,6 +1,7 @@
 // Needs Deno: it changes the TypeScript source and imports the result.
 import { assert, assertEquals } from "@std/assert";
-import { loadMutant, MUTANTS, SOURCES } from "./testdata/mutants.ts";
+import { importMutant, SOURCES } from "../testdata/plant_bug.ts";
+import { MUTANTS } from "./testdata/mutants.ts";
 
 const soak = Deno.env.has("GROUNDWORK_SOAK");
 const wanted = Deno.env.get("GROUNDWORK_MUTANT");
@@ -28,7 +29,7 @@ for (const mutant of MUTANTS) {
   Deno.test(`simulate() catches: ${mutant.name}`, async () => {
     const folder = await Deno.makeTempDir();
     try {
-      const run = await loadMutant(mutant, folder);
+      const { simulate: run } = await importMutant("simulation/simulate.ts", mutant, folder);
       let seed = 0;
       let violation: string | undefined;
       while (seed < 1000 && violation === undefined) violation = run({ seed: seed++ }).violation;

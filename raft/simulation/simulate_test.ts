@@ -2,7 +2,8 @@ import { assertEquals, assertNotEquals, assertThrows } from "@std/assert";
 import { rounds } from "../../_internal/testing/depth.ts";
 import { FAULT_KINDS, simulate } from "./simulate.ts";
 
-const SEEDS = Deno.env.has("GROUNDWORK_SOAK") ? 10_000 : rounds(20);
+const soak = Deno.env.has("GROUNDWORK_SOAK");
+const SEEDS = soak ? 10_000 : rounds(6);
 
 Deno.test(`simulate() finds no violation in ${SEEDS} runs with ten faults each`, () => {
   const violations: string[] = [];
@@ -24,8 +25,9 @@ Deno.test("simulate() repeats a run from its seed", () => {
 });
 
 Deno.test("simulate() does each kind of fault alone, and knows no others", () => {
+  const size = soak ? { faults: 20, operations: 100 } : { faults: 4, operations: 20 };
   for (const kind of FAULT_KINDS) {
-    const { violation } = simulate({ seed: 5, kinds: [kind], faults: 20, operations: 100 });
+    const { violation } = simulate({ seed: 5, kinds: [kind], ...size });
     assertEquals(violation, undefined, kind);
   }
   assertThrows(() => simulate({ seed: 1, kinds: ["fire"] }), RangeError, 'no fault "fire"');

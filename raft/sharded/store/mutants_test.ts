@@ -1,6 +1,8 @@
 // Needs Deno: it changes the TypeScript source and imports the result.
 import { assert, assertEquals } from "@std/assert";
-import { loadMutant, MUTANTS, SOURCES } from "./testdata/mutants.ts";
+import { importMutant, SOURCES } from "../../testdata/plant_bug.ts";
+import { LISTS, listWorkload } from "./_test_lists.ts";
+import { MUTANTS } from "./testdata/mutants.ts";
 
 const soak = Deno.env.has("GROUNDWORK_SOAK");
 
@@ -11,13 +13,18 @@ Deno.test("the table of mutants fits the sources", async () => {
   }
 });
 
-for (const mutant of soak ? MUTANTS : MUTANTS.slice(-1)) {
+/** A usual run takes one that is found at once. */
+const QUICK = "a split leaves old routes valid";
+
+for (const mutant of MUTANTS.filter(({ name }) => soak || name === QUICK)) {
   Deno.test(`simulate() catches: ${mutant.name}`, async () => {
     const folder = await Deno.makeTempDir();
     try {
-      const load = await loadMutant(mutant, folder);
-      const { simulate } = await load("sharded/store/simulation/simulate.ts");
-      const { LISTS, listWorkload } = await load("sharded/store/_test_lists.ts");
+      const { simulate } = await importMutant(
+        "sharded/store/simulation/simulate.ts",
+        mutant,
+        folder,
+      );
       let violation: string | undefined;
       for (let seed = 0; seed < 1_000 && violation === undefined; seed++) {
         ({ violation } = await simulate({ seed, commands: LISTS, workload: listWorkload() }));

@@ -54,7 +54,11 @@ const CASES: [project: string, clients: number, ...conditions: string[]][] = [
 
 const soak = Deno.env.has("GROUNDWORK_SOAK");
 
+/** A usual run takes the simplest case, and the last of each kind, which has all its conditions. */
+const USUAL = [0, 9, 14, 20, CASES.length - 1];
+
 for (const [seed, [project, clients, ...conditions]] of CASES.entries()) {
+  if (!soak && !USUAL.includes(seed)) continue;
   const name = `${clients} clients${conditions.map((condition) => `, ${condition}`).join("")}`;
   Deno.test(`${project}: lists stay linearizable with ${name}`, async () => {
     const workload = listWorkload();

@@ -2,15 +2,7 @@
  * Bugs that a simulation must find. Each is a change to the text of one file; the changed copy runs until
  * a rule is broken. So the table also tells which line keeps which promise.
  */
-import type { simulate } from "../simulate.ts";
-
-/** A change to one place. */
-export interface Mutant {
-  name: string;
-  file: string;
-  from: string;
-  to: string;
-}
+import type { Mutant } from "../../testdata/plant_bug.ts";
 
 export const MUTANTS: readonly Mutant[] = [
   {
@@ -210,19 +202,3 @@ export const MUTANTS: readonly Mutant[] = [
 ];
 
 /** The folder of the module. */
-export const SOURCES = new URL("../..", import.meta.url);
-
-/** Copies the sources with one change, and gives their `simulate()`. */
-export async function loadMutant(mutant: Mutant, folder: string): Promise<typeof simulate> {
-  await Deno.mkdir(`${folder}/simulation`, { recursive: true });
-  for (const part of ["", "simulation/"]) {
-    for await (const { name, isFile } of Deno.readDir(new URL(part, SOURCES))) {
-      if (!isFile || !name.endsWith(".ts") || name.endsWith("_test.ts")) continue;
-      let text = await Deno.readTextFile(new URL(part + name, SOURCES));
-      if (part + name === mutant.file) text = text.replace(mutant.from, () => mutant.to);
-      text = text.replaceAll(/"(?:\.\.\/)+_internal\//g, `"${new URL("../_internal/", SOURCES)}`);
-      await Deno.writeTextFile(`${folder}/${part}${name}`, text);
-    }
-  }
-  return (await import(`file://${folder}/simulation/simulate.ts`)).simulate;
-}

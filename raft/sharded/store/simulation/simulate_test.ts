@@ -2,14 +2,17 @@ import { assertEquals } from "@std/assert";
 import { LISTS, listWorkload } from "../_test_lists.ts";
 import { simulate } from "./simulate.ts";
 
-const run = (seed: number) => simulate({ seed, commands: LISTS, workload: listWorkload() });
+const soak = Deno.env.has("GROUNDWORK_SOAK");
+const run = (seed: number, durationMs?: number) =>
+  simulate({ seed, durationMs, commands: LISTS, workload: listWorkload() });
 
 Deno.test("regions stay linearizable and converge under every fault", async () => {
-  for (let seed = 0; seed < (Deno.env.has("GROUNDWORK_SOAK") ? 2_000 : 2); seed++) {
+  for (let seed = 0; seed < (soak ? 2_000 : 1); seed++) {
     assertEquals((await run(seed)).violation, undefined);
   }
 });
 
 Deno.test("a seed always gives the same run", async () => {
-  assertEquals(await run(7), await run(7));
+  const durationMs = soak ? undefined : 500;
+  assertEquals(await run(7, durationMs), await run(7, durationMs));
 });

@@ -1,12 +1,5 @@
-/** Planted bugs, and a loader for a copy of the sharded store that has one of them. */
-
-export interface Mutant {
-  name: string;
-  /** Relative to `raft/`. */
-  file: string;
-  from: string;
-  to: string;
-}
+/** Planted bugs of the sharded store. */
+import type { Mutant } from "../../../testdata/plant_bug.ts";
 
 export const MUTANTS: Mutant[] = [
   {
@@ -52,28 +45,3 @@ export const MUTANTS: Mutant[] = [
     to: "this.#last = 0;",
   },
 ];
-
-export const SOURCES = new URL("../../..", import.meta.url);
-const COPIED = ["multi/", "sharded/"];
-
-async function copy(part: string, mutant: Mutant, folder: string): Promise<void> {
-  await Deno.mkdir(`${folder}/${part}`, { recursive: true });
-  for await (const { name, isDirectory } of Deno.readDir(new URL(part, SOURCES))) {
-    if (isDirectory && name !== "testdata") await copy(`${part}${name}/`, mutant, folder);
-    if (!name.endsWith(".ts") || name.endsWith("_test.ts")) continue;
-    const source = new URL(part + name, SOURCES);
-    let text = await Deno.readTextFile(source);
-    if (part + name === mutant.file) text = text.replace(mutant.from, () => mutant.to);
-    text = text.replaceAll(/(?<=from ")\.[^"]+/g, (path) => {
-      const { href } = new URL(path, source);
-      return COPIED.some((copied) => href.startsWith(SOURCES.href + copied)) ? path : href;
-    });
-    await Deno.writeTextFile(`${folder}/${part}${name}`, text);
-  }
-}
-
-/** Copies the sources with one change, and returns what imports a file of the copy by its path in `raft/`. */
-export async function loadMutant(mutant: Mutant, folder: string) {
-  for (const part of COPIED) await copy(part, mutant, folder);
-  return (path: string) => import(`file://${folder}/${path}`);
-}
