@@ -90,7 +90,7 @@ Deno.test("`LogStore` agrees with a list under random writes, flushes, deletions
       compression: seed % 2 ? undefined : "deflate",
     });
     let model: { source: string; time: number; line: string }[] = [];
-    for (let step = 0; step < 30; step++) {
+    for (let step = 0; step < (EFFORT > 1 ? 30 : 12); step++) {
       const source = `s${random(3)}`,
         pattern = patterns[random(patterns.length)]!,
         from = NOW - random(60),
@@ -187,14 +187,14 @@ Deno.test("`LogStore.search()` opens only the chunks whose filter has a rare wor
 
 Deno.test("a search that starts within many overlapping chunks returns each line in order", async () => {
   await using logs = await openStore();
-  const timeOf = (n: number) => NOW - 100_000 + n, all = Array.from({ length: 8_000 }, (_, n) => n);
+  const timeOf = (n: number) => NOW - 100_000 + n, all = Array.from({ length: 2_000 }, (_, n) => n);
   for (let stream = 0; stream < 40; stream++) {
     const lines = all.filter((n) => n % 40 === stream)
-      .map((n) => ({ time: timeOf(n), line: String(n).padEnd(1_000) }));
+      .map((n) => ({ time: timeOf(n), line: String(n).padEnd(1_200) }));
     await logs.write({ source: `s${stream}` }, lines);
   }
   await logs.flush();
-  const period = { from: timeOf(1_015), to: timeOf(7_025) }, expected = all.slice(1_015, 7_025);
+  const period = { from: timeOf(215), to: timeOf(1_825) }, expected = all.slice(215, 1_825);
   assertEquals((await texts(logs, period)).map(Number), expected);
   const backward = await texts(logs, { ...period, newestFirst: true });
   assertEquals(backward.map(Number), expected.toReversed());

@@ -3,7 +3,7 @@ import { Buffer } from "node:buffer";
 import * as fs from "node:fs";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
 import { until } from "../../../_internal/testing/until.ts";
-import { BusyFiles } from "./_busy_files.ts";
+import { type Assignment, BusyFiles } from "./_busy_files.ts";
 import { statusOf } from "./_content.ts";
 import { FollowedFile } from "./_followed_file.ts";
 import { END_BYTES, SharedEnd } from "./_shared_end.ts";
@@ -62,6 +62,48 @@ Deno.test("BusyFiles saves the end of a fast file that the main thread never rea
   fs.writeFileSync(path, "the next generation\n");
   assertEquals(await file.read(0), "replaced");
   assertEquals(file.position.rescued, { start: 0, text });
-  busy.update(live, 61_000);
+  const { sharedEnd } = file;
+  busy.update(live, 60_199);
+  assertEquals(file.sharedEnd === sharedEnd, true);
+  busy.update(live, 60_200);
   assertEquals(file.sharedEnd, undefined);
+});
+
+Deno.test("BusyFiles takes up to eight files that grew fast twice in a row, also if truncated (Deno)", () => {
+  const posted: number[][] = [];
+  class FakeWorker {
+    postMessage({ files, revision, latest }: Assignment): void {
+      assertEquals(revision, latest[0]);
+      posted.push(files.map(({ id }) => id));
+    }
+    terminate(): void {}
+  }
+  using cleanup = new DisposableStack();
+  const real = Object.getOwnPropertyDescriptor(globalThis, "Worker");
+  Object.defineProperty(globalThis, "Worker", { value: FakeWorker, configurable: true });
+  cleanup.defer(() =>
+    Reflect.deleteProperty(globalThis, "Worker") && real &&
+    Object.defineProperty(globalThis, "Worker", real)
+  );
+  const run = (sizesOfFiles: number[][], head = "a") => {
+    const busy = new BusyFiles();
+    const files = sizesOfFiles.map((_, id) => ({
+      position: { id, place: `/${id}`, head },
+      status: { sizeBytes: 0 },
+    }));
+    const live = new Map(
+      files.map((file) => [file.position.place, file as unknown as FollowedFile]),
+    );
+    for (const step of sizesOfFiles[0]!.keys()) {
+      for (const [id, { status }] of files.entries()) {
+        status.sizeBytes = 25_600 * sizesOfFiles[id]![step]!;
+      }
+      busy.update(live, 100 * step);
+    }
+    return posted.splice(0);
+  };
+  assertEquals(run([[0, 1, 1.9, 3, 3], [9, 9.5, 10, 10.5, 11]]), []);
+  assertEquals(run([[0, 1, 2, 2, 2], [5, 5, 6, 1, 1]]), [[0], [0, 1]]);
+  assertEquals(run(Array(9).fill([0, 1, 2])), [[0, 1, 2, 3, 4, 5, 6, 7]]);
+  assertEquals(run([[0, 1, 2]], ""), []);
 });

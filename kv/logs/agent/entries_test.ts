@@ -5,7 +5,7 @@ import { Buffer } from "node:buffer";
 import * as fs from "node:fs";
 import { randomIntegers } from "../../../_internal/testing/random.ts";
 import { until } from "../../../_internal/testing/until.ts";
-import { found } from "../_test_helpers.ts";
+import { EFFORT, found } from "../_test_helpers.ts";
 import { LogServer } from "../mod.ts";
 import { findTime } from "./_line_time.ts";
 import { setUp } from "./_test_rig.ts";
@@ -193,9 +193,10 @@ Deno.test("LogAgent marks Docker's pieces that exceed max_line_size or lack thei
 
 Deno.test("LogAgent neither loses nor doubles a line of streams that keep overlapping", async () => {
   const random = randomIntegers(1), texts = { stdout: "", stderr: "" };
-  const records = Array.from({ length: 6000 }, (_, i) => {
+  const count = EFFORT > 1 ? 6000 : 1500;
+  const records = Array.from({ length: count }, (_, i) => {
     const stream = random(2) ? "stdout" : "stderr";
-    const log = `${random(3) ? " at" : "2025-"} ${i}${random(5) || i > 5900 ? "\n" : ""}`;
+    const log = `${random(3) ? " at" : "2025-"} ${i}${random(5) || i > count - 100 ? "\n" : ""}`;
     texts[stream] += log;
     return docker(log, stream);
   });

@@ -6,6 +6,7 @@ import { ManualClock } from "../../../_internal/manual_clock.ts";
 import { rounds } from "../../../_internal/testing/depth.ts";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
 import { randomIntegers } from "../../../_internal/testing/random.ts";
+import { EFFORT } from "../_test_helpers.ts";
 import { FileReader, type FileReaderOptions, type ReadRules } from "./_file_reader.ts";
 import type { Position } from "./_followed_file.ts";
 
@@ -260,6 +261,184 @@ Deno.test("FileReader saves the lines between a copy and its truncation, also wh
   assertEquals(await rig.read(), []);
 });
 
+Deno.test("FileReader tells its lag, and serves each log in turn until the sink is full", async () => {
+  using rig = new Rig("*.log");
+  const line = (letter: string) => `${letter.repeat(60_000)}\n`;
+  rig.append(line("a").repeat(2), "a.log");
+  rig.append(`${line("b").repeat(2)}half`, "b.log");
+  const { reader } = rig, state = () => [reader.isBehind, reader.lagBytes];
+  assertEquals(state(), [true, 0]);
+  await reader.poll();
+  assertEquals([state(), reader.livePaths().length], [[true, 240_008], 2]);
+  const letters: string[] = [];
+  const sink = {
+    get isFull() {
+      return letters.length === 2;
+    },
+    open: () => (text: string) => letters.push(text[0]!),
+  };
+  assertEquals([await reader.read(sink), letters.toSorted()], [true, ["a", "b"]]);
+  letters.push("more");
+  assertEquals([await reader.read(sink), state()], [false, [true, 4]]);
+  assertEquals([reader.takeChanges()!.positions.length, reader.takeChanges()], [2, undefined]);
+  rig.append("\n", "b.log");
+  assertEquals([await rig.read(false), state()], [["half"], [false, 0]]);
+});
+
+Deno.test("FileReader lists a folder only after a change, or every two seconds", async () => {
+  using rig = new Rig();
+  rig.append("", "app.log.1.xz");
+  rig.append("1\n");
+  const listings = async (waitMs: number) => {
+    await rig.clock.advance(waitMs);
+    await rig.read(false);
+    return rig.problems.splice(0).length;
+  };
+  // The first listing does not know the folder's version from before it.
+  assertEquals([await listings(0), await listings(0)], [1, 1]);
+  assertEquals([await listings(1999), await listings(1), await listings(0)], [0, 1, 0]);
+  fs.utimesSync(rig.path(""), 1, 1);
+  assertEquals([await listings(0), await listings(0)], [1, 0]);
+  assertEquals([await listings(60_000), rig.reader.openFiles], [1, 0]);
+  assertEquals(await listings(0), 0);
+  rig.append("2\n");
+  assertEquals([await listings(0), rig.reader.openFiles], [1, 1]);
+});
+
+Deno.test("FileReader keeps a file with unsent lines open, and a deleted one for a while", async () => {
+  using rig = new Rig("*.log");
+  for (const name of ["kept.log", "gone.log"]) rig.append("unsent\n", name);
+  const openAfter = async (waitMs: number) => {
+    await rig.clock.advance(waitMs);
+    await rig.reader.poll();
+    return [rig.reader.openFiles, ...rig.problems.splice(0)];
+  };
+  assertEquals(await openAfter(0), [2]);
+  fs.rmSync(rig.path("gone.log"));
+  assertEquals([await openAfter(599_999), await openAfter(1)], [[2], [1]]);
+  assertEquals([await openAfter(8000), await openAfter(2000)], [[1], [1, "lost 7"]]);
+  assertEquals(rig.reader.takeChanges()!.forgotten, []);
+  await openAfter(7 * 86_400_000);
+  assertEquals(rig.reader.takeChanges()!.forgotten.length, 1);
+});
+
+Deno.test("FileReader closes finished files first, and a deleted one with unsent lines last", async () => {
+  using rig = new Rig("*.log", {}, { maxOpenFiles: 2 });
+  rig.append("a\n", "a.log");
+  rig.append("b\n", "b.log");
+  await rig.read();
+  rig.append("unsent\n", "a.log");
+  fs.rmSync(rig.path("a.log"));
+  for (const name of ["c", "d"]) {
+    await rig.clock.advance(1);
+    rig.append(`${name}\n`, `${name}.log`);
+    await rig.reader.poll(true);
+  }
+  assertEquals([(await rig.read()).sort(), rig.problems], [["c", "d", "unsent"], []]);
+});
+
+Deno.test("FileReader warns once of a binary file, and reads the text after it or after a hole", async () => {
+  const warnings: string[] = [];
+  using rig = new Rig("app.log", {}, { warn: (message) => warnings.push(message) });
+  for (const text of ["\x01\x02\x03\x04\x05\x06", "more", "\x01\n"]) {
+    rig.append(text);
+    assertEquals([await rig.read(), warnings], [[], ["skipping a binary file"]]);
+  }
+  rig.append(`text again\n\x01\nhalf${"\0".repeat(600)}after\n`);
+  assertEquals(await rig.read(), ["text again", "\x01", "half <no_newline>", "after"]);
+  rig.append("\x01\x02\x03\x04\x05\x06\n");
+  assertEquals([await rig.read(), warnings.length], [["\x01\x02\x03\x04\x05\x06"], 1]);
+});
+
+Deno.test("FileReader holds a record for its rule's time, and an unfinished line for longer", async () => {
+  const multiline = { continues: (line: string) => line[0] === " ", maxLines: 9, timeoutMs: 1000 };
+  using rig = new Rig("app.log", { multiline });
+  rig.append("a\n 1\nhalf");
+  const reads = [];
+  for (const waitMs of [0, 999, 1, 3999, 1]) {
+    reads.push(await rig.clock.advance(waitMs).then(() => rig.read()));
+  }
+  assertEquals(reads, [[], [], ["a\n 1"], [], ["half <no_newline>"]]);
+});
+
+Deno.test("FileReader starts where another agent stopped, at its first start only", async () => {
+  const inherited = new Map<string, string>();
+  using rig = new Rig("*", {}, { inherited });
+  const offsets = { a: "3", b: "99", "c.gz": "1", "d.gz": "0", later: "3", "later.gz": "1" };
+  for (const [name, offset] of Object.entries(offsets)) inherited.set(rig.path(name), offset);
+  for (const name of "abcd") rig.append(`${name}1\n${name}2\n`, name);
+  for (const name of "cd") rig.gzip(name);
+  assertEquals((await rig.read()).sort(), ["a2", "b1", "b2", "d1", "d2"]);
+  rig.append("e1\n", "later");
+  rig.append(gzipSync("f1\n"), "later.gz");
+  assertEquals((await rig.read()).sort(), ["e1", "f1"]);
+});
+
+Deno.test("FileReader reads older generations first, whatever their names", async () => {
+  using rig = new Rig("app.log", { readsRotated: true });
+  for (
+    const [name, seconds] of [["app.log", 1], ["app.log.1", 3], ["app.log.2", 4], [
+      "app.log.3",
+      2,
+    ]] as const
+  ) {
+    rig.append(`${name} at ${seconds}\n`, name);
+    fs.utimesSync(rig.path(name), seconds, seconds);
+  }
+  assertEquals(await rig.read(), [
+    "app.log.3 at 2",
+    "app.log.1 at 3",
+    "app.log.2 at 4",
+    "app.log at 1",
+  ]);
+});
+
+Deno.test("FileReader waits with the twin of a file that it has, and reads one that only starts alike", async () => {
+  const cases: [plain: string, packed: string, read: string[]][] = [
+    ["a\nb\n", "a\n", []],
+    ["a\n", "a\nb\n", []],
+    ["a\nb\n", "a\nc\n", ["a", "c"]],
+  ];
+  for (const [plain, packed, expected] of cases) {
+    using rig = new Rig("app.log", { readsRotated: true });
+    rig.append(plain, "app.log.1");
+    await rig.read();
+    rig.append(gzipSync(packed), "app.log.1.gz");
+    assertEquals(await rig.read(), expected);
+    rig.append(plain, "app.log.2");
+    assertEquals((await rig.read()).join("\n"), plain.trimEnd());
+  }
+});
+
+Deno.test("FileReader takes a short file in another's place for the same only with its size and time", async () => {
+  for (const [seconds, expected] of [[5, []], [6, ["done"]]] as const) {
+    using rig = new Rig();
+    for (const [name, time] of [["app.log", 5], [".next", seconds]] as const) {
+      rig.append("done\n", name);
+      fs.utimesSync(rig.path(name), time, time);
+    }
+    assertEquals(await rig.read(), ["done"]);
+    rig.move(".next", "app.log");
+    assertEquals(await rig.read(), [...expected]);
+  }
+});
+
+Deno.test("FileReader reads a log again that starts like the one that was moved away or truncated", async () => {
+  const banner = "#".repeat(600);
+  for (const isMoved of [true, false]) {
+    using rig = new Rig();
+    rig.append(`${banner}\n`);
+    await rig.read();
+    fs.mkdirSync(rig.path("elsewhere"));
+    if (isMoved) rig.move("app.log", "elsewhere/app.log");
+    else fs.truncateSync(rig.path("app.log"));
+    await rig.read();
+    rig.append(`${banner}\n`, ".next");
+    rig.move(".next", "app.log");
+    assertEquals(await rig.read(), [banner]);
+  }
+});
+
 /** The steps of logrotate, with a pause wherever the reader could look. */
 function* rotate(rig: Rig, generation: number, copies: boolean, delays: boolean) {
   for (let i = generation; i > 0; i--) {
@@ -287,7 +466,7 @@ function* rotate(rig: Rig, generation: number, copies: boolean, delays: boolean)
 }
 
 Deno.test("FileReader reads each line once, whenever it looks or restarts during rotations", async () => {
-  for (let seed = 1; seed <= rounds(24); seed++) {
+  for (let seed = 1; seed <= (EFFORT > 1 ? 96 : rounds(8)); seed++) {
     const random = randomIntegers(seed * 7919);
     using rig = new Rig(seed % 3 === 0 ? "app.log*" : "app.log", {}, {
       maxOpenFiles: 1 + random(6),

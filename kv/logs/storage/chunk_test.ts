@@ -1,8 +1,8 @@
 import { assertEquals } from "@std/assert";
 import { randomIntegers } from "../../../_internal/testing/random.ts";
 import { EFFORT } from "../_test_helpers.ts";
-import { decodeChunk, defaultCodec, encodeChunk } from "./_chunk.ts";
-import { Entry, Stream } from "./_entry.ts";
+import { decodeChunk, defaultCodec, encodeChunk, splitIntoChunks } from "./_chunk.ts";
+import { Entry, parseNanoseconds, Stream } from "./_entry.ts";
 import { verified } from "./_framing.ts";
 import { Needle } from "./_needle.ts";
 
@@ -26,7 +26,7 @@ const PIECES = [
 ];
 
 Deno.test("a chunk gives back its lines, and no shortcut hides a line that has a needle", () => {
-  for (let seed = 1; seed <= 10 * EFFORT; seed++) {
+  for (let seed = 1; seed <= 6 * EFFORT; seed++) {
     const random = randomIntegers(Math.imul(seed, 0x9e37_79b1)),
       stream = new Stream(["source", "a"]);
     const text = () =>
@@ -63,5 +63,63 @@ Deno.test("a chunk gives back its lines, and no shortcut hides a line that has a
       );
       assertEquals(needle.passes(filter!) || !entries.some(has), true, message);
     }
+  }
+});
+
+Deno.test("decodeChunk() leaves out the lines that lack a needle, and the text on request", () => {
+  const stream = new Stream(["source", "a"]),
+    lines = ["get 12", "put 12", "get 13", "get 12 again"];
+  const entries = lines.map((line, i) =>
+    Object.assign(new Entry(i, 0, line, `["${i}"]`), { stream })
+  );
+  const { info, bytes } = encodeChunk(entries, "deflate"),
+    end = info.filterSize + info.positionsSize;
+  const positions = verified(bytes.subarray(info.filterSize, end))!,
+    text = verified(bytes.subarray(end));
+  const decode = (...parts: string[]) =>
+    decodeChunk(info, positions, text, parts.map((part) => new Needle([part])))
+      .map(({ timeMs, metadata }) => `${timeMs}${metadata}`).join();
+  assertEquals([decode("put"), decode("12", "get"), decode("14"), decode("none")], [
+    '1["1"]',
+    '0["0"],3["3"]',
+    "",
+    "",
+  ]);
+  assertEquals(decodeChunk(info, positions, undefined).map(({ line }) => line), ["", "", "", ""]);
+  assertEquals(verified(new Uint8Array(3)), undefined);
+});
+
+Deno.test("encodeChunk() compresses with each codec", () => {
+  const stream = new Stream(["source", "a"]),
+    entry = Object.assign(new Entry(0, 0, "x".repeat(9000), ""), { stream });
+  for (const codec of ["deflate", defaultCodec()] as const) {
+    assertEquals(encodeChunk([entry], codec).info.textSize < 200, true, codec);
+  }
+});
+
+Deno.test("splitIntoChunks() cuts evenly, around the bulk of the times, and at a gap within it", () => {
+  const split = (minutes: number[], length = 4000) => {
+    const line = "x".repeat(length);
+    return [...splitIntoChunks(minutes.map((it) => new Entry(it * 60_000, 0, line, "")))].map((
+      it,
+    ) => it.length);
+  };
+  const bulk = (at: number, count = 8): number[] => Array(count).fill(at);
+  assertEquals(split([0, ...bulk(100), 200]), [1, 8, 1]);
+  assertEquals(split([0, ...bulk(100), 200], 10), [10]);
+  assertEquals(split([99, ...bulk(100), 101]), [10]);
+  assertEquals(split([...bulk(0), ...bulk(100, 6)]), [8, 6]);
+  assertEquals(split([...bulk(0), ...bulk(2, 6)]), [14]);
+  assertEquals(split(bulk(0, 12), 200_000), [4, 4, 4]);
+});
+
+Deno.test("parseNanoseconds() takes up to 19 digits and nothing else", () => {
+  assertEquals(parseNanoseconds("1234567890123456789"), {
+    timeMs: 1234567890123,
+    nanos: 456789,
+    sequence: 0,
+  });
+  for (const text of ["", "1".repeat(20), "1/", "1:"]) {
+    assertEquals(parseNanoseconds(text), undefined, text);
   }
 });

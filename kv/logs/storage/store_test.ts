@@ -1,6 +1,7 @@
 import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { Buffer } from "node:buffer";
 import { MemoryFileSystem } from "../../../_internal/disk/memory_file_system.ts";
+import { readContents } from "../../../_internal/disk/read_contents.ts";
 import { runtimeHas } from "../../../_internal/runtime_has.ts";
 import { randomIntegers } from "../../../_internal/testing/random.ts";
 import { storeOf } from "../_internals.ts";
@@ -36,9 +37,10 @@ Deno.test("a power cut at any step loses no acknowledged batch, and a repeated o
   const fileSystem = new MemoryFileSystem(),
     limits = { maxHeadBytes: 1_000 },
     acknowledgedAt: number[] = [];
+  const batches = EFFORT > 1 ? 7 : 3;
   {
     await using logs = await openStore({ fileSystem, limits }, "/logs");
-    for (let batch = 0; batch < 7; batch++) {
+    for (let batch = 0; batch < batches; batch++) {
       acknowledgedAt.push(await send(logs, batch).then(() => fileSystem.changes));
     }
   }
@@ -54,12 +56,13 @@ Deno.test("a power cut at any step loses no acknowledged batch, and a repeated o
         const { isDuplicate } = await send(logs, batch);
         assert(isDuplicate || changes > at, message);
       }
-      assertEquals(await texts(logs), numbered(35), message);
+      assertEquals(await texts(logs), numbered(5 * batches), message);
     }
   }
 });
 
 Deno.test("a failure of any call to the disk loses nothing and doubles nothing", async () => {
+  const batches = EFFORT > 1 ? 5 : 3;
   for (let failing = 0, hasFailed = true; hasFailed; failing++) {
     const fileSystem = new MemoryFileSystem(),
       options = { fileSystem, limits: { maxHeadBytes: 1_000 }, whenFull: "refuse" } as const;
@@ -72,13 +75,17 @@ Deno.test("a failure of any call to the disk loses nothing and doubles nothing",
         hasFailed = true;
         return name === "append" ? "short" : "EIO";
       };
-      for (let batch = 0; batch < 5; batch++) {
+      for (let batch = 0; batch < batches; batch++) {
         await send(logs, batch).catch(() => send(logs, batch));
       }
       fileSystem.fail = undefined;
-      assertEquals(await texts(logs), numbered(25), `call ${failing}`);
+      assertEquals(await texts(logs), numbered(5 * batches), `call ${failing}`);
       await using crashed = await openStore({ fileSystem: fileSystem.crash(() => 0) }, "/logs");
-      assertEquals(await texts(crashed), numbered(25), `call ${failing}, after a power cut`);
+      assertEquals(
+        await texts(crashed),
+        numbered(5 * batches),
+        `call ${failing}, after a power cut`,
+      );
     }
   }
 });
@@ -264,4 +271,97 @@ Deno.test("a runtime without zstd writes deflate, and refuses a folder with zstd
   } finally {
     runtimeHas.zstd = zstd;
   }
+});
+
+Deno.test("the limits on streams count the batches that wait, and each stream once", async () => {
+  await using logs = await openStore({ limits: { maxStreams: 3, maxStreamsPerSource: 2 } });
+  const write = (...names: string[]) =>
+    Promise.all(
+      names.map(([source, part]) =>
+        logs.write({ source: source!, part: part! }, ["x"]).then(() => "ok", ({ message }) =>
+          message.split(" ").pop())
+      ),
+    );
+  assertEquals(await write("a1", "a1", "a2", "a3", "b1", "c1"), [
+    "ok",
+    "ok",
+    "ok",
+    "maxStreamsPerSource",
+    "ok",
+    "maxStreams",
+  ]);
+  assertEquals(await write("a1", "a3", "b2"), ["ok", "maxStreamsPerSource", "maxStreams"]);
+  await logs.flush();
+  assertEquals(await write("a1", "a2", "c1"), ["ok", "ok", "maxStreams"]);
+  await logs.delete({ source: "a" });
+  assertEquals(await write("b2", "b3", "c1"), ["ok", "ok", "maxStreams"]);
+});
+
+Deno.test("the store reports its rate, logs one refusal a minute, and flushes an old head", async () => {
+  const world = surroundings(), { clock, logged } = world;
+  await using logs = await openStore(world);
+  const rates = [];
+  for (const count of [40, 0, 80, 0, 0, 0, 0, 0]) {
+    await logs.write({ source: "a" }, numbered(count));
+    rates.push(logs.stats().linesPerSecond);
+    await clock.advance(1000);
+  }
+  assertEquals(rates, [10, 10, 30, 30, 30, 20, 20, 0]);
+  for (const waitMs of [0, 0, 60_000]) {
+    await clock.advance(waitMs);
+    await logs.write({}, ["no labels"]).catch(() => {});
+  }
+  assertEquals([logged.length, logs.stats().linesRefused], [2, 3]);
+  const chunksAfter = async (waitMs: number) => {
+    await clock.advance(waitMs);
+    await storeOf(logs).rewrite(() => Promise.resolve());
+    return logs.stats().chunks;
+  };
+  assertEquals([await chunksAfter(3_500_000), await chunksAfter(60_000)], [0, 1]);
+});
+
+Deno.test("expired chunks leave a segment at once if they are most of it, and else after an hour", async () => {
+  const random = randomIntegers(1), noise = Array.from({ length: 500 }, () => random(1e9)).join();
+  for (
+    const [brief, lasting, expected] of [[noise, "x", [2, 1, 1]], ["x", noise, [2, 2, 1]]] as const
+  ) {
+    const world = surroundings(), chunks = [];
+    await using logs = await openStore({ ...world, retentionMsBySource: { brief: 1000 } });
+    await logs.write({ source: "brief" }, [brief]);
+    await logs.write({ source: "lasting" }, [lasting]);
+    await logs.flush();
+    let elapsedMs = 0;
+    world.clock.now = () => NOW + elapsedMs;
+    for (elapsedMs of [1000, 3_601_000, 3_601_001]) {
+      await storeOf(logs).contents.expire();
+      chunks.push(logs.stats().chunks);
+    }
+    assertEquals(chunks, [...expected]);
+  }
+});
+
+Deno.test("a lost FORMAT or a shortened segment is refused, and `repair` keeps the other lines", async () => {
+  const fileSystem = new MemoryFileSystem(),
+    open = (repair = false) => openStore({ fileSystem, repair }, "/logs");
+  {
+    await using logs = await open();
+    for (const batch of [0, 1]) await send(logs, batch);
+  }
+  const repaired = async (part: string) => {
+    assertEquals((await assertRejects(() => open(), LogsError, part)).code, "corrupt");
+    await using logs = await open(true);
+    return await texts(logs);
+  };
+  fileSystem.remove("/logs/FORMAT");
+  assertEquals(await repaired("FORMAT: the file is missing"), numbered(10));
+  const path = "/logs/00000001.seg",
+    shorten = (keep: (bytes: Buffer) => number) => {
+      const bytes = Buffer.from(readContents(fileSystem, path));
+      overwrite(fileSystem, path, bytes.subarray(0, keep(bytes)));
+    };
+  shorten((bytes) => bytes.length - bytes.readUInt32LE() - 5);
+  assertEquals(await repaired(path), numbered(5));
+  shorten(() => 7);
+  assertEquals(await repaired(path), []);
+  assertEquals(fileSystem.list("/logs").filter((name) => name.endsWith(".seg")), []);
 });

@@ -4,6 +4,7 @@ import { Buffer } from "node:buffer";
 import { createSocket } from "node:dgram";
 import { writeAll } from "../../../_internal/net/byte_stream.ts";
 import { ListenError } from "../../../_internal/net/listen_error.ts";
+import { until } from "../../../_internal/testing/until.ts";
 import { FrameSplitter } from "./_frames.ts";
 import { type ReceivedMessage, SyslogListener } from "./listener.ts";
 import { parseSyslog, syslogFields } from "./parse.ts";
@@ -95,4 +96,57 @@ Deno.test("SyslogListener takes UDP and TCP on one port, and nothing from a brow
   await new Promise<void>((resolve) => udp.close(resolve));
   assertEquals(received.map(({ text }) => text).sort(), ["caf\\xe9", "datagram", "one"]);
   assertEquals(new Set(received.map(({ address }) => address)), new Set(["127.0.0.1"]));
+});
+
+Deno.test("parseSyslog() takes priorities up to 191, and structured data only if it is whole", () => {
+  const kinds = ["<191>a", "<192>a", "a"].map((text) =>
+    Object.values(syslogFields(parseSyslog(text, 0))).join()
+  );
+  assertEquals(kinds, ["debug,local7", "notice,user", "notice,user"]);
+  const header = "1 2025-01-01T00:00:00Z h a - - ";
+  const texts = {
+    '[x y="1"]': "",
+    "- a": "a",
+    "-a": "-a",
+    '[x y="1"]a': '[x y="1"]a',
+    "[] a": "[] a",
+    " a": " a",
+  };
+  for (const [rest, text] of Object.entries(texts)) {
+    assertEquals(parseSyslog(`<1>${header}${rest}`, 0).text, text);
+  }
+  assertEquals(parseSyslog(`${header}- a`, 0).hostname, undefined);
+  const many = Array.from({ length: 70 }, (_, i) => ` p${i}="1"`).join("");
+  assertEquals(Object.keys(syslogFields(parseSyslog(`<1>${header}[x${many}]`, 0))).length, 64);
+});
+
+Deno.test("SyslogListener cuts long datagrams, reports a failing receiver, and closes the quietest connection", async () => {
+  const heard: string[] = [];
+  await using listener = await SyslogListener.start({
+    port: 0,
+    maxMessageBytes: 6,
+    maxConnections: 2,
+    receive(messages) {
+      heard.push(...messages.map(({ text, isCut }) => text + (isCut ? "…" : "")));
+      if (messages[0]!.text === "bad") throw new Error("refused");
+    },
+    warn: (message) => heard.push(message),
+  });
+  const { port } = listener, connect = () => Deno.connect({ hostname: "127.0.0.1", port });
+  const say = async (connection: Deno.Conn, text: string) => {
+    await writeAll(connection, Buffer.from(`${text}\n`));
+    await until(() => heard.includes(text));
+  };
+  using first = await connect();
+  await say(first, "a");
+  using second = await connect();
+  await say(second, "b").then(() => say(first, "c"));
+  using third = await connect();
+  assertEquals(await second.read(new Uint8Array(1)).catch(() => null), null);
+  await say(first, "d").then(() => say(third, "bad"));
+  const udp = createSocket("udp4");
+  for (const text of ["<1>abc", "\r\n", "<1>abcd"]) udp.send(text, port, "127.0.0.1");
+  await until(() => heard.length === 8);
+  await new Promise<void>((resolve) => udp.close(resolve));
+  assertEquals(heard.slice(4).sort(), ["abc", "abc…", "bad", "syslog messages are dropped"]);
 });
