@@ -135,6 +135,7 @@ Deno.test("the commands refuse flags that contradict each other or lack a value"
     ["export", "--output is missing"],
     ["export --output a --date today --to now", "--date excludes --from and --to"],
     ["export --output a --date now", "--date needs a day"],
+    ["server --port 0 --agent-tokens a", "needs --password-file too"],
     ["server --port 0", "is set but empty", { GROUNDWORK_LOGS_TOKEN: "" }],
   ];
   for (const [args, message, env] of cases) {

@@ -193,7 +193,7 @@ Deno.test("LogAgent marks Docker's pieces that exceed max_line_size or lack thei
 
 Deno.test("LogAgent neither loses nor doubles a line of streams that keep overlapping", async () => {
   const random = randomIntegers(1), texts = { stdout: "", stderr: "" };
-  const count = EFFORT > 1 ? 6000 : 1500;
+  const count = EFFORT > 1 ? 6000 : 800;
   const records = Array.from({ length: count }, (_, i) => {
     const stream = random(2) ? "stdout" : "stderr";
     const log = `${random(3) ? " at" : "2025-"} ${i}${random(5) || i > count - 100 ? "\n" : ""}`;

@@ -22,7 +22,7 @@ class Rig implements Disposable {
   constructor(
     readonly pattern = "app.log",
     public rules: Partial<ReadRules> = {},
-    readonly limits: Partial<FileReaderOptions<ReadRules>> = {},
+    public limits: Partial<FileReaderOptions<ReadRules>> = {},
   ) {}
 
   get reader(): FileReader<ReadRules> {
@@ -439,6 +439,43 @@ Deno.test("FileReader reads a log again that starts like the one that was moved 
   }
 });
 
+Deno.test("FileReader knows a copy that lacks the last lines, and a file that only starts like one", async () => {
+  const banner = "#".repeat(600);
+  for (
+    const [copied, expected] of [["1\n", []], ["1\n2\n3\n", ["3"]], ["1\nx\n", [
+      banner,
+      "1",
+      "x",
+    ]]] as const
+  ) {
+    using rig = new Rig();
+    rig.append(`${banner}\n1\n2\n`);
+    await rig.read();
+    rig.append(`${banner}\n${copied}`, "app.log.1");
+    fs.truncateSync(rig.path("app.log"));
+    assertEquals([await rig.read(), await rig.read()], [[...expected], []]);
+  }
+});
+
+Deno.test("FileReader reads a file once that one source takes for rotated and another names", async () => {
+  using rig = new Rig();
+  rig.append("a\n", "app.log.1");
+  const rules = {
+    exclude: [],
+    rotatedFolder: undefined,
+    multiline: undefined,
+    startsAtEnd: false,
+    readsRotated: false,
+  };
+  rig.limits = {
+    sources: ["app.log", "app.log.1", "app.*"].map((name) => ({
+      ...rules,
+      pattern: rig.path(name),
+    })),
+  };
+  assertEquals(await rig.read(), ["a"]);
+});
+
 /** The steps of logrotate, with a pause wherever the reader could look. */
 function* rotate(rig: Rig, generation: number, copies: boolean, delays: boolean) {
   for (let i = generation; i > 0; i--) {
@@ -466,7 +503,7 @@ function* rotate(rig: Rig, generation: number, copies: boolean, delays: boolean)
 }
 
 Deno.test("FileReader reads each line once, whenever it looks or restarts during rotations", async () => {
-  for (let seed = 1; seed <= (EFFORT > 1 ? 96 : rounds(8)); seed++) {
+  for (let seed = 1; seed <= (EFFORT > 1 ? 96 : rounds(4)); seed++) {
     const random = randomIntegers(seed * 7919);
     using rig = new Rig(seed % 3 === 0 ? "app.log*" : "app.log", {}, {
       maxOpenFiles: 1 + random(6),

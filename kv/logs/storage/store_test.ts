@@ -7,6 +7,7 @@ import { randomIntegers } from "../../../_internal/testing/random.ts";
 import { storeOf } from "../_internals.ts";
 import {
   EFFORT,
+  found,
   linesIn,
   NOW,
   numbered,
@@ -364,4 +365,19 @@ Deno.test("a lost FORMAT or a shortened segment is refused, and `repair` keeps t
   shorten(() => 7);
   assertEquals(await repaired(path), []);
   assertEquals(fileSystem.list("/logs").filter((name) => name.endsWith(".seg")), []);
+});
+
+Deno.test("the write-ahead log gives back metadata and the streams of one batch", async () => {
+  const fileSystem = new MemoryFileSystem();
+  await using logs = await openStore({ fileSystem, limits: { maxStreams: 2 } }, "/logs");
+  const runs = [..."aba"].map((source, i) => ({
+    labels: ["source", source],
+    entries: [new Entry(NOW, 0, `é${i}`, i === 1 ? "" : `["n","${i}"]`)],
+  }));
+  await storeOf(logs).append({ runs, agent: "", id: "" });
+  await using crashed = await openStore({ fileSystem: fileSystem.crash(() => 0) }, "/logs");
+  assertEquals(
+    (await found(crashed)).map(({ source, line, fields }) => [source, line, fields?.n]),
+    [["a", "é0", "0"], ["b", "é1", undefined], ["a", "é2", "2"]],
+  );
 });
