@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { Buffer } from "node:buffer";
+import type { Buffer } from "node:buffer";
 import * as fs from "node:fs";
 import { ManualClock } from "../../../_internal/manual_clock.ts";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
