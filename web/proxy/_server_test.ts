@@ -189,3 +189,19 @@ Deno.test("a site's name may be international, or end with a dot", async () => {
     assertEquals(await ask(server.urls.main, name), `200 ${hosts[index]}`);
   }
 });
+
+Deno.test("a site's routes inherit its health check, have their own, or turn it off", () => {
+  const routes = [
+    { path: "/same" },
+    { path: "/own", healthCheck: { path: "/b" } },
+    { path: "/off", healthCheck: null },
+  ];
+  const site = { host: "a.test", upstreams: ["http://127.0.0.1:1"], healthCheck: { path: "/a" } };
+  const { proxy } = configOf({ sites: [{ ...site, routes }] }, ".");
+  assertEquals(proxy.routes!.map(({ path = "/", healthCheck }) => [path, healthCheck]), [
+    ["/same", { path: "/a" }],
+    ["/own", { path: "/b" }],
+    ["/off", null],
+    ["/", { path: "/a" }],
+  ]);
+});

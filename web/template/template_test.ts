@@ -442,3 +442,13 @@ Deno.test("`loadTemplates()` reads a folder, and again when it changes", () => {
     Deno.removeSync(folder, { recursive: true });
   }
 });
+
+Deno.test("after branches inside a tag, a name can begin only if both have ended theirs", () => {
+  assertEquals(render("<p {{if .}}a {{end}}b>", true), "<p a b>");
+  assertEquals(render("<p {{if .}}a {{end}}b>", false), "<p b>");
+  assertEquals(render("<p {{if .}}a{{end}} b>", true), "<p a b>");
+  for (const rest of ["b>", '="x">']) {
+    const { message } = errorOf(`<p {{if .}}a{{end}}${rest}`, true);
+    assertStringIncludes(message, "white space, / or > must follow an attribute here");
+  }
+});
