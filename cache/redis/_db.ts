@@ -115,8 +115,8 @@ export class Db {
     this.changed(key, null);
   }
 
-  /** The value of a live key for reading, with hit statistics. */
-  read(key: string): Value | undefined {
+  /** The value of a live key for reading, with hit statistics; `isUse` says whether it counts for eviction. */
+  read(key: string, isUse = true): Value | undefined {
     const at = this.dict.find(key);
     const stats = this.engine.stats;
     if (at < 0 || (this.expires.size > 0 && this.expireIfNeeded(key))) {
@@ -127,7 +127,7 @@ export class Db {
       return undefined;
     }
     stats.keyspaceHits++;
-    this.engine.access.touch(this.dict, at);
+    if (isUse) this.engine.access.touch(this.dict, at);
     return this.dict.values[at];
   }
 

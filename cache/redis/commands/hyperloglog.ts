@@ -305,29 +305,26 @@ function pfmerge(client: Caller, args: string[]): void {
   client.ok();
 }
 
+/** Stores a sparse value as a dense one, and returns whether it was sparse. */
+function toDense(client: Caller, key: string, value: Uint8Array, registers: Uint8Array): boolean {
+  if (value[4] === 0) return false;
+  storeHll(client, key, encode(registers, 0, true));
+  client.db.touch(key);
+  return true;
+}
+
 function pfdebug(client: Caller, args: string[]): void {
-  const { db, engine } = client;
   const what = args[1]!.toLowerCase();
   const value = bytesOf(client, args[2]!);
   if (value === undefined) throw new CommandError("ERR The specified key does not exist");
   const registers = decode(value);
   if (what === "getreg") {
-    if (value[4] === 1) storeHll(client, args[2]!, encode(registers, 0, true));
+    toDense(client, args[2]!, value, registers);
     client.array(REGISTERS);
     for (const register of registers) client.int(register);
   } else if (what === "encoding") client.simple(value[4] === 0 ? "dense" : "sparse");
-  else if (what === "todense") {
-    const convert = value[4] === 1;
-    if (convert) {
-      storeHll(
-        client,
-        args[2]!,
-        encode(registers, engine.config.number("hll-sparse-max-bytes"), true),
-      );
-      db.touch(args[2]!);
-    }
-    client.int(convert ? 1 : 0);
-  } else throw new CommandError(`ERR Unknown PFDEBUG subcommand '${args[1]!}'`);
+  else if (what === "todense") client.int(Number(toDense(client, args[2]!, value, registers)));
+  else throw new CommandError(`ERR Unknown PFDEBUG subcommand '${args[1]!}'`);
 }
 
 function pfselftest(client: Caller): void {

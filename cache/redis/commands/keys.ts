@@ -49,9 +49,10 @@ function del(client: Caller, args: string[]): void {
   client.int(count);
 }
 
-function exists(client: Caller, args: string[]): void {
+/** EXISTS and TOUCH. */
+function exists(client: Caller, args: string[], isUse: boolean): void {
   let count = 0;
-  for (let i = 1; i < args.length; i++) if (client.db.read(args[i]!) !== undefined) count++;
+  for (let i = 1; i < args.length; i++) if (client.db.read(args[i]!, isUse) !== undefined) count++;
   client.int(count);
 }
 
@@ -253,7 +254,6 @@ function clone(value: Value): Value {
   if (value instanceof ListValue) {
     const list = new ListValue();
     for (const item of value) list.pushRight(item);
-    list.big = value.big;
     return list;
   }
   if (!(value instanceof StreamValue)) return value.clone();
@@ -320,12 +320,6 @@ function objectInfo(client: Caller, args: string[]): void {
     );
   }
   client.int(Math.max(0, Math.floor(engine.now / 1000) - word));
-}
-
-function touch(client: Caller, args: string[]): void {
-  let count = 0;
-  for (let i = 1; i < args.length; i++) if (client.db.read(args[i]!) !== undefined) count++;
-  client.int(count);
 }
 
 function dump(client: Caller, args: string[]): void {
@@ -597,7 +591,7 @@ export const memoryUsage = memory;
 export const KEY_COMMANDS: readonly CommandRow[] = [
   ["del", -2, "w", ALL_KEYS, del, "Deletes keys"],
   ["unlink", -2, "wF", ALL_KEYS, del, "Deletes keys; memory goes later"],
-  ["exists", -2, "rF", ALL_KEYS, exists, "How many of the keys exist"],
+  ["exists", -2, "rF", ALL_KEYS, (c, a) => exists(c, a, false), "How many of the keys exist"],
   [
     "expire",
     -3,
@@ -667,7 +661,7 @@ export const KEY_COMMANDS: readonly CommandRow[] = [
   ],
   ["move", 3, "wF", ONE_KEY, move, "Moves a key to another database"],
   ["copy", -3, "wm", TWO_KEYS, copy, "Copies a key"],
-  ["touch", -2, "rF", ALL_KEYS, touch, "Counts keys and marks them as used"],
+  ["touch", -2, "rF", ALL_KEYS, (c, a) => exists(c, a, true), "Counts keys and marks them as used"],
   ["dump", 2, "r", ONE_KEY, dump, "Serialised form of a key"],
   ["restore", -4, "wmd", ONE_KEY, restore, "Makes a key from its serialised form"],
   [

@@ -2,7 +2,6 @@
 import type { Client } from "../_client.ts";
 import { describe } from "../_client_info.ts";
 import type { Command } from "../_command.ts";
-import type { Engine } from "../_engine.ts";
 import { removeFrom } from "../_pubsub.ts";
 import { helpRow } from "./_help.ts";
 import { dbOf } from "./keys.ts";
@@ -99,7 +98,6 @@ function subscribe(
   own: Set<string>,
   kind: string,
 ): void {
-  const { engine } = client;
   if (client.inExec && client.resp === 2 && client.transport === null) return;
   for (const channel of args.slice(1)) {
     if (!own.has(channel)) {
@@ -111,12 +109,12 @@ function subscribe(
     client.push(3);
     client.bulk(kind);
     client.bulk(channel);
-    client.int(countOf(client, engine, kind));
+    client.int(countOf(client, kind));
   }
 }
 
-function countOf(client: Caller, _engine: Engine, kind: string): number {
-  return kind.startsWith("s") && (kind === "ssubscribe" || kind === "sunsubscribe")
+function countOf(client: Caller, kind: string): number {
+  return kind === "ssubscribe" || kind === "sunsubscribe"
     ? client.shardChannels.size
     : client.channels.size + client.patterns.size;
 }
@@ -133,7 +131,7 @@ function unsubscribe(
     client.push(3);
     client.bulk(kind);
     client.null();
-    client.int(countOf(client, client.engine, kind));
+    client.int(countOf(client, kind));
     return;
   }
   for (const channel of channels) {
@@ -141,7 +139,7 @@ function unsubscribe(
     client.push(3);
     client.bulk(kind);
     client.bulk(channel);
-    client.int(countOf(client, client.engine, kind));
+    client.int(countOf(client, kind));
   }
 }
 

@@ -187,6 +187,7 @@ function xadd(client: Caller, args: string[]): void {
   });
   stream.lastId = id;
   stream.added++;
+  engine.pubsub.notify("t", "xadd", key, db.index);
   if (how !== undefined && trim(client, stream, how) > 0) {
     engine.pubsub.notify("t", "xtrim", key, db.index);
   }
@@ -195,7 +196,6 @@ function xadd(client: Caller, args: string[]): void {
     engine.running.rewritten.push(["XTRIM", key, "MAXLEN", "=", String(stream.entries.size)]);
   }
   db.touch(key, stream);
-  engine.pubsub.notify("t", "xadd", key, db.index);
   client.bulk(formatId(id));
 }
 
@@ -339,6 +339,15 @@ function lagOf(stream: StreamValue, group: Group): number | undefined {
   return counter === -1 ? undefined : stream.added - counter;
 }
 
+/** Groups or consumers in the order in which Redis lists them. */
+function byName<Item>(items: ReadonlyMap<string, Item>): [string, Item][] {
+  return [...items].sort(([a], [b]) => a < b ? -1 : 1);
+}
+
+function consumersOf(group: Group): Consumer[] {
+  return byName(group.consumers).map(([, consumer]) => consumer);
+}
+
 function groupNamed(stream: StreamValue | undefined, key: string, name: string): Group {
   const group = stream?.groups.get(name);
   if (group === undefined) {
@@ -417,7 +426,7 @@ function deliver(
     ]);
   }
   if (entries.length > 0) {
-    consumer.active = engine.now;
+    if (!noAck) consumer.active = engine.now;
     effects.push(positionEffect(key, groupName, group));
     // XCLAIM makes the consumer by itself.
     const earlier = (engine.running.rewritten ?? []).filter((effect) =>
@@ -759,7 +768,7 @@ function xpending(client: Caller, args: string[]): void {
     }
     client.bulk(formatId(group.pending.first()!));
     client.bulk(formatId(group.pending.last()!));
-    const holders = [...group.consumers.values()].filter((each) => each.pending.size > 0);
+    const holders = consumersOf(group).filter((each) => each.pending.size > 0);
     client.array(holders.length);
     for (const holder of holders) {
       client.array(2);
@@ -877,7 +886,7 @@ function xclaim(client: Caller, args: string[]): void {
     }
     if (pending === undefined) {
       if (!force) continue;
-      pending = { consumer, time, count: 0 };
+      pending = { consumer, time, count: 1 };
       group.pending.set(id, pending);
     } else if (minIdle > 0 && engine.now - pending.time < minIdle) continue;
     if (pending.consumer !== consumer) pending.consumer.pending.delete(id);
@@ -979,7 +988,7 @@ function xinfo(client: Caller, args: string[]): void {
   if (stream === undefined) throw new CommandError("ERR no such key");
   if (what === "groups") {
     client.array(stream.groups.size);
-    for (const [name, group] of stream.groups) {
+    for (const [name, group] of byName(stream.groups)) {
       client.map(6);
       client.field("name", name);
       client.field("consumers", group.consumers.size);
@@ -992,7 +1001,7 @@ function xinfo(client: Caller, args: string[]): void {
   }
   if (what === "consumers") {
     const group = groupNamed(stream, args[2]!, args[3]!);
-    const consumers = [...group.consumers.values()].sort((a, b) => a.name < b.name ? -1 : 1);
+    const consumers = consumersOf(group);
     client.array(consumers.length);
     for (const consumer of consumers) {
       client.map(4);
@@ -1044,7 +1053,7 @@ function xinfo(client: Caller, args: string[]): void {
   replyEntries(client, collect(stream.entries.range(0n, MAX_ID), count));
   client.bulk("groups");
   client.array(stream.groups.size);
-  for (const [name, group] of stream.groups) {
+  for (const [name, group] of byName(stream.groups)) {
     client.map(7);
     client.field("name", name);
     client.field("last-delivered-id", formatId(group.lastId));
@@ -1063,7 +1072,7 @@ function xinfo(client: Caller, args: string[]): void {
     }
     client.bulk("consumers");
     client.array(group.consumers.size);
-    for (const consumer of group.consumers.values()) {
+    for (const consumer of consumersOf(group)) {
       client.map(5);
       client.field("name", consumer.name);
       client.field("seen-time", consumer.seen);

@@ -341,15 +341,6 @@ export class Dict<V> {
     return copy;
   }
 
-  /** Removes everything. */
-  clear(): void {
-    this.keys.length = 0;
-    this.values.length = 0;
-    this.#tables = null;
-    this.bytes = 64;
-    if (this.meta !== null) this.meta = new Uint32Array(16);
-  }
-
   /** Position of a random entry, or -1. */
   randomAt(): number {
     const size = this.keys.length;

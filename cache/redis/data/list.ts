@@ -29,8 +29,6 @@ export class ListValue {
   bytes = 64;
   /** The bytes that the keyspace has counted for this value. */
   accounted = 0;
-  /** Whether it has ever been large: OBJECT ENCODING. */
-  big = false;
 
   /** Adds at the head. */
   pushLeft(value: string): void {

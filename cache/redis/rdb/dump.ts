@@ -6,6 +6,7 @@ import { RdbWriter } from "./writer.ts";
 import { readValue } from "./read_value.ts";
 import {
   allocate,
+  CommandError,
   type Latin1Buffer,
   toByteString,
   toHeapString,
@@ -62,18 +63,18 @@ function sealed(writer: RdbWriter): Uint8Array {
   return writer.take();
 }
 
-/** The value of a DUMP payload, or undefined when it is damaged. */
+/** The value of a DUMP payload; undefined for a wrong version or checksum. @throws the reply to bad data. */
 export function restoreValue(payload: string): Value | undefined {
   const bytes = unsealed(payload, 11);
   if (bytes === undefined) return undefined;
   try {
     const reader = new RdbReader(bytes, 1, bytes.length - 10);
     const value = readValue(reader, bytes[0]!);
-    return reader.left === 0 ? value : undefined;
+    if (value !== undefined && reader.left === 0) return value;
   } catch (error) {
-    if (error instanceof RdbError) return undefined;
-    throw error;
+    if (!(error instanceof RdbError)) throw error;
   }
+  throw new CommandError("ERR Bad data format");
 }
 
 /** The bytes of a payload whose version and CRC are right. */
