@@ -4,7 +4,7 @@ import { encodeRequest, ReplyParser, RespErrorReply, type RespValue } from "./re
 /** A connection that sends requests and reads replies in order. */
 export class Wire implements Disposable {
   readonly #parser = new ReplyParser();
-  readonly #buffer = new Uint8Array(65_536);
+  readonly #buffer = new Uint8Array(16_384);
   private constructor(readonly conn: Deno.TcpConn) {}
   static async to(server: { port: number }): Promise<Wire> {
     return new Wire(await Deno.connect({ hostname: "127.0.0.1", port: server.port }));

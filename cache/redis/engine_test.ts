@@ -1,9 +1,14 @@
 import { assert, assertEquals } from "@std/assert";
+import { Activity } from "../../_internal/activity.ts";
+import { type Clock, systemClock } from "../../_internal/time.ts";
 import { Client, type Transport } from "./_client.ts";
 import { registerCommands } from "./commands/register.ts";
+import { percentiles } from "./commands/server.ts";
 import { lfuDecay } from "./_access.ts";
 import { Config } from "./_config.ts";
 import { Engine } from "./_engine.ts";
+import { executeWatched } from "./_monitor.ts";
+import { addTime, STACK_LIBRARY } from "./_timing.ts";
 
 /** An engine whose append-only file and connection only take notes. */
 function recorded(): {
@@ -45,8 +50,8 @@ function assertSyncedBeforeWrites(events: readonly string[]): void {
 
 Deno.test("replies of a long pipeline leave after the sync of what they acknowledge", () => {
   const { engine, client, events } = recorded();
-  for (let i = 0; i < 20_000; i++) {
-    engine.dispatcher.execute(client, ["SET", `k${i}`, "v"]);
+  for (let i = 0; i < 1_000; i++) {
+    engine.dispatcher.execute(client, ["SET", `k${i}`, "v".repeat(300)]);
     engine.dispatcher.execute(client, ["GET", `k${i}`]);
   }
   assert(events.includes("write"), "the output was long enough to leave early");
@@ -132,4 +137,138 @@ Deno.test("output above the soft limit ends a connection when it stays there", (
   assertEquals(exceeds(2.5), false);
   pending = 200_000;
   assertEquals([3, 4.9, 5.1].map(exceeds), [false, false, true]);
+});
+
+Deno.test("changes reach files and replicas in a form that gives the same result at any time", () => {
+  const { engine, client, units } = recorded();
+  engine.now = 1_000;
+  for (
+    const [request, effects] of [
+      ["SET k 1 EX 2", "SET k 1 PXAT 3000"],
+      ["SET k 1 XX KEEPTTL", "SET k 1 KEEPTTL"],
+      ["SET k 1 GET", "SET k 1"],
+      ["SET k 1 NX", ""],
+      ["GETEX k PX 5", "PEXPIREAT k 1005"],
+      ["GETEX k PERSIST", "PERSIST k"],
+      ["INCRBYFLOAT k 0.5", "SET k 1.5 KEEPTTL"],
+      ["RPUSH l a b c", "RPUSH l a b c"],
+      ["BLMPOP 0 1 l RIGHT", "RPOP l 1"],
+      ["BRPOPLPUSH l m 0", "RPOPLPUSH l m"],
+      ["SADD s a", "SADD s a"],
+      ["SPOP s", "SREM s a"],
+      ["XADD x * f v", "XADD x 1000-0 f v"],
+      ["XGROUP CREATE x g 0", "XGROUP CREATE x g 0"],
+      [
+        "XREADGROUP GROUP g c NOACK STREAMS x >",
+        "XGROUP CREATECONSUMER x g c,XGROUP SETID x g 1000-0 ENTRIESREAD 1",
+      ],
+      ["XREADGROUP GROUP g c STREAMS x >", ""],
+    ] as const
+  ) {
+    engine.dispatcher.execute(client, request.split(" "));
+    assertEquals(units.splice(0).join(";"), effects, request);
+  }
+});
+
+Deno.test("each policy of eviction takes its own victim first", () => {
+  for (
+    const [policy, victim] of [
+      ["allkeys-lru", "old"],
+      ["volatile-lru", "older-ttl"],
+      ["allkeys-lfu", "rare"],
+      ["volatile-ttl", "soon"],
+    ] as const
+  ) {
+    const { engine, client, units } = recorded();
+    const run = (line: string): void => engine.dispatcher.execute(client, line.split(" "));
+    engine.config.set("maxmemory-policy", policy);
+    // With so many samples, none of the four keys is missed.
+    engine.config.set("maxmemory-samples", "500");
+    engine.applyConfig();
+    for (const line of ["old 1", "older-ttl 1 EX 900", "soon 1 EX 99", "rare 1"]) {
+      run(`SET ${line}`);
+      if (line !== "rare 1") run(`GET ${line.split(" ")[0]}`);
+      engine.now += 2_000;
+      engine.config.set("lfu-decay-time", "0");
+    }
+    engine.config.set("maxmemory", String(engine.memory.used() - 1));
+    units.length = 0;
+    assert(engine.memory.makeRoom());
+    assertEquals(units.flat().map((effect) => effect.split(" ")[1]), [victim], policy);
+  }
+});
+
+Deno.test("the estimate of memory follows each change of a value, and ends at nothing", () => {
+  const { engine, client } = recorded();
+  const growth = (line: string): number => {
+    const { bytes } = client.db;
+    engine.dispatcher.execute(client, line.split(" "));
+    return Math.sign(client.db.bytes - bytes);
+  };
+  const long = "x".repeat(2_000);
+  for (
+    const [make, add, remove] of [
+      ["SET k a", `APPEND k ${long}`, "SET k b"],
+      ["SET k a", "EXPIRE k 999", "PERSIST k"],
+      ["RPUSH k a", `LPUSH k ${long}`, "LTRIM k 1 1"],
+      ["HSET k a 1", `HSET k b ${long}`, "HDEL k b"],
+      ["SADD k a", `SADD k ${long}`, `SREM k ${long}`],
+      ["ZADD k 1 a", `ZADD k 2 ${long}`, "ZPOPMAX k"],
+      ["XADD k 1 a 1", `XADD k 2 a ${long}`, "XDEL k 2"],
+    ]
+  ) {
+    assertEquals([make!, add!, remove!, "DEL k"].map(growth), [1, 1, -1, -1], make);
+    assertEquals(client.db.bytes, 0, make);
+  }
+});
+
+Deno.test("the console sees requests without their secrets, and none of the stack's own", () => {
+  const { engine, client } = recorded();
+  const activity = new Activity();
+  const run = (...args: string[]): void => executeWatched(engine, activity, client, args);
+  run("CLIENT", "SETNAME", "me");
+  run("ACL", "SETUSER", "kim", ">secret");
+  run("GET", "a b", "c");
+  run("DEL", ...Array(100).fill("k"));
+  run("BLPOP", "k", "0");
+  engine.blocking.release(client);
+  client.libName = STACK_LIBRARY;
+  run("PING");
+  const seen = activity.look(0);
+  assertEquals(seen.map(({ text, durationMs, error }) => [text, typeof durationMs, error]), [
+    ["CLIENT SETNAME me", "number", undefined],
+    ["ACL (redacted)", "number", undefined],
+    ['GET "a b" c', "number", "ERR wrong number of arguments for 'get' command"],
+    [`DEL${" k".repeat(99)} …`, "number", undefined],
+    ["BLPOP k 0", "undefined", undefined],
+  ]);
+  assertEquals(seen[0]!.client, "me db0");
+});
+
+Deno.test("spikes of latency are kept by second and bounded, and percentiles come from powers of two", () => {
+  const { engine } = recorded();
+  const { timing } = engine;
+  for (engine.now = 0; engine.now < 170_000; engine.now += 500) {
+    timing.recordLatency("command", engine.now % 1000 === 0 ? 9 : 3);
+  }
+  const spikes = timing.latency.get("command")!;
+  assertEquals([spikes.length, spikes[0]], [160, { time: 10, ms: 9 }]);
+  for (let i = 0; i < 70; i++) timing.recordLatency(`event ${i}`, 1);
+  assertEquals(timing.latency.size, 64);
+  const command = engine.commands.get("get")!;
+  assertEquals(percentiles(command, [50]), "");
+  for (const usec of [0.5, 3, 3, 100]) addTime(command, usec);
+  assertEquals(percentiles(command, [25, 50, 99]), "p25=1.000,p50=4.000,p99=128.000");
+});
+
+Deno.test("the precise time stays within the clock's millisecond, and follows a clock that is set", () => {
+  let [wholeMs, elapsedMs] = [1000, 0];
+  const clock: Clock = { ...systemClock, now: () => wholeMs, monotonic: () => elapsedMs };
+  const engine = new Engine(new Config(), clock);
+  const readings = [[1000, 0], [1000, 0.5], [1000, 1.25], [5000, 2], [5000, 2.25], [2000, 3]];
+  const times = readings.map((reading) => {
+    [wholeMs, elapsedMs] = reading as [number, number];
+    return engine.preciseNow();
+  });
+  assertEquals(times, [1000, 1000.5, 1000.999, 5000, 5000.25, 2000]);
 });

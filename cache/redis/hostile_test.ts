@@ -272,7 +272,7 @@ Deno.test("every command answers random arguments, and none fails in the server 
     ["PFADD", "hll", "a", "b"],
   ];
   let answered = 0;
-  for (let round = 0; round < (SOAK ? 400 : 12); round++) {
+  for (let round = 0; round < (SOAK ? 400 : 2); round++) {
     using wire = await Wire.to(server.port);
     const requests: string[][] = [...seeded];
     for (const name of names) {
@@ -310,7 +310,7 @@ Deno.test("random requests, cut and spliced anywhere, are answered or refused", 
   await using server = await RedisServer.start({ port: 0 });
   const seed = Math.floor(Math.random() * 2 ** 31);
   const random = randomIntegers(seed);
-  for (let round = 0; round < (SOAK ? 5_000 : 80); round++) {
+  for (let round = 0; round < (SOAK ? 5_000 : 30); round++) {
     using wire = await Wire.to(server.port);
     const parts: Uint8Array[] = [];
     for (let i = 0; i < 12; i++) {

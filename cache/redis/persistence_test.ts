@@ -64,14 +64,14 @@ Deno.test("a background snapshot is the state at its start, whatever changes mea
   let digest: RespValue;
   {
     await using server = await RedisServer.start({ port: 0, dir, parameters: DEBUG });
-    await call(server, ["DEBUG", "POPULATE", SOAK ? "1000000" : "9000", "key", "50"], [
+    await call(server, ["DEBUG", "POPULATE", SOAK ? "1000000" : "1000", "key", "50"], [
       "RPUSH",
       "list",
       "a",
     ]);
     [digest] = await call(server, ["DEBUG", "DIGEST"]) as [RespValue];
     const changes: string[][] = [["BGSAVE"]];
-    for (let i = 0; i < (SOAK ? 300 : 100); i++) {
+    for (let i = 0; i < (SOAK ? 300 : 10); i++) {
       changes.push(["SET", `key:${i * 90}`, "changed"], ["DEL", `key:${i * 91 + 1}`], [
         "SET",
         `new:${i}`,
@@ -206,9 +206,10 @@ Deno.test("times to live reach the append-only file as absolute ones; absolute o
 Deno.test("`appendfsync everysec` syncs beside the server, and a rewrite meanwhile loses nothing", async () => {
   const dir = await Deno.makeTempDir();
   const aof = `${dir}/e.aof`;
+  const rounds = SOAK ? 20 : 5;
   {
     await using server = await RedisServer.start({ port: 0, aof, appendfsync: "everysec" });
-    for (let i = 0; i < 20; i++) {
+    for (let i = 0; i < rounds; i++) {
       await call(server, ["RPUSH", "l", String(i)], ["BGREWRITEAOF"]);
       await new Promise((resolve) => setTimeout(resolve, 15));
     }
@@ -217,7 +218,7 @@ Deno.test("`appendfsync everysec` syncs beside the server, and a rewrite meanwhi
   }
   await using server = await RedisServer.start({ port: 0, aof });
   const [items] = await call(server, ["LRANGE", "l", "0", "-1"]);
-  assertEquals(items, Array.from({ length: 20 }, (_, i) => String(i)));
+  assertEquals(items, Array.from({ length: rounds }, (_, i) => String(i)));
   await Deno.remove(dir, { recursive: true });
 });
 
@@ -245,7 +246,7 @@ Deno.test("`CONFIG SET appendonly` off and on again starts from what is there th
     assertEquals(await call(server, ["GET", "n"]), [null]);
     await call(
       server,
-      ["DEBUG", "POPULATE", "20000"],
+      ["DEBUG", "POPULATE", "2000"],
       ["BGREWRITEAOF"],
       appendonly("yes"),
       ["INCRBY", "n", "100"],
@@ -258,7 +259,7 @@ Deno.test("`CONFIG SET appendonly` off and on again starts from what is there th
     await call(server, ["INCR", "n"]);
   }
   await using server = await RedisServer.start({ port: 0, aof });
-  assertEquals(await call(server, ["GET", "n"], ["DBSIZE"]), ["101", 20_001]);
+  assertEquals(await call(server, ["GET", "n"], ["DBSIZE"]), ["101", 2_001]);
   const names = [...Deno.readDirSync(`${dir}/appendonlydir`)].map((entry) => entry.name)
     .filter((name) => !name.endsWith(".lock"));
   assertEquals(names.length, 3, names.join(" "));

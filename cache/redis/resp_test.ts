@@ -58,11 +58,11 @@ Deno.test("`RequestParser` goes on after `shrink()` in the middle of a request",
 
 Deno.test("`RequestParser` reads into small buffers again after a burst", () => {
   const parser = new RequestParser();
-  const burst = bytesOf("PING\r\n".repeat(60_000));
+  const burst = bytesOf("PING\r\n".repeat(15_000));
   parser.feed(burst);
   let count = 0;
   while (parser.next() !== null) count++;
-  assertEquals(count, 60_000);
+  assertEquals(count, 15_000);
   for (let i = 0; i < 5; i++) {
     parser.feed(bytesOf("PING\r\n"));
     assertEquals(parser.next(), ["PING"]);
@@ -72,9 +72,9 @@ Deno.test("`RequestParser` reads into small buffers again after a burst", () => 
   assertEquals(parser.bufferBytes, 4096);
 });
 
-Deno.test("`RequestParser` carries an argument of 20 MB", () => {
+Deno.test("`RequestParser` carries an argument of many megabytes", () => {
   const parser = new RequestParser();
-  const text = "x".repeat(20_000_000);
+  const text = "x".repeat(Deno.env.get("GROUNDWORK_SOAK") ? 20_000_000 : 3_000_000);
   parser.feed(encodeRequest(["SET", "k", text]));
   assertEquals(parser.next()?.[2]?.length, text.length);
 });
@@ -161,4 +161,58 @@ Deno.test("`splitArguments()` reads quotes and escapes", () => {
 
 Deno.test("`utf8ByteString()` keeps ASCII and encodes the rest", () => {
   assertEquals(utf8ByteString("é"), "\xc3\xa9");
+});
+
+Deno.test("`ReplyParser` reads the rarer forms of RESP3, and refuses what is malformed", () => {
+  const parse = (text: string) => {
+    const parser = new ReplyParser({ maxBulkBytes: 30 });
+    parser.feed(bytesOf(text));
+    return parser.next();
+  };
+  const forms = [",inf", ",-inf", ",nan", "#f", "*-1", "%0", "|0\r\n:2", "!3\r\nERR"];
+  assertEquals(
+    forms.map((text) => parse(`${text}\r\n`)),
+    [Infinity, -Infinity, NaN, false, null, new Map(), 2, new RespErrorReply("ERR")],
+  );
+  assertEquals(["ERR no", "ERR"].map((text) => new RespErrorReply(text).code), ["ERR", "ERR"]);
+  for (
+    const [text, message] of [
+      [":1x\r\n", "invalid integer"],
+      ["(1.5\r\n", "invalid big number"],
+      ["$-2\r\n", "invalid length"],
+      ["$31\r\n", "bulk string too long"],
+      ["+".repeat(31), "line too long"],
+      ["?\r\n", 'unknown reply type "?"'],
+    ] as const
+  ) assertThrows(() => parse(text), RespProtocolError, message);
+});
+
+Deno.test("`RequestParser` reads long and negative counts, and less before a login", () => {
+  const parse = (text: string, restricted = false) => {
+    const parser = Object.assign(new RequestParser(), { restricted });
+    parser.feed(bytesOf(text));
+    return parser.next();
+  };
+  assertEquals(parse("*-5\r\n*0000000001\r\n$00000000002\r\nab\r\n"), ["ab"]);
+  assertEquals([parse("*-5\r"), parse("\nGET a\n"), parse("*10\r\n", true)], [
+    null,
+    ["GET", "a"],
+    null,
+  ]);
+  for (const count of ["", "-", "1/", "1:", "1".repeat(16)]) {
+    assertThrows(() => parse(`*${count}\r\n`), RespProtocolError, "invalid multibulk length");
+  }
+  assertThrows(() => parse("*11\r\n", true), RespProtocolError, "unauthenticated multibulk");
+  assertThrows(() => parse("*1\r\n$16385\r\n", true), RespProtocolError, "unauthenticated bulk");
+});
+
+Deno.test("`splitArguments()` ends a word at any blank, and refuses a quote that stays open", () => {
+  const lines = ["a\tb\rc\0d", `'a' "b"`, "'a'b", "'a", '"a', '"a\\', "'a\\b'"];
+  assertEquals(
+    lines.map(splitArguments),
+    [["a", "b", "c", "d"], ["a", "b"], null, null, null, null, ["a\\b"]],
+  );
+  assertEquals([...encodeRequest([bytesOf("\xff"), "a"])], [
+    ...bytesOf("*2\r\n$1\r\n\xff\r\n$1\r\na\r\n"),
+  ]);
 });

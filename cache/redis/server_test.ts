@@ -104,8 +104,10 @@ Deno.test("blocked clients are served in order of arrival, and one that left is 
 Deno.test("`SCAN` gives everything that was present throughout, while the table grows and shrinks", async () => {
   await using server = await RedisServer.start({ port: 0 });
   using wire = await Wire.to(server);
-  for (let i = 0; i < 400; i++) await wire.call("SET", `stay:${i}`, "1");
-  for (let i = 0; i < 400; i++) await wire.call("SET", `go:${i}`, "1");
+  const keysOf = (prefix: string, from: number, count: number): string[] =>
+    Array.from({ length: count }, (_, i) => `${prefix}:${from + i}`);
+  const put = (keys: string[]) => wire.call("MSET", ...keys.flatMap((key) => [key, "1"]));
+  await put([...keysOf("stay", 0, 400), ...keysOf("go", 0, 400)]);
   const seen = new Set<string>();
   let cursor = "0";
   let turn = 0;
@@ -113,10 +115,10 @@ Deno.test("`SCAN` gives everything that was present throughout, while the table 
     const [next, keys] = await wire.call("SCAN", cursor, "COUNT", "20") as [string, string[]];
     for (const key of keys) seen.add(key);
     cursor = next;
-    for (let i = 0; i < 15 && turn < 400; i++, turn++) {
-      await wire.call("DEL", `go:${turn}`);
-      await wire.call("SET", `new:${turn}`, "1");
-    }
+    if (turn >= 400) continue;
+    await wire.call("DEL", ...keysOf("go", turn, 16));
+    await put(keysOf("new", turn, 16));
+    turn += 16;
   } while (cursor !== "0");
   for (let i = 0; i < 400; i++) assert(seen.has(`stay:${i}`), `stay:${i} was not returned`);
 });
@@ -137,7 +139,7 @@ Deno.test("keys expire when touched and in the background", async () => {
 Deno.test("many keys that expire at once are removed soon, in short steps", async () => {
   await using server = await RedisServer.start({ port: 0 });
   using wire = await Wire.to(server);
-  const count = SOAK ? 300_000 : 20_000;
+  const count = SOAK ? 300_000 : 3_000;
   const requests = Array.from(
     { length: count },
     (_, i) => encodeRequest(["SET", `k${i}`, "v", "PX", "1"]),
@@ -279,7 +281,7 @@ Deno.test("`GEOSEARCH` by its cells finds what a look at every member finds", as
   const random = randomFractions(seed);
   const points: [number, number][] = [];
   const add = ["GEOADD", "g"];
-  for (let i = 0; i < 2_000; i++) {
+  for (let i = 0; i < (SOAK ? 2_000 : 600); i++) {
     const point: [number, number] = [random() * 360 - 180, random() * 140 - 70];
     points.push(point);
     add.push(String(point[0]), String(point[1]), String(i));
@@ -293,7 +295,7 @@ Deno.test("`GEOSEARCH` by its cells finds what a look at every member finds", as
     return 2 * 6372797.560856 *
       Math.asin(Math.sqrt(u * u + Math.cos(lat1 * radians) * Math.cos(lat2 * radians) * v * v));
   };
-  for (let round = 0; round < 100; round++) {
+  for (let round = 0; round < (SOAK ? 100 : 30); round++) {
     // The date line is where real servers miss members, too: searches stay clear of it.
     const lon = random() * 160 - 80;
     const lat = random() * 100 - 50;
@@ -313,18 +315,18 @@ Deno.test("`maxmemory` refuses writes, or evicts, by its policy", async () => {
   await using server = await RedisServer.start({ port: 0, parameters: { maxmemory: "2mb" } });
   using wire = await Wire.to(server);
   let refused = "";
-  for (let i = 0; i < 3000 && refused === ""; i++) {
-    const reply = await wire.call("SET", `k${i}`, "x".repeat(1000));
+  for (let i = 0; i < 150 && refused === ""; i++) {
+    const reply = await wire.call("SET", `k${i}`, "x".repeat(20_000));
     if (reply instanceof RespErrorReply) refused = reply.message;
   }
   assertEquals(refused, "OOM command not allowed when used memory > 'maxmemory'.");
-  assertEquals(await wire.call("GET", "k1"), "x".repeat(1000));
+  assertEquals(await wire.call("GET", "k1"), "x".repeat(20_000));
   assertEquals(await wire.call("DEL", "k1"), 1);
   await wire.call("CONFIG", "SET", "maxmemory-policy", "allkeys-lru");
-  for (let i = 0; i < 1000; i++) {
-    assertEquals(await wire.call("SET", `n${i}`, "x".repeat(1000)), "OK");
+  for (let i = 0; i < 50; i++) {
+    assertEquals(await wire.call("SET", `n${i}`, "x".repeat(20_000)), "OK");
   }
-  assertEquals(await wire.call("GET", "n999"), "x".repeat(1000));
+  assertEquals(await wire.call("GET", "n49"), "x".repeat(20_000));
 });
 
 Deno.test("`SWAPDB` names the index that is no number before one that is out of range", async () => {

@@ -31,7 +31,7 @@ Deno.test("a counter loses no increment through `moveSlot()` and `failover()`, a
     while (!isOver) assertEquals(await redis.incr("counter"), ++count);
   })();
   try {
-    for (let round = 0; round < 2; round++) {
+    for (let round = 0; round < (Deno.env.get("GROUNDWORK_SOAK") ? 2 : 1); round++) {
       const before = cluster.primaryOf("counter");
       const owner = await cluster.moveSlot("counter");
       const heir = await cluster.failover(owner);

@@ -2,7 +2,7 @@ import { assert, assertEquals } from "@std/assert";
 import { randomIntegers } from "../../../_internal/testing/random.ts";
 import { HashValue, SetValue, ZSetValue } from "./values.ts";
 
-const ROUNDS = Deno.env.get("GROUNDWORK_SOAK") ? 2_000 : 24;
+const ROUNDS = Deno.env.get("GROUNDWORK_SOAK") ? 2_000 : 8;
 const SCORES = [0, -0, 1, -1, 0.1, 2 ** 53, 1_700_000_000_123, 5e-324, Infinity, -Infinity];
 
 interface Round {

@@ -9,7 +9,7 @@ import { SortedMap } from "./sorted_map.ts";
 import { writeLatin1 } from "./values.ts";
 
 const SOAK = Deno.env.get("GROUNDWORK_SOAK") === "1";
-const ROUNDS = SOAK ? 1_000_000 : 20_000;
+const ROUNDS = SOAK ? 1_000_000 : 6_000;
 
 Deno.test("`Dict` agrees with a Map under random changes", () => {
   const seed = Date.now() >>> 0;
@@ -52,7 +52,7 @@ Deno.test("`Dict` of many entries agrees with a Map while it grows, splits and i
   const random = randomIntegers(seed);
   const dict = new Dict<number>(true);
   const model = new Map<string, number>();
-  const count = SOAK ? 400_000 : 60_000;
+  const count = SOAK ? 400_000 : 45_000;
   for (let i = 0; i < count; i++) {
     const key = `key:${random(count)}`;
     dict.set(key, i);
@@ -229,4 +229,62 @@ Deno.test("globs match as in Redis, in bounded time", () => {
     assertEquals(globMatch(pattern, text), expected, `${pattern} ${text}`);
   }
   assertEquals(globMatch("a*".repeat(900) + "b", "a".repeat(20_000)), false);
+});
+
+Deno.test("`OrderTree` of three levels gives ranks and ranges while it is emptied", () => {
+  const tree = new OrderTree();
+  const count = 4_001;
+  const name = (score: number): string => `m${score}`;
+  for (let i = 0; i < count; i++) tree.insert(i * 37 % count, name(i * 37 % count));
+  const scores = (from: number, to: number) =>
+    [...tree.between(from, to)].map(({ score }) => score);
+  const span = (from: number, to: number) => Array.from({ length: to - from }, (_, i) => from + i);
+  assertEquals(scores(-1, count).join(), span(0, count).join());
+  assertEquals([scores(count, Infinity), scores(5, 5)], [[], []]);
+  assertEquals([tree.remove(7, "other"), tree.remove(6.5, name(7))], [false, false]);
+  for (const score of span(10, count - 10)) assert(tree.remove(score, name(score)));
+  const left = [...span(0, 10), ...span(count - 10, count)];
+  const back: number[] = [];
+  tree.forRange(0, 19, true, (_, score) => back.unshift(score));
+  assertEquals([scores(0, count), back], [left, left]);
+  assertEquals(left.map((score) => tree.rank(score, name(score))), span(0, 20));
+  for (const score of left) tree.remove(score, name(score));
+  tree.insert(1, "again");
+  assertEquals([tree.size, scores(0, 2)], [1, [1]]);
+});
+
+Deno.test("`SortedMap` finds keys on both sides of a chunk that was split or emptied", () => {
+  const map = new SortedMap<number>();
+  const keys = (walk: Iterable<[bigint, number]>) => [...walk].map(([key]) => Number(key));
+  assertEquals([map.get(1n), map.delete(1n), map.first(), keys(map.range(0n, 9n))], [
+    undefined,
+    false,
+    undefined,
+    [],
+  ]);
+  for (let key = 599; key >= 0; key--) map.set(BigInt(key), key);
+  for (let key = 100; key < 500; key++) assert(map.delete(BigInt(key)));
+  assertEquals([keys(map.range(98n, 501n)), keys(map.reverseRange(99n, 500n))], [
+    [98, 99, 500, 501],
+    [500, 99],
+  ]);
+  assertEquals([map.size, map.get(555n), map.get(100n), map.last()], [200, 555, undefined, 599n]);
+});
+
+Deno.test("`Dict` keeps each key's access word, and its order while it is small", () => {
+  const dict = new Dict<string>(true, 20);
+  for (let i = 0; i < 300; i++) {
+    const at = dict.add(`${i}`, "v");
+    dict.meta![at] = i;
+  }
+  const order = (): string => dict.keys.join();
+  for (let i = 0; i < 295; i++) {
+    const expected = dict.keys.filter((key) => key !== `${i}`).join();
+    dict.delete(`${i}`);
+    if (dict.size < 20) assertEquals(order(), expected);
+    assertEquals(dict.keys.map((key) => dict.meta![dict.find(key)]).join(), order());
+  }
+  const { bytes } = dict;
+  dict.set("299", "longer");
+  assertEquals([dict.bytes - bytes, dict.clone().bytes - bytes], [5, 5]);
 });

@@ -1,4 +1,6 @@
 import { assertEquals, assertRejects, assertStrictEquals } from "@std/assert";
+import { until } from "../../../_internal/testing/until.ts";
+import { message } from "../_test_wire.ts";
 import { RedisServer } from "../server.ts";
 import { call, replicaOf, startNode } from "./_test_nodes.ts";
 
@@ -43,4 +45,32 @@ Deno.test("each way to start servers refuses a `Map` of parameters, and names a 
     await assertRejects(() => start({ parameters }), Error, "must be a plain object");
     await assertRejects(() => start({ parameters: { hz: "x" } }), Error, "hz: argument");
   }
+});
+
+Deno.test("the Sentinel of a replica set describes its servers, and fails over on request", async () => {
+  await using set = await RedisServer.startReplicaSet({ replicas: 1 });
+  const { name, primary, sentinel, replicas: [replica] } = set;
+  const ask = (...args: string[]) => call(sentinel, "sentinel", ...args);
+  const pick = (reply: unknown, ...names: string[]) => {
+    const fields = [reply].flat(2) as string[];
+    return names.map((each) => fields[fields.indexOf(each) + 1]);
+  };
+  for (const reply of [await ask("masters"), await ask("master", name)]) {
+    const fields = pick(reply, "name", "port", "flags", "num-slaves");
+    assertEquals(fields, [name, `${primary.port}`, "master", "1"]);
+  }
+  assertEquals(
+    pick(await ask("slaves", name), "name", "flags", "master-link-status", "master-port"),
+    [`127.0.0.1:${replica!.port}`, "slave", "ok", `${primary.port}`],
+  );
+  assertEquals(await call(sentinel, "role"), ["sentinel", [name]]);
+  assertEquals(String(await ask("myid")).length, 40);
+  assertEquals(await ask("sentinels", name), []);
+  assertEquals(await ask("get-master-addr-by-name", "other"), null);
+  assertEquals(message(await ask("master", "other")), "ERR No such master with that name");
+  assertEquals(message(await ask("master")), "ERR syntax error");
+  assertEquals(message(await ask("other", name)), "ERR unknown subcommand 'other' of SENTINEL");
+  assertEquals(await ask("failover", name), "OK");
+  await until(() => set.primary === replica);
+  assertEquals(await ask("get-master-addr-by-name", name), ["127.0.0.1", `${replica!.port}`]);
 });

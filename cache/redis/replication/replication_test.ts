@@ -12,6 +12,8 @@ import { RedisServer } from "../server.ts";
 import { assertInSync, call, field, replicaOf, startNode } from "./_test_nodes.ts";
 import { History } from "./history.ts";
 
+const SOAK = Deno.env.get("GROUNDWORK_SOAK") === "1";
+
 Deno.test("`History.since()` returns the stream's end while the ring grows, wraps and shrinks", () => {
   let limit = 50_000;
   const history = new History(() => limit);
@@ -36,7 +38,7 @@ Deno.test("`History.since()` returns the stream's end while the ring grows, wrap
 Deno.test("a chain of replicas continues after a cut, and refuses writes", async () => {
   await using primary = await startNode();
   using wire = await Wire.to(primary);
-  await wire.call("debug", "populate", "5000");
+  await wire.call("debug", "populate", SOAK ? "5000" : "100");
   await using middle = await startNode(replicaOf(primary));
   await assertInSync(primary, middle);
   await wire.call("select", "3");

@@ -300,7 +300,9 @@ Deno.test("a server forgets scripts that EVAL brought, not those that were loade
   await using server = await RedisServer.start({ port: 0, log: () => {} });
   using wire = await Wire.to(server);
   const hash = String(await wire.call("script", "load", "return 'kept'"));
-  for (let i = 0; i < 600; i++) await wire.call("eval", `return ${i}`, "0");
+  const requests = Array.from({ length: 502 }, (_, i) => `eval "return ${i}" 0\r\n`);
+  await wire.raw(new TextEncoder().encode(requests.join("")));
+  for (const i of requests.keys()) assertEquals(await wire.read(), i);
   assertEquals(await wire.call("evalsha", hash, "0"), "kept");
   const info = String(await wire.call("info", "memory"));
   assert(Number(/number_of_cached_scripts:(\d+)/.exec(info)![1]) <= 501);
