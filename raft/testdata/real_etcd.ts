@@ -6,12 +6,23 @@ export const etcdPath = findProgram("etcd");
 
 const givenPorts = new Set<number>();
 
+/**
+ * Returns a port for a server that starts later, or stops and starts again. It is below the system's range for port 0
+ * and for outgoing connections, since another process could be given one of those meanwhile.
+ */
 export function freePort(): number {
-  using listener = Deno.listen({ port: 0, hostname: "127.0.0.1" });
-  const { port } = listener.addr;
-  if (givenPorts.has(port)) return freePort();
-  givenPorts.add(port);
-  return port;
+  for (;;) {
+    const port = 12_000 + Math.floor(Math.random() * 14_000);
+    if (givenPorts.has(port)) continue;
+    try {
+      Deno.listen({ port, hostname: "127.0.0.1" }).close();
+    } catch (error) {
+      if (error instanceof Deno.errors.AddrInUse) continue;
+      throw error;
+    }
+    givenPorts.add(port);
+    return port;
+  }
 }
 
 /** A server of its own, with its data in a temporary folder. */
