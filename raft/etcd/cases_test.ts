@@ -1,5 +1,5 @@
 /**
- * Replays the requests of `testdata/*.txt` through the JSON gateway, each file on a new server.
+ * Replays the requests of `testdata/*.txt` through the JSON gateway, each file on a new member.
  * `GROUNDWORK_RECORD_ETCD=1` starts the `etcd` in `PATH` instead, and writes its answers into the files.
  *
  *     > PATH [as USER] [take COUNT] JSON   a request; COUNT is the number of messages to read of a stream
@@ -10,8 +10,8 @@
  * that has a header only here; `keys.txt` has that difference.
  */
 import { assertEquals, assertNotEquals } from "@std/assert";
-import { withServer } from "../testdata/cluster.ts";
 import { RealEtcd } from "../testdata/real_etcd.ts";
+import { EtcdMember } from "./member.ts";
 
 const FOLDER = new URL("./testdata/", import.meta.url);
 const REQUEST = /^> (\S+)(?: as (\w+))?(?: take (\d+))?( headless)? (.*)$/;
@@ -51,10 +51,12 @@ async function readLines(body: ReadableStream<Uint8Array>, count: number): Promi
   return text.trim().split("\n").slice(0, count);
 }
 
-async function answerOf(url: string, line: string, tokens: Map<string, string>): Promise<string> {
+type Send = (path: string, init: RequestInit) => Promise<Response>;
+
+async function answerOf(send: Send, line: string, tokens: Map<string, string>): Promise<string> {
   const [, path, user, count = "1", headless, json] = REQUEST.exec(line)!;
   const post = (path: string, body: string, authorization = "") =>
-    fetch(`${url}/v3/${path}`, {
+    send(`/v3/${path}`, {
       method: "POST",
       body,
       headers: authorization ? { authorization } : {},
@@ -82,28 +84,30 @@ for (const { name } of Deno.readDirSync(FOLDER)) {
     const tokens = new Map<string, string>();
     if (Deno.env.get("GROUNDWORK_RECORD_ETCD")) {
       await using etcd = await RealEtcd.start();
+      const send: Send = (path, init) => fetch(`http://${etcd.endpoint}${path}`, init);
       const recorded = [];
       for (const line of lines.filter((line) => !line.startsWith("<"))) {
         recorded.push(line);
         if (line.startsWith(">")) {
-          recorded.push(await answerOf(`http://${etcd.endpoint}`, line, tokens));
+          recorded.push(await answerOf(send, line, tokens));
         }
       }
       return Deno.writeTextFileSync(file, recorded.join("\n"));
     }
-    await withServer({}, async (_, { url }) => {
-      const [ours, theirs] = [[] as string[], [] as string[]];
-      for (const [at, line] of lines.entries()) {
-        if (!line.startsWith(">")) continue;
-        const answer = await answerOf(url, line, tokens);
-        if (lines[at + 2]?.startsWith("!")) {
-          assertNotEquals(answer, lines[at + 1], `${line} now agrees`);
-        } else if (answer !== lines[at + 1]) {
-          ours.push(line, answer);
-          theirs.push(line, lines[at + 1]);
-        }
+    await using member = await EtcdMember.start({ auth: { bcryptCost: 4 } });
+    const send: Send = (path, init) =>
+      member.fetch(new Request(`http://etcd${path}`, init), { remoteAddr: {} } as never);
+    const [ours, theirs] = [[] as string[], [] as string[]];
+    for (const [at, line] of lines.entries()) {
+      if (!line.startsWith(">")) continue;
+      const answer = await answerOf(send, line, tokens);
+      if (lines[at + 2]?.startsWith("!")) {
+        assertNotEquals(answer, lines[at + 1], `${line} now agrees`);
+      } else if (answer !== lines[at + 1]) {
+        ours.push(line, answer);
+        theirs.push(line, lines[at + 1]);
       }
-      assertEquals(ours.join("\n"), theirs.join("\n"));
-    });
+    }
+    assertEquals(ours.join("\n"), theirs.join("\n"));
   });
 }

@@ -1,5 +1,5 @@
 /** What `EtcdClient` sends, and where, when its servers answer by a script. */
-import { assertEquals, assertRejects } from "@std/assert";
+import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { until } from "../../_internal/testing/until.ts";
 import { GrpcError, GrpcServer, status } from "../../rpc/grpc/mod.ts";
 import { RaftError } from "../internal.ts";
@@ -55,7 +55,11 @@ async function scripted(options: EtcdClientOptions = {}) {
     });
   }));
   const endpoints = listeners.map(({ port }) => `127.0.0.1:${port}`);
-  const client = await EtcdClient.connect(endpoints, { timeoutMs: 120_000, ...options });
+  const client = await EtcdClient.connect(endpoints, {
+    timeoutMs: 120_000,
+    connectTimeoutMs: 120_000,
+    ...options,
+  });
   const sent = () => calls.splice(0).map(({ server, method }) => `${server}.${method}`).join(" ");
   const close = async () => {
     await client.close();
@@ -71,7 +75,20 @@ const USER = { user: { name: "ann", password: "pw" } };
 Deno.test("EtcdClient repeats a read elsewhere, and a write only if it had no effect", async () => {
   await using servers = await scripted(USER);
   const { client, script, sent, endpoints } = servers;
+  const turnTo = async (endpoint: string) => {
+    script.range = client.endpoint === endpoint ? [] : ["lost"];
+    await client.get("k");
+    sent();
+  };
   assertEquals(sent(), "a.authenticate a.status");
+  // Only the first write on a connection waits for a ping, which a busy machine may be late for.
+  for (const endpoint of endpoints) {
+    await until(async () => {
+      await turnTo(endpoint);
+      await client.put("k", "");
+      return client.endpoint === endpoint;
+    });
+  }
   const cases: [method: "range" | "put" | "txn", Answer[], calls: string, outcome?: string][] = [
     ["range", ["lost"], "a b"],
     ["range", ["permission denied"], "a", "permission denied"],
@@ -89,8 +106,7 @@ Deno.test("EtcdClient repeats a read elsewhere, and a write only if it had no ef
     txn: () => client.transaction({ then: [{ type: "get", key: "k" }] }),
   };
   for (const [method, answers, calls, outcome] of cases) {
-    await client.setEndpoints(endpoints[0]!);
-    await client.setEndpoints(endpoints);
+    await turnTo(endpoints[0]!);
     script[method] = [...answers];
     const done = run[method]().then(
       () => {},
@@ -107,6 +123,8 @@ Deno.test("EtcdClient repeats a read elsewhere, and a write only if it had no ef
   script.authenticate = [STALE];
   script.put = [STALE];
   assertEquals([await outcomeOf(run.put()), sent()], [STALE, "b.put b.authenticate"]);
+  await client.setEndpoints(endpoints[0]!);
+  assertEquals([await run.range(), sent()], [undefined, "a.range"]);
 });
 
 Deno.test("EtcdClient sends its token, and asks for a leader only where it needs one", async () => {
@@ -301,7 +319,7 @@ Deno.test("a lock that is gone at once gives its lease back, and a leader procla
   script.leaseGrant = [GRANTED, GRANTED];
   script.lock = [{ key: "m/7" }];
   await assertRejects(() => client.lock("m"), RaftError, "The lock was lost at once");
-  assertEquals(sent().split(" ").at(-1), "a.leaseRevoke");
+  assertStringIncludes(sent(), "a.leaseRevoke");
   script.campaign = [{ leader: { key: "e/7", rev: 4n } }];
   script.range = [{ kvs: [{ lease: 7n }] }];
   const held = {

@@ -71,7 +71,7 @@ serverContract<EtcdServer>({
     const client = await EtcdClient.connect(url, { timeoutMs: TIMEOUT_MS });
     await client.put("large", new Uint8Array(2 ** 20));
     stall();
-    const reads = Promise.allSettled(Array.from({ length: 192 }, () => client.get("large")));
+    const reads = Promise.allSettled(Array.from({ length: 160 }, () => client.get("large")));
     return { [Symbol.asyncDispose]: async () => void await Promise.all([client.close(), reads]) };
   },
   startOnFolder: (dataDir) => EtcdServer.start({ port: 0, dataDir }),

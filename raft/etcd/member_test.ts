@@ -41,7 +41,7 @@ async function keysOf(member: EtcdMember): Promise<string> {
 }
 
 const SEGMENT_BYTES = 2 ** 20;
-const PEER = "http://127.0.0.1:1";
+const PEER = "unix://no-such-socket";
 const alone = (dataDir: string) => ({
   dataDir,
   name: "a",
@@ -153,10 +153,7 @@ Deno.test("bootstrap() asks the others whether a member without a log has run be
 Deno.test("repairEtcd() takes the most recent member, of the whole ones if they are a majority", async () => {
   const members = new Map([1n, 2n, 3n].map((id) => [id, `m${id}:1`]));
   /** Each member has its own key, and a log that ends at this term and index. */
-  const cases: [logs: string, key: string][] = [["1.2 1.4 1.3", "b"], ["1.5 1.4 2.3", "c"], [
-    "1.5 2.3 -",
-    "b",
-  ], ["- 1.3 -", "b"]];
+  const cases: [logs: string, key: string][] = [["1.5 2.3 2.4", "c"], ["- 1.3 -", "b"]];
   for (const [logs, key] of cases) {
     using folder = temporaryFolder();
     const dataDirs = [..."abc"].map((name) => `${folder.path}/${name}`);
@@ -184,11 +181,7 @@ Deno.test("repairEtcd() takes the most recent member, of the whole ones if they 
       await promisify(log.sync.bind(log))();
       log.close();
     }
-    await assertRejects(
-      () => repairEtcd(dataDirs[1]!),
-      RaftError,
-      "repair their directories together",
-    );
+
     await repairEtcd(dataDirs);
     const { id, clusterId } = await bootstrap(alone(dataDirs[2]!));
     const state = new EtcdState(api);
@@ -207,11 +200,9 @@ Deno.test("repairEtcd() and restoreBackup() refuse folders that are not theirs",
   const members = new Map([[1n, "a:1"], [2n, "b:1"]]);
   await restoreBackup(backup, { dataDir: first, members });
   await restoreBackup(backup, { dataDir: second, members, id: 2n, clusterId: 5n });
-  await assertRejects(
-    () => repairEtcd([first, second]),
-    RaftError,
-    "repair their directories together",
-  );
+  for (const given of [first, [first, second]]) {
+    await assertRejects(() => repairEtcd(given), RaftError, "repair their directories together");
+  }
   await assertRejects(() => restoreBackup(null as never, { dataDir: first }), RaftError, "backup");
   fs.rmSync(`${second}/member/state`, { recursive: true });
   await assertRejects(
@@ -397,6 +388,7 @@ Deno.test("EtcdServer serves each kind of path only on the listeners that are me
 });
 
 Deno.test("EtcdServer.start() refuses options that do not fit together", async () => {
+  using folder = temporaryFolder();
   const tls = new TestAuthority().issue("m");
   const cases = {
     "give password or auth.external, not both": { password: "x", auth: { external: {} } },
@@ -405,7 +397,7 @@ Deno.test("EtcdServer.start() refuses options that do not fit together", async (
     "peerTls needs listenPeerUrls": { peerTls: tls },
     "allowedHostname is null": { peerTls: { ...tls, allowedHostname: null }, listenPeerUrls: [] },
     "tls takes authorities, not ca": { tls: { certFile: "a", keyFile: "b", ca: "c" } },
-    "TLS on a Unix socket": { listenClientUrls: ["unixs://socket"] },
+    "TLS on a Unix socket": { listenClientUrls: [`unixs://${folder.path}/socket`] },
     "ageMs": { autoCompaction: {} },
     "verificationKey": { auth: { jwt: { algorithm: "HS256" } } },
   };

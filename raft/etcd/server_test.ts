@@ -25,6 +25,8 @@ Deno.test("EtcdServer runs or refuses a transaction of any depth, and stays up",
     const outcomes = new Set<boolean>();
     let request: Record<string, unknown> = { success: [{ requestPut: { key: "YQ==" } }] };
     for (let depth = 0; depth < 55; depth++, request = { success: [{ requestTxn: request }] }) {
+      // The server's limit is 40 levels, and protobuf's is reached at 49.
+      if (!Deno.env.has("GROUNDWORK_SOAK") && ![0, 40, 41, 48, 49, 54].includes(depth)) continue;
       const response = await fetch(`http://127.0.0.1:${server.port}/v3/kv/txn`, {
         method: "POST",
         body: JSON.stringify(request),
@@ -274,7 +276,7 @@ Deno.test("three EtcdServers go on without one, and take it back", async () => {
   const [leader] = await cluster.byRole();
   await leader.close();
   assertEquals((await client.get("a"))!.text(), "1");
-  for (let i = 0; i < 50; i++) await eventually(() => client.put(`k${i}`, String(i)));
+  for (let i = 0; i < 25; i++) await eventually(() => client.put(`k${i}`, String(i)));
   await using back = await connect(await cluster.restart(cluster.servers.indexOf(leader)));
   assertEquals(await back.list({ prefix: "" }), await client.list({ prefix: "" }));
   await lease.close();

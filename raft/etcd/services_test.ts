@@ -41,6 +41,7 @@ Deno.test("a change of membership is checked against the members and who of them
     [3, [], "Add", url(2), "Peer URLs already exists"],
     [3, [], "Add", {}, invalid],
     [3, [], "Add", { peerURLs: ["http://a:1", "a:1"] }, invalid],
+    [3, [], "Add", { peerURLs: ["http://a"] }, invalid],
     [3, [], "Add", url(9), "the members of this cluster are fixed", { hasFixedMembers: true }],
     [3, [3n], "Remove", { ID: 3n }, "ConfChangeRemoveNode"],
     [3, [3n], "Remove", { ID: 2n }, "unhealthy cluster"],

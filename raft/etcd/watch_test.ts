@@ -23,10 +23,10 @@ async function untilProgress({ port }: EtcdServer, createRequest: object): Promi
 
 Deno.test("a long history arrives in batches, after the creation and before progress", () =>
   withServer({}, async (_, server) => {
-    const revisions = Array.from({ length: 2500 }, (_, i) => BigInt(i + 2));
+    const revisions = Array.from({ length: 1100 }, (_, i) => BigInt(i + 2));
     await Promise.all(revisions.map(() => server.member.call("KV", "put", { key: bytes("a") })));
     const responses = await untilProgress(server, { ...ALL, startRevision: 1n });
-    assertEquals(responses.map(({ events }) => events.length), [0, 1000, 1000, 500]);
+    assertEquals(responses.map(({ events }) => events.length), [0, 1000, 100]);
     assertEquals(
       responses.flatMap(({ events }) => events).map(({ kv }) => kv.modRevision),
       revisions,

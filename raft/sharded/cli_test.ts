@@ -32,8 +32,11 @@ function terminal(token: string) {
 Deno.test("`denokv serve` says where it listens and where its data is", async () => {
   await using cluster = await ShardedCluster.start({ stores: 1 });
   using shell = terminal(cluster.token);
-  assertStringIncludes(await shell.run("serve --join 127.0.0.1:1"), "2 --join needs --data.");
-  assertStringIncludes(await shell.run("serve --ca @/token"), "2 --ca needs --tls-cert");
+  assertStringIncludes(
+    await shell.run(`serve --port 0 --join ${cluster.urls}`),
+    "2 --join needs --data.",
+  );
+  assertStringIncludes(await shell.run("serve --port 0 --ca @/token"), "2 --ca needs --tls-cert");
   const serve = async (options: string) => {
     using shell = terminal(cluster.token);
     const serving = shell.run(`serve --port 0 --log-format json ${options}`.trim());
@@ -54,7 +57,7 @@ Deno.test("`denokv serve` says where it listens and where its data is", async ()
 });
 
 Deno.test("`denokv` sets rules, drains a store, and copies entries", async () => {
-  await using cluster = await ShardedCluster.start({ stores: 4, settings: { tickMs: 20 } });
+  await using cluster = await ShardedCluster.start({ stores: 4 });
   await using db = await cluster.connect();
   using shell = terminal(cluster.token);
   const run = (line: string) => shell.run(`${line} --url ${cluster.urls.join()}`);

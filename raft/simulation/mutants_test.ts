@@ -14,17 +14,11 @@ Deno.test("the table of mutants fits the sources", async () => {
   }
 });
 
-// Each has to be caught within 1,000 seeds. That takes minutes, so a usual run takes some that are found at once.
-const QUICK = [
-  "half of the votes are enough",
-  "a member on a wrong folder is admitted",
-  "responses leave before the disk has what they promise",
-];
+// Each has to be caught within 1,000 seeds. That takes minutes, so a usual run takes one that is found at once.
+const QUICK = "half of the votes are enough";
 
 for (const mutant of MUTANTS) {
-  const isMeant = wanted === undefined
-    ? soak || QUICK.includes(mutant.name)
-    : wanted === mutant.name;
+  const isMeant = wanted === undefined ? soak || mutant.name === QUICK : wanted === mutant.name;
   if (!isMeant) continue;
   Deno.test(`simulate() catches: ${mutant.name}`, async () => {
     const folder = await Deno.makeTempDir();

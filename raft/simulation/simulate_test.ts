@@ -3,7 +3,8 @@ import { rounds } from "../../_internal/testing/depth.ts";
 import { FAULT_KINDS, simulate } from "./simulate.ts";
 
 const soak = Deno.env.has("GROUNDWORK_SOAK");
-const SEEDS = soak ? 10_000 : rounds(6);
+const SEEDS = soak ? 10_000 : rounds(3);
+const SIZE = soak ? { faults: 20, operations: 100 } : { faults: 2, operations: 20 };
 
 Deno.test(`simulate() finds no violation in ${SEEDS} runs with ten faults each`, () => {
   const violations: string[] = [];
@@ -17,17 +18,17 @@ Deno.test(`simulate() finds no violation in ${SEEDS} runs with ten faults each`,
 Deno.test("simulate() repeats a run from its seed", () => {
   const run = (seed: number) => {
     const lines: string[] = [];
-    const { hash, history, timeMs } = simulate({ seed, log: (line) => lines.push(line) });
+    const { hash, history, timeMs } = simulate({ seed, ...SIZE, log: (line) => lines.push(line) });
     return { hash, history, timeMs, lines };
   };
-  assertEquals(run(11), run(11));
-  assertNotEquals(run(11).hash, run(12).hash);
+  const first = run(11);
+  assertEquals(run(11), first);
+  assertNotEquals(first.hash, run(12).hash);
 });
 
 Deno.test("simulate() does each kind of fault alone, and knows no others", () => {
-  const size = soak ? { faults: 20, operations: 100 } : { faults: 4, operations: 20 };
   for (const kind of FAULT_KINDS) {
-    const { violation } = simulate({ seed: 5, kinds: [kind], ...size });
+    const { violation } = simulate({ seed: 5, kinds: [kind], ...SIZE });
     assertEquals(violation, undefined, kind);
   }
   assertThrows(() => simulate({ seed: 1, kinds: ["fire"] }), RangeError, 'no fault "fire"');

@@ -226,7 +226,7 @@ Deno.test("flags that contradict each other or lack a part are refused", async (
     "--auth-token=jwt,sign-method=HS256,pub-key=@key": "needs a sign-method",
     "--initial-cluster=default=a:1": '"a:1" is not a URL',
     "--initial-cluster=default=http://a:1": "must have default=http://localhost:2380",
-    "--initial-cluster=default=http://localhost:2380,b=http://localhost:2380": "has a URL twice",
+    "--listen-peer-urls=unix://@socket,unix://@socket": "has a URL twice",
     "--initial-cluster-state=existing":
       "no member of the cluster responds (no other member is known)",
   };

@@ -54,8 +54,8 @@ const CASES: [project: string, clients: number, ...conditions: string[]][] = [
 
 const soak = Deno.env.has("GROUNDWORK_SOAK");
 
-/** A usual run takes the simplest case, and the last of each kind, which has all its conditions. */
-const USUAL = [0, 9, 14, 20, CASES.length - 1];
+/** A usual run takes the simplest case, and the last, which has all conditions. */
+const USUAL = [0, CASES.length - 1];
 
 for (const [seed, [project, clients, ...conditions]] of CASES.entries()) {
   if (!soak && !USUAL.includes(seed)) continue;

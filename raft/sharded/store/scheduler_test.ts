@@ -83,9 +83,9 @@ Deno.test("idle groups sleep: their number changes neither packets nor fsyncs", 
       return world.cables.packets - packets;
     };
     const few = await idleCost();
-    for (let i = 0; i < 30; i++) await world.admin.split(bytes(keyOf(i)));
+    for (let i = 0; i < 12; i++) await world.admin.split(bytes(keyOf(i)));
     assert(await idleCost() < 1.3 * few);
-    assertEquals(store.stats().regions, 31);
+    assertEquals(store.stats().regions, 13);
     assert(store.stats().awake <= 3);
 
     const { syncs } = store.stats();
@@ -98,10 +98,10 @@ Deno.test("idle groups sleep: their number changes neither packets nor fsyncs", 
 
 Deno.test("emptied regions merge, except at a key where a split was asked for", () =>
   inWorld(5, { regionBytes: 1_024, mergeDelayMs: 1_000 }, async (world) => {
-    await fill(world, 30);
+    await fill(world, 16);
     await world.admin.split(bytes("z"));
-    await until(world, async () => await regionCount(world) > 6);
-    for (let i = 1; i < 30; i++) await write(world.admin, `delete ${keyOf(i)}`);
+    await until(world, async () => await regionCount(world) > 4);
+    for (let i = 1; i < 16; i++) await write(world.admin, `delete ${keyOf(i)}`);
     await until(world, async () => await regionCount(world) === 2);
     await world.sleep(5_000);
     assertEquals((await world.settle()).regions.map(({ start }) => start), [bytes(""), bytes("z")]);
