@@ -272,3 +272,51 @@ Deno.test("the precise time stays within the clock's millisecond, and follows a 
   });
   assertEquals(times, [1000, 1000.5, 1000.999, 5000, 5000.25, 2000]);
 });
+
+/** Redis 7.2 cannot be asked: the expected values are those that the manuals of Redis 7.4 and Valkey 8.1 give. */
+Deno.test("options of later versions: `IFEQ`, `XREAD +`, `NOVALUES`, `NOSCORES`, `SCRIPT SHOW`, `MAXAGE`", () => {
+  const { engine, client } = recorded();
+  const ask = (line: string): string => {
+    client.out = "";
+    engine.dispatcher.execute(client, line.split(" "));
+    return client.out.replace(/[*$]\d+\r\n/g, "").replaceAll("\r\n", " ").trim();
+  };
+  for (const line of ["SET k a", "HSET h f v", "ZADD z 1 m", "XADD x 1 a 1", "XADD x 2 b 2"]) {
+    ask(line);
+  }
+  ask("XGROUP CREATE empty g 0 MKSTREAM");
+  for (
+    const [request, reply] of [
+      ["SET k b IFEQ x", "$-1"],
+      ["SET k b IFEQ a", "+OK"],
+      ["SET k c IFEQ b GET", "b"],
+      ["SET none c IFEQ b", "$-1"],
+      ["SET k c NX IFEQ c", "-ERR syntax error"],
+      ["SET k c IFEQ", "-ERR syntax error"],
+      ["XREAD STREAMS x empty none + + +", "x 2-0 b 2"],
+      ["HSCAN h 0 NOVALUES", "0 f"],
+      ["HSCAN h 0 MATCH novalues", "0"],
+      ["ZSCAN z 0 MATCH * NOSCORES", "0 m"],
+      [`SCRIPT SHOW ${ask("SCRIPT LOAD return")}`, "return"],
+      ["SCRIPT SHOW none", "-NOSCRIPT No matching script. Please use EVAL."],
+      ["CLIENT KILL MAXAGE 0", "-ERR maxage should be greater than 0"],
+      ["CLIENT KILL MAXAGE x", "-ERR maxage is not an integer or out of range"],
+    ] as const
+  ) assertEquals(ask(request), reply, request);
+  const other = new Client(engine, client.transport);
+  engine.clients.set(other.id, other);
+  engine.now = other.created + 5_000;
+  assertEquals([ask("CLIENT KILL MAXAGE 6"), ask("CLIENT KILL MAXAGE 5")], [":0", ":1"]);
+});
+
+Deno.test("a guard of `local` admits loopback addresses and Unix sockets only", () => {
+  const { engine, client } = recorded();
+  engine.config.set("enable-debug-command", "local");
+  const peers = ["127.0.0.1:1", "[::1]:1", "unix:0", "10.0.0.1:1", "[::2]:1"];
+  assertEquals(
+    peers.map((peer) =>
+      engine.allows("enable-debug-command", new Client(engine, { ...client.transport!, peer }))
+    ),
+    [true, true, true, false, false],
+  );
+});

@@ -6,6 +6,7 @@ import { ManualClock } from "../../_internal/manual_clock.ts";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { encodeText } from "../../_internal/text_file.ts";
 import { RedisClient } from "../redis_client/mod.ts";
+import { message, Wire } from "./_test_wire.ts";
 import { DEFAULT_REDIS_LIMITS, type RedisLogEntry, RedisServer, RedisServerError } from "./mod.ts";
 
 Deno.test("a TTL that was set under a mocked `Date` runs in real time", async () => {
@@ -90,4 +91,26 @@ Deno.test("an ACL file may begin with a byte order mark", async () => {
     await using redis = await RedisClient.connect(server.url, login);
     assertEquals(await redis.command("ACL", "WHOAMI"), "ada");
   }
+});
+
+Deno.test("`timeout` ends idle connections, and neither subscribers nor blocked ones", async () => {
+  const clock = new ManualClock(1_000_000_000_000);
+  const parameters = { timeout: "10", hz: "200", maxclients: "4" };
+  await using server = await RedisServer.start({ port: 0, clock, parameters, log: () => {} });
+  using idle = await Wire.to(server);
+  using subscriber = await Wire.to(server);
+  using blocked = await Wire.to(server);
+  using active = await Wire.to(server);
+  await subscriber.call("SUBSCRIBE", "news");
+  await blocked.raw(new TextEncoder().encode("PING\r\nBLPOP list 0\r\n"));
+  await Promise.all([blocked.read(), idle.call("PING"), active.call("PING")]);
+  using refused = await Wire.to(server);
+  assertEquals(message(await refused.read()), "ERR max number of clients reached");
+  await clock.advance(9_000);
+  await active.call("PING");
+  await clock.advance(2_000);
+  await assertRejects(() => idle.read());
+  assertEquals(await active.call("PUBLISH", "news", "m"), 1);
+  await active.call("RPUSH", "list", "a");
+  assertEquals(await blocked.read(), ["list", "a"]);
 });

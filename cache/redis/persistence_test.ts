@@ -44,7 +44,8 @@ const EVERY_TYPE: string[][] = [
 const DEBUG = { "enable-debug-command": "yes", save: "" };
 
 Deno.test("a snapshot gives every type back", async () => {
-  const dir = await Deno.makeTempDir();
+  using folder = temporaryFolder();
+  const dir = folder.path;
   let digest: RespValue;
   {
     await using server = await RedisServer.start({ port: 0, dir, parameters: DEBUG });
@@ -56,11 +57,11 @@ Deno.test("a snapshot gives every type back", async () => {
   assertEquals(await call(server, ["DEBUG", "DIGEST"]), [digest]);
   const [pending] = await call(server, ["XPENDING", "x", "g"]) as RespValue[][];
   assertEquals(pending![0], 1);
-  await Deno.remove(dir, { recursive: true });
 });
 
 Deno.test("a background snapshot is the state at its start, whatever changes meanwhile", async () => {
-  const dir = await Deno.makeTempDir();
+  using folder = temporaryFolder();
+  const dir = folder.path;
   let digest: RespValue;
   {
     await using server = await RedisServer.start({ port: 0, dir, parameters: DEBUG });
@@ -88,11 +89,11 @@ Deno.test("a background snapshot is the state at its start, whatever changes mea
   }
   await using server = await RedisServer.start({ port: 0, dir, parameters: DEBUG });
   assertEquals(await call(server, ["DEBUG", "DIGEST"]), [digest]);
-  await Deno.remove(dir, { recursive: true });
 });
 
 Deno.test("`FLUSHALL` replaces the snapshot where snapshots are configured, also one that is being written", async () => {
-  const dir = await Deno.makeTempDir();
+  using folder = temporaryFolder();
+  const dir = folder.path;
   const parameters = { ...DEBUG, save: "3600 1" };
   {
     await using server = await RedisServer.start({ port: 0, dir, parameters });
@@ -124,11 +125,11 @@ Deno.test("`FLUSHALL` replaces the snapshot where snapshots are configured, also
     parameters: { ...DEBUG, dbfilename: "crash.rdb" },
   });
   assertEquals(await call(server, ["DBSIZE"]), [0]);
-  await Deno.remove(dir, { recursive: true });
 });
 
 Deno.test("the append-only file gives every type back, before and after a rewrite", async () => {
-  const dir = await Deno.makeTempDir();
+  using folder = temporaryFolder();
+  const dir = folder.path;
   const aof = `${dir}/test.aof`;
   let digest: RespValue;
   {
@@ -167,11 +168,11 @@ Deno.test("the append-only file gives every type back, before and after a rewrit
   assertEquals(names, ["test.aof.2.base.rdb", "test.aof.2.incr.aof", "test.aof.manifest"]);
   await using server = await RedisServer.start({ port: 0, aof, parameters: DEBUG });
   assertEquals(await call(server, ["DEBUG", "DIGEST"]), [digest]);
-  await Deno.remove(dir, { recursive: true });
 });
 
 Deno.test("times to live reach the append-only file as absolute ones; absolute ones as they were sent", async () => {
-  const dir = await Deno.makeTempDir();
+  using folder = temporaryFolder();
+  const dir = folder.path;
   await using server = await RedisServer.start({ port: 0, aof: `${dir}/t.aof` });
   const at = String(Date.now() + 777_000);
   const [, dump] = await call(server, ["SET", "p", "v"], ["DUMP", "p"]) as [string, string];
@@ -200,11 +201,11 @@ Deno.test("times to live reach the append-only file as absolute ones; absolute o
     "RESTORE r N ABSTTL",
     "RESTORE q T absttl",
   ]);
-  await Deno.remove(dir, { recursive: true });
 });
 
 Deno.test("`appendfsync everysec` syncs beside the server, and a rewrite meanwhile loses nothing", async () => {
-  const dir = await Deno.makeTempDir();
+  using folder = temporaryFolder();
+  const dir = folder.path;
   const aof = `${dir}/e.aof`;
   const rounds = SOAK ? 20 : 5;
   {
@@ -219,11 +220,11 @@ Deno.test("`appendfsync everysec` syncs beside the server, and a rewrite meanwhi
   await using server = await RedisServer.start({ port: 0, aof });
   const [items] = await call(server, ["LRANGE", "l", "0", "-1"]);
   assertEquals(items, Array.from({ length: rounds }, (_, i) => String(i)));
-  await Deno.remove(dir, { recursive: true });
 });
 
 Deno.test("`CONFIG SET appendonly` off and on again starts from what is there then", async () => {
-  const dir = await Deno.makeTempDir();
+  using folder = temporaryFolder();
+  const dir = folder.path;
   const aof = `${dir}/o.aof`;
   const appendonly = (value: string) => ["CONFIG", "SET", "appendonly", value];
   {
@@ -263,11 +264,11 @@ Deno.test("`CONFIG SET appendonly` off and on again starts from what is there th
   const names = [...Deno.readDirSync(`${dir}/appendonlydir`)].map((entry) => entry.name)
     .filter((name) => !name.endsWith(".lock"));
   assertEquals(names.length, 3, names.join(" "));
-  await Deno.remove(dir, { recursive: true });
 });
 
 Deno.test("a torn tail of the append-only file is dropped, damage inside is refused", async () => {
-  const dir = await Deno.makeTempDir();
+  using folder = temporaryFolder();
+  const dir = folder.path;
   const aof = `${dir}/t.aof`;
   {
     await using server = await RedisServer.start({ port: 0, aof });
@@ -298,11 +299,11 @@ Deno.test("a torn tail of the append-only file is dropped, damage inside is refu
   const error = await assertRejects(() => RedisServer.start({ port: 0, aof }), RedisServerError);
   assertEquals(error.code, "ERR_LOAD");
   assertStringIncludes(error.message, "t.aof.1.incr.aof");
-  await Deno.remove(dir, { recursive: true });
 });
 
 Deno.test("a single append-only file is carried on as a multi-part set", async () => {
-  const dir = await Deno.makeTempDir();
+  using folder = temporaryFolder();
+  const dir = folder.path;
   const aof = `${dir}/old.aof`;
   const parts = [["SELECT", "0"], ["SET", "a", "1"]].map((args) => encodeRequest(args));
   await Deno.writeFile(aof, new Uint8Array([...parts[0]!, ...parts[1]!]));
@@ -312,11 +313,11 @@ Deno.test("a single append-only file is carried on as a multi-part set", async (
   }
   await using server = await RedisServer.start({ port: 0, aof });
   assertEquals(await call(server, ["GET", "a"], ["GET", "b"]), ["1", "2"]);
-  await Deno.remove(dir, { recursive: true });
 });
 
 Deno.test("no acknowledged write is lost when the process is killed, with appendfsync always (e2e)", async () => {
-  const dir = await Deno.makeTempDir();
+  using folder = temporaryFolder();
+  const dir = folder.path;
   const script = `${dir}/run.ts`;
   const mod = new URL("./server.ts", import.meta.url).href;
   await Deno.writeTextFile(
@@ -371,7 +372,6 @@ Deno.test("no acknowledged write is lost when the process is killed, with append
     await reader.cancel();
     await child.status;
   }
-  await Deno.remove(dir, { recursive: true });
 });
 
 /** The import map of this run, where the registry of the real packages cannot be reached. */

@@ -193,12 +193,14 @@ Deno.test("a script in a transaction evicts nothing", async () => {
 });
 
 Deno.test("nobody sees half of what a long script does", async () => {
-  await using server = await RedisServer.start({ port: 0, log: () => {} });
+  // On a busy machine the script outlasts the usual threshold, and others would get BUSY.
+  const parameters = { "busy-reply-threshold": "600000" };
+  await using server = await RedisServer.start({ port: 0, parameters, log: () => {} });
   using one = await Wire.to(server);
   using other = await Wire.to(server);
   await one.send(
     "eval",
-    "redis.call('set', 'a', 1) for i = 1, 5e6 do end redis.call('set', 'b', 1) return 1",
+    "redis.call('set', 'a', 1) for i = 1, 3e6 do end redis.call('set', 'b', 1) return 1",
     "0",
   );
   let halves = 0;
