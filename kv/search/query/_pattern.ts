@@ -74,6 +74,8 @@ function interval(from: string, to: string): RegexpNode {
 class RegexpParser {
   #at = 0;
   #depth = 0;
+  /** The repetitions of a repetition, as in `a**`. */
+  #stacked = 0;
 
   constructor(readonly text: string, readonly ignoreCase: boolean) {}
 
@@ -139,6 +141,10 @@ class RegexpParser {
       const max = sign === "?" ? 1 : most ? +most : least && !comma ? min : Infinity;
       if (min > max) this.#fail("the repetition's bounds are out of order");
       if (min > MAX_STATES || (max > MAX_STATES && max < Infinity)) this.#fail("it is too large");
+      // The automaton recurses for each level, and may run out of stack before its own limit.
+      if (body.kind === "repeat" && ++this.#stacked > MAX_DEPTH) {
+        this.#fail("it is nested too deeply");
+      }
       body = { kind: "repeat", body: this.#plain(body), min, max };
     }
     if (this.text[this.#at] === "{") this.#fail("expected {n}, {n,} or {n,m}");

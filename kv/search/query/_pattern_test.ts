@@ -28,5 +28,8 @@ Deno.test("compilePattern() refuses malformed and huge expressions, and never ba
   for (const pattern of ["(a", "a)", "[a", "[z-a]", "a{2,1}", "a{", "a|", "a~b", "<a>", ...huge]) {
     assertThrows(() => compilePattern("regexp", pattern, false), SearchError, "Cannot use");
   }
+  const stacked = (count: number) => compilePattern("regexp", "a" + "*".repeat(count), false);
+  assertEquals(stacked(101).test("aa"), true);
+  assertThrows(() => stacked(102), SearchError, "nested too deeply");
   assertEquals(compilePattern("regexp", "(a+)+b", false).test("a".repeat(30_000)), false);
 });
