@@ -55,7 +55,7 @@ function readAction(text: string, line: number, call: Call): Action {
     reader.ignore("retry_on_conflict", "_type");
     const isCreate = reader.choice("op_type", "index", "create") === "create" || name === "create";
     return {
-      name,
+      name: name === "index" && isCreate ? "create" : name,
       index,
       write: { id: id ?? newId(), conditions: readConditions(reader, isCreate) },
       requiresAlias: reader.boolean("require_alias") ?? call.parameters.boolean("require_alias"),

@@ -187,7 +187,7 @@ export const PROCESSORS: Readonly<Record<string, (reader: Reader) => Processor>>
       const parts = [...cuts, undefined].map((cut, at) =>
         text.slice(cuts[at - 1]?.end, cut?.start)
       );
-      while (!keepsTrailing && parts.length > 1 && parts.at(-1) === "") parts.pop();
+      while (!keepsTrailing && cuts.length > 0 && parts.at(-1) === "") parts.pop();
       return parts;
     });
   },
