@@ -146,3 +146,35 @@ Deno.test("index and search keep the digits of numbers", async () => {
   assertEquals(JSON.parse(out).hits.map(({ id }) => id), ["1234567890123456788"]);
   assertStringIncludes(out, lines[1]);
 });
+
+Deno.test("the commands take a schema, fields and an id's name, and refuse what lacks its partner", async () => {
+  await using space = await workspace();
+  const { folder, run, index } = space;
+  await Deno.writeTextFile(`${folder}/schema.json`, '{"fields":{"code":"keyword"}}');
+  const lines = `{"code":"a","title":"green","notes":"tea"}\n{"code":[1]}\n${"{}\n".repeat(21)}`;
+  const indexed = await index(lines, "--id", "code", "--schema", `${folder}/schema.json`);
+  assertEquals([indexed.out, indexed.error.split("\n").length], [
+    "Indexed 1 document in /index; 22 lines refused",
+    20,
+  ]);
+  const found = async (...args: string[]) =>
+    (await run("search", ...args)).out.replace(/\(.*?\)/, "");
+  assertEquals(await found("green", "--field", "notes"), "0 documents found");
+  assertEquals(
+    await found("tea", "--field", "notes", "--sort", "_id"),
+    "a    green\n    notes: [tea]\n1 document found",
+  );
+  assertEquals(await found("*"), `a    green\n    ${lines.split("\n")[0]}\n1 document found`);
+  const cases: [args: string[], code: number, message: string][] = [
+    [["index"], 2, "A file is missing"],
+    [["index", folder], 1, "it is a folder"],
+    [["search", " "], 2, "are missing"],
+    [["inspect", "cod"], 2, 'Did you mean "code"?'],
+    [["inspect", "--limit", "1"], 2, "need a field"],
+    [["check", "--data", folder], 2, "do not go together"],
+  ];
+  for (const [args, code, message] of cases) {
+    const result = await run(...args);
+    assertEquals([result.code, result.error.includes(message)], [code, true], result.error);
+  }
+});

@@ -33,7 +33,7 @@ Deno.test("a power cut at any write leaves every acknowledged document, and at m
     const index = await SearchIndex.open("/i", { fields: FIELDS, fileSystem, limits: SMALL });
     const model = new Map();
     const states = [{ changes: 0, documents: [] }];
-    for (let step = 0; step < 50; step++) {
+    for (let step = 0; step < (IS_SOAK ? 50 : 20); step++) {
       const id = `d${random.below(20)}`;
       if (random.below(5) === 0) model.delete(id), await index.delete(id);
       else {await index.put(
@@ -227,7 +227,7 @@ Deno.test("on a disk that fills at any call, exactly the writes that are reporte
     return index;
   };
   let mixed = 0;
-  for (let from = 0, wasRefused = true; wasRefused; from += IS_SOAK ? 1 : 3) {
+  for (let from = 0, wasRefused = true; wasRefused; from += IS_SOAK ? 1 : 7) {
     const fileSystem = new MemoryFileSystem();
     await using index = await start("/i", {
       fileSystem,

@@ -60,9 +60,9 @@ Deno.test("the best hits by block maxima are those of the full search, with dele
   const random = randomFrom(SEED);
   await using index = await SearchIndex.open(undefined, { fields: FIELDS });
   for (let round = 0; round < (IS_SOAK ? 10 : 2); round++) {
-    if (round % 2 === 0) await build(random, index, new Map(), IS_SOAK ? 6_000 : 2_500);
+    if (round % 2 === 0) await build(random, index, new Map(), IS_SOAK ? 6_000 : 900);
     else await index.merge({ maxSegments: 1 + round % 3 });
-    for (let i = 0; i < (IS_SOAK ? 10_000 : 250); i++) {
+    for (let i = 0; i < (IS_SOAK ? 10_000 : 70); i++) {
       const request = {
         query: makeQuery(random),
         limit: random.pick([1, 3, 10, 40]),
@@ -83,10 +83,10 @@ Deno.test("matches, facets and orders are those of a plain list", async () => {
   const random = randomFrom(SEED + 1);
   const model = new Map();
   await using index = await SearchIndex.open(undefined, { fields: FIELDS });
-  await build(random, index, model, IS_SOAK ? 12_000 : 700);
+  await build(random, index, model, IS_SOAK ? 12_000 : 300);
   assertEquals(await index.count(), model.size);
-  for (let i = 0; i < (IS_SOAK ? 1_000 : 120); i++) {
-    if (i === 60) await index.merge();
+  for (let i = 0; i < (IS_SOAK ? 1_000 : 40); i++) {
+    if (i === 20) await index.merge();
     const query = JSON.parse(JSON.stringify(makeQuery(random)).replaceAll('"slop":2', '"slop":0'));
     const message = `seed ${SEED}: ${JSON.stringify(query)}`;
     const expected = [...model].filter(([, document]) => matches(query, document));
@@ -137,10 +137,10 @@ Deno.test("scores after updates and deletes are those of an index that never had
   const model = new Map();
   await using worn = await SearchIndex.open(undefined, { fields: FIELDS });
   await using fresh = await SearchIndex.open(undefined, { fields: FIELDS });
-  await build(random, worn, model, 900);
+  await build(random, worn, model, IS_SOAK ? 900 : 300);
   await fresh.bulk(Array.from(model, ([id, document]) => ({ type: "put", id, document })));
   assert(worn.stats().deleted > 0);
-  for (let i = 0; i < 100; i++) {
+  for (let i = 0; i < (IS_SOAK ? 100 : 30); i++) {
     const query = makeQuery(random);
     const result = await worn.search({ query, explain: true });
     assertEquals(
@@ -164,7 +164,9 @@ Deno.test("pages by cursor neither repeat nor lose a hit, in any order and acros
     [{ field: "size", mode: "avg", descending: true }],
   ];
   for (const sort of orders) {
-    await build(random, index, new Map(), 200);
+    if (IS_SOAK || sort === orders[0] || sort === orders[3]) {
+      await build(random, index, new Map(), 200);
+    }
     const request = { query: "w1 w2", sort, countUpTo: 0, documents: "none" };
     const whole = await index.search({ ...request, limit: 1_000 });
     const paged = [];

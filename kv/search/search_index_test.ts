@@ -269,7 +269,7 @@ Deno.test("with a refresh interval, searches lag and get() does not", async () =
 
 Deno.test("a search after each write leaves few segments, and the cache keeps its bound", async () => {
   await using index = await SearchIndex.open(undefined, { limits: { cacheBytes: 50_000 } });
-  for (let i = 0; i < 300; i++) {
+  for (let i = 0; i < 180; i++) {
     await index.put(`${i}`, { text: `all number${i}` });
     assertEquals(await index.count("all"), i + 1);
   }

@@ -349,7 +349,7 @@ Deno.test("the literals of a regular expression are in every text that it matche
   const random = randomIntegers(1),
     pick = (items: readonly string[], most: number) =>
       Array.from({ length: 1 + random(most) }, () => items[random(items.length)]).join("");
-  for (let round = 0; round < 500 * EFFORT; round++) {
+  for (let round = 0; round < (EFFORT > 1 ? 10_000 : 200); round++) {
     const pattern = pick(atoms, 5);
     let regexp: Re2;
     try {

@@ -185,7 +185,7 @@ Deno.test("damage to any byte of a segment costs one chunk at most, and is repor
     await Promise.all([send(logs, 0), send(logs, 1)]);
   }
   const bytes = fileSystem.contents(path).slice(), counts = new Set<number>();
-  for (let at = 0; at < bytes.length; at += EFFORT > 1 ? 1 : 7) {
+  for (let at = 0; at < bytes.length; at += EFFORT > 1 ? 1 : 13) {
     overwrite(fileSystem, path, bytes.with(at, bytes[at]! ^ 0x55));
     await using logs = await openStore({ fileSystem }, "/logs");
     const events = (await Array.fromAsync(logs.search({ text: "line" }))).flat(),

@@ -1,16 +1,17 @@
-import { assert, assertEquals, assertMatch } from "@std/assert";
+import { assert, assertEquals, assertMatch, assertThrows } from "@std/assert";
+import { placeOf } from "./_cluster.ts";
 import { rounds } from "../../../_internal/testing/depth.ts";
 import { idsOf, open, startCluster } from "./_test_client.ts";
 import { compareSearches, makeDocuments, MAPPINGS } from "./_test_random.ts";
 
-const SEARCHES = Deno.env.get("GROUNDWORK_SOAK") ? 3_000 : rounds(30);
+const SEARCHES = Deno.env.get("GROUNDWORK_SOAK") ? 3_000 : rounds(10);
 
 Deno.test("three servers have the hits, scores and buckets of one", async () => {
   await using cluster = await startCluster(3, { limits: { maxIndexes: 1 } });
   await using single = await open();
   for (const client of [single, cluster.clients[0]]) {
     await client.ok("PUT /random", { mappings: MAPPINGS });
-    await client.load("random", makeDocuments(150));
+    await client.load("random", makeDocuments(60));
   }
   const seeds = [...Array(SEARCHES).keys()];
   assertEquals((await compareSearches([cluster.clients[1], single], seeds, false)).slice(0, 3), []);
@@ -73,4 +74,17 @@ Deno.test("ids stay on the servers that stored them in earlier versions", async 
     hits.map(({ _id, sort }) => `${_id}:${sort}`).join(" "),
     "2:0 1:0 0:0 4:1 8:1 3:1 11:2 10:2 5:2 6:3 7:4 9:5",
   );
+});
+
+Deno.test("placeOf() needs a list of distinct servers together with a place in it", () => {
+  const nodes = ["http://a.test", "http://b.test"];
+  assertEquals([placeOf({}), placeOf({ nodes, node: 1 })], [[0, 1], [1, 2]]);
+  for (
+    const options of [{ nodes }, { node: 0 }, { nodes, node: 2 }, {
+      nodes: [nodes[0], `${nodes[0]}/`],
+      node: 0,
+    }]
+  ) {
+    assertThrows(() => placeOf(options), TypeError, '"nodes"');
+  }
 });

@@ -78,6 +78,9 @@ Deno.test("a definition that is not supported is refused by name, and leaves no 
     /^400.*cannot change/,
   );
   const wide = Object.fromEntries(Array.from({ length: 1_000 }, (_, at) => [`f${at}`, at]));
+  // Fields that a document adds cost far more than those of a mapping.
+  const mapped = Object.keys(wide).slice(10).map((name) => [name, { type: "long" }]);
+  await api.ok("PUT /a/_mapping", { properties: Object.fromEntries(mapped) });
   assertMatch(await api.error("POST /a/_doc", wide), /^400.*1000/);
   await api.ok("PUT /a/_settings", { "blocks.write": true });
   assertMatch(await api.error("POST /a/_doc", {}), /^403 cluster_block/);

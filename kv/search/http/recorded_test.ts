@@ -10,7 +10,7 @@ import { assertEquals } from "@std/assert";
 import { Client, open } from "./_test_client.ts";
 
 const RECORDER = Deno.env.get("GROUNDWORK_RECORD_OPENSEARCH");
-const SCRIPTS = ["analysis", "indexes", "ingest", "painless", "searches"];
+const SCRIPTS = ["analysis", "indexes", "ingest", "options", "painless", "searches", "writes"];
 
 /** The members that describe a server or a run, and not a result. */
 const INCIDENTAL = /^(?:took|timed_out|_shards|_seq_no|_primary_term|max_score|_ingest)$/;
@@ -47,6 +47,9 @@ for (const name of SCRIPTS) {
     await using ours = await open();
     const theirs = RECORDER ? new Client(RECORDER) : undefined;
     await theirs?.ok("DELETE /*");
+    await theirs?.ok("PUT /_cluster/settings", {
+      transient: { "script.max_compilations_rate": "10000/1m" },
+    });
     const written: string[] = [];
     const wrong: string[] = [];
     let template = "";

@@ -141,3 +141,20 @@ Deno.test("PageIndex.addPage() obeys a new X-Robots-Tag on a page with the same 
   assertEquals(await pages.addPage(SITE, headers, "draft"), "excluded");
   assertEquals(await found(pages, "draft"), []);
 });
+
+Deno.test("readPage() reads the head's facts, and goes by roles as by names", () => {
+  const { description, canonical, base, robots, text } = readPage(
+    `<base href="/b/"><link rel="icon" href="/i"><link rel="Canonical" href="/c"><a name="description" rel="canonical">
+    <meta name="other" content="x"><meta name="description" content=" A  page "><meta name="ROBOTS" content="NoIndex">
+    <html class="nav"><body class="menu"><div role="navigation">a</div><p aria-hidden="true">b<p aria-hidden="false">c</p>
+    <section><footer>d</footer></section><svg/>e`,
+  );
+  assertEquals([description, canonical, base, robots, text], [
+    "A page",
+    "/c",
+    "/b/",
+    ["noindex"],
+    "c\n\nd\n\ne",
+  ]);
+  assertEquals(readPage('<p>Offer</p><div role="main" class="nav">Only</div>').text, "Only");
+});

@@ -8,17 +8,20 @@ function failureOf(source: string): string {
 }
 
 const LONG_TEXT = "def s = 'x'; for (int i = 0; i < 23; i++) { s += s }";
+/** Uses nine tenths of the steps in little time, since comparing a long text counts as many. */
+const HEAD_START = `${LONG_TEXT} for (int i = 0; i < 27; i++) { s == 'y' }`;
 
 Deno.test("a script ends when it has used its steps, and cannot catch that", () => {
+  assertEquals(compileScript(`${HEAD_START} true`, [])([]), true);
   for (
     const source of [
       "while (true) {}",
-      "while (true) { try { while (true) {} } catch (Exception e) {} }",
-      "int f(int n) { return n == 0 ? 0 : f(n - 1) + f(n - 1) } f(60)",
+      `${HEAD_START} while (true) { try { while (true) {} } catch (Exception e) {} }`,
+      `int f(int n) { return n == 0 ? 0 : f(n - 1) + f(n - 1) } ${HEAD_START} f(60)`,
       "def l = new int[100000]; while (true) { l.contains(1) }",
       `${LONG_TEXT} def m = [s + '': 1]; while (true) { m[s] }`,
       `${LONG_TEXT} s.lastIndexOf(s.substring(4000000) + 'y')`,
-      "def a = [1], b = [1]; for (int i = 0; i < 60; i++) { a = [a, a]; b = [b, b] } a == b",
+      `${HEAD_START} def a = [1], b = [1]; for (int i = 0; i < 60; i++) { a = [a, a]; b = [b, b] } a == b`,
     ]
   ) assertMatch(failureOf(source), /maximum number of statements/, source);
 });

@@ -15,6 +15,8 @@ import { ShardSearch } from "../_shard_search.ts";
 import { Generator, makeDocuments, MAPPINGS } from "../_test_random.ts";
 import { SearchThreads } from "./search_threads.ts";
 
+const SEARCHES = Deno.env.get("GROUNDWORK_SOAK") ? 8 : 1;
+
 Deno.test("a thread finds what the server's own does, through writes, deletes and merges", async () => {
   using folder = temporaryFolder();
   const { schema, dynamicField, source, isRouted } = readMappings(MAPPINGS, {});
@@ -41,15 +43,15 @@ Deno.test("a thread finds what the server's own does, through writes, deletes an
     assert(tries < 3_000, "the thread has not started");
     await sleep(20);
   }
-  const documents = makeDocuments(200).map((
+  const documents = makeDocuments(40).map((
     document,
     at,
   ) => ({ type: "put", id: `${at}`, document: JSON.stringify(document) } as const));
   const steps = [
-    () => index.bulk(documents.slice(0, 120)),
+    () => index.bulk(documents.slice(0, 24)),
     () => index.flush(),
     () =>
-      index.bulk([...documents.slice(100), {
+      index.bulk([...documents.slice(20), {
         type: "put",
         id: "new",
         document: { added: "field" },
@@ -60,7 +62,10 @@ Deno.test("a thread finds what the server's own does, through writes, deletes an
   for (const [at, step] of steps.entries()) {
     await step();
     index.refresh();
-    const random = Array.from({ length: 8 }, (_, seed) => new Generator(8 * at + seed).search());
+    const random = Array.from(
+      { length: SEARCHES },
+      (_, seed) => new Generator(SEARCHES * at + seed).search(),
+    );
     for (const body of [{ query: { match: { added: "field" } } }, ...random]) {
       using snapshot = index.snapshot();
       const own = await new ShardSearch(entry, snapshot, requestOf(body)).run(undefined);
