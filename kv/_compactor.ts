@@ -252,6 +252,7 @@ export class Compactor {
       const added = await worker.run(this.#plan(picked.target), inputs, numbers);
       if (!host.closed) this.#install(picked, added);
     } catch (error) {
+      await undefined; // after a failure at once, the caller has yet to set `#remote`
       if (error instanceof WorkerUnavailable && !this.stopped) {
         this.#remoteFailed = true;
         this.#remote = undefined;

@@ -1,5 +1,6 @@
 import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { stub } from "@std/testing/mock";
+import { CompactionWorker } from "./_compaction_client.ts";
 import {
   ChangesGoneError,
   type CommittedBatch,
@@ -312,34 +313,45 @@ Deno.test("`Database.watch()` gives the operations of a range, from the call on"
   assertEquals(seen, [["put", "b", 2], ["delete", "c", 3], ["delete", "b", 5]]);
 });
 
+/** Compressed, the tables would be too small to be worth a worker. */
+const IN_WORKER = { compaction: "worker", memtableBytes: 500_000, compression: "none" } as const;
+
 Deno.test("`Database` compacts in a worker as in its own thread", async () => {
   const path = await Deno.makeTempDir();
   {
-    await using db = await Database.open(path, { compaction: "worker", memtableBytes: 500_000 });
-    for (let i = 0; i < 40_000; i++) {
-      await db.put(key(i * 7919 % 20_000), bytes(`${i}`.padEnd(100, "y")));
+    const { run } = CompactionWorker.prototype, jobs = [];
+    using _ = stub(CompactionWorker.prototype, "run", function (...args) {
+      jobs.push(run.apply(this, args));
+      return jobs.at(-1);
+    });
+    await using db = await Database.open(path, IN_WORKER);
+    for (let i = 0; i < 4000; i++) {
+      await db.put(key(i * 7919 % 2000), bytes(`${i}`.padEnd(1000, "y")));
     }
     await db.compactRange();
-    assertEquals(keysOf(db).length, 20_000);
-    assert(db.stats().compaction.jobs > 0);
+    assertEquals(keysOf(db).length, 2000);
+    assert((await jobs[0]).length > 0);
     assertEquals((await db.verify()).problems, []);
   }
   await using db = await Database.open(path);
-  assertEquals(text(db.getSync(key(7919))), "20001".padEnd(100, "y"));
+  assertEquals(text(db.getSync(key(1919))), "2001".padEnd(1000, "y"));
   await db.close();
   await Deno.remove(path, { recursive: true });
 });
 
 Deno.test("`Database` compacts in its own thread where a worker does not start or dies", async () => {
   const { Worker } = globalThis;
+  let failures = 0;
   class Refused {
     constructor() {
+      failures++;
       throw new Error("no workers here");
     }
   }
   class Dying {
     onerror: ((event: ErrorEvent) => void) | undefined;
     postMessage(): void {
+      failures++;
       queueMicrotask(() => this.onerror?.(new ErrorEvent("error", { message: "gone" })));
     }
     terminate(): void {}
@@ -348,11 +360,11 @@ Deno.test("`Database` compacts in its own thread where a worker does not start o
     const path = await Deno.makeTempDir();
     globalThis.Worker = stub as unknown as typeof Worker;
     try {
-      await using db = await Database.open(path, { compaction: "worker", memtableBytes: 500_000 });
-      for (let i = 0; i < 15_000; i++) await db.put(key(i % 9000), bytes(`${i}`.padEnd(200, "y")));
+      await using db = await Database.open(path, IN_WORKER);
+      failures = 0;
+      for (let i = 0; i < 3000; i++) await db.put(key(i % 1800), bytes(`${i}`.padEnd(1000, "y")));
       await db.compactRange();
-      assertEquals(keysOf(db).length, 9000);
-      assert(db.stats().compaction.jobs > 0);
+      assertEquals([keysOf(db).length, failures], [1800, 1]);
       assertEquals((await db.verify()).problems, []);
     } finally {
       globalThis.Worker = Worker;
