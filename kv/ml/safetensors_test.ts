@@ -64,3 +64,35 @@ Deno.test("models of version 1 load", () => {
   assertEquals([clusters.predict([7]), clusters.predict([2])], [0, 1]);
   assertAlmostEquals(clusters.distance([2]), 0.4, 1e-6);
 });
+
+Deno.test("`decodeSafetensors()` reads both kinds of 16-bit floats", () => {
+  const read = (dtype, ...words) => {
+    const a = { dtype, shape: [words.length], data_offsets: [0, 2 * words.length] };
+    const body = new Uint8Array(Uint16Array.from(words).buffer);
+    return ml.decodeSafetensors(fileOf({ a }, body)).tensors.a.toArray();
+  };
+  assertEquals(
+    read("F16", 0x3c00, 0xc100, 0x7bff, 1, 0xfc00, 0x7e00),
+    [1, -2.5, 65_504, 2 ** -24, -Infinity, NaN],
+  );
+  assertEquals(read("BF16", 0x3f80, 0xc020, 0x7f80), [1, -2.5, Infinity]);
+});
+
+Deno.test("`decodeSafetensors()` names what is wrong with a header", () => {
+  const entry = { dtype: "U8", shape: [2], data_offsets: [0, 2] };
+  const cases = [
+    [[], "the header is not an object"],
+    [{ a: entry, __metadata__: { n: 1 } }, "the metadata must be strings"],
+    [{ a: { ...entry, shape: [-1] } }, '"a" lacks a valid shape or range'],
+    [{ a: { ...entry, data_offsets: [0] } }, '"a" lacks a valid shape or range'],
+    [{ a: { ...entry, data_offsets: "02" } }, '"a" lacks a valid shape or range'],
+    [{ a: { ...entry, dtype: "C64" } }, 'the unsupported type "C64"'],
+    [{ a: { ...entry, shape: [1] } }, "2 bytes, which do not fit its shape"],
+    [{ a: entry, b: entry }, '"b" leaves a gap or overlaps'],
+    [{ a: { ...entry, shape: [3], data_offsets: [0, 3] } }, 'the file ends within "a"'],
+    [{}, "bytes follow the last tensor"],
+  ];
+  for (const [header, reason] of cases) {
+    assertThrows(() => ml.decodeSafetensors(fileOf(header, [1, 2])), ml.MlError, reason);
+  }
+});
