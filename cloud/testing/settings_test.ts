@@ -1,6 +1,7 @@
-import { assertEquals, assertRejects } from "@std/assert";
+import { assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { RedisClient } from "../../cache/redis_client/mod.ts";
 import { PostgresConnection } from "../../orm/postgres/mod.ts";
+import { readSetup } from "../services/redis/_settings.ts";
 import { folderWith } from "./_test_folder.ts";
 import { startPostgres, startRedis, TestServiceError } from "./mod.ts";
 
@@ -128,6 +129,7 @@ Deno.test("startRedis() names the setting that it cannot use", async () => {
   using folder = folderWith({ "redis.conf": "port 1\r\nmaxmemroy 1mb\r\n" });
   const config = `${folder.path}/redis.conf`;
   await assertRejects(() => startRedis({ config }), Error, "redis.conf:2: unknown parameter");
-  await assertRejects(() => startRedis({ args: ["--maxmemory", "lots"] }), Error, "maxmemory");
-  await assertRejects(() => startRedis({ args: [config] }), Error, "is not a flag");
+  // The thread reads them so, and each start of one loads the server anew.
+  assertThrows(() => readSetup({ args: ["--maxmemory", "lots"] }, () => {}), Error, "maxmemory");
+  assertThrows(() => readSetup({ args: [config] }, () => {}), Error, "is not a flag");
 });
