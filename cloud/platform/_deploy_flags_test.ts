@@ -23,6 +23,8 @@ Deno.test("`readDeployment()` sets what is given, and nothing else", () => {
     [["--replicas", "0", "--no-worker"], { replicas: 0, worker: false }],
     [["--memory", "64mb", "--cpus", ".5"], { memoryBytes: 64 << 20, cpus: 0.5 }],
     [["--monitor", "1m30s", "--timeout", "30"], { monitorMs: 90_000, timeoutMs: 30_000 }],
+    [["--health", "/up", "--health-host", "a"], { health: { path: "/up", host: "a" } }],
+    [["--health", "none"], { health: { ignoresImage: true } }],
     [["--settle", "0"], { settleMs: 0 }],
     [["--timeout", "1.5m", "--stop-timeout", "0"], { timeoutMs: 90_000, stopTimeoutMs: 0 }],
     [["--domain", "", "--health", ""], { domains: [], health: {} }],

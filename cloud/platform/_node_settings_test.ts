@@ -1,7 +1,11 @@
 import { assert, assertEquals, assertNotEquals } from "@std/assert";
+import { totalmem } from "node:os";
+import process from "node:process";
 import { closeStream } from "../../_internal/net/byte_stream.ts";
 import { listenSync } from "../../_internal/net/listen.ts";
-import { portsOf } from "./_node_settings.ts";
+import { capacityOf, checkNodeSettings, portsOf } from "./_node_settings.ts";
+import { replace } from "./_test_stubs.ts";
+import { identify } from "./cluster/_identity.ts";
 import { readNodeFile } from "./cluster/_folder.ts";
 import { TestMembers } from "./cluster/_test_members.ts";
 
@@ -35,4 +39,41 @@ Deno.test("A node that has joined with port 0 moves its API if the port is taken
   await joined.close();
   await using _api = occupy(port);
   assertNotEquals((await members.open({ folder })).address, joined.address);
+});
+
+Deno.test("The first node has the usual ports, and others those that they had", async () => {
+  using stack = new DisposableStack();
+  // Every port is free, and none is opened.
+  replace(
+    stack,
+    Deno,
+    "listen",
+    () => ({ addr: {}, accept: () => Promise.reject(new Deno.errors.BadResource()), close() {} }),
+  );
+  const first = { hostname, address: `${hostname}:8443` };
+  assertEquals(await portsOf(first, {}), {
+    httpPort: 8_080,
+    meshPort: 8_444,
+    dnsPort: 8_053,
+    loosePorts: [],
+  });
+  const loose = { httpPort: 3, meshPort: 1, dnsPort: 2, loosePorts: [1, 2] };
+  assertEquals(await portsOf(first, loose), loose);
+  assert(isLasting((await portsOf(MEMBER, {})).meshPort));
+  for (const [wanted, ...ports] of [[undefined, 2_379, 2_380], [7, 7, 8]]) {
+    const file = await identify(
+      { folder: "a", etcdPort: wanted },
+      undefined,
+      (_, port) => Promise.resolve(port),
+    );
+    assertEquals([file.etcdPort, file.peerPort], ports);
+  }
+});
+
+Deno.test("A node offers what its cgroup allows, or else the machine", () => {
+  using stack = new DisposableStack();
+  for (const [limit, expected] of [[0, totalmem()], [9, 9]]) {
+    replace(stack, process, "constrainedMemory", () => limit);
+    assertEquals(capacityOf(checkNodeSettings({ labels: { a: "b" } })).memoryBytes, expected);
+  }
 });

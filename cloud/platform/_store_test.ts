@@ -61,3 +61,27 @@ Deno.test("`Store.update()` gives up after 15 seconds, and says whether anything
   await Promise.all([assertRejects(() => store.reach(6), DOMException), time.pass(3_000)]);
   await assertRejects(() => open(2), PlatformError, "has format 2: upgrade this node");
 });
+
+Deno.test("`Store.follow()` applies what has arrived together, from the next revision on", async () => {
+  using time = new VirtualTime();
+  const { store, etcd } = await open(), asked: bigint[] = [];
+  const event = (type: string, name: string) => ({
+    type,
+    kv: { name, json: () => 1, modRevision: 6n },
+  });
+  Object.assign(etcd, {
+    watch(_: unknown, { revision }: { revision: bigint }) {
+      asked.push(revision);
+      return asked.length === 1
+        ? [event("put", "/apps/a")]
+        : [event("put", "/apps/b"), event("delete", "/cluster")];
+    },
+  });
+  for (const expected of [["a", ""], ["b"]]) {
+    await store.follow();
+    await time.pass();
+    assertEquals([...store.state.apps.keys(), ...store.state.cluster.keys()], expected);
+  }
+  const woken = store.changed(undefined, 50).then(() => time.nowMs);
+  assertEquals([asked, await Promise.race([woken, time.pass(60)])], [[6n, 6n], 50]);
+});

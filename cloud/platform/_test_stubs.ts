@@ -1,5 +1,6 @@
 /** Stand-ins for the clock, the terminal and single properties, each undone when its stack is disposed. */
 import process from "node:process";
+import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { immediate, systemClock, type Timer } from "../../_internal/time.ts";
 
 export const EPOCH_MS: number = Date.UTC(2030, 0, 1);
@@ -84,4 +85,14 @@ export function setVariable(stack: DisposableStack, name: string, value?: string
     text === undefined ? Deno.env.delete(name) : Deno.env.set(name, text);
   stack.adopt(Deno.env.get(name), set);
   set(value);
+}
+
+/** Makes a temporary folder in memory if the system has a place for that: a node's many syncs cost nothing there. */
+export function memoryFolder(): Disposable & { readonly path: string } {
+  try {
+    const path = Deno.makeTempDirSync({ dir: "/dev/shm", prefix: "groundwork-" });
+    return { path, [Symbol.dispose]: () => Deno.removeSync(path, { recursive: true }) };
+  } catch {
+    return temporaryFolder();
+  }
 }

@@ -11,13 +11,12 @@
 import { assert } from "@std/assert";
 import { createHash } from "node:crypto";
 import { runCommands } from "../../_internal/cli/run_commands.ts";
-import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { systemClock } from "../../_internal/time.ts";
 import { restoreVolume } from "./_node_operations.ts";
 import { Operations } from "./_operations.ts";
 import { keepersOf, type Parts } from "./_parts.ts";
 import { describeFiles } from "./_sources.ts";
-import { capture, EPOCH_MS, replace } from "./_test_stubs.ts";
+import { capture, EPOCH_MS, memoryFolder, replace } from "./_test_stubs.ts";
 import type { AppMetrics } from "./api.ts";
 import { COMMANDS } from "./cli.ts";
 import type { Files, LogQuery, ReplicaLine } from "./contract.ts";
@@ -32,7 +31,7 @@ const MAX_WAIT_MS = 600_000;
 class Cluster implements Disposable {
   readonly world = new World(1, [512, 512, 512]);
   readonly #stack = new DisposableStack();
-  readonly folder = this.#stack.use(temporaryFolder()).path;
+  readonly folder = this.#stack.use(memoryFolder()).path;
   /** What the operations have asked of the host, the peers and the member. */
   readonly calls: string[] = [];
   /** The calls that fail, by their start. */

@@ -14,3 +14,12 @@ Deno.test("`readSpared()` falls back on the copy, and fails only if neither is w
   assertThrows(read, PlatformError, "it is damaged. Restore it");
   assertThrows(() => readSpared(folder.path, ""), PlatformError, "Cannot read");
 });
+
+Deno.test("`writeSpared()` does without the copy only on a full disk", () => {
+  using folder = temporaryFolder();
+  const path = `${folder.path}/file`;
+  // A link to itself can be neither read nor written.
+  Deno.symlinkSync("file.spare", `${path}.spare`);
+  assertThrows(() => writeSpared(path, "[1]"), PlatformError, "Cannot read");
+  assertEquals(readSpared(path, ""), [1]);
+});

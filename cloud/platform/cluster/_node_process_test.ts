@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import process from "node:process";
-import { temporaryFolder } from "../../../_internal/testing/folders.ts";
+import { memoryFolder } from "../_test_stubs.ts";
 import { PlatformError } from "../platform_error.ts";
 import { readNodeFile } from "./_folder.ts";
 import { askToStop, runNode, stopNode } from "./_node_process.ts";
@@ -15,7 +15,7 @@ Deno.test("`runNode()` leaves the replicas after a failure, unless the node was 
     [new PlatformError("failed", "broken"), "leave", "broken"],
     [new PlatformError("unauthorized", "removed"), "stop", "removed"],
   ] as const;
-  using folder = temporaryFolder();
+  using folder = memoryFolder();
   for (const [end, replicas, outcome] of cases) {
     const closed: string[] = [], finished = new Promise<never>(() => {});
     const node = {
@@ -43,7 +43,7 @@ Deno.test("`runNode()` leaves the replicas after a failure, unless the node was 
 
 Deno.test("`runNode()` follows signals, also during its start, and stops the replicas of an erased folder", async () => {
   await using etcd = await EtcdServer.start({ port: 0 });
-  using folder = temporaryFolder();
+  using folder = memoryFolder();
   const signal = (name: "SIGINT" | "SIGTERM") => () => process.listeners(name).at(-1)!(name);
   const options = { folder: folder.path, port: 0, etcd: { urls: [etcd.url] } };
   async function run(onReady: () => void, finished: Promise<"stopped"> = new Promise(() => {})) {

@@ -1,9 +1,9 @@
 /** Members in a temporary folder, on free ports. */
-import { temporaryFolder } from "../../../_internal/testing/folders.ts";
+import { memoryFolder } from "../_test_stubs.ts";
 import { type ClusterMember, type MemberOptions, openMember } from "./member.ts";
 
 export class TestMembers implements AsyncDisposable {
-  readonly #root = temporaryFolder();
+  readonly #root = memoryFolder();
   readonly #opened: ClusterMember[] = [];
   #folders = 0;
 

@@ -1,10 +1,9 @@
 /** The commands of the command line against whole nodes in this process, whose replicas are shell commands. */
 import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { runCommands } from "../../../_internal/cli/run_commands.ts";
-import { temporaryFolder } from "../../../_internal/testing/folders.ts";
 import { until } from "../../../_internal/testing/until.ts";
 import { PlatformNode } from "../_node.ts";
-import { capture, replace } from "../_test_stubs.ts";
+import { capture, memoryFolder, replace, setVariable } from "../_test_stubs.ts";
 import { COMMANDS } from "../cli.ts";
 import { Platform } from "../platform.ts";
 import { PlatformClient } from "../platform_client.ts";
@@ -31,7 +30,7 @@ async function serve(...words: string[]): Promise<{ text: string; ended: Promise
 }
 
 Deno.test("A node is served, used, saved, stopped and restored", { ignore }, async () => {
-  using folder = temporaryFolder(), stack = new DisposableStack();
+  using folder = memoryFolder(), stack = new DisposableStack();
   const { path } = folder, data = `--data=${path}/node`, restored = `--data=${path}/restored`;
   await using _stop = {
     [Symbol.asyncDispose]: async () =>
@@ -173,7 +172,8 @@ Deno.test(
   "`Platform` runs commands, and replaces the replicas of a node that fails",
   { ignore },
   async () => {
-    using folder = temporaryFolder();
+    using folder = memoryFolder(), nodesFolder = memoryFolder(), stack = new DisposableStack();
+    setVariable(stack, "TMPDIR", nodesFolder.path);
     Deno.writeTextFileSync(`${folder.path}/note`, "original\n");
     await using platform = await Platform.start({ nodes: 2, nodeTimeoutMs: PATIENT_MS });
     const source = { kind: "folder", path: folder.path } as const, lines: string[] = [];
@@ -205,7 +205,7 @@ Deno.test(
 );
 
 Deno.test("`serve` refuses a setting that no node starts with, before the folder remembers it", async () => {
-  using folder = temporaryFolder();
+  using folder = memoryFolder();
   for (
     const [option, word] of [["--label=name=a", "labels"], ["--node-timeout=2h", "nodeTimeoutMs"], [
       "--trusted-proxy=a",

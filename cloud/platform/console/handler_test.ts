@@ -60,3 +60,10 @@ Deno.test("`consoleHandler()` streams lines without colours, notices and signs o
   gate.resolve();
   assertEquals(await text, '\n{"text":"red"}\n\n{"text":"away"}\n{"text":"lost"}\n');
 });
+
+Deno.test("`consoleHandler()` ends its stream with the logs", async () => {
+  using time = new VirtualTime();
+  const get = consoleOf({ logs: () => ReadableStream.from([{ text: "last" }]) });
+  const text = (await get("/console-api/logs?app=shop")).text();
+  assertEquals(await Promise.race([text, time.pass(15_000)]), '\n{"text":"last"}\n');
+});

@@ -1,7 +1,9 @@
 import { assertEquals, assertNotEquals, assertThrows } from "@std/assert";
 import { seal, unseal } from "../_secrets.ts";
 import { PlatformError } from "../platform_error.ts";
+import type { Deployment } from "../spec.ts";
 import { World } from "./_test_world.ts";
+import { admit, canonical, propose } from "./admission.ts";
 import { wavesOf } from "./checks.ts";
 import { put } from "./state.ts";
 
@@ -153,6 +155,7 @@ Deno.test("a mistake in a deployment is refused by its field's name", () => {
     health: { path: "health" },
     constraints: ["zone"],
     before: [],
+    networks: { a: "b" },
     dependsOn: ["db"],
     volumes: [{ name: "data", target: "../data" }],
     secrets: [{ name: "key", value: new Uint8Array() }],
@@ -186,4 +189,78 @@ Deno.test("a secret opens only with the cluster's key, and equal values seal ali
   assertEquals([seal(key, secret), [...unseal(key, sealed).value]], [sealed, [1, 2, 3]]);
   assertNotEquals(seal(key, { ...secret, name: "other" }).sealed, sealed.sealed);
   assertThrows(() => unseal(new Uint8Array(32), sealed));
+});
+
+const REQUEST = { id: "", nowMs: 0, seal: ({ name }: { name: string }) => ({ name, sealed: "" }) };
+
+/** Proposes an image with some ports, over an application that runs a folder on port 81. */
+function proposed(exposed: number[], more: Partial<Deployment> = {}) {
+  const world = new World(1, [1_000]);
+  world.deploy({ name: "old", port: 81, anyPort: true, public: true });
+  const artifact = { kind: "image", digest: "", sizeBytes: 1, name: "", exposed } as const;
+  const proposal = propose(world.state, { name: "new", artifact, ...more }, REQUEST);
+  return { ...proposal.release, action: admit(world.state, proposal) };
+}
+
+Deno.test("a new application serves on its image's port, which is a guess among several", () => {
+  const cases: [number[], Partial<Deployment>, number, boolean?][] = [
+    [[], {}, 8_080],
+    [[80], {}, 80],
+    [[80, 443], {}, 80, true],
+    [[80, 8_080], {}, 8_080, true],
+    [[80, 443], { domains: ["a.example"] }, 80],
+    [[80, 443], { port: 9 }, 9],
+    [[80], { name: "old" }, 81, true],
+    [[80], { name: "old", port: 9 }, 9],
+  ];
+  for (const [exposed, more, port, anyPort] of cases) {
+    const { settings } = proposed(exposed, more);
+    assertEquals(
+      [settings.port, settings.anyPort],
+      [port, anyPort],
+      JSON.stringify([exposed, more]),
+    );
+  }
+  const { settings } = proposed([], { name: "old" });
+  assertEquals([settings.command, settings.public], [undefined, true]);
+  assertEquals("public" in proposed([], { public: false }).settings, false);
+});
+
+Deno.test("a release has its keys and secrets in one order, and a worker scales only by CPU", () => {
+  assertEquals(canonical({ b: 1, c: 2, a: 3 }), '{"a":3,"b":1,"c":2}');
+  const secrets = ["b", "c", "a"].map((name) => ({ name, value: new Uint8Array(1) }));
+  assertEquals(proposed([], { secrets }).secrets.map(({ name }) => name), ["a", "b", "c"]);
+  const scaled = (goal: object) =>
+    proposed([], { worker: true, autoscaling: { min: 1, max: 2, ...goal } });
+  scaled({ cpuPercent: 50 });
+  for (const goal of [{}, { cpuPercent: 50, requests: 1 }]) {
+    assertThrows(() => scaled(goal), PlatformError, "only CPU");
+  }
+  const mounts = [{ target: "/new", artifact: proposed([]).artifact }];
+  assertEquals(proposed([], { name: "old", mounts }).settings.mounts, mounts);
+  assertThrows(() => wavesOf([]), PlatformError, "nothing to deploy");
+});
+
+Deno.test("only a change of the count is an event of scaling, and what an application has is not claimed again", () => {
+  const volumes = [{ name: "data", target: "/d" }];
+  const world = deployed(
+    { name: "web", project: "prod", volumes, domains: ["*.a.example"] },
+    { name: "web", replicas: 1 },
+    { name: "web", replicas: 0 },
+  );
+  assertEquals(world.events.filter((event) => event.startsWith("scaled")), [
+    "scaled web: Scaled from 1 to 0 replicas on request",
+  ]);
+  const moved = {
+    name: "web",
+    project: "new",
+    takeOver: true,
+    domains: ["www.a.example", "b.example"],
+  };
+  assertEquals(propose(world.state, moved, REQUEST).takings, [
+    "The project new takes the application web from the project prod",
+  ]);
+  const { artifact } = world.state.release("web", 1)!;
+  const other = { name: "other", project: "new", artifact, command: ["a"], domains: ["b.example"] };
+  assertEquals(propose(world.state, other, REQUEST).takings, []);
 });

@@ -5,6 +5,7 @@ import { DEFAULT_SETTINGS, type ReleaseSettings } from "../spec.ts";
 import { adoptVolumes, Agent, routesOf } from "./agent.ts";
 import { plan } from "./controller.ts";
 import { Liveness } from "./liveness.ts";
+import { markVolumes, nameServices, projectOf } from "./projects.ts";
 import {
   type Action,
   type App,
@@ -15,6 +16,7 @@ import {
   type Release,
   type Replica,
   State,
+  targetsOf,
 } from "./state.ts";
 import { Timers } from "./timers.ts";
 
@@ -347,4 +349,85 @@ Deno.test("`batch()` counts an event for each action, and `State` tells heartbea
     state.apply({ key, value: {} }, index + 1);
   }
   assertEquals([state.revision, state.shapeRevision], [3, 1]);
+});
+
+Deno.test("An update changes no second slot while one is between two replicas", () => {
+  const scene = (keeper: Partial<Replica>, status: Partial<ReplicaStatus> | null) =>
+    new Scene({ ...UPDATE, wanted: 2 }).replica("old").replica("other", { slot: 2 })
+      .replica("new", { release: 2, serial: 2, ...keeper }, status);
+  const second = (one: Scene) => one.plan().filter((line) => line.startsWith("web-2"));
+  assertEquals(second(scene(UNPLACED, null)), []);
+  assertEquals(second(scene(STARTING, { state: "starting" })), []);
+  assertEquals(second(scene({}, { state: "starting" })).length, 1);
+});
+
+Deno.test("The last replica that serves stays while those that remain start, and one that nobody needs goes", () => {
+  const fewer = (state: ReplicaStatus["state"]) =>
+    new Scene().replica("r", STARTING, { state }).replica("s", { slot: 2 }).plan();
+  assertEquals([fewer("starting"), fewer("backoff")], [[], [
+    "web-2: Stopping release 1 on a: fewer replicas are wanted",
+  ]]);
+  const starting = { state: "starting" } as const;
+  assertEquals(
+    new Scene().replica("r", STARTING, starting).replica("s", { ...STARTING, release: 2 }, starting)
+      .plan(),
+    [
+      "web-1: Stopping release 2 on a: it is not needed any more",
+    ],
+  );
+});
+
+Deno.test("A successor may take its predecessor's node, and ties go to the first node in natural order", () => {
+  const update = new Scene(UPDATE).replica("old", { node: "b", memoryBytes: 50 }).release(2, {
+    memoryBytes: 50,
+  });
+  assertEquals(update.plan(), ["web-1: Placed on b with release 2: it replaces release 1"]);
+  const tie = new Scene().node("10").node("9").node("8");
+  assertEquals(tie.plan(), ["web-1: Placed on 8 with release 1: a replica was missing"]);
+  const short = new Scene().node("10");
+  assertEquals(short.plan(), ["web-1: Placed on a with release 1: a replica was missing"]);
+});
+
+Deno.test("A removed application is forgotten once its replicas are told to stop on lost nodes", () => {
+  const removed = (phase: Replica["phase"]) =>
+    new Scene({ isRemoved: true }).node("a", { isLost: true }).replica("r", { phase }).plan();
+  assertEquals([removed("serving"), removed("stopping")], [
+    ["web-1: Stopping release 1 on a: the application was removed"],
+    ["web: Removed"],
+  ]);
+});
+
+Deno.test("A project is that of the last release, and marks each volume once", () => {
+  const { state } = new Scene({ release: 0 }).release(2, {}, { project: "p" }).replica("r", {
+    volumes: ["v", "w"],
+  });
+  state.volumes.set("v", { node: "a" }).set("w", { node: "a", project: "p" });
+  assertEquals([
+    projectOf(state, "web"),
+    describe(markVolumes(state, "web", state.replicasOf("web"))),
+  ], [
+    "p",
+    ["put volumes/v"],
+  ]);
+  const names = nameServices(state, [{ name: "web", project: "q" }, {
+    name: "web",
+    project: "q",
+    networks: {},
+  }]);
+  assertEquals(names.map(({ name }) => name), ["web", "q-web"]);
+});
+
+Deno.test("`Timers` tells the next due time, `unseat()` ends one node's candidacies, and jobs have no ports", () => {
+  const timers = new Timers(), state = new State();
+  timers.begin(0);
+  assertEquals([timers.hasLasted("a", 0), timers.hasLasted("b", 7), timers.nextMs], [
+    true,
+    false,
+    7,
+  ]);
+  state.leader.set("1", "a").set("2", "b");
+  assertEquals(state.unseat("a"), [{ key: "leader/1" }]);
+  assertEquals([false, true].map((isJob) => targetsOf({ isJob, settings: DEFAULT_SETTINGS })), [[
+    8_080,
+  ], []]);
 });

@@ -1,5 +1,4 @@
 import { assertEquals, assertMatch, assertObjectMatch, assertRejects } from "@std/assert";
-import { temporaryFolder } from "../../../_internal/testing/folders.ts";
 import {
   type CallOptions,
   ContainerError,
@@ -7,7 +6,7 @@ import {
   EngineClient,
   frame,
 } from "../../container/internal.ts";
-import { replace, VirtualTime } from "../_test_stubs.ts";
+import { memoryFolder, replace, VirtualTime } from "../_test_stubs.ts";
 import type { Assignment, Peers } from "../contract.ts";
 import { PlatformError } from "../platform_error.ts";
 import type { Artifact, ReleaseSettings } from "../spec.ts";
@@ -34,7 +33,7 @@ const refuse = (code: ContainerError["code"]) => (): never => {
 /** An engine that gives the answers that a test has set. What has none does not exist. */
 class Engine implements Disposable {
   readonly stack = new DisposableStack();
-  readonly folder = this.stack.use(temporaryFolder()).path;
+  readonly folder = this.stack.use(memoryFolder()).path;
   readonly artifacts = new Artifacts(this.folder, {} as Peers, NEVER);
   readonly calls: string[] = [];
   readonly answers: Record<string, unknown> = {
@@ -439,3 +438,17 @@ Deno.test(
     assertEquals([lines, engine.calls.at(-1)], [["Step 1"], "GET /images/get names=i"]);
   },
 );
+
+Deno.test("A new volume starts with what the image has at its path", { ignore }, async () => {
+  using engine = new Engine();
+  const Source = Deno.makeTempDirSync({ dir: engine.folder });
+  Deno.writeTextFileSync(`${Source}/seed`, "");
+  engine.answers["GET /containers/c/json"] = {
+    Mounts: [{ Destination: "/other" }, { Destination: "/data", Source }],
+  };
+  engine.answers["DELETE /containers/c"] = {};
+  const { driver } = await engine.create(IMAGE, { volumes: [{ name: "data", target: "/data" }] });
+  assertEquals(namesIn(`${engine.folder}/volumes/data`), ["seed"]);
+  await driver.removeVolume("data");
+  assertEquals(namesIn(`${engine.folder}/volumes`), []);
+});

@@ -65,3 +65,19 @@ Deno.test("`checkHealth()` takes another of the image's ports for one that was g
   assertEquals(await check([await rig.deadPort(), server.port]), undefined);
   assertEquals(await check([server.port], { path: "/" }), refusal);
 });
+
+Deno.test("`checkHealth()` asks no port of a replica that has a command, or no port", async () => {
+  await using rig = new Rig();
+  const listeners = [{ local: `127.0.0.1:${await rig.deadPort()}` }];
+  const check = (health: object, run: object) =>
+    checkHealth(
+      { check: () => Promise.resolve(0), ...run } as unknown as Run,
+      { ...health, timeoutMs: 60_000 },
+      originOf(DEFAULT_SETTINGS, false),
+      new AbortController().signal,
+    );
+  assertEquals(
+    [await check({ command: ["a"] }, { listeners }), await check({}, { listeners: [] })],
+    [undefined, undefined],
+  );
+});

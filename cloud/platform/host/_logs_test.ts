@@ -1,8 +1,7 @@
 import { assertEquals } from "@std/assert";
-import { temporaryFolder } from "../../../_internal/testing/folders.ts";
 import { until } from "../../../_internal/testing/until.ts";
 import { systemClock } from "../../../_internal/time.ts";
-import { EPOCH_MS, replace, VirtualTime } from "../_test_stubs.ts";
+import { EPOCH_MS, memoryFolder, replace, VirtualTime } from "../_test_stubs.ts";
 import type { LogQuery, Peers } from "../contract.ts";
 import { namesIn } from "./_files.ts";
 import { type LogGroup, Logs } from "./_logs.ts";
@@ -13,7 +12,7 @@ const QUERY = { app: "app", tail: 100, follow: false };
 const OWNER = { id: "id", app: "app", name: "app-1", runs: 1 };
 
 function setUp(stack: DisposableStack, checkFolder = () => {}) {
-  const { path } = stack.use(temporaryFolder()), warnings: string[] = [];
+  const { path } = stack.use(memoryFolder()), warnings: string[] = [];
   const files = { folder: `${path}/output`, prefix: "" };
   Deno.mkdirSync(files.folder);
   const logs = new Logs(`${path}/logs`, () => {}, (text) => warnings.push(text), checkFolder);
@@ -202,4 +201,56 @@ Deno.test("`mergeLogs()` asks for at most 100,000 lines, and ends at once when i
   none.cancel.abort();
   await time.pass();
   assertEquals([few.asked, few.seen, none.seen], [["a,100000,,"], ["a1", "end"], ["end"]]);
+});
+
+Deno.test("`Logs` polls ten times as often while there is output, and pauses after a flood", async () => {
+  using stack = new DisposableStack();
+  const { logs, collect, append, read, path } = setUp(stack), { after } = systemClock;
+  const polls: { delayMs: number; run(): void }[] = [];
+  // From this time on, a collector's waits are the only ones of 99 and 999 ms.
+  let nowMs = 1;
+  replace(stack, systemClock, "monotonic", () => nowMs);
+  replace(stack, systemClock, "after", (delayMs: number, run: () => void) => {
+    if (delayMs !== 99 && delayMs !== 999) return after(delayMs, run);
+    polls.push({ delayMs, run });
+    return after(Infinity, run);
+  });
+  const nextDelay = async () => {
+    polls.shift()!.run();
+    return (await until(() => polls[0])).delayMs;
+  };
+  const collector = collect();
+  assertEquals(await nextDelay(), 999);
+  append("0", "one\n");
+  assertEquals([await nextDelay(), await nextDelay()], [99, 999]);
+  // A file that is gone counts as a flood, as the line that follows it is dropped.
+  Deno.removeSync(`${path}/output/0`);
+  append("1", "cut\ntwo\n");
+  assertEquals(await read({ tail: 1 }), ["two"]);
+  append("1", "three\n");
+  assertEquals([await read({ tail: 1 }), await nextDelay()], [["two"], 999]);
+  nowMs += 1_000;
+  assertEquals(await read({ tail: 1 }), ["three"]);
+  await collector.close(true);
+  await logs.close();
+});
+
+Deno.test("`mergeLogs()` keeps a node's new lines out of the history, and waits for a slow reader", async () => {
+  using time = new VirtualTime();
+  const { seen, send, cancel, ended, asked, streams } = merging(["a", "b", "c"], {
+    tail: 1,
+    follow: true,
+  });
+  await time.pass();
+  streams.get("c")!.error(new Error("cut"));
+  await time.pass();
+  send("a", [1], { cursor: "x" });
+  send("a", [3], { cursor: "y" });
+  send("a", [4], { cursor: "z", warnings: ["read"] });
+  await time.pass();
+  send("b", [2], { cursor: "x" });
+  await time.pass(1_000);
+  cancel.abort();
+  await ended;
+  assertEquals([seen.slice(1), asked.at(-1)], [["b2", "a3", "a: read", "a4", "end"], "c,1,,"]);
 });

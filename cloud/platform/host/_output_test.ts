@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { Buffer } from "node:buffer";
-import { temporaryFolder } from "../../../_internal/testing/folders.ts";
+import { memoryFolder } from "../_test_stubs.ts";
 import { type Position, readOutput } from "./_output.ts";
 
 const START: Position = { run: 1, file: 0, offset: 0, rest: "", timeMs: 0 };
@@ -8,7 +8,7 @@ const START: Position = { run: 1, file: 0, offset: 0, rest: "", timeMs: 0 };
 Deno.test("`readOutput()` gives the same lines wherever writes and files end", () => {
   const bytes = Buffer.from("one\r\n\n😀 two\nlast");
   for (let step = 1; step <= bytes.length; step++) {
-    using folder = temporaryFolder();
+    using folder = memoryFolder();
     const lines: string[] = [];
     for (let at = 0, position = START; at < bytes.length; at += step) {
       Deno.writeFileSync(
@@ -30,7 +30,7 @@ Deno.test("`readOutput()` gives the same lines wherever writes and files end", (
 });
 
 Deno.test("`readOutput()` splits long lines, keeps the end of a flood, and counts what is gone", () => {
-  using folder = temporaryFolder();
+  using folder = memoryFolder();
   const files = { folder: folder.path, prefix: "" };
   Deno.writeTextFileSync(`${folder.path}/2`, `${"€".repeat(6_000)}\n`);
   Deno.writeTextFileSync(`${folder.path}/3`, "aaa\nb\n");
@@ -46,7 +46,7 @@ Deno.test("`readOutput()` splits long lines, keeps the end of a flood, and count
 });
 
 Deno.test("`readOutput()` reads a backlog in steps, and skips whole records of a flood", () => {
-  using folder = temporaryFolder();
+  using folder = memoryFolder();
   // Each record is a time of one byte and a line of 99.
   const decode = (bytes: Uint8Array): [{ timeMs: number; bytes: Uint8Array }[], number] => [
     Array.from({ length: Math.floor(bytes.length / 100) }, (_, index) => (

@@ -9,7 +9,8 @@ import type { Peers } from "../contract.ts";
 import { Rig } from "../mesh/_test_rig.ts";
 import type { ReleaseSettings } from "../spec.ts";
 import { Artifacts } from "./_artifacts.ts";
-import { textOf } from "./_files.ts";
+import { namesIn, textOf } from "./_files.ts";
+import { claimPort, tryListen } from "./_ports.ts";
 import { ProcessDriver } from "./_process_driver.ts";
 import { assignment } from "./_test_hosts.ts";
 import { pack } from "./pack.ts";
@@ -90,6 +91,9 @@ Deno.test(
       "127.0.0.1",
     ]);
 
+    assertEquals(claimPort(inner!.port), undefined);
+    assertEquals(tryListen("127.0.0.1", port), undefined);
+
     // As after a restart of the node, whose own address is this machine's here.
     const reviewed = async (at: number) => {
       const listeners = [{ ...run.listeners[0], inner: { port: at } }];
@@ -169,3 +173,17 @@ Deno.test(
     assertEquals(["0", "exit"].map((name) => textOf(`${folder.path}/${name}`)), ["ab", "3\n  "]);
   },
 );
+
+Deno.test("A run's output goes on in a next file, and its end ends children that left its group", {
+  ignore,
+}, async () => {
+  await using stack = new AsyncDisposableStack();
+  const script =
+    `: > ../output/-31; setsid sh -c 'echo $$ > ../child; exec sleep 600' >/dev/null 2>&1 &
+    until [ -s ../child ]; do sleep 0.01; done; head -c 4194305 /dev/zero; exit 3`;
+  const { run, path } = await start(stack, script, { worker: true });
+  assertEquals((await run.wait()).code, 3);
+  // The keeper keeps 32 files, so with the second it removes the one of this number.
+  assertEquals(["-31", "1"].map((name) => namesIn(`${path}/output`).includes(name)), [false, true]);
+  assertEquals(textOf(`/proc/${textOf(`${path}/child`).trim()}/environ`), "");
+});

@@ -1,7 +1,6 @@
 import { assertEquals, assertRejects } from "@std/assert";
-import { temporaryFolder } from "../../../_internal/testing/folders.ts";
 import { systemClock } from "../../../_internal/time.ts";
-import { VirtualTime } from "../_test_stubs.ts";
+import { memoryFolder, VirtualTime } from "../_test_stubs.ts";
 import type { Assignment } from "../contract.ts";
 import type { Artifact, ReleaseSettings } from "../spec.ts";
 import type { Exit, Run } from "./_driver.ts";
@@ -13,7 +12,7 @@ const CHECK = { command: ["check"], intervalMs: 1_000, retries: 2 };
 /** A replica on virtual time, whose runs only keep books. */
 class Bench implements Disposable {
   readonly time = new VirtualTime();
-  readonly folder = temporaryFolder();
+  readonly folder = memoryFolder();
   readonly replica: Replica;
   /** What has happened since `after()` was last called. */
   readonly events: string[] = [];
@@ -287,4 +286,18 @@ Deno.test("`usage()` averages the CPU time of the last two seconds", async () =>
     await bench.after(1_000);
     assertEquals(await bench.replica.usage(), { id: "app-1", cpus, memoryBytes: 9 });
   }
+});
+
+Deno.test("A run is reviewed once, when it first passes its check", async () => {
+  using bench = new Bench({ health: CHECK }, { findsPorts: true });
+  bench.extra = { review: () => Promise.resolve(void bench.events.push("review")) };
+  bench.checkCode = 1;
+  await bench.begin("start at 0", "starting the health check exited with code 1");
+  bench.checkCode = 0;
+  await bench.after(3_000, "review", "ready");
+  using finder = new Bench({ health: CHECK }, { findsPorts: true });
+  finder.extra = { findPorts: () => Promise.resolve(undefined) };
+  finder.checkCode = 1;
+  await finder.begin("start at 0", "starting the health check exited with code 1");
+  await finder.after(500);
 });

@@ -3,11 +3,13 @@ import { closeStream } from "../../../_internal/net/byte_stream.ts";
 import { listenSync } from "../../../_internal/net/listen.ts";
 import { until } from "../../../_internal/testing/until.ts";
 import { frame, unframe } from "../../container/internal.ts";
+import { replace } from "../_test_stubs.ts";
 import { CONTROL } from "../cluster/_dial.ts";
 import { PlatformError } from "../platform_error.ts";
-import { isShielded, listeningPorts, writeSecrets } from "./_driver.ts";
+import { type Attendance, isShielded, listeningPorts, writeSecrets } from "./_driver.ts";
 import { namesIn, textOf } from "./_files.ts";
 import { familyOf, type ProcessRow } from "./_process_table.ts";
+import { ProcessDriver } from "./_process_driver.ts";
 import { assignment, linesOf, reaches, TestHosts } from "./_test_hosts.ts";
 
 const ignore = Deno.build.os !== "linux", NEVER = new AbortController().signal;
@@ -239,5 +241,54 @@ Deno.test(
       0o755,
       0o444,
     ]);
+  },
+);
+
+Deno.test(
+  "A host finds a replica that is just starting by its address, and passes on a terminal's size",
+  { ignore },
+  async () => {
+    using stack = new DisposableStack();
+    await using hosts = new TestHosts();
+    const [created, started, ended] = [1, 2, 3].map(() => Promise.withResolvers<object>()),
+      seen: unknown[] = [];
+    const run = {
+      address: "198.18.0.2",
+      handle: {},
+      listeners: [],
+      warnings: [],
+      output: { folder: `${hosts.folder.path}/none`, prefix: "" },
+      start: () => (created!.resolve({}), started!.promise),
+      wait: () => ended!.promise,
+      detach: () => Promise.resolve(ended!.resolve({})),
+      check: async (_: unknown, __: unknown, { input }: Attendance) =>
+        seen.push(...await Array.fromAsync(input)),
+    };
+    replace(stack, ProcessDriver.prototype, "create", () => Promise.resolve(run));
+    replace(
+      stack,
+      ProcessDriver.prototype,
+      "close",
+      (hasReplicas: boolean) => seen.push(hasReplicas),
+    );
+    const host = await hosts.open(), volumes = [{ name: "a", target: "a" }];
+    host.run(assignment("app-1", await hosts.store(host), { volumes }));
+    await created!.promise;
+    const app = host.appAt("198.18.0.2");
+    started!.resolve({});
+    assertEquals(await app, "app");
+    const body = ReadableStream.from(
+      [Uint8Array.of(1, 2, 0, 3), Uint8Array.of(9)].map((bytes) => frame(CONTROL, bytes)),
+    );
+    await (await hosts.fetch("one", "/exec/app-1?terminal", { method: "POST", body })).bytes();
+    await host.removeVolume("one", "b");
+    await assertRejects(
+      () => host.removeVolume("one", "a"),
+      PlatformError,
+      "app-1 uses it",
+    );
+    await host.close("leave");
+    host.stop("late");
+    assertEquals([seen, host.statuses.has("late")], [[{ h: 258, w: 3 }, true], false]);
   },
 );

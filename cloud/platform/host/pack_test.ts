@@ -5,7 +5,7 @@ import { PlatformError } from "../platform_error.ts";
 import { namesIn } from "./_files.ts";
 import { TestHosts } from "./_test_hosts.ts";
 import { unpack } from "./_unpack.ts";
-import { pack } from "./pack.ts";
+import { pack, packFiles } from "./pack.ts";
 
 function write(folder: string, files: Record<string, string>): void {
   for (const [path, text] of Object.entries(files)) {
@@ -51,6 +51,8 @@ Deno.test("`pack()` leaves out .git and what .dockerignore lists, but not of a r
   });
   assertEquals(await pathsOf(pack(folder.path, "folder")), [".dockerignore", "tmp/keep"]);
   assertEquals((await pathsOf(pack(folder.path, "folder", "./Dockerfile")))[1], "Dockerfile");
+  const { path } = folder;
+  assertEquals((await pathsOf(packFiles({ kind: "build", path })))[1], "Dockerfile");
   assertEquals((await pathsOf(pack(folder.path, "rootfs"))).length, 7);
 });
 

@@ -1,14 +1,14 @@
 import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { join } from "@std/path";
 import { Buffer } from "node:buffer";
-import { temporaryFolder } from "../../../_internal/testing/folders.ts";
+import { memoryFolder } from "../_test_stubs.ts";
 import { PlatformError } from "../platform_error.ts";
 import type { SourcedDeployment } from "../spec.ts";
 import { ENV, PROJECTS, type Tree, web, writeTree } from "./_test_projects.ts";
 import { readCompose } from "./compose.ts";
 
 async function read(tree: Tree, warn = (_: string) => {}) {
-  using folder = temporaryFolder();
+  using folder = memoryFolder();
   writeTree(folder.path, tree);
   return await readCompose(folder.path, { env: ENV, root: folder.path, warn });
 }
@@ -52,7 +52,7 @@ Deno.test("`readCompose()` makes a deployment of each service", async () => {
 });
 
 Deno.test("`readCompose()` names the project as Compose does: by the variable, the file or the folder", async () => {
-  using folder = temporaryFolder();
+  using folder = memoryFolder();
   const path = join(folder.path, "shop"), services = "services: { web: { image: web } }";
   const projectOf = async (text: string, env = {}) => {
     writeTree(folder.path, { "shop/compose.yaml": text });
@@ -181,6 +181,8 @@ const MISTAKES: [Tree, string, string][] = [
   [{ ...web("env_file: a.env"), "a.env": `A=a\n${doubling}` }, "4:", "longer than"],
   [web("healthcheck:\n  interval: 5"), "5: services.web.healthcheck.interval:", "duration"],
   [web("healthcheck:\n  test: [curl, a]"), "5: services.web.healthcheck.test[0]:", "CMD"],
+  [web("healthcheck:\n  test: [CMD]"), "5: services.web.healthcheck.test:", "needs a command"],
+  [web("x-platform:\n  health_host: a"), "5: services.web.x-platform.health_host:", "only with"],
   [web("x-platform:\n  health: ready"), "5: services.web.x-platform.health:", "slash"],
   [web("x-platform:\n  autoscaling: { min: 3, max: 2 }"), "5:", "minimum above"],
   [web("x-platform: { dir: . }"), "2: services.web:", "needs a command"],
@@ -248,7 +250,7 @@ Deno.test("`readCompose()` keeps the values of variables out of its messages", a
 });
 
 Deno.test("`readCompose()` lets no path or link lead out of `root`", async () => {
-  using folder = temporaryFolder();
+  using folder = memoryFolder();
   const root = join(folder.path, "root"), outside = join(folder.path, "root-2");
   writeTree(outside, { "a": "A=1", "Dockerfile": "" });
   writeTree(root, { "app/Dockerfile": "" });
@@ -320,7 +322,7 @@ networks: { back: , shared: { external: true }, named: { name: elsewhere } }`,
 });
 
 Deno.test("`readCompose()` tells files that travel from data and from the node's paths", async () => {
-  using folder = temporaryFolder();
+  using folder = memoryFolder();
   const volumes =
     `[./a.conf:/a:ro, "${folder.path}/src:/src:z", ./data:/var/data, /srv:/srv, /scratch]`;
   writeTree(folder.path, { ...web(`volumes: ${volumes}\ntmpfs: /tmp`), "a.conf": "", "src/a": "" });
@@ -340,7 +342,7 @@ Deno.test("`readCompose()` tells files that travel from data and from the node's
 });
 
 Deno.test("`readCompose()` follows profiles, `extends`, `include` and further files", async () => {
-  using folder = temporaryFolder();
+  using folder = memoryFolder();
   writeTree(folder.path, {
     "compose.yaml": `
 include: [db.yaml]
@@ -363,4 +365,26 @@ configs: { conf: { content: text } }`,
     target: "/etc/conf",
     value: new TextEncoder().encode("text"),
   }]);
+});
+
+Deno.test("`readCompose()` reads tests, restart policies, flags and the options of a build", async () => {
+  const only = async (lines: string, files = {}) => (await read({ ...web(lines), ...files }))[0]!;
+  const one = await only(
+    `healthcheck: { test: [CMD, a, b] }
+restart: unless-stopped
+tty: true
+read_only: false
+build: { dockerfile: ./ops/Dockerfile, args: [A=1] }`,
+    { "ops/Dockerfile": "" },
+  );
+  assertEquals([one.health!.command, one.restart, one.container, { ...one.source, path: "" }], [
+    ["a", "b"],
+    "always",
+    { tty: true },
+    { kind: "build", path: "", dockerfile: "ops/Dockerfile", args: { A: "1" } },
+  ]);
+  const other = await only(`restart: always
+deploy: { restart_policy: { condition: none } }
+x-platform: { health: /, health_host: a.example }`);
+  assertEquals([other.restart, other.health], ["no", { path: "/", host: "a.example" }]);
 });

@@ -3,13 +3,13 @@ import { assert, assertEquals, assertMatch } from "@std/assert";
 import { Buffer } from "node:buffer";
 import { createHash } from "node:crypto";
 import { deflateSync } from "node:zlib";
-import { temporaryFolder } from "../../../_internal/testing/folders.ts";
+import { memoryFolder } from "../_test_stubs.ts";
 import { PlatformError } from "../platform_error.ts";
 import type { SourcedDeployment } from "../spec.ts";
 import { createGitOps } from "./gitops.ts";
 
 /** Files by their mode and name, as a tree has them, in its order. */
-type Files = Record<string, string>;
+type Files = { [entry: string]: string | Files };
 
 const NONE = "0".repeat(40), TYPES = ["", "commit", "tree", "blob"];
 const START = { "100644 deno.json": '{ "tasks": { "start": "deno run main.ts" } }' };
@@ -25,12 +25,16 @@ function commitOf(files: Files, parent = NONE): [id: string, pack: Uint8Array] {
     objects.set(id.toString("hex"), Buffer.concat([head, deflateSync(bytes)]));
     return id;
   };
-  const entries = Object.entries(files).flatMap((
-    [name, text],
-  ) => [Buffer.from(`${name}\0`), add("blob", Buffer.from(text))]);
+  const addAll = (content: string | Files): Buffer => {
+    if (typeof content === "string") return add("blob", Buffer.from(content));
+    const entries = Object.entries(content).flatMap((
+      [name, one],
+    ) => [Buffer.from(`${name}\0`), addAll(one)]);
+    return add("tree", Buffer.concat(entries));
+  };
   const who = "Ada <ada@example.com> 0 +0000",
     parents = parent === NONE ? "" : `parent ${parent}\n`;
-  const tree = add("tree", Buffer.concat(entries)).toString("hex");
+  const tree = addAll(files).toString("hex");
   const id = add(
     "commit",
     Buffer.from(`tree ${tree}\n${parents}author ${who}\ncommitter ${who}\n\nA\tchange\n\nBody\n`),
@@ -44,7 +48,7 @@ function commitOf(files: Files, parent = NONE): [id: string, pack: Uint8Array] {
 }
 
 class Site implements AsyncDisposable {
-  readonly folder = temporaryFolder();
+  readonly folder = memoryFolder();
   readonly deployed: SourcedDeployment[] = [];
   readonly logged: string[] = [];
   readonly heads = new Map<string, string>();
@@ -132,6 +136,10 @@ Deno.test("`createGitOps()` deploys the default branch, by the first file that s
       "web shop image undefined",
     ],
   );
+  assertMatch(
+    await (await site.fetch("shop.git/info/refs?service=git-upload-pack")).text(),
+    /symref=HEAD:refs\/heads\/main/,
+  );
   assertMatch(await site.push(undefined), /can't be deleted/);
   assertMatch(await site.push(undefined, "topic"), /ok refs/);
   assertEquals(site.logged, Array(4).fill("Deployed a push"));
@@ -170,6 +178,7 @@ Deno.test("A checkout has modes, links and large files, and no submodules", {
     "120000 link": "run",
     "100644 model": pointer,
     "100755 run": "#!/bin/sh",
+    "40000 src": { "100644 main.ts": "main" },
   };
   assertMatch(await site.push(files), /"model": Git LFS has not uploaded it/);
   await (await site.fetch(`shop.git/info/lfs/objects/${oid}`, { method: "PUT", body: "large" }))
@@ -179,6 +188,7 @@ Deno.test("A checkout has modes, links and large files, and no submodules", {
       0o100,
       0,
     ]);
+    assertEquals(Deno.readTextFileSync(`${path}/src/main.ts`), "main");
     assertEquals(["link", "model"].map((name) => Deno.readTextFileSync(`${path}/${name}`)), [
       "#!/bin/sh",
       "large",

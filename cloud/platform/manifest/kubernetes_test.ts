@@ -63,3 +63,72 @@ Deno.test("`exportManifests()` refers to secrets, and says what is missing", () 
   );
   assertStringIncludes(exportOf(CASES.folder!), "# Build an image with the folder my app at /app");
 });
+
+Deno.test("`exportManifests()` turns checks into probes, and constraints into an affinity", () => {
+  const actionOf = (given: Parameters<typeof exportOf>[0]) => {
+    const { readinessProbe = {} } =
+      (parse(exportOf(given).split(/^---\n/m)[0]!) as ReturnType<typeof documents>[0])
+        .spec.template.spec.containers[0];
+    return Object.entries(readinessProbe)[0];
+  };
+  const httpHeaders = [{ name: "Host", value: "a.example" }];
+  assertEquals(
+    [{}, { worker: true }, CASES.check!, { health: { path: "/" }, domains: ["a.example"] }].map(
+      actionOf,
+    ),
+    [
+      ["tcpSocket", { port: 8_080 }],
+      undefined,
+      ["exec", { command: ["true"] }],
+      ["httpGet", { path: "/", port: 8_080, httpHeaders }],
+    ],
+  );
+  const { nodeAffinity } = documents("limits")[0].spec.template.spec.affinity;
+  assertEquals(
+    nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms[0]
+      .matchExpressions,
+    [
+      { key: "disk", operator: "In", values: ["ssd"] },
+      { key: "kubernetes.io/hostname", operator: "NotIn", values: ["node-2"] },
+    ],
+  );
+  const { command, workingDir } = containerOf("folder");
+  assertEquals([command, workingDir, containerOf("defaults").workingDir], [
+    ["deno", "task", "start"],
+    "/app",
+    undefined,
+  ]);
+  assertEquals(
+    ["secrets", "defaults"].map((name) => documents(name)[0].spec.template.spec.volumes),
+    [
+      [{ name: "secrets", secret: { secretName: "shop" } }],
+      undefined,
+    ],
+  );
+});
+
+Deno.test("`exportManifests()` scales by the application's goals, and comments only on what it has", () => {
+  const targets = (name: string) =>
+    documents(name).at(-1).spec.metrics.map((
+      { resource, pods }: Record<string, { target: object }>,
+    ) => Object.values((resource ?? pods)!.target).join(" "));
+  assertEquals(["worker", "scaled", "requests"].map(targets), [
+    ["AverageValue 625m"],
+    ["Utilization 150", "AverageValue 0.5"],
+    ["AverageValue 10"],
+  ]);
+  for (
+    const [words, names] of [
+      ["its affinity", "limits"],
+      ["whenever they exit", "rootfs"],
+      ["port-forward", "ports"],
+      ["metrics-server", "worker scaled"],
+      ["custom metrics", "scaled requests"],
+    ] as const
+  ) {
+    assertEquals(
+      Object.keys(CASES).filter((name) => exportOf(CASES[name]!).includes(words)).join(" "),
+      names,
+    );
+  }
+});

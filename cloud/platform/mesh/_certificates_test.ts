@@ -45,7 +45,7 @@ Deno.test("`Certificates` waits for etcd, and takes a kept certificate until its
     await time.pass(durationMs);
     assertEquals(events.splice(0), expected);
   };
-  certificates.setDomains(["a.example"]);
+  certificates.setDomains(["bare", "a.local", "a.example"]);
   await tick(0, "certificates were not read");
   isDown = false;
   await tick(5_000);

@@ -3,9 +3,10 @@ import { once } from "node:events";
 import { type ByteStream, closeStream } from "../../../_internal/net/byte_stream.ts";
 import { dial } from "../../../_internal/net/dial.ts";
 import { eventually, until } from "../../../_internal/testing/until.ts";
-import { VirtualTime } from "../_test_stubs.ts";
+import { readSpared, writeSpared } from "../spared_file.ts";
+import { memoryFolder, replace, VirtualTime } from "../_test_stubs.ts";
 import type { ContainerNetwork, Endpoint } from "../contract.ts";
-import { ContainerAddresses } from "./_addresses.ts";
+import { ContainerAddresses, LoopbackAddresses } from "./_addresses.ts";
 import { listenUdp, socketFor } from "./_datagrams.ts";
 import { Gates } from "./_gates.ts";
 import type { HopClient } from "./_hop.ts";
@@ -180,4 +181,35 @@ Deno.test("`listenUdp()` has one stream for each sender, and sends a datagram on
       ...[one, two].map((socket) => once(socket.close(), "close")),
     ]);
   }
+});
+
+Deno.test("`LoopbackAddresses` remembers the ports of removed applications, the newest 400", async () => {
+  using folder = memoryFolder();
+  const path = `${folder.path}/ports.json`;
+  const old = Array.from({ length: 400 }, (_, index) => [`old${index}`, index + 1]);
+  writeSpared(path, JSON.stringify({ version: 1, ports: Object.fromEntries(old) }));
+  const addresses = new LoopbackAddresses(
+    folder.path,
+    { open: () => Promise.resolve() } as unknown as Ports,
+  );
+  await addresses.assign([routeOf("old0", [], { targets: [80, 81] })]);
+  const names = Object.keys(readSpared<{ ports: object }>(path, "")!.ports);
+  assertEquals([names.length, names[0], names[1], names.at(-1)], [400, "old0", "old2", "old0:81"]);
+});
+
+Deno.test("`Ports` keeps a port that stays open, and closes connections to one without a purpose", async () => {
+  let served = 0;
+  const ports = new Ports(() => Promise.resolve(void served++)), port = freePort();
+  await using _ = { [Symbol.asyncDispose]: () => ports.close() };
+  const visit = async () => {
+    const connection = await dial({ hostname, port });
+    await readSome(connection).finally(() => closeStream(connection));
+    return served;
+  };
+  await ports.open({ hostname, port });
+  assertEquals(await visit(), 0);
+  using stack = new DisposableStack();
+  replace(stack, ports, "open", () => Promise.reject(new Error("It was opened again")));
+  await ports.set([{ hostname, port, app: "a", target: undefined }]);
+  assertEquals([ports.problems, await visit()], [[], 1]);
 });

@@ -1,8 +1,9 @@
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertRejects } from "@std/assert";
 import { type ByteStream, closeStream, writeAll } from "../../../_internal/net/byte_stream.ts";
 import { dial } from "../../../_internal/net/dial.ts";
+import { TestAuthority } from "../../../_internal/testing/certificates.ts";
 import { eventually } from "../../../_internal/testing/until.ts";
-import { HopClient } from "./_hop.ts";
+import { HopClient, HopServer } from "./_hop.ts";
 import { readSome } from "./_streams.ts";
 import { portOf, Rig, routeOf } from "./_test_rig.ts";
 
@@ -42,5 +43,36 @@ Deno.test("a node that falls silent is avoided, then its tunnels are closed, unt
     assertEquals(suspicions[1], false);
   } finally {
     hop.close();
+  }
+});
+
+Deno.test("the mesh port returns every ping, and a client refuses a server that is not a node", async () => {
+  const authority = new TestAuthority();
+  const tls = { ...authority.issue("node-1", ["127.0.0.1"]), ca: authority.cert };
+  const server = new HopServer({ host: "127.0.0.1", tls, isNode: () => true });
+  const client = new HopClient({ host: "", tls, isNode: () => false }, () => {});
+  const port = await server.listen(0);
+  try {
+    const { cert, key } = tls;
+    const tunnel = await dial({ hostname: "127.0.0.1", port }, {
+      tls: { cert, key, authorities: [tls.ca] },
+    });
+    for (const text of ["1 ping\n", "+", "+"]) {
+      await writeAll(tunnel, new TextEncoder().encode(text));
+      assertEquals([...await readSome(tunnel)], [0x2b]);
+    }
+    tunnel.close();
+    const endpoint = {
+      id: "a",
+      name: "a",
+      node: "b",
+      host: "",
+      mesh: `127.0.0.1:${port}`,
+      listeners: [],
+    };
+    await assertRejects(() => client.connect(endpoint, 1), Error, "not that of a node");
+  } finally {
+    client.close();
+    await server.close();
   }
 });

@@ -1,13 +1,12 @@
 import { assertEquals, assertMatch } from "@std/assert";
 import { TestAuthority } from "../../../_internal/testing/certificates.ts";
-import { temporaryFolder } from "../../../_internal/testing/folders.ts";
 import { eventually, until } from "../../../_internal/testing/until.ts";
 import { systemClock } from "../../../_internal/time.ts";
 import { EtcdClient } from "../../../raft/etcd/client.ts";
 import { EtcdServer } from "../../../raft/etcd/server.ts";
 import { AcmeClient } from "../../../web/http2/mod.ts";
 import { HttpClient } from "../../../web/http_client/mod.ts";
-import { replace } from "../_test_stubs.ts";
+import { memoryFolder, replace } from "../_test_stubs.ts";
 import type { Member, Route } from "../contract.ts";
 import { Ingress } from "./_ingress.ts";
 import type { Service } from "./_service.ts";
@@ -84,7 +83,7 @@ Deno.test("Strangers reach NAME.local only if the application is open to them an
 
 Deno.test("One node orders a domain's certificate, all use it, and a failure is retried later", async () => {
   await using stack = new AsyncDisposableStack();
-  const stubs = stack.use(new DisposableStack()), folder = stack.use(temporaryFolder()).path;
+  const stubs = stack.use(new DisposableStack()), folder = stack.use(memoryFolder()).path;
   const etcd = stack.use(
     await EtcdClient.connect(stack.use(await EtcdServer.start({ port: 0 })).url),
   );
@@ -143,13 +142,13 @@ Deno.test("One node orders a domain's certificate, all use it, and a failure is 
 
 Deno.test("A certificate's file is read again every tenth tick, and one that is damaged stays in use", async () => {
   await using stack = new AsyncDisposableStack();
-  const path = `${stack.use(temporaryFolder()).path}/own.pem`, authority = new TestAuthority();
+  const path = `${stack.use(memoryFolder()).path}/own.pem`, authority = new TestAuthority();
   const write = (domain: string) => {
     const { cert, key } = authority.issue(domain, [domain]);
     Deno.writeTextFileSync(path, cert + key);
   };
   write("a.example");
-  const { ingress, route, get } = open(stack, { certificates: [path] });
+  const { ingress, options, route, get } = open(stack, { certificates: [path] });
   const tick = (count: number) => Array.from({ length: count }, () => ingress.tick());
   route(routeOf("a", [], { domains: ["a.example", "b.example"] }));
   await until(async () => await get("a.example") === "308 https://a.example/");
@@ -160,4 +159,9 @@ Deno.test("A certificate's file is read again every tenth tick, and one that is 
   Deno.writeTextFileSync(path, "");
   tick(10);
   assertEquals([await get("b.example"), ingress.problems().length], ["308 https://b.example/", 1]);
+  assertEquals(await get("a.example", {}, "/.well-known/acme-challenge/t"), "a");
+  // By NAME.local, strangers would get without TLS what the domain gives only with it.
+  options.httpHostname = "0.0.0.0";
+  route(routeOf("a", [], { domains: ["b.example"] }));
+  assertEquals(await get("a.local", { forwarded: "for=a" }), "404");
 });

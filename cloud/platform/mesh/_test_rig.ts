@@ -2,12 +2,11 @@
 import { type ByteStream, closeStream } from "../../../_internal/net/byte_stream.ts";
 import { listen } from "../../../_internal/net/listen.ts";
 import { TestAuthority } from "../../../_internal/testing/certificates.ts";
-import { temporaryFolder } from "../../../_internal/testing/folders.ts";
 import { systemClock } from "../../../_internal/time.ts";
 import { http2 } from "../../../web/http2/mod.ts";
 import { HttpClient, type HttpClientRequestInit } from "../../../web/http_client/mod.ts";
 import { type Handler, serve } from "../../../web/server/mod.ts";
-import { replace } from "../_test_stubs.ts";
+import { memoryFolder, replace } from "../_test_stubs.ts";
 import type { StatusReport } from "../api.ts";
 import type { Endpoint, Handler as PeerHandler, Member, Route } from "../contract.ts";
 import { type MeasuredMesh, type MeshOptions, openMesh } from "./mesh.ts";
@@ -31,7 +30,7 @@ export class Rig implements AsyncDisposable {
   readonly meshes = new Map<string, MeasuredMesh>();
   readonly client = new HttpClient();
   readonly removed = new Set<string>();
-  readonly folder = temporaryFolder();
+  readonly folder = memoryFolder();
   readonly #cleanUps: (() => unknown)[] = [];
   readonly #ticks = new Map<string, () => void>();
   #serial = 0;

@@ -6,9 +6,11 @@ import { dial } from "../../../_internal/net/dial.ts";
 import { listen } from "../../../_internal/net/listen.ts";
 import { Http2Client } from "../../../web/http2/mod.ts";
 import { eventually } from "../../../_internal/testing/until.ts";
-import { sleep } from "../../../_internal/time.ts";
+import { sleep, systemClock } from "../../../_internal/time.ts";
 import { HttpClient } from "../../../web/http_client/mod.ts";
 import { connectWebSocket, upgradeWebSocket } from "../../../web/websocket/mod.ts";
+import { replace } from "../_test_stubs.ts";
+import { Service } from "./_service.ts";
 import { readSome } from "./_streams.ts";
 import { freePort, portOf, Rig, routeOf } from "./_test_rig.ts";
 
@@ -85,6 +87,15 @@ Deno.test("a replica on another node sees the client's request as a local one do
 
 Deno.test("a POST is retried where it has not reached a replica, and only there", async () => {
   await using rig = await Rig.start(3);
+  // The good replica gets one try, which a pause of this process must not time out.
+  using stack = new DisposableStack();
+  const { after } = systemClock;
+  replace(
+    stack,
+    systemClock,
+    "after",
+    (ms: number, run: () => void) => after(ms > 1_000 ? 100 * ms : ms, run),
+  );
   const good = rig.httpReplica("node-2", async (request) => new Response(await request.text()));
   const unknown = rig.httpReplica("node-2", say("not this node's"));
   const deadPort = await rig.deadPort();
@@ -408,4 +419,30 @@ Deno.test("A certificate of one's own serves its domains, which are redirected u
   );
   assertEquals(await (await client.fetch("/")).text(), "https");
   assertEquals(mesh.problems().map((problem) => problem.includes(missing)), [true]);
+});
+
+Deno.test("a removed application's proxy is closed only after its last request", async () => {
+  await using rig = await Rig.start(1);
+  using stack = new DisposableStack();
+  const [arrived, release] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+  const { close } = Service.prototype;
+  let closed = 0;
+  replace(stack, Service.prototype, "close", function (this: Service) {
+    closed++;
+    return close.call(this);
+  });
+  const replica = rig.httpReplica(
+    "node-1",
+    () => (arrived.resolve(), release.promise.then(say("ok"))),
+  );
+  rig.update([routeOf("app", [replica])]);
+  const text = rig.text("app.local");
+  await arrived.promise;
+  rig.update([]);
+  rig.tick();
+  release.resolve();
+  assertEquals([closed, await text], [0, "200 ok"]);
+  await rig.mesh().idle(replica.id, NEVER);
+  for (const _ of [1, 2]) rig.tick();
+  assertEquals(closed, 1);
 });

@@ -32,6 +32,7 @@ Deno.test("metrics count each request once, on whichever node it entered and was
   const get = (path: string) => metrics.handle(new Request(`http://localhost${path}`));
   const text = await (await get("/metrics"))!.text();
   assertStringIncludes(text, 'platform_requests_total{app="app",node="node-2",status="2xx"} 2\n');
+  assertStringIncludes(text, 'platform_node_up{node="node-1"} 1\n');
   const { data } =
     await (await get("/api/v1/query?query=sum(platform_request_duration_seconds_count)"))!.json();
   assertEquals(data.result[0].value[1], "8");
