@@ -32,7 +32,7 @@ export const SCHEMA_RULES: OptionRules<Schema> = {
 };
 
 function isSame(a: unknown, b: unknown): boolean {
-  return stringifyExact(a) === stringifyExact(b);
+  return stringifyExact(a ?? null) === stringifyExact(b ?? null);
 }
 
 /** The names of the analyzers that fields are indexed with, and all words that their definitions lead to. */
