@@ -97,10 +97,11 @@ export const OPERATOR_CATALOGS: Record<string, SystemTable> = {
     columns: `oid:oid name:name namespace,owner:oid kind:char canmerge,canhash:bool
       left,right,result,com,negate:oid code:regproc rest,join`,
     cachedBy: "definitions",
-    rows: (backend) =>
-      [...builtinEntries(backend), ...backend.catalog.ofKind("operator")].filter(isOperator).map((
-        one,
-      ) => operatorRow(backend, one)),
+    builtinRows: (backend) =>
+      builtinEntries(backend).flatMap((one) =>
+        one.kind === "operator" ? [operatorRow(backend, one)] : []
+      ),
+    rowsOf: (backend, one) => isOperator(one) ? [operatorRow(backend, one)] : [],
   },
   pg_cast: {
     oid: 2605,
