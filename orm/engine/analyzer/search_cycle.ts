@@ -105,7 +105,7 @@ export function expandSearchAndCycle(
   const refusal = "with a SEARCH or CYCLE clause, the";
   if (left.kind === "setOperation" || right.kind !== "select") {
     throw new SqlError(
-      "0A000",
+      left.kind === "setOperation" ? "0A000" : "42601",
       `${refusal} ${
         left.kind === "setOperation" ? "left" : "right"
       } side of the UNION must be a SELECT`,

@@ -68,7 +68,7 @@ function checkGeneration(
   const conflict = (message: string, hint?: string) => new SqlError("42611", message, { hint });
   if (column.inherited && old.generated?.sql !== generated?.sql) {
     if (version < 16 || !old.generated || !generated) {
-      throw conflict(`inherited column "${name}" has a generation conflict`);
+      throw new SqlError("42804", `inherited column "${name}" has a generation conflict`);
     }
     if (!isOverridden) {
       throw conflict(

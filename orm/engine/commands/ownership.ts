@@ -93,6 +93,9 @@ export function reassignObjects(
 ): void {
   const heir = roleOf(backend, to);
   const owners = rolesToClear(backend, roles, "reassign");
+  if (!backend.names.rights.hasPrivilegesOf(heir.oid)) {
+    throw insufficientPrivilege("permission denied to reassign objects");
+  }
   for (const oid of largeObjectsOf(backend, owners)) {
     changeLargeObjectOwner(backend, String(oid), heir);
   }

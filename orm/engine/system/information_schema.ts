@@ -484,7 +484,11 @@ export const INFORMATION_VIEWS: Record<string, SystemTable> = {
     keys: { table_name: withName },
     rowsOf: (backend, object) =>
       tablesAndViews(backend, [object]).flatMap((table) =>
-        liveColumns(table).map((index) => columnRow(backend, table, index))
+        liveColumns(table)
+          .filter((index) =>
+            backend.names.rights.owns(table) || backend.names.rights.held(table, index)
+          )
+          .map((index) => columnRow(backend, table, index))
       ),
   },
   table_constraints: constraintView(
