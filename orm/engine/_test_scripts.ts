@@ -8,6 +8,7 @@
  * > 1
  * ! ERROR 0A000 …          A known difference: what the engine answers instead.
  * ? drop table t           Runs in a transaction that is rolled back.
+ * select x -- where        An error of this statement shows its position.
  * copy t from stdin <<< "1\n"      The data of COPY, as a string of JSON.
  * @b select 1              Runs in the session `b`.
  * @b& lock t               Starts, and must wait for a lock. A later `@b` alone gives its answer.
@@ -144,10 +145,11 @@ function readRow(body: Buffer, columns: Column[]): string {
   }).join("|");
 }
 
-function readReport(body: Buffer): string {
+function readReport(body: Buffer, sql = ""): string {
   const fields = new Map(body.toString().split("\0").map((field) => [field[0], field.slice(1)]));
   const more = Object.entries(ERROR_FIELDS).filter(([code]) => fields.has(code))
     .map(([code, name]) => ` ${name}: ${fields.get(code)}`);
+  if (sql.endsWith("-- where")) more.push(` AT: ${fields.get("P")}`);
   return `${fields.get("S")} ${fields.get("C")} ${fields.get("M")}${more.join("")}`;
 }
 
@@ -238,7 +240,7 @@ export class Client {
         if (isDescribed && sql !== undefined) lines.pop();
         isDescribed = false;
         rows = [];
-        lines.push(readReport(body));
+        lines.push(readReport(body, sql));
       } else {
         lines.push(...(sql !== undefined && isUnordered(sql) ? rows.sort() : rows));
         rows = [];
