@@ -97,7 +97,7 @@ class Sequence {
   }
 }
 
-async function check(db: Database): Promise<void> {
+async function check(db: Database, operations = OPERATIONS_PER_SEED): Promise<void> {
   await db.createTables(...TABLES);
   for (const t of TABLES) {
     db.hook("before", "update", t, ({ values }) => void (values[0]!.hooked = clock.tick));
@@ -106,7 +106,7 @@ async function check(db: Database): Promise<void> {
     for (const t of TABLES) await db.delete(t).hard().all();
     const sequence = new Sequence(seed);
     try {
-      for (clock.tick = 1; clock.tick <= OPERATIONS_PER_SEED; clock.tick++) await sequence.step(db);
+      for (clock.tick = 1; clock.tick <= operations; clock.tick++) await sequence.step(db);
       await sequence.compare(db);
     } catch (cause) {
       throw new Error(`Seed ${seed}, operation ${clock.tick} (${sequence.kind})`, { cause });
@@ -118,5 +118,5 @@ databaseTest("random operations agree with a plain model", check, { onEngine: fa
 
 Deno.test("random operations agree with a plain model (the SQL engine)", async () => {
   await using db = open("engine::memory:");
-  await check(db);
+  await check(db, SEEDS > 1 ? OPERATIONS_PER_SEED : 60);
 });

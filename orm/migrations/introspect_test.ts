@@ -212,7 +212,8 @@ serverTest(
       "users_lower",
     ]);
     assertEquals(await db.query(sql`SELECT * FROM mails`), [{ email: "A@b.c", n: 7 }]);
-    // A fresh database gets the same.
+    // A fresh database gets the same. On the engine, the test of baselines checks that.
+    if (cluster.isInProcess) return;
     await using other = open(await cluster.createDatabase());
     await migrateUp(other, [...migrations, step!], { allowLoss: true });
     assertEquals(fingerprint(await introspect(other)), fingerprint(after));

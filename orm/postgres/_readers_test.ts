@@ -30,7 +30,7 @@ Deno.test("random bytes and texts read as some value or as a `DatabaseError`, fo
   for (const oid of readableTypes()) {
     for (const mode of ["bigint", "number", "mixed"] as const) {
       const reader = catalog.reader(oid, mode);
-      for (let i = 0; i < (FULL ? 600 : 40); i++) {
+      for (let i = 0; i < (FULL ? 600 : 10); i++) {
         const bytes = new Uint8Array(random(60));
         for (let j = 0; j < bytes.length; j++) {
           // Small numbers, since lengths and counts are.

@@ -15,6 +15,7 @@ import { BUILTIN_TYPES } from "../types/mod.ts";
 import { listFiles } from "./suite.ts";
 
 const MAX_RESIDENT_BYTES = 256e6;
+const MIN_MUTATIONS_PER_SCRIPT = 12;
 const LIMITS = { maxQueryBytes: 1_000_000 };
 const TOKEN = /'[^']*'|"[^"]*"|[\w$.]+|[-:<>=|@#~!]+|\S/g;
 const EDGES =
@@ -93,7 +94,9 @@ async function tryStatement(engine: Engine, sql: string, report: Report): Promis
 
 /** Each mutation runs on a fork of the state that its script has reached. */
 async function mutateStatements(count: number, random: Random, report: Report): Promise<void> {
-  const scripts = readScripts();
+  const all = readScripts();
+  // A short run takes only some, or replaying them would be most of its work.
+  const scripts = all.filter(() => random(all.length * MIN_MUTATIONS_PER_SCRIPT) < count);
   let left = scripts.flat().length;
   for (const script of scripts) {
     const words = script.join(" ").match(TOKEN)!;

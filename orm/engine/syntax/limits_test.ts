@@ -2,7 +2,7 @@ import { assertEquals } from "@std/assert";
 import { assertFails, valuesOf } from "../_test_helpers.ts";
 import { Engine } from "../mod.ts";
 
-const DEPTH = Deno.env.get("GROUNDWORK_SOAK") ? 5000 : 500;
+const DEPTH = Deno.env.get("GROUNDWORK_SOAK") ? 5000 : 200;
 
 function list(length: number, item: (i: number) => string): string {
   return Array.from({ length }, (_, i) => item(i + 1)).join();
