@@ -1,7 +1,13 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { fromFileUrl } from "@std/path";
+import { stub } from "@std/testing/mock";
+import { existsSync } from "node:fs";
+import process from "node:process";
+import { makeCertificates } from "../_internal/testing/certificates.ts";
+import { temporaryFolder } from "../_internal/testing/folders.ts";
 import { main } from "./cli.ts";
 import { cluster, freePort, postgresTest } from "./postgres/_test_cluster.ts";
+import { PostgresConnection } from "./postgres/mod.ts";
 
 /** Runs the command line with what it prints caught. */
 const running = async (...args: string[]) => {
@@ -159,5 +165,133 @@ Deno.test("`main()` names a missing folder of migrations, and files that it skip
     await up(0, `skipped ${dir}/001_init.sql`);
   } finally {
     await Deno.remove(folder, { recursive: true });
+  }
+});
+
+/** Runs the command line with a text as its standard input. */
+async function piping(input: string, ...args: string[]): ReturnType<typeof running> {
+  const real = Object.getOwnPropertyDescriptor(Deno, "stdin")!;
+  const value = { readable: new Response(input).body, isTerminal: () => false };
+  Object.defineProperty(Deno, "stdin", { value, configurable: true });
+  try {
+    return await running(...args);
+  } finally {
+    Object.defineProperty(Deno, "stdin", real);
+  }
+}
+
+Deno.test("`main()` runs piped statements to their end, and gives 1 if one has failed", async () => {
+  const cases: [input: string, code: number, printed: number][] = [
+    ["CREATE TABLE t (a);\nSELECT 7 AS seven", 0, 1],
+    ["SELEC;\nSELECT 7 AS seven;\n", 1, 1],
+    ["SELECT 7 AS seven;\n\\q\nSELECT 7 AS seven;\n", 0, 1],
+    ["SELEC;\n\\q\nSELECT 7 AS seven;\n", 1, 0],
+  ];
+  for (const [input, code, printed] of cases) {
+    const result = await piping(input, "shell", "sqlite::memory:");
+    const count = result.lines.join().split("seven").length - 1;
+    assertEquals([result.code, count, result.lines.includes("")], [code, printed, false], input);
+  }
+});
+
+Deno.test("`main()` gives the engine its options, and repairs its folder", async () => {
+  using folder = temporaryFolder();
+  const shell = async (input: string, ...args: string[]) =>
+    (await piping(input, "postgres", "shell", ...args)).lines.join("\n");
+  const version = "SELECT current_setting('server_version_num')::int / 10000 AS v";
+  assertEquals(await shell(version, "--csv"), "v\n15");
+  assertEquals(JSON.parse(await shell(version, "--json", "--pg-version", "13")), [{ v: 13 }]);
+  assertEquals(await shell("SELECT 'a' < 'B' AS v", "--csv", "--locale", "en_US.UTF-8"), "v\nt");
+  const fill = "CREATE TABLE t AS SELECT generate_series(1, 3000)";
+  assertStringIncludes(await shell(fill, "--max-query-bytes", "20000"), "maxQueryBytes (20000)");
+  assertStringIncludes(await shell(fill, "--max-database-bytes", "20000"), "maxDatabaseBytes");
+  assertStringIncludes(await shell("CREATE TABLE t (a int)", folder.path), `in ${folder.path}`);
+  assertEquals((await running("postgres", "repair", "--data", folder.path)).code, 0);
+  assertEquals(await shell("SELECT count(*) FROM t", "--csv", "--data", folder.path), "count\n0");
+});
+
+Deno.test("`main()` says what is wrong with its flags", async () => {
+  using folder = temporaryFolder();
+  const [secret, empty] = [`${folder.path}/secret`, `${folder.path}/empty.js`];
+  Deno.writeTextFileSync(secret, "x");
+  Deno.writeTextFileSync(empty, "export const a = null, b = 1, c = {};");
+  const models = fromFileUrl(new URL("./examples/tasks.ts", import.meta.url));
+  const generate = ["migrate", "generate", "x", "--dir", folder.path, "--models"];
+  const cases: [args: string[], reason: string][] = [
+    [["postgres", "shell", "--json", "--csv"], "either"],
+    [["postgres", "shell", "--pg-version", "12"], "from 13 to 18"],
+    [["postgres", "shell", "--max-query-bytes", "0"], "above 0"],
+    [["postgres", "shell", "--data", folder.path, "b"], 'argument "b"'],
+    [["postgres", "repair"], "folder is missing"],
+    [["postgres", "serve", "--port", "0", "--tls-ca", secret], "needs --tls-cert"],
+    [["postgres", "serve", "--port", "0", "--password", "x", "--password-file", secret], "both"],
+    [[...generate, empty], "exports no table"],
+    [[...generate, models, "--was", "a=text"], "TABLE.COLUMN=KIND"],
+    ...["a", "a=", "=b", "a=b=c"].map((word): [string[], string] => [
+      [...generate, models, "--rename", word],
+      "OLD=NEW",
+    ]),
+  ];
+  for (const [args, reason] of cases) {
+    const { code, lines } = await running(...args);
+    assertEquals(code, 2, args.join(" "));
+    assertStringIncludes(lines.join(), reason);
+  }
+});
+
+Deno.test("`main()` renames tables and columns, and takes as many steps as it is told", async () => {
+  using folder = temporaryFolder();
+  const models = `${folder.path}/models.js`;
+  Deno.writeTextFileSync(
+    models,
+    `import { table, text } from "${import.meta.resolve("./mod.ts")}";
+    export const b = table("b", { y: text() });`,
+  );
+  const dir = `${folder.path}/m`;
+  Deno.mkdirSync(dir);
+  Deno.writeTextFileSync(`${dir}/0001_a.up.sql`, 'CREATE TABLE "a" (\n  "x" TEXT\n);');
+  const migrate = (...args: string[]) =>
+    running("migrate", ...args, "--dir", dir, "--database", `sqlite:${folder.path}/a.db`);
+  await migrate("generate", "b", "--models", models, "--rename", "a=b", "--rename", "b.x=y");
+  assertEquals(Deno.readTextFileSync(`${dir}/0002_b.up.sql`).match(/RENAME .*/g), [
+    'RENAME TO "b";',
+    'RENAME COLUMN "x" TO "y";',
+  ]);
+  assertEquals((await migrate("up", "--steps", "1")).lines, ["applied 0001_a"]);
+  assertEquals(JSON.parse((await migrate("status", "--json")).lines[0]!), [
+    { name: "0001_a", state: "applied" },
+    { name: "0002_b", state: "pending" },
+  ]);
+  assertEquals(await migrate("check"), { code: 1, lines: ["The migration 0002_b is pending"] });
+});
+
+Deno.test("`main()` serves the engine until a signal, and prints only a random password", async () => {
+  using folder = temporaryFolder();
+  const { cert, key } = makeCertificates();
+  const [pem, hba] = [`${folder.path}/both.pem`, `${folder.path}/hba`];
+  Deno.writeTextFileSync(pem, `${cert}${key}\n`);
+  Deno.writeTextFileSync(hba, "hostssl all all 127.0.0.1/32 password");
+  const secured = ["--tls-cert", pem, "--tls-key", pem, "--hba", hba, "--socket-dir", folder.path];
+  for (const flags of [[], ["--password", "secret", ...secured]]) {
+    const printed = Promise.withResolvers<string>();
+    using _log = stub(console, "log", printed.resolve);
+    using _env = stub(Deno.env, "get", () => undefined);
+    const before = process.listeners("SIGTERM");
+    const serving = main(["postgres", "serve", "--port", "0", ...flags]);
+    const url = new URL((await printed.promise).replace("Listening on ", ""));
+    try {
+      const isSecured = flags.length > 0;
+      await using client = await PostgresConnection.connect({
+        host: url.hostname,
+        port: Number(url.port),
+        password: url.password || "secret",
+        ...isSecured && { allowCleartextPassword: true, requireAuthentication: ["password"] },
+      });
+      const hasSocket = existsSync(`${folder.path}/.s.PGSQL.${url.port}`);
+      assertEquals([client.encrypted, hasSocket, url.password === ""], Array(3).fill(isSecured));
+    } finally {
+      process.listeners("SIGTERM").find((one) => !before.includes(one))!("SIGTERM");
+    }
+    assertEquals(await serving, 0);
   }
 });

@@ -64,7 +64,7 @@ function relay(port: number, fatal: string) {
   };
 }
 
-postgresTest(
+serverTest(
   "A connection lost within a transaction is told from one lost while it commits",
   async () => {
     const url = await cluster.createDatabase();
@@ -258,3 +258,22 @@ postgresTest("`open()` takes no more connections than it is allowed", async () =
   );
   assert(new Set(pids.map(([row]) => row!.pid)).size <= 2);
 });
+
+serverTest(
+  "`open()` passes on its pool's size and `prepare`, and identities can be advanced",
+  async () => {
+    const url = await cluster.createDatabase();
+    await using db = open(url, { maxConnections: 1, prepare: false });
+    const session =
+      sql`SELECT pg_backend_pid() AS pid, count(*) AS kept FROM pg_prepared_statements`;
+    const [first, second] = await Promise.all([db.query(session), db.query(session)]);
+    assertEquals([second, first[0]!.kept], [first, 0]);
+    for (const id of [integer(), bigint()]) {
+      const counted = table(`counted_${id.definition.kind}`, { id: id.primaryKey() });
+      await db.createTable(counted);
+      await db.insert(counted).values({ id: 5 } as never);
+      await db.advanceIdentity(counted);
+      assertEquals(String((await db.insert(counted).values({}).returning())[0]!.id), "6");
+    }
+  },
+);

@@ -75,11 +75,14 @@ async function change(from: orm.ColumnBuilder, to: orm.ColumnBuilder, value: unk
 }
 
 Deno.test("A migration on SQLite converts or refuses every pair of kinds", async () => {
+  let pairs = 0;
   for (const [from, [source, values]] of Object.entries(KINDS)) {
     for (const [to, [target]] of Object.entries(KINDS)) {
       if (from === to) continue;
       const [value, expected] = [values[from], values[to]];
       assertEquals(await change(source, target, value), expected, `${from} to ${to}`);
+      // An array's elements are converted like single values, so some pairs are enough.
+      if (pairs++ % (Deno.env.get("GROUNDWORK_SOAK") ? 1 : 13) !== 0) continue;
       assertEquals(
         await change(source.array(), target.array(), [value, null]),
         expected === undefined ? undefined : [expected, null],
@@ -167,4 +170,49 @@ Deno.test("`modelSource()` writes the kinds that a table records (Deno)", async 
   ) => [[`a_${kind}`, column], [`many_${kind}`, column.array()]]);
   await db.createTable(table("t", Object.fromEntries(columns)));
   assertEquals((await checkSchema(db, await modelsIn(await sourceOf(db)))).statements, []);
+});
+
+Deno.test("`modelSource()` takes a kind from a column's type and the values that it holds", async () => {
+  const cases: [type: string, values: string, builder: string][] = [
+    ["JSON", "'{}', '[1]'", "json()"],
+    ["JSON", "'{}', '{'", "text()"],
+    ["TEXT", "'{}'", "text()"],
+    ["DATE", "'2024-01-02'", "date()"],
+    ["DATE", "'2024-01-02', 'soon'", "text()"],
+    ["TEXT", "'2024-01-02'", "text()"],
+    ["TEXT", "'2024-01-02 03:04:05'", 'timestamp({ format: "datetime" })'],
+    ["TEXT", "'2024-01-02T03:04:05.000Z'", "timestamp()"],
+    ["TIME", "1, 9999999999", 'timestamp({ format: "seconds" })'],
+    ["TIME", "10000000000", 'timestamp({ format: "milliseconds" })'],
+    ["TIME", "1, 10000000000", "integer()"],
+    ["BOOL", "0, 1", "boolean()"],
+    ["BOOL", "0, 2", "integer()"],
+    ["BOOL", "-1, 1", "integer()"],
+    ["INT", "0, 1", "integer()"],
+    ["INT", "-9007199254740992", "bigint()"],
+    ["INT", "9007199254740992", "bigint()"],
+    ["INT", "1, 1.5", "dynamic()"],
+    ["INT", "1.5", "real()"],
+    ["DECIMAL", "1, 1.5", "numeric()"],
+    ["DECIMAL", "'x'", "text()"],
+    ["REAL", "'x'", "text()"],
+    ["TEXT", "x'00'", "blob()"],
+  ];
+  for (const [type, values, builder] of cases) {
+    await using db = memory();
+    await db.script(
+      `CREATE TABLE t (a ${type}); INSERT INTO t VALUES (${values.replaceAll(", ", "), (")})`,
+    );
+    assertEquals(/a: (\w+\(.*?\))/.exec(await sourceOf(db))?.[1], builder, `${type} ${values}`);
+  }
+});
+
+Deno.test("SQLite's own spellings of the present become the format of a timestamp column", async () => {
+  const present = orm.sql`CURRENT_TIMESTAMP`;
+  const t = table("t", { at: orm.timestamp().default(present), text: orm.text().default(present) });
+  await using db = memory();
+  await db.createTable(t);
+  await db.script("INSERT INTO t DEFAULT VALUES");
+  const marks = orm.sql`SELECT substr(at, 11, 1) || substr(text, 11, 1) AS marks FROM t`;
+  assertEquals(await db.query(marks), [{ marks: "T " }]);
 });

@@ -11,7 +11,9 @@
  */
 import { dirname } from "@std/path";
 import { TestAuthority } from "../../_internal/testing/certificates.ts";
+import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { findProgram } from "../../_internal/testing/programs.ts";
+import type { Engine, EngineServerOptions } from "../engine/mod.ts";
 import { denoRun } from "../testdata/deno_run.ts";
 import { run } from "../testdata/run.ts";
 
@@ -388,9 +390,19 @@ export function postgresTest(
   else Deno.test({ name: `${name} (e2e) (ignored: ${reason})`, ignore: true, fn: run });
 }
 
+/** Gives an engine the roles of the private server, and returns the options for the rest of it. */
+async function makePrivate(engine: Engine, folder: string): Promise<EngineServerOptions> {
+  writeCertificates(folder, {});
+  await engine.query(SETUP);
+  const read = (name: string) => Deno.readTextFileSync(`${folder}/${name}`);
+  const tls = { cert: read("server.crt"), key: read("server.key"), ca: read("ca.crt") };
+  return { tls, hba: HBA, socketDirectory: folder };
+}
+
 /**
  * Registers a test twice: as {@linkcode postgresTest} does, and as a unit test during which
- * {@linkcode cluster} is a new SQL engine in this process, without TLS and further roles.
+ * {@linkcode cluster} is a new SQL engine in this process. Only with `needsPrivate` does that have TLS,
+ * a Unix socket and further roles.
  */
 export function serverTest(
   name: string,
@@ -398,16 +410,33 @@ export function serverTest(
   options: { needsPrivate?: boolean } = {},
 ): void {
   postgresTest(name, run, options);
+  engineTest(name, run, options);
+}
+
+/** Registers only the unit test of {@linkcode serverTest}. */
+export function engineTest(
+  name: string,
+  run: (test: Deno.TestContext) => Promise<void>,
+  { needsPrivate = false } = {},
+): void {
   Deno.test(`${name} (engine)`, async (test) => {
     const { Engine, EngineServer } = await import("../engine/mod.ts");
+    using folder = needsPrivate ? temporaryFolder() : undefined;
     await using engine = await Engine.open(undefined, { settings: { timezone: "UTC" } });
-    await using server = await EngineServer.start({ engine, port: 0, password: "postgres" });
+    await using server = await EngineServer.start({
+      engine,
+      password: "postgres",
+      // A login with SCRAM costs more than most tests do.
+      hba: "host all all 127.0.0.1/32 trust",
+      ...folder && await makePrivate(engine, folder.path),
+    });
     const url = (database: string) =>
       `postgres://postgres:postgres@127.0.0.1:${server.port}/${database}?sslmode=disable`;
     const outer = cluster;
     let databases = 0;
     cluster = {
       ...existing(url("postgres")),
+      ...folder && { socketDirectory: folder.path, caFile: `${folder.path}/ca.crt` },
       isInProcess: true,
       async createDatabase() {
         const name = `gw_${++databases}`;

@@ -16,7 +16,7 @@ const connect = (options: ConnectionOptions = {}) =>
     ...options,
   });
 
-postgresTest("each sslmode does what it says", async () => {
+serverTest("each sslmode does what it says", async () => {
   const ca = [await Deno.readTextFile(cluster.caFile)];
   const attempt = async (options: ConnectionOptions): Promise<string> => {
     try {
@@ -57,7 +57,7 @@ postgresTest("each sslmode does what it says", async () => {
   );
 }, { needsPrivate: true });
 
-postgresTest("each way to log in works, and a wrong password does not", async () => {
+serverTest("each way to log in works, and a wrong password does not", async () => {
   const attempt = async (user: string, password?: string, options: ConnectionOptions = {}) => {
     const login = password === undefined ? { user } : { user, password };
     try {
@@ -101,7 +101,7 @@ postgresTest("each way to log in works, and a wrong password does not", async ()
   assertEquals(lazy.closed, false);
 }, { needsPrivate: true });
 
-postgresTest("a client's certificate is shown where the server asks for one", async () => {
+serverTest("a client's certificate is shown where the server asks for one", async () => {
   const folder = cluster.caFile.replace(/ca\.crt$/, "");
   const place =
     `127.0.0.1:${cluster.port}/postgres?sslmode=verify-full&sslrootcert=${folder}ca.crt`;
@@ -115,7 +115,7 @@ postgresTest("a client's certificate is shown where the server asks for one", as
   assertEquals(refused.sqlState, "28000");
 }, { needsPrivate: true });
 
-postgresTest("a Unix socket is found by its folder", async () => {
+serverTest("a Unix socket is found by its folder", async () => {
   await using connection = await connect({ host: cluster.socketDirectory, sslMode: "verify-full" });
   assertEquals((await connection.query("SELECT inet_client_addr() AS a")).rows, [{ a: null }]);
 }, { needsPrivate: true });
@@ -339,7 +339,7 @@ serverTest("`batch()` is one round trip, and all or nothing", async () => {
   assertEquals(await connection.batch([]), []);
 });
 
-postgresTest(
+serverTest(
   "`cursor()` reads as the caller asks, and is closed when the caller stops",
   async () => {
     await using connection = await connect();

@@ -1,7 +1,7 @@
 import { assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { DatabaseError } from "../errors.ts";
 import { findPassword } from "./_password_file.ts";
-import { cluster, postgresTest, serverTest } from "./_test_cluster.ts";
+import { cluster, serverTest } from "./_test_cluster.ts";
 import { fakeServer, join, message } from "./_test_server.ts";
 import { PostgresConnection } from "./connection.ts";
 import { ConnectError } from "./errors.ts";
@@ -93,7 +93,7 @@ Deno.test("`findPassword()` reads a .pgpass as libpq does", () => {
   for (const [options, password] of cases) assertEquals(findPassword(text, options), password);
 });
 
-postgresTest(
+serverTest(
   "a password file is used where a password is asked for, unless others may read it",
   async () => {
     const passwordFile = await Deno.makeTempFile();
@@ -114,7 +114,7 @@ postgresTest(
   { needsPrivate: true },
 );
 
-postgresTest("only the ways to log in that are allowed are used", async () => {
+serverTest("only the ways to log in that are allowed are used", async () => {
   const url = `postgres://gw_md5:md5%20secret@127.0.0.1:${cluster.port}/postgres`;
   await (await PostgresConnection.connect(`${url}?require_auth=md5`)).close();
   await assertRejects(
@@ -131,7 +131,7 @@ postgresTest("only the ways to log in that are allowed are used", async () => {
   );
 }, { needsPrivate: true });
 
-postgresTest("`allow` and `prefer` try the other way where one is refused", async () => {
+serverTest("`allow` and `prefer` try the other way where one is refused", async () => {
   const url = `postgres://gw_tls:pencil@127.0.0.1:${cluster.port}/postgres`;
   await using connection = await PostgresConnection.connect(`${url}?sslmode=allow`);
   assertEquals(connection.encrypted, true);

@@ -92,7 +92,7 @@ postgresTest("a listener that cannot connect says so", async () => {
   assert(await messages.next().then(() => false, () => true));
 });
 
-postgresTest(
+serverTest(
   "Listeners that throw or reject stop neither the process nor reconnecting",
   async () => {
     const printed = new Set<string>();

@@ -45,7 +45,7 @@ postgresTest(
   },
 );
 
-postgresTest("callers that wait share connections as far as `pipelining` allows", async () => {
+serverTest("callers that wait share connections as far as `pipelining` allows", async () => {
   await using pool = makePool({ max: 2 });
   const rows = await Promise.all(
     Array.from({ length: 200 }, (_, i) => pool.query<{ v: number }>("SELECT $1::int4 AS v", [i])),
@@ -85,7 +85,7 @@ postgresTest("`close()` with a time ends those who do not release", async () => 
   await running;
 });
 
-postgresTest(
+serverTest(
   "a connection is never given back within a transaction, nor with its settings",
   async () => {
     await using pool = makePool({ max: 1 });

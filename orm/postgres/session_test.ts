@@ -35,7 +35,7 @@ serverTest("A value that cannot be read fails its query, not the connection", as
   assertEquals(await db.ping(), true);
 });
 
-postgresTest("Mistakes in a call are named", async () => {
+serverTest("Mistakes in a call are named", async () => {
   await using db = new PostgresPool(cluster.url, { integers: "mixed" });
   await assertRejects(
     () => db.query({ text: "SELECT 1" } as never),
@@ -83,7 +83,7 @@ serverTest("A composite has the fields that its type has now", async () => {
   assertEquals((await db.query("TABLE t")).rows, [{ a: [{ city: "Rome", zip: null }] }]);
 });
 
-postgresTest("The first execution of a statement is like the later ones", async () => {
+serverTest("The first execution of a statement is like the later ones", async () => {
   await using db = await connect();
   await db.script("CREATE TYPE mood AS ENUM ('ok')");
   const text = "INSERT INTO t VALUES ($1, $2, $3) RETURNING *";

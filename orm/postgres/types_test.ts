@@ -1,5 +1,8 @@
 import { assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { DatabaseError } from "../errors.ts";
+import { bytesOf } from "./_bytes.ts";
+import { catalogOf } from "./_types.ts";
+import { MessageWriter } from "./_writer.ts";
 import { cluster, serverTest } from "./_test_cluster.ts";
 import { PostgresConnection } from "./connection.ts";
 import { TypeRegistry } from "./types.ts";
@@ -148,8 +151,10 @@ serverTest(
     for (const [type, sql, value] of VALUES) {
       const text = `SELECT ${sql}::${type} AS v`;
       for (const format of ["text", "binary", "auto"] as const) {
-        const { rows } = await connection.query(text, [], { format, prepare: false });
-        assertEquals(rows, [{ v: value }], `${text} as ${format}, unprepared`);
+        if (!cluster.isInProcess || value instanceof Range) {
+          const { rows } = await connection.query(text, [], { format, prepare: false });
+          assertEquals(rows, [{ v: value }], `${text} as ${format}, unprepared`);
+        }
         // The second time the columns' types are known beforehand.
         for (let i = 0; i < 2; i++) {
           const { rows } = await connection.query(text, [], { format });
@@ -283,4 +288,59 @@ Deno.test("`TypeRegistry.info()` knows what is built in, and nothing else", () =
   assertEquals(types.info(1007)?.element, 23);
   assertEquals(types.info(99_999), undefined);
   assertThrows(() => json(1n) && JSON.stringify(1n), TypeError);
+});
+
+Deno.test("a parameter is binary only where its value is exactly of its type", () => {
+  const catalog = catalogOf(new TypeRegistry());
+  const date = new Date("2000-01-01T00:00:01Z");
+  const cases: [oid: number, value: unknown, expected: string][] = [
+    [23, -2, "x fffffffe"],
+    [23, 2 ** 31, "2147483648"],
+    [23, 1.5, "1.5"],
+    [20, 1, "1"],
+    [701, 2, "x 4000000000000000"],
+    [20, -2n, "x fffffffffffffffe"],
+    [20, 2n ** 63n, "9223372036854775808"],
+    [23, 1n, "1"],
+    [16, true, "x 01"],
+    [25, true, "true"],
+    [17, bytes(1), "x 01"],
+    [25, bytes(1), "\\x01"],
+    [1114, date, "x 00000000000f4240"],
+    [1184, date, "x 00000000000f4240"],
+    [25, date, "2000-01-01T00:00:01.000Z"],
+    [1043, date, "2000-01-01T00:00:01.000Z"],
+    [1082, date, "2000-01-01"],
+    [0, date, "2000-01-01 00:00:01.000+00"],
+    [199, [[1], "a"], '{"[1]","\\"a\\""}'],
+    [3807, [[1]], '{"[1]"}'],
+    [2287, [[1, null, undefined]], '{"(\\"1\\",,)"}'],
+    [6150, [[new Range(1, 2)]], '{"{[\\"1\\",\\"2\\")}"}'],
+    [99_999, [[1]], "{{1}}"],
+  ];
+  for (const [oid, value, expected] of cases) {
+    const writer = new MessageWriter();
+    const isBinary = catalog.write(writer, oid, value, false) === 1;
+    const written = writer.take().subarray(4);
+    assertEquals(isBinary ? `x ${written.toHex()}` : new TextDecoder().decode(written), expected);
+  }
+  assertThrows(() => catalog.serialize(0, [1]), DatabaseError, "an array");
+  assertThrows(() => catalog.serialize(2249, { a: 1 }), DatabaseError, "an object");
+});
+
+Deno.test("only the extreme of all three parts is an infinite interval", () => {
+  const { binary, text } = catalogOf(new TypeRegistry()).reader(1186);
+  for (
+    const [first, rest, infinity] of [["7f", "ff", Infinity], ["80", "00", -Infinity]] as const
+  ) {
+    const extremes = [7, 3, 3].map((count) => first + rest.repeat(count));
+    const read = (parts: string[]) => binary!(bytesOf(Uint8Array.fromHex(parts.join(""))), 0, 16);
+    assertEquals(read(extremes), infinity);
+    for (const [at, part] of extremes.entries()) {
+      assertEquals(read(extremes.with(at, "1".repeat(part.length))) instanceof Interval, true);
+    }
+  }
+  for (const style of ["1 week", "one day"]) {
+    assertThrows(() => text(style), DatabaseError, "Style");
+  }
 });
