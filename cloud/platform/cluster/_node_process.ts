@@ -138,12 +138,14 @@ export async function detachNode(options: NodeOptions, signal: AbortSignal): Pro
     await once(child, "spawn");
     child.stdin!.on("error", () => {}).end(JSON.stringify(options));
     let text = "";
-    for await (const chunk of child.stdout!) {
+    // The iterator's own way to close it is an uncaught error in Deno, once the child has exited.
+    for await (const chunk of child.stdout!.iterator({ destroyOnReturn: false })) {
       const line = /^(\{"name".*)\n/m.exec(text += chunk)?.[1];
       if (line !== undefined) return JSON.parse(line);
     }
   } finally {
     signal.removeEventListener("abort", abort);
+    child.stdout!.destroy();
     child.unref();
   }
   signal.throwIfAborted();

@@ -235,12 +235,15 @@ class ProcessRun implements Run {
     try {
       if (attendance) pipeline(attendance.input, child.stdin!).catch(() => {});
       const outputs = [child.stdout, child.stderr].map(async (stream, index) => {
-        for await (const bytes of stream ?? []) await attendance!.output(index + 1, bytes);
+        // The iterator's own way to close it is an uncaught error in Deno, once the child has exited.
+        const chunks = stream?.iterator({ destroyOnReturn: false }) ?? [];
+        for await (const bytes of chunks) await attendance!.output(index + 1, bytes);
       });
       const [[code]] = await Promise.all([once(child, "exit", { signal }), ...outputs]);
       return code ?? 1;
     } finally {
       if (child.pid && !send(-child.pid, "SIGKILL")) child.kill("SIGKILL");
+      for (const stream of [child.stdout, child.stderr]) stream?.destroy();
     }
   }
 
