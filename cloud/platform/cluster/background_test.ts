@@ -3,7 +3,7 @@ import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import process from "node:process";
 import { runCommands } from "../../../_internal/cli/run_commands.ts";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
-import { systemClock } from "../../../_internal/time.ts";
+import { sleep, systemClock } from "../../../_internal/time.ts";
 import { capture, replace, setVariable } from "../_test_stubs.ts";
 import { textOf } from "../host/_files.ts";
 import { PlatformError } from "../platform_error.ts";
@@ -225,3 +225,13 @@ Deno.test("`install` prints this system's kind of service", { ignore }, async ()
     assertEquals((await machine.run("install --print")).join().includes(text!), true);
   }
 });
+
+Deno.test(
+  "A node that has ended before its report is read causes no uncaught error",
+  { ignore },
+  async () => {
+    using machine = new Machine(NODE.replace(/^echo '.*/m, "(sleep 0.05; $&; sleep 0.05) &"));
+    assertEquals((await machine.run("init"))[0], "Cluster initialized.");
+    await sleep(1);
+  },
+);

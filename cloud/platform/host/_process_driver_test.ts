@@ -3,7 +3,7 @@ import { closeStream } from "../../../_internal/net/byte_stream.ts";
 import { listenSync } from "../../../_internal/net/listen.ts";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
 import { until } from "../../../_internal/testing/until.ts";
-import { systemClock } from "../../../_internal/time.ts";
+import { sleep, systemClock } from "../../../_internal/time.ts";
 import { pretendPlatform, replace } from "../_test_stubs.ts";
 import type { Peers } from "../contract.ts";
 import { Rig } from "../mesh/_test_rig.ts";
@@ -187,3 +187,17 @@ Deno.test("A run's output goes on in a next file, and its end ends children that
   assertEquals(["-31", "1"].map((name) => namesIn(`${path}/output`).includes(name)), [false, true]);
   assertEquals(textOf(`/proc/${textOf(`${path}/child`).trim()}/environ`), "");
 });
+
+Deno.test(
+  "A client that leaves after its command has exited causes no uncaught error",
+  { ignore },
+  async () => {
+    await using stack = new AsyncDisposableStack();
+    const { run } = await start(stack, "exec sleep 600", { worker: true });
+    const output = () => Promise.reject(new Error("The client has left"));
+    const attendance = { hasTerminal: false, input: ReadableStream.from([]), output };
+    const command = ["sh", "-c", "(sleep 0.05; echo late; exec sleep 600) &"];
+    await assertRejects(() => run.check(command, NEVER, attendance), Error, "has left");
+    await sleep(1);
+  },
+);
