@@ -157,3 +157,14 @@ Deno.test("The helpers for names, paths and longs hold at their edges", () => {
     -Number.MIN_VALUE,
   ]);
 });
+
+Deno.test("A range of fractions keeps them, and leaves out only its open bounds", async () => {
+  await using index = await SearchIndex.open(undefined, {
+    fields: { a: { type: "range", of: "double" } },
+  });
+  await index.put("1", { a: { gt: 0.5, lte: 1.5 } });
+  const counts = [0.5, 0.51, 1.5, 1.51].map((value) =>
+    index.count({ type: "term", field: "a", value })
+  );
+  assertEquals(await Promise.all(counts), [0, 1, 1, 0]);
+});
