@@ -161,7 +161,8 @@ export class EtcdState implements Contents, StateMachine<Applied> {
 
   #txn(request: TxnRequest, user: string | undefined): AnyMessage {
     this.auth.checkTxn(user, request);
-    const header = { revision: BigInt(this.store.revision + 1) };
+    // The responses of all steps share it, and the revision is known only afterwards.
+    const header = { revision: 0n };
     const response = this.#write(() =>
       runTxn(this.store, request, header, (id) => this.#leaseFor(id, user))
     );
