@@ -1,8 +1,10 @@
 /** What `EtcdClient` sends, and where, when its servers answer by a script. */
 import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
+import { startRelay } from "../../_internal/testing/relay.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { GrpcError, GrpcServer, status } from "../../rpc/grpc/mod.ts";
 import { RaftError } from "../internal.ts";
+import { isLost } from "./_endpoints.ts";
 import { etcdError, type EtcdErrorText } from "./_errors.ts";
 import { listen } from "./_listeners.ts";
 import type { AnyMessage } from "./_messages.ts";
@@ -19,11 +21,23 @@ const errorOf = (text: string) =>
 /** Two servers, `a` and `b`. A method without an answer in the script succeeds, and a stream stays open. */
 async function scripted(options: EtcdClientOptions = {}) {
   const script: Record<string, Answer[]> = {};
-  const calls: { server: string; method: string; request: AnyMessage; metadata: AnyMessage }[] = [];
+  const calls: {
+    server: string;
+    method: string;
+    request: AnyMessage;
+    metadata: AnyMessage;
+    deadline: number;
+  }[] = [];
   const listeners = await Promise.all([..."ab"].map((server) => {
     const grpc = new GrpcServer();
-    const next = (method: string, request: AnyMessage, { metadata }: AnyMessage) => {
-      calls.push({ server, method, request, metadata });
+    const next = (method: string, request: AnyMessage, call: AnyMessage) => {
+      calls.push({
+        server,
+        method,
+        request,
+        metadata: call.metadata,
+        deadline: Number(call.getDeadline()),
+      });
       return script[method]?.shift();
     };
     const unary = (method: string) => (call: AnyMessage) => {
@@ -70,6 +84,7 @@ async function scripted(options: EtcdClientOptions = {}) {
 
 const NO_SPACE = "mvcc: database space exceeded";
 const STALE = "invalid auth token";
+const HOUR_MS = 3_600_000;
 const USER = { user: { name: "ann", password: "pw" } };
 
 Deno.test("EtcdClient repeats a read elsewhere, and a write only if it had no effect", async () => {
@@ -344,4 +359,72 @@ Deno.test("a lock that is gone at once gives its lease back, and a leader procla
   assertEquals(leadership.lost.aborted, false);
   await assertRejects(() => leadership.put("k", ""), RaftError, "Its key is gone");
   assertEquals(leadership.lost.aborted, true);
+});
+
+Deno.test("EtcdClient sends no write to a server that has never answered its ping", async () => {
+  await using servers = await scripted({ lazy: true });
+  await using relay = await startRelay(Number(servers.endpoints[0]!.split(":")[1]));
+  const patience = { timeoutMs: 120_000, connectTimeoutMs: 120_000 };
+  await using client = await EtcdClient.connect(`127.0.0.1:${relay.port}`, patience);
+  using _cut = { [Symbol.dispose]: relay.cut };
+  relay.stall();
+  const codeOf = async (call: Promise<unknown>) =>
+    (await assertRejects(() => call, RaftError)).code;
+  assertEquals(await codeOf(client.put("k", "", { timeoutMs: 20 })), "no_leader");
+  assertEquals(await codeOf(client.get("k", { timeoutMs: 20 })), "timeout");
+  assertEquals(servers.sent().includes("put"), false);
+});
+
+Deno.test("EtcdClient gives one of several servers half of a read's time, and all of any other call's", async () => {
+  await using servers = await scripted({ timeoutMs: 40 * HOUR_MS });
+  const { client, calls, endpoints } = servers;
+  const hoursOf = async (service: string, method: string, isRead: boolean) => {
+    await client.call(service, method, {}, {}, isRead);
+    return Math.round((calls.at(-1)!.deadline - Date.now()) / HOUR_MS);
+  };
+  assertEquals([await hoursOf("KV", "range", true), await hoursOf("KV", "put", false)], [20, 40]);
+  assertEquals([await hoursOf("Lock", "lock", true), await hoursOf("Election", "campaign", true)], [
+    40,
+    40,
+  ]);
+  await client.setEndpoints(endpoints[0]!);
+  assertEquals(await hoursOf("KV", "range", true), 40);
+});
+
+Deno.test("EtcdClient passes over a server that drops its connections, and says when all do", async () => {
+  await using servers = await scripted({ lazy: true });
+  await using dead = await startRelay(() => undefined);
+  const endpoints = [`127.0.0.1:${dead.port}`, servers.endpoints[1]!];
+  await using client = await EtcdClient.connect(endpoints, {
+    timeoutMs: 120_000,
+    connectTimeoutMs: 120_000,
+  });
+  assertEquals([client.endpoint, servers.sent()], [endpoints[1], "b.status"]);
+  const error = await assertRejects(
+    () => EtcdClient.connect(endpoints[0]!, { timeoutMs: 1 }),
+    RaftError,
+  );
+  const others = [
+    new RaftError("timeout", ""),
+    new RaftError("closed", ""),
+    errorOf("lost"),
+    errorOf(STALE),
+    new Error(),
+  ];
+  assertEquals([error, ...others].map(isLost), [true, true, false, true, false, false]);
+});
+
+Deno.test("a lock is lost when its key turns out to be another, and a failed registration frees its lease", async () => {
+  await using servers = await scripted();
+  const { client, script, sent } = servers;
+  script.leaseGrant = [GRANTED, GRANTED];
+  script.put = ["permission denied"];
+  await assertRejects(() => client.register("s", "a:1"), GrpcError, "permission denied");
+  assertStringIncludes(sent(), ".leaseRevoke");
+  script.lock = [{ key: "m/7" }];
+  script.range = [{ kvs: [{ createRevision: 4n }] }];
+  script.txn = [{ responses: [{ responseRange: { kvs: [{ createRevision: 8n }] } }] }];
+  await using lock = await client.lock("m");
+  await until(() => lock.lost.aborted);
+  assertEquals([lock.revision, lock.lost.reason.code], [4n, "not_held"]);
 });

@@ -11,8 +11,9 @@ import { bytes, connect, temporaryFolder, withServer } from "../testdata/cluster
 import OLD_FOLDERS from "../testdata/folders_without_database.json" with { type: "json" };
 import { DurableState } from "./_durable_state.ts";
 import type { AnyMessage } from "./_messages.ts";
-import { freezeRecords } from "./_records.ts";
+import { encodeNumber, freezeRecords } from "./_records.ts";
 import { EtcdState } from "./_state.ts";
+import { databaseKey, StateDatabase } from "./_state_database.ts";
 import { StateFolder } from "./_state_folder.ts";
 import { EtcdMember } from "./member.ts";
 
@@ -312,4 +313,83 @@ Deno.test("DurableState holds writes back while its queue is long, and exports i
   await eventually(() => machine.diskError);
   assertEquals(machine.isBacklogged, false);
   await Promise.all([machine.close().catch(() => {}), long]);
+});
+
+Deno.test("what is deleted stays deleted after a restart, and close() writes what waits", async () => {
+  const alarm = { memberID: 1n, alarm: 2 };
+  const log = entriesOf([
+    ...[..."ab"].flatMap((name) => [{ authUserAdd: { name } }, { authRoleAdd: { name } }]),
+    ...[1n, 2n].map((ID) => ({ leaseGrant: { ID, TTL: 9n } })),
+    { alarm: { action: 1, ...alarm } },
+    { authUserDelete: { name: "a" } },
+    { authRoleDelete: { role: "b" } },
+    { leaseRevoke: { ID: 1n } },
+    { alarm: { action: 2, ...alarm } },
+  ]);
+  const { machine, fileSystem } = await open();
+  machine.apply(log.slice(0, 7));
+  await machine.snapshot();
+  machine.apply(log);
+  await machine.close();
+  await using after = await open(fileSystem);
+  const { auth: { users, roles }, leases, alarms, index } = after.state;
+  assertEquals([users, roles, leases].map((map) => [...map.keys()]), [["b"], ["a"], [2n]]);
+  assertEquals([alarms, index], [[], 11]);
+});
+
+Deno.test("each version is written once, and one of an unfinished batch is not loaded", async () => {
+  await using member = await open();
+  const { machine, state, fileSystem } = member;
+  const log = entriesOf([..."abc"].map((key) => ({ put: { key: bytes(key), value: bytes(key) } })));
+  machine.apply(log.slice(0, 2));
+  await machine.snapshot();
+  const encoded: string[] = [];
+  const read = state.store.read.bind(state.store);
+  state.store.read = (version) => encoded.push(version.key) ? read(version) : undefined!;
+  machine.apply(log);
+  await machine.snapshot();
+  assertEquals(encoded, ["c"]);
+  const copy = fileSystem.crash(() => 0);
+  {
+    await using database = await Database.open("/data/member/state/1", { fileSystem: copy });
+    await database.put(databaseKey("meta", bytes("revision")), encodeNumber(3));
+  }
+  await using after = await open(copy);
+  assertEquals([after.state.store.revision, after.state.store.keyCount], [3, 2]);
+});
+
+Deno.test("a state folder is refused with a damaged CURRENT, or without its log", async () => {
+  await using member = await open();
+  member.machine.apply(entriesOf([{ put: { key: bytes("a") } }]));
+  await member.machine.snapshot();
+  const folder = new StateFolder("/data", member.fileSystem.crash(() => 0));
+  await using machine = new DurableState(new EtcdState(api), api, { folder });
+  await assertRejects(
+    () => machine.open({ snapshot: undefined, isNew: true }),
+    RaftError,
+    "its log is missing",
+  );
+  assertEquals([folder.current(), await folder.next()], [1, 2]);
+  await folder.prepare(-1);
+  folder.commit();
+  assertThrows(() => folder.current(), RaftError, "CURRENT is damaged");
+});
+
+Deno.test("a StateDatabase fails for good on a lost value, or on an error that is not a full disk", async () => {
+  const start = async () =>
+    new StateDatabase(await Database.open("/db", { fileSystem: new MemoryFileSystem() }), api);
+  const [lost, broken] = [await start(), await start()];
+  assertThrows(
+    () => lost.read({ main: 5, sub: 0, version: 1 } as never),
+    RaftError,
+    "revision 5 in /db: it is missing",
+  );
+  let attempts = 0;
+  await broken.enqueue({ operations: () => ++attempts === 1 ? [{ type: "dance" } as never] : [] });
+  assertEquals([lost.failure instanceof RaftError, broken.failure instanceof Error, attempts], [
+    true,
+    true,
+    1,
+  ]);
+  await Promise.all([lost.close(), broken.close()]);
 });

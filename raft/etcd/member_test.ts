@@ -5,6 +5,7 @@ import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { ManualClock } from "../../_internal/manual_clock.ts";
 import { TestAuthority } from "../../_internal/testing/certificates.ts";
 import { until } from "../../_internal/testing/until.ts";
+import { sleep } from "../../_internal/time.ts";
 import { WriteAheadLog } from "../_wal.ts";
 import { encodeConfChange } from "../conf_change.ts";
 import { EMPTY_CONF_STATE, type Entry, RaftError, RealDisk, SnapshotFiles } from "../internal.ts";
@@ -41,6 +42,7 @@ async function keysOf(member: EtcdMember): Promise<string> {
 }
 
 const SEGMENT_BYTES = 2 ** 20;
+const PLAIN = { tls: undefined, clock: undefined, http2Options: undefined };
 const PEER = "unix://no-such-socket";
 const alone = (dataDir: string) => ({
   dataDir,
@@ -48,6 +50,25 @@ const alone = (dataDir: string) => ({
   peerUrls: [PEER],
   initialCluster: new Map([["a", [PEER]]]),
 });
+
+/** Adds entries that are not committed to the log of a restored backup. */
+async function appendTo(dataDir: string, term: number, commands: Uint8Array[]): Promise<void> {
+  const log = await promisify(WriteAheadLog.open)(
+    new RealDisk(),
+    `${dataDir}/member/wal`,
+    SEGMENT_BYTES,
+  ) as WriteAheadLog;
+  const entries = commands.map((data, at): Entry => ({
+    term,
+    index: at + 2,
+    type: "EntryNormal",
+    data,
+  }));
+  log.append({ term, vote: 0n, commit: 1 }, entries);
+  log.write();
+  await promisify(log.sync.bind(log))();
+  log.close();
+}
 
 /** Writes what `etcdctl snapshot restore` does: a log with the members, its snapshot, and the database. */
 async function restoreLikeEtcdctl(dataDir: string, more: Entry[]): Promise<void> {
@@ -62,10 +83,11 @@ async function restoreLikeEtcdctl(dataDir: string, more: Entry[]): Promise<void>
     context,
     transition: "ConfChangeTransitionAuto",
   });
-  const mark = { index: 1, term: 1 };
+  const mark = { index: 1 + more.length, term: 1 };
   const confState = { ...EMPTY_CONF_STATE, voters: [7n] };
-  log!.append({ term: 1, vote: 7n, commit: 1 }, [{
-    ...mark,
+  log!.append({ term: 1, vote: 7n, commit: mark.index }, [{
+    index: 1,
+    term: 1,
     type: "EntryConfChangeV2",
     data: change,
   }, ...more]);
@@ -120,11 +142,7 @@ Deno.test("bootstrap() gives etcd's ids, and founds again only in its own folder
 Deno.test("bootstrap() asks the others whether a member without a log has run before", async () => {
   using folder = temporaryFolder();
   let answer!: () => Response;
-  const other = await listen("http://127.0.0.1:0", () => answer(), {
-    tls: undefined,
-    clock: undefined,
-    http2Options: undefined,
-  });
+  const other = await listen("http://127.0.0.1:0", () => answer(), PLAIN);
   await using _other = { [Symbol.asyncDispose]: other.close };
   const options = {
     ...alone(folder.path),
@@ -153,7 +171,10 @@ Deno.test("bootstrap() asks the others whether a member without a log has run be
 Deno.test("repairEtcd() takes the most recent member, of the whole ones if they are a majority", async () => {
   const members = new Map([1n, 2n, 3n].map((id) => [id, `m${id}:1`]));
   /** Each member has its own key, and a log that ends at this term and index. */
-  const cases: [logs: string, key: string][] = [["1.5 2.3 2.4", "c"], ["- 1.3 -", "b"]];
+  const cases: [logs: string, key: string][] = [["1.5 2.3 2.4", "c"], ["1.5 2.3 -", "b"], [
+    "- 1.3 -",
+    "b",
+  ]];
   for (const [logs, key] of cases) {
     using folder = temporaryFolder();
     const dataDirs = [..."abc"].map((name) => `${folder.path}/${name}`);
@@ -166,20 +187,7 @@ Deno.test("repairEtcd() takes the most recent member, of the whole ones if they 
         members,
         clusterId: 9n,
       });
-      const disk = new RealDisk();
-      const log = await promisify(WriteAheadLog.open)(
-        disk,
-        `${dataDirs[at]}/member/wal`,
-        SEGMENT_BYTES,
-      ) as WriteAheadLog;
-      const entries = Array.from(
-        { length: last - 1 },
-        (_, i): Entry => ({ term, index: i + 2, type: "EntryNormal", data: bytes("") }),
-      );
-      log.append({ term, vote: 0n, commit: 1 }, entries);
-      log.write();
-      await promisify(log.sync.bind(log))();
-      log.close();
+      await appendTo(dataDirs[at]!, term, Array(last - 1).fill(bytes("")));
     }
 
     await repairEtcd(dataDirs);
@@ -429,3 +437,55 @@ Deno.test("/metrics counts gRPC calls by their kind and status", () =>
       "OK Status unary",
     ]);
   }));
+
+Deno.test("forceNewCluster keeps entries that were not committed, and goes on in a later term", async () => {
+  using folder = temporaryFolder();
+  const members = new Map([[1n, PEER], [2n, PEER]]);
+  await restoreBackup(await backupOf("a"), { dataDir: folder.path, members });
+  await appendTo(folder.path, 5, [
+    Uint8Array.from(api.InternalRaftRequest.encode({ put: { key: bytes("b") } })),
+  ]);
+  const identity = await bootstrap({ ...alone(folder.path), forceNewCluster: true });
+  const { term, index } = new SnapshotFiles(new RealDisk(), `${folder.path}/member/snap`).newest()!;
+  await using member = await EtcdMember.start({ ...identity, dataDir: folder.path });
+  assertEquals([term, index, await keysOf(member), [1n, 2n].map((id) => member.wasRemoved(id))], [
+    6,
+    3,
+    "ab",
+    [false, true],
+  ]);
+  const metrics = await (await member.fetch(new Request("http://etcd/metrics"), {} as never))
+    .text();
+  assertStringIncludes(metrics, "\netcd_server_leader_changes_seen_total 1\n");
+});
+
+Deno.test("EtcdServer logs a peer's refusal but not its failure, and stops when it hears that it was removed", async () => {
+  const logged: string[] = [];
+  let asked = 0;
+  const status = () => asked++ === 0 ? 503 : logged.length === 0 ? 403 : 410;
+  const peer = await listen(
+    "http://127.0.0.1:0",
+    () => new Response("", { status: status() }),
+    PLAIN,
+  );
+  await using _peer = { [Symbol.asyncDispose]: peer.close };
+  await using server = await EtcdServer.start({
+    ...{ port: 0, heartbeatMs: 5, electionMs: 15, members: new Map([[1n, PEER], [2n, peer.url]]) },
+    log: ({ level, message }) => level === "error" && logged.push(message.replace(peer.url, "It")),
+  });
+  await server.finished;
+  assertEquals(logged, [
+    "It refuses this member: status 403",
+    "It refuses this member: status 410",
+  ]);
+});
+
+Deno.test("fetchCluster() waits for a response that arrives in pieces", async () => {
+  const body = '{"header":{"clusterId":"9"},"members":[]}';
+  const pieces = ["HTTP/1.1 200 OK\r\nContent-Len", `gth: ${body.length}\r\n\r\n{`, body.slice(1)];
+  using listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
+  const asking = fetchCluster(`http://127.0.0.1:${listener.addr.port}`, {});
+  using connection = await listener.accept();
+  for (const piece of pieces) await sleep(5).then(() => connection.write(bytes(piece)));
+  assertEquals(await asking, { clusterId: 9n, members: [] });
+});

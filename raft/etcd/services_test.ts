@@ -6,17 +6,19 @@ import {
   assertRejects,
   assertStringIncludes,
 } from "@std/assert";
+import { grpcClient } from "../../rpc/grpc/mod.ts";
 import { RaftError } from "../internal.ts";
 import { INTERNAL, throwEtcdError } from "./_backend.ts";
 import type { Caller } from "./_dispatcher.ts";
 import { Gateway } from "./_gateway.ts";
 import { Housekeeper } from "./_housekeeper.ts";
 import { askLeader, measureRoundTrips } from "./_leader_requests.ts";
+import { listen } from "./_listeners.ts";
 import type { AnyMessage } from "./_messages.ts";
 import { monitor } from "./_monitoring.ts";
 import { fromText, toText } from "./_mvcc_store.ts";
 import { probe } from "./_probes.ts";
-import { outcomeOf, testBackend, turn } from "./_test_backend.ts";
+import { api, outcomeOf, testBackend, turn } from "./_test_backend.ts";
 import type { EtcdMemberOptions } from "./member_options.ts";
 
 const NO_SPACE = "mvcc: database space exceeded";
@@ -575,4 +577,121 @@ Deno.test("the probes and metrics say how a member is", async () => {
     assertEquals(text.match(/(?<=^etcd_server_(has|is)_leader )\d/gm)!.join(" "), expected);
     assertEquals(text.match(/(?<=round_trip_time_seconds_count).*/g), ['{To="2"} 1']);
   }
+});
+
+Deno.test("a read counts towards its connection's backlog, and waits while that is full", async () => {
+  const { call } = testBackend();
+  for (const key of "ab") await call("KV.put", { key, value: "12" });
+  const added: number[] = [];
+  const { promise, resolve } = Promise.withResolvers<void>();
+  const backlog = {
+    drained: promise as unknown,
+    add: (_: unknown, sizeBytes: number) => added.push(sizeBytes),
+  };
+  const context = { ...INTERNAL, outlet: { backlog } as never };
+  const requestRange = { key: "a", rangeEnd: "z" };
+  const success = [{ requestRange }, { requestTxn: { success: [{ requestRange: { key: "a" } }] } }];
+  const reads = [call("KV.range", requestRange, context), call("KV.txn", { success }, context)];
+  await turn();
+  assertEquals(added, []);
+  backlog.drained = undefined;
+  resolve();
+  await Promise.all(reads);
+  assertEquals(added, [6, 9]);
+});
+
+Deno.test("while the database is far behind, only writes that take space wait", async () => {
+  const { call, backend, logged } = testBackend();
+  const durable = { isBacklogged: true };
+  Object.assign(backend, { durable });
+  const putting = call("KV.put", { key: "k" });
+  await call("KV.deleteRange", { key: "k" });
+  await turn();
+  assertEquals(logged(), "deleteRange");
+  durable.isBacklogged = false;
+  await putting;
+  assertEquals(logged(), "put");
+});
+
+Deno.test("a lease is gone if either the leader or this member says so, and gets an id if it has none", async () => {
+  const { call, node } = testBackend();
+  const { ID } = await call("Lease.leaseGrant", { TTL: 9n });
+  assertNotEquals(ID, 0n);
+  for (const [asked, answer] of [[ID, "-1"], [0n, "5"]]) {
+    node.ask = () => Promise.resolve(fromText(answer));
+    assertEquals((await call("Lease.leaseTimeToLive", { ID: asked })).TTL, -1n);
+  }
+});
+
+Deno.test("an observer hears of each leader and each of its values once", async () => {
+  const { call, dispatcher } = testBackend();
+  const name = fromText("e");
+  const caller = new AbortController();
+  const seen: string[] = [];
+  const { observe } = dispatcher.services.get("Election")!.streaming!;
+  const observing = outcomeOf((async () => {
+    for await (const { kv } of observe!([{ name }], { user: "", signal: caller.signal })) {
+      if (seen.push(toText(kv.value)) > 9) break;
+    }
+  })());
+  for (const ID of [1n, 2n]) await call("Lease.leaseGrant", { ID, TTL: 9n });
+  const { leader } = await call("Election.campaign", { name, lease: 1n, value: "a" });
+  call("Election.campaign", { name, lease: 2n, value: "c" });
+  for (const method of ["proclaim", "resign"]) {
+    await turn();
+    await call(`Election.${method}`, { leader, value: "b" });
+  }
+  await turn();
+  caller.abort(new Error("Gone"));
+  assertEquals([await observing, seen], ["Gone", ["a", "b", "c"]]);
+});
+
+Deno.test("a follower on a full disk sends etcd's Go client elsewhere, except for what it can serve", async () => {
+  const { dispatcher, node } = testBackend({}, 2);
+  const http2Options = { onStream: dispatcher.onStream.bind(dispatcher) };
+  const listener = await listen("http://127.0.0.1:0", () => new Response(), {
+    tls: undefined,
+    clock: undefined,
+    http2Options,
+  });
+  await using _listener = { [Symbol.asyncDispose]: listener.close };
+  await using kv: AnyMessage = grpcClient(api.KV, listener.url);
+  await using maintenance: AnyMessage = grpcClient(api.Maintenance, listener.url);
+  const go = { metadata: { "client-api-version": "3.4" } };
+  const key = fromText("k");
+  const [full, elsewhere] = [
+    { diskError: new Error("Full"), leader: 2n },
+    "there is no connection available",
+  ];
+  const cases: [state: object, () => Promise<unknown>, outcome: string][] = [
+    [full, () => kv.range({ key }, go), elsewhere],
+    [full, () => kv.range({ key }), "ok"],
+    [full, () => kv.range({ key, serializable: true }, go), "ok"],
+    [full, () => maintenance.status({}, go), "ok"],
+    [{ ...full, leader: 1n }, () => kv.range({ key }, go), "ok"],
+    [{ ...full, leader: undefined }, () => kv.range({ key }, go), "ok"],
+    [{ ...full, diskError: undefined }, () => kv.range({ key }, go), "ok"],
+    [
+      { leader: undefined },
+      () => kv.range({ key }, { metadata: { hasleader: "true" } }),
+      "no leader",
+    ],
+  ];
+  for (const [at, [state, run, outcome]] of cases.entries()) {
+    Object.assign(node, state);
+    assertEquals(await passed(run()), outcome, `case ${at}`);
+  }
+});
+
+Deno.test("the JSON gateway passes over nulls and numbers when it looks for unknown names of enums", async () => {
+  const { post } = withGateway();
+  const statusOf = async (fields: object) => {
+    const request_range = { key: "YQ==", unknown: "x", ...fields };
+    return (await post(
+      "kv/txn",
+      JSON.stringify({ success: [{ request_put: null, request_range }] }),
+    )).status;
+  };
+  const orders = [2, "DESCEND", "DOWN"].map((sort_order) => statusOf({ sort_order }));
+  assertEquals(await Promise.all(orders), [200, 200, 400]);
 });

@@ -1,17 +1,23 @@
 /** The parts below the services: sorted keys, bbolt files, records and budgets. */
 import { assertEquals, assertRejects, assertThrows } from "@std/assert";
+import { ManualClock } from "../../_internal/manual_clock.ts";
 import { Random } from "../../_internal/random.ts";
 import { heapLimitBytes } from "../../_internal/memory.ts";
 import { EMPTY_CONF_STATE, RaftError } from "../internal.ts";
 import { checkHash } from "./_backup.ts";
 import { decodeBolt, encodeBolt, type Pair, sourceOf } from "./_bolt.ts";
+import { isIssuedFor } from "./_certificate_names.ts";
 import { decodeMember, encodeMember, initialMember } from "./_cluster_member.ts";
-import { fromText, toText } from "./_mvcc_store.ts";
-import { decodeNumber, revisionKey } from "./_records.ts";
+import { Latencies } from "./_latencies.ts";
+import { Lessor } from "./_lessor.ts";
+import type { TxnRequest } from "./_messages.ts";
+import { fromText, MvccStore, toText } from "./_mvcc_store.ts";
+import { ContentsLoader, decodeNumber, encodeBucket, revisionKey } from "./_records.ts";
 import { ReadBudget, ResponseBacklog } from "./_response_backlog.ts";
 import { SortedKeys } from "./_sorted_keys.ts";
 import { databaseKey, recordOf } from "./_state_database.ts";
-import { testBackend, turn } from "./_test_backend.ts";
+import { api, testBackend, turn } from "./_test_backend.ts";
+import { checkTxn } from "./_txn.ts";
 
 const MIB = 2 ** 20;
 
@@ -176,4 +182,136 @@ Deno.test("ResponseBacklog holds reads back from 16 MiB until half has been sent
     note();
   }
   assertEquals(states, ["0 open", "4 open", "8 open", "16 full", "12 full", "8 open", "0 open"]);
+});
+
+Deno.test("MvccStore undoes a transaction that throws, and counts keys and bytes through a compaction", () => {
+  const discarded: string[] = [];
+  const store = new MvccStore({
+    read: () => fromText("v"),
+    discard: (versions) => discarded.push(...versions.map(({ key, main }) => key + main)),
+  });
+  const fields = {
+    lease: 0n,
+    prevKv: false,
+    ignoreLease: false,
+    ignoreValue: false,
+    rangeEnd: fromText(""),
+  };
+  const run = (steps: string) =>
+    store.write(() => {
+      for (const step of steps.split(" ")) {
+        if (step === "!") throw new Error("Refused");
+        store[step[0] === "+" ? "put" : "delete"]({
+          ...fields,
+          key: fromText(step[1]!),
+          value: fromText("v"),
+        });
+      }
+    });
+  const versions = () =>
+    store.versionsFrom(0).map(({ key, main, sub, version }) => `${key}${main}.${sub}v${version}`)
+      .join(" ");
+  const counts = () => [store.revision, store.keyCount, store.sizeBytes];
+  for (const steps of ["+a +b", "+a -b", "-z", "+b +c", "-c"]) run(steps);
+  assertThrows(() => run("+d -a +b +c !"), Error, "Refused");
+  assertEquals([versions(), counts()], ["a2.0v1 b2.1v1 a3.0v2 b3.1v0 b4.0v1 c4.1v1 c5.0v0", [
+    5,
+    2,
+    712,
+  ]]);
+  {
+    using _view = store.freeze();
+    store.compact(3);
+    assertEquals([versions(), discarded], ["a3.0v2 b3.1v0 b4.0v1 c4.1v1 c5.0v0", []]);
+  }
+  run("+e");
+  store.compact(6);
+  assertEquals([versions(), counts(), discarded.join()], [
+    "a3.0v2 b4.0v1 e6.0v1",
+    [6, 3, 306],
+    "a2,b2,b3,c4,c5",
+  ]);
+  assertEquals([store.find("a")!.previous, store.find("c", 6)], [undefined, undefined]);
+});
+
+Deno.test("checkTxn() allows 40 levels, whose operations count together", () => {
+  const put = { requestPut: { key: fromText("k") } } as never;
+  const nested = (depth: number): TxnRequest => ({
+    compare: [],
+    failure: [],
+    success: [depth === 0 ? put : { requestTxn: nested(depth - 1) }],
+  });
+  checkTxn(nested(40), 41);
+  assertThrows(() => checkTxn(nested(40), 40), Error, "too many operations");
+  assertThrows(() => checkTxn(nested(41), 128), Error, "too many operations");
+});
+
+Deno.test("a database of etcd's is loaded with a compaction that was only scheduled, or only finished", () => {
+  for (const name of ["scheduledCompactRev", "finishedCompactRev"]) {
+    const loader = new ContentsLoader(api);
+    loader.add({
+      bucket: "meta",
+      key: fromText(name),
+      value: revisionKey({ main: 7, sub: 0, version: 1 }),
+    });
+    const { store, auth } = loader.finish();
+    assertEquals([store.revision, store.compactRevision, auth.revision, auth.enabled], [
+      7,
+      7,
+      1,
+      false,
+    ]);
+  }
+  const names = encodeBucket("meta", testBackend().state, api).map(([name]) => toText(name));
+  assertEquals(names, ["consistent_index", "revision"]);
+});
+
+Deno.test("decodeBolt() refuses trees of more than 32 levels", async () => {
+  // Each of the 40 leaves becomes a branch above the next one.
+  const file = await encodeBolt(new Map([["key", pairsOf(80, 2_000)]]), 0);
+  for (let page = 3; page < 42; page++) {
+    const view = viewOf(file.subarray(page * 4_096));
+    view.setUint32(8, 0x0001_0001, true);
+    view.setBigUint64(24, BigInt(page + 1), true);
+  }
+  assertThrows(
+    () => [...decodeBolt(sourceOf(file)).get("key")!],
+    RaftError,
+    "its trees are too deep",
+  );
+});
+
+Deno.test("Lessor.renew() asks to cancel a checkpoint that is on its way, or in the log", () => {
+  const lessor = new Lessor(new ManualClock());
+  const lease = { id: 1n, ttl: 9, remainingTtl: 0, keys: new Set<string>() };
+  lessor.start(lease);
+  assertEquals([lessor.renew(lease), lessor.renew({ ...lease, remainingTtl: 5 })], [false, true]);
+  lessor.takeCheckpoints(0, 1);
+  assertEquals(lessor.renew(lease), true);
+});
+
+Deno.test("isIssuedFor() resolves the names of a certificate", async () => {
+  // An address resolves to itself, without a name server.
+  const cases = [["DNS:127.0.0.2, DNS:127.0.0.1", true], ["DNS:127.0.0.2", false], [
+    "IP Address:127.0.0.2",
+    false,
+  ], ["email:a@b", true]] as const;
+  for (const [subjectAltName, isIssued] of cases) {
+    const certificate = { subjectAltName, checkIP: () => undefined } as never;
+    assertEquals(await isIssuedFor(certificate, "::ffff:127.0.0.1"), isIssued, subjectAltName);
+  }
+});
+
+Deno.test("Latencies counts the syncs of the log and of snapshots apart, and no others", () => {
+  const latencies = new Latencies();
+  const disk = latencies.measure(
+    { create: () => ({ sync: (done: () => void) => done() }) } as never,
+  );
+  for (const path of ["/m/wal/1", "/m/wal/2", "/m/snap/1", "/m/other"]) {
+    disk.create(path).sync(() => {});
+  }
+  const counts = latencies.snapshots(new Map()).map(({ points }) =>
+    (points[0] as { count: number })?.count
+  );
+  assertEquals(counts, [2, 0, 1, undefined]);
 });

@@ -1,5 +1,5 @@
 /** What one stream of watches sends, step by step. */
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertMatch } from "@std/assert";
 import { etcdError } from "./_errors.ts";
 import type { AnyMessage, Event } from "./_messages.ts";
 import { fromText, MvccStore, toText } from "./_mvcc_store.ts";
@@ -170,4 +170,32 @@ Deno.test("a Watcher that falls far behind reads from the store again, and misse
     assertEquals([batches[0]!.length, reads], [valueBytes > 0 ? 1 : 1_000, isBehind ? count : 0]);
     assertEquals(batches.flat().join(), Array.from({ length: count }, (_, at) => at + 2).join());
   }
+});
+
+Deno.test("a watch of a quiet key outlives a snapshot that has compacted only what it has seen", async () => {
+  const [leader, follower] = [testBackend(), setUp()];
+  await follower.create({ key: "a" });
+  for (const key of "bb") for (const { call } of [leader, follower]) await call("KV.put", { key });
+  await leader.call("KV.put", { key: "a" });
+  await leader.call("KV.compact", { revision: 4n });
+  follower.state.restore(await leader.state.snapshot(), leader.state);
+  assertEquals(await follower.taken(), "0@4 a4");
+});
+
+Deno.test("an event that is larger than a fragment travels alone, with no empty one before it", async () => {
+  const { create, put } = setUp();
+  await create({ key: "a", fragment: true });
+  assertEquals(await put("a", "x".repeat(2 ** 20)), "0@2 a2");
+});
+
+Deno.test("a watch outlives changes of users that leave its permission", async () => {
+  const { create, put, call, addUser, enableAuth } = setUp({}, "ann");
+  await addUser("ann");
+  await call("Auth.roleGrantPermission", { name: "ann", perm: { key: "a" } });
+  await enableAuth();
+  await create({ key: "a" });
+  await addUser("bob");
+  assertEquals(await put("a"), "0@2 a2");
+  await call("Auth.roleDelete", { role: "ann" });
+  assertMatch(await put("a"), /^0@3 canceled .*permission denied$/);
 });

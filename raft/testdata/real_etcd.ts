@@ -17,7 +17,7 @@ export function freePort(): number {
     try {
       Deno.listen({ port, hostname: "127.0.0.1" }).close();
     } catch (error) {
-      if (error instanceof Deno.errors.AddrInUse) continue;
+      if ((error as Error).name === "AddrInUse") continue;
       throw error;
     }
     givenPorts.add(port);
