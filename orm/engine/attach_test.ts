@@ -153,3 +153,43 @@ Deno.test("integers in JSON keep their digits in results and through functions",
     [value, value, text],
   );
 });
+
+Deno.test("values from JavaScript are checked, and a row has only its own properties", async () => {
+  await using db = await Engine.open();
+  for (const source of [1, {}]) {
+    await assertRejects(() => db.attach("t", source as never), TypeError, "takes an iterable");
+  }
+  for (const args of [[1, () => 1], ["f() returns int", 1]]) {
+    await assertRejects(() => db.createFunction(...args as [never, never]), TypeError, "takes");
+  }
+  const read = async (row: unknown, columns: Record<string, string>) => {
+    await db.attach("t", [row as object], { columns });
+    return await valuesOf(db, "table t").catch((error) => error.code);
+  };
+  assertEquals(await read({ valueOf: 1 }, { valueOf: "int", toString: "text" as never }), [
+    1,
+    null,
+  ]);
+  assertEquals(await read(Object.create({ a: 1 }), { a: "int" }), [1]);
+  assertEquals(await read({ a: [[1], [2]] }, { a: "int[]" }), [[[1], [2]]]);
+  assertEquals(await read({ a: [[1], [2]] }, { a: "jsonb[]" }), [[[1], [2]]]);
+  for (const row of [null, 1, { a: {} }, { a: [] }]) {
+    assertEquals(await read(row, { a: "text" }), "22023");
+  }
+  for (const a of ["\0", "\ud800"]) assertEquals(await read({ a }, { a: "text" }), "22021");
+  await db.attach("inferred", [{ a: null }, { a: undefined }, { a: "x" }]);
+  assertEquals(await valuesOf(db, "select a || '!' from inferred"), [null, null, "x!"]);
+});
+
+Deno.test("a source is told only the filters whose values JavaScript holds exactly", async () => {
+  await using db = await Engine.open();
+  const told: unknown[] = [];
+  await db.attach("t", ({ filters }) => {
+    told.push(filters.map(({ value }) => value));
+    return [];
+  }, { columns: { at: "timestamptz" } });
+  for (const fraction of ["001", "000001"]) {
+    await db.query(`select from t where at > '1970-01-01 00:00:00.${fraction}Z'`);
+  }
+  assertEquals(told, [[new Date(1)], []]);
+});

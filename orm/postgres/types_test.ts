@@ -344,3 +344,23 @@ Deno.test("only the extreme of all three parts is an infinite interval", () => {
     assertThrows(() => text(style), DatabaseError, "Style");
   }
 });
+
+serverTest("values are read in the other styles of output that lose nothing", async () => {
+  await using connection = await PostgresConnection.connect(cluster.url);
+  const [, , result] = await connection.script(
+    `SET bytea_output = escape; SET IntervalStyle = iso_8601;
+    SELECT '\\x615c00ff62'::bytea AS b, interval '-14 mons 3 days -01:02:03.5' AS i`,
+  );
+  const i = new Interval(-14, 3, -3_723_500_000n);
+  assertEquals(result!.rows, [{ b: bytes(0x61, 0x5c, 0, 0xff, 0x62), i }]);
+});
+
+Deno.test("only a registered `serialize()` is given strings", () => {
+  const types = new TypeRegistry();
+  types.register(600, { parse: String });
+  assertEquals(catalogOf(types).hasSerializers, false);
+  types.register(25, { parse: String, serialize: (value) => `<${value}>` });
+  const writer = new MessageWriter();
+  catalogOf(types).write(writer, 25, "a", false);
+  assertEquals(new TextDecoder().decode(writer.take().subarray(4)), "<a>");
+});

@@ -1,6 +1,6 @@
-import { assert, assertEquals, assertThrows } from "@std/assert";
+import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { randomIntegers } from "../../../_internal/testing/random.ts";
-import { SqlError } from "../sql_error.ts";
+import { Engine, SqlError } from "../mod.ts";
 import * as t from "../types/mod.ts";
 import { testContext } from "./_test_context.ts";
 import { SAMPLES } from "./_test_samples.ts";
@@ -78,5 +78,25 @@ Deno.test("`decrypt` undoes `encrypt` for lengths around a block", () => {
   });
   for (const length of [0, 15, 16, 17]) {
     assertEquals(decrypt!(encrypt!(new Uint8Array(length))), new Uint8Array(length));
+  }
+});
+
+Deno.test("each way to nest the input of a type has a limit", async () => {
+  await using db = await Engine.open();
+  await db.query("create extension ltree");
+  const cases = [
+    ["$1::tsquery", "!", "a", ""],
+    ["$1::tsquery", "(", "a", ")"],
+    ["$1::ltxtquery", "!", "a", ""],
+    ["$1::ltxtquery", "(", "a", ")"],
+    ["$1::jsonpath", "$[", "1", "]"],
+    ["'' ~ $1", "(", "a", ")"],
+  ] as const;
+  for (const [expression, open, inner, close] of cases) {
+    const run = (depth: number) =>
+      db.query(`select ${expression}`, [open.repeat(depth) + inner + close.repeat(depth)]);
+    await run(9);
+    // The stack would still hold this many levels.
+    await assertRejects(() => run(1_100), SqlError, undefined, expression + open);
   }
 });
