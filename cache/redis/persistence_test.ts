@@ -454,3 +454,13 @@ Deno.test("an incremental file that is deleted while in use is replaced by a rew
   await using server = await RedisServer.start(options);
   assertEquals(await call(server, ["MGET", "a", "b"]), [["1", "2"]]);
 });
+
+Deno.test("an append-only file opens whole with scores that a client may not send", async () => {
+  using folder = temporaryFolder();
+  const request = ["ZADD", "z", "1e999", "a", "1e-999", "b"];
+  Deno.writeFileSync(`${folder.path}/appendonly.aof`, encodeRequest(request));
+  const parameters = { ...DEBUG, appendonly: "yes" };
+  await using server = await RedisServer.start({ port: 0, dir: folder.path, parameters });
+  const [scores, refusal] = await call(server, ["ZMSCORE", "z", "a", "b"], request);
+  assertEquals([scores, refusal.message], [["inf", "0"], "ERR value is not a valid float"]);
+});

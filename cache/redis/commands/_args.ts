@@ -20,8 +20,6 @@ export function bigInteger(text: string, error: CommandError = NOT_INTEGER): big
 export function double(text: string, error: CommandError = NOT_FLOAT): number {
   const value = parseDouble(text);
   if (value === undefined) throw error;
-  // Digits that a double cannot hold, such as 1e999 or 1e-999.
-  if ((value === 0 || !Number.isFinite(value)) && /^[^e]*[1-9]/i.test(text)) throw error;
   return value;
 }
 

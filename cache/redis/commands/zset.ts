@@ -8,6 +8,7 @@ import { formatDouble, parseDouble, parseInteger } from "../data/numbers.ts";
 import { scanTable, takeFlag } from "./_scan.ts";
 import {
   CommandError,
+  NOT_FLOAT,
   SetValue,
   SYNTAX_ERROR,
   type Value,
@@ -112,7 +113,13 @@ function zadd(client: Caller, args: string[]): void {
     throw new CommandError("ERR INCR option supports a single increment-element pair");
   }
   const scores: number[] = [];
-  for (let i = at; i < args.length; i += 2) scores.push(double(args[i]!));
+  for (let i = at; i < args.length; i += 2) {
+    const score = double(args[i]!);
+    // Digits that a double cannot hold, such as 1e999, which older append-only files may have.
+    const isLost = (score === 0 || !Number.isFinite(score)) && /^[^e]*[1-9]/i.test(args[i]!);
+    if (isLost && !client.engine.loading) throw NOT_FLOAT;
+    scores.push(score);
+  }
   let zset = db.writeZSet(key);
   if (zset === undefined && xx) return increment ? client.null() : client.int(0);
   zset = created(client, key, zset);
