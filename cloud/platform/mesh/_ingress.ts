@@ -75,6 +75,19 @@ export function checkIngress(
   certificates.forEach(load);
 }
 
+export function isFromThisMachine(
+  { httpHostname, isContainer }: Pick<IngressOptions, "httpHostname" | "isContainer">,
+  { headers }: Request,
+  { remoteAddr, localAddr }: ConnectionInfo,
+): boolean {
+  const peer = (remoteAddr as Deno.NetAddr).hostname;
+  // A proxy on one address cannot be reached over loopback.
+  const isHere = isLoopback(peer) || isContainer(peer.replace(/^::ffff:/, "")) ||
+    !isAnyAddress(httpHostname) && peer === (localAddr as Deno.NetAddr).hostname;
+  // A load balancer on this machine passes on the requests of others.
+  return isHere && !headers.has("x-forwarded-for") && !headers.has("forwarded");
+}
+
 export class Ingress {
   readonly #trusted: TrustedProxies;
   /** The node's own certificates, by their files. */
@@ -156,7 +169,7 @@ export class Ingress {
       return new Response(null, { status: this.#options.isInService?.() ? 200 : 503 });
     }
     if (isInternal) {
-      if (!this.#isFromThisMachine(request, info)) return notFound(hostname);
+      if (!isFromThisMachine(this.#options, request, info)) return notFound(hostname);
       return this.#serveInner(service!.route.app, request, info, protocol);
     }
     if (this.#certificates === undefined && this.#own.size === 0 || info.secure) {
@@ -179,16 +192,6 @@ export class Ingress {
   async #serveInner(app: string, ...call: Parameters<Serve>): Promise<Response> {
     const isAdmitted = await this.#options.admits(call[1].remoteAddr, app);
     return isAdmitted && await this.#services.get(app)?.fetch(...call) || notFound(app);
-  }
-
-  #isFromThisMachine({ headers }: Request, { remoteAddr, localAddr }: ConnectionInfo): boolean {
-    const { httpHostname, isContainer } = this.#options;
-    const peer = (remoteAddr as Deno.NetAddr).hostname;
-    // A proxy on one address cannot be reached over loopback.
-    const isHere = isLoopback(peer) || isContainer(peer.replace(/^::ffff:/, "")) ||
-      !isAnyAddress(httpHostname) && peer === (localAddr as Deno.NetAddr).hostname;
-    // A load balancer on this machine passes on the requests of others.
-    return isHere && !headers.has("x-forwarded-for") && !headers.has("forwarded");
   }
 
   /** Whether strangers get no more by an application's own names than by its domains or published ports. */
