@@ -99,7 +99,7 @@ Deno.test("the API port", async (t) => {
     const join = (token: string) => members.open({ join: { url: address, token } });
     const forged = joinToken.slice(0, -43) + "A".repeat(43);
     await assertRejects(() => join(forged), PlatformError, "join token is wrong");
-    await assertRejects(() => join(token), PlatformError, "it is the admin token");
+    await assertRejects(() => join(token), PlatformError, 'it is the admin token. "token --join"');
     await assertRejects(() => join(stranger.joinToken), PlatformError, "the token was not sent");
   });
 

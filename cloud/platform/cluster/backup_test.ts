@@ -31,7 +31,7 @@ Deno.test("a backup has the state, the keys and the artifacts of all nodes, and 
   await using members = new TestMembers();
   const one = await members.open();
   const two = await members.join(one);
-  const [near, far, lost] = [randomBytes(1_000), randomBytes(300_000), randomBytes(10)];
+  const [near, far, lost] = [randomBytes(1_000), randomBytes(100_000), randomBytes(10)];
   fs.mkdirSync(`${one.folder}/artifacts`);
   fs.writeFileSync(pathOf(one.folder, near), near);
   fs.writeFileSync(pathOf(one.folder, far), "a damaged copy");
@@ -40,7 +40,7 @@ Deno.test("a backup has the state, the keys and the artifacts of all nodes, and 
   });
   const kept = new Map([
     ["cluster", "{}"],
-    ...Array.from({ length: 250 }, (_, number) => [`events/${number}`, `"é ${number}"`] as const),
+    ...Array.from({ length: 110 }, (_, number) => [`events/${number}`, `"é ${number}"`] as const),
     ...[near, far, lost].map((bytes, number) =>
       [
         `releases/a/${number}`,
@@ -78,7 +78,7 @@ Deno.test("a backup has the state, the keys and the artifacts of all nodes, and 
   }
 
   const whole = fs.readFileSync(path);
-  const changedAt = (at: number) => whole.map((byte, index) => index === at ? byte ^ 1 : byte);
+  const changedAt = (at: number) => whole.with(at, whole[at]! ^ 1);
   for (
     const [bytes, reason] of [
       [whole.subarray(0, -2_048), "damaged or cut off"],

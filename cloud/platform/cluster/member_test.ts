@@ -14,6 +14,7 @@ import { EtcdClient } from "../../../raft/etcd/client.ts";
 import { EtcdServer } from "../../../raft/etcd/server.ts";
 import { PlatformError } from "../platform_error.ts";
 import { callNode, connectNode } from "./_dial.ts";
+import { createKeys } from "./_identity.ts";
 import { TestMembers } from "./_test_members.ts";
 import type { ClusterMember } from "./member.ts";
 
@@ -69,9 +70,7 @@ Deno.test("openMember() remembers a node in a private folder, and refuses what c
 
 Deno.test("openMember() begins again after a first start that did not finish", async () => {
   await using members = new TestMembers();
-  const { keys } = JSON.parse(
-    fs.readFileSync(`${(await members.open()).folder}/node.json`, "utf8"),
-  );
+  const keys = createKeys();
   const folder = members.newFolder();
   const load = async (etcd: EtcdClient) => {
     await etcd.put("half", "done");

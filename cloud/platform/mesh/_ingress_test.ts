@@ -8,7 +8,7 @@ import { AcmeClient } from "../../../web/http2/mod.ts";
 import { HttpClient } from "../../../web/http_client/mod.ts";
 import { memoryFolder, replace } from "../_test_stubs.ts";
 import type { Member, Route } from "../contract.ts";
-import { Ingress } from "./_ingress.ts";
+import { Ingress, isFromThisMachine } from "./_ingress.ts";
 import type { Service } from "./_service.ts";
 import { routeOf } from "./_test_rig.ts";
 
@@ -164,4 +164,24 @@ Deno.test("A certificate's file is read again every tenth tick, and one that is 
   options.httpHostname = "0.0.0.0";
   route(routeOf("a", [], { domains: ["b.example"] }));
   assertEquals(await get("a.local", { forwarded: "for=a" }), "404");
+});
+
+Deno.test("`isFromThisMachine()` takes loopback, containers, and the one address that the proxy listens on", () => {
+  const own = "192.0.2.1", isContainer = (address: string) => address === "198.18.0.2";
+  for (
+    const [httpHostname, peer, expected] of [
+      ["0.0.0.0", "127.0.0.1", true],
+      ["::", "::ffff:198.18.0.2", true],
+      [own, own, true],
+      [own, "192.0.2.9", false],
+      ["0.0.0.0", own, false],
+    ] as const
+  ) {
+    const info = { remoteAddr: { hostname: peer }, localAddr: { hostname: own } } as never;
+    assertEquals(
+      isFromThisMachine({ httpHostname, isContainer }, new Request("http://a/"), info),
+      expected,
+      peer,
+    );
+  }
 });
