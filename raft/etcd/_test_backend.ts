@@ -1,8 +1,7 @@
 /** A member's services on a stand-in for its Raft node, which commits at once, and a clock that stands still. */
 import { ManualClock } from "../../_internal/manual_clock.ts";
 import { immediate } from "../../_internal/time.ts";
-import { EMPTY_CONF_STATE } from "../internal.ts";
-import type { ConfChangeSingle } from "../types.ts";
+import { type ConfChangeSingle, EMPTY_CONF_STATE } from "../internal.ts";
 import { Backend, type Context, INTERNAL } from "./_backend.ts";
 import { initialMember } from "./_cluster_member.ts";
 import { Dispatcher } from "./_dispatcher.ts";

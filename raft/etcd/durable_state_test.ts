@@ -393,3 +393,18 @@ Deno.test("a StateDatabase fails for good on a lost value, or on an error that i
   ]);
   await Promise.all([lost.close(), broken.close()]);
 });
+
+Deno.test("DurableState.salvage() repairs a damaged database, and does not call it whole", async () => {
+  using dataDir = temporaryFolder();
+  const machineOf = (state: EtcdState) =>
+    new DurableState(state, api, { folder: new StateFolder(dataDir.path) });
+  {
+    await using machine = machineOf(new EtcdState(api));
+    await machine.open({ snapshot: undefined, isNew: true });
+    machine.apply(entriesOf([{ put: { key: bytes("a") } }]));
+  }
+  Deno.removeSync(`${dataDir.path}/member/state/1/CURRENT`);
+  const state = new EtcdState(api);
+  await using machine = machineOf(state);
+  assertEquals([await machine.salvage(undefined, 0), state.store.keyCount], [false, 1]);
+});

@@ -6,12 +6,17 @@ import { ManualClock } from "../../_internal/manual_clock.ts";
 import { TestAuthority } from "../../_internal/testing/certificates.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { sleep } from "../../_internal/time.ts";
-import { WriteAheadLog } from "../_wal.ts";
-import { encodeConfChange } from "../conf_change.ts";
-import { EMPTY_CONF_STATE, type Entry, RaftError, RealDisk, SnapshotFiles } from "../internal.ts";
+import { encodeConfChange, WriteAheadLog } from "../_test_internal.ts";
+import {
+  EMPTY_CONF_STATE,
+  type Entry,
+  MemoryNetwork,
+  RaftError,
+  RealDisk,
+  SnapshotFiles,
+} from "../internal.ts";
 import { bytes, temporaryFolder, withServer } from "../testdata/cluster.ts";
 import { freePort } from "../testdata/real_etcd.ts";
-import { MemoryNetwork } from "../transport.ts";
 import { encodeMember, initialMember } from "./_cluster_member.ts";
 import { DurableState, hasOtherMachine } from "./_durable_state.ts";
 import { listen } from "./_listeners.ts";
