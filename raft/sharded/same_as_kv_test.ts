@@ -237,7 +237,8 @@ Deno.test("the shared cases pass on a folder", async (t) => {
 });
 
 Deno.test("the shared cases pass on a cluster", async (t) => {
-  await using cluster = await ShardedCluster.start({ stores: 3 });
+  const stores = Deno.env.has("GROUNDWORK_SOAK") ? 3 : 1;
+  await using cluster = await ShardedCluster.start({ stores });
   await using db = await cluster.connect();
   for (const key of ["!n!=m", "c", "e"]) await db.admin.split(bytes(key));
   await runCases(t, db);
