@@ -3,9 +3,11 @@ import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import process from "node:process";
 import { runCommands } from "../../../_internal/cli/run_commands.ts";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
+import { until } from "../../../_internal/testing/until.ts";
 import { sleep, systemClock } from "../../../_internal/time.ts";
 import { capture, replace, setVariable } from "../_test_stubs.ts";
 import { textOf } from "../host/_files.ts";
+import { send } from "../host/_process_table.ts";
 import { PlatformError } from "../platform_error.ts";
 import { ownFolder } from "./_folder.ts";
 import { createKeys } from "./_identity.ts";
@@ -20,13 +22,14 @@ read -r options; echo "$options" > options
 [ -e node.json ] || cp "\${0%/*}/template" node.json
 echo '{"name":"'\${PWD##*/}'","address":"127.0.0.1:1","etcdUrls":["https://a:2"],"httpUrl":"http://a:3"}'`;
 
-class Machine implements Disposable {
+class Machine implements AsyncDisposable {
   readonly stack = new DisposableStack();
   readonly #root = this.stack.use(temporaryFolder()).path;
   readonly folder = `${this.#root}/node-1`;
 
   constructor(script = NODE) {
-    Deno.writeTextFileSync(`${this.#root}/deno`, script, { mode: 0o755 });
+    const noting = script.replace("\n", () => '\necho $$ >> "${0%/*}/pids"\n');
+    Deno.writeTextFileSync(`${this.#root}/deno`, noting, { mode: 0o755 });
     Deno.writeTextFileSync(`${this.#root}/template`, this.#fileOf("node-1", {}));
     replace(this.stack, Deno, "execPath", () => `${this.#root}/deno`);
   }
@@ -76,8 +79,12 @@ class Machine implements Disposable {
     return lines.map((one) => one.replace(this.folder, "DATA").replace(/: API .*/, "").trim());
   }
 
-  [Symbol.dispose](): void {
+  /** Waits for the scripts to exit, which the commands do not. */
+  async [Symbol.asyncDispose](): Promise<void> {
+    const pids = textOf(`${this.#root}/pids`).match(/\d+/g) ?? [];
     this.stack.dispose();
+    await until(() => !pids.some((pid) => send(Number(pid), 0)));
+    await sleep(1);
   }
 }
 
@@ -87,7 +94,7 @@ Deno.test(
   "`init --nodes` joins further nodes to the first, on free ports",
   { ignore },
   async () => {
-    using machine = new Machine();
+    await using machine = new Machine();
     assertEquals(await machine.run("init --nodes=2 --cpus=2"), [
       "Cluster initialized.",
       ...READY.toSpliced(1, 0, "Scheduler: running", "Controller: running"),
@@ -113,7 +120,7 @@ Deno.test(
 );
 
 Deno.test("`init` starts the nodes that are neither running nor removed", { ignore }, async () => {
-  using machine = new Machine();
+  await using machine = new Machine();
   for (const number of [1, 2, 3]) machine.put(number);
   machine.put(4, { members: { "node-3": { state: "removed" }, "node-2": { state: "joined" } } });
   machine.occupy(4);
@@ -145,7 +152,7 @@ Deno.test("`init --driver` first stops what another driver has left", { ignore }
       ["init --driver=container", false, true],
     ] as const
   ) {
-    using machine = new Machine();
+    await using machine = new Machine();
     replace(machine.stack, Deno, "uid", () => 0);
     replace(machine.stack, Deno, "build", { ...Deno.build, os: "linux" });
     for (const number of [1, 2]) machine.put(number);
@@ -161,7 +168,7 @@ Deno.test(
   "`join` hands over its token by a pipe, and not in the environment",
   { ignore },
   async () => {
-    using machine = new Machine(
+    await using machine = new Machine(
       `${NODE.replace("read", 'echo "[$GROUNDWORK_PLATFORM_TOKEN]" >&2; read')}`,
     );
     setVariable(machine.stack, "GROUNDWORK_PLATFORM_TOKEN", " secret\n");
@@ -181,7 +188,7 @@ Deno.test(
         ["", "! The node of DATA ended while it started"],
       ]
     ) {
-      using machine = new Machine(`#!/bin/sh\n${script}`);
+      await using machine = new Machine(`#!/bin/sh\n${script}`);
       Deno.mkdirSync(machine.folder);
       Deno.writeTextFileSync(`${machine.folder}/node.log`, "an earlier run\n");
       assertEquals(await machine.run("init"), [...lines, "[exit 1]"]);
@@ -193,7 +200,7 @@ Deno.test(
   "`stop` names each node, and gives up on one that does not respond",
   { ignore },
   async () => {
-    using machine = new Machine();
+    await using machine = new Machine();
     assertMatch((await machine.run("stop"))[0]!, /There is no node in DATA/);
     for (const number of [1, 10, 2]) machine.put(number);
     Deno.mkdirSync(`${machine.folder}/node-3`);
@@ -218,7 +225,7 @@ Deno.test(
 );
 
 Deno.test("`install` prints this system's kind of service", { ignore }, async () => {
-  using machine = new Machine();
+  await using machine = new Machine();
   machine.put(1);
   for (const [platform, text] of [["darwin", "<plist"], ["linux", "systemctl daemon-reload && "]]) {
     replace(machine.stack, process, "platform", platform);
@@ -230,7 +237,7 @@ Deno.test(
   "A node that has ended before its report is read causes no uncaught error",
   { ignore },
   async () => {
-    using machine = new Machine(NODE.replace(/^echo '.*/m, "(sleep 0.05; $&; sleep 0.05) &"));
+    await using machine = new Machine(NODE.replace(/^echo '.*/m, "(sleep 0.05; $&; sleep 0.05) &"));
     assertEquals((await machine.run("init"))[0], "Cluster initialized.");
     await sleep(1);
   },

@@ -12,6 +12,7 @@ import { Artifacts } from "./_artifacts.ts";
 import { namesIn, textOf } from "./_files.ts";
 import { claimPort, tryListen } from "./_ports.ts";
 import { ProcessDriver } from "./_process_driver.ts";
+import { send } from "./_process_table.ts";
 import { assignment } from "./_test_hosts.ts";
 import { pack } from "./pack.ts";
 
@@ -194,9 +195,13 @@ Deno.test(
   async () => {
     await using stack = new AsyncDisposableStack();
     const { run } = await start(stack, "exec sleep 600", { worker: true });
-    const output = () => Promise.reject(new Error("The client has left"));
+    const output = async (_: number, pid: Uint8Array) => {
+      await until(() => !send(Number(new TextDecoder().decode(pid)), 0));
+      await sleep(1);
+      throw new Error("The client has left");
+    };
     const attendance = { hasTerminal: false, input: ReadableStream.from([]), output };
-    const command = ["sh", "-c", "(sleep 0.05; echo late; exec sleep 600) &"];
+    const command = ["sh", "-c", "echo $$; sleep 600 &"];
     await assertRejects(() => run.check(command, NEVER, attendance), Error, "has left");
     await sleep(1);
   },
