@@ -1,4 +1,5 @@
 import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
+import process from "node:process";
 import { stub } from "@std/testing/mock";
 import { CompactionWorker } from "./_compaction_client.ts";
 import {
@@ -364,7 +365,9 @@ Deno.test("`Database` compacts in its own thread where a worker does not start o
       failures = 0;
       for (let i = 0; i < 3000; i++) await db.put(key(i % 1800), bytes(`${i}`.padEnd(1000, "y")));
       await db.compactRange();
-      assertEquals([keysOf(db).length, failures], [1800, 1]);
+      assertEquals(keysOf(db).length, 1800);
+      // On Node.js, the package has a `Worker` of its own.
+      if ("deno" in process.versions) assertEquals(failures, 1);
       assertEquals((await db.verify()).problems, []);
     } finally {
       globalThis.Worker = Worker;
