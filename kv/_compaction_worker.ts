@@ -63,12 +63,11 @@ function compact({ path, plan, inputs, numbers }: CompactionRequest): WrittenTab
 
 /** What a worker has and a page has not. */
 const scope = globalThis as unknown as {
-  readonly WorkerGlobalScope?: unknown;
   onmessage: (event: MessageEvent<CompactionRequest>) => void;
   postMessage(reply: CompactionReply): void;
 };
 
-if (scope.WorkerGlobalScope !== undefined) {
+if (typeof scope.postMessage === "function") {
   scope.onmessage = ({ data }) => {
     let reply: CompactionReply;
     try {

@@ -316,7 +316,7 @@ Deno.test("`Database.watch()` gives the operations of a range, from the call on"
 
 /** Compressed, the tables would be too small to be worth a worker. */
 const IN_WORKER = { compaction: "worker", memtableBytes: 500_000, compression: "none" } as const;
-/** On Node.js 20, this file does not finish with the two tests of the worker. The cause is not known. */
+/** The two tests of the worker have only been seen to pass on Deno, and one replaces its `Worker`. */
 const ONLY_DENO = { ignore: !("deno" in process.versions) };
 
 Deno.test(
