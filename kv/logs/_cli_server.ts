@@ -35,7 +35,7 @@ const OPTIONS = {
   "--retain <source=duration>...": "Another age for some sources: 'debug-*=1d'.",
   "--retention-size <size>": "The size that the folder may have, such as 50gb.",
   "--when-full <action>": "drop_oldest or refuse. [default: drop_oldest]",
-  "--compression <codec>": "zstd, or deflate, which Node.js 20 reads too. [default: zstd]",
+  "--compression <codec>": "zstd or deflate. [default: zstd, and deflate before Node.js 22.15]",
   "--discover-labels": "Add service_name and detected_level, for Grafana's Logs Drilldown.",
   "--syslog-port <number>": "Also take syslog, by UDP and TCP.",
   "--agent-tokens <file>": 'YAML with a line "NAME: TOKEN" for each agent; they only send.',

@@ -71,7 +71,7 @@ export class LogStore implements AsyncDisposable {
    * Opens the store in a folder, which it creates if necessary; without a path, one in memory.
    *
    * @throws {LogsError} With the code `locked` if the folder has an owner, `corrupt` if a file is
-   * missing or cut short, and `unsupported` if it holds something else or needs zstd on a runtime without it.
+   * missing or cut short, and `unsupported` if it holds something else, or is to write zstd on a runtime without it.
    */
   static async open(path?: string, options: LogStoreOptions = {}): Promise<LogStore> {
     if (path !== undefined) checkValue(OWNER, "path", path, "string");

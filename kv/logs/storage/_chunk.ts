@@ -14,6 +14,7 @@ import { Buffer } from "node:buffer";
 import * as zlib from "node:zlib";
 import { ByteWriter } from "../../../_internal/bytes/byte_writer.ts";
 import { readVarint, varintEnd } from "../../../_internal/bytes/read_varint.ts";
+import { readZstd } from "../../../_internal/bytes/read_zstd.ts";
 import { runtimeHas } from "../../../_internal/runtime_has.ts";
 import { LogsError } from "../errors.ts";
 import type { Entry, Stream } from "./_entry.ts";
@@ -63,7 +64,7 @@ export function chunkSize({ filterSize, positionsSize, textSize }: ChunkInfo): n
   return filterSize + positionsSize + textSize;
 }
 
-/** @throws {LogsError} If the runtime lacks the codec. */
+/** @throws {LogsError} If the runtime cannot write the codec. */
 export function requireCodec(codec: Codec): void {
   if (codec !== "zstd" || runtimeHas.zstd) return;
   throw new LogsError("unsupported", "This runtime has no zstd: it needs Deno or Node.js 22.15");
@@ -94,9 +95,7 @@ function unpack(codec: Codec, packed: Uint8Array): Uint8Array {
   const size = readVarint(packed, 0, packed.length), bytes = packed.subarray(varintEnd);
   if (bytes.length === size) return bytes;
   const options = { chunkSize: size + 64 };
-  return codec === "deflate"
-    ? zlib.inflateRawSync(bytes, options)
-    : zlib.zstdDecompressSync(bytes, options);
+  return codec === "deflate" ? zlib.inflateRawSync(bytes, options) : readZstd(bytes, options);
 }
 
 /** Returns the numbers of some lines, in ascending order. */

@@ -110,7 +110,6 @@ export class Store {
         contents.unreadable.push(reason);
         contents.reportDamage({}, reason);
       } else {
-        for (const { codec } of segment.chunks) requireCodec(codec);
         contents.add(segment);
         contents.sequence = Math.max(contents.sequence, segment.maxSequence);
         const lost = segment.chunks.filter((chunk) =>

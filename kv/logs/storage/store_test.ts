@@ -255,7 +255,7 @@ Deno.test("a folder of something else, of another version or with an owner is re
   assertEquals(fileSystem.list("/of-notes.txt"), ["notes.txt"]);
 });
 
-Deno.test("a runtime without zstd writes deflate, and refuses a folder with zstd rather than hide lines", async () => {
+Deno.test("a runtime without zstd writes deflate, and reads the zstd of another", async () => {
   const fileSystem = new MemoryFileSystem(), { zstd } = runtimeHas;
   const add = async (line: string) => {
     await using logs = await openStore({ fileSystem }, "/logs");
@@ -266,9 +266,10 @@ Deno.test("a runtime without zstd writes deflate, and refuses a folder with zstd
     runtimeHas.zstd = false;
     assertEquals([await add("a"), await add("b")], [["a"], ["a", "b"]]);
     if (!(runtimeHas.zstd = zstd)) return;
-    assertEquals(await add("c"), ["a", "b", "c"]);
+    const long = "c".repeat(5_000);
+    assertEquals(await add(long), ["a", "b", long]);
     runtimeHas.zstd = false;
-    await assertRejects(() => add("d"), LogsError, "no zstd");
+    assertEquals(await add("d"), ["a", "b", long, "d"]);
   } finally {
     runtimeHas.zstd = zstd;
   }

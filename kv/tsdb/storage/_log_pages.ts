@@ -11,8 +11,7 @@
 import { ByteWriter } from "../../../_internal/bytes/byte_writer.ts";
 import { crc32c } from "../../../_internal/bytes/crc32c.ts";
 import type { StorageFile } from "../../../_internal/disk/file_system.ts";
-import * as zlib from "node:zlib";
-import { TimeSeriesError } from "../../series/internal.ts";
+import { readZstd } from "../../../_internal/bytes/read_zstd.ts";
 import { snappyDecompress } from "../../snappy.ts";
 import { damage, FieldReader } from "./_binary.ts";
 
@@ -48,14 +47,8 @@ function fragmentEnd(page: Uint8Array, at: number): number | undefined {
 }
 
 function decompress(record: Uint8Array, flags: number, path: string, offset: number): Uint8Array {
-  if (flags & ZSTD && typeof zlib.zstdDecompressSync !== "function") {
-    throw new TimeSeriesError(
-      "unsupported",
-      `Cannot read ${path}: zstd needs Node.js 22.15 or Deno`,
-    );
-  }
   const plain = flags & ZSTD
-    ? zlib.zstdDecompressSync(record)
+    ? readZstd(record)
     : flags & SNAPPY
     ? snappyDecompress(record, 0, record.length)
     : record;

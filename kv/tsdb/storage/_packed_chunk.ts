@@ -14,8 +14,9 @@
  */
 import { Buffer } from "node:buffer";
 import * as zlib from "node:zlib";
+import { readZstd } from "../../../_internal/bytes/read_zstd.ts";
 import { FieldReader, FieldWriter } from "./_binary.ts";
-import { type Samples, type Summary, TimeSeriesError } from "../../series/internal.ts";
+import type { Samples, Summary } from "../../series/internal.ts";
 import { type Chunk, toChunks } from "./_chunks.ts";
 
 export const PACKED_ENCODING = 128, SUMMARY_ENCODING = 129;
@@ -101,16 +102,10 @@ function writeColumn(out: FieldWriter, content: Uint8Array): void {
 
 function readColumn(outer: FieldReader, into: Float64Array): void {
   const method = outer.byte(), stored = outer.bytes.subarray(outer.skip(outer.varint()), outer.at);
-  if (method === 1 && typeof zlib.zstdDecompressSync !== "function") {
-    throw new TimeSeriesError(
-      "unsupported",
-      `Cannot read ${outer.path}: zstd needs Node.js 22.15 or Deno`,
-    );
-  }
   const options = { maxOutputLength: 20 * into.length + 64 };
   const content = method === 0
     ? stored
-    : (method === 1 ? zlib.zstdDecompressSync : zlib.inflateRawSync)(stored, options);
+    : (method === 1 ? readZstd : zlib.inflateRawSync)(stored, options);
   const input = new FieldReader(content, 0, content.length, outer.path);
   const scale = 10 ** input.varint(), divisor = input.varint(), order = input.varint();
   for (let i = 0, delta = 0, integer = 0; i < into.length; i++) {

@@ -3,7 +3,7 @@ import * as zlib from "node:zlib";
 import { ManualClock } from "../../../_internal/manual_clock.ts";
 import { runtimeHas } from "../../../_internal/runtime_has.ts";
 import { IS_SOAK, seeded } from "../_test_helpers.ts";
-import { zstdDecompress, zstdStore } from "../log/_zstd.ts";
+import { zstdDecompress, zstdStore } from "../../../_internal/bytes/zstd.ts";
 import { bytes, readAll, testBroker, text } from "./_test_broker.ts";
 import { BROKER_RESOURCE, TOPIC_RESOURCE } from "./protocol/apis.ts";
 import { ERRORS } from "./protocol/kafka_error.ts";

@@ -1,5 +1,5 @@
 /** Zstandard (RFC 8878) for runtimes that lack it: a decoder without dictionaries, and a writer that only frames. */
-import { ByteWriter } from "../../../_internal/bytes/byte_writer.ts";
+import { ByteWriter } from "./byte_writer.ts";
 
 const MAGIC = 0xfd2fb528;
 /** With any last four bits. */
@@ -263,7 +263,7 @@ class Frame {
   }
 }
 
-/** Returns `undefined` once the result passes `maxBytes`. A batch has a checksum, so a frame's is not checked. */
+/** Returns `undefined` once the result passes `maxBytes`. A frame's checksum is not checked: every caller has its own. */
 export function zstdDecompress(bytes: Uint8Array, maxBytes: number): Uint8Array | undefined {
   const out = new ByteWriter();
   for (const input = new Input(bytes); input.at < bytes.length;) {
