@@ -7,6 +7,9 @@ export const ROOT: string = fromFileUrl(new URL("..", import.meta.url));
 /** Matches the paths of tests, and of the helpers and data that only tests use. */
 export const TEST_CODE = /_test\.ts$|\/_test_[^/]*$|\/testdata\/|^orm\/engine\/conformance\//;
 
+/** The console's code for browsers. It has the DOM's types in place of Deno's, and a `deno.json` that says so. */
+export const BROWSER_FOLDER = "cloud/console/browser/";
+
 export interface Config {
   name: string;
   version: string;

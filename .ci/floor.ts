@@ -74,10 +74,8 @@ const TEST_BANS: readonly Ban[] = [
 /** The gate's own tests quote what it bans. */
 const EXEMPT_TESTS = /^\.ci\//;
 
-/** The floor itself, programs that use the package as its users do, and the console, whose pages
- * hold scripts for the browser. */
-const EXEMPT =
-  /^_internal\/|\/examples\/|^cloud\/(?:console\/|services\/\w+\/(?:page|\w*_assets|_view|_profiler)\.ts)/;
+/** The floor itself, programs that use the package as its users do, and code for browsers. */
+const EXEMPT = /^_internal\/|\/examples\/|^cloud\/console\/browser\//;
 const COMMENT = /^\s*(?:\/\/|\/?\*)/;
 const IGNORE = /\/\/ floor-ignore: \S/;
 

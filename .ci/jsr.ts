@@ -3,9 +3,10 @@
  * would refuse it for its size, which `deno publish --dry-run` does not check.
  */
 import { dirname, join } from "@std/path";
+import { readPublished } from "./_browser_files.ts";
 import { measure } from "./_package_size.ts";
 import { withoutPrivateComments } from "./_private_comments.ts";
-import { listPublished, readConfig, ROOT } from "./_project.ts";
+import { listPublished, readConfig } from "./_project.ts";
 
 /** JSR's limit on the sum of the files' lengths. */
 const MAX_BYTES = 20 * 1024 * 1024;
@@ -13,7 +14,7 @@ const ONLY_FOR_NPM = "_internal/node/";
 
 /** The text of each file of the package, by its path. */
 export function jsrFiles(): Map<string, string> {
-  const read = (path: string) => [path, Deno.readTextFileSync(join(ROOT, path))] as const;
+  const read = (path: string) => [path, readPublished(path)] as const;
   const files = listPublished().filter((path) => !path.startsWith(ONLY_FOR_NPM)).map(read);
   const sources = new Map(files.filter(([path]) => path.endsWith(".ts")));
   const entries = Object.values(readConfig().exports);

@@ -5,7 +5,7 @@
  *
  * Takes the argument that `.ci/std.ts` printed, if any.
  */
-import { deno, listFiles, readConfig, ROOT } from "./_project.ts";
+import { BROWSER_FOLDER, deno, listFiles, readConfig, ROOT } from "./_project.ts";
 
 /** `deno lint` asks the registry and takes no import map; a closed port makes it give up at once. */
 const NO_REGISTRY = { env: { JSR_URL: "http://127.0.0.1:9" } };
@@ -24,7 +24,7 @@ const typeTests = files.filter((path) =>
 if (typeTests.length <= 5) throw new Error("The tests of types were not found");
 /** The source and the pages, with their examples, and the tests of types. Other tests are only linted. */
 const typed = files.filter((path) => /\.(?:ts|md)$/.test(path) && !TEST_CODE.test(path))
-  .concat(typeTests);
+  .filter((path) => !path.startsWith(BROWSER_FOLDER)).concat(typeTests);
 /** Windows takes command lines of 32,767 characters. */
 const FILES_PER_CHECK = Deno.build.os === "windows" ? 600 : Infinity;
 
@@ -41,6 +41,7 @@ const steps: [name: string, run: () => Promise<boolean>][] = [
   ["fmt", () => deno(["fmt", "--check"])],
   ["lint", () => deno(["lint"], NO_REGISTRY)],
   ["check", checkTypes],
+  ["browser", () => deno(["check", "--quiet", "."], { cwd: `${ROOT}/${BROWSER_FOLDER}` })],
   ["doc", () => deno(["doc", "--lint", "--quiet", ...std, ...entries], { stdout: "null" })],
   ["exports", () => deno(["run", "-A", ...std, ".ci/pack.ts", "--check"])],
   ["layers", () => deno(["run", "-A", ...std, ".ci/layers.ts"])],

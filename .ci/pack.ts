@@ -13,6 +13,7 @@
 import { basename, dirname, join } from "@std/path";
 import { createHash } from "node:crypto";
 import { cpSync, rmSync } from "node:fs";
+import { readPublished } from "./_browser_files.ts";
 import {
   compileCommonJs,
   compileScript,
@@ -160,7 +161,7 @@ export async function linkModules(std: string[]): Promise<Linked> {
   const paths = listPublished().filter((path) => path.endsWith(".ts") && !COMMON_JS.includes(path));
   const scripts = new Map<string, string>();
   for (const [index, path] of paths.entries()) {
-    const code = compileScript(path, Deno.readTextFileSync(join(ROOT, path)), "_std");
+    const code = compileScript(path, readPublished(path), "_std");
     scripts.set(path.replace(/ts$/, "js"), code);
     showCount(index + 1, paths.length);
   }

@@ -1,9 +1,8 @@
-/** The template, styles and script that the pages of both databases share. */
+/** The template and styles that the pages of both databases share. */
 import { IMPORT } from "./_csv_import.ts";
 import { DIAGRAM } from "./_schema_diagram.ts";
 import { GRID, tableTemplate } from "./grid.ts";
 import { liveTemplate } from "./live_view.ts";
-import { importParts } from "./parts.ts";
 
 const STATEMENT = `<section class="panel" aria-labelledby="statement-title">
 <div class="panel-head"><h2 id="statement-title">Statement</h2><p class="muted small">{{.took}}</p></div>
@@ -114,9 +113,4 @@ export const STYLE: string = `
   .orm-tables { grid-template-columns: minmax(0, 1fr); }
   .orm-list ul { display: flex; flex-wrap: wrap; }
 }
-`;
-
-export const SCRIPT: string = `
-${importParts("$, startEditor")}
-if ($("statement")) startEditor($("statement"));
 `;

@@ -5,7 +5,7 @@ import { DatabaseError, PostgresError } from "../../orm/postgres/mod.ts";
 import type { Context } from "../../web/mod.ts";
 import type { ConsoleMount, ConsolePage } from "../stack/service.ts";
 import { importOrPreview, MAX_UPLOAD_BYTES, type Upload } from "./_csv_import.ts";
-import { SCRIPT, STYLE, TEMPLATE } from "./_database_assets.ts";
+import { STYLE, TEMPLATE } from "./_database_assets.ts";
 import { describeDiagram } from "./_schema_diagram.ts";
 import { checkSessionUse } from "./_session_statements.ts";
 import {
@@ -31,6 +31,7 @@ import {
   textOf,
 } from "./grid.ts";
 import { mountLive } from "./live_view.ts";
+import { serveModule } from "./assets.ts";
 
 /** The most objects of a kind that the page lists or draws. */
 const MAX_OBJECTS = 200;
@@ -58,7 +59,7 @@ function cellsOf({ columns, rows }: Grid): Grid {
 }
 
 /** The text of a database's error; any other is thrown. */
-function messageOf(error: unknown): string {
+function describeError(error: unknown): string {
   // By name, since importing the class would load the whole SQL engine for SQLite's page too.
   if (!(error instanceof DatabaseError || (error as Error)?.name === "SqlError")) throw error;
   const { message, sqlState, code } = error as DatabaseError;
@@ -137,7 +138,7 @@ async function act(view: DatabaseView, text: string, action: string): Promise<ob
     return { error: `The text is longer than ${MAX_STATEMENT_CHARACTERS} characters.` };
   }
   if (action === "explain") {
-    return await view.explain(text, ON_PAGE).catch((error) => ({ error: messageOf(error) }));
+    return await view.explain(text, ON_PAGE).catch((error) => ({ error: describeError(error) }));
   }
   const { refusal, warning } = checkSessionUse(text, view.dialect);
   if (refusal !== undefined) return { error: refusal };
@@ -153,7 +154,7 @@ async function act(view: DatabaseView, text: string, action: string): Promise<ob
     return { ...describeResults(results), warning, notices: notices.join("\n") };
   } catch (error) {
     return {
-      error: messageOf(error),
+      error: describeError(error),
       errorAt: offsetOf(text, error as Error),
       notices: notices.join("\n"),
     };
@@ -291,7 +292,7 @@ class Visit {
       if (tab === "diagram") data["diagram"] = await this.#describeDiagram();
       if (tab === "tables") await this.#describeTables(data, refusal);
     } catch (error) {
-      data["problem"] = messageOf(error);
+      data["problem"] = describeError(error);
     }
     // A table that cannot be read is probably locked, so the page then shows by whom.
     const isStuck = "problem" in data || (data["grid"] as Data | undefined)?.["isUnread"];
@@ -310,7 +311,7 @@ export function databasePage(
   const mount = (console: ConsoleMount): void => {
     console.template(TEMPLATE);
     const options = {
-      scripts: [console.asset("orm.js", SCRIPT)],
+      scripts: [serveModule(console, "database")],
       styles: [console.asset("orm.css", STYLE)],
     };
     const fixed = { ...page, activity: undefined, seconds: TIMEOUT_MS / 1_000 };
@@ -353,7 +354,7 @@ export function databasePage(
         try {
           await source.read({ ...selection, offset: 0, limit: 0 });
         } catch (error) {
-          return c.text(`${messageOf(error)}\n`, 400);
+          return c.text(`${describeError(error)}\n`, 400);
         }
         const names = source.columns.map(({ name }) => name);
         return exportRows(object.name, format, names, source.scan(selection));

@@ -1,2 +1,3 @@
-/** The parts of the console that the platform's page shares, apart from what its commands load. Users cannot import this file. */
-export { importParts, PARTS } from "./parts.ts";
+/** The parts of the console that the platform's page and the profiler's drawings share. Users cannot import this file. */
+export { serveModule } from "./assets.ts";
+export { browserCode } from "./browser_code.ts";

@@ -2,6 +2,7 @@
 import type { Context } from "../../web/mod.ts";
 import type { ConsoleMount } from "../stack/service.ts";
 import { describeGrid, GRID, type GridSource, mountGrid, type Refusal } from "./grid.ts";
+import { serveModule } from "./assets.ts";
 
 /** The parts that differ between stores. */
 export interface KeyStoreParts {
@@ -12,7 +13,7 @@ export interface KeyStoreParts {
   /** The markup of the cluster. Its controls belong inside `{{if .is.demonstration}}`. */
   readonly cluster: string;
   readonly style: string;
-  /** The script of the cluster, which passes the page's query string on to its requests. */
+  /** The name of the cluster's module in `browser/`, which passes the page's query string on to its requests. */
   readonly script: string;
   command(): string | undefined;
   /** Throws while the keys cannot be read. */
@@ -35,7 +36,7 @@ export function mountKeyStore(console: ConsoleMount, parts: KeyStoreParts): void
 {{- if .is.keys}}<section class="panel" aria-label="Keys">${parts.aboveKeys}${GRID}</section>
 {{- else}}<noscript><p class="banner">This page needs JavaScript.</p></noscript>${parts.cluster}{{end}}`);
   const styles = [console.asset(`${path.slice(1)}.css`, parts.style)];
-  const scripts = [console.asset(`${path.slice(1)}.js`, parts.script)];
+  const scripts = [serveModule(console, parts.script)];
   const keys = (c: Context): Promise<GridSource> => Promise.resolve(c).then(parts.keys);
   const show = async (c: Context, refusal?: Refusal): Promise<Response> => {
     const view = ["cluster", "demonstration"].find((id) => id === c.query("view")) ?? "keys";

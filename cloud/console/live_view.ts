@@ -1,4 +1,4 @@
-/** The live view of what an application sends to a service. `startLive()` of the parts fills it. */
+/** The live view of what an application sends to a service. `browser/live_view.ts` fills it. */
 import type { Activity } from "../../_internal/activity.ts";
 import type { ConsoleMount } from "../stack/service.ts";
 

@@ -9,9 +9,24 @@ import {
   sharedType,
   versionlessKey,
 } from "./_call_tree.ts";
-import { FLAME_SCRIPT, FLAME_STYLE } from "./_flame_script.ts";
 import { escapeXml, formatPercent, formatValue, signed } from "./_format.ts";
 import type { Frame, Profile } from "./profile.ts";
+import { browserCode } from "../console/internal.ts";
+
+const FLAME_STYLE = `
+:root { --bg: #fff; --text: #161b22; --muted: #57606d; background: var(--bg); color-scheme: light dark; outline: none }
+@media (prefers-color-scheme: dark) { :root { --bg: #13171d; --text: #e7eaee; --muted: #9aa4b2 } }
+text { font: 12px ui-monospace, Menlo, Consolas, monospace; fill: var(--text) }
+#heading { font: 600 15px system-ui, sans-serif }
+#help, #matches { fill: var(--muted) }
+#frames g { cursor: pointer }
+#frames rect { stroke: var(--bg); stroke-width: .5 }
+#frames text { fill: #111; pointer-events: none }
+#frames .above { opacity: .55 }
+#frames .match rect { fill: #e58af0 }
+#frames .current rect { stroke: var(--text); stroke-width: 2 }
+input { box-sizing: border-box; width: 100%; height: 26px; font: 13px system-ui, sans-serif }
+`;
 
 /** Options of {@linkcode flameGraph}. */
 export interface FlameGraphOptions extends SampleFilter {
@@ -136,7 +151,7 @@ export function flameGraph(profile: Profile, options: FlameGraphOptions = {}): s
 <g id="frames">
 ${boxes.map(draw).join("\n")}
 </g>
-<script><![CDATA[${FLAME_SCRIPT}]]></script>
+<script><![CDATA[${browserCode("flame_graph")}]]></script>
 </svg>
 `;
 }

@@ -1,5 +1,20 @@
 import { checkValue } from "../../_internal/options.ts";
-import { TIMELINE_SCRIPT, TIMELINE_STYLE } from "./_timeline_script.ts";
+import { browserCode } from "../console/internal.ts";
+
+const TIMELINE_STYLE = `
+:root { color-scheme: light dark; --bg: #fff; --text: #161b22; --muted: #57606d; --line: #e4e7eb }
+@media (prefers-color-scheme: dark) { :root { --bg: #13171d; --text: #e7eaee; --muted: #9aa4b2; --line: #2c333d } }
+body { margin: 20px; background: var(--bg); color: var(--text); font: 14px/1.5 system-ui, sans-serif }
+h1 { font-size: 20px; margin: 0 } h2 { font-size: 14px; overflow-wrap: anywhere } p { margin: 4px 0 }
+.muted { color: var(--muted) }
+canvas { display: block; width: 100%; margin-top: 12px; cursor: grab; touch-action: pan-y }
+.columns { display: grid; grid-template-columns: repeat(auto-fit, minmax(300px, 1fr)); gap: 24px }
+section { min-width: 0 }
+button, pre { font: 12px/1.7 ui-monospace, Menlo, Consolas, monospace; margin: 0; overflow-x: auto }
+button { display: block; width: 100%; padding: 2px 4px; border: 0; border-top: 1px solid var(--line); background: none;
+  color: inherit; text-align: left; white-space: pre; overflow: hidden; text-overflow: ellipsis; cursor: pointer }
+button:hover { background: var(--line) }
+`;
 
 /** Something that took time in a thread. */
 export interface TimelineEvent {
@@ -55,7 +70,7 @@ export function timelinePage(timeline: Timeline): string {
 <script type="application/json" id="data">${
     JSON.stringify({ ...timeline, events }).replaceAll("<", "\\u003c")
   }</script>
-<script>${TIMELINE_SCRIPT}</script>
+<script>${browserCode("timeline")}</script>
 </html>
 `;
 }

@@ -1,7 +1,7 @@
 /** The page's script on a document that has just enough for it. The browser test checks what it looks like. */
 import { assertEquals } from "@std/assert";
 import { immediate } from "../../../_internal/time.ts";
-import { SCRIPT } from "./_page.ts";
+import { browserCode } from "../../console/internal.ts";
 
 type Child = Element | string | number;
 
@@ -51,6 +51,7 @@ class Element {
   isEqualNode(other: Element): boolean {
     return this.textContent === other.textContent;
   }
+  setAttribute(): void {}
   matches(): boolean {
     return false;
   }
@@ -81,10 +82,15 @@ function load(hash: string, respond: (url: string) => Response) {
     return elements.get(selector) ??
       elements.set(selector, element("", {}, ...headings)).get(selector)!;
   };
-  const document = { querySelector: $, hidden: false, title: "" }, addresses: string[] = [];
+  const document = {
+    querySelector: $,
+    createElement: () => new Element(),
+    hidden: false,
+    title: "",
+  };
+  const addresses: string[] = [];
   const globals = {
     document,
-    element,
     timeOfDay: () => "noon",
     location: { hash },
     history: { replaceState: (...args: string[]) => addresses.push(args[2]!) },
@@ -99,7 +105,8 @@ function load(hash: string, respond: (url: string) => Response) {
       return await respond(url);
     },
   };
-  new Function(...Object.keys(globals), SCRIPT.replace(/^import .*/m, ""))(
+  const code = browserCode("dom") + browserCode("platform");
+  new Function(...Object.keys(globals), code.replace(/^import [^;]*;|^export /gm, ""))(
     ...Object.values(globals),
   );
   const settle = async () => {

@@ -1,22 +1,22 @@
 /** The console of a cluster: a page that only reads, and the data behind it. */
 import { stripVTControlCharacters } from "node:util";
 import { systemClock } from "../../../_internal/time.ts";
-import { PARTS } from "../../console/internal.ts";
+import { serveModule } from "../../console/internal.ts";
 import { ICON, STYLE } from "../../internal.ts";
 import type { PlatformApi } from "../api.ts";
 import type { Handler } from "../contract.ts";
 import { PlatformError, type PlatformErrorCode } from "../platform_error.ts";
-import { PAGE, PAGE_STYLE, SCRIPT } from "./_page.ts";
+import { PAGE, PAGE_STYLE } from "./_page.ts";
 
 type Reader = Pick<PlatformApi, "status" | "releases" | "events" | "metrics" | "logs">;
 
 const FILES = new Map<string, [type: string, text: string]>([
   ["/console/", ["text/html", PAGE]],
   ["/console/style.css", ["text/css", STYLE + PAGE_STYLE]],
-  ["/console/script.js", ["text/javascript", SCRIPT]],
-  ["/console/parts.js", ["text/javascript", PARTS]],
   ["/console/icon.svg", ["image/svg+xml", ICON]],
 ]);
+/** The modules that are served under other names than their own. */
+const FILE_NAMES: Record<string, string> = { "platform.js": "script.js", "dom.js": "parts.js" };
 const HEADERS = {
   "cache-control": "no-store",
   "content-security-policy":
@@ -101,8 +101,16 @@ function follow(api: Reader, name: string): ReadableStream<Uint8Array> {
  * caller must check the token.
  */
 export function consoleHandler(api: Reader): Handler {
+  const files = new Map(FILES);
+  const asset = (name: string, text: string): string => {
+    const file = FILE_NAMES[name] ?? name;
+    files.set(`/console/${file}`, ["text/javascript", text]);
+    return `./${file}`;
+  };
+  serveModule({ asset }, "platform");
+
   return async (request) => {
-    const { pathname, searchParams } = new URL(request.url), file = FILES.get(pathname);
+    const { pathname, searchParams } = new URL(request.url), file = files.get(pathname);
     if (request.method !== "GET") {
       return new Response(null, { status: 405, headers: { allow: "GET" } });
     }

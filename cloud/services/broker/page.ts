@@ -8,9 +8,10 @@ import { BROKER } from "./definition.ts";
 import type { ConsolePage, Endpoint } from "../../stack/service.ts";
 import { cellOf, tableTemplate, textOf, valueOfBytes } from "../../console/grid.ts";
 import { liveTemplate, mountLive } from "../../console/live_view.ts";
-import { importParts } from "../../console/parts.ts";
 import type { Context } from "../../../web/mod.ts";
 import { formatNumber, formatSize } from "../../console/format.ts";
+import { serveModule } from "../../console/assets.ts";
+import { systemClock } from "../../../_internal/time.ts";
 
 const MAX_ROWS = 200;
 const MAX_MESSAGES = 15;
@@ -95,33 +96,6 @@ const STYLE = `
 `;
 
 /** Replaces the figures unless the user is selecting text, and keeps the keyboard's focus. */
-const SCRIPT = `
-${importParts("enhance")}
-let shown;
-const state = document.getElementById("broker-state");
-async function refresh() {
-  const live = document.getElementById("broker");
-  if (document.hidden || !getSelection().isCollapsed) return;
-  const response = await fetch("/broker" + location.search);
-  const page = new DOMParser().parseFromString(await response.text(), "text/html");
-  const fresh = page.getElementById("broker");
-  if (!response.ok || !fresh) throw new Error("no page");
-  if (fresh.innerHTML === shown || live.querySelector("[data-json] details details[open]")) return;
-  shown = fresh.innerHTML;
-  const controls = (root) => [...root.querySelectorAll("a, button")];
-  const focused = live.contains(document.activeElement) && document.activeElement.outerHTML;
-  live.replaceWith(fresh);
-  enhance(fresh);
-  controls(fresh).find((control) => control.outerHTML === focused)?.focus({ preventScroll: true });
-}
-async function loop() {
-  const isLive = await refresh().then(() => true, () => false);
-  state.dataset.tone = isLive ? "ok" : "warn";
-  state.textContent = isLive ? "Live" : "Reconnecting";
-  setTimeout(loop, ${REFRESH_MS});
-}
-setTimeout(loop, ${REFRESH_MS});
-`;
 
 const linkTo = (kind: string, name: string): string =>
   `/broker?${kind}=${encodeURIComponent(name)}`;
@@ -162,7 +136,7 @@ class Rates {
   }
 
   of(name: string, count: number): string {
-    const timeMs = performance.now();
+    const timeMs = systemClock.monotonic();
     let sample = this.#previous.get(name);
     const ageMs = timeMs - (sample?.timeMs ?? -Infinity);
     if (sample === undefined || ageMs > 10 * REFRESH_MS) sample = { count, timeMs, rate: "–" };
@@ -364,7 +338,7 @@ export function brokerPage(
     mount(console) {
       const rates = new Rates();
       const styles = [console.asset("broker.css", STYLE)];
-      const scripts = [console.asset("broker.js", SCRIPT)];
+      const scripts = [serveModule(console, "broker")];
       console.template(TEMPLATE);
       const show = async (c: Context, more: object = {}): Promise<Response> => {
         const [broker, query] = [running(), c.url.searchParams];

@@ -1,6 +1,7 @@
 /** The first page of the console: services, traffic, requests as they come. */
 import type { ConsolePage, Service } from "../../stack/service.ts";
 import { CONSOLE } from "./definition.ts";
+import { serveModule } from "../../console/assets.ts";
 
 const TEMPLATE = `
 <div class="page-head">
@@ -93,6 +94,7 @@ export const overviewPage: ConsolePage = {
   ...CONSOLE.page,
   mount(console) {
     const { services, metrics, dataDir, health } = console.context;
+    const scripts = [serveModule(console, "overview")];
     console.template(TEMPLATE);
     console.get("/", (c) => {
       const reports = health?.().services;
@@ -106,7 +108,7 @@ export const overviewPage: ConsolePage = {
         services: services.filter(({ isDemo }) => !isDemo).map((service) =>
           describe(service, reports?.find(({ name }) => name === service.name)?.problem)
         ),
-      });
+      }, { scripts });
     });
   },
 };

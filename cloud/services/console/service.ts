@@ -14,8 +14,7 @@ import { ICON, LAYOUT, NOT_FOUND } from "../../console/layout.ts";
 import { pageRoutes } from "../../console/mounting.ts";
 import { overviewPage } from "./_overview.ts";
 import { profilerPage, servePprof } from "./_profiler.ts";
-import { assetUrl, PARTS } from "../../console/parts.ts";
-import { SCRIPT } from "../../console/script.ts";
+import { assetUrl, serveModule } from "../../console/assets.ts";
 import { STYLE } from "../../console/style.ts";
 import { stackMetrics } from "../../stack/stack_metrics.ts";
 import { serviceApp } from "../../stack/service_app.ts";
@@ -180,10 +179,9 @@ class ConsoleFrame {
     this.#templates.add("layout", LAYOUT).add("not found", NOT_FOUND);
     this.#shared = {
       style: this.asset("console.css", STYLE),
-      script: this.asset("console.js", SCRIPT),
+      script: serveModule(this, "frame"),
       icon: this.asset("icon.svg", ICON),
     };
-    this.asset("parts.js", PARTS);
     app.get("/assets/:name", (c) => {
       const asset = this.#assets.get(c.path);
       if (asset === undefined) return this.renderNotFound(c);

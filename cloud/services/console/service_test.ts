@@ -1,6 +1,4 @@
 import { assert, assertEquals, assertMatch, assertStringIncludes, assertThrows } from "@std/assert";
-import { PARTS } from "../../console/parts.ts";
-import { SCRIPT } from "../../console/script.ts";
 import { STYLE } from "../../console/style.ts";
 import { RequestMetrics } from "../../stack/metrics.ts";
 import type { ConsolePage, Service, ServiceContext } from "../../stack/service.ts";
@@ -73,7 +71,7 @@ Deno.test("`createConsoleApp()` serves its assets under names that change with t
   const app = createConsoleApp(context([service("c", overviewPage)]).context);
   const html = await (await app.request("/")).text();
   const urls = [...html.matchAll(/(?:href|src)="(\/assets\/[^"]+)"/g)].map((match) => match[1]!);
-  assertEquals(urls.length, 3);
+  assertEquals(urls.length, 4);
   const bodies = new Map<string, string>();
   for (const url of urls) {
     const response = await app.request(url);
@@ -81,15 +79,24 @@ Deno.test("`createConsoleApp()` serves its assets under names that change with t
     bodies.set(response.headers.get("content-type")!, await response.text());
   }
   assertEquals(bodies.get("text/css; charset=utf-8"), STYLE);
-  assertEquals(bodies.get("text/javascript; charset=utf-8"), SCRIPT);
   assertMatch(bodies.get("image/svg+xml")!, /^<svg/);
   assertEquals((await app.request("/assets/console.000000000000.js")).status, 404);
   assertEquals((await app.request("/favicon.ico")).headers.get("location")?.endsWith(".svg"), true);
 });
 
-Deno.test("the console's script is valid JavaScript", () => {
-  new Function(SCRIPT.replace(/^import .*/m, ""));
-  new Function(PARTS.replace(/^export /gm, ""));
+Deno.test("`createConsoleApp()` serves JavaScript for each module that a page imports", async () => {
+  const app = createConsoleApp(context([service("c", overviewPage)]).context);
+  const scriptsOf = (text: string) => text.match(/(?<=")\/assets\/[^"]+\.js(?=")/g) ?? [];
+  const urls = new Set<string>(scriptsOf(await (await app.request("/")).text()));
+  for (const url of urls) {
+    const response = await app.request(url);
+    assertEquals(response.headers.get("content-type"), "text/javascript; charset=utf-8");
+    const code = await response.text();
+    new Function(code.replace(/^import [^;]*;|^export /gm, ""));
+    assert(!code.includes('.ts"'), `${url} imports TypeScript`);
+    for (const imported of scriptsOf(code)) urls.add(imported);
+  }
+  assert([...urls].some((url) => url.startsWith("/assets/chart.")));
   assert(!STYLE.includes("url("), "nothing is loaded from elsewhere");
 });
 

@@ -5,6 +5,7 @@ import type { CrawlJob } from "./_job.ts";
 import { CRAWL } from "./definition.ts";
 import type { ConsoleMount, ConsolePage } from "../../stack/service.ts";
 import { FIELDS_STYLE, NUMBER_INPUTS, readNumbers } from "../../console/number_fields.ts";
+import { serveModule } from "../../console/assets.ts";
 
 /** The service as the page needs it. */
 export interface CrawlControl {
@@ -64,18 +65,6 @@ const STYLE = `${FIELDS_STYLE}
 `;
 
 /** Replaces the parts that changed while the crawl runs, so that the form and the focus stay. */
-const SCRIPT = `
-while (document.getElementById("stop")) {
-  await new Promise((resolve) => setTimeout(resolve, 500));
-  const html = await fetch("/crawl/stats").then((response) => response.ok && response.text()).catch(() => {});
-  if (!html) continue;
-  const fresh = new DOMParser().parseFromString(html, "text/html");
-  for (const part of document.querySelectorAll("[data-live]")) {
-    const next = fresh.getElementById(part.id);
-    if (!part.isEqualNode(next)) part.replaceWith(next ?? "");
-  }
-}
-`;
 
 function shorten(text: string): string {
   return text.length > MAX_TEXT_LENGTH ? `${text.slice(0, MAX_TEXT_LENGTH)}…` : text;
@@ -114,7 +103,7 @@ function viewOf({ crawler, result, failure, recent, isRunning, elapsedMs }: Craw
 function mount(console: ConsoleMount, control: CrawlControl): void {
   const assets = {
     styles: [console.asset("crawl.css", STYLE)],
-    scripts: [console.asset("crawl.js", SCRIPT)],
+    scripts: [serveModule(console, "crawl")],
   };
   const files = console.context.services.find(({ name }) => name === "files");
   let lastForm = new URLSearchParams();

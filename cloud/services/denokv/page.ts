@@ -7,7 +7,7 @@ import type { ConsolePage } from "../../stack/service.ts";
 import { isDemonstration, mountKeyStore } from "../../console/key_store_page.ts";
 import type { Context } from "../../../web/mod.ts";
 import { keySource } from "./_keys.ts";
-import { SCRIPT, STYLE, TEMPLATE } from "./_view.ts";
+import { STYLE, TEMPLATE } from "./_view.ts";
 
 /** The cluster of the stack. */
 export interface OpenSharded {
@@ -84,7 +84,7 @@ export function shardedPage(open: () => OpenDenoKv | undefined): ConsolePage {
         aboveKeys: DATABASE,
         cluster: TEMPLATE,
         style: STYLE,
-        script: SCRIPT,
+        script: "denokv",
         command: () => `await Deno.openKv("${open()?.url ?? ""}")`,
         keys(c) {
           const running = open();

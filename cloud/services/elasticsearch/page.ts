@@ -6,6 +6,7 @@ import type { Manual } from "./_manual.ts";
 import type { ConsoleMount, ConsolePage } from "../../stack/service.ts";
 import { renderMarkdown } from "../../console/markdown.ts";
 import { resultsOf, resultsOfJson, type Search } from "./_results.ts";
+import { serveModule } from "../../console/assets.ts";
 
 /** The running service, as the page sees it. */
 export interface OpenSearch {
@@ -87,26 +88,6 @@ const STYLE = `
 `;
 
 /** Replaces the results at each key. The response to an earlier key is dropped. */
-const SCRIPT = `
-const form = document.getElementById("search");
-const results = document.getElementById("results");
-const words = document.getElementById("words");
-words.setSelectionRange(words.value.length, words.value.length);
-let running;
-form.addEventListener("input", async ({ target }) => {
-  if (target.name === "index") for (const filter of form.querySelectorAll("[name=filter]")) filter.remove();
-  running?.abort();
-  const { signal } = running = new AbortController();
-  const url = "${PATH}?" + new URLSearchParams(new FormData(form));
-  try {
-    const html = await (await fetch(url, { signal })).text();
-    results.replaceChildren(...new DOMParser().parseFromString(html, "text/html").getElementById("results").childNodes);
-    history.replaceState(null, "", url);
-  } catch {
-    if (!signal.aborted) results.textContent = "The search service cannot be reached.";
-  }
-});
-`;
 
 /** Resolves a relative link of a page. A file outside the manual has no address here. */
 function linkInManual(page: string, target: string): string | undefined {
@@ -162,7 +143,7 @@ async function contentOf(
 
 function mount(console: ConsoleMount, opened: () => OpenSearch | undefined): void {
   const styles = [console.asset("search.css", STYLE)];
-  const scripts = [console.asset("search.js", SCRIPT)];
+  const scripts = [serveModule(console, "elasticsearch")];
   console.template(TEMPLATE);
   console.get("/", async (c) => {
     const form = c.url.searchParams;

@@ -1,4 +1,4 @@
-/** The markup, styles and script of the Raft page. The script fills in all that changes. */
+/** The markup and styles of the Raft page. The console's `browser/etcd.ts` fills in all that changes. */
 
 const POSITIONS = [[180, 52], [62, 222], [298, 222]] as const;
 
@@ -74,85 +74,4 @@ export const STYLE: string = `
 .raft-store table:has(td) + .empty { display: none; }
 td.raft-text { width: 40%; max-width: 0; overflow: hidden; text-overflow: ellipsis; white-space: nowrap; font: 12.5px/1.7 var(--mono); }
 #raft-write { margin-bottom: 10px; }
-`;
-
-export const SCRIPT: string = `
-const POLL_MS = 400;
-const TONES = { leader: "ok", follower: "off", stopped: "bad" };
-const isDemonstration = location.search.includes("demonstration");
-const byId = (id) => document.getElementById(id);
-let links = {};
-let revision;
-
-/** Leaves equal text alone, so that selections last and screen readers stay quiet. */
-function setText(element, value) {
-  const text = value?.toLocaleString("en") ?? "–";
-  if (element.textContent !== text) element.textContent = text;
-}
-
-function showSummary(text, tone) {
-  setText(byId("raft-summary"), text);
-  byId("raft-summary").dataset.tone = tone;
-}
-
-function showNode(node) {
-  const [form, disc] = [byId("node-" + node.id), byId("disc-" + node.id)];
-  for (const field of form.querySelectorAll("[data-field]")) setText(field, node[field.dataset.field]);
-  disc.dataset.tone = form.querySelector(".badge").dataset.tone = TONES[node.role] ?? "warn";
-  setText(disc.lastChild, node.role);
-  const [partition, restart, stop] = form.querySelectorAll("button");
-  partition.value = node.isPartitioned ? "reconnect" : "partition";
-  setText(partition, node.isPartitioned ? "Reconnect" : "Partition");
-  stop.disabled = node.role === "stopped";
-  setText(restart, stop.disabled ? "Start" : "Restart");
-  // The real cluster can only be mended here.
-  partition.hidden = !isDemonstration && !node.isPartitioned;
-  restart.hidden = !isDemonstration && !stop.disabled;
-  stop.hidden = !isDemonstration;
-}
-
-function showCluster({ nodes, messages }) {
-  nodes.forEach(showNode);
-  const connected = nodes.filter((node) => node.role !== "stopped" && !node.isPartitioned);
-  const leader = connected.find((node) => node.role === "leader");
-  if (connected.length < 2) showSummary("No quorum", "bad");
-  else if (leader) showSummary("Node " + leader.id + " leads term " + leader.term, "ok");
-  else showSummary("Electing a leader", "warn");
-  for (const { dataset } of document.querySelectorAll("[data-link]")) {
-    const isCut = dataset.link.split("-").some((id) => nodes[id - 1].isPartitioned);
-    dataset.state = isCut ? "cut" : messages.links[dataset.link] > links[dataset.link] ? "busy" : "idle";
-  }
-  links = messages.links;
-  for (const count of document.querySelectorAll("[data-kinds]")) {
-    setText(count, count.dataset.kinds.split(" ").reduce((sum, kind) => sum + (messages.kinds[kind] ?? 0), 0));
-  }
-}
-
-async function refresh() {
-  const state = await (await fetch("/raft/stats" + location.search + "&revision=" + revision)).json();
-  showCluster(state);
-  if (!state.store) return;
-  const body = byId("raft-events"), headings = body.parentNode.querySelectorAll("th");
-  body.replaceChildren();
-  for (const values of state.store.events) {
-    const row = body.insertRow();
-    row.classList.toggle("fresh", values[0] > revision);
-    values.forEach((value, i) =>
-      Object.assign(row.insertCell(), { textContent: value, title: value, className: headings[i].className }));
-  }
-  revision = state.revision;
-}
-
-document.querySelector("main").addEventListener("submit", async (event) => {
-  event.preventDefault();
-  const body = new URLSearchParams(new FormData(event.target, event.submitter));
-  const problem = await fetch("/raft" + location.search, { method: "POST", body })
-    .then((response) => response.text(), () => "The stack cannot be reached.");
-  Object.assign(byId("raft-problem"), { textContent: problem, hidden: problem === "" });
-});
-
-(async function poll() {
-  if (!document.hidden) await refresh().catch(() => showSummary("Not reachable", "bad"));
-  setTimeout(poll, POLL_MS);
-})();
 `;

@@ -8,7 +8,7 @@ import { textOf } from "../../console/grid.ts";
 import { isDemonstration, mountKeyStore } from "../../console/key_store_page.ts";
 import type { Context } from "../../../web/mod.ts";
 import { keySource } from "./_keys.ts";
-import { SCRIPT, STYLE, TEMPLATE } from "./_view.ts";
+import { STYLE, TEMPLATE } from "./_view.ts";
 
 /** Counts the messages between nodes. */
 export class MessageCounts {
@@ -110,7 +110,7 @@ export function raftPage(
         aboveKeys: "",
         cluster: TEMPLATE,
         style: STYLE,
-        script: SCRIPT,
+        script: "etcd",
         command: () => open()?.command,
         keys() {
           const member = open()?.cluster.serving;

@@ -13,6 +13,7 @@ import type { ConsolePage } from "../../stack/service.ts";
 import { formatNumber, formatSize } from "../../console/format.ts";
 import { listNamespaces, nameOf, rootOf } from "./_names.ts";
 import { KV } from "./definition.ts";
+import { serveModule } from "../../console/assets.ts";
 
 const TEMPLATE = `
 <div class="page-head">
@@ -126,36 +127,6 @@ const STYLE = `
   .kv-side { display: contents; }
   .kv-side > :has(#answer) { order: -1; }
 }
-`;
-
-const SCRIPT = String.raw`
-"use strict";
-const set = (node, text) => { if (node && node.textContent !== text) node.textContent = text; };
-async function poll() {
-  if (!document.hidden) {
-    try {
-      const response = await fetch("/kv/stats");
-      if (response.ok) show(await response.json());
-    } catch {
-      // The stack is away; the page's head says so.
-    }
-  }
-  setTimeout(poll, 1000);
-}
-function show(stats) {
-  for (const { id, value } of [...stats.tiles, ...stats.figures]) set(document.getElementById(id), value);
-  const badge = document.getElementById("compaction");
-  set(badge, stats.compaction);
-  badge.dataset.tone = stats.tone;
-  const body = document.getElementById("levels");
-  stats.levels.forEach(({ tables, size, full }, index) => {
-    const { cells } = body.rows[index];
-    set(cells[1], tables);
-    set(cells[2], size);
-    cells[3].firstChild.value = full;
-  });
-}
-if (document.getElementById("levels")) setTimeout(poll, 1000);
 `;
 
 /** Keys on a page. */
@@ -390,7 +361,7 @@ export function kvPage(open: () => OpenStore | undefined): ConsolePage {
     ...KV.page,
     mount(console) {
       console.template(TEMPLATE);
-      const script = console.asset("kv.js", SCRIPT);
+      const script = serveModule(console, "kv");
       const style = console.asset("kv.css", STYLE);
       /** Reads that this page has caused: the figures are shown without. */
       const ownReads = new WeakMap<Database, number>();

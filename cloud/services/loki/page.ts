@@ -5,7 +5,8 @@ import type { Context } from "../../../web/mod.ts";
 import { describeAlerts } from "../../console/alerts_view.ts";
 import { LOKI } from "./definition.ts";
 import type { ConsolePage } from "../../stack/service.ts";
-import { SCRIPT, STYLE, TEMPLATE } from "./_assets.ts";
+import { STYLE, TEMPLATE } from "./_assets.ts";
+import { serveModule } from "../../console/assets.ts";
 
 /** The running service, as the page sees it. */
 export interface OpenLogs {
@@ -49,7 +50,7 @@ export function logsPage(opened: () => OpenLogs | undefined): ConsolePage {
     ...LOKI.page,
     mount(console) {
       const styles = [console.asset("logs.css", STYLE)],
-        scripts = [console.asset("logs.js", SCRIPT)];
+        scripts = [serveModule(console, "logs")];
       console.template(TEMPLATE);
       console.get("/", (c) => {
         const command = commandLine(`loki agent --url ${opened()?.url ?? "URL"} app.log`);

@@ -1,5 +1,4 @@
-/** The styles and the script of the Prometheus page's queries. */
-import { importParts } from "../../console/parts.ts";
+/** The styles of the Prometheus page's queries. */
 
 export const STYLE: string = `
 .grid.two { align-items: start; }
@@ -8,15 +7,4 @@ export const STYLE: string = `
 #legend { display: grid; gap: 0; }
 td.text { width: 99%; min-width: 160px; overflow-wrap: anywhere; }
 td.lines { white-space: pre; }
-`;
-
-export const SCRIPT: string = `
-${importParts("$, Chart, choosePeriod, navigate, startEditor")}
-const go = (change) => navigate((search) => {
-  search.set("query", $("query").value);
-  change(search);
-});
-startEditor($("query"));
-choosePeriod($("period"), { go });
-if ($("graph")) new Chart($("graph"), { legend: $("legend"), go }).set(JSON.parse($("graph").dataset.graph));
 `;

@@ -15,12 +15,13 @@ import type { Context } from "../../../web/mod.ts";
 import { PROMETHEUS } from "./definition.ts";
 import type { ConsolePage } from "../../stack/service.ts";
 import { type AlertApi, describeAlerts } from "../../console/alerts_view.ts";
-import { SCRIPT, STYLE } from "./_assets.ts";
-import { DASHBOARD_SCRIPT, DASHBOARD_STYLE } from "./_dashboard_assets.ts";
+import { STYLE } from "./_assets.ts";
+import { DASHBOARD_STYLE } from "./_dashboard_assets.ts";
 import { type Dashboards, describeDashboard } from "./_dashboards.ts";
 import type { Period } from "./_variables.ts";
 import { TEMPLATE } from "./_template.ts";
 import { complete, quoteLabel, selectorOf } from "./_promql_completion.ts";
+import { serveModule } from "../../console/assets.ts";
 
 /** The part of a target's status that the page shows. */
 export type Target = Omit<
@@ -317,8 +318,8 @@ export function prometheusPage(opened: () => OpenPrometheus | undefined): Consol
     mount(console) {
       const styles = [console.asset("prometheus.css", STYLE + DASHBOARD_STYLE)];
       const scripts = {
-        editor: console.asset("prometheus.js", SCRIPT),
-        dashboard: console.asset("dashboard.js", DASHBOARD_SCRIPT),
+        editor: serveModule(console, "prometheus"),
+        dashboard: serveModule(console, "dashboard"),
       };
       console.template(TEMPLATE);
       /** Shows a view with what `read` returns, or with its error. */

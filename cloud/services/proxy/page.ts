@@ -14,6 +14,7 @@ import {
 } from "./_sample_upstreams.ts";
 import type { ConsolePage } from "../../stack/service.ts";
 import { PROXY } from "./definition.ts";
+import { serveModule } from "../../console/assets.ts";
 
 const TEMPLATE = `
 <div class="page-head"><h1>Proxy</h1></div>
@@ -57,17 +58,6 @@ const STYLE = `
 .proxy-share { width: 28%; }
 .proxy-share svg { display: block; width: 100%; height: 8px; border-radius: 4px; background: var(--raised); fill: var(--series-1); }
 .proxy-choices { display: grid; gap: 12px; grid-template-columns: repeat(auto-fit, minmax(150px, 1fr)); }
-`;
-
-const SCRIPT = `
-const state = document.getElementById("proxy-state");
-async function refresh() {
-  const html = await (await fetch("/proxy/stats")).text();
-  const next = new DOMParser().parseFromString(html, "text/html").getElementById(state.id);
-  if (next && !next.isEqualNode(state)) state.replaceChildren(...next.childNodes);
-}
-// The layout tells when the stack is gone.
-setInterval(() => document.hidden || refresh().catch(() => {}), 1000);
 `;
 
 const TONES = { up: "ok", recovering: "warn", ejected: "bad", down: "bad" };
@@ -143,7 +133,7 @@ export function proxyPage(
       console.template(TEMPLATE);
       const assets = {
         styles: [console.asset("proxy.css", STYLE)],
-        scripts: [console.asset("proxy.js", SCRIPT)],
+        scripts: [serveModule(console, "proxy")],
       };
       console.get("/", async (c) => {
         const stats = (await open()).stats();

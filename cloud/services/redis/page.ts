@@ -11,11 +11,11 @@ import { type OpenRedis, RedisSession } from "./_session.ts";
 import { REDIS } from "./definition.ts";
 import type { ConsolePage } from "../../stack/service.ts";
 import { liveTemplate, mountLive } from "../../console/live_view.ts";
-import { importParts } from "../../console/parts.ts";
 import { formatNumber, formatSize } from "../../console/format.ts";
 import { ACTIVITY_TEMPLATE, describeActivity } from "./_activity.ts";
 import { decode, formatReply, formatScalar, MAX_SHOWN_CHARACTERS } from "./_reply.ts";
 import { changeValue, describeValue, formatTtl, VALUE_TEMPLATE } from "./_value.ts";
+import { serveModule } from "../../console/assets.ts";
 
 export { formatReply } from "./_reply.ts";
 
@@ -88,34 +88,6 @@ const STYLE = `
   .redis-side { display: contents; }
   .redis-side > :has(#key-title) { order: -1; }
 }
-`;
-
-const SCRIPT = String.raw`
-${importParts("$, startEditor")}
-if ($("command")) {
-  startEditor($("command"));
-  $("command").form.addEventListener("submit", (event) => {
-    const flush = /^\s*["']?flush(all|db)\b/i.exec($("command").value)?.[1].toLowerCase();
-    if (flush && !confirm("Delete every key of " + (flush === "all" ? "all databases?" : "this database?"))) event.preventDefault();
-  });
-}
-async function poll() {
-  if (!document.hidden) {
-    try {
-      const response = await fetch("/redis/stats");
-      if (response.ok) {
-        for (const { id, value } of await response.json()) {
-          const node = document.getElementById(id);
-          if (node && node.textContent !== value) node.textContent = value;
-        }
-      }
-    } catch {
-      // The stack is away; the page's head says so.
-    }
-  }
-  setTimeout(poll, 1000);
-}
-if (document.getElementById("redis-ops")) setTimeout(poll, 1000);
 `;
 
 /** Keys on a page, about: a step of SCAN may give a few more. */
@@ -325,7 +297,7 @@ export function redisPage(address: () => OpenRedis | undefined): ConsolePage {
     mount(console) {
       console.template(TEMPLATE);
       const options = {
-        scripts: [console.asset("redis.js", SCRIPT)],
+        scripts: [serveModule(console, "redis")],
         styles: [console.asset("redis.css", STYLE)],
       };
       const show = async (

@@ -1,7 +1,7 @@
 /** A console page inside a service's thread. It renders its content; the console adds the layout. */
 import { App, TemplateSet } from "../../../web/mod.ts";
 import { pageRoutes } from "../../console/mounting.ts";
-import { assetUrl } from "../../console/parts.ts";
+import { assetUrl } from "../../console/assets.ts";
 import type { ConsolePage, ServiceContext } from "../service.ts";
 import type { PageReply } from "./_protocol.ts";
 

@@ -1,38 +1,50 @@
-/** The style and the script inside every flame graph. Neither contains text from a profile. */
+/** The script inside every flame graph. It imports nothing, since the file stands alone. */
 
-export const FLAME_STYLE = `
-:root { --bg: #fff; --text: #161b22; --muted: #57606d; background: var(--bg); color-scheme: light dark; outline: none }
-@media (prefers-color-scheme: dark) { :root { --bg: #13171d; --text: #e7eaee; --muted: #9aa4b2 } }
-text { font: 12px ui-monospace, Menlo, Consolas, monospace; fill: var(--text) }
-#heading { font: 600 15px system-ui, sans-serif }
-#help, #matches { fill: var(--muted) }
-#frames g { cursor: pointer }
-#frames rect { stroke: var(--bg); stroke-width: .5 }
-#frames text { fill: #111; pointer-events: none }
-#frames .above { opacity: .55 }
-#frames .match rect { fill: #e58af0 }
-#frames .current rect { stroke: var(--text); stroke-width: 2 }
-input { box-sizing: border-box; width: 100%; height: 26px; font: 13px system-ui, sans-serif }
-`;
+interface Frame {
+  element: SVGElement;
+  title: Element;
+  rect: Element;
+  text: Element;
+  name: string;
+  depth: number;
+  start: number;
+  size: number;
+  parent: Frame | undefined;
+  children: Frame[];
+  isInside?: boolean;
+  isMatch?: boolean;
+  isCounted?: boolean | undefined;
+}
 
-export const FLAME_SCRIPT = String.raw`
-const byId = (id) => document.getElementById(id);
-const search = byId("search");
-const path = [];
-const frames = [...byId("frames").children].map((element) => {
-  const [depth, start, size] = element.dataset.at.split(" ").map(Number);
-  const [title, rect, text] = element.children;
-  const frame = { element, title, rect, text, depth, start, size, children: [] };
-  frame.name = title.textContent.split("\n")[0];
-  frame.parent = path[depth - 1];
+const byId = (id: string) => document.getElementById(id)!;
+const search = byId("search") as HTMLInputElement;
+const path: Frame[] = [];
+const frames = [...byId("frames").querySelectorAll("g")].map((element) => {
+  const [depth = 0, start = 0, size = 0] = element.dataset.at!.split(" ").map(Number);
+  const [title, rect, text] = [...element.children] as [Element, Element, Element];
+  const name = title.textContent.split("\n")[0]!;
+  const frame: Frame = {
+    element,
+    title,
+    rect,
+    text,
+    name,
+    depth,
+    start,
+    size,
+    parent: path[depth - 1],
+    children: [],
+  };
   frame.parent?.children.push(frame);
   return path[depth] = frame;
 });
 const ofElement = new Map(frames.map((frame) => [frame.element, frame]));
-const root = frames[0];
-let zoomed = root, current = root;
+const frameAt = (event: Event) => ofElement.get((event.target as Element).closest("g")!)!;
+const root = frames[0]!;
+let zoomed = root;
+let current = root;
 
-function zoom(target) {
+function zoom(target: Frame): void {
   zoomed = target;
   const above = new Set();
   for (let frame = target.parent; frame; frame = frame.parent) above.add(frame);
@@ -43,32 +55,37 @@ function zoom(target) {
     frame.element.style.display = isAbove || frame.isInside ? "" : "none";
     frame.element.classList.toggle("above", isAbove);
     if (!isAbove && !frame.isInside) continue;
+
     const x = isAbove ? 0 : (frame.start - target.start) / target.size;
     const width = isAbove ? 1 : frame.size / target.size;
     frame.rect.setAttribute("x", 1 + 98 * x + "%");
     frame.rect.setAttribute("width", 98 * width + "%");
     frame.text.setAttribute("x", 1 + 98 * x + "%");
     const room = Math.floor((width * pixels * .98 - 6) / 7.3);
-    frame.text.textContent = room < 3 ? ""
-      : frame.name.length <= room ? frame.name : frame.name.slice(0, room - 1) + "…";
+    frame.text.textContent = room < 3
+      ? ""
+      : frame.name.length <= room
+      ? frame.name
+      : frame.name.slice(0, room - 1) + "…";
   }
 }
 
-function describe(frame) {
+function describe(frame: Frame): void {
   byId("details").textContent = frame.title.textContent.replaceAll("\n", " · ");
 }
 
-function select(frame) {
+function select(frame: Frame | undefined): void {
   if (!frame) return;
   if (!frame.isInside) zoom(frame);
   current.element.classList.remove("current");
-  (current = frame).element.classList.add("current");
+  current = frame;
+  frame.element.classList.add("current");
   frame.element.scrollIntoView({ block: "nearest" });
   describe(frame);
 }
 
-function find() {
-  let matches;
+function find(): void {
+  let matches: (name: string) => boolean;
   try {
     const pattern = new RegExp(search.value, "i");
     matches = (name) => pattern.test(name);
@@ -79,23 +96,24 @@ function find() {
   for (const frame of frames) {
     frame.isMatch = search.value !== "" && frame !== root && matches(frame.name);
     frame.element.classList.toggle("match", frame.isMatch);
-    if (frame.isMatch && !frame.parent.isCounted) share += frame.size;
+    if (frame.isMatch && !frame.parent!.isCounted) share += frame.size;
     frame.isCounted = frame.isMatch || frame.parent?.isCounted;
   }
   byId("matches").textContent = search.value && "Matched " + (100 * share).toFixed(1) + "%";
 }
 
-function beside(step) {
+function beside(step: number): Frame | undefined {
   const row = frames.filter((frame) => frame.isInside && frame.depth === current.depth);
   return row[row.indexOf(current) + step];
 }
 
-function nextMatch() {
+function nextMatch(): Frame | undefined {
   const at = frames.indexOf(current);
-  return frames.find((frame, index) => frame.isMatch && index > at) ?? frames.find((frame) => frame.isMatch);
+  return frames.find((frame, index) => frame.isMatch && index > at) ??
+    frames.find((frame) => frame.isMatch);
 }
 
-const KEYS = {
+const KEYS: Record<string, () => void> = {
   "/": () => search.focus(),
   n: () => select(nextMatch()),
   ArrowUp: () => select(current.parent),
@@ -115,15 +133,14 @@ addEventListener("keydown", (event) => {
   if (isTyping && event.key !== "Enter" && event.key !== "Escape") return;
   event.preventDefault();
   search.blur();
-  KEYS[isTyping && event.key === "Enter" ? "n" : event.key]();
+  KEYS[isTyping && event.key === "Enter" ? "n" : event.key]!();
 });
 byId("frames").addEventListener("click", (event) => {
-  const frame = ofElement.get(event.target.closest("g"));
+  const frame = frameAt(event);
   zoom(frame);
   select(frame);
 });
-byId("frames").addEventListener("mouseover", (event) => describe(ofElement.get(event.target.closest("g"))));
+byId("frames").addEventListener("mouseover", (event) => describe(frameAt(event)));
 search.addEventListener("input", find);
 addEventListener("resize", () => zoom(zoomed));
 zoom(root);
-`;

@@ -1,0 +1,31 @@
+/** The files that pages load: their URLs, and the linking of the modules in `browser/`. */
+import { createHash } from "node:crypto";
+import { getOrInsert } from "../../_internal/get_or_insert.ts";
+import { browserCode } from "./browser_code.ts";
+
+const IMPORT = /^(?<before>(?:import|\}) (?:[^"\n]*from )?)"\.\/(?<name>\w+)\.ts"/gm;
+
+/** Returns the URL of an asset, which has the hash of its text in it. */
+export function assetUrl(name: string, text: string): string {
+  const match = /^([a-z0-9_-]+)\.(css|js|json|svg)$/.exec(name);
+  if (match === null) throw new TypeError(`Cannot serve asset "${name}": name it like "page.js"`);
+  const hash = createHash("sha256").update(text).digest("hex").slice(0, 12);
+  return `/assets/${match[1]}.${hash}.${match[2]}`;
+}
+
+/**
+ * Serves `browser/NAME.ts` and all that it imports as JavaScript, and returns its URL. Imports name
+ * the URLs that `host.asset()` returns, so a module's URL changes with anything below it.
+ */
+export function serveModule(
+  host: { asset(file: string, text: string): string },
+  name: string,
+): string {
+  const urls = new Map<string, string>();
+  const serve = (name: string): string =>
+    getOrInsert(urls, name, () => {
+      const link = (_: string, before: string, imported: string) => `${before}"${serve(imported)}"`;
+      return host.asset(`${name}.js`, browserCode(name).replace(IMPORT, link));
+    });
+  return serve(name);
+}

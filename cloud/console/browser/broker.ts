@@ -1,0 +1,34 @@
+/** Keeps the broker's page up to date. */
+import { byId, findAll } from "./dom.ts";
+import { enhance } from "./enhance.ts";
+
+const REFRESH_MS = 2000;
+
+let shown: string | undefined;
+const state = byId("broker-state");
+
+async function refresh(): Promise<void> {
+  const live = byId("broker");
+  if (document.hidden || !getSelection()!.isCollapsed) return;
+  const response = await fetch("/broker" + location.search);
+  const page = new DOMParser().parseFromString(await response.text(), "text/html");
+  const fresh = page.getElementById("broker");
+  if (!response.ok || !fresh) throw new Error("no page");
+  if (fresh.innerHTML === shown || live.querySelector("[data-json] details details[open]")) return;
+  shown = fresh.innerHTML;
+
+  const controls = (root: Element) => findAll(root, "a, button");
+  const focused = live.contains(document.activeElement) && document.activeElement!.outerHTML;
+  live.replaceWith(fresh);
+  enhance(fresh);
+  controls(fresh).find((control) => control.outerHTML === focused)?.focus({ preventScroll: true });
+}
+
+async function loop(): Promise<void> {
+  const isLive = await refresh().then(() => true, () => false);
+  state.dataset.tone = isLive ? "ok" : "warn";
+  state.textContent = isLive ? "Live" : "Reconnecting";
+  setTimeout(loop, REFRESH_MS);
+}
+
+setTimeout(loop, REFRESH_MS);

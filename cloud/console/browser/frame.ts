@@ -1,0 +1,82 @@
+/** The script of every page: the theme, the time zone, confirmations and copying. */
+import { byId, findAll, remembered } from "./dom.ts";
+import { enhance } from "./enhance.ts";
+import { isUtc, zoneName } from "./time.ts";
+
+import "./connection.ts";
+
+/* Theme: as the system has it, or the other way round */
+const dark = matchMedia("(prefers-color-scheme: dark)");
+
+function isDark(): boolean {
+  const theme = document.documentElement.dataset.theme;
+  return theme ? theme === "dark" : dark.matches;
+}
+
+function setTheme(theme: string | null): void {
+  if (theme === "light" || theme === "dark") document.documentElement.dataset.theme = theme;
+  else delete document.documentElement.dataset.theme;
+  labelTheme();
+}
+
+function labelTheme(): void {
+  const button = byId("theme");
+  if (button) {
+    button.setAttribute("aria-label", isDark() ? "Switch to light theme" : "Switch to dark theme");
+  }
+}
+
+setTheme(remembered("theme"));
+dark.addEventListener("change", labelTheme);
+if (byId("theme")) {
+  byId("theme").hidden = false;
+  byId("theme").addEventListener("click", () => {
+    const next = isDark() ? "light" : "dark";
+    const isSystem = (next === "dark") === dark.matches;
+    remembered("theme", isSystem ? "" : next);
+    setTheme(isSystem ? "" : next);
+  });
+}
+
+/* Times */
+byId("zone").hidden = false;
+byId("zone").textContent = "Times in " + zoneName.replaceAll("_", " ");
+byId("zone").title = isUtc ? "Switch to your own zone" : "Switch to UTC";
+byId("zone").onclick = () => {
+  remembered("zone", isUtc ? "" : "UTC");
+  location.assign(location.href.split("#")[0]!);
+};
+enhance(document);
+// scrollIntoView() would also move the place where the Tab key starts.
+byId("pages").scrollTop =
+  (byId("pages").querySelector("[aria-current]")?.getBoundingClientRect().top ?? 0) -
+  innerHeight / 2;
+
+/* A button that destroys data asks first. This listener comes before those of the pages. */
+addEventListener("click", (event) => {
+  const question = (event.target as Element).closest<HTMLElement>("[data-confirm]")?.dataset
+    .confirm;
+  if (!question || confirm(question)) return;
+  event.preventDefault();
+  event.stopPropagation();
+}, true);
+
+/* Copying */
+if (navigator.clipboard) {
+  for (const button of findAll(document, "[data-copy]")) {
+    button.hidden = false;
+    button.addEventListener("click", async () => {
+      const label = button.querySelector(".label") || button;
+      const before = label.textContent;
+      try {
+        await navigator.clipboard.writeText(button.dataset.copy!);
+        label.textContent = "Copied";
+      } catch {
+        label.textContent = "Select and copy";
+      }
+      setTimeout(() => {
+        label.textContent = before;
+      }, 1500);
+    });
+  }
+}
