@@ -1,5 +1,5 @@
 /** The commands `redis serve` and `redis repair`. */
-import { readChoice, UsageError } from "../_internal/cli/command_line.ts";
+import { readChoice, readVersion, UsageError } from "../_internal/cli/command_line.ts";
 import { type Command, command, type Given } from "../_internal/cli/commands.ts";
 import { readCommand } from "../_internal/cli/run_commands.ts";
 import { readLog, readServerFlags, serverFlags } from "../_internal/cli/server_options.ts";
@@ -7,6 +7,7 @@ import type { LogEntry } from "../_internal/log.ts";
 import { decodeText } from "../_internal/text_file.ts";
 import { onStopSignal } from "../_internal/platform.ts";
 import { startOnFreePort } from "../_internal/net/free_port.ts";
+import { REDIS_VERSIONS } from "../_internal/versions.ts";
 import { joinValues, SUMMARIES } from "./_redis_words.ts";
 import { Config, parametersOf, quote } from "./redis/internal.ts";
 import {
@@ -40,6 +41,7 @@ const REDIS_OPTIONS: Readonly<Record<string, string | null>> = {
   "--dir <folder>": "As in redis.conf: the folder of the snapshot, without an append-only file.",
   "--aof <file>": "The append-only file; its multi-part set lives in appendonlydir beside it.",
   "--appendfsync <when>": "always, everysec or no. [default: everysec; always with --data]",
+  "--redis-version <version>": "The version of Redis, such as 8 or 7.4. [default: 7.2]",
   "--json": "Add the JSON.* commands.",
   "--requirepass <text>": null,
   "--save <value>...": null,
@@ -72,6 +74,8 @@ function readRedisArguments({ text, flags, lists, words }: Given): RedisArgument
     ...lists.include!.map((path) => `include ${quote(utf8ByteString(path))}`),
     ...lists["rename-command"]!.map((names) => `rename-command ${names}`),
   ];
+  const version = readVersion("redis-version", text["redis-version"], REDIS_VERSIONS);
+  if (version !== undefined) options.version = version;
   if (flags.json) options.json = true;
   if (lines.length > 0) options.config = lines.join("\n");
   // As with redis-server, this must not leave a port without TLS open.

@@ -3,6 +3,7 @@ import { resolve } from "@std/path";
 import { findFiles, isPattern } from "../../_internal/cli/find_files.ts";
 import { decodeText } from "../../_internal/text_file.ts";
 import { globMatch } from "./_glob.ts";
+import { Version } from "./_version.ts";
 import { toBytes, utf8 } from "./data/values.ts";
 import { splitArguments } from "./resp.ts";
 
@@ -396,8 +397,12 @@ export class Config {
   /** Whether that line names the module of Redis Stack, RedisJSON 2, and not that of Redis 8. */
   isRedisStack = false;
 
+  /** The version of Redis that the server is. */
+  readonly version: Version;
+
   /** Everything at its default. */
-  constructor() {
+  constructor(version?: string | number) {
+    this.version = new Version(version);
     let isTuning = false;
     for (const line of (TABLE + TUNING).trim().split("\n")) {
       isTuning ||= line === "";

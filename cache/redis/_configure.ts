@@ -9,6 +9,7 @@ import {
   numeric,
   type OptionRules,
 } from "../../_internal/options.ts";
+import { REDIS_VERSIONS, versionRule } from "../../_internal/versions.ts";
 import { Config } from "./_config.ts";
 import { DEFAULT_REDIS_LIMITS, type RedisLimits, type RedisServerOptions } from "./options.ts";
 
@@ -26,6 +27,7 @@ const RULES: OptionRules<RedisServerOptions> = {
   aof: "string",
   appendfsync: "string",
   password: "string",
+  version: versionRule(REDIS_VERSIONS),
   json: "boolean",
   config: "string",
   parameters: RECORD,
@@ -79,7 +81,7 @@ function secret(name: string, value: string | undefined): string {
 
 /** The parameters that options and a redis.conf give. @throws {Error} for one that is refused. */
 export function configure(options: RedisServerOptions): Config {
-  const config = new Config();
+  const config = new Config(options.version);
   if (options.config !== undefined) config.load(options.config);
   if (options.port !== undefined) config.give("port", String(options.port));
   if (options.dir !== undefined) config.give("dir", options.dir);

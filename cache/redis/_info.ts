@@ -5,7 +5,6 @@ import { cpuUsage } from "node:process";
 import type { Engine } from "./_engine.ts";
 import { percentiles } from "./commands/server.ts";
 import { replicationInfo } from "./replication/info.ts";
-import { REDIS_VERSION } from "./_version.ts";
 
 /** Version of this server, beside that of the Redis it stands for. */
 const GROUNDWORK_REDIS_VERSION = "1.0.0";
@@ -122,7 +121,7 @@ export function infoSections(
   return {
     server: {
       miniredis_version: GROUNDWORK_REDIS_VERSION,
-      redis_version: REDIS_VERSION,
+      redis_version: engine.config.version.text,
       redis_mode: mode,
       server_mode: mode,
       server_name: "groundwork",

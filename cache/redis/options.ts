@@ -48,6 +48,11 @@ export interface RedisServerOptions {
    */
   password?: string;
   /**
+   * The version of Redis, such as `8` or `"7.4"`. It decides what the server reports, and which commands and
+   * options exist. As in an image's tag, the parts that are left out mean the newest. Default `"7.2"`.
+   */
+  version?: string | number;
+  /**
    * Adds the `JSON.*` commands of Redis Stack and Redis 8, as the line `loadmodule rejson.so` does. Default false. A
    * server whose files or primary have JSON documents adds them by itself.
    */

@@ -2,6 +2,7 @@
 import { readFileSync } from "node:fs";
 import { posix } from "node:path";
 import { decodeText } from "../../_internal/text_file.ts";
+import { findVersion, nearestVersion, type Versions } from "../../_internal/versions.ts";
 import type { Filesystem } from "../exec/guest.ts";
 import type { Settings } from "../stack/definition.ts";
 import { leniently } from "./compose_error.ts";
@@ -143,6 +144,32 @@ export class Container {
       return this.read(target).replace(/[\r\n]+$/, "");
     };
     return names.map((name) => read(name) ?? readFile(`${name}_FILE`)).find(Boolean);
+  }
+
+  /** The version that the tag begins with: `8.2` for `v8.2-alpine`. Undefined for a tag such as `latest`. */
+  get taggedVersion(): string | undefined {
+    return /^v?(\d{1,3}(?:\.\d{1,3}){0,2})(?!\d)/.exec(this.tag)?.[1];
+  }
+
+  /**
+   * Returns the full version that the server is to be: the tag's, or the newest for a tag without one. If the
+   * server lacks it, the nearest runs instead, and a note says so.
+   */
+  chooseVersion(versions: Versions, asked = this.taggedVersion): string {
+    if (asked === undefined) return versions.at(-1)!;
+    const found = findVersion(versions, asked);
+    if (found !== undefined) return found;
+
+    const nearest = nearestVersion(versions, asked);
+    this.runsAs(nearest, asked);
+    return nearest;
+  }
+
+  /** Notes that the server is this version, unless the tag names it. */
+  runsAs(version: string, asked = this.taggedVersion): void {
+    if (findVersion([version], asked) === version) return;
+    const reason = asked === undefined ? "" : `version ${asked} is not available, so `;
+    this.notes.add(`${reason}it runs as version ${version}`);
   }
 
   /** Whether the image is Bitnami's, which has variables and paths of its own. */

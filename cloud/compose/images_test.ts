@@ -1,4 +1,5 @@
 import { assertEquals, assertObjectMatch, assertRejects } from "@std/assert";
+import { REDIS_VERSIONS } from "../../_internal/versions.ts";
 import { Engine } from "../../orm/engine/mod.ts";
 import { folderWith } from "../testing/_test_folder.ts";
 import { ComposeError } from "./compose_error.ts";
@@ -8,6 +9,8 @@ import { planIn, planOf, serverOf } from "./_test_project.ts";
 type Files = Record<string, string>;
 
 const POSTGRES = "image: postgres, environment: [POSTGRES_PASSWORD=x";
+
+const NEWEST_REDIS = { version: REDIS_VERSIONS.at(-1), json: true };
 
 Deno.test("`readPlan()` finds the server in a script, with the variables and files that it makes", async () => {
   const files = {
@@ -181,9 +184,10 @@ Deno.test("`readPlan()` links replicas and Sentinels to the service that they na
   assertEquals(servers[1]!.settings, {
     replicaOf: "primary:6379",
     args: ["--masterauth", "x"],
-    json: true,
+    ...NEWEST_REDIS,
   });
   assertEquals([servers[3]!.target, servers[3]!.settings], [26_379, {
+    version: NEWEST_REDIS.version,
     sentinel: [{ name: "mymaster", address: "primary:6379", password: "x", downAfterMs: 60_000 }],
   }]);
 });
@@ -259,7 +263,11 @@ Deno.test("`readPlan()` reads RabbitMQ's limits, and Elasticsearch's file", asyn
       environment: [RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS=-rabbit consumer_timeout 5000]`,
     { a: '[{rabbit, [{default_user, <<"a">>}, {ssl_listeners, []}]}].' },
   );
-  assertEquals(rabbit.settings, { users: { a: "guest" }, limits: { consumerTimeoutMs: 5_000 } });
+  assertEquals(rabbit.settings, {
+    version: "4.2.5",
+    users: { a: "guest" },
+    limits: { consumerTimeoutMs: 5_000 },
+  });
 
   const search = await serverOf(
     `image: "elasticsearch:7.17.0", command: -Eaction.auto_create_index=false, environment: [ELASTIC_PASSWORD=x],
@@ -274,6 +282,7 @@ Deno.test("`readPlan()` reads RabbitMQ's limits, and Elasticsearch's file", asyn
 
 Deno.test("`readPlan()` gives Bitnami's images their own defaults and roles", async () => {
   assertEquals((await serverOf("image: bitnami/rabbitmq")).settings, {
+    version: "4.2.5",
     users: { user: "bitnami" },
   });
 
@@ -304,7 +313,7 @@ Deno.test("`readPlan()` honours the limits that a server has, and notes a higher
   });
 
   const { settings, notes } = await serverOf(
-    "image: prom/prometheus, command: --storage.tsdb.retention.size=1KB --query.timeout=5m",
+    "image: prom/prometheus:v3, command: --storage.tsdb.retention.size=1KB --query.timeout=5m",
   );
   assertEquals([settings["retentionBytes"], notes], [1_024, ["--query.timeout stays at 2m"]]);
 });
@@ -351,4 +360,26 @@ Deno.test("a server refuses a setting of PostgreSQL that no version has", async 
   }
   await using engine = await Engine.open(undefined, { version: 18, settings: { io_workers: 1 } });
   assertEquals((await engine.query("SELECT 1 AS one")).rows, [{ one: 1 }]);
+});
+
+Deno.test("`readPlan()` takes the version from the tag, and names the one that runs instead", async () => {
+  const instead = (asked: string, version: string) =>
+    `version ${asked} is not available, so it runs as version ${version}`;
+  const cases: [image: string, version: string | undefined, note?: string][] = [
+    ["redis:7.2.5-alpine", "7.2.5"],
+    ["redis:6-alpine3.20", "7.2.4", instead("6", "7.2.4")],
+    ["valkey/valkey:8", "7.2.4", "it runs as Redis 7.2.4, without Valkey's own commands"],
+    ["rabbitmq:3.12-management", "3.12.14"],
+    ["rabbitmq:3", "3.13.7"],
+    ["rabbitmq:management", "4.2.5"],
+    ["rabbitmq:3.7.4", "3.8.35", instead("3.7.4", "3.8.35")],
+    ["quay.io/coreos/etcd:v3.5.9", undefined, instead("3.5.9", "3.4.31")],
+    ["bitnami/etcd:3.4", undefined],
+    ["prom/prometheus:v2.53.0", undefined, instead("2.53.0", "3.14.0")],
+    ["grafana/loki", undefined, "it runs as version 3.0.0"],
+  ];
+  for (const [image, version, note] of cases) {
+    const { settings, notes } = await serverOf(`image: "${image}"`);
+    assertEquals([settings["version"], notes], [version, note ? [note] : []], image);
+  }
 });

@@ -1,4 +1,5 @@
 import { assertEquals, assertMatch, assertObjectMatch, assertRejects } from "@std/assert";
+import { REDIS_VERSIONS } from "../../_internal/versions.ts";
 import { basename } from "@std/path";
 import { folderWith } from "../testing/_test_folder.ts";
 import { ComposeError } from "./compose_error.ts";
@@ -6,6 +7,8 @@ import { describeOmissions, type Plan } from "./plan.ts";
 import { LAYERED, planIn, planOf, serverOf, urlOf } from "./_test_project.ts";
 
 type Files = Record<string, string | Uint8Array>;
+
+const NEWEST_REDIS = { version: REDIS_VERSIONS.at(-1), json: true };
 
 Deno.test("`readPlan()` follows overrides, extends, include, anchors and env files", async () => {
   using folder = folderWith(LAYERED);
@@ -21,7 +24,7 @@ Deno.test("`readPlan()` follows overrides, extends, include, anchors and env fil
     ...{ locale: "en_US.utf8", timeZone: "UTC", settings: { max_connections: "7" } },
   });
   assertEquals(servers[1]!.unused, ["port 5000", "APP", "ID"]);
-  assertEquals(servers[2]!.settings, { json: true });
+  assertEquals(servers[2]!.settings, NEWEST_REDIS);
   assertEquals(skipped, ["spare (needs --profile spare)"]);
 });
 
@@ -96,16 +99,16 @@ Deno.test("`readPlan()` reads Redis' flags, shell commands and configuration fil
     `image: redis, environment: [WORD=a;b],
       command: [sh, -c, 'exec redis-server --requirepass "$$WORD" --save ""']`,
   );
-  assertEquals(shell.settings, { password: "a;b", args: ["--save", ""], json: true });
+  assertEquals(shell.settings, { password: "a;b", args: ["--save", ""], ...NEWEST_REDIS });
   const file = await serverOf(
     'image: redis, command: redis-server /r.conf, volumes: [./r.conf:/r.conf], ports: ["1:7000"]',
     { "r.conf": 'port 7000\r\n# requirepass no\r\nrequirepass "a b"\r\n' },
   );
   assertEquals(urlOf(file, file.port!), "redis://default:a%20b@127.0.0.1:1");
   const bitnami = await serverOf("image: bitnami/redis, environment: [REDIS_PASSWORD=x]");
-  assertEquals(bitnami.settings, { password: "x", json: true });
+  assertEquals(bitnami.settings, { password: "x", ...NEWEST_REDIS });
   const official = await serverOf("image: redis, environment: [REDIS_PASSWORD=x]");
-  assertEquals([official.settings, official.unused], [{ json: true }, ["REDIS_PASSWORD"]]);
+  assertEquals([official.settings, official.unused], [NEWEST_REDIS, ["REDIS_PASSWORD"]]);
 });
 
 Deno.test("`readPlan()` reads the images of the other services", async () => {
@@ -215,7 +218,7 @@ Deno.test("`readPlan()` takes the password that the image would", async () => {
   );
   assertEquals(search.settings, { password: "y" });
   const official = await serverOf("image: rabbitmq, environment: [RABBITMQ_PASSWORD=x]");
-  assertEquals(official.settings, { users: { guest: "guest" } });
+  assertEquals(official.settings, { version: "4.2.5", users: { guest: "guest" } });
   const rabbit = await serverOf(
     "image: rabbitmq, environment: [WORD=b], volumes: [./mq:/etc/rabbitmq]",
     {
@@ -223,7 +226,7 @@ Deno.test("`readPlan()` takes the password that the image would", async () => {
         "default_user = a # me\ndefault_pass = '$(WORD)#'\nlisteners.tcp.default = 0.0.0.0:5673",
     },
   );
-  assertEquals([rabbit.settings, rabbit.target], [{ users: { a: "b#" } }, 5_673]);
+  assertEquals([rabbit.settings, rabbit.target], [{ version: "4.2.5", users: { a: "b#" } }, 5_673]);
 });
 
 Deno.test("`readPlan()` takes set-up containers for jobs, if it has their programs", async () => {
@@ -307,7 +310,7 @@ Deno.test("`readPlan()` reads files as Windows saves them", async () => {
     const files = { "compose.yaml": save(yaml), ".env": save("WORD = sécret \r\n") };
     assertEquals((await planOf("", files)).servers[0]!.settings, {
       password: "sécret",
-      json: true,
+      ...NEWEST_REDIS,
     });
   }
 });

@@ -13,10 +13,16 @@ Deno.test("the catalog has each folder of services once, and no word twice", () 
   assertEquals([...new Set(words)], words);
 });
 
-Deno.test("a definition imports only types, and does not use `Deno`", () => {
+Deno.test("a definition imports only types and the list of versions, and does not use `Deno`", () => {
   for (const { name } of CATALOG) {
     const source = Deno.readTextFileSync(new URL(`./${name}/definition.ts`, import.meta.url));
-    assertEquals(source.match(/^import (?!type ).*|\bimport\(|\bDeno\.(?!openKv)/gm), null, name);
+    assertEquals(
+      source.match(
+        /^import (?!type |.*\/_internal\/versions\.ts";$).*|\bimport\(|\bDeno\.(?!openKv)/gm,
+      ),
+      null,
+      name,
+    );
   }
 });
 

@@ -49,12 +49,16 @@ export interface ElasticsearchOptions extends ServiceOptions, ElasticsearchSetti
 export interface ConfigOptions extends ServiceOptions {
   /** The path of a `prometheus.yml`, or of Loki's configuration file. */
   config?: string | URL;
+  /** A version to insist on. Each server has only one, so any other is an error. */
+  version?: string | number;
 }
 
 /** Options of {@linkcode startEtcd} and {@linkcode startDenoKv}. */
 export interface PasswordOptions extends ServiceOptions {
   /** The password of etcd's user `root`, or Deno KV's access token. */
   password?: string;
+  /** A version of etcd to insist on. There is only one, so any other is an error. */
+  version?: string | number;
 }
 
 /** Returns the services that tests can start. */

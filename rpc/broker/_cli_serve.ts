@@ -6,6 +6,7 @@ import {
   readNumber,
   readPort,
   readSize,
+  readVersion,
   UsageError,
 } from "../../_internal/cli/command_line.ts";
 import type { Command, Given, Options } from "../../_internal/cli/commands.ts";
@@ -16,6 +17,7 @@ import type { Log } from "../../_internal/log.ts";
 import { messageOf } from "../../_internal/message_of.ts";
 import { isLoopback } from "../../_internal/net/address.ts";
 import { decodeText } from "../../_internal/text_file.ts";
+import { RABBITMQ_VERSIONS } from "../../_internal/versions.ts";
 import type { CommandContext, Protocol } from "./_cli_context.ts";
 import { Broker } from "./broker.ts";
 import type { Replication } from "./log/mod.ts";
@@ -115,6 +117,7 @@ async function serve(
     ...hasUsers && { users },
     sync,
     allowAnonymous,
+    version: readVersion("rabbitmq-version", text["rabbitmq-version"], RABBITMQ_VERSIONS),
     vhosts: lists.vhost,
     advertised: readAddress(text.advertise),
     defaultPartitions: readNumber("partitions", text.partitions, 1, 10_000),
@@ -157,6 +160,7 @@ export function serveCommand(protocol?: Protocol, cluster?: ClusterFlags): Comma
       "--kafka-port <number>": portHelp("kafka", "Kafka"),
       "--management-port <number>": "The port of RabbitMQ's management API. " +
         `[default: ${MANAGEMENT_PORT} if AMQP has ${PORTS.amqp}, or else none]`,
+      "--rabbitmq-version <version>": "The version of RabbitMQ, such as 4 or 3.12.",
       "--users-file <file>": "Further users, as lines of NAME=PASSWORD.",
       "--definitions <file>": "Load RabbitMQ's definitions.json.",
       "--consumer-timeout <duration>":
@@ -170,7 +174,7 @@ export function serveCommand(protocol?: Protocol, cluster?: ClusterFlags): Comma
       "--advertise <host[:port]>": "The address that Kafka's clients are told.",
       "--partitions <number>": "The partitions of a new topic. [default: 1]",
       "--sync <when>": "always, interval or never. [default: always]",
-      "--max-message <size>": "The largest AMQP message. [default: 16mb]",
+      "--max-message <size>": "The largest AMQP message. [default: 16mb; 128mb for RabbitMQ 3]",
       ...cluster?.options,
     },
     examples: ["--data broker-data"],

@@ -12,6 +12,7 @@ import type { AmqpStats } from "./amqp/_link.ts";
 import { capture, clear, fill } from "./amqp/_snapshot.ts";
 import { type Given, Settings } from "./amqp/_settings.ts";
 import { AmqpError } from "./amqp/errors.ts";
+import { RabbitVersion } from "./amqp/_version.ts";
 import { AmqpServer } from "./amqp/server.ts";
 import { AmqpHost } from "./amqp_host.ts";
 import type { KafkaClient } from "./client/mod.ts";
@@ -98,6 +99,7 @@ export class Broker implements AsyncDisposable {
     this.#amqp = new AmqpServer({
       ...shared,
       given,
+      version: new RabbitVersion(options.version),
       isPersistent: (options.path ?? options.replication) !== undefined,
       bridge: bridgeTo(this.#kafka.connect()),
     });

@@ -13,7 +13,9 @@ import {
   type OptionRules,
 } from "../../_internal/options.ts";
 import type { Clock } from "../../_internal/time.ts";
+import { RABBITMQ_VERSIONS, versionRule } from "../../_internal/versions.ts";
 import { isTable } from "./amqp/_fields.ts";
+import { RabbitVersion } from "./amqp/_version.ts";
 import { type AmqpLimits, DEFAULT_AMQP_LIMITS } from "./amqp/limits.ts";
 import type { TopicOptions } from "./client/mod.ts";
 import { checkName } from "./kafka/_topic_apis.ts";
@@ -59,6 +61,11 @@ export interface BrokerOptions {
   users?: Readonly<Record<string, string>> | undefined;
   /** Allows a `hostname` other than loopback without `users`. */
   allowAnonymous?: boolean | undefined;
+  /**
+   * The version of RabbitMQ, such as `4` or `"3.12"`, which decides the greeting and the default limits. As in an
+   * image's tag, the parts that are left out mean the newest. Default: 3.13.0, with the largest message of version 4.
+   */
+  version?: string | number | undefined;
   /** AMQP's virtual hosts beside `/`. */
   vhosts?: readonly string[] | undefined;
   /**
@@ -125,6 +132,7 @@ const RULES: OptionRules<BrokerOptions> = {
       isTable(value) && Object.keys(value).length > 0 && Object.values(value).every(TEXT.test),
   },
   allowAnonymous: "boolean",
+  version: versionRule(RABBITMQ_VERSIONS),
   vhosts: "strings",
   definitions: "any",
   topics: "object",
@@ -211,7 +219,8 @@ export function checkBrokerOptions(given: BrokerOptions): BrokerOptions & { limi
   if (replication && replication.members.length > 1 && (options.topics || options.definitions)) {
     refuse('a member of a cluster takes no "topics" or "definitions"');
   }
-  const limits = checkLimits(OWNER, DEFAULT_BROKER_LIMITS, options.limits);
+  const defaults = { ...DEFAULT_BROKER_LIMITS, ...new RabbitVersion(options.version).limits };
+  const limits = checkLimits(OWNER, defaults, options.limits);
   checkTopics(options, limits.maxPartitions);
   return {
     ...options,

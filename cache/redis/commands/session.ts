@@ -10,7 +10,6 @@ import { timeoutMs } from "./_args.ts";
 import { globMatch } from "../_glob.ts";
 import { parseInteger } from "../data/numbers.ts";
 import { CommandError, SYNTAX_ERROR } from "../data/values.ts";
-import { REDIS_VERSION } from "../_version.ts";
 import { ALL_KEYS, type Caller, type CommandRow, NO_KEYS, ONE_KEY } from "./caller.ts";
 
 const RULES_CHANGED =
@@ -229,7 +228,7 @@ function hello(client: Caller, args: string[]): void {
   client.resp = version as 2 | 3;
   client.map(7);
   client.field("server", "redis");
-  client.field("version", REDIS_VERSION);
+  client.field("version", client.engine.config.version.text);
   client.field("proto", client.resp);
   client.field("id", client.id);
   client.field("mode", engine.cluster === null ? "standalone" : "cluster");

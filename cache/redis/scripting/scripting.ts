@@ -20,7 +20,6 @@ import { heapLimitBytes, heapUsedBytes } from "../../../_internal/memory.ts";
 import { systemClock } from "../../../_internal/time.ts";
 import { type Acl, explain } from "../acl/acl.ts";
 import type { Client, ClientHost } from "../_client.ts";
-import { REDIS_VERSION } from "../_version.ts";
 import { type Command, type CommandTable, fitsArity } from "../_command.ts";
 import { FLAG, TO_FILES, TO_FOLLOWERS } from "../_flags.ts";
 import type { RedisLogEntry } from "../_log.ts";
@@ -283,8 +282,8 @@ export class Scripting {
       REPL_REPLICA: TO_FOLLOWERS,
       REPL_SLAVE: TO_FOLLOWERS,
       REPL_ALL: TO_FILES | TO_FOLLOWERS,
-      REDIS_VERSION,
-      REDIS_VERSION_NUM: REDIS_VERSION.split(".").reduce(
+      REDIS_VERSION: engine.config.version.text,
+      REDIS_VERSION_NUM: engine.config.version.text.split(".").reduce(
         (number, part) => number << 8 | Number(part),
         0,
       ),

@@ -1,4 +1,5 @@
 /** The images of RabbitMQ: the official one, and Bitnami's. */
+import { RABBITMQ_VERSIONS } from "../../../_internal/versions.ts";
 import type { Container, Image, Reading } from "../../compose/container.ts";
 import { type FixedSetting, reportUnread } from "../../compose/fixed_settings.ts";
 
@@ -207,6 +208,7 @@ function read(container: Container): Reading {
     otherPorts: { management },
     peers,
     settings: {
+      version: container.chooseVersion(RABBITMQ_VERSIONS),
       users,
       definitions,
       virtualHosts: virtualHost && [virtualHost],

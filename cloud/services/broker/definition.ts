@@ -1,3 +1,4 @@
+import { RABBITMQ_VERSIONS, versionRule } from "../../../_internal/versions.ts";
 import type { ServiceDefinition } from "../../stack/definition.ts";
 
 /** The broker's user in a stack with a password. */
@@ -9,6 +10,8 @@ export interface BrokerSettings {
   password?: string;
   /** The broker's passwords by user name, for both protocols. By default AMQP takes guest/guest, and Kafka no login. */
   users?: Readonly<Record<string, string>>;
+  /** The version of RabbitMQ, such as `4` or `"3.12"`, which decides the greeting and the default limits. */
+  version?: string | number;
   /** AMQP's virtual hosts beside `/`. The first is in the URL. */
   virtualHosts?: readonly string[];
   /** The path of RabbitMQ's `definitions.json`, with users, virtual hosts, permissions, policies, exchanges, queues and bindings. */
@@ -97,6 +100,10 @@ export const BROKER = {
     users: {
       rule: USERS,
       flag: { name: "login", value: "name=password", collects: "map", help: "Add a user." },
+    },
+    version: {
+      rule: versionRule(RABBITMQ_VERSIONS),
+      flag: { value: "version", help: "The version of RabbitMQ, such as 4 or 3.12." },
     },
     virtualHosts: {
       rule: "strings",

@@ -1,4 +1,5 @@
 /** The images of etcd, whose flags are also variables: `--name` is `ETCD_NAME`. */
+import { ETCD_VERSION } from "../../../_internal/versions.ts";
 import { parseDuration } from "../../../_internal/cli/units.ts";
 import { type Container, type Image, readFlags, type Reading } from "../../compose/container.ts";
 import { type FixedSetting, reportUnread } from "../../compose/fixed_settings.ts";
@@ -69,6 +70,7 @@ function readCompaction(
 }
 
 function read(container: Container): Reading {
+  container.runsAs(ETCD_VERSION);
   const config = readConfig(container);
   const limits: Record<string, number> = {};
   for (const [name, value] of config) {

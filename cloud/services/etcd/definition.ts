@@ -1,3 +1,4 @@
+import { ETCD_VERSION, onlyVersionRule } from "../../../_internal/versions.ts";
 import type { ServiceDefinition } from "../../stack/definition.ts";
 
 export const ETCD = {
@@ -15,6 +16,13 @@ export const ETCD = {
   memoryShare: 1,
   ports: [{ default: 2_379 }],
   settings: {
+    version: {
+      rule: onlyVersionRule(ETCD_VERSION),
+      flag: {
+        value: "version",
+        help: `Insist on a version of etcd; there is only ${ETCD_VERSION}.`,
+      },
+    },
     password: {
       rule: "secret",
       flag: { value: "text", help: "Require this password, with the user root." },

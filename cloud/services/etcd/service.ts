@@ -22,6 +22,8 @@ import { ETCD } from "./definition.ts";
 
 /** Options of {@linkcode raftService}. */
 export interface RaftServiceOptions {
+  /** A version of etcd to insist on. There is only one, so any other is an error. */
+  version?: string | number;
   /** Port that must be free; without it 2379, or the next free one. 0 for any. */
   port?: number;
   /** The password, with any user name. A stack's own password overrides it. */

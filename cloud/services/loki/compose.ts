@@ -1,4 +1,5 @@
 /** Loki's image. */
+import { LOKI_VERSION } from "../../../_internal/versions.ts";
 import { type Container, type Image, readFlags, type Reading } from "../../compose/container.ts";
 import { type FixedSetting, reportUnread } from "../../compose/fixed_settings.ts";
 import { readYamlSettings } from "../../compose/yaml_settings.ts";
@@ -43,6 +44,7 @@ function readConfig(container: Container): [path: string, value: string][] {
 }
 
 function read(container: Container): Reading {
+  container.runsAs(LOKI_VERSION);
   const settings = readConfig(container);
   const config = new Map(settings);
   for (const [flag, value = "true"] of readFlags(container.args)) {

@@ -1,3 +1,4 @@
+import { LOKI_VERSION, onlyVersionRule } from "../../../_internal/versions.ts";
 import type { ServiceDefinition } from "../../stack/definition.ts";
 
 export const LOKI = {
@@ -13,6 +14,13 @@ export const LOKI = {
   },
   ports: [{ default: 9_000, oldName: "logs" }],
   settings: {
+    version: {
+      rule: onlyVersionRule(LOKI_VERSION),
+      flag: {
+        value: "version",
+        help: `Insist on a version of Loki; there is only ${LOKI_VERSION}.`,
+      },
+    },
     config: {
       rule: "file",
       isPath: true,

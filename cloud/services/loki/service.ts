@@ -21,6 +21,8 @@ import { LOKI } from "./definition.ts";
 
 /** Options of {@linkcode logsService}. */
 export interface LogsServiceOptions {
+  /** A version of Loki to insist on. There is only one, so any other is an error. */
+  version?: string | number;
   /** Port that must be free; without it 9000, or the next free one. 0 for any. */
   port?: number;
   /** The path of Loki's configuration file, for its port, limits and retention. The other options override it. */

@@ -1,4 +1,5 @@
 /** The images of Prometheus, and of Alertmanager, for which the same server's notifier stands in. */
+import { PROMETHEUS_VERSION } from "../../../_internal/versions.ts";
 import { posix } from "node:path";
 import { globToRegExp } from "@std/path";
 import { parseSize } from "../../../_internal/cli/units.ts";
@@ -100,6 +101,7 @@ function linksIn(settings: readonly [path: string, value: string][]): Link[] {
 }
 
 function readPrometheus(container: Container): Reading {
+  container.runsAs(PROMETHEUS_VERSION);
   const folder = container.isBitnami ? "/opt/bitnami/prometheus/conf" : "/etc/prometheus";
   const usual = { config: `${folder}/prometheus.yml`, port: PROMETHEUS_PORT };
   const flags = readCommonFlags(

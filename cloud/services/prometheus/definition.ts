@@ -1,3 +1,4 @@
+import { onlyVersionRule, PROMETHEUS_VERSION } from "../../../_internal/versions.ts";
 import type { ServiceDefinition } from "../../stack/definition.ts";
 
 export const PROMETHEUS = {
@@ -14,6 +15,13 @@ export const PROMETHEUS = {
   memoryShare: 1,
   ports: [{ default: 9_090 }],
   settings: {
+    version: {
+      rule: onlyVersionRule(PROMETHEUS_VERSION),
+      flag: {
+        value: "version",
+        help: `Insist on a version of Prometheus; there is only ${PROMETHEUS_VERSION}.`,
+      },
+    },
     config: {
       rule: "file",
       isPath: true,

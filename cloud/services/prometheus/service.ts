@@ -24,6 +24,8 @@ import { PROMETHEUS } from "./definition.ts";
 
 /** Options of {@linkcode prometheusService}. */
 export interface PrometheusServiceOptions {
+  /** A version of Prometheus to insist on. There is only one, so any other is an error. */
+  version?: string | number;
   /** Port that must be free; without it 9090, or the next free one. 0 for any. */
   port?: number;
   /** The path of a `prometheus.yml`, with targets to scrape, rule files and Alertmanagers. */

@@ -1,5 +1,6 @@
 /** Turns `config`, `args` and `password` into the lines of a redis.conf that is safe on this machine. */
 import { readFileSync } from "node:fs";
+import { defined } from "../../../_internal/defined.ts";
 import { messageOf } from "../../../_internal/message_of.ts";
 import { decodeText } from "../../../_internal/text_file.ts";
 import { canonicalName, Config, quote } from "../../../cache/redis/internal.ts";
@@ -25,6 +26,8 @@ export interface RedisSetup {
   readonly lines: readonly string[];
   /** That of the default user. */
   readonly password: string | undefined;
+  /** The settings that are options of the server, since a redis.conf has no line for them. */
+  readonly options: Pick<RedisSettings, "version">;
 }
 
 /** Returns what a line sets: a parameter's name, or `user NAME`. */
@@ -90,9 +93,10 @@ export function readSetup(
   needed = NEEDED_COMMAND,
 ): RedisSetup {
   const { config: path, args, password } = settings;
+  const options = defined({ version: settings.version });
   const modules = settings.json ? ["loadmodule rejson.so"] : [];
-  if ((path ?? args ?? password) === undefined) return { lines: modules, password };
-  const config = new Config();
+  if ((path ?? args ?? password) === undefined) return { lines: modules, password, options };
+  const config = new Config(settings.version);
   const load = (source: string, read: () => string[]): string[] => {
     try {
       const lines = keepSafe(read(), warn, needed);
@@ -111,5 +115,5 @@ export function readSetup(
     ...modules,
     ...password === undefined ? [] : [requirePassword(password)],
   ];
-  return { lines, password: password ?? passwordOf(config) };
+  return { lines, password: password ?? passwordOf(config), options };
 }

@@ -1,4 +1,5 @@
 /** The images of Redis and Valkey: the official ones, Redis Stack, and Bitnami's. */
+import { REDIS_VERSIONS } from "../../../_internal/versions.ts";
 import type { Container, Image, Link, Reading } from "../../compose/container.ts";
 import { splitWords } from "../../compose/values.ts";
 import type { WatchedPrimary } from "./definition.ts";
@@ -27,6 +28,8 @@ const JSON_MODULE = /(?:^|\/)(?:lib)?re(?:dis)?json[\w.-]*\.so$/i;
 const BUNDLED_MODULE = /(?:^|\/)redis(?:earch|timeseries|bloom|gears|compat)\.so$/;
 const STACK_JSON_MODULE = "/opt/redis-stack/lib/rejson.so";
 const FIRST_MAJOR_WITH_JSON = 8;
+const NEWEST_STACK = "7.4";
+const VALKEY_AS_REDIS = "7.2.4";
 const BYTE_ORDER = /^(?:C(?:\..*)?|POSIX|)$/;
 const YES = /^(?:yes|true|1)$/i;
 
@@ -47,6 +50,16 @@ function bundlesModules(container: Container): boolean {
   if (isStack(container)) return true;
   const major = Number(/^\d+/.exec(container.tag)?.[0] ?? Infinity);
   return productOf(container) === "redis" && major >= FIRST_MAJOR_WITH_JSON;
+}
+
+/** Valkey tells its clients that it is Redis 7.2.4, and Redis Stack has ended with 7.4. */
+function readVersion(container: Container): string {
+  if (productOf(container) === "valkey") {
+    container.notes.add(`it runs as Redis ${VALKEY_AS_REDIS}, without Valkey's own commands`);
+    return VALKEY_AS_REDIS;
+  }
+  const newest = isStack(container) ? NEWEST_STACK : undefined;
+  return container.chooseVersion(REDIS_VERSIONS, container.taggedVersion ?? newest);
 }
 
 /** Tells whether the server has JSON. Any other module is refused, unless the image comes with it. */
@@ -240,6 +253,7 @@ function read(container: Container): Reading {
       password,
       config: writeConfig(container, files, kept),
       args: args.length > 0 ? args : undefined,
+      version: readVersion(container),
       json: hasJson && !isSentinel || undefined,
       replicaOf: primary && addressOf(primary),
       sentinel: sentinel?.primaries,

@@ -1,3 +1,4 @@
+import { REDIS_VERSIONS, versionRule } from "../../../_internal/versions.ts";
 import type { ServiceDefinition } from "../../stack/definition.ts";
 
 /** The settings of Redis, in a stack and in tests. */
@@ -8,6 +9,8 @@ export interface RedisSettings {
   config?: string | URL;
   /** The password. It overrides `requirepass`, and a stack's own password overrides it. */
   password?: string;
+  /** The version of Redis, such as `8` or `"7.4"`; 7.2 by default. */
+  version?: string | number;
   /** Adds the `JSON.*` commands of Redis Stack and Redis 8. */
   json?: boolean;
   /** Files with a command on each line, or folders of `.redis` files, that run at the first start. */
@@ -78,6 +81,10 @@ export const REDIS = {
     },
     config: { rule: "file", isPath: true, flag: { value: "file", help: "Read this redis.conf." } },
     password: { rule: "secret", flag: { value: "text", help: "Require this password." } },
+    version: {
+      rule: versionRule(REDIS_VERSIONS),
+      flag: { value: "version", help: "The version of Redis, such as 8 or 7.4." },
+    },
     json: { rule: "boolean", flag: { help: "Add the JSON.* commands." } },
     init: {
       rule: "strings",

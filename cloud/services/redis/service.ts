@@ -72,7 +72,14 @@ class RedisService extends DefinedService<RedisServiceOptions & RedisTopologySet
         const config = setup.lines.join("\n");
         const aof = join(dir, APPEND_FILE);
         // Only these scripts can log in.
-        await using server = await RedisServer.start({ dir, aof, config, port: 0, password });
+        await using server = await RedisServer.start({
+          ...setup.options,
+          dir,
+          aof,
+          config,
+          port: 0,
+          password,
+        });
         await runScripts(server, password, scripts, scriptError);
       },
       log,
@@ -88,6 +95,7 @@ class RedisService extends DefinedService<RedisServiceOptions & RedisTopologySet
       this.portChoice(),
       (port) =>
         RedisServer.start({
+          ...setup.options,
           port,
           hostname: listened,
           dir,

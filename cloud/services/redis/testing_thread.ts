@@ -39,7 +39,7 @@ let setup: RedisSetup;
 function startServer(options: { clock?: Clock } = {}): Promise<RedisServer> {
   // With save points it would write to the working directory.
   const config = setup.lines.filter((line) => keyOf(line) !== "save").join("\n");
-  return RedisServer.start({ ...options, port: 0, config });
+  return RedisServer.start({ ...setup.options, ...options, port: 0, config });
 }
 
 class RedisBackend implements Backend<RedisData> {

@@ -1,13 +1,12 @@
 /** The endpoints that describe the server. */
 import { VERSION } from "../../../_internal/cli/command_line.ts";
 import { formatDuration } from "../../../_internal/go_text.ts";
+import { PROMETHEUS_VERSION } from "../../../_internal/versions.ts";
 import { Metrics, type MetricSnapshot, processMetrics } from "../../../web/telemetry/mod.ts";
 import { badParameter, type Call } from "../../series/http/internal.ts";
 import { toRows, toSnapshots } from "../../series/internal.ts";
 import type { Context } from "./_context.ts";
 
-/** The release whose API and PromQL are followed. Clients choose their requests by it. */
-const PROMETHEUS_VERSION = "3.14.0";
 const MAX_RANKED = 10_000;
 
 export function buildInfo(call: Call): Response {

@@ -8,7 +8,13 @@ import type { Core } from "./_core.ts";
 import type { Definition, QueueDefinition } from "./_definitions.ts";
 import { type FieldReader, type FieldTable, isTable, NO_FIELDS } from "./_fields.ts";
 import { FrameReader } from "./_frame_reader.ts";
-import { FRAME_MAX, logIn, MAX_HEARTBEAT_SECONDS, MIN_FRAME_MAX, START } from "./_handshake.ts";
+import {
+  FRAME_MAX,
+  greetingOf,
+  logIn,
+  MAX_HEARTBEAT_SECONDS,
+  MIN_FRAME_MAX,
+} from "./_handshake.ts";
 import type { Link, Traffic } from "./_link.ts";
 import {
   BODY_FRAME,
@@ -188,7 +194,7 @@ export class Connection implements Link {
     if (header === undefined) return false;
     // Old clients of the same protocol write its version as 1, 1, 0, 9.
     if ([PROTOCOL_HEADER.join(), "65,77,81,80,1,1,0,9"].includes(header.join())) {
-      this.out().method(0, "connection.start", START);
+      this.out().method(0, "connection.start", greetingOf(this.core.version));
       this.#state = "connection.start-ok";
     } else {
       this.out().append(PROTOCOL_HEADER);

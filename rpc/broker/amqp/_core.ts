@@ -24,6 +24,7 @@ import { Queues } from "./_queues.ts";
 import { Replies, REPLY_QUEUE } from "./_replies.ts";
 import type { Given } from "./_settings.ts";
 import { type Edit, Topology, type VirtualHost } from "./_topology.ts";
+import type { RabbitVersion } from "./_version.ts";
 import { AmqpError, describe } from "./errors.ts";
 import type { AmqpLimits } from "./limits.ts";
 
@@ -43,6 +44,7 @@ export interface CoreOptions {
   readonly limits: AmqpLimits;
   readonly log: Log | undefined;
   readonly given: Given;
+  readonly version: RabbitVersion;
   readonly bridge: {
     /** Creates an exchange's topic, and marks its end as the place from which records are routed. */
     prepare(exchange: ExchangeDefinition): Promise<void>;
@@ -91,6 +93,7 @@ function withoutBcc(message: Message, headers: FieldTable): Message {
 export class Core {
   readonly clock: Clock;
   readonly limits: AmqpLimits;
+  readonly version: RabbitVersion;
   readonly isClustered: boolean;
   readonly topology: Topology;
   readonly catalog: Catalog;
@@ -125,6 +128,7 @@ export class Core {
     this.isClustered = replication.members.length > 1;
     this.clock = clock;
     this.limits = limits;
+    this.version = options.version;
     this.topology = new Topology(limits, options.given, (edit) => this.#observe(edit));
     this.catalog = new Catalog(this.topology, replication, isPersistent);
     this.#delayQueue = delayQueue(replication.self, this.catalog.run);

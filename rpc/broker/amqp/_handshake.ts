@@ -3,36 +3,38 @@ import { decodeUtf8Loosely } from "../../../_internal/bytes/utf8.ts";
 import { VERSION } from "../../../_internal/cli/command_line.ts";
 import { decodeTable } from "./_fields.ts";
 import type { Fields } from "./_methods.ts";
+import type { RabbitVersion } from "./_version.ts";
 import { AmqpError } from "./errors.ts";
 
 export const FRAME_MAX = 131_072;
 export const MIN_FRAME_MAX = 4_096;
 export const MAX_HEARTBEAT_SECONDS = 65_535;
-/** Clients decide by the product and its version what `basic.qos` means, and which features there are. */
-export const RABBITMQ_VERSION = "3.13.0";
 
-export const START: Fields<"connection.start"> = {
-  versionMajor: 0,
-  versionMinor: 9,
-  serverProperties: {
-    product: "RabbitMQ",
-    version: RABBITMQ_VERSION,
-    platform: `groundwork ${VERSION}`,
-    capabilities: {
-      publisher_confirms: true,
-      exchange_exchange_bindings: true,
-      "basic.nack": true,
-      consumer_cancel_notify: true,
-      "connection.blocked": true,
-      consumer_priorities: true,
-      authentication_failure_close: true,
-      per_consumer_qos: true,
-      direct_reply_to: true,
+/** Clients decide by the product and its version what `basic.qos` means, and which features there are. */
+export function greetingOf(version: RabbitVersion): Fields<"connection.start"> {
+  return {
+    versionMajor: 0,
+    versionMinor: 9,
+    serverProperties: {
+      product: "RabbitMQ",
+      version: version.text,
+      platform: `groundwork ${VERSION}`,
+      capabilities: {
+        publisher_confirms: true,
+        exchange_exchange_bindings: true,
+        "basic.nack": true,
+        consumer_cancel_notify: true,
+        "connection.blocked": true,
+        consumer_priorities: true,
+        authentication_failure_close: true,
+        per_consumer_qos: true,
+        direct_reply_to: true,
+      },
     },
-  },
-  mechanisms: new TextEncoder().encode("PLAIN AMQPLAIN"),
-  locales: new TextEncoder().encode("en_US"),
-};
+    mechanisms: new TextEncoder().encode("PLAIN AMQPLAIN"),
+    locales: new TextEncoder().encode("en_US"),
+  };
+}
 
 function credentialsOf({ mechanism, response }: Fields<"connection.start-ok">): unknown[] {
   if (mechanism === "PLAIN") {

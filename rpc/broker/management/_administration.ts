@@ -1,7 +1,6 @@
 /** The routes of virtual hosts, users, permissions, policies, and all definitions at once. */
 import { type Definition, keyOf, type Sections, type Setting } from "../amqp/_definitions.ts";
 import { type Item, readDefinitions, readSetting } from "../amqp/_definitions_file.ts";
-import { RABBITMQ_VERSION } from "../amqp/_handshake.ts";
 import { EVERYTHING, setting } from "../amqp/_settings.ts";
 import { badRequest, type Call, checked, notAuthorized, type Routes, type Tag } from "./_call.ts";
 import { clusterNameOf, hostsOf, queueItem, totalsOf } from "./_monitoring.ts";
@@ -111,7 +110,10 @@ function exportDefinitions(call: Call): object {
       )
     ).map(bindingItem),
   };
-  const versions = { rabbit_version: RABBITMQ_VERSION, rabbitmq_version: RABBITMQ_VERSION };
+  const versions = {
+    rabbit_version: call.core.version.text,
+    rabbitmq_version: call.core.version.text,
+  };
   if (vhost !== undefined) {
     const unplaced = Object.entries(own)
       .map(([section, items]) => [section, items.map((item) => ({ ...item, vhost: undefined }))]);

@@ -5,7 +5,6 @@ import { systemClock } from "../../../_internal/time.ts";
 import { BRIDGE_TYPE, DELAYED_TYPE, queueTypeOf, ROUTING_TYPES } from "../amqp/_arguments.ts";
 import type { Connection } from "../amqp/_connection.ts";
 import type { QueueDefinition } from "../amqp/_definitions.ts";
-import { RABBITMQ_VERSION } from "../amqp/_handshake.ts";
 import type { VirtualHost } from "../amqp/_topology.ts";
 import { AmqpError } from "../amqp/errors.ts";
 import { type Call, nodeOf, type Routes } from "./_call.ts";
@@ -194,9 +193,9 @@ async function overview(call: Call): Promise<object> {
   const types = [...ROUTING_TYPES, DELAYED_TYPE, BRIDGE_TYPE];
   return {
     product_name: "RabbitMQ",
-    product_version: RABBITMQ_VERSION,
-    rabbitmq_version: RABBITMQ_VERSION,
-    management_version: RABBITMQ_VERSION,
+    product_version: call.core.version.text,
+    rabbitmq_version: call.core.version.text,
+    management_version: call.core.version.text,
     erlang_version: "",
     rates_mode: "basic",
     cluster_name: clusterNameOf(call),
