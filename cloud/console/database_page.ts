@@ -46,12 +46,26 @@ const GROUPS = { table: "Tables", view: "Views", function: "Functions" };
 
 type Data = Record<string, unknown>;
 
+/** A further tab of the page, at `?view=` and its title in lower case. */
+export interface ExtraView {
+  readonly title: string;
+  /** Its markup, in which the dot is the result of `describe()`. */
+  readonly template: string;
+  describe(c: Context): Promise<object>;
+  /** Registers its routes. `show` answers with the page, and with a banner that says how a change went. */
+  mount?(
+    console: ConsoleMount,
+    show: (c: Context, banner: { problem?: string; done?: string }) => Promise<Response>,
+  ): void;
+}
+
 interface PageDescription extends Omit<ConsolePage, "mount"> {
   readonly example: string;
   /** What the editor takes; the time limit follows it. */
   readonly hint: string;
   /** For a server: what its clients send. */
   readonly activity?: () => Activity | undefined;
+  readonly extraView?: ExtraView | undefined;
 }
 
 function cellsOf({ columns, rows }: Grid): Grid {
@@ -257,6 +271,8 @@ class Visit {
   async describe(refusal?: Refusal): Promise<Data> {
     const { view, c } = this;
     const titles = ["Tables", "Diagram", "Import", ...view.reports ? ["Sessions", "Live"] : []];
+    const { extraView } = this.page;
+    if (extraView) titles.push(extraView.title);
     const tab = titles.map((title) => title.toLowerCase()).find((id) => id === c.query("view")) ??
       "tables";
     const imported = /^\d+$/.exec(c.query("imported", ""))?.[0];
@@ -289,6 +305,7 @@ class Visit {
       if (names?.includes(view.database!) === false) {
         return { ...data, problem: `There is no database ${view.database}.` };
       }
+      if (tab === extraView?.title.toLowerCase()) data["extra"] = await extraView.describe(c);
       if (tab === "diagram") data["diagram"] = await this.#describeDiagram();
       if (tab === "tables") await this.#describeTables(data, refusal);
     } catch (error) {
@@ -309,7 +326,7 @@ export function databasePage(
   current: (database: string | undefined) => DatabaseView | undefined,
 ): ConsolePage {
   const mount = (console: ConsoleMount): void => {
-    console.template(TEMPLATE);
+    console.template(`${TEMPLATE}{{with .extra}}${page.extraView?.template ?? ""}{{end}}`);
     const options = {
       scripts: [serveModule(console, "database")],
       styles: [console.asset("orm.css", STYLE)],
@@ -336,6 +353,7 @@ export function databasePage(
       (c) => visitOf(c)!.source(),
       (c, refusal) => show(c, {}, refusal),
     );
+    page.extraView?.mount?.(console, show);
     if (page.activity) mountLive(console, page.activity);
     console.get(
       "/export",

@@ -8,7 +8,7 @@ import { listDatabases } from "./_setup.ts";
 import { DEFAULT_NAME, POSTGRES } from "./definition.ts";
 import type { ConsolePage } from "../../stack/service.ts";
 import type { Activity } from "../../../_internal/activity.ts";
-import { databasePage } from "../../console/database_page.ts";
+import { databasePage, type ExtraView } from "../../console/database_page.ts";
 import {
   type DatabaseObject,
   type DatabaseView,
@@ -305,11 +305,13 @@ export class EngineView implements DatabaseView {
 export function sqlPage(
   current: (database: string | undefined) => EngineView | undefined,
   activity: () => Activity | undefined,
+  extraView?: ExtraView,
 ): ConsolePage {
   return databasePage({
     ...POSTGRES.page,
     example: "CREATE TABLE squares AS SELECT n, n * n AS square FROM generate_series(1, 100) n",
     hint: "Each run is a new session and one transaction,",
     activity,
+    extraView,
   }, current);
 }
