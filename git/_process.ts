@@ -120,7 +120,8 @@ export function withProcess<T>(options: ProcessOptions, run: () => T): T {
 
 /** Whether this code runs from a bundle, where the module's other files cannot be started by path. */
 export function isBundled(): boolean {
-  return !/\/git\/_process\.[jt]s$/.test(import.meta.url);
+  // On JSR, the version follows the name of the package.
+  return !/\/git\/(?:\d[^/]*\/)?_process\.[jt]s$/.test(import.meta.url);
 }
 
 let commandIsMain = false;

@@ -1,6 +1,7 @@
 /** The thread that encodes full memtables: this side of it. */
 import { Worker } from "node:worker_threads";
 import { parcel } from "../_internal/parcel.ts";
+import { threadUrl } from "../_internal/thread_url.ts";
 import type { EncodedTable, EncodeRequest } from "./_flush_worker.ts";
 
 /** A worker that starts on first use and keeps the process alive only while it has work. */
@@ -29,7 +30,7 @@ export class FlushThread {
 
   #start(): Worker {
     // The flags of a test runner would load its transpiler and its mocks into the thread.
-    const worker = new Worker(this.#script, { execArgv: [] });
+    const worker = new Worker(threadUrl(this.#script), { execArgv: [] });
     const fail = (error: unknown) => {
       this.#failure ??= error;
       for (const { reject } of this.#waiting.splice(0)) reject(error);

@@ -8,7 +8,10 @@ const pathOf = (relative: string): string => fromFileUrl(new URL(relative, impor
 
 /** Deno's arguments that run the command line of a module. */
 export function denoArguments(module: string): string[] {
-  if (!IS_LOCAL) return ["run", "-A", `jsr:@groundwork/std/${module}/cli`];
+  if (!IS_LOCAL) {
+    // This very copy, since a `jsr:` specifier may name a later version, or one that is not cached.
+    return ["run", "-A", new URL(`${module.replace(/^cloud/, "..")}/cli.ts`, import.meta.url).href];
+  }
   if (import.meta.url.endsWith(".js")) return ["run", "-A", pathOf(`../../${module}/cli.js`)];
   const isWithoutJsr = import.meta.resolve("@std/path").startsWith("file:");
   const map = isWithoutJsr ? [`--import-map=${pathOf("../../.ci/std_npm.json")}`] : [];

@@ -1,4 +1,5 @@
 import { Worker } from "node:worker_threads";
+import { threadUrl } from "../../_internal/thread_url.ts";
 import { checkOptions, type Rule } from "../../_internal/options.ts";
 import type { BrokerSettings } from "../services/broker/definition.ts";
 import { CATALOG, serviceNamed } from "../services/catalog.ts";
@@ -86,7 +87,7 @@ async function startThread(
   workerData: Settings,
 ): Promise<Handle> {
   // The runner's flags would load its transpiler and its mocks into the thread.
-  const worker = new Worker(testing!.thread(), { workerData, execArgv: [] });
+  const worker = new Worker(threadUrl(testing!.thread()), { workerData, execArgv: [] });
   let hasStarted = false;
   try {
     const response = await new Promise<Response>((resolve, reject) => {

@@ -1,7 +1,10 @@
 /** Finds the line of the user's code that has called into the package. */
 
-const PACKAGE = new URL("../../", import.meta.url).href.replace(/^file:\/\//, "");
-const OWN = /(?:rpc\/concurrency|_internal\/sync)\/[^/]*$/;
+const ROOT = new URL("../../", import.meta.url);
+/** On JSR each module is a package, and all of them are in the folder of the scope. */
+const PACKAGE = (ROOT.protocol === "file:" ? ROOT : new URL("../", ROOT)).href
+  .replace(/^file:\/\//, "");
+const OWN = /\/(?:concurrency|sync)\/[^/]*$/;
 const TEST = /(?:_test\.|\/_test_)[^/]*$/;
 const RUNTIME = /^(?:node|ext):/;
 const FRAME = /^\s*at (?:async )?(?:(.*?) \()?(.+):(\d+):\d+\)?$/;

@@ -4,6 +4,7 @@ import { messageOf } from "../../_internal/message_of.ts";
 import { checkOptions, either, integer, oneOf } from "../../_internal/options.ts";
 import { parcel, unwrap } from "../../_internal/parcel.ts";
 import { absolutePath } from "../../_internal/platform.ts";
+import { threadUrl } from "../../_internal/thread_url.ts";
 import {
   onAbort,
   signalOf,
@@ -85,7 +86,8 @@ function unavailable(message: string, notStarted: boolean, cause?: unknown): Rpc
  * An idle pool lets the process exit.
  */
 export class WorkerPool<Service extends object> implements AsyncDisposable {
-  readonly #path: string;
+  /** The path of a file, or the URL of a module on the web. */
+  readonly #module: string | URL;
   readonly #options: Settings;
   readonly #threads = new Set<Thread>();
   readonly #idle: Thread[] = [];
@@ -97,13 +99,14 @@ export class WorkerPool<Service extends object> implements AsyncDisposable {
   #onDrained: (() => void) | undefined;
   #closed: Promise<void> | undefined;
 
-  private constructor(path: string, options: Settings) {
-    this.#path = path;
+  private constructor(module: string | URL, options: Settings) {
+    const isRemote = module instanceof URL && /^(?:https?|jsr):$/.test(module.protocol);
+    this.#module = isRemote ? module : absolutePath(module);
     this.#options = options;
   }
 
   /**
-   * Starts the workers from a file, and waits until they are ready.
+   * Starts the workers from a file, or on Deno from the URL of a module, and waits until they are ready.
    *
    * @throws {RpcError} With `unavailable` if a worker fails to start.
    */
@@ -125,7 +128,7 @@ export class WorkerPool<Service extends object> implements AsyncDisposable {
       workerData: "any",
     });
     const settings = { size, maxQueue, cancelGraceMs, startTimeoutMs, data: workerData };
-    const pool = new WorkerPool<Service>(absolutePath(module), settings);
+    const pool = new WorkerPool<Service>(module, settings);
     try {
       await Promise.all(Array.from({ length: size }, () => pool.#spawn()));
       return pool;
@@ -155,7 +158,8 @@ export class WorkerPool<Service extends object> implements AsyncDisposable {
     const { port1: port, port2 } = new MessageChannel();
     const calls = new Int32Array(new SharedArrayBuffer(4));
     const workerData: Link = { port: port2, calls, data: this.#options.data };
-    const worker = new Worker(this.#path, { workerData, transferList: [port2] });
+    const script = typeof this.#module === "string" ? this.#module : threadUrl(this.#module);
+    const worker = new Worker(script, { workerData, transferList: [port2] });
     const thread: Thread = { worker, port, calls, call: undefined, grace: undefined };
     const ready = Promise.withResolvers<void>();
     let isReady = false;
@@ -181,7 +185,11 @@ export class WorkerPool<Service extends object> implements AsyncDisposable {
       });
     } catch (cause) {
       this.#terminate(thread);
-      throw unavailable(`Cannot start the worker ${this.#path}: ${messageOf(cause)}`, true, cause);
+      throw unavailable(
+        `Cannot start the worker ${this.#module}: ${messageOf(cause)}`,
+        true,
+        cause,
+      );
     }
   }
 

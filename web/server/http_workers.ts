@@ -84,8 +84,7 @@ class Thread {
     if (!("Worker" in globalThis)) {
       throw new TypeError("Cannot use serve({ workers }): it needs Deno");
     }
-    // Its file has the extension that this one has: packages are published as JavaScript too.
-    const url = import.meta.url.replace(/http_workers(\.\w+)(?=$|[?#])/, "_http_worker$1");
+    const url = new URL("./_http_worker.ts", import.meta.url);
     this.worker = new Worker(url, { type: "module", name: "groundwork http" });
     this.finished = this.#done.promise;
     this.worker.onmessage = ({ data }: MessageEvent<WorkerMessage>) => {

@@ -1,6 +1,7 @@
 /** Threads that end alone when they fill their heap. */
 import { Worker } from "node:worker_threads";
 import { heapLimitBytes } from "../../../_internal/memory.ts";
+import { threadUrl } from "../../../_internal/thread_url.ts";
 import { systemClock } from "../../../_internal/time.ts";
 
 const WATCH_MS = 250;
@@ -13,7 +14,7 @@ const WATCH_MS = 250;
 export function startThread(url: URL, options: { name?: string; workerData?: unknown }): Worker {
   const resourceLimits = { maxOldGenerationSizeMb: Math.floor(heapLimitBytes() / 2 ** 20) };
   // The flags of a test runner would load its transpiler and its mocks into the thread.
-  return new Worker(url, { ...options, resourceLimits, execArgv: [] });
+  return new Worker(threadUrl(url), { ...options, resourceLimits, execArgv: [] });
 }
 
 /**
