@@ -1,48 +1,42 @@
-/** A stand-in for JSR on 127.0.0.1 that serves this package, and the facades as `@std`. */
+/** A stand-in for JSR on 127.0.0.1 that serves the project's packages, and the facades as `@std`. */
 import { createHash } from "node:crypto";
 import { join } from "@std/path";
+import type { Package } from "./_jsr_workspace.ts";
 import { listFiles, readConfig, ROOT } from "./_project.ts";
-import { jsrFiles } from "./jsr.ts";
 
-export interface Package {
-  name: string;
-  version: string;
-  exports: Record<string, string>;
-  /** The text of each file by its path in the package. */
-  files: Map<string, string>;
-}
+const STD_IMPORT = /"jsr:(?<name>@std\/[\w-]+)@[^/"]+(?<subpath>[^"]*)"/g;
 
 const read = (path: string) => Deno.readTextFileSync(join(ROOT, path));
 
-/** One package for each of `@std` that the project imports, made of the facades. */
-export function facadePackages(): Package[] {
+/**
+ * One package for each of `@std` that the project uses, made of the facades. The single files that
+ * `importers` name are exported too, each as the facade of its barrel.
+ */
+export function facadePackages(importers: readonly Package[]): Package[] {
   const map: Record<string, string> = JSON.parse(read(".ci/std_npm.json")).imports;
+  const texts = importers.flatMap(({ files }) => [...files.values()]);
+  for (const { groups } of texts.flatMap((text) => [...text.matchAll(STD_IMPORT)])) {
+    const specifier = groups!["name"]! + groups!["subpath"]!;
+    map[specifier] ??= map[specifier.slice(0, specifier.lastIndexOf("/"))]!;
+  }
+
   const paths = listFiles(join(ROOT, ".ci", "std"));
   const files = new Map(paths.map((path) => [path.replace(".ci/std/", ""), read(path)]));
   return Object.entries(readConfig().imports).map(([name, target]) => {
-    const exports = Object.entries(map).filter(([specifier]) =>
-      `${specifier}/`.startsWith(`${name}/`)
-    )
+    const exports = Object.entries(map)
+      .filter(([specifier]) => `${specifier}/`.startsWith(`${name}/`))
       .map(([specifier, path]) => [specifier.replace(name, "."), path.replace("./std/", "./")]);
     return { name, version: target.split("^")[1]!, exports: Object.fromEntries(exports), files };
   });
 }
 
-/** The package as `deno publish` uploads it: with full specifiers. */
-function ownPackage(): Package {
-  const { name, version, exports, imports } = readConfig();
-  const unfurl = (text: string) => text.replaceAll(/(?<=")@std\/[\w-]+/g, (bare) => imports[bare]!);
-  return {
-    name,
-    version,
-    exports,
-    files: new Map([...jsrFiles()].map(([path, text]) => [path, unfurl(text)])),
-  };
-}
-
-export function serveRegistry(): Deno.HttpServer<Deno.NetAddr> {
+/** Serves packages as JSR does, and tells `onRequest` the path of each request. */
+export function serveRegistry(
+  packages: readonly Package[],
+  onRequest: (path: string) => void,
+): Deno.HttpServer<Deno.NetAddr> {
   const routes = new Map<string, string>();
-  for (const { name, version, exports, files } of [ownPackage(), ...facadePackages()]) {
+  for (const { name, version, exports, files } of packages) {
     const manifest: Record<string, unknown> = {};
     for (const [path, text] of files) {
       routes.set(`/${name}/${version}/${path}`, text);
@@ -57,7 +51,9 @@ export function serveRegistry(): Deno.HttpServer<Deno.NetAddr> {
     routes.set(`/${name}/${version}_meta.json`, JSON.stringify({ manifest, exports }));
   }
   return Deno.serve({ hostname: "127.0.0.1", port: 0, onListen() {} }, ({ url }) => {
-    const text = routes.get(new URL(url).pathname);
+    const { pathname } = new URL(url);
+    onRequest(pathname);
+    const text = routes.get(pathname);
     const headers = {
       "content-type": url.endsWith(".ts") ? "text/typescript" : "application/json",
     };

@@ -1,7 +1,7 @@
 /**
  * Installs the package as others do, in empty folders: from the tarball of `deno task pack`, from a
- * git URL, and as a clone that Deno imports. Runs an example a module on Deno and on Node.js, and the
- * stack with all its pages. With `--jsr` it installs from a stand-in for JSR instead.
+ * git URL, as a clone that Deno imports, and from a stand-in for JSR. Runs an example a module on Deno and
+ * on Node.js, and the stack with all its pages. With `--jsr` it installs only from that stand-in.
  * `--tarball=FILE` names a tarball that has been packed already.
  */
 import { assertStringIncludes } from "@std/assert";
@@ -19,11 +19,10 @@ import {
   withStack,
 } from "./_installed.ts";
 import { checkOnNode } from "./_installed_on_node.ts";
+import { fromJsr } from "./_installed_from_jsr.ts";
 import { readConfig, ROOT } from "./_project.ts";
-import { serveRegistry } from "./_registry.ts";
 
 const DENO_RUN = [Deno.execPath(), "run", "-A"];
-const suffix = Deno.build.os === "windows" ? ".cmd" : "";
 const config = readConfig();
 const specifiers = Object.keys(config.exports).map((name) => config.name + name.slice(1));
 
@@ -73,38 +72,14 @@ async function fromClone(folder: string): Promise<void> {
   if (printed.trim() !== "[ 1, 2 ]") throw new Error(`The clone's parser printed ${printed}`);
 }
 
-async function fromRegistry(folder: string): Promise<void> {
-  await using registry = serveRegistry();
-  const env = {
-    JSR_URL: `http://127.0.0.1:${registry.addr.port}`,
-    DENO_DIR: join(folder, "cache"),
-  };
-  const name = `jsr:${config.name}`;
-  await run(folder, [Deno.execPath(), "add", name], env);
-  await Deno.copyFile(EXAMPLES, join(folder, "examples.mjs"));
-  await run(folder, [...DENO_RUN, "examples.mjs", ...specifiers], env);
-  await withStack(folder, [...DENO_RUN, "--no-config", `${name}/cli`], async (url) => {
-    await checkPages(url);
-    await checkWorkers(url);
-  }, env);
-  await run(folder, [
-    Deno.execPath(),
-    "install",
-    "-gA",
-    "--root=.",
-    "--name=git",
-    `${name}/git/cli`,
-  ], env);
-  const printed = await run(folder, [join(folder, "bin", `git${suffix}`), "init", "project"], env);
-  assertStringIncludes(printed, "Initialized empty Git repository");
-}
-
 type Step = [name: string, run: (folder: string) => Promise<void>];
 
-const steps: Step[] = Deno.args.includes("--jsr") ? [["from JSR's stand-in", fromRegistry]] : [
+const FROM_JSR: Step = ["from JSR's stand-in", fromJsr];
+const steps: Step[] = Deno.args.includes("--jsr") ? [FROM_JSR] : [
   ["from the tarball", fromTarball],
   ["from a git URL", fromGit],
   ["as a clone", fromClone],
+  FROM_JSR,
 ];
 let failed = 0;
 for (const [name, step] of steps) {

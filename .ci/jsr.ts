@@ -1,46 +1,71 @@
 /**
- * Writes the package for JSR to the new folder that the argument names. Fails if JSR
- * would refuse it for its size, which `deno publish --dry-run` does not check.
+ * Writes the packages for JSR as a workspace to `dist/jsr/`, or to the new folder that the argument names.
+ * Fails if one is too large, which `deno publish --dry-run` does not check.
  */
 import { dirname, join } from "@std/path";
+import { rmSync } from "node:fs";
 import { readPublished } from "./_browser_files.ts";
+import { SCOPE } from "./_jsr_packages.ts";
+import { divide, type Package } from "./_jsr_workspace.ts";
 import { measure } from "./_package_size.ts";
-import { withoutPrivateComments } from "./_private_comments.ts";
-import { listPublished, readConfig } from "./_project.ts";
+import { listPublished, readConfig, ROOT } from "./_project.ts";
 
-/** JSR's limit on the sum of the files' lengths. */
-const MAX_BYTES = 20 * 1024 * 1024;
-const ONLY_FOR_NPM = "_internal/node/";
+/** Half of JSR's limit on the sum of a package's files. */
+const MAX_BYTES = 10 * 1024 * 1024;
+const LEFT_OUT = ["_internal/node/", "deno.json"];
 
-/** The text of each file of the package, by its path. */
-export function jsrFiles(): Map<string, string> {
-  const read = (path: string) => [path, readPublished(path)] as const;
-  const files = listPublished().filter((path) => !path.startsWith(ONLY_FOR_NPM)).map(read);
-  const sources = new Map(files.filter(([path]) => path.endsWith(".ts")));
-  const entries = Object.values(readConfig().exports);
-  return new Map([...files, ...withoutPrivateComments(sources, entries)]);
+export function jsrPackages(): Package[] {
+  const paths = listPublished().filter((path) => !LEFT_OUT.some((name) => path.startsWith(name)));
+  const sources = new Map(paths.map((path) => [path, readPublished(path)]));
+  return divide(readConfig(), sources);
 }
 
-/** Fills an empty folder, and returns whether the package is within the limit. */
-export function writeJsrPackage(folder: string): boolean {
-  for (const [path, text] of jsrFiles()) {
+/** Writes a package's files, and a `deno.json` with these further fields. */
+export function writePackage(folder: string, { files, ...about }: Package, fields = {}): void {
+  const exports = Object.fromEntries(Object.entries(about.exports).sort());
+  const config = `${JSON.stringify({ ...about, exports, ...fields }, null, 2)}\n`;
+  for (const [path, text] of new Map(files).set("deno.json", config)) {
     Deno.mkdirSync(dirname(join(folder, path)), { recursive: true });
     Deno.writeTextFileSync(join(folder, path), text);
   }
+}
 
+/** Prints the size of a package that has been written, and returns whether it is within the limit. */
+export function checkSize(name: string, folder: string): boolean {
   const { bytes, files } = measure(folder);
-  const size = `The package for JSR has ${bytes} bytes in ${files} files`;
-  if (bytes > MAX_BYTES) console.error(`${size}, over the limit of ${MAX_BYTES}`);
-  else console.log(`${size}, ${MAX_BYTES - bytes} below the limit`);
+  const size = `${name} has ${(bytes / 2 ** 20).toFixed(1)} MiB in ${files} files`;
+  if (bytes > MAX_BYTES) console.error(`${size}, over the limit of ${MAX_BYTES / 2 ** 20} MiB`);
+  else console.log(size);
   return bytes <= MAX_BYTES;
 }
 
-if (import.meta.main) {
-  const [folder] = Deno.args;
-  if (folder === undefined) {
-    console.error("Usage: deno task jsr FOLDER");
-    Deno.exit(2);
+/** Fills an empty folder, and returns whether every package is within the limit. */
+export function writeWorkspace(folder: string, packages: Package[], links: string[] = []): boolean {
+  const { license, compilerOptions, unstable } = readConfig();
+  const workspace: string[] = [];
+  let fits = true;
+  for (const member of packages) {
+    const name = member.name.slice(SCOPE.length + 1);
+    // Named, since `deno publish` leaves out what Git ignores, as it does `dist/`.
+    const publish = { include: [...new Set([...member.files.keys()].map(topOf)), "deno.json"] };
+    writePackage(join(folder, name), member, { license, publish });
+    workspace.push(`./${name}`);
+    fits = checkSize(member.name, join(folder, name)) && fits;
   }
-  Deno.mkdirSync(folder);
-  Deno.exit(writeJsrPackage(folder) ? 0 : 1);
+
+  const config = { workspace, lock: false, compilerOptions, unstable, links };
+  Deno.writeTextFileSync(join(folder, "deno.json"), `${JSON.stringify(config, null, 2)}\n`);
+  return fits;
+}
+
+function topOf(path: string): string {
+  return path.split("/")[0]!;
+}
+
+if (import.meta.main) {
+  const [given] = Deno.args;
+  const folder = given ?? join(ROOT, "dist", "jsr");
+  if (given === undefined) rmSync(folder, { recursive: true, force: true });
+  Deno.mkdirSync(folder, { recursive: given === undefined });
+  Deno.exit(writeWorkspace(folder, jsrPackages()) ? 0 : 1);
 }

@@ -7,10 +7,11 @@ import { ROOT } from "./_project.ts";
 const PROGRAMS = {
   npm: `[ "$1" = view ] && exec cat "$STATE/npm"
     [ ! -e "$STATE/npm_down" ] && echo published >> "$STATE/npm"`,
-  npx: `[ "$3" = task ] && exec mkdir "$5"
+  npx: `[ "$3" = task ] && exec mkdir -p "$5/std" "$5/web"
     [ ! -e "$STATE/jsr_down" ] && echo published >> "$STATE/jsr"`,
   curl: `case "$*" in
     */versions/*) [ -e "$STATE/jsr" ] ;;
+    */web) [ ! -e "$STATE/unlinked" ] && echo '{"githubRepository": {"owner": "ada", "name": "groundwork"}}' ;;
     *) echo '{"githubRepository": {"owner": "ada", "name": "groundwork"}}' ;;
   esac`,
 };
@@ -44,7 +45,9 @@ Deno.test("a release publishes nothing unless it may, and a second run completes
     return [code, ...await Promise.all(counts)];
   };
   assertEquals(await release("ada/fork"), [1, 0, 0]);
-  Deno.writeTextFileSync(at("state/npm_down"), "");
+  Deno.writeTextFileSync(at("state/unlinked"), "");
+  assertEquals(await release(), [1, 0, 0]);
+  Deno.renameSync(at("state/unlinked"), at("state/npm_down"));
   assertEquals(await release(), [1, 0, 0]);
   Deno.renameSync(at("state/npm_down"), at("state/jsr_down"));
   assertEquals(await release(), [1, 1, 0]);

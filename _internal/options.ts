@@ -50,7 +50,29 @@ const LOG: CustomRule = {
   },
 };
 
-const RULES = {
+type RuleName =
+  | "any"
+  | "null"
+  | "string"
+  | "boolean"
+  | "bigint"
+  | "function"
+  | "log"
+  | "object"
+  | "array"
+  | "strings"
+  | "file"
+  | "secret"
+  | "bytes"
+  | "url"
+  | "signal"
+  | "clock"
+  | "number"
+  | "nonNegative"
+  | "positive"
+  | "port";
+
+const RULES: Readonly<Record<RuleName, CustomRule>> = {
   any: { expected: "anything", test: () => true },
   null: { expected: "null", test: (value) => value === null },
   string: ofType("string", "a string"),
@@ -87,10 +109,10 @@ const RULES = {
   nonNegative: range("a number that is not negative", (value) => value >= 0),
   positive: range("a positive number", (value) => value > 0),
   port: range("a port from 0 to 65535", (value) => value === (value & 0xffff)),
-} as const satisfies Record<string, CustomRule>;
+};
 
 /** The values that an option takes: a built-in rule by name, or one from the functions below. */
-export type Rule = keyof typeof RULES | CustomRule;
+export type Rule = RuleName | CustomRule;
 
 /** A rule for each option of a type, so that the compiler notices a new one. */
 export type OptionRules<Options> = Readonly<Record<keyof NonNullable<Options>, Rule>>;

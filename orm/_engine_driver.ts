@@ -1,9 +1,14 @@
 import { resolve } from "node:path";
 import type { Duplex } from "node:stream";
-import type { Engine } from "./engine/mod.ts";
 import type { PoolOptions, ServerSocket } from "./postgres/mod.ts";
 import { postgresDialect } from "./postgres_dialect.ts";
 import { PostgresDriver } from "./postgres_driver.ts";
+
+/** What the driver uses of `Engine`. Importing that type would make Deno download the engine. */
+interface Engine {
+  socket(): Duplex;
+  close(): Promise<void>;
+}
 
 function toServerSocket(stream: Duplex): ServerSocket {
   const chunks = stream[Symbol.asyncIterator]();

@@ -27,7 +27,7 @@ jobs:
           git checkout package.json
       - run: npx -y deno@2.9.6 task install-check --tarball="$(ls ./*.tgz)"
       - run: npx -y deno@2.9.6 task test-node --tarball="$(ls ./*.tgz)"
-      - run: npx -y deno@2.9.6 task jsr "$RUNNER_TEMP/jsr" && cd "$RUNNER_TEMP/jsr" && npx -y deno@2.9.6 publish --dry-run
+      - run: npx -y deno@2.9.6 task jsr && cd dist/jsr && npx -y deno@2.9.6 publish --dry-run
       - uses: actions/upload-artifact@v4
         with:
           name: tarball

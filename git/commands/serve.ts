@@ -12,7 +12,7 @@ import { Secrets } from "../../_internal/net/secret.ts";
 import { SiteGuard } from "../../_internal/net/site_guard.ts";
 import { decodeText as decodeFileText } from "../../_internal/text_file.ts";
 import { onStopSignal } from "../../_internal/platform.ts";
-import { type Handler, serve } from "../../web/mod.ts";
+import { type Handler, serve } from "../../web/server/mod.ts";
 import { type ByteString, decodeText, encodeText, fromByteString } from "../_bytes.ts";
 import { accessRules } from "../transport/access_rules.ts";
 import { createGitHost, type HostAccess } from "../transport/host.ts";

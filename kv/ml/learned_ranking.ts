@@ -1,6 +1,6 @@
 /** LambdaMART for the search engine. */
 import { checkOptions, checkValue, integer } from "../../_internal/options.ts";
-import type { Hit, SearchRequest } from "../search/mod.ts";
+import type { Hit, SearchRequest } from "../search/internal.ts";
 import { invalidData, meanOf, type Row } from "./_rows.ts";
 import {
   BoostedTrees,

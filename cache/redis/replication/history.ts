@@ -20,7 +20,7 @@ export class History {
   /** The replication ID. */
   id: string = randomId();
   /** The ID before the last promotion. */
-  previousId = NO_ID;
+  previousId: string = NO_ID;
   /** The last offset that may be asked for under the previous ID, or -1. */
   previousOffset = -1;
   /** The offset of the last byte. */

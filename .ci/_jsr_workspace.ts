@@ -1,0 +1,179 @@
+/** Divides the source among the packages of JSR: one for each module, the floor, and `std` for all. */
+import { dirname, join, relative } from "@std/path/posix";
+import type ts from "npm:typescript@5.9.3";
+import { getOrInsert } from "../_internal/get_or_insert.ts";
+import { exportsOf, moduleDocOf, readmeOf, reExport, runAsMain } from "./_jsr_entries.ts";
+import { type Linker, parse, rewriteModule } from "./_jsr_module.ts";
+import {
+  HELPERS,
+  ON_DEMAND,
+  ownerOf,
+  pathIn,
+  privateEntry,
+  publicEntry,
+  SCOPE,
+  STD,
+  SUMMARIES,
+} from "./_jsr_packages.ts";
+import type { Config } from "./_project.ts";
+
+export interface Package {
+  name: string;
+  version: string;
+  exports: Record<string, string>;
+  /** The text of each file by its path in the package. */
+  files: Map<string, string>;
+}
+
+const IN_EVERY_PACKAGE = ["LICENSE", "NOTICE"];
+/** The entry point of a module whose `mod.ts` also exports helpers. */
+const WITHOUT_HELPERS = "public.ts";
+/** An import in an example of a comment. */
+const EXAMPLE_IMPORT = /(?<=^ *\* .*")@groundwork\/std(?<path>\/[\w/]+)(?=")/gm;
+
+class Workspace {
+  readonly #config: Config;
+  readonly #sources: ReadonlyMap<string, string>;
+  readonly #parsed = new Map<string, ts.SourceFile>();
+  readonly #packages = new Map<string, Package>();
+  /** The entry point of `deno.json` for each file that is one. */
+  readonly #entries: Map<string, string>;
+  /** The entry points that are programs. */
+  readonly #programs = new Set<string>();
+
+  constructor(config: Config, sources: ReadonlyMap<string, string>) {
+    this.#config = config;
+    this.#sources = sources;
+    this.#entries = new Map(
+      Object.entries(config.exports).map(([entry, path]) => [join(path), entry]),
+    );
+    for (const name of [...Object.keys(SUMMARIES), STD]) {
+      const files = new Map(IN_EVERY_PACKAGE.map((path) => [path, sources.get(path)!]));
+      const { version } = config;
+      this.#packages.set(name, { name: `${SCOPE}/${name}`, version, exports: {}, files });
+    }
+  }
+
+  build(): Package[] {
+    for (const name of this.#packages.keys()) this.#addSources(name);
+    for (const name of Object.keys(SUMMARIES)) this.#addPublicEntries(name);
+    for (const [path, entry] of this.#entries) this.#addEntryOfStd(entry, path);
+    return [...this.#packages.values()];
+  }
+
+  readonly #read = (path: string): ts.SourceFile =>
+    getOrInsert(this.#parsed, path, () => parse(path, this.#sources.get(path)!));
+
+  #addSources(name: string): void {
+    const { files } = this.#packages.get(name)!;
+    for (const [path, source] of this.#sources) {
+      const ownPath = pathIn(name, path);
+      if (ownPath === undefined) continue;
+      if (!path.endsWith(".ts")) {
+        files.set(ownPath, source);
+        continue;
+      }
+
+      const isWrapped = this.#entries.has(path) && ownerOf(path) !== STD;
+      const linker = this.#linkerOf(name, ownPath);
+      const { text, isProgram } = rewriteModule(this.#read(path), linker, isWrapped);
+      if (isProgram) this.#programs.add(path);
+      files.set(ownPath, name === STD ? text : this.#withOwnNames(text));
+    }
+  }
+
+  #linkerOf(name: string, importer: string): Linker {
+    return {
+      module: (path) => {
+        if (!this.#sources.has(path)) throw new Error(`${importer} needs the unpublished ${path}`);
+        const ownPath = pathIn(name, path);
+        if (ownPath === undefined) return this.#specifierOf(path);
+        return relative(dirname(`/${importer}`), `/${ownPath}`).replace(/^(?!\.\.\/)/, "./");
+      },
+      asset: (path) => this.#sources.get(path),
+      std: (specifier) => specifier.replace(/^@std\/[\w-]+/, (bare) => this.#config.imports[bare]!),
+    };
+  }
+
+  /** Returns the name of an entry point of `deno.json` in its module's package, if it is public there. */
+  #publicEntryOf(path: string): string | undefined {
+    const entry = this.#entries.get(path);
+    return entry === undefined || ownerOf(path) === STD ? undefined : publicEntry(entry);
+  }
+
+  /**
+   * Exports a file to the other packages, and returns its specifier. The version is exact, since the
+   * packages share private code, and a program must not get two copies of the floor.
+   */
+  #specifierOf(path: string): string {
+    const owner = ownerOf(path);
+    if (owner === STD) throw new Error(`A module imports ${path}, which only ${STD} has`);
+    const { name, version, exports } = this.#packages.get(owner)!;
+
+    let entry = Object.hasOwn(HELPERS, path) ? undefined : this.#publicEntryOf(path);
+    if (entry === undefined) {
+      entry = privateEntry(path);
+      const file = `./${pathIn(owner, path)}`;
+      if ((exports[entry] ??= file) !== file) throw new Error(`Two files of ${name} are ${entry}`);
+    }
+    return `jsr:${name}@${version}${entry.slice(1)}`;
+  }
+
+  /** Makes the examples in a text import from the modules' packages. */
+  #withOwnNames(text: string): string {
+    return text.replaceAll(EXAMPLE_IMPORT, (specifier, subpath) => {
+      const path = join(this.#config.exports[`.${subpath}`] ?? "");
+      const entry = this.#publicEntryOf(path);
+      return entry === undefined ? specifier : `${SCOPE}/${ownerOf(path)}${entry.slice(1)}`;
+    });
+  }
+
+  #addPublicEntries(name: string): void {
+    const { exports, files } = this.#packages.get(name)!;
+    const docs = new Map<string, string>();
+    for (const path of this.#entries.keys()) {
+      const entry = ownerOf(path) === name ? this.#publicEntryOf(path) : undefined;
+      if (entry === undefined) continue;
+      const doc = this.#withOwnNames(moduleDocOf(this.#read(path)));
+      docs.set(entry, doc);
+
+      let file = pathIn(name, path)!;
+      if (Object.hasOwn(HELPERS, path)) {
+        file = join(dirname(file), WITHOUT_HELPERS);
+        files.set(file, doc + reExport(this.#exportsWithoutHelpers(path), "./mod.ts"));
+      }
+      exports[entry] = `./${file}`;
+    }
+    files.set("README.md", readmeOf(name, docs));
+  }
+
+  #exportsWithoutHelpers(path: string): Map<string, boolean> {
+    const names = exportsOf(path, this.#read);
+    for (const helper of HELPERS[path]!) {
+      if (!names.delete(helper)) throw new Error(`${path} does not export ${helper}`);
+    }
+    return names;
+  }
+
+  #addEntryOfStd(entry: string, path: string): void {
+    const { exports, files } = this.#packages.get(STD)!;
+    exports[entry] = `./${path}`;
+    if (ownerOf(path) === STD) return;
+
+    const specifier = this.#specifierOf(path);
+    let text = moduleDocOf(this.#read(path)) + reExport(exportsOf(path, this.#read), specifier);
+    if (this.#programs.has(path)) text += runAsMain(specifier);
+    for (const { library, server } of Object.values(ON_DEMAND)) {
+      if (library !== path) continue;
+      text +=
+        "\n// A literal import, so that `deno cache` and `deno compile` include the server.\n";
+      text += `void (() => import("${this.#specifierOf(server)}"));\n`;
+    }
+    files.set(path, text);
+  }
+}
+
+/** Returns the packages, each after those that it imports. `sources` has the published files by path. */
+export function divide(config: Config, sources: ReadonlyMap<string, string>): Package[] {
+  return new Workspace(config, sources).build();
+}
