@@ -25,8 +25,11 @@ const GUARDED: ReadonlySet<string> = new Set([
 ]);
 
 const SCRIPT = /"(\.{1,2}\/[^"]+)\.c?js"/g;
-/** Files that others name by a URL, but that only Deno starts: command lines and the stack's services. */
-const ONLY_ON_DENO = /(?:^|\/)cli\.js$|^cloud\/services\/\w+\/service\.js$/;
+/** Files that others name by a URL, but that only Deno starts. */
+const ONLY_ON_DENO = /^cloud\/(?:container|platform)\/cli\.js$/;
+
+/** The console loads these with the client of the containers' engine, and calls none. */
+const KERNEL_CALLS = /^cloud\/container\/(?:linux|runtime)\/\w+\.js: Deno\.(?:dlopen|Unsafe)/;
 
 /** What a runtime lacks: globals and static members by full name, methods by their own. */
 export interface Gaps {
@@ -116,5 +119,7 @@ export async function findUncovered(node: string, tree: string): Promise<string[
       uses.add(`${starts.findLast(({ index }) => index < position)![1]}.js: ${name}`);
     }
   }
-  return [...uses].filter((use) => !defined.has(use.split(": ")[1]!) && !GUARDED.has(use));
+  return [...uses].filter((use) =>
+    !defined.has(use.split(": ")[1]!) && !GUARDED.has(use) && !KERNEL_CALLS.test(use)
+  );
 }

@@ -31,6 +31,7 @@ export const METHODS: ReadonlyMap<string, string> = new Map(
 /** For each global, the file of `_internal/node/` that exports it under the same name. */
 const GLOBALS: ReadonlyMap<string, string> = new Map([
   ["AsyncDisposableStack", "features"],
+  ["confirm", "prompt"],
   ["Deno", "deno"],
   ["DisposableStack", "features"],
   ["fetch", "features"],
@@ -38,6 +39,9 @@ const GLOBALS: ReadonlyMap<string, string> = new Map([
   ["reportError", "features"],
   ["Worker", "worker"],
 ]);
+
+/** Node.js has `import.meta.main` from 22.18 on. */
+const IS_MAIN = "(import.meta.main ?? import.meta.url === Deno.mainModule)";
 
 /** Calls that never return an iterator. */
 const MAKES_ARRAY =
@@ -93,6 +97,9 @@ export function redirectBuiltIns(code: string, folder: string, isStandIn = false
   const helper = (name: string) => (helpers.add(name), `__${name}`);
   (function visit(node: ts.Node): void {
     if (ts.isPropertyAccessExpression(node)) {
+      if (ts.isMetaProperty(node.expression) && node.name.text === "main") {
+        return void edits.push([node.getStart(), node.end, IS_MAIN]);
+      }
       const replacement = STATICS.get(nameOf(node));
       if (replacement) return void edits.push([node.getStart(), node.end, helper(replacement)]);
       const supplier = METHODS.get(node.name.text);
@@ -122,12 +129,14 @@ export function redirectBuiltIns(code: string, folder: string, isStandIn = false
     ts.forEachChild(node, visit);
   })(file);
 
+  const free = freeNames(file);
+  if (edits.some(([, , text]) => text === IS_MAIN)) free.add("Deno");
   const imports: string[] = [];
   if (helpers.size > 0 || /\bSymbol\.(?:asyncD|d)ispose\b/.test(code)) {
     const names = [...helpers].map((name) => `${name} as __${name}`).join(", ");
     imports.push(`import { ${names} } from "${folder}/features.js";\n`);
   }
-  for (const name of isStandIn ? [] : freeNames(file)) {
+  for (const name of isStandIn ? [] : free) {
     if (GLOBALS.has(name)) {
       imports.push(`import { ${name} } from "${folder}/${GLOBALS.get(name)}.js";\n`);
     }

@@ -23,6 +23,10 @@ export function listBuiltIns() {
     addMembers(name, value);
     if (value.prototype) addMembers(`${name}.prototype`, value.prototype);
   }
+  // Deno's global object inherits these.
+  for (const name of ["addEventListener", "removeEventListener", "dispatchEvent"]) {
+    if (name in globalThis) found.set(name, globalThis[name]);
+  }
   const parentOf = Object.getPrototypeOf;
   addMembers("Iterator.prototype", parentOf(parentOf([].values())));
   addMembers("AsyncIterator.prototype", parentOf(parentOf(async function* () {}.prototype)));

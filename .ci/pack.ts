@@ -29,15 +29,15 @@ import { describeSize, measure } from "./_package_size.ts";
 import { listPublished, readConfig, ROOT } from "./_project.ts";
 
 /** Exports that need Deno itself: elsewhere their import says so. */
-export const NEEDS_DENO = /^\.\/(?:cloud|.*\/cli$|cli$)/;
+export const NEEDS_DENO = /^\.\/cloud\/(?:container|platform)/;
 /** Exports that use `await` at their top level, which CommonJS lacks. */
-const AWAITS = /\/examples\/|\/vitest$/;
+const AWAITS = /\/examples\/|\/vitest$|\/cli$|^\.\/cloud$/;
 /** Starts as CommonJS, which spares the thread the start of the loader for ES modules. */
 const THREAD = /^cloud\/services\/\w+\/testing_thread\.js$/;
 const FEATURES = `${NODE_FOLDER}/features.js`;
 const LOADER = `${NODE_FOLDER}/load_chunks.ts`;
 /** The sources that the package has only as CommonJS. */
-const COMMON_JS = [LOADER, `${NODE_FOLDER}/bin.ts`];
+const COMMON_JS = [LOADER];
 /** Modules that `package.json`, the tests or a filter of stack traces know by their paths. */
 const KEPT_APART = [
   FEATURES,

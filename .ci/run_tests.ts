@@ -5,11 +5,14 @@
  * `unit` runs the tests that stay in their process; `e2e` those that start a stack, a browser or another
  * program, and the examples in the documentation; `soak` both at full size. `conformance` runs the
  * published suites, and fails if one is missing that no `--skip=` names (see `CONTRIBUTING.md`).
+ * With `--package=FOLDER`, the command lines that tests start are those of this unpacked npm package,
+ * on `node` or on `--runtime=PROGRAM`.
  * Other arguments are files and folders, or flags of `deno test` with their value after `=`.
  */
 import { join } from "@std/path";
 import { fixedEnvironment } from "../_internal/testing/environment.ts";
 import { SUITES } from "../_internal/testing/suites.ts";
+import { writeStandIn } from "./_command_under_test.ts";
 import { ROOT } from "./_project.ts";
 import { findSuites } from "./_suites.ts";
 import { DEADLINES_MS, type Kind } from "./_test_kinds.ts";
@@ -18,6 +21,10 @@ import { type Case, count, line, readReport } from "./_test_report.ts";
 
 /** A batch that takes longer says, this often, which test it is in. */
 const REMINDER_MS = 60_000;
+
+function flag(name: string): string | undefined {
+  return Deno.args.find((argument) => argument.startsWith(`--${name}=`))?.slice(name.length + 3);
+}
 
 function lastLine(output: string): string {
   return output.trimEnd().split("\n").at(-1) ?? "";
@@ -29,6 +36,7 @@ async function runBatch(kind: Kind, flags: string[], batch: Batch): Promise<Case
   const report = join(scratch, "junit.xml");
   Deno.writeTextFileSync(report, "");
   const home = Deno.makeTempDirSync({ prefix: "groundwork-home-" });
+  const root = flag("package");
 
   const child = new Deno.Command(Deno.execPath(), {
     args: [
@@ -43,6 +51,7 @@ async function runBatch(kind: Kind, flags: string[], batch: Batch): Promise<Case
     env: {
       ...fixedEnvironment(home),
       GROUNDWORK_SUITES: SUITES,
+      ...(root && { GROUNDWORK_STAND_IN: writeStandIn(scratch, flag("runtime") ?? "node", root) }),
       ...(kind === "soak" && { GROUNDWORK_SOAK: "1" }),
     },
   }).spawn();
@@ -107,7 +116,7 @@ async function runAll(kind: Kind, flags: string[], batches: Batch[]): Promise<Ca
 
 if (import.meta.main) {
   const [kind = "unit", ...rest] = Deno.args as [Kind?, ...string[]];
-  const flags = rest.filter((argument) => /^--(?!skip=)/.test(argument));
+  const flags = rest.filter((argument) => /^--(?!skip=|package=|runtime=)/.test(argument));
   const targets = rest.filter((argument) => !argument.startsWith("--"));
   const complete = kind !== "conformance" || findSuites(targets.length > 0 ? targets : [""], rest);
   const cases = await runAll(kind, flags, planTests(kind, targets));

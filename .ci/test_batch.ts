@@ -77,6 +77,9 @@ function addExamples(file: string): void {
   }
 }
 
+const standIn = Deno.env.get("GROUNDWORK_STAND_IN");
+if (standIn !== undefined) Object.assign(Deno, { execPath: () => standIn });
+
 for (const file of files) {
   if (file.endsWith("_test.ts")) await addTests(file);
   else addExamples(file);

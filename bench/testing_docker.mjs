@@ -16,7 +16,7 @@ const MODULE = "@testcontainers/postgresql";
 const IMAGE = "postgres:18-alpine";
 const PEERS = new URL("../node_modules/.cache/bench/", import.meta.url);
 const SELF = fileURLToPath(import.meta.url);
-const GROUNDWORK = fileURLToPath(new URL("../dist/_internal/node/bin.cjs", import.meta.url));
+const GROUNDWORK = fileURLToPath(new URL("../dist/cloud/_bin.js", import.meta.url));
 
 async function measure(setsUp) {
   const elapsedMs = {};

@@ -125,15 +125,15 @@ function isQuery(args: readonly string[]): boolean {
 export function findCommand(
   word: string,
   args: readonly string[],
-): { file: URL; args: readonly string[] } | undefined {
-  if (word === "kv" && isQuery(args)) return { file: KV_QUERY, args };
+): { module: string; file: URL; args: readonly string[] } | undefined {
+  if (word === "kv" && isQuery(args)) return { module: "kv", file: KV_QUERY, args };
   // `logs` with a verb is the released name of `loki`.
   const name = word === "logs" && LOKI_VERB.test(args[0] ?? "")
     ? "loki"
     : ALIASES.get(word) ?? word;
   const [, module] = [...SHOWN, ...HIDDEN].find((row) => row[0] === name) ?? [];
   if (module === undefined) return undefined;
-  return { file: MODULES[module], args: name === module ? args : [name, ...args] };
+  return { module, file: MODULES[module], args: name === module ? args : [name, ...args] };
 }
 
 /** Returns all shown commands as one table, whose entries load their modules. */

@@ -6,6 +6,7 @@
  */
 import type * as Crypto from "node:crypto";
 import type * as Zlib from "node:zlib";
+import type * as Url from "node:url";
 import type * as AsyncHooks from "node:async_hooks";
 
 interface BuiltinLoader {
@@ -33,6 +34,11 @@ export function nodeCrypto(): typeof Crypto {
 /** `node:async_hooks`. */
 export function asyncHooks(): typeof AsyncHooks {
   return load("node:async_hooks");
+}
+
+/** `node:url`. */
+export function nodeUrl(): typeof Url {
+  return load("node:url");
 }
 
 /** Whether `node:zlib` is in memory already. */

@@ -7,7 +7,8 @@
  * @module
  */
 import type { AsyncLocalStorage } from "node:async_hooks";
-import { asyncHooks } from "./_builtins.ts";
+import { isDeno, runtimePath } from "../_internal/runtime.ts";
+import { asyncHooks, nodeUrl } from "./_builtins.ts";
 
 type Stream = "stdin" | "stdout" | "stderr";
 
@@ -136,5 +137,6 @@ export function ownCommand(): string[] | undefined {
   if (Deno.build.standalone) return commandIsMain ? [Deno.execPath()] : undefined;
   if (isBundled() && !commandIsMain) return undefined;
   const program = commandIsMain ? Deno.mainModule : import.meta.resolve("./cli.ts");
+  if (!isDeno()) return [runtimePath(), nodeUrl().fileURLToPath(program)];
   return [Deno.execPath(), "run", "-A", "--no-check", "--no-config", "--quiet", program];
 }

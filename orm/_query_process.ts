@@ -12,6 +12,8 @@ import type { ProcessAnswer, ProcessRequest } from "./query_process.ts";
 /** What SQLite itself may take, for sorting and the like. */
 const HEAP_LIMIT_BYTES = 256 * 1024 * 1024;
 const BUSY_TIMEOUT_MS = 1_000;
+const COMMENT = /--[^\n]*|\/\*[^]*?\*\//g;
+const OPENS_FILES = /^[\s;]*(?:attach|vacuum)\b/i;
 
 /** Cells as texts: numbers past 2^53 and bytes have no JSON of their own. */
 function show(cell: unknown, most: number): string | null {
@@ -39,6 +41,10 @@ function run(request: ProcessRequest): ProcessAnswer {
     const rest = text.slice(statement.sourceSQL.length);
     if (/[^\s;]/.test(rest.replaceAll(/--[^\n]*/g, ""))) {
       throw new DatabaseError("bad_query", "one statement at a time");
+    }
+    // Deno refuses these itself, by the permissions of this process.
+    if (!("Deno" in globalThis) && OPENS_FILES.test(text.replaceAll(COMMENT, " "))) {
+      throw new DatabaseError("bad_query", "ATTACH and VACUUM are not allowed here");
     }
     const columns = statement.columns().map(({ name }) => name);
     if (columns.length === 0) {

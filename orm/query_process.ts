@@ -1,5 +1,7 @@
 import { dirname } from "node:path";
+import { fileURLToPath } from "node:url";
 import { checkOptions, truthy } from "../_internal/options.ts";
+import { isDeno, runtimePath, whyNoSqlite } from "../_internal/runtime.ts";
 import { systemClock } from "../_internal/time.ts";
 import { IS_BUNDLED } from "./_bundled.ts";
 import { AMOUNT, GUARDS_READ_ONLY } from "./_options.ts";
@@ -68,7 +70,7 @@ export interface RunInProcessOptions {
  * A killed statement leaves the file as it was. Cost: starting a process, about 0.1 s.
  *
  * Needs `--allow-run` for Deno itself, besides `--allow-read`; the process may read and write in the
- * file's folder only. It is not available in a bundle.
+ * file's folder only. `ATTACH` and `VACUUM`, which reach other files, are refused. It is not available in a bundle.
  *
  * @throws {DatabaseError} What the database reports; with code `aborted` when the time is up.
  *
@@ -102,7 +104,6 @@ export async function runInProcess(
     );
   }
   const { timeoutMs = 5_000, maxRows = 1_000, maxCellLength = 1_000, readOnly = false } = options;
-  const folder = dirname(path);
   const request: ProcessRequest = {
     path,
     text,
@@ -114,17 +115,9 @@ export async function runInProcess(
   const expiry = new AbortController();
   const timer = expiry.signal;
   const signal = options.signal ? AbortSignal.any([options.signal, timer]) : timer;
-  const child = new Deno.Command(Deno.execPath(), {
-    args: [
-      "run",
-      "--quiet",
-      "--no-config",
-      "--no-lock",
-      "--no-prompt",
-      `--allow-read=${folder}`,
-      `--allow-write=${folder}`,
-      new URL("./_query_process.ts", import.meta.url).href,
-    ],
+  const [program, ...args] = processCommand(dirname(path));
+  const child = new Deno.Command(program, {
+    args,
     stdin: "piped",
     stdout: "piped",
     stderr: "piped",
@@ -170,6 +163,24 @@ export async function runInProcess(
     timeout.cancel();
     signal.removeEventListener("abort", kill);
   }
+}
+
+function processCommand(folder: string): [program: string, ...args: string[]] {
+  const script = new URL("./_query_process.ts", import.meta.url);
+  const problem = whyNoSqlite();
+  if (problem !== undefined) throw new DatabaseError("connection", problem);
+  if (!isDeno()) return [runtimePath(), "--no-warnings", fileURLToPath(script)];
+
+  const permissions = ["--no-prompt", `--allow-read=${folder}`, `--allow-write=${folder}`];
+  return [
+    Deno.execPath(),
+    "run",
+    "--quiet",
+    "--no-config",
+    "--no-lock",
+    ...permissions,
+    script.href,
+  ];
 }
 
 function failure(

@@ -1,4 +1,5 @@
 import { systemClock } from "../_internal/time.ts";
+import { onUncaught } from "../_internal/on_uncaught.ts";
 import { checkOptions } from "../_internal/options.ts";
 import { describeError, formatTime } from "../_internal/log_text.ts";
 import { type Log, logEntry } from "../_internal/log.ts";
@@ -40,20 +41,5 @@ export function drainOnUnhandled(
     const exit = (): never => Deno.exit(1);
     server.shutdown().then(exit, exit);
   };
-  const onRejection = (event: PromiseRejectionEvent): void => {
-    event.preventDefault();
-    end(event.reason);
-  };
-  const onError = (event: ErrorEvent): void => {
-    event.preventDefault();
-    end(event.error);
-  };
-  addEventListener("unhandledrejection", onRejection);
-  addEventListener("error", onError);
-  return {
-    [Symbol.dispose]() {
-      removeEventListener("unhandledrejection", onRejection);
-      removeEventListener("error", onError);
-    },
-  };
+  return onUncaught(end);
 }

@@ -5,13 +5,14 @@
  */
 import { once } from "node:events";
 import { chmodSync, rmSync } from "node:fs";
-import { type AddressInfo, createServer, isIP, type Socket } from "node:net";
+import { type AddressInfo, createServer, type Socket } from "node:net";
 import { messageOf } from "../message_of.ts";
 import { absolutePath } from "../platform.ts";
 import { type Clock, sleep, systemClock } from "../time.ts";
 import { outsideTrace } from "../trace/tracer.ts";
 import { CertificateWatch, type Warn } from "./_certificate_watch.ts";
 import { removeStaleSocket, removeStaleSocketSync } from "./_stale_socket.ts";
+import { bindNow } from "./bind_now.ts";
 import { closeStream, completeHandshake, type Connection, NodeStream } from "./byte_stream.ts";
 import { ListenError } from "./listen_error.ts";
 import { hasFiles, type ListenerTls, loadCertificates, needsNodeTls } from "./server_tls.ts";
@@ -70,7 +71,6 @@ export interface SocketListener extends Listener {
 /** The wait before accepting again when the system has no room for a connection. */
 const ACCEPT_RETRY_MS = 50;
 const KEEP_ALIVE_DELAY_MS = 60_000;
-const BACKLOG = 511;
 
 /** The parts that both kinds of listener have. */
 abstract class BaseListener implements Listener {
@@ -341,23 +341,18 @@ export function listenTlsSync(
   return new NodeListener(bindSockets(options), acceptor, options, onSocket);
 }
 
-/**
- * Binds a server of `node:net` at once. Its `listen()` would look the host up and report failures
- * later, so a trial with Deno's listener does both first. The step that binds has had this name in
- * every version of Node.js.
- */
+/** Binds a server of `node:net` at once. A trial with Deno's listener looks the host up first. */
 function bindSockets(options: ListenOptions): ReturnType<typeof createServer> {
   const trial = bind({ ...options, tls: undefined });
-  const { hostname } = trial.addr as Deno.NetAddr;
+  const { hostname: host } = trial.addr as Deno.NetAddr;
   trial.close();
   const server = createServer({ allowHalfOpen: true });
-  const binding = server as unknown as {
-    _listen2(address: string, port: number, family: number, backlog: number): void;
-  };
-  outsideTrace(() => binding._listen2(hostname, options.port ?? 0, isIP(hostname), BACKLOG));
-  if (server.listening) return server;
-  server.on("error", () => {});
-  throw failure(options, new Deno.errors.AddrInUse("Another program has just taken the port"));
+  try {
+    outsideTrace(() => bindNow(server, { host, port: options.port ?? 0 }));
+  } catch (error) {
+    throw failure(options, error);
+  }
+  return server;
 }
 
 /**

@@ -2,6 +2,7 @@
  * What the modules use of `Deno`, for Node.js. The npm package imports this into each file whose
  * code names `Deno`: on Deno it is the real one, on Node.js it stands on the `node:` modules.
  */
+import process from "node:process";
 import { errors, translate } from "./errors.ts";
 import * as files from "./files.ts";
 import { createHttpClient } from "./http_client.ts";
@@ -33,7 +34,7 @@ function makeDeno(): Record<string, unknown> {
         new Promise((resolve) => resolve((call as Call)(...args)));
     }
   }
-  return deno;
+  return Object.defineProperty(deno, "ppid", { enumerable: true, get: () => process.ppid });
 }
 
 export const Deno: Record<string, unknown> = (globalThis as { Deno?: Record<string, unknown> })

@@ -14,6 +14,7 @@ function kind(name: string): typeof SystemError {
 
 const BY_CODE: Readonly<Record<string, string>> = {
   ENOENT: "NotFound",
+  ESRCH: "NotFound",
   EEXIST: "AlreadyExists",
   EACCES: "PermissionDenied",
   EPERM: "PermissionDenied",

@@ -1,12 +1,12 @@
 /** The sockets of `Deno` that the modules use, on `node:net` and `node:tls`. */
 import { Resolver } from "node:dns/promises";
-import { existsSync } from "node:fs";
+import { statSync } from "node:fs";
 import * as net from "node:net";
 import { dirname } from "node:path";
 import * as tls from "node:tls";
-import { getSystemErrorName } from "node:util";
 import type { Buffer } from "node:buffer";
-import { errors, translate } from "./errors.ts";
+import { bindNow } from "../net/bind_now.ts";
+import { errors, translate, translating } from "./errors.ts";
 
 function addressOf(host: string | undefined, port: number | undefined): Deno.NetAddr {
   return { transport: "tcp", hostname: host ?? "", port: port ?? 0 };
@@ -147,23 +147,14 @@ interface Listening {
   alpnProtocols?: string[];
 }
 
-interface ServerHandle {
-  listen(backlog: number): number;
-  close(): void;
-}
-
-/** A server reports why it is not bound only later. A bare handle tells at once. */
-function bindFailure(address: string, port: number | undefined): unknown {
-  const { _createServerHandle: create } = net as unknown as {
-    _createServerHandle?(address: string, port: number, type: number): ServerHandle | number;
-  };
-  const handle = create?.(address, port ?? -1, port === undefined ? -1 : net.isIP(address)) ?? 0;
-  const errno = typeof handle === "number" ? handle : handle.listen(1);
-  if (typeof handle !== "number") handle.close();
-  // libuv reports a missing folder as EACCES.
-  const isMissing = port === undefined && !existsSync(dirname(address));
-  const code = isMissing ? "ENOENT" : errno < 0 ? getSystemErrorName(errno) : "EADDRINUSE";
-  return translate(Object.assign(new Error(`listen ${code}: ${address}`), { code }));
+function bind(server: net.Server, { path, hostname = "0.0.0.0", port = 0 }: Listening): void {
+  const host = hostname === "localhost" ? "127.0.0.1" : hostname;
+  if (path === undefined && !net.isIP(host)) {
+    throw new errors["AddrNotAvailable"]!(`Not an address: ${host}`);
+  }
+  // libuv would report a missing folder as EACCES.
+  if (path !== undefined && !/^(?:\0|\\\\)/.test(path)) translating(() => statSync(dirname(path)));
+  translating(() => bindNow(server, path === undefined ? { host, port } : { path }));
 }
 
 /** Starts the server's side of a handshake. As in Deno, the connection exists before it ends. */
@@ -176,18 +167,6 @@ function acceptTls(socket: net.Socket, options: tls.TLSSocketOptions): Conn {
   return new Conn(secure, undefined, secured);
 }
 
-/**
- * `listen()` with a host looks the host up first, even an address, and binds later. The step that
- * binds has been reachable under this name in every version of Node.js.
- */
-function bindNow(server: net.Server, address: string, port: number): void {
-  if (!net.isIP(address)) throw new errors["AddrNotAvailable"]!(`Not an address: ${address}`);
-  const { _listen2 } = server as unknown as {
-    _listen2(address: string, port: number, type: number, backlog: number): void;
-  };
-  _listen2.call(server, address, port, net.isIP(address), 511);
-}
-
 /** A listener, bound when it is made. */
 export class Listener {
   readonly addr: Deno.NetAddr | Deno.UnixAddr;
@@ -197,8 +176,7 @@ export class Listener {
   #closed = false;
 
   constructor(options: Listening) {
-    const { path, hostname = "0.0.0.0", port = 0 } = options;
-    const { cert, key, alpnProtocols } = options;
+    const { path, cert, key, alpnProtocols } = options;
     const secure = cert !== undefined && {
       isServer: true,
       secureContext: tls.createSecureContext({ cert, key }),
@@ -211,11 +189,9 @@ export class Listener {
       if (taker) taker.resolve(conn);
       else this.#waiting.push(conn);
     });
-    this.#server.on("error", () => {}); // see bindFailure()
-    const address = path ?? (hostname === "localhost" ? "127.0.0.1" : hostname);
-    if (path !== undefined) this.#server.listen({ path });
-    else bindNow(this.#server, address, port);
-    if (!this.#server.listening) throw bindFailure(address, path === undefined ? port : undefined);
+    // A failure to accept concerns only that client.
+    this.#server.on("error", () => {});
+    bind(this.#server, options);
     const bound = this.#server.address()!;
     this.addr = typeof bound === "string"
       ? { transport: "unix", path: bound }

@@ -1,25 +1,42 @@
 /** Processes, the environment and the machine, as the modules ask `Deno` for them. */
 import { type ChildProcess, spawn, spawnSync } from "node:child_process";
-import { arch, hostname as hostnameOf, networkInterfaces as interfacesOf } from "node:os";
+import { realpathSync } from "node:fs";
+import {
+  arch,
+  constants,
+  hostname as hostnameOf,
+  networkInterfaces as interfacesOf,
+} from "node:os";
 import { pathToFileURL } from "node:url";
 import { inspect as inspectValue } from "node:util";
 import process from "node:process";
 import { type Readable, Writable } from "node:stream";
-import * as fs from "node:fs";
 import { translate, translating } from "./errors.ts";
 import { toWebStream } from "../web_stream.ts";
+
+export { stderr, stdin, stdout } from "./standard_streams.ts";
 
 const SYSTEMS: Readonly<Record<string, string>> = { win32: "windows" };
 const ARCHITECTURES: Readonly<Record<string, string>> = { x64: "x86_64", arm64: "aarch64" };
 
+/** Modules are known by their real paths, and package managers link to them. */
+function realPathOf(path: string): string {
+  try {
+    return realpathSync(path);
+  } catch {
+    return path;
+  }
+}
+
 export const build = {
   os: SYSTEMS[process.platform] ?? process.platform,
   arch: ARCHITECTURES[arch()] ?? arch(),
+  target: `${arch()}-${process.platform}`,
 };
 export const pid: number = process.pid;
 export const args: readonly string[] = process.argv.slice(2);
 export const noColor: boolean = (process.env["NO_COLOR"] ?? "") !== "";
-export const mainModule: string = pathToFileURL(process.argv[1] ?? "").href;
+export const mainModule: string = pathToFileURL(realPathOf(process.argv[1] ?? "")).href;
 export const version = { deno: "", v8: process.versions.v8, typescript: "" };
 
 export const env = {
@@ -36,6 +53,8 @@ export const exit = (code?: number): never => process.exit(code);
 /** Stands for Deno's executable. Its callers pass Deno's arguments, so `Command` refuses it. */
 const NO_DENO = "(a child process of @groundwork/std needs Deno)";
 export const execPath = (): string => NO_DENO;
+export const kill = (pid: number, signal: NodeJS.Signals = "SIGTERM"): void =>
+  translating(() => void process.kill(pid, signal));
 export const hostname = (): string => hostnameOf();
 export const uid = (): number | null => process.getuid?.() ?? null;
 export const gid = (): number | null => process.getgid?.() ?? null;
@@ -67,55 +86,6 @@ export function networkInterfaces(): { name: string; family: string; address: st
   );
 }
 
-let input: AsyncIterator<Uint8Array> | undefined;
-let unread: Uint8Array = new Uint8Array(0);
-
-/** It reads through the stream: `fs.read()` would keep the process from exiting while it waits. */
-async function readInput(target: Uint8Array): Promise<number | null> {
-  if (unread.length === 0) {
-    const next = await (input ??= process.stdin[Symbol.asyncIterator]()).next();
-    if (next.done) return null;
-    unread = next.value;
-  }
-  const part = unread.subarray(0, target.length);
-  target.set(part);
-  unread = unread.subarray(part.length);
-  return part.length;
-}
-
-function writeOutput(stream: Writable, bytes: Uint8Array): Promise<number> {
-  return new Promise((resolve, reject) => {
-    // The stream also emits a failure, after the callback.
-    stream.once("error", reject).write(bytes, (error) => {
-      if (error) return reject(translate(error));
-      stream.off("error", reject);
-      resolve(bytes.length);
-    });
-  });
-}
-
-/** Node.js opens a standard stream when it is first read from `process`, so that is put off. */
-function standard(fd: 0 | 1 | 2, name: "stdin" | "stdout" | "stderr") {
-  return {
-    readSync(target: Uint8Array): number | null {
-      return translating(() => fs.readSync(fd, target)) || null;
-    },
-    read: readInput,
-    write: (bytes: Uint8Array): Promise<number> => writeOutput(process[name], bytes),
-    writeSync: (bytes: Uint8Array): number => translating(() => fs.writeSync(fd, bytes)),
-    isTerminal: (): boolean => process[name].isTTY === true,
-    get readable(): ReadableStream<Uint8Array> {
-      return toWebStream(process.stdin);
-    },
-    get writable(): WritableStream<Uint8Array> {
-      return Writable.toWeb(process[name] as NodeJS.WriteStream) as WritableStream<Uint8Array>;
-    },
-  };
-}
-export const stdin = standard(0, "stdin");
-export const stdout = standard(1, "stdout");
-export const stderr = standard(2, "stderr");
-
 interface CommandOptions {
   args?: string[];
   cwd?: string | URL;
@@ -136,7 +106,11 @@ interface Status {
 const STDIO = { piped: "pipe", inherit: "inherit", null: "ignore" } as const;
 
 function statusOf(code: number | null, signal: string | null): Status {
-  return { success: code === 0, code: code ?? 128, signal };
+  return {
+    success: code === 0,
+    code: code ?? 128 + constants.signals[signal as NodeJS.Signals],
+    signal,
+  };
 }
 
 /** A program that is started. */

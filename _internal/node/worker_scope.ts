@@ -1,6 +1,9 @@
 /** The start of a thread of `worker.ts`: gives it the globals of a Web worker, and loads its module. */
 import process from "node:process";
 import { parentPort, workerData } from "node:worker_threads";
+import { hideWarnings } from "./hide_warnings.ts";
+
+hideWarnings();
 
 const port = parentPort!;
 const events = new EventTarget();

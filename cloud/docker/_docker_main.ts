@@ -1,7 +1,7 @@
 /** The program behind `docker` and `docker-compose`. Its first argument is the socket of the daemon. */
-import process from "node:process";
 import { setProgramName } from "../../_internal/cli/command_name.ts";
 import { runCommands } from "../../_internal/cli/run_commands.ts";
+import { runAsProgram } from "../../_internal/node/run_as_program.ts";
 
 /** URLs, so that each command loads only its own code. */
 const COMPOSE = new URL("../compose/cli.ts", import.meta.url);
@@ -44,12 +44,4 @@ async function main([socketPath, ...args]: string[]): Promise<number> {
   return 0;
 }
 
-/** Node.js writes to a full pipe in the background, and an exit would cut that short. */
-function flush(stream: NodeJS.WriteStream): Promise<unknown> {
-  return new Promise((resolve) => stream.on("error", resolve).write("", resolve));
-}
-
-main([...Deno.args]).then(async (code) => {
-  if (!Deno.version.deno) await Promise.all([flush(process.stdout), flush(process.stderr)]);
-  Deno.exit(code);
-});
+runAsProgram(() => main([...Deno.args]));

@@ -1,13 +1,13 @@
 /** How a program of this folder is run, on the runtime that runs this one. */
-import process from "node:process";
 import { fileURLToPath } from "node:url";
+import { isDeno, runtimePath } from "../../_internal/runtime.ts";
 import { denoArguments } from "../stack/program.ts";
 
 /** Returns the executable and the arguments that run a module. */
 export function commandOf(module: URL): [program: string, ...args: string[]] {
   const path = module.protocol === "file:" ? fileURLToPath(module) : module.href;
   // Node.js would warn of its experimental modules among the tests' output.
-  if (process.versions["deno"] === undefined) return [process.execPath, "--no-warnings", path];
+  if (!isDeno()) return [runtimePath(), "--no-warnings", path];
 
   // The project in the working directory has no say in how the package's own files load.
   const flags = path.endsWith(".js") ? ["--no-config", "--unstable-lazy-dynamic-imports"] : [];

@@ -5,7 +5,8 @@ import { printable } from "../../_internal/cli/command_line.ts";
 import { holdAsReader } from "../../_internal/disk/lock_file.ts";
 import { replaceFile } from "../../_internal/platform.ts";
 import { PORTS_FILE } from "./ports.ts";
-import { BackupError, createBackup, restoreBackup, type RestoreReport } from "./backup.ts";
+import { BackupError, restoreBackup, type RestoreReport } from "./backup.ts";
+import { backUpFolder } from "./_back_up_folder.ts";
 import { describeLeftOut, holdStore, keptIn, leftOutOf } from "./_backup_scope.ts";
 import { copyFolder, copyIfThere, linkOrCopy } from "./copy.ts";
 import { findService } from "../services/catalog.ts";
@@ -22,10 +23,12 @@ import {
 } from "./_stack_folder.ts";
 import { Stack, StackError } from "./stack.ts";
 
-/** The services that keep something, on ports and with a password that nobody knows. */
+/** The services that keep something and run on this runtime, on ports and with a password that nobody knows. */
 async function quietStack(dataDir: string): Promise<Stack> {
   const selection: Selection = new Map(
-    keptIn(dataDir).map((one) => [one, { ...one.ports && { port: 0 }, ...one.backup?.settings }]),
+    keptIn(dataDir).filter((one) => one.whyUnavailable?.() === undefined).map((
+      one,
+    ) => [one, { ...one.ports && { port: 0 }, ...one.backup?.settings }]),
   );
   return new Stack(await loadSelection(selection), {
     dataDir,
@@ -94,7 +97,7 @@ async function saveStopped(dataDir: string, leftOut: string[], file: string): Pr
     await copyStopped(dataDir, copy);
     return await withQuietStack(
       copy,
-      async ({ services }) => await save(await createBackup(services, copy, leftOut), file),
+      async ({ services }) => await save(await backUpFolder(services, copy, leftOut), file),
     );
   } catch (error) {
     if (error instanceof Error) error.message = error.message.replaceAll(copy, resolve(dataDir));

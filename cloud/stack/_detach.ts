@@ -8,7 +8,8 @@ import process from "node:process";
 import type { Readable, Writable } from "node:stream";
 import { programName, setProgramName } from "../../_internal/cli/command_name.ts";
 import { onStopSignal } from "../../_internal/platform.ts";
-import { denoArguments } from "./program.ts";
+import { isDeno } from "../../_internal/runtime.ts";
+import { stackCommand } from "./program.ts";
 
 /** Marks the second process, and tells it the words that ran the first. */
 const VARIABLE = "GROUNDWORK_DETACHED";
@@ -43,10 +44,8 @@ export async function detach(args: readonly string[]): Promise<number | undefine
     isDetachedProcess = true;
     return undefined;
   }
-  const child = spawn(Deno.execPath(), [
-    ...denoArguments("cloud").toSpliced(2, 0, ...FLAGS),
-    ...args,
-  ], {
+  const [executable, ...command] = stackCommand(FLAGS);
+  const child = spawn(executable, [...command, ...args], {
     detached: true,
     windowsHide: true,
     stdio: ["ignore", "pipe", "pipe"],
@@ -77,7 +76,7 @@ export function isDetached(): boolean {
  * Linux, with `DENO_USR2_MEMORY_TRIM`, Deno returns them to the system at this signal.
  */
 export function releaseFreeMemory(): void {
-  if (Deno.build.os !== "linux") return;
+  if (Deno.build.os !== "linux" || !isDeno()) return;
   // The signal would end a Deno that does not know the variable.
   if (!hasTrimListener) Deno.addSignalListener("SIGUSR2", () => {});
   hasTrimListener = true;

@@ -2,7 +2,8 @@
 import { resolve } from "@std/path";
 import { existsSync } from "node:fs";
 import type { Given } from "../../_internal/cli/commands.ts";
-import { denoArguments, IS_LOCAL, shellWord, unitSetting, unitWord } from "./program.ts";
+import { DENO_VERSION } from "../../_internal/runtime.ts";
+import { IS_LOCAL, shellWord, stackCommand, unitSetting, unitWord } from "./program.ts";
 import { portChoices } from "./defined_service.ts";
 import { selectServices } from "./_selection.ts";
 import { findConfigFile } from "./_stack_folder.ts";
@@ -44,8 +45,7 @@ export async function formatInstallation(typed: Given): Promise<string> {
   const folder = resolve(given.data ?? "/var/lib/groundwork");
   const host = given.host ?? "127.0.0.1";
   const command = [
-    Deno.execPath(),
-    ...denoArguments("cloud"),
+    ...stackCommand(),
     "start",
     "--data",
     folder,
@@ -97,7 +97,7 @@ WantedBy=multi-user.target
 #   docker run -e GROUNDWORK_PASSWORD -v groundwork:/data ${
     ports.map((port) => `-p ${port}:${port}`).join(" ")
   } groundwork
-FROM denoland/deno:${Deno.version.deno}
+FROM denoland/deno:${Deno.version.deno || DENO_VERSION}
 ENV NO_COLOR=1
 RUN mkdir /data && chown deno:deno /data
 USER deno

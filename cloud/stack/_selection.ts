@@ -9,6 +9,17 @@ import type { StartArguments } from "./_start_arguments.ts";
 /** Loaded only if there is a file, with the YAML parser behind it. */
 const CONFIG_READER = new URL("./_config_file.ts", import.meta.url);
 
+/** All services that this runtime can run, with their sample data. */
+function allServices(): Selection {
+  const selection: Selection = new Map();
+  for (const definition of CATALOG) {
+    const reason = definition.whyUnavailable?.();
+    if (reason === undefined) selection.set(definition, presetOf(definition, "demo"));
+    else console.error(`Leaving out ${definition.name}: ${reason}.`);
+  }
+  return selection;
+}
+
 /** Words choose among the services, and options override the file. */
 export async function selectServices(options: StartArguments): Promise<Selection> {
   const path = findConfigFile(options.config);
@@ -17,7 +28,7 @@ export async function selectServices(options: StartArguments): Promise<Selection
     : (await import(CONFIG_READER.href)).readConfigFile(path);
   const named = options.services?.map((word) => serviceNamed(word));
   const selection: Selection = named === undefined
-    ? file ?? new Map(CATALOG.map((definition) => [definition, presetOf(definition, "demo")]))
+    ? file ?? allServices()
     : new Map(named.map((definition) => [definition, file?.get(definition) ?? {}]));
   if (!selection.has(CONSOLE) && needsConsole(selection)) {
     selection.set(CONSOLE, file?.get(CONSOLE) ?? {});

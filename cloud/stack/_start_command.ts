@@ -1,12 +1,10 @@
 /** `start`: a stack of the services that its arguments or its configuration file name. */
-import { join, resolve } from "@std/path";
+import { resolve } from "@std/path";
 import { commandLine } from "../../_internal/cli/command_name.ts";
+import { switchToDeno } from "../../_internal/cli/switch_to_deno.ts";
 import { findService } from "../services/catalog.ts";
-import { createBackup } from "./backup.ts";
-import { holdStore, keptIn, leftOutOf } from "./_backup_scope.ts";
-import { copyFolder, removeLines } from "./copy.ts";
-import { consoleUrlOf, idOf } from "./defined_service.ts";
-import type { ServiceDefinition } from "./definition.ts";
+import { backUpFolder } from "./_back_up_folder.ts";
+import { consoleUrlOf } from "./defined_service.ts";
 import { isDetached } from "./_detach.ts";
 import { loadSelection } from "./load_services.ts";
 import { clearService } from "./_ownership.ts";
@@ -19,30 +17,6 @@ import type { Service } from "./service.ts";
 import { formatForTerminal, summarize } from "./_services_table.ts";
 import type { Stack } from "./stack.ts";
 import type { StartArguments } from "./_start_arguments.ts";
-
-/** A backup also holds the services that were not started: they are copied as they lie. */
-function backUpFolder(services: readonly Service[], dataDir: string): ReturnType<Stack["backup"]> {
-  const resting = keptIn(dataDir)
-    .map((definition) => ({
-      name: idOf(definition),
-      displayName: definition.name,
-      backup: (to: string) => copyResting(dataDir, definition, to),
-    }))
-    .filter(({ name }) => !services.some((service) => service.name === name));
-  return createBackup([...services, ...resting], dataDir, leftOutOf(dataDir));
-}
-
-async function copyResting(
-  dataDir: string,
-  definition: ServiceDefinition,
-  to: string,
-): Promise<void> {
-  using _store = holdStore(dataDir, definition);
-  await copyFolder(join(dataDir, idOf(definition)), to);
-  for (const [file, lines] of Object.entries(definition.backup?.secrets ?? {})) {
-    removeLines(join(to, file), lines);
-  }
-}
 
 /** Deletes the data of some services, or of all, and starts them anew. */
 async function resetServices(
@@ -92,7 +66,12 @@ function announce(
 export async function start(options: StartArguments): Promise<number> {
   const { dataDir } = options;
   const password = readPassword(options);
-  const services = await loadSelection(await selectServices(options));
+  const selection = await selectServices(options);
+  for (const definition of selection.keys()) {
+    const reason = definition.whyUnavailable?.();
+    if (reason !== undefined) await switchToDeno(reason);
+  }
+  const services = await loadSelection(selection);
   const explanation = explainDataDir(dataDir);
   if (explanation !== undefined) console.error(explanation);
   return await runStack(

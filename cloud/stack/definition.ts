@@ -156,6 +156,8 @@ export interface ServiceDefinition {
   module(): URL;
   /** The function of that module that takes the settings and returns the service. */
   readonly factory: string;
+  /** Says why this runtime cannot run it, if it cannot. Deno runs every service. */
+  whyUnavailable?(): string | undefined;
   /** When it gets a thread of its own, unless it is the only service. By default it has none. */
   readonly thread?: "at start" | "at first use";
   /** Whether it starts before its first use once its folder has data. */

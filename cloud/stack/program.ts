@@ -1,5 +1,6 @@
 /** How the package's command lines are run from any folder, by the way this copy was installed. */
 import { fromFileUrl } from "@std/path";
+import { isDeno, runtimePath } from "../../_internal/runtime.ts";
 
 /** Whether this copy is a clone or an npm package, and not loaded from JSR. */
 export const IS_LOCAL = import.meta.url.startsWith("file:");
@@ -16,6 +17,14 @@ export function denoArguments(module: string): string[] {
   const isWithoutJsr = import.meta.resolve("@std/path").startsWith("file:");
   const map = isWithoutJsr ? [`--import-map=${pathOf("../../.ci/std_npm.json")}`] : [];
   return ["run", "-A", ...map, pathOf(`../../${module}/cli.ts`)];
+}
+
+/** The executable and the arguments that run the stack's command line on this runtime. */
+export function stackCommand(denoFlags: readonly string[] = []): [string, ...string[]] {
+  if (!isDeno()) {
+    return [runtimePath(), fromFileUrl(new URL("../_bin.ts", import.meta.url)), "cloud"];
+  }
+  return [Deno.execPath(), ...denoArguments("cloud").toSpliced(2, 0, ...denoFlags)];
 }
 
 /** Quotes a word for a POSIX shell. */

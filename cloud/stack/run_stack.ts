@@ -4,6 +4,7 @@ import { statSync } from "node:fs";
 import { UsageError } from "../../_internal/cli/command_line.ts";
 import { commandLine } from "../../_internal/cli/command_name.ts";
 import { messageOf } from "../../_internal/message_of.ts";
+import { onUncaught } from "../../_internal/on_uncaught.ts";
 import { isWindows, onStopSignal } from "../../_internal/platform.ts";
 import { systemClock } from "../../_internal/time.ts";
 import { isDetached, reportReady } from "./_detach.ts";
@@ -174,13 +175,10 @@ export async function runStack(
     log(`Warning: other users of this machine can read the data. Run: ${remedy}`);
   }
 
-  const onError = (event: ErrorEvent | PromiseRejectionEvent): void => {
-    event.preventDefault();
-    reportFatal(journal, lines, "reason" in event ? event.reason : event.error);
+  onUncaught((error) => {
+    reportFatal(journal, lines, error);
     end(1);
-  };
-  addEventListener("error", onError);
-  addEventListener("unhandledrejection", onError);
+  });
   try {
     await stack.start();
   } catch (error) {

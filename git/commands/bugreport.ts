@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { runtimeName } from "../../_internal/runtime.ts";
 import { type ByteString, joinLines } from "../_bytes.ts";
 import { directoryName, joinPath, listDirectory, makeDirectories, writeFile } from "../_files.ts";
 import { currentTime, formatDate, parseDateMode } from "../date.ts";
@@ -35,7 +36,7 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
     path,
     `Steps to reproduce:\n\nExpected:\n\nActual:\n\n[System Info]\n${await outputOf(cli, [
       "version",
-    ])}groundwork on Deno ${Deno.version.deno}, ${Deno.build.target}\n\n[Enabled Hooks]\n${
+    ])}groundwork on ${runtimeName()}, ${Deno.build.target}\n\n[Enabled Hooks]\n${
       joinLines(hooks.sort())
     }`,
     { createNew: true },

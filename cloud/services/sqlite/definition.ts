@@ -1,3 +1,4 @@
+import { whyNoSqlite } from "../../../_internal/runtime.ts";
 import type { ServiceDefinition } from "../../stack/definition.ts";
 
 /** The database in the service's folder. */
@@ -20,6 +21,7 @@ export const SQLITE = {
     samples: { rule: "boolean", default: false, demo: true },
   },
   module: () => new URL("./service.ts", import.meta.url),
+  whyUnavailable: whyNoSqlite,
   factory: "ormService",
   endpoints({ folder, program, quote }) {
     const url = `sqlite:${folder}/${FILE_NAME}`;

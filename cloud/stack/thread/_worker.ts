@@ -4,6 +4,7 @@ import { parentPort } from "node:worker_threads";
 import { setProgramName } from "../../../_internal/cli/command_name.ts";
 import { skipSyncs } from "../../../_internal/disk/throwaway.ts";
 import { profileWorker } from "../../../_internal/inspector_relay.ts";
+import { hideWarnings } from "../../../_internal/node/hide_warnings.ts";
 import { watchHeap } from "./_heap.ts";
 import { systemClock } from "../../../_internal/time.ts";
 import { Access } from "../access.ts";
@@ -19,6 +20,7 @@ import type { Launch, ServiceSnapshot, StackMethods, ThreadMethods } from "./_pr
 const PAGE_HOST = new URL("./_page_host.ts", import.meta.url);
 const WATCH_MS = 250;
 
+hideWarnings();
 profileWorker();
 watchHeap();
 

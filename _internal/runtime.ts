@@ -1,0 +1,26 @@
+/** Which runtime this is. It imports nothing, since Deno takes 30 ms to load its `node:` modules. */
+
+/** The version of Deno that is fetched where there is none as new. */
+export const DENO_VERSION = "2.9.6";
+
+/** Whether this is Deno, and not Node.js or Bun. */
+export function isDeno(): boolean {
+  return "Deno" in globalThis;
+}
+
+/** Returns the name and the version of the runtime, such as `Node.js 20.20.2`. */
+export function runtimeName(): string {
+  const { bun, deno, node } = globalThis.process.versions;
+  return deno !== undefined ? `Deno ${deno}` : bun !== undefined ? `Bun ${bun}` : `Node.js ${node}`;
+}
+
+/** Returns the path of the runtime's executable. */
+export function runtimePath(): string {
+  return globalThis.process.execPath;
+}
+
+/** Says why SQLite cannot be used, if the runtime has no `node:sqlite`. */
+export function whyNoSqlite(): string | undefined {
+  const hasSqlite = isDeno() || globalThis.process.getBuiltinModule?.("node:sqlite") !== undefined;
+  return hasSqlite ? undefined : "SQLite needs Deno or Node.js 22.13";
+}
