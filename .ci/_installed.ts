@@ -107,9 +107,10 @@ export async function checkPages(url: string): Promise<void> {
 export async function checkWorkers(url: string): Promise<void> {
   const post = async (path: string, body: BodyInit): Promise<string> =>
     await (await fetch(url + path, { method: "POST", body })).text();
-  assertStringIncludes(
-    await post("orm", new URLSearchParams({ statement: "SELECT 1111 * 1111" })),
-    "1234321",
-  );
+  // Node.js 20 has no SQLite.
+  if ((await (await fetch(url)).text()).includes('href="/orm"')) {
+    const statement = "SELECT 1111 * 1111";
+    assertStringIncludes(await post("orm", new URLSearchParams({ statement })), "1234321");
+  }
   assertStringIncludes(await post("playground/monkey", "1111 * 1111"), "1234321");
 }

@@ -228,7 +228,7 @@ const examples = {
     assert.equal(asked[0], `${url}/info/refs?service=git-upload-pack`);
     proxy.close();
     await origin.close();
-    writeFileSync("stack.mjs", 'import { Stack } from "@groundwork/std/cloud";');
+    writeFileSync("stack.mjs", 'import { Container } from "@groundwork/std/cloud/container";');
     await assert.rejects(import("./stack.mjs"), /needs Deno/);
     await assert.rejects(
       async () => await serve({ port: 0, workers: 2 }, import.meta.url),

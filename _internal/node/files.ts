@@ -130,6 +130,10 @@ export class FsFile {
     fs.ftruncateSync(this.#fd, length);
   }
 
+  truncate(length = 0): Promise<void> {
+    return new Promise((resolve) => resolve(this.truncateSync(length)));
+  }
+
   syncSync(): void {
     translating(() => fs.fsyncSync(this.#fd));
   }

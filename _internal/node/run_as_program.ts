@@ -5,7 +5,7 @@ import { Writable } from "node:stream";
 import { isatty } from "node:tty";
 import { isDeno } from "../runtime.ts";
 import { hideWarnings } from "./hide_warnings.ts";
-import { writeAll } from "./standard_streams.ts";
+import { flushOutput, writeAll } from "./standard_streams.ts";
 
 const STDOUT = 1;
 const STDERR = 2;
@@ -31,17 +31,15 @@ function makeConsoleBlock(): void {
   if (!isatty(STDERR)) Object.assign(console, { error, warn: error });
 }
 
-function flush(stream: NodeJS.WriteStream): Promise<unknown> {
-  return new Promise((resolve) => stream.on("error", resolve).write("", resolve));
-}
-
 /** Runs a command line as this process's program, and exits with its code. */
 export async function runAsProgram(main: () => Promise<number>): Promise<never> {
   if (isDeno()) return process.exit(await main());
 
   makeConsoleBlock();
   hideWarnings();
+  // A write learns of a closed pipe through its callback.
+  for (const stream of [process.stdout, process.stderr]) stream.on("error", () => {});
   const code = await main();
-  await Promise.all([flush(process.stdout), flush(process.stderr)]);
+  await flushOutput();
   return process.exit(code);
 }

@@ -42,15 +42,30 @@ async function readInput(target: Uint8Array): Promise<number | null> {
   return part.length;
 }
 
+/** The count of writes through `Deno.stdout` and `Deno.stderr` that have not finished. */
+let pendingWrites = 0;
+
 function writeOutput(stream: Writable, bytes: Uint8Array): Promise<number> {
+  pendingWrites++;
   return new Promise((resolve, reject) => {
     // The stream also emits a failure, after the callback.
     stream.once("error", reject).write(bytes, (error) => {
+      pendingWrites--;
       if (error) return reject(translate(error));
       stream.off("error", reject);
       resolve(bytes.length);
     });
   });
+}
+
+/**
+ * Waits for the text that went directly to the streams of `process`, which Deno writes at once. If a write
+ * through `Deno` is unfinished, the program has given up on its reader.
+ */
+export async function flushOutput(): Promise<void> {
+  for (const stream of pendingWrites === 0 ? [process.stdout, process.stderr] : []) {
+    if (stream.writableLength > 0) await writeOutput(stream, new Uint8Array(0)).catch(() => {});
+  }
 }
 
 /** Node.js opens a standard stream when it is first read from `process`, so that is put off. */

@@ -103,6 +103,8 @@ interface Status {
   signal: string | null;
 }
 
+type Output = Status & { stdout: Uint8Array; stderr: Uint8Array };
+
 const STDIO = { piped: "pipe", inherit: "inherit", null: "ignore" } as const;
 
 function statusOf(code: number | null, signal: string | null): Status {
@@ -141,25 +143,16 @@ export class Command {
     } satisfies Parameters<typeof spawn>[2];
   }
 
-  outputSync(): Status & { stdout: Uint8Array; stderr: Uint8Array } {
+  outputSync(): Output {
     const { args = [] } = this.#options;
     const done = spawnSync(this.#program, args, { ...this.#settings("piped"), maxBuffer: 2 ** 30 });
     if (done.error) throw translate(done.error);
     return { ...statusOf(done.status, done.signal), stdout: done.stdout, stderr: done.stderr };
   }
 
-  async output(): Promise<Status & { stdout: Uint8Array; stderr: Uint8Array }> {
-    const child = new Child(
-      spawn(this.#program, this.#options.args ?? [], this.#settings("piped")),
-    );
-    const bytes = async (stream: ReadableStream<Uint8Array> | undefined) =>
-      new Uint8Array(stream ? await new Response(stream).arrayBuffer() : []);
-    const [stdout, stderr, status] = await Promise.all([
-      bytes(child.stdout),
-      bytes(child.stderr),
-      child.status,
-    ]);
-    return { ...status, stdout, stderr };
+  async output(): Promise<Output> {
+    const args = this.#options.args ?? [];
+    return await new Child(spawn(this.#program, args, this.#settings("piped"))).output();
   }
 
   spawn(): Child {
@@ -190,8 +183,24 @@ class Child {
     this.stderr = read(child.stderr);
   }
 
+  async output(): Promise<Output> {
+    const bytes = async (stream: ReadableStream<Uint8Array> | undefined) =>
+      new Uint8Array(stream ? await new Response(stream).arrayBuffer() : []);
+    const [stdout, stderr, status] = await Promise.all([
+      bytes(this.stdout),
+      bytes(this.stderr),
+      this.status,
+    ]);
+    return { ...status, stdout, stderr };
+  }
+
   kill(signal: NodeJS.Signals = "SIGTERM"): void {
     this.#child.kill(signal);
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.kill();
+    await this.status;
   }
 
   ref(): void {
