@@ -7,6 +7,7 @@ import {
   assertThrows,
 } from "@std/assert";
 import { randomFractions } from "../_internal/testing/random.ts";
+import { IS_SOAK } from "../_internal/testing/settings.ts";
 import {
   type BoundedCache,
   type CacheOptions,
@@ -36,7 +37,7 @@ for (const [name, CacheClass] of Object.entries(CACHES) as [string, Make][]) {
         model.delete(key);
       },
     });
-    const operations = Deno.env.get("GROUNDWORK_SOAK") === "1" ? 1_000_000 : 20_000;
+    const operations = IS_SOAK ? 1_000_000 : 20_000;
     for (let operation = 0; operation < operations; operation++) {
       const key = Math.floor(next() ** 2 * 150);
       const kind = next();

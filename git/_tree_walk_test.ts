@@ -1,5 +1,6 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import { Random } from "../_internal/random.ts";
+import { IS_SOAK } from "../_internal/testing/settings.ts";
 import { fromByteString } from "./_bytes.ts";
 import { GitError } from "./errors.ts";
 import type { ObjectId } from "./objects/hash_algorithm.ts";
@@ -106,7 +107,7 @@ function* below(walk: TreeWalk, roots: readonly ObjectId[]): Generator<string> {
 }
 
 Deno.test("`TreeWalk` comes to every object once, in order, with the path it is found at first", () => {
-  const seeds = Deno.env.get("GROUNDWORK_SOAK") === "1" ? 100 : 2;
+  const seeds = IS_SOAK ? 100 : 2;
   for (let seed = 1; seed <= seeds; seed++) {
     const { store, roots } = history(seed, 80);
     const wanted = [...plainly(store, roots, new Set())];

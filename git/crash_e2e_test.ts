@@ -1,8 +1,8 @@
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { TextLineStream } from "@std/streams";
+import { IS_SOAK } from "../_internal/testing/settings.ts";
 import { HAVE_GIT, ourGitHere, realGit } from "./_test_support.ts";
 
-const isSoak = Deno.env.get("GROUNDWORK_SOAK") === "1";
 const suffix = HAVE_GIT ? "" : " (ignored: git is not installed)";
 
 /** The lock files below a folder. */
@@ -73,7 +73,7 @@ async function killAgainAndAgain(
       // Objects, refs, reflogs and the index are whole.
       const fsck = await realGit(cwd, "fsck", "--strict", "--no-dangling");
       assertEquals([fsck.code, fsck.out], [0, ""], `${label}: ${fsck.err}`);
-      if (isSoak || kill === kills - 1) {
+      if (IS_SOAK || kill === kills - 1) {
         const own = await ourGitHere(cwd, "fsck", "--strict", "--no-dangling");
         assertEquals([own.code, own.out], [0, ""], `${label}: ${own.err}`);
       }
@@ -113,7 +113,7 @@ for (
     ["worktree", "switching, merging, rebasing, picking and stashing", 1],
   ] as const
 ) {
-  const kills = isSoak ? 100 : few;
+  const kills = IS_SOAK ? 100 : few;
   Deno.test({
     name: `${kills} times SIGKILL while ${what} loses nothing${suffix}`,
     ignore: !HAVE_GIT,

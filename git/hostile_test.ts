@@ -7,6 +7,7 @@ import { assert, assertEquals, assertStringIncludes, assertThrows } from "@std/a
 import { deflateSync } from "node:zlib";
 import { rounds } from "../_internal/testing/depth.ts";
 import { randomIntegers } from "../_internal/testing/random.ts";
+import { IS_SOAK } from "../_internal/testing/settings.ts";
 import { concatBytes, encodeText, fromByteString, fromHex, toByteString } from "./_bytes.ts";
 import { BINARY_PARSERS, removeScratch, runParsers, withChecksum } from "./_test_fuzz.ts";
 import { ourGitHere, type Ran } from "./_test_support.ts";
@@ -45,7 +46,6 @@ import { FLUSH, packet } from "./transport/pkt_line.ts";
 import { parseRemoteAddress } from "./transport/remote.ts";
 
 const WHO = "A <a@example.com> 1112911993 +0000";
-const isSoak = Deno.env.get("GROUNDWORK_SOAK") === "1";
 const HFS = "\xe2\x80\x8c";
 
 /** A tree written as it is: names that Git would refuse, any order. */
@@ -186,7 +186,7 @@ Deno.test("no tree gets out of the worktree or into the Git directory, whatever 
       const stash = commit(tree, [head, indexCommit]);
       for (const [which, command] of COMMANDS.entries()) {
         // In the unit run every tree meets one or two commands, and every command four trees.
-        if (!isSoak && (at + which) % 11 !== 0) continue;
+        if (!IS_SOAK && (at + which) % 11 !== 0) continue;
         const folder = `${root}/${steps.length}`;
         await Deno.mkdir(folder);
         const copy = (from: string, to: string): void => {
@@ -419,7 +419,7 @@ Deno.test("patches, index entries and refs do not lead out of the worktree", asy
 
 Deno.test("an index with paths that lead out is read, and nothing is written by it", async () => {
   const paths = ["../outside/pwned", "link/pwned", "/tmp/pwned", ".git/hooks/post-checkout"];
-  for (const path of isSoak ? paths : paths.slice(0, 2)) {
+  for (const path of IS_SOAK ? paths : paths.slice(0, 2)) {
     await sandbox((root, repository) => {
       Deno.symlinkSync("../outside", `${root}/r/link`);
       const blob = repository.objects.write("blob", fromByteString("pwned\n"));
@@ -967,8 +967,8 @@ function wholeFiles(algorithm: HashAlgorithm): [name: string, data: Uint8Array][
 }
 
 Deno.test("files of every kind that are cut short or changed anywhere give typed errors", async () => {
-  const changes = isSoak ? 20_000 : rounds(12);
-  const parsers = isSoak
+  const changes = IS_SOAK ? 20_000 : rounds(12);
+  const parsers = IS_SOAK
     ? BINARY_PARSERS
     : BINARY_PARSERS.filter(([name]) => name !== "receive-pack");
   const random = randomIntegers(20231);
@@ -983,7 +983,7 @@ Deno.test("files of every kind that are cut short or changed anywhere give typed
         }
       };
       await attempt(data, "whole");
-      const step = isSoak ? 1 : 1 + Math.floor(data.length / 10);
+      const step = IS_SOAK ? 1 : 1 + Math.floor(data.length / 10);
       for (let end = 0; end < data.length; end += step) {
         await attempt(data.subarray(0, end), `cut at ${end}`);
         // Cut, but with a checksum that holds.

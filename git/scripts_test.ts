@@ -1,6 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { rounds } from "../_internal/testing/depth.ts";
 import { temporaryFolder } from "../_internal/testing/folders.ts";
+import { IS_SOAK } from "../_internal/testing/settings.ts";
 import {
   CHANNELS,
   inRecordedForm,
@@ -14,7 +15,7 @@ import {
 
 async function replay(player: Player, name: string): Promise<void> {
   const records = readRecords(name);
-  const skipped = soakCases(Deno.env.get("GROUNDWORK_SOAK") ? [] : records);
+  const skipped = soakCases(IS_SOAK ? [] : records);
   let script = "";
   for await (const [line, ours] of player.play(name, skipped)) {
     const [recordedLine, ...rest] = records.shift() ?? [];

@@ -4,11 +4,12 @@
  * `GIT_SEEDS=100-200` runs those seeds. With TMPDIR in memory, a sequence takes about a second.
  */
 import { assert, assertEquals } from "@std/assert";
+import { IS_SOAK, setting } from "../_internal/testing/settings.ts";
 import { randomSteps } from "./_test_sequences.ts";
 import { HAVE_GIT } from "./_test_support.ts";
 import { Twins } from "./_test_twins.ts";
 
-const SEEDS = Deno.env.get("GIT_SEEDS") ?? (Deno.env.get("GROUNDWORK_SOAK") ? "1-5000" : "1-4");
+const SEEDS = setting("GIT_SEEDS") ?? (IS_SOAK ? "1-5000" : "1-4");
 const SEEDS_PER_TEST = 100;
 const STEPS = 30;
 

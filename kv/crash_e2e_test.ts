@@ -1,7 +1,7 @@
 import { assert, assertEquals } from "@std/assert";
+import { IS_SOAK } from "../_internal/testing/settings.ts";
 import { Database } from "./mod.ts";
 
-const soak = Deno.env.get("GROUNDWORK_SOAK") === "1";
 const text = (value: Uint8Array) => new TextDecoder().decode(value);
 
 const WRITER = `
@@ -22,7 +22,7 @@ Deno.test("`Database` keeps every acknowledged batch, whole, when its process is
   const script = `${path}.ts`;
   await Deno.writeTextFile(script, WRITER);
   let acknowledged = -1;
-  for (let round = 0; round < (soak ? 100 : 4); round++) {
+  for (let round = 0; round < (IS_SOAK ? 100 : 4); round++) {
     const child = new Deno.Command(Deno.execPath(), {
       args: [
         "run",

@@ -1,6 +1,7 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { crc32c, maskCrc } from "../_internal/bytes/crc32c.ts";
 import { randomIntegers } from "../_internal/testing/random.ts";
+import { IS_SOAK } from "../_internal/testing/settings.ts";
 import { readFixed32, writeFixed32 } from "./_bytes.ts";
 import { snappyDecompress } from "./snappy.ts";
 import {
@@ -12,7 +13,6 @@ import {
   MemoryFileSystem,
 } from "./mod.ts";
 
-const soak = Deno.env.get("GROUNDWORK_SOAK") === "1";
 const bytes = (text: string) => new TextEncoder().encode(text);
 const text = (value: Uint8Array) => new TextDecoder().decode(value);
 
@@ -73,9 +73,9 @@ async function readAll(
 
 Deno.test("`Database` answers bit flips and truncations with `CorruptionError` or the truth", async () => {
   const origin = await sample();
-  const first = soak ? Date.now() % 1e9 : 7;
+  const first = IS_SOAK ? Date.now() % 1e9 : 7;
   let refused = 0;
-  for (let run = 0; run < (soak ? 20_000 : 250); run++) {
+  for (let run = 0; run < (IS_SOAK ? 20_000 : 250); run++) {
     const next = randomIntegers(first + run);
     const { name, data } = origin.files[next(origin.files.length)]!;
     const damaged = data.slice(0, next(3) === 0 ? next(data.length) : data.length);
@@ -128,9 +128,9 @@ function forge(name: string, data: Uint8Array, next: (limit: number) => number):
 
 Deno.test("`Database` answers forged records and blocks with values or `CorruptionError`", async () => {
   const origin = await sample();
-  const first = soak ? Date.now() % 1e9 : 3;
+  const first = IS_SOAK ? Date.now() % 1e9 : 3;
   const targets = origin.files.filter(({ name }) => name !== "CURRENT");
-  for (let run = 0; run < (soak ? 10_000 : 100); run++) {
+  for (let run = 0; run < (IS_SOAK ? 10_000 : 100); run++) {
     const next = randomIntegers(first + run);
     const { name, data } = targets[next(targets.length)]!;
     try {
@@ -143,8 +143,8 @@ Deno.test("`Database` answers forged records and blocks with values or `Corrupti
 
 Deno.test("`Database.repair()` makes something that opens of any damage", async () => {
   const origin = await sample();
-  const first = soak ? Date.now() % 1e9 : 5;
-  for (let run = 0; run < (soak ? 3000 : 40); run++) {
+  const first = IS_SOAK ? Date.now() % 1e9 : 5;
+  for (let run = 0; run < (IS_SOAK ? 3000 : 40); run++) {
     const next = randomIntegers(first + run);
     const { name, data } = origin.files[next(origin.files.length)]!;
     const damaged = next(2) === 0 ? forge(name, data, next) : data.slice(0, next(data.length));

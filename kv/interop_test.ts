@@ -1,9 +1,8 @@
 import { assertEquals } from "@std/assert";
 import { ClassicLevel } from "npm:classic-level@3.0.0";
 import { randomIntegers } from "../_internal/testing/random.ts";
+import { IS_SOAK } from "../_internal/testing/settings.ts";
 import { Database, type Operation } from "./mod.ts";
-
-const soak = Deno.env.get("GROUNDWORK_SOAK") === "1";
 
 type Model = Map<string, Uint8Array>;
 const hex = (bytes: Uint8Array) => bytes.toHex();
@@ -84,8 +83,8 @@ async function theirs(path: string): Promise<unknown> {
 }
 
 Deno.test("`Database` and classic-level read each other's databases, closed and not", async () => {
-  const first = soak ? Date.now() % 1e9 : 3;
-  for (let run = 0; run < (soak ? 50 : 1); run++) {
+  const first = IS_SOAK ? Date.now() % 1e9 : 3;
+  for (let run = 0; run < (IS_SOAK ? 50 : 1); run++) {
     const seed = first + run;
     try {
       const next = randomIntegers(seed);

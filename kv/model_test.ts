@@ -9,6 +9,7 @@ import { assertEquals } from "@std/assert";
 import { Buffer } from "node:buffer";
 import { runtimeHas } from "../_internal/runtime_has.ts";
 import { rounds } from "../_internal/testing/depth.ts";
+import { IS_SOAK, setting } from "../_internal/testing/settings.ts";
 import {
   codecs,
   Database,
@@ -18,8 +19,8 @@ import {
   type Snapshot,
 } from "./mod.ts";
 
-const OPERATIONS = Deno.env.get("GROUNDWORK_SOAK") === "1" ? 1_000_000 : rounds(7_500);
-const SEED = Number(Deno.env.get("GROUNDWORK_SEED") ?? Math.floor(Math.random() * 2 ** 31));
+const OPERATIONS = IS_SOAK ? 1_000_000 : rounds(7_500);
+const SEED = Number(setting("GROUNDWORK_SEED") ?? Math.floor(Math.random() * 2 ** 31));
 
 /** Keys and values of the model are strings of one character a byte. */
 const bytes = (text: string) => new Uint8Array(Buffer.from(text, "latin1"));

@@ -1,6 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { rounds } from "../_internal/testing/depth.ts";
 import { randomIntegers } from "../_internal/testing/random.ts";
+import { IS_SOAK } from "../_internal/testing/settings.ts";
 import {
   Database,
   DatabaseClosedError,
@@ -10,7 +11,6 @@ import {
   WriteError,
 } from "./mod.ts";
 
-const soak = Deno.env.get("GROUNDWORK_SOAK") === "1";
 const bytes = (text: string) => new TextEncoder().encode(text);
 const text = (value: Uint8Array) => new TextDecoder().decode(value);
 
@@ -188,8 +188,8 @@ async function check(
 }
 
 Deno.test("`Database` opens after any power cut with every durable batch and no half one", async () => {
-  const first = soak ? Date.now() % 1e9 : 11;
-  const [runs, cuts] = soak ? [250, 40] : [rounds(5), 20];
+  const first = IS_SOAK ? Date.now() % 1e9 : 11;
+  const [runs, cuts] = IS_SOAK ? [250, 40] : [rounds(5), 20];
   for (let run = 0; run < runs; run++) {
     const seed = first + run;
     const fileSystem = new MemoryFileSystem();
@@ -231,7 +231,7 @@ Deno.test("`Database` keeps readers alive and loses nothing when any call fails"
   await work(whole, seed, steps, (error) => {
     throw error;
   });
-  const stride = soak ? 1 : Math.ceil(whole.calls / rounds(40));
+  const stride = IS_SOAK ? 1 : Math.ceil(whole.calls / rounds(40));
   for (const kind of ["EIO", "ENOSPC", "short"] as const) {
     for (let index = 0; index < whole.calls; index += stride) {
       const fileSystem = new MemoryFileSystem();

@@ -1,5 +1,6 @@
 import { assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { randomIntegers } from "../_internal/testing/random.ts";
+import { IS_SOAK } from "../_internal/testing/settings.ts";
 import {
   Database,
   DatabaseClosedError,
@@ -10,7 +11,6 @@ import {
   type TransactionOptions,
 } from "./mod.ts";
 
-const soak = Deno.env.get("GROUNDWORK_SOAK") === "1";
 const bytes = (text: string) => new TextEncoder().encode(text);
 const text = (value: Uint8Array) => new TextDecoder().decode(value);
 
@@ -566,7 +566,7 @@ function replay(map: Map<string, string>, step: Step): string | undefined {
 for (const isolation of ["serializable", "snapshot"] as const) {
   Deno.test(`\`Database.transaction()\` (${isolation}) gives random transactions that interleave what it promises`, () =>
     withDatabase(async (db) => {
-      const rounds = Deno.env.get("GROUNDWORK_SOAK") === "1" ? 500 : 60;
+      const rounds = IS_SOAK ? 500 : 60;
       for (let seed = 1; seed <= rounds; seed++) {
         await db.deleteRange(bytes(""), bytes("~"));
         const next = randomIntegers(seed * 7919);
@@ -673,7 +673,7 @@ for (const isolation of ["serializable", "snapshot"] as const) {
 
 Deno.test("`Database.transaction()` gives nobody up when 50 tasks wait inside 5,000 transactions", async () => {
   await using db = await Database.open("/db", { fileSystem: new MemoryFileSystem() });
-  const total = soak ? 5000 : 1000;
+  const total = IS_SOAK ? 5000 : 1000;
   const counters = ["a", "b", "c"].map(bytes);
   const read = (value: Uint8Array | undefined) => value ? Number(text(value)) : 0;
   const tasks = Array.from({ length: 50 }, async (_, task) => {

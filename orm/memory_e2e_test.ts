@@ -1,7 +1,7 @@
 import { assertLess } from "@std/assert";
 import { heapGrowthPerStep } from "../_internal/testing/heap_growth.ts";
+import { IS_SOAK } from "../_internal/testing/settings.ts";
 
-const SOAK = Boolean(Deno.env.get("GROUNDWORK_SOAK"));
 const specifier = (path: string) => JSON.stringify(import.meta.resolve(path));
 
 Deno.test("The code that reads rows is freed, however many shapes a program selects", async () => {
@@ -14,7 +14,7 @@ Deno.test("The code that reads rows is freed, however many shapes a program sele
     await db.insert(items).values({ id: 1 });`,
     `await db.select({ ["key" + i]: items.id }).from(items).find();
     compileRow([{ name: "key" + i, binary: true, reader: { inline: "int4" } }], false);`,
-    SOAK ? 100_000 : 12_000,
+    IS_SOAK ? 100_000 : 12_000,
   );
-  assertLess(bytes, SOAK ? 40 : 400);
+  assertLess(bytes, IS_SOAK ? 40 : 400);
 });

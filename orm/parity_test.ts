@@ -1,4 +1,5 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
+import { IS_SOAK } from "../_internal/testing/settings.ts";
 import {
   alias,
   and,
@@ -746,7 +747,7 @@ postgresTest("Random queries give the same on SQLite and PostgreSQL", async () =
   await using two = open(await cluster.createDatabase());
   await fillSample(one, 5, 60);
   await fillSample(two, 5, 60);
-  const queries = Deno.env.get("GROUNDWORK_SOAK") === "1" ? 5_000 : 80;
+  const queries = IS_SOAK ? 5_000 : 80;
   for (let seed = 1; seed <= queries; seed++) {
     const [expected, actual] = [randomQuery(one, seed), randomQuery(two, seed)];
     const where = `seed ${seed}: ${expected.compile().text}`;

@@ -4,6 +4,7 @@
  */
 import { assertArrayIncludes, assertEquals } from "@std/assert";
 import { randomIntegers } from "../_internal/testing/random.ts";
+import { IS_SOAK } from "../_internal/testing/settings.ts";
 import { type Database, DatabaseError, open, type Session } from "./mod.ts";
 import { databaseTest } from "./testdata/databases.ts";
 import { CHANGES } from "./testdata/model_changes.ts";
@@ -11,7 +12,7 @@ import { QUERIES } from "./testdata/model_queries.ts";
 import { clock, DELETED, Generator, keyOf, Model, TABLES } from "./testdata/model_tables.ts";
 
 const OPERATIONS_PER_SEED = 250;
-const SEEDS = Deno.env.get("GROUNDWORK_SOAK") ? 400 : 1;
+const SEEDS = IS_SOAK ? 400 : 1;
 const ROLLBACK = new Error("Rolled back on purpose");
 
 /** Brings a result into the model's form. */

@@ -3,6 +3,7 @@
  * be linearizable, and what was acknowledged must be there in the end. `GROUNDWORK_SOAK` makes it 200 rounds.
  */
 import { assert, assertEquals } from "@std/assert";
+import { IS_SOAK } from "../_internal/testing/settings.ts";
 import { eventually } from "../_internal/testing/until.ts";
 import { EtcdClient } from "./etcd/client.ts";
 import { RaftError } from "./errors.ts";
@@ -11,7 +12,7 @@ import { freePort } from "./testdata/real_etcd.ts";
 import { type Command, registerModel } from "./simulation/_register_machine.ts";
 import { checkLinearizability, type Operation } from "./simulation/linearizability.ts";
 
-const ROUNDS = Deno.env.has("GROUNDWORK_SOAK") ? 200 : 3;
+const ROUNDS = IS_SOAK ? 200 : 3;
 const CLIENTS = 20;
 const KEYS = 5;
 
@@ -247,7 +248,7 @@ Deno.test({
     }
     assertEquals(checkLinearizability(registerModel, history).result, "linearizable");
     assert(acknowledged.length > ROUNDS, `only ${acknowledged.length} writes`);
-    if (!Deno.env.has("GROUNDWORK_SOAK")) return;
+    if (!IS_SOAK) return;
     const sorted = failovers.sort((a, b) => a - b).map(Math.round);
     console.log(`${history.length} operations, ${acknowledged.length} acknowledged writes`);
     console.log(

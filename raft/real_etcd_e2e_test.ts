@@ -1,6 +1,7 @@
 /** The files of real etcd and ours: each reads the other's. Needs Debian's `etcd`, `etcdctl` and, for some, `etcd-dump-logs`. */
 import { assert, assertEquals } from "@std/assert";
 import { findProgram } from "../_internal/testing/programs.ts";
+import { setting } from "../_internal/testing/settings.ts";
 import { RealDisk } from "./disk.ts";
 import { decodeConfChange } from "./conf_change.ts";
 import { RaftNode } from "./node.ts";
@@ -48,7 +49,7 @@ Deno.test({
   },
 });
 
-const dump = Deno.env.get("GROUNDWORK_ETCD_DUMP_LOGS") ?? findProgram("etcd-dump-logs");
+const dump = setting("GROUNDWORK_ETCD_DUMP_LOGS") ?? findProgram("etcd-dump-logs");
 
 Deno.test({
   name: `etcd-dump-logs reads what a node has written${

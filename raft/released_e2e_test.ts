@@ -1,8 +1,9 @@
 import { assertEquals } from "@std/assert";
 import { STD_FLAGS } from "../_internal/testing/deno.ts";
 import { temporaryFolder } from "../_internal/testing/folders.ts";
+import { setting } from "../_internal/testing/settings.ts";
 
-const RELEASED = Deno.env.get("GROUNDWORK_RELEASED");
+const RELEASED = setting("GROUNDWORK_RELEASED");
 const reason = RELEASED ? "" : " (ignored: needs GROUNDWORK_RELEASED)";
 
 Deno.test(

@@ -4,12 +4,13 @@
  */
 import { assertEquals } from "@std/assert";
 import { temporaryFolder } from "../_internal/testing/folders.ts";
+import { setting } from "../_internal/testing/settings.ts";
 import { eventually } from "../_internal/testing/until.ts";
 import { EtcdClient } from "./etcd/client.ts";
 import { RAFT_COMMAND, spawn } from "./testdata/processes.ts";
 import { freePort } from "./testdata/real_etcd.ts";
 
-const PREVIOUS = Deno.env.get("GROUNDWORK_PREVIOUS");
+const PREVIOUS = setting("GROUNDWORK_PREVIOUS");
 
 for (const snapshotCount of [20, 100_000]) {
   Deno.test(`a rolling upgrade keeps every write, with --snapshot-count ${snapshotCount}`, {

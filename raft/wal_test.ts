@@ -2,10 +2,9 @@ import { assert, assertEquals, assertThrows } from "@std/assert";
 import { RaftError } from "./errors.ts";
 import { SimulatedDisk } from "./simulation/_disk.ts";
 import { Random } from "../_internal/random.ts";
+import { IS_SOAK } from "../_internal/testing/settings.ts";
 import type { Entry } from "./types.ts";
 import { type WalContents, WriteAheadLog } from "./_wal.ts";
-
-const soak = Deno.env.has("GROUNDWORK_SOAK");
 
 const METADATA = { memberId: 0xfedc_ba98_7654_3210n, clusterId: 7n };
 
@@ -85,7 +84,7 @@ Deno.test("WriteAheadLog finds each bit that changed, and never ends before it w
   const size = original.findLastIndex((byte) => byte !== 0) + 1;
   const missed: string[] = [];
   for (let at = 0; at < size; at++) {
-    for (let bit = soak ? 0 : at % 8; bit < 8; bit += soak ? 1 : 8) {
+    for (let bit = IS_SOAK ? 0 : at % 8; bit < 8; bit += IS_SOAK ? 1 : 8) {
       const bytes = original.slice();
       bytes[at]! ^= 1 << bit;
       disk.create(name).write(bytes, 0);
@@ -101,7 +100,7 @@ Deno.test("WriteAheadLog finds each bit that changed, and never ends before it w
 });
 
 Deno.test("WriteAheadLog ends before what a crash has torn", () => {
-  for (let seed = 0; seed < (soak ? 300 : 60); seed++) {
+  for (let seed = 0; seed < (IS_SOAK ? 300 : 60); seed++) {
     const disk = newDisk(seed);
     const log = create(disk, 3000);
     const random = new Random(seed);

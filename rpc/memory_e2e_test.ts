@@ -1,6 +1,7 @@
 import { assertEquals, assertLess } from "@std/assert";
 import { runWithHeap } from "../_internal/testing/deno.ts";
 import { heapGrowthPerStep } from "../_internal/testing/heap_growth.ts";
+import { IS_SOAK } from "../_internal/testing/settings.ts";
 
 Deno.test("`RpcRegistry` refuses new endpoints near the end of the heap, and still renews leases", async () => {
   const output = await runWithHeap(
@@ -19,14 +20,12 @@ Deno.test("`RpcRegistry` refuses new endpoints near the end of the heap, and sti
   assertEquals(output, "507 200");
 });
 
-const SOAK = Boolean(Deno.env.get("GROUNDWORK_SOAK"));
-
 Deno.test("The generated code of a protobuf type goes with the type", async () => {
   const bytes = await heapGrowthPerStep(
     `import { parseProto } from "${import.meta.resolve("./protobuf/mod.ts")}";`,
     `const { M } = await parseProto(\`syntax = "proto3"; message M { int32 n = 1; string f\${i} = 2; }\`);
     if (M.decode(M.encode({ n: i })).n !== i) throw new Error("Wrong value");`,
-    SOAK ? 100_000 : 4_000,
+    IS_SOAK ? 100_000 : 4_000,
   );
-  assertLess(bytes, SOAK ? 20 : 800);
+  assertLess(bytes, IS_SOAK ? 20 : 800);
 });

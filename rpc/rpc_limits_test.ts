@@ -1,6 +1,7 @@
 /** Bad input and too much of it: the connection or call at fault ends with a reason, others go on. */
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { randomIntegers } from "../_internal/testing/random.ts";
+import { IS_SOAK } from "../_internal/testing/settings.ts";
 import { RpcClient, RpcError, type RpcLogEntry, RpcServer, type RpcServerOptions } from "./mod.ts";
 
 const HELLO = new Uint8Array([
@@ -236,7 +237,7 @@ Deno.test("values that a codec can't write fail their call, in either direction"
 });
 
 Deno.test("idle connections cost little, and calls beside them work (e2e)", async () => {
-  const count = Deno.env.get("GROUNDWORK_SOAK") === undefined ? 300 : 10_000;
+  const count = !IS_SOAK ? 300 : 10_000;
   await using rpc = await start();
   // In a process of their own: both ends together would need 20,000 descriptors.
   const script = `for (let i = 0; i < ${count}; i++) {

@@ -1,10 +1,9 @@
 import { assertEquals, assertLess } from "@std/assert";
 import { runWithHeap } from "../_internal/testing/deno.ts";
 import { heapGrowthPerStep } from "../_internal/testing/heap_growth.ts";
+import { IS_SOAK } from "../_internal/testing/settings.ts";
 
 const WEB = `import * as web from ${JSON.stringify(import.meta.resolve("./mod.ts"))};`;
-
-const SOAK = Boolean(Deno.env.get("GROUNDWORK_SOAK"));
 
 Deno.test("The generated code of a router goes with it", async () => {
   const bytes = await heapGrowthPerStep(
@@ -12,9 +11,9 @@ Deno.test("The generated code of a router goes with it", async () => {
     `const router = new web.Router({ matcher: "compiled" });
     for (let route = 0; route < 10; route++) router.add("GET", "/" + i + "/" + route + "/:id", route);
     if (router.match("GET", "/" + i + "/3/x").route.value !== 3) throw new Error("Wrong route");`,
-    SOAK ? 100_000 : 6_000,
+    IS_SOAK ? 100_000 : 6_000,
   );
-  assertLess(bytes, SOAK ? 20 : 400);
+  assertLess(bytes, IS_SOAK ? 20 : 400);
 });
 
 Deno.test("`MemorySessionStore` and the proxy's cache evict before the heap is full", async () => {

@@ -1,6 +1,7 @@
 import { assert, assertEquals, assertInstanceOf, assertThrows } from "@std/assert";
 import { rounds } from "../_internal/testing/depth.ts";
 import { randomIntegers } from "../_internal/testing/random.ts";
+import { IS_SOAK, setting } from "../_internal/testing/settings.ts";
 import { CompiledMatcher, MAX_COMPILED_NODES } from "./_compiled_matcher.ts";
 import { decodeSegments, joinWildcard } from "./_path.ts";
 import { parsePattern, type PatternSegment, shapeOf } from "./_pattern.ts";
@@ -560,9 +561,9 @@ const PATH_SEGMENTS = [
 ]; // deno-fmt-ignore
 
 Deno.test("`Router.match()` agrees with a naive matcher on random route sets", () => {
-  const isSoak = Deno.env.get("GROUNDWORK_SOAK") === "1";
+  const isSoak = IS_SOAK;
   const sets = isSoak ? 100_000 : rounds(300);
-  const seed = Number(Deno.env.get("GROUNDWORK_SEED") ?? 1_234_567);
+  const seed = Number(setting("GROUNDWORK_SEED") ?? 1_234_567);
   const random = randomIntegers(seed);
   const pick = <V>(values: readonly V[]): V => values[random(values.length)]!;
   let matched = 0;

@@ -1,4 +1,5 @@
 /** Runs programs of the clone in a child process. */
+import { IS_SOAK } from "./settings.ts";
 
 /** The flags with which a child finds `@std` where this process does. */
 export const STD_FLAGS: readonly string[] = import.meta.resolve("@std/assert").startsWith("file:")
@@ -9,9 +10,7 @@ export const STD_FLAGS: readonly string[] = import.meta.resolve("@std/assert").s
  * On a heap that is nearly full, V8's threads mark without a pause, which doubles the cost of a test.
  * Soak tests leave the collector as users have it.
  */
-const COLLECTOR_FLAGS = Deno.env.get("GROUNDWORK_SOAK")
-  ? []
-  : ["--no-incremental-marking", "--single-threaded-gc"];
+const COLLECTOR_FLAGS = IS_SOAK ? [] : ["--no-incremental-marking", "--single-threaded-gc"];
 
 /**
  * Runs a program with a heap of `heapMib` and returns what it printed. Its imports are absolute:

@@ -79,6 +79,11 @@ export function fixedEnvironment(home: string): Variables {
  * it when it loads, since plain `deno test FILE` would otherwise write to the repository in `GIT_DIR`.
  */
 export function fixEnvironment(): void {
+  // Under `deno test` without flags, nothing can run Git or write a file.
+  const isDenied = (name: "run" | "write") =>
+    Deno.permissions?.querySync({ name }).state === "prompt";
+  if (isDenied("run") && isDenied("write")) return;
+
   const fixedHome = Deno.env.get(FIXED_HOME);
   if (fixedHome !== undefined && existsSync(fixedHome)) return;
 

@@ -1,13 +1,14 @@
 /** Other programs that tests need. */
 import { statSync } from "node:fs";
 import { delimiter, resolve } from "node:path";
+import { setting } from "./settings.ts";
 
 /** Where Debian puts servers, which an ordinary user's `PATH` leaves out. */
 const SERVER_FOLDERS = ["/usr/sbin", "/usr/lib/postgresql/15/bin"];
 
 /** Returns the path of an installed program. */
 export function findProgram(name: string): string | undefined {
-  const folders = [...(Deno.env.get("PATH") ?? "").split(delimiter), ...SERVER_FOLDERS];
+  const folders = [...(setting("PATH") ?? "").split(delimiter), ...SERVER_FOLDERS];
   return folders.map((folder) => resolve(folder, name)).find((path) => {
     try {
       return statSync(path).isFile();
@@ -20,7 +21,7 @@ export function findProgram(name: string): string | undefined {
 /** Tells whether a program can be started by its name alone. */
 export function isInstalled(name: string): boolean {
   const path = findProgram(name);
-  const folders = (Deno.env.get("PATH") ?? "").split(delimiter);
+  const folders = (setting("PATH") ?? "").split(delimiter);
   return folders.some((folder) => resolve(folder, name) === path);
 }
 

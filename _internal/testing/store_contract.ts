@@ -5,6 +5,7 @@
 import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { basename, dirname, join } from "@std/path";
 import * as fs from "node:fs";
+import { IS_SOAK } from "./settings.ts";
 import { CodedError, type ErrorKind } from "../coded_error.ts";
 import { formatJsonLog, type Log, type LogEntry } from "../log.ts";
 import { isWindows } from "../platform_rules.ts";
@@ -68,7 +69,6 @@ interface Case {
   run(subject: StoreSubject, testName: string): Promise<void>;
 }
 
-const IS_SOAK = Boolean(Deno.env.get("GROUNDWORK_SOAK"));
 const ROUNDS = 3;
 const KEYS_PER_ROUND = 6;
 const KEYS = Array.from({ length: ROUNDS * KEYS_PER_ROUND }, (_, index) => `key${index}`);

@@ -1,12 +1,13 @@
 /** Published test data, which `deno task suites` fetches. */
 import { existsSync } from "node:fs";
 import { fromFileUrl, join, resolve } from "@std/path";
+import { setting } from "./settings.ts";
 import { isInstalled } from "./programs.ts";
 
 /** The folder of all suites: `GROUNDWORK_SUITES`, or `.suites` in the clone. */
 export const SUITES: string = resolve(
   fromFileUrl(new URL("../..", import.meta.url)),
-  Deno.env.get("GROUNDWORK_SUITES") ?? ".suites",
+  setting("GROUNDWORK_SUITES") ?? ".suites",
 );
 
 /** Returns the folder of a suite, if it is there. */

@@ -1,8 +1,9 @@
 /** Waiting in tests, on real time, for something that no event announces. */
+import { IS_SOAK } from "./settings.ts";
 import { sleep, systemClock } from "../time.ts";
 
 /** Enough for a busy machine, and less than a test's deadline. Soak tests move gigabytes. */
-const PATIENCE_MS = Deno.env.get("GROUNDWORK_SOAK") ? 1_200_000 : 180_000;
+const PATIENCE_MS = IS_SOAK ? 1_200_000 : 180_000;
 const MAX_PAUSE_MS = 25;
 
 type Look<Value> = () => Value | Promise<Value>;

@@ -4,13 +4,14 @@
  */
 import { assertEquals } from "@std/assert";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import { setting } from "../../_internal/testing/settings.ts";
 import { eventually } from "../../_internal/testing/until.ts";
 import { replay, type Start } from "./_test_cases.ts";
 import { Wire } from "./_test_wire.ts";
 import { RedisServer } from "./mod.ts";
 
 const FOLDER = new URL("./testdata/", import.meta.url);
-const REDIS = Deno.env.get("GROUNDWORK_RECORD_REDIS");
+const REDIS = setting("GROUNDWORK_RECORD_REDIS");
 
 const startOurs: Start = (parameters) => RedisServer.start({ port: 0, parameters, log: () => {} });
 

@@ -1,10 +1,9 @@
 /** What hostile and careless clients do: the server stays small, answers others, and never fails itself. */
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { randomIntegers } from "../../_internal/testing/random.ts";
+import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { encodeRequest, ReplyParser, RespErrorReply, type RespValue } from "./resp.ts";
 import { RedisServer } from "./server.ts";
-
-const SOAK = Deno.env.get("GROUNDWORK_SOAK") === "1";
 
 class Wire implements Disposable {
   readonly #parser = new ReplyParser();
@@ -84,7 +83,7 @@ async function fieldOf(wire: Wire, section: string, field: string): Promise<numb
   return Number(new RegExp(`${field}:([0-9.]+)`).exec(info)?.[1]);
 }
 
-const CLIENTS = SOAK ? 10_000 : 300;
+const CLIENTS = IS_SOAK ? 10_000 : 300;
 
 Deno.test(`${CLIENTS} idle and slow clients cost little, and others are unaffected (e2e)`, async () => {
   await using server = await serverProcess();
@@ -101,7 +100,7 @@ Deno.test(`${CLIENTS} idle and slow clients cost little, and others are unaffect
       if (i % 3 === 2) await client.raw("*3\r\n$3\r\nSET\r\n$1\r\na\r\n$500000000\r\nx");
     }
     const times: number[] = [];
-    for (let i = 0; i < (SOAK ? 5_000 : 300); i++) {
+    for (let i = 0; i < (IS_SOAK ? 5_000 : 300); i++) {
       // The slow ones go on, a byte at a time.
       const slow = clients[(i * 3 + 2) % clients.length]!;
       if ((i * 3 + 2) % clients.length % 3 === 2) await slow.raw("x");
@@ -112,7 +111,7 @@ Deno.test(`${CLIENTS} idle and slow clients cost little, and others are unaffect
     const after = await fieldOf(other, "memory", "used_memory_rss");
     assertEquals(await fieldOf(other, "clients", "connected_clients"), CLIENTS + 1);
     const each = (after - before) / CLIENTS;
-    if (SOAK) {
+    if (IS_SOAK) {
       times.sort((a, b) => a - b);
       console.log(
         `${CLIENTS} clients: ${Math.round(each)} bytes each; GET of another: p50 ${
@@ -132,7 +131,7 @@ Deno.test("a client that asks much and never reads is held at its limit, and oth
   using other = await Wire.to(server.port);
   await other.call("SET", "big", "x".repeat(1 << 20));
   const before = await fieldOf(other, "memory", "used_memory_rss");
-  const rounds = SOAK ? 1_000 : 400;
+  const rounds = IS_SOAK ? 1_000 : 400;
   using greedy = await Wire.to(server.port);
   const asking = greedy.raw(
     new TextEncoder().encode("*2\r\n$3\r\nGET\r\n$3\r\nbig\r\n".repeat(rounds)),
@@ -153,10 +152,10 @@ Deno.test("a client that asks much and never reads is held at its limit, and oth
   let received = 0;
   const buffer = new Uint8Array(1 << 20);
   const whole = rounds * ((1 << 20) + 12);
-  while (received < (SOAK ? whole : Math.min(whole, 200e6))) {
+  while (received < (IS_SOAK ? whole : Math.min(whole, 200e6))) {
     received += await greedy.conn.read(buffer) ?? 0;
   }
-  if (!SOAK) greedy.conn.closeWrite();
+  if (!IS_SOAK) greedy.conn.closeWrite();
   else assertEquals(received, whole);
   await asking;
 });
@@ -168,7 +167,7 @@ Deno.test("subscribers and monitors that never read are closed at their limits (
   await other.call("CONFIG", "SET", "client-output-buffer-limit", limit);
   const before = await fieldOf(other, "memory", "used_memory_rss");
   const deaf: Wire[] = [];
-  for (let i = 0; i < (SOAK ? 50 : 4); i++) {
+  for (let i = 0; i < (IS_SOAK ? 50 : 4); i++) {
     const client = await Wire.to(server.port);
     if (i % 2 === 0) await client.call("SUBSCRIBE", "news");
     else await client.call("MONITOR");
@@ -272,7 +271,7 @@ Deno.test("every command answers random arguments, and none fails in the server 
     ["PFADD", "hll", "a", "b"],
   ];
   let answered = 0;
-  for (let round = 0; round < (SOAK ? 400 : 2); round++) {
+  for (let round = 0; round < (IS_SOAK ? 400 : 2); round++) {
     using wire = await Wire.to(server.port);
     const requests: string[][] = [...seeded];
     for (const name of names) {
@@ -310,7 +309,7 @@ Deno.test("random requests, cut and spliced anywhere, are answered or refused", 
   await using server = await RedisServer.start({ port: 0 });
   const seed = Math.floor(Math.random() * 2 ** 31);
   const random = randomIntegers(seed);
-  for (let round = 0; round < (SOAK ? 5_000 : 30); round++) {
+  for (let round = 0; round < (IS_SOAK ? 5_000 : 30); round++) {
     using wire = await Wire.to(server.port);
     const parts: Uint8Array[] = [];
     for (let i = 0; i < 12; i++) {

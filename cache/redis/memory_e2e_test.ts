@@ -1,8 +1,8 @@
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { runWithHeap } from "../../_internal/testing/deno.ts";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import { IS_SOAK } from "../../_internal/testing/settings.ts";
 
-const IS_SOAK = Boolean(Deno.env.get("GROUNDWORK_SOAK"));
 const HEAP_MIB = IS_SOAK ? 128 : 48;
 /** Filling a heap takes seconds for each type. */
 const TYPES = IS_SOAK ? ["string", "hash", "set", "zset", "list", "stream"] : ["hash", "stream"];

@@ -1,12 +1,11 @@
 import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { randomIntegers } from "../../_internal/testing/random.ts";
+import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { encodeRequest, ReplyParser, RequestParser, type RespValue } from "./resp.ts";
 import { toBytes, toByteString } from "./data/values.ts";
 import { RedisServer, RedisServerError } from "./server.ts";
-
-const SOAK = Deno.env.get("GROUNDWORK_SOAK") === "1";
 
 async function call(server: { port: number }, ...requests: string[][]): Promise<RespValue[]> {
   using conn = await Deno.connect({ hostname: "127.0.0.1", port: server.port });
@@ -65,14 +64,14 @@ Deno.test("a background snapshot is the state at its start, whatever changes mea
   let digest: RespValue;
   {
     await using server = await RedisServer.start({ port: 0, dir, parameters: DEBUG });
-    await call(server, ["DEBUG", "POPULATE", SOAK ? "1000000" : "1000", "key", "50"], [
+    await call(server, ["DEBUG", "POPULATE", IS_SOAK ? "1000000" : "1000", "key", "50"], [
       "RPUSH",
       "list",
       "a",
     ]);
     [digest] = await call(server, ["DEBUG", "DIGEST"]) as [RespValue];
     const changes: string[][] = [["BGSAVE"]];
-    for (let i = 0; i < (SOAK ? 300 : 10); i++) {
+    for (let i = 0; i < (IS_SOAK ? 300 : 10); i++) {
       changes.push(["SET", `key:${i * 90}`, "changed"], ["DEL", `key:${i * 91 + 1}`], [
         "SET",
         `new:${i}`,
@@ -207,7 +206,7 @@ Deno.test("`appendfsync everysec` syncs beside the server, and a rewrite meanwhi
   using folder = temporaryFolder();
   const dir = folder.path;
   const aof = `${dir}/e.aof`;
-  const rounds = SOAK ? 20 : 5;
+  const rounds = IS_SOAK ? 20 : 5;
   {
     await using server = await RedisServer.start({ port: 0, aof, appendfsync: "everysec" });
     for (let i = 0; i < rounds; i++) {
@@ -332,7 +331,7 @@ Deno.test("no acknowledged write is lost when the process is killed, with append
   const random = randomIntegers(seed);
   const writers = 4;
   const acknowledged = new Array<number>(writers).fill(0);
-  for (let round = 0; round < (SOAK ? 100 : 2); round++) {
+  for (let round = 0; round < (IS_SOAK ? 100 : 2); round++) {
     const child = new Deno.Command(Deno.execPath(), {
       args: ["run", "-A", "--no-check", ...importMap(), script],
       stdout: "piped",

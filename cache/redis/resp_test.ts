@@ -1,4 +1,5 @@
 import { assert, assertEquals, assertThrows } from "@std/assert";
+import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import {
   encodeRequest,
   ReplyParser,
@@ -74,7 +75,7 @@ Deno.test("`RequestParser` reads into small buffers again after a burst", () => 
 
 Deno.test("`RequestParser` carries an argument of many megabytes", () => {
   const parser = new RequestParser();
-  const text = "x".repeat(Deno.env.get("GROUNDWORK_SOAK") ? 20_000_000 : 3_000_000);
+  const text = "x".repeat(IS_SOAK ? 20_000_000 : 3_000_000);
   parser.feed(encodeRequest(["SET", "k", text]));
   assertEquals(parser.next()?.[2]?.length, text.length);
 });

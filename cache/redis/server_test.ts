@@ -2,11 +2,10 @@ import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/
 import Redis from "npm:ioredis@5.4.2";
 import { createClient } from "npm:redis@4.7.0";
 import { randomFractions } from "../../_internal/testing/random.ts";
+import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { RedisServer, RedisServerError } from "./server.ts";
 import { encodeRequest, RespErrorReply, type RespPush, type RespValue } from "./resp.ts";
 import { message, Wire } from "./_test_wire.ts";
-
-const SOAK = Deno.env.get("GROUNDWORK_SOAK") === "1";
 
 Deno.test("`RedisServer` answers the session of the transcript", async () => {
   await using server = await RedisServer.start({ port: 0 });
@@ -139,7 +138,7 @@ Deno.test("keys expire when touched and in the background", async () => {
 Deno.test("many keys that expire at once are removed soon, in short steps", async () => {
   await using server = await RedisServer.start({ port: 0 });
   using wire = await Wire.to(server);
-  const count = SOAK ? 300_000 : 3_000;
+  const count = IS_SOAK ? 300_000 : 3_000;
   const requests = Array.from(
     { length: count },
     (_, i) => encodeRequest(["SET", `k${i}`, "v", "PX", "1"]),
@@ -281,7 +280,7 @@ Deno.test("`GEOSEARCH` by its cells finds what a look at every member finds", as
   const random = randomFractions(seed);
   const points: [number, number][] = [];
   const add = ["GEOADD", "g"];
-  for (let i = 0; i < (SOAK ? 2_000 : 600); i++) {
+  for (let i = 0; i < (IS_SOAK ? 2_000 : 600); i++) {
     const point: [number, number] = [random() * 360 - 180, random() * 140 - 70];
     points.push(point);
     add.push(String(point[0]), String(point[1]), String(i));
@@ -295,7 +294,7 @@ Deno.test("`GEOSEARCH` by its cells finds what a look at every member finds", as
     return 2 * 6372797.560856 *
       Math.asin(Math.sqrt(u * u + Math.cos(lat1 * radians) * Math.cos(lat2 * radians) * v * v));
   };
-  for (let round = 0; round < (SOAK ? 100 : 30); round++) {
+  for (let round = 0; round < (IS_SOAK ? 100 : 30); round++) {
     // The date line is where real servers miss members, too: searches stay clear of it.
     const lon = random() * 160 - 80;
     const lat = random() * 100 - 50;
@@ -431,7 +430,7 @@ Deno.test("random bytes are answered with an error or nothing, and the server li
   await using server = await RedisServer.start({ port: 0 });
   const seed = Date.now() % 100_000;
   const random = randomFractions(seed);
-  for (let round = 0; round < (SOAK ? 2000 : 60); round++) {
+  for (let round = 0; round < (IS_SOAK ? 2000 : 60); round++) {
     using wire = await Wire.to(server);
     const alphabet = "*$+-:\r\n0123456789abSETGET \"'\\\x00\xff";
     let text = random() < 0.5 ? "*" : "";

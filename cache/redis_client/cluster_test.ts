@@ -1,4 +1,5 @@
 import { assert, assertEquals, assertInstanceOf, assertRejects } from "@std/assert";
+import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { eventually, until } from "../../_internal/testing/until.ts";
 import { crc16 } from "../_test_internal.ts";
 import { keySlot } from "../internal.ts";
@@ -14,7 +15,6 @@ import {
 } from "./mod.ts";
 import { HAS_REDIS, ScriptedServer, startOwn, startReal, WITHOUT_REDIS } from "./servers_test.ts";
 
-const SOAK = Deno.env.get("GROUNDWORK_SOAK") === "1";
 const delay = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 const encode = (text: string): Uint8Array => new TextEncoder().encode(text);
 
@@ -433,7 +433,7 @@ Deno.test({
         }
       }));
       let from = owners.indexOf(true);
-      const counters = Array.from({ length: SOAK ? 400 : 60 }, (_, i) => `{m}:${i}`);
+      const counters = Array.from({ length: IS_SOAK ? 400 : 60 }, (_, i) => `{m}:${i}`);
       await redis.del(...counters);
       await using messages = await redis.ssubscribe("{m}channel");
       let running = true;
@@ -453,7 +453,7 @@ Deno.test({
         }
       }));
       let total = 0;
-      for (let round = 0; round < (SOAK ? 6 : 2); round++) {
+      for (let round = 0; round < (IS_SOAK ? 6 : 2); round++) {
         const to = (from + 1) % 3;
         await clients[to]!.command("CLUSTER", "SETSLOT", slot, "IMPORTING", ids[from]!);
         await clients[from]!.command("CLUSTER", "SETSLOT", slot, "MIGRATING", ids[to]!);

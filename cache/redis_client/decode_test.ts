@@ -1,10 +1,10 @@
 import { assert, assertEquals, assertThrows } from "@std/assert";
 import { randomFractions } from "../../_internal/testing/random.ts";
+import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { INCOMPLETE, Push, ReplyReader } from "./_decode.ts";
 import { RedisProtocolError, RedisReplyError } from "./errors.ts";
 import type { RedisReply } from "./reply.ts";
 
-const SOAK = Deno.env.get("GROUNDWORK_SOAK") === "1";
 const LIMITS = { maxReplyBytes: 1 << 20, maxReplyElements: 10_000, maxDepth: 16 };
 const encoder = new TextEncoder();
 
@@ -248,7 +248,7 @@ function randomReply(random: () => number, depth: number): [string, RedisReply] 
 Deno.test("`ReplyReader` gives the same values however the bytes are split", () => {
   const seed = Math.floor(Math.random() * 2 ** 32);
   const random = randomFractions(seed);
-  for (let round = 0; round < (SOAK ? 2_000 : 60); round++) {
+  for (let round = 0; round < (IS_SOAK ? 2_000 : 60); round++) {
     const replies = Array.from({ length: 3 }, () => randomReply(random, 3));
     const wire = replies.map(([bytes]) => bytes).join("");
     const bytes = Uint8Array.from(wire, (char) => char.charCodeAt(0));
@@ -276,7 +276,7 @@ Deno.test("`ReplyReader` answers random bytes with values or its typed error", (
   const seed = Math.floor(Math.random() * 2 ** 32);
   const random = randomFractions(seed);
   const alphabet = "$*%~>|:+-_#,(=!0123456789\r\n\r\n\r\ntfx";
-  for (let round = 0; round < (SOAK ? 200_000 : 5_000); round++) {
+  for (let round = 0; round < (IS_SOAK ? 200_000 : 5_000); round++) {
     let text = "";
     for (let i = 0; i < 30; i++) text += alphabet[Math.floor(random() * alphabet.length)];
     try {

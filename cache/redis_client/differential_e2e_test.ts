@@ -9,11 +9,11 @@
  */
 import { assertEquals } from "@std/assert";
 import { randomIntegers } from "../../_internal/testing/random.ts";
+import { IS_SOAK, setting } from "../../_internal/testing/settings.ts";
 import { RedisClient, type RedisReply, RedisReplyError } from "./mod.ts";
 import { HAS_REDIS, startOwn, startReal, WITHOUT_REDIS } from "./servers_test.ts";
 
-const SOAK = Deno.env.get("GROUNDWORK_SOAK") === "1";
-const COMMANDS = Number(Deno.env.get("GROUNDWORK_COMMANDS") ?? (SOAK ? 100_000 : 4_000));
+const COMMANDS = Number(setting("GROUNDWORK_COMMANDS") ?? (IS_SOAK ? 100_000 : 4_000));
 
 type Words = [string, ...(string | number)[]];
 
@@ -476,7 +476,7 @@ for (const protocol of [3, 2] as const) {
       await using real = await startReal();
       await using ours = await RedisClient.connect({ port: own.port, protocol });
       await using theirs = await RedisClient.connect({ port: real.port, protocol });
-      const seed = Number(Deno.env.get("GROUNDWORK_SEED") ?? Math.floor(Math.random() * 2 ** 32));
+      const seed = Number(setting("GROUNDWORK_SEED") ?? Math.floor(Math.random() * 2 ** 32));
       const generator = new Generator(seed);
       const history: Words[] = [];
       const BATCH = 50;

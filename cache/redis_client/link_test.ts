@@ -2,6 +2,7 @@
 import { assert, assertEquals, assertInstanceOf, assertRejects } from "@std/assert";
 import { backoffMs } from "../../_internal/backoff.ts";
 import { randomFractions } from "../../_internal/testing/random.ts";
+import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { until } from "../../_internal/testing/until.ts";
 import {
   RedisClient,
@@ -16,7 +17,6 @@ import {
 } from "./mod.ts";
 import { Proxy, ScriptedServer, startOwn } from "./servers_test.ts";
 
-const SOAK = Deno.env.get("GROUNDWORK_SOAK") === "1";
 const delay = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 const HELLO = "-ERR unknown command\r\n";
 const QUICK: RedisClientOptions = { reconnect: { baseMs: 1, maxMs: 5 } };
@@ -45,7 +45,7 @@ Deno.test("`RedisClient` tells what happened however a reply is cut: at every by
   await using server = await startOwn();
   await using control = await RedisClient.connect({ port: server.port });
   // Of the greeting, 1 reply to a write, 1 to a read, 1 to a write.
-  for (let cut = 1; cut < 240; cut += SOAK ? 1 : 3) {
+  for (let cut = 1; cut < 240; cut += IS_SOAK ? 1 : 3) {
     await control.flushall();
     await control.set("value", "some text");
     await using proxy = new Proxy(server.port);
@@ -103,7 +103,7 @@ Deno.test("`RedisClient` neither loses nor repeats a write through a storm of cu
     };
   };
   proxy.cut();
-  const total = SOAK ? 50_000 : 3_000;
+  const total = IS_SOAK ? 50_000 : 3_000;
   const written: Promise<number>[] = [];
   const reads: Promise<string | null>[] = [];
   for (let i = 0; i < total; i++) {

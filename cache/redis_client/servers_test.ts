@@ -1,5 +1,6 @@
 /** Servers that the tests of this folder talk to: our own, Debian's, and proxies that misbehave. */
 import { isInstalled } from "../../_internal/testing/programs.ts";
+import { setting } from "../../_internal/testing/settings.ts";
 import { RedisServer, type RedisServerOptions, RequestParser } from "../redis/mod.ts";
 
 /** A server that a test started. */
@@ -8,7 +9,7 @@ export interface TestServer extends AsyncDisposable {
 }
 
 /** The reference server: Debian's, or another that speaks its protocol, such as Valkey's. */
-const SERVER = Deno.env.get("GROUNDWORK_REDIS_SERVER") ?? "redis-server";
+const SERVER = setting("GROUNDWORK_REDIS_SERVER") ?? "redis-server";
 
 /** Whether the reference server is there. */
 export const HAS_REDIS: boolean = isInstalled(SERVER);

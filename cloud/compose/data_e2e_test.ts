@@ -2,9 +2,9 @@ import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/as
 import { dirname, join } from "@std/path";
 import { existsSync, mkdirSync, readdirSync, renameSync, rmSync } from "node:fs";
 import { Random } from "../../_internal/random.ts";
+import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { countVisit, projectWith, type TestProject, urlsIn } from "./_test_project.ts";
 
-const IS_SOAK = Boolean(Deno.env.get("GROUNDWORK_SOAK"));
 const SERVICES_IN_FILE = 6;
 
 /** Where Docker has a container's data. */

@@ -5,6 +5,7 @@ import { parse } from "@std/yaml";
 import { defined } from "../../_internal/defined.ts";
 import { runTestAgain } from "../../_internal/testing/deno.ts";
 import { findProgram, succeeds } from "../../_internal/testing/programs.ts";
+import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { conformanceTest } from "../../_internal/testing/suites.ts";
 import { ComposeError } from "./compose_error.ts";
 import { readProject, servicesOf } from "./project.ts";
@@ -27,7 +28,7 @@ interface Sample {
 }
 
 /** Without `GROUNDWORK_SOAK`, one of this many files is started. All are read. */
-const STRIDE = Deno.env.get("GROUNDWORK_SOAK") ? 1 : 4;
+const STRIDE = IS_SOAK ? 1 : 4;
 const IN_NAMESPACE = "GROUNDWORK_OWN_NETWORK";
 const WRAPPER = ["unshare", "-rn", "sh", "-c", '"$0" link set lo up && exec "$@"'];
 const KINDS: Readonly<Record<string, string>> = {

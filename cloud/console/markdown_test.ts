@@ -1,7 +1,8 @@
 import { assert, assertEquals } from "@std/assert";
+import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { renderMarkdown } from "./markdown.ts";
 
-const REPEATS = Deno.env.get("GROUNDWORK_SOAK") ? 5_000 : 500;
+const REPEATS = IS_SOAK ? 5_000 : 500;
 const render = (text: string) => renderMarkdown(text, (path) => `/at/${path}`);
 
 Deno.test("`renderMarkdown()` renders what READMEs are made of", () => {

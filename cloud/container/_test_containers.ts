@@ -8,6 +8,7 @@ import {
 } from "@std/assert";
 import { createSocket } from "node:dgram";
 import { STD_FLAGS } from "../../_internal/testing/deno.ts";
+import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { sleep } from "../../_internal/time.ts";
 import { LogAgent } from "../../kv/logs/agent/mod.ts";
@@ -20,7 +21,6 @@ import type { Described } from "./commands/command.ts";
 import { Container, ContainerError, type ContainerOptions } from "./mod.ts";
 
 const SANDBOX = Deno.env.get("SANDBOX")!, DATA = `${SANDBOX}/data`, rootfs = `${SANDBOX}/rootfs`;
-const IS_SOAK = Deno.env.has("GROUNDWORK_SOAK");
 await makeRootfs(rootfs);
 // Keeps the supervisor from ending between tests.
 await EngineClient.connect(undefined);

@@ -2,6 +2,7 @@
 import { STD_FLAGS } from "../../_internal/testing/deno.ts";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { isInstalled } from "../../_internal/testing/programs.ts";
+import { setting } from "../../_internal/testing/settings.ts";
 import { Cgroup, isCgroupV2 } from "./runtime/cgroup.ts";
 import { keepLibc } from "./linux/sys.ts";
 
@@ -139,7 +140,7 @@ export async function inSandbox(command: string[]): Promise<Output> {
 export async function sandboxedTest(name: string, file: URL): Promise<void> {
   const reason = await obstacle();
   Deno.test(reason ? `${name} (${reason})` : name, { ignore: reason !== undefined }, async () => {
-    const filter = Deno.env.get("GROUNDWORK_CONTAINER_FILTER");
+    const filter = setting("GROUNDWORK_CONTAINER_FILTER");
     const { code, out, err } = await inSandbox([
       Deno.execPath(),
       "test",

@@ -2,6 +2,7 @@
 import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { existsSync } from "node:fs";
 import { dial } from "../../_internal/net/dial.ts";
+import { setting } from "../../_internal/testing/settings.ts";
 import { eventually } from "../../_internal/testing/until.ts";
 import { sleep } from "../../_internal/time.ts";
 import { HttpClient } from "../../web/http_client/mod.ts";
@@ -11,7 +12,7 @@ import type { StatusReport } from "./api.ts";
 import { CLI } from "./cluster/_test_commands.ts";
 import { writeTree } from "./manifest/_test_projects.ts";
 
-const UNPACKED = Deno.env.get("GROUNDWORK_PACKAGES") ?? "";
+const UNPACKED = setting("GROUNDWORK_PACKAGES") ?? "";
 const PROJECT = `${SANDBOX}/shop`;
 const PYTHON_PACKAGES = [
   "django",

@@ -1,5 +1,6 @@
 /** Runs only in the sandbox; see `released_e2e_test.ts`. */
 import { assertEquals, assertMatch } from "@std/assert";
+import { setting } from "../../_internal/testing/settings.ts";
 import { eventually } from "../../_internal/testing/until.ts";
 import { makeRootfs } from "../container/_test_sandbox.ts";
 import { type Machine, SANDBOX, startCluster } from "./_test_machines.ts";
@@ -30,7 +31,7 @@ volumes: { data: }`,
 };
 
 Deno.test("A rolling upgrade", async () => {
-  const machines = await startCluster(releasedCli(Deno.env.get("GROUNDWORK_RELEASED")!));
+  const machines = await startCluster(releasedCli(setting("GROUNDWORK_RELEASED")!));
   const [first] = machines as [Machine];
   await makeRootfs(`${PROJECT}/root`);
   writeTree(PROJECT, FILES);

@@ -2,6 +2,7 @@ import { assert, assertEquals, assertLess, assertMatch } from "@std/assert";
 import * as fs from "node:fs";
 import { onSmallHeap } from "../../_internal/testing/deno.ts";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { storeContract } from "../../_internal/testing/store_contract.ts";
 import { startNode } from "./_test_nodes.ts";
 import { streamBackup } from "./cluster/_backup.ts";
@@ -12,9 +13,7 @@ import { mergeLogs } from "./host/_merge_logs.ts";
 import { assignment, reaches, TestHosts } from "./host/_test_hosts.ts";
 import { Platform } from "./mod.ts";
 
-const SLOW = Deno.env.get("GROUNDWORK_SOAK")
-  ? undefined
-  : "needs GROUNDWORK_SOAK: it starts many nodes";
+const SLOW = IS_SOAK ? undefined : "needs GROUNDWORK_SOAK: it starts many nodes";
 const DAMAGES = [
   (path: string) => fs.rmSync(path),
   (path: string) => fs.truncateSync(path),

@@ -1,10 +1,11 @@
 import { existsSync } from "node:fs";
+import { IS_SOAK, setting } from "../../_internal/testing/settings.ts";
 import { sandboxedTest } from "../container/_test_sandbox.ts";
 
 const NAME =
   "Django on three machines survives an update, a bad release and the loss of its database";
 /** Where Debian's packages that are not installed have been unpacked with `dpkg -x`. */
-const UNPACKED = Deno.env.get("GROUNDWORK_PACKAGES") ?? "";
+const UNPACKED = setting("GROUNDWORK_PACKAGES") ?? "";
 const PACKAGES = {
   "python3-django": "/usr/lib/python3/dist-packages/django",
   "python3-gunicorn": "/usr/lib/python3/dist-packages/gunicorn",
@@ -15,7 +16,7 @@ const PACKAGES = {
 };
 const missing = Object.entries(PACKAGES)
   .filter(([, path]) => !existsSync(path) && !existsSync(UNPACKED + path)).map(([name]) => name);
-const needs = Deno.env.get("GROUNDWORK_SOAK") ? missing.join(", ") : "GROUNDWORK_SOAK";
+const needs = IS_SOAK ? missing.join(", ") : "GROUNDWORK_SOAK";
 
 if (needs) Deno.test(`${NAME} (needs ${needs})`, { ignore: true }, () => {});
 else await sandboxedTest(NAME, new URL("./_test_django.ts", import.meta.url));

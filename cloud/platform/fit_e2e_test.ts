@@ -2,8 +2,8 @@
 import { assertEquals, assertLess } from "@std/assert";
 import { runWithHeap } from "../../_internal/testing/deno.ts";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import { IS_SOAK } from "../../_internal/testing/settings.ts";
 
-const IS_SOAK = Boolean(Deno.env.get("GROUNDWORK_SOAK"));
 const SERVER = `require("http").createServer((_, response) => response.end("Hello"))
   .listen(process.env.PORT, process.env.HOST);`;
 const urlOf = (specifier: string) => JSON.stringify(import.meta.resolve(specifier));

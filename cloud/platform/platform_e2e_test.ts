@@ -9,6 +9,7 @@ import {
 import { get } from "node:http";
 import { text } from "node:stream/consumers";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { grpcClient } from "../../rpc/grpc/mod.ts";
 import { loadService, messageOf } from "./_schema.ts";
 import { Platform, PlatformError, type SourcedDeployment } from "./mod.ts";
@@ -112,7 +113,7 @@ Deno.test("A cluster deploys, updates, rolls back and moves applications", async
 
   await t.step({
     name: "`run()` does not report success with a part of the output (soak: it stores 8 MiB)",
-    ignore: !Deno.env.get("GROUNDWORK_SOAK"),
+    ignore: !IS_SOAK,
     async fn() {
       const command = node(`require("fs").writeSync(1, "x".repeat(9 << 20) + "\\nend\\n")`);
       await assertRejects(() => platform.run("web", command), PlatformError, "is incomplete");

@@ -1,11 +1,12 @@
 import { assertEquals, assertMatch } from "@std/assert";
 import * as fs from "node:fs";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import { IS_SOAK, setting } from "../../_internal/testing/settings.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { sandboxedTest } from "../container/_test_sandbox.ts";
 import { CLI, execute, FREE_PORTS, output, releasedCli } from "./cluster/_test_commands.ts";
 
-const RELEASED = Deno.build.os === "linux" ? Deno.env.get("GROUNDWORK_RELEASED") : undefined;
+const RELEASED = Deno.build.os === "linux" ? setting("GROUNDWORK_RELEASED") : undefined;
 
 Deno.test({
   name: `A cluster of version 0.1 keeps its replicas, volumes and projects${
@@ -45,7 +46,7 @@ Deno.test({
 
 const UPGRADE =
   "Three machines of version 0.1 keep names, addresses and volumes through a rolling upgrade";
-if (RELEASED && Deno.env.get("GROUNDWORK_SOAK")) {
+if (RELEASED && IS_SOAK) {
   await sandboxedTest(UPGRADE, new URL("./_test_upgrade.ts", import.meta.url));
 } else {Deno.test(
     `${UPGRADE} (needs GROUNDWORK_RELEASED and GROUNDWORK_SOAK)`,

@@ -8,6 +8,7 @@ import { goTop, HAS_GO, NEEDS_GO } from "./_test_go.ts";
 import { writeSnapshot } from "./_test_snapshot.ts";
 import { analyze, compareCommits, heapGrowth, profileHandler, readProfile, record } from "./mod.ts";
 import { fixEnvironment } from "../../_internal/testing/environment.ts";
+import { IS_SOAK } from "../../_internal/testing/settings.ts";
 
 fixEnvironment();
 
@@ -255,7 +256,7 @@ Deno.test("real heap snapshots show a leak and its holder", OPTIONS, async () =>
 });
 
 Deno.test("1 GB of heap snapshot is read under 400 MB (soak)", {
-  ignore: !Deno.env.get("GROUNDWORK_SOAK") || Deno.build.os !== "linux",
+  ignore: !IS_SOAK || Deno.build.os !== "linux",
 }, async () => {
   using folder = temporaryFolder();
   writeSnapshot(`${folder.path}/a`, 10);

@@ -6,6 +6,7 @@ import {
   assertThrows,
 } from "@std/assert";
 import { gunzipSync, gzipSync } from "node:zlib";
+import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { figuresOf } from "./_bench_output.ts";
 import { ProfileBuilder } from "./_builder.ts";
 import { compareSamples } from "./_statistics.ts";
@@ -167,7 +168,7 @@ Deno.test("a changed byte gives a profile or a typed error", () => {
   for (const whole of [gunzipSync(writeProfile(readProfile(CPU))), new TextEncoder().encode(CPU)]) {
     for (let at = 0; at < whole.length; at++) {
       const bytes = [0, 0x31, 0xff];
-      for (const byte of Deno.env.get("GROUNDWORK_SOAK") ? bytes : [bytes[at % 3]!]) {
+      for (const byte of IS_SOAK ? bytes : [bytes[at % 3]!]) {
         try {
           flameGraph(readProfile(new Uint8Array(whole).fill(byte, at, at + 1)));
         } catch (error) {

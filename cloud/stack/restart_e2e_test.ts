@@ -1,5 +1,6 @@
 import { assert, assertEquals } from "@std/assert";
 import { succeeds } from "../../_internal/testing/programs.ts";
+import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import type { ConsolePage, Service } from "./service.ts";
 import { Stack } from "./stack.ts";
 import { webConsole } from "../services/console/service.ts";
@@ -15,7 +16,7 @@ interface Restartable {
 
 const nginx = succeeds("nginx", "-v");
 /** Restarts of each server; all 500 take a few minutes. */
-const RESTARTS = Deno.env.has("GROUNDWORK_SOAK") ? 500 : 20;
+const RESTARTS = IS_SOAK ? 500 : 20;
 const CLIENTS = 10;
 
 function freePort(): number {

@@ -1,4 +1,5 @@
 import { randomIntegers } from "../../_internal/testing/random.ts";
+import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { compare, type Step } from "../_test_compare.ts";
 
 const START = `sh git init -qb main; c() { echo $1 >$1; git add $1; git commit -qm $1; }; c A`;
@@ -35,7 +36,7 @@ function randomHistory(seed: number): string {
   return `${lines.join("\n")} > /dev/null`;
 }
 
-for (const seed of Deno.env.get("GROUNDWORK_SOAK") ? [1, 2, 3, 4, 5, 6] : [1, 2]) {
+for (const seed of IS_SOAK ? [1, 2, 3, 4, 5, 6] : [1, 2]) {
   compare(`\`rebase --rebase-merges\` rebuilds the random history of seed ${seed}`, [
     randomHistory(seed),
     { run: "rebase -q -r main", code: 0 },

@@ -1,5 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { randomIntegers } from "../../_internal/testing/random.ts";
+import { IS_SOAK, setting } from "../../_internal/testing/settings.ts";
 import { type ByteString, fromByteString, toByteString } from "../_bytes.ts";
 import { HAVE_GIT } from "../_test_support.ts";
 import { mergeBases } from "../merge_base.ts";
@@ -8,7 +9,6 @@ import { MemoryRepository } from "../memory_repository.ts";
 import { readBlob } from "../objects/object_store.ts";
 import { Repository } from "../repository.ts";
 
-const SOAK = Deno.env.get("GROUNDWORK_SOAK") === "1";
 const WHO = "Ada <ada@example.com> 1700000000 +0000";
 
 // Random histories, merged by real git and by ours.
@@ -286,8 +286,8 @@ Deno.test({
   }`,
   ignore: !HAVE_GIT,
   fn: async () => {
-    const rounds = SOAK ? 20 : 1, perRound = SOAK ? 200 : 25;
-    const firstSeed = Number(Deno.env.get("GROUNDWORK_SEED") ?? 1);
+    const rounds = IS_SOAK ? 20 : 1, perRound = IS_SOAK ? 200 : 25;
+    const firstSeed = Number(setting("GROUNDWORK_SEED") ?? 1);
     for (let round = 0; round < rounds; round++) {
       const directory = await Deno.makeTempDir();
       try {

@@ -1,6 +1,7 @@
 import { assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { deflateSync } from "node:zlib";
 import { randomIntegers } from "../../_internal/testing/random.ts";
+import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { zlib } from "../_builtins.ts";
 import { concatBytes, fromByteString } from "../_bytes.ts";
 import { GitError } from "../errors.ts";
@@ -126,7 +127,7 @@ Deno.test("`FileObjectStore.openStream()` throws for damaged, short, long and wr
 
 Deno.test({
   name: "`FileObjectStore` writes and reads a blob of 512 MiB in little memory",
-  ignore: Deno.env.get("GROUNDWORK_SOAK") !== "1",
+  ignore: !IS_SOAK,
   async fn() {
     await inStore(async (store) => {
       const size = 512 * 1024 * 1024;

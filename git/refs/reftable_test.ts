@@ -1,4 +1,5 @@
 import { assert, assertEquals } from "@std/assert";
+import { setting } from "../../_internal/testing/settings.ts";
 import { toByteString } from "../_bytes.ts";
 import { exists, temporaryDirectory } from "../_files.ts";
 import { runProgram } from "../_program.ts";
@@ -8,7 +9,7 @@ import { SHA1 } from "../objects/hash_algorithm.ts";
 import { formatReftable, logKey, parseReftable } from "./reftable.ts";
 
 /** Git 2.45 or later, which may stand beside the one in `PATH`. */
-const PEER = Deno.env.get("GROUNDWORK_REFTABLE_GIT") ?? "git";
+const PEER = setting("GROUNDWORK_REFTABLE_GIT") ?? "git";
 const HAS_PEER = toByteString(
   runProgram([PEER, "init", "-h"], { stdout: "capture", stderr: "stdout" }).stdout,
 ).includes("ref-format");

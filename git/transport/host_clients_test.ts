@@ -1,6 +1,7 @@
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import * as fs from "node:fs";
 import iso, { type HttpClient } from "npm:isomorphic-git@1.44.11";
+import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { createGitHost } from "./host.ts";
 import { Repository } from "../repository.ts";
 import { listen, makeHistory, makeRepository } from "../_test_history.ts";
@@ -229,7 +230,7 @@ Deno.test({
     `\`createGitHost()\` takes a push of many commits, and a quarantine that was left behind (e2e)${SKIP}`,
   ignore: !HAVE_GIT,
   async fn() {
-    const many = Deno.env.get("GROUNDWORK_SOAK") === "1" ? 10_000 : 300;
+    const many = IS_SOAK ? 10_000 : 300;
     const root = await Deno.makeTempDir();
     await using server = listen(createGitHost({ root, create: true }));
     try {

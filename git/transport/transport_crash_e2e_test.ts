@@ -1,14 +1,14 @@
 import { assert, assertEquals } from "@std/assert";
 import { randomFractions } from "../../_internal/testing/random.ts";
+import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { listen, makeHistory, makeRepository } from "../_test_history.ts";
 import { HAVE_GIT, ourGitHere, realGit } from "../_test_support.ts";
 import { Repository } from "../repository.ts";
 import { findUnconnected } from "./connectivity.ts";
 import { createGitHost } from "./host.ts";
 
-const SOAK = Deno.env.get("GROUNDWORK_SOAK") === "1";
-const KILLS = SOAK ? 100 : 1;
-const COMMITS = SOAK ? 600 : 60;
+const KILLS = IS_SOAK ? 100 : 1;
+const COMMITS = IS_SOAK ? 600 : 60;
 
 function start(cwd: string, ...args: string[]): Deno.ChildProcess {
   return new Deno.Command(Deno.execPath(), {
@@ -84,7 +84,7 @@ async function timed(child: Deno.ChildProcess): Promise<number> {
 }
 
 Deno.test("a client that is killed while it fetches or pushes leaves both sides sound", async () => {
-  const seed = SOAK ? Date.now() % 2 ** 31 : 7;
+  const seed = IS_SOAK ? Date.now() % 2 ** 31 : 7;
   const next = randomFractions(seed);
   const root = await Deno.makeTempDir();
   await using server = listen(createGitHost({ root }));
@@ -102,7 +102,7 @@ Deno.test("a client that is killed while it fetches or pushes leaves both sides 
       "master:refs/heads/new",
     ];
     let fetchMs = 700, pushMs = 700;
-    if (SOAK) {
+    if (IS_SOAK) {
       await copy(`${root}/first`, `${root}/trial`);
       fetchMs = await timed(start(`${root}/trial`, ...fetchArgs));
       await copy(`${root}/first-target.git`, `${root}/trial-target.git`);
@@ -138,7 +138,7 @@ Deno.test("a client that is killed while it fetches or pushes leaves both sides 
 });
 
 Deno.test("a host that is killed during a push is sound, and gc removes what was left", async () => {
-  const seed = SOAK ? Date.now() % 2 ** 31 : 11;
+  const seed = IS_SOAK ? Date.now() % 2 ** 31 : 11;
   const next = randomFractions(seed);
   const root = await Deno.makeTempDir();
   const serving = async (): Promise<{ child: Deno.ChildProcess; url: string }> => {

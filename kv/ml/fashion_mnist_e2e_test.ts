@@ -1,8 +1,9 @@
 import { assert } from "@std/assert";
 import { existsSync } from "node:fs";
+import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { DEBIAN_FOLDER, learn } from "./examples/fashion_mnist.ts";
 
-const reason = !Deno.env.get("GROUNDWORK_SOAK")
+const reason = !IS_SOAK
   ? "it runs in soak"
   : !existsSync(DEBIAN_FOLDER) && "dataset-fashion-mnist is not installed";
 

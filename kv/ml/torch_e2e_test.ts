@@ -1,12 +1,13 @@
 /** Values, gradients, training and weights files beside PyTorch's. */
 import { assert, assertEquals } from "@std/assert";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { hasTorch, runTorch } from "./_test_torch.ts";
 import * as ml from "./mod.ts";
 import { Random } from "./random.ts";
 
 const { Tensor } = ml;
-const SEED = 7, ROUNDS = Deno.env.get("GROUNDWORK_SOAK") ? 40 : 5, TOLERANCE = 1e-4;
+const SEED = 7, ROUNDS = IS_SOAK ? 40 : 5, TOLERANCE = 1e-4;
 const ignore = !hasTorch(), note = ignore ? " (ignored: python3-torch is not installed)" : "";
 
 /** Debian 12 has no safetensors package, so this reads and writes the format with torch's own buffers. */

@@ -1,4 +1,5 @@
 import { assert, assertEquals } from "@std/assert";
+import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { storeContract } from "../../_internal/testing/store_contract.ts";
 import { check, followAdvice, tearLog } from "./_test_store.ts";
 import { SearchIndex, type SearchRequest } from "./mod.ts";
@@ -12,7 +13,7 @@ async function readEverything(index: SearchIndex): Promise<void> {
   for (const request of requests) {
     assertEquals(await index.search(request).then(() => "found", ({ code }) => code), "full");
   }
-  if (Deno.env.get("GROUNDWORK_SOAK")) await index.merge();
+  if (IS_SOAK) await index.merge();
   assert((await index.search({ limit: 10_000, documents: "none" })).hits.length > 1_000);
 }
 

@@ -2,11 +2,11 @@
 import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { MemoryFileSystem } from "../../_internal/disk/memory_file_system.ts";
 import { exposedPaths, temporaryFolder } from "../../_internal/testing/folders.ts";
+import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { FIELDS, makeDocument, randomFrom } from "./_test_corpus.ts";
 import { SearchError, SearchIndex } from "./mod.ts";
 
-const IS_SOAK = Deno.env.get("GROUNDWORK_SOAK") === "1";
 const SMALL = { bufferBytes: 3_000 };
 
 async function contents(index) {

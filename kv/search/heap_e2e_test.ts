@@ -1,9 +1,10 @@
 import { assert, assertEquals } from "@std/assert";
 import { runWithHeap } from "../../_internal/testing/deno.ts";
 import { heapGrowthPerStep } from "../../_internal/testing/heap_growth.ts";
+import { IS_SOAK } from "../../_internal/testing/settings.ts";
 
 Deno.test("updates and searches leave the heap level", async () => {
-  const steps = Deno.env.get("GROUNDWORK_SOAK") === "1" ? 1_000_000 : 6_000;
+  const steps = IS_SOAK ? 1_000_000 : 6_000;
   const growth = await heapGrowthPerStep(
     `import { SearchIndex } from "${import.meta.resolve("./mod.ts")}";
     const index = await SearchIndex.open(undefined, { limits: { cacheBytes: 500_000 } });`,
@@ -15,7 +16,7 @@ Deno.test("updates and searches leave the heap level", async () => {
 });
 
 Deno.test("a small heap takes endless new words, and refuses a document that has too many", async () => {
-  const lines = Deno.env.get("GROUNDWORK_SOAK") === "1" ? 5_000 : 400;
+  const lines = IS_SOAK ? 5_000 : 400;
   const program = `import { SearchIndex } from "${import.meta.resolve("./mod.ts")}";
     const index = await SearchIndex.open();
     let next = 0;

@@ -1,10 +1,10 @@
 /** The index against a plain list of documents, and its shortcuts against its own full search. */
 import { assert, assertAlmostEquals, assertEquals } from "@std/assert";
+import { IS_SOAK, setting } from "../../_internal/testing/settings.ts";
 import { FIELDS, makeDocument, makeQuery, randomFrom } from "./_test_corpus.ts";
 import { SearchIndex } from "./mod.ts";
 
-const IS_SOAK = Deno.env.get("GROUNDWORK_SOAK") === "1";
-const SEED = Number(Deno.env.get("SEED") ?? 34);
+const SEED = Number(setting("SEED") ?? 34);
 
 /** Fills an index with puts, updates and deletes, in many segments. The map has the order of writing. */
 async function build(random, index, model, count) {

@@ -1,4 +1,5 @@
 import { assertEquals, assertNotEquals } from "@std/assert";
+import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import {
   type Answers,
   readScript,
@@ -16,8 +17,6 @@ const SENSITIVE =
 /** The same for those that run in pages too. */
 const PAGED = /^(?:changes|indexes_and_types|large_objects|retyping|row_types|sessions|vectors)\./;
 
-const SOAK = Boolean(Deno.env.get("GROUNDWORK_SOAK"));
-
 function check(text: string, answer: string[], { expected, differing }: Answers): void {
   if (differing) assertNotEquals(answer, expected, `No longer differs: ${text}`);
   assertEquals(answer, differing ?? expected, text);
@@ -30,7 +29,7 @@ for (const name of scriptNames()) {
     for (const [at, step] of steps.entries()) check(step.text, answers[at]!, step);
   });
 
-  if (SOAK || PAGED.test(name)) {
+  if (IS_SOAK || PAGED.test(name)) {
     Deno.test(`the engine answers ${name} the same with a folder and a cache of a few pages`, async () => {
       const steps = readScript(name);
       // At serializable, a transaction that has written pages conflicts with all who read its tables.
@@ -41,7 +40,7 @@ for (const name of scriptNames()) {
     });
   }
 
-  if (!SOAK && !SENSITIVE.test(name)) continue;
+  if (!IS_SOAK && !SENSITIVE.test(name)) continue;
   Deno.test(`the engine answers ${name} as PostgreSQL 18 did with the locale en_US.utf8`, async () => {
     const steps = readScript(name);
     const answers = await runOnEngine(steps, VARIANT);

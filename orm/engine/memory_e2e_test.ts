@@ -1,6 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { runWithHeap } from "../../_internal/testing/deno.ts";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import { IS_SOAK } from "../../_internal/testing/settings.ts";
 
 /** Runs a program that has an engine `db`, and returns the value that it gives to `report()`. */
 async function run(
@@ -124,7 +125,7 @@ Deno.test("A full engine refuses what it has no room for, and rows can be delete
 });
 
 Deno.test("DELETE of a whole table makes room on a full heap", async () => {
-  const isFull = Boolean(Deno.env.get("GROUNDWORK_SOAK"));
+  const isFull = IS_SOAK;
   const outcome = await run(
     isFull ? 256 : 64,
     "{}",

@@ -1,4 +1,5 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
+import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import * as orm from "../mod.ts";
 import { modelsIn, sourceOf } from "../testdata/round_trip.ts";
 
@@ -82,7 +83,7 @@ Deno.test("A migration on SQLite converts or refuses every pair of kinds", async
       const [value, expected] = [values[from], values[to]];
       assertEquals(await change(source, target, value), expected, `${from} to ${to}`);
       // An array's elements are converted like single values, so some pairs are enough.
-      if (pairs++ % (Deno.env.get("GROUNDWORK_SOAK") ? 1 : 13) !== 0) continue;
+      if (pairs++ % (IS_SOAK ? 1 : 13) !== 0) continue;
       assertEquals(
         await change(source.array(), target.array(), [value, null]),
         expected === undefined ? undefined : [expected, null],

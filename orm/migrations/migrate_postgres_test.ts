@@ -1,6 +1,7 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import { toFileUrl } from "@std/path";
 import { randomIntegers } from "../../_internal/testing/random.ts";
+import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { fillModels, randomModels } from "../testdata/random_models.ts";
 import {
   checkSchema,
@@ -30,9 +31,8 @@ import {
 } from "../mod.ts";
 import { cluster, postgresTest, serverTest } from "../postgres/_test_cluster.ts";
 
-const soak = Deno.env.get("GROUNDWORK_SOAK") === "1";
-const PAIRS = soak ? 2_000 : 20;
-const KILLED_PAIRS = soak ? 50 : 1;
+const PAIRS = IS_SOAK ? 2_000 : 20;
+const KILLED_PAIRS = IS_SOAK ? 50 : 1;
 
 const users1 = table("users", { id: integer().primaryKey(), name: text().notNull() });
 const posts1 = table("posts", {
@@ -159,7 +159,7 @@ serverTest(
     const folder = await Deno.makeTempDir();
     const module = new URL("../mod.ts", import.meta.url).href;
     try {
-      for (let seed = 1; seed <= (soak ? 200 : cluster.isInProcess ? 2 : 5); seed++) {
+      for (let seed = 1; seed <= (IS_SOAK ? 200 : cluster.isInProcess ? 2 : 5); seed++) {
         const schema = await describeModels(randomModels(randomIntegers(seed)), db);
         const source = modelSource(schema).replace("@groundwork/std/orm", module);
         const file = `${folder}/models_${seed}.ts`;

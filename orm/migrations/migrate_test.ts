@@ -2,6 +2,7 @@ import { randomIntegers } from "../../_internal/testing/random.ts";
 import { fillModels, randomModels } from "../testdata/random_models.ts";
 import { toFileUrl } from "@std/path";
 import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
+import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import {
   checkSchema,
   DatabaseError,
@@ -28,8 +29,6 @@ import {
   writeMigration,
 } from "../mod.ts";
 import { migrateAndDie } from "../testdata/migrate_victim.ts";
-
-const soak = Deno.env.get("GROUNDWORK_SOAK") === "1";
 
 const users1 = table("users", { id: integer().primaryKey(), name: text().notNull() });
 const posts1 = table("posts", {
@@ -247,7 +246,7 @@ export const posts = table("posts", {
 });
 
 Deno.test("Random pairs of schemas: apply the difference, and the schema is the target's", async () => {
-  const pairs = soak ? 2_000 : 30;
+  const pairs = IS_SOAK ? 2_000 : 30;
   for (let seed = 1; seed <= pairs; seed++) {
     const pick = randomIntegers(seed);
     const [before, after] = [randomModels(pick), randomModels(pick)];
@@ -273,7 +272,7 @@ Deno.test("Random pairs of schemas: apply the difference, and the schema is the 
 });
 
 Deno.test("A process that is killed at any statement of a migration leaves it done or not begun (e2e)", async () => {
-  const pairs = soak ? 50 : 1;
+  const pairs = IS_SOAK ? 50 : 1;
   const folder = await Deno.makeTempDir();
   const [start, path] = ["start.db", "a.db"].map((name) => `${folder}/${name}`);
   try {
@@ -285,7 +284,7 @@ Deno.test("A process that is killed at any statement of a migration leaves it do
       const [source, target] = [await introspect(seeded), await describeModels(after)];
       const up = migrationText(await diffSchemas(source, target));
       await seeded.script("PRAGMA wal_checkpoint(TRUNCATE)");
-      for (let stop = 0, isThrough = false; !isThrough; stop += soak ? 1 : 7) {
+      for (let stop = 0, isThrough = false; !isThrough; stop += IS_SOAK ? 1 : 7) {
         const where = `seed ${seed}, statement ${stop}`;
         for (const tail of ["-wal", "-shm"]) {
           await Deno.remove(`${path}${tail}`).catch(() => {});
@@ -331,7 +330,7 @@ Deno.test("`modelSource()` writes models that make the schema they were read fro
   const folder = await Deno.makeTempDir();
   const module = new URL("../mod.ts", import.meta.url).href;
   try {
-    for (let seed = 1; seed <= (soak ? 200 : 8); seed++) {
+    for (let seed = 1; seed <= (IS_SOAK ? 200 : 8); seed++) {
       const schema = await describeModels(randomModels(randomIntegers(seed)));
       const source = modelSource(schema).replace("@groundwork/std/orm", module);
       const file = `${folder}/models_${seed}.ts`;

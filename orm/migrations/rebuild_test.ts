@@ -1,5 +1,6 @@
 import { createHash } from "node:crypto";
 import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
+import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import {
   checkSchema,
   type Database,
@@ -19,8 +20,7 @@ import {
 } from "../mod.ts";
 import { migrateAndDie } from "../testdata/migrate_victim.ts";
 
-const SOAK = Deno.env.get("GROUNDWORK_SOAK") === "1";
-const ROWS = SOAK ? 1_000_000 : 2_000;
+const ROWS = IS_SOAK ? 1_000_000 : 2_000;
 
 /** A table as a person writes it, with much that a model cannot say. */
 const FIRST = {
@@ -154,7 +154,7 @@ Deno.test("A rebuild that is killed at any statement keeps everything (e2e)", as
   await withFile(fill);
   const before = await withFile(contents);
   // Each attempt starts from what the one before it left behind.
-  for (let stop = 0, isThrough = false; !isThrough; stop += SOAK ? 1 : 4) {
+  for (let stop = 0, isThrough = false; !isThrough; stop += IS_SOAK ? 1 : 4) {
     isThrough = await migrateAndDie(path, migrations, stop);
     assertEquals(await withFile(contents), before, `statement ${stop}`);
   }

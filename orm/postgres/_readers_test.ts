@@ -1,13 +1,12 @@
 import { assertEquals, assertInstanceOf, assertThrows } from "@std/assert";
 import { randomIntegers } from "../../_internal/testing/random.ts";
+import { IS_SOAK, setting } from "../../_internal/testing/settings.ts";
 import { DatabaseError } from "../errors.ts";
 import { type Bytes, bytesOf } from "./_bytes.ts";
 import { readArrayText, readRangeText, readRecordText } from "./_readers.ts";
 import { catalogOf } from "./_types.ts";
 import { ProtocolError } from "./errors.ts";
 import { TypeRegistry } from "./types.ts";
-
-const FULL = Deno.env.get("GROUNDWORK_SOAK") === "1";
 
 /** The built-in types that have readers of their own, their arrays, ranges and multiranges. */
 function readableTypes(): number[] {
@@ -16,7 +15,7 @@ function readableTypes(): number[] {
 }
 
 Deno.test("random bytes and texts read as some value or as a `DatabaseError`, for every type", () => {
-  const seed = Number(Deno.env.get("GROUNDWORK_SEED") ?? Math.floor(Math.random() * 1e9));
+  const seed = Number(setting("GROUNDWORK_SEED") ?? Math.floor(Math.random() * 1e9));
   const random = randomIntegers(seed);
   const catalog = catalogOf(new TypeRegistry());
   const alphabet = '{}[](),"\\ 0123456789-+:.TZPYMDHSNULinfytaxBC/;';
@@ -30,7 +29,7 @@ Deno.test("random bytes and texts read as some value or as a `DatabaseError`, fo
   for (const oid of readableTypes()) {
     for (const mode of ["bigint", "number", "mixed"] as const) {
       const reader = catalog.reader(oid, mode);
-      for (let i = 0; i < (FULL ? 600 : 10); i++) {
+      for (let i = 0; i < (IS_SOAK ? 600 : 10); i++) {
         const bytes = new Uint8Array(random(60));
         for (let j = 0; j < bytes.length; j++) {
           // Small numbers, since lengths and counts are.

@@ -13,6 +13,7 @@ import { dirname } from "@std/path";
 import { TestAuthority } from "../../_internal/testing/certificates.ts";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { findProgram } from "../../_internal/testing/programs.ts";
+import { setting } from "../../_internal/testing/settings.ts";
 import type { Engine, EngineServerOptions } from "../engine/mod.ts";
 import { denoRun } from "../testdata/deno_run.ts";
 import { run } from "../testdata/run.ts";
@@ -87,7 +88,7 @@ host    replication all 127.0.0.1/32 scram-sha-256
 `;
 
 /** Whether the server is the SQL engine. */
-export const onEngine: boolean = Deno.env.get("GROUNDWORK_POSTGRES") === "engine";
+export const onEngine: boolean = setting("GROUNDWORK_POSTGRES") === "engine";
 
 /** Ends the servers when the process with the pid `$1` is gone; `$2` is the folder. */
 const WATCHER = `
@@ -105,7 +106,7 @@ rm -rf "$2"
 
 /** Where the server's programs are: `GROUNDWORK_POSTGRES_BIN`, the newest of Debian's folders, or PATH. */
 function findPrograms(): string | undefined {
-  const chosen = Deno.env.get("GROUNDWORK_POSTGRES_BIN");
+  const chosen = setting("GROUNDWORK_POSTGRES_BIN");
   if (chosen) return chosen;
   const candidates: string[] = [];
   try {
@@ -329,7 +330,7 @@ function existing(url: string): TestCluster {
 async function open(): Promise<TestCluster | string> {
   // The first argument of `.ci/test_batch.ts` is the kind of tests; no unit test needs the server.
   if (Deno.args[0] === "unit") return "only unit tests run";
-  const url = Deno.env.get("GROUNDWORK_POSTGRES_URL");
+  const url = setting("GROUNDWORK_POSTGRES_URL");
   if (url) return existing(url);
   const programs = findPrograms();
   if (programs === undefined) return "PostgreSQL is not installed";

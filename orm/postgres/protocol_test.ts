@@ -2,13 +2,12 @@ import { assert, assertEquals, assertInstanceOf, assertRejects } from "@std/asse
 import { delay } from "@std/async";
 import { rounds } from "../../_internal/testing/depth.ts";
 import { randomIntegers } from "../../_internal/testing/random.ts";
+import { IS_SOAK, setting } from "../../_internal/testing/settings.ts";
 import { DatabaseError } from "../errors.ts";
 import { fakeServer, join, message, WELCOME } from "./_test_server.ts";
 import { PostgresConnection } from "./connection.ts";
 import { ConnectError, ConnectionLostError, PostgresError, ProtocolError } from "./errors.ts";
 import type { ConnectionOptions } from "./options.ts";
-
-const FULL = Deno.env.get("GROUNDWORK_SOAK") === "1";
 
 /** Connects to a server that answers the login with these bytes, each after one of ours. */
 async function login(answers: Uint8Array[], options: ConnectionOptions = {}): Promise<unknown> {
@@ -284,7 +283,7 @@ Deno.test("a loss tells whether the statement was sent, was a commit, and may ha
 });
 
 Deno.test("random damage to a server's bytes gives errors of the database and nothing else", async () => {
-  const seed = Number(Deno.env.get("GROUNDWORK_SEED") ?? Math.floor(Math.random() * 1e9));
+  const seed = Number(setting("GROUNDWORK_SEED") ?? Math.floor(Math.random() * 1e9));
   const random = randomIntegers(seed);
   const rows = join(...Array.from({ length: 20 }, () => ROW));
   const whole = join(WELCOME, DESCRIPTION, rows, COMPLETE, READY);
@@ -303,7 +302,7 @@ Deno.test("random damage to a server's bytes gives errors of the database and no
     await client.connection.closeWrite().catch(() => {});
     await client.receive();
   });
-  for (let i = 0; i < (FULL ? 20_000 : rounds(150)); i++) {
+  for (let i = 0; i < (IS_SOAK ? 20_000 : rounds(150)); i++) {
     try {
       const connection = await PostgresConnection.connect({
         port: server.port,

@@ -1,5 +1,6 @@
 /** Sessions that outlive a schema, a server's role or the network. */
 import { assertEquals, assertRejects } from "@std/assert";
+import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { cluster, postgresTest, serverTest } from "./_test_cluster.ts";
 import {
   DatabaseError,
@@ -11,7 +12,6 @@ import {
   type ServerSocket,
 } from "./mod.ts";
 
-const SOAK = Deno.env.get("GROUNDWORK_SOAK") === "1";
 const connect = async () => await PostgresConnection.connect(await cluster.createDatabase());
 const codeOf = async (query: Promise<unknown>) =>
   (await assertRejects(() => query, DatabaseError)).code;
@@ -50,7 +50,7 @@ serverTest("Mistakes in a call are named", async () => {
     "readOnly",
   );
   assertEquals(JSON.stringify((await db.query("SELECT count(*)")).rows), '[{"count":1}]');
-  if (SOAK) assertEquals(await codeOf(db.query("SELECT repeat('x', 540000000)")), "bad_value");
+  if (IS_SOAK) assertEquals(await codeOf(db.query("SELECT repeat('x', 540000000)")), "bad_value");
 });
 
 serverTest("Prepared statements follow a column's new type", async () => {
@@ -98,7 +98,7 @@ serverTest("The first execution of a statement is like the later ones", async ()
   assertEquals(await codeOf(db.batch([{ text: "DELETE FROM t" }, wrong])), "bad_value");
   assertEquals(await codeOf(db.batch([{ text: "TABLE typo" }, insert])), "missing_table");
   assertEquals((await db.query("TABLE t")).rowCount, 2);
-  const repeats = SOAK ? 100_000_000 : 500_000;
+  const repeats = IS_SOAK ? 100_000_000 : 500_000;
   const { rows } = await db.query<{ v: Uint8Array }>(
     `SELECT repeat('abc', ${repeats})::bytea AS v`,
   );

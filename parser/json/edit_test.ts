@@ -1,5 +1,6 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import { randomIntegers } from "../../_internal/testing/random.ts";
+import { setting } from "../../_internal/testing/settings.ts";
 import { JsonDocument } from "./document.ts";
 import { edit, editAll, type EditOptions } from "./edit.ts";
 import { JsonSyntaxError } from "./error.ts";
@@ -104,7 +105,7 @@ Deno.test("`edit()` writes the value that it was given, or refuses it", () => {
 });
 
 Deno.test("`edit()` gives the text of the edited value, on random edits", () => {
-  const seed = Number(Deno.env.get("GROUNDWORK_SEED") ?? Date.now() % 1e9);
+  const seed = Number(setting("GROUNDWORK_SEED") ?? Date.now() % 1e9);
   const random = randomIntegers(seed);
   for (let round = 0; round < 60; round++) {
     let text = [CONFIG, '{"a":[1,2,{"b":3}],"c":{}}', "[\n\t[1], // x\n\t{}\n]"][round % 3]!;

@@ -1,6 +1,7 @@
 import { assert, assertEquals, assertInstanceOf, assertThrows } from "@std/assert";
 import { DEEP, rounds } from "../../_internal/testing/depth.ts";
 import { randomFractions, randomIntegers } from "../../_internal/testing/random.ts";
+import { IS_SOAK, setting } from "../../_internal/testing/settings.ts";
 import { equal } from "./equal.ts";
 import { JsonSyntaxError } from "./error.ts";
 import { parse, type ParseOptions, validate } from "./parse.ts";
@@ -22,10 +23,10 @@ Deno.test("`parse()` reads every kind of value", () => {
 });
 
 Deno.test("`parse()` agrees with the engine on random numbers", () => {
-  const seed = Number(Deno.env.get("GROUNDWORK_SEED") ?? Date.now() % 1e9);
+  const seed = Number(setting("GROUNDWORK_SEED") ?? Date.now() % 1e9);
   const random = randomFractions(seed);
   const view = new DataView(new ArrayBuffer(8));
-  const count = Deno.env.get("GROUNDWORK_SOAK") === "1" ? 5_000_000 : rounds(15_000);
+  const count = IS_SOAK ? 5_000_000 : rounds(15_000);
   for (let i = 0; i < count; i++) {
     let text: string;
     if (i % 2 === 0) {
@@ -281,12 +282,12 @@ Deno.test("`parse()` calls a reviver like `JSON.parse`", () => {
 });
 
 Deno.test("`parse()` agrees with `JSON.parse` on mutated documents", () => {
-  const seed = Number(Deno.env.get("GROUNDWORK_SEED") ?? Date.now() % 1e9);
+  const seed = Number(setting("GROUNDWORK_SEED") ?? Date.now() % 1e9);
   const random = randomIntegers(seed);
   const base = '{"name":"Gö \\u00e9\\n","n":[1,-2.5e-3,0,123456789012],"t":true,"f":false,' +
     '"z":null,"o":{"a":{"b":[]}},"日":"😀"}';
   const alphabet = '{}[]",:0123456789.eE+-tfn\\u \n\té😀';
-  const count = Deno.env.get("GROUNDWORK_SOAK") === "1" ? 2_000_000 : rounds(6_000);
+  const count = IS_SOAK ? 2_000_000 : rounds(6_000);
   for (let i = 0; i < count; i++) {
     let text = base;
     for (let j = random(3); j >= 0; j--) {

@@ -1,6 +1,7 @@
 import { assert, assertEquals, assertInstanceOf, assertRejects, assertThrows } from "@std/assert";
 import { DEEP, rounds } from "../../_internal/testing/depth.ts";
 import { randomIntegers } from "../../_internal/testing/random.ts";
+import { IS_SOAK, setting } from "../../_internal/testing/settings.ts";
 import { JsonSyntaxError } from "./error.ts";
 import { JsonLinesParseStream, JsonLinesStringifyStream } from "./lines.ts";
 import { parse } from "./parse.ts";
@@ -245,7 +246,7 @@ Deno.test("`validateStream()` accepts and refuses without building", async () =>
 });
 
 Deno.test("`JsonParseStream` agrees with `parse()` on mutated documents cut at random", async () => {
-  const seed = Number(Deno.env.get("GROUNDWORK_SEED") ?? Date.now() % 1e9);
+  const seed = Number(setting("GROUNDWORK_SEED") ?? Date.now() % 1e9);
   const random = randomIntegers(seed);
   const base = '[{"name":"Gö \\u00e9\\n","n":[1,-2.5e-3,0]},{"日":"😀","o":{"a":{"b":[]}}},' +
     '\r\n[[true,[{}]],false],{"name":"x","n":[null]}]';
@@ -258,7 +259,7 @@ Deno.test("`JsonParseStream` agrees with `parse()` on mutated documents cut at r
       return `${error.code} at ${error.offset}, ${error.line}:${error.column}`;
     }
   };
-  const count = Deno.env.get("GROUNDWORK_SOAK") === "1" ? 100_000 : rounds(400);
+  const count = IS_SOAK ? 100_000 : rounds(400);
   for (let i = 0; i < count; i++) {
     let text = base;
     for (let j = random(3); j > 0; j--) {

@@ -1,9 +1,10 @@
 import { assertEquals } from "@std/assert";
 import { Buffer } from "node:buffer";
+import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { HARNESS, ProgramGenerator } from "./_test_programs.ts";
 import { encodeLua, Lua, type LuaFunction } from "./mod.ts";
 
-const PROGRAMS = Deno.env.get("GROUNDWORK_SOAK") === "1" ? 100_000 : 80;
+const PROGRAMS = IS_SOAK ? 100_000 : 80;
 const BATCH = 500;
 /** Seeds of programs whose output depends on details of the reference compiler, or on addresses. */
 const RARE_SEEDS = [9_488, 18_643, 26_265, 38_249, 55_695];

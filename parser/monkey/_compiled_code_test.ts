@@ -1,6 +1,7 @@
 import { assertEquals, assertLess, assertThrows } from "@std/assert";
 import { runWithHeap } from "../../_internal/testing/deno.ts";
 import { heapGrowthPerStep } from "../../_internal/testing/heap_growth.ts";
+import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { Monkey, MonkeyError } from "./mod.ts";
 
 const ENGINES = ["auto", "eval", "vm", "jit", "wasm"] as const;
@@ -34,18 +35,16 @@ for (const engine of ENGINES) {
   });
 }
 
-const SOAK = Boolean(Deno.env.get("GROUNDWORK_SOAK"));
-
-for (const engine of SOAK ? ENGINES : ["auto"]) {
+for (const engine of IS_SOAK ? ENGINES : ["auto"]) {
   Deno.test(`calls of \`run()\` leave the heap level under the engine ${engine} (e2e)`, async () => {
     const bytes = await heapGrowthPerStep(
       `import { Monkey } from "${import.meta.resolve("./mod.ts")}";
       const monkey = new Monkey({ engine: "${engine}" });
       monkey.run("let total = fn(p) { p * 2 }");`,
       `if (monkey.run("total(" + i + ")") !== 2 * i) throw new Error("Wrong result");`,
-      SOAK ? 1_000_000 : 20_000,
+      IS_SOAK ? 1_000_000 : 20_000,
     );
-    assertLess(bytes, SOAK ? 2 : 100);
+    assertLess(bytes, IS_SOAK ? 2 : 100);
   });
 }
 

@@ -1,10 +1,10 @@
 import { assertEquals } from "@std/assert";
 import { rounds } from "../../_internal/testing/depth.ts";
 import { randomFractions } from "../../_internal/testing/random.ts";
+import { IS_SOAK, setting } from "../../_internal/testing/settings.ts";
 import { inspect, Monkey, type MonkeyEngine, MonkeyError, MonkeySyntaxError } from "./mod.ts";
 
-const SOAK = Deno.env.get("GROUNDWORK_SOAK") === "1";
-const PROGRAMS = Number(Deno.env.get("MONKEY_PROGRAMS") ?? (SOAK ? 100_000 : rounds(80)));
+const PROGRAMS = Number(setting("MONKEY_PROGRAMS") ?? (IS_SOAK ? 100_000 : rounds(80)));
 const ENGINES: MonkeyEngine[] = ["eval", "vm", "jit", "wasm", "auto"];
 
 const INTEGERS = [
@@ -288,7 +288,7 @@ function observe(source: string, engine: MonkeyEngine): string {
 }
 
 Deno.test(`${PROGRAMS} random programs agree on all engines`, () => {
-  const start = Number(Deno.env.get("MONKEY_SEED") ?? (SOAK ? Date.now() % 1e9 : 1));
+  const start = Number(setting("MONKEY_SEED") ?? (IS_SOAK ? Date.now() % 1e9 : 1));
   let good = 0;
   for (let i = 0; i < PROGRAMS; i++) {
     const seed = start + i;

@@ -5,6 +5,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { rounds } from "../../_internal/testing/depth.ts";
 import { randomIntegers } from "../../_internal/testing/random.ts";
+import { IS_SOAK, setting } from "../../_internal/testing/settings.ts";
 import {
   type BlockNode,
   type Expression,
@@ -17,8 +18,7 @@ import {
 } from "./mod.ts";
 import { SourceText } from "../mod.ts";
 
-const SOAK = Deno.env.get("GROUNDWORK_SOAK") === "1";
-const PROGRAMS = SOAK ? 10_000 : rounds(120);
+const PROGRAMS = IS_SOAK ? 10_000 : rounds(120);
 const ENGINES: MonkeyEngine[] = ["eval", "vm", "jit", "wasm"];
 
 class Environment {
@@ -286,7 +286,7 @@ Deno.test("`let` in a block of a function writes the variable that is there, on 
 });
 
 Deno.test(`${PROGRAMS} random programs have the names that the books give them, on all engines`, () => {
-  const start = Number(Deno.env.get("MONKEY_SEED") ?? 1);
+  const start = Number(setting("MONKEY_SEED") ?? 1);
   let ran = 0;
   let whole = 0;
   for (let seed = start; seed < start + PROGRAMS; seed++) {
@@ -295,7 +295,7 @@ Deno.test(`${PROGRAMS} random programs have the names that the books give them, 
     if (result === undefined) continue;
     ran++;
     if (!/not found|error$/.test(result)) whole++;
-    for (const engine of SOAK ? ENGINES : [ENGINES[0]!, ENGINES[1 + seed % 3]!]) {
+    for (const engine of IS_SOAK ? ENGINES : [ENGINES[0]!, ENGINES[1 + seed % 3]!]) {
       assertEquals(observed(source, engine), result, `engine ${engine}, seed ${seed}:\n${source}`);
     }
   }

@@ -1,6 +1,6 @@
 import { fromFileUrl } from "@std/path";
+import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
-import { IS_SOAK } from "../../rpc/broker/_test_helpers.ts";
 import { freePort, spawnBroker } from "../../rpc/broker/_test_processes.ts";
 import { surviveKills } from "../../rpc/broker/amqp/_test_kills.ts";
 

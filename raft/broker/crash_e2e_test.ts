@@ -2,12 +2,12 @@ import { assert, assertEquals } from "@std/assert";
 import { fromFileUrl } from "@std/path";
 import { STD_FLAGS } from "../../_internal/testing/deno.ts";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { sleep } from "../../_internal/time.ts";
 import { codecs } from "../../kv/mod.ts";
 import { KafkaClient, KafkaError } from "../../rpc/broker/client/mod.ts";
 import { freePort } from "../testdata/real_etcd.ts";
 
-const SOAK = Deno.env.get("GROUNDWORK_SOAK") !== undefined;
 const PARTITIONS = [0, 1, 2];
 const BATCH = 20;
 
@@ -111,13 +111,15 @@ async function survive(members: Member[], kills: number): Promise<void> {
       assertEquals([numbers.length, wrong], [acknowledged, -1], `${topic}-${partition}`);
     }
   }
-  if (SOAK) console.log({ kills, records: acknowledged * PARTITIONS.length, transactions, aborts });
+  if (IS_SOAK) {
+    console.log({ kills, records: acknowledged * PARTITIONS.length, transactions, aborts });
+  }
 }
 
 Deno.test("a broker that is killed loses no record, and a transaction loop copies each once", async () => {
   using folder = temporaryFolder();
   const member = new Member("../../rpc/broker/cli.ts", ["serve", "--data", folder.path]);
-  await survive([member], SOAK ? 500 : 2).finally(() => member.kill());
+  await survive([member], IS_SOAK ? 500 : 2).finally(() => member.kill());
 });
 
 Deno.test("a cluster whose members are killed loses no record, and the loop copies each once", async () => {
@@ -126,7 +128,7 @@ Deno.test("a cluster whose members are killed loses no record, and the loop copi
   const members = [1, 2, 3].map((id) =>
     new Member("cli.ts", ["--id", `${id}`, "--peers", peers, "--data", `${folder.path}/${id}`])
   );
-  await survive(members, SOAK ? 200 : 2).finally(() =>
+  await survive(members, IS_SOAK ? 200 : 2).finally(() =>
     Promise.all(members.map((one) => one.kill()))
   );
 });

@@ -10,6 +10,7 @@
  * that has a header only here; `keys.txt` has that difference.
  */
 import { assertEquals, assertNotEquals } from "@std/assert";
+import { setting } from "../../_internal/testing/settings.ts";
 import { RealEtcd } from "../testdata/real_etcd.ts";
 import { EtcdMember } from "./member.ts";
 
@@ -82,7 +83,7 @@ for (const { name } of Deno.readDirSync(FOLDER)) {
     const file = new URL(name, FOLDER);
     const lines = Deno.readTextFileSync(file).split("\n");
     const tokens = new Map<string, string>();
-    if (Deno.env.get("GROUNDWORK_RECORD_ETCD")) {
+    if (setting("GROUNDWORK_RECORD_ETCD")) {
       await using etcd = await RealEtcd.start();
       const send: Send = (path, init) => fetch(`http://${etcd.endpoint}${path}`, init);
       const recorded = [];

@@ -7,6 +7,7 @@ import { Database, MemoryFileSystem } from "../../kv/mod.ts";
 import { etcdApi } from "./_etcd_api.ts";
 import { EMPTY_CONF_STATE, type Entry, RaftError } from "../internal.ts";
 import { Random } from "../../_internal/random.ts";
+import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { bytes, connect, temporaryFolder, withServer } from "../testdata/cluster.ts";
 import OLD_FOLDERS from "../testdata/folders_without_database.json" with { type: "json" };
 import { DurableState } from "./_durable_state.ts";
@@ -18,7 +19,7 @@ import { StateFolder } from "./_state_folder.ts";
 import { EtcdMember } from "./member.ts";
 
 const api = await etcdApi();
-const [SEEDS, CUT_STEP] = Deno.env.has("GROUNDWORK_SOAK") ? [100, 4] : [1, 9];
+const [SEEDS, CUT_STEP] = IS_SOAK ? [100, 4] : [1, 9];
 
 function entriesOf(requests: AnyMessage[], first = 1): Entry[] {
   return requests.map((request, i) => ({

@@ -2,6 +2,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { generateKeyPairSync } from "node:crypto";
 import { findProgram } from "../../_internal/testing/programs.ts";
+import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { eventually } from "../../_internal/testing/until.ts";
 import { ProcessCluster } from "../testdata/process_cluster.ts";
 import { spawn } from "../testdata/processes.ts";
@@ -10,7 +11,7 @@ import { freePort } from "../testdata/real_etcd.ts";
 const program = findProgram("kube-apiserver");
 const obstacle = program === undefined
   ? "kube-apiserver is not in PATH"
-  : Deno.env.has("GROUNDWORK_SOAK")
+  : IS_SOAK
   ? undefined
   : "it is a soak test";
 const MAPS = "/api/v1/namespaces/default/configmaps";

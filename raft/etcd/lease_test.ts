@@ -1,11 +1,12 @@
 import { assert, assertEquals } from "@std/assert";
+import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { eventually } from "../../_internal/testing/until.ts";
 import { systemClock } from "../../_internal/time.ts";
 import { bytes, connect, enableAuth, temporaryFolder, withServer } from "../testdata/cluster.ts";
 import { pause } from "../testdata/processes.ts";
 import { EtcdMember } from "./member.ts";
 
-const LEASES = Deno.env.has("GROUNDWORK_SOAK") ? 100_000 : 1100;
+const LEASES = IS_SOAK ? 100_000 : 1100;
 const HOUR_MS = 3_600_000;
 
 Deno.test(`${LEASES} leases that expire at once end in batches, with other writes between them`, async () => {

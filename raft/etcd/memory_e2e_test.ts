@@ -1,6 +1,7 @@
 import { assert, assertEquals, assertLess } from "@std/assert";
 import { randomFillSync } from "node:crypto";
 import { findProgram } from "../../_internal/testing/programs.ts";
+import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { eventually } from "../../_internal/testing/until.ts";
 import { ProcessCluster } from "../testdata/process_cluster.ts";
 import { pause, RAFT_COMMAND, spawn } from "../testdata/processes.ts";
@@ -9,7 +10,7 @@ import { EtcdClient } from "./client.ts";
 const DATA_BYTES = 1e9;
 const MAX_RESIDENT_BYTES = 400e6;
 const etcdctl = findProgram("etcdctl");
-const obstacle = !Deno.env.has("GROUNDWORK_SOAK")
+const obstacle = !IS_SOAK
   ? "it is a soak test"
   : etcdctl === undefined || Deno.build.os !== "linux"
   ? "it needs etcdctl and Linux"

@@ -2,6 +2,7 @@
 import { assertEquals } from "@std/assert";
 import { dirname } from "@std/path";
 import { findProgram } from "../../_internal/testing/programs.ts";
+import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { eventually } from "../../_internal/testing/until.ts";
 import { EtcdClient } from "./client.ts";
 import { temporaryFolder } from "../testdata/cluster.ts";
@@ -9,7 +10,7 @@ import { pause, RAFT_COMMAND, spawn } from "../testdata/processes.ts";
 import { freePort } from "../testdata/real_etcd.ts";
 
 const [patroni, initdb] = [findProgram("patroni"), findProgram("initdb")];
-const isRun = patroni !== undefined && initdb !== undefined && Deno.env.has("GROUNDWORK_SOAK");
+const isRun = patroni !== undefined && initdb !== undefined && IS_SOAK;
 const TTL_SECONDS = 20;
 
 const freeAddress = () => `127.0.0.1:${freePort()}`;

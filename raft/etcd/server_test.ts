@@ -2,6 +2,7 @@ import { once } from "node:events";
 import { connect as connectHttp2 } from "node:http2";
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { findProgram } from "../../_internal/testing/programs.ts";
+import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { eventually } from "../../_internal/testing/until.ts";
 import { GrpcError } from "../../rpc/grpc/mod.ts";
 import { EtcdClient } from "./client.ts";
@@ -26,7 +27,7 @@ Deno.test("EtcdServer runs or refuses a transaction of any depth, and stays up",
     let request: Record<string, unknown> = { success: [{ requestPut: { key: "YQ==" } }] };
     for (let depth = 0; depth < 55; depth++, request = { success: [{ requestTxn: request }] }) {
       // The server's limit is 40 levels, and protobuf's is reached at 49.
-      if (!Deno.env.has("GROUNDWORK_SOAK") && ![0, 40, 41, 48, 49, 54].includes(depth)) continue;
+      if (!IS_SOAK && ![0, 40, 41, 48, 49, 54].includes(depth)) continue;
       const response = await fetch(`http://127.0.0.1:${server.port}/v3/kv/txn`, {
         method: "POST",
         body: JSON.stringify(request),

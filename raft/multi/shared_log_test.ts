@@ -2,6 +2,7 @@ import { assert, assertEquals, assertThrows } from "@std/assert";
 import { MemoryFileSystem } from "../../_internal/disk/memory_file_system.ts";
 import { RaftError } from "../errors.ts";
 import { Random } from "../../_internal/random.ts";
+import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import type { Entry } from "../types.ts";
 import { SharedLog } from "./_shared_log.ts";
 
@@ -22,7 +23,7 @@ function contents(log: SharedLog) {
 }
 
 Deno.test("SharedLog comes back from a power cut as it was at some point since the last sync", async () => {
-  for (let seed = 0; seed < (Deno.env.has("GROUNDWORK_SOAK") ? 3_000 : 6); seed++) {
+  for (let seed = 0; seed < (IS_SOAK ? 3_000 : 6); seed++) {
     const random = new Random(seed);
     let fs = new MemoryFileSystem();
     let log = new SharedLog(fs, "/log", 2_048);

@@ -3,13 +3,13 @@ import { Buffer } from "node:buffer";
 import { assert, assertEquals } from "@std/assert";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { TOKEN } from "../../_internal/testing/kv_connect.ts";
+import { IS_SOAK, setting } from "../../_internal/testing/settings.ts";
 import { sleep } from "../../_internal/time.ts";
 import { freePort } from "../testdata/real_etcd.ts";
 import { type ClusterStatus, ShardedClient, ShardedError } from "./mod.ts";
 import { ServerProcess } from "./testdata/node_process.ts";
 
-const soak = Deno.env.has("GROUNDWORK_SOAK");
-const TOTAL_BYTES = Number(Deno.env.get("GROUNDWORK_SHARDED_BYTES") ?? 5e9);
+const TOTAL_BYTES = Number(setting("GROUNDWORK_SHARDED_BYTES") ?? 5e9);
 /** The default size with 5 GB. A smaller run has as many regions. */
 const REGION_BYTES = Math.round(64 * 2 ** 20 * TOTAL_BYTES / 5e9);
 const VALUE_BYTES = 32_000;
@@ -89,7 +89,7 @@ function spreadOf({ stores }: ClusterStatus): number {
 
 Deno.test(
   "three stores grow to five and shrink to three, and no kill loses a write (soak only: it starts many processes)",
-  { ignore: !soak },
+  { ignore: !IS_SOAK },
   async () => {
     crypto.getRandomValues(POOL);
     using folder = temporaryFolder();

@@ -1,4 +1,5 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
+import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import {
   Database,
   DatabaseClosedError,
@@ -237,7 +238,7 @@ Deno.test("the shared cases pass on a folder", async (t) => {
 });
 
 Deno.test("the shared cases pass on a cluster", async (t) => {
-  const stores = Deno.env.has("GROUNDWORK_SOAK") ? 3 : 1;
+  const stores = IS_SOAK ? 3 : 1;
   await using cluster = await ShardedCluster.start({ stores });
   await using db = await cluster.connect();
   for (const key of ["!n!=m", "c", "e"]) await db.admin.split(bytes(key));

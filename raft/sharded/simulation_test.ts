@@ -1,15 +1,15 @@
 // Needs Deno: it changes the TypeScript source and imports the result.
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import { IS_SOAK, setting } from "../../_internal/testing/settings.ts";
 import { importMutant, SOURCES } from "../testdata/plant_bug.ts";
 import { findAnomaly, type ListTransaction } from "./_test_anomalies.ts";
 import { simulateTransactions } from "./_test_workloads.ts";
 
-const soak = Deno.env.has("GROUNDWORK_SOAK");
-const [FIRST_SEED, END_SEED] = (Deno.env.get("GROUNDWORK_SEEDS") ?? (soak ? "0-10000" : "0-2"))
+const [FIRST_SEED, END_SEED] = (setting("GROUNDWORK_SEEDS") ?? (IS_SOAK ? "0-10000" : "0-2"))
   .split("-").map(Number);
 /** A seed that is asked for runs as in soak. */
-const DURATION_MS = soak || Deno.env.has("GROUNDWORK_SEEDS") ? undefined : 600;
+const DURATION_MS = IS_SOAK || Deno.env.has("GROUNDWORK_SEEDS") ? undefined : 600;
 
 const MUTANTS = [
   {
@@ -57,7 +57,7 @@ Deno.test("transactions keep their promises in the simulator", async () => {
     assertEquals(violation, undefined);
     for (const [name, count] of Object.entries(counts)) totals[name] = (totals[name] ?? 0) + count;
   }
-  if (soak) console.log(totals);
+  if (IS_SOAK) console.log(totals);
   assert(totals.audits! > 0 && totals.commits! > 0);
 });
 
@@ -67,14 +67,14 @@ Deno.test("the planted bugs of transactions fit the sources", () => {
   }
 });
 
-for (const mutant of soak ? MUTANTS : MUTANTS.slice(0, 1)) {
+for (const mutant of IS_SOAK ? MUTANTS : MUTANTS.slice(0, 1)) {
   Deno.test(`the simulator catches: ${mutant.name}`, async () => {
     using folder = temporaryFolder();
     const workloads = await importMutant("sharded/_test_workloads.ts", mutant, folder.path);
     for (let seed = 0; seed < 1_000; seed++) {
       const { violation } = await workloads.simulateTransactions(seed, DURATION_MS);
       if (violation === undefined) continue;
-      if (soak) console.log(violation.split("\n")[0].slice(0, 160));
+      if (IS_SOAK) console.log(violation.split("\n")[0].slice(0, 160));
       return;
     }
     throw new Error("A thousand runs had no violation");

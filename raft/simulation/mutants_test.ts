@@ -1,10 +1,10 @@
 // Needs Deno: it changes the TypeScript source and imports the result.
 import { assert, assertEquals } from "@std/assert";
+import { IS_SOAK, setting } from "../../_internal/testing/settings.ts";
 import { importMutant, SOURCES } from "../testdata/plant_bug.ts";
 import { MUTANTS } from "./testdata/mutants.ts";
 
-const soak = Deno.env.has("GROUNDWORK_SOAK");
-const wanted = Deno.env.get("GROUNDWORK_MUTANT");
+const wanted = setting("GROUNDWORK_MUTANT");
 
 Deno.test("the table of mutants fits the sources", async () => {
   assert(MUTANTS.length >= 30);
@@ -18,7 +18,7 @@ Deno.test("the table of mutants fits the sources", async () => {
 const QUICK = "half of the votes are enough";
 
 for (const mutant of MUTANTS) {
-  const isMeant = wanted === undefined ? soak || mutant.name === QUICK : wanted === mutant.name;
+  const isMeant = wanted === undefined ? IS_SOAK || mutant.name === QUICK : wanted === mutant.name;
   if (!isMeant) continue;
   Deno.test(`simulate() catches: ${mutant.name}`, async () => {
     const folder = await Deno.makeTempDir();
@@ -27,7 +27,7 @@ for (const mutant of MUTANTS) {
       let seed = 0;
       let violation: string | undefined;
       while (seed < 1000 && violation === undefined) violation = run({ seed: seed++ }).violation;
-      if (soak || wanted) console.log(`seed ${seed - 1}: ${violation?.split("\n")[0]}`);
+      if (IS_SOAK || wanted) console.log(`seed ${seed - 1}: ${violation?.split("\n")[0]}`);
       assert(violation !== undefined, "a thousand runs without a violation");
     } finally {
       await Deno.remove(folder, { recursive: true });

@@ -1,10 +1,10 @@
 import { assertEquals, assertNotEquals, assertThrows } from "@std/assert";
 import { rounds } from "../../_internal/testing/depth.ts";
+import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { FAULT_KINDS, simulate } from "./simulate.ts";
 
-const soak = Deno.env.has("GROUNDWORK_SOAK");
-const SEEDS = soak ? 10_000 : rounds(3);
-const SIZE = soak ? { faults: 20, operations: 100 } : { faults: 2, operations: 20 };
+const SEEDS = IS_SOAK ? 10_000 : rounds(3);
+const SIZE = IS_SOAK ? { faults: 20, operations: 100 } : { faults: 2, operations: 20 };
 
 Deno.test(`simulate() finds no violation in ${SEEDS} runs with ten faults each`, () => {
   const violations: string[] = [];

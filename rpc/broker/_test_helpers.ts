@@ -8,7 +8,6 @@ import type { MethodName } from "./amqp/_methods.ts";
 import { LogStore, standalone } from "./log/mod.ts";
 import { Broker, type BrokerOptions } from "./mod.ts";
 
-export const IS_SOAK = Boolean(Deno.env.get("GROUNDWORK_SOAK"));
 export const bytes = (text: string) => new TextEncoder().encode(text);
 export const text = (data: Uint8Array) => new TextDecoder().decode(data);
 export const headersOf = ({ properties }: Received) => decodeProperties(properties).headers!;

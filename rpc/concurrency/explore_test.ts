@@ -7,6 +7,7 @@ import {
 } from "@std/assert";
 import { once } from "node:events";
 import process from "node:process";
+import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { sleep } from "../../_internal/time.ts";
 import { delay, type Program, RACES, together } from "./_test_races.ts";
 import {
@@ -26,7 +27,6 @@ import {
   WaitGroup,
 } from "./mod.ts";
 
-const IS_SOAK = Boolean(Deno.env.get("GROUNDWORK_SOAK"));
 const CLEAN = { schedules: IS_SOAK ? 200 : 15 };
 
 async function failureOf(test: () => unknown, options?: ExploreOptions): Promise<ExploreError> {

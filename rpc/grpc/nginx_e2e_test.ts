@@ -1,10 +1,11 @@
 import { assertEquals } from "@std/assert";
 import { retry } from "@std/async";
 import { succeeds } from "../../_internal/testing/programs.ts";
+import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { Items } from "./_test_service.ts";
 import { grpcClient, GrpcServer } from "./mod.ts";
 
-const CALLS = Deno.env.has("GROUNDWORK_SOAK") ? 5000 : 1500;
+const CALLS = IS_SOAK ? 5000 : 1500;
 const hasNginx = succeeds("nginx", "-v");
 
 // By default nginx ends a connection after 1,000 requests.

@@ -4,6 +4,7 @@ import { randomIntegers } from "../../_internal/testing/random.ts";
 import { generalDecoder, generalEncoder } from "./_codec.ts";
 import { attachUnknown, createReader } from "./_reader.ts";
 import { ProtobufWriter } from "../../_internal/bytes/protobuf_writer.ts";
+import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import {
   type MessageType,
   parseProto,
@@ -286,7 +287,7 @@ Deno.test("generated code and the general encoder and decoder agree", async () =
     }
     return message;
   };
-  for (let run = 0; run < (Deno.env.get("GROUNDWORK_SOAK") ? 300 : 80); run++) {
+  for (let run = 0; run < (IS_SOAK ? 300 : 80); run++) {
     const message = build(3);
     const bytes = Every.encode(message);
     const writer = new ProtobufWriter();

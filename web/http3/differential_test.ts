@@ -4,13 +4,14 @@ import { join } from "@std/path";
 import { Buffer } from "node:buffer";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { randomIntegers } from "../../_internal/testing/random.ts";
+import { IS_SOAK, setting } from "../../_internal/testing/settings.ts";
 import { Http2Client } from "../http2/client.ts";
 import { http2 } from "../http2/server.ts";
 import { FIELDS, makeHandler, PATHS, QUERIES } from "../testdata/handlers.ts";
 import { ca, encode, quicTest, start } from "./_test_rig.ts";
 
-const REQUESTS = Deno.env.get("GROUNDWORK_SOAK") === "1" ? 10_000 : 80;
-const SEED = Number(Deno.env.get("SEED") ?? 9_114);
+const REQUESTS = IS_SOAK ? 10_000 : 80;
+const SEED = Number(setting("SEED") ?? 9_114);
 /** Framing is each version's own, and only those on TCP announce HTTP/3. */
 const OWN_FIELDS = new Set([
   "connection",

@@ -7,6 +7,7 @@ import { Chromium, findChromium } from "../../_internal/testing/browser.ts";
 import { STD_FLAGS } from "../../_internal/testing/deno.ts";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { succeeds } from "../../_internal/testing/programs.ts";
+import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { command } from "../_test_cli.ts";
 import { createShop } from "../examples/shop.ts";
 import { serve } from "../server/http1.ts";
@@ -14,7 +15,7 @@ import { gtlsclient, startCaddy } from "./_test_peers.ts";
 import { ca, encode, start, tls } from "./_test_rig.ts";
 import { Http3Client } from "./mod.ts";
 
-const large = randomBytes(Deno.env.get("GROUNDWORK_SOAK") ? 100_000_000 : 5_000_000);
+const large = randomBytes(IS_SOAK ? 100_000_000 : 5_000_000);
 const digest = (bytes) => createHash("sha256").update(bytes).digest("base64");
 const chromium = findChromium();
 

@@ -1,10 +1,11 @@
 /** Clients that leave, origins that break off and reloads, all at once. */
 import { assert, assertEquals } from "@std/assert";
 import { delay } from "@std/async";
+import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { startRig, startServer } from "./_test_rig.ts";
 
-const REQUESTS = Deno.env.get("GROUNDWORK_SOAK") ? 3_000 : 200;
+const REQUESTS = IS_SOAK ? 3_000 : 200;
 const bodyOf = (id: number) => `${id},`.repeat([1, 500, 30_000][id % 3]!);
 
 async function* piecesOf(text: string, breaks: boolean): AsyncIterable<Uint8Array> {

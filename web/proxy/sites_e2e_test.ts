@@ -6,8 +6,8 @@ import type { TLSSocket } from "node:tls";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { command } from "../_test_cli.ts";
 import { freePorts, hasPebble, PATIENTLY, Pebble } from "../../_internal/testing/pebble.ts";
+import { IS_SOAK } from "../../_internal/testing/settings.ts";
 
-const IS_SOAK = Boolean(Deno.env.get("GROUNDWORK_SOAK"));
 const RELOADS = IS_SOAK ? 100 : 10;
 /** The short one may run out on a busy machine, so only soak tests verify it. */
 const VALIDITY_SECONDS = IS_SOAK ? 60 : 6;

@@ -1,6 +1,7 @@
 import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { FakeTime } from "@std/testing/time";
 import { randomIntegers } from "../../_internal/testing/random.ts";
+import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import {
   App,
   FixedWindow,
@@ -15,7 +16,7 @@ import {
   TokenBucket,
 } from "../mod.ts";
 
-const EVENTS = Deno.env.get("GROUNDWORK_SOAK") === "1" ? 1_000_000 : 20_000;
+const EVENTS = IS_SOAK ? 1_000_000 : 20_000;
 
 /** One key by the textbook definition, in BigInt microseconds. */
 interface Model {

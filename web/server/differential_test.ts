@@ -8,11 +8,12 @@ import { delay } from "@std/async";
 import { Buffer } from "node:buffer";
 import { join } from "@std/path";
 import { randomIntegers } from "../../_internal/testing/random.ts";
+import { IS_SOAK, setting } from "../../_internal/testing/settings.ts";
 import { serve } from "./http1.ts";
 import { FIELDS, makeHandler, PATHS, QUERIES } from "../testdata/handlers.ts";
 
-const REQUESTS = Deno.env.get("GROUNDWORK_SOAK") === "1" ? 10_000 : 400;
-const SEED = Number(Deno.env.get("SEED") ?? 20_250_110);
+const REQUESTS = IS_SOAK ? 10_000 : 400;
+const SEED = Number(setting("SEED") ?? 20_250_110);
 
 /** What a response is, whoever framed it. */
 interface Answer {

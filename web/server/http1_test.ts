@@ -16,8 +16,8 @@ import { type HttpServer, ListenError, serve, type ServeOptions } from "./http1.
 import { DEFAULT_HTTP1_LIMITS } from "./http1_limits.ts";
 import { readPublic, readResponse, readsSlots } from "./_http1_response.ts";
 import { makeCertificates } from "../../_internal/testing/certificates.ts";
+import { IS_SOAK } from "../../_internal/testing/settings.ts";
 
-const SOAK = Deno.env.get("GROUNDWORK_SOAK") === "1";
 const HOST = "Host: a.test\r\n";
 
 /** A client that says exactly what it is told. */
@@ -978,7 +978,7 @@ Deno.test("Random mutations of valid requests neither crash the server nor leak 
   await using server = serve({ port: 0, limits, onError: report }, async (request) => {
     return new Response(await request.text());
   });
-  const mutations = SOAK ? 20_000 : rounds(400);
+  const mutations = IS_SOAK ? 20_000 : rounds(400);
   for (let round = 0; round < mutations; round++) {
     let text = Array.from({ length: 1 + random(3) }, () => valid[random(valid.length)]!).join("");
     for (let change = 0; change <= random(4); change++) {

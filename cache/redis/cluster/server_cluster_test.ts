@@ -1,4 +1,5 @@
 import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
+import { IS_SOAK } from "../../../_internal/testing/settings.ts";
 import { until } from "../../../_internal/testing/until.ts";
 import { RedisCluster } from "../../redis_client/mod.ts";
 import { RedisServer } from "../server.ts";
@@ -31,7 +32,7 @@ Deno.test("a counter loses no increment through `moveSlot()` and `failover()`, a
     while (!isOver) assertEquals(await redis.incr("counter"), ++count);
   })();
   try {
-    for (let round = 0; round < (Deno.env.get("GROUNDWORK_SOAK") ? 2 : 1); round++) {
+    for (let round = 0; round < (IS_SOAK ? 2 : 1); round++) {
       const before = cluster.primaryOf("counter");
       const owner = await cluster.moveSlot("counter");
       const heir = await cluster.failover(owner);

@@ -1,8 +1,9 @@
 import { assert, assertEquals } from "@std/assert";
 import { randomIntegers } from "../../../_internal/testing/random.ts";
+import { IS_SOAK } from "../../../_internal/testing/settings.ts";
 import { HashValue, SetValue, ZSetValue } from "./values.ts";
 
-const ROUNDS = Deno.env.get("GROUNDWORK_SOAK") ? 2_000 : 8;
+const ROUNDS = IS_SOAK ? 2_000 : 8;
 const SCORES = [0, -0, 1, -1, 0.1, 2 ** 53, 1_700_000_000_123, 5e-324, Infinity, -Infinity];
 
 interface Round {

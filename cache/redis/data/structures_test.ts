@@ -1,5 +1,6 @@
 import { assert, assertEquals } from "@std/assert";
 import { randomIntegers } from "../../../_internal/testing/random.ts";
+import { IS_SOAK } from "../../../_internal/testing/settings.ts";
 import { Dict } from "./dict.ts";
 import { globMatch } from "../_glob.ts";
 import { ListValue } from "./list.ts";
@@ -8,8 +9,7 @@ import { OrderTree } from "./order_tree.ts";
 import { SortedMap } from "./sorted_map.ts";
 import { writeLatin1 } from "./values.ts";
 
-const SOAK = Deno.env.get("GROUNDWORK_SOAK") === "1";
-const ROUNDS = SOAK ? 1_000_000 : 6_000;
+const ROUNDS = IS_SOAK ? 1_000_000 : 6_000;
 
 Deno.test("`Dict` agrees with a Map under random changes", () => {
   const seed = Date.now() >>> 0;
@@ -52,7 +52,7 @@ Deno.test("`Dict` of many entries agrees with a Map while it grows, splits and i
   const random = randomIntegers(seed);
   const dict = new Dict<number>(true);
   const model = new Map<string, number>();
-  const count = SOAK ? 400_000 : 45_000;
+  const count = IS_SOAK ? 400_000 : 45_000;
   for (let i = 0; i < count; i++) {
     const key = `key:${random(count)}`;
     dict.set(key, i);

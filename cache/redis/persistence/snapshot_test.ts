@@ -1,6 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { concat } from "@std/bytes";
 import { randomIntegers } from "../../../_internal/testing/random.ts";
+import { IS_SOAK } from "../../../_internal/testing/settings.ts";
 import { Client } from "../_client.ts";
 import { Config } from "../_config.ts";
 import { Engine } from "../_engine.ts";
@@ -9,7 +10,7 @@ import { dumpValue } from "../rdb/dump.ts";
 import { readRdb } from "../rdb/file.ts";
 import { Snapshot } from "./snapshot.ts";
 
-const SEEDS = Deno.env.get("GROUNDWORK_SOAK") ? 500 : 4;
+const SEEDS = IS_SOAK ? 500 : 4;
 const CHANGES = "SET # new,DEL #,APPEND # x,RENAME # #,PEXPIREAT # 9000000000000,PERSIST #," +
   "RPUSH # b,MOVE # 1,SELECT 0,SELECT 1,COPY # # REPLACE,SET new# 1";
 

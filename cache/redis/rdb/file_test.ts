@@ -1,5 +1,6 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
+import { IS_SOAK } from "../../../_internal/testing/settings.ts";
 import { Wire } from "../_test_wire.ts";
 import { toBytes } from "../data/values.ts";
 import { RedisServer } from "../server.ts";
@@ -25,7 +26,7 @@ Deno.test("`readRdbInParts()` reads the same wherever a file is split, and finds
     contentsOf((sink) => [...readRdbInParts(() => parts.shift(), sink, true)]);
   const expected = contentsOf((sink) => readRdb(bytes, sink));
   assertEquals(expected.length, 6);
-  const stride = Deno.env.get("GROUNDWORK_SOAK") ? 1 : 3;
+  const stride = IS_SOAK ? 1 : 3;
   for (let at = bytes.length - 1; at > 0; at -= stride) {
     assertEquals(inParts(bytes.subarray(0, at), bytes.subarray(at)), expected, `split at ${at}`);
     assertThrows(() => inParts(bytes.subarray(0, at)), RdbError);

@@ -3,11 +3,12 @@ import { assert, assertEquals } from "@std/assert";
 import { STD_FLAGS } from "../../../_internal/testing/deno.ts";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
 import { randomIntegers } from "../../../_internal/testing/random.ts";
+import { IS_SOAK } from "../../../_internal/testing/settings.ts";
 import { until } from "../../../_internal/testing/until.ts";
 import { Wire } from "../_test_wire.ts";
 import { assertInSync, call, field, type Node } from "./_test_nodes.ts";
 
-const FAULTS = Deno.env.get("GROUNDWORK_SOAK") ? 500 : 6;
+const FAULTS = IS_SOAK ? 500 : 6;
 const CLI = import.meta.resolve("../../cli.ts");
 
 /** Returns a free port below those that the system gives to outgoing connections, so that it stays free. */

@@ -4,6 +4,7 @@ import { dial } from "../../../_internal/net/dial.ts";
 import { TestAuthority } from "../../../_internal/testing/certificates.ts";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
 import { startRelay } from "../../../_internal/testing/relay.ts";
+import { IS_SOAK } from "../../../_internal/testing/settings.ts";
 import { until } from "../../../_internal/testing/until.ts";
 import { RedisClient } from "../../redis_client/mod.ts";
 import { freePort } from "../../redis_client/servers_test.ts";
@@ -11,8 +12,6 @@ import { message, Wire } from "../_test_wire.ts";
 import { RedisServer } from "../server.ts";
 import { assertInSync, call, field, replicaOf, startNode } from "./_test_nodes.ts";
 import { History } from "./history.ts";
-
-const SOAK = Deno.env.get("GROUNDWORK_SOAK") === "1";
 
 Deno.test("`History.since()` returns the stream's end while the ring grows, wraps and shrinks", () => {
   let limit = 50_000;
@@ -38,7 +37,7 @@ Deno.test("`History.since()` returns the stream's end while the ring grows, wrap
 Deno.test("a chain of replicas continues after a cut, and refuses writes", async () => {
   await using primary = await startNode();
   using wire = await Wire.to(primary);
-  await wire.call("debug", "populate", SOAK ? "5000" : "100");
+  await wire.call("debug", "populate", IS_SOAK ? "5000" : "100");
   await using middle = await startNode(replicaOf(primary));
   await assertInSync(primary, middle);
   await wire.call("select", "3");

@@ -1,4 +1,5 @@
 import { assert, assertEquals, assertMatch } from "@std/assert";
+import { IS_SOAK } from "../../../_internal/testing/settings.ts";
 import { besideRedis } from "../_test_beside.ts";
 import { message, Wire } from "../_test_wire.ts";
 import { RedisServer } from "../server.ts";
@@ -235,7 +236,7 @@ for (
 
 Deno.test({
   name: "a pattern that backtracks ends after five seconds (with GROUNDWORK_SOAK=1)",
-  ignore: Deno.env.get("GROUNDWORK_SOAK") !== "1",
+  ignore: !IS_SOAK,
   async fn() {
     await using server = await RedisServer.start({ port: 0 });
     using wire = await Wire.to(server);

@@ -5,10 +5,11 @@
 import { assertStringIncludes } from "@std/assert";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
 import { isInstalled } from "../../../_internal/testing/programs.ts";
+import { IS_SOAK, setting } from "../../../_internal/testing/settings.ts";
 import { makeRootfs, obstacle, shell } from "../_test_sandbox.ts";
 
-const kernel = Deno.env.get("GROUNDWORK_KERNEL");
-const isPossible = Deno.env.has("GROUNDWORK_SOAK") && kernel !== undefined &&
+const kernel = setting("GROUNDWORK_KERNEL");
+const isPossible = IS_SOAK && kernel !== undefined &&
   await obstacle() === undefined &&
   isInstalled("qemu-system-x86_64") && isInstalled("apparmor_parser") && isInstalled("cpio");
 const NEEDS = " (needs soak, GROUNDWORK_KERNEL, QEMU, apparmor_parser and cpio)";

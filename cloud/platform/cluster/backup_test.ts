@@ -2,6 +2,7 @@ import { assert, assertEquals, assertRejects } from "@std/assert";
 import { createHash, randomBytes } from "node:crypto";
 import * as fs from "node:fs";
 import { exposedPaths } from "../../../_internal/testing/folders.ts";
+import { IS_SOAK } from "../../../_internal/testing/settings.ts";
 import { loadBackup, readBackup, saveFile } from "./_backup.ts";
 import { callNode, connectNode } from "./_dial.ts";
 import { TestMembers } from "./_test_members.ts";
@@ -96,7 +97,7 @@ Deno.test("a backup has the state, the keys and the artifacts of all nodes, and 
 
 Deno.test({
   name: "a cluster that has lost its quorum for good is restored from its last node",
-  ignore: !Deno.env.get("GROUNDWORK_SOAK"),
+  ignore: !IS_SOAK,
 }, async () => {
   await using members = new TestMembers();
   const one = await members.open();

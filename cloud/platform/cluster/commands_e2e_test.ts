@@ -3,6 +3,7 @@ import * as fs from "node:fs";
 import { exposedPaths, temporaryFolder } from "../../../_internal/testing/folders.ts";
 import { succeeds } from "../../../_internal/testing/programs.ts";
 import { listenSync } from "../../../_internal/net/listen.ts";
+import { IS_SOAK } from "../../../_internal/testing/settings.ts";
 import { eventually } from "../../../_internal/testing/until.ts";
 import { Http2Client } from "../../../web/http2/mod.ts";
 import { PlatformClient } from "../platform_client.ts";
@@ -10,7 +11,6 @@ import { readNodeFile } from "./_folder.ts";
 import { isRunning } from "./_node_process.ts";
 import { CLI, execute, FREE_PORTS, output, writeApplication } from "./_test_commands.ts";
 
-const IS_SOAK = Boolean(Deno.env.get("GROUNDWORK_SOAK"));
 const platform = (...args: string[]) => output(...CLI, ...args);
 const pidOf = (folder: string) => Number(fs.readFileSync(`${folder}/node.lock`, "utf8"));
 

@@ -8,6 +8,7 @@ import {
   onSmallDisk,
 } from "../../../_internal/testing/folders.ts";
 import { startRelay } from "../../../_internal/testing/relay.ts";
+import { IS_SOAK } from "../../../_internal/testing/settings.ts";
 import { eventually } from "../../../_internal/testing/until.ts";
 import { systemClock } from "../../../_internal/time.ts";
 import { EtcdClient } from "../../../raft/etcd/client.ts";
@@ -17,8 +18,6 @@ import { callNode, connectNode } from "./_dial.ts";
 import { createKeys } from "./_identity.ts";
 import { TestMembers } from "./_test_members.ts";
 import type { ClusterMember } from "./member.ts";
-
-const IS_SOAK = Boolean(Deno.env.get("GROUNDWORK_SOAK"));
 
 async function votesOf({ etcd }: ClusterMember): Promise<string[]> {
   const { members } = await etcd.call("Cluster", "memberList", {}, {}, true);

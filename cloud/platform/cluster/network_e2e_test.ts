@@ -2,10 +2,10 @@ import { assertStringIncludes } from "@std/assert";
 import { STD_FLAGS } from "../../../_internal/testing/deno.ts";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
 import { succeeds } from "../../../_internal/testing/programs.ts";
+import { IS_SOAK } from "../../../_internal/testing/settings.ts";
 import { output } from "./_test_commands.ts";
 
 const UNSHARE = ["--net", "--pid", "--fork", "--kill-child", "--mount-proc"];
-const IS_SOAK = Boolean(Deno.env.get("GROUNDWORK_SOAK"));
 const IS_POSSIBLE = IS_SOAK && succeeds("unshare", ...UNSHARE, "ip", "link", "add", "type", "veth");
 
 Deno.test({

@@ -1,7 +1,8 @@
 import { assertEquals } from "@std/assert";
+import { IS_SOAK } from "../../../_internal/testing/settings.ts";
 import { simulate } from "./_test_simulation.ts";
 
-const SEEDS = Deno.env.has("GROUNDWORK_SOAK") ? 10_000 : 20;
+const SEEDS = IS_SOAK ? 10_000 : 20;
 
 Deno.test(`${SEEDS} simulated clusters converge after kills, partitions and pauses`, () => {
   const seen = new Set<string>();

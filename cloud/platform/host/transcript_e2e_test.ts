@@ -3,6 +3,7 @@ import { fromFileUrl, resolve } from "@std/path";
 import { STD_FLAGS } from "../../../_internal/testing/deno.ts";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
 import { isInstalled } from "../../../_internal/testing/programs.ts";
+import { IS_SOAK } from "../../../_internal/testing/settings.ts";
 import { SUITES } from "../../../_internal/testing/suites.ts";
 import { execute, inSandbox, obstacle, shell } from "../../container/_test_sandbox.ts";
 import { statOf } from "./_files.ts";
@@ -14,7 +15,7 @@ const LAYERS = resolve(
   SUITES,
   "../portability",
 );
-const ONLY_IN_SOAK = Deno.env.has("GROUNDWORK_SOAK") ? undefined : "runs under GROUNDWORK_SOAK";
+const ONLY_IN_SOAK = IS_SOAK ? undefined : "runs under GROUNDWORK_SOAK";
 
 function test(
   how: string,

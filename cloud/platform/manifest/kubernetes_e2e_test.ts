@@ -3,12 +3,13 @@ import { assert, assertEquals } from "@std/assert";
 import { generateKeyPairSync } from "node:crypto";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
 import { succeeds } from "../../../_internal/testing/programs.ts";
+import { IS_SOAK } from "../../../_internal/testing/settings.ts";
 import { sleep } from "../../../_internal/time.ts";
 import { EtcdServer } from "../../../raft/etcd/server.ts";
 import { writeTree } from "./_test_projects.ts";
 import { CASES, exportOf, ODD_TEXTS } from "./_test_releases.ts";
 
-const obstacle = !Deno.env.has("GROUNDWORK_SOAK")
+const obstacle = !IS_SOAK
   ? "it is a soak test"
   : succeeds("kube-apiserver", "--version") && succeeds("kubectl", "version", "--client")
   ? undefined

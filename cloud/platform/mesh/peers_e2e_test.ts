@@ -2,6 +2,7 @@
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { hasPebble, Pebble } from "../../../_internal/testing/pebble.ts";
 import { succeeds } from "../../../_internal/testing/programs.ts";
+import { IS_SOAK } from "../../../_internal/testing/settings.ts";
 import { eventually } from "../../../_internal/testing/until.ts";
 import { EtcdClient } from "../../../raft/etcd/client.ts";
 import { EtcdServer } from "../../../raft/etcd/server.ts";
@@ -54,7 +55,7 @@ testWith(
     await using etcd = await EtcdClient.connect(server.url);
     await using rig = new Rig();
     await using pebble = new Pebble(rig.folder.path);
-    const root = await pebble.start(Deno.env.has("GROUNDWORK_SOAK") ? 15 : undefined);
+    const root = await pebble.start(IS_SOAK ? 15 : undefined);
     const acme = { directoryUrl: pebble.directoryUrl, caCerts: [pebble.ca], agreesToTerms: true };
     const httpsPorts = [freePort(), freePort()];
     // The authority reaches only node-1, and only node-2 knows the domain yet.
@@ -93,7 +94,7 @@ testWith(
     await eventually(async () =>
       (await etcd.list({ prefix: "/test/acme/challenges/" })).length === 0
     );
-    if (!Deno.env.has("GROUNDWORK_SOAK")) return;
+    if (!IS_SOAK) return;
     await eventually(async () => JSON.parse((await stored())!).cert !== JSON.parse(first).cert);
   },
 );

@@ -2,10 +2,11 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
 import { isInstalled } from "../../../_internal/testing/programs.ts";
+import { IS_SOAK } from "../../../_internal/testing/settings.ts";
 import { eventually } from "../../../_internal/testing/until.ts";
 import { Platform, PlatformError } from "../mod.ts";
 
-const [UPDATES, BROKEN_RELEASES] = Deno.env.has("GROUNDWORK_SOAK") ? [20, 5] : [1, 1];
+const [UPDATES, BROKEN_RELEASES] = IS_SOAK ? [20, 5] : [1, 1];
 /** Some requests take longer than the way from the controller to a SIGTERM, also on a busy machine. */
 const PROGRAM = `
 const fault = Deno.env.get("FAULT");

@@ -1,10 +1,11 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
+import { setting } from "../../../_internal/testing/settings.ts";
 import { until } from "../../../_internal/testing/until.ts";
 import { setUp } from "./_test_rig.ts";
 
-const WRITER = Deno.env.get("GROUNDWORK_JOURNAL_REMOTE") ?? "/lib/systemd/systemd-journal-remote";
+const WRITER = setting("GROUNDWORK_JOURNAL_REMOTE") ?? "/lib/systemd/systemd-journal-remote";
 const hasReader = spawnSync("journalctl", ["--version"]).status === 0;
 
 Deno.test(

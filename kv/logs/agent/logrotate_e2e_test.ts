@@ -1,9 +1,8 @@
 import { assert, assertEquals } from "@std/assert";
+import { IS_SOAK } from "../../../_internal/testing/settings.ts";
 import { FULL_SCALE, logrotate, rotateAndKill } from "./_test_rotation.ts";
 
-const SCALE = Deno.env.get("GROUNDWORK_SOAK")
-  ? FULL_SCALE
-  : { lines: 20_000, kills: 1, writeIntervalMs: 10 };
+const SCALE = IS_SOAK ? FULL_SCALE : { lines: 20_000, kills: 1, writeIntervalMs: 10 };
 const options = { ignore: logrotate === undefined };
 
 Deno.test(

@@ -1,11 +1,12 @@
 import { assertAlmostEquals, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
+import { setting } from "../../../_internal/testing/settings.ts";
 import { checkCases, sortedJson } from "../_test_cases.ts";
 import { NOW, openStore } from "../_test_helpers.ts";
 import { HEADERS } from "../protocol.ts";
 import { createHandler } from "./handler.ts";
 
 /** The URL of an empty Loki. */
-const RECORDER = Deno.env.get("GROUNDWORK_RECORD_LOKI");
+const RECORDER = setting("GROUNDWORK_RECORD_LOKI");
 const API = "http://localhost/loki/api/v1";
 
 function pushOf(streams: object[], headers = {}): RequestInit {

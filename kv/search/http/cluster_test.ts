@@ -1,10 +1,11 @@
 import { assert, assertEquals, assertMatch, assertThrows } from "@std/assert";
 import { placeOf } from "./_cluster.ts";
 import { rounds } from "../../../_internal/testing/depth.ts";
+import { IS_SOAK } from "../../../_internal/testing/settings.ts";
 import { idsOf, open, startCluster } from "./_test_client.ts";
 import { compareSearches, makeDocuments, MAPPINGS } from "./_test_random.ts";
 
-const SEARCHES = Deno.env.get("GROUNDWORK_SOAK") ? 3_000 : rounds(10);
+const SEARCHES = IS_SOAK ? 3_000 : rounds(10);
 
 Deno.test("three servers have the hits, scores and buckets of one", async () => {
   await using cluster = await startCluster(3, { limits: { maxIndexes: 1 } });

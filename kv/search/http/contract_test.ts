@@ -4,6 +4,7 @@ import type { Log } from "../../../_internal/log.ts";
 import { writeAll } from "../../../_internal/net/byte_stream.ts";
 import { dial } from "../../../_internal/net/dial.ts";
 import { serverContract } from "../../../_internal/testing/server_contract.ts";
+import { IS_SOAK } from "../../../_internal/testing/settings.ts";
 import { storeContract } from "../../../_internal/testing/store_contract.ts";
 import { sleep } from "../../../_internal/time.ts";
 import { HttpClient } from "../../../web/http_client/mod.ts";
@@ -103,7 +104,7 @@ async function readEverything(url: string): Promise<void> {
   await api.ok("POST /notes/_refresh");
   const size = 10_000;
   // These alone are more than the heap has room for.
-  const count = Deno.env.get("GROUNDWORK_SOAK") ? 6_000 : 600;
+  const count = IS_SOAK ? 6_000 : 600;
   const top = { top_hits: { size: 100 } };
   const aggs = Object.fromEntries(Array.from({ length: 40 }, (_, name) => [name, top]));
   for (

@@ -1,13 +1,12 @@
 /** Random queries, sorts and aggregations over the same documents here and in OpenSearch. */
 import { assertEquals } from "@std/assert";
 import { findProgram } from "../../../_internal/testing/programs.ts";
+import { IS_SOAK } from "../../../_internal/testing/settings.ts";
 import { Client, open } from "./_test_client.ts";
 import { startOpenSearch } from "./_test_programs.ts";
 import { compareSearches, makeDocuments, MAPPINGS, OPENSEARCH_INDEX } from "./_test_random.ts";
 
-const obstacle = !Deno.env.get("GROUNDWORK_SOAK")
-  ? "runs in soak"
-  : !findProgram("opensearch") && "needs opensearch";
+const obstacle = !IS_SOAK ? "runs in soak" : !findProgram("opensearch") && "needs opensearch";
 
 Deno.test(
   `10,000 random searches have OpenSearch's hits, scores and buckets${

@@ -1,7 +1,8 @@
 import { assertEquals } from "@std/assert";
 import { runWithHeap } from "../../../_internal/testing/deno.ts";
+import { IS_SOAK } from "../../../_internal/testing/settings.ts";
 
-const BULK_MIB = Deno.env.get("GROUNDWORK_SOAK") ? 99 : 10;
+const BULK_MIB = IS_SOAK ? 99 : 10;
 
 Deno.test("with a heap of 128 MB, a long _bulk is streamed and a huge search is refused", async () => {
   const output = await runWithHeap(

@@ -9,13 +9,14 @@
  */
 import { assertEquals } from "@std/assert";
 import { createHash } from "node:crypto";
+import { IS_SOAK, setting } from "../../../_internal/testing/settings.ts";
 import { Client, open } from "./_test_client.ts";
 import { Generator, makeDocuments, MAPPINGS, OPENSEARCH_INDEX } from "./_test_random.ts";
 
-const RECORDER = Deno.env.get("GROUNDWORK_RECORD_OPENSEARCH");
+const RECORDER = setting("GROUNDWORK_RECORD_OPENSEARCH");
 const FILE = new URL("testdata/random.txt", import.meta.url);
 const DOCUMENTS = makeDocuments(90);
-const SEEDS = RECORDER || Deno.env.get("GROUNDWORK_SOAK") ? 400 : 150;
+const SEEDS = RECORDER || IS_SOAK ? 400 : 150;
 
 /** Hits of about the same score may come in either order, so only their scores count. */
 function fingerprintOf({ hits: { total, hits }, aggregations }): [hash: string, sum: number] {

@@ -7,9 +7,10 @@
  * the responses anew.
  */
 import { assertEquals } from "@std/assert";
+import { setting } from "../../../_internal/testing/settings.ts";
 import { Client, open } from "./_test_client.ts";
 
-const RECORDER = Deno.env.get("GROUNDWORK_RECORD_OPENSEARCH");
+const RECORDER = setting("GROUNDWORK_RECORD_OPENSEARCH");
 const SCRIPTS = [
   "analysis",
   "indexes",

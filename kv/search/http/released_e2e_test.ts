@@ -3,10 +3,11 @@ import { assert, assertEquals } from "@std/assert";
 import { join, toFileUrl } from "@std/path";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
 import { runWithHeap } from "../../../_internal/testing/deno.ts";
+import { setting } from "../../../_internal/testing/settings.ts";
 import { check } from "../_test_store.ts";
 import { open } from "./_test_client.ts";
 
-const RELEASED = Deno.env.get("GROUNDWORK_RELEASED");
+const RELEASED = setting("GROUNDWORK_RELEASED");
 const BIG = "1234567890123456789";
 
 /** The search that the manual gives. */

@@ -2,6 +2,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { join } from "@std/path";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
+import { IS_SOAK } from "../../../_internal/testing/settings.ts";
 import { until } from "../../../_internal/testing/until.ts";
 import { sleep } from "../../../_internal/time.ts";
 import { serve } from "../../../web/server/mod.ts";
@@ -16,7 +17,7 @@ import {
 } from "./_test_programs.ts";
 import { TimeSeriesServer } from "./server.ts";
 
-const [KILLS, BETWEEN_MS] = Deno.env.get("GROUNDWORK_SOAK") ? [10, 60_000] : [2, 0];
+const [KILLS, BETWEEN_MS] = IS_SOAK ? [10, 60_000] : [2, 0];
 const SERIES = 50, SENDERS = ["prometheus", "vmagent"];
 const note = missing(...SENDERS);
 

@@ -4,6 +4,7 @@ import { MemoryFileSystem } from "../../../_internal/disk/memory_file_system.ts"
 import { ManualClock } from "../../../_internal/manual_clock.ts";
 import { rounds } from "../../../_internal/testing/depth.ts";
 import { randomIntegers } from "../../../_internal/testing/random.ts";
+import { IS_SOAK } from "../../../_internal/testing/settings.ts";
 import { formatHistogram, Matcher, Samples } from "../../series/internal.ts";
 import { parseSeriesValues, QueryEngine } from "../../series/promql/internal.ts";
 import { toSettings } from "../options.ts";
@@ -143,7 +144,7 @@ async function run(seed) {
 
 Deno.test("the store keeps exactly the acknowledged samples, and its summaries answer as they do", async () => {
   const shelves = new Set();
-  for (let seed = 1; seed <= (Deno.env.get("GROUNDWORK_SOAK") ? 300 : rounds(2)); seed++) {
+  for (let seed = 1; seed <= (IS_SOAK ? 300 : rounds(2)); seed++) {
     const used = await run(seed).catch((cause) =>
       Promise.reject(new Error(`seed ${seed}`, { cause }))
     );

@@ -1,11 +1,12 @@
 import { assertEquals } from "@std/assert";
+import { IS_SOAK, setting } from "../../../_internal/testing/settings.ts";
 import { cluster, postgresTest } from "../../postgres/_test_cluster.ts";
 import { compareRandomQueries } from "./random_queries.ts";
 
 const COUNT = Number(
-  Deno.env.get("GROUNDWORK_QUERIES") ?? (Deno.env.get("GROUNDWORK_SOAK") ? 100_000 : 60),
+  setting("GROUNDWORK_QUERIES") ?? (IS_SOAK ? 100_000 : 60),
 );
-const FIRST_SEED = Number(Deno.env.get("GROUNDWORK_SEED") ?? 1);
+const FIRST_SEED = Number(setting("GROUNDWORK_SEED") ?? 1);
 
 postgresTest("random queries give PostgreSQL's rows under every planner setting", async () => {
   const failures: string[] = [];

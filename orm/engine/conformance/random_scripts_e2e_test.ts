@@ -1,12 +1,13 @@
 import { fail } from "@std/assert";
+import { IS_SOAK, setting } from "../../../_internal/testing/settings.ts";
 import { cluster, postgresTest } from "../../postgres/_test_cluster.ts";
 import { compareScript, shrink } from "./compare_scripts.ts";
 import { randomScript } from "./random_scripts.ts";
 
 const STATEMENTS = Number(
-  Deno.env.get("GROUNDWORK_QUERIES") ?? (Deno.env.get("GROUNDWORK_SOAK") ? 500_000 : 600),
+  setting("GROUNDWORK_QUERIES") ?? (IS_SOAK ? 500_000 : 600),
 );
-const FIRST_SEED = Number(Deno.env.get("GROUNDWORK_SEED") ?? 24);
+const FIRST_SEED = Number(setting("GROUNDWORK_SEED") ?? 24);
 
 postgresTest("random scripts give PostgreSQL's results across settings and restarts", async () => {
   const url = await cluster.createDatabase();

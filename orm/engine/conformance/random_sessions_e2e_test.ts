@@ -1,4 +1,5 @@
 import { assert, assertEquals } from "@std/assert";
+import { IS_SOAK, setting } from "../../../_internal/testing/settings.ts";
 import { cluster, postgresTest } from "../../postgres/_test_cluster.ts";
 import { Names } from "../catalog/names.ts";
 import { CatalogReads } from "../catalog/reads.ts";
@@ -6,9 +7,9 @@ import { compareSessions, sessionsOnPostgres } from "./compare_sessions.ts";
 import { randomSessions } from "./random_sessions.ts";
 
 const STEPS = Number(
-  Deno.env.get("GROUNDWORK_QUERIES") ?? (Deno.env.get("GROUNDWORK_SOAK") ? 200_000 : 800),
+  setting("GROUNDWORK_QUERIES") ?? (IS_SOAK ? 200_000 : 800),
 );
-const FIRST_SEED = Number(Deno.env.get("GROUNDWORK_SEED") ?? 1);
+const FIRST_SEED = Number(setting("GROUNDWORK_SEED") ?? 1);
 const SCRIPT_STEPS = 2500;
 
 function replaced(target: object, name: string, member: PropertyDescriptor): Disposable {

@@ -1,10 +1,11 @@
 import { assert, assertEquals } from "@std/assert";
+import { IS_SOAK } from "../../../_internal/testing/settings.ts";
 import { cluster, postgresTest } from "../../postgres/_test_cluster.ts";
 import { PostgresConnection } from "../../postgres/mod.ts";
 import { Engine } from "../mod.ts";
 import { compareOrders } from "./row_order.ts";
 
-const SEEDS = Array.from({ length: Deno.env.get("GROUNDWORK_SOAK") ? 400 : 6 }, (_, i) => i + 1);
+const SEEDS = Array.from({ length: IS_SOAK ? 400 : 6 }, (_, i) => i + 1);
 
 postgresTest("95 % of queries on small tables give their rows in PostgreSQL's order", async () => {
   await using server = await PostgresConnection.connect(await cluster.createDatabase());

@@ -7,6 +7,7 @@
 import { assert } from "@std/assert";
 import { createHash } from "node:crypto";
 import { randomIntegers } from "../../../_internal/testing/random.ts";
+import { IS_SOAK, setting } from "../../../_internal/testing/settings.ts";
 import { cluster, postgresTest } from "../../postgres/_test_cluster.ts";
 import { PostgresConnection } from "../../postgres/mod.ts";
 import { SqlError } from "../sql_error.ts";
@@ -17,8 +18,8 @@ import { DEFAULT_SETTINGS, testContext } from "./_test_context.ts";
 import { ARGUMENTS, list, SAMPLES } from "./_test_samples.ts";
 import { builtins, quoteLiteral, type SqlFunction } from "./mod.ts";
 
-const SEED = Number(Deno.env.get("GROUNDWORK_SEED") ?? 1);
-const ROUNDS = Deno.env.get("GROUNDWORK_SOAK") ? 60 : 4;
+const SEED = Number(setting("GROUNDWORK_SEED") ?? 1);
+const ROUNDS = IS_SOAK ? 60 : 4;
 const RECORDED = { seed: 1, rounds: 16 };
 const TYPES = [...t.BUILTIN_TYPES, t.arrayOf(t.int4), t.arrayOf(t.text)].filter(({ name }) =>
   name in SAMPLES
@@ -146,7 +147,7 @@ function comparisonTest(name: string, file: string, run: (trial: Trial) => Promi
     });
   });
   postgresTest(name, async () => {
-    const records = Deno.env.get("GROUNDWORK_RECORD_OUTCOMES") !== undefined;
+    const records = setting("GROUNDWORK_RECORD_OUTCOMES") !== undefined;
     const { seed, rounds } = records ? RECORDED : { seed: SEED, rounds: ROUNDS };
     const now = new Date();
     const lines = new Set([now.toISOString()]);

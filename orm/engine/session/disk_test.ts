@@ -1,4 +1,5 @@
 import { assert, assertEquals } from "@std/assert";
+import { IS_SOAK } from "../../../_internal/testing/settings.ts";
 import { Database } from "../../../kv/mod.ts";
 import { assertFails, valuesOf } from "../_test_helpers.ts";
 import { clusters } from "../engine.ts";
@@ -145,7 +146,7 @@ folderTest("kill -9 loses no acknowledged commit and leaves no partial one (e2e)
   const importMap = import.meta.resolve("@std/assert").startsWith("file:")
     ? [`--import-map=${import.meta.resolve("../../../.ci/std_npm.json")}`]
     : [];
-  for (let round = 0; round < (Deno.env.get("GROUNDWORK_SOAK") ? 200 : 2); round++) {
+  for (let round = 0; round < (IS_SOAK ? 200 : 2); round++) {
     const child = new Deno.Command(Deno.execPath(), {
       args: ["run", "-A", ...importMap, import.meta.resolve("../testdata/transfers.ts"), path],
       stdout: "piped",

@@ -1,10 +1,11 @@
 import { assertEquals, assertMatch } from "@std/assert";
 import { join, toFileUrl } from "@std/path";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
+import { setting } from "../../../_internal/testing/settings.ts";
 import { assertFails, valuesOf } from "../_test_helpers.ts";
 import { Engine } from "../mod.ts";
 
-const RELEASED = Deno.env.get("GROUNDWORK_RELEASED");
+const RELEASED = setting("GROUNDWORK_RELEASED");
 const DAY =
   `create function day(timestamptz) returns date language sql immutable as 'select $1::date';
   create table t (id int, ts timestamptz)`;

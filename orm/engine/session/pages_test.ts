@@ -3,6 +3,7 @@ import { Buffer } from "node:buffer";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
+import { IS_SOAK } from "../../../_internal/testing/settings.ts";
 import { Database, MemoryFileSystem } from "../../../kv/mod.ts";
 import { parseConnectionUrl, PostgresConnection } from "../../postgres/mod.ts";
 import { assertFails, untilBlocked, valuesOf } from "../_test_helpers.ts";
@@ -12,8 +13,6 @@ import { Engine, EngineServer } from "../mod.ts";
 import { FOLDER, folderOf, openOn, restore, SMALL_CACHE_BYTES } from "./_test_folders.ts";
 import { keyOf, operation, ROOT, RUNTIME } from "./folder_keys.ts";
 import { runtimeOf } from "./index_loader.ts";
-
-const SOAK = Boolean(Deno.env.get("GROUNDWORK_SOAK"));
 
 function numbers(count: number): string {
   return `create table t (id int primary key, n int default 0);
@@ -52,14 +51,14 @@ Deno.test("a start reads no page, and a lookup only a few", async () => {
 
 Deno.test("updates of a thousand rows leave the folder level in size", async () => {
   const files = new MemoryFileSystem({ record: false });
-  await using db = await openOn(files, { cacheBytes: SOAK ? 2 ** 27 : 2 ** 20 });
+  await using db = await openOn(files, { cacheBytes: IS_SOAK ? 2 ** 27 : 2 ** 20 });
   await db.query(numbers(1_000));
-  const rounds = SOAK ? 1_000 : 24, sizes = [];
+  const rounds = IS_SOAK ? 1_000 : 24, sizes = [];
   for (let round = 0; round < rounds; round++) {
     await db.query("update t set n = n + 1");
     // A compaction runs beside the updates, and so ends at another time on each machine.
-    if (!SOAK) await folderOf(db).checkpoint();
-    sizes.push(SOAK ? folderBytes(files) : folderOf(db).pager.sizeBytes);
+    if (!IS_SOAK) await folderOf(db).checkpoint();
+    sizes.push(IS_SOAK ? folderBytes(files) : folderOf(db).pager.sizeBytes);
   }
   const [early, late] = [sizes.slice(0, rounds / 2), sizes.slice(rounds / 2)].map((half) =>
     Math.max(...half)

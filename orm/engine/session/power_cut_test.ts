@@ -1,11 +1,11 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { randomIntegers } from "../../../_internal/testing/random.ts";
+import { IS_SOAK } from "../../../_internal/testing/settings.ts";
 import { MemoryFileSystem } from "../../../kv/mod.ts";
 import { valuesOf } from "../_test_helpers.ts";
 import type { Engine } from "../mod.ts";
 import { FOLDER, folderOf, openOn, restore } from "./_test_folders.ts";
 
-const SOAK = Boolean(Deno.env.get("GROUNDWORK_SOAK"));
 const SCHEMA = `create table t (id serial primary key, k int, s text); create index on t (k);
   create function half(int) returns int immutable return $1 / 2; create index on t (half(id))`;
 /** The rows, and the same through each index. */
@@ -56,14 +56,14 @@ async function history(files: MemoryFileSystem, seed: number, steps: number) {
 
 Deno.test("a power cut at any step loses no acknowledged commit, and leaves no part of one", async () => {
   let [cuts, compacted] = [0, 0];
-  for (let seed = 1; cuts < (SOAK ? 10_000 : 40); seed++) {
+  for (let seed = 1; cuts < (IS_SOAK ? 10_000 : 40); seed++) {
     const files = new MemoryFileSystem(), random = randomIntegers(seed);
-    const { commits, compactions } = await history(files, seed, SOAK ? 40 : 20);
+    const { commits, compactions } = await history(files, seed, IS_SOAK ? 40 : 20);
     compacted += compactions;
     for (
       let at = commits[0]!.changes;
       at <= files.changes;
-      at += SOAK ? 1 : 1 + random(8), cuts++
+      at += IS_SOAK ? 1 : 1 + random(8), cuts++
     ) {
       const last = commits.findLastIndex(({ changes }) => changes <= at);
       await using db = await openOn(files.crash(random, at));
@@ -81,7 +81,7 @@ Deno.test("a power cut at any step of the conversion of format 5 loses nothing",
   const start = files.changes;
   await (await openOn(files)).close();
 
-  for (let round = 0; round < (SOAK ? 20 : 1); round++) {
+  for (let round = 0; round < (IS_SOAK ? 20 : 1); round++) {
     for (let at = start; at <= files.changes; at++) {
       await using db = await openOn(files.crash(random, at));
       const found = await valuesOf(
@@ -97,7 +97,7 @@ Deno.test("a power cut at any step of the conversion of format 5 loses nothing",
 });
 
 Deno.test("a disk that is full from any call on refuses writes and loses nothing", async () => {
-  for (let seed = 1; seed <= (SOAK ? 500 : 8); seed++) {
+  for (let seed = 1; seed <= (IS_SOAK ? 500 : 8); seed++) {
     const files = new MemoryFileSystem({ record: false }), random = randomIntegers(seed);
     const db = await openOn(files);
     await db.query(SCHEMA);
@@ -147,7 +147,7 @@ Deno.test("a damaged byte anywhere in the pages gives an error that names the pa
 
   const bytes = files.contents(`${FOLDER}/000001.pages`);
   let refusals = 0;
-  for (let at = 0; at < bytes.length; at += SOAK ? 1 : 401) {
+  for (let at = 0; at < bytes.length; at += IS_SOAK ? 1 : 401) {
     bytes[at]! ^= 1;
     await using db = await openOn(files);
     const found = await stateOf(db).catch((error) => {

@@ -2,9 +2,10 @@
 import { assertEquals } from "@std/assert";
 import { join, toFileUrl } from "@std/path";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
+import { setting } from "../../../_internal/testing/settings.ts";
 import { Engine } from "../mod.ts";
 
-const PREVIOUS = Deno.env.get("GROUNDWORK_PREVIOUS");
+const PREVIOUS = setting("GROUNDWORK_PREVIOUS");
 const NAME = "views over system relations that the previous release stored mean the same";
 
 const MAKE_VIEWS = `DO $$ DECLARE one record; BEGIN

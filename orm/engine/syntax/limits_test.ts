@@ -1,8 +1,9 @@
 import { assertEquals } from "@std/assert";
+import { IS_SOAK } from "../../../_internal/testing/settings.ts";
 import { assertFails, valuesOf } from "../_test_helpers.ts";
 import { Engine } from "../mod.ts";
 
-const DEPTH = Deno.env.get("GROUNDWORK_SOAK") ? 5000 : 200;
+const DEPTH = IS_SOAK ? 5000 : 200;
 
 function list(length: number, item: (i: number) => string): string {
   return Array.from({ length }, (_, i) => item(i + 1)).join();

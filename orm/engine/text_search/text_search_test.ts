@@ -1,5 +1,6 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import { randomIntegers } from "../../../_internal/testing/random.ts";
+import { IS_SOAK } from "../../../_internal/testing/settings.ts";
 import { cluster, postgresTest } from "../../postgres/_test_cluster.ts";
 import { PostgresConnection } from "../../postgres/mod.ts";
 import { openEngine } from "../conformance/targets.ts";
@@ -7,7 +8,7 @@ import { Engine, SqlError } from "../mod.ts";
 import { VIEW_OIDS } from "../system/view_oids.ts";
 import { BUILTIN_SEARCH_OBJECTS } from "../types/regconfig.ts";
 
-const CASES = Deno.env.get("GROUNDWORK_SOAK") ? 5_000 : 200;
+const CASES = IS_SOAK ? 5_000 : 200;
 const below = randomIntegers(1);
 const pick = (choices: string[]) => choices[below(choices.length)]!;
 const many = (length: number, make: () => string) => Array.from({ length }, make);

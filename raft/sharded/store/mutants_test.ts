@@ -1,10 +1,9 @@
 // Needs Deno: it changes the TypeScript source and imports the result.
 import { assert, assertEquals } from "@std/assert";
+import { IS_SOAK } from "../../../_internal/testing/settings.ts";
 import { importMutant, SOURCES } from "../../testdata/plant_bug.ts";
 import { LISTS, listWorkload } from "./_test_lists.ts";
 import { MUTANTS } from "./testdata/mutants.ts";
-
-const soak = Deno.env.has("GROUNDWORK_SOAK");
 
 Deno.test("the table of mutants fits the sources", async () => {
   for (const { name, file, from } of MUTANTS) {
@@ -16,7 +15,7 @@ Deno.test("the table of mutants fits the sources", async () => {
 /** A usual run takes one that is found at once. */
 const QUICK = "a split leaves old routes valid";
 
-for (const mutant of MUTANTS.filter(({ name }) => soak || name === QUICK)) {
+for (const mutant of MUTANTS.filter(({ name }) => IS_SOAK || name === QUICK)) {
   Deno.test(`simulate() catches: ${mutant.name}`, async () => {
     const folder = await Deno.makeTempDir();
     try {
@@ -29,7 +28,7 @@ for (const mutant of MUTANTS.filter(({ name }) => soak || name === QUICK)) {
       for (let seed = 0; seed < 1_000 && violation === undefined; seed++) {
         ({ violation } = await simulate({ seed, commands: LISTS, workload: listWorkload() }));
       }
-      if (soak) console.log(violation?.split("\n")[0].slice(0, 200));
+      if (IS_SOAK) console.log(violation?.split("\n")[0].slice(0, 200));
       assert(violation !== undefined, "a thousand runs without a violation");
     } finally {
       await Deno.remove(folder, { recursive: true });

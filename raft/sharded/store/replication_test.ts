@@ -1,5 +1,6 @@
 /** The behaviours that the TinyKV course tests in its projects 2B, 2C and 3B. */
 import { assert, assertEquals, assertRejects } from "@std/assert";
+import { IS_SOAK } from "../../../_internal/testing/settings.ts";
 import { bytes, LISTS, listWorkload, read, write } from "./_test_lists.ts";
 import { inWorld, placeOn, until, valuesOn } from "./_test_world.ts";
 import { ShardedError } from "./sharded_error.ts";
@@ -52,13 +53,11 @@ const CASES: [project: string, clients: number, ...conditions: string[]][] = [
   ],
 ];
 
-const soak = Deno.env.has("GROUNDWORK_SOAK");
-
 /** A usual run takes the simplest case, and the last, which has all conditions. */
 const USUAL = [0, CASES.length - 1];
 
 for (const [seed, [project, clients, ...conditions]] of CASES.entries()) {
-  if (!soak && !USUAL.includes(seed)) continue;
+  if (!IS_SOAK && !USUAL.includes(seed)) continue;
   const name = `${clients} clients${conditions.map((condition) => `, ${condition}`).join("")}`;
   Deno.test(`${project}: lists stay linearizable with ${name}`, async () => {
     const workload = listWorkload();
@@ -66,7 +65,7 @@ for (const [seed, [project, clients, ...conditions]] of CASES.entries()) {
     const splits = conditions.includes("splits");
     const { violation, counts } = await simulate({
       ...{ seed, commands: LISTS, workload, clients, faults, stores: 5 },
-      durationMs: (soak ? 20_000 : 600) * (1 + faults.length),
+      durationMs: (IS_SOAK ? 20_000 : 600) * (1 + faults.length),
       settings: {
         regionBytes: splits ? 1_024 : 2 ** 30,
         logBytes: conditions.includes("a short log") ? 2_048 : 2 ** 30,

@@ -1,5 +1,5 @@
+import { IS_SOAK } from "../../../_internal/testing/settings.ts";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
-import { IS_SOAK } from "../_test_helpers.ts";
 import { freePort, spawnBroker } from "../_test_processes.ts";
 import { surviveKills } from "./_test_kills.ts";
 

@@ -1,8 +1,9 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
+import { IS_SOAK } from "../../../_internal/testing/settings.ts";
 import { MemoryFileSystem } from "../../../_internal/disk/memory_file_system.ts";
 import { ManualClock } from "../../../_internal/manual_clock.ts";
 import { until } from "../../../_internal/testing/until.ts";
-import { connect, headersOf, IS_SOAK, seeded, startOn, text } from "../_test_helpers.ts";
+import { connect, headersOf, seeded, startOn, text } from "../_test_helpers.ts";
 import { AmqpError, Broker } from "../mod.ts";
 
 Deno.test("A restart keeps durable things, with priorities, delays and delivery counts", async () => {

@@ -1,5 +1,6 @@
 import { assert } from "@std/assert";
-import { connect, IS_SOAK } from "../_test_helpers.ts";
+import { IS_SOAK } from "../../../_internal/testing/settings.ts";
+import { connect } from "../_test_helpers.ts";
 import { HAS_RABBITMQ, spawnRabbitMq } from "../_test_processes.ts";
 import { Broker } from "../mod.ts";
 import { AmqpClient } from "./_client.ts";

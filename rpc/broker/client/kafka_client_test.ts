@@ -1,11 +1,11 @@
 import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
+import { IS_SOAK } from "../../../_internal/testing/settings.ts";
 import { ManualClock } from "../../../_internal/manual_clock.ts";
 import { makeCertificates } from "../../../_internal/testing/certificates.ts";
 import { startRelay } from "../../../_internal/testing/relay.ts";
 import { until } from "../../../_internal/testing/until.ts";
 import { codecs } from "../../../kv/mod.ts";
 import { bytes, readAll, testBroker, text } from "../kafka/_test_broker.ts";
-import { IS_SOAK } from "../_test_helpers.ts";
 import { Broker } from "../mod.ts";
 import { MAX_RECORDS } from "./_offsets.ts";
 import { KafkaClient, KafkaError } from "./mod.ts";

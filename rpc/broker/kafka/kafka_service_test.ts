@@ -3,6 +3,7 @@ import { writeU32 } from "../../../_internal/bytes/big_endian.ts";
 import { MemoryFileSystem } from "../../../_internal/disk/memory_file_system.ts";
 import { ManualClock } from "../../../_internal/manual_clock.ts";
 import { writeAll } from "../../../_internal/net/byte_stream.ts";
+import { IS_SOAK } from "../../../_internal/testing/settings.ts";
 import { until } from "../../../_internal/testing/until.ts";
 import { type KafkaClient, KafkaError } from "../client/mod.ts";
 import { type BatchOptions, encodeBatch } from "../log/record_batch.ts";
@@ -118,7 +119,7 @@ Deno.test("after any power cut a transaction has all of its records and its offs
       committedAt.push(fileSystem.changes);
     }
   }
-  const step = Deno.env.get("GROUNDWORK_SOAK") ? 1 : 7;
+  const step = IS_SOAK ? 1 : 7;
   for (let at = start; at <= fileSystem.changes; at += step) {
     await using broker = testBroker({ fileSystem: fileSystem.crash((n) => at * 31 % n, at) });
     await broker.client.producer({ transactionalId: "x" }).transaction(() => {});

@@ -1,8 +1,9 @@
 import { assert, assertEquals, assertThrows } from "@std/assert";
 import * as zlib from "node:zlib";
+import { IS_SOAK } from "../../../_internal/testing/settings.ts";
 import { ManualClock } from "../../../_internal/manual_clock.ts";
 import { runtimeHas } from "../../../_internal/runtime_has.ts";
-import { IS_SOAK, seeded } from "../_test_helpers.ts";
+import { seeded } from "../_test_helpers.ts";
 import { zstdDecompress, zstdStore } from "../../../_internal/bytes/zstd.ts";
 import { bytes, readAll, testBroker, text } from "./_test_broker.ts";
 import { BROKER_RESOURCE, TOPIC_RESOURCE } from "./protocol/apis.ts";

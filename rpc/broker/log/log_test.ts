@@ -1,13 +1,13 @@
 import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { MemoryFileSystem } from "../../../_internal/disk/memory_file_system.ts";
 import { randomIntegers } from "../../../_internal/testing/random.ts";
+import { IS_SOAK } from "../../../_internal/testing/settings.ts";
 import { systemClock } from "../../../_internal/time.ts";
 import { compact, retain } from "./cleaner.ts";
 import { COMPRESSIONS } from "./compression.ts";
 import { BrokerLogError, type LogReader, LogReplica, LogStore } from "./mod.ts";
 import { encodeBatch, encodeMarker, RecordBatch } from "./record_batch.ts";
 
-const SOAK = Deno.env.get("GROUNDWORK_SOAK") !== undefined;
 const bytes = (text: string) => new TextEncoder().encode(text);
 const text = (data: Uint8Array | null) => data && new TextDecoder().decode(data);
 const record = (key: string, value: string | null) => ({
@@ -261,7 +261,7 @@ Deno.test("a replica ignores the commands that follow a lost one, also when it a
 });
 
 Deno.test("no power cut loses an acknowledged record, or brings back what was dropped", async () => {
-  for (let seed = 1; seed <= (SOAK ? 500 : 10); seed++) {
+  for (let seed = 1; seed <= (IS_SOAK ? 500 : 10); seed++) {
     const random = randomIntegers(seed);
     const fileSystem = new MemoryFileSystem();
     const store = LogStore.open("data", { fileSystem, segmentBytes: 3000 });

@@ -2,6 +2,7 @@ import { assert, assertEquals, assertRejects } from "@std/assert";
 import { stub } from "@std/testing/mock";
 import { heapGuard } from "../../../../_internal/memory.ts";
 import { temporaryFolder } from "../../../../_internal/testing/folders.ts";
+import { IS_SOAK } from "../../../../_internal/testing/settings.ts";
 import { sleep } from "../../../../_internal/time.ts";
 import { parseExact, stringifyExact } from "../../_exact_json.ts";
 import { DEFAULT_SEARCH_LIMITS } from "../../options.ts";
@@ -15,7 +16,7 @@ import { ShardSearch } from "../_shard_search.ts";
 import { Generator, makeDocuments, MAPPINGS } from "../_test_random.ts";
 import { SearchThreads } from "./search_threads.ts";
 
-const SEARCHES = Deno.env.get("GROUNDWORK_SOAK") ? 8 : 1;
+const SEARCHES = IS_SOAK ? 8 : 1;
 
 Deno.test("a thread finds what the server's own does, through writes, deletes and merges", async () => {
   using folder = temporaryFolder();

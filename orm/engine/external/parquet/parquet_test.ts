@@ -1,5 +1,6 @@
 import { assertEquals, assertNotEquals } from "@std/assert";
 import { randomIntegers } from "../../../../_internal/testing/random.ts";
+import { IS_SOAK } from "../../../../_internal/testing/settings.ts";
 import { assertFails, valuesOf } from "../../_test_helpers.ts";
 import { engineWithFiles } from "../_test_files.ts";
 
@@ -74,7 +75,7 @@ Deno.test("a Parquet scan reads only the columns and row groups that it needs", 
 Deno.test("damaged Parquet files never cause an internal error (seed 1)", async () => {
   await using files = await engineWithFiles();
   const random = randomIntegers(1);
-  for (let round = 0; round < (Deno.env.get("GROUNDWORK_SOAK") ? 5000 : 40); round++) {
+  for (let round = 0; round < (IS_SOAK ? 5000 : 40); round++) {
     const bytes = read([...FILES, "types"][round % 4]!);
     bytes[random(bytes.length)] = random(256);
     await files.load("a.parquet", bytes).then((db) => db.query("table t"))
