@@ -16,12 +16,28 @@ export const RABBITMQ_VERSIONS: Versions = [
   "4.1.3",
   "4.2.5",
 ];
+export const OPENSEARCH_VERSIONS: Versions = [...minorsOf(2, 19), ...minorsOf(3, 8)];
+export const ELASTICSEARCH_VERSIONS: Versions = [
+  ...minorsOf(7, 17),
+  ...minorsOf(8, 19),
+  ...minorsOf(9, 5),
+];
+/** The search server's versions. The major version tells the product. */
+export const SEARCH_VERSIONS: Versions = [...OPENSEARCH_VERSIONS, ...ELASTICSEARCH_VERSIONS];
+export const SEARCH_VERSION_RULE: CustomRule = {
+  expected: "a version of Elasticsearch from 7.0 to 9.5, or of OpenSearch from 2.0 to 3.8",
+  test: (value) => findVersion(SEARCH_VERSIONS, value) !== undefined,
+};
 export const ETCD_VERSION = "3.4.31";
 export const LOKI_VERSION = "3.0.0";
 /** The release whose API and PromQL are followed. Clients choose their requests by it. */
 export const PROMETHEUS_VERSION = "3.14.0";
 
 const VERSION = /^\d{1,3}(?:\.\d{1,3}){0,2}$/;
+
+function minorsOf(major: number, lastMinor: number): Versions {
+  return Array.from({ length: lastMinor + 1 }, (_, minor) => `${major}.${minor}.0`);
+}
 
 /** Returns a number by which versions are ordered: 7,004,001 for `7.4.1`. */
 export function versionNumber(version: string): number {

@@ -8,6 +8,7 @@ import {
   readServerFlags,
   serverFlags,
 } from "../../_internal/cli/server_options.ts";
+import { SEARCH_VERSION_RULE } from "../../_internal/versions.ts";
 import type { CommandContext } from "./_cli_common.ts";
 import { DEFAULT_SEARCH_HTTP_LIMITS } from "./http/limits.ts";
 import { SearchServer } from "./http/server.ts";
@@ -19,6 +20,8 @@ export const SERVE: Command<CommandContext> = command({
   options: {
     ...serverFlags(9_200),
     "--data <folder>": "A folder with a folder for each index. [default: in memory]",
+    "--elasticsearch-version <version>":
+      "Answer as Elasticsearch 7, 8 or 9, or as OpenSearch 2 or 3.",
     "--api-key-file <file>": "Require the API key in this file.",
     "--external-url <url>": "The URL at which users reach the server.",
     "--allow-origin <origin>...": "A site whose pages may use the API.",
@@ -37,9 +40,16 @@ export const SERVE: Command<CommandContext> = command({
     if (lists.node.length > 0 !== (text["node-number"] !== undefined)) {
       throw new UsageError("--node and --node-number go together.");
     }
+    const version = text["elasticsearch-version"];
+    if (version !== undefined && !SEARCH_VERSION_RULE.test(version)) {
+      throw new UsageError(
+        `--elasticsearch-version needs ${SEARCH_VERSION_RULE.expected}, not "${version}".`,
+      );
+    }
     await using server = await SearchServer.start({
       ...readServerFlags(text, context.error),
       ...text["api-key-file"] && { apiKey: readSecretFile(text["api-key-file"]) },
+      version,
       externalUrl: text["external-url"],
       allowedOrigins: lists["allow-origin"],
       nodes: lists.node.length > 0 ? lists.node : undefined,

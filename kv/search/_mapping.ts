@@ -8,6 +8,7 @@ import { isNumeric, toIndexed } from "./_values.ts";
 import type { Analysis } from "./analysis/analyzer.ts";
 import { SearchError } from "./errors.ts";
 import { type Encoding, encodingOf, partsOf } from "./fields/encodings.ts";
+import { MAX_DIMENSIONS } from "./fields/vectors.ts";
 import type { Dynamic, Field, Fields, FieldType, Schema } from "./schema.ts";
 import type { FieldLayout } from "./storage/field_buffer.ts";
 import { ID, NESTED, SEQUENCE, VERSION } from "./storage/segment.ts";
@@ -47,6 +48,7 @@ const LEAVES: FieldType[] = [
   "geo_point",
   "completion",
   "features",
+  "vector",
 ];
 const OBJECTS: FieldType[] = ["object", "nested"];
 
@@ -78,6 +80,9 @@ const FIELD_RULES: OptionRules<Field> = {
     test: (value) => isRecord(value) && Object.values(value as object).every(Array.isArray),
   },
   completion: RECORD,
+  dimensions: integer(1, MAX_DIMENSIONS),
+  space: oneOf("l2", "l1", "linf", "cosine", "dot_product", "inner_product"),
+  bytes: "boolean",
   ignoreMalformed: "boolean",
   coerce: "boolean",
   copyTo: "strings",
@@ -112,6 +117,9 @@ const APPLIES_TO: Partial<Record<keyof Field, FieldType[]>> = {
   shingles: ["text"],
   relations: ["keyword"],
   completion: ["completion"],
+  dimensions: ["vector"],
+  space: ["vector"],
+  bytes: ["vector"],
   ignoreMalformed: [...SCALARS, "geo_point"],
   coerce: NUMBERS,
   copyTo: LEAVES,
@@ -139,6 +147,9 @@ const FIXED: Partial<Record<keyof Field, unknown>> = {
   includeInParent: false,
   includeInRoot: false,
   shingles: undefined,
+  dimensions: undefined,
+  space: undefined,
+  bytes: false,
 };
 
 /** The option without which a type means nothing. */
@@ -169,6 +180,12 @@ function levelsOf(name: string, field: Field, outer: readonly string[]): readonl
   return [name, ...field.includeInParent ? outer : [], ...field.includeInRoot ? [""] : []];
 }
 
+function kindOf(type: FieldType): FieldLayout["kind"] {
+  if (type === "text") return "words";
+  if (type === "boolean") return "flags";
+  return isNumeric(type) || type === "vector" ? "numbers" : "terms";
+}
+
 function checkField(name: string, given: Field | FieldType, isVariant: boolean): Field {
   const parts = name.split(".");
   if (parts.some((part) => part.trim() === "")) throw refusal(name, "a part of its name is empty");
@@ -187,6 +204,7 @@ function checkField(name: string, given: Field | FieldType, isVariant: boolean):
   const required = REQUIRED[field.type];
   if (required && field[required] === undefined) throw refusal(name, `it needs "${required}"`);
   if (field.offsets && field.positions === false) throw refusal(name, "offsets need positions");
+  if (isVariant && field.type === "vector") throw refusal(name, "a variant cannot be a vector");
   if (isVariant && (!LEAVES.includes(field.type) || field.copyTo || field.variants)) {
     throw refusal(name, "a variant cannot be an object, be copied, or have variants");
   }
@@ -236,6 +254,7 @@ export function mergeEntries(
     for (const [option, usual] of before ? Object.entries(FIXED) : []) {
       const [was, now] = [before!, definition].map((one) => one[option as keyof Field] ?? usual);
       if (was === now || option === "enabled" && definition.enabled === undefined) continue;
+      if (option === "dimensions" && (was === undefined || now === undefined)) continue;
       throw refusal(
         name,
         `"${option}" cannot change from ${was ?? "the default"} to ${now ?? "the default"}`,
@@ -341,7 +360,8 @@ export class Mapping {
       encode: encodingOf(definition),
       analyzer: isAnalyzed ? this.analysis.analyzer(usual) : normalize,
       searchAnalyzer: isAnalyzed ? this.analysis.analyzer(forQueries) : normalize,
-      kind: isText ? "words" : type === "boolean" ? "flags" : isNumeric(type) ? "numbers" : "terms",
+      kind: kindOf(type),
+      isOrdered: type === "vector",
       detail: !isText || definition.positions === false ? 0 : definition.offsets ? 3 : 1,
       hasNorms: isText && definition.norms !== false,
       positionGap: definition.positionGap ?? 100,

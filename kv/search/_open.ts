@@ -176,6 +176,7 @@ export async function openStore(
       sync,
       reload: (settled) => reload(store!, writer, settled),
       schema: () => writer.mapping.flat,
+      hasVectors: () => writer.mapping.flat.entries.some(([, { type }]) => type === "vector"),
       report: (error) => tell("error", "a merge failed", { error: storageError(error) }),
     });
     const manifest = folder?.readManifest(

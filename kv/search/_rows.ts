@@ -20,6 +20,7 @@ import {
 import { isNumeric, toIndexed } from "./_values.ts";
 import { SearchError } from "./errors.ts";
 import { isCoordinates } from "./fields/geo.ts";
+import { isComponent, packVector, readVector } from "./fields/vectors.ts";
 import type { SearchIndexOptions, SearchLimits } from "./options.ts";
 import type { Field } from "./schema.ts";
 import type { Row } from "./storage/segment_buffer.ts";
@@ -139,10 +140,7 @@ export class Rows {
     depth: number,
     arrays: number,
   ): void {
-    if (
-      Array.isArray(value) &&
-      !(isCoordinates(value) && this.mapping.field(name)?.type === "geo_point")
-    ) {
+    if (Array.isArray(value) && !this.#isOneValue(name, parent, value)) {
       if (arrays === MAX_ARRAY_DEPTH) {
         throw invalid(`the arrays in "${name}" are nested too deeply`);
       }
@@ -161,6 +159,29 @@ export class Rows {
       this.#refuse(invalid(`"${name}" must be an object, not ${describeJson(value)}`));
     } else if (field.type === "nested") this.#row(value, field, depth + 1);
     else this.#object(value, field, depth + 1);
+  }
+
+  /** Tells whether an array is a point or a vector. A new field is defined by its first number. */
+  #isOneValue(name: string, parent: MappedField | undefined, array: unknown[]): boolean {
+    const known = this.mapping.field(name);
+    const field = known ??
+      (isComponent(array[0]) ? this.#define(name, parent, array[0]) : undefined);
+    return field?.type === "vector" || field?.type === "geo_point" && isCoordinates(array);
+  }
+
+  #vector(field: MappedField, value: unknown, row: Row): void {
+    const { name, definition } = field;
+    const vector = row.values.has(name) ? "is not its only one" : readVector(definition, value);
+    if (typeof vector === "string") {
+      return this.#refuse(invalid(`the vector of "${name}" ${vector}`));
+    }
+    if (this.mapping.field(name)!.definition.dimensions === undefined) {
+      if (this.#options === undefined) return;
+      const entry: FieldEntry = [name, { ...definition, dimensions: vector.length }, false];
+      this.mapping = this.mapping.with([entry]);
+      this.added.push(entry);
+    }
+    row.values.set(name, { layout: field, values: packVector(vector) });
   }
 
   #copy(targets: readonly string[], value: unknown): void {
@@ -236,6 +257,7 @@ export class Rows {
       field.type !== "date";
     const value = given === null || isBlank ? nullValue : given;
     if (value === undefined || enabled === false) return;
+    if (field.type === "vector") return this.#vector(field, value, row);
     if (
       typeof value === "number"
         ? !isNumeric(field.type) || isRounded(value)

@@ -38,8 +38,8 @@ export interface MatchQuery extends BoostedQuery, FuzzyOptions {
    * `phrasePrefix` the last word may be unfinished.
    */
   mode?: "words" | "wordsPrefix" | "phrase" | "phrasePrefix";
-  /** The score of several fields: that of the `best` (the default), the sum (`most`), or the best for each word (`cross`). */
-  combine?: "best" | "most" | "cross";
+  /** The score of several fields: that of the `best` (the default), the sum (`most`), the best for each word (`cross`), or that of their texts as one (`joined`, which is BM25F). */
+  combine?: "best" | "most" | "cross" | "joined";
   /** The share that the other fields add to the best one's score. Default 0, or 1 with `most`. */
   tieBreaker?: number;
   /** Whether any word (the default) or all must occur. */

@@ -18,7 +18,7 @@ export type QueryValue = FieldValue | bigint | JsonNumber;
  * The type of a field. `text` is split into words, and `keyword` is matched whole. A `long` holds
  * 64-bit integers. The objects of a `nested` array are matched one by one, where `object` mixes their values.
  * An `alias` is another name of a field. A `range` holds `{ gte, lt }` and the like. Only the HTTP API
- * searches `geo_point`, `completion` and `features`, which are Elasticsearch's.
+ * searches `geo_point`, `completion`, `features` and `vector`, which are Elasticsearch's.
  */
 export type FieldType =
   | "text"
@@ -37,6 +37,7 @@ export type FieldType =
   | "geo_point"
   | "completion"
   | "features"
+  | "vector"
   | "object"
   | "nested";
 
@@ -90,6 +91,12 @@ export interface Field {
   relations?: Record<string, string[]>;
   /** For `completion`: the settings that the server takes from a mapping. */
   completion?: unknown;
+  /** For `vector`: the number of its components. Default: that of the first vector. */
+  dimensions?: number;
+  /** For `vector`: the measure by which the nearest ones are found. `dot_product` takes only unit vectors. */
+  space?: "l2" | "l1" | "linf" | "cosine" | "dot_product" | "inner_product";
+  /** For `vector`: take only integers from -128 to 127. Default false. */
+  bytes?: boolean;
   /** Leave out a value that does not fit, instead of refusing the document. Default false. */
   ignoreMalformed?: boolean;
   /** For numbers: false refuses `"5"`, and fractions in integer fields. Default true. */

@@ -1,4 +1,5 @@
 /** The images of Elasticsearch and OpenSearch. */
+import { ELASTICSEARCH_VERSIONS, OPENSEARCH_VERSIONS } from "../../../_internal/versions.ts";
 import { type Container, type Image, readFlags, type Reading } from "../../compose/container.ts";
 import { type FixedSetting, reportUnread } from "../../compose/fixed_settings.ts";
 import { readYamlSettings } from "../../compose/yaml_settings.ts";
@@ -157,6 +158,9 @@ function read(container: Container): Reading {
     port: Number(port),
     peers,
     settings: {
+      version: container.chooseVersion(
+        productOf(container) === "opensearch" ? OPENSEARCH_VERSIONS : ELASTICSEARCH_VERSIONS,
+      ),
       password: readPassword(container, config),
       clusterSettings: Object.keys(clusterSettings).length > 0 ? clusterSettings : undefined,
       cors: hasCors ? cors : undefined,

@@ -1,9 +1,12 @@
+import { SEARCH_VERSION_RULE } from "../../../_internal/versions.ts";
 import type { ServiceDefinition } from "../../stack/definition.ts";
 
 /** The settings of Elasticsearch, in a stack and in tests. A stack creates the contents at its first start. */
 export interface ElasticsearchSettings {
   /** The password, with any user name. A stack's own password overrides it. */
   password?: string;
+  /** The version of Elasticsearch, such as `8` or `"7.17.9"`, or of OpenSearch, `2` or `3`. By default it has the features of both. */
+  version?: string | number;
   /** Index, component and legacy templates by name: the body of the request for each, or a JSON file with it. */
   templates?: Readonly<Record<string, object | string | URL>>;
   /** Indexes by name: the body of the request for each, or a JSON file with it. */
@@ -44,6 +47,13 @@ export const ELASTICSEARCH = {
   ports: [{ default: 9_200, oldName: "search" }],
   settings: {
     password: { rule: "secret", flag: { value: "text", help: "Require this password." } },
+    version: {
+      rule: SEARCH_VERSION_RULE,
+      flag: {
+        value: "version",
+        help: "Answer as Elasticsearch 7, 8 or 9, or as OpenSearch 2 or 3.",
+      },
+    },
     templates: contents("template", "Create a template from a JSON file."),
     indexes: contents("index", "Create an index from a JSON file."),
     documents: contents("documents", "Put a file's documents into an index."),

@@ -42,7 +42,7 @@ interface Running extends OpenSearch {
 }
 
 async function namesIn(handler: SearchHandler): Promise<string[]> {
-  const response = await handler(new Request("http://localhost/_alias"));
+  const response = await handler(new Request("http://localhost/_alias?expand_wildcards=all"));
   if (!response.ok) throw new Error(`Cannot list the indexes: ${await response.text()}`);
   return Object.keys(await response.json());
 }
@@ -64,13 +64,14 @@ class SearchService extends DefinedService<SearchServiceOptions> {
     await using parts = new AsyncDisposableStack();
     const folder = join(resolve(context.dataDir), this.name);
     const log = logOf(context, this.name);
+    const { version } = this.options;
     if (hasContents(this.options)) {
       await fillOnce(folder, context.log, async (dataDir) => {
-        await using first = await createHandler({ dataDir, log });
+        await using first = await createHandler({ dataDir, log, version });
         await fill(first, this.options);
       });
     }
-    const handler = parts.use(await createHandler({ dataDir: folder, log }));
+    const handler = parts.use(await createHandler({ dataDir: folder, log, version }));
     await configure(handler, this.options);
     const app = serviceApp(withPassword(context, this.options.password), this.name);
     // The stack's rules decide who comes in, so the handler gets neither the password nor the address.

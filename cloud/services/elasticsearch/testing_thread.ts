@@ -24,7 +24,7 @@ type Data = {
 }[];
 
 const READ_PATH =
-  /\/_(?:analyze|count|explain|field_caps|mget|msearch|pit|refresh|search|validate)(?:\/|$)/;
+  /\/_(?:analyze|count|explain|field_caps|mget|msearch|pit|refresh|search|terms_enum|validate)(?:\/|$)/;
 const CAUSE = {
   type: "cluster_block_exception",
   reason: "disk usage exceeded flood-stage watermark",
@@ -33,7 +33,7 @@ const REFUSAL = { error: { root_cause: [CAUSE], ...CAUSE }, status: 429 };
 const PAGE_SIZE = 1_000;
 
 const settings: ElasticsearchSettings = workerData;
-const { password } = settings;
+const { password, version } = settings;
 
 async function call(handler: SearchHandler, path: string, body?: unknown, method = "PUT") {
   const init = body === undefined ? {} : { method, body: JSON.stringify(body) };
@@ -66,14 +66,38 @@ async function capture(handler: SearchHandler): Promise<Data> {
   for (const { id, config } of metadata.ingest.pipeline) {
     data.push({ path: `_ingest/pipeline/${encodeURIComponent(id)}`, body: config });
   }
+  for (
+    const [name, { policy }] of Object.entries<{ policy: object }>(
+      metadata.index_lifecycle.policies,
+    )
+  ) {
+    data.push({ path: `_ilm/policy/${encodeURIComponent(name)}`, body: { policy } });
+  }
+  for (
+    const [name, { policy }] of Object.entries<{ policy: object }>(
+      metadata.index_state_management.policies,
+    )
+  ) {
+    data.push({ path: `_plugins/_ism/policies/${encodeURIComponent(name)}`, body: { policy } });
+  }
+  const streams = metadata.data_stream.data_stream;
   for (const [index, { state }] of Object.entries<{ state: string }>(metadata.indices)) {
     const path = encodeURIComponent(index);
-    const { aliases, mappings, settings } = (await call(handler, path))[index];
+    const { aliases, mappings, settings, data_stream: stream } = (await call(handler, path))[index];
     const { uuid: _1, creation_date: _2, provided_name: _3, version: _4, ...own } = settings.index;
     const limit = Math.min(PAGE_SIZE, own.max_result_window ?? PAGE_SIZE);
     const documents = await documentsOf(await handler.index(index), limit);
-    data.push({ path, body: { aliases, mappings, settings: { index: own } }, index, documents });
+    const body = {
+      aliases,
+      mappings,
+      settings: { index: own },
+      data_stream: stream && streams[stream],
+    };
+    data.push({ path, body, index, documents });
     if (state === "close") data.push({ path: `${path}/_close`, body: {}, method: "POST" });
+  }
+  for (const [name, body] of Object.entries(metadata.data_stream.lifecycles)) {
+    data.push({ path: `_data_stream/${encodeURIComponent(name)}/_lifecycle`, body });
   }
   // Templates come last, or they would apply to the indexes that are older than they are.
   for (const kind of ["component_template", "index_template"]) {
@@ -90,13 +114,18 @@ async function capture(handler: SearchHandler): Promise<Data> {
 const driver = httpDriver<Data[number]>({
   async initialData() {
     if (!hasContents(settings)) return [];
-    await using handler = await createHandler({ log: () => {} });
+    await using handler = await createHandler({ log: () => {}, version });
     await fill(handler, settings);
     return await capture(handler);
   },
   async open(data, clock) {
     // A test sees its failures in the responses.
-    const handler = await createHandler({ clock, log: () => {}, ...password && { password } });
+    const handler = await createHandler({
+      clock,
+      log: () => {},
+      version,
+      ...password && { password },
+    });
     for (const { path, body, method, index: name, documents = [] } of data) {
       await call(handler, path, body, method);
       if (name === undefined) continue;

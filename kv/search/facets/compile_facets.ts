@@ -10,6 +10,7 @@ import {
 import { RECORD } from "../_json.ts";
 import { SearchError } from "../errors.ts";
 import type { Facet, Facets, FilterFacet, HitsFacet, ScopeFacet } from "../facet.ts";
+import type { Query } from "../query.ts";
 import { INVALID_QUERY, invalidQuery, VALUE } from "../query/_check.ts";
 import { compile } from "../query/compile.ts";
 import type { QueryContext } from "../query/context.ts";
@@ -18,7 +19,13 @@ import { TopHits } from "../query/top_hits.ts";
 import type { SearchDocument } from "../schema.ts";
 import { IntList } from "../storage/_packing.ts";
 import { type Bits, END, hasBit, makeBits, nextBit, previousBit, setBit } from "../storage/bits.ts";
-import type { FacetScope, Runner, Runners } from "./_runner.ts";
+import {
+  COMPILER,
+  type CustomFacet,
+  type FacetScope,
+  type Runner,
+  type Runners,
+} from "./_runner.ts";
 import { countDocuments, type Documents } from "./_values.ts";
 import { compositeFacet } from "./composite.ts";
 import { histogramFacet, INTERVAL, rangeFacet } from "./intervals.ts";
@@ -110,7 +117,10 @@ class Scope implements FacetScope {
     }
     const scope = new Scope(this.#search, path, this.#depth + 1);
     const runners = Object.entries(facets).map(([name, facet]) =>
-      [name, scope.#runner(checkFacet(name, facet))] as const
+      [
+        name,
+        (facet as CustomFacet)?.[COMPILER]?.(scope) ?? scope.#runner(checkFacet(name, facet)),
+      ] as const
     );
     return (documents) => Object.fromEntries(runners.map(([name, run]) => [name, run(documents)]));
   }
@@ -166,7 +176,7 @@ class Scope implements FacetScope {
       case "hits":
         return this.#hits(facet);
       case "filter":
-        return this.#single(facet, this.#path, this.#filter(facet));
+        return this.#single(facet, this.#path, this.filter(facet.query));
       case "global":
         return this.#single(facet, "", () => this.everything(""));
       default:
@@ -186,7 +196,11 @@ class Scope implements FacetScope {
     };
   }
 
-  #filter({ query }: FilterFacet): (documents: Documents) => Documents {
+  keepScores(): void {
+    this.#search.needsScores = true;
+  }
+
+  filter(query: Query): (documents: Documents) => Documents {
     const plan = compile(this.context, query, this.#path);
     const matching = (index: number): Bits => {
       const live = this.context.view.segments[index]!;

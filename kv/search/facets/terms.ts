@@ -65,6 +65,17 @@ function membership(
   return (key) => test(String(values.shown(key)));
 }
 
+/** Returns the test of a facet's `include` and `exclude`. */
+export function selectionOf(
+  scope: FacetScope,
+  values: FieldValues,
+  { include, exclude }: TermsFacet,
+): (key: Key) => boolean {
+  const isIncluded = include === undefined ? undefined : membership(scope, values, include);
+  const isExcluded = exclude === undefined ? undefined : membership(scope, values, exclude);
+  return (key) => isIncluded?.(key) !== false && !isExcluded?.(key);
+}
+
 /** MurmurHash3 (x86, 32 bits) with Elasticsearch's seed, so that terms fall into the same partitions. */
 function hashOf(text: string): number {
   const bytes = Buffer.from(text);
@@ -89,7 +100,7 @@ function partitionOf(given: NonNullable<TermsFacet["partition"]>): (key: Key) =>
 }
 
 export function termsFacet(scope: FacetScope, facet: TermsFacet): Runner {
-  const { size = 10, minCount = 1, include, exclude } = facet;
+  const { size = 10, minCount = 1 } = facet;
   const order = (facet.order ?? [{ by: "count", descending: true }]).map((one) =>
     checkOptions("a facet's order", one ?? null, ORDER_RULES, {
       ...INVALID_QUERY,
@@ -98,8 +109,7 @@ export function termsFacet(scope: FacetScope, facet: TermsFacet): Runner {
   );
   const values = new FieldValues(scope.context, facet);
   const inner = scope.inner(facet.facets);
-  const isIncluded = include === undefined ? undefined : membership(scope, values, include);
-  const isExcluded = exclude === undefined ? undefined : membership(scope, values, exclude);
+  const isSelected = selectionOf(scope, values, facet);
   const isInPartition = facet.partition && partitionOf(facet.partition);
   const compare = comparison(order);
   const needsAll = order.some(({ by }) => typeof by !== "string");
@@ -108,7 +118,7 @@ export function termsFacet(scope: FacetScope, facet: TermsFacet): Runner {
     let total = 0;
     const cut = (): Candidate[] => candidates = candidates.sort(compare).slice(0, size);
     values.count(documents, (key, count) => {
-      if (isIncluded?.(key) === false || isExcluded?.(key)) return;
+      if (!isSelected(key)) return;
       if (count < minCount || isInPartition?.(key) === false) return;
       total += count;
       if (typeof key === "string") requireRoom(CHARACTER_BYTES * key.length);

@@ -72,6 +72,7 @@ export const ALL_VALUES = 2 ** 31 - 1;
 
 /** Facets are named by their place, as the names of a request may be anything. */
 export function facetsOf({ aggregations }: Level, context: FacetContext): Facets {
+  for (const { kind } of aggregations) context.dialect?.require("aggregation", kind);
   return Object.fromEntries(aggregations.map(({ inner }, at) => [at, inner.facet(context)]));
 }
 
@@ -134,8 +135,9 @@ export function valueAt(bucket: Json, path: string): number | null {
     const wanted = name === "_count" ? "doc_count" : name === "_key" ? "key" : name;
     value = isObject(value) ? own(value, wanted) : undefined;
     if (metric === undefined || !isObject(value)) continue;
-    const { values } = value;
-    value = isObject(values) ? values[javaDouble(Number(metric))] : own(value, metric);
+    const { values, top } = value;
+    if (Array.isArray(top)) value = top[0]?.metrics ?? { [metric]: null };
+    value = isObject(values) ? values[javaDouble(Number(metric))] : own(value as Json, metric);
   }
   if (isObject(value)) value = "value" in value ? value.value : value.doc_count;
   if (value === "NaN") return null;

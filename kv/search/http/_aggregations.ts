@@ -19,6 +19,7 @@ import { METRIC_AGGREGATIONS } from "./_metric_aggregations.ts";
 import { PIPELINE_AGGREGATIONS } from "./_pipeline_aggregations.ts";
 import { filterOf } from "./_query_dsl.ts";
 import { RANGE_AGGREGATIONS } from "./_range_aggregations.ts";
+import { RARE_AGGREGATIONS } from "./_rare_aggregations.ts";
 import { dictionary, isObject, type Json, own, readAll, Reader } from "./_reader.ts";
 import { readTerms } from "./_terms_aggregation.ts";
 
@@ -62,6 +63,7 @@ const readFilters: AggregationReader = (reader, level) => {
 const BUCKET_AGGREGATIONS: Readonly<Record<string, AggregationReader>> = {
   ...RANGE_AGGREGATIONS,
   ...GEO_BUCKET_AGGREGATIONS,
+  ...RARE_AGGREGATIONS,
   terms: readTerms,
   composite: readComposite,
   multi_terms: readMultiTerms,

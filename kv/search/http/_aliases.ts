@@ -1,7 +1,7 @@
 /** The endpoints for aliases. All actions of a request take effect at once. */
 import { defined } from "../query_string/_leaves.ts";
 import { type Context, type Endpoint, Reply } from "./_call.ts";
-import type { Change } from "./_catalog.ts";
+import type { AliasChanges, Change } from "./_catalog.ts";
 import { ACKNOWLEDGED, checkAliasName, readAlias } from "./_creation.ts";
 import type { Alias } from "./_data_folder.ts";
 import { Failure, illegal, invalidRequest, noSuchIndex } from "./_failure.ts";
@@ -10,8 +10,6 @@ import { dictionary, type Json, readAll, Reader } from "./_reader.ts";
 import { search, shardsOf } from "./_search.ts";
 import { SearchPlan } from "./_search_plan.ts";
 import { matchesAny } from "./_source.ts";
-
-type Changes = (Change & { type: "aliases" })["changes"];
 
 function readAction(json: unknown, { catalog }: Context) {
   const [kind, body] = new Reader("actions", json).only("action");
@@ -33,7 +31,7 @@ function readAction(json: unknown, { catalog }: Context) {
   });
 }
 
-function checkWriteIndexes(changes: Changes, removed: string[], { catalog }: Context): void {
+function checkWriteIndexes(changes: AliasChanges, removed: string[], { catalog }: Context): void {
   for (const name of new Set(changes.map(([, alias]) => alias))) {
     const writers = catalog.names().filter((index) => {
       const change = changes.findLast((one) => one[0] === index && one[1] === name);
@@ -47,7 +45,7 @@ function checkWriteIndexes(changes: Changes, removed: string[], { catalog }: Con
 }
 
 async function apply(json: unknown[], context: Context): Promise<object> {
-  const { catalog, cluster, clock } = context, changes: Changes = [];
+  const { catalog, cluster, clock } = context, changes: AliasChanges = [];
   const actions = json.map((action) => readAction(action, context));
   const removed = actions.flatMap(({ kind, indexes }) => kind === "remove_index" ? indexes : []);
   const notFound = (names: string[]) =>

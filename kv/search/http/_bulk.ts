@@ -52,7 +52,8 @@ function readAction(text: string, line: number, call: Call): Action {
       throw invalidRequest("id is missing");
     }
     // Updates are atomic. Old shippers send a type.
-    reader.ignore("retry_on_conflict", "_type");
+    reader.ignore("retry_on_conflict");
+    if (call.dialect.version === undefined || call.dialect.hasTypes) reader.ignore("_type");
     const isCreate = reader.choice("op_type", "index", "create") === "create" || name === "create";
     return {
       name: name === "index" && isCreate ? "create" : name,
@@ -141,7 +142,7 @@ class Bulk {
     }
     await writeAll(actions, false, this.#context);
     for (const action of actions) {
-      const item = describe(action);
+      const item = describe(action, this.#call.dialect);
       if (item.error) this.#hasErrors = true;
       else this.#written.add(action.index);
       const comma = this.done++ > 0 ? "," : "";

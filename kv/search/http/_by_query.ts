@@ -96,7 +96,7 @@ async function carryOut(
     counts.noops += taken.length - items.length;
     counts.batches++;
     for (const item of items) {
-      const { status, result, error: cause } = describe(item);
+      const { status, result, error: cause } = describe(item, call.dialect);
       if (status === 409) counts.version_conflicts++;
       if (!cause) written.add(item.index);
       if (!cause && status < 400) counts[result === "noop" ? "noops" : result as "created"]++;

@@ -9,6 +9,7 @@ import { ApiCall, type Quota } from "../../../web/api/internal.ts";
 import { stringifyExact } from "../_exact_json.ts";
 import type { Catalog } from "./_catalog.ts";
 import type { Cluster } from "./_cluster.ts";
+import type { Dialect } from "./_dialect.ts";
 import { Failure, illegal, overLimit, unsupported } from "./_failure.ts";
 import { resolve, type Target } from "./_names.ts";
 import { dictionary, type Json, parseObject, Reader } from "./_reader.ts";
@@ -89,6 +90,10 @@ export class Call extends ApiCall {
     this.parameters = new Reader("parameters", parameters, "illegal_argument_exception");
     this.#context = context;
     this.#startMs = context.clock.monotonic();
+  }
+
+  get dialect(): Dialect {
+    return this.#context.catalog.dialect;
   }
 
   get tookMs(): number {

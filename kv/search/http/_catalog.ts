@@ -22,7 +22,9 @@ import {
   type ServerState,
   type StoredKind,
 } from "./_data_folder.ts";
+import { Dialect } from "./_dialect.ts";
 import { Failure, illegal, noSuchIndex } from "./_failure.ts";
+import { mergeRoots } from "./fields/runtime.ts";
 import { numberField, type ReadMappings, readMappings } from "./_mappings.ts";
 import { checkIndexName } from "./_names.ts";
 import { dictionary, type Json, own } from "./_reader.ts";
@@ -45,6 +47,8 @@ export interface SearchedEntry extends Pick<Entry, "tuning" | "limits" | "source
   readonly index: Pick<SearchIndex, "schema">;
 }
 
+export type AliasChanges = [index: string, alias: string, definition: Alias | null][];
+
 /** A change that every server makes. Each can be repeated. */
 export type Change =
   /** The index stays hidden from requests until it is published, when all servers have it. */
@@ -54,11 +58,12 @@ export type Change =
   | { type: "closed"; names: string[]; isClosed: boolean }
   | { type: "mappings"; name: string; mappings: Json }
   | { type: "settings"; name: string; settings: Json }
-  | { type: "aliases"; changes: [index: string, alias: string, definition: Alias | null][] }
+  | { type: "aliases"; changes: AliasChanges }
   | { type: "template"; kind: StoredKind; name: string; body: Json | null }
   | { type: "cluster"; persistent: Json; transient: Json };
 
-export interface CatalogOptions extends Pick<SearchHandlerOptions, "dataDir" | "indexes" | "sync"> {
+export interface CatalogOptions
+  extends Pick<SearchHandlerOptions, "dataDir" | "indexes" | "sync" | "version"> {
   place: ServerState["node"];
   limits: SearchHttpLimits;
   log: Log;
@@ -66,6 +71,8 @@ export interface CatalogOptions extends Pick<SearchHandlerOptions, "dataDir" | "
 }
 
 const MAX_NOTED = 1_000;
+/** Stands for all policies among the settings that have been noted. */
+const POLICIES = "";
 const NO_INFO: IndexInfo = { uuid: NO_UUID, createdAtMs: 0, settings: {}, root: {}, aliases: {} };
 
 function withEntry<Value>(table: Record<string, Value>, name: string, value: Value | null) {
@@ -85,6 +92,7 @@ function checkSort({ index, tuning }: Entry): void {
 }
 
 export class Catalog {
+  readonly dialect: Dialect;
   state: ServerState;
   transient: Settings = {};
   readonly #options: CatalogOptions;
@@ -99,6 +107,7 @@ export class Catalog {
 
   private constructor(options: CatalogOptions) {
     this.#options = options;
+    this.dialect = new Dialect(options.version);
     this.state = emptyState(options.place);
   }
 
@@ -223,7 +232,7 @@ export class Catalog {
     const info = this.info(change.name);
     if (change.type === "mappings") {
       const { schema, root } = readMappings(change.mappings, info.settings);
-      return { info: { ...info, root: { ...info.root, ...root } }, schema };
+      return { info: { ...info, root: mergeRoots(info.root, root) }, schema };
     }
     const settings = withSettings(info.settings, change.settings);
     const { analysis } = readSettings(settings);
@@ -274,6 +283,9 @@ export class Catalog {
       }
       case "template": {
         const { templates } = this.state, { kind, name, body } = change;
+        if (body && (/policy|lifecycle/.test(kind) || Object(body.template).lifecycle)) {
+          this.#notePolicy(name);
+        }
         return this.#save({
           templates: { ...templates, [kind]: withEntry(templates[kind] ?? {}, name, body) },
         });
@@ -287,7 +299,7 @@ export class Catalog {
   async #create({ name, info, mappings, mayExist }: Change & { type: "create" }): Promise<void> {
     const { limits, log, clock } = this.#options;
     const definition = stringifyExact([info.settings, mappings]);
-    checkIndexName(name);
+    checkIndexName(info.stream ? name.slice(1) : name);
     if (this.#entries.has(name)) {
       if (mayExist || this.#hidden.get(name) === definition) return;
       const reason = `index [${name}/${this.info(name).uuid}] already exists`;
@@ -325,6 +337,14 @@ export class Catalog {
     if (settings.length === 0 || this.#noted.size > MAX_NOTED) return;
     for (const name of settings) this.#noted.add(name);
     log(logEntry("info", "stored settings that have no effect here", { settings }, clock));
+  }
+
+  #notePolicy(policy: string): void {
+    const { log, clock } = this.#options;
+    if (this.#noted.has(POLICIES)) return;
+    this.#noted.add(POLICIES);
+    const message = "stored a lifecycle policy; no policy rolls over or deletes an index here";
+    log(logEntry("warn", message, { policy }, clock));
   }
 
   async #update(name: string, info: IndexInfo, schema: Schema): Promise<void> {

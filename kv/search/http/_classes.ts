@@ -29,16 +29,34 @@ const CLASSES: Readonly<Record<string, { tuning?: string; refused?: string }>> =
       max_docvalue_fields_search max_script_fields max_refresh_listeners max_slices_per_*
       max_adjacency_matrix_filters top_metrics_max_size analyze.max_token_count query.max_nested_depth
       highlight.max_analyzed_offset highlight.weight_matches_mode.enabled mapping.nested_fields.limit
-      mapping.field_name_length.limit mapping.dimension_fields.limit`,
-    refused:
-      `mode=standard routing_path blocks.metadata=false blocks.search_only=false knn=false knn.*
+      mapping.field_name_length.limit mapping.dimension_fields.limit knn knn.*
+      plugins.index_state_management.* opendistro.index_state_management.*`,
+    refused: `mode=standard routing_path blocks.metadata=false blocks.search_only=false
       append_only.enabled=false query_string.lenient=false query.parse.allow_unmapped_fields=true
       search.default_pipeline=_none ingestion_source.* remote_store.* derived_source.* time_series.*
+      mapping.exclude_source_vectors=false
       uuid provided_name creation_date* version.* format verified_before_close`,
+  },
+  "cluster_settings": {
+    tuning: `cluster.routing.* cluster.info.* cluster.metadata.* cluster.max_shards_per_node*
+      cluster.max_voting_config_exclusions cluster.no_*_block cluster.persistent_tasks.* cluster.service.*
+      cluster.deprecation_indexing.* cluster.logsdb.* cluster.default_number_of_replicas logger.* indices.recovery.*
+      indices.breaker.* indices.lifecycle.* indices.mapping.dynamic_timeout indices.mapping.max_in_flight_updates
+      indices.store.* indices.requests.cache.* indices.replication.* network.breaker.* script.cache.*
+      script.context.* script.max_compilations_rate search.concurrent* search.low_level_cancellation
+      search.max_open_*_context search.keep_alive_interval search_backpressure.* shard_indexing_pressure.*
+      admission_control.* task_resource_* segrep.* snapshot.* slm.* data_streams.lifecycle.* health.*
+      transport.tracer.* http.tracer.* ingest.geoip.* stack.templates.enabled knn.* xpack.monitoring.* xpack.ml.*
+      plugins.index_state_management.* plugins.ml_commons.*`,
+    refused: `cluster.blocks.*=false cluster.remote.* cluster.indices.close.enable=true
+      indices.id_field_data.enabled=true indices.query.* search.allow_expensive_queries=true
+      search.default_allow_partial_results=true search.default_search_timeout=-1 search.max_buckets=65536
+      search.max_keep_alive=24h search.default_keep_alive=5m script.max_size_in_bytes=65535
+      action.search.shard_count.limit compatibility.override_main_response_version=false`,
   },
   "mappings": {
     tuning: "_field_names",
-    refused: `enabled=true subobjects=true runtime derived _size _data_stream_timestamp all_field
+    refused: `enabled=true subobjects=true _size all_field
       index_field`,
   },
   "field": {
@@ -47,7 +65,7 @@ const CLASSES: Readonly<Record<string, { tuning?: string; refused?: string }>> =
       time_series_dimension time_series_metric`,
     refused:
       `include_in_parent=false include_in_root=false split_queries_on_whitespace=false boost=1
-      subobjects=true fielddata=false fielddata_frequency_filter locale script on_script_error`,
+      subobjects=true fielddata=false fielddata_frequency_filter locale script on_script_error model_id`,
   },
   "field_of_another_type": {
     refused: "properties fields dynamic ignore_above copy_to similarity null_value",
@@ -55,8 +73,8 @@ const CLASSES: Readonly<Record<string, { tuning?: string; refused?: string }>> =
   "field_type": {
     refused:
       `percolator version aggregate_metric_double flat_object flattened constant_keyword histogram
-      murmur3 token_count geo_shape xy_point xy_shape point shape semantic semantic_text knn_vector
-      dense_vector sparse_vector icu_collation_keyword`,
+      murmur3 token_count geo_shape xy_point xy_shape point shape semantic semantic_text
+      sparse_vector icu_collation_keyword`,
   },
   "parameters": {
     // The id alone decides where a document goes.
@@ -70,8 +88,7 @@ const CLASSES: Readonly<Record<string, { tuning?: string; refused?: string }>> =
   },
   "search": {
     tuning: "stats",
-    refused:
-      `profile=false ext search_pipeline verbose_pipeline=false derived runtime_mappings knn rank
+    refused: `profile=false ext search_pipeline verbose_pipeline=false rank
       retriever include_named_queries_score=false slice`,
   },
   "sort": { refused: "numeric_type" },
@@ -90,8 +107,8 @@ const CLASSES: Readonly<Record<string, { tuning?: string; refused?: string }>> =
       fragment_offset matched_fields`,
   },
   "query_type": {
-    refused: `agentic common combined_fields distance_feature geo_shape xy_shape shape hybrid
-      intervals knn neural neural_sparse sparse_vector text_expansion semantic percolate sltr template type
+    refused: `agentic common distance_feature geo_shape xy_shape shape hybrid
+      intervals neural neural_sparse sparse_vector text_expansion semantic percolate sltr template type
       rule span_containing field_masking_span span_field_masking span_first span_multi span_not span_or
       span_within`,
   },
@@ -112,16 +129,19 @@ const CLASSES: Readonly<Record<string, { tuning?: string; refused?: string }>> =
   "aggregation_type": {
     refused:
       `adjacency_matrix children parent boxplot cumulative_cardinality diversified_sampler matrix_stats
-      median_absolute_deviation moving_avg moving_percentiles moving_fn normalize rare_terms rate sampler
-      random_sampler scripted_metric significant_terms significant_text t_test top_metrics string_stats
-      variable_width_histogram percentile_ranks weighted_avg`,
+      median_absolute_deviation moving_avg moving_percentiles moving_fn normalize rate
+      random_sampler scripted_metric significant_text t_test string_stats
+      variable_width_histogram`,
   },
   "terms multi_terms": { tuning: "execution_hint collect_mode shard_min_doc_count" },
   "cardinality": { tuning: "precision_threshold execution_hint" },
-  "percentiles": { tuning: "tdigest hdr" },
-  [`${METRICS} histogram date_histogram range date_range ip_range cardinality percentiles`]: {
-    tuning: "value_type",
-  },
+  "percentiles percentile_ranks": { tuning: "tdigest hdr" },
+  [`${METRICS} histogram date_histogram range date_range ip_range cardinality percentiles percentile_ranks`]:
+    {
+      tuning: "value_type",
+    },
+  "significant_terms": { refused: "gnd script_heuristic p_value" },
+  "knn": { refused: "query_vector_builder expand_nested_docs=false" },
   "date_histogram auto_date_histogram": { refused: "interval params offset" },
   "missing": { refused: "missing" },
   [PIPELINES]: { refused: "unit" },

@@ -3,10 +3,11 @@ import { fitsPattern } from "../_mapping.ts";
 import { defined } from "../query_string/_leaves.ts";
 import { type Context, type Endpoint, Reply } from "./_call.ts";
 import type { Catalog } from "./_catalog.ts";
-import type { Alias, TemplateKind } from "./_data_folder.ts";
+import type { Alias, IndexInfo, TemplateKind } from "./_data_folder.ts";
 import { Failure, illegal, noSuchIndex } from "./_failure.ts";
+import { untypedDefinition } from "./_legacy.ts";
 import { readMappings } from "./_mappings.ts";
-import { checkIndexName, indexesOf } from "./_names.ts";
+import { backingIndexes, checkIndexName, indexesOf, streamNames } from "./_names.ts";
 import { dictionary, type Json, merged, own, readAll, Reader } from "./_reader.ts";
 import { readSettings, type Settings, shownSettings, withSettings } from "./_settings.ts";
 import { matchesAny } from "./_source.ts";
@@ -18,6 +19,23 @@ interface Definition {
 }
 
 export const ACKNOWLEDGED = { acknowledged: true };
+
+const KEYWORDS = { match_mapping_type: "string", mapping: { type: "keyword", ignore_above: 1024 } };
+/** The core of the templates by which Elasticsearch makes data streams of names such as `logs-app-default`. */
+const BUILT_IN_TEMPLATES: Record<string, Json> = Object.fromEntries(
+  ["logs", "metrics", "synthetics"].map((name) => [name, {
+    index_patterns: [`${name}-*-*`],
+    priority: 100,
+    data_stream: {},
+    template: {
+      mappings: {
+        dynamic_templates: [{ strings_as_keyword: KEYWORDS }],
+        date_detection: false,
+        properties: { message: { type: "text" } },
+      },
+    },
+  }]),
+);
 
 export function readAlias(reader: Reader): Alias {
   // Routing is only stored: the id alone decides where a document goes.
@@ -60,6 +78,12 @@ function combine(all: Definition[]): Definition {
   }));
 }
 
+function readTimestampField(reader: Reader): string {
+  reader.choice("hidden", "false");
+  reader.ignore("allow_custom_routing");
+  return reader.inner("timestamp_field", (field) => field.string("name")) ?? "@timestamp";
+}
+
 function readTemplate(kind: TemplateKind, json: Json, { state }: Catalog) {
   return readAll(kind, json, (reader) => {
     reader.ignore("version", "_meta", "deprecated", "allow_auto_create");
@@ -69,66 +93,185 @@ function readTemplate(kind: TemplateKind, json: Json, { state }: Catalog) {
       !optional.includes(name) || own(state.templates.component_template, name)
     ).map((name): Definition => {
       const component = own(state.templates.component_template, name);
-      if (component) return readAll(name, component.template ?? {}, readDefinition);
+      const { lifecycle: _, ...template } = (component?.template ?? {}) as Json;
+      if (component) return readAll(name, template, readDefinition);
       throw illegal(
         `the template specifies the component template [${name}], which does not exist`,
       );
     });
+    const { lifecycle, ...inner } = kind === "template" ? {} : reader.object("template") ?? {};
     const last = kind === "template"
       ? readDefinition(reader)
-      : readAll("template", reader.object("template") ?? {}, readDefinition);
+      : readAll("template", inner, readDefinition);
     return {
       patterns: kind === "component_template"
         ? []
         : reader.strings("index_patterns") ?? reader.missing("index_patterns"),
       rank: reader.integer(kind === "template" ? "order" : "priority", -Infinity) ?? 0,
       definition: combine([...parts, last]),
+      timestampField: kind === "index_template"
+        ? reader.inner("data_stream", readTimestampField)
+        : undefined,
+      lifecycle: lifecycle as Json | undefined,
+      meta: json._meta,
     };
   }, "x_content_parse_exception");
 }
 
+/** Lists the templates of a kind that fit the name of an index, the one of the highest rank last. */
+function fitting(kind: TemplateKind, name: string, catalog: Catalog) {
+  const hasBuiltIn = kind === "index_template" &&
+    catalog.dialect.isAtLeast({ elasticsearch: "7.9" });
+  return Object.entries({ ...hasBuiltIn && BUILT_IN_TEMPLATES, ...catalog.state.templates[kind] })
+    .filter(([, json]) => matchesAny(new Reader(kind, json).strings("index_patterns")!, name))
+    .map(([name, json]) => ({ name, ...readTemplate(kind, json, catalog) }))
+    .sort((one, other) => one.rank - other.rank);
+}
+
 /** The index template of the highest priority applies, or else all legacy templates by their order. */
 function templatesFor(name: string, catalog: Catalog): Definition[] {
-  const fitting = (kind: TemplateKind) =>
-    Object.values(catalog.state.templates[kind])
-      .filter((json) => matchesAny(new Reader(kind, json).strings("index_patterns")!, name))
-      .map((json) => readTemplate(kind, json, catalog))
-      .sort((one, other) => one.rank - other.rank).map(({ definition }) => definition);
-  const best = fitting("index_template").slice(-1);
-  return best.length > 0 ? best : fitting("template");
+  const best = fitting("index_template", name, catalog).slice(-1);
+  return (best.length > 0 ? best : fitting("template", name, catalog)).map(({ definition }) =>
+    definition
+  );
+}
+
+/** Returns the template for a name, if that makes it a data stream. */
+export function streamTemplateFor(
+  name: string,
+  catalog: Catalog,
+): ReturnType<typeof fitting>[0] | undefined {
+  const best = fitting("index_template", name, catalog).at(-1);
+  return best?.timestampField === undefined ? undefined : best;
+}
+
+/** Tells whether some name fits two patterns. */
+function canOverlap(one: string, other: string): boolean {
+  const [first, second] = [one.split("*"), other.split("*")];
+  if (first.length === 1 || second.length === 1) {
+    return fitsPattern(one, other) || fitsPattern(other, one);
+  }
+  // What lies between the first and the last star of one pattern fits into a star of the other.
+  const [start, otherStart] = [first[0]!, second[0]!];
+  const [end, otherEnd] = [first.at(-1)!, second.at(-1)!];
+  return (start.startsWith(otherStart) || otherStart.startsWith(start)) &&
+    (end.endsWith(otherEnd) || otherEnd.endsWith(end));
+}
+
+/** Lists the other templates that fit some of the names that a template does. */
+function overlapping(kind: TemplateKind, own: string, patterns: string[], catalog: Catalog) {
+  return Object.entries(catalog.state.templates[kind])
+    .map(([name, json]) => ({ name, ...readTemplate(kind, json, catalog) }))
+    .filter(({ name, patterns: others }) =>
+      name !== own && others.some((other) => patterns.some((one) => canOverlap(one, other)))
+    );
 }
 
 export function checkAliasName(alias: string, catalog: Catalog): void {
   checkIndexName(alias, "alias");
-  if (!catalog.has(alias)) return;
+  if (!catalog.has(alias) && backingIndexes(catalog, alias).length === 0) return;
   const reason = `Invalid alias name [${alias}]: an index exists with the same name as the alias`;
   throw new Failure(400, "invalid_alias_name_exception", reason);
 }
 
+/** Reads the data stream to which a new index is to belong, as a copy of that index names it. */
+function readStream(reader: Reader, index: string): IndexInfo["stream"] {
+  const name = reader.string("name") ?? reader.missing("name");
+  checkIndexName(name);
+  if (!index.startsWith(`.ds-${name}-`) || !/-\d{6,}$/.test(index)) {
+    throw illegal(`[${index}] is not the name of an index of the data stream [${name}]`);
+  }
+  return { name, timestampField: readTimestampField(reader) };
+}
+
+function streamDefinition({ timestampField }: NonNullable<IndexInfo["stream"]>): Definition {
+  const properties = { [timestampField]: { type: "date" } };
+  const mappings = { _data_stream_timestamp: { enabled: true }, properties };
+  return { settings: { hidden: true }, mappings, aliases: {} };
+}
+
+function checkNotStream(name: string, catalog: Catalog): void {
+  const template = catalog.has(name) ? undefined : streamTemplateFor(name, catalog);
+  if (template === undefined && backingIndexes(catalog, name).length === 0) return;
+  throw illegal(
+    `cannot create index with name [${name}], because it matches with template [${template?.name}] ` +
+      "that creates data streams only, use create data stream api instead",
+  );
+}
+
 export async function create(name: string, body: Json, mayExist: boolean, context: Context) {
   const { catalog, cluster, clock } = context;
-  checkIndexName(name);
-  const given = readAll("create index", body, readDefinition, "parse_exception");
-  const { settings, mappings, aliases } = combine([...templatesFor(name, catalog), given]);
+  const { given, stream } = readAll("create index", body, (reader) => ({
+    given: readDefinition(reader),
+    stream: reader.inner("data_stream", (options) => readStream(options, name)),
+  }), "parse_exception");
+  if (stream === undefined) {
+    checkIndexName(name);
+    checkNotStream(name, catalog);
+  } else if (catalog.has(stream.name) || indexesOf(catalog, stream.name).length > 0) {
+    throw illegal(`data stream [${stream.name}] conflicts with an index or an alias`);
+  }
+  catalog.dialect.requireDefinition(given.settings, given.mappings);
+
+  const { settings, mappings, aliases } = combine([
+    ...stream ? [streamDefinition(stream)] : [],
+    ...templatesFor(stream?.name ?? name, catalog),
+    given,
+  ]);
   if (indexesOf(catalog, name).length > 0 || Object.hasOwn(aliases, name)) {
     const reason = `Invalid index name [${name}], already exists as alias`;
     throw new Failure(400, "invalid_index_name_exception", reason, { index: name });
   }
   for (const alias of Object.keys(aliases)) checkAliasName(alias, catalog);
-  const info = { uuid: crypto.randomUUID(), createdAtMs: clock.now(), settings, root: {}, aliases };
+  const info = {
+    uuid: crypto.randomUUID(),
+    createdAtMs: clock.now(),
+    settings,
+    root: {},
+    aliases,
+    ...stream && { stream },
+  };
   await cluster.change({ type: "create", name, info, mappings, mayExist }, {
     type: "publish",
     name,
   });
 }
 
-/** Creates the index that a write names, if `action.auto_create_index` allows it. */
+/** Returns the name of a data stream's index, which has the day of its creation since Elasticsearch 7.11. */
+export function backingName(
+  stream: string,
+  generation: number,
+  { catalog, clock }: Context,
+): string {
+  const { dialect } = catalog;
+  const hasDay = dialect.version === undefined || dialect.isAtLeast({ elasticsearch: "7.11" });
+  const day = new Date(clock.now()).toISOString().slice(0, 10).replaceAll("-", ".");
+  return `.ds-${stream}-${hasDay ? `${day}-` : ""}${`${generation}`.padStart(6, "0")}`;
+}
+
+export async function createBackingIndex(
+  stream: string,
+  generation: number,
+  context: Context,
+): Promise<string> {
+  const { catalog } = context;
+  const index = backingName(stream, generation, context);
+  const [first] = backingIndexes(catalog, stream);
+  const name = first === undefined
+    ? streamTemplateFor(stream, catalog)!.timestampField
+    : catalog.info(first).stream!.timestampField;
+  await create(index, { data_stream: { name: stream, timestamp_field: { name } } }, true, context);
+  return index;
+}
+
+/** Creates the index or the data stream that a write names, if `action.auto_create_index` allows it. */
 export async function autoCreate(
   name: string,
   isWanted: boolean,
   context: Context,
 ): Promise<string> {
   if (!isWanted) throw noSuchIndex(name);
+  if (streamTemplateFor(name, context.catalog)) return await createBackingIndex(name, 1, context);
   const { transient, state } = context.catalog;
   const rule = `${{ ...state.settings, ...transient }["action.auto_create_index"] ?? true}`;
   const deciding = rule.split(",").map((item) => item.trim())
@@ -142,7 +285,7 @@ export async function autoCreate(
 
 export const createIndex: Endpoint = async (call, context) => {
   const index = call.path.index!;
-  await create(index, await call.json(), false, context);
+  await create(index, untypedDefinition(await call.json(), call), false, context);
   return { ...ACKNOWLEDGED, shards_acknowledged: true, index };
 };
 
@@ -183,7 +326,12 @@ export function simulateTemplate(isIndex: boolean): Endpoint {
     const fits = given && (!isIndex || matchesAny(given.patterns, name));
     const definitions = fits ? [given.definition] : templatesFor(name, catalog);
     if (definitions.length === 0) return {};
-    return { template: shownDefinition(combine(definitions)), overlapping: [] };
+
+    const chosen = fits ? { name, ...given } : fitting("index_template", name, catalog).at(-1);
+    const others = (["template", "index_template"] as const)
+      .flatMap((kind) => chosen ? overlapping(kind, chosen.name, chosen.patterns, catalog) : [])
+      .map(({ name, patterns }) => ({ name, index_patterns: patterns }));
+    return { template: shownDefinition(combine(definitions)), overlapping: others };
   };
 }
 
@@ -206,11 +354,24 @@ export function templateEndpoints(kind: TemplateKind): Record<"get" | "put" | "d
       const name = call.path.name!;
       const json = {
         ...defined<Json>({ order: call.parameters.integer("order", -Infinity) }),
-        ...await call.json(),
+        ...untypedDefinition(await call.json(), call),
       };
-      const { patterns, definition: { settings, mappings } } = readTemplate(kind, json, catalog);
+      const { patterns, rank, definition: { settings, mappings } } = readTemplate(
+        kind,
+        json,
+        catalog,
+      );
       readSettings(settings);
       readMappings(mappings, settings);
+      catalog.dialect.requireDefinition(settings, mappings);
+      const rival = kind === "index_template" && catalog.dialect.version !== undefined &&
+        overlapping(kind, name, patterns, catalog).find((other) => other.rank === rank);
+      if (rival) {
+        throw illegal(
+          `index template [${name}] has index patterns [${patterns}] matching patterns from existing ` +
+            `templates [${rival.name}] that have the same priority [${rank}]: use a different priority`,
+        );
+      }
       if (call.parameters.boolean("create") && own(catalog.state.templates[kind], name)) {
         throw illegal(`${kind} [${name}] already exists`);
       }
@@ -218,13 +379,23 @@ export function templateEndpoints(kind: TemplateKind): Record<"get" | "put" | "d
       await cluster.change({ type: "template", kind, name, body });
       return ACKNOWLEDGED;
     },
-    async delete({ path }, { catalog: { state: { templates } }, cluster }) {
+    async delete({ path }, { catalog, cluster }) {
+      const { templates } = catalog.state;
       const names = Object.keys(templates[kind]).filter((one) => fitsPattern(path.name!, one));
       if (names.length === 0 && !path.name!.includes("*")) throw missing(path.name!);
       const used = Object.values(templates.index_template).flatMap((one) => one.composed_of ?? []);
       const inUse = kind === "component_template" && names.find((name) => used.includes(name));
       if (inUse) {
         throw illegal(`component template [${inUse}] is still in use by an index template`);
+      }
+      const stream = kind === "index_template" &&
+        streamNames(catalog).find((name) =>
+          names.includes(`${streamTemplateFor(name, catalog)?.name}`)
+        );
+      if (stream) {
+        throw illegal(
+          `unable to remove composable templates [${names}] as they are in use by a data streams [${stream}]`,
+        );
       }
       await cluster.change(
         ...names.map((name) => ({ type: "template", kind, name, body: null } as const)),

@@ -7,7 +7,7 @@
  *     _lock
  *     _deleted-HASH/      an index that was deleted, by the SHA-256 of its name, until the state says so too
  *
- * The name of an index never starts with `_`.
+ * The name of an index never starts with `_`, and with a dot only as the `.ds-` of a data stream's index.
  */
 import { createHash } from "node:crypto";
 import * as fs from "node:fs";
@@ -41,12 +41,21 @@ export interface IndexInfo {
   root: Json;
   aliases: Record<string, Alias>;
   isClosed?: boolean;
+  /** The data stream whose documents it holds. */
+  stream?: { name: string; timestampField: string };
 }
 
 export type TemplateKind = "index_template" | "component_template" | "template";
 
-/** The kinds of definitions that are kept by name. A state may lack the last three. */
-export type StoredKind = TemplateKind | "script" | "pipeline" | "search_pipeline";
+/** The kinds of definitions that are kept by name. A state may lack all but the templates. */
+export type StoredKind =
+  | TemplateKind
+  | "script"
+  | "pipeline"
+  | "search_pipeline"
+  | "ilm_policy"
+  | "ism_policy"
+  | "stream_lifecycle";
 
 export interface ServerState {
   format: number;
@@ -61,6 +70,8 @@ export interface ServerState {
 }
 
 const FORMAT = 1;
+/** Format 2 adds data streams, whose folders an older version does not see. Only a state with one has it. */
+const STREAM_FORMAT = 2;
 const STATE = "_server.json";
 const COPY = "_server.copy.json";
 const LOCK = "_lock";
@@ -83,6 +94,11 @@ export function isDataFolder(path: string): boolean {
 
 function markerOf(index: string): string {
   return DELETED + createHash("sha256").update(index).digest("hex");
+}
+
+function textOf(state: ServerState): string {
+  const hasStreams = Object.values(state.indexes).some(({ stream }) => stream);
+  return stringifyExact({ ...state, format: hasStreams ? STREAM_FORMAT : FORMAT });
 }
 
 function readState(path: string): ServerState | undefined {
@@ -140,7 +156,7 @@ export class DataFolder {
 
   #entries(): fs.Dirent[] {
     return fs.readdirSync(this.#path, { withFileTypes: true })
-      .filter(({ name }) => !/^(?:[._]|lost\+found$)/.test(name));
+      .filter(({ name }) => !/^(?:_|\.(?!ds-)|lost\+found$)/.test(name));
   }
 
   indexNames(): string[] {
@@ -198,10 +214,10 @@ export class DataFolder {
   read(node?: ServerState["node"]): ServerState {
     const stored = this.#stored();
     const state = stored ?? emptyState(node ?? UNKNOWN_NODE);
-    if (state.format !== FORMAT) {
+    if (state.format !== FORMAT && state.format !== STREAM_FORMAT) {
       throw this.#error(
         "unsupported",
-        `it has format ${state.format}, and this version reads ${FORMAT}`,
+        `it has format ${state.format}, and this version reads up to ${STREAM_FORMAT}`,
       );
     }
     const isOther = node && ![`${node}`, `${UNKNOWN_NODE}`].includes(`${state.node}`);
@@ -220,7 +236,7 @@ export class DataFolder {
     });
     const current = { ...state, node: node ?? state.node, indexes: dictionary(indexes) };
     if (stored === undefined) this.write(current);
-    else if (stringifyExact(readState(this.pathOf(COPY)) ?? null) !== stringifyExact(current)) {
+    else if (stringifyExact(readState(this.pathOf(COPY)) ?? null) !== textOf(current)) {
       this.writeUnlessFull(current);
     }
     return current;
@@ -255,7 +271,7 @@ export class DataFolder {
 
   write(state: ServerState): void {
     this.requirePresent();
-    const text = stringifyExact(state);
+    const text = textOf(state);
     replaceContents(this.pathOf(STATE), text);
     // The change has taken effect, so nothing below may refuse it.
     try {

@@ -41,13 +41,14 @@ function itemOf({ path, parameters }: Call, ifAbsent: boolean): Item {
 async function writeOne(item: Item, call: Call, context: Context): Promise<Reply> {
   await writeAll([item], readRefresh(call.parameters), context);
   call.hasTakenEffect = true;
-  const { status, ...body } = describe(item);
+  const { status, ...body } = describe(item, call.dialect);
   if (body.error) throw Failure.from({ status, error: body.error as Cause });
   return new ResponseBody(call).add([withSource(body, item)]).reply(status);
 }
 
 export const putDocument: Endpoint = async (call, context) => {
-  const isCreate = call.parameters.choice("op_type", "index", "create") === "create" ||
+  const usual = call.path.id === undefined ? "create" : "index";
+  const isCreate = (call.parameters.choice("op_type", "index", "create") ?? usual) === "create" ||
     /^\/[^/]+\/_create\//.test(call.url.pathname);
   const item = itemOf(call, isCreate);
   item.write.text = (await call.text()).trim();
@@ -89,7 +90,13 @@ export async function find(
       _primary_term: 1,
       _routing: stored.routing,
     };
-  const head = JSON.stringify({ _index: index, _id: id, ...versions, found: stored !== null });
+  const head = JSON.stringify({
+    _index: index,
+    ...catalog.dialect.type,
+    _id: id,
+    ...versions,
+    found: stored !== null,
+  });
   return {
     isFound: stored !== null,
     version: stored?.version,
@@ -127,6 +134,7 @@ export const multiGet: Endpoint = async (call, context) => {
   ]).map((doc, at) =>
     readAll("docs", doc, (reader) => {
       const index = reader.string("_index") ?? call.path.index, id = reader.string("_id");
+      if (call.dialect.hasTypes) reader.ignore("_type");
       const isUnrouted = !(reader.string("routing") ?? call.parameters.string("routing"));
       if (index === undefined || id === undefined) {
         throw invalidRequest(`${id === undefined ? "id" : "index"} is missing for doc ${at}`);

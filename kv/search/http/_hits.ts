@@ -39,6 +39,8 @@ export interface FieldFacts {
 /** The origin of a result. */
 export interface ShardFacts {
   readonly index: string;
+  /** Whether its hits have a `_type`. */
+  readonly hasTypes?: boolean;
   /** The fields that are sorted or aggregated, if the index has them. */
   fields: Record<string, FieldFacts>;
 }
@@ -293,7 +295,11 @@ export interface RankedHit {
   tiebreak: number;
 }
 
-function sortValueOf({ hit, shard }: RankedHit, sort: Sort, at: number): FieldValue | null {
+export function sortValueOf(
+  { hit, shard }: Omit<RankedHit, "tiebreak">,
+  sort: Sort,
+  at: number,
+): FieldValue | null {
   const value = hit.cursor[at] ?? null;
   const mayBeMissing = typeof value === "string" || value === 0;
   const isMissing = mayBeMissing && sortsMissingAsLong(sort, shard) &&
@@ -358,7 +364,8 @@ export function scoreJson(score: number | null): number | null {
 
 /** With `showsTiebreak`, the sort values end with one that is unique, as those of a point in time do. */
 export function hitJson(ranked: RankedHit, options: HitOptions, showsTiebreak = false): string {
-  const { hit, shard } = ranked, head: Json = { _index: shard.index, _id: hit.id };
+  const { hit, shard } = ranked,
+    head: Json = { _index: shard.index, ...shard.hasTypes && { _type: "_doc" }, _id: hit.id };
   if (options.hasVersion) head._version = hit.version;
   if (options.hasSequence) Object.assign(head, { _seq_no: hit.sequence, _primary_term: 1 });
   head._score = options.tracksScores ? scoreJson(hit.score) : null;

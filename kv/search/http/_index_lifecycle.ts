@@ -1,11 +1,17 @@
 /** The endpoints that close, block, copy and roll over indexes. */
 import type { Call, Context, Endpoint } from "./_call.ts";
-import type { Change } from "./_catalog.ts";
-import { ACKNOWLEDGED, create, readDefinition } from "./_creation.ts";
+import type { AliasChanges, Change } from "./_catalog.ts";
+import {
+  ACKNOWLEDGED,
+  backingName,
+  create,
+  createBackingIndex,
+  readDefinition,
+} from "./_creation.ts";
 import { Failure, illegal, noSuchIndex } from "./_failure.ts";
 import { schemasOf } from "./_indexes.ts";
 import { mappingsOf } from "./_mappings.ts";
-import { checkIndexName, indexesOf, singleIndex } from "./_names.ts";
+import { checkIndexName, generationOf, indexesOf, singleIndex } from "./_names.ts";
 import { dictionary, durationMs, type Json, readAll, Reader } from "./_reader.ts";
 import { scan } from "./_scroll.ts";
 import { withSettings } from "./_settings.ts";
@@ -155,8 +161,17 @@ export const rollover: Endpoint = async (call, context) => {
   const alias = call.path.index!;
   const { conditions = {}, ...definition } = await call.json();
   const old = catalog.has(alias) ? undefined : singleIndex(catalog, alias, true);
-  if (old === undefined) throw illegal(`rollover target [${alias}] is not an alias`);
-  const name = call.path.name ?? nextName(old);
+  if (old === undefined) {
+    throw illegal(`rollover target [${alias}] is not an alias or a data stream`);
+  }
+  const isStream = catalog.info(old).stream?.name === alias;
+  if (isStream && (call.path.name !== undefined || Object.keys(definition).length > 0)) {
+    throw illegal(
+      "a new name, aliases, mappings and settings may not be specified when rolling over a data stream",
+    );
+  }
+  const generation = generationOf(old) + 1;
+  const name = isStream ? backingName(alias, generation, context) : call.path.name ?? nextName(old);
   const results = await testConditions(new Reader("conditions", conditions).json, old, context);
   const [least, most] = ["[min", "[max"].map((start) =>
     results.filter(([text]) => text.startsWith(start))
@@ -165,7 +180,16 @@ export const rollover: Endpoint = async (call, context) => {
     (most!.length === 0 || most!.some(([, holds]) => holds));
   const isDry = call.parameters.boolean("dry_run") ?? false;
   const rolls = isDue && !isDry;
-  if (rolls) {
+  if (rolls && isStream) {
+    await createBackingIndex(alias, generation, context);
+    const changes = Object.entries(catalog.info(old).aliases).flatMap((
+      [alias, before],
+    ): AliasChanges => [
+      [old, alias, before.is_write_index ? { ...before, is_write_index: false } : before],
+      [name, alias, before],
+    ]);
+    await cluster.change({ type: "aliases", changes });
+  } else if (rolls) {
     const before = catalog.info(old).aliases[alias]!;
     await create(name, definition, false, context);
     const kept = before.is_write_index ? { ...before, is_write_index: false } : null;

@@ -8,9 +8,11 @@ import type { Schema } from "../schema.ts";
 import type { Call, Context, Endpoint } from "./_call.ts";
 import { ACKNOWLEDGED } from "./_creation.ts";
 import { illegal, invalidRequest, noSuchIndex } from "./_failure.ts";
+import { includesType, untypedMapping } from "./_legacy.ts";
+import { readRuntimeFields, runtimeOf } from "./fields/runtime.ts";
 import { mappingOfField, mappingsOf } from "./_mappings.ts";
-import { indexesOf, singleIndex, stateOf } from "./_names.ts";
-import { dictionary, isObject, type Json, merged, readAll } from "./_reader.ts";
+import { backingIndexes, indexesOf, singleIndex, streamNames } from "./_names.ts";
+import { dictionary, isObject, type Json, merged, readAll, type Reader } from "./_reader.ts";
 import { search, shardsOf } from "./_search.ts";
 import { SearchPlan } from "./_search_plan.ts";
 import { checkChangeable, defaultSettings, shownSettings, withSettings } from "./_settings.ts";
@@ -25,10 +27,11 @@ export async function schemasOf(indexes: string[], { cluster }: Context): Promis
   });
 }
 
-function settingsOf(
+export function settingsOf(
   name: string,
-  call: Call,
+  parameters: Reader,
   { catalog, cluster, limits }: Context,
+  patterns = ["*"],
   isDefaults = false,
 ): Json {
   const { settings, uuid, createdAtMs } = catalog.info(name);
@@ -40,12 +43,11 @@ function settingsOf(
     creation_date: createdAtMs,
     provided_name: name,
   };
-  const patterns = call.path.name?.split(",") ?? ["*"];
   const wanted = Object.entries(isDefaults ? defaultSettings(limits) : all)
     .filter(([key]) => !isDefaults || !(key in all)).filter(([key]) =>
       matchesAny(patterns, `index.${key}`)
     );
-  const isFlat = call.parameters.boolean("flat_settings") ?? false;
+  const isFlat = parameters.boolean("flat_settings") ?? false;
   return shownSettings(dictionary(wanted), "index.", isFlat);
 }
 
@@ -54,23 +56,35 @@ export function describeIndexes(...parts: string[]): Endpoint {
   return async (call, context) => {
     const indexes = call.indexes();
     if (indexes.length === 0 && call.request.method === "HEAD") throw noSuchIndex(call.path.index!);
+    const patterns = call.path.name?.split(",");
     const schemas = parts.includes("mappings") ? await schemasOf(indexes, context) : [];
     return dictionary(indexes.map((name, at) => {
-      const { aliases, root } = context.catalog.info(name);
-      const mappings = schemas[at] && mappingsOf(schemas[at], root);
-      const all: Json = { aliases, mappings, settings: settingsOf(name, call, context) };
+      const { aliases, root, stream } = context.catalog.info(name);
+      const plain = schemas[at] && mappingsOf(schemas[at], root);
+      const mappings = includesType(call) ? { _doc: plain } : plain;
+      const all: Json = {
+        aliases,
+        mappings,
+        settings: settingsOf(name, call.parameters, context, patterns),
+      };
       const defaults = call.parameters.boolean("include_defaults") &&
-        { defaults: settingsOf(name, call, context, true) };
-      return [name, { ...Object.fromEntries(parts.map((part) => [part, all[part]])), ...defaults }];
+        { defaults: settingsOf(name, call.parameters, context, patterns, true) };
+      return [name, {
+        ...Object.fromEntries(parts.map((part) => [part, all[part]])),
+        ...defaults,
+        data_stream: parts.length > 1 ? stream?.name : undefined,
+      }];
     }));
   };
 }
 
 export const deleteIndexes: Endpoint = async (call, { catalog, cluster }) => {
   const items = call.path.index!.split(","), { transient, state } = catalog;
-  const rule = { ...state.settings, ...transient }["action.destructive_requires_name"];
+  const { dialect } = catalog;
+  const usual = dialect.version && dialect.isAtLeast({ elasticsearch: "8" });
+  const rule = { ...state.settings, ...transient }["action.destructive_requires_name"] ?? usual;
   const isEverything = items.some((item) => /^(?:\*+|_all|)$/.test(item));
-  // Unlike Elasticsearch 8, it takes a pattern such as `test-*` unless the setting says otherwise.
+  // Without a version, it takes a pattern such as `test-*` unless the setting says otherwise.
   if (
     rule === undefined ? isEverything : `${rule}` === "true" && /\*|_all|^,|,,|,$/.test(`${items}`)
   ) {
@@ -80,13 +94,26 @@ export const deleteIndexes: Endpoint = async (call, { catalog, cluster }) => {
   if (alias) throw illegal(`The provided expression [${alias}] matches an alias; name its indices`);
   // A pattern that matches an alias must not take the alias's indexes with it.
   const patterns = items.map((item) => item === "_all" ? "*" : item);
-  const names = call.indexes().filter((name) => matchesAny(patterns, name));
+  const stream = items.find((item) => backingIndexes(catalog, item).length > 0);
+  if (stream && !call.parameters.boolean("ignore_unavailable")) throw noSuchIndex(stream);
+  const dotted = patterns.filter((pattern) => pattern[0] === ".");
+  const names = call.indexes().filter((name) =>
+    matchesAny(catalog.info(name).stream ? dotted : patterns, name)
+  );
+  for (const name of names) {
+    const owner = catalog.info(name).stream?.name;
+    if (owner === undefined || backingIndexes(catalog, owner).at(-1) !== name) continue;
+    throw illegal(
+      `index [${name}] is the write index for data stream [${owner}] and cannot be deleted`,
+    );
+  }
   await cluster.change({ type: "delete", names });
   return ACKNOWLEDGED;
 };
 
 export const putMappings: Endpoint = async (call, { catalog, cluster }) => {
-  const mappings = await call.json();
+  const mappings = untypedMapping(await call.json(), call);
+  call.dialect.requireDefinition({}, mappings);
   const name = call.parameters.boolean("write_index_only") &&
     singleIndex(catalog, call.path.index!, true);
   await cluster.change(
@@ -101,6 +128,7 @@ export const putSettings: Endpoint = async (call, { catalog, cluster }) => {
   const body = await call.json(), settings = isObject(body.settings) ? body.settings : body;
   if (Object.keys(settings).length === 0) throw invalidRequest("no settings to update");
   checkChangeable(settings);
+  call.dialect.requireDefinition(withSettings({}, settings), {});
   const preserves = call.parameters.boolean("preserve_existing");
   const changesOf = (name: string) =>
     preserves ? { ...withSettings({}, settings), ...catalog.info(name).settings } : settings;
@@ -162,36 +190,47 @@ export const analyze: Endpoint = async (call, { catalog }) => {
   };
 };
 
+/** Lists the indexes of a request that its `index_filter` does not rule out. */
+export async function indexesMatching(
+  call: Call,
+  filter: unknown,
+  context: Context,
+): Promise<string[]> {
+  const names = call.targets().map(({ index }) => index);
+  if (filter === undefined) return names;
+  const plan = new SearchPlan({ query: filter, size: 0, track_total_hits: 1 });
+  const options = { nowMs: context.clock.now(), allowsPartial: false };
+  const { results } = await search(plan, shardsOf(call.targets(), context), options, context);
+  // As in Elasticsearch, only a range rules an index out.
+  if (!stringifyExact(filter).includes('"range"')) return names;
+  return names.filter((name) => results.some((one) => one.index === name && one.total > 0));
+}
+
 export const fieldCapabilities: Endpoint = async (call, context) => {
-  const { filter, listed } = readAll("field_caps", await call.json(), (body) => ({
+  const { filter, listed, own } = readAll("field_caps", await call.json(), (body) => ({
     filter: body.any("index_filter"),
     listed: body.commas("fields"),
+    own: body.object("runtime_mappings"),
   }));
   const patterns = call.parameters.commas("fields") ?? listed;
   if (!patterns?.length) throw invalidRequest("no fields specified");
-  let indices = call.targets().map(({ index }) => index);
-  if (filter !== undefined) {
-    const plan = new SearchPlan({ query: filter, size: 0, track_total_hits: 1 });
-    const options = { nowMs: context.clock.now(), allowsPartial: false };
-    const { results } = await search(plan, shardsOf(call.targets(), context), options, context);
-    // As in Elasticsearch, only a range rules an index out.
-    const canRuleOut = stringifyExact(filter).includes('"range"');
-    if (canRuleOut) {
-      indices = indices.filter((name) =>
-        results.some((one) => one.index === name && one.total > 0)
-      );
-    }
-  }
+  const indices = await indexesMatching(call, filter, context);
   const fields = dictionary<Record<string, Json & { indices?: string[] }>>();
   for (const [at, schema] of (await schemasOf(indices, context)).entries()) {
-    const entries = flatten(schema.fields ?? {});
+    const runtime = readRuntimeFields({
+      ...runtimeOf(context.catalog.info(indices[at]!).root),
+      ...own,
+    });
+    const entries = flatten(schema.fields ?? {}).filter(([name]) => !runtime.has(name));
+    for (const [name, { definition }] of runtime) entries.push([name, definition, false]);
     const wanted = entries.map(([name]) => name).filter((name) => matchesAny(patterns, name));
     for (const [name, field] of entries) {
       const isInner = field.type === "object" || field.type === "nested";
       if (!wanted.some((one) => one === name || (isInner && one.startsWith(`${name}.`)))) continue;
       const { type = field.type } = mappingOfField(field) as { type?: string };
       const searchable = !isInner && field.enabled !== false;
-      const aggregatable = searchable && (field.type !== "text" || field.column === true);
+      const aggregatable = searchable && field.type !== "vector" &&
+        (field.type !== "text" || field.column === true);
       const capabilities = { type, metadata_field: false, searchable, aggregatable, indices: [] };
       ((fields[name] ??= {})[type] ??= capabilities).indices!.push(indices[at]!);
     }
@@ -218,7 +257,9 @@ export const resolveIndexes: Endpoint = ({ path }, { catalog }) => {
   const patterns = path.name!.replace(/^_all$/, "*").split(","), all = catalog.names();
   const aliasesOf = (name: string) => Object.keys(catalog.info(name).aliases);
   return {
-    indices: all.filter((name) => matchesAny(patterns, name)).map((name) => ({
+    indices: all.filter((name) =>
+      matchesAny(patterns.filter((one) => one[0] === "." || !catalog.info(name).stream), name)
+    ).map((name) => ({
       name,
       aliases: aliasesOf(name).length > 0 ? aliasesOf(name) : undefined,
       attributes: [catalog.info(name).isClosed ? "closed" : "open"],
@@ -226,27 +267,10 @@ export const resolveIndexes: Endpoint = ({ path }, { catalog }) => {
     aliases: [...new Set(all.flatMap(aliasesOf))].filter((name) => matchesAny(patterns, name))
       .sort()
       .map((name) => ({ name, indices: indexesOf(catalog, name) })),
-    data_streams: [],
+    data_streams: streamNames(catalog).filter((name) => matchesAny(patterns, name)).map((name) => {
+      const indexes = backingIndexes(catalog, name);
+      const { timestampField } = catalog.info(indexes[0]!).stream!;
+      return { name, backing_indices: indexes, timestamp_field: timestampField };
+    }),
   };
-};
-
-/** There are no data streams. Clients ask in order to tell an index from one, and need the 404. */
-export const getDataStreams: Endpoint = ({ path }) => {
-  const missing = path.name?.split(",").find((name) => name !== "_all" && !name.includes("*"));
-  if (missing !== undefined) throw noSuchIndex(missing);
-  return { data_streams: [] };
-};
-
-/** The part of the cluster's state from which clients learn whether an index is open, and what is stored. */
-export const getMetadata: Endpoint = (call, context) => {
-  const { catalog } = context;
-  const indices = call.indexes().map((index) =>
-    [index, {
-      state: stateOf(catalog, index),
-      aliases: Object.keys(catalog.info(index).aliases),
-    }] as const
-  );
-  const { script = {}, pipeline = {} } = catalog.state.templates;
-  const ingest = { pipeline: Object.entries(pipeline).map(([id, config]) => ({ id, config })) };
-  return { metadata: { indices: Object.fromEntries(indices), stored_scripts: script, ingest } };
 };

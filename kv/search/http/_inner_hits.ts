@@ -5,6 +5,7 @@ import { SearchError } from "../errors.ts";
 import { defined, type FieldLookup } from "../query_string/_leaves.ts";
 import type { ScoringStatistics, SearchRequest } from "../request.ts";
 import type { NestedQuery } from "../query.ts";
+import { UNSCALED_BM25 } from "../query/extensions.ts";
 import { SearchIndex } from "../search_index.ts";
 import type { SearchSnapshot } from "../snapshot.ts";
 import type { SearchedEntry } from "./_catalog.ts";
@@ -96,6 +97,16 @@ function readOptions(json: Json, usualName: string) {
   }));
 }
 
+/** Makes a request whose scores are on the scale of the hits around its own. */
+function scoredFor(
+  { dialect }: ShardContext,
+  request: Parameters<typeof defined<SearchRequest>>[0],
+): SearchRequest {
+  return Object.assign(defined<SearchRequest>(request), {
+    [UNSCALED_BM25]: dialect?.isBm25Unscaled,
+  });
+}
+
 function attach(
   hit: ShardHit,
   name: string,
@@ -130,7 +141,7 @@ async function addTo(
     ))
   ));
   if (outcomes.some((one) => one instanceof SearchError && one.code === "full")) throw new NoRoom();
-  const found = await scratch.search(defined<SearchRequest>({
+  const found = await scratch.search(scoredFor(context, {
     query: { ...query, scoreMode: "max", boost: 1 },
     sort: sortFor(options.sort, context).map((sort) =>
       context.mapping.field(sort.field)?.nestedPath ? { nested: {}, ...sort } : sort
@@ -168,7 +179,7 @@ async function addRelatives(
 ): Promise<void> {
   const { context, entry, snapshot } = scope;
   const { name, from, size, options, highlight } = readOptions(wanted.options, wanted.name);
-  const found = await snapshot.search(defined<SearchRequest>({
+  const found = await snapshot.search(scoredFor(context, {
     query: wanted.relativesOf(hit.id, object),
     offset: from,
     limit: size,

@@ -17,6 +17,8 @@ import type {
 import { remarkOn } from "./_classes.ts";
 import { readCompletionSettings } from "./fields/completion.ts";
 import { ROUTING } from "./fields/routing.ts";
+import { readRuntimeFields, RUNTIME_SECTIONS } from "./fields/runtime.ts";
+import { readDenseVector, readKnnVector } from "./fields/vector_mappings.ts";
 import { dictionary, isObject, type Json, own, plainValue, readAll, Reader } from "./_reader.ts";
 import { flagOf, type Settings } from "./_settings.ts";
 import { matchesAny, type SourceFilter } from "./_source.ts";
@@ -34,6 +36,8 @@ const TYPES: Readonly<Record<string, FieldType>> = {
   geo_point: "geo_point",
   rank_feature: "float",
   rank_features: "features",
+  dense_vector: "vector",
+  knn_vector: "vector",
   integer_range: "range",
   long_range: "range",
   float_range: "range",
@@ -123,6 +127,8 @@ function readComposite(
       return { path: reader.string("path") ?? reader.missing("path") };
     case "features":
       return {};
+    case "vector":
+      return kind === "dense_vector" ? readDenseVector(reader) : readKnnVector(reader, settings);
     case "range":
       reader.choice("coerce", "true");
       return defined({
@@ -301,6 +307,8 @@ export function readMappings(json: Json, settings: Settings): ReadMappings {
     const templates = reader.array("dynamic_templates")?.map((one) => readTemplate(one, settings));
     const detect = readDetection(reader);
     reader.object("_meta");
+    reader.object("_data_stream_timestamp");
+    for (const section of RUNTIME_SECTIONS) readRuntimeFields(reader.object(section) ?? {});
     const isRouted = reader.inner(ROUTING, (routing) => routing.boolean("required")) ?? false;
     const source = reader.inner("_source", (one) => readSource(one, isRouted)) ??
       readSource(new Reader("_source", {}), isRouted);
@@ -333,7 +341,13 @@ export function readMappings(json: Json, settings: Settings): ReadMappings {
 
 /** The mapping from which a field was made, without its multi-fields, or one that describes it. */
 export function mappingOfField(field: Field): Json {
-  if (isObject(field.meta) && isObject(field.meta.mapping)) return field.meta.mapping;
+  if (isObject(field.meta) && isObject(field.meta.mapping)) {
+    const { mapping } = field.meta;
+    if (mapping.type !== "dense_vector") return mapping;
+    // Its first vector may have decided the dimensions.
+    const usual = field.space && { index: true, similarity: "cosine" };
+    return defined<Json>({ ...usual, ...mapping, dims: field.dimensions });
+  }
   const isImplied = field.type === "object" && field.fields !== undefined;
   return defined<Json>({
     type: isImplied ? undefined : field.type,

@@ -1,5 +1,12 @@
 /** The aggregations that compute values. */
+import { shortestFloat32 } from "../../../_internal/float_text.ts";
+import { datePrinter } from "../_dates.ts";
 import { parseExact } from "../_exact_json.ts";
+import type { FieldFacet } from "../facet.ts";
+import { customFacet, type FacetScope } from "../facets/_runner.ts";
+import { FieldValues } from "../facets/_values.ts";
+import { printNanos } from "../fields/nanos.ts";
+import { IntList } from "../storage/_packing.ts";
 import {
   type AggregationReader,
   type FacetContext,
@@ -12,12 +19,17 @@ import { illegal } from "./_failure.ts";
 import {
   compareHits,
   hitJson,
+  jsonValue,
+  type RankedHit,
   readHitOptions,
   scoreJson,
   showObjectSource,
   sortFor,
+  type SortKey,
+  sortValueOf,
 } from "./_hits.ts";
-import type { Json } from "./_reader.ts";
+import { numberPrinter } from "./_number_format.ts";
+import { type Json, readAll, Reader } from "./_reader.ts";
 
 /** The sizes of samples. Up to them results are exact, and beyond them within about 1 % and 0.1 %. */
 const HASHES = 10_000, RANKS = 1_000;
@@ -122,6 +134,143 @@ function percentilesOf(parts: Part[], percents: number[]): (number | null)[] {
   });
 }
 
+function valuesFor(scope: FacetScope, facet: FieldFacet): FieldValues {
+  scope.requireInScope(facet.field);
+  if (scope.context.computed?.get(facet.field)?.needsScores) scope.keepScores();
+  return new FieldValues(scope.context, facet);
+}
+
+/** The result of its facet has the weighted values as its `sum`, and the weights as its `count`. */
+const readWeightedAverage: AggregationReader = (reader) => {
+  const [value, weight] = ["value", "weight"].map((name) =>
+    reader.inner(name, (options) => new Source(options)) ?? reader.missing(name)
+  ) as [Source, Source];
+  const format = reader.string("format");
+  reader.ignore("value_type");
+  return {
+    facet(context) {
+      const facets = [value, weight].map((source) => numeric(source, reader.owner, context));
+      return customFacet((scope) => {
+        const [values, weights] = facets.map((facet) => valuesFor(scope, facet));
+        return (documents) => {
+          const result = { sum: 0, count: 0 };
+          for (const [index, docs] of documents.entries()) {
+            const weighed = new IntList();
+            const factors = weights!.read(index, docs, undefined, weighed);
+            const byDoc = new Map(Array.from(weighed.view(), (doc, at) => [doc, factors[at]!]));
+            if (byDoc.size < factors.length) {
+              throw illegal("Encountered more than one weight for a single document.");
+            }
+            const owners = new IntList();
+            for (
+              const [at, number] of values!.read(index, weighed.view(), undefined, owners).entries()
+            ) {
+              const factor = byDoc.get(owners.values[at]!)!;
+              result.sum += number * factor;
+              result.count += factor;
+            }
+          }
+          return result;
+        };
+      });
+    },
+    render(parts) {
+      const value = total(parts, "count") === 0
+        ? null
+        : total(parts, "sum") / total(parts, "count");
+      const isPrinted = format !== undefined && value !== null;
+      return { value, ...isPrinted && { value_as_string: numberPrinter(format)(value) } };
+    },
+  };
+};
+
+/** The rank of a number is the share of the values below it, and half of those that equal it. */
+const readPercentileRanks: AggregationReader = (reader) => {
+  const source = new Source(reader);
+  const isKeyed = reader.boolean("keyed") ?? true;
+  const keys = (reader.values("values") ?? reader.missing("values")).map(Number).sort((a, b) =>
+    a - b
+  );
+  if (keys.length === 0 || keys.some(Number.isNaN)) {
+    throw reader.error("[values] must have numbers");
+  }
+  return {
+    facet(context) {
+      const facet = numeric(source, reader.owner, context);
+      return customFacet((scope) => {
+        const values = valuesFor(scope, facet);
+        return (documents) => {
+          const numbers = documents.map((docs, index) => values.read(index, docs));
+          const below = (key: number) =>
+            numbers.reduce(
+              (sum, part) => part.reduce((sum, one) => sum + (1 + Math.sign(key - one)) / 2, sum),
+              0,
+            );
+          return {
+            count: numbers.reduce((sum, { length }) => sum + length, 0),
+            values: keys.map(below),
+          };
+        };
+      });
+    },
+    render(parts) {
+      const count = total(parts, "count");
+      const pairs = keys.map((key, at) => {
+        const below = parts.reduce((sum, { result }) => sum + result.values![at]!, 0);
+        return { key, value: count === 0 ? null : 100 * below / count };
+      });
+      return percentilesJson(pairs, isKeyed);
+    },
+    typeName: () => "tdigest_percentile_ranks",
+  };
+};
+
+function percentilesJson(pairs: { key: number; value: number | null }[], isKeyed: boolean): Json {
+  if (!isKeyed) return { values: pairs };
+  return { values: Object.fromEntries(pairs.map(({ key, value }) => [javaDouble(key), value])) };
+}
+
+function metricOf({ hit, shard }: RankedHit, { sort }: SortKey, at: number): unknown {
+  const value = sortValueOf({ hit, shard }, sort, at);
+  const { type, format, nanos } = shard.fields[sort.field] ?? {};
+  if (value === null) return null;
+  if (nanos) return printNanos(BigInt(value), format);
+  if (type === "date") return datePrinter(format)(Number(value));
+  return jsonValue(type === "float" ? shortestFloat32(Number(value)) : value, type);
+}
+
+/** The metrics are read as further keys of the sort. */
+const readTopMetrics: AggregationReader = (reader) => {
+  const names = (reader.list("metrics") ?? reader.missing("metrics")).map((json) =>
+    readAll("metrics", json, (metric) => metric.string("field") ?? metric.missing("field"))
+  );
+  const [first, second] = reader.list("sort") ?? reader.missing("sort");
+  if (second !== undefined) throw reader.error("supports only one [sort]");
+  const metrics = names.map((name) => ({ [name]: { unmapped_type: "keyword" } }));
+  const { sort } = readHitOptions(new Reader(reader.owner, { sort: [first, ...metrics] }));
+  const limit = reader.integer("size", 1) ?? 1;
+  return {
+    facet: (context) => ({ type: "hits", limit, sort: sortFor(sort, context) }),
+    render(parts) {
+      const top = rankedHits(parts, sort).slice(0, limit).map((ranked) => {
+        const [key, ...values] = sort.map((one, at) => metricOf(ranked, one, at));
+        return {
+          sort: [key],
+          metrics: Object.fromEntries(names.map((name, at) => [name, values[at]])),
+        };
+      });
+      return { top: top.filter(({ sort: [key] }) => key !== null) };
+    },
+  };
+};
+
+function rankedHits(parts: Part[], sort: SortKey[]): RankedHit[] {
+  const ranked = parts.flatMap(({ shard, result: { hits = [] } }) =>
+    hits.map((hit) => ({ hit, shard, tiebreak: hit.sequence }))
+  );
+  return parts.length > 1 ? ranked.sort(compareHits(sort)) : ranked;
+}
+
 export const METRIC_AGGREGATIONS: Readonly<Record<string, AggregationReader>> = {
   min: single("min"),
   max: single("max"),
@@ -130,6 +279,9 @@ export const METRIC_AGGREGATIONS: Readonly<Record<string, AggregationReader>> = 
   value_count: single("count"),
   stats: stats(false),
   extended_stats: stats(true),
+  weighted_avg: readWeightedAverage,
+  percentile_ranks: readPercentileRanks,
+  top_metrics: readTopMetrics,
   cardinality(reader) {
     const source = new Source(reader);
     return {
@@ -160,10 +312,7 @@ export const METRIC_AGGREGATIONS: Readonly<Record<string, AggregationReader>> = 
       render(parts, { isMerged }) {
         const values = isMerged ? percentilesOf(parts, percents) : parts[0]?.result.values;
         const pairs = percents.map((key, at) => ({ key, value: values?.[at] ?? null }));
-        if (!isKeyed) return { values: pairs };
-        return {
-          values: Object.fromEntries(pairs.map(({ key, value }) => [javaDouble(key), value])),
-        };
+        return percentilesJson(pairs, isKeyed);
       },
       typeName: () => "tdigest_percentiles",
     };
@@ -178,10 +327,7 @@ export const METRIC_AGGREGATIONS: Readonly<Record<string, AggregationReader>> = 
         ...options.sort.length > 0 && { sort: sortFor(options.sort, context) },
       }),
       render(parts) {
-        const ranked = parts.flatMap(({ shard, result: { hits = [] } }) =>
-          hits.map((hit) => ({ hit, shard, tiebreak: hit.sequence }))
-        );
-        if (parts.length > 1) ranked.sort(compareHits(options.sort));
+        const ranked = rankedHits(parts, options.sort);
         const hits = ranked.slice(from, limit).map((one) => {
           const { nested } = one.hit;
           if (!nested) return parseExact(hitJson(one, options));

@@ -38,6 +38,22 @@ export function indexesOf(catalog: Names, alias: string): string[] {
   return catalog.names().filter((name) => own(catalog.info(name).aliases, alias));
 }
 
+/** The number that ends the name of a data stream's index. */
+export function generationOf(index: string): number {
+  return Number(/\d+$/.exec(index));
+}
+
+/** Lists the indexes of a data stream. The last is the one that is written to. */
+export function backingIndexes(catalog: Names, stream: string): string[] {
+  return catalog.names().filter((name) => catalog.info(name).stream?.name === stream)
+    .sort((one, other) => generationOf(one) - generationOf(other));
+}
+
+export function streamNames(catalog: Names): string[] {
+  return [...new Set(catalog.names().flatMap((name) => catalog.info(name).stream?.name ?? []))]
+    .sort();
+}
+
 /** Resolves a list such as `logs-*,-logs-old,current`, by the parameters that say what may be missing. */
 export function resolve(
   catalog: Names,
@@ -60,13 +76,15 @@ export function resolve(
     const fits = (name: string, isHidden?: boolean) =>
       fitsPattern(pattern, name) && (!isHidden || !isPattern || expands("hidden"));
     for (const name of catalog.names()) {
-      const { aliases, isClosed, settings } = catalog.info(name);
+      const { aliases, isClosed, settings, stream } = catalog.info(name);
       if (
         isPattern ? !expands(isClosed ? "closed" : "open") : isClosed && mayLack && !takesClosed
       ) continue;
       const ways = Object.entries(aliases)
         .filter(([alias, { is_hidden }]) => fits(alias, is_hidden)).map(([, { filter }]) => filter);
-      if (fits(name, `${settings.hidden}` === "true")) ways.push(undefined);
+      if (fits(name, `${settings.hidden}` === "true") || stream && fits(stream.name)) {
+        ways.push(undefined);
+      }
       if (ways.length === 0) continue;
       isFound = true;
       if (isExclusion) filters.delete(name);
@@ -84,9 +102,10 @@ export function resolve(
 export function singleIndex(catalog: Names, name: string, isWrite: boolean): string | undefined {
   if (catalog.has(name)) return name;
   const all = indexesOf(catalog, name);
+  if (all.length === 0) return isWrite ? backingIndexes(catalog, name).at(-1) : undefined;
   const marked = (index: string) => catalog.info(index).aliases[name]!.is_write_index;
   const chosen = isWrite ? all.filter((index) => marked(index) ?? all.length === 1) : all;
-  if (chosen.length === 1 || all.length === 0) return chosen[0];
+  if (chosen.length === 1) return chosen[0];
   throw illegal(
     isWrite
       ? `no write index is defined for alias [${name}]: set is_write_index on one of its indices`

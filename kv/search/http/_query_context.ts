@@ -2,6 +2,7 @@
 import type { NestedQuery, Query } from "../query.ts";
 import type { FieldLookup } from "../query_string/_leaves.ts";
 import type { SearchSnapshot } from "../snapshot.ts";
+import type { Dialect } from "./_dialect.ts";
 import type { Json } from "./_reader.ts";
 
 /** A nested query that asks for `inner_hits`, with the ones inside it that do. */
@@ -28,6 +29,13 @@ export interface QueryContext {
   readonly nowMs: number;
   /** Whether other servers hold a part of the index. */
   readonly isSpread?: boolean;
+  readonly dialect?: Dialect;
+  /** The filter of the alias that is searched. */
+  readonly scope?: Query;
+  /** The number of hits that the search asks for. */
+  readonly size?: number;
+  /** Whether the query will run on the nested objects of hits that are already chosen. */
+  readonly isForInnerHits?: boolean;
   /** Receives the queries that have a `_name`. */
   readonly named: Map<string, Query>;
   /** Receives the nested queries and joins that ask for `inner_hits`. */

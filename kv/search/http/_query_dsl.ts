@@ -1,5 +1,6 @@
 /** Translates Elasticsearch's query DSL into the library's queries. */
 import { Buffer } from "node:buffer";
+import { stringifyExact } from "../_exact_json.ts";
 import type { BestQuery, BoolQuery, FuzzyQuery, NestedQuery, Query, RangeQuery } from "../query.ts";
 import { boosted, defined } from "../query_string/_leaves.ts";
 import { remarkOn } from "./_classes.ts";
@@ -8,12 +9,14 @@ import { readFunctionScore } from "./_function_score.ts";
 import { GEO_QUERIES } from "./fields/geo.ts";
 import { decideIndex, INDEX, unfitForIndex } from "./_index_field.ts";
 import { readHasChild, readHasParent, readParentId } from "./fields/join.ts";
+import { readKnn } from "./fields/knn.ts";
 import type { InnerHits, QueryContext } from "./_query_context.ts";
 import { readRankFeature } from "./fields/rank_feature.ts";
 import { isObject, isValue, own, parseObject, readAll, Reader } from "./_reader.ts";
 import { readScriptQuery, readScriptScore } from "./fields/scripts.ts";
 import {
   CONSTANT_REWRITES,
+  readCombinedFields,
   readFuzziness,
   readMatch,
   readMoreLikeThis,
@@ -160,7 +163,12 @@ function readNested(reader: Reader, context: QueryContext): Query {
     const reason = `[nested] failed to find nested object under path [${path}]`;
     throw new Failure(400, "query_shard_exception", reason);
   }
-  context.innerHits.push(...innerHits ? [{ query, options: innerHits, inside }] : inside);
+  const ofObjects = innerHits && stringifyExact(reader.json.query).includes('"knn"')
+    ? { ...query, query: filterOf(reader.json.query, { ...context, isForInnerHits: true }) }
+    : query;
+  context.innerHits.push(
+    ...innerHits ? [{ query: ofObjects, options: innerHits, inside }] : inside,
+  );
   for (const [name, part] of named) context.named.set(name, { ...query, query: part });
   return query;
 }
@@ -203,6 +211,7 @@ const TRANSLATORS: Readonly<Record<string, Translator>> = {
   match_phrase_prefix: onField("query", (field, one) => readMatch(field, one, "phrasePrefix")),
   match_bool_prefix: onField("query", (field, one) => readMatch(field, one, "wordsPrefix")),
   multi_match: readMultiMatch,
+  combined_fields: readCombinedFields,
   query_string: (reader, context) => readQueryString(reader, context, false),
   simple_query_string: (reader, context) => readQueryString(reader, context, true),
   more_like_this: readMoreLikeThis,
@@ -282,6 +291,12 @@ const TRANSLATORS: Readonly<Record<string, Translator>> = {
   script: readScriptQuery,
   script_score: (reader, context) => readScriptScore(reader, inner(reader, "query", context)),
   rank_feature: readRankFeature,
+  knn(reader, context) {
+    const filter = (json: unknown) => filterOf(json, context);
+    if (typeof reader.json.field === "string") return readKnn(undefined, reader, context, filter);
+    const read = onField("vector", (field, options) => readKnn(field, options, context, filter));
+    return read(reader, context);
+  },
   has_child: (reader, context) => readHasChild(reader, context, joined(reader, context)),
   has_parent: (reader, context) => readHasParent(reader, context, joined(reader, context)),
   parent_id: readParentId,
@@ -295,6 +310,7 @@ export function translateQuery(json: unknown, context: QueryContext): Query {
   const [type, body] = readAll("query", json, (reader) => reader.only("type of query"));
   const translate = own(TRANSLATORS, type);
   if (!translate) throw malformed(`unknown query [${type}]: ${remarkOn("query_type", type)}`);
+  context.dialect?.require("query", type);
   const reader = new Reader(type, body), names = Object.keys(reader.json);
   // In `{ "term": { "boost": 3 } }`, that is the name of a field.
   const isField = names.length === 1 && /^(?:term|match$|range)/.test(type);

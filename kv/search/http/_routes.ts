@@ -8,6 +8,7 @@ import { createIndex, simulateTemplate, templateEndpoints } from "./_creation.ts
 import * as documents from "./_documents.ts";
 import { Failure, illegal } from "./_failure.ts";
 import * as indexes from "./_indexes.ts";
+import { withoutType } from "./_legacy.ts";
 import { clearScroll, closeAllPits, closePit, continueScroll, openPit } from "./_scroll.ts";
 import * as searches from "./_search_endpoints.ts";
 import * as status from "./_status.ts";
@@ -58,8 +59,12 @@ const ingest = lazily(() => import("./ingest/pipelines.ts"));
 const inspection = lazily(() => import("./_inspection.ts"));
 const lifecycle = lazily(() => import("./_index_lifecycle.ts"));
 const scripts = lazily(() => import("./_stored_scripts.ts"));
+const policies = lazily(() => import("./_policies.ts"));
+const state = lazily(() => import("./_cluster_state.ts"));
+const streams = lazily(() => import("./_data_streams.ts"));
 const tasks = lazily(() => import("./_task_endpoints.ts"));
 const templates = lazily(() => import("./_search_templates.ts"));
+const terms = lazily(() => import("./_terms_enum.ts"));
 
 const receive: Endpoint = async (call, { cluster }) => {
   call.maxBytes *= NODE_BODY_FACTOR;
@@ -98,6 +103,7 @@ const DEFINITIONS: Definition[] = [
   ],
   ["GET POST", "[:index]/_rank_eval", inspection("rankEval"), `${TARGETS} search_type`],
   ["GET POST", "[:index]/_search_shards", inspection("searchShards"), TARGETS],
+  ["GET POST", ":index/_terms_enum", terms("termsEnum"), TARGETS],
   ["GET POST", ":index/_termvectors/[:id]", inspection("termVectors"), VECTORS],
   ["GET POST", "[:index]/_mtermvectors", inspection("multiTermVectors"), `${VECTORS} ids`],
   ["GET POST", "_search/scroll/[:id]", continueScroll, "scroll scroll_id rest_total_hits_as_int"],
@@ -201,8 +207,26 @@ const DEFINITIONS: Definition[] = [
     indexes.fieldCapabilities,
     `${TARGETS} fields include_unmapped`,
   ],
-  ["GET", "_data_stream/[:name]", indexes.getDataStreams, "expand_wildcards"],
-  ["GET", "_cluster/state/metadata/[:index]", indexes.getMetadata, TARGETS],
+  ["GET", "_data_stream/[:name]/_stats", streams("streamStats"), "expand_wildcards"],
+  [
+    "GET",
+    "_data_stream/[:name]",
+    streams("getStreams"),
+    "expand_wildcards include_defaults verbose",
+  ],
+  ["PUT", "_data_stream/:name", streams("createStream")],
+  ["DELETE", "_data_stream/:name", streams("deleteStreams"), "expand_wildcards"],
+  ["GET", "_data_stream/:name/_lifecycle", policies("getStreamLifecycles"), "expand_wildcards"],
+  ["PUT", "_data_stream/:name/_lifecycle", policies("putStreamLifecycle"), "expand_wildcards"],
+  ["GET", "_ilm/policy/[:name]", policies("getPolicies")],
+  ["PUT", "_ilm/policy/:name", policies("putPolicy")],
+  ["DELETE", "_ilm/policy/:name", policies("deletePolicy")],
+  ["GET", "_ilm/status", policies("policyStatus")],
+  ["GET", ":index/_ilm/explain", policies("explainPolicies"), "only_managed only_errors"],
+  ["POST", ":index/_ilm/remove", policies("removePolicies")],
+  ["GET", "_plugins/_ism/policies/[:name]", policies("getIsmPolicies")],
+  ["PUT", "_plugins/_ism/policies/:name", policies("putIsmPolicy"), "if_seq_no if_primary_term"],
+  ["DELETE", "_plugins/_ism/policies/:name", policies("deleteIsmPolicy")],
   ["GET", "_resolve/index/:name", indexes.resolveIndexes, "expand_wildcards"],
 
   ["POST", "_aliases", updateAliases],
@@ -233,6 +257,12 @@ const DEFINITIONS: Definition[] = [
   ["GET", "", status.root],
   ["GET", "_nodes/[:id]/stats/[:name]", status.nodeStats],
   ["GET", "_nodes/[_all]/[http]", status.nodes],
+  ["GET", "_nodes/_local/[http]", status.nodes],
+  ["GET", "_nodes/[:id]/plugins", status.nodes],
+  ["GET", "_cluster/state/[:name]", state("clusterState"), SETTINGS],
+  ["GET", "_cluster/state/:name/:index", state("clusterState"), SETTINGS],
+  ["GET", "_license", state("license"), "accept_enterprise"],
+  ["GET", "_xpack", state("xpack"), "categories accept_enterprise"],
   ["GET", "_cluster/health/[:index]", status.health, HEALTH],
   ["GET", "_cluster/settings", status.getClusterSettings, "flat_settings include_defaults"],
   ["GET", "_cluster/pending_tasks", () => ({ tasks: [] })],
@@ -245,7 +275,8 @@ const DEFINITIONS: Definition[] = [
   ["GET", "_cat/nodes", status.catNodes, `${CAT} full_id`],
   ["GET", "_cat/plugins", status.catPlugins, CAT],
   ["GET", "_cat/health", status.catHealth, CAT],
-  ["GET", "_cat/aliases/[:name]", status.catAliases, CAT],
+  ["GET", "_cat/aliases/[:name]", status.catAliases, `${CAT} expand_wildcards`],
+  ["GET", "_cat/templates/[:name]", status.catTemplates, CAT],
   ["POST", "_node/:id/:name", receive],
 ];
 
@@ -279,8 +310,9 @@ function decode(part: string): string {
 
 /** Finds the endpoint of a request, checks the names of its parameters, and fills in `call.path`. */
 export function route(call: Call): Endpoint {
-  const { request: { method }, url: { pathname } } = call;
-  const given = pathname.split("/").filter(Boolean).map(decode);
+  const { request: { method }, url: { pathname }, dialect } = call;
+  const written = pathname.split("/").filter(Boolean).map(decode);
+  const given = dialect.hasTypes ? withoutType(written) : written;
   const found = ROUTES.find((one) => fits(one, given) && one.methods.includes(method));
   if (!found) {
     const allowed = ROUTES.filter((one) => fits(one, given)).flatMap(({ methods }) => methods);
@@ -290,12 +322,14 @@ export function route(call: Call): Endpoint {
     throw new Failure(405, "illegal_argument_exception", reason, { allowed });
   }
   for (const [name, value] of Object.entries(call.parameters.json)) {
+    if (name === "include_type_name" && dialect.hasTypes) continue;
     if (found.parameters.has(name) || classOf("parameters", name, value) === "tuning") continue;
     const remark = remarkOn("parameters", name, value);
     throw illegal(`request [${pathname}] contains unrecognized parameter: [${name}]: ${remark}`);
   }
   for (const [at, part] of found.parts.entries()) {
     if (part[0] === ":") call.path[part.slice(1) as "index"] = given[at]!;
+    else dialect.require("path", part);
   }
   return found.endpoint;
 }

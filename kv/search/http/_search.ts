@@ -122,6 +122,7 @@ async function addGroupHits(
   const query = { bool: { must: outer.query ?? [], filter } };
   const plan = new SearchPlan({
     size: 3,
+    runtime_mappings: outer.runtime,
     ...body,
     query,
     post_filter: outer.postFilter,
@@ -132,7 +133,42 @@ async function addGroupHits(
   ((hit.extra!.inner_hits ??= dictionary()) as Json)[`${name ?? field}`] = { hits };
 }
 
+/** Narrows each `knn` of a search to the `k` nearest of all shards, where each shard would find its own. */
+async function withNearestOfAll(
+  plan: SearchPlan,
+  shards: Shard[],
+  { after: _, ...options }: SearchOptions,
+  context: Context,
+): Promise<SearchPlan> {
+  const knn: Json[] = [];
+  for (const one of plan.knn) {
+    const { inner_hits: _, ...plain } = one;
+    const body = { knn: plain, size: one.k, _source: false, runtime_mappings: plan.runtime };
+    const { hits } = await searchShards(new SearchPlan(body), shards, options, context);
+    const should = [...Map.groupBy(hits, ({ shard }) => shard.index)].map(([index, own]) => ({
+      bool: {
+        filter: [{ term: { _index: index } }, { ids: { values: own.map(({ hit }) => hit.id) } }],
+      },
+    }));
+    const chosen = should.length > 0 ? { bool: { should } } : { match_none: {} };
+    knn.push({ ...one, filter: [one.filter ?? [], chosen].flat() });
+  }
+  return new SearchPlan({ ...plan.toJSON(), knn });
+}
+
 export async function search(
+  plan: SearchPlan,
+  shards: Shard[],
+  options: SearchOptions,
+  context: Context,
+): Promise<Found> {
+  if (plan.knn.length > 0 && shards.length > 1) {
+    plan = await withNearestOfAll(plan, shards, options, context);
+  }
+  return await searchShards(plan, shards, options, context);
+}
+
+async function searchShards(
   plan: SearchPlan,
   shards: Shard[],
   options: SearchOptions,

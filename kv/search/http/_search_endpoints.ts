@@ -5,6 +5,7 @@ import { defined } from "../query_string/_leaves.ts";
 import { type Call, type Context, decodeJson, type Endpoint, linesOf, Reply } from "./_call.ts";
 import { find, sourceParameter } from "./_documents.ts";
 import { illegal, invalidRequest, noSuchIndex, toFailure } from "./_failure.ts";
+import { renameIntervals } from "./_legacy.ts";
 import { lookUp } from "./_lookups.ts";
 import { resolve, singleIndex } from "./_names.ts";
 import { type Json, parseObject, readAll, Reader } from "./_reader.ts";
@@ -64,6 +65,9 @@ async function respond(
 ): Promise<Iterable<string>> {
   const { index, parameters, body } = request,
     hasParameters = Object.keys(parameters.json).length > 0;
+  const { dialect } = call;
+  for (const name of Object.keys(body)) dialect.require("part of a search", name);
+  if (dialect.hasTypes || dialect.isOpenSearch) renameIntervals(body);
   await lookUp(body, context);
   const plan = new SearchPlan(hasParameters ? withParameters(body, parameters) : body),
     { pit } = plan;
@@ -116,6 +120,7 @@ function readHeader(json: Json, call: Call) {
   header.ignore("search_type", "preference", "routing", "request_cache", "expand_wildcards");
   header.ignore("ignore_unavailable", "allow_no_indices", "allow_partial_search_results");
   header.ignore("ignore_throttled", "ccs_minimize_roundtrips", "cancel_after_time_interval");
+  if (call.dialect.hasTypes) header.ignore("type", "types");
   header.finish();
   return { index, parameters: new Reader("msearch", { ...call.parameters.json, ...json }) };
 }
@@ -180,7 +185,7 @@ export const explain: Endpoint = async (call, context) => {
     id = call.path.id!;
   const index = singleIndex(catalog, call.path.index!, false);
   if (index === undefined) throw noSuchIndex(call.path.index!);
-  const head = { _index: index, _id: id };
+  const head = { _index: index, ...call.dialect.type, _id: id };
   if (!await cluster.call(cluster.ownerOf(id), "get", { index, id })) {
     return Reply.of({ ...head, matched: false }, 404);
   }

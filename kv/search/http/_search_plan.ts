@@ -11,6 +11,7 @@ import { INDEX } from "./_index_field.ts";
 import type { QueryContext } from "./_query_context.ts";
 import { filterOf } from "./_query_dsl.ts";
 import { dictionary, isObject, isValue, type Json, readAll, Reader } from "./_reader.ts";
+import { readNeighbourCount } from "./fields/knn.ts";
 import { readScriptFields, type ScriptFields } from "./fields/script_fields.ts";
 import { readSuggesters, type Suggester } from "./_suggesters.ts";
 
@@ -108,6 +109,10 @@ function readCountLimit(reader: Reader): number {
 export class SearchPlan {
   readonly #body: Json;
   readonly query: unknown;
+  /** The searches for nearest vectors whose hits are added to those of the query, each with its `k`. */
+  readonly knn: (Json & { k: number })[];
+  /** The definitions of its own runtime fields. */
+  readonly runtime: Json;
   readonly postFilter: unknown;
   readonly from: number;
   readonly size: number;
@@ -140,10 +145,15 @@ export class SearchPlan {
     this.from = reader.integer("from") ?? 0;
     this.suggesters = reader.inner("suggest", readSuggesters) ?? [];
     this.aggregations = readLevel(reader);
-    const isSuggestOnly = this.suggesters.length > 0 && this.query === undefined &&
-      this.aggregations.aggregations.length === 0;
-    if (isSuggestOnly) this.query = { match_none: {} };
     this.size = reader.integer("size") ?? 10;
+    this.knn = (reader.list("knn") ?? []).map((json) => {
+      const options = new Reader("knn", json);
+      if (options.string("field") === undefined) options.missing("field");
+      return { ...options.json, k: readNeighbourCount(options, this.size) };
+    });
+    const isSuggestOnly = this.suggesters.length > 0 && this.aggregations.aggregations.length === 0;
+    if (isSuggestOnly || this.knn.length > 0) this.query ??= { match_none: {} };
+    this.runtime = { ...reader.object("runtime_mappings"), ...reader.object("derived") };
     this.hits = readHitOptions(reader);
     this.after = reader.array("search_after") as typeof this.after;
     this.countUpTo = readCountLimit(reader);

@@ -4,18 +4,21 @@ import { datePrinter } from "../_dates.ts";
 import { parseExact, stringifyExact } from "../_exact_json.ts";
 import type { FieldInfo } from "../_field_info.ts";
 import { mappingOf } from "../_internals.ts";
+import type { Long } from "../_longs.ts";
 import { withVisitor } from "../_search.ts";
 import { fromIndexed, toIndexed } from "../_values.ts";
 import type { FacetResult } from "../facet.ts";
 import { printNanos, toNanos } from "../fields/nanos.ts";
 import type { Query } from "../query.ts";
-import { COMPUTED, INDEX_ORDER } from "../query/extensions.ts";
+import type { ComputedField } from "../query/context.ts";
+import { COMPUTED, INDEX_ORDER, UNSCALED_BM25 } from "../query/extensions.ts";
 import { boosted, defined } from "../query_string/_leaves.ts";
 import type { ScoringStatistics, SearchRequest, SearchResult } from "../request.ts";
 import type { QueryValue } from "../schema.ts";
 import type { SearchSnapshot } from "../snapshot.ts";
 import { type FacetContext, facetsOf } from "./_aggregation.ts";
 import type { SearchedEntry } from "./_catalog.ts";
+import { Dialect } from "./_dialect.ts";
 import { illegal } from "./_failure.ts";
 import { pointsAt } from "./fields/geo.ts";
 import {
@@ -33,6 +36,10 @@ import { addInnerHits, showNestedHit } from "./_inner_hits.ts";
 import { translateQuery } from "./_query_dsl.ts";
 import { dictionary, type Json, plainValue, Reader } from "./_reader.ts";
 import { routingIn } from "./fields/routing.ts";
+import { knnClause } from "./fields/knn.ts";
+import { readRuntimeFields, type RuntimeFields, withRuntime } from "./fields/runtime.ts";
+import { docOf } from "./fields/script_fields.ts";
+import type { Doc } from "./fields/scripts.ts";
 import { highlightFor, type SearchPlan } from "./_search_plan.ts";
 import { filterSource, matchesAny, type SourceFilter, valuesAt } from "./_source.ts";
 import type { SuggestEntry } from "./_suggesters.ts";
@@ -46,6 +53,10 @@ export interface ShardRequest {
   filter?: unknown;
   /** The index's aliases when the request began. Default: those of now. */
   aliases?: string[] | undefined;
+  /** The version that the server was given. */
+  version?: string | undefined;
+  /** The definitions of the runtime fields in the index's mapping. */
+  runtime?: Json;
   plan: SearchPlan;
   nowMs: number;
   /** With other shards, it returns the hits before `from` too. */
@@ -76,24 +87,30 @@ export interface ShardResult extends ShardFacts {
 const RESCORE = "rescore";
 const COLLAPSE_PAGE = 200;
 
-function fieldValues(document: unknown, field: FieldInfo, format?: string): unknown[] {
-  if (field.type === "geo_point") return pointsAt(document, field.sourcePath);
-  if (field.definition.relations || /range|completion|features/.test(field.type)) {
-    return valuesAt(document, field.sourcePath);
-  }
+/** Returns the function that turns an indexed value into one of `fields`. */
+function printerOf(field: FieldInfo, format?: string): (indexed: string | Long) => unknown {
   const print = field.type === "date" && datePrinter(format ?? field.definition.format);
-  return valuesAt(document, field.sourcePath).flatMap((value) => {
-    const indexed = toIndexed(field, value);
-    if (indexed === undefined) return [];
-    if (field.definition.nanos) {
-      return printNanos(BigInt(toNanos(field, value)), format ?? field.definition.format);
-    }
+  return (indexed) => {
     if (print) return print(indexed as number);
     const isFloat = field.type === "float";
     return jsonValue(
       isFloat ? shortestFloat32(indexed as number) : fromIndexed(field, indexed),
       field.type,
     );
+  };
+}
+
+function fieldValues(document: unknown, field: FieldInfo, format?: string): unknown[] {
+  if (field.type === "geo_point") return pointsAt(document, field.sourcePath);
+  if (field.definition.relations || /range|completion|features|vector/.test(field.type)) {
+    return valuesAt(document, field.sourcePath);
+  }
+  const show = printerOf(field, format);
+  return valuesAt(document, field.sourcePath).flatMap((value) => {
+    const indexed = toIndexed(field, value);
+    if (indexed === undefined) return [];
+    if (!field.definition.nanos) return show(indexed);
+    return printNanos(BigInt(toNanos(field, value)), format ?? field.definition.format);
   });
 }
 
@@ -102,6 +119,7 @@ export class ShardSearch {
   readonly #snapshot: SearchSnapshot;
   readonly #request: ShardRequest;
   readonly #context: FacetContext;
+  readonly #runtime: RuntimeFields;
   readonly #deferred: (() => Promise<unknown>)[] = [];
 
   constructor(entry: SearchedEntry, snapshot: SearchSnapshot, request: ShardRequest) {
@@ -109,16 +127,21 @@ export class ShardSearch {
     this.#entry = entry;
     this.#snapshot = snapshot;
     this.#request = request;
+    this.#runtime = readRuntimeFields({ ...request.runtime, ...request.plan.runtime });
+    const dialect = new Dialect(request.version);
     const context = {
       index,
+      dialect,
+      hasTypes: dialect.hasTypes,
       aliases,
       nowMs,
       isMerged,
-      mapping: mappingOf(snapshot),
+      mapping: withRuntime(mappingOf(snapshot), this.#runtime),
+      size: request.plan.size,
       defaultFields: entry.tuning.defaultFields,
       fields: dictionary<never>(),
       isSpread: request.isSpread ?? false,
-      computed: new Map(),
+      computed: new Map<string, ComputedField>(this.#runtime),
       named: new Map(),
       innerHits: [],
       scope: { type: "all" } as Query,
@@ -143,7 +166,9 @@ export class ShardSearch {
       plan.indexBoosts.find(([pattern]) =>
         [index, ...aliases].some((name) => matchesAny(pattern.split(","), name))
       ) ?? [];
-    const query = boosted(this.#translate(plan.query) ?? { type: "all" }, boost);
+    const nearest = plan.knn.map((knn) => knnClause(knn, this.#context));
+    const json = nearest.length > 0 ? { bool: { should: [plan.query, ...nearest] } } : plan.query;
+    const query = boosted(this.#translate(json) ?? { type: "all" }, boost);
     if (filter === undefined) return query;
     return { type: "bool", must: [query], filter: [this.#context.scope] };
   }
@@ -205,7 +230,11 @@ export class ShardSearch {
     const order = sort.length === 0 || this.#request.maxLength !== undefined
       ? []
       : sortFor(readHitOptions(new Reader("search", { sort })).sort, context);
-    return Object.assign(request, { [COMPUTED]: context.computed, [INDEX_ORDER]: order });
+    return Object.assign(request, {
+      [COMPUTED]: context.computed,
+      [INDEX_ORDER]: order,
+      [UNSCALED_BM25]: context.dialect?.isBm25Unscaled,
+    });
   }
 
   async run(signal: AbortSignal | undefined): Promise<ShardResult> {
@@ -237,6 +266,7 @@ export class ShardSearch {
       ...result,
       hits,
       index,
+      hasTypes: this.#context.hasTypes!,
       fields: this.#context.fields,
       maxScore: best?.score,
       suggestions,
@@ -323,18 +353,25 @@ export class ShardSearch {
       const document = (fields.length > 0 || collapsed) && parseExact(hit.text!);
       const matched = [...named.keys()].filter((_, at) => hit.features![at] !== null);
       const shown: Json = dictionary();
+      let doc: Doc | undefined;
+      const docOfHit = () => doc ??= docOf(hit, mappingOf(this.#snapshot), this.#runtime);
+      const valuesOf = (field: FieldInfo, format?: string): unknown[] => {
+        const computed = this.#runtime.get(field.name);
+        if (computed === undefined) return fieldValues(document, field, format);
+        return [...docOfHit().read(computed)].map(printerOf(field, format));
+      };
       if (collapsed) {
-        const [value = null] = fieldValues(document, collapsed);
+        const [value = null] = valuesOf(collapsed);
         hit.group = stringifyExact(value === null ? null : plainValue(value as QueryValue));
         shown[collapse!] = [value];
       }
       if (showsIndex) shown[INDEX] = [index];
       if (showsId) shown._id = [hit.id];
       for (const { field, format, name } of fields) {
-        const values = fieldValues(document, field, format);
+        const values = valuesOf(field, format);
         if (values.length > 0) shown[name] = values;
       }
-      scriptFields?.(hit, mappingOf(this.#snapshot), shown);
+      scriptFields?.(hit, docOfHit(), shown);
       hit.extra = {
         ...matched.length > 0 && { matched_queries: matched },
         ...Object.keys(shown).length > 0 && { fields: shown },

@@ -3,6 +3,7 @@
  * calls them over HTTP as this one does directly.
  */
 import { callSafely } from "../../../_internal/call_safely.ts";
+import { getOrInsert } from "../../../_internal/get_or_insert.ts";
 import type { Clock, Timer } from "../../../_internal/time.ts";
 import { parseExact, stringifyExact } from "../_exact_json.ts";
 import { CHARACTER_BYTES, requireRoom } from "../_room.ts";
@@ -17,6 +18,7 @@ import type { Catalog, Change, Entry } from "./_catalog.ts";
 import { Failure, type FailureJson, illegal, overLimit, updateFailure } from "./_failure.ts";
 import { type Json, merged } from "./_reader.ts";
 import { ROUTING, routingIn, withRouting } from "./fields/routing.ts";
+import { runtimeOf } from "./fields/runtime.ts";
 import { runUpdate } from "./fields/scripts.ts";
 import type { LazyThreads } from "./threads/lazy_threads.ts";
 import { SearchPlan } from "./_search_plan.ts";
@@ -24,6 +26,7 @@ import { type ShardRequest, type ShardResult, ShardSearch } from "./_shard_searc
 import { filterSource, type SourceFilter } from "./_source.ts";
 import type { TaskInfo, TaskRequest, Tasks } from "./_tasks.ts";
 import type { VectorRequest } from "./_term_vectors.ts";
+import type { TermsRequest } from "./_terms_enum.ts";
 import type { SearchHttpLimits } from "./limits.ts";
 
 export interface Update {
@@ -57,7 +60,12 @@ export interface Figures {
   deleted: number;
   sizeBytes: number;
   segments: number;
+  /** The requests for a flush since the start, and the time that they took. */
+  flushes: number;
+  flushMs: number;
 }
+
+type Flushes = Pick<Figures, "flushes" | "flushMs">;
 
 interface Kept {
   snapshot?: SearchSnapshot;
@@ -108,6 +116,7 @@ export class Shards {
   readonly #limits: SearchHttpLimits;
   readonly #clock: Clock;
   readonly #threads: LazyThreads;
+  readonly #flushes = new WeakMap<Entry, Flushes>();
   readonly #kept = new Map<string, Kept>();
 
   constructor(
@@ -192,7 +201,15 @@ export class Shards {
     const { documents, deleted, sizeBytes, segments, problem } = this.#catalog.entry(index).index
       .stats();
     if (problem !== undefined) throw new SearchError("unavailable", problem);
-    return { documents, deleted, sizeBytes, segments: segments.length };
+    return { documents, deleted, sizeBytes, segments: segments.length, ...this.#flushesOf(index) };
+  }
+
+  #flushesOf(index: string): Flushes {
+    return getOrInsert(
+      this.#flushes,
+      this.#catalog.entry(index),
+      () => ({ flushes: 0, flushMs: 0 }),
+    );
   }
 
   segments({ index }: { index: string }): SegmentStats[] {
@@ -204,6 +221,11 @@ export class Shards {
     return await termVectors(this.#readable(request.index), request);
   }
 
+  async terms(request: TermsRequest): Promise<string[]> {
+    const { listTerms } = await import("./_terms_enum.ts");
+    return await listTerms(this.#readable(request.index), request);
+  }
+
   tasks(request: TaskRequest): Promise<TaskInfo[]> {
     return this.#tasks.select(request);
   }
@@ -211,7 +233,14 @@ export class Shards {
   async maintain(request: { index: string; action: string; maxSegments?: number }): Promise<void> {
     const { index } = this.#catalog.entry(request.index), { action, maxSegments } = request;
     if (action === "_cache") return;
-    if (action === "_flush") return await index.flush();
+    if (action === "_flush") {
+      const counts = this.#flushesOf(request.index);
+      const startMs = this.#clock.monotonic();
+      await index.flush();
+      counts.flushes++;
+      counts.flushMs += Math.round(this.#clock.monotonic() - startMs);
+      return;
+    }
     if (action === "_forcemerge") await index.merge(defined({ maxSegments }));
     index.refresh();
   }
@@ -269,6 +298,8 @@ export class Shards {
     if (!(plan instanceof SearchPlan)) request = { ...request, plan: new SearchPlan(plan) };
     request.isSpread = this.#catalog.state.node[1] > 1;
     request.aliases ??= Object.keys(this.#catalog.info(index).aliases);
+    request.version = this.#catalog.dialect.version;
+    request.runtime = runtimeOf(this.#catalog.info(index).root);
     const kept = view === undefined ? undefined : this.#find(view);
     if (kept && keepAliveMs !== undefined) this.#prolong(view!, kept, keepAliveMs);
     const snapshot = kept?.snapshot ?? entry.index.snapshot();

@@ -1,5 +1,6 @@
 /** The endpoints about the cluster, its health and its sizes. */
 import { type Call, type Context, type Endpoint, Reply } from "./_call.ts";
+import { classOf, remarkOn } from "./_classes.ts";
 import { ACKNOWLEDGED } from "./_creation.ts";
 import { illegal } from "./_failure.ts";
 import { stateOf } from "./_names.ts";
@@ -10,54 +11,56 @@ import { matchesAny } from "./_source.ts";
 
 type Row = Record<string, string | number | { bytes: number } | null>;
 
-/** The release whose API this is. Clients and shippers choose their dialect by it. */
-const VERSION = "8.17.0";
-const CLUSTER = "groundwork";
-const ROLES = ["data", "ingest", "master"];
+export const CLUSTER = "groundwork";
+export const ROLES = ["data", "ingest", "master"];
 const UNITS = ["b", "kb", "mb", "gb", "tb"];
 const SHORT_COLUMNS = { h: "health", s: "status", i: "index", dc: "docs.count", ss: "store.size" };
-/** The first two take effect. The others, which set-up scripts send, concern disks and replicas. */
-const CLUSTER_SETTINGS = [
-  "action.auto_create_index",
-  "action.destructive_requires_name",
-  "cluster.routing.*",
-  "logger.*",
-];
+const IMPLEMENTED_SETTINGS = ["action.auto_create_index", "action.destructive_requires_name"];
 
 const CLUSTER_DEFAULTS = {
   "action.auto_create_index": true,
-  "action.destructive_requires_name": false,
   "cluster.routing.allocation.disk.threshold_enabled": false,
 };
 /** The columns of `_cat/nodes` for which there are no figures. */
 const UNMEASURED = ["diskUsed", "diskTotal", "diskUsedPercent", "fileDescriptorMax"];
 
-export const root: Endpoint = (_, { cluster }) => ({
+export const root: Endpoint = ({ dialect }, { cluster }) => ({
   name: `node-${cluster.place}`,
   cluster_name: CLUSTER,
   cluster_uuid: "_na_",
   version: {
-    number: VERSION,
-    build_flavor: "default",
+    ...dialect.lineage,
     build_type: CLUSTER,
     build_hash: "unknown",
     build_date: "1970-01-01T00:00:00.000Z",
     build_snapshot: false,
-    lucene_version: "9.12.0",
-    minimum_wire_compatibility_version: "7.17.0",
-    minimum_index_compatibility_version: "7.0.0",
   },
-  tagline: "You Know, for Search",
+  tagline: dialect.isOpenSearch
+    ? "The OpenSearch Project: https://opensearch.org/"
+    : "You Know, for Search",
 });
 
-/** The addresses of the servers, for clients that sniff. */
-export const nodes: Endpoint = ({ url }, { cluster }) => ({
+function nodeCounts(total: number): object {
+  return { total, successful: total, failed: 0 };
+}
+
+/** The addresses of all servers, for clients that sniff, whichever the path selects. */
+export const nodes: Endpoint = ({ url, dialect }, { cluster }) => ({
+  _nodes: nodeCounts(cluster.nodes.length),
   cluster_name: CLUSTER,
   nodes: Object.fromEntries(cluster.nodes.map((node) => {
     const { hostname, port, protocol } = new URL(cluster.urls[node] ?? url);
     const http = { publish_address: `${hostname}:${port || (protocol === "http:" ? 80 : 443)}` };
     const name = `node-${node}`;
-    return [name, { name, version: VERSION, roles: ROLES, http }];
+    return [name, {
+      name,
+      host: hostname,
+      ip: hostname,
+      version: dialect.number,
+      roles: ROLES,
+      http,
+      plugins: [],
+    }];
   })),
 });
 
@@ -68,6 +71,8 @@ export function sumFigures(all: Figures[]): Figures {
     deleted: of("deleted"),
     sizeBytes: of("sizeBytes"),
     segments: of("segments"),
+    flushes: of("flushes"),
+    flushMs: of("flushMs"),
   };
 }
 
@@ -124,11 +129,14 @@ export const health: Endpoint = async (call, context) => {
   return Reply.of({ ...body, timed_out: isLate }, isLate ? 408 : 200);
 };
 
-function shownFigures({ documents, deleted, sizeBytes, segments }: Figures): object {
+function shownFigures(
+  { documents, deleted, sizeBytes, segments, flushes, flushMs }: Figures,
+): object {
   return {
     docs: { count: documents, deleted },
     store: { size_in_bytes: sizeBytes },
     segments: { count: segments },
+    flush: { total: flushes, periodic: 0, total_time_in_millis: flushMs },
   };
 }
 
@@ -153,9 +161,10 @@ export const stats: Endpoint = async (call, context) => {
 export const clusterStats: Endpoint = async (call, context) => {
   const { indexes } = await survey(call, context);
   return {
+    _nodes: nodeCounts(context.cluster.nodes.length),
     cluster_name: CLUSTER,
     indices: { count: indexes.length, ...shownFigures(sumFigures(indexes)) },
-    nodes: { count: { total: context.cluster.nodes.length }, versions: [VERSION] },
+    nodes: { count: { total: context.cluster.nodes.length }, versions: [call.dialect.number] },
   };
 };
 
@@ -174,18 +183,24 @@ export const nodeStats: Endpoint = async (_, { catalog, cluster, clock, counts }
   };
   const name = `node-${cluster.place}`;
   return {
+    _nodes: nodeCounts(1),
     cluster_name: CLUSTER,
     nodes: { [name]: { timestamp: clock.now(), name, roles: ROLES, indices } },
   };
 };
 
-export const getClusterSettings: Endpoint = ({ parameters }, { catalog }) => {
+export const getClusterSettings: Endpoint = ({ parameters, dialect }, { catalog }) => {
+  const requiresName = dialect.isAtLeast({ elasticsearch: "8" });
   const isFlat = parameters.boolean("flat_settings") ?? false;
   return {
     persistent: shownSettings(catalog.state.settings, "", isFlat),
     transient: shownSettings(catalog.transient, "", isFlat),
     defaults: parameters.boolean("include_defaults")
-      ? shownSettings(CLUSTER_DEFAULTS, "", isFlat)
+      ? shownSettings(
+        { ...CLUSTER_DEFAULTS, "action.destructive_requires_name": requiresName },
+        "",
+        isFlat,
+      )
       : undefined,
   };
 };
@@ -195,9 +210,14 @@ export const putClusterSettings: Endpoint = async (call, context) => {
     persistent: flattened(body.object("persistent") ?? {}),
     transient: flattened(body.object("transient") ?? {}),
   }));
-  const unknown = Object.keys({ ...change.persistent, ...change.transient })
-    .find((name) => !matchesAny(CLUSTER_SETTINGS, name));
-  if (unknown) throw illegal(`setting [${unknown}] is misspelt or not supported`);
+  for (const [name, value] of [change.persistent, change.transient].flatMap(Object.entries)) {
+    if (
+      IMPLEMENTED_SETTINGS.includes(name) || classOf("cluster_settings", name, value) === "tuning"
+    ) continue;
+    throw illegal(
+      `setting [${name}] is not supported: ${remarkOn("cluster_settings", name, value)}`,
+    );
+  }
   await context.cluster.change({ type: "cluster", ...change });
   return { ...ACKNOWLEDGED, ...await getClusterSettings(call, context) };
 };
@@ -316,7 +336,7 @@ export const catNodes: Endpoint = (call, { cluster }) => {
       role: "dim",
       host: hostname,
       ip: hostname,
-      version: VERSION,
+      version: call.dialect.number,
       ...empty,
     };
   });
@@ -326,12 +346,34 @@ export const catNodes: Endpoint = (call, { cluster }) => {
 export const catPlugins: Endpoint = (call) => table(call, ["name", "component", "version"], []);
 
 export const catAliases: Endpoint = (call, { catalog }) => {
+  const kinds = call.parameters.commas("expand_wildcards") ?? ["all"];
+  const showsHidden = kinds.includes("all") || kinds.includes("hidden");
   const rows = catalog.names().flatMap((index) =>
-    Object.entries(catalog.info(index).aliases).map((
-      [alias, { filter, is_write_index: writes }],
-    ) => (
-      { alias, index, filter: filter ? "*" : "-", is_write_index: `${writes ?? "-"}` }
-    ))
+    Object.entries(catalog.info(index).aliases)
+      .filter(([, { is_hidden }]) => showsHidden || !is_hidden)
+      .map(([alias, definition]) => ({
+        "alias": alias,
+        "index": index,
+        "filter": definition.filter ? "*" : "-",
+        "routing.index": definition.index_routing ?? "-",
+        "routing.search": definition.search_routing ?? "-",
+        "is_write_index": `${definition.is_write_index ?? "-"}`,
+      }))
   ).filter(({ alias }) => matchesAny(call.path.name?.split(",") ?? ["*"], alias));
-  return table(call, ["alias", "index", "filter", "is_write_index"], rows);
+  const columns = ["alias", "index", "filter", "routing.index", "routing.search", "is_write_index"];
+  return table(call, columns, rows);
+};
+
+export const catTemplates: Endpoint = (call, { catalog }) => {
+  const listed = (items: unknown = []) => `[${[items].flat().join(", ")}]`;
+  const rows = (["template", "index_template"] as const).flatMap((kind) =>
+    Object.entries(catalog.state.templates[kind]).map(([name, json]) => ({
+      name,
+      index_patterns: listed(json.index_patterns),
+      order: Number(json.order ?? json.priority ?? 0),
+      version: json.version === undefined ? null : Number(json.version),
+      composed_of: kind === "template" ? null : listed(json.composed_of),
+    }))
+  ).filter(({ name }) => matchesAny(call.path.name?.split(",") ?? ["*"], name));
+  return table(call, ["name", "index_patterns", "order", "version", "composed_of"], rows);
 };

@@ -1,10 +1,11 @@
 /** The terms of one document, found by analyzing it again. */
 import { parseExact } from "../_exact_json.ts";
-import { mappingOf } from "../_internals.ts";
+import { mappingOf, viewOf } from "../_internals.ts";
 import { textsAt } from "../_json.ts";
 import type { MappedField } from "../_mapping.ts";
 import { requireRoom } from "../_room.ts";
 import type { SearchSnapshot } from "../snapshot.ts";
+import { END } from "../storage/bits.ts";
 import { analyzeValues } from "../storage/field_buffer.ts";
 import type { Entry } from "./_catalog.ts";
 import { mappingOfField } from "./_mappings.ts";
@@ -33,6 +34,17 @@ function statisticsOf(snapshot: SearchSnapshot, field: string): Json {
   return { sum_doc_freq: sum, doc_count: documents, sum_ttf: length };
 }
 
+function occurrencesOf(snapshot: SearchSnapshot, field: string, term: string): number {
+  let sum = 0;
+  for (const live of viewOf(snapshot).segments) {
+    const cursor = live.segment.postings(field, term);
+    for (let doc = cursor?.advance(0) ?? END; doc !== END; doc = cursor!.advance(doc + 1)) {
+      if (live.isLive(doc)) sum += cursor!.frequency();
+    }
+  }
+  return sum;
+}
+
 function vectorOf(
   field: MappedField,
   values: string[],
@@ -59,6 +71,7 @@ function vectorOf(
   );
   const terms = groups.map(([term, own]): [string, Json] => [term, {
     doc_freq: request.termStatistics ? snapshot.documentFrequency(field.name, term) : undefined,
+    ttf: request.termStatistics ? occurrencesOf(snapshot, field.name, term) : undefined,
     term_freq: own.length,
     tokens: has("positions") || has("offsets") ? own.map(({ place }) => place) : undefined,
   }]);

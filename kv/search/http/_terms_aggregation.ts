@@ -1,7 +1,7 @@
 /** The `terms` aggregation, and the order of buckets. */
 import type { TermsFacet } from "../facet.ts";
 import { defined } from "../query_string/_leaves.ts";
-import type { FieldType, QueryValue } from "../schema.ts";
+import type { FieldType, FieldValue, QueryValue } from "../schema.ts";
 import {
   type AggregationReader,
   ALL_VALUES,
@@ -12,6 +12,7 @@ import {
   type Part,
   pipe,
   renderBucket,
+  type RenderContext,
   Source,
   total,
   valueAt,
@@ -63,7 +64,7 @@ function facetOrder(order: Order, level: Level): TermsFacet["order"] {
   return criteria.length === order.length ? criteria : undefined;
 }
 
-function readSelection(reader: Reader, name: string): QueryValue[] | string | undefined {
+export function readSelection(reader: Reader, name: string): QueryValue[] | string | undefined {
   return typeof reader.json[name] === "string" ? reader.string(name) : reader.values(name);
 }
 
@@ -71,6 +72,19 @@ function readPartition(reader: Reader): TermsFacet["partition"] {
   const index = reader.integer("partition") ?? reader.missing("partition");
   const count = reader.integer("num_partitions", index + 1) ?? reader.missing("num_partitions");
   return { index, count };
+}
+
+/** The members of a bucket that show its value. */
+export function keyJson(value: FieldValue, source: Source, context: RenderContext): Json {
+  const key = typeof value === "boolean" ? Number(value) : value;
+  const print = source.printer(context);
+  return { key: jsonValue(key, source.type(context)), ...print && { key_as_string: print(key) } };
+}
+
+export function termsTypeOf(source: Source, context: RenderContext): string {
+  const type = source.type(context) ?? "keyword";
+  if (/keyword|text|ip/.test(type)) return "sterms";
+  return /float|double/.test(type) ? "dterms" : "lterms";
 }
 
 export const readTerms: AggregationReader = (reader, level) => {
@@ -105,13 +119,10 @@ export const readTerms: AggregationReader = (reader, level) => {
       });
     },
     render(parts, context) {
-      const print = source.printer(context), isByValue = order.some(({ path }) => path[0] !== "_");
+      const isByValue = order.some(({ path }) => path[0] !== "_");
       const candidates = [...byKey(parts)].map(([value, shares]) => {
         const key = typeof value === "boolean" ? Number(value) : value;
-        const head = {
-          key: jsonValue(key, source.type(context)),
-          ...print && { key_as_string: print(key) },
-        };
+        const head = keyJson(value, source, context);
         // Buckets that are only rendered to be compared do not count against the limit.
         const values = isByValue ? renderBucket(level, shares, { ...context }) : {};
         return { head, shares, rank: { ...values, key, doc_count: total(shares, "count") } };
@@ -135,13 +146,6 @@ export const readTerms: AggregationReader = (reader, level) => {
         buckets: pipe(level, buckets, context),
       };
     },
-    typeName(context) {
-      const type = source.type(context) ?? "keyword";
-      return /keyword|text|ip/.test(type)
-        ? "sterms"
-        : /float|double/.test(type)
-        ? "dterms"
-        : "lterms";
-    },
+    typeName: (context) => termsTypeOf(source, context),
   };
 };

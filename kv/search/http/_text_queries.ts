@@ -187,3 +187,20 @@ export function readMoreLikeThis(reader: Reader, context: QueryContext): Query {
   }
   return context.defer((snapshot) => moreLikeThis(snapshot, options));
 }
+
+export function readCombinedFields(reader: Reader): Query {
+  const fields = reader.strings("fields") ?? reader.missing("fields");
+  if (fields.some((name) => Number(name.split("^")[1]) < 1)) {
+    throw reader.error("requires field boosts to be >= 1.0");
+  }
+  return defined<MatchQuery>({
+    type: "match",
+    text: reader.value("query") ?? reader.missing("query"),
+    fields,
+    combine: "joined",
+    operator: reader.choice("operator", "or", "and"),
+    minimumShouldMatch: reader.string("minimum_should_match"),
+    zeroTerms: reader.choice("zero_terms_query", "none", "all"),
+    synonymPhrases: reader.boolean("auto_generate_synonyms_phrase_query"),
+  });
+}

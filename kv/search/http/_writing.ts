@@ -5,13 +5,14 @@ import { defined } from "../query_string/_leaves.ts";
 import type { WriteConditions } from "../write.ts";
 import type { Context } from "./_call.ts";
 import { autoCreate } from "./_creation.ts";
-import { Failure, invalidRequest, toFailure, unsupported } from "./_failure.ts";
+import type { Dialect } from "./_dialect.ts";
+import { Failure, illegal, invalidRequest, toFailure, unsupported } from "./_failure.ts";
 import { routingMissing, withRouting } from "./fields/routing.ts";
 import { lookUp } from "./_lookups.ts";
 import { singleIndex } from "./_names.ts";
-import { type Json, own, readAll, type Reader } from "./_reader.ts";
+import { type Json, own, parseObject, readAll, type Reader } from "./_reader.ts";
 import type { Outcome, Write } from "./_shards.ts";
-import { readSourceFilter, type SourceFilter, withMember } from "./_source.ts";
+import { readSourceFilter, type SourceFilter, valuesAt, withMember } from "./_source.ts";
 
 /** A write on its way. `index` becomes the name of the real index, and `outcome` is filled in. */
 export interface Item {
@@ -127,6 +128,31 @@ async function runPipelines(item: Item, context: Context): Promise<void> {
   if (!item.outcome) await tuningOf();
 }
 
+/**
+ * Applies the rules of a data stream: new documents go to its name, and changes to the index that has them.
+ *
+ * @param name The index as the request named it.
+ */
+function checkStreamWrite({ index, write }: Item, name: string, { catalog }: Context): void {
+  const { stream } = catalog.info(index);
+  if (stream === undefined) return;
+  const { text, conditions: { ifAbsent, ifSequence } } = write;
+  if (name !== index && !(ifAbsent && text !== undefined)) {
+    throw illegal("only write ops with an op_type of create are allowed in data streams");
+  }
+  if (text === undefined) return;
+  if (name === index && ifSequence === undefined) {
+    throw illegal(
+      "index request with no if_primary_term and if_seq_no set targeting backing indices is " +
+        `disallowed, target corresponding data stream [${stream.name}] instead`,
+    );
+  }
+  if (valuesAt(parseObject(text), stream.timestampField).length === 1) return;
+  const reason =
+    `data stream timestamp field [${stream.timestampField}] must have exactly one value`;
+  throw new Failure(400, "document_parsing_exception", reason);
+}
+
 function addRouting({ index, write, routing }: Item, { catalog }: Context): void {
   if (!catalog.entry(index).isRouted) return;
   if (!routing) throw routingMissing(index, write.id);
@@ -159,6 +185,7 @@ export async function writeAll(items: Item[], refresh: boolean, context: Context
         );
       }
       if (!item.outcome && hasPipeline(item, context)) await runPipelines(item, context);
+      if (!item.outcome) checkStreamWrite(item, name, context);
       if (!item.outcome && "_routing" in catalog.info(item.index).root) {
         item.routing ||= own(catalog.info(item.index).aliases, name)?.index_routing;
         addRouting(item, context);
@@ -183,10 +210,17 @@ export async function writeAll(items: Item[], refresh: boolean, context: Context
 }
 
 /** Describes an item that has been carried out, with its `status` and perhaps an `error`. */
-export function describe({ index, write, outcome }: Item): Json & { status: number } {
+export function describe(
+  { index, write, outcome }: Item,
+  dialect: Dialect,
+): Json & { status: number } {
   const _index = index, _id = write.id;
   if ("error" in outcome!) {
-    return { _index, _id, status: outcome.status, error: { ...outcome.error, index } };
+    const error = { ...outcome.error, index };
+    const hasOldName = dialect.version !== undefined &&
+      !dialect.isAtLeast({ elasticsearch: "8.8" });
+    if (hasOldName) error.type = error.type.replace("document_parsing", "mapper_parsing");
+    return { _index, ...dialect.type, _id, status: outcome.status, error };
   }
   const { result, version, sequence } = outcome!;
   // The script of an upsert may decide against it.
@@ -197,10 +231,11 @@ export function describe({ index, write, outcome }: Item): Json & { status: numb
       reason: `[${_id}]: document missing`,
       index,
     };
-    return { _index, _id, status: 404, error };
+    return { _index, ...dialect.type, _id, status: 404, error };
   }
   return {
     _index,
+    ...dialect.type,
     _id,
     _version: version,
     result: result === "unchanged" || isDeclined ? "noop" : result,

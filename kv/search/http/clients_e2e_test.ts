@@ -4,6 +4,9 @@ import { join } from "@std/path";
 import { existsSync, readdirSync } from "node:fs";
 import { Client as Elasticsearch, errors } from "npm:@elastic/elasticsearch@8.19.1";
 import { Client as OpenSearch } from "npm:@opensearch-project/opensearch@3.9.0";
+import { Client as Elasticsearch7 } from "npm:@elastic/elasticsearch@7.17.14";
+import { Client as Elasticsearch9 } from "npm:@elastic/elasticsearch@9.4.3";
+import { Client as OpenSearch2 } from "npm:@opensearch-project/opensearch@2.13.0";
 import Searchkit from "npm:@searchkit/api@4.14.0";
 import pinoElasticsearch from "npm:pino-elasticsearch@9.0.0";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
@@ -226,3 +229,32 @@ Deno.test(
     }
   },
 );
+
+const CLIENTS = [
+  ["7.10.2", Elasticsearch7],
+  [7, Elasticsearch7],
+  [8, Elasticsearch],
+  [9, Elasticsearch9],
+  [2, OpenSearch2],
+  [3, OpenSearch],
+] as const;
+
+for (const [version, OfficialClient] of CLIENTS) {
+  Deno.test(`the official client of version ${version} indexes and searches`, LEAKY, async () => {
+    await using server = await SearchServer.start({ port: 0, version });
+    const client = new OfficialClient({ node: server.url });
+    // The older clients keep bodies apart from parameters, in both directions.
+    const isFlat = version === 8 || version === 9;
+    const request = (body: object) => ({ index, ...isFlat ? body : { body } });
+    await client.indices.create(request({ mappings }));
+    await client.helpers.bulk({
+      datasource: BOOKS,
+      onDocument: byTitle,
+      refreshOnCompletion: true,
+    });
+    const response = await client.search(request({ query: { match: { title: "dune" } } }));
+    const { hits } = isFlat ? response : response.body;
+    assertEquals(hits.hits.map(({ _id }) => _id), ["Dune", "Children of Dune"]);
+    await client.close();
+  });
+}

@@ -61,7 +61,6 @@ export interface SearchHandler extends AsyncDisposable {
 
 const OWNER = "createHandler()";
 const CHALLENGE = 'Basic realm="groundwork", ApiKey';
-const COMPATIBLE = "application/vnd.elasticsearch+json;compatible-with=8";
 
 /** Applies `pretty` and `filter_path`, at the price of parsing the response. */
 function reshaped(reply: Reply, call: Call): Reply["body"] {
@@ -92,13 +91,8 @@ function reshaped(reply: Reply, call: Call): Reply["body"] {
  */
 function toResponse(reply: Reply, call: Call, served: Context | undefined): Response {
   const body = reshaped(reply, call);
-  const jsonType = call.header("accept").includes("compatible-with")
-    ? COMPATIBLE
-    : "application/json";
-  const headers: Record<string, string> = {
-    "x-elastic-product": "Elasticsearch",
-    "content-type": reply.isJson ? jsonType : "text/plain; charset=UTF-8",
-  };
+  const headers = call.dialect.headers(call.header("accept"));
+  if (!reply.isJson) headers["content-type"] = "text/plain; charset=UTF-8";
   const init = { status: reply.status, headers };
   if (call.request.method === "HEAD") return new Response(null, init);
   if (typeof body === "string") return new Response(body, init);
@@ -179,6 +173,7 @@ export async function createHandler(options: SearchHandlerOptions = {}): Promise
     const answer = async () => {
       access.checkSecret(request);
       if (closed) throw new Failure(503, "node_closed_exception", "the server is closing");
+      call.dialect.checkMediaTypes(call.header("accept"), call.header("content-type"));
       const result = await route(call)(call, context);
       const reply = result instanceof Reply ? result : Reply.of(result, 200);
       return toResponse(reply, call, info && context);

@@ -155,13 +155,9 @@ Deno.test("a folder's indexes are the library's, and a damaged one fails alone",
 Deno.test("clients learn that an index is open, and is not a data stream", async () => {
   await using api = await open();
   await api.ok("PUT /blog");
-  assertEquals(await api.ok("GET /_cluster/state/metadata/blog"), {
-    metadata: {
-      stored_scripts: {},
-      ingest: { pipeline: [] },
-      indices: { blog: { state: "open", aliases: [] } },
-    },
-  });
+  const { metadata } = await api.ok("GET /_cluster/state/metadata/blog");
+  assertEquals([metadata.stored_scripts, metadata.ingest], [{}, { pipeline: [] }]);
+  assertEquals([metadata.indices.blog.state, metadata.indices.blog.aliases], ["open", []]);
   assertMatch(await api.error("GET /_data_stream/blog?expand_wildcards=all"), /^404/);
   assertEquals(await api.ok("GET /_data_stream/*"), { data_streams: [] });
 });

@@ -1,6 +1,7 @@
 import type { Log } from "../../../_internal/log.ts";
 import { integer, type OptionRules } from "../../../_internal/options.ts";
 import type { Clock } from "../../../_internal/time.ts";
+import { SEARCH_VERSION_RULE } from "../../../_internal/versions.ts";
 import { ACCESS_RULES } from "../../../web/api/internal.ts";
 import type { ClientTlsOptions } from "../../../web/http_client/mod.ts";
 import type { SearchIndex } from "../search_index.ts";
@@ -13,6 +14,11 @@ export interface SearchHandlerOptions {
   /** Indexes that are open already, by the names under which to serve them. They stay open. */
   // deno-lint-ignore no-explicit-any
   indexes?: Readonly<Record<string, SearchIndex<any>>> | undefined;
+  /**
+   * The version to answer as: one of Elasticsearch, such as `8` or `"7.17.9"`, or of OpenSearch, `2` or `3`. Features
+   * that it lacks are refused. By default the server reports Elasticsearch 8.17.0, and has the features of both.
+   */
+  version?: string | number | undefined;
   /** False acknowledges writes without fsync. Default: true. */
   sync?: boolean | undefined;
   /** Requires this password: by Basic authentication with any user, or as a bearer token. */
@@ -53,6 +59,7 @@ export const HANDLER_POLICY = {
 export const HANDLER_RULES: OptionRules<SearchHandlerOptions> = {
   dataDir: "string",
   indexes: "object",
+  version: SEARCH_VERSION_RULE,
   sync: "boolean",
   ...ACCESS_RULES,
   apiKey: "secret",

@@ -11,7 +11,10 @@ import { setting } from "../../../_internal/testing/settings.ts";
 import { Client, open } from "./_test_client.ts";
 
 const RECORDER = setting("GROUNDWORK_RECORD_OPENSEARCH");
+/** These have the scores and the names of OpenSearch 3. */
+const OF_VERSION_3 = ["aggregations", "data_streams", "derived"];
 const SCRIPTS = [
+  ...OF_VERSION_3,
   "analysis",
   "indexes",
   "ingest",
@@ -55,8 +58,10 @@ for (const name of SCRIPTS) {
   Deno.test(`the recorded requests get OpenSearch's responses: ${name}`, async () => {
     const url = new URL(`testdata/recorded/${name}.txt`, import.meta.url);
     const lines = Deno.readTextFileSync(url).split("\n");
-    await using ours = await open();
+    await using ours = await open(OF_VERSION_3.includes(name) ? { version: 3 } : {});
     const theirs = RECORDER ? new Client(RECORDER) : undefined;
+    await theirs?.ok("DELETE /_data_stream/*");
+    await theirs?.ok("DELETE /_index_template/*");
     await theirs?.ok("DELETE /*");
     await theirs?.ok("PUT /_cluster/settings", {
       transient: { "script.max_compilations_rate": "10000/1m" },

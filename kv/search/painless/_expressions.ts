@@ -20,6 +20,8 @@ import {
 export interface Frame {
   readonly slots: Value[];
   readonly budget: Budget;
+  /** The functions that the caller of the script provides. */
+  readonly host: Readonly<Record<string, (...parameters: Value[]) => Value>>;
   /** The number of calls around it. */
   readonly depth: number;
   result: Value;

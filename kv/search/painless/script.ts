@@ -15,8 +15,10 @@ import {
 } from "./_expressions.ts";
 import { asBoolean, Budget, cast, itemsOf, ScriptError, toText, type Value } from "./values.ts";
 
-/** Runs a script with the values of its variables, in the order of their names. */
-export type Script = (values: Value[], budget?: Budget) => Value;
+export type HostFunctions = Frame["host"];
+
+/** Runs a script with the values of its variables, in the order of their names, and its functions. */
+export type Script = (values: Value[], budget?: Budget, host?: HostFunctions) => Value;
 
 /** Returns the way in which it leaves the statements around it, if it does. */
 type Statement = (frame: Frame) => "break" | "continue" | "return" | undefined;
@@ -31,9 +33,11 @@ const TOKENS_PER_STEP = 64;
 class Compiler extends ExpressionCompiler {
   readonly #functions = new Map<string, { parameters: Variable[]; body: Evaluate }>();
   readonly #called = new Set<string>();
+  #hostNames: readonly string[] = [];
   #loops = 0;
 
-  compile(names: readonly string[]): Evaluate {
+  compile(names: readonly string[], hostNames: readonly string[]): Evaluate {
+    this.#hostNames = hostNames;
     const globals = this.scopes;
     for (const name of names) this.declare(name, "def");
     this.scopes = [];
@@ -60,12 +64,18 @@ class Compiler extends ExpressionCompiler {
 
   protected userCall(name: string, parts: Expression[]): Evaluate {
     const key = `${name}/${parts.length}`;
-    this.#called.add(key);
+    const mayBeOfHost = this.#hostNames.includes(name);
+    if (!mayBeOfHost) this.#called.add(key);
     return (outer) => {
+      if (mayBeOfHost && !this.#functions.has(key)) {
+        outer.budget.step();
+        return outer.host[name]!(...parts.map(({ run }) => run(outer)));
+      }
       const { parameters, body } = this.#functions.get(key)!;
       const frame: Frame = {
         slots: [],
         budget: outer.budget,
+        host: outer.host,
         depth: outer.depth + 1,
         result: null,
       };
@@ -304,12 +314,16 @@ function described(error: unknown, source: string, phase: ScriptError["phase"]):
 const compiled = new Map<string, Script>();
 
 /**
- * Compiles a script that may use some variables, or returns it from a cache.
+ * Compiles a script that may use some variables and functions, or returns it from a cache.
  *
  * @throws {ScriptError} If it is malformed. The script throws one when it fails or has used its budget.
  */
-export function compileScript(source: string, names: readonly string[]): Script {
-  const key = `${names} ${source}`;
+export function compileScript(
+  source: string,
+  names: readonly string[],
+  functions: readonly string[] = [],
+): Script {
+  const key = `${names} ${functions} ${source}`;
   const known = compiled.get(key);
   if (known) return known;
   let run: Evaluate;
@@ -317,13 +331,13 @@ export function compileScript(source: string, names: readonly string[]): Script 
     if (source.length > MAX_SOURCE_LENGTH) {
       throw new ScriptError(`The script is longer than ${MAX_SOURCE_LENGTH} characters`);
     }
-    run = new Compiler(source).compile(names);
+    run = new Compiler(source).compile(names, functions);
   } catch (error) {
     throw described(error, source, "compile");
   }
-  const script: Script = (values, budget = new Budget()) => {
+  const script: Script = (values, budget = new Budget(), host = {}) => {
     try {
-      return run({ slots: [...values], budget, depth: 0, result: null });
+      return run({ slots: [...values], budget, host, depth: 0, result: null });
     } catch (error) {
       throw described(error, source, "runtime");
     }

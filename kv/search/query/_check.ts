@@ -72,7 +72,7 @@ const SHAPES: Record<Query["type"], Shape> = {
     text: VALUE,
     fields: "strings",
     mode: oneOf("words", "wordsPrefix", "phrase", "phrasePrefix"),
-    combine: oneOf("best", "most", "cross"),
+    combine: oneOf("best", "most", "cross", "joined"),
     tieBreaker: between(0, 1),
     operator: oneOf("or", "and"),
     minimumShouldMatch: MINIMUM,

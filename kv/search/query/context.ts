@@ -38,8 +38,19 @@ export type PerDocument<Result> = (
 
 /** A field that is computed for sorting or facets. Its values come in ascending order. */
 export interface ComputedField extends MappedField {
-  readonly compute: PerDocument<(string | number)[]>;
+  /** `depth` is the number of computed fields that wait for this one. */
+  compute(
+    context: QueryContext,
+    segment: Segment,
+    depth?: number,
+  ): ReturnType<PerDocument<(string | number)[]>>;
+  /** Whether queries and scripts find it too, in place of the index's field of that name. */
+  readonly isRuntime?: boolean;
   readonly needsScores?: boolean;
+}
+
+export function isComputed(field: MappedField): field is ComputedField {
+  return "compute" in field;
 }
 
 export const ID_FIELD: MappedField = {
@@ -76,6 +87,8 @@ export class QueryContext {
   shared: ScoringStatistics | undefined;
   computed: ReadonlyMap<string, ComputedField> | undefined;
   indexOrder: readonly Sort[] = [];
+  /** Whether BM25 leaves out its constant factor `k1 + 1`, as Lucene does since version 8. */
+  isBm25Unscaled = false;
   /** For each segment the score of each match, if facets need them. */
   scores: readonly (Float32Array | undefined)[] = [];
   #deadlineMs: number;
@@ -117,6 +130,8 @@ export class QueryContext {
   /** A field that has values, or undefined. */
   field(name: string): MappedField | undefined {
     if (name === EMPTY_FIELD.name) return EMPTY_FIELD;
+    const computed = this.computed?.get(name);
+    if (computed?.isRuntime) return computed;
     const field = name === ID ? ID_FIELD : this.view.mapping.field(name);
     if (field?.definition.enabled === false) {
       throw new SearchError("invalid_query", `Cannot search "${name}": it is not enabled`);

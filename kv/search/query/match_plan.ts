@@ -2,6 +2,7 @@
 import type { Analyzer } from "../analysis/analyzer.ts";
 import type { MatchQuery } from "../query.ts";
 import { invalidQuery, requiredClauses } from "./_check.ts";
+import { combinedPlan } from "./combined_plan.ts";
 import { allOf } from "./conjunction.ts";
 import type { QueryContext } from "./context.ts";
 import { anyOf } from "./disjunction.ts";
@@ -78,11 +79,14 @@ class TextPlanner {
   readonly #context: QueryContext;
   readonly #query: MatchQuery;
   readonly #targets: readonly Target[];
+  /** The part of each target's boost that is the query's. */
+  readonly #boost: number;
 
-  constructor(context: QueryContext, query: MatchQuery, targets: readonly Target[]) {
+  constructor(context: QueryContext, query: MatchQuery, targets: readonly Target[], boost: number) {
     this.#context = context;
     this.#query = query;
     this.#targets = targets;
+    this.#boost = boost;
   }
 
   /** Returns nothing for a text without words. */
@@ -171,6 +175,10 @@ class TextPlanner {
     if (this.#query.fuzziness !== undefined && texts.length === 1) {
       return this.#inEachField((target) => fuzzyPlan(context, target, texts[0]!, this.#query));
     }
+    if (this.#query.combine === "joined") {
+      const factors = this.#targets.map((one) => ({ ...one, boost: one.boost / this.#boost || 1 }));
+      return combinedPlan(context, factors, texts, this.#boost);
+    }
     const terms = this.#targets.map(({ field }) =>
       texts.map((text) => context.term(field.name, text))
     );
@@ -251,13 +259,18 @@ export function matchPlan(
   const targets = targetsOf(context, fields, boost, path);
   const groups = Map.groupBy(
     targets,
-    (target) => combine === "cross" && analyzerOf(target) || target,
+    (target) => (combine === "cross" || combine === "joined") && analyzerOf(target) || target,
   );
+  if (
+    combine === "joined" && (groups.size > 1 || targets.some(({ field }) => field.type !== "text"))
+  ) {
+    throw invalidQuery("combined fields must be text fields with the same search analyzer");
+  }
   const plans = [...groups.values()].map((group): Plan => {
     const analyzer = analyzerOf(group[0]!);
     try {
       if (analyzer === undefined) return wholeValuePlan(context, query, group[0]!);
-      return new TextPlanner(context, query, group).plan(analyzer) ??
+      return new TextPlanner(context, query, group, boost).plan(analyzer) ??
         (zeroTerms === "all" ? everything(boost) : NOTHING);
     } catch (error) {
       if (lenient && MISFIT in Object(error)) return NOTHING;

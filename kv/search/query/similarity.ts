@@ -9,6 +9,12 @@ import { explanation } from "./scorer.ts";
 const LENGTHS = Float64Array.from({ length: 256 }, (_, norm) => decodeNorm(norm));
 const USUAL_BM25 = { k1: 1.2, b: 0.75 };
 
+/** The factor that all of a formula's scores have. */
+export function constantFactorOf(similarity: Similarity): number {
+  if (typeof similarity !== "string") return similarity.k1 + 1;
+  return similarity === "bm25" ? USUAL_BM25.k1 + 1 : 1;
+}
+
 /** The scoring of one term or phrase in one field. */
 export class Weight implements ImpactScorer {
   /** The rarity of the terms, times the boost. */

@@ -1,15 +1,16 @@
 /** Plans for terms and phrases, which are scored by their rarity and frequency. */
 import type { MappedField } from "../_mapping.ts";
 import type { FuzzyOptions } from "../query.ts";
+import type { FieldStatistics } from "../storage/live_segment.ts";
 import { PostingsCursor } from "../storage/postings.ts";
 import type { Segment } from "../storage/segment.ts";
 import { invalidQuery } from "./_check.ts";
-import type { QueryContext, Term } from "./context.ts";
+import { isComputed, type QueryContext, type Term } from "./context.ts";
 import { anyOf } from "./disjunction.ts";
 import { rescored } from "./extensions.ts";
 import { matchExactly, matchLoosely, matchNear, PhraseScorer, Slot } from "./phrase_scorer.ts";
 import { constant, NOTHING, type Plan } from "./scorer.ts";
-import { Occurrences, Weight } from "./similarity.ts";
+import { constantFactorOf, Occurrences, Weight } from "./similarity.ts";
 import { type Postings, TermScorer, UnionCursor } from "./term_scorer.ts";
 
 /** A field with the boost of its matches. */
@@ -26,18 +27,15 @@ export interface PhraseSlot {
   terms: string[];
 }
 
-function weigh(
+export function weigh(
   context: QueryContext,
   { field, boost, counts }: Target,
   frequencies: number[],
+  statistics: FieldStatistics = context.statistics(field.name),
 ): Weight {
-  const { name, definition: { similarity = "bm25" } } = field;
-  return new (counts ? Occurrences : Weight)(
-    similarity,
-    context.statistics(name),
-    frequencies,
-    boost,
-  );
+  const { similarity = "bm25" } = field.definition;
+  const scale = context.isBm25Unscaled ? 1 / constantFactorOf(similarity) : 1;
+  return new (counts ? Occurrences : Weight)(similarity, statistics, frequencies, scale * boost);
 }
 
 function postingsOf(
@@ -92,6 +90,9 @@ export function fuzzyPlan(
   word: string,
   options: FuzzyOptions,
 ): Plan {
+  if (isComputed(target.field)) {
+    throw invalidQuery("a runtime field has no terms to be fuzzy about");
+  }
   const terms = context.similar(target.field.name, word, options);
   const { fuzzyScoring = "blended" } = options;
   if (fuzzyScoring === "constant") {

@@ -69,7 +69,7 @@ const BY_SCORE: Criterion = {
 /** Finds a field for sorting or facets. */
 export function columnField(context: QueryContext, name: string): MappedField | undefined {
   const field = context.computed?.get(name) ?? context.field(name);
-  if (field?.encode && field.type !== "keyword" && !field.isHidden) {
+  if (field?.type === "vector" || field?.encode && field.type !== "keyword" && !field.isHidden) {
     throw invalidQuery(`"${name}" of type ${field.type} cannot be sorted or counted`);
   }
   if (field?.type !== "text" || field.definition.column) return field;

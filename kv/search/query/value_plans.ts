@@ -14,9 +14,18 @@ import { compareTerms, type Dictionary } from "../storage/dictionary.ts";
 import { LongColumn } from "../storage/long_column.ts";
 import { invalidQuery } from "./_check.ts";
 import { compilePattern } from "./_pattern.ts";
-import type { QueryContext } from "./context.ts";
+import { type ComputedField, isComputed, type QueryContext } from "./context.ts";
 import { anyOf } from "./disjunction.ts";
-import { constant, ConstantScorer, inBits, inColumn, NOTHING, type Plan } from "./scorer.ts";
+import { checked } from "./extensions.ts";
+import {
+  constant,
+  ConstantScorer,
+  everything,
+  inBits,
+  inColumn,
+  NOTHING,
+  type Plan,
+} from "./scorer.ts";
 import { type Target, termPlan } from "./term_plans.ts";
 
 /** A value that does not fit its field, which a lenient query passes over. */
@@ -49,7 +58,9 @@ function boundsOf(field: MappedField, value: unknown, dates?: DateOptions): [Lon
 
 /** Reads a bound or a value of a field with terms. */
 export function termOf(field: MappedField, value: unknown): string {
-  const term = field.encode && field.type !== "keyword" ? undefined : toTerm(field, value);
+  const term = field.type === "vector" || field.encode && field.type !== "keyword"
+    ? undefined
+    : toTerm(field, value);
   if (term === undefined) throw misfit(field, value);
   return term;
 }
@@ -62,9 +73,22 @@ export function requireText({ name, type }: MappedField, purpose: string): void 
   throw Object.assign(error, { [MISFIT]: true });
 }
 
+/** Matches the documents for which a field computes a value that passes a test. */
+function computedPlan<Value>(
+  context: QueryContext,
+  field: ComputedField,
+  boost: number,
+  test: (value: Value) => boolean,
+): Plan {
+  return checked({ context, boost, path: "" }, everything(boost), (_, segment) => {
+    const compute = field.compute(context, segment);
+    return (doc, score) => (compute(doc, score) as Value[]).some(test);
+  });
+}
+
 function numbersPlan(
   context: QueryContext,
-  { field: { name }, boost }: Target,
+  { field, field: { name }, boost }: Target,
   [min, max]: [Long, Long],
   wanted?: ReadonlySet<Long>,
 ): Plan {
@@ -74,6 +98,7 @@ function numbersPlan(
   const isWide = [min, max, ...wanted ?? []].some((value) => typeof value === "bigint");
   const fits = (value: Long): boolean =>
     value >= min && value <= max && (wanted?.has(value) ?? true);
+  if (isComputed(field)) return computedPlan(context, field, boost, fits);
   return ({ segment }) => {
     const column = segment.column(name);
     if (column === undefined) return undefined;
@@ -91,13 +116,14 @@ function numbersPlan(
 /** Matches the documents of the terms that `pick` lists for a dictionary. */
 export function termSetPlan(
   context: QueryContext,
-  { field: { name }, boost }: Target,
+  { field, field: { name }, boost }: Target,
   description: string,
   test: (term: string) => boolean,
   pick: (dictionary: Dictionary) => Iterable<number>,
 ): Plan {
   context.countClauses(1);
   context.leaves?.push({ field: name, test, weight: boost });
+  if (isComputed(field)) return computedPlan(context, field, boost, (value) => test(`${value}`));
   return ({ segment }) => {
     const dictionary = segment.dictionary(name);
     if (dictionary === undefined) return undefined;
@@ -141,11 +167,13 @@ function addressesOf(field: MappedField, value: QueryValue): [string, string] {
 
 export function valuePlan(context: QueryContext, target: Target, value: QueryValue): Plan {
   const { field } = target;
+  if (field.type === "vector") throw misfit(field, value);
   if (field.type === "date" || field.type === "range") {
     return rangePlan(context, target, { gte: value, lte: value });
   }
   if (field.kind === "numbers") return numbersPlan(context, target, boundsOf(field, value));
   if (field.type !== "ip") {
+    if (isComputed(field)) return valuesPlan(context, target, [value]);
     return termPlan(context, target, [context.term(field.name, termOf(field, value))]);
   }
   const [first, last] = addressesOf(field, value);
@@ -161,6 +189,7 @@ export function valuesPlan(
   const { maxTerms } = context.view.limits;
   if (values.length > maxTerms) throw invalidQuery(`it has more than ${maxTerms} terms`);
   if (values.length === 0) return NOTHING;
+  if (field.type === "vector") throw misfit(field, values[0]);
   const areRanges = field.type === "range" ||
     field.type === "date" && values.some((value) => typeof value === "string") ||
     field.type === "ip" && values.some((value) => String(value).includes("/"));
@@ -279,6 +308,8 @@ export function patternPlan(
 }
 
 export function existsPlan(context: QueryContext, pattern: string, boost: number): Plan {
+  const computed = context.computed?.get(pattern);
+  if (computed) return computedPlan(context, computed, boost, () => true);
   const { mapping } = context.view;
   const isVariantOfFound = (field: MappedField): boolean =>
     field.isVariant && !pattern.includes("*") && field.name !== pattern;

@@ -1,6 +1,6 @@
 /**
  * Numbers by document, for sorting, ranges and facets. A document has any number of them, in ascending order
- * unless they are remainders.
+ * unless they are remainders or the parts of a vector.
  *
  *     block  := shape  [packed(number of values of each document)]  values       for 4,096 documents
  *     shape  := bit 0: not exactly one value each; bit 1: values are packed

@@ -44,6 +44,8 @@ export interface FieldLayout {
   readonly name: string;
   /** `words` are analyzed, `terms` also get a column, and `flags` are terms and numbers at once. */
   readonly kind: "words" | "terms" | "keys" | "numbers" | "flags";
+  /** Whether a document's numbers keep their order, as those of a vector must. */
+  readonly isOrdered?: boolean;
   readonly detail: Detail;
   readonly hasNorms: boolean;
   readonly analyzer: Analyzer | undefined;
@@ -136,7 +138,7 @@ export class FieldBuffer {
   add(doc: number, values: (string | Long)[]): number {
     const { kind } = this.#layout;
     if (kind === "numbers" || kind === "flags") {
-      if (values.length > 1) (values as Long[]).sort(compareLongs);
+      if (values.length > 1 && !this.#layout.isOrdered) (values as Long[]).sort(compareLongs);
       for (const value of values) {
         this.#numberDocs.push(doc);
         this.#numbers.push(value as Long);

@@ -27,6 +27,8 @@ import type { Bits } from "./bits.ts";
 
 /** Format 2 adds the remainders of `long` fields, which a merge by an older version would drop. */
 export const FORMAT = 2;
+/** Format 3 adds vectors. Only an index with such a field has it. */
+export const VECTOR_FORMAT = 3;
 const MANIFEST = "manifest";
 const COPY = "manifest.copy";
 /** The files that an index without a manifest may have, since a crash interrupted its creation. */
@@ -213,10 +215,10 @@ export class Folder {
     const bytes = this.#read(MANIFEST);
     if (bytes === undefined && !this.#hasData()) return undefined;
     const manifest = parseManifest(bytes) ?? this.#restoreManifest(bytes !== undefined, repaired);
-    if (manifest.format >= 1 && manifest.format <= FORMAT) return manifest;
+    if (manifest.format >= 1 && manifest.format <= VECTOR_FORMAT) return manifest;
     throw new SearchError(
       "unsupported",
-      `Cannot open ${this.path}: it has format ${manifest.format}, and this version reads up to ${FORMAT}`,
+      `Cannot open ${this.path}: it has format ${manifest.format}, and this version reads up to ${VECTOR_FORMAT}`,
     );
   }
 

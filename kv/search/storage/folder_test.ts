@@ -58,7 +58,7 @@ Deno.test("The manifest's copy does not stand in for it if a later log has write
 });
 
 Deno.test("An index of an unknown format is refused, and so is a folder of something else", async () => {
-  for (const format of [0, 3]) {
+  for (const format of [0, 4]) {
     const fileSystem = await crashed(), folder = new Folder("/i", fileSystem, undefined);
     folder.commit({ ...folder.readManifest()!, format }, []);
     folder.close();

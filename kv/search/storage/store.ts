@@ -13,7 +13,7 @@ import { stringifyExact } from "../_exact_json.ts";
 import { SearchError } from "../errors.ts";
 import type { SearchLimits } from "../options.ts";
 import { Cache } from "./cache.ts";
-import { encodeBits, type Folder, FORMAT, type SegmentEntry } from "./folder.ts";
+import { encodeBits, type Folder, FORMAT, type SegmentEntry, VECTOR_FORMAT } from "./folder.ts";
 import type { LiveSegment } from "./live_segment.ts";
 import { Merger } from "./merger.ts";
 import { MemoryFile } from "./paged_file.ts";
@@ -43,6 +43,7 @@ export interface StoreOptions {
   reload(settled: Settled): void;
   /** Returns the schema for the manifest. */
   schema(): unknown;
+  hasVectors?(): boolean;
   /** Reports a failure that no caller waits for. */
   report(error: unknown): void;
 }
@@ -328,7 +329,7 @@ export class Store {
     const log = this.newName("log");
     folder.write(log, new Uint8Array(0));
     folder.commit({
-      format: FORMAT,
+      format: this.options.hasVectors?.() ? VECTOR_FORMAT : FORMAT,
       nextFile: this.nextFile,
       nextSequence: this.nextSequence,
       log,

@@ -1,11 +1,13 @@
 /** The places where a request has a script: updates, queries, sorts, fields and aggregations. */
+import { getOrInsert } from "../../../../_internal/get_or_insert.ts";
 import { parseExact, stringifyExact } from "../../_exact_json.ts";
 import type { Long } from "../../_longs.ts";
 import type { MappedField } from "../../_mapping.ts";
 import { fromIndexed, isInteger } from "../../_values.ts";
 import { arcMeters, geohashOf, type GeoPoint, planeMeters, termPoint } from "../../fields/geo.ts";
+import { unpackVector } from "../../fields/vectors.ts";
 import { DateTime } from "../../painless/dates.ts";
-import { compileScript } from "../../painless/script.ts";
+import { compileScript, type HostFunctions } from "../../painless/script.ts";
 import {
   asBoolean,
   asDouble,
@@ -13,43 +15,58 @@ import {
   Budget,
   fromJson,
   HostObject,
+  itemsOf,
   ScriptError,
   toJson,
   toText,
   type Value,
 } from "../../painless/values.ts";
 import type { Query } from "../../query.ts";
-import { type ComputedField, ID_FIELD, type PerDocument } from "../../query/context.ts";
+import {
+  type ComputedField,
+  ID_FIELD,
+  isComputed,
+  type PerDocument,
+  type QueryContext,
+} from "../../query/context.ts";
 import { checked, customQuery, rescored, valuesIn } from "../../query/extensions.ts";
 import { everything } from "../../query/scorer.ts";
 import { compareTerms } from "../../storage/dictionary.ts";
+import type { Segment } from "../../storage/segment.ts";
 import { illegal } from "../_failure.ts";
 import { isObject, type Json, readAll, type Reader } from "../_reader.ts";
+import { readKnnScript } from "./knn.ts";
+import { VECTOR_FUNCTIONS, vectorFunctions, VectorValue } from "./vector_functions.ts";
 
 /** A script with its parameters. `extra` gives it further ones, and `values` are those of its variables. */
 export type BoundScript = (
   values: Value[],
   extra?: Iterable<[Value, Value]>,
   budget?: Budget,
+  host?: HostFunctions,
 ) => Value;
 
 /**
- * Reads and compiles a script that may use `params` and some other variables.
+ * Reads and compiles a script that may use `params` and some other variables and functions.
  *
  * @throws {ScriptError} If it does not compile.
  */
-export function readScript(json: unknown, names: readonly string[]): BoundScript {
+export function readScript(
+  json: unknown,
+  names: readonly string[],
+  functions?: readonly string[],
+): BoundScript {
   return readAll("script", isObject(json) ? json : { source: json }, (reader) => {
     reader.choice("lang", "painless");
     reader.inner("options", () => {});
     const source = reader.string("source") ?? reader.string("inline") ?? reader.missing("source");
     const given = reader.object("params") ?? {};
-    const script = compileScript(source, ["params", ...names]);
+    const script = compileScript(source, ["params", ...names], functions);
     // A script that stores its parameters in a document must not change them for the next one.
     const shared = names.includes("ctx") ? undefined : fromJson(given);
-    return (values, extra, budget) => {
+    return (values, extra, budget, host) => {
       const params = (shared ?? fromJson(given)) as Map<Value, Value>;
-      return script([extra ? new Map([...params, ...extra]) : params, ...values], budget);
+      return script([extra ? new Map([...params, ...extra]) : params, ...values], budget, host);
     };
   });
 }
@@ -126,16 +143,25 @@ class FieldValues extends Array<Value> {
 export class Doc extends HostObject {
   readonly className = "LeafDocLookup";
 
+  /** `depth` is the number of runtime fields that wait for the script. */
   constructor(
     readonly find: (name: string) => MappedField | undefined,
-    readonly read: (field: MappedField) => readonly (string | Long)[],
+    readonly read: (field: MappedField) => readonly (string | Long)[] | Float64Array,
+    readonly depth = 0,
   ) {
     super();
   }
 
-  override member(key: Value): Value[] {
+  override member(key: Value): Value[] | VectorValue {
     const field = this.find(asString(key));
     if (field === undefined) throw new ScriptError(`No field found for [${key}] in mapping`);
+    if (field.type === "vector") {
+      const values = this.read(field);
+      const pairs = values instanceof Float64Array ? values : Float64Array.from(values, Number);
+      return new VectorValue(
+        pairs.length > 0 ? unpackVector(pairs, field.definition.dimensions!) : undefined,
+      );
+    }
     const isOpaque = field.type === "text"
       ? !field.definition.column
       : /range|completion|features/.test(field.type);
@@ -151,24 +177,54 @@ export class Doc extends HostObject {
   }
 }
 
-function sourceOf(json: unknown): string {
+function readerOf(
+  context: QueryContext,
+  segment: Segment,
+  field: MappedField,
+  depth: number,
+): (doc: number) => ReturnType<Doc["read"]> {
+  if (isComputed(field)) {
+    const compute = field.compute(context, segment, depth);
+    return (doc) => compute(doc, () => 0);
+  }
+  const column = field.type === "vector" && segment.column(field.name);
+  if (!column) return valuesIn(segment, field);
+  return (doc) => {
+    const count = column.seek(doc);
+    return column.values.subarray(column.start, column.start + count);
+  };
+}
+
+/** Returns a `doc` that moves through the documents of a segment. */
+export function segmentDoc(
+  context: QueryContext,
+  segment: Segment,
+  depth = 0,
+): { doc: Doc; moveTo(number: number): void } {
+  let current = 0;
+  const readers = new Map<MappedField, ReturnType<typeof readerOf>>();
+  const read = (field: MappedField) =>
+    getOrInsert(readers, field, () => readerOf(context, segment, field, depth + 1))(current);
+  return {
+    doc: new Doc((name) => context.field(name), read, depth),
+    moveTo: (number) => void (current = number),
+  };
+}
+
+export function sourceOf(json: unknown): string {
   return `${isObject(json) ? json.source ?? json.inline : json}`;
 }
 
 /** Runs a script for documents of a segment. With `valueField`, it runs for each `_value` of that field. */
 function overDocuments(json: unknown, valueField?: string): PerDocument<Value> {
-  const script = readScript(json, ["doc", "_score", "_value"]);
+  const script = readScript(json, ["doc", "_score", "_value"], VECTOR_FUNCTIONS);
   const needsScore = sourceOf(json).includes("_score");
   const needsSource = sourceOf(json).includes("_source");
   return (context, segment) => {
-    let current = 0;
-    const readers = new Map<MappedField, ReturnType<typeof valuesIn>>();
-    const doc = new Doc((name) => context.field(name), (field) => {
-      if (!readers.has(field)) readers.set(field, valuesIn(segment, field));
-      return readers.get(field)!(current);
-    });
+    const { doc, moveTo } = segmentDoc(context, segment);
+    const functions = vectorFunctions((name) => doc.member(name));
     return (number, score) => {
-      current = number;
+      moveTo(number);
       const budget = new Budget();
       const source = needsSource && fromJson(parseExact(segment.stored.get(number, true).text));
       const run = (value: Value): Value =>
@@ -176,11 +232,12 @@ function overDocuments(json: unknown, valueField?: string): PerDocument<Value> {
           [doc, needsScore ? score() : 0, value],
           source ? [["_source", source]] : undefined,
           budget,
+          functions,
         );
       const result = valueField === undefined
         ? run(null)
         : context.field(valueField)
-        ? doc.member(valueField).map(run)
+        ? itemsOf(doc.member(valueField), budget).map(run)
         : null;
       context.poll(1 + budget.steps);
       return result;
@@ -200,7 +257,8 @@ function converted<Result>(
 
 /** Reads the script of `script_score`. */
 export function readScoreScript(reader: Reader): PerDocument<number> {
-  return converted(overDocuments(reader.any("script") ?? reader.missing("script")), (value) => {
+  const json = reader.any("script") ?? reader.missing("script");
+  return readKnnScript(json) ?? converted(overDocuments(json), (value) => {
     const score = asDouble(value);
     if (score >= 0) return score;
     throw illegal(
