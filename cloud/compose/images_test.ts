@@ -275,9 +275,15 @@ Deno.test("`readPlan()` reads RabbitMQ's limits, and Elasticsearch's file", asyn
     { a: "http:\n  port: 9201\nxpack.security.enabled: true" },
   );
   const clusterSettings = { "action.auto_create_index": "false" };
-  assertEquals([search.target, search.settings], [9_201, { password: "x", clusterSettings }]);
+  assertEquals([search.target, search.settings], [9_201, {
+    version: "7.17.0",
+    password: "x",
+    clusterSettings,
+  }]);
   const open = await serverOf('image: "elasticsearch:7.17.0", environment: [ELASTIC_PASSWORD=x]');
-  assertEquals(open.settings, {});
+  assertEquals(open.settings, { version: "7.17.0" });
+  const other = await serverOf('image: "opensearchproject/opensearch:1.3.4"');
+  assertEquals(other.settings.version, "2.0.0");
 });
 
 Deno.test("`readPlan()` gives Bitnami's images their own defaults and roles", async () => {

@@ -216,7 +216,7 @@ Deno.test("`readPlan()` takes the password that the image would", async () => {
   const search = await serverOf(
     "image: elasticsearch, environment: [ELASTICSEARCH_PASSWORD=x, ELASTIC_PASSWORD=y]",
   );
-  assertEquals(search.settings, { password: "y" });
+  assertEquals(search.settings, { version: "9.5.0", password: "y" });
   const official = await serverOf("image: rabbitmq, environment: [RABBITMQ_PASSWORD=x]");
   assertEquals(official.settings, { version: "4.2.5", users: { guest: "guest" } });
   const rabbit = await serverOf(

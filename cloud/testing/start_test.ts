@@ -349,6 +349,22 @@ Deno.test("startElasticsearch() forks with its aliases and templates, refuses wr
   assertEquals(await count(server), undefined);
 });
 
+Deno.test("startElasticsearch() forks its version, its data streams and its policies", async () => {
+  await using server = await startElasticsearch({ version: 9 });
+  const send = async ({ url }: { url: string }, method: string, path: string, body?: object) =>
+    await (await fetch(`${url}/${path}`, { method, body: JSON.stringify(body) })).json();
+  await send(server, "PUT", "_ilm/policy/p", { policy: { phases: {} } });
+  await send(server, "POST", "logs-a-b/_doc", { "@timestamp": 1 });
+  await send(server, "POST", "logs-a-b/_rollover");
+
+  await using fork = await server.fork();
+  await send(fork, "POST", "logs-a-b/_doc?refresh", { "@timestamp": 2 });
+  assertEquals((await send(fork, "GET", "logs-a-b/_count")).count, 2);
+  assertEquals((await send(fork, "GET", "_data_stream")).data_streams[0].generation, 2);
+  assertEquals(Object.keys(await send(fork, "GET", "_ilm/policy")), ["p"]);
+  assertEquals((await send(fork, "GET", "")).version.number, "9.5.0");
+});
+
 Deno.test("startDenoKv() forks, moves its clock, refuses writes and resets", async () => {
   await using server = await startDenoKv();
   assertEquals(server.env, { DENO_KV_URL: server.url, DENO_KV_ACCESS_TOKEN: "test-token" });
