@@ -3,8 +3,8 @@ import { parseExact, requireRoomForJson, stringifyExact } from "../_exact_json.t
 import { loadAnalysis } from "../analysis/analyzer.ts";
 import type { ScoringStatistics } from "../request.ts";
 import type { QueryValue } from "../schema.ts";
-import { type RenderContext, renderLevel } from "./_aggregation.ts";
-import { withTypedKeys } from "./_aggregations.ts";
+import { type RenderContext, renderLevel } from "./aggregations/aggregation.ts";
+import { withTypedKeys } from "./aggregations/tree.ts";
 import type { Context } from "./_call.ts";
 import { type ShardCounts, shardCounts, type ShardFailure } from "./_cluster.ts";
 import { Failure, toFailure } from "./_failure.ts";

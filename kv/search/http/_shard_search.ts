@@ -16,7 +16,7 @@ import { boosted, defined } from "../query_string/_leaves.ts";
 import type { ScoringStatistics, SearchRequest, SearchResult } from "../request.ts";
 import type { QueryValue } from "../schema.ts";
 import type { SearchSnapshot } from "../snapshot.ts";
-import { type FacetContext, facetsOf } from "./_aggregation.ts";
+import { type FacetContext, facetsOf } from "./aggregations/aggregation.ts";
 import type { SearchedEntry } from "./_catalog.ts";
 import { Dialect } from "./_dialect.ts";
 import { illegal } from "./_failure.ts";

@@ -26,7 +26,7 @@ import { type ShardRequest, type ShardResult, ShardSearch } from "./_shard_searc
 import { filterSource, type SourceFilter } from "./_source.ts";
 import type { TaskInfo, TaskRequest, Tasks } from "./_tasks.ts";
 import type { VectorRequest } from "./_term_vectors.ts";
-import type { TermsRequest } from "./_terms_enum.ts";
+import type { TermsRequest } from "./_shard_terms.ts";
 import type { SearchHttpLimits } from "./limits.ts";
 
 export interface Update {
@@ -222,7 +222,7 @@ export class Shards {
   }
 
   async terms(request: TermsRequest): Promise<string[]> {
-    const { listTerms } = await import("./_terms_enum.ts");
+    const { listTerms } = await import("./_shard_terms.ts");
     return await listTerms(this.#readable(request.index), request);
   }
 

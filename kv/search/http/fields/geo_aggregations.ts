@@ -9,13 +9,13 @@ import {
   javaDouble,
   type Part,
   total,
-} from "../_aggregation.ts";
+} from "../aggregations/aggregation.ts";
 import { distanceField, overPoints } from "./geo.ts";
 import { useComputed } from "../_hits.ts";
-import { RANGE_AGGREGATIONS } from "../_range_aggregations.ts";
+import { RANGE_AGGREGATIONS } from "../aggregations/ranges.ts";
 import { type Json, readAll, type Reader } from "../_reader.ts";
 import { computedField } from "./scripts.ts";
-import { readTerms } from "../_terms_aggregation.ts";
+import { readTerms } from "../aggregations/terms.ts";
 
 /** The latitude at which the square map of web tiles ends. */
 const MAX_TILE_LATITUDE = 85.0511287798066;

@@ -1,12 +1,12 @@
 /** The aggregations that compute values. */
-import { shortestFloat32 } from "../../../_internal/float_text.ts";
-import { datePrinter } from "../_dates.ts";
-import { parseExact } from "../_exact_json.ts";
-import type { FieldFacet } from "../facet.ts";
-import { customFacet, type FacetScope } from "../facets/_runner.ts";
-import { FieldValues } from "../facets/_values.ts";
-import { printNanos } from "../fields/nanos.ts";
-import { IntList } from "../storage/_packing.ts";
+import { shortestFloat32 } from "../../../../_internal/float_text.ts";
+import { datePrinter } from "../../_dates.ts";
+import { parseExact } from "../../_exact_json.ts";
+import type { FieldFacet } from "../../facet.ts";
+import { customFacet, type FacetScope } from "../../facets/_runner.ts";
+import { FieldValues } from "../../facets/_values.ts";
+import { printNanos } from "../../fields/nanos.ts";
+import { IntList } from "../../storage/_packing.ts";
 import {
   type AggregationReader,
   type FacetContext,
@@ -14,8 +14,8 @@ import {
   type Part,
   Source,
   total,
-} from "./_aggregation.ts";
-import { illegal } from "./_failure.ts";
+} from "./aggregation.ts";
+import { illegal } from "../_failure.ts";
 import {
   compareHits,
   hitJson,
@@ -27,9 +27,9 @@ import {
   sortFor,
   type SortKey,
   sortValueOf,
-} from "./_hits.ts";
+} from "../_hits.ts";
 import { numberPrinter } from "./_number_format.ts";
-import { type Json, readAll, Reader } from "./_reader.ts";
+import { type Json, readAll, Reader } from "../_reader.ts";
 
 /** The sizes of samples. Up to them results are exact, and beyond them within about 1 % and 0.1 %. */
 const HASHES = 10_000, RANKS = 1_000;

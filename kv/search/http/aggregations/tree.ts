@@ -1,5 +1,5 @@
 /** Reads a tree of aggregations. Those whose buckets are queries or scopes are defined here. */
-import type { Facet } from "../facet.ts";
+import type { Facet } from "../../facet.ts";
 import {
   type Aggregation,
   type AggregationReader,
@@ -10,18 +10,18 @@ import {
   type Level,
   pipe,
   renderBucket,
-} from "./_aggregation.ts";
-import { remarkOn } from "./_classes.ts";
-import { readComposite, readMultiTerms } from "./_composite_aggregation.ts";
-import { malformed } from "./_failure.ts";
-import { GEO_BUCKET_AGGREGATIONS, GEO_METRIC_AGGREGATIONS } from "./fields/geo_aggregations.ts";
-import { METRIC_AGGREGATIONS } from "./_metric_aggregations.ts";
-import { PIPELINE_AGGREGATIONS } from "./_pipeline_aggregations.ts";
-import { filterOf } from "./_query_dsl.ts";
-import { RANGE_AGGREGATIONS } from "./_range_aggregations.ts";
-import { RARE_AGGREGATIONS } from "./_rare_aggregations.ts";
-import { dictionary, isObject, type Json, own, readAll, Reader } from "./_reader.ts";
-import { readTerms } from "./_terms_aggregation.ts";
+} from "./aggregation.ts";
+import { remarkOn } from "../_classes.ts";
+import { readComposite, readMultiTerms } from "./composite.ts";
+import { malformed } from "../_failure.ts";
+import { GEO_BUCKET_AGGREGATIONS, GEO_METRIC_AGGREGATIONS } from "../fields/geo_aggregations.ts";
+import { METRIC_AGGREGATIONS } from "./metrics.ts";
+import { PIPELINE_AGGREGATIONS } from "./pipelines.ts";
+import { filterOf } from "../_query_dsl.ts";
+import { RANGE_AGGREGATIONS } from "./ranges.ts";
+import { RARE_AGGREGATIONS } from "./rare.ts";
+import { dictionary, isObject, type Json, own, readAll, Reader } from "../_reader.ts";
+import { readTerms } from "./terms.ts";
 
 function oneBucket(level: Level, facet: (context: FacetContext) => Facet): Aggregation {
   if (level.parents.length > 0) throw malformed("a pipeline needs a parent with several buckets");

@@ -2,25 +2,25 @@
  * The shape of aggregations. Each shard turns one into a facet; the server that was asked renders the
  * results of all shards together, so that one shard is just the smallest case of merging.
  */
-import { dateParser, datePrinter } from "../_dates.ts";
-import { JsonNumber } from "../_exact_json.ts";
-import type { Facet, FacetResult, Facets, FieldFacet } from "../facet.ts";
-import { javaDouble } from "../painless/values.ts";
-import type { Query } from "../query.ts";
-import type { ComputedField } from "../query/context.ts";
-import type { FieldValue, QueryValue } from "../schema.ts";
-import { Failure, illegal } from "./_failure.ts";
+import { dateParser, datePrinter } from "../../_dates.ts";
+import { JsonNumber } from "../../_exact_json.ts";
+import type { Facet, FacetResult, Facets, FieldFacet } from "../../facet.ts";
+import { javaDouble } from "../../painless/values.ts";
+import type { Query } from "../../query.ts";
+import type { ComputedField } from "../../query/context.ts";
+import type { FieldValue, QueryValue } from "../../schema.ts";
+import { Failure, illegal } from "../_failure.ts";
 import {
   type FieldFacts,
   type ShardContext,
   type ShardFacts,
   useColumn,
   useComputed,
-} from "./_hits.ts";
-import { INDEX } from "./_index_field.ts";
+} from "../_hits.ts";
+import { INDEX } from "../_index_field.ts";
 import { numberPrinter } from "./_number_format.ts";
-import { dictionary, isObject, type Json, own, type Reader } from "./_reader.ts";
-import { scriptField } from "./fields/scripts.ts";
+import { dictionary, isObject, type Json, own, type Reader } from "../_reader.ts";
+import { scriptField } from "../fields/scripts.ts";
 
 export { javaDouble };
 

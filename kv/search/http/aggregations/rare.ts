@@ -1,18 +1,18 @@
 /** The aggregations that find unusual values, `rare_terms` and `significant_terms`, and `sampler`, which feeds them. */
-import type { Bucket, Facet, FacetResult, TermsFacet } from "../facet.ts";
-import { customFacet, type FacetScope, type Runner } from "../facets/_runner.ts";
+import type { Bucket, Facet, FacetResult, TermsFacet } from "../../facet.ts";
+import { customFacet, type FacetScope, type Runner } from "../../facets/_runner.ts";
 import {
   compareKeys,
   countDocuments,
   type Documents,
   FieldValues,
   type Key,
-} from "../facets/_values.ts";
-import { selectionOf } from "../facets/terms.ts";
-import { TopHits } from "../query/top_hits.ts";
-import { requireRoom } from "../_room.ts";
-import { defined } from "../query_string/_leaves.ts";
-import type { FieldValue } from "../schema.ts";
+} from "../../facets/_values.ts";
+import { selectionOf } from "../../facets/terms.ts";
+import { TopHits } from "../../query/top_hits.ts";
+import { requireRoom } from "../../_room.ts";
+import { defined } from "../../query_string/_leaves.ts";
+import type { FieldValue } from "../../schema.ts";
 import {
   type AggregationReader,
   byKey,
@@ -27,12 +27,12 @@ import {
   renderLevel,
   Source,
   total,
-} from "./_aggregation.ts";
-import { illegal } from "./_failure.ts";
-import { compareValues } from "./_hits.ts";
-import { filterOf } from "./_query_dsl.ts";
-import type { Reader } from "./_reader.ts";
-import { keyJson, readSelection, termsTypeOf } from "./_terms_aggregation.ts";
+} from "./aggregation.ts";
+import { illegal } from "../_failure.ts";
+import { compareValues } from "../_hits.ts";
+import { filterOf } from "../_query_dsl.ts";
+import type { Reader } from "../_reader.ts";
+import { keyJson, readSelection, termsTypeOf } from "./terms.ts";
 
 /** The documents with a value and all documents, in the foreground and in the background. */
 type Heuristic = (count: number, size: number, backCount: number, backSize: number) => number;

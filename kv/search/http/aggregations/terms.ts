@@ -1,7 +1,7 @@
 /** The `terms` aggregation, and the order of buckets. */
-import type { TermsFacet } from "../facet.ts";
-import { defined } from "../query_string/_leaves.ts";
-import type { FieldType, FieldValue, QueryValue } from "../schema.ts";
+import type { TermsFacet } from "../../facet.ts";
+import { defined } from "../../query_string/_leaves.ts";
+import type { FieldType, FieldValue, QueryValue } from "../../schema.ts";
 import {
   type AggregationReader,
   ALL_VALUES,
@@ -16,10 +16,10 @@ import {
   Source,
   total,
   valueAt,
-} from "./_aggregation.ts";
-import { illegal } from "./_failure.ts";
-import { compareValues, jsonValue } from "./_hits.ts";
-import { isObject, type Json, Reader } from "./_reader.ts";
+} from "./aggregation.ts";
+import { illegal } from "../_failure.ts";
+import { compareValues, jsonValue } from "../_hits.ts";
+import { isObject, type Json, Reader } from "../_reader.ts";
 
 export type Order = { path: string; descending: boolean }[];
 

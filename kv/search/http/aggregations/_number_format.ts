@@ -1,5 +1,5 @@
 /** The `format` of numbers: the patterns of Java's `DecimalFormat` without exponents, such as `#,##0.00`. */
-import { unsupported } from "./_failure.ts";
+import { unsupported } from "../_failure.ts";
 
 const PATTERN = /^([^#0,.;']*)([#,]*[0,]*)(?:\.(0*)(#*))?([^#0,.;'E]*)$/;
 const MAX_DIGITS = 20;

@@ -1,8 +1,8 @@
 /** The aggregations whose buckets are ranges and intervals. */
-import { type CalendarUnit, dateRounding } from "../_dates.ts";
-import type { HistogramFacet, RangeFacet } from "../facet.ts";
-import { defined } from "../query_string/_leaves.ts";
-import type { QueryValue } from "../schema.ts";
+import { type CalendarUnit, dateRounding } from "../../_dates.ts";
+import type { HistogramFacet, RangeFacet } from "../../facet.ts";
+import { defined } from "../../query_string/_leaves.ts";
+import type { QueryValue } from "../../schema.ts";
 import {
   type AggregationReader,
   byKey,
@@ -14,10 +14,10 @@ import {
   type RenderContext,
   Source,
   total,
-} from "./_aggregation.ts";
-import { illegal } from "./_failure.ts";
-import { dictionary, durationMs, type Json, readAll, type Reader } from "./_reader.ts";
-import { compareBuckets, readOrder } from "./_terms_aggregation.ts";
+} from "./aggregation.ts";
+import { illegal } from "../_failure.ts";
+import { dictionary, durationMs, type Json, readAll, type Reader } from "../_reader.ts";
+import { compareBuckets, readOrder } from "./terms.ts";
 
 type Facts = Pick<RenderContext, "fields" | "nowMs">;
 

@@ -1,7 +1,7 @@
 /** `composite` and `multi_terms`: buckets for the combinations of some fields' values. */
-import type { CompositeFacet, CompositeSource } from "../facet.ts";
-import { defined } from "../query_string/_leaves.ts";
-import type { FieldValue, QueryValue } from "../schema.ts";
+import type { CompositeFacet, CompositeSource } from "../../facet.ts";
+import { defined } from "../../query_string/_leaves.ts";
+import type { FieldValue, QueryValue } from "../../schema.ts";
 import {
   type AggregationReader,
   ALL_VALUES,
@@ -13,12 +13,12 @@ import {
   type RenderContext,
   Source,
   total,
-} from "./_aggregation.ts";
-import { unsupported } from "./_failure.ts";
-import { compareValues, jsonValue } from "./_hits.ts";
-import { readDateInterval, readOffset } from "./_range_aggregations.ts";
-import { dictionary, type Json, readAll, Reader } from "./_reader.ts";
-import { compareBuckets, readOrder } from "./_terms_aggregation.ts";
+} from "./aggregation.ts";
+import { unsupported } from "../_failure.ts";
+import { compareValues, jsonValue } from "../_hits.ts";
+import { readDateInterval, readOffset } from "./ranges.ts";
+import { dictionary, type Json, readAll, Reader } from "../_reader.ts";
+import { compareBuckets, readOrder } from "./terms.ts";
 
 type Keys = (FieldValue | null)[];
 

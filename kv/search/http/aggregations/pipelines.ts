@@ -1,13 +1,13 @@
 /** The aggregations that work on the results of others. */
-import { JsonNumber } from "../_exact_json.ts";
-import { asBoolean, asDouble, type Value } from "../painless/values.ts";
-import { javaDouble, type Level, valueAt } from "./_aggregation.ts";
-import { illegal } from "./_failure.ts";
-import { PERCENTS, spreadOf } from "./_metric_aggregations.ts";
+import { JsonNumber } from "../../_exact_json.ts";
+import { asBoolean, asDouble, type Value } from "../../painless/values.ts";
+import { javaDouble, type Level, valueAt } from "./aggregation.ts";
+import { illegal } from "../_failure.ts";
+import { PERCENTS, spreadOf } from "./metrics.ts";
 import { numberPrinter } from "./_number_format.ts";
-import { isObject, type Json, own, readAll, Reader } from "./_reader.ts";
-import { readScript } from "./fields/scripts.ts";
-import { compareBuckets } from "./_terms_aggregation.ts";
+import { isObject, type Json, own, readAll, Reader } from "../_reader.ts";
+import { readScript } from "../fields/scripts.ts";
+import { compareBuckets } from "./terms.ts";
 
 type PipelineReader = (reader: Reader, name: string, level: Level) => void;
 
