@@ -380,6 +380,7 @@ const ENGINE_OPTIONS = {
   "--folder <folder>...": "Let foreign tables and COPY read the files under this folder.",
   "--locale <name>": "The order of text, such as en_US.UTF-8. [default: C]",
   "--pg-version <major>": "The version of PostgreSQL, from 13 to 18. [default: 15]",
+  "--setting <name=value>...": "Like postgres -c, such as wal_level=logical.",
   "--max-query-bytes <size>": "The memory of one statement. [default: 12.5 % of the heap]",
   "--max-database-bytes <size>": "The memory of one database. [default: 70 % of the heap]",
   "--cache-bytes <size>": "The memory for the rows of a data folder. [default: 128 MiB]",
@@ -406,8 +407,14 @@ async function openEngine(given: Given<typeof ENGINE_OPTIONS>, log: Log): Promis
   const maxQueryBytes = limit("max-query-bytes");
   const maxDatabaseBytes = limit("max-database-bytes");
   const cacheBytes = limit("cache-bytes");
+  const settings = Object.fromEntries(lists.setting.map((setting) => {
+    const { name, value } = /^(?<name>[^=]+)=(?<value>.*)$/s.exec(setting)?.groups ?? {};
+    if (name === undefined) throw new UsageError(`--setting takes name=value, not "${setting}".`);
+    return [name, value!];
+  }));
   const { Engine } = await import("./engine/mod.ts");
   return await Engine.open(folderOf(given), {
+    settings,
     readableFolders: lists.folder,
     log,
     ...text.locale !== undefined && { locale: text.locale },

@@ -137,7 +137,7 @@ Deno.test("`readPlan()` reads the other ways to configure PostgreSQL", async () 
     max_connections: "20",
     wal_level: "logical",
   });
-  assertEquals([notes.length, unused], [1, ["log_file_mode"]]);
+  assertEquals([notes.length, unused], [0, ["log_file_mode"]]);
 });
 
 Deno.test("`readPlan()` turns JSON on for the images of Redis that have it", async () => {

@@ -5,7 +5,7 @@
  * deno task script orm/engine/_test_record.ts PORT [SCRIPT…]
  * ```
  *
- * `PORT` is that of a PostgreSQL on 127.0.0.1 that trusts `postgres` and has pgvector, `wal_level = logical` and
+ * `PORT` is that of a PostgreSQL on 127.0.0.1 that trusts `postgres` and has pgvector, wal2json, decoderbufs, `wal_level = logical` and
  * prepared transactions. All its other roles and databases are
  * dropped. With the locale `C.UTF-8`, it answers the scripts for its version. After that, version 18 with
  * `en_US.utf8` answers all of them as the variant.

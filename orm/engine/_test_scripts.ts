@@ -336,6 +336,8 @@ export async function runOnEngine(
   options: { version: number; locale?: string },
   open = (options: EngineOptions) => Engine.open(undefined, options),
 ): Promise<string[][]> {
-  await using engine = await open({ ...options, database: DATABASE });
+  const hasSlots = steps.some(({ text }) => text.includes("pg_create_logical_replication_slot"));
+  const settings = hasSlots ? { wal_level: "logical" } : {};
+  await using engine = await open({ ...options, database: DATABASE, settings });
   return await runScript(steps, () => engine.socket());
 }

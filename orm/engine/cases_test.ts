@@ -13,9 +13,10 @@ import { openOn } from "./session/_test_folders.ts";
 
 /** The scripts that always run in the variant too. The others do in a soak test. */
 const SENSITIVE =
-  /^(?:catalog_rows|collations|locales|migrations|not_null|queries|retyping|schema|text_names)\./;
+  /^(?:catalog_rows|collations|feed_pgoutput|feed_slots|locales|migrations|not_null|queries|retyping|schema|text_names)\./;
 /** The same for those that run in pages too. */
-const PAGED = /^(?:changes|indexes_and_types|large_objects|retyping|row_types|sessions|vectors)\./;
+const PAGED =
+  /^(?:changes|feed_slots|feed_text|indexes_and_types|large_objects|retyping|row_types|sessions|vectors)\./;
 
 function check(text: string, answer: string[], { expected, differing }: Answers): void {
   if (differing) assertNotEquals(answer, expected, `No longer differs: ${text}`);

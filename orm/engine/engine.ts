@@ -392,7 +392,7 @@ export class Engine implements AsyncDisposable {
 
   /**
    * Copies all that is committed, in all databases, to a folder that {@linkcode Engine.open} opens.
-   * Sessions go on meanwhile.
+   * Sessions go on meanwhile. The copy has no replication slots, whose clients would be ahead of it.
    *
    * @throws {SqlError} With code 58P02 if the folder exists and is not empty.
    */
@@ -400,7 +400,7 @@ export class Engine implements AsyncDisposable {
     if (existsSync(path) && readdirSync(path).length > 0) {
       throw new SqlError("58P02", `cannot back up to "${path}": the folder is not empty`);
     }
-    const copy = this.#cluster.fork();
+    const copy = this.#cluster.fork(false);
     try {
       // After a failed write, what is left is durable, and a backup is what one wants most.
       const { folder } = this.#cluster;

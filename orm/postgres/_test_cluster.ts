@@ -385,7 +385,7 @@ export function postgresTest(
   options: { needsPrivate?: boolean; needsReplication?: boolean } = {},
 ): void {
   const reason = unavailable ??
-    (options.needsReplication && onEngine ? "the engine has no replication" : undefined) ??
+    (options.needsReplication && onEngine ? "needs a real PostgreSQL's replication" : undefined) ??
     (options.needsPrivate && !cluster.isPrivate ? "needs the private server" : undefined);
   if (reason === undefined) Deno.test(`${name} (e2e)`, run);
   else Deno.test({ name: `${name} (e2e) (ignored: ${reason})`, ignore: true, fn: run });
@@ -423,7 +423,9 @@ export function engineTest(
   Deno.test(`${name} (engine)`, async (test) => {
     const { Engine, EngineServer } = await import("../engine/mod.ts");
     using folder = needsPrivate ? temporaryFolder() : undefined;
-    await using engine = await Engine.open(undefined, { settings: { timezone: "UTC" } });
+    await using engine = await Engine.open(undefined, {
+      settings: { timezone: "UTC", wal_level: "logical" },
+    });
     await using server = await EngineServer.start({
       engine,
       password: "postgres",

@@ -1,18 +1,18 @@
 import { assertEquals, assertRejects } from "@std/assert";
-import { cluster, postgresTest } from "./_test_cluster.ts";
+import { cluster, serverTest } from "./_test_cluster.ts";
 import { DatabaseError, PostgresPool, type TableChange } from "./mod.ts";
 
 const publications = ["All 'tables'"];
 
 function subscribeTest(name: string, run: (pool: PostgresPool) => Promise<void>): void {
-  postgresTest(name, async () => {
+  serverTest(name, async () => {
     await using pool = new PostgresPool(await cluster.createDatabase());
     await pool.script(`CREATE TYPE mood AS ENUM ('ok');
       CREATE TABLE t (id int PRIMARY KEY, moods mood[], body text);
       ALTER TABLE t ALTER body SET STORAGE EXTERNAL;
       CREATE PUBLICATION "All 'tables'" FOR ALL TABLES`);
     await run(pool);
-  }, { needsPrivate: true, needsReplication: true });
+  }, { needsPrivate: true });
 }
 
 async function take(changes: AsyncIterable<TableChange>, count: number): Promise<TableChange[]> {
@@ -29,7 +29,8 @@ subscribeTest("`subscribe()` gives committed changes, with typed values", async 
   const body = "x".repeat(9000);
   assertEquals((await take(changes, 5)).map(({ command, row, old }) => [command, row, old]), [
     ["insert", { id: 1, moods: ["ok"], body }, undefined],
-    ["update", { id: 2, moods: ["ok"] }, { id: 1 }],
+    // The engine also sends the large values that an update has left as they were.
+    ["update", { id: 2, moods: ["ok"], ...cluster.isInProcess && { body } }, { id: 1 }],
     ["update", { id: 3, body }, { id: 2, body }],
     ["delete", undefined, { id: 3, body }],
     ["truncate", undefined, undefined],

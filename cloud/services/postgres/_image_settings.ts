@@ -52,7 +52,7 @@ const IDLE_SETTINGS: readonly RegExp[] = [
 const IDLE_IN_SOME_VERSIONS: readonly RegExp[] = [
   /^(?:reserved_connections|log_lock_failures|track_cost_delay_timing|icu_validation_level|default_toast_compression)$/,
   /^(?:ssl|gss|io|file|extension|recovery|send_abort|(?:auto)?vacuum|max)_|_(?:buffers|libraries|slots)$/,
-  /^(?:summarize_wal|wal_(?:summary_keep_time|keep_segments)|idle_replication_slot_timeout|md5_password_warnings)$/,
+  /^(?:summarize_wal|wal_(?:summary_keep_time|keep_segments)|md5_password_warnings)$/,
   /^(?:stats_temp_directory|replacement_sort_tuples|min_parallel_relation_size|operator_precedence_warning)$/,
 ];
 const ON = /^(?:on|t|true|y|yes|1)$/i;
@@ -60,6 +60,7 @@ const OFF = /^(?:off|f|false|n|no|0)$/i;
 /** The settings that clients would notice and that the engine lacks, each with the values that it has anyway. */
 const FIXED_SETTINGS: Readonly<Record<string, RegExp>> = {
   allow_alter_system: ON,
+  idle_replication_slot_timeout: /^0\s*[a-z]*$/,
   lc_messages: /^(?:C|POSIX|en_\w+|)(?:\..*)?$/,
   lo_compat_privileges: OFF,
   sql_inheritance: ON,
@@ -68,8 +69,9 @@ const FIXED_SETTINGS: Readonly<Record<string, RegExp>> = {
   transform_null_equals: OFF,
   xmlbinary: /^base64$/i,
 };
-/** Libraries that only measure, log or warm caches, and the one that is built in. */
-const HARMLESS_LIBRARY = /^(?:pg_stat_statements|auto_explain|pg_prewarm|pgaudit|plpgsql|vector)$/;
+/** Libraries that only measure, log or warm caches, and those that are built in. */
+const HARMLESS_LIBRARY =
+  /^(?:pg_stat_statements|auto_explain|pg_prewarm|pgaudit|plpgsql|vector|pgoutput|test_decoding|wal2json|decoderbufs)$/;
 
 /** The flags of `initdb` for its files, and for logins inside the container. */
 const HARMLESS_INITDB_FLAG =
@@ -152,9 +154,6 @@ function isIdle(name: string, isInVersion: boolean | undefined): boolean {
 /** Refuses the settings that clients would miss, and returns those that the server takes. */
 export function checkSettings(container: Container, settings: Values, version: number): Values {
   if (settings["synchronous_standby_names"]) container.refuse("synchronous_standby_names");
-  if (settings["wal_level"] === "logical") {
-    container.notes.add("wal_level=logical is accepted, but there are no replication slots");
-  }
   if (Number(settings["max_prepared_transactions"]) > 0) {
     container.notes.add(
       "PREPARE TRANSACTION works only in servers for tests, which are in memory",

@@ -106,16 +106,16 @@ export const MISSING_NAMES = {
     on_ps on_sb on_sl path_add path_add_pt path_contain_pt path_distance path_div_pt path_inter
     path_length path_mul_pt path_n_eq path_n_ge path_n_gt path_n_le path_n_lt path_npoints path_send
     path_sub_pt percent_rank pg_backup_start pg_backup_stop pg_config pg_control_checkpoint
-    pg_control_init pg_control_recovery pg_copy_logical_replication_slot
-    pg_copy_physical_replication_slot pg_create_logical_replication_slot
+    pg_control_init pg_control_recovery
+    pg_copy_physical_replication_slot
     pg_create_physical_replication_slot pg_create_restore_point pg_cursor pg_ddl_command_send
-    pg_dependencies_send pg_drop_replication_slot pg_encoding_max_length pg_extension_update_paths
-    pg_get_backend_memory_contexts pg_get_function_arg_default pg_get_publication_tables
+    pg_dependencies_send pg_encoding_max_length pg_extension_update_paths
+    pg_get_backend_memory_contexts pg_get_function_arg_default
     pg_get_replication_slots pg_get_shmem_allocations pg_get_statisticsobjdef_expressions
     pg_get_wal_replay_pause_state pg_get_wal_resource_managers pg_hba_file_rules
     pg_ident_file_mappings pg_indexam_progress_phasename pg_is_wal_replay_paused pg_lock_status
-    pg_log_backend_memory_contexts pg_logical_slot_get_binary_changes pg_logical_slot_get_changes
-    pg_logical_slot_peek_binary_changes pg_logical_slot_peek_changes pg_ls_dir pg_ls_logdir
+    pg_log_backend_memory_contexts
+    pg_ls_dir pg_ls_logdir
     pg_ls_replslotdir pg_lsn_cmp pg_lsn_eq pg_lsn_ge pg_lsn_gt pg_lsn_hash pg_lsn_hash_extended
     pg_lsn_larger pg_lsn_le pg_lsn_lt pg_lsn_mi pg_lsn_mii pg_lsn_ne pg_lsn_pli pg_lsn_send
     pg_lsn_smaller pg_mcv_list_items pg_mcv_list_send pg_ndistinct_send pg_nextoid pg_node_tree_send
@@ -124,7 +124,7 @@ export const MISSING_NAMES = {
     pg_replication_origin_drop pg_replication_origin_oid pg_replication_origin_progress
     pg_replication_origin_session_is_setup pg_replication_origin_session_progress
     pg_replication_origin_session_reset pg_replication_origin_session_setup
-    pg_replication_origin_xact_reset pg_replication_origin_xact_setup pg_replication_slot_advance
+    pg_replication_origin_xact_reset pg_replication_origin_xact_setup
     pg_rotate_logfile pg_rotate_logfile_old pg_sequence_parameters pg_show_all_file_settings
     pg_show_replication_origin_status pg_snapshot_send pg_stat_file pg_stat_get_activity
     pg_stat_get_archiver pg_stat_get_bgwriter_buf_written_checkpoints
@@ -148,7 +148,7 @@ export const MISSING_NAMES = {
     pg_stat_get_xact_numscans pg_stat_get_xact_tuples_deleted pg_stat_get_xact_tuples_fetched
     pg_stat_get_xact_tuples_hot_updated pg_stat_get_xact_tuples_inserted
     pg_stat_get_xact_tuples_returned pg_stat_get_xact_tuples_updated pg_stat_have_stats
-    pg_stat_reset_replication_slot pg_stat_reset_shared pg_stat_reset_single_function_counters
+    pg_stat_reset_shared pg_stat_reset_single_function_counters
     pg_stat_reset_slru pg_stat_reset_subscription_stats pg_stop_making_pinned_objects pg_switch_wal
     pg_wal_replay_pause pg_wal_replay_resume pg_walfile_name pg_walfile_name_offset
     plpgsql_call_handler plpgsql_validator point_above point_add point_below point_distance

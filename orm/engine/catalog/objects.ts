@@ -319,11 +319,13 @@ export type StatisticsObject = Base<"statistics object"> & {
   kinds: string[];
   target: number;
 };
-/** Nothing subscribes to it. Its members are its children. */
+/** Its members are its children. */
 export type Publication = Base<"publication"> & {
   allTables: boolean;
   events: TriggerEvent[];
   viaRoot: boolean;
+  /** Whether `publish_generated_columns` is `stored`. */
+  generatedColumns?: boolean | undefined;
 };
 /** `target` is a table or a schema, and its OID is also the member's name. */
 export type PublicationMember =

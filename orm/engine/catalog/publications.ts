@@ -1,8 +1,8 @@
-// The tables of publications, and the one way in which they affect statements (PostgreSQL 15, section 31.1).
+// The tables of publications, and the statements that they forbid (PostgreSQL 15, sections 31.1 to 31.4).
 import { SqlError } from "../sql_error.ts";
 import type { Catalog } from "./catalog.ts";
 import { persistenceOf } from "./dependencies.ts";
-import { parentsOf } from "./inheritance.ts";
+import { columnMap, parentsOf } from "./inheritance.ts";
 import {
   type CatalogObject,
   FIRST_USER_OID,
@@ -18,21 +18,58 @@ export function isPublishable(catalog: Catalog, object: CatalogObject): boolean 
     persistenceOf(catalog, object) === "permanent";
 }
 
-/** Whether a publication has a table: through the member that it returns, or with `true` through ALL TABLES. */
-export function membership(
+/** How a publication sends the changes of a table. */
+export interface Publishing extends Pick<PublicationMember, "targetColumns" | "where"> {
+  /** The table whose name, columns and filter they have. */
+  table: Table;
+  /** 0 if that is the table itself, 1 for its parent, and so on. */
+  level: number;
+}
+
+/** Whether a publication names a table: by the member that it returns, or with `true` as one of many. */
+function membership(
   catalog: Catalog,
   publication: Publication,
   table: Table,
 ): PublicationMember | boolean {
-  if (!isPublishable(catalog, table)) return false;
   if (publication.allTables) return true;
   const members = catalog.children(publication.oid, "publication member");
-  return members.find(({ target }) => target === table.schema) ??
-    members.find(({ target }) => target === table.oid) ??
-    (table.bound !== undefined && membership(catalog, publication, parentsOf(catalog, table)[0]!));
+  return members.some(({ target }) => target === table.schema) ||
+    (members.find(({ target }) => target === table.oid) ?? false);
 }
 
-function identityColumns(catalog: Catalog, table: Table): readonly unknown[] | undefined {
+/** Changes of partitions are published either as their own, or as those of the highest published table. */
+export function publishing(
+  catalog: Catalog,
+  publication: Publication,
+  table: Table,
+): Publishing | undefined {
+  if (!isPublishable(catalog, table) || (table.partitionKey && !publication.viaRoot)) return;
+  const line = [table];
+  while (line.at(-1)!.bound) line.push(parentsOf(catalog, line.at(-1)!)[0]!);
+  const members = line.map((one) => membership(catalog, publication, one));
+  const highest = members.findLastIndex(Boolean);
+  if (highest < 0) return;
+
+  const level = publication.viaRoot ? highest : 0;
+  const member = members[level]!;
+  const { targetColumns, where } = typeof member === "boolean" ? {} : member;
+  return { table: line[level]!, level, targetColumns, where };
+}
+
+/** The indexes of the columns that a publication sends. */
+export function sentColumns(
+  { generatedColumns }: Publication,
+  { table, targetColumns }: Publishing,
+): readonly number[] {
+  return targetColumns ?? liveColumns(table).filter((i) => {
+    const { generated, virtual } = table.columns[i]!;
+    return !generated || (generatedColumns && !virtual);
+  });
+}
+
+/** The indexes of the columns by which a subscriber finds a row, if the table has a replica identity. */
+export function identityColumns(catalog: Catalog, table: Table): readonly number[] | undefined {
   const { oid, replicaIdentity } = table;
   if (replicaIdentity === "full") return liveColumns(table);
   if (replicaIdentity === "nothing") return undefined;
@@ -40,7 +77,29 @@ function identityColumns(catalog: Catalog, table: Table): readonly unknown[] | u
     ? catalog.children(oid, "constraint").find(({ type, deferrable }) =>
       type === "primary" && !deferrable
     )?.columns
-    : catalog.get<Index>(replicaIdentity)?.keys.map(({ source }) => source);
+    : catalog.get<Index>(replicaIdentity)?.keys.map(({ source }) => source as number);
+}
+
+/** Why the columns or the filter of a publication do not go with the replica identity, if they do not. */
+function identityFault(
+  catalog: Catalog,
+  publication: Publication,
+  table: Table,
+  how: Publishing,
+): string | undefined {
+  const places = columnMap(how.table, table);
+  const identity = identityColumns(catalog, table)?.map((column) => places[column]!) ?? [];
+  if (how.where?.uses.some(([, column]) => column !== undefined && !identity.includes(column))) {
+    return "Column used in the publication WHERE expression is not part of the replica identity.";
+  }
+  const sent = sentColumns(publication, how);
+  const lacksIdentity = identity.some((column) => !sent.includes(column));
+  if (how.targetColumns && (lacksIdentity || table.replicaIdentity === "full")) {
+    return "Column list used by the publication does not cover the replica identity.";
+  }
+  if (lacksIdentity && catalog.builtins.version >= 18) {
+    return "Replica identity must not contain unpublished generated columns.";
+  }
 }
 
 /** A published change must identify its row to subscribers. */
@@ -50,18 +109,12 @@ export function checkReplicaIdentity(
   event: "update" | "delete",
 ): void {
   for (const publication of catalog.ofKind("publication")) {
-    const member = !table.partitionKey && publication.events.includes(event) &&
-      membership(catalog, publication, table);
-    if (!member) continue;
+    const how = !table.partitionKey && publication.events.includes(event) &&
+      publishing(catalog, publication, table);
+    if (!how) continue;
     const identity = identityColumns(catalog, table);
     const subject = `cannot ${event === "delete" ? "delete from" : event} table "${table.name}"`;
-    const { targetColumns, where } = member !== true && member.target === table.oid ? member : {};
-    const detail = where?.uses.some(([, column]) =>
-        column !== undefined && !identity?.includes(column)
-      )
-      ? "Column used in the publication WHERE expression is not part of the replica identity."
-      : targetColumns && identity?.some((column) => !targetColumns.includes(column as number)) &&
-        "Column list used by the publication does not cover the replica identity.";
+    const detail = identityFault(catalog, publication, table, how);
     if (detail) throw new SqlError("42P10", subject, { detail });
     if (identity) continue;
     throw new SqlError(

@@ -157,7 +157,7 @@ function alterStorage(
   change: Of<Alteration, "options" | "logging">,
 ): void {
   if (change.kind === "options" && object.kind === "publication") {
-    return void saveObject(backend, withPublicationOptions(object, change.options));
+    return void saveObject(backend, withPublicationOptions(backend, object, change.options));
   }
   if (change.kind === "logging" && (object.kind === "table" || object.kind === "sequence")) {
     return setLogging(backend, object, change.unlogged);

@@ -1,5 +1,6 @@
 import type { Catalog } from "../catalog/catalog.ts";
 import type { Part } from "../catalog/dependencies.ts";
+import type { Table } from "../catalog/objects.ts";
 import type { ExecutorContext } from "../executor/context.ts";
 import type { Prepared } from "../executor/prepared.ts";
 import type { PlpgsqlContext } from "../plpgsql/context.ts";
@@ -66,6 +67,8 @@ export interface CommandContext extends PlpgsqlContext {
   beforeCommit(): Task;
   /** Runs work that cannot be suspended, again after each wait. */
   retrying<T>(work: () => T): Task<T>;
+  /** Like `recordRow()`, for TRUNCATE. */
+  recordTruncation(tables: Table[], cascade: boolean, restart: boolean): void;
   commit(): void;
   rollback(): void;
 }

@@ -208,6 +208,19 @@ export function dropDatabase(
     throw new SqlError("55006", "cannot drop the currently open database");
   }
   if (entry.oid < FIRST_USER_OID) throw unsupported(`dropping database "${name}"`);
+  const slots = backend.database.cluster.databases.get(name)?.feed.slots.values() ?? [];
+  const activeCount = [...slots].filter(({ pid }) => pid !== undefined).length;
+  if (activeCount > 0) {
+    throw new SqlError(
+      "55006",
+      `database "${name}" is used by an active logical replication slot`,
+      {
+        detail: activeCount === 1
+          ? "There is 1 active slot."
+          : `There are ${activeCount} active slots.`,
+      },
+    );
+  }
   if (!force) requireUnused(backend, name);
   for (const other of otherSessions(backend, name)) checkSignal(backend, other, "close");
   removeObject(backend, entry);

@@ -290,6 +290,7 @@ export function truncate(
       }
     }
   }
+  if (backend.database.feed.isRecording) backend.recordTruncation([...tables], cascade, restart);
   for (const each of triggers) each.afterStatement(effects, "truncate");
   backend.complete(effects.finish());
 }

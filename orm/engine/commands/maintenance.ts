@@ -29,7 +29,9 @@ export function maintain(
 ): void {
   if (tag === "VACUUM") refuseInBlock(backend, tag);
   if (tag === "CHECKPOINT") {
-    return backend.names.rights.requirePredefined("pg_checkpoint", "do CHECKPOINT");
+    backend.names.rights.requirePredefined("pg_checkpoint", "do CHECKPOINT");
+    for (const { feed } of backend.database.cluster.databases.values()) feed.enforceLimit(true);
+    return;
   }
   for (const name of tables) {
     name.columns?.forEach((column) =>

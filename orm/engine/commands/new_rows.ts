@@ -1,8 +1,10 @@
+import type { Table } from "../catalog/objects.ts";
+import type { ExecutorContext } from "../executor/context.ts";
 import type { Row } from "../plan/rows.ts";
 import type { StateContext } from "../state/context.ts";
 import { PagedTuple } from "../storage/items.ts";
 import { rowBytes } from "../storage/sizes.ts";
-import { TreeBuilder } from "../storage/tree_pages.ts";
+import { leavesOf, TreeBuilder } from "../storage/tree_pages.ts";
 import { heapOf, type Tuple } from "../storage/versions.ts";
 
 /**
@@ -46,5 +48,12 @@ export class NewRows {
     this.#rows.forEach((values, i, rows) =>
       transaction.addTuple(heap, values, rows[i - 1], undefined, this.#xmin)
     );
+  }
+}
+
+/** Replication slots get the rows of CREATE TABLE AS as insertions. */
+export function recordNewRows(backend: ExecutorContext, table: Table): void {
+  for (const tuples of leavesOf(backend.transaction.latest(heapOf(table.oid)))) {
+    for (const { values } of tuples) backend.recordRow(table, undefined, values);
   }
 }

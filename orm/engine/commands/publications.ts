@@ -1,9 +1,17 @@
 // CREATE and ALTER PUBLICATION.
 import { condition } from "../analyzer/coercion.ts";
+import { SYSTEM_COLUMNS } from "../analyzer/columns.ts";
 import { withDescendants } from "../catalog/inheritance.ts";
 import { columnIndex } from "../catalog/names.ts";
-import type { Publication, PublicationMember, Table } from "../catalog/objects.ts";
+import {
+  type CatalogObject,
+  FIRST_USER_OID,
+  type Publication,
+  type PublicationMember,
+  type Table,
+} from "../catalog/objects.ts";
 import { isPublishable } from "../catalog/publications.ts";
+import { contains, type Expr } from "../plan/expr.ts";
 import { SqlError } from "../sql_error.ts";
 import { isOn } from "../state/settings.ts";
 import type { Of } from "../syntax/ast.ts";
@@ -19,8 +27,23 @@ const EVENTS = ["insert", "update", "delete", "truncate"] as const;
 
 type Content = Pick<PublicationMember, "target" | "targetColumns" | "where">;
 
-export function withPublicationOptions(old: Publication, options: Options = {}): Publication {
+function publishesGenerated(value: string): boolean {
+  if (/^(?:none|stored)$/i.test(value)) return value.toLowerCase() === "stored";
+  throw new SqlError(
+    "42601",
+    `invalid value for publication parameter "publish_generated_columns": "${value}"`,
+    { detail: 'Valid values are "none" and "stored".' },
+  );
+}
+
+export function withPublicationOptions(
+  backend: CommandContext,
+  old: Publication,
+  options: Options = {},
+): Publication {
   const { publish, publish_via_partition_root: viaRoot, ...others } = options;
+  const generated = others["publish_generated_columns"];
+  if (backend.version >= 18) delete others["publish_generated_columns"];
   const [unknown] = Object.keys(others);
   if (unknown) throw syntaxError(`unrecognized publication parameter: "${unknown}"`);
   const listed: string[] = publish === undefined
@@ -28,11 +51,45 @@ export function withPublicationOptions(old: Publication, options: Options = {}):
     : publish.toLowerCase().match(/[^\s,]+/g) ?? [];
   const odd = listed.find((word) => !EVENTS.some((event) => event === word));
   if (odd) throw syntaxError(`unrecognized value for publication option "publish": "${odd}"`);
+  const isViaRoot = viaRoot === undefined
+    ? old.viaRoot
+    : isOn(viaRoot, "publish_via_partition_root");
+  if (old.viaRoot && !isViaRoot) checkWithoutRoot(backend, old);
   return {
     ...old,
     events: EVENTS.filter((event) => listed.includes(event)),
-    viaRoot: viaRoot === undefined ? old.viaRoot : isOn(viaRoot, "publish_via_partition_root"),
+    viaRoot: isViaRoot,
+    generatedColumns: generated === undefined
+      ? old.generatedColumns
+      : publishesGenerated(generated),
   };
+}
+
+function listedColumns({ version }: CommandContext, table: Table, names: string[]): number[] {
+  return names.map((name, i) => {
+    const refusal = (kind: string) =>
+      new SqlError("42P10", `cannot use ${kind} column "${name}" in publication column list`);
+    if (SYSTEM_COLUMNS.has(name)) throw refusal("system");
+    const index = columnIndex(table, name);
+    const { generated, virtual } = table.columns[index]!;
+    if (virtual) throw refusal("virtual generated");
+    if (generated && version < 18) throw refusal("generated");
+    if (names.indexOf(name) < i) {
+      throw new SqlError("42710", `duplicate column "${name}" in publication column list`);
+    }
+    return index;
+  }).sort((a, b) => a - b);
+}
+
+/** A filter must give the same answer for a row whoever asks, and whatever is defined later. */
+function checkFilter(filter: Expr): void {
+  const isUnsafe = (one: Expr) =>
+    one.kind === "call" && (one.volatility ?? one.routine) !== undefined;
+  const detail =
+    contains(filter, ({ type }) => type.oid >= FIRST_USER_OID || Boolean(type.extension))
+      ? "User-defined types are not allowed."
+      : contains(filter, isUnsafe) && "User-defined or built-in mutable functions are not allowed.";
+  if (detail) throw new SqlError("0A000", "invalid publication WHERE expression", { detail });
 }
 
 function tableContent(
@@ -45,12 +102,108 @@ function tableContent(
   const [scope, stored] = where
     ? rowScope(backend, table, where.sql, "publication WHERE expression")
     : [];
-  if (scope) condition(scope, where!.node, "PUBLICATION WHERE");
+  if (scope) checkFilter(condition(scope, where!.node, "PUBLICATION WHERE"));
   return {
     target: table.oid,
-    targetColumns: columns?.map((name) => columnIndex(table, name)).sort((a, b) => a - b),
+    targetColumns: columns && listedColumns(backend, table, columns),
     where: stored,
   };
+}
+
+/** A table may be named twice only without a filter and a column list. */
+function distinctContents({ catalog }: CommandContext, contents: Content[]): Content[] {
+  const distinct = new Map<number, Content>();
+  for (const content of contents) {
+    const other = distinct.get(content.target);
+    const conflict = other &&
+      ((other.where ?? content.where)
+        ? "WHERE clauses"
+        : (other.targetColumns ?? content.targetColumns) && "column lists");
+    if (conflict) {
+      const { name } = catalog.get(content.target);
+      throw new SqlError("42710", `conflicting or redundant ${conflict} for table "${name}"`);
+    }
+    distinct.set(content.target, content);
+  }
+  return [...distinct.values()];
+}
+
+/** Refuses a filter or a column list that would not be applied. `members` are all that the publication will have. */
+function checkAddition(
+  { catalog }: CommandContext,
+  { name, viaRoot }: Publication,
+  { target, targetColumns, where }: Content,
+  members: Content[],
+): void {
+  const object = catalog.get<CatalogObject>(target);
+  if (object.kind !== "table") return;
+  const isIgnored = object.partitionKey && !viaRoot;
+  if (where && isIgnored) {
+    throw new SqlError(
+      "22023",
+      `cannot use publication WHERE clause for relation "${object.name}"`,
+      {
+        detail:
+          "WHERE clause cannot be used for a partitioned table when publish_via_partition_root is false.",
+      },
+    );
+  }
+  const detail = members.some((one) => catalog.find(one.target)!.kind === "schema")
+    ? "Column lists cannot be specified in publications containing FOR TABLES IN SCHEMA elements."
+    : isIgnored &&
+      "Column lists cannot be specified for partitioned tables when publish_via_partition_root is false.";
+  if (!targetColumns || !detail) return;
+  const relation = `${catalog.get(object.schema).name}.${object.name}`;
+  const message = `cannot use column list for relation "${relation}" in publication "${name}"`;
+  throw new SqlError("22023", message, { detail });
+}
+
+function checkChange(
+  backend: CommandContext,
+  publication: Publication,
+  verb: Of<Alteration, "publish">["verb"],
+  contents: Content[],
+): void {
+  const { catalog } = backend;
+  if (verb === "drop") {
+    if (contents.some(({ where }) => where)) {
+      throw syntaxError("cannot use a WHERE clause when removing a table from a publication");
+    }
+    if (contents.some(({ targetColumns }) => targetColumns)) {
+      throw syntaxError("column list must not be specified in ALTER PUBLICATION ... DROP");
+    }
+    return;
+  }
+
+  const old = catalog.children(publication.oid, "publication member");
+  for (const content of contents) {
+    checkAddition(backend, publication, content, [...old, ...contents]);
+  }
+  const addsSchema = contents.some(({ target }) => catalog.find(target)!.kind === "schema");
+  if (addsSchema && old.some(({ targetColumns }) => targetColumns)) {
+    throw new SqlError("22023", `cannot add schema to publication "${publication.name}"`, {
+      detail:
+        "Schemas cannot be added if any tables that specify a column list are already part of the publication.",
+    });
+  }
+}
+
+/** Without `publish_via_partition_root`, the filter and the columns of a partitioned table would be ignored. */
+function checkWithoutRoot({ catalog }: CommandContext, { oid, name }: Publication): void {
+  for (const { target, targetColumns, where } of catalog.children(oid, "publication member")) {
+    const table = catalog.get(target);
+    if (!table.partitionKey || !(where ?? targetColumns)) continue;
+    const option = '"publish_via_partition_root"';
+    throw new SqlError(
+      "22023",
+      `cannot set parameter ${option} to false for publication "${name}"`,
+      {
+        detail: `The publication contains a ${
+          where ? "WHERE clause" : "column list"
+        } for partitioned table "${table.name}", which is not allowed when ${option} is false.`,
+      },
+    );
+  }
 }
 
 function contentsOf(backend: CommandContext, node: Published): Content[] {
@@ -83,10 +236,10 @@ export function changeMembers(
   }
   const current = () => backend.catalog.children(publication.oid, "publication member");
   if (verb === "set") { for (const one of current()) removeObject(backend, one); }
-  const contents = new Map(
-    members.flatMap((node) => contentsOf(backend, node)).map((one) => [one.target, one]),
-  );
-  for (const [target, content] of contents) {
+  const contents = distinctContents(backend, members.flatMap((node) => contentsOf(backend, node)));
+  checkChange(backend, publication, verb, contents);
+  for (const content of contents) {
+    const { target } = content;
     const { kind, name } = backend.catalog.find(target)!;
     const subject = `${kind === "schema" ? kind : "relation"} "${name}"`;
     const old = current().find((one) => one.target === target);
@@ -112,7 +265,7 @@ export function createPublication(
   const { rights, shared } = backend.names;
   rights.require(shared.currentDatabase, "create");
   if (allTables) rights.requireSuperuser("create FOR ALL TABLES publication");
-  const publication = withPublicationOptions({
+  const publication = withPublicationOptions(backend, {
     kind: "publication",
     ...newPlace(backend, name),
     allTables,

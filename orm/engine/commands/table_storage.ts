@@ -44,6 +44,13 @@ export function setLogging(
       detail: "This operation is not supported for partitioned tables.",
     });
   }
+  if (
+    unlogged && catalog.ofKind("publication member").some(({ target }) => target === object.oid)
+  ) {
+    const message =
+      `cannot change table "${object.name}" to unlogged because it is part of a publication`;
+    throw new SqlError("55000", message, { detail: "Unlogged relations cannot be replicated." });
+  }
   for (const each of [object, ...catalog.children(object.oid, "sequence")]) {
     saveObject(backend, { ...each, unlogged });
   }

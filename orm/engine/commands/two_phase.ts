@@ -44,6 +44,7 @@ export function* prepareTransaction(backend: CommandContext, name: string): Task
       writes: transaction.writes.freeze(),
       growthBytes: Math.max(0, uncommittedBytes),
       locks: transaction.handOverLocks(database.next.pid++),
+      recorder: transaction.recorder,
     });
   } finally {
     backend.rollback();
@@ -69,6 +70,7 @@ export function finishPrepared(backend: CommandContext, name: string, commit: bo
   preparedTransactions.delete(name);
   if (commit) {
     backend.transaction.writes.restore(prepared.writes);
+    backend.transaction.recorder = prepared.recorder;
     backend.database.cluster.aborted.ids.delete(prepared.id);
   } else backend.database.cluster.aborted.add(prepared.id);
   backend.commit();

@@ -23,7 +23,7 @@ import type { Definition } from "../syntax/statement_ast.ts";
 import { findOwnTable, placeRelation, relationAt, rowsOf, saveObject } from "./catalog_changes.ts";
 import { uniqueColumns } from "./constraints.ts";
 import type { CommandContext } from "./context.ts";
-import { NewRows } from "./new_rows.ts";
+import { NewRows, recordNewRows } from "./new_rows.ts";
 import { dropObjects } from "./drop.ts";
 import { changedOptions } from "./options.ts";
 import { checkColumns, replaceRows, storeRows } from "./tables.ts";
@@ -237,6 +237,7 @@ export function* createTableAs(
     ? yield* storedRows(backend, scope.recording)
     : yield* resultOf(backend, new CompiledQuery(scope, relation), params);
   replaceRows(backend, place.oid, rows);
+  if (backend.database.feed.isRecording) recordNewRows(backend, backend.catalog.get(place.oid));
   return node.withData ? { command: "SELECT", count: rows.count, rows: [] } : undefined;
 }
 

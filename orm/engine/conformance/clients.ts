@@ -43,7 +43,7 @@ async function postgresJs(engine: Engine): Promise<string> {
     SECOND_PORT: String(second.port),
   });
   const summary = output.match(/^(?:failed: |\d+ of ).*/gm)!.join("\n");
-  assertMatch(summary, /^(?:failed: subscribe.*\n){3}255 of 258 pass$/);
+  assertMatch(summary, /^258 of 258 pass$/);
   return summary;
 }
 
@@ -96,7 +96,7 @@ try {
   cpSync(`${import.meta.dirname}/../testdata/clients`, folder, { recursive: true });
   for (const name of Deno.args.length > 0 ? Deno.args : CLIENTS.keys()) {
     assert(CLIENTS.has(name), `The clients are ${[...CLIENTS.keys()].join(", ")}`);
-    await using engine = await Engine.open();
+    await using engine = await Engine.open(undefined, { settings: { wal_level: "logical" } });
     console.log(`${name}: ${await CLIENTS.get(name)!(engine)}`);
   }
 } finally {

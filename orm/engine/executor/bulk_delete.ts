@@ -6,10 +6,11 @@ import { childrenOf, referencesInto } from "../catalog/inheritance.ts";
 import { isVolatile, type Plan } from "../plan/plan.ts";
 import type { Row } from "../plan/rows.ts";
 import { TableActivity } from "../state/database_state.ts";
+import { completeTuple } from "../state/missing_values.ts";
 import type { Task } from "../state/wait.ts";
 import { retain } from "../storage/btree.ts";
 import type { Item } from "../storage/items.ts";
-import { saveTree } from "../storage/tree_pages.ts";
+import { leavesOf, saveTree } from "../storage/tree_pages.ts";
 import { heapOf, type TreeHandle } from "../storage/versions.ts";
 import type { Of } from "../syntax/ast.ts";
 import { Compiler } from "./compiler.ts";
@@ -101,6 +102,13 @@ export function* deleteInBulk(
     if (keptKeys) transaction.writes.replace(keptKeys, remainderOf(keptKeys));
   }
   const remainder = remainderOf(heap);
+  if (backend.database.feed.isRecording) {
+    for (const tuples of leavesOf(rows)) {
+      for (const tuple of tuples.filter((one) => !survives(one))) {
+        backend.recordRow(plan.table, completeTuple(backend, plan.table, tuple).values, undefined);
+      }
+    }
+  }
   transaction.writes.replace(heap, remainder);
   const count = rows!.size - (remainder?.size ?? 0);
   TableActivity.of(backend.database, plan.table.oid).deleted += count;

@@ -57,6 +57,8 @@ export interface ExecutorContext extends StateContext, PlannerContext, ExternalC
   compileNode(compiler: Compiler, plan: Plan): Operator;
   /** Compiles a PL/pgSQL routine. */
   compileProgram(routine: Routine, inputs: readonly Field[], result: Type): RoutineBody;
+  /** Records the change of a row for replication slots. Call it only while the feed is recording. */
+  recordRow(table: Table, old: Row | undefined, row: Row | undefined): void;
   /** Returns a function that computes the rows of a relation that is not stored. */
   systemRows(table: Table): ComputedRelation | undefined;
   /** The columns that a statement without a plan returns. */

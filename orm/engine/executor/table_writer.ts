@@ -287,8 +287,10 @@ export class TableWriter {
       (this.#keepsKeys(old, values) ? (old.stored ?? old).root : "here");
     const tuple = values && transaction.addTuple(this.#heap, values, like, rowId, undefined, root);
     if (!old) this.#lastInserted = values;
+    const { database } = this.backend;
+    if (database.feed.isRecording) this.backend.recordRow(this.table, old?.values, tuple?.values);
     TableActivity.of(
-      this.backend.database,
+      database,
       this.table.oid,
     )[!old ? "inserted" : values ? "updated" : "deleted"]++;
     for (const index of this.indexes) yield* this.#reindex(effects, index, old, tuple);

@@ -36,6 +36,8 @@ import type { Plan } from "../plan/plan.ts";
 import type { Row } from "../plan/rows.ts";
 import { describeFrames } from "../plpgsql/error_context.ts";
 import { compileProgram } from "../plpgsql/program.ts";
+import { recordRow, recordTruncation } from "../replication/capture.ts";
+import type { SenderState } from "../replication/context.ts";
 import { SqlError, type SqlErrorFields } from "../sql_error.ts";
 import { CALLS_PER_SEGMENT, CallStack } from "../state/call_stack.ts";
 import type { Client, Notice } from "../state/client.ts";
@@ -113,6 +115,7 @@ export class Backend implements SystemContext {
   definitionEvent: DefinitionEvent | undefined;
   droppedParts: DroppedPart[] | undefined;
   links: Disposable | undefined;
+  sender: SenderState | undefined;
   /** The innermost routine that is running. */
   routine: Routine | undefined;
   /** If present, it collects the names of the settings that types and functions read. */
@@ -418,6 +421,7 @@ export class Backend implements SystemContext {
 
   /** Undoes the work since the last savepoint, or ends the transaction if no block is open. */
   fail(): void {
+    this.database.feed.dropTemporary(this.pid);
     if (this.state === "idle") return this.rollback();
     this.state = "failed";
     this.transaction.savepoints.at(-1)!.rollback();
@@ -425,9 +429,13 @@ export class Backend implements SystemContext {
 
   commit(): void {
     if (this.scheduler.ended) throw this.scheduler.ended;
+    const { feed } = this.database;
     try {
       if (this.transaction.deferred.length > 0) this.complete(this.transaction.runDeferred(true));
       if (this.hasTemporarySchema) applyOnCommit(this);
+      if (feed.isRecording) {
+        feed.seal(this.transaction.writes, this.transaction.recorder, this.transaction.id);
+      }
       this.transaction.publish();
     } catch (error) {
       if (!(error instanceof Wait)) this.rollback();
@@ -435,6 +443,7 @@ export class Backend implements SystemContext {
     }
     const isDefinition = this.transaction.writes.current.has(BY_OID.id);
     this.database.counts.commits++;
+    if (feed.isRecording && this.transaction.writes.current.size > 0) feed.announce();
     this.#endTransaction();
     if (isDefinition) this.database.cluster.shareObjects(this.database);
   }
@@ -489,6 +498,7 @@ export class Backend implements SystemContext {
     this.#forgetNames();
     this.database.locks.release(this.advisoryLocks.splice(0));
     this.database.backends.delete(this.pid);
+    this.database.feed.dropTemporary(this.pid);
     if (this.hasTemporarySchema) dropTemporary(this.database);
     this.client.terminated?.(reason);
   }
@@ -506,6 +516,14 @@ export class Backend implements SystemContext {
 
   systemRows(table: Table): ComputedRelation | undefined {
     return systemRows(this, table);
+  }
+
+  recordRow(table: Table, old: Row | undefined, row: Row | undefined): void {
+    recordRow(this, table, old, row);
+  }
+
+  recordTruncation(tables: Table[], cascade: boolean, restart: boolean): void {
+    recordTruncation(this, tables, cascade, restart);
   }
 
   routineFunction(routine: Routine): SqlFunction & { routine: Routine } {

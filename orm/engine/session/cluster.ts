@@ -2,6 +2,7 @@ import type { Log } from "../../../_internal/log.ts";
 import { FIRST_USER_OID } from "../catalog/objects.ts";
 import type { OpenObjects } from "../external/objects.ts";
 import { SqlError } from "../sql_error.ts";
+import { withoutFeed } from "../state/change_log.ts";
 import { AbortedTransactions, type DatabaseConfig } from "../state/database_state.ts";
 import type { Pager } from "../storage/pager.ts";
 import type { HostFunction } from "../table_source.ts";
@@ -18,7 +19,7 @@ export class Cluster {
   readonly first: Database;
   readonly databases = new Map<string, Database>();
   /** The next unused numbers. */
-  readonly next = { oid: FIRST_USER_OID, position: 1, pid: 1, transaction: 1 };
+  readonly next = { oid: FIRST_USER_OID, position: 1, loggedBytes: 0, pid: 1, transaction: 1 };
   readonly startMicros: number;
   /** The `system_identifier` of `pg_control_system()`. */
   identifier = Math.floor(Math.random() * 2 ** 53);
@@ -69,7 +70,7 @@ export class Cluster {
   /** Adds a database that is empty, or starts with the committed state of `template`. */
   create(name: string, template?: DatabaseImage): Database {
     const database = new Database(this, { ...this.config, database: name });
-    if (template) copyState(template, database);
+    if (template) copyState(template, database, false);
     this.folder?.add(database);
     this.databases.set(name, database);
     return database;
@@ -110,8 +111,8 @@ export class Cluster {
     };
   }
 
-  /** A cluster in memory that starts with this one's committed state. */
-  fork(): Cluster {
+  /** A cluster in memory that starts with this one's committed state, and with `hasSlots` its replication slots. */
+  fork(hasSlots = true): Cluster {
     const copy = new Cluster(this.config);
     Object.assign(copy.next, this.next);
     copy.aborted.firstKnown = this.next.transaction;
@@ -124,7 +125,7 @@ export class Cluster {
     copy.#borrowed?.retain();
     copy.unknownNames.inherit(this.unknownNames);
     for (const [name, database] of this.databases) {
-      copyState(database, database === this.first ? copy.first : copy.create(name));
+      copyState(database, database === this.first ? copy.first : copy.create(name), hasSlots);
     }
     return copy;
   }
@@ -136,7 +137,9 @@ export class Cluster {
   }
 }
 
-function copyState(source: DatabaseImage, target: Database): void {
+function copyState(source: DatabaseImage, target: Database, hasSlots: boolean): void {
   target.startFrom(source);
+  if (hasSlots) target.feed.load();
+  else target.forest = withoutFeed(target.forest);
   dropTemporary(target);
 }

@@ -3,6 +3,7 @@ import { lazy } from "../catalog/lazy.ts";
 import { PUBLIC } from "../catalog/objects.ts";
 import { PlanCache } from "../executor/plan_cache.ts";
 import { Statistics } from "../planner/statistics.ts";
+import { ChangeFeed } from "../state/change_feed.ts";
 import type {
   Counter,
   DatabaseConfig,
@@ -64,6 +65,7 @@ export class Database implements DatabaseState {
   readonly counts = { commits: 0, rollbacks: 0 };
   readonly activity = new Map<number, TableActivity>();
   readonly statements: StatementStatistics;
+  readonly feed: ChangeFeed = new ChangeFeed(this);
   readonly backends = new Map<number, Backend>();
   /** One for all databases of an engine and of its forks, so that they share its bound too. */
   plans: PlanCache;
@@ -111,6 +113,16 @@ export class Database implements DatabaseState {
   setCounter(id: number, counter: Counter): void {
     this.counters.set(id, counter);
     this.disk?.changedCounters.add(id);
+  }
+
+  /** Commits changes that are not part of any transaction. */
+  store(change: (writes: Writes) => void): void {
+    const { pager } = this;
+    const writes = new Writes(pager && { pager, forest: () => this.forest, spilled() {} });
+    change(writes);
+    if (writes.current.size === 0) return;
+    this.disk?.write(this.committedCatalog(), writes.freeze());
+    this.forest = new Snapshot(this.forest, writes.freeze()).merged();
   }
 
   image(): DatabaseImage {

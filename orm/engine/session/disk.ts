@@ -7,11 +7,13 @@
 //   8, 0, 0         the runtime that has ordered the indexes; see index_loader.ts
 //
 // A tree is its root, if it has one, with the changes of the later commits. A table or an index has the tree
-// of its OID, and the keys that an index keeps have the next. Trees without an owner count for nothing.
+// of its OID, and the keys that an index keeps have the next. Those of replication slots have fixed ids (see
+// state/change_log.ts). Other trees without an owner count for nothing.
 import type { Operation } from "../../../kv/mod.ts";
 import { BY_OID, type Catalog, CATALOG_TREES } from "../catalog/catalog.ts";
 import type { CatalogObject } from "../catalog/objects.ts";
 import { SqlError } from "../sql_error.ts";
+import { isFeedTree } from "../state/change_log.ts";
 import { collect } from "../storage/btree.ts";
 import type { Item } from "../storage/items.ts";
 import { Node } from "../storage/node.ts";
@@ -54,6 +56,7 @@ import { openRoot, type RootRecord, rootRecord } from "./root_record.ts";
 const MAX_LOGGED_CHANGES = 4_096, MAX_LOGGED_BYTES = 2 ** 20;
 
 function isStored(catalog: Catalog, id: number): boolean {
+  if (isFeedTree(id)) return true;
   const owner = catalog.find(id) ?? catalog.find(id - 1);
   return owner !== undefined && !catalog.isTemporary(owner);
 }
@@ -90,10 +93,7 @@ export class Disk {
   }
 
   /** Queues a commit that is about to become visible. If it throws, it has queued nothing. */
-  write(backend: Backend, writes: WriteSet): void {
-    // A transaction that only reads does not store the sequences of others, and so works on a full disk.
-    if (writes.size === 0 && !backend.transaction.usesSequences) return;
-    const { catalog } = backend;
+  write(catalog: Catalog, writes: WriteSet): void {
     const { forest } = this.database, snapshot = new Snapshot(forest, writes);
     const operations: Operation[] = [], logged: TreeChanges[] = [], saved: ForestEntry[] = [];
     let dirtyBytes = 0;

@@ -2,7 +2,7 @@
 // for all else. Whatever is queued without a pause, such as a commit, is written to that as one atomic batch.
 // It has keys of a tag byte and two 48-bit big-endian numbers, and values in JSON:
 //
-//   0, 0, 0              { format, oid, position, transaction? }: the version and the next unused numbers
+//   0, 0, 0              { format, oid, position, transaction?, loggedBytes? }: the version and the next unused numbers
 //   1 to 3, 6 to 8       the first database, see disk.ts and migration.ts
 //   4, 0, 0              { identifier, settings, databases: [name, id][], names? }; may be absent
 //   5, id, 0             the prefix of the keys of a further database
@@ -11,7 +11,8 @@
 // header lists it as `garbage: [from, to][]` in hexadecimal until it has been deleted in parts, which opening
 // completes after a crash.
 //
-// This is format 7. Opening converts the earlier ones, which have a key for each row and no pages:
+// This is format 7. Format 8 is the same once it has had a replication slot, for which the versions that know only
+// format 7 would record nothing. Opening converts the earlier ones, which have a key for each row and no pages:
 //
 //   1  the first
 //   2  the same while it has `garbage`
@@ -31,6 +32,7 @@ import { collectGarbage } from "../../../_internal/memory.ts";
 import { messageOf } from "../../../_internal/message_of.ts";
 import { CorruptionError, Database as Store, KvError, type Operation } from "../../../kv/mod.ts";
 import { SqlError } from "../sql_error.ts";
+import { currentLsn } from "../state/change_log.ts";
 import type { PageFile } from "../storage/page_file.ts";
 import { Pager } from "../storage/pager.ts";
 import { copyTree, leavesOf } from "../storage/tree_pages.ts";
@@ -106,7 +108,9 @@ export class Folder {
   /** The error of a failed write. From then on the databases are as on disk, and can only be read. */
   failure: SqlError | undefined;
   /** It is an earlier one only until the folder has been converted. */
-  #format: number = FORMATS.latest;
+  #format: number = FORMATS.pages;
+  /** The LSN in the latest header that has been queued. */
+  #savedLsn = 0;
   /** The state of each database before the commits that are queued. */
   #beforeQueued = new Map<Database, Forest>();
   /** The commits that wait for the write in progress, to be written together. */
@@ -233,6 +237,12 @@ export class Folder {
     this.enqueue([]);
   }
 
+  /** Resolves when all commits so far are durable, and no crash can bring the present LSN back. */
+  saveLsn(): Promise<void> {
+    if (currentLsn(this.cluster.next) > this.#savedLsn) this.enqueue([]);
+    return this.flushed;
+  }
+
   /** Queues a change. That of a commit names its database, in which it is not visible yet. */
   enqueue(operations: Operation[], database?: Database): void {
     this.checkWritable();
@@ -337,6 +347,7 @@ export class Folder {
       return false;
     });
     operations.push(this.#headerOperation());
+    this.#savedLsn = currentLsn(this.cluster.next);
     if (!this.#isClusterSaved) operations.push(this.#clusterOperation());
     this.#isClusterSaved = true;
     return operations;
@@ -407,9 +418,11 @@ export class Folder {
 
   #headerOperation(): Operation {
     const { oid, position, transaction } = this.cluster.next;
+    const loggedBytes = this.cluster.next.loggedBytes || undefined;
     const garbage = this.#garbage.length > 0 ? this.#garbage : undefined;
-    const format = Math.max(this.#format, garbage ? FORMATS.garbage : FORMATS.first);
-    return operation(keyOf(HEADER), { format, oid, position, transaction, garbage });
+    const needed = loggedBytes ? FORMATS.slots : garbage ? FORMATS.garbage : FORMATS.first;
+    const format = Math.max(this.#format, needed);
+    return operation(keyOf(HEADER), { format, oid, position, transaction, loggedBytes, garbage });
   }
 
   #clusterOperation(): Operation {
@@ -474,6 +487,7 @@ export class Folder {
     cluster.settings = cluster.storedSettings;
     this.#checkedBytes = this.pager.sizeBytes;
     this.enqueue(operations);
+    for (const { database } of disks) database.feed.load();
     if (!operations.some(({ type }) => type === "deleteRange")) return;
 
     await this.flushed;
@@ -511,7 +525,7 @@ export class Folder {
     const [fault] = await this.#verifyPages();
     if (fault) throw new SqlError("58030", `could not convert the folder: ${fault}`);
     migration.announce("deleting the old rows");
-    this.#format = FORMATS.latest;
+    this.#format = FORMATS.pages;
     return operations.flat();
   }
 }

@@ -14,7 +14,8 @@ export const FORMATS = {
   shortRows: 3,
   lastWithRows: 6,
   pages: 7,
-  latest: 7,
+  slots: 8,
+  latest: 8,
 } as const;
 
 const decoder = new TextDecoder();

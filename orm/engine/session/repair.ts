@@ -16,13 +16,14 @@ import {
 } from "../catalog/objects.ts";
 import { plainDatabase } from "../catalog/shared_objects.ts";
 import { SqlError } from "../sql_error.ts";
+import { FEED_TREES, isFeedTree } from "../state/change_log.ts";
 import { neutralContext } from "../state/neutral_context.ts";
 import { Pager } from "../storage/pager.ts";
 import { Decimal } from "../types/decimal.ts";
 import { SqlArray, SqlRow } from "../types/mod.ts";
 import type { Backend } from "./backend.ts";
 import type { Cluster } from "./cluster.ts";
-import { decodeCommit } from "./commit_record.ts";
+import { decodeCommit, encodeCommit } from "./commit_record.ts";
 import { absolutePath } from "./folder.ts";
 import {
   CLUSTER,
@@ -111,6 +112,7 @@ class DatabaseRepair {
     while (await this.#removeOrphan());
     await this.#restoreCounters();
     await this.#removeUnreadableRows();
+    await this.#dropSlots();
     await this.#examineTrees();
   }
 
@@ -213,6 +215,22 @@ class DatabaseRepair {
     for (const [table, count] of counts) {
       this.messages.push(`moved ${count} unreadable rows of table ${table} to ${REMOVED_FILE}`);
     }
+  }
+
+  /** A slot could not tell its client which changes were lost. */
+  async #dropSlots(): Promise<void> {
+    const operations = FEED_TREES.map(({ id }) => this.#key(ROOT, id))
+      .filter((key) => this.store.getSync(key)).map((key) => operation(key));
+    for (const [key, record] of this.#entries(LOG)) {
+      const trees = [...decodeCommit(record)];
+      const others = trees.filter(({ id }) => !isFeedTree(id));
+      if (others.length < trees.length) {
+        operations.push({ type: "put", key, value: encodeCommit(others) });
+      }
+    }
+    if (operations.length === 0) return;
+    await this.store.write(operations);
+    this.messages.push("dropped the replication slots; their clients must copy the tables again");
   }
 
   /** Indexes may be at odds with what is left of their tables, so all are dropped, and the next start builds them. */
@@ -350,7 +368,7 @@ async function repairKeys(store: Store, pager: Pager, scratch: Cluster): Promise
       ...repairs.map((one) => one.lastPosition + 1),
     ),
   };
-  const mended = { format: isEarlier ? FORMATS.lastWithRows : FORMATS.latest, ...header, ...next };
+  const mended = { format: isEarlier ? FORMATS.lastWithRows : FORMATS.pages, ...header, ...next };
   const { operations, damaged } = await salvagePages(
     pager,
     repairs.flatMap((one) => one.survivors),

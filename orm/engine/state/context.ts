@@ -1,7 +1,9 @@
+import type { Catalog } from "../catalog/catalog.ts";
 import type { CatalogContext } from "../catalog/context.ts";
 import type { SqlErrorFields } from "../sql_error.ts";
 import type { WriteSet } from "../storage/versions.ts";
 import type { Value } from "../types/mod.ts";
+import type { ChangeFeed } from "./change_feed.ts";
 import type { Client } from "./client.ts";
 import type { DatabaseState } from "./database_state.ts";
 import type { MemoryAccount } from "./memory.ts";
@@ -15,8 +17,9 @@ export interface StateContext extends CatalogContext {
   readonly pid: number;
   readonly database: DatabaseState & {
     readonly backends: ReadonlyMap<number, StateContext>;
+    readonly feed: ChangeFeed;
     readonly disk: {
-      write(backend: StateContext, writes: WriteSet): void;
+      write(catalog: Catalog, writes: WriteSet): void;
       whenDurable(action: () => void): void;
     } | undefined;
   };

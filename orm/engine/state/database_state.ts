@@ -3,6 +3,7 @@ import type { Lock, LockManager } from "../storage/locks.ts";
 import type { Pager } from "../storage/pager.ts";
 import type { SerializableTransactions } from "../storage/serializable.ts";
 import type { Forest, WriteSet } from "../storage/versions.ts";
+import type { ChangeRecorder } from "./change_log.ts";
 import type { StatementStatistics } from "./statement_statistics.ts";
 
 /** The state of a sequence. */
@@ -34,6 +35,7 @@ export interface PreparedTransaction {
   writes: WriteSet;
   growthBytes: number;
   locks: Lock[];
+  recorder: ChangeRecorder | undefined;
 }
 
 /** A snapshot that `pg_export_snapshot()` offers to other transactions. */
@@ -82,7 +84,7 @@ export interface DatabaseState {
   /** The estimated memory of the rows that cannot leave it. */
   readonly residentBytes: number;
   /** The next unused numbers, which all databases share. */
-  readonly next: { oid: number; position: number; pid: number; transaction: number };
+  readonly next: Record<"oid" | "position" | "loggedBytes" | "pid" | "transaction", number>;
   readonly counters: ReadonlyMap<number, Counter>;
   readonly locks: LockManager;
   readonly serializable: SerializableTransactions;

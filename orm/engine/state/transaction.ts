@@ -30,6 +30,7 @@ import {
 } from "../storage/versions.ts";
 import type { Locking, RowLockMode, TableLockMode } from "../syntax/ast.ts";
 import type { SettingChanges } from "../syntax/statement_ast.ts";
+import type { ChangeRecorder } from "./change_log.ts";
 import type { StateContext } from "./context.ts";
 import { type Task, Wait } from "./wait.ts";
 
@@ -70,6 +71,8 @@ export class Transaction {
   /** The channels that the session listens on once this commits. */
   channels: ReadonlySet<string>;
   footprint: Footprint | undefined;
+  /** Its changes for replication slots, once it has any. */
+  recorder: ChangeRecorder | undefined;
   hasQueried = false;
   /** Whether it has called `nextval()` or `setval()`, whose effects its commit makes durable. */
   usesSequences = false;
@@ -400,7 +403,8 @@ export class Transaction {
     if (growth > 0 && !writes.get(BY_OID.id)?.cleared) backend.memory.checkCommit(growth);
     if (growth < 0) heapGuard.released(-growth);
     if (this.footprint) database.serializable.commit(this.footprint, writes);
-    database.disk?.write(backend, writes);
+    // A transaction that only reads does not store the sequences of others, and so works on a full disk.
+    if (writes.size > 0 || this.usesSequences) database.disk?.write(backend.catalog, writes);
     if (writes.size > 0) database.forest = new Snapshot(database.forest, writes).merged();
     backend.channels = this.channels;
     if (this.notifications.length > 0) this.#notify();

@@ -1,25 +1,30 @@
 // The catalogs of extended statistics, publications and event triggers.
 import type { CatalogContext } from "../catalog/context.ts";
-import { parentsOf } from "../catalog/inheritance.ts";
 import {
   liveColumns,
   type Publication,
   type PublicationMember,
   type StatisticsObject,
   type StoredSql,
-  type Table,
 } from "../catalog/objects.ts";
-import { isPublishable, membership } from "../catalog/publications.ts";
+import {
+  isPublishable,
+  type Publishing,
+  publishing,
+  sentColumns,
+} from "../catalog/publications.ts";
 import { STATISTICS_KINDS } from "../commands/statistics_objects.ts";
 import { rowDefinition } from "../deparser/stored.ts";
 import { clauses } from "../deparser/text.ts";
-import type { Library } from "../functions/library.ts";
+import { type Library, STABLE } from "../functions/library.ts";
+import { SqlError } from "../sql_error.ts";
 import { quoteIdentifier, withQuoting } from "../syntax/quote.ts";
+import { SqlArray, SqlRow, type Value } from "../types/mod.ts";
 import { definer } from "./catalog_functions.ts";
 import { FIRING_CODES, named } from "./catalog_rows.ts";
 import type { SystemContext } from "./context.ts";
 import { located } from "./pg_views.ts";
-import { nodeTree, type SystemRow, type SystemTable } from "./system_table.ts";
+import { nodeTree, type SystemTable } from "./system_table.ts";
 
 function isOneCall(text: string): boolean {
   let outline = text.replace(/'[^']*'|"[^"]*"/g, "x");
@@ -63,25 +68,44 @@ function filterText(
   return where && rowDefinition(backend, where, backend.catalog.get(target), pretty);
 }
 
-/** Changes of partitions are published either as their own, or as those of the highest published table. */
-function publishedTable(
-  backend: SystemContext,
+/** The tables under whose names a publication sends changes. */
+function publishedTables({ catalog }: SystemContext, publication: Publication): Publishing[] {
+  return catalog.ofKind("table").flatMap((table) => publishing(catalog, publication, table) ?? [])
+    .filter(({ level }) => level === 0);
+}
+
+/** Version 15 lists the generated columns too, although it does not send them. */
+function listedColumns(
+  { version }: SystemContext,
   publication: Publication,
-  table: Table,
-): SystemRow[] {
-  const { catalog } = backend;
-  const member = membership(catalog, publication, table);
-  const isHidden = publication.viaRoot
-    ? table.bound && membership(catalog, publication, parentsOf(catalog, table)[0]!)
-    : table.partitionKey;
-  if (!member || isHidden) return [];
-  const { targetColumns, where } = member !== true && member.target === table.oid ? member : {};
-  return [{
-    ...located(backend, table, "table"),
-    pubname: publication.name,
-    attnames: (targetColumns ?? liveColumns(table)).map((i) => table.columns[i]!.name),
-    rowfilter: filterText(backend, table.oid, where),
-  }];
+  how: Publishing,
+): readonly number[] {
+  return version >= 16
+    ? sentColumns(publication, how)
+    : how.targetColumns ?? liveColumns(how.table);
+}
+
+/** The rows of `pg_get_publication_tables()`. A partition is left out if another publication sends it as its parent. */
+function publicationTableRows(backend: SystemContext, names: string[]): Value[][] {
+  const { catalog, version } = backend;
+  const publications = names.map((name) => {
+    const found = catalog.ofKind("publication").find((one) => one.name === name);
+    if (!found) throw new SqlError("42704", `publication "${name}" does not exist`);
+    return found;
+  });
+  const isHidden = ({ table }: Publishing) =>
+    publications.some((one) => publishing(catalog, one, table)?.level);
+  return publications.flatMap((publication) =>
+    publishedTables(backend, publication).filter((how) => !isHidden(how)).map((how) => {
+      const { table: { oid }, targetColumns, where } = how;
+      const numbers = (version >= 16 ? sentColumns(publication, how) : targetColumns)?.map((i) =>
+        i + 1
+      );
+      const attributes = numbers?.length ? new SqlArray(numbers, [numbers.length], [0]) : null;
+      const filter = nodeTree((pretty) => filterText(backend, oid, where, pretty));
+      return [publication.oid, oid, attributes, filter ?? null];
+    })
+  );
 }
 
 export const AUXILIARY_CATALOGS: Record<string, SystemTable> = {
@@ -114,6 +138,7 @@ export const AUXILIARY_CATALOGS: Record<string, SystemTable> = {
         ...Object.fromEntries(one.events.map((event) => [event, true])),
         alltables: one.allTables,
         viaroot: one.viaRoot,
+        gencols: one.generatedColumns ? "s" : "n",
       })),
   },
   pg_publication_namespace: {
@@ -143,7 +168,12 @@ export const AUXILIARY_CATALOGS: Record<string, SystemTable> = {
     columns: "pubname,schemaname,tablename:name attnames:name[] rowfilter",
     rows: (backend) =>
       backend.catalog.ofKind("publication").flatMap((one) =>
-        backend.catalog.ofKind("table").flatMap((table) => publishedTable(backend, one, table))
+        publishedTables(backend, one).map((how) => ({
+          ...located(backend, how.table, "table"),
+          pubname: one.name,
+          attnames: listedColumns(backend, one, how).map((i) => how.table.columns[i]!.name),
+          rowfilter: filterText(backend, how.table.oid, how.where),
+        }))
       ),
   },
   pg_event_trigger: {
@@ -171,6 +201,15 @@ export function addAuxiliaryFunctions(library: Library): void {
         : null;
     });
   }
+  // In version 15 it takes one name, and has no `pubid`.
+  library.set(
+    "pg_get_publication_tables(...pubname text) -> (pubid oid, relid oid, attrs int2vector, qual text)",
+    ({ context, result }) => (...names) =>
+      publicationTableRows(context as SystemContext, names).map((row) =>
+        new SqlRow(result.fields!, row)
+      ),
+    STABLE,
+  );
   define(
     "pg_relation_is_publishable(regclass) -> bool",
     ({ catalog }, oid) => catalog.find(oid) && isPublishable(catalog, catalog.get(oid)),

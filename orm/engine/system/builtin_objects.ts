@@ -31,6 +31,7 @@ import { OPERATOR_CATALOGS } from "./operator_catalogs.ts";
 import { CATALOGS } from "./pg_catalog.ts";
 import { SYSTEM_VIEWS } from "./pg_views.ts";
 import { addPrivilegeFunctions } from "./privilege_functions.ts";
+import { addReplicationFunctions } from "./replication.ts";
 import { addServerFunctions, SERVER_CATALOGS } from "./server_objects.ts";
 import { addSessionFunctions } from "./session_functions.ts";
 import { addSnapshotFunctions } from "./snapshot_functions.ts";
@@ -67,6 +68,7 @@ export const systemFunctions: () => Registry = lazy(() => {
   addAuxiliaryFunctions(library);
   addEventFunctions(library);
   addServerFunctions(library);
+  addReplicationFunctions(library);
   addLargeObjectFunctions(library);
   addPrivilegeFunctions(library);
   addStatementFunctions(library);

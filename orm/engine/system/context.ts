@@ -1,10 +1,11 @@
-import type { CommandContext, CommandDatabase } from "../commands/context.ts";
+import type { CommandDatabase } from "../commands/context.ts";
+import type { ReplicationContext } from "../replication/context.ts";
 import type { DatabaseState } from "../state/database_state.ts";
 import type { CallContext } from "../types/mod.ts";
 import type { Duplex } from "node:stream";
 
 /** The session as the system catalogs and functions need it. They also show and signal other sessions. */
-export interface SystemContext extends CommandContext {
+export interface SystemContext extends ReplicationContext {
   readonly database: { readonly cluster: SystemCluster } & CommandDatabase;
   readonly objectNames: NonNullable<CallContext["objectNames"]>;
   /** The id of the transaction, if one is open. */

@@ -98,7 +98,7 @@ export function activityRow({ rights, shared }: Names, one: SystemContext): Syst
     wait_event_type: locks.blockersOf(pid).length > 0 ? "Lock" : event && "Client",
     wait_event: event,
     state: one.isActive ? "active" : STATES[one.state],
-    backend_type: "client backend",
+    backend_type: one.sender ? "walsender" : "client backend",
   };
 }
 

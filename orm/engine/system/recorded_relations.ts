@@ -8,6 +8,7 @@ import { isShared } from "../catalog/shared_objects.ts";
 import * as t from "../types/mod.ts";
 import { LATEST_VERSION } from "../versions.ts";
 import { addressOf } from "./catalog_rows.ts";
+import { slotStatistics } from "./replication.ts";
 import type { SystemContext } from "./context.ts";
 import { DEPENDENCY_VIEWS } from "./information_dependencies.ts";
 import { located } from "./pg_views.ts";
@@ -89,7 +90,7 @@ export const RECORDED_CATALOGS: Record<string, SystemTable> = {
   pg_stat_progress_cluster: {},
   pg_stat_progress_copy: {},
   pg_stat_recovery_prefetch: { rows: () => [{}] },
-  pg_stat_replication_slots: {},
+  pg_stat_replication_slots: { rows: slotStatistics },
   pg_stat_slru: {},
   pg_stat_subscription_stats: {},
   pg_stat_wal: { rows: () => [{}] },

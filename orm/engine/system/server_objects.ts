@@ -127,11 +127,6 @@ export const SERVER_CATALOGS: Record<string, SystemTable> = {
   },
 };
 
-/** The position of the next row stands in for that of the log, as it grows with the writes too. */
-function logPosition({ database }: SystemContext): bigint {
-  return BigInt(database.next.position);
-}
-
 export function addServerFunctions(library: Library): void {
   const stable = definer(library);
   for (const side of ["client", "server"] as const) {
@@ -146,7 +141,7 @@ export function addServerFunctions(library: Library): void {
   }
   definer(library, VOLATILE)(
     "pg_current_wal_lsn|pg_current_wal_insert_lsn|pg_current_wal_flush_lsn() -> pg_lsn",
-    logPosition,
+    ({ database }) => BigInt(database.feed.currentLsn),
   );
   stable("pg_last_wal_receive_lsn|pg_last_wal_replay_lsn() -> pg_lsn", () => null);
   stable("pg_last_xact_replay_timestamp() -> timestamptz", () => null);
@@ -167,13 +162,6 @@ export function addServerFunctions(library: Library): void {
     () => () => [],
     VOLATILE,
   );
-  // There are no replication slots, so nobody reads the message.
-  for (const type of ["text", "bytea"]) {
-    definer(library, VOLATILE)(
-      `pg_logical_emit_message(bool, text, ${type} [, bool]) -> pg_lsn`,
-      logPosition,
-    );
-  }
   // The engine has no control file, and so no version or time of one.
   library.generic(
     "pg_control_system() -> (pg_control_version int4, catalog_version_no int4, system_identifier int8, pg_control_last_modified timestamptz)",

@@ -6,6 +6,7 @@ import { UNIX_EPOCH } from "../types/calendar.ts";
 import type { Value } from "../types/mod.ts";
 import type { SystemContext } from "./context.ts";
 import { located } from "./pg_views.ts";
+import { REPLICATION_VIEWS } from "./replication.ts";
 import type { SystemRow, SystemTable } from "./system_table.ts";
 
 /** The most values that `pg_stats` lists for a column. */
@@ -221,15 +222,5 @@ export const STATISTICS_VIEWS: Record<string, SystemTable> = {
       received_tli:int4 last_msg_send_time,last_msg_receipt_time:timestamptz latest_end_lsn:pg_lsn
       latest_end_time:timestamptz slot_name,sender_host sender_port:int4 conninfo`,
   },
-  pg_stat_replication: {
-    columns: `pid:int4 usesysid:oid usename:name application_name client_addr:inet client_hostname
-      client_port:int4 backend_start:timestamptz backend_xmin:xid state sent_lsn,write_lsn,flush_lsn,
-      replay_lsn:pg_lsn write_lag,flush_lag,replay_lag:interval sync_priority:int4 sync_state
-      reply_time:timestamptz`,
-  },
-  pg_replication_slots: {
-    columns: `slot_name,plugin:name slot_type datoid:oid database:name temporary,active:bool
-      active_pid:int4 xmin,catalog_xmin:xid restart_lsn,confirmed_flush_lsn:pg_lsn wal_status
-      safe_wal_size:int8 two_phase:bool`,
-  },
+  ...REPLICATION_VIEWS,
 };

@@ -30,6 +30,7 @@ import { BUFFER_BYTES, type Channel, type Message, protocolViolation } from "./c
 import { LocalSocket } from "./local_socket.ts";
 import { andThen, type Outcome } from "./outcome.ts";
 import { Portal } from "./portal.ts";
+import type { ReplicationCommands } from "./replication_commands.ts";
 import { routineOf } from "./routines.ts";
 import { binaryFlags, sendCopyData, sendDescription, writeRow, writeValues } from "./rows.ts";
 import { traceStatement } from "./trace.ts";
@@ -89,6 +90,8 @@ interface SimpleStep {
 /** A client that has logged in. */
 export class Connection {
   readonly backend: Backend;
+  /** Present if the client has asked for a replication connection. */
+  replication: ReplicationCommands | undefined;
   readonly #reported = new Map<string, string>();
   #reportedState: SettingsState | undefined;
   readonly #notifications: [number, string, string][] = [];
@@ -224,6 +227,7 @@ export class Connection {
 
   #handle(message: Message): Outcome {
     const { backend, channel } = this;
+    this.replication?.checkMessage(message.type);
     switch (message.type) {
       case "Q": {
         const sql = message.string();
@@ -324,6 +328,13 @@ export class Connection {
   #query(sql: string): Outcome {
     const { backend } = this;
     backend.query = sql;
+    const command = this.replication?.commandOf(sql);
+    if (command) {
+      return andThen(
+        backend.execute(command),
+        (tag) => this.channel.send("C", (out) => out.cstring(tag)),
+      );
+    }
     const statements = statementsOf(backend, sql);
     backend.inImplicitBlock = statements.length > 1;
     if (statements.length === 0) return this.channel.send("I");

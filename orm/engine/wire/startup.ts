@@ -3,6 +3,7 @@ import { randomInt } from "node:crypto";
 import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import type { TLSSocket } from "node:tls";
+import { parseBoolean } from "../replication/plugin.ts";
 import { DEFAULT_ENGINE_SERVER_LIMITS } from "../server_limits.ts";
 import { type Backend, toSqlError } from "../session/backend.ts";
 import type { Cluster } from "../session/cluster.ts";
@@ -12,6 +13,7 @@ import { authenticate, type LoginPolicy, takeLocalSecret } from "./authenticatio
 import { Channel, type Message, protocolViolation } from "./channel.ts";
 import { Connection, type ConnectionOptions } from "./connection.ts";
 import { linkOf } from "./link.ts";
+import { ReplicationCommands } from "./replication_commands.ts";
 import { ScramVerifier, sendAuthentication } from "./scram.ts";
 import { LocalSocket } from "./local_socket.ts";
 
@@ -58,8 +60,20 @@ function readParameters(channel: Channel, version: number, message: Message): Ma
   return parameters;
 }
 
+/** Removes the parameter `replication`, and returns whether it asks for logical replication. */
+function takeReplication(parameters: Map<string, string>): boolean {
+  const value = parameters.get("replication") ?? "off";
+  parameters.delete("replication");
+  if (value === "database") return true;
+  const isPhysical = parseBoolean(value);
+  if (isPhysical) throw unsupported("physical replication");
+  if (isPhysical === false) return false;
+  throw new SqlError("22023", `invalid value for parameter "replication": "${value}"`, {
+    hint: 'Valid values are: "false", 0, "true", 1, "database".',
+  });
+}
+
 function settingsOf(parameters: Map<string, string>): [string, string][] {
-  if (parameters.has("replication")) throw unsupported("replication");
   const words = parameters.get("options")?.match(/(?:\\.|\S)+/g)?.filter((word) => word !== "-c") ??
     [];
   const options = words.map((word): [string, string] => {
@@ -92,6 +106,7 @@ class Startup {
     const user = parameters.get("user") ?? "";
     const name = parameters.get("database") || user;
     this.login = { user, database: name };
+    const isReplication = takeReplication(parameters);
     const isLocal = takeLocalSecret(parameters, admission?.localSecret);
     if (admission && !isLocal) await authenticate(channel, cluster, admission, user, name);
     sendAuthentication(channel, 0);
@@ -107,6 +122,7 @@ class Startup {
     const [backend, key] = [this.backend = connection.backend, randomInt(2 ** 31)];
     if (admission?.addresses) backend.client.link = linkOf(channel.stream as TLSSocket);
     logIn(backend, role);
+    if (isReplication) connection.replication = new ReplicationCommands(backend, channel);
     admission?.admit(backend);
     cancelKeys.set(backend, key);
     channel.send("K", (out) => [backend.pid, key].forEach((number) => out.u32(number)));

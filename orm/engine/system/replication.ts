@@ -1,0 +1,265 @@
+// The functions and views of logical replication (PostgreSQL 15, sections 9.27.6 and 54.19).
+import { type Library, NULLABLE, VOLATILE } from "../functions/library.ts";
+import type { CallSite } from "../functions/mod.ts";
+import { emitMessage } from "../replication/capture.ts";
+import type { PluginOption } from "../replication/plugin.ts";
+import { readChanges } from "../replication/read_changes.ts";
+import {
+  allSlots,
+  copySlot,
+  createSlot,
+  dropSlot,
+  findSlot,
+  type FoundSlot,
+  holdingSlot,
+  requireDecoding,
+  requireReplicationRole,
+} from "../replication/slots.ts";
+import { SqlError } from "../sql_error.ts";
+import type { Slot } from "../state/change_feed.ts";
+import { formatLsn } from "../state/change_log.ts";
+import { pausing, type Task } from "../state/wait.ts";
+import { UNIX_EPOCH } from "../types/calendar.ts";
+import { SqlRow, type Value } from "../types/mod.ts";
+import { definer } from "./catalog_functions.ts";
+import type { SystemContext } from "./context.ts";
+import { activityRow } from "./pg_views.ts";
+import type { SystemRow, SystemTable } from "./system_table.ts";
+
+const VOID = "";
+const NAME_AND_LSN = "(slot_name name, lsn pg_lsn)";
+const COUNTERS = [
+  "spill_txns",
+  "spill_count",
+  "spill_bytes",
+  "stream_txns",
+  "stream_count",
+  "stream_bytes",
+];
+
+function lsnValue(lsn: number | undefined): bigint | null {
+  return lsn ? BigInt(lsn) : null;
+}
+
+function slotRow(backend: SystemContext, { slot, feed, database }: FoundSlot): SystemRow {
+  const { name, plugin, pid, confirmedLsn, isLost, inactiveMicros } = slot;
+  const safeBytes = feed.limitBytes - feed.retainedBytes(slot);
+  return {
+    slot_name: name,
+    plugin,
+    slot_type: "logical",
+    datoid: backend.names.shared.findDatabase(database)?.oid,
+    database,
+    temporary: slot.isTemporary,
+    active: pid !== undefined,
+    active_pid: pid,
+    restart_lsn: isLost ? null : lsnValue(confirmedLsn ?? slot.id),
+    confirmed_flush_lsn: lsnValue(confirmedLsn),
+    wal_status: isLost ? "lost" : safeBytes < 0 ? "unreserved" : "reserved",
+    safe_wal_size: isLost || feed.configuredLimitBytes === undefined ? null : safeBytes,
+    two_phase: false,
+    inactive_since: pid === undefined ? inactiveMicros! + UNIX_EPOCH : null,
+    conflicting: isLost && backend.version === 16,
+    invalidation_reason: isLost ? "wal_removed" : null,
+    failover: slot.failover,
+    synced: false,
+  };
+}
+
+function senderRow(backend: SystemContext, one: SystemContext): SystemRow {
+  const activity = activityRow(backend.names, one);
+  // Those who may not see a session's start may not see its progress.
+  if (activity["backend_start"] === undefined) return activity;
+  const { state, sentLsn, writeLsn, flushLsn, replayLsn, replyTime } = one.sender!;
+  return {
+    ...activity,
+    state,
+    sent_lsn: lsnValue(sentLsn),
+    write_lsn: lsnValue(writeLsn),
+    flush_lsn: lsnValue(flushLsn),
+    replay_lsn: lsnValue(replayLsn),
+    sync_priority: 0,
+    sync_state: "async",
+    reply_time: replyTime,
+  };
+}
+
+export const REPLICATION_VIEWS: Record<string, SystemTable> = {
+  pg_stat_replication: {
+    columns: `pid:int4 usesysid:oid usename:name application_name client_addr:inet client_hostname
+      client_port:int4 backend_start:timestamptz backend_xmin:xid state sent_lsn,write_lsn,flush_lsn,
+      replay_lsn:pg_lsn write_lag,flush_lag,replay_lag:interval sync_priority:int4 sync_state
+      reply_time:timestamptz`,
+    rows: (backend) =>
+      backend.database.cluster.backends().filter(({ sender }) => sender)
+        .map((one) => senderRow(backend, one)),
+  },
+  pg_replication_slots: {
+    columns: `slot_name,plugin:name slot_type datoid:oid database:name temporary,active:bool
+      active_pid:int4 xmin,catalog_xmin:xid restart_lsn,confirmed_flush_lsn:pg_lsn wal_status
+      safe_wal_size:int8 two_phase:bool`,
+    rows: (backend) => allSlots(backend).map((found) => slotRow(backend, found)),
+  },
+};
+
+/** The rows of `pg_stat_replication_slots`. Decoding neither spills a transaction nor sends it early. */
+export function slotStatistics(backend: SystemContext): SystemRow[] {
+  return allSlots(backend).map(({ slot: { name, decoded } }) => ({
+    ...Object.fromEntries(COUNTERS.map((counter) => [counter, 0])),
+    slot_name: name,
+    total_txns: decoded.transactions,
+    total_bytes: decoded.bytes,
+  }));
+}
+
+function pluginOptions(words: (string | null)[]): PluginOption[] {
+  if (words.includes(null)) throw new SqlError("0A000", "array must not contain nulls");
+  if (words.length % 2 > 0) throw new SqlError("0A000", "array must have even number of elements");
+  return words.flatMap((name, i) => i % 2 === 0 ? [[name!, words[i + 1]!] as const] : []);
+}
+
+function* advance(backend: SystemContext, name: string, target: bigint): Task<Value[]> {
+  const { feed } = backend.database;
+  if (target === 0n) {
+    throw new SqlError(backend.version >= 17 ? "22023" : "XX000", "invalid target WAL LSN");
+  }
+  const lsn = Math.min(Number(target), feed.currentLsn);
+  return yield* holdingSlot(backend, name, "advance", function* (slot) {
+    if (lsn < slot.confirmedLsn!) {
+      const [wanted, least] = [lsn, slot.confirmedLsn!].map(formatLsn);
+      throw new SqlError(
+        "55000",
+        `cannot advance replication slot to ${wanted}, minimum is ${least}`,
+      );
+    }
+    feed.confirm(slot, lsn);
+    return [name, BigInt(lsn)];
+  });
+}
+
+/** Binds a function that needs the right to use slots, and that may wait. */
+function slotFunction<Args extends unknown[], T>(
+  { context }: CallSite,
+  run: (backend: SystemContext, ...args: Args) => Task<T>,
+): (...args: unknown[]) => T {
+  const backend = context as SystemContext;
+  return pausing(backend, (...args) => {
+    requireReplicationRole(backend, "slots");
+    return run(backend, ...args as Args);
+  });
+}
+
+function addReadFunction(library: Library, verb: "get" | "peek", isBinary: boolean): void {
+  const name = `pg_logical_slot_${verb}_${isBinary ? "binary_" : ""}changes`;
+  const result = `(lsn pg_lsn, xid xid, data ${isBinary ? "bytea" : "text"})`;
+  type Args = [string | null, bigint | null, number | null, ...(string | null)[]];
+  const bind = (site: CallSite) =>
+    slotFunction(site, function* (backend, ...[slot, lastLsn, maxRows, ...words]: Args) {
+      requireDecoding(backend);
+      if (slot === null) throw new SqlError("22004", "slot name must not be null");
+      const rows = yield* readChanges(backend, {
+        name: slot,
+        lastLsn: Number(lastLsn) || Infinity,
+        maxRows: maxRows || Infinity,
+        options: pluginOptions(words),
+        isBinary,
+        consumes: verb === "get",
+      });
+      return (function* () {
+        for (const row of rows) yield new SqlRow(site.result.fields!, row);
+      })();
+    });
+  for (const options of ["", ", ...options text"]) {
+    const signature = `${name}(slot_name name, upto_lsn pg_lsn, upto_nchanges int4${options})`;
+    library.set(`${signature} -> ${result}`, bind, { ...VOLATILE, ...NULLABLE });
+  }
+}
+
+function addSlotFunctions(library: Library): void {
+  const nameAndLsn = ({ result }: CallSite, { name, confirmedLsn }: Slot) =>
+    new SqlRow(result.fields!, [name, BigInt(confirmedLsn!)]);
+  const create = (site: CallSite) =>
+    slotFunction(
+      site,
+      function* (
+        backend,
+        name: string,
+        plugin: string,
+        isTemporary: boolean,
+        isTwoPhase: boolean,
+        failover: boolean,
+      ) {
+        const slot = yield* createSlot(backend, {
+          name,
+          plugin,
+          isTemporary,
+          isTwoPhase,
+          failover,
+        });
+        backend.replayLog.noteUnrepeatable();
+        return nameAndLsn(site, slot);
+      },
+    );
+  library.generic(
+    `pg_create_logical_replication_slot(slot_name name, plugin name, temporary bool = false, twophase bool = false, failover bool = false) -> ${NAME_AND_LSN}`,
+    create,
+    VOLATILE,
+  );
+  library.generic(
+    `pg_copy_logical_replication_slot(name, name [, bool [, name]) -> ${NAME_AND_LSN}`,
+    (site) => (from, name, isTemporary, plugin) => {
+      const backend = site.context as SystemContext;
+      requireReplicationRole(backend, "slots");
+      const { slot } = findSlot(backend, from);
+      const traits = {
+        isTemporary: isTemporary ?? slot.isTemporary,
+        plugin: plugin ?? slot.plugin,
+      };
+      const copy = backend.replayLog.once(
+        copySlot,
+        () => copySlot(backend, slot, { name, failover: false, ...traits }),
+      );
+      return nameAndLsn(site, copy);
+    },
+    VOLATILE,
+  );
+  library.generic(
+    "pg_drop_replication_slot(name) -> void",
+    (site) =>
+      slotFunction(site, function* (backend, name: string) {
+        yield* dropSlot(backend, name);
+        backend.replayLog.noteUnrepeatable();
+        return VOID;
+      }),
+    VOLATILE,
+  );
+  library.generic(
+    "pg_replication_slot_advance(slot_name name, upto_lsn pg_lsn) -> (slot_name name, end_lsn pg_lsn)",
+    (site) =>
+      slotFunction(site, function* (backend, name: string, target: bigint) {
+        return new SqlRow(site.result.fields!, yield* advance(backend, name, target));
+      }),
+    VOLATILE,
+  );
+}
+
+export function addReplicationFunctions(library: Library): void {
+  addSlotFunctions(library);
+  for (const verb of ["get", "peek"] as const) {
+    for (const isBinary of [false, true]) addReadFunction(library, verb, isBinary);
+  }
+  for (const type of ["text", "bytea"]) {
+    definer(library, VOLATILE)(
+      `pg_logical_emit_message(transactional bool, prefix text, message ${type}, flush bool = false) -> pg_lsn`,
+      (backend, isTransactional, prefix, content) =>
+        BigInt(emitMessage(backend, isTransactional, prefix, content)),
+    );
+  }
+  definer(library)("pg_stat_reset_replication_slot(text) -> void", (backend, name) => {
+    backend.names.rights.requireSuperuser("reset the statistics of replication slots");
+    for (const { slot } of name === null ? allSlots(backend) : [findSlot(backend, name)]) {
+      slot.decoded = { transactions: 0, bytes: 0 };
+    }
+    return VOID;
+  }, { ...VOLATILE, ...NULLABLE });
+}
