@@ -5,7 +5,7 @@
  */
 import { readNumber, UsageError } from "../_internal/cli/command_line.ts";
 import { commandLine } from "../_internal/cli/command_name.ts";
-import { command, type Group } from "../_internal/cli/commands.ts";
+import { command, type Given, type Group } from "../_internal/cli/commands.ts";
 import { readCommand, runCommands } from "../_internal/cli/run_commands.ts";
 import {
   DOWN_OPTIONS,
@@ -28,6 +28,7 @@ import {
   START_OPTIONS,
   type StartArguments,
 } from "./stack/_start_arguments.ts";
+import type { SnapshotRequest } from "./stack/snapshots.ts";
 
 export { UsageError } from "../_internal/cli/command_line.ts";
 export { formatServices, type FormatServicesOptions } from "./stack/_services_table.ts";
@@ -115,6 +116,63 @@ Ctrl-C and SIGTERM stop gracefully. SIGHUP opens the log again and starts failed
       await (await import("./stack/_start_command.ts")).start(options);
   },
 });
+
+const SNAPSHOT_OPTIONS = {
+  ...STACK_OPTIONS,
+  "--service <name>": "The server, if the Compose file has several.",
+} as const;
+const NAMED_SNAPSHOT = { usage: "NAME", words: [1, 1], options: SNAPSHOT_OPTIONS } as const;
+const SNAPSHOT_REPORT_OPTIONS = { ...SNAPSHOT_OPTIONS, "--json": "Print JSON." } as const;
+
+function snapshotAction(action: SnapshotRequest["action"]): (given: Given) => Promise<void> {
+  return async (given) => {
+    const { text, flags, words: [name] } = given;
+    const folder = await folderOf(text["data"], readProjectOptions(given));
+    const request = { action, name: name ?? "", replace: flags["replace"] ?? false };
+    const { snapshot } = await import("./stack/_snapshot_commands.ts");
+    await snapshot(folder, request, { service: text["service"], isJson: flags["json"] });
+  };
+}
+
+const SNAPSHOT: Group<void> = {
+  summary: "Save the state of a running PostgreSQL under a name, and return to it.",
+  details: "A snapshot holds all databases of the server. It outlasts stop, down and reset.",
+  commands: {
+    save: {
+      ...NAMED_SNAPSHOT,
+      summary: "Save all that is committed. Clients go on meanwhile.",
+      options: { ...SNAPSHOT_OPTIONS, "--replace": "Replace a snapshot of this name." },
+      examples: ["before-migration", "main --replace"],
+      run: snapshotAction("save"),
+    },
+    restore: {
+      ...NAMED_SNAPSHOT,
+      summary: "Return to a snapshot, which disconnects the clients.",
+      details: "The state that it replaces is kept as the snapshot before-restore.",
+      examples: ["before-migration"],
+      run: snapshotAction("restore"),
+    },
+    list: {
+      summary: "List the snapshots.",
+      options: SNAPSHOT_REPORT_OPTIONS,
+      examples: ["--json"],
+      run: snapshotAction("list"),
+    },
+    diff: {
+      ...NAMED_SNAPSHOT,
+      summary: "Show which tables and how many rows have changed since a snapshot.",
+      options: SNAPSHOT_REPORT_OPTIONS,
+      examples: ["before-migration"],
+      run: snapshotAction("diff"),
+    },
+    delete: {
+      ...NAMED_SNAPSHOT,
+      summary: "Delete a snapshot.",
+      examples: ["before-migration"],
+      run: snapshotAction("delete"),
+    },
+  },
+};
 
 /**
  * The commands of the stack. Each loads its code when it runs: `status` needs no services.
@@ -276,6 +334,7 @@ Servers listen on the loopback address, at the ports that the file publishes. Da
           await (await lifecycle()).reset({ options: project, isShort: true }, given.words);
       },
     }),
+    snapshot: SNAPSHOT,
     backup: command({
       summary: "Copy the services' data into a tar archive, while the stack runs or not.",
       usage: "FILE",

@@ -1,3 +1,4 @@
+import { join } from "node:path";
 import { serviceNamed } from "../services/catalog.ts";
 import { portsOf } from "../stack/defined_service.ts";
 import type { ServiceDefinition, Settings } from "../stack/definition.ts";
@@ -11,6 +12,7 @@ import type {
   ServiceContext,
   ServiceState,
 } from "../stack/service.ts";
+import { requestSnapshot, type SnapshotReply, type SnapshotRequest } from "../stack/snapshots.ts";
 import { describeAddress, type PublishedPort, type ServerSpec } from "./container_spec.ts";
 
 /** Options of {@linkcode Member.load}. */
@@ -163,7 +165,10 @@ export class Member implements Service {
 
     // A start after a failure finds the ports of the first.
     const ports = this.#ports ??= new MemberPorts(this.#options, context);
-    await this.#inner.start({ ...context, dataDir: this.#options.folder, ports, record, log });
+    const dataDir = this.#options.folder;
+    // They are apart from the volumes, so that they outlast `down`.
+    const snapshotDir = join(context.dataDir, "snapshots", encodeURIComponent(this.name));
+    await this.#inner.start({ ...context, dataDir, snapshotDir, ports, record, log });
     log(`Ready at ${this.endpoints[0]!.url}`);
   }
 
@@ -173,6 +178,10 @@ export class Member implements Service {
 
   async check(): Promise<void> {
     await this.#inner.check?.();
+  }
+
+  snapshot(request: SnapshotRequest): Promise<SnapshotReply> {
+    return requestSnapshot(this.#inner, request);
   }
 
   async stats(purpose?: "limits"): Promise<Readonly<Record<string, number>>> {

@@ -7,7 +7,7 @@ import { commandLine } from "../../_internal/cli/command_name.ts";
 import { sleep } from "../../_internal/time.ts";
 import { CATALOG, serviceNamed, wordsOf } from "../services/catalog.ts";
 import { idOf } from "./defined_service.ts";
-import { clearService } from "./_ownership.ts";
+import { clearService } from "./ownership.ts";
 import { shellWord } from "./program.ts";
 import {
   ask,

@@ -7,8 +7,10 @@ import { replaceContents } from "../../_internal/disk/replace_contents.ts";
 import { absolutePath } from "../../_internal/platform.ts";
 import { sleep } from "../../_internal/time.ts";
 import { type HttpServer, serve } from "../../web/server/mod.ts";
+import { POSTGRES } from "../services/postgres/definition.ts";
 import { Access } from "./access.ts";
-import type { HealthReport } from "./service.ts";
+import type { HealthReport, Service } from "./service.ts";
+import { requestSnapshot } from "./snapshots.ts";
 import { LOCK_FILE } from "./_stack_folder.ts";
 import type { Stack } from "./stack.ts";
 import { type ServiceSummary, summarize } from "./_services_table.ts";
@@ -148,6 +150,11 @@ export class ControlServer implements AsyncDisposable {
             return new Response("stopping\n", { status: 202 });
           case "POST /reset":
             return Response.json(await actions.reset(searchParams.getAll("service")));
+          case "POST /snapshot": {
+            const server = findPostgres(stack, searchParams.get("service"));
+            const request = JSON.parse(searchParams.get("request")!);
+            return Response.json(await requestSnapshot(server, request));
+          }
           case "GET /backup":
             return new Response(await actions.backup(), {
               headers: { "content-type": "application/x-tar" },
@@ -165,6 +172,16 @@ export class ControlServer implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#server.shutdown();
   }
+}
+
+/** Returns the server that `snapshot` means. */
+function findPostgres({ services }: Stack, wanted: string | null): Service {
+  const servers = services.filter(({ title }) => title === POSTGRES.title);
+  const names = servers.map(({ name, displayName = name }) => displayName);
+  if (servers.length === 0) throw new Error("Snapshots are of PostgreSQL, and none runs.");
+  if (wanted === null && servers.length === 1) return servers[0]!;
+  if (wanted !== null && names.includes(wanted)) return servers[names.indexOf(wanted)]!;
+  throw new Error(`Choose a PostgreSQL server with --service: ${names.join(", ")}`);
 }
 
 function statusOf(stack: Stack): RunningStatus {

@@ -7,7 +7,7 @@ import { backUpFolder } from "./_back_up_folder.ts";
 import { consoleUrlOf } from "./defined_service.ts";
 import { isDetached } from "./_detach.ts";
 import { loadSelection } from "./load_services.ts";
-import { clearService } from "./_ownership.ts";
+import { clearService } from "./ownership.ts";
 import { readPassword } from "./read_password.ts";
 import { type RunningStack, runStack } from "./run_stack.ts";
 import type { ResetReport } from "./_running.ts";

@@ -65,6 +65,8 @@ export interface ServiceContext {
   readonly hostname: string;
   /** Folder for everything that is kept; each service takes a folder of its own in it. */
   readonly dataDir: string;
+  /** Folder for the service's named snapshots; by default `snapshots/NAME` in `dataDir`. */
+  readonly snapshotDir?: string;
   /** Aborted when the stack begins to stop. */
   readonly signal: AbortSignal;
   /** All services of the stack, in the order in which they start. */

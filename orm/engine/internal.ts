@@ -1,3 +1,4 @@
 /** The parts of `orm/engine` that other units of the package use. Users cannot import this file. */
+export { changesSince, type TableChange } from "./changes_since.ts";
 export { passwordSockets } from "./password_sockets.ts";
 export { warmUpBeside } from "./warm_up.ts";

@@ -1,4 +1,5 @@
 import { activityOf } from "../../../_internal/activity.ts";
+import { Mutex } from "../../../_internal/sync/mutex.ts";
 import { resolve } from "@std/path";
 import { warmUpBeside } from "../../../orm/engine/internal.ts";
 import { Engine, type EngineOptions, EngineServer } from "../../../orm/engine/mod.ts";
@@ -10,6 +11,9 @@ import { PortMemory, portProblemOf } from "../../stack/ports.ts";
 import { fillOnce, scriptError } from "../../stack/first_start.ts";
 import { ScriptError } from "./_script.ts";
 import { createDatabases, engineOptionsOf } from "./_setup.ts";
+import { recoverRestore, Snapshots } from "./_snapshots.ts";
+import { snapshotsView } from "./_snapshots_view.ts";
+import type { SnapshotReply, SnapshotRequest, WithSnapshots } from "../../stack/snapshots.ts";
 import { reportCommands } from "../../stack/traffic.ts";
 import type { ConsolePage, Endpoint, Service, ServiceContext } from "../../stack/service.ts";
 import { loginOf, POSTGRES, type PostgresSettings } from "./definition.ts";
@@ -54,6 +58,15 @@ async function fill(
   });
 }
 
+/** What stays the same from the service's start to its stop. */
+interface Setup {
+  readonly context: ServiceContext;
+  readonly folder: string;
+  readonly settings: PostgresSettings;
+  readonly options: EngineOptions;
+}
+
+/** The engine and its server, which a restore replaces. */
 interface Open {
   readonly engine: Engine;
   readonly server: EngineServer;
@@ -61,29 +74,66 @@ interface Open {
   viewOf(database: string | undefined): EngineView;
 }
 
-class SqlService extends DefinedService<SqlServiceOptions> {
+/** Chooses a port, and has `listen` take it. */
+type ClaimPort = (listen: (port: number) => Promise<EngineServer>) => Promise<EngineServer>;
+
+class SqlService extends DefinedService<SqlServiceOptions> implements WithSnapshots {
   readonly page: ConsolePage = sqlPage(
     (database) => this.#open?.viewOf(database),
     () => this.#open && activityOf(this.#open.server),
+    snapshotsView(this),
   );
   #open: Open | undefined;
+  #snapshots: Snapshots | undefined;
+  /** Held by each request for snapshots, and by whatever must not meet a restore. */
+  readonly #mutex = new Mutex();
+  #isSuspended = false;
 
   protected override async open(context: ServiceContext): Promise<Endpoint[]> {
-    const { dataDir, log, memoryBytes, ports = new PortMemory(dataDir, log) } = context;
+    const { dataDir, log, ports = new PortMemory(dataDir, log) } = context;
+    const setup = this.#setupOf(context);
+    const { folder, settings, options } = setup;
+    recoverRestore(folder);
+    if ([settings.init ?? [], settings.initScripts ?? []].flat().length > 0) {
+      await fillOnce(folder, log, (staging) => fill(staging, settings, log));
+    }
+
+    const { server: { port }, resources } = this.#open = await this.#serve(
+      setup,
+      (listen) => ports.claim(this.portChoice(), listen, ({ port }) => port, portProblemOf),
+    );
+    resources.use(
+      warmUpBeside(
+        options,
+        (message) => context.record?.({ level: "warn", service: this.name, message }),
+      ),
+    );
+
+    const { snapshotDir = resolve(dataDir, "snapshots", this.name) } = context;
+    this.#snapshots = new Snapshots(resolve(snapshotDir), {
+      folder,
+      options,
+      engine: () => this.#engine,
+      suspend: () => {
+        this.#isSuspended = true;
+        return this.#release();
+      },
+      resume: async () => {
+        this.#open = await this.#serve(setup, (listen) => listen(port));
+      },
+    });
+    return this.endpointsAt(setup.context, port);
+  }
+
+  #setupOf(context: ServiceContext): Setup {
+    const { dataDir, memoryBytes } = context;
     const secret = context.access?.password;
-    const hostname = secret === undefined ? "127.0.0.1" : context.hostname;
-    const limits = memoryBytes === undefined ? {} : { maxDatabaseBytes: memoryBytes };
     const settings: PostgresSettings = {
       ...this.options,
       ...secret !== undefined && { password: secret, trust: false },
     };
-    const { user, password, database: mainDatabase } = loginOf(settings);
-    const folder = resolve(dataDir, this.name);
-    if ([settings.init ?? [], settings.initScripts ?? []].flat().length > 0) {
-      await fillOnce(folder, log, (staging) => fill(staging, settings, log));
-    }
     const options: EngineOptions = {
-      ...limits,
+      ...memoryBytes !== undefined && { maxDatabaseBytes: memoryBytes },
       ...engineOptionsOf(settings),
       log: ({ level, message, file, droppedBytes, path }) => {
         const details = [file ?? path, droppedBytes && `${droppedBytes} bytes`].filter(Boolean);
@@ -94,51 +144,49 @@ class SqlService extends DefinedService<SqlServiceOptions> {
         });
       },
     };
+    const hostname = secret === undefined ? "127.0.0.1" : context.hostname;
+    const folder = resolve(dataDir, this.name);
+    return { context: { ...context, hostname }, folder, settings, options };
+  }
+
+  async #serve({ context, folder, settings, options }: Setup, claim: ClaimPort): Promise<Open> {
+    const { user, password, database: mainDatabase } = loginOf(settings);
     await using resources = new AsyncDisposableStack();
     const engine = resources.use(await Engine.open(folder, options));
     await createDatabases(engine, settings);
+
     const maxConnections = settings.settings?.["max_connections"];
+    const hasSecret = context.access?.password !== undefined;
     const server = resources.use(
-      await ports.claim(
-        this.portChoice(),
-        (port) =>
-          EngineServer.start({
-            engine,
-            port,
-            hostname,
-            password,
-            ...settings.localSecret && { localSecret: settings.localSecret },
-            ...settings.trust && { hba: "host all all all trust" },
-            ...settings.hba !== undefined && secret === undefined && { hba: settings.hba },
-            ...maxConnections !== undefined && { maxConnections: Number(maxConnections) },
-            log: ({ level, message, address }) =>
-              context.record?.({
-                level: level === "error" ? level : "warn",
-                service: this.name,
-                message,
-                remoteAddress: address,
-              }),
-          }),
-        ({ port }) => port,
-        portProblemOf,
+      await claim((port) =>
+        EngineServer.start({
+          engine,
+          port,
+          hostname: context.hostname,
+          password,
+          ...settings.localSecret && { localSecret: settings.localSecret },
+          ...settings.trust && { hba: "host all all all trust" },
+          ...settings.hba !== undefined && !hasSecret && { hba: settings.hba },
+          ...maxConnections !== undefined && { maxConnections: Number(maxConnections) },
+          log: ({ level, message, address }) =>
+            context.record?.({
+              level: level === "error" ? level : "warn",
+              service: this.name,
+              message,
+              remoteAddress: address,
+            }),
+        })
       ),
     );
     resources.use(
       reportCommands(context.metrics, this.name, () => activityOf(server).requestCount),
     );
-    resources.use(
-      warmUpBeside(
-        options,
-        (message) => context.record?.({ level: "warn", service: this.name, message }),
-      ),
-    );
-    const local = { ...context, hostname };
+
     const viewOf = (database = mainDatabase): EngineView => {
-      const site = siteOf(POSTGRES, local, { ...settings, database }, [server.port]);
+      const site = siteOf(POSTGRES, context, { ...settings, database }, [server.port]);
       return new EngineView(engine, database, POSTGRES.endpoints(site)[0]!.command, user);
     };
-    this.#open = { engine, viewOf, server, resources: resources.move() };
-    return this.endpointsAt(local, server.port);
+    return { engine, viewOf, server, resources: resources.move() };
   }
 
   get #engine(): Engine {
@@ -146,7 +194,21 @@ class SqlService extends DefinedService<SqlServiceOptions> {
     return this.#open.engine;
   }
 
+  snapshot(request: SnapshotRequest): Promise<SnapshotReply> {
+    return this.#mutex.run(async () => {
+      if (this.#open === undefined) throw new Error("the database is not open");
+      try {
+        return await this.#snapshots!.answer(request);
+      } finally {
+        this.#isSuspended = false;
+        // A restore could not open the folder again. The stack then starts the service anew.
+        if (this.#open === undefined && this.state === "running") this.ended();
+      }
+    });
+  }
+
   async check(): Promise<void> {
+    if (this.#isSuspended) return;
     const { failure } = this.#engine;
     if (failure) throw failure;
     await using session = this.#engine.session();
@@ -158,15 +220,19 @@ class SqlService extends DefinedService<SqlServiceOptions> {
   }
 
   async backup(folder: string): Promise<void> {
-    await this.#engine.backup(folder);
+    await this.#mutex.run(() => this.#engine.backup(folder));
   }
 
   async verify(): Promise<void> {
-    const [fault] = await this.#engine.verify();
+    const [fault] = await this.#mutex.run(() => this.#engine.verify());
     if (fault !== undefined) throw new Error(fault);
   }
 
-  protected override async close(): Promise<void> {
+  protected override close(): Promise<void> {
+    return this.#mutex.run(() => this.#release());
+  }
+
+  async #release(): Promise<void> {
     const open = this.#open;
     this.#open = undefined;
     await open?.resources.disposeAsync();

@@ -5,12 +5,13 @@ import type { LogEntry } from "../log.ts";
 import type { RequestRecord } from "../metrics.ts";
 import type { PortChoice, PortProblem } from "../ports.ts";
 import type { Endpoint, RenderOptions, ServiceContext, ServiceState } from "../service.ts";
+import type { SnapshotReply, SnapshotRequest } from "../snapshots.ts";
 
 /** The part of a service's context that is plain data, and the way to make the service. */
 export interface Launch extends
   Pick<
     ServiceContext,
-    "hostname" | "dataDir" | "memoryBytes" | "isMemoryChosen" | "stopTimeoutMs"
+    "hostname" | "dataDir" | "snapshotDir" | "memoryBytes" | "isMemoryChosen" | "stopTimeoutMs"
   > {
   readonly module: string;
   readonly factory: string;
@@ -62,6 +63,7 @@ export interface ThreadMethods {
   stats(purpose: "limits" | undefined): Promise<Readonly<Record<string, number>>>;
   backup(folder: string): Promise<void>;
   verify(): Promise<void>;
+  snapshot(request: SnapshotRequest): Promise<SnapshotReply>;
   fetch(request: PageRequest): Promise<PageReply>;
   /** Aborts the signal of a request whose client has left. */
   abort(request: number): void;

@@ -66,7 +66,7 @@ export class ServiceThread {
   async start(
     source: Pick<Launch, "module" | "factory" | "options">,
   ): Promise<readonly Endpoint[]> {
-    const { hostname, dataDir, access, memoryBytes, isMemoryChosen, stopTimeoutMs } =
+    const { hostname, dataDir, snapshotDir, access, memoryBytes, isMemoryChosen, stopTimeoutMs } =
       this.#host.context;
     const { password, publicUrl } = access ?? {};
     await this.#ready.promise;
@@ -76,6 +76,7 @@ export class ServiceThread {
       isThrowaway: skipsSyncs(),
       hostname,
       dataDir,
+      ...(snapshotDir !== undefined && { snapshotDir }),
       ...(memoryBytes !== undefined && { memoryBytes }),
       ...(isMemoryChosen !== undefined && { isMemoryChosen }),
       ...(stopTimeoutMs !== undefined && { stopTimeoutMs }),

@@ -12,6 +12,7 @@ import type { LogEntry } from "../log.ts";
 import { RequestMetrics } from "../metrics.ts";
 import { type PortChoice, PortMemory, type PortProblem } from "../ports.ts";
 import type { Endpoint, Service, ServiceContext } from "../service.ts";
+import { requestSnapshot } from "../snapshots.ts";
 import { Channel, portable } from "./_channel.ts";
 import type { PageHost } from "./_page_host.ts";
 import type { Launch, ServiceSnapshot, StackMethods, ThreadMethods } from "./_protocol.ts";
@@ -128,6 +129,7 @@ const methods: ThreadMethods = {
   stats: async (purpose) => await service.stats?.(purpose) ?? {},
   backup: async (folder) => await service.backup!(folder),
   verify: async () => await service.verify?.(),
+  snapshot: (request) => requestSnapshot(service, request),
   abort: (id) => requests.get(id)?.abort(),
   logged: (entry) => followers.forEach((follow) => follow(entry)),
   async fetch({ id, url, method, headers, body, services }) {

@@ -4,6 +4,7 @@ import { type Context, safeHtml } from "../../../web/mod.ts";
 import { ManagedService } from "../managed_service.ts";
 import { type PortChoice, PortMemory, portProblemOf } from "../ports.ts";
 import type { ConsoleMount, ConsolePage, Endpoint, Service, ServiceContext } from "../service.ts";
+import type { SnapshotReply, SnapshotRequest } from "../snapshots.ts";
 import { Standby } from "./_standby.ts";
 import { ServiceThread } from "./_thread.ts";
 
@@ -226,6 +227,10 @@ class ThreadService extends ManagedService {
 
   async verify(): Promise<void> {
     if (this.#options.keepsData) await (await this.#load()).channel.call("verify");
+  }
+
+  async snapshot(request: SnapshotRequest): Promise<SnapshotReply> {
+    return await (await this.#load()).channel.call("snapshot", request);
   }
 
   mount(console: ConsoleMount): void {

@@ -5,6 +5,7 @@ import { printable } from "../../_internal/cli/command_line.ts";
 import { INVENTORY_FILE } from "../../_internal/disk/inventory.ts";
 import { isWindows } from "../../_internal/platform.ts";
 import { serviceNamed } from "../services/catalog.ts";
+import type { ServiceDefinition } from "./definition.ts";
 import { hasIgnoreFile, LOCK_FILE } from "./_stack_folder.ts";
 
 /** The files that every store may have. */
@@ -37,18 +38,22 @@ function hasInventory(folder: string, depth: number): boolean {
     .some((entry) => entry.isDirectory() && hasInventory(join(folder, entry.name), depth - 1));
 }
 
+/** Whether a service has a file of this name in its folder. */
+export function isEntryOf({ backup }: ServiceDefinition, name: string): boolean {
+  return backup!.entries!.test(name.replace(/\.tmp$/, "")) || COMMON_ENTRY.test(name);
+}
+
 /** Returns the entries of a service's folder that the service has written. */
 function ownEntries(dataDir: string, id: string): string[] {
   const folder = join(dataDir, id);
-  const { entries: pattern } = serviceNamed(id).backup!;
+  const definition = serviceNamed(id);
   const isOurs = isMadeByStack(dataDir, folder);
-  if (pattern === undefined) return isOurs ? readdirSync(folder) : [];
+  if (definition.backup!.entries === undefined) return isOurs ? readdirSync(folder) : [];
   // The incumbent's own files have the same names.
   if (!isOurs && !hasInventory(folder, INVENTORY_DEPTH)) return [];
 
   return readdirSync(folder).filter((name) =>
-    pattern.test(name.replace(/\.tmp$/, "")) || COMMON_ENTRY.test(name) ||
-    existsSync(join(folder, name, INVENTORY_FILE))
+    isEntryOf(definition, name) || existsSync(join(folder, name, INVENTORY_FILE))
   );
 }
 

@@ -1,0 +1,172 @@
+/**
+ * The named snapshots of one server. Each is a folder with a random name, which holds:
+ *
+ * - `data/`: a folder of the engine;
+ * - `snapshot.json`: `{ format: 1, name, savedAt }`.
+ *
+ * A snapshot exists once it has both. Of two with one name, the later one counts.
+ */
+import { existsSync, readdirSync, readFileSync, renameSync, rmSync, statSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { makePrivateFolder } from "../../../_internal/disk/private_files.ts";
+import { replaceContents } from "../../../_internal/disk/replace_contents.ts";
+import { syncFolder } from "../../../_internal/platform.ts";
+import { systemClock } from "../../../_internal/time.ts";
+import type { SnapshotInfo } from "../../stack/snapshots.ts";
+
+const FORMAT = 1;
+const INFO_FILE = "snapshot.json";
+const DATA_FOLDER = "data";
+const ENTRY = /^[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/;
+const MAX_NAME_LENGTH = 200;
+
+interface Entry {
+  readonly name: string;
+  readonly savedAt: string;
+  readonly folder: string;
+}
+
+/** Renames a folder so that a power cut does not undo it. */
+export function moveFolder(from: string, to: string): void {
+  renameSync(from, to);
+  syncFolder(dirname(to));
+  syncFolder(dirname(from));
+}
+
+export function removeFolder(folder: string): void {
+  rmSync(folder, { recursive: true, force: true });
+}
+
+/** @throws {Error} For a name that could not be typed or shown. */
+export function checkName(name: string): void {
+  if (name.trim() === "") throw new Error("A snapshot needs a name.");
+  if (name.length > MAX_NAME_LENGTH || /\p{Cc}/u.test(name) || name !== name.trim()) {
+    throw new Error(
+      `A snapshot's name is one line of up to ${MAX_NAME_LENGTH} characters, without spaces at its ends.`,
+    );
+  }
+}
+
+function readEntry(folder: string): Entry {
+  const path = join(folder, INFO_FILE);
+  const text = readFileSync(path, "utf8");
+  let info: Record<string, unknown> | null = null;
+  try {
+    info = JSON.parse(text);
+  } catch {
+    // The check below names the file.
+  }
+
+  const { format, name, savedAt } = info ?? {};
+  if (format === FORMAT && typeof name === "string" && typeof savedAt === "string") {
+    return { name, savedAt, folder };
+  }
+  const reason = Number(format) > FORMAT ? "a later version has written it" : "it is damaged";
+  throw new Error(
+    `Cannot read ${path}: ${reason}. Move its folder away to use the other snapshots.`,
+  );
+}
+
+function sizeOf(folder: string): number {
+  const sizes = readdirSync(folder).map((name) => statSync(join(folder, name)).size);
+  return sizes.reduce((sum, size) => sum + size, 0);
+}
+
+/** Its user runs one operation at a time. */
+export class SnapshotStore {
+  readonly #folder: string;
+
+  constructor(folder: string) {
+    this.#folder = folder;
+  }
+
+  /** Returns the snapshots, with the latest first. */
+  list(): SnapshotInfo[] {
+    return this.#entries().map(({ name, savedAt, folder }) => (
+      { name, savedAt, sizeBytes: sizeOf(join(folder, DATA_FOLDER)) }
+    ));
+  }
+
+  has(name: string): boolean {
+    return this.#entries().some((entry) => entry.name === name);
+  }
+
+  /** Returns the engine's folder in a snapshot. */
+  dataOf(name: string): string {
+    return join(this.#find(name).folder, DATA_FOLDER);
+  }
+
+  /** Adds a snapshot whose data `write` puts into a new folder. It replaces one of that name. */
+  async add(name: string, write: (folder: string) => Promise<void>): Promise<void> {
+    const folder = this.#newFolder();
+    try {
+      await write(join(folder, DATA_FOLDER));
+      this.#describe(folder, name);
+    } finally {
+      this.tidy();
+    }
+  }
+
+  /**
+   * Makes a closed folder of the engine a snapshot by moving it, and returns its new path. An earlier one
+   * of that name stays until {@linkcode SnapshotStore.tidy}, so the caller can still take the folder back.
+   */
+  adopt(name: string, data: string): string {
+    const folder = this.#newFolder();
+    // The description comes first, so that the data is never in a folder that counts as unfinished.
+    this.#describe(folder, name);
+    moveFolder(data, join(folder, DATA_FOLDER));
+    return join(folder, DATA_FOLDER);
+  }
+
+  delete(name: string): void {
+    const { folder } = this.#find(name);
+    this.tidy();
+    rmSync(join(folder, INFO_FILE));
+    removeFolder(folder);
+  }
+
+  /** Deletes the snapshots that are unfinished or have been replaced. */
+  tidy(): void {
+    const kept = new Set(this.#entries().map(({ folder }) => folder));
+    for (const folder of this.#folders()) if (!kept.has(folder)) removeFolder(folder);
+  }
+
+  #find(name: string): Entry {
+    const entries = this.#entries();
+    const entry = entries.find((entry) => entry.name === name);
+    if (entry !== undefined) return entry;
+    const known = entries.map((entry) => `"${entry.name}"`).join(", ");
+    throw new Error(`There is no snapshot "${name}".${known && ` There are: ${known}.`}`);
+  }
+
+  #folders(): string[] {
+    if (!existsSync(this.#folder)) return [];
+    return readdirSync(this.#folder).filter((name) => ENTRY.test(name))
+      .map((name) => join(this.#folder, name));
+  }
+
+  #entries(): Entry[] {
+    const entries = this.#folders()
+      .filter((folder) => [INFO_FILE, DATA_FOLDER].every((name) => existsSync(join(folder, name))))
+      .map(readEntry)
+      .sort((a, b) => Date.parse(b.savedAt) - Date.parse(a.savedAt));
+    return entries.filter(({ name }, index) =>
+      entries.findIndex((entry) => entry.name === name) === index
+    );
+  }
+
+  #newFolder(): string {
+    const folder = join(this.#folder, crypto.randomUUID());
+    makePrivateFolder(folder);
+    return folder;
+  }
+
+  #describe(folder: string, name: string): void {
+    // It must be later than the one that it replaces, even if the clock has been set back.
+    const replaced = this.#entries().find((entry) => entry.name === name);
+    const timeMs = Math.max(systemClock.now(), replaced ? Date.parse(replaced.savedAt) + 1 : 0);
+    const info = { format: FORMAT, name, savedAt: new Date(timeMs).toISOString() };
+    replaceContents(join(folder, INFO_FILE), JSON.stringify(info));
+  }
+}

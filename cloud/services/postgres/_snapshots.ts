@@ -1,0 +1,129 @@
+/**
+ * Saves the state of a running server under a name, and returns to it.
+ *
+ * A restore copies the snapshot to `sql.restoring` beside the server's folder, checks the copy, and renames
+ * it to `sql.restored`. It then stops the server, moves its folder away as the snapshot `before-restore`, and
+ * puts the copy in its place. A start that finds only `sql.restored` completes that.
+ */
+import { existsSync, readdirSync } from "node:fs";
+import { messageOf } from "../../../_internal/message_of.ts";
+import { changesSince, type TableChange } from "../../../orm/engine/internal.ts";
+import { Engine, type EngineOptions } from "../../../orm/engine/mod.ts";
+import { isEntryOf } from "../../stack/ownership.ts";
+import type { SnapshotReply, SnapshotRequest } from "../../stack/snapshots.ts";
+import { checkName, moveFolder, removeFolder, SnapshotStore } from "./_snapshot_store.ts";
+import { POSTGRES } from "./definition.ts";
+
+/** The snapshot that keeps what the latest restore has replaced. */
+const BEFORE_RESTORE = "before-restore";
+
+/** What snapshots need of their server. */
+export interface SnapshotHost {
+  /** The server's folder. */
+  readonly folder: string;
+  readonly options: EngineOptions;
+  engine(): Engine;
+  /** Closes the server's port and its folder. */
+  suspend(): Promise<void>;
+  /** Opens them again. If it fails, they stay closed. */
+  resume(): Promise<void>;
+}
+
+const stagingOf = (folder: string): string => `${folder}.restoring`;
+const checkedOf = (folder: string): string => `${folder}.restored`;
+
+/** Completes or discards a restore that a crash has interrupted. */
+export function recoverRestore(folder: string): void {
+  if (!existsSync(folder) && existsSync(checkedOf(folder))) moveFolder(checkedOf(folder), folder);
+  removeFolder(checkedOf(folder));
+  removeFolder(stagingOf(folder));
+}
+
+/** Its user runs one request at a time. */
+export class Snapshots {
+  readonly #store: SnapshotStore;
+  readonly #host: SnapshotHost;
+
+  constructor(folder: string, host: SnapshotHost) {
+    this.#store = new SnapshotStore(folder);
+    this.#host = host;
+  }
+
+  async answer({ action, name = "", replace = false }: SnapshotRequest): Promise<SnapshotReply> {
+    if (action === "list") return { snapshots: this.#store.list() };
+    checkName(name);
+    switch (action) {
+      case "save":
+        await this.#save(name, replace);
+        return { done: `Saved the snapshot "${name}".` };
+      case "restore":
+        await this.#restore(name);
+        return { done: `Restored "${name}". The state that it replaced is "${BEFORE_RESTORE}".` };
+      case "diff":
+        return { changes: await this.#changesSince(name) };
+      case "delete":
+        this.#store.delete(name);
+        return { done: `Deleted the snapshot "${name}".` };
+    }
+  }
+
+  async #save(name: string, replace: boolean): Promise<void> {
+    if (name === BEFORE_RESTORE) {
+      throw new Error(`Every restore replaces "${BEFORE_RESTORE}". Choose another name.`);
+    }
+    if (!replace && this.#store.has(name)) {
+      throw new Error(`The snapshot "${name}" exists. Choose another name, or replace it.`);
+    }
+    await this.#store.add(name, (folder) => this.#host.engine().backup(folder));
+  }
+
+  async #changesSince(name: string): Promise<TableChange[]> {
+    await using saved = await Engine.open(this.#store.dataOf(name), this.#host.options);
+    return await changesSince(saved, this.#host.engine());
+  }
+
+  async #restore(name: string): Promise<void> {
+    const source = this.#store.dataOf(name);
+    const { folder } = this.#host;
+    try {
+      const other = readdirSync(folder).find((entry) => !isEntryOf(POSTGRES, entry));
+      if (other !== undefined) throw new Error(`${folder} also holds "${other}"; move that away`);
+      await this.#prepare(source);
+      await this.#swap();
+    } catch (cause) {
+      const reason = messageOf(cause).replace(/\.$/, "");
+      throw new Error(`Cannot restore "${name}": ${reason}. The data is as it was.`, { cause });
+    } finally {
+      recoverRestore(folder);
+      this.#store.tidy();
+    }
+  }
+
+  /** Writes the server's next folder. Copying it reads every page, and so checks its checksum. */
+  async #prepare(source: string): Promise<void> {
+    const { folder, options } = this.#host;
+    // The engine would make a new database of an empty folder.
+    if (readdirSync(source).length === 0) throw new Error(`${source} is empty`);
+    await using saved = await Engine.open(source, options);
+    await saved.backup(stagingOf(folder));
+    moveFolder(stagingOf(folder), checkedOf(folder));
+  }
+
+  async #swap(): Promise<void> {
+    const { folder } = this.#host;
+    let replaced: string | undefined;
+    try {
+      await this.#host.suspend();
+      replaced = this.#store.adopt(BEFORE_RESTORE, folder);
+      moveFolder(checkedOf(folder), folder);
+      await this.#host.resume();
+    } catch (error) {
+      if (replaced !== undefined) {
+        if (existsSync(folder)) moveFolder(folder, checkedOf(folder));
+        moveFolder(replaced, folder);
+      }
+      await this.#host.resume();
+      throw error;
+    }
+  }
+}

@@ -1,0 +1,12 @@
+import { clusters, type Engine } from "./engine.ts";
+import type { TableChange } from "./session/table_changes.ts";
+
+export type { TableChange };
+
+/** Returns the tables in which an engine's committed state differs from that of an earlier one. */
+export async function changesSince(earlier: Engine, engine: Engine): Promise<TableChange[]> {
+  const { tableChanges } = await import("./session/table_changes.ts");
+  await using before = earlier.fork();
+  await using after = engine.fork();
+  return await tableChanges(clusters.get(before)!, clusters.get(after)!);
+}
