@@ -1,2 +1,2 @@
-/** What other units use of the search engine without loading it. */
+/** The parts of `kv/search` that other units of the package use. Users cannot import this file. */
 export type { Hit, SearchRequest } from "./request.ts";

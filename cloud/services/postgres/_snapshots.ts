@@ -17,7 +17,7 @@ import { POSTGRES } from "./definition.ts";
 /** The snapshot that keeps what the latest restore has replaced. */
 const BEFORE_RESTORE = "before-restore";
 
-/** What snapshots need of their server. */
+/** The parts of a server that its snapshots need. */
 export interface SnapshotHost {
   /** The server's folder. */
   readonly folder: string;
