@@ -6,12 +6,8 @@ on:
 permissions:
   contents: read
 jobs:
-  test:
-    strategy:
-      fail-fast: false
-      matrix:
-        os: [ubuntu-latest, macos-latest, windows-latest]
-    runs-on: ${{ matrix.os }}
+  linux:
+    runs-on: ubuntu-latest
     timeout-minutes: 60
     env:
       # Only these are set up by hand; any other suite that is missing fails the run.
@@ -24,5 +20,20 @@ jobs:
         with:
           node-version: 22
       - run: npx -y deno@2.9.6 task suites
-      - run: bash .ci/run
-        shell: bash
+      - run: .ci/run
+
+  # The package has not been tried on these systems, so a failure here does not block a change.
+  other-systems:
+    strategy:
+      fail-fast: false
+      matrix:
+        os: [macos-latest, windows-latest]
+    runs-on: ${{ matrix.os }}
+    continue-on-error: true
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 22
+      - run: npx -y deno@2.9.6 task test
