@@ -12,10 +12,9 @@ import { listPublished, readConfig, ROOT } from "./_project.ts";
 
 /** Half of JSR's limit on the sum of a package's files. */
 const MAX_BYTES = 10 * 1024 * 1024;
-const LEFT_OUT = ["_internal/node/", "deno.json"];
 
 export function jsrPackages(): Package[] {
-  const paths = listPublished().filter((path) => !LEFT_OUT.some((name) => path.startsWith(name)));
+  const paths = listPublished().filter((path) => path !== "deno.json");
   const sources = new Map(paths.map((path) => [path, readPublished(path)]));
   return divide(readConfig(), sources);
 }
