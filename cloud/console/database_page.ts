@@ -1,47 +1,40 @@
 /** A page for a database: an editor for statements, its tables in the grid, a diagram, imports and sessions. */
 import type { Activity } from "../../_internal/activity.ts";
 import { systemClock } from "../../_internal/time.ts";
-import { DatabaseError, PostgresError } from "../../orm/postgres/mod.ts";
 import type { Context } from "../../web/mod.ts";
 import type { ConsoleMount, ConsolePage } from "../stack/service.ts";
 import { importOrPreview, MAX_UPLOAD_BYTES, type Upload } from "./_csv_import.ts";
-import { STYLE, TEMPLATE } from "./_database_assets.ts";
+import { STYLE, templateWith } from "./_database_assets.ts";
 import { describeDiagram } from "./_schema_diagram.ts";
-import { checkSessionUse } from "./_session_statements.ts";
+import { complete } from "./_completion.ts";
+import { describeError, runAlone, runInSession } from "./_statement_runs.ts";
+import { formatDuration } from "./format.ts";
+import { SessionError, TabSessions } from "./tab_sessions.ts";
 import {
   type DatabaseObject,
   type DatabaseView,
-  type Grid,
   quoteName,
-  type RunLimits,
-  type StatementResult,
+  type SqlSession,
   type Structure,
   type TableSource,
   tableSource,
-  TIMEOUT_MS,
 } from "./database_view.ts";
-import { type ExportFormat, exportRows, isExportFormat } from "./export_rows.ts";
+import { exportRows, isExportFormat } from "./export_rows.ts";
 import {
-  cellOf,
+  cellsOf,
   describeGrid,
   mountGrid,
   type Refusal,
   selectionOf,
   selectionParameters,
-  textOf,
 } from "./grid.ts";
 import { mountLive } from "./live_view.ts";
 import { serveModule } from "./assets.ts";
 
-/** The most objects of a kind that the page lists or draws. */
-const MAX_OBJECTS = 200;
-const MAX_SUGGESTIONS = 50;
-const MAX_RESULTS = 20;
-const MAX_NOTICES = 200;
-const MAX_NOTICE_CHARACTERS = 2_000;
-const MAX_STATEMENT_CHARACTERS = 100_000;
-const ON_PAGE: RunLimits = { maxRows: 200, maxCellLength: 300, readOnly: false };
-const IN_FILE: RunLimits = { maxRows: 100_000, maxCellLength: 1_048_576, readOnly: true };
+/** The most tables that the diagram draws, and objects of a kind that the page lists. */
+const MAX_DRAWN = 200;
+const MAX_LISTED = 2_000;
+const NOT_OPEN = "The database is not open.";
 const GROUPS = { table: "Tables", view: "Views", function: "Functions" };
 
 type Data = Record<string, unknown>;
@@ -61,38 +54,11 @@ export interface ExtraView {
 
 interface PageDescription extends Omit<ConsolePage, "mount"> {
   readonly example: string;
-  /** What the editor takes; the time limit follows it. */
+  /** A sentence on the sessions of the editor. */
   readonly hint: string;
   /** For a server: what its clients send. */
   readonly activity?: () => Activity | undefined;
   readonly extraView?: ExtraView | undefined;
-}
-
-function cellsOf({ columns, rows }: Grid): Grid {
-  return { columns, rows: rows.map((row) => row.map(cellOf)) };
-}
-
-/** The text of a database's error; any other is thrown. */
-function describeError(error: unknown): string {
-  // By name, since importing the class would load the whole SQL engine for SQLite's page too.
-  if (!(error instanceof DatabaseError || (error as Error)?.name === "SqlError")) throw error;
-  const { message, sqlState, code } = error as DatabaseError;
-  const { detail, hint } = error instanceof PostgresError ? error.fields : {};
-  return [
-    `${message} (${sqlState ?? code})`,
-    detail && `DETAIL: ${detail}`,
-    hint && `HINT: ${hint}`,
-  ]
-    .filter(Boolean).join("\n");
-}
-
-/** Finds an error's place. PostgreSQL counts characters, and SQLite only quotes a word. */
-function offsetOf(statement: string, error: Error & { position?: number }): number | undefined {
-  if (error.position) return [...statement].slice(0, error.position - 1).join("").length;
-  const [, word, name] = /near "(.+)": syntax|no such \w+: (?:main\.)?(\S+)/.exec(error.message) ??
-    [];
-  const text = word ?? name;
-  return text && statement.split(text).length === 2 ? statement.indexOf(text) : undefined;
 }
 
 function describeStructure({ columns, primaryKey, uniqueKeys, references, sql }: Structure): Data {
@@ -108,92 +74,6 @@ function describeStructure({ columns, primaryKey, uniqueKeys, references, sql }:
     return [name, type, isNullable ? "yes" : "no", value, keys.join(", ")];
   });
   return { sql, ...cellsOf({ columns: ["Column", "Type", "NULL", "Default", "Key"], rows }) };
-}
-
-function describeResult(result: StatementResult | undefined): Data {
-  const count = (number: number) => number === 1 ? "1 row" : `${number} rows`;
-  if (result?.command === "ROLLBACK") return { message: "Rolled back." };
-  if (result?.command === "COMMIT") return { message: "Committed." };
-  if (!result?.columns.length) return { message: `Done: ${count(result?.changes ?? 0)} changed.` };
-
-  const rows = count(result.rows.length);
-  return {
-    message: result.isCut ? `The first ${rows}; there are more.` : `${rows}.`,
-    answer: cellsOf(result),
-  };
-}
-
-/** Describes the last result, and before it those that have rows, or changed or restored some. */
-function describeResults(results: readonly StatementResult[]): Data {
-  const notable = results.slice(0, -1).filter(({ columns, changes, command }) =>
-    columns.length > 0 || changes > 0 || command === "ROLLBACK"
-  );
-  const earlier = notable.slice(-MAX_RESULTS).map(describeResult);
-  if (notable.length > MAX_RESULTS) {
-    earlier.unshift({
-      message: `Earlier results that are not shown: ${notable.length - MAX_RESULTS}.`,
-    });
-  }
-  return { earlier, ...describeResult(results.at(-1)) };
-}
-
-function download(results: readonly StatementResult[], format: ExportFormat): Data | Response {
-  const [result, ...others] = results.filter(({ columns }) => columns.length > 0);
-  if (result === undefined || others.length > 0) {
-    return { error: "A download takes exactly one statement that returns rows." };
-  }
-  return result.isCut
-    ? { error: `There are more than ${IN_FILE.maxRows} rows: use the command line.` }
-    : exportRows("answer", format, result.columns, ReadableStream.from([result.rows]));
-}
-
-async function act(view: DatabaseView, text: string, action: string): Promise<object | Response> {
-  if (text.length > MAX_STATEMENT_CHARACTERS) {
-    return { error: `The text is longer than ${MAX_STATEMENT_CHARACTERS} characters.` };
-  }
-  if (action === "explain") {
-    return await view.explain(text, ON_PAGE).catch((error) => ({ error: describeError(error) }));
-  }
-  const { refusal, warning } = checkSessionUse(text, view.dialect);
-  if (refusal !== undefined) return { error: refusal };
-
-  const notices: string[] = [];
-  const onNotice = (notice: string): void => {
-    if (notices.length < MAX_NOTICES) notices.push(textOf(notice, MAX_NOTICE_CHARACTERS));
-    else notices[MAX_NOTICES] = "Further notices are not shown.";
-  };
-  try {
-    if (isExportFormat(action)) return download(await view.run(text, IN_FILE), action);
-    const results = await view.run(text, ON_PAGE, onNotice);
-    return { ...describeResults(results), warning, notices: notices.join("\n") };
-  } catch (error) {
-    return {
-      error: describeError(error),
-      errorAt: offsetOf(text, error as Error),
-      notices: notices.join("\n"),
-    };
-  }
-}
-
-/** Suggests the names that go on from the word before the caret. */
-async function complete(view: DatabaseView, text: string): Promise<object> {
-  const typed = /[\p{L}\p{N}_]*$/u.exec(text.slice(-64))![0];
-  const before = text.slice(0, text.length - typed.length);
-  const wantsTable = /\b(?:from|join|into|update|table) $/i.test(
-    before.slice(-20).replace(/\s+/g, " "),
-  );
-  if (typed === "" && !wantsTable) return { from: 0, suggestions: [] };
-  const plain = (name: string): string => /^[a-z_][a-z\d_]*$/.test(name) ? name : quoteName(name);
-  const columns = wantsTable ? [] : await view.columnNames();
-  const suggestions = [
-    ...columns.map((name) => ({ name, kind: "column", insert: plain(name) })),
-    ...(await view.objects()).map(({ name, sql, kind }) => (
-      { name, kind, insert: sql.replace(/^"([a-z_][a-z\d_]*)"$|\(.*/, (_, bare) => bare ?? "(") }
-    )),
-  ].filter(({ name }) =>
-    name !== typed && name.replaceAll('"', "").toLowerCase().startsWith(typed.toLowerCase())
-  );
-  return { from: before.length, suggestions: suggestions.slice(0, MAX_SUGGESTIONS) };
 }
 
 /** One request to the page. */
@@ -230,10 +110,10 @@ class Visit {
     const object = await this.chosen(all);
     data["groups"] = Object.entries(GROUPS).flatMap(([kind, title]) => {
       const own = all.filter((object) => object.kind === kind);
-      const objects = own.slice(0, MAX_OBJECTS).map(({ name }) => (
+      const objects = own.slice(0, MAX_LISTED).map(({ name }) => (
         { name, link: this.link([["table", name]]), current: name === object?.name }
       ));
-      const count = own.length > MAX_OBJECTS ? `${MAX_OBJECTS} of ${own.length}` : own.length;
+      const count = own.length > MAX_LISTED ? `${MAX_LISTED} of ${own.length}` : own.length;
       return own.length > 0 ? { title, count, objects } : [];
     });
     if (object === undefined) {
@@ -250,6 +130,7 @@ class Visit {
     }
     if (object.kind === "function" || c.query("view") === "structure") {
       data["structure"] = describeStructure(await view.structure(object));
+      data["sections"] = object.kind === "function" ? [] : await view.sections(object);
       return;
     }
     const search = new URLSearchParams(c.url.searchParams);
@@ -261,23 +142,30 @@ class Visit {
   async #describeDiagram(): Promise<object> {
     const tables = (await this.view.objects()).filter(({ kind }) => kind === "table");
     const structures = new Map<string, Structure>();
-    for (const table of tables.slice(0, MAX_OBJECTS)) {
+    for (const table of tables.slice(0, MAX_DRAWN)) {
       structures.set(table.name, await this.view.structure(table));
     }
     return describeDiagram(structures, (table) => this.link([["table", table]]));
   }
 
   /** Describes as much of the database as can be read. */
-  async describe(refusal?: Refusal): Promise<Data> {
+  async describe(wanted: string | undefined, refusal?: Refusal): Promise<Data> {
     const { view, c } = this;
-    const titles = ["Tables", "Diagram", "Import", ...view.reports ? ["Sessions", "Live"] : []];
+    const titles = [
+      "Tables",
+      "SQL",
+      "Diagram",
+      "Import",
+      ...view.reports ? ["Sessions", "Live"] : [],
+    ];
     const { extraView } = this.page;
     if (extraView) titles.push(extraView.title);
-    const tab = titles.map((title) => title.toLowerCase()).find((id) => id === c.query("view")) ??
+    const tab = titles.map((title) => title.toLowerCase()).find((id) => id === wanted) ??
       "tables";
     const imported = /^\d+$/.exec(c.query("imported", ""))?.[0];
     const data: Data = {
       command: view.command,
+      tab,
       is: { [tab]: true },
       done: imported && `Imported ${imported} ${imported === "1" ? "row" : "rows"}.`,
       tabs: titles.map((title) => (
@@ -289,6 +177,8 @@ class Visit {
       )),
       links: {
         here: this.page.path + c.url.search,
+        sql: this.link([["view", "sql"]]),
+        session: this.link([], "/session"),
         complete: this.link([], "/complete"),
         upload: this.link([["view", "import"]], "/upload"),
         import: this.link([["view", "import"]], "/import"),
@@ -297,11 +187,7 @@ class Visit {
     };
     try {
       const names = await view.databases?.();
-      data["databases"] = names?.map((name) => ({
-        name,
-        link: `${this.page.path}?${new URLSearchParams({ database: name, view: tab })}`,
-        current: name === view.database,
-      }));
+      data["databases"] = names?.map((name) => ({ name, current: name === view.database }));
       if (names?.includes(view.database!) === false) {
         return { ...data, problem: `There is no database ${view.database}.` };
       }
@@ -322,23 +208,27 @@ class Visit {
 
 /** The page of the database that `current` gives, which is undefined while it is closed. */
 export function databasePage(
-  page: PageDescription,
+  description: PageDescription,
   current: (database: string | undefined) => DatabaseView | undefined,
 ): ConsolePage {
   const mount = (console: ConsoleMount): void => {
-    console.template(`${TEMPLATE}{{with .extra}}${page.extraView?.template ?? ""}{{end}}`);
-    const options = {
-      scripts: [serveModule(console, "database")],
-      styles: [console.asset("orm.css", STYLE)],
-    };
-    const fixed = { ...page, activity: undefined, seconds: TIMEOUT_MS / 1_000 };
+    const page = { ...description, path: console.path };
+    const { title, path, example, hint } = page;
+    console.template(templateWith(page.extraView?.template ?? ""));
+    const styles = [console.asset("orm.css", STYLE)];
+    const scripts = [serveModule(console, "database")];
+    const sessions = new TabSessions<SqlSession>();
     const visitOf = (c: Context): Visit | undefined => {
       const view = current(c.query("database") || undefined);
       return view && new Visit(page, view, c);
     };
     const show = async (c: Context, more: object, refusal?: Refusal): Promise<Response> => {
-      const data = await visitOf(c)?.describe(refusal) ?? { problem: "The database is not open." };
-      return console.render(c, { ...fixed, ...data, ...more }, options);
+      const view = "statement" in more ? "sql" : c.query("view");
+      const data = await visitOf(c)?.describe(view, refusal) ?? { problem: NOT_OPEN };
+      return console.render(c, { title, path, example, hint, ...data, ...more }, {
+        styles,
+        scripts,
+      });
     };
     /** Makes a handler that needs the database. */
     const whileOpen =
@@ -349,11 +239,14 @@ export function databasePage(
     console.get("/", (c) => show(c, {}));
     mountGrid(
       console,
-      page.path,
-      (c) => visitOf(c)!.source(),
+      (c) => visitOf(c)?.source() ?? Promise.reject(new Error(NOT_OPEN)),
       (c, refusal) => show(c, {}, refusal),
     );
     page.extraView?.mount?.(console, show);
+    sessions.mount(
+      console,
+      (c) => visitOf(c)?.view.openSession() ?? Promise.reject(new Error(NOT_OPEN)),
+    );
     if (page.activity) mountLive(console, page.activity);
     console.get(
       "/export",
@@ -385,8 +278,18 @@ export function databasePage(
         const statement = String(form.get("statement") ?? "").replaceAll("\r\n", "\n");
         if (statement.trim() === "") return await show(c, { statement });
         const start = systemClock.monotonic();
-        const outcome = await act(view, statement, String(form.get("do")));
-        const took = `${Math.round(systemClock.monotonic() - start)} ms`;
+        const request = {
+          text: statement,
+          action: String(form.get("do") ?? "run"),
+          signal: c.req.signal,
+        };
+        const run = (session: SqlSession) => runInSession(session, view.dialect, request);
+        const outcome = form.has("session")
+          ? await sessions.use(String(form.get("session")), c.req.signal, run).catch((error) => (
+            { error: error instanceof SessionError ? error.message : describeError(error) }
+          ))
+          : await runAlone(view, request);
+        const took = formatDuration(systemClock.monotonic() - start);
         return outcome instanceof Response
           ? outcome
           : await show(c, { statement, took, ...outcome });
@@ -394,7 +297,9 @@ export function databasePage(
     );
     console.post(
       "/complete",
-      whileOpen(async ({ view, c }) => c.json(await complete(view, await c.req.text()))),
+      whileOpen(async ({ view, c }) =>
+        c.json(await complete(view, await c.req.text(), c.query("rest", "")))
+      ),
     );
     console.post(
       "/interrupt",
@@ -445,5 +350,5 @@ export function databasePage(
     console.post("/upload", importFile, { maxBodyBytes: MAX_UPLOAD_BYTES });
     console.post("/import", importFile);
   };
-  return { ...page, mount };
+  return { ...description, mount };
 }

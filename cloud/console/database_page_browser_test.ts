@@ -1,6 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { Chromium, findChromium } from "../../_internal/testing/browser.ts";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import { until } from "../../_internal/testing/until.ts";
 import { RedisClient } from "../../cache/redis_client/mod.ts";
 import { PostgresConnection } from "../../orm/postgres/mod.ts";
 import { webConsole } from "../services/console/service.ts";
@@ -9,16 +10,18 @@ import { sqlService } from "../services/postgres/service.ts";
 import { redisService } from "../services/redis/service.ts";
 import { ormService } from "../services/sqlite/service.ts";
 import { Stack } from "../stack/stack.ts";
-import { CUT_OFF, LOW_CONTRAST } from "./_test_pages.ts";
+import { find, MARKUP, User } from "./_test_user.ts";
 
 const executable = findChromium();
 const SCHEMA = [
   `CREATE TABLE shops (id integer PRIMARY KEY, name text NOT NULL, note text)`,
   `CREATE TABLE sales (shop integer REFERENCES shops, price numeric, day date)`,
   `CREATE VIEW names AS SELECT name FROM shops`,
-  `INSERT INTO shops WITH RECURSIVE c (n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM c WHERE n < 60)
+  `INSERT INTO shops WITH RECURSIVE c (n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM c WHERE n < 160)
    SELECT n, '<b id=markup>' || n, NULL FROM c`,
 ];
+const ENDLESS =
+  "WITH RECURSIVE c (n) AS (SELECT 1 UNION ALL SELECT n FROM c) SELECT count(*) FROM c";
 const CSV =
   "\ufeffSales in March\r\nShop;Price;Day\r\n7;1.234,5;01.03.2024\r\n8;2,5;02.03.2024\r\n";
 
@@ -33,24 +36,16 @@ Deno.test("a day's work in the console (needs Chromium)", {
   const services = [sql, redis, ormService(), fileHost({ port }), webConsole({ port })];
   await cleanup.use(new Stack(services, { dataDir: cleanup.use(temporaryFolder()).path })).start();
   const { url } = services.at(-1)!.endpoints[0]!;
-  const page = await cleanup.use(await Chromium.launch(executable!)).open(url, 1440, 900);
-  const find = (selector: string) => `document.querySelector(${JSON.stringify(selector)})`;
-  const shows = (selector: string, text: RegExp) =>
-    page.waitFor(`${text}.test(${find(selector)}?.textContent)`);
-  /** Fills in fields by selector, and clicks what loads the next page. */
-  const go = async (selector: string, fields: Record<string, string> = {}) => {
-    for (const [name, text] of Object.entries(fields)) {
-      await page.evaluate(`${find(name)}.value = ${JSON.stringify(text)}`);
-    }
-    await page.evaluate(`window.isOld = window.confirm = () => true; ${find(selector)}.click()`);
-    await page.waitFor("!window.isOld");
-    assertEquals(await page.evaluate("document.getElementById('markup')"), null);
-  };
-  const looksRight = async () => {
-    for (const width of [390, 1440]) {
-      await page.resize(width, 900);
-      assertEquals([await page.evaluate(CUT_OFF), await page.evaluate(LOW_CONTRAST)], [[], []]);
-    }
+  const page = await cleanup.use(await Chromium.launch(executable!)).open(url, 1360, 850);
+  const user = new User(page);
+  const press = (selector: string) =>
+    page.evaluate(
+      `${find(selector)}.dispatchEvent(new MouseEvent("mousedown", { bubbles: true }))`,
+    );
+  const run = async (statement: string, action = "run") => {
+    await user.fills({ "#statement": statement });
+    await user.clicks(`[value=${action}]`);
+    await page.waitFor(find("#results[aria-busy=false]"));
   };
 
   for (const path of ["sql", "orm"]) {
@@ -60,57 +55,172 @@ Deno.test("a day's work in the console (needs Chromium)", {
         await (await fetch(url + path, { method: "POST", body })).body?.cancel();
       }
       await page.navigate(`${url}${path}?table=shops`);
-      await shows("#extent", /^rows 1 to 25 of 60$/);
-      await go("#rows th a");
-      await go("#rows th a");
-      await go("#next");
-      await shows("#rows tbody tr", /^Open35</);
-      await go("#filter button", {
+      await user.sees("#extent", /^rows 1 to 100 of 160$/);
+      const rowsInView = `[...rows.tBodies[0].rows].filter((row) =>
+        row.getBoundingClientRect().bottom <= pager.getBoundingClientRect().top).length`;
+      assertEquals(await page.evaluate(`${rowsInView} >= 18`), true);
+      await user.follows("#rows th a");
+      await user.follows("#rows th a");
+      await user.follows("#next");
+      await user.sees("#rows tbody tr", /^Open60</);
+      await user.follows("#filter button", {
         "[name=where]": "name",
         "[name=is]": "contains",
         "[name=value]": ">42",
       });
-      await go("#rows td a");
-      await looksRight();
-      await go("[value=save]", { "[name=text2]": "it's \\ new" });
-      await shows("#rows tbody", /^Open42<b id=markup>42it's \\ new$/);
-      await go("#add");
-      await go("[value=save]", { "[name=text0]": "42", "[name=text1]": "twin" });
-      await shows("#grid-problem", /unique/i);
-      await shows("[name=text1]", /twin/);
-      await go("#rows td a");
-      await go("[value=delete]");
-      await shows(".empty", /No rows/);
+      await user.follows("#rows td a");
+      await user.findsItTidy();
+      await user.follows("[value=save]", { "[name=text2]": "it's \\ new" });
+      await user.sees("#rows tbody", /^Open42<b id=markup>42it's \\ new$/);
+      await user.follows("#add");
+      await user.follows("[value=save]", { "[name=text0]": "42", "[name=text1]": "twin" });
+      await user.sees("#grid-problem", /unique/i);
+      await user.sees("[name=text1]", /twin/);
+      await user.follows("#rows td a");
+      await user.follows("[value=delete]");
+      await user.sees(".empty", /No rows/);
 
-      await go("[href*='view=import']");
+      await user.follows("[href*='view=import']");
       await page.evaluate(`{
         const files = new DataTransfer();
         files.items.add(new File([${JSON.stringify(CSV)}], "Sales.csv"));
         file.files = files.files;
       }`);
-      await go("#upload");
-      await shows("#error", /more than one way.*Choose "Dates"/);
-      await go("[value=preview]", { "[name=dateorder]": "dmy" });
-      await shows("#preview tbody tr", /^71234.52024-03-01$/);
-      await looksRight();
-      await go("[value=import]");
-      await shows(".done", /Imported 2 rows/);
-      await go("#rows td:nth-child(2) a");
-      await shows("#rows tbody", /^Open7<b id=markup>7NULL$/);
-      await go("#tables [href*=names]");
-      await shows("#extent", /of 59$/);
+      await user.follows("#upload");
+      await user.sees("#error", /more than one way.*Choose "Dates"/);
+      await user.follows("[value=preview]", { "[name=dateorder]": "dmy" });
+      await user.sees("#preview tbody tr", /^71234.52024-03-01$/);
+      await user.findsItTidy();
+      await user.follows("button[value=import]");
+      await user.sees(".done", /Imported 2 rows/);
+      await user.follows("#rows td:nth-child(2) a");
+      await user.sees("#rows tbody", /^Open7<b id=markup>7NULL$/);
+      await user.follows("#tables [href*=sales]");
+      // The table has no primary key, so each change gives the row another ID.
+      await press("#rows tbody td:nth-child(2)");
+      await user.presses("Enter");
+      await user.types("markup>133");
+      await user.sees("#cell-choices", /^133<b id=markup>133$/);
+      await user.presses("Tab");
+      await user.sees("#grid-status", /Saved shop/);
+      await user.presses("9", "Enter");
+      await user.sees("#rows tbody tr", /^Open13392024-03-01$/);
+      await user.presses(" ", "ArrowDown", " ");
+      await user.sees("#delete-rows", /^Delete 2 rows$/);
+      await user.follows("#delete-rows");
+      await user.sees(".empty", /No rows/);
+      await user.follows("#tables [href*=shops]");
+      await user.follows("[href*=structure]");
+      await user.sees(
+        ".scrolls",
+        /Referenced byTABLE "sales".* FOREIGN KEY \(shop\) REFERENCES shops/,
+      );
+      await user.follows("#tables [href*=names]");
+      await user.sees("#extent", /of 159$/);
 
-      await page.evaluate("statement.focus()");
+      await user.follows("[href*='view=sql']");
       await page.send("Input.insertText", { text: "SELECT wrong FROM sho" });
-      await shows("#suggestions .code", /^shops$/);
+      await user.sees("#suggestions .code", /^shops$/);
       await page.press("Tab");
-      await go("[value=run]");
-      await shows(".mistake mark", /^wrong$/);
-      await go("[href*='view=diagram']");
-      await shows("#diagram", /sales \(shop\) refers to shops/);
-      await looksRight();
+      await user.clicks("[value=run]");
+      await user.sees(".mistake mark", /^wrong$/);
+      await run("SELECT 41; SELECT name FROM shops WHERE id = 1");
+      await user.sees("#results", /41[^]*<b id=markup>1/);
+      await user.fills({ "#statement": ENDLESS });
+      await user.clicks("[value=run]");
+      await user.sees("#took", /Running for 0.[3-9]|Running for [1-9]/);
+      await user.clicks("#cancel");
+      await user.sees("#error", /cancel|given up/i);
+      await user.follows("[href*='view=diagram']");
+      await user.sees("#diagram", /sales \(shop\) refers to shops/);
+      await user.findsItTidy();
     });
   }
+
+  await t.step("PostgreSQL's cells have pickers, and keep a value that is refused", async () => {
+    await using client = await PostgresConnection.connect(sql.endpoints[0]!.loginUrl!);
+    await client.script(`CREATE TYPE mood AS ENUM ('calm', '${MARKUP}');
+      CREATE TABLE pets (id int PRIMARY KEY, mood mood, is_tame bool, story text);
+      INSERT INTO pets VALUES (1, 'calm', true, repeat('long ', 100)), (2, NULL, true, '');
+      INSERT INTO pets VALUES (3, 'calm', false, '')`);
+    await page.navigate(`${url}sql?table=pets&where=is_tame&is=%3D&value=true`);
+    await user.follows("#filter button", {
+      "select[name=is]": "<",
+      "#filter input:not([type])": "9",
+    });
+    await user.sees("#extent", /^rows 1 to 2$/);
+    assertEquals(await page.evaluate("document.querySelectorAll('.chip').length"), 2);
+
+    await press("#rows tbody td:nth-child(2)");
+    await user.presses("2", "Enter");
+    await user.sees(".cell-editor .problem", /duplicate key[^]*already exists/);
+    await user.presses("Escape", "ArrowRight", "Enter");
+    await user.sees("#cell-choices", /^calm<b id=markup>NULL$/);
+    await user.presses("ArrowDown", "Tab");
+    await user.sees("#grid-status", /Saved mood/);
+    await user.presses("f", "Tab");
+    await user.sees("#grid-status", /Saved is_tame/);
+    await user.presses("Enter");
+    await page.waitFor(`${find(".cell-editor textarea")}?.value.length === 500`);
+    await user.presses("ArrowRight");
+    await user.types("end");
+    await user.presses("Enter");
+    await user.sees("#grid-status", /Saved story/);
+    const { rows } = await client.query(
+      "SELECT mood::text, is_tame, length(story) FROM pets WHERE id = 1",
+    );
+    assertEquals(rows, [{ mood: MARKUP, is_tame: false, length: 503 }]);
+  });
+
+  await t.step(
+    "a tab keeps its session, and one that is closed loses its transaction",
+    async () => {
+      await using client = await PostgresConnection.connect(sql.endpoints[0]!.loginUrl!);
+      await page.navigate(`${url}sql?view=sql`);
+      await run(
+        "CREATE SCHEMA audit; SET search_path = audit, public; CREATE TABLE log (n int UNIQUE)",
+      );
+      await run("BEGIN; INSERT INTO log VALUES (1)");
+      await user.sees("#session", /Open transaction/);
+      await user.follows("[href*='view=tables']");
+      await user.sees("#session", /Open transaction/);
+      await user.follows("[href*='view=sql']");
+      await run("DELETE FROM log", "explain");
+      await user.sees("#steps .took", /ms$/);
+      await user.findsItTidy();
+      await page.evaluate("URL.createObjectURL = (file) => (window.file = file, '#')");
+      await page.evaluate("HTMLAnchorElement.prototype.click = () => {}");
+      await run("SELECT n, '=1' AS text FROM log", "spreadsheet");
+      assertEquals(await page.evaluate("file.text()"), "n,text\r\n1,'=1\r\n");
+      await run(
+        `DO $$ BEGIN RAISE NOTICE '${MARKUP}'; END $$; INSERT INTO log VALUES (1); SELECT 1`,
+      );
+      await user.sees("#results", /NOTICE: <b id=markup>[^]*DETAIL: Key \(n\)[^]*statement 2 of 3/);
+      await user.sees("#session", /Failed transaction/);
+      await user.clicks("[value=ROLLBACK]");
+      await user.sees("#message", /Rolled back/);
+
+      await user.fills({ "#statement": "SELECT n FROM log", "#save-query input": MARKUP });
+      await user.clicks("#save-query button");
+      await page.navigate(`${url}sql?view=sql`);
+      await user.fills({ "#statement": "" });
+      await user.clicks("#saved .item");
+      await user.sees(".source .token-keyword", /^SELECT$/);
+      await user.types(" JOIN pets p ON p.is");
+      await user.sees("#suggestions", /^is_tameboolean$/);
+
+      await run("SELECT pg_terminate_backend(pg_backend_pid())");
+      await user.sees("#error", /terminat/);
+      const other = await page.browser.open(`${url}sql?view=sql`, 1360, 850);
+      await new User(other).types("BEGIN; LOCK pets; DELETE FROM pets; SELECT pg_sleep(600)");
+      await new User(other).clicks("[value=run]");
+      const sleepers = "SELECT FROM pg_stat_activity WHERE query LIKE 'SELECT pg_sleep%'";
+      await until(async () => (await client.query(sleepers)).rowCount > 0);
+      await page.browser.send("Target.closeTarget", { targetId: other.targetId });
+      assertEquals((await client.query("TABLE pets")).rowCount, 3);
+      await page.send("Page.bringToFront");
+    },
+  );
 
   await t.step(
     "PostgreSQL shows functions and what clients send, and cancels a statement",
@@ -120,18 +230,18 @@ Deno.test("a day's work in the console (needs Chromium)", {
         "CREATE FUNCTION twice(n int) RETURNS int LANGUAGE sql AS 'SELECT 2 * n'",
       );
       await page.navigate(`${url}sql?table=twice(integer)`);
-      await shows("#definition", /2 \* n/);
-      await go("[href*='view=live']");
+      await user.sees("#definition", /2 \* n/);
+      await user.follows("[href*='view=live']");
       await page.waitFor("traffic.dataset.isWatching");
       await client.query("SELECT twice($1)", [21]);
       await client.query("SELECT $1 FROM missing", [1]).catch(() => {});
-      await shows("#traffic tbody", /FROM missing.*42P01[^]*twice\(\$1\)\s+-- \$1 = "21"/);
-      await looksRight();
+      await user.sees("#traffic tbody", /FROM missing.*42P01[^]*twice\(\$1\)\s+-- \$1 = "21"/);
+      await user.findsItTidy();
       const sleeping = client.query("SELECT pg_sleep(600)").catch(({ message }) => message);
-      await go("[href*='view=sessions']");
-      await shows("#Sessions", /pg_sleep/);
-      await looksRight();
-      await go("[name=cancel]");
+      await user.follows("[href*='view=sessions']");
+      await user.sees("#Sessions", /pg_sleep/);
+      await user.findsItTidy();
+      await user.follows(`[name=cancel][value="${client.processId}"]`);
       assertEquals(await sleeping, "canceling statement due to user request");
     },
   );
@@ -143,7 +253,7 @@ Deno.test("a day's work in the console (needs Chromium)", {
     await client.set("a", "b c");
     await client.incr("a").catch(() => {});
     await client.command("ACL", "SETUSER", "ada", ">sesame").catch(() => {});
-    await shows(
+    await user.sees(
       "#traffic tbody",
       /ACL \(redacted\).*INCR aERR value is not an integer.*SET a "b c"/,
     );
@@ -156,7 +266,7 @@ Deno.test("a day's work in the console (needs Chromium)", {
     await page.evaluate("command.focus()");
     for (const [text, first] of [["strl", /^STRLEN$/], [" us", /^user:1$/]] as const) {
       await page.send("Input.insertText", { text });
-      await shows("#suggestions .code", first);
+      await user.sees("#suggestions .code", first);
       await page.press("Tab");
     }
     assertEquals(await page.evaluate("command.value"), "STRLEN user:1");
@@ -164,15 +274,15 @@ Deno.test("a day's work in the console (needs Chromium)", {
 
   await t.step("Files makes and deletes a folder", async () => {
     await page.navigate(`${url}files/`);
-    await go("#folder + button", { "#folder": "<b id=markup>" });
-    await shows("td.file", /markup/);
-    await go("#folder + button", { "#folder": "../outside" });
-    await shows(".banner:not([hidden])", /name/);
-    await go(".banner a");
-    await go("[name=delete]");
-    await shows(".empty", /empty/);
+    await user.follows("#folder + button", { "#folder": "<b id=markup>" });
+    await user.sees("td.file", /markup/);
+    await user.follows("#folder + button", { "#folder": "../outside" });
+    await user.sees(".banner:not([hidden])", /name/);
+    await user.follows(".banner a");
+    await user.follows("[name=delete]");
+    await user.sees(".empty", /empty/);
     await page.navigate(`${url}files/gone/`);
-    await shows(".banner:not([hidden])", /no such file or folder/);
+    await user.sees(".banner:not([hidden])", /no such file or folder/);
   });
   assertEquals(page.problems.filter((text) => !/status of 40[04]/.test(text)), []);
 });

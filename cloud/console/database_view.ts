@@ -1,6 +1,7 @@
 /** What the page of a database needs from it, and a table of it as the source of a grid. */
 import { unescapeBytes } from "../../kv/mod.ts";
 import {
+  type Choice,
   type Filter,
   filterParameters,
   type GridRow,
@@ -8,10 +9,14 @@ import {
   type Selection,
   textOf,
 } from "./grid.ts";
+import type { TabSession } from "./tab_sessions.ts";
 
 export const TIMEOUT_MS = 5_000;
 /** Rows that are read at a time for a file. */
 export const EXPORT_ROWS = 500;
+/** The rows that the picker of a foreign key offers, and the columns that describe each. */
+const MAX_CHOICES = 30;
+const LABEL_COLUMNS = 2;
 
 export type Rows = readonly (readonly unknown[])[];
 
@@ -46,6 +51,8 @@ export interface Structure {
   readonly columns: readonly (Record<"name" | "type" | "default", string> & {
     readonly isNullable: boolean;
     readonly isGenerated: boolean;
+    /** The values of a boolean or an enum. */
+    readonly choices?: readonly string[] | undefined;
   })[];
   readonly primaryKey: readonly string[];
   /** The columns of each `UNIQUE` constraint. */
@@ -55,6 +62,33 @@ export interface Structure {
   readonly references: readonly { columns: string[]; table: string; targets: string[] }[];
   /** The statements that define it. */
   readonly sql: string;
+}
+
+/** A part of what psql's `\d` prints below the columns, such as "Indexes". */
+export interface Section {
+  readonly title: string;
+  readonly lines: readonly string[];
+}
+
+export type ColumnName = Readonly<Record<"table" | "name" | "type", string>>;
+
+/** A statement of a script, with the lines that follow `COPY … FROM stdin`. */
+export interface Statement {
+  readonly text: string;
+  readonly data?: string;
+}
+
+/** The session of a tab. Its statements have no time limit. */
+export interface SqlSession extends TabSession {
+  /** Returns the signal that `cancel()` aborts from now on, so that a script stops between statements too. */
+  beginRun(): AbortSignal;
+  run(
+    statement: Statement,
+    limits: RunLimits,
+    onNotice?: (notice: string) => void,
+  ): Promise<StatementResult>;
+  /** Returns the template's `plan` or `steps`. */
+  explain(statement: string, limits: RunLimits): Promise<object>;
 }
 
 /** A panel about the server. With `actions`, the first cell of a row is a session that they apply to. */
@@ -73,14 +107,18 @@ export interface DatabaseView {
   databases?(): Promise<string[]>;
   objects(): Promise<DatabaseObject[]>;
   /** The names of all columns, for completion. */
-  columnNames(): Promise<string[]>;
+  columnNames(): Promise<ColumnName[]>;
   structure(object: DatabaseObject): Promise<Structure>;
+  sections(object: DatabaseObject): Promise<Section[]>;
+  openSession(): Promise<SqlSession>;
   /** Writes a text or bytes as a literal. */
   literal(value: string | Uint8Array): string;
   /** Runs a query of the page's own about an object. */
   read(object: DatabaseObject, query: string): Promise<Grid>;
-  /** Runs statements of the page's own as one transaction, and returns how many rows the last changed. */
-  write(statements: Iterable<string> | AsyncIterable<string>): Promise<number>;
+  /** Runs statements of the page's own as one transaction, and returns the result of the last. */
+  write(
+    statements: Iterable<string> | AsyncIterable<string>,
+  ): Promise<{ changes: number; rows: Rows }>;
   /** Reads all rows of a query of the page's own about an object. */
   scan(object: DatabaseObject, query: string): AsyncIterable<Rows>;
   /** Runs what the user typed in a new session, and returns each statement's result. */
@@ -134,6 +172,39 @@ function fromIdPart(view: DatabaseView, part: string): string {
   return view.literal(part.startsWith("x") ? Uint8Array.fromHex(text) : text);
 }
 
+/** Finds the rows that a foreign key can refer to, by the start of their key or a part of their first texts. */
+async function searchTargets(
+  view: DatabaseView,
+  { table, columns, targets }: Structure["references"][number],
+  value: string,
+): Promise<Choice[]> {
+  const object = (await view.objects()).find(({ name }) => name === table);
+  if (object === undefined) return [];
+  const others = (await view.structure(object)).columns.filter(({ name }) =>
+    !targets.includes(name)
+  );
+  const texts = others.filter(({ type }) => /char|text/i.test(type));
+  const labels = (texts.length > 0 ? texts : others).slice(0, LABEL_COLUMNS).map(({ name }) =>
+    name
+  );
+
+  const matches = [
+    ...targets.map((column) => conditionOf(view, { column, operator: "starts with", value })),
+    ...labels.map((column) => conditionOf(view, { column, operator: "contains", value })),
+  ];
+  const key = targets.map(quoteName);
+  const { rows } = await view.read(
+    object,
+    `SELECT ${[...key, ...labels.map(quoteName)]} FROM ${object.sql}
+      WHERE ${key.map((name) => `${name} IS NOT NULL`).join(" AND ")}
+      ${value && `AND (${matches.join(" OR ")})`} ORDER BY ${key} LIMIT ${MAX_CHOICES}`,
+  );
+  return rows.map((row) => ({
+    values: Object.fromEntries(columns.map((name, at) => [name, textOf(row[at])])),
+    label: row.slice(key.length).map((cell) => textOf(cell, 60)).filter(Boolean).join(" · "),
+  }));
+}
+
 /** A table or view as a grid's source. */
 export interface TableSource extends GridSource {
   /** Reads all rows that the grid's pages show, in their order. */
@@ -158,23 +229,28 @@ export async function tableSource(
       .map((name) => `${table}.${quoteName(name)}${isDescending ? " DESC" : ""}`).join(", ");
     return `${where(filters)} ${order && `ORDER BY ${order}`}`;
   };
-  const whereId = (id: string): string => {
-    const parts = JSON.parse(id) as string[];
-    return `WHERE ${
-      key.map((name, at) => `${name} = ${fromIdPart(view, parts[at]!)}`).join(" AND ")
-    }`;
+  const whereIds = (ids: readonly string[]): string => {
+    const keys = ids.map((id) =>
+      (JSON.parse(id) as string[]).map((part) => fromIdPart(view, part))
+    );
+    if (key.length === 1) return `WHERE ${key} IN (${keys.map(([value]) => value)})`;
+    const equal = (values: string[]) =>
+      key.map((name, at) => `${name} = ${values[at]}`).join(" AND ");
+    return `WHERE ${keys.map(equal).join(" OR ")}`;
   };
-  const select = async (rest: string): Promise<GridRow[]> => {
-    const list = [...key, ...names.map(quoteName)].join(", ");
-    const { rows } = await view.read(object, `SELECT ${list} FROM ${table} ${rest}`);
-    return rows.map((row) => ({
-      id: key.length > 0 ? JSON.stringify(row.slice(0, key.length).map(toIdPart)) : undefined,
-      cells: row.slice(key.length),
-    }));
+  const list = [...key, ...names.map(quoteName)].join(", ");
+  const rowOf = (row: readonly unknown[]): GridRow => ({
+    id: key.length > 0 ? JSON.stringify(row.slice(0, key.length).map(toIdPart)) : undefined,
+    cells: row.slice(key.length),
+  });
+  const select = async (rest: string): Promise<GridRow[]> =>
+    (await view.read(object, `SELECT ${list} FROM ${table} ${rest}`)).rows.map(rowOf);
+  const change = async (statement: string): Promise<GridRow | undefined> => {
+    const { changes, rows } = await view.write([statement]);
+    if (changes + rows.length === 0) throw new Error("No row was changed; it may be gone.");
+    return rows.map(rowOf)[0];
   };
-  const change = async (statement: string): Promise<void> => {
-    if (await view.write([statement]) === 0) throw new Error("No row was changed; it may be gone.");
-  };
+  const deleteAll = (ids: readonly string[]) => change(`DELETE FROM ${table} ${whereIds(ids)}`);
   const valueOf = (name: string, text: string | null): string => {
     if (text === null) return "NULL";
     return view.literal(
@@ -183,7 +259,7 @@ export async function tableSource(
   };
   return {
     name: object.name,
-    columns: columns.map(({ name, type, isNullable, isGenerated }) => {
+    columns: columns.map(({ name, type, isNullable, isGenerated, choices }) => {
       const reference = references.find(({ columns }) => columns.includes(name));
       const linkOf = (cells: readonly unknown[]): string =>
         linkTo(
@@ -196,9 +272,9 @@ export async function tableSource(
         );
       const limits = {
         ...isGenerated && { editable: "never" as const },
-        ...reference && { linkOf },
+        ...reference && { linkOf, search: (text: string) => searchTargets(view, reference, text) },
       };
-      return { name, type, isNullable, operators: OPERATORS, isSortable: true, ...limits };
+      return { name, type, isNullable, choices, operators: OPERATORS, isSortable: true, ...limits };
     }),
     read: (query) => select(`${whereAndOrder(query)} LIMIT ${query.limit} OFFSET ${query.offset}`),
     scan: (selection) => view.scan(object, `SELECT * FROM ${table} ${whereAndOrder(selection)}`),
@@ -208,13 +284,16 @@ export async function tableSource(
       );
     },
     ...key.length > 0 && {
-      get: async (id: string) => (await select(whereId(id)))[0],
-      delete: (id: string) => change(`DELETE FROM ${table} ${whereId(id)}`),
+      get: async (id: string) => (await select(whereIds([id])))[0],
+      delete: (id: string) => deleteAll([id]),
+      deleteAll,
       write(id: string | undefined, values: ReadonlyMap<string, string | null>) {
         const targets = [...values.keys()].map(quoteName);
         const texts = [...values].map(([name, text]) => valueOf(name, text));
         const sets = targets.map((name, at) => `${name} = ${texts[at]}`);
-        if (id !== undefined) return change(`UPDATE ${table} SET ${sets} ${whereId(id)}`);
+        if (id !== undefined) {
+          return change(`UPDATE ${table} SET ${sets} ${whereIds([id])} RETURNING ${list}`);
+        }
         const rest = values.size > 0 ? `(${targets}) VALUES (${texts})` : "DEFAULT VALUES";
         return change(`INSERT INTO ${table} ${rest}`);
       },

@@ -16,3 +16,8 @@ export function formatSize(sizeBytes: number): string {
   }
   return `${NUMBERS.format(value)} ${UNITS[unit]}`;
 }
+
+export function formatDuration(ms: number): string {
+  if (ms >= 1_000) return `${NUMBERS.format(ms / 1_000)} s`;
+  return `${ms < 10 ? Number(ms.toPrecision(2)) : Math.round(ms)} ms`;
+}

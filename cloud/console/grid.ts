@@ -1,12 +1,15 @@
 /**
  * The data grid: pages of rows that can be sorted, filtered, opened, edited, added and deleted. Its whole
- * state is in the URL: `sort`, `desc`, `page`, `row`, and `where`, `is` and `value` for each filter.
+ * state is in the URL: `sort`, `desc`, `page`, `size`, `row`, and `where`, `is` and `value` for each filter.
  */
 import { createHash } from "node:crypto";
 import { isJson } from "../../_internal/is_json.ts";
 import { escapeBytes } from "../../_internal/bytes/escape_bytes.ts";
 import type { Context } from "../../web/mod.ts";
 import type { ConsoleMount } from "../stack/service.ts";
+import { formatNumber } from "./format.ts";
+
+export { GRID, tableTemplate } from "./_grid_markup.ts";
 
 /** A column of a grid. */
 export interface Column {
@@ -20,6 +23,17 @@ export interface Column {
   readonly editable?: "never" | "when new";
   /** The address of what a row's cell refers to. */
   linkOf?(cells: readonly unknown[]): string;
+  /** All values that it can have, if they are few. */
+  readonly choices?: readonly string[] | undefined;
+  /** For a foreign key: finds rows that it can refer to. */
+  search?(text: string): Promise<Choice[]>;
+}
+
+/** A row that a foreign key can refer to. */
+export interface Choice {
+  /** The values for the key's columns, by their names. */
+  readonly values: Readonly<Record<string, string>>;
+  readonly label: string;
 }
 
 /** A row. Only one with an ID can be opened by it and changed. */
@@ -53,60 +67,22 @@ export interface GridSource {
   read(query: GridQuery): Promise<GridRow[]>;
   count(filters: readonly Filter[]): Promise<number>;
   get?(id: string): Promise<GridRow | undefined>;
-  /** Sets the given fields of a row, or adds a row if there is no ID. */
-  write?(id: string | undefined, values: ReadonlyMap<string, string | null>): Promise<void>;
+  /** Sets the given fields of a row, or adds a row if there is no ID. Returns the row if its ID may change. */
+  write?(
+    id: string | undefined,
+    values: ReadonlyMap<string, string | null>,
+  ): Promise<GridRow | void>;
   delete?(id: string): Promise<unknown>;
+  /** Deletes all of some rows or none. Without it, they are deleted one after another. */
+  deleteAll?(ids: readonly string[]): Promise<unknown>;
 }
 
-const PAGE_ROWS = 25;
+const PAGE_SIZES = [25, 100, 500];
+const DEFAULT_PAGE_SIZE = 100;
 const MAX_CELL_CHARACTERS = 300;
 const MAX_FIELD_CHARACTERS = 100_000;
 const MAX_FORM_BYTES = 4 * 2 ** 20;
 const FILTER_NAMES = ["where", "is", "value"];
-
-const CELL =
-  `{{if .isNull}}<span class="muted">NULL</span>{{else if .link}}<a href="{{.link}}">{{.text}}</a>{{else}}{{.text}}{{end}}`;
-
-/** The markup of a plain table of `{ columns, rows }` from {@linkcode cellOf}. */
-export function tableTemplate(id: string, source: string): string {
-  return `<div class="table-wrap" tabindex="0"><table class="cells" ${id && `id="${id}"`}>
-<thead><tr>{{range ${source}.columns}}<th scope="col">{{.}}</th>{{end}}</tr></thead>
-<tbody>{{range ${source}.rows}}<tr>{{range .}}<td>${CELL}</td>{{end}}</tr>{{end}}</tbody></table></div>`;
-}
-
-const HIDDEN = `<input type="hidden" name="{{index . 0}}" value="{{index . 1}}">`;
-
-/** The markup of the grid in `.grid`, for the inside of a panel. */
-export const GRID: string = `{{with .grid}}
-{{- with .opened}}<form class="form opened" id="row" method="post" action="{{.action}}">
-<div class="panel-head"><h3>{{.title}}</h3><a href="{{.close}}">Close</a></div>
-{{- range $index, $field := .fields}}<div>
-{{- if .isEditable}}<label><span>{{.name}} <span class="code">{{.type}}</span></span><textarea class="field code" name="text{{$index}}" rows="1" spellcheck="false" placeholder="{{.placeholder}}">
-{{.text}}</textarea></label><input type="hidden" name="was{{$index}}" value="{{.was}}">
-{{- if .isNullable}}<label class="check"><input type="checkbox" name="null{{$index}}" {{if .isNull}}checked{{end}}> NULL</label>{{end}}
-{{- else}}<p class="muted small">{{.name}} <span class="code">{{.type}}</span></p>{{if not .isJson}}<pre class="value" tabindex="0">${CELL}</pre>{{end}}{{end}}
-{{- if .isJson}}<div class="value" data-json tabindex="0">{{.text}}</div>{{end}}</div>
-{{- end}}
-<div class="row">{{if .canSave}}<button class="button primary" name="do" value="save">Save</button>{{end}}
-{{- if .question}}<button class="button danger" name="do" value="delete" data-confirm="{{.question}}">Delete</button>{{end}}</div>
-</form>{{end}}
-<div class="row grid-tools">
-{{- if .filterable}}<form class="row" id="filter" action="{{.path}}">{{range .kept}}${HIDDEN}{{end}}
-<select class="field" name="where" aria-label="Column">{{range .filterable}}<option value="{{.}}">{{.}}</option>{{end}}</select>
-<select class="field" name="is" aria-label="Comparison">{{range .operators}}<option>{{.}}</option>{{end}}</select>
-<input class="field code" name="value" aria-label="Value" placeholder="Value" autocomplete="off"><button class="button">Filter</button></form>{{end}}
-{{- range .chips}}<a class="button code chip" href="{{.link}}" title="Remove this filter">{{.text}} ×</a>{{end}}
-{{- if .add}}<a class="button" id="add" href="{{.add}}">Add</a>{{end}}</div>
-{{- if .problem}}<p class="banner" id="grid-problem" role="alert">{{.problem}}</p>{{end}}
-<div class="table-wrap" tabindex="0"><table class="cells" id="rows"><thead><tr><th scope="col"><span class="sr">Open</span></th>
-{{- range .columns}}<th scope="col" aria-sort="{{.order}}">{{if .link}}<a href="{{.link}}">{{.name}}</a>{{else}}{{.name}}{{end}}</th>{{end}}</tr></thead>
-<tbody>{{range .rows}}<tr {{if .isOpen}}aria-current="true"{{end}}><td><a href="{{.link}}">Open</a></td>{{range .cells}}<td>${CELL}</td>{{end}}</tr>{{end}}</tbody></table>
-{{- if not .rows}}<div class="empty"><strong>No rows</strong></div>{{end}}</div>
-<form class="pager row small" action="{{.path}}">{{range .kept}}${HIDDEN}{{end}}
-{{- if .previous}}<a class="button" href="{{.previous}}">Previous</a>{{end}}{{if .next}}<a class="button" id="next" href="{{.next}}">Next</a>{{end}}
-{{- if or .previous .next}}<label>Page <input class="field" type="number" name="page" min="1" value="{{.page}}"></label>{{end}}
-<span class="muted" id="extent">{{.range}}{{if or .previous .next}}<span data-count="{{.count}}"></span>{{end}}</span></form>
-{{- end}}`;
 
 /** Returns a value as text. Bytes that are not text become escapes. */
 export function textOf(value: unknown, maxLength: number = Infinity): string {
@@ -126,6 +102,32 @@ export function valueOfBytes(bytes: Uint8Array): string | Uint8Array {
 /** Returns a value as a cell of a table. */
 export function cellOf(value: unknown): { text: string; isNull: boolean } {
   return { text: textOf(value, MAX_CELL_CHARACTERS), isNull: value === null };
+}
+
+/** Returns rows for `tableTemplate()`. */
+export function cellsOf(
+  { columns, rows }: { columns: readonly string[]; rows: readonly (readonly unknown[])[] },
+): object {
+  return { columns, rows: rows.map((row) => row.map(cellOf)) };
+}
+
+function describeCells({ columns }: GridSource, { cells }: GridRow): object[] {
+  return cells.map((value, at) => {
+    const cell = cellOf(value);
+    return {
+      ...cell,
+      // Markup cannot carry these characters, so the editor asks for the value.
+      isPartial: cell.text.length > MAX_CELL_CHARACTERS || /[\r\0]/.test(cell.text),
+      link: value === null ? undefined : columns[at]?.linkOf?.(cells),
+    };
+  });
+}
+
+/** A link with a page's number always has its size, but for those that were made when all had 25 rows. */
+function pageSizeOf(search: URLSearchParams): number {
+  const size = Number(search.get("size"));
+  if (PAGE_SIZES.includes(size)) return size;
+  return search.has("page") ? PAGE_SIZES[0]! : DEFAULT_PAGE_SIZE;
 }
 
 /** Marks a field's value as a form gives it back, so that only the fields that the user changed are written. */
@@ -180,13 +182,21 @@ function describeRow(source: GridSource, row: GridRow | undefined, sent?: FormDa
     const isEditable = source.write !== undefined && column.editable !== "never" &&
       (row === undefined || (row.id !== undefined && !row.isFixed && !column.editable)) &&
       text.length <= MAX_FIELD_CHARACTERS;
+    const typed = String(sent?.get(`text${at}`) ?? text);
+    const placeholder = row === undefined && column.isNullable !== undefined ? "Default" : "";
+    const options = column.choices && [...new Set([text, ...column.choices])]
+      .map((value) => ({ value, text: value || placeholder, isChosen: value === typed }));
     return {
-      ...column,
+      name: column.name,
+      type: column.type,
+      isNullable: column.isNullable,
       isEditable,
-      text: sent?.get(`text${at}`) ?? text,
+      options,
+      isReference: column.search !== undefined && !/[\r\n]/.test(typed),
+      text: typed,
       isNull: sent && isEditable ? sent.has(`null${at}`) : value === null,
       was: sent?.get(`was${at}`) ?? digestOf(text, value === null),
-      placeholder: row === undefined && column.isNullable !== undefined ? "Default" : "",
+      placeholder,
       isJson: /^\s*[[{]/.test(text) && isJson(text),
     };
   });
@@ -218,15 +228,18 @@ export async function describeGrid(
     `${path}${route}?${new URLSearchParams([...without("row", ...dropped), ...added])}`;
   const page = Number(/^[1-9]\d{0,8}$/.exec(search.get("page") ?? "")?.[0] ?? 1);
   const { filters, sort, isDescending } = selectionOf(source, search);
-  const offset = (page - 1) * PAGE_ROWS;
+  const size = pageSizeOf(search);
+  const pageLink = (number: number): string =>
+    link(["page", "size"], [["page", `${number}`], ["size", `${size}`]]);
+  const offset = (page - 1) * size;
   const wanted = search.get("row");
   let problem = refusal?.message;
   const report = (error: Error): undefined => void (problem = error.message);
   // One row more than is shown tells whether there is another page. Counting takes longer, and comes later.
-  const query = { filters, sort, isDescending, offset, limit: PAGE_ROWS + 1 };
+  const query = { filters, sort, isDescending, offset, limit: size + 1 };
   const read = await source.read(query).catch(report);
   const found = read ?? [];
-  const rows = found.slice(0, PAGE_ROWS);
+  const rows = found.slice(0, size);
   const keyOf = ({ id }: GridRow, at: number): string => id === undefined ? `#${at}` : `=${id}`;
   const opened = wanted?.startsWith("=")
     ? await source.get?.(wanted.slice(1)).catch(report)
@@ -234,8 +247,15 @@ export async function describeGrid(
   if (wanted && wanted !== "new" && opened === undefined) problem ??= "This row is gone.";
   const filterable = source.columns.filter(({ operators }) => operators);
   return {
+    name: source.name,
     path,
     page,
+    sizes: PAGE_SIZES.map((option) => ({ size: option, isChosen: option === size })),
+    canDelete: source.delete !== undefined,
+    deleteLink: link([], [], "/rows"),
+    cellLink: link([], [], "/cell"),
+    choicesLink: link([], [], "/choices"),
+    keptByPager: without("row", "page", "size"),
     problem,
     isUnread: read === undefined,
     kept: without("row", "page"),
@@ -250,6 +270,14 @@ export async function describeGrid(
     })),
     columns: source.columns.map((column) => ({
       name: column.name,
+      type: column.type,
+      json: JSON.stringify({
+        name: column.name,
+        isEditable: column.editable === undefined,
+        isNullable: column.isNullable,
+        isReference: column.search !== undefined,
+        choices: column.choices,
+      }),
       order: column.name !== sort ? "none" : isDescending ? "descending" : "ascending",
       link: column.isSortable && link(["page", "sort", "desc"], [
         ["sort", column.name],
@@ -259,15 +287,17 @@ export async function describeGrid(
     rows: rows.map((row, at) => ({
       link: `${link([], [["row", keyOf(row, at)]])}#row`,
       isOpen: keyOf(row, at) === wanted,
-      cells: row.cells.map((value, index) => ({
-        ...cellOf(value),
-        link: source.columns[index]?.linkOf?.(row.cells),
-      })),
+      key: keyOf(row, at),
+      isEditable: source.write !== undefined && row.id !== undefined && !row.isFixed,
+      canDelete: source.delete !== undefined && row.id !== undefined,
+      cells: describeCells(source, row),
     })),
-    range: rows.length > 0 ? `rows ${offset + 1} to ${offset + rows.length}` : "",
+    range: rows.length > 0
+      ? `rows ${formatNumber(offset + 1)} to ${formatNumber(offset + rows.length)}`
+      : "",
     count: link([], [], "/count"),
-    previous: page > 1 && link(["page"], [["page", `${page - 1}`]]),
-    next: found.length > PAGE_ROWS && link(["page"], [["page", `${page + 1}`]]),
+    previous: page > 1 && pageLink(page - 1),
+    next: found.length > size && pageLink(page + 1),
     add: source.write && `${link([], [["row", "new"]])}#row`,
     opened: (opened ?? (wanted === "new" && source.write)) && {
       ...describeRow(source, opened, refusal?.sent),
@@ -294,10 +324,54 @@ async function change(source: GridSource, row: string, form: FormData): Promise<
   if (values.size > 0 || id === undefined) await source.write(id, values);
 }
 
-/** Registers the grid's routes below `path`. `show` answers with the page after a refusal. */
+/** Returns the ID in the `row` of a request. */
+function idOf(row: unknown): string {
+  if (typeof row === "string" && row.startsWith("=")) return row.slice(1);
+  throw new Error("This row cannot be changed.");
+}
+
+/** Returns the whole text of the cell that `row` and `column` name. */
+async function readCell(source: GridSource, c: Context): Promise<object> {
+  const row = await source.get?.(idOf(c.query("row")));
+  if (row === undefined) throw new Error("This row is gone.");
+  const value = row.cells[source.columns.findIndex(({ name }) => name === c.query("column"))];
+  const text = textOf(value, MAX_FIELD_CHARACTERS);
+  if (text.length > MAX_FIELD_CHARACTERS) throw new Error("This value is too long to edit here.");
+  return { text };
+}
+
+/** Sets the cells that a JSON object names, and describes the row as it then is. */
+async function writeCells(source: GridSource, c: Context): Promise<object> {
+  const id = idOf(c.query("row"));
+  const values = new Map<string, string | null>(Object.entries(await c.req.json()));
+  const isAllowed = ([name, value]: [string, unknown]): boolean =>
+    (typeof value === "string" || value === null) &&
+    source.columns.some((column) => column.name === name && column.editable === undefined);
+  if (!source.write || values.size === 0 || ![...values].every(isAllowed)) {
+    throw new Error("This cannot be changed.");
+  }
+
+  const row = await source.write(id, values) ?? await source.get?.(id);
+  if (row === undefined) throw new Error("This row is gone.");
+  return { key: `=${row.id}`, cells: describeCells(source, row) };
+}
+
+async function deleteRows(source: GridSource, ids: readonly string[]): Promise<void> {
+  if (!source.delete) throw new Error("These rows cannot be deleted.");
+  if (ids.length === 0) return;
+  if (source.deleteAll) await source.deleteAll(ids);
+  else for (const id of ids) await source.delete(id);
+}
+
+/** Returns an error's message, with the detail that PostgreSQL gives. */
+function reasonOf(error: unknown): string {
+  const { message, detail } = error as Error & { detail?: string };
+  return detail ? `${message}\n${detail}` : message;
+}
+
+/** Registers the grid's routes. `show` answers with the page after a refusal. */
 export function mountGrid(
   console: ConsoleMount,
-  path: string,
   sourceOf: (c: Context) => Promise<GridSource>,
   show: (c: Context, refusal: Refusal) => Promise<Response>,
 ): void {
@@ -306,15 +380,35 @@ export function mountGrid(
       .then((source) => source.count(filtersOf(source, c.url.searchParams))).catch(() => null);
     return c.json(count, 200, { "cache-control": "no-store" });
   });
-  console.post("/row", async (c) => {
-    const sent = await c.req.formData();
-    try {
-      await change(await sourceOf(c), c.query("row", ""), sent);
-    } catch (error) {
-      return await show(c, { sent, message: (error as Error).message });
-    }
-    const search = new URLSearchParams(c.url.searchParams);
-    search.delete("row");
-    return c.redirect(`${path}?${search}`, 303);
-  }, { maxBodyBytes: MAX_FORM_BYTES });
+
+  const asJson = (work: (source: GridSource, c: Context) => Promise<object>) => (c: Context) =>
+    sourceOf(c).then((source) => work(source, c)).catch((error) => ({ problem: reasonOf(error) }))
+      .then((body) => c.json(body, 200, { "cache-control": "no-store" }));
+  console.get("/cell", asJson(readCell));
+  console.post("/cell", asJson(writeCells), { maxBodyBytes: MAX_FORM_BYTES });
+  console.get(
+    "/choices",
+    asJson(async ({ columns }, c) => {
+      const column = columns.find(({ name }) => name === c.query("column"));
+      return { choices: await column?.search?.(c.query("text", "")) ?? [] };
+    }),
+  );
+
+  const asForm =
+    (work: (source: GridSource, sent: FormData, c: Context) => Promise<void>) =>
+    async (c: Context) => {
+      const sent = await c.req.formData();
+      try {
+        await work(await sourceOf(c), sent, c);
+      } catch (error) {
+        return await show(c, { sent, message: reasonOf(error) });
+      }
+      const search = new URLSearchParams(c.url.searchParams);
+      search.delete("row");
+      return c.redirect(`${console.path}?${search}`, 303);
+    };
+  const saveRow = asForm((source, sent, c) => change(source, c.query("row", ""), sent));
+  const deleteChosen = asForm((source, sent) => deleteRows(source, sent.getAll("row").map(idOf)));
+  console.post("/row", saveRow, { maxBodyBytes: MAX_FORM_BYTES });
+  console.post("/rows", deleteChosen, { maxBodyBytes: MAX_FORM_BYTES });
 }

@@ -3,10 +3,10 @@ import type { Context } from "../../web/mod.ts";
 import type { ConsoleMount } from "../stack/service.ts";
 import { describeGrid, GRID, type GridSource, mountGrid, type Refusal } from "./grid.ts";
 import { serveModule } from "./assets.ts";
+import { copyTemplate } from "./workspace.ts";
 
 /** The parts that differ between stores. */
 export interface KeyStoreParts {
-  readonly path: string;
   readonly title: string;
   /** Markup above the keys. */
   readonly aboveKeys: string;
@@ -27,14 +27,17 @@ export function isDemonstration(c: Context): boolean {
 
 /** Registers the template, the page and the grid's routes. */
 export function mountKeyStore(console: ConsoleMount, parts: KeyStoreParts): void {
-  const { path, title } = parts;
-  console.template(`<div class="page-head"><h1>${title}</h1><nav class="tabs" aria-label="Views">
-{{- range .tabs}}<a href="${path}?view={{.id}}"{{if .current}} aria-current="page"{{end}}>{{.title}}</a>{{end}}</nav></div>
-{{- if .is.demonstration}}<p class="muted">This is a separate, temporary cluster. Nothing that you do here touches your data.</p>
-{{- else if .command}}<p class="copy"><code>{{.command}}</code><button class="button plain" type="button" data-copy="{{.command}}" hidden><span class="label">Copy</span><span class="sr"> {{.command}}</span></button></p>{{end}}
-{{- if .problem}}<p class="banner" role="alert">{{.problem}}</p>{{end}}
-{{- if .is.keys}}<section class="panel" aria-label="Keys">${parts.aboveKeys}${GRID}</section>
-{{- else}}<noscript><p class="banner">This page needs JavaScript.</p></noscript>${parts.cluster}{{end}}`);
+  const { path } = console;
+  const { title } = parts;
+  const head = `<div class="page-head"><h1>${title}</h1><nav class="tabs" aria-label="Views">
+{{- range .tabs}}<a href="${path}?view={{.id}}"{{if .current}} aria-current="page"{{end}}>{{.title}}</a>{{end}}</nav>
+{{- if and .command .is.keys}}${copyTemplate(".command")}{{end}}</div>
+{{- if .problem}}<p class="banner" role="alert">{{.problem}}</p>{{end}}`;
+  console.template(`{{if .is.keys}}<div class="workspace">${head}${parts.aboveKeys}${GRID}</div>
+{{- else}}${head}
+{{- if .is.demonstration}}<p class="muted">This is a separate, temporary cluster. Nothing that you do here touches your data.</p>{{end}}
+<noscript><p class="banner">This page needs JavaScript.</p></noscript>${parts.cluster}{{end}}`);
+  const gridScripts = [serveModule(console, "grid")];
   const styles = [console.asset(`${path.slice(1)}.css`, parts.style)];
   const scripts = [serveModule(console, parts.script)];
   const keys = (c: Context): Promise<GridSource> => Promise.resolve(c).then(parts.keys);
@@ -53,8 +56,8 @@ export function mountKeyStore(console: ConsoleMount, parts: KeyStoreParts): void
       async (source) => ({ grid: await describeGrid(source, path, c.url.searchParams, refusal) }),
       ({ message }) => ({ problem: message }),
     );
-    return console.render(c, { ...data, ...content });
+    return console.render(c, { ...data, ...content }, { scripts: gridScripts });
   };
   console.get("/", (c) => show(c));
-  mountGrid(console, path, keys, show);
+  mountGrid(console, keys, show);
 }

@@ -6,10 +6,14 @@ import type { ConsoleMount } from "../stack/service.ts";
 const MAX_BODY_BYTES = 262_144;
 
 /** Returns the functions that register routes below a page's path. */
-export function pageRoutes(app: App, path: string): Pick<ConsoleMount, "get" | "post" | "handle"> {
+export function pageRoutes(
+  app: App,
+  path: string,
+): Pick<ConsoleMount, "path" | "get" | "post" | "handle"> {
   const at = (pattern: string): string =>
     path === "/" ? pattern : pattern === "/" ? path : path + pattern;
   return {
+    path,
     get: (pattern, handler) => void app.get(at(pattern), handler),
     post: (pattern, handler, { maxBodyBytes = MAX_BODY_BYTES } = {}) =>
       void app.post(at(pattern), bodyLimit({ maxBytes: maxBodyBytes }), handler),

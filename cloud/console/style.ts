@@ -1,3 +1,6 @@
+import { GRID_STYLE } from "./_grid_markup.ts";
+import { WORKSPACE_STYLE } from "./workspace.ts";
+
 /** The colours of series are turns of the first one, and so follow the theme. */
 const HUES = Array.from({ length: 10 }, (_, index) => {
   const lightness = `calc(l + ${index % 2 * 0.08})`;
@@ -229,16 +232,6 @@ td.file .icon { width: 17px; height: 17px; align-self: center; color: var(--mute
 .cells td.wraps:nth-last-child(2) { min-width: 220px; }
 th a { color: inherit; text-decoration: none; }
 th[aria-sort="ascending"] a::after { content: " ↑"; } th[aria-sort="descending"] a::after { content: " ↓"; }
-.grid-tools { margin-bottom: 12px; }
-.grid-tools form { flex: 1 1 420px; }
-.grid-tools select.field { flex: 0 1 auto; max-width: 180px; }
-.chip { max-width: 100%; white-space: normal; overflow-wrap: anywhere; }
-.pager input { width: 100px; }
-.opened { margin-bottom: 16px; padding-bottom: 16px; border-bottom: 1px solid var(--line); grid-template-columns: minmax(0, 1fr); scroll-margin-top: 80px; }
-.opened .panel-head { margin: 0; overflow-wrap: anywhere; }
-.opened h3 { font-size: 14px; }
-.opened textarea { field-sizing: content; max-height: 300px; }
-.opened [data-json] { margin-top: 6px; }
 .form label.check { display: inline-flex; align-items: center; min-height: 24px; }
 .row.fields { align-items: end; }
 .fields > label { flex: 1 1 150px; }
@@ -291,6 +284,8 @@ th[aria-sort="ascending"] a::after { content: " ↑"; } th[aria-sort="descending
   td:has(+ .wide:last-child), th:has(+ .wide:last-child) { padding-right: 14px; }
   .wide:first-child + td, .wide:first-child + th { padding-left: 14px; }
 }
+${WORKSPACE_STYLE}
+${GRID_STYLE}
 @media (prefers-reduced-motion: reduce) {
   *, *::before, *::after { animation: none !important; transition: none !important; }
 }

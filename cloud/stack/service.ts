@@ -192,6 +192,8 @@ export interface ConsolePage {
 export interface ConsoleMount {
   /** What the stack runs on. */
   readonly context: ServiceContext;
+  /** Where the page is. It is not the page's own path if a second server of its kind has it. */
+  readonly path: string;
   /** Registers a GET route below the page's path: `"/"` is the page itself. */
   get(pattern: string, handler: RouteHandler): void;
   /**

@@ -1,5 +1,48 @@
-/** The script of a database's page. */
-import { byId } from "./dom.ts";
-import { startEditor } from "./editor.ts";
+/** The page of a database: the choice of it, the list of its tables, and the tab's transaction. */
+import { byId, findAll, setText } from "./dom.ts";
+import "./grid.ts";
+import { highlight, SQL } from "./highlight.ts";
+import { type SessionState, watchSession } from "./session.ts";
+import { startSqlEditor } from "./sql.ts";
 
-if (byId("statement")) startEditor(byId("statement"));
+const BADGES: Partial<Record<SessionState, [text: string, tone: string]>> = {
+  open: ["Open transaction", "warn"],
+  failed: ["Failed transaction", "bad"],
+  ended: ["Session ended", "off"],
+};
+
+function showSession(state: SessionState): void {
+  const [text, tone] = BADGES[state] ?? ["", "off"];
+  setText(byId("session"), text);
+  byId("session").dataset.tone = tone;
+  byId("session").hidden = text === "";
+  document.getElementById("ending")?.toggleAttribute(
+    "hidden",
+    state !== "open" && state !== "failed",
+  );
+}
+
+function startTableList(list: HTMLElement): void {
+  const field = byId<HTMLInputElement>("find-table");
+  const items = findAll(list, "li");
+  field.oninput = () => {
+    const wanted = field.value.toLowerCase();
+    for (const item of items) item.hidden = !item.textContent.toLowerCase().includes(wanted);
+  };
+  field.onkeydown = ({ key }) => {
+    if (key === "Enter") items.find(({ hidden }) => !hidden)?.querySelector("a")?.click();
+  };
+  list.scrollTop = (list.querySelector<HTMLElement>("[aria-current]")?.offsetTop ?? 0) -
+    list.clientHeight / 2;
+}
+
+const sessionUrl = byId("session").dataset.url!;
+watchSession(sessionUrl, showSession);
+for (const node of findAll(document, "[data-sql]")) highlight(node, SQL);
+for (const form of findAll<HTMLFormElement>(document, "#databases")) {
+  form.onchange = () => form.submit();
+}
+for (const list of findAll(document, "#tables")) startTableList(list);
+for (const box of findAll<HTMLTextAreaElement>(document, "#statement")) {
+  startSqlEditor(box, sessionUrl);
+}

@@ -7,6 +7,14 @@ type Properties<Tag extends keyof HTMLElementTagNameMap> = Partial<HTMLElementTa
   [attribute: `${"data" | "aria"}-${string}`]: string;
 };
 
+/** The path of this page, such as `/redis`, or `/redis-2` for a second server. */
+export const pagePath: string = `/${location.pathname.split("/")[1]}`;
+
+/** Adds parameters to an address. */
+export function withQuery(url: string, parameters: Record<string, string>): string {
+  return `${url}${url.includes("?") ? "&" : "?"}${new URLSearchParams(parameters)}`;
+}
+
 /** Returns an element that the page's template is known to have. */
 export function byId<Type extends Element = HTMLElement>(id: string): Type {
   return document.querySelector<Type>(`#${CSS.escape(id)}`)!;

@@ -1,5 +1,6 @@
 /** Turns a text area into a query editor, with history and completion. */
-import { element, remembered } from "./dom.ts";
+import { element, pagePath, remembered, withQuery } from "./dom.ts";
+import { placeOf } from "./highlight.ts";
 
 interface Completion {
   /** The offset from which a suggestion replaces the text. */
@@ -7,10 +8,30 @@ interface Completion {
   suggestions: { name: string; kind: string; insert?: string }[];
 }
 
+const HISTORY_KEY = `${pagePath.slice(1)}-history`;
 const MAX_HISTORY = 50;
+/** The characters after the caret that completion looks at. */
+const MAX_REST = 1000;
+
+/** Replaces an editor's text. Its `change` event tells those that show or keep it. */
+export function setValue(box: HTMLTextAreaElement, text: string): void {
+  box.value = text;
+  box.dispatchEvent(new Event("change"));
+}
+
+/** Returns the texts that were last run on this page, newest first. */
+export function loadHistory(): string[] {
+  try {
+    return JSON.parse(remembered(HISTORY_KEY) ?? "[]").filter((text: unknown) =>
+      typeof text === "string"
+    );
+  } catch {
+    return [];
+  }
+}
 
 /** The history is the browser's own: one person's queries are not shown to another. */
-function keepHistory(box: HTMLTextAreaElement, key: string): void {
+function keepHistory(box: HTMLTextAreaElement): void {
   const list = element("ul", { id: "history-list" });
   const forget = element("button", {
     className: "button plain",
@@ -26,18 +47,8 @@ function keepHistory(box: HTMLTextAreaElement, key: string): void {
     forget,
   );
 
-  function load(): string[] {
-    try {
-      return JSON.parse(remembered(key) ?? "[]").filter((text: unknown) =>
-        typeof text === "string"
-      );
-    } catch {
-      return [];
-    }
-  }
-
   function save(texts: string[]): void {
-    remembered(key, JSON.stringify(texts));
+    remembered(HISTORY_KEY, JSON.stringify(texts));
     details.hidden = texts.length === 0;
     list.replaceChildren(...texts.map((text) =>
       element(
@@ -47,7 +58,7 @@ function keepHistory(box: HTMLTextAreaElement, key: string): void {
           className: "button plain code",
           type: "button",
           onclick() {
-            box.value = text;
+            setValue(box, text);
             box.focus();
           },
         }, text.replace(/\s+/g, " ")),
@@ -55,29 +66,35 @@ function keepHistory(box: HTMLTextAreaElement, key: string): void {
     ));
   }
 
-  box.form!.append(details);
+  const place = document.querySelector("[data-history]");
+  details.open = place !== null;
+  (place ?? box.form!).append(details);
   box.form!.addEventListener("submit", () => {
     const text = box.value.trim();
-    if (text) save([text, ...load().filter((other) => other !== text)].slice(0, MAX_HISTORY));
+    if (text) {
+      save([text, ...loadHistory().filter((other) => other !== text)].slice(0, MAX_HISTORY));
+    }
   });
-  addEventListener("pageshow", () => save(load()));
-  save(load());
+  addEventListener("pageshow", () => save(loadHistory()));
+  save(loadHistory());
 }
 
 /** Puts the caret at an error, and repeats its line below the editor with the place marked. */
 export function markError(box: HTMLTextAreaElement, offset = -1): void {
-  box.parentNode!.querySelector(".mistake")?.remove();
+  const frame = box.closest(".source") ?? box;
+  frame.parentNode!.querySelector(".mistake")?.remove();
   if (!(offset >= 0)) return;
   const at = Math.min(offset, box.value.length);
   const before = /[^\n]{0,60}$/.exec(box.value.slice(Math.max(0, at - 60), at))![0];
   const { word = "", after = "" } = /^(?<word>\w+|[^\n]?)(?<after>[^\n]{0,60})/u.exec(
     box.value.slice(at),
   )!.groups!;
-  box.after(
+  frame.after(
     element("p", { className: "mistake code" }, before, element("mark", {}, word || " "), after),
   );
   box.focus();
-  box.setSelectionRange(at, at + word.length);
+  // A selection would be all that the next run takes.
+  box.setSelectionRange(at, frame === box ? at + word.length : at);
 }
 
 /**
@@ -123,6 +140,12 @@ export function startEditor(box: HTMLTextAreaElement): void {
     );
     list.hidden = completion.suggestions.length === 0;
     choose(-1);
+
+    const place = list.hidden ? undefined : placeOf(box, completion.from);
+    if (place === undefined) return;
+    const frame = list.offsetParent!.getBoundingClientRect();
+    list.style.top = `${place.bottom - frame.top + 4}px`;
+    list.style.left = `min(${place.left - frame.left}px, 100% - ${list.offsetWidth}px)`;
   }
 
   function dismiss(): void {
@@ -138,7 +161,12 @@ export function startEditor(box: HTMLTextAreaElement): void {
     const { signal } = asking;
     const body = box.value.slice(0, box.selectionStart);
     try {
-      const response = await fetch(box.dataset.complete, { method: "POST", body, signal });
+      const rest = box.value.slice(body.length, body.length + MAX_REST);
+      const response = await fetch(withQuery(box.dataset.complete, { rest }), {
+        method: "POST",
+        body,
+        signal,
+      });
       show(response.ok ? await response.json() : NONE);
     } catch {
       if (!signal.aborted) dismiss();
@@ -152,13 +180,14 @@ export function startEditor(box: HTMLTextAreaElement): void {
     const isInString = /["']/.test(box.value[offered.from] ?? "") && offered.from < caret;
     const rest = (isInString ? /^[^"',}]*["']/ : /^[\w:]+/).exec(box.value.slice(caret));
     box.setRangeText(insert, offered.from, caret + (rest?.[0].length ?? 0), "end");
+    box.dispatchEvent(new Event("change"));
     dismiss();
     if (kind === "function") suggest();
   }
 
   box.setAttribute("aria-controls", list.id);
   box.ariaAutoComplete = "list";
-  box.after(list);
+  (box.closest(".source") ?? box).after(list);
   box.oninput = suggest;
   box.onblur = box.onclick = dismiss;
   list.onmousedown = (event) => event.preventDefault();
@@ -180,5 +209,13 @@ export function startEditor(box: HTMLTextAreaElement): void {
   box.form!.addEventListener("submit", dismiss);
   box.setSelectionRange(box.value.length, box.value.length);
   markError(box, parseInt(box.dataset.errorAt ?? ""));
-  keepHistory(box, location.pathname.slice(1) + "-history");
+  keepHistory(box);
+}
+
+/** Keeps an editor's text while the tab shows other pages. */
+export function keepDraft(box: HTMLTextAreaElement, name: string): void {
+  try {
+    box.value ||= sessionStorage.getItem(`draft ${name}`) ?? "";
+    addEventListener("pagehide", () => sessionStorage.setItem(`draft ${name}`, box.value));
+  } catch { /* The page works without storage. */ }
 }

@@ -2,8 +2,8 @@
 import { byId, findAll, remembered } from "./dom.ts";
 import { enhance } from "./enhance.ts";
 import { isUtc, zoneName } from "./time.ts";
-
 import "./connection.ts";
+import "./session.ts";
 
 /* Theme: as the system has it, or the other way round */
 const dark = matchMedia("(prefers-color-scheme: dark)");

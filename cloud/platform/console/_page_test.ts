@@ -92,7 +92,7 @@ function load(hash: string, respond: (url: string) => Response) {
   const globals = {
     document,
     timeOfDay: () => "noon",
-    location: { hash },
+    location: { hash, pathname: "/console/" },
     history: { replaceState: (...args: string[]) => addresses.push(args[2]!) },
     sessionStorage: { getItem: () => null, setItem() {} },
     setTimeout: (run: () => void) => timers.push(run),

@@ -41,7 +41,7 @@ const MAX_PUSH_BYTES = 2 * 1024 ** 3;
 const MAX_LIVE_CONNECTIONS = 64;
 /** Probes, files of pages, and figures that they poll: they say nothing about use. */
 const QUIET =
-  /^\/(?:healthz|metrics|assets\/.*|logs\/v1\/.*|\w+\/(?:api\/v1\/query\w*|complete|count|live)|[a-z0-9-]+\/stats)$/;
+  /^\/(?:healthz|metrics|assets\/.*|logs\/v1\/.*|[\w-]+\/(?:api\/v1\/query\w*|choices|complete|count|live|session|stats|tree))$/;
 const GROUPS = ["", "Databases", "Messages", "Monitoring", "Hosting"];
 const REQUESTS_EVERY_MS = 250;
 const MAX_REQUESTS_AN_EVENT = 50;

@@ -22,7 +22,7 @@ export interface OpenDenoKv extends OpenSharded {
 }
 
 const DATABASE =
-  `<form class="row grid-tools" action="/sharded"><input class="field code" name="database" value="{{.database}}" placeholder="The default database" aria-label="Database"><button class="button">Open</button></form>`;
+  `<form class="row toolbar" action="/sharded"><input class="field code" name="database" value="{{.database}}" placeholder="The default database" aria-label="Database"><button class="button">Open</button></form>`;
 const NOT_RUNNING = "The service is not running.";
 const STATUS_MS = 1_500;
 const MAX_STORES = 7;

@@ -26,7 +26,7 @@ class BoundedSocket implements ServerSocket {
   #rows = 0;
   #responseBytes = 0;
 
-  constructor(readonly inner: ServerSocket, readonly maxRows: number) {}
+  constructor(readonly inner: ServerSocket, readonly maxRows: () => number) {}
 
   async read(into: Uint8Array): Promise<number | null> {
     while (this.#unread.length === 0) {
@@ -58,18 +58,18 @@ class BoundedSocket implements ServerSocket {
     if (type === "C") this.#rows = 0;
     if (type === "Z") this.#responseBytes = 0;
     if (type !== "D") return true;
-    if (++this.#rows > this.maxRows) return false;
+    if (++this.#rows > this.maxRows()) return false;
     this.#responseBytes += message.length;
     if (this.#responseBytes <= MAX_RESPONSE_BYTES) return true;
     throw new Error(`the rows have more than ${MAX_RESPONSE_BYTES} bytes: use the command line`);
   }
 }
 
-/** Opens a session whose results are cut to `maxRows` rows. */
+/** Opens a session whose results are cut to `maxRows()` rows. */
 export function connectTo(
   engine: Engine,
   login: { user: string; database: string },
-  maxRows = Infinity,
+  maxRows: () => number = () => Infinity,
   onNotice?: (notice: ServerFields) => void,
 ): Promise<PostgresConnection> {
   return PostgresConnection.connect({

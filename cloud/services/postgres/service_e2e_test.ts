@@ -40,7 +40,8 @@ Deno.test("The SQL engine's page runs, explains and exports statements", async (
   const made = await stack.post(`CREATE TABLE "<b>" (n int PRIMARY KEY, s text DEFAULT '<i>x');
     INSERT INTO "<b>" SELECT generate_series(1, 600)`);
   assertStringIncludes(made, "Done: 600 rows changed.");
-  assert(!made.includes("<b>") && !made.includes("<i>x"));
+  const shown = made + await stack.get();
+  assert(!shown.includes("<b>") && !shown.includes("<i>x"));
   assertStringIncludes(await stack.get("?view=structure"), "CREATE UNIQUE INDEX");
   assertStringIncludes(await stack.get("?table=pg_authid"), "There is no table pg_authid");
   assertMatch(

@@ -11,11 +11,15 @@ import {
 import type { ConsolePage } from "../../stack/service.ts";
 import { databasePage } from "../../console/database_page.ts";
 import {
+  type ColumnName,
   type DatabaseObject,
   type DatabaseView,
   EXPORT_ROWS,
   quoteName,
+  type Rows,
   type RunLimits,
+  type Section,
+  type SqlSession,
   type StatementResult,
   type Structure,
   TIMEOUT_MS,
@@ -29,6 +33,8 @@ interface Open {
 }
 
 const OF_VIEW: RunLimits = { maxRows: 100_000, maxCellLength: 1_048_576, readOnly: true };
+/** The longest that a timer waits: a tab's statement runs until it is cancelled. */
+const NO_TIMEOUT_MS = 2 ** 31 - 1;
 const OWN = sql`type IN ('table', 'view') AND name NOT LIKE 'sqlite!_%' ESCAPE '!'`;
 
 async function structureOf(db: Database, { name, kind }: DatabaseObject): Promise<Structure> {
@@ -60,6 +66,7 @@ async function structureOf(db: Database, { name, kind }: DatabaseObject): Promis
       default: value!,
       isNullable: Boolean(isNullable),
       isGenerated: Boolean(isGenerated),
+      choices: /^bool/i.test(type!) ? ["1", "0"] : undefined,
     })),
     primaryKey: await keyOf(name),
     uniqueKeys: [...Map.groupBy(unique, ([index]) => index).values()]
@@ -68,6 +75,32 @@ async function structureOf(db: Database, { name, kind }: DatabaseObject): Promis
     references,
     sql: texts.join("\n"),
   };
+}
+
+/** SQLite keeps `CHECK` constraints only in the table's text, which the page shows as its definition. */
+async function sectionsOf(db: Database, { name }: DatabaseObject): Promise<Section[]> {
+  const keyOf = sql`'FOREIGN KEY (' || group_concat(k."from", ', ') || ') REFERENCES ' || k."table"
+    || coalesce('(' || group_concat(k."to", ', ') || ')', '')
+    || coalesce(' ON UPDATE ' || nullif(on_update, 'NO ACTION'), '')
+    || coalesce(' ON DELETE ' || nullif(on_delete, 'NO ACTION'), '')`;
+  const queries = {
+    "Indexes": sql`SELECT '"' || i.name || '" ' || CASE WHEN origin = 'pk' THEN 'PRIMARY KEY '
+        WHEN "unique" THEN 'UNIQUE ' ELSE '' END || '(' || group_concat(coalesce(c.name, 'expression'), ', ')
+        || iif(partial, '), partial', ')')
+      FROM pragma_index_list(${name}) i, pragma_index_info(i.name) c GROUP BY i.name`,
+    "Foreign-key constraints":
+      sql`SELECT ${keyOf} FROM pragma_foreign_key_list(${name}) k GROUP BY id`,
+    "Referenced by": sql`SELECT 'TABLE "' || s.name || '" ' || ${keyOf}
+      FROM sqlite_schema s, pragma_foreign_key_list(s.name) k
+      WHERE s.type = 'table' AND k."table" = ${name} COLLATE NOCASE GROUP BY s.name, id`,
+    "Triggers": sql`SELECT sql FROM sqlite_schema WHERE type = 'trigger' AND tbl_name = ${name}`,
+  };
+  const sections = [];
+  for (const [title, query] of Object.entries(queries)) {
+    const { rows } = await db.run(query);
+    if (rows.length > 0) sections.push({ title, lines: rows.map(String) });
+  }
+  return sections;
 }
 
 /** Turns a cell for a file back into what reading the table gives. */
@@ -82,16 +115,42 @@ function valueOf(text: string | null, type: string, { maxCellLength }: RunLimits
 }
 
 function viewOf({ db, path }: Open): DatabaseView {
-  // In a process of its own, which can be killed.
-  const run = (statement: string, limits: RunLimits) =>
-    runInProcess(path, statement, { ...limits, timeoutMs: TIMEOUT_MS, types: limits.readOnly });
-  const runTyped = async (statement: string, limits: RunLimits): Promise<StatementResult> => {
-    const { types, ...result } = await run(statement, limits);
+  // In a process of its own, which can be killed. With a signal, only that ends it.
+  const run = (statement: string, limits: RunLimits, signal?: AbortSignal) =>
+    runInProcess(path, statement, {
+      ...limits,
+      ...signal ? { signal, timeoutMs: NO_TIMEOUT_MS } : { timeoutMs: TIMEOUT_MS },
+      types: limits.readOnly,
+    });
+  const runTyped = async (
+    statement: string,
+    limits: RunLimits,
+    signal?: AbortSignal,
+  ): Promise<StatementResult> => {
+    const { types, ...result } = await run(statement, limits, signal);
     if (types === undefined) return result;
     const rows = result.rows.map((row, i) =>
       row.map((text, j) => valueOf(text, types[i]![j]!, limits))
     );
     return { ...result, rows };
+  };
+  const explain = async (statement: string, limits: RunLimits): Promise<object> => {
+    const { rows } = await run(`${sqliteDialect.explain} ${statement}`, limits);
+    return { plan: drawTree(sqliteDialect.readPlan(rows)) };
+  };
+  // It holds no connection, since a statement of SQLite can only be cancelled with its process.
+  const openSession = (): SqlSession => {
+    let running = new AbortController();
+    const stop = () => running.abort();
+    return {
+      transaction: "idle",
+      isClosed: false,
+      beginRun: () => (running = new AbortController()).signal,
+      run: ({ text }, limits) => runTyped(text, limits, running.signal),
+      explain,
+      cancel: () => Promise.resolve(stop()),
+      close: stop,
+    };
   };
 
   return {
@@ -105,9 +164,13 @@ function viewOf({ db, path }: Open): DatabaseView {
         ({ name, kind, sql: quoteName(String(name)) }) as DatabaseObject
       );
     },
-    columnNames: async () =>
-      (await db.run(sql`SELECT DISTINCT c.name FROM sqlite_schema s, pragma_table_info(s.name) c
-        WHERE s.type = 'table' ORDER BY 1`)).rows.map(String),
+    async columnNames() {
+      const { rows } = await db.run(sql`SELECT s.name, c.name, c.type
+        FROM sqlite_schema s, pragma_table_info(s.name) c WHERE s.type = 'table' ORDER BY 2`);
+      return rows.map(([table, name, type]) => ({ table, name, type }) as ColumnName);
+    },
+    sections: (object) => sectionsOf(db, object),
+    openSession: () => Promise.resolve(openSession()),
     structure: (object) => structureOf(db, object),
     literal: (value) =>
       typeof value === "string" ? `'${value.replaceAll("'", "''")}'` : `x'${value.toHex()}'`,
@@ -116,9 +179,9 @@ function viewOf({ db, path }: Open): DatabaseView {
       await (kind === "view" ? runTyped(query, OF_VIEW) : db.run(raw(query))),
     write: (statements) =>
       db.transaction(async (transaction) => {
-        let changes = 0;
-        for await (const text of statements) ({ changes } = await transaction.run(raw(text)));
-        return changes;
+        let result = { changes: 0, rows: [] as Rows };
+        for await (const text of statements) result = await transaction.run(raw(text));
+        return result;
       }),
     async *scan({ kind }, text) {
       if (kind === "table") {
@@ -131,10 +194,7 @@ function viewOf({ db, path }: Open): DatabaseView {
       yield rows;
     },
     run: async (statement, limits) => [await runTyped(statement, limits)],
-    async explain(statement, limits) {
-      const { rows } = await run(`${sqliteDialect.explain} ${statement}`, limits);
-      return { plan: drawTree(sqliteDialect.readPlan(rows)) };
-    },
+    explain,
   };
 }
 
@@ -144,7 +204,7 @@ export function ormPage(current: () => Open | undefined): ConsolePage {
     ...SQLITE.page,
     example:
       "SELECT name, count(*) FROM artists JOIN albums ON artist_id = artists.id GROUP BY name",
-    hint: "Each run is a new session and one statement,",
+    hint: "Each statement has a connection of its own.",
   }, () => {
     const open = current();
     return open && viewOf(open);

@@ -16,7 +16,7 @@ Deno.test(`the database's page remembers statements in the browser${reason}`, {
   const stack = new Stack([ormService(), webConsole({ port: 0 })], { dataDir });
   await stack.start();
   await using browser = await Chromium.launch(executable!);
-  const page = await browser.open(`${stack.services[1]!.endpoints[0]!.url}orm`, 1280, 800);
+  const page = await browser.open(`${stack.services[1]!.endpoints[0]!.url}orm?view=sql`, 1280, 800);
   const value = `document.getElementById("statement").value`;
   const isThere = `document.getElementById("answer") !== null`;
   const history =
@@ -24,9 +24,9 @@ Deno.test(`the database's page remembers statements in the browser${reason}`, {
   assertEquals(await page.evaluate(`document.getElementById("history").hidden`), true);
   for (const statement of ["SELECT 1", "SELECT\\n2", "SELECT 1"]) {
     await page.evaluate(
-      `window.isOld = true; ${value} = "${statement}"; document.querySelector("#statement-form .primary").click()`,
+      `${value} = "${statement}"; document.querySelector("#statement-form .primary").click()`,
     );
-    await page.waitFor(`!window.isOld && ${isThere}`);
+    await page.waitFor(`results.ariaBusy === "false" && ${isThere}`);
   }
   assertEquals(await page.evaluate(history), ["SELECT 1", "SELECT 2"]);
   await page.evaluate(`document.querySelectorAll("#history-list button")[1].click()`);
