@@ -103,12 +103,15 @@ export function readArguments<
   const shorts = spellings.filter((name) => name.length === 1);
   const known = [...valued, ...flags, "help", "version", ...shorts];
   let problem: UsageError | undefined;
+  // As plain strings, since `parseArgs()` cannot infer its result from type parameters.
+  const switches: string[] = [...flags, "help", "version"];
+  const repeatable: string[] = [...lists];
   const parsed: { _: (string | number)[]; [name: string]: unknown } = parseArgs(
     joinDashes(args, new Set([...valued, ...valuedSpellings].map(dashed))),
     {
       string: [...valued, "_"],
-      boolean: [...flags, "help", "version"],
-      collect: [...lists],
+      boolean: switches,
+      collect: repeatable,
       alias: { h: "help", ...aliases },
       unknown: (argument: string, name?: string) => {
         if (name === undefined) return true;
