@@ -12,7 +12,7 @@ import { SearchServer } from "./server.ts";
 const SUITE = { suite: "search/opensearch_api" };
 /** The stories of features that this server lacks, or of OpenSearch's insides. */
 const LACKING =
-  /search\/pipeline|data_stream|geo_shape|upgrade|shard_stores|dangling|list\.|script_(?:context|language)|persian|phase_took|knn|neural|hybrid|agentic|xy_shape|remote/;
+  /search\/pipeline|geo_shape|upgrade|shard_stores|dangling|list\.|script_(?:context|language)|persian|phase_took|knn|neural|hybrid|agentic|xy_shape|remote/;
 /** These expect OpenSearch's name, its `strict_allow_templates`, its list of points in time, or its own figures. */
 const KNOWN = [
   "_core/info.yaml #2",
@@ -93,6 +93,7 @@ const LEAST = {
   parent_id: { type: "c", id: "1" },
   more_like_this: { like: "x" },
   multi_match: { query: "x" },
+  combined_fields: { query: "x", fields: ["t"] },
   query_string: { query: "x" },
   simple_query_string: { query: "x" },
   nested: { path: "o", query: ALL },
@@ -114,6 +115,7 @@ const ON_FIELD = {
     ["", "_bool_prefix", "_phrase", "_phrase_prefix"].map((end) => [`match${end}`, { query: "x" }]),
   ),
   range: {},
+  knn: { vector: [1], k: 1 },
   terms_set: { terms: [], minimum_should_match_field: "n" },
 };
 const PATH = { buckets_path: "_count" };
@@ -128,18 +130,21 @@ const AGGREGATIONS = {
   ),
   geo_distance: { field: "g", origin: "1,1", ranges: [{}] },
   filters: { filters: {} },
+  percentile_ranks: { field: "n", values: [1] },
+  weighted_avg: { value: { field: "n" }, weight: { field: "n" } },
   nested: { path: "o" },
   children: { type: "c" },
   parent: { type: "c" },
   bucket_script: { buckets_path: {}, script: "1" },
   bucket_selector: { buckets_path: {}, script: "true" },
   ...Object.fromEntries(
-    ["global", "reverse_nested", "top_hits", "bucket_sort"].map((type) => [type, {}]),
+    ["global", "reverse_nested", "top_hits", "bucket_sort", "sampler"].map((type) => [type, {}]),
   ),
 };
 const FIELDS = {
   alias: { path: "k" },
   join: { relations: { p: "c" } },
+  knn_vector: { dimension: 1 },
   scaled_float: { scaling_factor: 1 },
 };
 
@@ -309,6 +314,6 @@ conformanceTest(
         else failed.push(`${name} #${at}`);
       }
     }
-    assertEquals([failed.sort(), passed], [KNOWN, 342]);
+    assertEquals([failed.sort(), passed], [KNOWN, 351]);
   },
 );
