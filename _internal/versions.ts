@@ -29,6 +29,7 @@ export const SEARCH_VERSION_RULE: CustomRule = {
   test: (value) => findVersion(SEARCH_VERSIONS, value) !== undefined,
 };
 export const ETCD_VERSION = "3.4.31";
+export const ALERTMANAGER_VERSION = "0.25.0";
 export const LOKI_VERSION = "3.0.0";
 /** The release whose API and PromQL are followed. Clients choose their requests by it. */
 export const PROMETHEUS_VERSION = "3.14.0";

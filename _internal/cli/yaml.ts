@@ -85,6 +85,11 @@ export function toTree(source: unknown, name: string): Tree {
   return copy(parsed, 0);
 }
 
+/** Copies a tree without the keys that have no value, to print it. */
+export function withoutNulls(tree: unknown): unknown {
+  return JSON.parse(JSON.stringify(tree, (key, value) => value ?? (key === "" ? {} : undefined)));
+}
+
 /** Where settings come from: a name for messages, and the folder that relative paths start in. */
 export interface Origin {
   readonly name: string;

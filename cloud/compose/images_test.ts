@@ -348,7 +348,7 @@ Deno.test("`readPlan()` leads Prometheus to this machine for a service that it s
     {
       "p.yml":
         "scrape_configs: [{ static_configs: [{ targets: [app:3000, host.docker.internal:81, localhost:9090] }] }]",
-      "a.yml": "receivers: [{ name: a, pagerduty_configs: [{ routing_key: x }] }]",
+      "a.yml": "receivers: [{ name: a, opsgenie_configs: [{ api_key: x }] }]",
     },
   );
   assertEquals(metrics!.settings["addresses"], {
@@ -356,7 +356,7 @@ Deno.test("`readPlan()` leads Prometheus to this machine for a service that it s
     "host.docker.internal:81": "127.0.0.1:81",
   });
   assertEquals(metrics!.links, [{ host: "localhost", port: 9_090 }]);
-  assertEquals(skipped[0], "pager (has pagerduty_configs: docker compose up pager)");
+  assertEquals(skipped[0], "pager (has opsgenie_configs: docker compose up pager)");
 });
 
 Deno.test("a server refuses a setting of PostgreSQL that no version has", async () => {

@@ -34,11 +34,15 @@ export class Outbox {
   #lastRemark: string | undefined;
   #sending: Promise<void> | undefined;
 
-  /** @param receiver A reload replaces it. */
+  /**
+   * @param receiver A reload replaces it.
+   * @param onRemoval Called when messages have been delivered or dropped.
+   */
   constructor(
     public receiver: Receiver,
     readonly clock: Clock,
     readonly warn: (why: string, summary?: string) => void,
+    readonly onRemoval: () => void,
   ) {}
 
   /** A message replaces a waiting one that has the same alerts in the same states. */
@@ -54,17 +58,20 @@ export class Outbox {
     if (this.waiting.size > 0) this.#sending ??= this.#send();
   }
 
-  /** Gives the waiting messages one more attempt, for at most two seconds. */
-  async close(): Promise<void> {
+  /** Gives the waiting messages one more attempt, for at most two seconds. `areKept` says that a restart sends the rest. */
+  async close(areKept = false): Promise<void> {
     this.#closing.abort();
     if (this.#sending) await deadline(this.#sending, DRAIN_MS, () => this.#closed.abort());
     await this.#sending;
-    if (this.waiting.size > 0) this.warn(`${this.waiting.size} notifications were left unsent`);
+    if (this.waiting.size > 0 && !areKept) {
+      this.warn(`${this.waiting.size} notifications were left unsent`);
+    }
   }
 
   #drop(entries: readonly Entry[], reason: string): void {
     for (const { key } of entries) this.waiting.delete(key);
     for (const { message } of entries) this.counts.dropped += message.notices.length;
+    this.onRemoval();
     this.warn(`${reason}; ${entries.length} notifications were dropped`);
   }
 
@@ -89,6 +96,7 @@ export class Outbox {
       try {
         const remark = await this.receiver.deliver({ ...message, notices }, this.#closed.signal);
         for (const it of batch) if (waiting.get(it.key) === it) waiting.delete(it.key);
+        this.onRemoval();
         counts.sent++;
         counts.alertsSent += notices.length;
 

@@ -109,7 +109,8 @@ export const FUNCTIONS: Functions<TemplateContext> = {
       );
     });
   },
-  first: (samples) => list(samples)[0] ?? fail("first() called on vector with no elements"),
+  first: (samples) =>
+    list(samples)[0] ?? fail("first() called on vector with no elements", "bad_data"),
   label: (name, sample) => index(member(sample, "Labels"), name),
   value: (sample) => member(sample, "Value"),
   strvalue: (sample) => index(member(sample, "Labels"), "__value__"),
@@ -130,7 +131,7 @@ export const FUNCTIONS: Functions<TemplateContext> = {
   toDuration: (value) => durationValue(float(value)),
   parseDuration(value) {
     const given = text(value), durationMs = parseDuration(given.replace(/^-/, ""));
-    if (durationMs === undefined) fail(`not a valid duration string: ${quote(given)}`);
+    if (durationMs === undefined) fail(`not a valid duration string: ${quote(given)}`, "bad_data");
     return durationMs / (given[0] === "-" ? -1000 : 1000);
   },
   now() {

@@ -1,16 +1,26 @@
 /** Alerts and silences by Alertmanager's API v2, as `amtool` and Prometheus use it. */
 import { Settings, toTree } from "../../_internal/cli/yaml.ts";
 import { isDiskFull } from "../../_internal/disk/disk_full.ts";
+import { compareText } from "../../_internal/go_text.ts";
 import { messageOf } from "../../_internal/message_of.ts";
+import { ALERTMANAGER_VERSION } from "../../_internal/versions.ts";
 import { Failure } from "../../web/api/internal.ts";
 import type { Call } from "../series/http/internal.ts";
-import { formatApiTime, matchesAll, toLabelList } from "../series/internal.ts";
+import {
+  compareLabels,
+  formatApiTime,
+  Matcher,
+  matchesAll,
+  toLabelList,
+  toLabelObject,
+} from "../series/internal.ts";
 import { alertBody, fingerprintOf, type Notice } from "./notice.ts";
 import { matchersOf, type Notifier, type Silence } from "./notifier.ts";
 import { parseMatchers } from "./routing.ts";
 
 /** The paths, as the source of a regular expression. */
-export const ALERTMANAGER_PATH = "/api/v2/(alerts|silences|silence/[^/]+)";
+export const ALERTMANAGER_PATH =
+  "/api/v2/(alerts|alerts/groups|receivers|status|silences|silence/[^/]+)";
 const MAX_ALERTS = 100_000, MAX_SILENCES = 10_000, MAX_BODY_BYTES = 4 * 2 ** 20;
 const SILENCE_RETENTION_MS = 5 * 86_400_000;
 
@@ -40,21 +50,70 @@ const postAlerts: Endpoint = (notifier, { body }, nowMs) => {
   notifier.put(notices);
 };
 
-const getAlerts: Endpoint = (notifier, { query }) => {
+/** Returns the function that keeps the alerts that a query asks for, as the API shows them. */
+function selector(
+  notifier: Notifier,
+  query: URLSearchParams,
+): (notices: readonly Notice[]) => object[] {
   const matchers = query.getAll("filter").flatMap(parseMatchers), mutingOf = notifier.muting();
-  return notifier.firing().filter(({ labels }) => matchesAll(matchers, labels)).flatMap(
-    (notice) => {
+  const isWanted = receiverTest(query);
+  return (notices) =>
+    notices.filter(({ labels }) => matchesAll(matchers, labels)).flatMap((notice) => {
       const { labels, startMs } = notice, { silencedBy, inhibitedBy } = mutingOf(labels);
       const silenced = silencedBy.length > 0, inhibited = inhibitedBy.length > 0;
       const kinds = { silenced, inhibited, active: !silenced && !inhibited };
       if (Object.entries(kinds).some(([name, is]) => is && query.get(name) === "false")) return [];
-      const status = { state: kinds.active ? "active" : "suppressed", silencedBy, inhibitedBy };
       const receivers = notifier.routesOf(labels).map(({ receiver }) => ({ name: receiver }));
+      if (query.get("receiver") && !receivers.some(({ name }) => isWanted(name))) return [];
+
+      const status = {
+        state: kinds.active ? "active" : "suppressed",
+        silencedBy,
+        inhibitedBy,
+        mutedBy: [],
+      };
       const details = { fingerprint: fingerprintOf(labels), updatedAt: formatApiTime(startMs) };
       return [{ ...alertBody(notice), ...details, receivers, status }];
-    },
-  );
+    });
+}
+
+/** The parameter `receiver` is a regular expression. */
+function receiverTest(query: URLSearchParams): (name: string) => boolean {
+  const matcher = new Matcher("receiver", "=~", query.get("receiver") || ".*");
+  return (name) => matchesAll([matcher], ["receiver", name]);
+}
+
+const getAlerts: Endpoint = (notifier, { query }) => selector(notifier, query)(notifier.firing());
+
+const getGroups: Endpoint = (notifier, { query }) => {
+  const select = selector(notifier, query);
+  const isWanted = receiverTest(query);
+  return notifier.groups().filter(({ receiver }) => isWanted(receiver))
+    .sort((a, b) => compareLabels(a.labels, b.labels) || compareText(a.receiver, b.receiver))
+    .map(({ labels, receiver, alerts }) => ({
+      labels: toLabelObject(labels),
+      receiver: { name: receiver },
+      alerts: select(alerts),
+    }))
+    .filter(({ alerts }) => alerts.length > 0);
 };
+
+const getReceivers: Endpoint = ({ routing }) =>
+  [...routing?.receivers.keys() ?? []].map((name) => ({ name }));
+
+const getStatus: Endpoint = ({ routing, startedAtMs }) => ({
+  cluster: { status: "disabled", peers: [] },
+  config: { original: routing?.text() ?? "" },
+  uptime: formatApiTime(startedAtMs),
+  versionInfo: {
+    version: ALERTMANAGER_VERSION,
+    revision: "",
+    branch: "",
+    buildUser: "groundwork",
+    buildDate: "",
+    goVersion: "",
+  },
+});
 
 function withStatus(silence: Silence, nowMs: number): unknown {
   const now = formatApiTime(nowMs), { startsAt, endsAt } = silence;
@@ -78,7 +137,8 @@ function save(notifier: Notifier, silence: Silence, nowMs: number): void {
 
 const postSilence: Endpoint = (notifier, { body }, nowMs) => {
   const json = body.child("body", undefined);
-  const id = json.text("id", "") ? find(notifier, json.text("id")).id : crypto.randomUUID();
+  const old = json.text("id", "") ? find(notifier, json.text("id")) : undefined;
+  const id = old?.id ?? crypto.randomUUID();
   const matchers = json.children("matchers", undefined).map((it) => {
     const isRegex = it.flag("isRegex", false), isEqual = it.flag("isEqual", true);
     return { name: it.text("name"), value: it.text("value", ""), isRegex, isEqual };
@@ -86,9 +146,15 @@ const postSilence: Endpoint = (notifier, { body }, nowMs) => {
   if (matchesAll(matchersOf(matchers), [])) {
     json.fail("matchers", "one must not match the empty string");
   }
-  const startsAt = formatApiTime(Math.max(timeOf(json, "startsAt", 0), nowMs));
+  // A silence that has begun keeps its start when it is changed.
+  const earliestMs = old && Date.parse(old.endsAt) > nowMs
+    ? Math.min(Date.parse(old.startsAt), nowMs)
+    : nowMs;
+  const startsAt = formatApiTime(Math.max(timeOf(json, "startsAt", 0), earliestMs));
   const endsAt = formatApiTime(timeOf(json, "endsAt", 0));
-  if (endsAt <= startsAt) json.fail("endsAt", "expected a time after now and after the start");
+  if (endsAt <= startsAt || endsAt <= formatApiTime(nowMs)) {
+    json.fail("endsAt", "expected a time after now and after the start");
+  }
   const createdBy = json.text("createdBy", ""), comment = json.text("comment", "");
   save(notifier, { id, matchers, startsAt, endsAt, createdBy, comment }, nowMs);
   return { silenceID: id };
@@ -114,13 +180,17 @@ const getSilences: Endpoint = ({ silences }, { query }, nowMs) => {
 
 const ENDPOINTS: Readonly<Record<string, Record<string, Endpoint>>> = {
   alerts: { GET: getAlerts, POST: postAlerts },
+  groups: { GET: getGroups },
+  receivers: { GET: getReceivers },
+  status: { GET: getStatus },
   silences: { GET: getSilences, POST: postSilence },
   silence: { GET: (it, { id }, nowMs) => withStatus(find(it, id), nowMs), DELETE: endSilence },
 };
 
 /** Responds to a request whose path matches {@linkcode ALERTMANAGER_PATH}. */
 export async function respondAsAlertmanager(notifier: Notifier, call: Call): Promise<Response> {
-  const [name = "", id = ""] = call.url.pathname.split("/").slice(3), { method } = call.request;
+  const [first = "", id = ""] = call.url.pathname.split("/").slice(3), { method } = call.request;
+  const name = first === "alerts" && id ? id : first;
   call.allowMethods(Object.keys(ENDPOINTS[name]!));
   call.maxBytes = Math.min(call.maxBytes, MAX_BODY_BYTES);
   try {

@@ -17,6 +17,12 @@ export interface Notice {
   /** For a firing alert, the time at which a receiver may resolve it unless it is sent again. */
   readonly endMs: number;
   readonly generatorUrl: string;
+  /** The time that its sender may take to repeat it after a restart. */
+  readonly graceMs?: number;
+  /** Whether a rule of this server has sent it. */
+  readonly isOfRule?: boolean;
+  /** Whether it is known only from before a restart, and has outlived its `endMs` by that grace. */
+  readonly isStale?: boolean;
 }
 
 /** The alerts of one notification. */
@@ -77,10 +83,28 @@ export function webhookBody({ notices, group, externalUrl }: Message) {
 /** Longer than the time between two notices of an alert in any usual group. */
 const FORGET_AFTER_MS = 3_600_000;
 
+/** The last state of an alert that a webhook was told. */
+export interface Repetition {
+  readonly isResolved: boolean;
+  readonly sentMs: number;
+  readonly untilMs: number;
+}
+
 /** Rules repeat their alerts every minute. A webhook gets only the changes, and rare reminders. */
 export class Repetitions {
   /** In the order in which they were last seen. */
-  readonly #known = new Map<string, { isResolved: boolean; sentMs: number; untilMs: number }>();
+  readonly #known = new Map<string, Repetition>();
+
+  /** Goes on from before a restart. The time without rules does not count toward forgetting. */
+  constructor(saved: readonly [string, Repetition][] = [], nowMs = 0) {
+    for (const [key, one] of saved) {
+      this.#known.set(key, { ...one, untilMs: Math.max(one.untilMs, nowMs + FORGET_AFTER_MS) });
+    }
+  }
+
+  entries(): [string, Repetition][] {
+    return [...this.#known];
+  }
 
   filter(notices: readonly Notice[], nowMs: number, repeatMs: number): Notice[] {
     for (const [key, { untilMs }] of this.#known) {

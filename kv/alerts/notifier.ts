@@ -12,6 +12,7 @@ import {
 } from "../series/internal.ts";
 import { Outbox, type Receiver } from "./_outbox.ts";
 import { type Post, postJson } from "./_receivers.ts";
+import { isSavedState, queueKey, type SavedState, StateWriter } from "./_saved_state.ts";
 import { alertBody, fingerprintOf, type Notice, Repetitions, webhookBody } from "./notice.ts";
 import { type Route, routesOf, type Routing } from "./routing.ts";
 
@@ -49,8 +50,25 @@ class Group {
   /** For each integration, the firing alerts that it knows of, and the time of its last message. */
   readonly told = new Map<string, { firing: Set<string>; timeMs: number }>();
   timer: Timer | undefined;
+  flushAtMs = 0;
 
   constructor(public route: Route, readonly labels: LabelList) {}
+}
+
+/** The longest that an alert from another program is kept beyond its end, for that program to repeat it. */
+const MAX_GRACE_MS = 300_000;
+
+function areSilences(silences: Silence[]): boolean {
+  return silences.every(({ id, startsAt, endsAt, matchers }) =>
+    [id, startsAt, endsAt].every((it) => typeof it === "string") && matchersOf(matchers).length > 0
+  );
+}
+
+/** An alert that would have run out during a restart gets the time to be repeated. */
+function revived(notice: Notice, nowMs: number): Notice {
+  const endMs = nowMs + (notice.graceMs ?? 0);
+  if (notice.isResolved || notice.endMs >= endMs) return notice;
+  return { ...notice, endMs, isStale: true };
 }
 
 const idOf = ({ key, receiver, groupBy }: Route) => JSON.stringify([key, receiver, groupBy]);
@@ -66,14 +84,119 @@ export class Notifier {
   readonly #repetitions = new WeakMap<Outbox, Repetitions>();
   #destinations: readonly Destination[] = [];
   #ending: Promise<unknown> | undefined;
+  /** The state before the restart, until the first configuration takes it over. */
+  #restored: SavedState | undefined;
+  readonly #writer: StateWriter | undefined;
+  readonly #lapses: Timer[] = [];
+  #isStarted = false;
+  readonly startedAtMs: number;
 
   constructor(
     readonly clock: Clock,
     readonly log: Log,
     readonly externalUrl: string,
     readonly file: StateFile<Silence[]> | undefined,
+    stateFile?: StateFile<SavedState>,
   ) {
-    this.silences = file?.read() ?? [];
+    const report = (lost: string) => (path: string, reason: string) =>
+      log(
+        logEntry("error", `going on without ${lost}: a damaged file was set aside`, {
+          path,
+          reason,
+        }, clock),
+      );
+    this.startedAtMs = clock.now();
+    this.silences = file?.salvage(areSilences, report("silences")) ?? [];
+    const saved = this.#restored = stateFile?.salvage(
+      isSavedState,
+      report("earlier notifications"),
+    );
+    for (const notice of saved?.alerts ?? []) {
+      this.alerts.set(labelsKey(notice.labels), revived(notice, this.startedAtMs));
+    }
+
+    const warn = (error: unknown) =>
+      log(
+        logEntry("warn", "cannot save notifications, so a restart may repeat or lose some", {
+          error,
+        }, clock),
+      );
+    this.#writer = stateFile &&
+      new StateWriter(stateFile, clock, () => this.#capture(), warn, saved);
+  }
+
+  #capture(): SavedState {
+    return {
+      alerts: [...this.alerts.values()],
+      groups: [...this.#groups].map(([id, { labels, alerts, told, flushAtMs }]) => ({
+        id,
+        labels,
+        alerts: [...alerts.values()],
+        told: [...told].map(([name, { firing, timeMs }]) => [name, [...firing], timeMs]),
+        flushAtMs,
+      })),
+      queues: [...this.outboxes].map(([id, outbox]) => ({
+        key: queueKey(id),
+        waiting: [...outbox.waiting.values()].map(({ message }) => message),
+        repetitions: this.#repetitions.get(outbox)?.entries() ?? [],
+      })),
+    };
+  }
+
+  /** Takes over the groups whose routes still exist, and the queues whose receivers do. */
+  #restore({ groups, queues }: SavedState): void {
+    const nowMs = this.clock.now();
+    for (const { id, labels, alerts, told, flushAtMs } of groups) {
+      for (const notice of alerts) {
+        const route = this.routesOf(notice.labels).find((it) =>
+          idOf(it) + labelsKey(labels) === id
+        );
+        if (route === undefined) continue;
+        const group = getOrInsert(this.#groups, id, () => new Group(route, labels));
+        group.alerts.set(labelsKey(notice.labels), revived(notice, nowMs));
+      }
+      const group = this.#groups.get(id);
+      if (group === undefined) continue;
+      for (const [name, firing, timeMs] of told) {
+        group.told.set(name, { firing: new Set(firing), timeMs });
+      }
+      const { waitMs, intervalMs } = group.route;
+      this.#schedule(
+        id,
+        group,
+        Math.min(Math.max(0, flushAtMs - nowMs), Math.max(waitMs, intervalMs)),
+      );
+    }
+
+    const byKey = new Map([...this.outboxes].map(([id, outbox]) => [queueKey(id), outbox]));
+    for (const { key, waiting, repetitions } of queues) {
+      const outbox = byKey.get(key);
+      if (outbox) this.#repetitions.set(outbox, new Repetitions(repetitions, nowMs));
+      if (outbox) outbox.add(waiting);
+      else if (waiting.length > 0) {
+        const details = { count: waiting.length };
+        this.log(
+          logEntry("warn", "dropped notifications whose receiver is gone", details, this.clock),
+        );
+      }
+    }
+
+    // No rule may be left to resolve such an alert, and webhooks hear of nothing else.
+    const hasWebhooks = this.#destinations.some(({ repeatMs }) => repeatMs);
+    for (const [key, notice] of hasWebhooks ? this.alerts : []) {
+      const lapse = () => {
+        if (this.alerts.get(key)?.endMs !== notice.endMs) return;
+        this.#pass([{ ...notice, isResolved: true }], undefined);
+      };
+      if (notice.isOfRule) {
+        this.#lapses.push(this.clock.after(notice.endMs - nowMs - 1, lapse).unref());
+      }
+    }
+  }
+
+  #schedule(id: string, group: Group, delayMs: number): void {
+    group.flushAtMs = this.clock.now() + delayMs;
+    group.timer = this.clock.after(delayMs, () => this.#flush(id, group)).unref();
   }
 
   /** They take effect only once they are on disk. */
@@ -92,21 +215,26 @@ export class Notifier {
       const to = receiver.name, id = (receiver as Destination).id ?? to;
       const warn = (reason: string, summary = "sending alerts failed") =>
         log(logEntry("warn", summary, { to, reason }, clock));
-      getOrInsert(outboxes, id, () => new Outbox(receiver, clock, warn)).receiver = receiver;
+      getOrInsert(outboxes, id, () => new Outbox(receiver, clock, warn, () => this.#writer?.save()))
+        .receiver = receiver;
       before.delete(id);
     }
     for (const [id, outbox] of before) {
       outboxes.delete(id);
       this.#ending = Promise.all([this.#ending, outbox.close()]).then(() => {});
     }
-    if (routing === this.routing) return;
+    const isNew = routing !== this.routing;
     this.routing = routing;
+    this.#isStarted = true;
+    if (this.#restored) this.#restore(this.#restored);
+    this.#restored = undefined;
+    if (!isNew) return;
     for (const { alerts, route } of this.#groups.values()) {
       for (const [key, { labels }] of alerts) {
         if (!this.routesOf(labels).map(idOf).includes(idOf(route))) alerts.delete(key);
       }
     }
-    this.put(this.firing());
+    if (this.#route(this.firing())) this.#writer?.save();
   }
 
   routesOf(labels: LabelList): Route[] {
@@ -115,19 +243,42 @@ export class Notifier {
 
   /** Takes the alerts of a rule, which repeats those that fire before their `endMs`. */
   send(notices: readonly Notice[], source?: unknown): void {
-    this.put(notices);
+    const nowMs = this.clock.now();
+    const isChanged = this.#route(
+      notices.map((it) => ({ ...it, graceMs: it.endMs - nowMs, isOfRule: true })),
+    );
+    if (!this.#pass(notices, source) && isChanged) this.#writer?.save();
+  }
+
+  /** Queues alerts for the destinations, and tells whether that has saved the state. */
+  #pass(notices: readonly Notice[], source: unknown): boolean {
     const { externalUrl } = this, timeMs = this.clock.now(), mutingOf = this.muting();
+    let isNews = false;
     for (const { id, select, repeatMs, sendsResolved } of this.#destinations) {
       const outbox = this.outboxes.get(id)!, own = select?.(notices, source) ?? notices;
       const news = !repeatMs ? own : getOrInsert(this.#repetitions, outbox, () => new Repetitions())
         .filter(own.filter((it) => mutingOf(it.labels).silencedBy.length === 0), timeMs, repeatMs)
         .filter(({ isResolved }) => sendsResolved || !isResolved);
       outbox.add(news.map((notice) => ({ notices: [notice], externalUrl, timeMs })));
+      // An Alertmanager hears everything again within a minute.
+      if (repeatMs && news.length > 0) isNews = true;
     }
+    if (isNews) this.#writer?.save();
+    return isNews;
   }
 
   /** Lists alerts and routes them, but passes them to no destination. */
   put(notices: readonly Notice[]): void {
+    const nowMs = this.clock.now();
+    const isChanged = this.#route(
+      notices.map((it) => ({ ...it, graceMs: Math.min(it.endMs - nowMs, MAX_GRACE_MS) })),
+    );
+    this.#writer?.[isChanged ? "save" : "saveSoon"]();
+  }
+
+  /** Tells whether an alert has begun or ended. */
+  #route(notices: readonly Notice[]): boolean {
+    let isChanged = false;
     for (const given of notices) {
       const key = labelsKey(given.labels), old = this.alerts.get(key), { isResolved } = given;
       const startMs = Math.min(
@@ -135,6 +286,7 @@ export class Notifier {
         old && old.endMs > given.startMs ? old.startMs : Infinity,
       );
       const notice = { ...given, startMs };
+      if (isResolved === (old !== undefined)) isChanged = true;
       if (isResolved) this.alerts.delete(key);
       else this.alerts.set(key, notice);
       for (const route of this.routesOf(given.labels)) {
@@ -147,9 +299,10 @@ export class Notifier {
         group.route = route;
         group.alerts.set(key, notice);
         const waitMs = startMs + route.waitMs < this.clock.now() ? 0 : route.waitMs;
-        group.timer ??= this.clock.after(waitMs, () => this.#flush(id, group)).unref();
+        if (group.timer === undefined) this.#schedule(id, group, waitMs);
       }
     }
+    return isChanged;
   }
 
   /** The alerts that have not run out. It forgets the others. */
@@ -193,11 +346,15 @@ export class Notifier {
     const firing = current.filter((it) => !it.isResolved),
       keys = firing.map((it) => labelsKey(it.labels));
     const { receiver } = route, key = `${route.key}:${series.formatLabels(labels)}`;
+    let isChanged = false;
     for (const { name, sendsResolved } of this.routing?.receivers.get(receiver) ?? []) {
       const last = told.get(name), notices = sendsResolved ? current : firing;
+      const isDue = last && timeMs - last.timeMs >= route.repeatMs &&
+        firing.some((it) => !it.isStale);
       const isNews = keys.some((it) => !last?.firing.has(it)) ||
-        (last && (notices.length > firing.length || timeMs - last.timeMs >= route.repeatMs));
-      if (!isNews || notices.length === 0) continue;
+        (last && notices.length > firing.length);
+      if (!(isNews || isDue) || notices.length === 0) continue;
+      isChanged = true;
       this.outboxes.get(name)!.add([{
         notices,
         externalUrl,
@@ -208,13 +365,25 @@ export class Notifier {
     }
     for (const [ended, { isResolved, endMs }] of alerts) {
       if (!isResolved && endMs > timeMs) continue;
+      isChanged = true;
       alerts.delete(ended);
       if (this.alerts.get(ended)?.endMs === endMs) this.alerts.delete(ended);
       for (const last of told.values()) last.firing.delete(ended);
     }
     const group = this.#groups.get(id)!;
     if (alerts.size === 0) this.#groups.delete(id);
-    else group.timer = clock.after(route.intervalMs, () => this.#flush(id, group)).unref();
+    else this.#schedule(id, group, route.intervalMs);
+    if (isChanged) this.#writer?.save();
+  }
+
+  /** The groups with their firing alerts. */
+  groups(): { labels: LabelList; receiver: string; alerts: Notice[] }[] {
+    const nowMs = this.clock.now();
+    return [...this.#groups.values()].map(({ labels, route: { receiver }, alerts }) => ({
+      labels,
+      receiver,
+      alerts: [...alerts.values()].filter(({ isResolved, endMs }) => !isResolved && endMs > nowMs),
+    }));
   }
 
   /** The state of the queues, under the names of Prometheus and Alertmanager. */
@@ -232,8 +401,13 @@ export class Notifier {
 
   /** Gives the messages that wait two seconds. */
   async close(): Promise<void> {
-    this.apply(undefined, []);
     for (const { timer } of this.#groups.values()) timer?.cancel();
-    await this.#ending;
+    for (const timer of this.#lapses) timer.cancel();
+    this.routing = undefined;
+    this.#destinations = [];
+    const closed = [...this.outboxes.values()].map((it) => it.close(this.#writer !== undefined));
+    await Promise.all([this.#ending, ...closed]);
+    // A start that has failed leaves the state as it was.
+    this.#writer?.close(this.#isStarted);
   }
 }

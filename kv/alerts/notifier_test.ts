@@ -1,30 +1,33 @@
 import { assertEquals, assertMatch, assertStringIncludes, assertThrows } from "@std/assert";
+import { copyFileSync, readdirSync, writeFileSync } from "node:fs";
 import { RealFileSystem } from "../../_internal/disk/file_system.ts";
 import { ManualClock } from "../../_internal/manual_clock.ts";
 import { makeCertificates } from "../../_internal/testing/certificates.ts";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { Quota } from "../../web/api/internal.ts";
-import { Call } from "../series/http/internal.ts";
+import { Call, Endpoint } from "../series/http/internal.ts";
 import { StateFile, toLabelList } from "../series/internal.ts";
 import { mailServer, webhookServer } from "./_test_receivers.ts";
 import { EXTERNAL_URL, readCases, runCase } from "./_test_script.ts";
 import { respondAsAlertmanager } from "./api.ts";
-import { Notifier } from "./notifier.ts";
+import { destinationOf, Notifier } from "./notifier.ts";
 import { loadRouting, routesOf } from "./routing.ts";
 
 const QUICK = { receiver: "a", group_by: ["alertname"], group_wait: "1s", group_interval: "10s" };
 
-function start(config, file) {
-  const clock = new ManualClock(1_700_000_000_000), logs = [];
-  const notifier = new Notifier(clock, (it) => logs.push(it.reason), EXTERNAL_URL, file);
+const START_MS = 1_700_000_000_000;
+
+function start(config, file, { stateFile, startMs = START_MS, destinations = [] } = {}) {
+  const clock = new ManualClock(startMs), logs = [];
+  const notifier = new Notifier(clock, (it) => logs.push(it.reason), EXTERNAL_URL, file, stateFile);
   const limits = {
     maxBodyBytes: 1e6,
     pendingBytes: new Quota("", 1e9),
     longResponses: new Quota("", 9),
   };
   const isSettled = () => [...notifier.outboxes.values()].every((it) => it.waiting.size === 0);
-  notifier.apply(loadRouting(config, []), []);
+  notifier.apply(loadRouting(config, []), destinations);
   return {
     clock,
     logs,
@@ -36,8 +39,8 @@ function start(config, file) {
       await clock.advance(timeMs - clock.now());
       await until(isSettled);
     },
-    send(labels, { isResolved = false, annotations = {} } = {}) {
-      const times = { startMs: clock.now(), endMs: clock.now() + (isResolved ? 0 : 1e9) };
+    send(labels, { isResolved = false, annotations = {}, ttlMs = 1e9 } = {}) {
+      const times = { startMs: clock.now(), endMs: clock.now() + (isResolved ? 0 : ttlMs) };
       const lists = { labels: toLabelList(labels), annotations: toLabelList(annotations) };
       notifier.send([{ ...lists, ...times, isResolved, generatorUrl: "" }]);
     },
@@ -188,8 +191,8 @@ Deno.test("Templates compute with values as they are, and escape them when they 
     '{{ index .Labels "team" }} {{ .Labels }}': "R&amp;D map[alertname:A team:R&amp;D]",
     '{{ "<!here>" }} {{ .Annotations.who | safeHtml }}': "<!here> <@U123>",
     "{{ .Annotations.who }} {{ slice .Annotations.who 0 2 }}": "&lt;@U123&gt; &lt;@",
-    '{{ toJson . | match "<@U123>" }} {{ toJson .Annotations }}':
-      'true {"cmp":"a &gt; b","who":"&lt;@U123&gt;"}',
+    '{{ toJson . | match "@U123" }} {{ toJson .Annotations }}':
+      'true {"cmp":"a \\u003e b","who":"\\u003c@U123\\u003e"}',
   };
   const fields = Object.keys(expected).map((source) => ({
     title: "t",
@@ -290,6 +293,122 @@ Deno.test("Silences open from version 1 of their file, can be changed, and outli
   assertThrows(() => file.read(), Error, "silences.json");
 });
 
+const stateIn = ({ path }, name = "notifications.json") =>
+  new StateFile(new RealFileSystem(), path, name);
+
+Deno.test("A damaged file of silences or notifications is set aside, and alerts go on", async () => {
+  for (const text of ["{", '{"version":1,"state":[{}]}', '{"version":1}', ""]) {
+    using folder = temporaryFolder();
+    await using hook = webhookServer();
+    for (const name of ["silences", "notifications"]) {
+      writeFileSync(`${folder.path}/${name}.json`, text);
+    }
+    const config = withReceiver({ webhook_configs: [{ url: `${hook.url}/a` }] });
+    await using it = start(config, stateIn(folder, "silences.json"), {
+      stateFile: stateIn(folder),
+    });
+    assertEquals(readdirSync(folder.path).sort(), [
+      "notifications.json.damaged",
+      "silences.json.damaged",
+    ]);
+    assertEquals(it.logs.length, 2);
+    it.send({ alertname: "A" });
+    await it.advanceUntil(() => hook.bodies.length === 1);
+  }
+});
+
+Deno.test("After a crash, what was told is not repeated, and what was not is told", async () => {
+  using before = temporaryFolder();
+  using after = temporaryFolder();
+  await using hook = webhookServer();
+  const config = withReceiver({
+    webhook_configs: ["/up", "/down"].map((path) => ({ url: hook.url + path })),
+  });
+  const destinations = [
+    destinationOf({ url: () => new URL(`${hook.url}/plain`), endpoint: new Endpoint() }, 1e9),
+  ];
+  const ttlMs = 20_000;
+  hook.statusOf = (path) => path === "/down" ? 503 : 200;
+  {
+    await using it = start(config, undefined, { stateFile: stateIn(before), destinations });
+    it.send({ alertname: "Lasts" }, { ttlMs });
+    it.send({ alertname: "Ends" }, { ttlMs });
+    await it.clock.advance(1_000);
+    await until(() =>
+      [...it.notifier.outboxes.values()].map(({ waiting }) => waiting.size).join() === "0,0,2"
+    );
+    const body = JSON.stringify([{ labels: { alertname: "Waits" } }]);
+    await it.fetch("/api/v2/alerts", { method: "POST", body });
+    copyFileSync(`${before.path}/notifications.json`, `${after.path}/notifications.json`);
+  }
+
+  hook.bodies.length = 0;
+  hook.statusOf = () => 200;
+  const startMs = START_MS + 3_600_000;
+  await using it = start(config, undefined, { stateFile: stateIn(after), destinations, startMs });
+  for (let second = 1; second <= 40; second++) {
+    await it.waitUntil(startMs + 1_000 * second);
+    if (second % 10 === 5) it.send({ alertname: "Lasts" }, { ttlMs });
+  }
+  assertEquals(heardAt(hook, "/up"), ["firing Waits", "resolved Ends"]);
+  assertEquals(heardAt(hook, "/down"), [
+    "firing Lasts",
+    "firing Ends",
+    "firing Waits",
+    "resolved Ends",
+  ]);
+  const plain = hook.bodies.filter(({ path }) => path === "/plain");
+  assertEquals(plain.map(({ body }) => `${body.status} ${body.commonLabels.alertname}`), [
+    "resolved Ends",
+  ]);
+});
+
+Deno.test("The API has the groups, the receivers, and the configuration without its secrets", async () => {
+  await using hook = webhookServer();
+  await using it = start({
+    global: { smtp_auth_password: "hush", pagerduty_url: `${hook.url}/hush` },
+    route: { ...QUICK, routes: [{ match: { url: "b" }, receiver: "b" }] },
+    receivers: [
+      {
+        name: "a",
+        webhook_configs: [{ url: `${hook.url}/hush`, http_config: { bearer_token: "hush" } }],
+      },
+      { name: "b", pagerduty_configs: [{ routing_key: "hush" }] },
+    ],
+  });
+  it.send({ alertname: "A" });
+  it.send({ alertname: "B", url: "b" });
+  const get = async (path) => await (await it.fetch(`/api/v2/${path}`)).json();
+  assertEquals((await get("alerts?receiver=b|c")).map(({ labels }) => labels.alertname), ["B"]);
+  const groups = await get("alerts/groups");
+  assertEquals(
+    groups.map(({ labels, receiver, alerts }) => [labels.alertname, receiver.name, alerts.length]),
+    [["A", "a", 1], ["B", "b", 1]],
+  );
+  assertEquals(await get("receivers"), [{ name: "a" }, { name: "b" }]);
+  const { original } = (await get("status")).config;
+  assertStringIncludes(original, "url: b");
+  assertEquals(original.includes("hush"), false);
+});
+
+Deno.test("A `service_key` goes to version 1 of PagerDuty's API", async () => {
+  await using hook = webhookServer();
+  const pagerduty_configs = [{
+    service_key: "k{{ .GroupLabels.alertname }}",
+    description: "x".repeat(2_000),
+  }];
+  await using it = start(
+    withReceiver({ pagerduty_configs }, { global: { pagerduty_url: `${hook.url}/v2/enqueue` } }),
+  );
+  it.send({ alertname: "A" });
+  await it.advanceUntil(() => hook.bodies.length === 1);
+  const [{ path, body }] = hook.bodies;
+  assertEquals(
+    [path, body.service_key, body.event_type, body.description.length, body.details.num_firing],
+    ["/generic/2010-04-15/create_event.json", "kA", "trigger", 1_024, "1"],
+  );
+});
+
 Deno.test("Time intervals include their first and last days, and not their end_time", () => {
   const cases = [
     [
@@ -331,8 +450,8 @@ Deno.test("loadRouting() refuses a wrong file, names the place, and shows no sec
     [timed({ times: [{ start_time: "17:00", end_time: "09:00" }] }), "the earlier one first"],
     [{ route: QUICK, receivers: [{ name: "a" }, { name: "a" }] }, '"a" is repeated'],
     [
-      withReceiver({ pagerduty_configs: [{ routing_key: "hush" }] }),
-      '"pagerduty_configs" is not supported',
+      withReceiver({ opsgenie_configs: [{ api_key: "hush" }] }),
+      '"opsgenie_configs" is not supported',
     ],
     [
       withReceiver({ webhook_configs: [{ url: "hush" }] }),

@@ -1,7 +1,15 @@
 /** `alertmanager.yml`: https://prometheus.io/docs/alerting/latest/configuration/ */
 import { resolve } from "@std/path";
+import { stringify } from "@std/yaml";
 import type { ContainerView } from "../../_internal/cli/container_view.ts";
-import { originOf, readText, Settings, toTree } from "../../_internal/cli/yaml.ts";
+import {
+  originOf,
+  readText,
+  Settings,
+  toTree,
+  type Tree,
+  withoutNulls,
+} from "../../_internal/cli/yaml.ts";
 import { compareText, quote } from "../../_internal/go_text.ts";
 import { type LabelList, Matcher, matchesAll, type MatchOperator } from "../series/internal.ts";
 import { GLOBAL_KEYS, readReceivers } from "./_receivers.ts";
@@ -33,6 +41,9 @@ const DEFAULTS = {
   intervalMs: 300_000,
   repeatMs: 4 * 3_600_000,
 };
+const SECRET = /(?:password|secret|_key|token)$/;
+const SECRET_URL = /^(?:(?:slack_)?api_|pagerduty_)?url$/;
+const SECRET_PART = /(?:http_config|tls_config|^payload)$/;
 const MATCHER = /\s*([^\s=!~,"{}]+)\s*(=~|!~|!=|=)\s*(?:"((?:[^"\\]|\\.)*)"|([^,"]*?))\s*(?:,|$)/sy;
 
 /** Parses Alertmanager's `{a="b", c=~d}`, in which braces and quotes are optional. */
@@ -81,6 +92,26 @@ function readRoute(settings: Settings, parent: typeof DEFAULTS, defined: Defined
   return { ...own, matchers, continues: settings.flag("continue", false), routes, isMuted };
 }
 
+function withoutSecrets(tree: Tree, key: string): Tree {
+  if (Array.isArray(tree)) return tree.map((item) => withoutSecrets(item, key));
+  if (typeof tree === "string") {
+    // `amtool` parses the file, and needs a URL to be one.
+    return SECRET_URL.test(key) ? "http://secret.invalid/" : SECRET.test(key) ? "<secret>" : tree;
+  }
+  return tree && Object.fromEntries(
+    Object.entries(tree).filter(([name]) => !SECRET_PART.test(name))
+      .map(([name, value]) => [name, withoutSecrets(value, name)]),
+  );
+}
+
+function textOf(file: Settings): string {
+  const parts = file.keys().filter((key) => key !== "tracing").map((key) => {
+    const hasSecrets = key === "global" || key === "receivers";
+    return [key, hasSecrets ? withoutSecrets(file.tree(key), key) : file.tree(key)];
+  });
+  return stringify(withoutNulls(Object.fromEntries(parts)), { schema: "failsafe", lineWidth: -1 });
+}
+
 /** Reads a file, or an object with the same keys. `ignored` receives those that have no effect. */
 export function loadRouting(source: string | object, ignored: string[], view?: ContainerView) {
   const isFile = typeof source === "string", name = isFile ? source : "the option alertmanager";
@@ -97,6 +128,8 @@ export function loadRouting(source: string | object, ignored: string[], view?: C
       equal: rule.texts("equal"),
     })),
     resolveMs: global.durationMs("resolve_timeout") || 300_000,
+    /** The file as YAML, without its secrets. */
+    text: () => textOf(file),
   };
 }
 

@@ -6,7 +6,13 @@ import type { Timer } from "../../_internal/time.ts";
 import { parseHttpUrl } from "../../web/api/internal.ts";
 import { destinationOf, loadRouting, type Notice, Notifier, Template } from "../alerts/internal.ts";
 import { Endpoint } from "../series/http/internal.ts";
-import { type LabelList, labelsKey, toLabelList, toLabelObject } from "../series/internal.ts";
+import {
+  getLabel,
+  type LabelList,
+  labelsKey,
+  toLabelList,
+  toLabelObject,
+} from "../series/internal.ts";
 import { parseMetricQuery, queryMetric } from "./_metric_query.ts";
 import { STRING_RECORD } from "./_new_lines.ts";
 import { parseYaml } from "./_yaml.ts";
@@ -76,6 +82,25 @@ class Rule {
       }
     } catch (error) {
       throw new LogsError("bad_data", `Cannot use the alert "${name}": ${messageOf(error)}`);
+    }
+  }
+
+  /** Takes over those of the alerts from before a restart that are its own. */
+  restore(notices: readonly Notice[]): void {
+    const { name, query, labels: extra, annotations: own } = this.options;
+    const wanted = Object.entries({ ...extra, alertname: name });
+    for (const { labels, annotations, startMs, isOfRule } of notices) {
+      const texts = toLabelObject(annotations);
+      const hasLabels = wanted.every(([key, value]) => getLabel(labels, key) === value);
+      if (!isOfRule || !hasLabels || (own?.query === undefined && texts.query !== query)) continue;
+      const alert = {
+        labels,
+        annotations,
+        sinceMs: startMs,
+        value: Number(texts.value),
+        isFiring: true,
+      };
+      this.alerts.set(labelsKey(labels), alert);
     }
   }
 
@@ -150,7 +175,14 @@ export class Alerts {
     });
     const others = alertmanagerUrls.map((url) => url.replace(/\/*$/, "/api/v2/alerts"))
       .map((url) => destinationOf(postTo("alertmanagerUrls", url)));
-    this.notifier = new Notifier(clock, log, externalUrl, store.stateFile("silences.json"));
+    this.notifier = new Notifier(
+      clock,
+      log,
+      externalUrl,
+      store.stateFile("silences.json"),
+      store.stateFile("notifications.json"),
+    );
+    for (const rule of this.#rules) rule.restore(this.notifier.firing());
     this.notifier.apply(routing, [...webhooks, ...others]);
     this.#timers = this.#rules.map((rule) =>
       clock.every(rule.options.intervalMs ?? DEFAULT_INTERVAL_MS, () => {

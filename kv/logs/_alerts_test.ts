@@ -1,10 +1,13 @@
 import { assertEquals, assertThrows } from "@std/assert";
+import { ManualClock } from "../../_internal/manual_clock.ts";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { until } from "../../_internal/testing/until.ts";
+import { webhookServer } from "../alerts/_test_receivers.ts";
 import { Alerts } from "./_alerts.ts";
 import { storeOf } from "./_internals.ts";
 import { NOW, openStore, surroundings } from "./_test_helpers.ts";
 import { LogsError } from "./errors.ts";
+import { LogStore } from "./mod.ts";
 
 Deno.test("Alerts runs a rule file of Loki, and logs a rule's failure once", async () => {
   using folder = temporaryFolder();
@@ -39,4 +42,31 @@ Deno.test("Alerts runs a rule file of Loki, and logs a rule's failure once", asy
     "cannot run an alert rule",
     "Broken",
   ]]);
+});
+
+Deno.test("A firing alert goes on after a restart, and is resolved by its rule", async () => {
+  using folder = temporaryFolder();
+  await using hook = webhookServer();
+  const clock = new ManualClock(NOW);
+  const rule = {
+    name: "Any",
+    query: "sum(count_over_time({}[5s]))",
+    forMs: 1_000,
+    intervalMs: 1_000,
+    webhook: hook.url,
+  };
+  const runUntil = async (count: number, lines: string[]) => {
+    await using logs = await LogStore.open(folder.path, { clock });
+    const alerts = new Alerts(storeOf(logs), { alerts: [rule] });
+    const first = alerts.status()[0]!.state;
+    if (lines.length > 0) await logs.write({ app: "a" }, lines);
+    await until(async () => {
+      if (alerts.status()[0]!.state !== "firing" || lines.length === 0) await clock.advance(1_000);
+      return hook.bodies.length === count;
+    });
+    await alerts.close();
+    return first;
+  };
+  assertEquals([await runUntil(1, ["plain"]), await runUntil(2, [])], ["inactive", "firing"]);
+  assertEquals(hook.bodies.map(({ body }) => body.status), ["firing", "resolved"]);
 });

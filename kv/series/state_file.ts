@@ -15,13 +15,38 @@ export class StateFile<State> {
     if (!this.files.list(this.folder).includes(this.name)) return undefined;
     const path = `${this.folder}/${this.name}`;
     try {
-      const json = JSON.parse(new TextDecoder().decode(readContents(this.files, path)));
-      if (json.version !== VERSION) throw new Error(`its version is ${json.version}`);
-      return json.state;
+      return this.#parse(path);
     } catch (error) {
       const message = `Cannot read ${path}: ${messageOf(error)}. Restore it or delete it`;
       throw new TimeSeriesError("corrupt", message);
     }
+  }
+
+  /**
+   * Reads a file that the server can do without. One that is unreadable, or that `isSound` refuses or throws
+   * for, is renamed to `NAME.damaged`.
+   */
+  salvage(
+    isSound: (state: State) => boolean,
+    report: (path: string, reason: string) => void,
+  ): State | undefined {
+    if (!this.files.list(this.folder).includes(this.name)) return undefined;
+    const path = `${this.folder}/${this.name}`;
+    let reason = "a part of it is missing";
+    try {
+      const state = this.#parse(path);
+      if (isSound(state)) return state;
+    } catch (error) {
+      reason = messageOf(error);
+    }
+    this.files.rename(path, `${path}.damaged`);
+    report(`${path}.damaged`, reason);
+  }
+
+  #parse(path: string): State {
+    const json = JSON.parse(new TextDecoder().decode(readContents(this.files, path)));
+    if (json.version !== VERSION) throw new Error(`its version is ${json.version}`);
+    return json.state;
   }
 
   write(state: State): void {

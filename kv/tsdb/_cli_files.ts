@@ -93,19 +93,37 @@ export const EXPORT: Command<CommandContext> = command({
 
 export const CHECK: Command<CommandContext> = command({
   summary: "Check a prometheus.yml and its rule files.",
+  details: "Each template is rendered for a sample alert. Nothing is sent.",
   usage: "FILE",
   words: [1, 1],
   options: { "--alertmanager <file>": "Also check this alertmanager.yml." },
   examples: ["prometheus.yml"],
   run({ words, text }, context) {
     const path = words[0]!;
-    const { jobs, groups, unmatched, ignored } = loadConfig(
+    const { jobs, groups, unmatched, ignored, routing } = loadConfig(
       { file: resolve(path) },
       text.alertmanager,
     );
     if (ignored.length > 0) context.error(`These keys have no effect here: ${ignored.join(", ")}`);
     for (const pattern of unmatched) context.error(`No rule file matches ${pattern}`);
     const rules = groups.flatMap((group) => group.rules);
+
+    const faults = [
+      ...rules.flatMap(({ name, alert }) =>
+        [...alert?.labels ?? [], ...alert?.annotations ?? []]
+          .flatMap(([key, template]) => template.check(`alert ${name}: ${key}`))
+      ),
+      ...[...routing?.receivers.values() ?? []].flat().flatMap((integration) =>
+        integration.check()
+      ),
+    ];
+    for (const { place, reason, isCertain } of faults) {
+      const outcome = isCertain
+        ? "Cannot render"
+        : "Other values than the sample's may be needed to render";
+      context.error(`${outcome} ${place}: ${reason}`);
+    }
+    if (faults.some(({ isCertain }) => isCertain)) return 1;
     context.print(`${path} is valid: ${jobs.length} jobs, ${rules.length} rules`);
   },
 });

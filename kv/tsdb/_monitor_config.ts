@@ -1,7 +1,14 @@
 /** `prometheus.yml`, and the rule files that it names. */
 import { stringify } from "@std/yaml";
 import type { ContainerView } from "../../_internal/cli/container_view.ts";
-import { loadSettings, originOf, readText, Settings, toTree } from "../../_internal/cli/yaml.ts";
+import {
+  loadSettings,
+  originOf,
+  readText,
+  Settings,
+  toTree,
+  withoutNulls,
+} from "../../_internal/cli/yaml.ts";
 import { quote } from "../../_internal/go_text.ts";
 import { loadRouting, type Routing } from "../alerts/internal.ts";
 import { TimeSeriesError, toLabelList } from "../series/internal.ts";
@@ -125,8 +132,4 @@ function readConfig(
     // Last, when all that read a secret have hidden it.
     text: stringify(withoutNulls(tree), { schema: "failsafe", lineWidth: -1 }),
   };
-}
-
-function withoutNulls(tree: unknown): unknown {
-  return JSON.parse(JSON.stringify(tree, (key, value) => value ?? (key === "" ? {} : undefined)));
 }

@@ -113,7 +113,13 @@ export class Monitor implements AsyncDisposable {
     const view = (options.mounts ?? options.addresses) && new ContainerView(options);
     this.#load = () => loadConfig(source, options.alertmanager, view);
     this.#signal = options.signal;
-    this.#notifier = new Notifier(clock, log, externalUrl, store.stateFile("silences.json"));
+    this.#notifier = new Notifier(
+      clock,
+      log,
+      externalUrl,
+      store.stateFile("silences.json"),
+      store.stateFile("notifications.json"),
+    );
     MONITORS.set(this, {
       notifier: this.#notifier,
       reloads: this.#reloads,

@@ -1,7 +1,15 @@
 /** Runs Go's templates. Some run for every line of a log, so they are compiled to closures. */
 import { messageOf } from "../../_internal/message_of.ts";
 import { type Branch, type Node, type Operand, type Pipeline, TemplateParser } from "./syntax.ts";
-import { checkLength, fail, isTrue, print, sortedEntries, typeOf } from "./values.ts";
+import {
+  checkLength,
+  fail,
+  isTrue,
+  print,
+  sortedEntries,
+  TemplateError,
+  typeOf,
+} from "./values.ts";
 import type { Struct, Value } from "./values.ts";
 
 /** A function needs as many arguments as it names, and takes more only if it names none. */
@@ -56,7 +64,10 @@ function compileCall(name: string): Term {
     try {
       return call(name, template.functions[name]!, self, args);
     } catch (error) {
-      fail(`error calling ${name}: ${messageOf(error)}`);
+      fail(
+        `error calling ${name}: ${messageOf(error)}`,
+        error instanceof TemplateError ? error.code : undefined,
+      );
     }
   };
 }

@@ -12,7 +12,7 @@ export function text(value: Value): string {
 }
 
 export function list(value: Value): Value[] {
-  return Array.isArray(value) ? value : wrongType("the result of a query", value);
+  return Array.isArray(value) ? value : wrongType("slice", value);
 }
 
 export function float(value: Value): number {
@@ -20,25 +20,31 @@ export function float(value: Value): number {
   if (value instanceof Struct && value.type === "time.Duration") {
     return value.members.Seconds as number;
   }
-  return parseFloat64(text(value)) ?? fail(`${quote(text(value))} is not a number`);
+  return parseFloat64(text(value)) ?? fail(`${quote(text(value))} is not a number`, "bad_data");
 }
 
 export function index(item: Value, key: Value): Value {
   if (item instanceof Map) return item.get(text(key)) ?? "";
   const items = typeof item === "string" ? Array.from(Buffer.from(item), BigInt) : list(item);
   if (typeof key !== "bigint") wrongType("int", key);
-  return key >= 0 && key < items.length ? items[Number(key)] : fail(`index out of range: ${key}`);
+  return key >= 0 && key < items.length
+    ? items[Number(key)]
+    : fail(`index out of range: ${key}`, "bad_data");
 }
 
 function slice(item: Value, ...bounds: Value[]): Value {
   const items = typeof item === "string" ? Buffer.from(item) : list(item);
   const [start = 0, end = items.length] = bounds.map(float);
-  if (!(start >= 0 && start <= end && end <= items.length)) fail("slice index out of range");
+  if (!(start >= 0 && start <= end && end <= items.length)) {
+    fail("slice index out of range", "bad_data");
+  }
   return Array.isArray(items) ? items.slice(start, end) : items.toString("utf8", start, end);
 }
 
 /** NaN if the two are unordered. Go refuses to compare an int with a float; that is allowed here. */
 export function compare(a: Value, b: Value): number {
+  if (a instanceof Struct) a = a.integer ?? a;
+  if (b instanceof Struct) b = b.integer ?? b;
   if (typeof a === "string" && typeof b === "string") return compareText(a, b);
   if (typeof a === "boolean" && typeof b === "boolean") return a === b ? 0 : NaN;
   if (a === undefined || b === undefined) return a === b ? 0 : NaN;

@@ -1,5 +1,6 @@
 /** Go's templates: the interpreter, the values and the predefined functions. */
 export { CompiledTemplate, type Functions } from "./compiled_template.ts";
+export { durationOf, durationValue } from "./duration.ts";
 export {
   BUILT_IN_FUNCTIONS,
   compare,
@@ -11,7 +12,8 @@ export {
   title,
   wrongType,
 } from "./functions.ts";
-export { durationValue, timeValue } from "./time.ts";
+export { loadLocation } from "./location.ts";
+export { Time, timeOf, timeValue } from "./time.ts";
 export {
   checkLength,
   fail,

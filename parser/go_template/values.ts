@@ -6,10 +6,15 @@ import { compareText, formatDecimal, formatGeneral, quote } from "../../_interna
 /** A fault in a template, or in what it is given. */
 export class TemplateError extends Error {
   override readonly name = "TemplateError";
+
+  /** With the code `bad_data`, the same template may work for other values. */
+  constructor(reason: string, readonly code: "bad_template" | "bad_data" = "bad_template") {
+    super(reason);
+  }
 }
 
-export function fail(reason: string): never {
-  throw new TemplateError(reason);
+export function fail(reason: string, code?: TemplateError["code"]): never {
+  throw new TemplateError(reason, code);
 }
 
 /** A `number` is a float64, a `bigint` an int, and `undefined` is nil. */
@@ -27,10 +32,12 @@ export type Method = (...args: Value[]) => Value;
 
 /** A value with fields and methods. */
 export class Struct {
+  /** `integer` is the value of a type that is defined as one, such as a duration. */
   constructor(
     readonly type: string,
     readonly members: Readonly<Record<string, Value | Method>>,
     readonly text: () => string,
+    readonly integer?: bigint,
   ) {}
 }
 
@@ -54,6 +61,7 @@ export function typeOf(value: Value): string {
 
 export function isTrue(value: Value): boolean {
   if (Array.isArray(value)) return value.length > 0;
+  if (value instanceof Struct) return value.integer !== 0n;
   return value instanceof Map ? value.size > 0 : Boolean(value) || Number.isNaN(value);
 }
 
@@ -84,6 +92,7 @@ function convert(value: Value, verb: string, precision: number | undefined): str
     return text && /^(?:NaN|.Inf)$/.test(text) ? text : text?.toUpperCase();
   }
   if (verb === "T") return typeOf(value);
+  if (value instanceof Struct && /[dob]/.test(verb)) value = value.integer ?? value;
   if (typeof value === "number") {
     if (!/[efFgv]/.test(verb)) return undefined;
     return formatFloat(value, verb === "v" ? "g" : verb.toLowerCase(), precision);

@@ -1,5 +1,5 @@
 /** The images of Prometheus, and of Alertmanager, for which the same server's notifier stands in. */
-import { PROMETHEUS_VERSION } from "../../../_internal/versions.ts";
+import { ALERTMANAGER_VERSION, PROMETHEUS_VERSION } from "../../../_internal/versions.ts";
 import { posix } from "node:path";
 import { globToRegExp } from "@std/path";
 import { parseSize } from "../../../_internal/cli/units.ts";
@@ -35,7 +35,7 @@ const KNOWN_FLAG =
   /^--(?:no-)?(?:(?:alertmanager|alerts|auto-gomemlimit|cluster|config|data|discovery|dispatch|log|query|rules|scrape|silences|storage|web)\.|(?:agent|auto-gomaxprocs|auto-gomemlimit|enable-feature)$)/;
 /** The image's own configuration would post to a port that nothing has. */
 const WITHOUT_RECEIVERS = "route: { receiver: none }\nreceivers: [{ name: none }]\n";
-const RECEIVER_KIND = /^receivers\.(?!(?:webhook|slack|email)_)(\w+_configs)\b/;
+const RECEIVER_KIND = /^receivers\.(?!(?:webhook|slack|email|pagerduty)_)(\w+_configs)\b/;
 
 /** The flags that both programs have. */
 interface Flags {
@@ -133,6 +133,7 @@ function readAlertmanager(container: Container): Reading {
   const usual = { config: "/etc/alertmanager/alertmanager.yml", port: ALERTMANAGER_PORT };
   const flags = readCommonFlags(container, usual, /^--(?:storage\.path|cluster\.peer)$/);
   const settings = flags.config === undefined ? [] : readYamlSettings(container, flags.config);
+  container.runsAs(ALERTMANAGER_VERSION);
   const missing = settings.map(([path]) => RECEIVER_KIND.exec(path)?.[1]).find(Boolean);
   return {
     port: flags.port,

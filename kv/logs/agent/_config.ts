@@ -6,7 +6,7 @@ import { type Origin, readText, Settings, toTree, type Tree } from "../../../_in
 import { homeFolder } from "../../../_internal/platform.ts";
 import { findTimeZone } from "../../../_internal/time_zone.ts";
 import { Re2 } from "../../../parser/regexp/mod.ts";
-import { compileLayout } from "../_time_layout.ts";
+import { compileLayout } from "../../../_internal/go_time_layout.ts";
 import { parseYaml } from "../_yaml.ts";
 import { stripEscapes } from "../format_line.ts";
 import { AGGREGATOR_KEYS, type AggregatorSettings, readAggregator } from "./_aggregator.ts";

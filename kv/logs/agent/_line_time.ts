@@ -7,7 +7,7 @@ import {
   type TimeReader,
   toStamp,
   withFraction,
-} from "../_time_layout.ts";
+} from "../../../_internal/go_time_layout.ts";
 import { stripEscapes } from "../format_line.ts";
 import { findInJson, type JsonPath } from "../logql/_fields.ts";
 import { BSD_TIME } from "../syslog/parse.ts";

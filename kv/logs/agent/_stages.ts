@@ -7,7 +7,7 @@ import { parseSize } from "../../../_internal/cli/units.ts";
 import type { Settings } from "../../../_internal/cli/yaml.ts";
 import { findTimeZone, UTC } from "../../../_internal/time_zone.ts";
 import { matchesAll, toLabelList } from "../../series/internal.ts";
-import { compileLayout, type Stamp } from "../_time_layout.ts";
+import { compileLayout, type Stamp } from "../../../_internal/go_time_layout.ts";
 import { stripEscapes } from "../format_line.ts";
 import { type JsonPath, scanLogfmt } from "../logql/_fields.ts";
 import { runStages } from "../logql/_line.ts";

@@ -13,13 +13,13 @@ import {
   print,
   Struct,
   text as asText,
-  timeValue,
+  Time,
   title,
   type Value,
 } from "../../../parser/go_template/internal.ts";
 import { parse } from "../../../parser/json/mod.ts";
 import { Re2 } from "../../../parser/regexp/mod.ts";
-import { compileLayout } from "../_time_layout.ts";
+import { compileLayout } from "../../../_internal/go_time_layout.ts";
 import { parseBytes, parseSeconds } from "./_units.ts";
 
 /** The parts of a line that a template sees. */
@@ -122,13 +122,8 @@ function fromJson(value: unknown, depth: number): Value {
   return new Map(Object.entries(value).map(([key, item]) => [key, fromJson(item, depth + 1)]));
 }
 
-/** `timeValue()` cuts seconds to milliseconds, which could lose one to rounding. */
-function timeAt(timeMs: number): Struct {
-  return timeValue((timeMs + 0.25) / 1000);
-}
-
 function membersOf(time: Value): Struct["members"] {
-  return (time instanceof Struct ? time : timeAt(1000 * float(time))).members;
+  return (time instanceof Struct ? time : Time.at(1000 * float(time))).members;
 }
 
 function seconds(value: Value): number {
@@ -138,7 +133,7 @@ function seconds(value: Value): number {
 function toDate(layout: Value, zoneName: Value, subject: Value): Struct {
   const zone = findTimeZone(text(zoneName)) ?? UTC;
   const stamp = compileLayout(text(layout))(text(subject), systemClock.now(), zone);
-  return timeAt(stamp?.[0] ?? fail(`cannot parse "${text(subject)}" as "${text(layout)}"`));
+  return Time.at(stamp?.[0] ?? fail(`cannot parse "${text(subject)}" as "${text(layout)}"`));
 }
 
 /** Go's own functions, which use no context. */
@@ -149,7 +144,7 @@ export const LINE_FUNCTIONS: Readonly<Record<string, LineFunction>> = {
     return this.text;
   },
   __timestamp__() {
-    return timeAt(this.entry.timeMs);
+    return Time.at(this.entry.timeMs);
   },
   default: (...[fallback, value]) => isTrue(value) ? value : fallback,
   fromJson(value) {
@@ -221,7 +216,7 @@ export const LINE_FUNCTIONS: Readonly<Record<string, LineFunction>> = {
   duration: seconds,
   duration_seconds: seconds,
 
-  now: () => timeAt(systemClock.now()),
+  now: () => Time.at(systemClock.now()),
   date: (layout, time) => (membersOf(time).Format as Method)(layout),
   toDate: (layout, subject) => toDate(layout, "UTC", subject),
   toDateInZone: toDate,
@@ -230,7 +225,7 @@ export const LINE_FUNCTIONS: Readonly<Record<string, LineFunction>> = {
   unixEpochNanos: (time) => `${membersOf(time).UnixMilli}000000`,
   unixToTime(value) {
     const unitMs = { 5: 86_400_000, 10: 1000, 13: 1, 16: 1e-3, 19: 1e-6 }[text(value).length];
-    return timeAt(
+    return Time.at(
       Math.floor(float(value) * (unitMs ?? fail(`unable to parse time '${text(value)}'`))),
     );
   },
