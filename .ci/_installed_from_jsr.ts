@@ -144,6 +144,10 @@ async function checkCommands(project: Project): Promise<void> {
       await groundwork("down");
     }
 
+    const docker = ["run", "--docker", "--", "docker"];
+    assertStringIncludes(await groundwork(...docker, "compose", "config", "--services"), "cache");
+    assertMatch(await groundwork(...docker, "run", "-d", "redis:7"), /^[\da-f]{64}$/m);
+
     await withStack(project.folder, [DENO, ...OFFLINE, CLI], async (url) => {
       await checkPages(url);
       await checkWorkers(url);

@@ -76,14 +76,14 @@ export function readmeOf(name: string, docs: ReadonlyMap<string, string>): strin
   const example = /^```ts.*?^```$/ms.exec(withoutStars(docs.get(".")!))?.[0];
   if (example !== undefined) parts.push(example);
 
-  const entries = [...docs].map(([entry, doc]) => {
+  const entries = [...docs].sort().map(([entry, doc]) => {
     const paragraph = withoutStars(doc).split(/\n\n|\n@/)[0]!.replaceAll("\n", " ");
     const sentence = paragraph.split(/(?<=\.) (?=[A-Z`{])/)[0]!;
     const plain = sentence.replaceAll(/\{@link(?:code)? ([^}]+)\}/g, "`$1`");
     return `- \`${SCOPE}/${name}${entry.slice(1)}\`: ${plain}`;
   });
   parts.push(
-    entries.sort().join("\n"),
+    entries.join("\n"),
     "Paths that begin with `internal` serve groundwork's other packages, and any version may change " +
       `them. [\`${SCOPE}/${STD}\`](https://jsr.io/${SCOPE}/${STD}) has all modules under one name.`,
   );

@@ -28,8 +28,8 @@ export interface Package {
 const IN_EVERY_PACKAGE = ["LICENSE", "NOTICE"];
 /** The entry point of a module whose `mod.ts` also exports helpers. */
 const WITHOUT_HELPERS = "public.ts";
-/** An import in an example of a comment. */
-const EXAMPLE_IMPORT = /(?<=^ *\* .*")@groundwork\/std(?<path>\/[\w/]+)(?=")/gm;
+/** A path of `@groundwork/std` that a comment names, in an example's import or as code. */
+const NAMED_PATH = /(?<=^ *\/?\*.*["`])@groundwork\/std(?<path>\/[\w/]+)(?=["`])/gm;
 
 class Workspace {
   readonly #config: Config;
@@ -119,9 +119,9 @@ class Workspace {
     return `jsr:${name}@${version}${entry.slice(1)}`;
   }
 
-  /** Makes the examples in a text import from the modules' packages. */
+  /** Makes the comments in a text name the modules' packages. */
   #withOwnNames(text: string): string {
-    return text.replaceAll(EXAMPLE_IMPORT, (specifier, subpath) => {
+    return text.replaceAll(NAMED_PATH, (specifier, subpath) => {
       const path = join(this.#config.exports[`.${subpath}`] ?? "");
       const entry = this.#publicEntryOf(path);
       return entry === undefined ? specifier : `${SCOPE}/${ownerOf(path)}${entry.slice(1)}`;

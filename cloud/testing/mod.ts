@@ -1,5 +1,5 @@
 /**
- * PostgreSQL, Redis, etcd, Prometheus, Elasticsearch and a log server for tests, on Deno and Node.js.
+ * PostgreSQL, Redis, Kafka, RabbitMQ, Elasticsearch and more for tests, on Deno and Node.js.
  * Each server runs on a thread of its own,
  * so fake timers and `execSync()` do not affect it. `docs/guides/testing.md` has the set-up for each runner.
  *
