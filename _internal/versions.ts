@@ -4,7 +4,15 @@ import type { CustomRule } from "./options.ts";
 /** The versions that a server has, oldest first: one `MAJOR.MINOR.PATCH` for each minor version. */
 export type Versions = readonly string[];
 
-export const REDIS_VERSIONS: Versions = ["7.2.4"];
+export const REDIS_VERSIONS: Versions = [
+  "7.2.4",
+  "7.4.7",
+  "8.0.0",
+  "8.2.0",
+  "8.4.0",
+  "8.6.2",
+  "8.8.0",
+];
 export const RABBITMQ_VERSIONS: Versions = [
   "3.8.35",
   "3.9.29",

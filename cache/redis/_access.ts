@@ -23,6 +23,8 @@ export interface AccessHost {
 export class Access {
   /** Whether words hold frequencies. */
   lfu = false;
+  /** Whether only changes count as a use. */
+  #countsOnlyWrites = false;
 
   /** @param engine The server's state. */
   constructor(readonly engine: AccessHost) {}
@@ -30,6 +32,7 @@ export class Access {
   /** Takes the policy over. */
   applyConfig(): void {
     this.lfu = this.engine.config.text("maxmemory-policy").endsWith("lfu");
+    this.#countsOnlyWrites = this.engine.config.text("maxmemory-policy").endsWith("lrm");
   }
 
   /** Notes an access. */
@@ -40,6 +43,7 @@ export class Access {
       engine.running.client !== null && engine.running.client.noTouch &&
       engine.running.name !== "touch"
     ) return;
+    if (this.#countsOnlyWrites && !engine.running.writes) return;
     if (!this.lfu) meta[at] = (engine.now / 1000) >>> 0;
     else meta[at] = lfuIncrement(meta[at]!, engine.now, engine.config);
   }

@@ -179,7 +179,10 @@ export class Background {
     for (let n = 0; n < dbs.length; n++) {
       const db = dbs[this.#expireDb++ % dbs.length]!;
       if (engine.isReplica) this.#expireOwnKeys(db);
-      else if (db.expires.size > 0) this.#expireDbCycle(db, start);
+      else {
+        if (db.expires.size > 0) this.#expireDbCycle(db, start);
+        this.#expireFields(db, start);
+      }
       if (systemClock.monotonic() - start > EXPIRE_BUDGET_MS) {
         engine.stats.timeCapReached++;
         // Many keys have expired: go on soon, so that their memory is not held for long.
@@ -206,6 +209,15 @@ export class Background {
       if (db.isExpired(key)) db.expireNow(key);
       else db.ownExpiries.add(key);
     }
+  }
+
+  /** Takes at least one step, so that many expired keys do not keep fields waiting. */
+  #expireFields(db: Db, start: number): void {
+    do {
+      const [key] = db.expiringHashes.due(this.engine.now, 1);
+      if (key === undefined) return;
+      if (!db.expireIfNeeded(key)) db.expireFields(key);
+    } while (systemClock.monotonic() - start <= EXPIRE_BUDGET_MS);
   }
 
   #expireDbCycle(db: Db, start: number): void {

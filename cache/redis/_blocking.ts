@@ -78,6 +78,21 @@ export class Blocking {
     }
   }
 
+  /** Has a waiting client try again at a time in epoch milliseconds, in place of an earlier such wish. */
+  retryAt(client: Client, at: number): void {
+    const { engine } = this;
+    const blocked = client.blocked!;
+    blocked.retryTimer?.cancel();
+    if (at === Infinity) return;
+    blocked.retryTimer = engine.clock.after(Math.max(1, at - engine.now), () => {
+      for (const key of blocked.keys) this.readyKeys.push({ db: blocked.db, key });
+      // A script that is half done keeps its time, and its end serves these keys.
+      if (engine.suspension.isActive) return;
+      engine.now = engine.clock.now();
+      engine.finish();
+    });
+  }
+
   /** Number of keys whose absence, too, ends the waiting of a client. */
   keysWaitedForGone(): number {
     const found = new Set<string>();
@@ -99,6 +114,7 @@ export class Blocking {
 
   #remove(client: Client, blocked: Blocked): void {
     blocked.timer?.cancel();
+    blocked.retryTimer?.cancel();
     for (const key of blocked.keys) {
       const waiting = blocked.db.blocked.get(key);
       if (waiting === undefined) continue;

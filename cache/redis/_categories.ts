@@ -3,8 +3,8 @@ import { FLAG } from "./_flags.ts";
 
 /** All categories, in the order of ACL CAT. */
 export const CATEGORIES: readonly string[] =
-  `@keyspace @read @write @set @sortedset @list @hash @string @bitmap @hyperloglog @geo @stream @pubsub
-  @admin @fast @slow @blocking @dangerous @connection @transaction @scripting`.split(/\s+/);
+  `@keyspace @read @write @set @sortedset @list @hash @string @array @bitmap @hyperloglog @geo @stream
+  @pubsub @admin @fast @slow @blocking @dangerous @connection @transaction @scripting`.split(/\s+/);
 
 /** The category that a server with JSON adds. */
 export const JSON_CATEGORY = "@json";

@@ -43,6 +43,8 @@ export interface Blocked {
   timedOut: () => void;
   /** Timer, or undefined. */
   timer: Timer | undefined;
+  /** The timer that tries again although no key has changed. */
+  retryTimer?: Timer | undefined;
   /** Command that blocks. */
   command: Command;
   /** Its request. */

@@ -102,6 +102,8 @@ export class CommandTable {
   readonly #byName: Map<string, Command> = new Map<string, Command>();
   /** The command behind each name that `rename-command` has touched; empty for none. */
   readonly #renamed: Map<string, string> = new Map<string, string>();
+  /** The commands of later versions, which only files and primaries can use. */
+  #later: { table: CommandTable; host: { readonly isReplaying: boolean } } | undefined;
   /** Registers the `JSON.*` commands, once their code has loaded. */
   #registerJson: (() => void) | undefined;
   /** Whether the `JSON.*` commands are there. */
@@ -111,7 +113,13 @@ export class CommandTable {
 
   /** The ACL categories, in the order of ACL CAT. */
   get categories(): readonly string[] {
-    return this.hasJson ? [...CATEGORIES, JSON_CATEGORY] : CATEGORIES;
+    const own = CATEGORIES.filter((name) => name !== "@array" || this.#byName.has("arget"));
+    return this.hasJson ? [...own, JSON_CATEGORY] : own;
+  }
+
+  /** Returns the table for commands that are found only while `host` replays a file or a primary's stream. */
+  later(host: { readonly isReplaying: boolean }): CommandTable {
+    return (this.#later ??= { table: new CommandTable(), host }).table;
   }
 
   /** Keeps the `JSON.*` commands for {@linkcode CommandTable.enableJson}. */
@@ -206,8 +214,7 @@ export class CommandTable {
 
   /** The command of a request, a subcommand where there are some; undefined when unknown. */
   lookup(args: readonly string[]): Command | undefined {
-    const name = args[0]!;
-    const command = this.#byName.get(name) ?? this.#byName.get(name.toLowerCase());
+    const command = this.get(args[0]!);
     if (command !== undefined && command.children !== undefined && args.length > 1) {
       return command.children.get(args[1]!.toLowerCase());
     }
@@ -216,7 +223,11 @@ export class CommandTable {
 
   /** A command by its name, in any case; subcommands are found by {@linkcode CommandTable.lookup}. */
   get(name: string): Command | undefined {
-    return this.#byName.get(name) ?? this.#byName.get(name.toLowerCase());
+    return this.#byName.get(name) ?? this.#byName.get(name.toLowerCase()) ?? this.#getLater(name);
+  }
+
+  #getLater(name: string): Command | undefined {
+    return this.#later?.host.isReplaying ? this.#later.table.get(name) : undefined;
   }
 
   /** A command or subcommand by its full name, such as `config|get`. */

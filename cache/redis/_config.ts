@@ -76,6 +76,8 @@ zset-max-listpack-entries number 128 0 2147483647
 zset-max-listpack-value memory 64
 stream-node-max-bytes memory 4096
 stream-node-max-entries number 100 0 2147483647
+stream-idmp-duration number 100 1 86400
+stream-idmp-maxsize number 100 1 10000
 hll-sparse-max-bytes memory 3000
 lfu-log-factor number 10 0 2147483647
 lfu-decay-time number 1 0 2147483647
@@ -252,8 +254,6 @@ repl-rdb-channel bool yes
 replica-full-sync-buffer-limit memory 0
 slowlog-entry-max-argc number 32 2 2147483647
 slowlog-entry-max-string-len number 128 1 9007199254740991
-stream-idmp-duration number 100 1 86400
-stream-idmp-maxsize number 100 1 10000
 tls-session-cache-size number 20480 0 2147483647
 tls-session-cache-timeout number 300 0 2147483647
 tls-session-caching bool yes
@@ -321,6 +321,12 @@ const ALIASES: Record<string, string> = {
 };
 
 const TWINS = new Map(Object.entries(ALIASES).flatMap(([old, name]) => [[old, name], [name, old]]));
+/** The eviction policies since Redis 8.6, which adds those that go by the last change of a key. */
+const NEWER_POLICIES = [
+  ...["lru", "lfu", "random", "ttl", "lrm"].map((kind) => `volatile-${kind}`),
+  ...["lru", "lfu", "random", "lrm"].map((kind) => `allkeys-${kind}`),
+  "noeviction",
+];
 const MAX_HZ = 500;
 const MAX_INCLUDE_DEPTH = 16;
 
@@ -426,6 +432,7 @@ export class Config {
         this.#defaults.set(each, text);
       }
     }
+    if (this.version.has("8.6")) this.#parameters.get("maxmemory-policy")!.choices = NEWER_POLICIES;
   }
 
   #store(name: string, text: string): void {
@@ -603,8 +610,10 @@ export class Config {
       }).join(" ");
     }
     if (name === "notify-keyspace-events") {
-      if (/[^KEg$lshzxetmdnA]/.test(value)) {
-        throw new ConfigError("Invalid event class character. Use 'Ag$lshzxeKEtmdn'.");
+      const newer = this.version.has("8.8") ? "ocaSTIV" : this.version.has("8.2") ? "oc" : "";
+      const letters = `Ag$lshzxeKEtmdn${newer}`;
+      if ([...value].some((letter) => !letters.includes(letter))) {
+        throw new ConfigError(`Invalid event class character. Use '${letters}'.`);
       }
       return value;
     }

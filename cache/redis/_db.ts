@@ -1,12 +1,16 @@
 /** One numbered database: keys, expiry, and the hooks that every change passes through. */
+import { ArrayValue } from "./data/array.ts";
 import { Dict } from "./data/dict.ts";
+import { ExpiryQueue } from "./data/expiry_queue.ts";
 import type { Client } from "./_client.ts";
 import {
   BytesValue,
   HashValue,
   ListValue,
+  type ObjectValue,
   SetValue,
   StreamValue,
+  typeOf,
   type Value,
   WRONG_TYPE,
   ZSetValue,
@@ -17,7 +21,9 @@ import type { Running } from "./_running.ts";
 /** Estimated bytes that a key costs beside its characters and its value. */
 export const KEY_OVERHEAD = 80;
 /** Estimated bytes that an expiry costs. */
-const EXPIRE_OVERHEAD = 64;
+export const EXPIRE_OVERHEAD = 64;
+/** Expired fields that are deleted in one step, with one event and one HDEL. */
+const FIELDS_AT_ONCE = 1_000;
 
 /** Estimated bytes of a value. */
 export function sizeOfValue(value: Value): number {
@@ -54,7 +60,7 @@ export interface DbHost {
   readonly pause: { readonly isActive: boolean };
   readonly pubsub: {
     readonly notifyFlags: number;
-    notify(kind: string, event: string, key: string, db: number): void;
+    notify(kind: string, event: string, key: string, db: number, fields?: readonly string[]): void;
   };
   readonly tracking: { readonly active: boolean; invalidate(key: string, by: Client | null): void };
 }
@@ -65,6 +71,8 @@ export class Db {
   dict: Dict<Value> = new Dict<Value>(true);
   /** Expiry of keys that have one, epoch milliseconds. */
   expires: Dict<number> = new Dict<number>();
+  /** The hashes with fields that expire, each by the earliest of these. */
+  expiringHashes: ExpiryQueue = new ExpiryQueue();
   /** Clients that wait for a key, in order of arrival. */
   readonly blocked: Map<string, Set<Client>> = new Map<string, Set<Client>>();
   /** Clients that watch a key. */
@@ -115,8 +123,52 @@ export class Db {
     this.changed(key, null);
   }
 
+  /** Deletes the first of the expired fields of a hash, and its key if no field is left; tells everybody. */
+  expireFields(key: string): void {
+    const { engine } = this;
+    const hash = this.dict.get(key) as HashValue;
+    const fields = hash.expiries!.due(engine.now, FIELDS_AT_ONCE);
+    engine.snapshot?.beforeWrite(this, key);
+    for (const field of fields) hash.delete(field);
+    engine.stats.expiredFields += fields.length;
+    engine.effects.add(this.index, ["HDEL", key, ...fields]);
+    engine.pubsub.notify("h", "hexpired", key, this.index, fields);
+
+    if (hash.size > 0) this.#recount(key, hash);
+    else {
+      this.remove(key);
+      engine.pubsub.notify("g", "del", key, this.index);
+    }
+    this.changed(key, null);
+  }
+
+  /** Deletes all expired fields of a key, where {@linkcode Db.expireIfNeeded} would delete an expired key. */
+  #expireFieldsIfNeeded(key: string): void {
+    const { engine } = this;
+    if (engine.isReplaying || engine.pause.isActive || this.isExpired(key)) return;
+    if (engine.isReplica && !engine.running.writes) return;
+    while ((this.expiringHashes.get(key) ?? Infinity) <= engine.now) this.expireFields(key);
+  }
+
+  /** Returns a hash without the expired fields that it still holds on a replica or in a pause; nothing if none is left. */
+  visiblePart(hash: HashValue): HashValue | undefined {
+    const { now, isReplaying } = this.engine;
+    if (hash.expiries === undefined || hash.expiries.earliest > now || isReplaying) return hash;
+    const part = hash.clone();
+    for (const field of hash.expiries.due(now, Infinity)) part.delete(field);
+    return part.size > 0 ? part : undefined;
+  }
+
+  /** Notes when the first field of a key's value expires. A command that gives a field a TTL has to call it. */
+  trackFields(key: string, value: Value): void {
+    const at = value instanceof HashValue ? value.expiries?.earliest ?? Infinity : Infinity;
+    if (at !== Infinity) this.expiringHashes.set(key, at);
+    else if (this.expiringHashes.earliest !== Infinity) this.expiringHashes.delete(key);
+  }
+
   /** The value of a live key for reading, with hit statistics; `isUse` says whether it counts for eviction. */
   read(key: string, isUse = true): Value | undefined {
+    if (this.expiringHashes.earliest <= this.engine.now) this.#expireFieldsIfNeeded(key);
     const at = this.dict.find(key);
     const stats = this.engine.stats;
     if (at < 0 || (this.expires.size > 0 && this.expireIfNeeded(key))) {
@@ -133,12 +185,14 @@ export class Db {
 
   /** The value of a live key without statistics or access time. */
   peek(key: string): Value | undefined {
+    if (this.expiringHashes.earliest <= this.engine.now) this.#expireFieldsIfNeeded(key);
     if (this.expires.size > 0 && this.expireIfNeeded(key)) return undefined;
     return this.dict.get(key);
   }
 
   /** The value of a live key, about to be changed in place. */
   write(key: string): Value | undefined {
+    if (this.expiringHashes.earliest <= this.engine.now) this.#expireFieldsIfNeeded(key);
     if (this.expires.size > 0 && this.expireIfNeeded(key)) return undefined;
     const at = this.dict.find(key);
     if (at < 0) return undefined;
@@ -161,6 +215,8 @@ export class Db {
       dict.values[at] = value;
       engine.access.touch(dict, at);
       if (!keepExpiry && this.expires.size > 0) this.dropExpiry(key);
+      if (typeof old !== "string") this.trackFields(key, value);
+      if (!keepExpiry && engine.pubsub.notifyFlags !== 0) this.noteOverwrite(key, old, value);
     } else {
       const added = dict.add(key, value);
       this.bytes += KEY_OVERHEAD + key.length + size;
@@ -169,7 +225,24 @@ export class Db {
       if (engine.snapshot !== null) engine.snapshot.added(this, key, added);
       if (engine.pubsub.notifyFlags !== 0) engine.pubsub.notify("n", "new", key, this.index);
     }
-    if (typeof value !== "string") value.accounted = size;
+    if (typeof value === "string") return;
+    value.accounted = size;
+    this.trackFields(key, value);
+  }
+
+  /** Like {@linkcode Db.put}, for a value that does not derive from the old one although it may keep its expiry. */
+  replace(key: string, value: Value, keepExpiry: boolean): void {
+    const old = keepExpiry ? this.dict.get(key) : undefined;
+    this.put(key, value, keepExpiry);
+    this.noteOverwrite(key, old, value);
+  }
+
+  /** Sends the events for a value that has taken the place of another, if there was one. */
+  noteOverwrite(key: string, old: Value | undefined, value: Value): void {
+    if (old === undefined) return;
+    const { pubsub } = this.engine;
+    pubsub.notify("o", "overwritten", key, this.index);
+    if (typeOf(old) !== typeOf(value)) pubsub.notify("c", "type_changed", key, this.index);
   }
 
   /** Removes a key; false when absent. */
@@ -182,6 +255,7 @@ export class Db {
     this.bytes -= KEY_OVERHEAD + key.length +
       (typeof old === "string" ? old.length + 24 : old.accounted);
     dict.deleteAt(at);
+    if (this.expiringHashes.earliest !== Infinity) this.expiringHashes.delete(key);
     if (this.slotKeys !== null) this.slotKeys.delete(key);
     if (engine.snapshot !== null && at < dict.size) engine.snapshot.moved(this, dict.keys[at]!, at);
     if (this.expires.size > 0) this.dropExpiry(key);
@@ -214,13 +288,16 @@ export class Db {
 
   /** Says that a key changed: watchers, caches of clients, waiting clients, persistence. */
   touch(key: string, value?: Value): void {
-    if (value !== undefined && typeof value !== "string") {
-      const size = value.bytes;
-      this.bytes += size - value.accounted;
-      value.accounted = size;
-    }
+    if (value !== undefined && typeof value !== "string") this.#recount(key, value);
     this.engine.dirty++;
     this.changed(key);
+  }
+
+  #recount(key: string, value: ObjectValue): void {
+    const size = value.bytes;
+    this.bytes += size - value.accounted;
+    value.accounted = size;
+    if (this.expiringHashes.earliest !== Infinity) this.trackFields(key, value);
   }
 
   /** The part of {@linkcode Db.touch} that does not count as a change of data by a command. */
@@ -284,6 +361,7 @@ export class Db {
     }
     this.dict = new Dict<Value>(true);
     this.expires = new Dict<number>();
+    this.expiringHashes = new ExpiryQueue();
     this.ownExpiries.clear();
     this.slotKeys?.clear();
     this.bytes = 0;
@@ -308,7 +386,8 @@ export class Db {
   /** A live hash for reading. @throws the WRONGTYPE reply. */
   readHash(key: string): HashValue | undefined {
     const value = this.read(key);
-    if (value === undefined || value instanceof HashValue) return value;
+    if (value instanceof HashValue) return value.expiries ? this.visiblePart(value) : value;
+    if (value === undefined) return value;
     throw WRONG_TYPE;
   }
 
@@ -358,6 +437,20 @@ export class Db {
   writeStream(key: string): StreamValue | undefined {
     const value = this.write(key);
     if (value === undefined || value instanceof StreamValue) return value;
+    throw WRONG_TYPE;
+  }
+
+  /** A live array for reading. @throws the WRONGTYPE reply. */
+  readArray(key: string): ArrayValue | undefined {
+    const value = this.read(key);
+    if (value === undefined || value instanceof ArrayValue) return value;
+    throw WRONG_TYPE;
+  }
+
+  /** A live array for writing. @throws the WRONGTYPE reply. */
+  writeArray(key: string): ArrayValue | undefined {
+    const value = this.write(key);
+    if (value === undefined || value instanceof ArrayValue) return value;
     throw WRONG_TYPE;
   }
 

@@ -1,7 +1,9 @@
 /** Takes a request to its command: looks it up, has it admitted, then queues or calls it. */
 import type { Client } from "./_client.ts";
 import type { Command, CommandTable } from "./_command.ts";
+import type { Config } from "./_config.ts";
 import { FLAG } from "./_flags.ts";
+import type { HotKeys } from "./_hot_keys.ts";
 import { whyMissing } from "./_modules.ts";
 import { type MonitorHost, showToMonitors } from "./_monitor.ts";
 import { CommandError } from "./data/values.ts";
@@ -20,8 +22,10 @@ const NOT_QUEUED = new Set(["exec", "discard", "multi", "watch", "quit", "reset"
 /** The parts of the engine that running a command needs. */
 export interface DispatcherHost extends MonitorHost {
   readonly commands: CommandTable;
+  readonly config: Config;
   readonly dirty: number;
   readonly running: Running;
+  readonly hotKeys: Pick<HotKeys, "run"> | null;
   readonly stats: Stats;
   readonly script: { readonly client: Client } | undefined;
   readonly admission: Pick<Admission, "refusal">;
@@ -50,7 +54,7 @@ export class Dispatcher {
     }
     if (command === undefined) {
       if (/^(?:post|host:)$/i.test(args[0]!)) return this.#endCrossProtocol(client);
-      this.#reject(client, undefined, unknownCommand(this.engine.commands, args));
+      this.#reject(client, undefined, unknownCommand(this.engine, args));
       return this.#afterReply(client);
     }
     if (command.children !== undefined && args.length > 1) {
@@ -143,7 +147,8 @@ export class Dispatcher {
     if (engine.monitors.size > 0) showToMonitors(engine, client, command, args);
     const start = engine.timing.begin(command, args);
     try {
-      command.run(client, args);
+      if (engine.hotKeys === null) command.run(client, args);
+      else engine.hotKeys.run(client, command, args);
     } catch (error) {
       client.error(errorReply(command, error));
     }
@@ -212,9 +217,12 @@ function clip(text: string): string {
   return text.slice(0, 128).split("\0", 1)[0]!;
 }
 
-function unknownCommand(commands: CommandTable, args: readonly string[]): string {
-  const reason = whyMissing(commands, args[0]!);
+function unknownCommand(engine: DispatcherHost, args: readonly string[]): string {
+  const reason = whyMissing(engine, args[0]!);
   if (reason !== undefined) return `ERR unknown command '${clip(args[0]!)}': ${reason}`;
+  if (args.length === 1 && engine.config.version.has("8.6")) {
+    return `ERR unknown command '${clip(args[0]!)}'`;
+  }
 
   let shown = "";
   for (let i = 1; i < args.length && shown.length < 128; i++) {

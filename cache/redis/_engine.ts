@@ -17,11 +17,13 @@ import { Followers } from "./replication/followers.ts";
 import { Replication } from "./replication/replication.ts";
 import { Functions } from "./scripting/functions.ts";
 import type { EngineHost } from "./_host.ts";
+import type { HotKeys } from "./_hot_keys.ts";
 import { logWarnings, type RedisLogEntry, redisLogEntry } from "./_log.ts";
 import { Memory } from "./_memory.ts";
 import { Output } from "./_output.ts";
 import { Pause } from "./_pause.ts";
 import { PubSub } from "./_pubsub.ts";
+import { MAX_VERSION } from "./rdb/file.ts";
 import { Running } from "./_running.ts";
 import { ScriptCache } from "./scripting/script_cache.ts";
 import type { RunningScript } from "./scripting/scripting.ts";
@@ -49,6 +51,8 @@ export class Engine {
   readonly clients: Map<number, Client> = new Map<number, Client>();
   /** Clients that run MONITOR. */
   readonly monitors: Set<Client> = new Set<Client>();
+  /** The last session of HOTKEYS. */
+  hotKeys: HotKeys | null = null;
   /** The requests that the console shows. */
   activity: Activity | undefined;
   /** Runs requests. */
@@ -146,6 +150,16 @@ export class Engine {
   /** Whether commands repeat what has happened elsewhere or earlier, so that no key counts as expired. */
   get isReplaying(): boolean {
     return this.loading || this.applying;
+  }
+
+  /** Tells whether an option that came with a version can be used. A file or a primary may use any. */
+  has(since: string): boolean {
+    return this.isReplaying || this.config.version.has(since);
+  }
+
+  /** The newest RDB version of a payload that RESTORE takes. */
+  get maxPayloadVersion(): number {
+    return this.isReplaying ? MAX_VERSION : this.config.version.rdbVersion;
   }
 
   /** Takes over the parameters that are kept in fields. */

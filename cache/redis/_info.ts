@@ -105,12 +105,13 @@ export function infoSections(
   }
   for (const db of engine.dbs) watchedKeys += db.watched.size;
   const blockingKeys = engine.dbs.reduce((sum, db) => sum + db.blocked.size, 0);
+  const hasFieldExpiry = config.version.has("7.4");
   const keyspace: Record<string, string> = {};
   for (const db of engine.dbs) {
     if (db.size === 0) continue;
     keyspace[`db${db.index}`] = `keys=${db.size},expires=${db.expires.size},avg_ttl=${
       Math.round(db.averageTtl)
-    }`;
+    }${hasFieldExpiry ? `,subexpiry=${db.expiringHashes.size}` : ""}`;
   }
   const errors: Record<string, string> = {};
   for (const [code, count] of engine.stats.errorCounts) {
@@ -225,6 +226,7 @@ export function infoSections(
       sync_full: stats.fullSyncs,
       sync_partial_ok: stats.partialSyncs,
       sync_partial_err: stats.refusedPartialSyncs,
+      ...hasFieldExpiry && { expired_subkeys: stats.expiredFields },
       expired_keys: stats.expiredKeys,
       expired_stale_perc: stats.expiredStalePercent.toFixed(2),
       expired_time_cap_reached_count: stats.timeCapReached,

@@ -33,11 +33,14 @@ export function holdsJson(dbs: readonly Db[]): boolean {
   return dbs.some((db) => db.dict.values.some((value) => value instanceof JsonValue));
 }
 
-/** Says why a server with JSON lacks a command that usually comes with it, or returns undefined. */
-export function whyMissing(commands: CommandTable, name: string): string | undefined {
+/** Says why a server lacks a command that usually comes with JSON or with its version, or returns undefined. */
+export function whyMissing({ commands, config }: ModulesHost, name: string): string | undefined {
   const family = MISSING_FAMILIES.find(({ names }) => names.test(name));
-  if (!commands.hasJson || family === undefined) return undefined;
-  return `${family.title} not supported. The only module of this server is JSON`;
+  if (family === undefined) return undefined;
+  if (commands.hasJson) {
+    return `${family.title} not supported. The only module of this server is JSON`;
+  }
+  return config.version.has("8.0") ? `${family.title} not supported` : undefined;
 }
 
 /** Returns the version of RedisJSON whose replies the commands have: 2.8.9 or 8.2.11. */

@@ -20,8 +20,17 @@ const NOTIFY_CLASSES: Record<string, number> = {
   m: 2048,
   d: 4096,
   n: 8192,
+  o: 2 ** 14,
+  c: 2 ** 15,
+  a: 2 ** 16,
+  S: 2 ** 17,
+  T: 2 ** 18,
+  I: 2 ** 19,
+  V: 2 ** 20,
 };
-const NOTIFY_ALL = 4 | 8 | 16 | 32 | 64 | 128 | 256 | 512 | 1024 | 4096;
+/** The kinds of channels that name the fields of a hash. */
+const FIELD_CHANNELS = 2 ** 17 | 2 ** 18 | 2 ** 19 | 2 ** 20;
+const NOTIFY_ALL = 4 | 8 | 16 | 32 | 64 | 128 | 256 | 512 | 1024 | 4096 | 2 ** 16;
 
 /** Clients by what they listen to. */
 export type Subscribers = Map<string, Set<Client>>;
@@ -52,11 +61,23 @@ export class PubSub {
   }
 
   /** Sends a keyspace event to subscribers. */
-  notify(kind: string, event: string, key: string, db: number): void {
+  notify(kind: string, event: string, key: string, db: number, fields?: readonly string[]): void {
     const flags = this.notifyFlags;
     if (flags === 0 || (flags & NOTIFY_CLASSES[kind]!) === 0) return;
     if ((flags & 1) !== 0) this.publish(`__keyspace@${db}__:${key}`, event);
     if ((flags & 2) !== 0) this.publish(`__keyevent@${db}__:${event}`, key);
+    if ((flags & FIELD_CHANNELS) !== 0 && fields) this.#notifyOfFields(event, key, db, fields);
+  }
+
+  #notifyOfFields(event: string, key: string, db: number, fields: readonly string[]): void {
+    const isOn = (letter: string): boolean => (this.notifyFlags & NOTIFY_CLASSES[letter]!) !== 0;
+    const list = fields.map((field) => `${field.length}:${field}`).join();
+    if (isOn("S")) this.publish(`__subkeyspace@${db}__:${key}`, `${event}|${list}`);
+    if (isOn("T")) this.publish(`__subkeyevent@${db}__:${event}`, `${key.length}:${key}|${list}`);
+    if (isOn("I") && !key.includes("\n")) {
+      for (const field of fields) this.publish(`__subkeyspaceitem@${db}__:${key}\n${field}`, event);
+    }
+    if (isOn("V")) this.publish(`__subkeyspaceevent@${db}__:${event}|${key}`, list);
   }
 
   /** Delivers a message; returns how many got it. */
@@ -118,11 +139,10 @@ export function parseNotifyFlags(text: string): number | undefined {
 }
 
 /** Canonical text of notify-keyspace-events bits. */
-export function formatNotifyFlags(flags: number): string {
-  let text = "";
-  if ((flags & NOTIFY_ALL) === NOTIFY_ALL) text = "A";
-  else for (const letter of "g$lshzxetdn") if (flags & NOTIFY_CLASSES[letter]!) text += letter;
-  if (text === "A" && flags & NOTIFY_CLASSES["n"]!) text += "n";
-  for (const letter of "KEm") if (flags & NOTIFY_CLASSES[letter]!) text += letter;
-  return text;
+export function formatNotifyFlags(flags: number, hasArrays: boolean): string {
+  const all = hasArrays ? NOTIFY_ALL : NOTIFY_ALL & ~NOTIFY_CLASSES["a"]!;
+  const setOf = (letters: string): string =>
+    [...letters].filter((letter) => flags & NOTIFY_CLASSES[letter]!).join("");
+  const classes = (flags & all) === all ? "A" : setOf("g$lshzxetda");
+  return classes + setOf("nocKEmSTIV");
 }

@@ -9,6 +9,7 @@ export class Stats {
   commands = 0;
   rejectedConnections = 0;
   expiredKeys = 0;
+  expiredFields = 0;
   expiredStalePercent = 0;
   expireCycleUsec = 0;
   timeCapReached = 0;

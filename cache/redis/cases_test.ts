@@ -1,6 +1,7 @@
 /**
- * Replays the scripts of `testdata/`, whose replies are those of Redis 7.2; `_test_cases.ts` has the
- * format. To record them again, set GROUNDWORK_RECORD_REDIS to the path of its `redis-server`.
+ * Replays the scripts of `testdata/`, whose replies are those of Redis 7.2, or of the version that a file's name
+ * begins with; `_test_cases.ts` has the format. To record a file again, set GROUNDWORK_RECORD_REDIS to the path
+ * of that version's `redis-server`, and choose the file with `--filter`.
  */
 import { assertEquals } from "@std/assert";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
@@ -13,7 +14,11 @@ import { RedisServer } from "./mod.ts";
 const FOLDER = new URL("./testdata/", import.meta.url);
 const REDIS = setting("GROUNDWORK_RECORD_REDIS");
 
-const startOurs: Start = (parameters) => RedisServer.start({ port: 0, parameters, log: () => {} });
+/** The Redis that is recorded has no modules. */
+function starterOf(version: string | undefined): Start {
+  const options = version === undefined ? {} : { version, json: false };
+  return (parameters) => RedisServer.start({ ...options, port: 0, parameters, log: () => {} });
+}
 
 const startRedis: Start = async (parameters) => {
   const listeners = [0, 0].map((port) => Deno.listen({ hostname: "127.0.0.1", port }));
@@ -62,7 +67,7 @@ for (const name of [...Deno.readDirSync(FOLDER)].map(({ name }) => name).sort())
   for (const section of sections) {
     const lines = section.split("\n");
     Deno.test(`replies are those of Redis: ${name}, ${lines[0]!.slice(2)}`, async () => {
-      const replayed = await replay(section, startOurs, false);
+      const replayed = await replay(section, starterOf(/^\d\.\d/.exec(name)?.[0]), false);
       assertEquals(
         replayed.filter((line, at) => line !== lines[at]),
         lines.filter((line, at) => line !== replayed[at]),

@@ -53,8 +53,8 @@ export interface RedisServerOptions {
    */
   version?: string | number;
   /**
-   * Adds the `JSON.*` commands of Redis Stack and Redis 8, as the line `loadmodule rejson.so` does. Default false. A
-   * server whose files or primary have JSON documents adds them by itself.
+   * Adds the `JSON.*` commands of Redis Stack and Redis 8, as the line `loadmodule rejson.so` does. They are
+   * on by default from version 8. A server whose files or primary have JSON documents adds them by itself.
    */
   json?: boolean;
   /** Text of a redis.conf; the other options override it. */

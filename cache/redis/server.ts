@@ -298,7 +298,7 @@ export class RedisServer implements AsyncDisposable {
       engine.log("warning", "Nothing is saved, since redis.conf has no dir, save or appendonly");
     }
     registerCommands(engine);
-    if (options.json || config.wantsJson) await enableJson(engine);
+    if ((options.json ?? config.version.has("8.0")) || config.wantsJson) await enableJson(engine);
     configuring(() => config.renames.forEach(([from, to]) => engine.commands.rename(from, to)));
     configuring(() => loadUsers(engine));
     await warmUpScripts();

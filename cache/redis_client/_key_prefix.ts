@@ -1,4 +1,4 @@
-/** The option `keyPrefix`: which words of a request are keys. Source: `COMMAND INFO` of Redis 7.2. */
+/** The option `keyPrefix`: which words of a request are keys. Source: `COMMAND INFO` of Redis 8.8. */
 import { concat } from "@std/bytes";
 import { isKeyless, nameOf, wordAt } from "./_command_table.ts";
 import type { Words } from "./_encode.ts";
@@ -47,14 +47,16 @@ const GROUPS: readonly [names: string, find: Finder][] = [
     "DEL UNLINK EXISTS TOUCH MGET WATCH SINTER SUNION SDIFF SINTERSTORE SUNIONSTORE SDIFFSTORE PFCOUNT PFMERGE",
     (words) => range(1, words.length),
   ],
-  ["BLPOP BRPOP BZPOPMIN BZPOPMAX", (words) => range(1, words.length - 1)],
+  ["BLPOP BRPOP BZPOPMIN BZPOPMAX JSON.MGET", (words) => range(1, words.length - 1)],
   ["MSET MSETNX", (words) => range(1, words.length, 2)],
+  ["MSETEX", (words) => range(2, Math.min(words.length, 2 + 2 * Number(wordAt(words, 1))), 2)],
+  ["JSON.MSET", (words) => range(1, words.length, 3)],
   ["BITOP", (words) => range(2, words.length)],
   [
     "RENAME RENAMENX COPY SMOVE LMOVE BLMOVE RPOPLPUSH BRPOPLPUSH LCS ZRANGESTORE GEOSEARCHSTORE",
     () => [1, 2],
   ],
-  ["OBJECT MEMORY XGROUP XINFO PFDEBUG", () => [2]],
+  ["OBJECT MEMORY XGROUP XINFO PFDEBUG JSON.DEBUG", () => [2]],
   ["DEBUG", (words) => wordAt(words, 1) === "OBJECT" ? [2] : []],
   ["SINTERCARD ZINTER ZUNION ZDIFF ZINTERCARD LMPOP ZMPOP", (words) => counted(words, 1)],
   ["EVAL EVALSHA EVAL_RO EVALSHA_RO FCALL FCALL_RO BLMPOP BZMPOP", (words) => counted(words, 2)],

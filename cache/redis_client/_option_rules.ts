@@ -29,7 +29,16 @@ export const CACHE_RULES = { maxEntries: COUNT, maxReplySize: COUNT };
 export const SCRIPT_RULES = { readOnly: truthy, decode: "function" } as const;
 
 const EXPIRY_RULES = { ex: NUMBER, px: NUMBER, exat: NUMBER, pxat: NUMBER };
-export const SET_RULES = { ...EXPIRY_RULES, keepttl: truthy, only: "string" } as const;
+export const SETEX_RULES = { ...EXPIRY_RULES, keepttl: truthy, only: "string" } as const;
+export const COMPARISON_RULES = {
+  ifeq: WORD,
+  ifne: WORD,
+  ifdeq: "string",
+  ifdne: "string",
+} as const;
+export const SET_RULES = { ...SETEX_RULES, ...COMPARISON_RULES } as const;
+/** A comparison that is `undefined` must not turn into a write without one. */
+export const GUARDED = { guards: Object.keys(COMPARISON_RULES) };
 export const GETEX_RULES = { ...EXPIRY_RULES, persist: truthy };
 export const REPLACE_RULES = { replace: truthy };
 export const SORT_RULES = {
@@ -58,8 +67,14 @@ export const GEO_RULES = {
   any: truthy,
 } as const;
 
-export const TRIM_RULES = { maxlen: NUMBER, minid: WORD, approximate: truthy, limit: NUMBER };
-export const XADD_RULES = { ...TRIM_RULES, id: WORD, nomkstream: truthy };
+export const TRIM_RULES = {
+  maxlen: NUMBER,
+  minid: WORD,
+  approximate: truthy,
+  limit: NUMBER,
+  policy: "string",
+} as const;
+export const XADD_RULES = { ...TRIM_RULES, id: WORD, nomkstream: truthy } as const;
 export const XGROUP_RULES = { mkstream: truthy };
 export const XREAD_RULES = { count: NUMBER, block: NUMBER };
 export const XREADGROUP_RULES = { ...XREAD_RULES, noack: truthy };

@@ -1,4 +1,4 @@
-import { checkOptions } from "../../_internal/options.ts";
+import { checkOptions, checkValue } from "../../_internal/options.ts";
 import * as rules from "./_option_rules.ts";
 import * as replies from "./_replies.ts";
 import { unexpected } from "./_command.ts";
@@ -91,6 +91,14 @@ export interface RedisSetOptions extends RedisExpiryOptions {
   keepttl?: boolean;
   /** `nx`: only if the key is absent; `xx`: only if it is there. */
   only?: "nx" | "xx";
+  /** Only if the value is this one (Redis 8.4). */
+  ifeq?: RedisArgument;
+  /** Only if the value is another, or there is none. */
+  ifne?: RedisArgument;
+  /** Only if the value has this `digest()`. */
+  ifdeq?: string;
+  /** Only if the value has another digest, or there is none. */
+  ifdne?: string;
 }
 
 /** When a time to live is changed: if there is none, if there is one, if it grows, if it shrinks. */
@@ -129,7 +137,7 @@ export interface RedisCombineOptions {
   /** A factor for each set's scores. Default 1. */
   weights?: readonly number[];
   /** How scores of one member are combined. Default sum. */
-  aggregate?: "sum" | "min" | "max";
+  aggregate?: "sum" | "min" | "max" | "count";
 }
 
 /** How a stream is cut when it is written or trimmed. */
@@ -142,6 +150,11 @@ export interface RedisTrimOptions {
   approximate?: boolean;
   /** How many entries are removed at most; only with `approximate`. */
   limit?: number;
+  /**
+   * What becomes of entries that groups still need (Redis 8.2). `keepref`, the default: they go, and stay pending.
+   * `delref`: they go, and are no longer pending. `acked`: they stay.
+   */
+  policy?: "keepref" | "delref" | "acked";
 }
 
 /** How {@linkcode RedisCommands.xadd} writes. */
@@ -228,6 +241,7 @@ function pushTrim(words: RedisArgument[], options: RedisTrimOptions): RedisArgum
   if (options.maxlen !== undefined) words.push("MAXLEN", exactness, options.maxlen);
   else if (options.minid !== undefined) words.push("MINID", exactness, options.minid);
   if (options.limit !== undefined) words.push("LIMIT", options.limit);
+  if (options.policy !== undefined) words.push(options.policy.toUpperCase());
   return words;
 }
 
@@ -349,8 +363,31 @@ function pushSort(
   return words;
 }
 
-function pushSet(words: RedisArgument[], options: RedisSetOptions): RedisArgument[] {
-  pushExpiry(words, options);
+function pushFieldNames(words: RedisArgument[], fields: readonly RedisString[]): RedisArgument[] {
+  return [
+    ...words,
+    "FIELDS",
+    fields.length,
+    ...checkValue("the command", "fields", fields, "array"),
+  ];
+}
+
+function pushComparison(
+  words: RedisArgument[],
+  options: Pick<RedisSetOptions, "ifeq" | "ifne" | "ifdeq" | "ifdne">,
+): RedisArgument[] {
+  if (options.ifeq !== undefined) words.push("IFEQ", options.ifeq);
+  if (options.ifne !== undefined) words.push("IFNE", options.ifne);
+  if (options.ifdeq !== undefined) words.push("IFDEQ", options.ifdeq);
+  if (options.ifdne !== undefined) words.push("IFDNE", options.ifdne);
+  return words;
+}
+
+function pushSet(
+  words: RedisArgument[],
+  options: Omit<RedisSetOptions, "only"> & { only?: string },
+): RedisArgument[] {
+  pushExpiry(pushComparison(words, options), options);
   if (options.keepttl) words.push("KEEPTTL");
   if (options.only !== undefined) words.push(options.only.toUpperCase());
   return words;
@@ -732,7 +769,9 @@ export class RedisCommands<S extends RedisString = string> {
 
   /** Writes a value; gives whether it did, which `only` may prevent. */
   set(key: RedisString, value: RedisArgument, options?: RedisSetOptions): Promise<boolean> {
-    if (options !== undefined) options = checkOptions("set()", options, rules.SET_RULES);
+    if (options !== undefined) {
+      options = checkOptions("set()", options, rules.SET_RULES, rules.GUARDED);
+    }
     return this.#run(
       options === undefined ? ["SET", key, value] : pushSet(["SET", key, value], options),
       replies.isOk,
@@ -741,7 +780,7 @@ export class RedisCommands<S extends RedisString = string> {
 
   /** Writes a value and gives the one before. */
   setGet(key: RedisString, value: RedisArgument, options: RedisSetOptions = {}): Promise<S | null> {
-    options = checkOptions("setGet()", options, rules.SET_RULES);
+    options = checkOptions("setGet()", options, rules.SET_RULES, rules.GUARDED);
     return this.#run([...pushSet(["SET", key, value], options), "GET"], replies.stringOrNull<S>);
   }
 
@@ -790,6 +829,32 @@ export class RedisCommands<S extends RedisString = string> {
   /** Writes many values if none of the keys is there; gives whether it did. */
   msetnx(fields: RedisFields): Promise<boolean> {
     return this.#run(pushFields(["MSETNX"], fields), replies.boolean);
+  }
+
+  /** Writes many values with one time to live (Redis 8.4); gives whether it did. `only` applies to all keys together. */
+  msetex(
+    fields: RedisFields,
+    options: Pick<RedisSetOptions, keyof RedisExpiryOptions | "keepttl" | "only"> = {},
+  ): Promise<boolean> {
+    options = checkOptions("msetex()", options, rules.SETEX_RULES);
+    const pairs = pushFields([], fields);
+    return this.#run(pushSet(["MSETEX", pairs.length / 2, ...pairs], options), replies.boolean);
+  }
+
+  /** The hash of a value, for `ifdeq` and `ifdne` (Redis 8.4). */
+  digest(key: RedisString): Promise<string | null> {
+    return this.#run(["DIGEST", key], replies.textOrNull);
+  }
+
+  /** Removes a key if its value meets a condition (Redis 8.4); gives whether it did. */
+  delex(
+    key: RedisString,
+    condition: Pick<RedisSetOptions, "ifeq" | "ifne" | "ifdeq" | "ifdne">,
+  ): Promise<boolean> {
+    condition = checkOptions("delex()", condition, rules.COMPARISON_RULES);
+    const words = pushComparison(["DELEX", key], condition);
+    if (words.length === 2) throw new TypeError("Cannot use delex(): it needs a condition");
+    return this.#run(words, replies.boolean);
   }
 
   /** Adds to the end of a value; gives its length in bytes. */
@@ -884,7 +949,7 @@ export class RedisCommands<S extends RedisString = string> {
 
   /** Combines values bit by bit; gives the length in bytes. */
   bitop(
-    operation: "and" | "or" | "xor" | "not",
+    operation: "and" | "or" | "xor" | "not" | "diff" | "diff1" | "andor" | "one",
     to: RedisString,
     ...keys: RedisString[]
   ): Promise<number> {
@@ -974,6 +1039,103 @@ export class RedisCommands<S extends RedisString = string> {
   /** Adds a number to a field; gives the sum. */
   hincrbyfloat(key: RedisString, field: RedisString, by: number): Promise<number> {
     return this.#run(["HINCRBYFLOAT", key, field, by], replies.double);
+  }
+
+  /** Sets the time to live of fields in seconds (Redis 7.4). Gives for each field: 1 set, 2 deleted, 0 refused by the condition, -2 absent. */
+  hexpire(
+    key: RedisString,
+    seconds: number,
+    fields: readonly RedisString[],
+    condition?: RedisExpireCondition,
+  ): Promise<number[]> {
+    const words = ["HEXPIRE", key, seconds, ...(condition ? [condition] : [])];
+    return this.#run(pushFieldNames(words, fields), replies.integers);
+  }
+
+  /** The same in milliseconds. Gives for each field: 1 set, 2 deleted, 0 refused by the condition, -2 absent. */
+  hpexpire(
+    key: RedisString,
+    milliseconds: number,
+    fields: readonly RedisString[],
+    condition?: RedisExpireCondition,
+  ): Promise<number[]> {
+    const words = ["HPEXPIRE", key, milliseconds, ...(condition ? [condition] : [])];
+    return this.#run(pushFieldNames(words, fields), replies.integers);
+  }
+
+  /** The same in seconds since the epoch. Gives for each field: 1 set, 2 deleted, 0 refused by the condition, -2 absent. */
+  hexpireat(
+    key: RedisString,
+    seconds: number,
+    fields: readonly RedisString[],
+    condition?: RedisExpireCondition,
+  ): Promise<number[]> {
+    const words = ["HEXPIREAT", key, seconds, ...(condition ? [condition] : [])];
+    return this.#run(pushFieldNames(words, fields), replies.integers);
+  }
+
+  /** The same in milliseconds since the epoch. Gives for each field: 1 set, 2 deleted, 0 refused by the condition, -2 absent. */
+  hpexpireat(
+    key: RedisString,
+    milliseconds: number,
+    fields: readonly RedisString[],
+    condition?: RedisExpireCondition,
+  ): Promise<number[]> {
+    const words = ["HPEXPIREAT", key, milliseconds, ...(condition ? [condition] : [])];
+    return this.#run(pushFieldNames(words, fields), replies.integers);
+  }
+
+  /** The seconds that fields have left; -1 for one without a TTL, -2 for one that is absent. */
+  httl(key: RedisString, ...fields: RedisString[]): Promise<number[]> {
+    return this.#run(pushFieldNames(["HTTL", key], fields), replies.integers);
+  }
+
+  /** The milliseconds that fields have left; -1 for one without a TTL, -2 for one that is absent. */
+  hpttl(key: RedisString, ...fields: RedisString[]): Promise<number[]> {
+    return this.#run(pushFieldNames(["HPTTL", key], fields), replies.integers);
+  }
+
+  /** When fields expire, in seconds since the epoch; -1 for one without a TTL, -2 for one that is absent. */
+  hexpiretime(key: RedisString, ...fields: RedisString[]): Promise<number[]> {
+    return this.#run(pushFieldNames(["HEXPIRETIME", key], fields), replies.integers);
+  }
+
+  /** When fields expire, in milliseconds since the epoch; -1 for one without a TTL, -2 for one that is absent. */
+  hpexpiretime(key: RedisString, ...fields: RedisString[]): Promise<number[]> {
+    return this.#run(pushFieldNames(["HPEXPIRETIME", key], fields), replies.integers);
+  }
+
+  /** Removes the time to live of fields; gives 1 for each that had one; -1 for one without a TTL, -2 for one that is absent. */
+  hpersist(key: RedisString, ...fields: RedisString[]): Promise<number[]> {
+    return this.#run(pushFieldNames(["HPERSIST", key], fields), replies.integers);
+  }
+
+  /** Gives the values of fields and removes them (Redis 8.0). */
+  hgetdel(key: RedisString, ...fields: RedisString[]): Promise<(S | null)[]> {
+    return this.#run(pushFieldNames(["HGETDEL", key], fields), replies.nullableStrings<S>);
+  }
+
+  /** Gives the values of fields and changes their time to live (Redis 8.0). */
+  hgetex(
+    key: RedisString,
+    fields: readonly RedisString[],
+    options: RedisExpiryOptions & { persist?: boolean } = {},
+  ): Promise<(S | null)[]> {
+    options = checkOptions("hgetex()", options, rules.GETEX_RULES);
+    const words = pushExpiry(["HGETEX", key, ...(options.persist ? ["PERSIST"] : [])], options);
+    return this.#run(pushFieldNames(words, fields), replies.nullableStrings<S>);
+  }
+
+  /** Writes fields with a time to live (Redis 8.0); gives whether it did. `only` asks that none or all of them exist. */
+  hsetex(
+    key: RedisString,
+    fields: RedisFields,
+    options: RedisExpiryOptions & { keepttl?: boolean; only?: "fnx" | "fxx" } = {},
+  ): Promise<boolean> {
+    options = checkOptions("hsetex()", options, rules.SETEX_RULES);
+    const pairs = pushFields([], fields);
+    const words = pushSet(["HSETEX", key], options);
+    return this.#run([...words, "FIELDS", pairs.length / 2, ...pairs], replies.boolean);
   }
 
   /** Some fields; with a negative count they may repeat. */
@@ -1544,6 +1706,38 @@ export class RedisCommands<S extends RedisString = string> {
   /** Removes entries; gives how many there were. */
   xdel(key: RedisString, ...ids: string[]): Promise<number> {
     return this.#run(["XDEL", key, ...ids], replies.integer);
+  }
+
+  /** Removes entries by a policy as in `xtrim()` (Redis 8.2). Gives for each: 1 removed, 2 still needed, -1 absent. */
+  xdelex(
+    key: RedisString,
+    policy: NonNullable<RedisTrimOptions["policy"]>,
+    ...ids: string[]
+  ): Promise<number[]> {
+    return this.#run(["XDELEX", key, policy, "IDS", ids.length, ...ids], replies.integers);
+  }
+
+  /** Acknowledges entries, and then does as `xdelex()`; -1 is for one that was not pending. */
+  xackdel(
+    key: RedisString,
+    group: RedisString,
+    policy: NonNullable<RedisTrimOptions["policy"]>,
+    ...ids: string[]
+  ): Promise<number[]> {
+    return this.#run(["XACKDEL", key, group, policy, "IDS", ids.length, ...ids], replies.integers);
+  }
+
+  /**
+   * Gives entries back to their group (Redis 8.8); gives how many were pending. `silent` takes back their last
+   * delivery's count, `fail` keeps it, and `fatal` sets the highest.
+   */
+  xnack(
+    key: RedisString,
+    group: RedisString,
+    mode: "silent" | "fail" | "fatal",
+    ...ids: string[]
+  ): Promise<number> {
+    return this.#run(["XNACK", key, group, mode, "IDS", ids.length, ...ids], replies.integer);
   }
 
   /** Removes the oldest entries; gives how many. */

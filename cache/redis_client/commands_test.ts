@@ -1,4 +1,4 @@
-import { assert, assertEquals, assertRejects } from "@std/assert";
+import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { RedisClient, RedisCommands, RedisReplyError, type RedisString } from "./mod.ts";
 import { HAS_REDIS, startOwn, startReal, type TestServer, WITHOUT_REDIS } from "./servers_test.ts";
 
@@ -342,6 +342,10 @@ const SERVERS: [string, boolean, () => Promise<TestServer>][] = [
   ["redis-server (e2e)", HAS_REDIS, startReal],
 ];
 
+/** These have a test of their own, since the reference server may be older. */
+const OF_REDIS_8 =
+  /^(?:hp?(?:expire|ttl)|hpersist|hget(?:del|ex)|hsetex|msetex|digest|delex|x(?:delex|ackdel|nack))/;
+
 for (const [what, present, start] of SERVERS) {
   for (const protocol of [2, 3] as const) {
     Deno.test({
@@ -365,7 +369,8 @@ for (const [what, present, start] of SERVERS) {
         }
         const untested = Object.getOwnPropertyNames(RedisCommands.prototype)
           .filter((name) =>
-            !methods.has(name) && !["constructor", "dump", "restore"].includes(name)
+            !methods.has(name) && !["constructor", "dump", "restore"].includes(name) &&
+            !OF_REDIS_8.test(name)
           );
         assertEquals(untested, []);
       },
@@ -429,3 +434,49 @@ for (const [what, present, start] of SERVERS) {
     },
   });
 }
+
+Deno.test("the commands of Redis 8 reach their keys under a prefix", async () => {
+  await using server = await startOwn({ version: 8 });
+  await using redis = await RedisClient.connect({ port: server.port, keyPrefix: "app:" });
+  const at = 4_000_000_000;
+
+  assertEquals(await redis.hsetex("h", { a: 1, b: 2 }, { exat: at, only: "fnx" }), true);
+  assertEquals(await redis.hexpire("h", 100, ["a", "none"], "gt"), [0, -2]);
+  assertEquals(await redis.hpexpire("h", 100_000, ["a"]), [1]);
+  assertEquals(await redis.hexpireat("h", at + 1, ["a"]), [1]);
+  assertEquals(await redis.hpexpireat("h", at * 1_000 + 5, ["b"]), [1]);
+  assertEquals(await redis.hexpiretime("h", "a"), [at + 1]);
+  assertEquals(await redis.hpexpiretime("h", "b"), [at * 1_000 + 5]);
+  assertEquals(await redis.hpersist("h", "a"), [1]);
+  assertEquals(await redis.hgetex("h", ["b", "none"], { persist: true }), ["2", null]);
+  assertEquals([await redis.httl("h", "a"), await redis.hpttl("h", "b")], [[-1], [-1]]);
+  assertEquals(await redis.hgetdel("h", "a", "none"), ["1", null]);
+
+  assertEquals(await redis.msetex({ s: "a", t: "b" }, { exat: at, only: "nx" }), true);
+  assertEquals(await redis.set("s", "b", { ifeq: "other" }), false);
+  assertEquals(await redis.set("s", "b", { ifdeq: (await redis.digest("s"))! }), true);
+  assertEquals([await redis.delex("s", { ifne: "b" }), await redis.delex("s", { ifeq: "b" })], [
+    false,
+    true,
+  ]);
+  assertThrows(() => redis.delex("t", {}), TypeError, "needs a condition");
+  assertThrows(() => redis.set("t", "c", { ifeq: undefined as never }), TypeError, "ifeq");
+
+  for (const id of ["1-0", "2-0", "3-0"]) await redis.xadd("x", { a: 1 }, { id });
+  await redis.command("XGROUP", "CREATE", "x", "g", 0);
+  await redis.xreadgroup("g", "c", { x: ">" });
+  assertEquals(await redis.xtrim("x", { maxlen: 0, policy: "acked" }), 0);
+  assertEquals(await redis.xnack("x", "g", "fail", "1-0", "9-0"), 1);
+  assertEquals(await redis.xdelex("x", "acked", "1-0"), [2]);
+  assertEquals(await redis.xackdel("x", "g", "acked", "2-0", "9-0"), [1, -1]);
+
+  await redis.command("JSON.MSET", "j", "$", "1", "k", "$", "2");
+  assertEquals(await redis.command("JSON.MGET", "j", "k", "$"), ["[1]", "[2]"]);
+  assertEquals((await redis.command("KEYS", "*") as string[]).sort(), [
+    "app:h",
+    "app:j",
+    "app:k",
+    "app:t",
+    "app:x",
+  ]);
+});

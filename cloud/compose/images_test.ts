@@ -141,13 +141,13 @@ Deno.test("`readPlan()` reads the other ways to configure PostgreSQL", async () 
 });
 
 Deno.test("`readPlan()` turns JSON on for the images of Redis that have it", async () => {
-  const cases: [keys: string, json: true | undefined][] = [
+  const cases: [keys: string, json: boolean][] = [
     ["image: redis", true],
     ["image: redis:8.2-alpine, command: --loadmodule /modules/redisearch.so", true],
     ["image: redis/redis-stack-server:7.4.0-v4", true],
     ["image: redis:7, command: --loadmodule /modules/librejson.so", true],
-    ["image: redis:7.4", undefined],
-    ["image: valkey/valkey:8", undefined],
+    ["image: redis:7.4", false],
+    ["image: valkey/valkey:9", false],
   ];
   for (const [keys, json] of cases) {
     const { servers } = await planOf(`a: { ${keys} }`);
@@ -187,7 +187,8 @@ Deno.test("`readPlan()` links replicas and Sentinels to the service that they na
     ...NEWEST_REDIS,
   });
   assertEquals([servers[3]!.target, servers[3]!.settings], [26_379, {
-    version: NEWEST_REDIS.version,
+    ...NEWEST_REDIS,
+    json: false,
     sentinel: [{ name: "mymaster", address: "primary:6379", password: "x", downAfterMs: 60_000 }],
   }]);
 });
@@ -374,7 +375,14 @@ Deno.test("`readPlan()` takes the version from the tag, and names the one that r
   const cases: [image: string, version: string | undefined, note?: string][] = [
     ["redis:7.2.5-alpine", "7.2.5"],
     ["redis:6-alpine3.20", "7.2.4", instead("6", "7.2.4")],
-    ["valkey/valkey:8", "7.2.4", "it runs as Redis 7.2.4, without Valkey's own commands"],
+    ["redis:7", "7.4.7"],
+    ["redis:8.0-alpine", "8.0.0"],
+    [
+      "redis/redis-stack-server",
+      "7.4.7",
+      "its only module is JSON, so FT.*, TS.* and BF.* commands fail",
+    ],
+    ["valkey/valkey:8", undefined, "it runs as Redis 7.2.4, without Valkey's own commands"],
     ["rabbitmq:3.12-management", "3.12.14"],
     ["rabbitmq:3", "3.13.7"],
     ["rabbitmq:management", "4.2.5"],

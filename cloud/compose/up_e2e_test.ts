@@ -63,7 +63,7 @@ test("`up --detach` starts a file's services, and the other commands find them f
   assertStringIncludes(
     output,
     "skipped web (built from this project), mail (no such service here: docker compose up mail)\n" +
-      "jobs: it runs as Redis 7.2.4, without Valkey's own commands\n1 harmless setting has no effect here (see --verbose)\n",
+      "jobs: it runs as Redis 8.4.0, without Valkey's own commands\n1 harmless setting has no effect here (see --verbose)\n",
   );
   assertMatch(await ask(db!, "SHOW server_version"), /^16\./);
   assertEquals(await ask(db!, "INSERT INTO items VALUES ('ink'); TABLE items"), "pen\nink");

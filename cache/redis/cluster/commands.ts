@@ -10,7 +10,14 @@ import { type ClusterCommand, clusterOf, nodeOf } from "./arguments.ts";
 import type { Cluster } from "./cluster.ts";
 import * as members from "./member_commands.ts";
 import * as reports from "./reports.ts";
-import { changeSlots, countKeys, flushSlots, listKeys, setSlot } from "./slot_commands.ts";
+import {
+  changeSlots,
+  countKeys,
+  flushSlots,
+  listKeys,
+  setSlot,
+  slotStats,
+} from "./slot_commands.ts";
 
 /** Makes the row of a command that only reads the cluster's state. */
 function reading(
@@ -100,6 +107,25 @@ const HELP = help(
 export const CLUSTER_SUBCOMMANDS: readonly CommandRow[] = [
   ...SUBCOMMANDS,
   reading("help", 2, "lt", (_, client) => HELP(client), "Describes the subcommands"),
+];
+
+/** The subcommand of Redis 8.2. */
+export const SLOT_STATS: CommandRow = reading(
+  "slot-stats",
+  -4,
+  "lt",
+  slotStats,
+  "Keys in each slot",
+);
+
+function refuseMigration(): never {
+  throw new CommandError("ERR atomic slot migration is not supported. Use SETSLOT and MIGRATE");
+}
+
+/** The subcommands of Redis 8.4. */
+export const REFUSED_MIGRATIONS: readonly CommandRow[] = [
+  reading("migration", -4, "at", refuseMigration, "Moves slots atomically (not supported)"),
+  reading("syncslots", -3, "at", refuseMigration, "Takes part in such a move (not supported)"),
 ];
 
 /** The table. */

@@ -2,10 +2,11 @@
 import { SLOTS } from "../../internal.ts";
 import { integer } from "../commands/_args.ts";
 import type { Caller } from "../commands/caller.ts";
-import { CommandError } from "../data/values.ts";
+import { CommandError, SYNTAX_ERROR } from "../data/values.ts";
 import { nodeOf, slotOf, wrongArguments } from "./arguments.ts";
 import type { Cluster } from "./cluster.ts";
 import type { ClusterNode } from "./node.ts";
+import { slotsOf } from "./slots.ts";
 
 function rangesIn(args: string[]): [number, number][] {
   const isRanges = /range$/i.test(args[1]!);
@@ -133,4 +134,47 @@ export function listKeys({ keys }: Cluster, client: Caller, args: string[]): voi
     throw new CommandError("ERR Invalid slot or number of keys");
   }
   client.bulks(keys.list(slot, limit));
+}
+
+/** Reads `ORDERBY KEY-COUNT [LIMIT limit] [ASC | DESC]`. Redis has other metrics only if it is configured for them. */
+function readOrder([metric, ...words]: string[]): { limit: number; sign: number } {
+  if (metric!.toLowerCase() !== "key-count") {
+    throw new CommandError("ERR Unrecognized sort metric for ORDERBY.");
+  }
+  const order = { limit: SLOTS, sign: -1 };
+  for (let at = 0; at < words.length; at++) {
+    const word = words[at]!.toLowerCase();
+    if (word === "asc" || word === "desc") order.sign = word === "asc" ? 1 : -1;
+    else if (word === "limit" && at + 1 < words.length) order.limit = integer(words[++at]!);
+    else throw SYNTAX_ERROR;
+  }
+  if (order.limit >= 1 && order.limit <= SLOTS) return order;
+  throw new CommandError("ERR Limit has to lie in between 1 and 16384 (maximum number of slots).");
+}
+
+/** `CLUSTER SLOT-STATS`, for the slots of this node's shard. */
+export function slotStats({ topology, keys }: Cluster, client: Caller, args: string[]): void {
+  const { myself } = topology;
+  const kind = args[2]!.toLowerCase();
+  let slots = slotsOf((myself.primary ?? myself).slots);
+  if (kind === "slotsrange" && args.length === 5) {
+    const [first, last] = [slotOf(args[3]!), slotOf(args[4]!)];
+    if (first > last) {
+      throw new CommandError(
+        `ERR Start slot number ${first} is greater than end slot number ${last}`,
+      );
+    }
+    slots = slots.filter((slot) => slot >= first && slot <= last);
+  } else if (kind === "orderby") {
+    const { limit, sign } = readOrder(args.slice(3));
+    slots = slots.sort((a, b) => sign * (keys.count(a) - keys.count(b))).slice(0, limit);
+  } else throw SYNTAX_ERROR;
+
+  client.array(slots.length);
+  for (const slot of slots) {
+    client.array(2);
+    client.int(slot);
+    client.map(1);
+    client.field("key-count", keys.count(slot));
+  }
 }

@@ -1,5 +1,6 @@
 /** Reading of arguments, with the errors that commands reply. */
-import { parseBigInteger, parseDouble, parseInteger } from "../data/numbers.ts";
+import { MAX_INDEX } from "../data/array.ts";
+import { parseBigInteger, parseDouble, parseInteger, parseUint64 } from "../data/numbers.ts";
 import { CommandError, NOT_FLOAT, NOT_INTEGER } from "../data/values.ts";
 
 /** An int64, as a double past 2^53. @throws the reply. */
@@ -31,6 +32,20 @@ export function natural(text: string, error: CommandError = POSITIVE): number {
   if (value === undefined) throw error === POSITIVE ? POSITIVE : error;
   if (value < 0) throw error;
   return value;
+}
+
+/** The value of an option LIMIT. @throws the reply. */
+export function positiveLimit(text: string): number {
+  const limit = integer(text);
+  if (limit < 1) throw new CommandError("ERR LIMIT must be positive");
+  return limit;
+}
+
+/** An index of an array. @throws the reply. */
+export function arrayIndex(text: string, most: bigint = MAX_INDEX): bigint {
+  const index = parseUint64(text.startsWith("+") ? text.slice(1) : text);
+  if (index === undefined || index > most) throw new CommandError("ERR invalid array index");
+  return index;
 }
 
 const TIMEOUT_FLOAT = new CommandError("ERR timeout is not a float or out of range");

@@ -1,7 +1,8 @@
 /** COMMAND DOCS, from which redis-cli makes its hints. */
 import type { Caller } from "./caller.ts";
 import type { Command } from "../_command.ts";
-import { SYNTAX } from "./_syntax.ts";
+import { complexityOf } from "./_command_traits.ts";
+import { LATER_SYNTAX, SYNTAX } from "./_syntax.ts";
 
 interface Argument {
   name: string;
@@ -75,7 +76,8 @@ function describeArguments(client: Caller, list: readonly Argument[]): void {
   client.bulk("arguments");
   client.array(list.length);
   for (const { flags, children, ...texts } of list) {
-    const fields = Object.entries(texts);
+    const isValue = children === undefined && texts.type !== "pure-token";
+    const fields = Object.entries(isValue ? { ...texts, display_text: texts.name } : texts);
     client.map(fields.length + (children === undefined ? 1 : 2));
     for (const text of [...fields.flat(), "flags"]) client.bulk(text);
     client.simples(flags);
@@ -88,10 +90,16 @@ export function describeDocs(client: Caller, command: Command): void {
   const { fullName, summary, group, children } = command;
   const start = SYNTAX.indexOf(`\n${fullName} `) + 1;
   const [, since, ...rest] = SYNTAX.slice(start, SYNTAX.indexOf("\n", start)).split(" ");
-  const list = readSequence(rest.join(" ").match(WORD) ?? []);
-  const fields = Object.entries(
-    since === undefined ? { summary, group } : { summary, since, group },
-  );
+  const later = LATER_SYNTAX.split("\n").map((line) => line.split(" "))
+    .findLast(([name, version]) => name === fullName && client.engine.has(version!));
+  const list = readSequence((later?.slice(2) ?? rest).join(" ").match(WORD) ?? []);
+  const complexity = complexityOf(command);
+  const fields = Object.entries({
+    summary,
+    ...since !== undefined && { since },
+    group,
+    complexity,
+  });
   client.bulk(fullName);
   client.map(fields.length + Number(list.length > 0) + Number(children !== undefined));
   for (const text of fields.flat()) client.bulk(text);

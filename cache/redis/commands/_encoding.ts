@@ -34,12 +34,12 @@ export function encodingOf(client: Caller, value: Value): string {
     const { keys, values } = value.entries();
     const max = config.number("hash-max-listpack-value");
     const long = keys.some((key) => key.length > max) || values.some((text) => text.length > max);
-    return long ? "hashtable" : "listpack";
+    return long ? "hashtable" : value.expiries ? "listpackex" : "listpack";
   }
   if (value instanceof SetValue) return value.encoding;
   if (value instanceof ZSetValue) {
     const small = !value.big && value.size <= config.number("zset-max-listpack-entries");
     return small ? "listpack" : "skiplist";
   }
-  return "stream";
+  return value.type === "array" ? "sliced-array" : "stream";
 }

@@ -20,6 +20,24 @@ acl|setuser 6.0.0 username [rule...]
 acl|users 6.0.0
 acl|whoami 6.0.0
 append 2.0.0 key value
+arcount 8.8.0 key
+ardel 8.8.0 key index:i...
+ardelrange 8.8.0 key <start:i end:i>...
+arget 8.8.0 key index:i
+argetrange 8.8.0 key start:i end:i
+argrep 8.8.0 key start end <<EXACT string> | <MATCH string> | <GLOB pattern> | <RE pattern>>... [<AND | OR | LIMIT limit:i | WITHVALUES | NOCASE>...]
+arinfo 8.8.0 key [FULL]
+arinsert 8.8.0 key value...
+arlastitems 8.8.0 key count:i [REV]
+arlen 8.8.0 key
+armget 8.8.0 key index:i...
+armset 8.8.0 key <index:i value>...
+arnext 8.8.0 key
+arop 8.8.0 key start:i end:i <SUM | MIN | MAX | AND | OR | XOR | <MATCH value> | USED>
+arring 8.8.0 key size:i value...
+arscan 8.8.0 key start:i end:i [LIMIT limit:i]
+arseek 8.8.0 key index:i
+arset 8.8.0 key index:i value...
 asking 3.0.0
 auth 1.0.0 [username] password
 bgrewriteaof 1.0.0
@@ -73,6 +91,7 @@ cluster|info 3.0.0
 cluster|keyslot 3.0.0 name
 cluster|links 7.0.0
 cluster|meet 3.0.0 ip port:i [cluster-bus-port:i]
+cluster|migration 8.4.0 <IMPORT <start-slot:i end-slot:i>... | CANCEL <ID task-id | ALL> | STATUS <[ID task-id] | [ALL]>>
 cluster|myid 3.0.0
 cluster|myshardid 7.2.0
 cluster|nodes 3.0.0
@@ -84,6 +103,7 @@ cluster|set-config-epoch 3.0.0 config-epoch:i
 cluster|setslot 3.0.0 slot:i <IMPORTING node-id | MIGRATING node-id | NODE node-id | STABLE>
 cluster|shards 7.0.0
 cluster|slaves 3.0.0 node-id
+cluster|slot-stats 8.2.0 <SLOTSRANGE <start-slot:i end-slot:i> | ORDERBY <metric [LIMIT limit:i] [ASC | DESC]>>
 cluster|slots 3.0.0
 command 2.8.13
 command|count 2.8.13
@@ -105,6 +125,8 @@ debug 1.0.0
 decr 1.0.0 key
 decrby 1.0.0 key decrement:i
 del 1.0.0 key...
+delex 8.4.0 key [IFEQ ifeq-value | IFNE ifne-value | IFDEQ ifdeq-digest:i | IFDNE ifdne-digest:i]
+digest 8.4.0 key
 discard 2.0.0
 dump 2.6.0 key
 echo 1.0.0 message
@@ -151,23 +173,42 @@ getset 1.0.0 key value
 hdel 2.0.0 key field...
 hello 6.0.0 [protover:i [AUTH <username password>] [SETNAME clientname]]
 hexists 2.0.0 key field
+hexpire 7.4.0 key seconds:i [NX | XX | GT | LT] FIELDS <numfields:i field...>
+hexpireat 7.4.0 key unix-time-seconds:t [NX | XX | GT | LT] FIELDS <numfields:i field...>
+hexpiretime 7.4.0 key FIELDS <numfields:i field...>
 hget 2.0.0 key field
 hgetall 2.0.0 key
+hgetdel 8.0.0 key FIELDS <numfields:i field...>
+hgetex 8.0.0 key [EX seconds:i | PX milliseconds:i | EXAT unix-time-seconds:t | PXAT unix-time-milliseconds:t | PERSIST] FIELDS <numfields:i field...>
 hincrby 2.0.0 key field increment:i
 hincrbyfloat 2.6.0 key field increment:d
 hkeys 2.0.0 key
 hlen 2.0.0 key
 hmget 2.0.0 key field...
 hmset 2.0.0 key <field value>...
+hotkeys 8.6.0
+hotkeys|get 8.6.0
+hotkeys|help 8.6.1
+hotkeys|reset 8.6.0
+hotkeys|start 8.6.0 METRICS <count:i [CPU] [NET]> [COUNT k:i] [DURATION seconds:i] [SAMPLE ratio:i] [SLOTS <count:i slot:i...>]
+hotkeys|stop 8.6.0
+hpersist 7.4.0 key FIELDS <numfields:i field...>
+hpexpire 7.4.0 key milliseconds:i [NX | XX | GT | LT] FIELDS <numfields:i field...>
+hpexpireat 7.4.0 key unix-time-milliseconds:t [NX | XX | GT | LT] FIELDS <numfields:i field...>
+hpexpiretime 7.4.0 key FIELDS <numfields:i field...>
+hpttl 7.4.0 key FIELDS <numfields:i field...>
 hrandfield 6.2.0 key [count:i [WITHVALUES]]
 hscan 2.8.0 key cursor:i [MATCH pattern:p] [COUNT count:i]
 hset 2.0.0 key <field value>...
+hsetex 8.0.0 key [FNX | FXX] [EX seconds:i | PX milliseconds:i | EXAT unix-time-seconds:t | PXAT unix-time-milliseconds:t | KEEPTTL] FIELDS <numfields:i <field value>...>
 hsetnx 2.0.0 key field value
 hstrlen 3.2.0 key field
+httl 7.4.0 key FIELDS <numfields:i field...>
 hvals 2.0.0 key
 incr 1.0.0 key
 incrby 1.0.0 key increment:i
 incrbyfloat 2.6.0 key increment:d
+increx 8.8.0 key [BYFLOAT float:d | BYINT integer:i] [SATURATE] [LBOUND lowerbound] [UBOUND upperbound] [EX seconds:i | PX milliseconds:i | EXAT unix-time-seconds:t | PXAT unix-time-milliseconds:t | PERSIST] [ENX]
 info 1.0.0 [section...]
 json.arrappend 1.0.0 key path value...
 json.arrindex 1.0.0 key path value [start:i [stop:i]]
@@ -237,6 +278,7 @@ module|unload 4.0.0 name
 monitor 1.0.0
 move 1.0.0 key db:i
 mset 1.0.1 <key value>...
+msetex 8.4.0 numkeys:i <key value>... [NX | XX] [EX seconds:i | PX milliseconds:i | EXAT unix-time-seconds:t | PXAT unix-time-milliseconds:t | KEEPTTL]
 msetnx 1.0.1 <key value>...
 multi 1.2.0
 object 2.2.3
@@ -344,10 +386,13 @@ wait 3.0.0 numreplicas:i timeout:i
 waitaof 7.2.0 numlocal:i numreplicas:i timeout:i
 watch 2.2.0 key...
 xack 5.0.0 key group id...
+xackdel 8.2.0 key group [KEEPREF | DELREF | ACKED] IDS <numids:i id...>
 xadd 5.0.0 key [NOMKSTREAM] [<MAXLEN | MINID> [= | ~] threshold [LIMIT count:i]] <* | id> <field value>...
 xautoclaim 6.2.0 key group consumer min-idle-time start [COUNT count:i] [JUSTID]
+xcfgset 8.6.0 key [IDMP-DURATION idmp-duration:i] [IDMP-MAXSIZE idmp-maxsize:i]
 xclaim 5.0.0 key group consumer min-idle-time id... [IDLE ms:i] [TIME unix-time-milliseconds:t] [RETRYCOUNT count:i] [FORCE] [JUSTID] [LASTID lastid]
 xdel 5.0.0 key id...
+xdelex 8.2.0 key [KEEPREF | DELREF | ACKED] IDS <numids:i id...>
 xgroup 5.0.0
 xgroup|create 5.0.0 key group <id | $> [MKSTREAM] [ENTRIESREAD entries-read:i]
 xgroup|createconsumer 6.2.0 key group consumer
@@ -355,12 +400,14 @@ xgroup|delconsumer 5.0.0 key group consumer
 xgroup|destroy 5.0.0 key group
 xgroup|help 5.0.0
 xgroup|setid 5.0.0 key group <id | $> [ENTRIESREAD entries-read:i]
+xidmprecord 8.6.2 key pid iid stream-id
 xinfo 5.0.0
 xinfo|consumers 5.0.0 key group
 xinfo|groups 5.0.0 key
 xinfo|help 5.0.0
 xinfo|stream 5.0.0 key [FULL [COUNT count:i]]
 xlen 5.0.0 key
+xnack 8.8.0 key group <SILENT | FAIL | FATAL> IDS <numids:i id...> [RETRYCOUNT count:i] [FORCE]
 xpending 5.0.0 key group [[IDLE min-idle-time:i] start end count:i [consumer]]
 xrange 5.0.0 key start end [COUNT count:i]
 xread 5.0.0 [COUNT count:i] [BLOCK milliseconds:i] STREAMS <key... id...>
@@ -400,4 +447,20 @@ zscan 2.8.0 key cursor:i [MATCH pattern:p] [COUNT count:i]
 zscore 1.2.0 key member
 zunion 6.2.0 numkeys:i key... [WEIGHTS weight:i...] [AGGREGATE <SUM | MIN | MAX>] [WITHSCORES]
 zunionstore 2.0.0 destination:k numkeys:i key... [WEIGHTS weight:i...] [AGGREGATE <SUM | MIN | MAX>]
+`;
+
+/** The syntax of commands that have gained options, each from the version that is named. */
+export const LATER_SYNTAX = `
+bitop 8.2.0 <AND | OR | XOR | NOT | DIFF | DIFF1 | ANDOR | ONE> destkey:k key...
+client|kill 7.4.0 <ip:port | <[ID client-id:i] | [TYPE <NORMAL | MASTER | SLAVE | REPLICA | PUBSUB>] | [USER username] | [ADDR ip:port] | [LADDR ip:port] | [SKIPME <YES | NO>] | [MAXAGE maxage:i]>...>
+hscan 7.4.0 key cursor:i [MATCH pattern:p] [COUNT count:i] [NOVALUES]
+set 8.4.0 key value [NX | XX | IFEQ ifeq-value | IFNE ifne-value | IFDEQ ifdeq-digest:i | IFDNE ifdne-digest:i] [GET] [EX seconds:i | PX milliseconds:i | EXAT unix-time-seconds:t | PXAT unix-time-milliseconds:t | KEEPTTL]
+xadd 8.2.0 key [NOMKSTREAM] [KEEPREF | DELREF | ACKED] [<<MAXLEN | MINID> [= | ~] threshold [LIMIT count:i]>] <* | id> <field value>...
+xadd 8.6.0 key [NOMKSTREAM] [KEEPREF | DELREF | ACKED] [IDMPAUTO pid | IDMP <pid iid>] [<<MAXLEN | MINID> [= | ~] threshold [LIMIT count:i]>] <* | id> <field value>...
+xreadgroup 8.4.0 GROUP <group consumer> [COUNT count:i] [BLOCK milliseconds:i] [CLAIM min-idle-time:i] [NOACK] STREAMS <key... id...>
+xtrim 8.2.0 key <<MAXLEN | MINID> [= | ~] threshold [LIMIT count:i] [KEEPREF | DELREF | ACKED]>
+zinter 8.8.0 numkeys:i key... [WEIGHTS weight:i...] [AGGREGATE <SUM | MIN | MAX | COUNT>] [WITHSCORES]
+zinterstore 8.8.0 destination:k numkeys:i key... [WEIGHTS weight:i...] [AGGREGATE <SUM | MIN | MAX | COUNT>]
+zunion 8.8.0 numkeys:i key... [WEIGHTS weight:i...] [AGGREGATE <SUM | MIN | MAX | COUNT>] [WITHSCORES]
+zunionstore 8.8.0 destination:k numkeys:i key... [WEIGHTS weight:i...] [AGGREGATE <SUM | MIN | MAX | COUNT>]
 `;

@@ -155,10 +155,40 @@ function bitpos(client: Caller, args: string[]): void {
   client.int(bit === 0 && !endGiven ? bytes.length * 8 : -1);
 }
 
+/** Combines a byte of the first source with the bits that are set in any of the others, and in several. */
+type Combination = (first: number, inAny: number, inSeveral: number) => number;
+
+/** The operations of BITOP since Redis 8.2. */
+const COMBINATIONS: ReadonlyMap<string, Combination> = new Map<string, Combination>([
+  ["diff", (first, inAny) => first & ~inAny],
+  ["diff1", (first, inAny) => ~first & inAny],
+  ["andor", (first, inAny) => first & inAny],
+  ["one", (first, inAny, inSeveral) => (first ^ inAny) & ~inSeveral],
+]);
+
+function combineWithOthers(result: Uint8Array, others: Uint8Array[], combine: Combination): void {
+  for (let i = 0; i < result.length; i++) {
+    let inAny = 0;
+    let inSeveral = 0;
+    for (const other of others) {
+      const byte = i < other.length ? other[i]! : 0;
+      inSeveral |= inAny & byte;
+      inAny |= byte;
+    }
+    result[i] = combine(result[i]!, inAny, inSeveral);
+  }
+}
+
 function bitop(client: Caller, args: string[]): void {
   const { db, engine } = client;
   const operation = args[1]!.toLowerCase();
-  if (!["and", "or", "xor", "not"].includes(operation)) throw SYNTAX_ERROR;
+  const combine = engine.has("8.2") ? COMBINATIONS.get(operation) : undefined;
+  if (!combine && !["and", "or", "xor", "not"].includes(operation)) throw SYNTAX_ERROR;
+  if (combine && operation !== "one" && args.length < 5) {
+    throw new CommandError(
+      `ERR BITOP ${operation.toUpperCase()} must be called with at least two source keys.`,
+    );
+  }
   if (operation === "not" && args.length !== 4) {
     throw new CommandError("ERR BITOP NOT must be called with a single source key.");
   }
@@ -168,7 +198,8 @@ function bitop(client: Caller, args: string[]): void {
   if (length === 0) return storeNothing(client, target);
   const result = new Uint8Array(length);
   result.set(sources[0]!);
-  if (operation === "not") { for (let i = 0; i < length; i++) result[i] = ~result[i]!; }
+  if (combine) combineWithOthers(result, sources.slice(1), combine);
+  else if (operation === "not") { for (let i = 0; i < length; i++) result[i] = ~result[i]!; }
   else {
     for (const source of sources.slice(1)) {
       const common = Math.min(source.length, length);

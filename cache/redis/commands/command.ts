@@ -3,6 +3,7 @@ import { helpRow } from "./_help.ts";
 import { type Caller, type CommandRow, NO_KEYS } from "./caller.ts";
 import { type Command, fitsArity, keyPositions } from "../_command.ts";
 import { describeDocs } from "./_command_docs.ts";
+import { tipsOf } from "./_command_traits.ts";
 import { FLAG } from "../_flags.ts";
 import { globMatch } from "../_glob.ts";
 import { keyFlags } from "../_key_flags.ts";
@@ -38,7 +39,7 @@ function describeCommand(client: Caller, command: Command): void {
   client.int(command.last);
   client.int(command.step);
   client.simples(command.categories);
-  client.array(0);
+  client.bulks(tipsOf(command));
   if (command.first > 0) {
     client.array(1);
     client.map(3);

@@ -82,7 +82,7 @@ function restore(client: Caller, args: string[]): void {
       "ERR Wrong restore policy given, value should be either FLUSH, APPEND or REPLACE.",
     );
   }
-  const sources = restoreLibraries(args[2]!);
+  const sources = restoreLibraries(args[2]!, client.engine.maxPayloadVersion);
   if (sources === undefined) {
     throw new CommandError("ERR DUMP payload version or checksum are wrong");
   }

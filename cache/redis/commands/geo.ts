@@ -132,9 +132,9 @@ function geohash(client: Caller, args: string[]): void {
   }
 }
 
-/** A coordinate with 17 decimals, without trailing zeros. */
+/** A coordinate: before Redis 8 with 17 decimals, without trailing zeros. */
 function coordinate(client: Caller, value: number): void {
-  if (client.resp === 3) return client.double(value);
+  if (client.resp === 3 || client.engine.has("8.0")) return client.double(value);
   const text = value.toFixed(17);
   client.bulk(text.includes(".") ? text.replace(/0+$/, "").replace(/\.$/, "") : text);
 }

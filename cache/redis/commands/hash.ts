@@ -18,6 +18,11 @@ function open(db: Db, key: string): HashValue {
   return hash;
 }
 
+/** The fields of an HSET. */
+function fieldsOf(args: readonly string[]): string[] {
+  return args.filter((_, at) => at >= 2 && at % 2 === 0);
+}
+
 function hset(client: Caller, args: string[]): void {
   const { db, engine } = client;
   if (args.length % 2 !== 0) {
@@ -26,9 +31,16 @@ function hset(client: Caller, args: string[]): void {
   const hash = open(db, args[1]!);
   let added = 0;
   for (let i = 2; i < args.length; i += 2) if (hash.set(args[i]!, args[i + 1]!)) added++;
+  if (hash.expiries !== undefined) {
+    for (const field of fieldsOf(args)) {
+      hash.expiries.delete(field);
+    }
+  }
   db.touch(args[1]!, hash);
   engine.dirty += (args.length - 2) / 2 - 1;
-  if (engine.pubsub.notifyFlags !== 0) engine.pubsub.notify("h", "hset", args[1]!, db.index);
+  if (engine.pubsub.notifyFlags !== 0) {
+    engine.pubsub.notify("h", "hset", args[1]!, db.index, fieldsOf(args));
+  }
   if (engine.running.name === "hmset") client.ok();
   else client.int(added);
 }
@@ -40,7 +52,7 @@ function hsetnx(client: Caller, args: string[]): void {
   const hash = open(db, args[1]!);
   hash.set(args[2]!, args[3]!);
   db.touch(args[1]!, hash);
-  engine.pubsub.notify("h", "hset", args[1]!, db.index);
+  engine.pubsub.notify("h", "hset", args[1]!, db.index, [args[2]!]);
   client.int(1);
 }
 
@@ -55,17 +67,17 @@ function hdel(client: Caller, args: string[]): void {
   const key = args[1]!;
   const hash = db.writeHash(key);
   if (hash === undefined) return client.int(0);
-  let removed = 0;
+  const removed: string[] = [];
   for (let i = 2; i < args.length; i++) {
-    if (hash.delete(args[i]!)) removed++;
+    if (hash.delete(args[i]!)) removed.push(args[i]!);
     if (hash.size === 0) break;
   }
-  if (removed > 0) {
-    engine.pubsub.notify("h", "hdel", key, db.index);
+  if (removed.length > 0) {
+    engine.pubsub.notify("h", "hdel", key, db.index, removed);
     shrunk(client, key, hash, hash.size);
-    engine.dirty += removed - 1;
+    engine.dirty += removed.length - 1;
   }
-  client.int(removed);
+  client.int(removed.length);
 }
 
 function hgetall(client: Caller, args: string[]): void {
@@ -91,7 +103,7 @@ function hincrby(client: Caller, args: string[]): void {
   }
   hash.set(args[2]!, sum.toString());
   db.touch(args[1]!, hash);
-  engine.pubsub.notify("h", "hincrby", args[1]!, db.index);
+  engine.pubsub.notify("h", "hincrby", args[1]!, db.index, [args[2]!]);
   client.int(sum);
 }
 
@@ -106,7 +118,18 @@ function hincrbyfloat(client: Caller, args: string[]): void {
   hash.set(args[2]!, sum);
   db.touch(args[1]!, hash);
   engine.running.rewritten = [["HSET", args[1]!, args[2]!, sum]];
-  engine.pubsub.notify("h", "hincrbyfloat", args[1]!, db.index);
+  const expiry = hash.expiries?.get(args[2]!);
+  if (expiry !== undefined) {
+    engine.running.rewritten.push([
+      "HPEXPIREAT",
+      args[1]!,
+      String(expiry),
+      "FIELDS",
+      "1",
+      args[2]!,
+    ]);
+  }
+  engine.pubsub.notify("h", "hincrbyfloat", args[1]!, db.index, [args[2]!]);
   client.bulk(sum);
 }
 
@@ -175,7 +198,7 @@ export function randomPositions(size: number, count: number): number[] {
 
 function hscan(client: Caller, args: string[]): void {
   const rest = args.slice(3);
-  const noValues = takeFlag(rest, "novalues");
+  const noValues = client.engine.config.version.accepts("7.4") && takeFlag(rest, "novalues");
   scanTable(
     client,
     args[2]!,

@@ -27,7 +27,6 @@ import {
   ListValue,
   NO_SUCH_KEY,
   SetValue,
-  StreamValue,
   SYNTAX_ERROR,
   typeOf,
   type Value,
@@ -172,7 +171,8 @@ function rename(client: Caller, args: string[], onlyNew: boolean): void {
   const value = db.write(source);
   if (value === undefined) throw NO_SUCH_KEY;
   if (source === target) return onlyNew ? client.int(0) : client.ok();
-  if (db.peek(target) !== undefined) {
+  const old = db.peek(target);
+  if (old !== undefined) {
     if (onlyNew) return client.int(0);
     db.remove(target);
   }
@@ -184,6 +184,7 @@ function rename(client: Caller, args: string[], onlyNew: boolean): void {
   db.touch(target, value);
   engine.pubsub.notify("g", "rename_from", source, db.index);
   engine.pubsub.notify("g", "rename_to", target, db.index);
+  db.noteOverwrite(target, old, value);
   if (onlyNew) client.int(1);
   else client.ok();
 }
@@ -235,7 +236,8 @@ function copy(client: Caller, args: string[]): void {
   }
   const value = db.read(source);
   if (value === undefined) return client.int(0);
-  if (to.peek(target) !== undefined) {
+  const old = to.peek(target);
+  if (old !== undefined) {
     if (!replace) return client.int(0);
     to.remove(target);
   }
@@ -244,6 +246,7 @@ function copy(client: Caller, args: string[]): void {
   if (expiry !== -1) to.setExpiry(target, expiry);
   to.touch(target);
   engine.pubsub.notify("g", "copy_to", target, to.index);
+  to.noteOverwrite(target, old, value);
   client.int(1);
 }
 
@@ -256,36 +259,7 @@ function clone(value: Value): Value {
     for (const item of value) list.pushRight(item);
     return list;
   }
-  if (!(value instanceof StreamValue)) return value.clone();
-  const stream = new StreamValue();
-  for (const [id, fields] of value.entries) stream.append(id, fields);
-  stream.lastId = value.lastId;
-  stream.maxDeletedId = value.maxDeletedId;
-  stream.added = value.added;
-  for (const [name, group] of value.groups) {
-    const twin = {
-      lastId: group.lastId,
-      read: group.read,
-      pending: new (group.pending.constructor as new () => typeof group.pending)(),
-      consumers: new Map(),
-    };
-    for (const [consumerName, consumer] of group.consumers) {
-      const other = {
-        name: consumerName,
-        seen: consumer.seen,
-        active: consumer.active,
-        pending: new (group.pending.constructor as new () => typeof group.pending)(),
-      };
-      for (const [id, pending] of consumer.pending) {
-        const entry = { consumer: other, time: pending.time, count: pending.count };
-        other.pending.set(id, entry);
-        twin.pending.set(id, entry);
-      }
-      twin.consumers.set(consumerName, other);
-    }
-    stream.groups.set(name, twin);
-  }
-  return stream;
+  return value.clone();
 }
 
 function objectInfo(client: Caller, args: string[]): void {
@@ -357,9 +331,13 @@ function restore(client: Caller, args: string[]): void {
   }
   const time = integer(args[2]!);
   if (time < 0) throw new CommandError("ERR Invalid TTL value, must be >= 0");
-  const value = restoreValue(args[3]!);
+  const value = restoreValue(
+    args[3]!,
+    engine.maxPayloadVersion,
+  );
   if (value === undefined) throw new CommandError("ERR DUMP payload version or checksum are wrong");
-  const existed = replace && db.peek(key) !== undefined && db.remove(key);
+  const old = replace ? db.peek(key) : undefined;
+  const existed = old !== undefined && db.remove(key);
   const expiry = time === 0 ? 0 : absolute ? time : engine.now + time;
   if (expiry > 0 && expiry <= engine.now && !engine.isReplaying) {
     if (existed) {
@@ -385,6 +363,7 @@ function restore(client: Caller, args: string[]): void {
   }
   db.touch(key);
   engine.pubsub.notify("g", "restore", key, db.index);
+  db.noteOverwrite(key, old, value);
   client.ok();
 }
 
@@ -404,7 +383,7 @@ function lookupPattern(client: Caller, pattern: string, element: string): string
   const value = client.db.peek(key);
   if (value === undefined) return undefined;
   if (field !== undefined) {
-    const found = value instanceof HashValue ? value.get(field) : undefined;
+    const found = value instanceof HashValue ? client.db.visiblePart(value)?.get(field) : undefined;
     return found && detach(found);
   }
   if (typeof value === "string") return value;
@@ -560,6 +539,7 @@ function swapdb(client: Caller, args: string[]): void {
     }
     [a.dict, b.dict] = [b.dict, a.dict];
     [a.expires, b.expires] = [b.expires, a.expires];
+    [a.expiringHashes, b.expiringHashes] = [b.expiringHashes, a.expiringHashes];
     [a.bytes, b.bytes] = [b.bytes, a.bytes];
     [a.averageTtl, b.averageTtl] = [b.averageTtl, a.averageTtl];
     for (const db of [a, b]) {

@@ -2,6 +2,7 @@
 import { helpRow } from "./_help.ts";
 import { type Caller, type CommandRow, NO_KEYS, SECOND_KEY } from "./caller.ts";
 import type { Command } from "../_command.ts";
+import { EXPIRE_OVERHEAD, KEY_OVERHEAD } from "../_db.ts";
 import type { Engine } from "../_engine.ts";
 import { formatNotifyFlags, parseNotifyFlags } from "../_pubsub.ts";
 import { memoryUsage } from "./keys.ts";
@@ -12,12 +13,15 @@ import { ConfigError } from "../_config.ts";
 import { CommandError, SYNTAX_ERROR } from "../data/values.ts";
 
 function configGet(client: Caller, args: string[]): void {
-  const found = client.engine.config.matching(args.slice(2));
+  const { config } = client.engine;
+  const found = config.matching(args.slice(2));
   client.map(found.length);
   for (const [name, value] of found) {
     client.bulk(name);
     client.bulk(
-      name === "notify-keyspace-events" ? formatNotifyFlags(parseNotifyFlags(value) ?? 0) : value,
+      name === "notify-keyspace-events"
+        ? formatNotifyFlags(parseNotifyFlags(value) ?? 0, config.version.has("8.8"))
+        : value,
     );
   }
 }
@@ -243,26 +247,62 @@ export function percentiles(command: Command, wanted: readonly number[]): string
   }).join(",");
 }
 
+/** The figures of MEMORY STATS, each by the field of INFO that has it. A name in the second list has a fraction. */
+const MEMORY_SIZES: Readonly<Record<string, string>> = {
+  "peak.allocated": "used_memory_peak",
+  "total.allocated": "used_memory",
+  "startup.allocated": "used_memory_startup",
+  "replication.backlog": "mem_replication_backlog",
+  "clients.slaves": "mem_clients_slaves",
+  "clients.normal": "mem_clients_normal",
+  "cluster.links": "mem_cluster_links",
+  "aof.buffer": "aof_buffer_length",
+  "lua.caches": "used_memory_scripts_eval",
+  "functions.caches": "used_memory_functions",
+  "overhead.total": "used_memory_overhead",
+  "dataset.bytes": "used_memory_dataset",
+  "allocator.allocated": "allocator_allocated",
+  "allocator.active": "allocator_active",
+  "allocator.resident": "allocator_resident",
+  "allocator-fragmentation.bytes": "allocator_frag_bytes",
+  "allocator-rss.bytes": "allocator_rss_bytes",
+  "rss-overhead.bytes": "rss_overhead_bytes",
+  "fragmentation.bytes": "mem_fragmentation_bytes",
+};
+const MEMORY_RATIOS: Readonly<Record<string, string>> = {
+  "dataset.percentage": "used_memory_dataset_perc",
+  "peak.percentage": "used_memory_peak_perc",
+  "allocator-fragmentation.ratio": "allocator_frag_ratio",
+  "allocator-rss.ratio": "allocator_rss_ratio",
+  "rss-overhead.ratio": "rss_overhead_ratio",
+  "fragmentation": "mem_fragmentation_ratio",
+};
+
 function memoryStats(client: Caller): void {
   const { engine } = client;
-  const used = engine.memory.used();
-  const keysCount = engine.dbs.reduce((sum, db) => sum + db.size, 0);
-  const dataset = engine.dbs.reduce((sum, db) => sum + db.bytes, 0);
-  const rows: [string, number | string][] = [
-    ["peak.allocated", engine.stats.peakMemory],
-    ["total.allocated", used],
-    ["startup.allocated", 1_000_000],
-    ["clients.normal", used - dataset - 1_000_000],
-    ["keys.count", keysCount],
-    ["keys.bytes-per-key", keysCount === 0 ? 0 : Math.floor(dataset / keysCount)],
-    ["dataset.bytes", dataset],
-    ["dataset.percentage", String(dataset * 100 / Math.max(1, used))],
-  ];
-  client.map(rows.length);
-  for (const [name, value] of rows) {
+  const { memory, persistence } = engine.host!.info();
+  const figure = (field: string) => parseFloat(String(memory![field] ?? persistence![field] ?? 0));
+  const dbs = engine.dbs.filter((db) => db.size > 0);
+  const keyCount = dbs.reduce((sum, db) => sum + db.size, 0);
+  const sizes = Object.entries(MEMORY_SIZES);
+  const ratios = Object.entries(MEMORY_RATIOS);
+
+  client.map(sizes.length + dbs.length + 2 + ratios.length);
+  for (const [name, field] of sizes) client.field(name, figure(field));
+  for (const db of dbs) {
+    client.bulk(`db.${db.index}`);
+    client.map(2);
+    client.field("overhead.hashtable.main", db.size * KEY_OVERHEAD);
+    client.field("overhead.hashtable.expires", db.expires.size * EXPIRE_OVERHEAD);
+  }
+  client.field("keys.count", keyCount);
+  client.field(
+    "keys.bytes-per-key",
+    keyCount && Math.floor(figure("used_memory_dataset") / keyCount),
+  );
+  for (const [name, field] of ratios) {
     client.bulk(name);
-    if (typeof value === "number") client.int(value);
-    else client.bulk(value);
+    client.double(figure(field));
   }
 }
 

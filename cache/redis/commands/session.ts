@@ -328,7 +328,7 @@ function kill(client: Caller, args: string[]): void {
         throw new CommandError(`ERR No such user '${value}'`);
       }
       filters.push((each) => each.user.name === value);
-    } else if (option === "maxage") {
+    } else if (option === "maxage" && client.engine.config.version.accepts("7.4")) {
       const age = parseInteger(value);
       if (age === undefined) throw new CommandError("ERR maxage is not an integer or out of range");
       if (age <= 0) throw new CommandError("ERR maxage should be greater than 0");

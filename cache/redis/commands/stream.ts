@@ -2,32 +2,30 @@
 import { helpRow } from "./_help.ts";
 import { type Caller, type CommandRow, NO_KEYS, ONE_KEY, SECOND_KEY } from "./caller.ts";
 import { integer, natural, timeoutMs } from "./_args.ts";
-import { parseInteger, parseUint64 } from "../data/numbers.ts";
-import { SortedMap } from "../data/sorted_map.ts";
+import { dropReferences, isNeeded, isPolicy, type Policy } from "./stream_pending.ts";
 import {
-  CommandError,
+  findDuplicate,
+  messageOf,
+  type Origin,
+  producersInfo,
+  readOrigin,
+  rememberMessage,
+} from "./stream_producers.ts";
+import { parseInteger } from "../data/numbers.ts";
+import {
   type Consumer,
-  type Group,
+  deliveriesOf,
+  Group,
+  newConsumer,
   type Pending,
-  StreamValue,
-  SYNTAX_ERROR,
-} from "../data/values.ts";
-import { counterAt, formatId, SEQUENCE_MASK } from "../data/stream_id.ts";
+} from "../data/stream_group.ts";
+import { counterAt, formatId, INVALID_ID, parseId, SEQUENCE_MASK } from "../data/stream_id.ts";
+import { CommandError, StreamValue, SYNTAX_ERROR } from "../data/values.ts";
 
 const MAX_ID = 2n ** 128n - 1n;
-const INVALID_ID = new CommandError("ERR Invalid stream ID specified as stream command argument");
 const NO_KEY = new CommandError(
   "ERR The XGROUP subcommand requires the key to exist. Note that for CREATE you may want to use the MKSTREAM option to create an empty stream automatically.",
 );
-
-/** An id; a missing sequence becomes `sequence`. @throws the reply. */
-function parseId(text: string, sequence: bigint): bigint {
-  const dash = text.indexOf("-", 1);
-  const ms = parseUint64(dash < 0 ? text : text.slice(0, dash));
-  const seq = dash < 0 ? sequence : parseUint64(text.slice(dash + 1));
-  if (ms === undefined || seq === undefined) throw INVALID_ID;
-  return ms << 64n | seq;
-}
 
 /** An end of a range: `-`, `+`, an id, or an id after "(". */
 function parseBound(text: string, start: boolean): bigint {
@@ -87,47 +85,98 @@ function parseTrim(args: string[], at: number): [Trim, number] {
   return [{ by, length, minimum, approximate, limit }, at];
 }
 
-/** Removes the oldest entries; returns how many. */
-function trim(client: Caller, stream: StreamValue, how: Trim): number {
-  const { entries } = stream;
-  const { by, length, minimum } = how;
-  let excess = 0;
-  if (how.approximate) {
-    const limit = how.limit ??
-      Math.min(MAX_LIMIT, 100 * client.engine.config.number("stream-node-max-entries") || 10_000);
-    excess = stream.nodes.wholeNodes(
-      limit,
-      by === "maxlen" ? (_, count) => entries.size - count >= length : (last) => last < minimum,
-    );
-  } else if (by === "maxlen") excess = Math.max(0, entries.size - length);
-  const doomed: bigint[] = [];
-  for (const [id] of entries) {
-    if (by === "minid" && !how.approximate ? id >= minimum : doomed.length >= excess) break;
-    doomed.push(id);
+/** The options of XADD and XTRIM. */
+interface AddOptions {
+  how: Trim | undefined;
+  policy: Policy | undefined;
+  makesStream: boolean;
+  origin: Origin | undefined;
+  /** The position of the first argument that is not one of them. */
+  end: number;
+}
+
+function parseOptions({ engine }: Caller, args: string[], isAdding: boolean): AddOptions {
+  const options: AddOptions = {
+    how: undefined,
+    policy: undefined,
+    makesStream: true,
+    origin: undefined,
+    end: 2,
+  };
+  while (options.end < args.length) {
+    const at = options.end;
+    const option = args[at]!.toLowerCase();
+    if (option === "maxlen" || option === "minid") {
+      if (options.how !== undefined) {
+        throw new CommandError(
+          "ERR syntax error, MAXLEN and MINID options at the same time are not compatible",
+        );
+      }
+      [options.how, options.end] = parseTrim(args, at);
+    } else if (isPolicy(option) && options.policy === undefined && engine.has("8.2")) {
+      options.policy = option;
+      options.end++;
+    } else if (isAdding && option === "nomkstream") {
+      options.makesStream = false;
+      options.end++;
+    } else if (isAdding && (option === "idmp" || option === "idmpauto") && engine.has("8.6")) {
+      if (options.origin !== undefined) {
+        throw new CommandError("ERR syntax error, IDMP/IDMPAUTO specified multiple times");
+      }
+      options.end += option === "idmp" ? 3 : 2;
+      options.origin = readOrigin(args.slice(at, options.end));
+    } else break;
   }
-  for (const id of doomed) stream.delete(id);
+  return options;
+}
+
+/** Returns how many entries may go at most. */
+function excessOf(client: Caller, stream: StreamValue, how: Trim, policy: Policy): number {
+  const { by, length, minimum } = how;
+  const { size } = stream.entries;
+  const exact = by === "maxlen" ? Math.max(0, size - length) : size;
+  if (!how.approximate) return exact;
+
+  const limit = how.limit ??
+    Math.min(MAX_LIMIT, 100 * client.engine.config.number("stream-node-max-entries") || 10_000);
+  // A policy that looks at each entry does not keep to whole nodes.
+  if (policy !== "keepref") return Math.min(exact, limit || Infinity);
+  return stream.nodes.wholeNodes(
+    limit,
+    by === "maxlen" ? (_, count) => size - count >= length : (last) => last < minimum,
+  );
+}
+
+/** Removes the oldest entries; returns how many. */
+function trim(client: Caller, stream: StreamValue, how: Trim, policy: Policy = "keepref"): number {
+  const excess = excessOf(client, stream, how, policy);
+  let last = how.by === "minid" ? how.minimum - 1n : MAX_ID;
+  if (policy === "acked") {
+    for (const { lastId } of stream.groups.values()) if (lastId < last) last = lastId;
+  }
+
+  const doomed: bigint[] = [];
+  for (const [id] of stream.entries) {
+    if (doomed.length >= excess || id > last) break;
+    if (policy !== "acked" || !isNeeded(stream, id)) doomed.push(id);
+  }
+  for (const id of doomed) {
+    stream.delete(id);
+    if (policy === "delref") dropReferences(stream, id);
+  }
   return doomed.length;
+}
+
+/** Returns the command that trims a replica's stream to the same entries. */
+function trimEffect(key: string, stream: StreamValue, policy: Policy = "keepref"): string[] {
+  const effect = ["XTRIM", key, "MAXLEN", "=", String(stream.entries.size)];
+  return policy === "keepref" ? effect : [...effect, policy];
 }
 
 function xadd(client: Caller, args: string[]): void {
   const { db, engine } = client;
   const key = args[1]!;
-  let make = true;
-  let how: Trim | undefined;
-  let at = 2;
-  for (; at < args.length; at++) {
-    const option = args[at]!.toLowerCase();
-    if (option === "nomkstream") make = false;
-    else if (option === "maxlen" || option === "minid") {
-      if (how !== undefined) {
-        throw new CommandError(
-          "ERR syntax error, MAXLEN and MINID options at the same time are not compatible",
-        );
-      }
-      [how, at] = parseTrim(args, at);
-      at--;
-    } else break;
-  }
+  const { how, policy, makesStream, origin, end: at } = parseOptions(client, args, true);
   const idText = args[at];
   if (idText === undefined) throw SYNTAX_ERROR;
   let explicit: bigint | undefined;
@@ -137,6 +186,11 @@ function xadd(client: Caller, args: string[]): void {
       autoSequence = true;
       explicit = parseId(idText.slice(0, -2), 0n);
     } else explicit = parseId(idText, 0n);
+  }
+  if (origin !== undefined && idText !== "*" && !engine.isReplaying) {
+    throw new CommandError(
+      "ERR syntax error, IDMP/IDMPAUTO can be used only with auto-generated IDs",
+    );
   }
   const fields = args.slice(at + 1);
   if (fields.length < 2 || fields.length % 2 !== 0) {
@@ -148,9 +202,13 @@ function xadd(client: Caller, args: string[]): void {
   let stream = db.writeStream(key);
   const isNew = stream === undefined;
   if (stream === undefined) {
-    if (!make) return client.null();
+    if (!makesStream) return client.null();
     stream = new StreamValue();
   }
+  const sender: [string, string] | undefined = origin &&
+    [origin.producer, messageOf(origin, fields)];
+  const duplicate = sender && idText === "*" ? findDuplicate(client, stream, ...sender) : undefined;
+  if (duplicate !== undefined) return client.bulk(formatId(duplicate));
   if (stream.lastId === MAX_ID) {
     throw new CommandError(
       "ERR The stream has exhausted the last possible ID, unable to add more items",
@@ -187,14 +245,15 @@ function xadd(client: Caller, args: string[]): void {
   });
   stream.lastId = id;
   stream.added++;
+  if (sender !== undefined) rememberMessage(client, stream, sender, id);
   engine.pubsub.notify("t", "xadd", key, db.index);
-  if (how !== undefined && trim(client, stream, how) > 0) {
+  if (how !== undefined && trim(client, stream, how, policy) > 0) {
     engine.pubsub.notify("t", "xtrim", key, db.index);
   }
-  engine.running.rewritten = [["XADD", key, formatId(id), ...fields]];
-  if (how !== undefined) {
-    engine.running.rewritten.push(["XTRIM", key, "MAXLEN", "=", String(stream.entries.size)]);
-  }
+  const effect = ["XADD", key, formatId(id), ...fields];
+  if (sender !== undefined) effect.splice(2, 0, "IDMP", ...sender);
+  engine.running.rewritten = [effect];
+  if (how !== undefined) engine.running.rewritten.push(trimEffect(key, stream, policy));
   db.touch(key, stream);
   client.bulk(formatId(id));
 }
@@ -242,12 +301,7 @@ function xdel(client: Caller, args: string[]): void {
   const ids = args.slice(2).map((text) => parseId(text, 0n));
   const stream = db.writeStream(args[1]!);
   if (stream === undefined) return client.int(0);
-  let count = 0;
-  for (const id of ids) {
-    if (!stream.delete(id)) continue;
-    count++;
-    if (id > stream.maxDeletedId) stream.maxDeletedId = id;
-  }
+  const count = ids.filter((id) => stream.erase(id)).length;
   if (count > 0) {
     db.touch(args[1]!, stream);
     engine.pubsub.notify("t", "xdel", args[1]!, db.index);
@@ -257,24 +311,14 @@ function xdel(client: Caller, args: string[]): void {
 
 function xtrim(client: Caller, args: string[]): void {
   const { db, engine } = client;
-  const by = args[2]!.toLowerCase();
-  if (by !== "maxlen" && by !== "minid") throw SYNTAX_ERROR;
-  const [how, at] = parseTrim(args, 2);
-  if (at !== args.length) {
-    const extra = args[at]!.toLowerCase();
-    if (extra === "maxlen" || extra === "minid") {
-      throw new CommandError(
-        "ERR syntax error, MAXLEN and MINID options at the same time are not compatible",
-      );
-    }
-    throw SYNTAX_ERROR;
-  }
+  const { how, policy, end } = parseOptions(client, args, false);
+  if (how === undefined || end !== args.length) throw SYNTAX_ERROR;
   const stream = db.writeStream(args[1]!);
   if (stream === undefined) return client.int(0);
-  const count = trim(client, stream, how);
+  const count = trim(client, stream, how, policy);
   if (count > 0) {
     db.touch(args[1]!, stream);
-    engine.running.rewritten = [["XTRIM", args[1]!, "MAXLEN", "=", String(stream.entries.size)]];
+    engine.running.rewritten = [trimEffect(args[1]!, stream, policy)];
     engine.pubsub.notify("t", "xtrim", args[1]!, db.index);
   }
   client.int(count);
@@ -332,8 +376,13 @@ function hasTombstones(stream: StreamValue, after: bigint): boolean {
   return stream.entries.size > 0 && stream.maxDeletedId !== 0n && stream.maxDeletedId >= after;
 }
 
-function lagOf(stream: StreamValue, group: Group): number | undefined {
+function lagOf({ engine }: Caller, stream: StreamValue, group: Group): number | undefined {
   if (stream.added === 0) return 0;
+  // Later versions leave out the entries that were trimmed before the group could read them.
+  const first = stream.entries.first() ?? MAX_ID;
+  if (engine.has("7.4") && group.lastId < first && stream.maxDeletedId < first) {
+    return stream.entries.size;
+  }
   if (group.read !== -1 && !hasTombstones(stream, group.lastId)) return stream.added - group.read;
   const counter = counterAt(stream, group.lastId);
   return counter === -1 ? undefined : stream.added - counter;
@@ -356,7 +405,7 @@ function groupNamed(stream: StreamValue | undefined, key: string, name: string):
   return group;
 }
 
-function newConsumer(
+function addConsumer(
   client: Caller,
   group: Group,
   key: string,
@@ -364,12 +413,7 @@ function newConsumer(
   notify = true,
 ): Consumer {
   const { engine } = client;
-  const consumer: Consumer = {
-    name,
-    seen: engine.now,
-    active: -1,
-    pending: new SortedMap<Pending>(),
-  };
+  const consumer = newConsumer(name, engine.now);
   group.consumers.set(name, consumer);
   engine.dirty++;
   if (notify) engine.pubsub.notify("t", "xgroup-createconsumer", key, client.db.index);
@@ -381,61 +425,96 @@ function positionEffect(key: string, name: string, { lastId, read }: Group): str
   return ["XGROUP", "SETID", key, name, formatId(lastId), "ENTRIESREAD", String(read)];
 }
 
-/** Delivers new entries to a consumer; returns how many. The reply is written. */
+/** What a consumer asks of a group with the ID `>`. */
+interface Demand {
+  readonly groupName: string;
+  /** The most entries, or -1. */
+  readonly count: number;
+  readonly noAck: boolean;
+  /** With CLAIM, how long an entry must have been pending to be delivered again. */
+  readonly minIdleMs: number | undefined;
+}
+
+/** Returns the pending entries that a demand would claim, up to a number of them. */
+function claimableIds(
+  client: Caller,
+  stream: StreamValue,
+  demand: Demand,
+  limit: number,
+): bigint[] {
+  const { groupName, minIdleMs } = demand;
+  if (minIdleMs === undefined) return [];
+  const exists = (id: bigint): boolean => stream.entries.get(id) !== undefined;
+  return stream.groups.get(groupName)!.claimable(client.engine.now - minIdleMs, limit, exists);
+}
+
+/** Writes an entry for a demand with CLAIM, which also tells how it was delivered before. */
+function replyClaimed(client: Caller, id: bigint, fields: string[], before?: Pending): void {
+  client.array(4);
+  client.bulk(formatId(id));
+  client.bulks(fields);
+  client.int(before === undefined ? 0 : Math.max(0, client.engine.now - before.time));
+  client.int(before === undefined ? 0 : deliveriesOf(before));
+}
+
+/** Delivers idle entries to a consumer if it asks for them, and then new ones. The reply is written. */
 function deliver(
   client: Caller,
   key: string,
-  groupName: string,
   stream: StreamValue,
-  group: Group,
   consumer: Consumer,
-  count: number,
-  noAck: boolean,
+  demand: Demand,
 ): void {
   const { db, engine } = client;
-  const entries = collect(stream.entries.range(group.lastId + 1n, MAX_ID), count);
+  const { groupName, count, noAck, minIdleMs } = demand;
+  const group = stream.groups.get(groupName)!;
+  const claimed = claimableIds(client, stream, demand, count < 0 ? Infinity : count);
+  const entries = collect(stream.entries.range(group.lastId + 1n, MAX_ID), count - claimed.length);
   const effects: string[][] = [];
-  for (const [id] of entries) {
+  const assign = (id: bigint, deliveries: number): void => {
+    const pending = group.assign(id, consumer, engine.now, deliveries);
+    effects.push(claimEffect(key, groupName, id, pending, group.lastId));
+    consumer.active = engine.now;
+  };
+
+  client.array(claimed.length + entries.length);
+  for (const id of claimed) {
+    const before = group.pending.get(id)!;
+    replyClaimed(client, id, stream.entries.get(id)!, before);
+    assign(id, before.count + 1);
+  }
+  for (const [id, fields] of entries) {
     if (
       group.read !== -1 && group.lastId >= (stream.entries.first() ?? 0n) &&
       !hasTombstones(stream, group.lastId)
     ) group.read++;
     else if (stream.added > 0) group.read = counterAt(stream, id);
     group.lastId = id;
-    if (noAck) continue;
-    const known = group.pending.get(id);
-    if (known !== undefined) known.consumer.pending.delete(id);
-    const pending: Pending = { consumer, time: engine.now, count: 1 };
-    group.pending.set(id, pending);
-    consumer.pending.set(id, pending);
-    effects.push([
-      "XCLAIM",
-      key,
-      groupName,
-      consumer.name,
-      "0",
-      formatId(id),
-      "TIME",
-      String(engine.now),
-      "RETRYCOUNT",
-      "1",
-      "FORCE",
-      "JUSTID",
-      "LASTID",
-      formatId(group.lastId),
-    ]);
+    if (!noAck) assign(id, 1);
+    if (minIdleMs === undefined) replyEntry(client, id, fields);
+    else replyClaimed(client, id, fields);
   }
-  if (entries.length > 0) {
-    if (!noAck) consumer.active = engine.now;
-    effects.push(positionEffect(key, groupName, group));
-    // XCLAIM makes the consumer by itself.
-    const earlier = (engine.running.rewritten ?? []).filter((effect) =>
-      noAck || effect[1] !== "CREATECONSUMER" || effect[2] !== key
+
+  if (entries.length > 0) effects.push(positionEffect(key, groupName, group));
+  if (effects.length === 0) return;
+  // XCLAIM makes the consumer by itself.
+  const earlier = (engine.running.rewritten ?? []).filter((effect) =>
+    noAck || effect[1] !== "CREATECONSUMER" || effect[2] !== key
+  );
+  engine.running.rewritten = [...earlier, ...effects];
+  db.touch(key, stream);
+}
+
+/** Reads the time after CLAIM. */
+function parseMinIdle(text: string, grouped: boolean): number {
+  if (!grouped) {
+    throw new CommandError(
+      "ERR The CLAIM option is only supported by XREADGROUP. You called XREAD instead.",
     );
-    engine.running.rewritten = [...earlier, ...effects];
-    db.touch(key, stream);
   }
-  replyEntries(client, entries);
+  const ms = integer(text, new CommandError("ERR min-idle-time is not an integer or out of range"));
+  if (ms < 0) throw new CommandError("ERR min-idle-time must be a positive integer");
+  return ms;
 }
 
 function xread(client: Caller, args: string[], grouped: boolean): void {
@@ -443,6 +522,7 @@ function xread(client: Caller, args: string[], grouped: boolean): void {
   let count = -1;
   let block: number | undefined;
   let noAck = false;
+  let minIdleMs: number | undefined;
   let groupName = "";
   let consumerName = "";
   let hasGroup = false;
@@ -452,7 +532,7 @@ function xread(client: Caller, args: string[], grouped: boolean): void {
     const option = args[at]!.toLowerCase();
     const rest = args.length - at - 1;
     if (option === "block" && rest >= 1) {
-      if (client.engine.script !== undefined) {
+      if (engine.script !== undefined && !engine.has("7.4")) {
         const name = args[0]!.toLowerCase();
         throw new CommandError(`ERR ${name} command is not allowed with BLOCK option from scripts`);
       }
@@ -472,6 +552,8 @@ function xread(client: Caller, args: string[], grouped: boolean): void {
       hasGroup = true;
       groupName = args[++at]!;
       consumerName = args[++at]!;
+    } else if (option === "claim" && rest >= 1 && engine.has("8.4")) {
+      minIdleMs = parseMinIdle(args[++at]!, grouped);
     } else if (option === "noack") {
       if (!grouped) {
         throw new CommandError(
@@ -510,7 +592,7 @@ function xread(client: Caller, args: string[], grouped: boolean): void {
         );
       }
       ids.push(stream?.lastId ?? 0n);
-    } else if (text === "+") {
+    } else if (text === "+" && engine.config.version.accepts("7.4")) {
       if (grouped) {
         throw new CommandError(
           "ERR The + ID is meaningless in the context of XREADGROUP: you want to read the history of this consumer by specifying a proper ID, or use the > ID to get new messages. The + ID would just return an empty result set.",
@@ -526,6 +608,7 @@ function xread(client: Caller, args: string[], grouped: boolean): void {
       ids.push(">");
     } else ids.push(parseId(text, 0n));
   }
+  const demand = { groupName, count, noAck, minIdleMs };
   const begin = (some: number): void => client.resp === 2 ? client.array(some) : client.map(some);
   const stream = (key: string): void => {
     if (client.resp === 2) client.array(2);
@@ -537,7 +620,7 @@ function xread(client: Caller, args: string[], grouped: boolean): void {
       consumer.seen = engine.now;
       return consumer;
     }
-    const made = newConsumer(client, group, key, consumerName);
+    const made = addConsumer(client, group, key, consumerName);
     (engine.running.rewritten ??= []).push([
       "XGROUP",
       "CREATECONSUMER",
@@ -561,7 +644,7 @@ function xread(client: Caller, args: string[], grouped: boolean): void {
     }
     const group = value.groups.get(groupName)!;
     const consumer = consumerOf(group, key, value);
-    if (id === ">") return deliver(client, key, groupName, value, group, consumer, count, noAck);
+    if (id === ">") return deliver(client, key, value, consumer, demand);
     const held = collect(consumer.pending.range(id as bigint + 1n, MAX_ID), count);
     client.array(held.length);
     for (const [each, pending] of held) {
@@ -580,7 +663,8 @@ function xread(client: Caller, args: string[], grouped: boolean): void {
     if (id === ">") {
       const group = value.groups.get(groupName);
       const last = value.entries.last();
-      return group !== undefined && last !== undefined && last > group.lastId;
+      if (group === undefined || last === undefined) return false;
+      return last > group.lastId || claimableIds(client, value, demand, 1).length > 0;
     }
     if (grouped) return true;
     const last = value.entries.last();
@@ -600,6 +684,16 @@ function xread(client: Caller, args: string[], grouped: boolean): void {
     return;
   }
   if (block === undefined || client.inExec) return client.nullArray();
+  // An entry becomes idle without any change of its key.
+  const awaitIdle = (): void => {
+    if (minIdleMs === undefined) return;
+    const oldest = keys.map((key) => {
+      const value = db.dict.get(key);
+      const group = value instanceof StreamValue ? value.groups.get(groupName) : undefined;
+      return group?.oldestDelivery ?? Infinity;
+    });
+    engine.blocking.retryAt(client, Math.min(...oldest) + minIdleMs);
+  };
   engine.blocking.block(client, [...new Set(keys)], block, (key) => {
     const value = db.peek(key);
     if (grouped) {
@@ -622,18 +716,22 @@ function xread(client: Caller, args: string[], grouped: boolean): void {
     }
     if (!(value instanceof StreamValue)) return false;
     const i = keys.findIndex((each, n) => each === key && hasNews(n, value));
-    if (i < 0) return false;
+    if (i < 0) {
+      awaitIdle();
+      return false;
+    }
     if (engine.snapshot !== null) engine.snapshot.beforeWrite(db, key);
     serve(i, value, true);
     return true;
   }, () => client.nullArray());
+  awaitIdle();
 }
 
 function readKeys(args: string[]): number[] | undefined {
   for (let i = 1; i < args.length; i++) {
     const option = args[i]!.toLowerCase();
     if (option === "group") i += 2;
-    else if (option === "block" || option === "count") i++;
+    else if (option === "block" || option === "count" || option === "claim") i++;
     else if (option === "streams") {
       const number = Math.floor((args.length - i - 1) / 2);
       if ((args.length - i - 1) % 2 !== 0) return undefined;
@@ -672,12 +770,7 @@ function xgroup(client: Caller, args: string[]): void {
     if (stream.groups.has(groupName)) {
       throw new CommandError("BUSYGROUP Consumer Group name already exists");
     }
-    stream.groups.set(groupName, {
-      lastId: id,
-      read,
-      pending: new SortedMap<Pending>(),
-      consumers: new Map(),
-    });
+    stream.groups.set(groupName, new Group(id, read));
     db.touch(key, stream);
     engine.pubsub.notify("t", "xgroup-create", key, db.index);
     return client.ok();
@@ -700,7 +793,7 @@ function xgroup(client: Caller, args: string[]): void {
   }
   if (what === "createconsumer") {
     if (group.consumers.has(args[4]!)) return client.int(0);
-    newConsumer(client, group, key, args[4]!);
+    addConsumer(client, group, key, args[4]!);
     db.touch(key, stream);
     return client.int(1);
   }
@@ -719,14 +812,7 @@ function xack(client: Caller, args: string[]): void {
   const group = stream?.groups.get(args[2]!);
   if (group === undefined) return client.int(0);
   const ids = args.slice(3).map((text) => parseId(text, 0n));
-  let count = 0;
-  for (const id of ids) {
-    const pending = group.pending.get(id);
-    if (pending === undefined) continue;
-    group.pending.delete(id);
-    pending.consumer.pending.delete(id);
-    count++;
-  }
+  const count = ids.filter((id) => group.acknowledge(id)).length;
   if (count > 0) db.touch(args[1]!, stream);
   client.int(count);
 }
@@ -792,8 +878,8 @@ function xpending(client: Caller, args: string[]): void {
     client.array(4);
     client.bulk(formatId(id));
     client.bulk(pending.consumer.name);
-    client.int(Math.max(0, engine.now - pending.time));
-    client.int(pending.count);
+    client.int(pending.consumer === group.nobody ? -1 : Math.max(0, engine.now - pending.time));
+    client.int(deliveriesOf(pending));
   }
 }
 
@@ -814,7 +900,7 @@ function claimEffect(
     "TIME",
     String(pending.time),
     "RETRYCOUNT",
-    String(pending.count),
+    String(deliveriesOf(pending)),
     "FORCE",
     "JUSTID",
     "LASTID",
@@ -870,31 +956,21 @@ function xclaim(client: Caller, args: string[]): void {
   const effects: string[][] = [];
   const movesLastId = lastId > group.lastId;
   if (movesLastId) group.lastId = lastId;
-  if (consumer === undefined) consumer = newConsumer(client, group, key, args[3]!);
+  if (consumer === undefined) consumer = addConsumer(client, group, key, args[3]!);
   consumer.seen = engine.now;
   const claimed: bigint[] = [];
   for (const id of ids) {
-    let pending = group.pending.get(id);
+    const before = group.pending.get(id);
     if (!stream.entries.get(id)) {
-      if (pending !== undefined) {
+      if (group.acknowledge(id)) {
         effects.push(["XACK", key, args[2]!, formatId(id)]);
-        group.pending.delete(id);
-        pending.consumer.pending.delete(id);
         engine.dirty++;
       }
       continue;
     }
-    if (pending === undefined) {
-      if (!force) continue;
-      pending = { consumer, time, count: 1 };
-      group.pending.set(id, pending);
-    } else if (minIdle > 0 && engine.now - pending.time < minIdle) continue;
-    if (pending.consumer !== consumer) pending.consumer.pending.delete(id);
-    pending.consumer = consumer;
-    consumer.pending.set(id, pending);
-    pending.time = time;
-    if (retry >= 0) pending.count = retry;
-    else if (!justId) pending.count++;
+    if (before === undefined ? !force : minIdle > 0 && engine.now - before.time < minIdle) continue;
+    const deliveries = retry >= 0 ? retry : (before?.count ?? 1) + Number(!justId);
+    const pending = group.assign(id, consumer, time, deliveries);
     consumer.active = engine.now;
     claimed.push(id);
     effects.push(claimEffect(key, args[2]!, id, pending, group.lastId));
@@ -938,7 +1014,7 @@ function xautoclaim(client: Caller, args: string[]): void {
   }
   let consumer = group.consumers.get(args[3]!);
   const effects: string[][] = [["XGROUP", "CREATECONSUMER", key, args[2]!, args[3]!]];
-  if (consumer === undefined) consumer = newConsumer(client, group, key, args[3]!);
+  if (consumer === undefined) consumer = addConsumer(client, group, key, args[3]!);
   consumer.seen = engine.now;
   let attempts = count * 10;
   let next = 0n;
@@ -951,23 +1027,16 @@ function xautoclaim(client: Caller, args: string[]): void {
       break;
     }
     if (stream.entries.get(id) === undefined) {
-      group.pending.delete(id);
-      pending.consumer.pending.delete(id);
+      group.acknowledge(id);
       deleted.push(id);
       effects.push(["XACK", key, args[2]!, formatId(id)]);
       continue;
     }
     if (minIdle > 0 && engine.now - pending.time < minIdle) continue;
-    if (pending.consumer !== consumer) {
-      pending.consumer.pending.delete(id);
-      pending.consumer = consumer;
-      consumer.pending.set(id, pending);
-    }
-    pending.time = engine.now;
-    if (!justId) pending.count++;
+    const after = group.assign(id, consumer, engine.now, pending.count + Number(!justId));
     consumer.active = engine.now;
     claimed.push(id);
-    effects.push(claimEffect(key, args[2]!, id, pending, group.lastId));
+    effects.push(claimEffect(key, args[2]!, id, after, group.lastId));
   }
   client.array(3);
   client.bulk(formatId(next));
@@ -995,7 +1064,7 @@ function xinfo(client: Caller, args: string[]): void {
       client.field("pending", group.pending.size);
       client.field("last-delivered-id", formatId(group.lastId));
       client.field("entries-read", group.read === -1 ? undefined : group.read);
-      client.field("lag", lagOf(stream, group));
+      client.field("lag", lagOf(client, stream, group));
     }
     return;
   }
@@ -1027,7 +1096,8 @@ function xinfo(client: Caller, args: string[]): void {
     }
   }
   const nodes = Math.ceil(stream.entries.size / 100);
-  client.map(full ? 9 : 10);
+  const ofProducers = engine.has("8.6") ? producersInfo(client, stream) : [];
+  client.map((full ? 9 : 10) + ofProducers.length);
   client.field("length", stream.entries.size);
   client.field("radix-tree-keys", nodes);
   client.field("radix-tree-nodes", nodes + 1);
@@ -1035,6 +1105,7 @@ function xinfo(client: Caller, args: string[]): void {
   client.field("max-deleted-entry-id", formatId(stream.maxDeletedId));
   client.field("entries-added", stream.added);
   client.field("recorded-first-entry-id", formatId(stream.entries.first() ?? 0n));
+  for (const [name, value] of ofProducers) client.field(name, value);
   if (!full) {
     client.field("groups", stream.groups.size);
     for (
@@ -1054,12 +1125,13 @@ function xinfo(client: Caller, args: string[]): void {
   client.bulk("groups");
   client.array(stream.groups.size);
   for (const [name, group] of byName(stream.groups)) {
-    client.map(7);
+    client.map(engine.has("8.8") ? 8 : 7);
     client.field("name", name);
     client.field("last-delivered-id", formatId(group.lastId));
     client.field("entries-read", group.read === -1 ? undefined : group.read);
-    client.field("lag", lagOf(stream, group));
+    client.field("lag", lagOf(client, stream, group));
     client.field("pel-count", group.pending.size);
+    if (engine.has("8.8")) client.field("nacked-count", group.released.size);
     client.bulk("pending");
     const pending = collect(group.pending.range(0n, MAX_ID), count);
     client.array(pending.length);
@@ -1068,7 +1140,7 @@ function xinfo(client: Caller, args: string[]): void {
       client.bulk(formatId(id));
       client.bulk(each.consumer.name);
       client.int(each.time);
-      client.int(each.count);
+      client.int(deliveriesOf(each));
     }
     client.bulk("consumers");
     client.array(group.consumers.size);
@@ -1085,7 +1157,7 @@ function xinfo(client: Caller, args: string[]): void {
         client.array(3);
         client.bulk(formatId(id));
         client.int(each.time);
-        client.int(each.count);
+        client.int(deliveriesOf(each));
       }
     }
   }

@@ -1,10 +1,13 @@
 /** Commands on strings. */
 import { ALL_KEYS, type Caller, type CommandRow, ONE_KEY, TWO_KEYS } from "./caller.ts";
 import { bigInteger, integer } from "./_args.ts";
-import { addLongDoubles, INT64_MAX, INT64_MIN, parseInteger } from "../data/numbers.ts";
+import { absoluteExpiry, compares, isComparison, isExpiryOption } from "./_set_options.ts";
+import { LongDouble } from "../data/long_double.ts";
+import { INT64_MAX, INT64_MIN, parseDouble, parseInteger } from "../data/numbers.ts";
 import {
   BytesValue,
   CommandError,
+  NOT_FLOAT,
   NOT_INTEGER,
   SYNTAX_ERROR,
   toHeapString,
@@ -14,29 +17,15 @@ import {
 const TOO_LONG = new CommandError("ERR string exceeds maximum allowed size (proto-max-bulk-len)");
 const OVERFLOW = new CommandError("ERR increment or decrement would overflow");
 
-/** Absolute expiry in epoch milliseconds from an argument in seconds or milliseconds, relative or not. */
-export function absoluteExpiry(
-  client: Caller,
-  text: string,
-  seconds: boolean,
-  relative: boolean,
-  name = client.engine.running.name,
-): number {
-  let at = bigInteger(text);
-  const invalid = (): CommandError =>
-    new CommandError(`ERR invalid expire time in '${name}' command`);
-  if (at <= 0n) throw invalid();
-  if (seconds) at *= 1000n;
-  if (at > INT64_MAX) throw invalid();
-  if (relative) at += BigInt(client.engine.now);
-  if (at > INT64_MAX) throw invalid();
-  return Number(at);
-}
-
 function get(client: Caller, args: string[]): void {
   const value = client.db.read(args[1]!);
   if (typeof value === "string") client.bulk(value);
   else client.bulkOrNull(client.db.readStringOf(value));
+}
+
+function mayCompare({ engine }: Caller, option: string): boolean {
+  return isComparison(option) &&
+    (engine.has("8.4") || option === "ifeq" && engine.config.version.accepts("8.4"));
 }
 
 function set(client: Caller, args: string[]): void {
@@ -60,27 +49,27 @@ function set(client: Caller, args: string[]): void {
     const option = args[i]!.toLowerCase();
     const next = args[i + 1];
     if ((option === "nx" || option === "xx") && condition === "") condition = option;
-    else if (option === "ifeq" && condition === "" && next !== undefined) {
+    else if (condition === "" && next !== undefined && mayCompare(client, option)) {
       condition = option;
       compare = next;
       i++;
     } else if (option === "get") wantOld = true;
     else if (option === "keepttl" && expiry === 0 && !keep) keep = true;
     else if (
-      (option === "ex" || option === "px" || option === "exat" || option === "pxat") &&
+      isExpiryOption(option) &&
       next !== undefined && expiry === 0 && !keep
     ) {
-      expiry = absoluteExpiry(client, next, option[0] === "e", option.length === 2, "set");
+      expiry = absoluteExpiry(client, option, next);
       absolute = option === "pxat";
       i++;
     } else throw SYNTAX_ERROR;
   }
   let old: string | undefined;
-  if (wantOld || condition === "ifeq") old = db.readString(key);
+  if (wantOld || compare !== undefined) old = db.readString(key);
   const exists = db.peek(key) !== undefined;
   if (
     (condition === "nx" && exists) || (condition === "xx" && !exists) ||
-    (condition === "ifeq" && (!exists || old !== compare))
+    (compare !== undefined && !compares(condition, compare, old))
   ) {
     if (wantOld) client.bulkOrNull(old);
     else client.null();
@@ -98,11 +87,13 @@ function set(client: Caller, args: string[]): void {
     else client.ok();
     return;
   }
-  db.put(key, value, keep);
+  db.replace(key, value, keep);
   if (expiry > 0) {
     db.setExpiry(key, expiry);
     // An expiry that is already absolute is propagated unchanged.
-    if (!absolute) engine.running.rewritten = [["SET", key, value, "PXAT", String(expiry)]];
+    if (!absolute || compare !== undefined) {
+      engine.running.rewritten = [["SET", key, value, "PXAT", String(expiry)]];
+    }
   } else if (condition !== "" || wantOld) {
     engine.running.rewritten = [keep ? ["SET", key, value, "KEEPTTL"] : ["SET", key, value]];
   }
@@ -126,7 +117,7 @@ function setnx(client: Caller, args: string[]): void {
 function setWithExpiry(client: Caller, args: string[], seconds: boolean): void {
   const { db, engine } = client;
   const key = args[1]!;
-  const expiry = absoluteExpiry(client, args[2]!, seconds, true);
+  const expiry = absoluteExpiry(client, seconds ? "ex" : "px", args[2]!);
   db.put(key, args[3]!);
   db.setExpiry(key, expiry);
   db.touch(key);
@@ -169,9 +160,9 @@ function getex(client: Caller, args: string[]): void {
     const option = args[i]!.toLowerCase();
     if (option === "persist" && expiry === 0 && !persist) persist = true;
     else if (
-      (option === "ex" || option === "px" || option === "exat" || option === "pxat") &&
+      isExpiryOption(option) &&
       args[i + 1] !== undefined && expiry === 0 && !persist
-    ) expiry = absoluteExpiry(client, args[++i]!, option[0] === "e", option.length === 2, "getex");
+    ) expiry = absoluteExpiry(client, option, args[++i]!);
     else throw SYNTAX_ERROR;
   }
   const value = db.readString(key);
@@ -272,10 +263,11 @@ function decrby(client: Caller, args: string[]): void {
 
 /** The sum of two float texts. @throws the reply. */
 export function floatSum(base: string, by: string, baseError: string): string {
-  const sum = addLongDoubles(base, by);
-  if (typeof sum === "string") return sum;
-  if (sum.fault === "base") throw new CommandError(baseError);
-  if (sum.fault === "increment") throw new CommandError("ERR value is not a valid float");
+  if (parseDouble(base) === undefined) throw new CommandError(baseError);
+  if (parseDouble(by) === undefined) throw NOT_FLOAT;
+  const increment = LongDouble.parse(by);
+  const sum = increment && LongDouble.parse(base)?.plus(increment);
+  if (sum?.isFinite) return sum.toString();
   throw new CommandError("ERR increment would produce NaN or Infinity");
 }
 

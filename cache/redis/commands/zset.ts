@@ -478,7 +478,8 @@ function combine(client: Caller, args: string[], operation: Operation, at: numbe
       }
     } else if (operation !== "zdiff" && option === "aggregate" && args[i + 1] !== undefined) {
       aggregate = args[++i]!.toLowerCase();
-      if (!["sum", "min", "max"].includes(aggregate)) throw SYNTAX_ERROR;
+      const isCount = aggregate === "count" && engine.has("8.8");
+      if (!isCount && !["sum", "min", "max"].includes(aggregate)) throw SYNTAX_ERROR;
     } else if (option === "withscores" && !storing) withScores = true;
     else throw SYNTAX_ERROR;
   }
@@ -490,7 +491,7 @@ function combine(client: Caller, args: string[], operation: Operation, at: numbe
     return Number.isNaN(sum) ? 0 : sum;
   };
   const weighted = (score: number, weight: number): number => {
-    const value = score * weight;
+    const value = aggregate === "count" ? weight : score * weight;
     return Number.isNaN(value) ? 0 : value;
   };
   const result = new ZSetValue(operation === "zunion" ? sources[0]!.size : 0);

@@ -61,11 +61,18 @@ function addValue(digest: Uint8Array, value: Value, expires: boolean): void {
       const part = new Uint8Array(20);
       mix(part, text(field));
       mix(part, text(values[i]!));
+      if (value.expiries?.get(field) !== undefined) xor(part, text("!!hexpire!!"));
       xor(digest, part);
     });
   } else if (value instanceof JsonValue) {
     mix(digest, number(5));
     mix(digest, text(value.toString()));
+  } else if (value.type === "array") {
+    mix(digest, number(7));
+    for (const [index, item] of value.elements) {
+      mix(digest, new Uint8Array(BigUint64Array.of(index).buffer));
+      mix(digest, text(item));
+    }
   } else {
     mix(digest, number(6));
     for (const [id, fields] of value.entries) {

@@ -1,6 +1,7 @@
 /** The value of a hash. */
 import * as compact from "./compact.ts";
 import { Dict, EMPTY_TABLE_BYTES } from "./dict.ts";
+import { ExpiryQueue } from "./expiry_queue.ts";
 
 /** The size up to which a hash keeps the order of insertion, as Redis' listpacks do by default. */
 const ORDERED_FIELDS = 512;
@@ -10,6 +11,8 @@ export class HashValue {
   #data: string | Dict<string> = compact.EMPTY;
   /** The bytes that the keyspace has counted for this value. */
   accounted = 0;
+  /** When fields expire, from the first that gets a TTL on. Setting a field keeps its TTL. */
+  expiries: ExpiryQueue | undefined;
 
   /** @param expectedSize The number of fields that are about to be set. */
   constructor(expectedSize = 0) {
@@ -24,7 +27,8 @@ export class HashValue {
   /** Estimated bytes. */
   get bytes(): number {
     const data = this.#data;
-    return typeof data === "string" ? compact.bytesOf(data) : EMPTY_TABLE_BYTES + data.bytes;
+    const own = typeof data === "string" ? compact.bytesOf(data) : EMPTY_TABLE_BYTES + data.bytes;
+    return this.expiries === undefined ? own : own + this.expiries.bytes;
   }
 
   /** The number of fields. */
@@ -85,8 +89,14 @@ export class HashValue {
     return false;
   }
 
+  /** Sets when a field that is present expires, in epoch milliseconds. */
+  expire(field: string, at: number): void {
+    (this.expiries ??= new ExpiryQueue()).set(field, at);
+  }
+
   /** Removes a field; false when it is absent. */
   delete(field: string): boolean {
+    this.expiries?.delete(field);
     const data = this.#data;
     if (typeof data !== "string") return data.delete(field);
     const at = compact.find(data, field, 2);
@@ -100,6 +110,7 @@ export class HashValue {
     const copy = new HashValue();
     const data = this.#data;
     copy.#data = typeof data === "string" ? data : data.clone();
+    copy.expiries = this.expiries?.clone();
     return copy;
   }
 

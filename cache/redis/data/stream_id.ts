@@ -1,8 +1,23 @@
 /** The IDs of stream entries: 64 bits of milliseconds, then 64 bits of a sequence number. */
-import type { StreamValue } from "./values.ts";
+import { parseUint64 } from "./numbers.ts";
+import { CommandError, type StreamValue } from "./values.ts";
 
 /** The bits of the sequence number. */
 export const SEQUENCE_MASK = 2n ** 64n - 1n;
+
+/** The reply for a text that is not an id. */
+export const INVALID_ID: CommandError = new CommandError(
+  "ERR Invalid stream ID specified as stream command argument",
+);
+
+/** An id; a missing sequence becomes `sequence`. @throws the reply. */
+export function parseId(text: string, sequence: bigint): bigint {
+  const dash = text.indexOf("-", 1);
+  const ms = parseUint64(dash < 0 ? text : text.slice(0, dash));
+  const seq = dash < 0 ? sequence : parseUint64(text.slice(dash + 1));
+  if (ms === undefined || seq === undefined) throw INVALID_ID;
+  return ms << 64n | seq;
+}
 
 /** `ms-seq` of an id. */
 export function formatId(id: bigint): string {

@@ -4,7 +4,8 @@ import { IS_SOAK } from "../../../_internal/testing/settings.ts";
 import { Dict } from "./dict.ts";
 import { globMatch } from "../_glob.ts";
 import { ListValue } from "./list.ts";
-import { addLongDoubles, formatDouble, formatG17, isInt64, parseInteger } from "./numbers.ts";
+import { LongDouble } from "./long_double.ts";
+import { formatDouble, formatG17, isInt64, parseInteger } from "./numbers.ts";
 import { OrderTree } from "./order_tree.ts";
 import { SortedMap } from "./sorted_map.ts";
 import { writeLatin1 } from "./values.ts";
@@ -205,11 +206,13 @@ Deno.test("numbers are read strictly and written as Redis writes them", () => {
     "1e+17",
     "3",
   ]);
-  assertEquals(addLongDoubles("10.50", "0.1"), "10.6");
-  assertEquals(addLongDoubles("5.0e3", "2.0e2"), "5200");
-  assertEquals(addLongDoubles("1", "-1"), "0");
-  assertEquals(addLongDoubles("1", "inf"), { fault: "overflow" });
-  assertEquals(addLongDoubles("x", "1"), { fault: "base" });
+  const sumOf = (a: string, b: string) => String(LongDouble.parse(a)!.plus(LongDouble.parse(b)!));
+  assertEquals([sumOf("10.50", "0.1"), sumOf("5.0e3", "2.0e2"), sumOf("1", "-1")], [
+    "10.6",
+    "5200",
+    "0",
+  ]);
+  assertEquals([LongDouble.parse("inf"), LongDouble.parse("x")], [undefined, undefined]);
 });
 
 Deno.test("globs match as in Redis, in bounded time", () => {

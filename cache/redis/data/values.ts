@@ -1,12 +1,15 @@
 /** The types of values, and the errors that commands reply with. */
 import { Buffer } from "node:buffer";
 import { collectGarbage, heapGuard, heapUsedBytes } from "../../../_internal/memory.ts";
+import type { ArrayValue } from "./array.ts";
 import { HashValue } from "./hash.ts";
 import type { JsonValue } from "./json.ts";
 import { ListValue } from "./list.ts";
 import { SetValue } from "./set.ts";
 import { SortedMap } from "./sorted_map.ts";
+import type { Group } from "./stream_group.ts";
 import { DEFAULT_NODE_LIMITS, type NodeLimits, StreamNodes } from "./stream_nodes.ts";
+import type { StreamProducers } from "./stream_producers.ts";
 import { ZSetValue } from "./zset.ts";
 
 /** `Buffer` with the byte-to-character methods that its types leave out. */
@@ -138,40 +141,6 @@ export class BytesValue {
   }
 }
 
-/** An entry that was delivered and not acknowledged. */
-export interface Pending {
-  /** The consumer that owns it. */
-  consumer: Consumer;
-  /** When it was delivered last, epoch milliseconds. */
-  time: number;
-  /** How often it was delivered. */
-  count: number;
-}
-
-/** A consumer of a group. */
-export interface Consumer {
-  /** Its name. */
-  name: string;
-  /** When it last tried to read. */
-  seen: number;
-  /** When it last got something, or -1. */
-  active: number;
-  /** What it holds. */
-  pending: SortedMap<Pending>;
-}
-
-/** A consumer group. */
-export interface Group {
-  /** Last id delivered. */
-  lastId: bigint;
-  /** Entries read so far, or -1 when unknown. */
-  read: number;
-  /** Entries that are not acknowledged. */
-  pending: SortedMap<Pending>;
-  /** Consumers by name. */
-  consumers: Map<string, Consumer>;
-}
-
 /** A stream value; ids are `milliseconds << 64 | sequence`. */
 export class StreamValue {
   /** Tag. */
@@ -190,15 +159,20 @@ export class StreamValue {
   readonly groups: Map<string, Group> = new Map<string, Group>();
   /** The bytes that the keyspace has counted for this value. */
   accounted = 0;
+  /** Its idempotent producers, once it has had one or has been configured for them. */
+  producers: StreamProducers | undefined;
+  #entryBytes = 128;
   /** Estimated bytes. */
-  bytes = 128;
+  get bytes(): number {
+    return this.#entryBytes + (this.producers?.bytes ?? 0);
+  }
   /** Adds an entry. */
   append(id: bigint, fields: string[], limits: NodeLimits = DEFAULT_NODE_LIMITS): void {
     this.entries.set(id, fields);
     this.nodes.add(id, fields, limits);
     let size = 64;
     for (const text of fields) size += text.length + 24;
-    this.bytes += size;
+    this.#entryBytes += size;
   }
   /** Removes an entry; false when absent. */
   delete(id: bigint): boolean {
@@ -206,9 +180,26 @@ export class StreamValue {
     if (fields === undefined) return false;
     let size = 64;
     for (const text of fields) size += text.length + 24;
-    this.bytes -= size;
+    this.#entryBytes -= size;
     this.nodes.delete(id);
     return this.entries.delete(id);
+  }
+  /** Removes an entry as XDEL does, which leaves a gap that groups have to reckon with. */
+  erase(id: bigint): boolean {
+    if (!this.delete(id)) return false;
+    if (id > this.maxDeletedId) this.maxDeletedId = id;
+    return true;
+  }
+  /** Returns an independent copy. */
+  clone(): StreamValue {
+    const copy = new StreamValue();
+    for (const [id, fields] of this.entries) copy.append(id, fields);
+    copy.lastId = this.lastId;
+    copy.maxDeletedId = this.maxDeletedId;
+    copy.added = this.added;
+    copy.producers = this.producers?.clone();
+    for (const [name, group] of this.groups) copy.groups.set(name, group.clone());
+    return copy;
   }
 }
 
@@ -220,6 +211,7 @@ export type ObjectValue =
   | SetValue
   | ZSetValue
   | StreamValue
+  | ArrayValue
   | JsonValue;
 /** Any value. */
 export type Value = string | ObjectValue;

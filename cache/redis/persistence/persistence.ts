@@ -38,6 +38,7 @@ const RETRY_MS = 5_000;
 export interface PersistenceHost extends AppendOnlyHost, Omit<ImageHost, "memory"> {
   readonly clock: Clock;
   dirty: number;
+  logSeldom(message: string): void;
   readonly isReplica: boolean;
   readonly tracking: { invalidateAll(): void };
   readonly replication: ImageHost["replication"] & {
@@ -306,6 +307,13 @@ export class Persistence {
     }
   }
 
+  /** Accepts a request to save on a server in memory, since applications send these in passing and wait for them. */
+  #saveNothing(reply: string): string {
+    this.lastSave = Math.floor(this.engine.now / 1000);
+    this.engine.logSeldom("Nothing was saved, since this server has no folder for its files");
+    return reply;
+  }
+
   /** Whether the server saves when it ends: there are save points. */
   get savesAtEnd(): boolean {
     return this.enabled && this.engine.config.text("save") !== "";
@@ -313,7 +321,7 @@ export class Persistence {
 
   /** SAVE. @throws the reply. */
   save(): void {
-    this.#requireFiles();
+    if (!this.enabled) return void this.#saveNothing("OK");
     if (this.#runningKind === "rdb") {
       throw new CommandError("ERR Background save already in progress");
     }
@@ -384,7 +392,7 @@ export class Persistence {
 
   /** BGSAVE. @throws the reply. */
   backgroundSave(schedule: boolean): string {
-    this.#requireFiles();
+    if (!this.enabled) return this.#saveNothing("Background saving started");
     if (this.#runningKind === "rdb") {
       throw new CommandError("ERR Background save already in progress");
     }
@@ -439,7 +447,7 @@ export class Persistence {
 
   /** BGREWRITEAOF. @throws the reply. */
   rewriteAof(): string {
-    this.#requireFiles();
+    if (!this.enabled) return this.#saveNothing("Background append only file rewriting started");
     if (this.#runningKind === "aof") {
       throw new CommandError("ERR Background append only file rewriting already in progress");
     }

@@ -14,6 +14,7 @@ import { RdbWriter } from "../rdb/writer.ts";
 import { writeType, writeValue } from "../rdb/write_value.ts";
 import type { Value } from "../data/values.ts";
 import type { Functions } from "../scripting/functions.ts";
+import type { Version } from "../_version.ts";
 import type { Memory } from "../_memory.ts";
 
 interface Part {
@@ -32,6 +33,7 @@ const FLUSH_BYTES = 128 * 1024;
 /** The parts of the engine that a snapshot needs. */
 export interface SnapshotHost {
   readonly now: number;
+  readonly config: { readonly version: Version };
   readonly dbs: readonly Db[];
   readonly replication: { snapshotFields(): [string, string][] };
   readonly functions: Pick<Functions, "sources">;
@@ -57,9 +59,11 @@ export class Snapshot implements SnapshotObserver {
   constructor(engine: SnapshotHost, write: (bytes: Uint8Array) => void, aofPreamble: boolean) {
     this.#write = write;
     const writer = this.#writer;
-    writer.raw(`REDIS${String(RDB_VERSION).padStart(4, "0")}`);
+    const { version } = engine.config;
+    const isNewer = version.has("7.4");
+    writer.raw(`REDIS${String(isNewer ? version.rdbVersion : RDB_VERSION).padStart(4, "0")}`);
     const aux: [string, string][] = [
-      ["redis-ver", "7.0.0"],
+      ["redis-ver", isNewer ? version.text : "7.0.0"],
       ["redis-bits", "64"],
       ["ctime", String(Math.floor(engine.now / 1000))],
       ["used-mem", String(engine.memory.used())],

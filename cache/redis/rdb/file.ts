@@ -1,12 +1,13 @@
 /**
- * RDB files: values as Redis stores them, written in version 10. Versions up to 11 are read in full, and those up to 14
- * (Redis 8.8) unless they hold one of their new types, such as a hash with expiring fields.
+ * RDB files: values as Redis stores them, written in version 10, or in that of the server's `version` from
+ * Redis 7.4 on. Versions up to 14 (Redis 8.8) are read.
  *
  * A file is `REDISnnnn`, then opcodes and key records, then EOF (0xff) and a CRC-64 (Jones) of everything
  * before it, little endian. Lengths: 00xxxxxx six bits, 01 fourteen, 0x80 32 bits big endian, 0x81 64 bits, 11xxxxxx
  * special (integers of 8, 16, 32 bits little endian; LZF). What this writes: strings (0), quicklists of plain nodes
  * and listpacks (18), sets (2), hashes (4), sorted sets with binary doubles (5), streams (19), all of which Redis 7.0 loads;
- * and JSON documents (7), for which it needs RedisJSON.
+ * JSON documents (7), for which it needs RedisJSON; and, only for values that need them, hashes with expiring fields (24),
+ * streams with idempotent producers (26) or released entries (27), and arrays (28).
  */
 import { concat } from "@std/bytes";
 import { Crc64 } from "./crc64.ts";
@@ -15,14 +16,12 @@ import type { RdbWriter } from "./writer.ts";
 import { readValue } from "./read_value.ts";
 import { toByteString, type Value } from "../data/values.ts";
 
-/** Version that is written: Redis 7.0 reads it. */
+/** Version that is written where no newer one is called for: Redis 7.0 reads it. */
 export const RDB_VERSION = 10;
 /** The opcode that precedes a function library. */
 export const LIBRARY = 0xf5;
-/** Newest version of which all is read. */
-export const MAX_VERSION = 11;
-/** Newest version whose older types are read. */
-export const MAX_KNOWN_VERSION = 14;
+/** Newest version that is read. */
+export const MAX_VERSION = 14;
 
 /** Writes a library of functions. */
 export function writeLibrary(writer: RdbWriter, source: string): void {
@@ -97,7 +96,7 @@ export function* readRdbInParts(
 function readVersion(reader: RdbReader): number {
   const magic = reader.left >= 9 ? reader.text(9) : "";
   const version = /^REDIS[0-9]{4}$/.test(magic) ? Number(magic.slice(5)) : 0;
-  if (version < 1 || version > MAX_KNOWN_VERSION) {
+  if (version < 1 || version > MAX_VERSION) {
     throw new RdbError("not an RDB file of a known version", 0);
   }
   return version;

@@ -65,7 +65,7 @@ Deno.test("`readRdb()` reads each kind of record, and skips those of modules and
     const [text, message] of [
       ["REDIS0000\xff", "known version"],
       ["REDIS0015\xff", "known version"],
-      ["REDIS0012\x18\x01k", "unknown value type 24"],
+      ["REDIS0014\x1d\x01k", "unknown value type 29"],
       ["REDIS", "known version"],
       ["REDIS0005\xffchecksum", "wrong checksum"],
       ["REDIS0010\xf6", "preview"],

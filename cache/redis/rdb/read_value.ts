@@ -1,16 +1,15 @@
-/** Reads values in every encoding up to RDB version 11. */
+/** Reads values in every encoding up to RDB version 14. */
 import { isInt64 } from "../data/numbers.ts";
 import { MODULE_TYPE, readJson } from "./json_value.ts";
 import { intsetItems, listpackItems, ziplistItems, zipmapItems } from "./packed.ts";
 import { RdbReader } from "./reader.ts";
-import { SortedMap } from "../data/sorted_map.ts";
+import { ARRAY_TYPE, readArray } from "./array_value.ts";
+import { Group, newConsumer } from "../data/stream_group.ts";
+import { DEFAULT_PRODUCER_LIMITS, isSame, StreamProducers } from "../data/stream_producers.ts";
 import { counterAt } from "../data/stream_id.ts";
 import {
-  type Consumer,
-  type Group,
   HashValue,
   ListValue,
-  type Pending,
   SetValue,
   StreamValue,
   type Value,
@@ -36,6 +35,40 @@ function hashOf(items: readonly string[], fail: (message: string) => never): Has
   if (items.length % 2 !== 0 || items.length === 0) fail("odd or empty hash");
   for (let i = 0; i < items.length; i += 2) {
     if (!hash.set(items[i]!, items[i + 1]!)) fail("field twice in a hash");
+  }
+  return hash;
+}
+
+/** Adds a field whose expiry is 0 if it has none. */
+function addField(
+  hash: HashValue,
+  field: string,
+  value: string,
+  at: number,
+  reader: RdbReader,
+): void {
+  if (!hash.set(field, value)) reader.fail("field twice in a hash");
+  if (!Number.isSafeInteger(at) || at < 0) reader.fail("expiry of a field out of range");
+  if (at !== 0) hash.expire(field, at);
+}
+
+/** Reads a hash whose fields each begin with 0, or with their expiry as a distance from `origin`. */
+function readExpiringTable(reader: RdbReader, origin: number): HashValue | undefined {
+  const count = reader.count(3);
+  const hash = new HashValue(count);
+  for (let left = count; left > 0; left--) {
+    const distance = reader.size();
+    addField(hash, reader.string(), reader.string(), distance && origin + distance, reader);
+  }
+  return count === 0 ? undefined : hash;
+}
+
+/** Makes a hash of fields, each followed by its value and its expiry. */
+function expiringHashOf(items: readonly string[], reader: RdbReader): HashValue {
+  if (items.length % 3 !== 0 || items.length === 0) reader.fail("incomplete or empty hash");
+  const hash = new HashValue(items.length / 3);
+  for (let i = 0; i < items.length; i += 3) {
+    addField(hash, items[i]!, items[i + 1]!, Number(items[i + 2]), reader);
   }
   return hash;
 }
@@ -145,7 +178,18 @@ export function readValue(reader: RdbReader, type: number): Value | undefined {
     case 15:
     case 19:
     case 21:
+    case 26:
+    case 27:
       return readStream(reader, type, fail);
+    case 22:
+    case 24:
+      return readExpiringTable(reader, type === 24 ? reader.millis() - 1 : 0);
+    case 23:
+    case 25:
+      if (type === 25) reader.millis();
+      return expiringHashOf(listpackItems(reader.string(), fail), reader);
+    case ARRAY_TYPE:
+      return readArray(reader);
     case MODULE_TYPE:
       return readJson(reader);
     case 6:
@@ -215,36 +259,49 @@ function readStream(
     let read = -1;
     if (type >= 19) read = Number(BigInt.asIntN(64, reader.bigSize()));
     else read = counterAt(stream, lastId);
-    const group: Group = { lastId, read, pending: new SortedMap<Pending>(), consumers: new Map() };
+    const group = new Group(lastId, read);
     const loose = new Map<bigint, { time: number; count: number }>();
     for (let left = reader.count(25); left > 0; left--) {
       const id = reader.id();
       const time = reader.millis();
-      loose.set(id, { time, count: reader.size() });
+      loose.set(id, { time, count: Number(reader.bigSize()) });
     }
     for (let left = reader.count(); left > 0; left--) {
       const consumerName = reader.string();
       const seen = reader.millis();
       const active = type >= 21 ? reader.millis() : seen;
-      const consumer: Consumer = {
-        name: consumerName,
-        seen,
-        active,
-        pending: new SortedMap<Pending>(),
-      };
+      const consumer = newConsumer(consumerName, seen, active);
       for (let held = reader.count(16); held > 0; held--) {
         const id = reader.id();
         const entry = loose.get(id);
         if (entry === undefined) fail("consumer holds an entry that its group does not");
-        const pending: Pending = { consumer, time: entry!.time, count: entry!.count };
-        consumer.pending.set(id, pending);
-        group.pending.set(id, pending);
+        group.assign(id, consumer, entry!.time, entry!.count);
       }
       if (group.consumers.has(consumerName)) fail("consumer twice in a group");
       group.consumers.set(consumerName, consumer);
     }
+    for (let left = type >= 27 ? reader.count(16) : 0; left > 0; left--) {
+      const id = reader.id();
+      group.release(id, (loose.get(id) ?? fail("a released entry is not pending")).count);
+    }
     if (stream.groups.has(name)) fail("group twice in a stream");
     stream.groups.set(name, group);
   }
+  if (type >= 26) stream.producers = readProducers(reader);
   return stream;
+}
+
+/** Returns nothing for a stream that has had no producers and has the usual limits. */
+function readProducers(reader: RdbReader): StreamProducers | undefined {
+  const limits = { durationSeconds: reader.size(), maxMessages: reader.size() };
+  const producers = new StreamProducers(limits);
+  for (let left = reader.count(2); left > 0; left--) {
+    const name = reader.string();
+    for (let messages = reader.count(3); messages > 0; messages--) {
+      producers.add(name, reader.string(), reader.bigSize() << 64n | reader.bigSize());
+    }
+  }
+  producers.added = reader.size();
+  producers.duplicates = reader.size();
+  return producers.added > 0 || !isSame(limits, DEFAULT_PRODUCER_LIMITS) ? producers : undefined;
 }

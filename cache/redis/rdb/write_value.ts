@@ -1,5 +1,8 @@
-/** Writes values in the encodings that Redis 7.0 loads. */
+/** Writes values in the encodings that Redis 7.0 loads, or else in the oldest that can hold them. */
 import { JsonValue } from "../data/json.ts";
+import { deliveriesOf } from "../data/stream_group.ts";
+import { DEFAULT_PRODUCER_LIMITS, StreamProducers } from "../data/stream_producers.ts";
+import { ARRAY_TYPE, writeArray } from "./array_value.ts";
 import { MODULE_TYPE, writeJson } from "./json_value.ts";
 import { listpack } from "./packed.ts";
 import { RdbWriter } from "./writer.ts";
@@ -14,15 +17,33 @@ import {
   ZSetValue,
 } from "../data/values.ts";
 
+/** The types of hashes and streams that Redis 7.2 lacks. */
+const EXPIRING_HASH = 24;
+const STREAM_WITH_PRODUCERS = 26;
+const STREAM_WITH_RELEASES = 27;
+
+/** The RDB version that has brought each of the newer types. */
+export const VERSION_OF_TYPE: ReadonlyMap<number, number> = new Map([
+  [EXPIRING_HASH, 12],
+  [STREAM_WITH_PRODUCERS, 13],
+  [STREAM_WITH_RELEASES, 14],
+  [ARRAY_TYPE, 14],
+]);
+
+function streamType({ groups, producers }: StreamValue): number {
+  if ([...groups.values()].some(({ released }) => released.size > 0)) return STREAM_WITH_RELEASES;
+  return producers === undefined ? 19 : STREAM_WITH_PRODUCERS;
+}
+
 /** Writes the type byte of a value. */
 export function writeType(writer: RdbWriter, value: Value): void {
   if (typeof value === "string" || value instanceof BytesValue) writer.byte(0);
   else if (value instanceof ListValue) writer.byte(18);
   else if (value instanceof SetValue) writer.byte(2);
-  else if (value instanceof HashValue) writer.byte(4);
+  else if (value instanceof HashValue) writer.byte(value.expiries?.size ? EXPIRING_HASH : 4);
   else if (value instanceof ZSetValue) writer.byte(5);
   else if (value instanceof JsonValue) writer.byte(MODULE_TYPE);
-  else writer.byte(19);
+  else writer.byte(value.type === "array" ? ARRAY_TYPE : streamType(value));
 }
 
 /** Entries in a node of a stream; bytes too are limited. */
@@ -75,15 +96,7 @@ export function writeValue(writer: RdbWriter, value: Value): void {
     for (const member of value.members()) writer.string(member);
     return;
   }
-  if (value instanceof HashValue) {
-    const { keys, values } = value.entries();
-    writer.size(keys.length);
-    for (let i = 0; i < keys.length; i++) {
-      writer.string(keys[i]!);
-      writer.string(values[i]!);
-    }
-    return;
-  }
+  if (value instanceof HashValue) return writeHash(writer, value);
   if (value instanceof ZSetValue) {
     writer.size(value.size);
     value.order.forRange(0, value.size - 1, true, (member, score) => {
@@ -93,7 +106,45 @@ export function writeValue(writer: RdbWriter, value: Value): void {
     return;
   }
   if (value instanceof JsonValue) writeJson(writer, value);
+  else if (value.type === "array") writeArray(writer, value);
   else writeStream(writer, value);
+}
+
+/** With expiries, the earliest comes first, and each field begins with 0 or with its own distance from that, plus 1. */
+function writeHash(writer: RdbWriter, hash: HashValue): void {
+  const { keys, values } = hash.entries();
+  const expiries = hash.expiries?.size ? hash.expiries : undefined;
+  if (expiries !== undefined) writer.millis(expiries.earliest);
+  writer.size(keys.length);
+  for (let i = 0; i < keys.length; i++) {
+    if (expiries !== undefined) {
+      const at = expiries.get(keys[i]!);
+      writer.size(at === undefined ? 0 : at - expiries.earliest + 1);
+    }
+    writer.string(keys[i]!);
+    writer.string(values[i]!);
+  }
+}
+
+function writeHalves(writer: RdbWriter, id: bigint): void {
+  writer.bigSize(id >> 64n);
+  writer.bigSize(id & 0xffffffffffffffffn);
+}
+
+function writeProducers(writer: RdbWriter, producers: StreamProducers): void {
+  writer.size(producers.limits.durationSeconds);
+  writer.size(producers.limits.maxMessages);
+  writer.size(producers.byName.size);
+  for (const [name, messages] of producers.byName) {
+    writer.string(name);
+    writer.size(messages.size);
+    for (const [message, id] of messages) {
+      writer.string(message);
+      writeHalves(writer, id);
+    }
+  }
+  writer.size(producers.added);
+  writer.size(producers.duplicates);
 }
 
 function writeStream(writer: RdbWriter, stream: StreamValue): void {
@@ -140,10 +191,8 @@ function writeStream(writer: RdbWriter, stream: StreamValue): void {
     writer.size(pack.length);
     writer.raw(pack);
   }
-  const halves = (id: bigint): void => {
-    writer.bigSize(id >> 64n);
-    writer.bigSize(id & 0xffffffffffffffffn);
-  };
+  const type = streamType(stream);
+  const halves = (id: bigint): void => writeHalves(writer, id);
   writer.size(stream.entries.size);
   halves(stream.lastId);
   halves(stream.entries.first() ?? 0n);
@@ -158,14 +207,20 @@ function writeStream(writer: RdbWriter, stream: StreamValue): void {
     for (const [id, pending] of group.pending) {
       writer.id(id);
       writer.millis(pending.time);
-      writer.size(pending.count);
+      writer.bigSize(BigInt(deliveriesOf(pending)));
     }
     writer.size(group.consumers.size);
     for (const consumer of group.consumers.values()) {
       writer.string(consumer.name);
       writer.millis(consumer.seen);
+      if (type >= STREAM_WITH_PRODUCERS) writer.millis(consumer.active);
       writer.size(consumer.pending.size);
       for (const [id] of consumer.pending) writer.id(id);
     }
+    if (type < STREAM_WITH_RELEASES) continue;
+    writer.size(group.released.size);
+    for (const id of group.released) writer.id(id);
   }
+  if (type < STREAM_WITH_PRODUCERS) return;
+  writeProducers(writer, stream.producers ?? new StreamProducers(DEFAULT_PRODUCER_LIMITS));
 }

@@ -27,7 +27,7 @@ export interface RedisSetup {
   /** That of the default user. */
   readonly password: string | undefined;
   /** The settings that are options of the server, since a redis.conf has no line for them. */
-  readonly options: Pick<RedisSettings, "version">;
+  readonly options: Pick<RedisSettings, "version" | "json">;
 }
 
 /** Returns what a line sets: a parameter's name, or `user NAME`. */
@@ -93,9 +93,8 @@ export function readSetup(
   needed = NEEDED_COMMAND,
 ): RedisSetup {
   const { config: path, args, password } = settings;
-  const options = defined({ version: settings.version });
-  const modules = settings.json ? ["loadmodule rejson.so"] : [];
-  if ((path ?? args ?? password) === undefined) return { lines: modules, password, options };
+  const options = defined({ version: settings.version, json: settings.json });
+  if ((path ?? args ?? password) === undefined) return { lines: [], password, options };
   const config = new Config(settings.version);
   const load = (source: string, read: () => string[]): string[] => {
     try {
@@ -112,7 +111,6 @@ export function readSetup(
   const lines = [
     ...path === undefined ? [] : load(String(path), readFile),
     ...load("the args of redis", () => linesOfArguments(args ?? [])),
-    ...modules,
     ...password === undefined ? [] : [requirePassword(password)],
   ];
   return { lines, password: password ?? passwordOf(config), options };

@@ -1,5 +1,5 @@
 /** The images of Redis and Valkey: the official ones, Redis Stack, and Bitnami's. */
-import { REDIS_VERSIONS } from "../../../_internal/versions.ts";
+import { findVersion, REDIS_VERSIONS } from "../../../_internal/versions.ts";
 import type { Container, Image, Link, Reading } from "../../compose/container.ts";
 import { splitWords } from "../../compose/values.ts";
 import type { WatchedPrimary } from "./definition.ts";
@@ -29,7 +29,6 @@ const BUNDLED_MODULE = /(?:^|\/)redis(?:earch|timeseries|bloom|gears|compat)\.so
 const STACK_JSON_MODULE = "/opt/redis-stack/lib/rejson.so";
 const FIRST_MAJOR_WITH_JSON = 8;
 const NEWEST_STACK = "7.4";
-const VALKEY_AS_REDIS = "7.2.4";
 const BYTE_ORDER = /^(?:C(?:\..*)?|POSIX|)$/;
 const YES = /^(?:yes|true|1)$/i;
 
@@ -52,11 +51,18 @@ function bundlesModules(container: Container): boolean {
   return productOf(container) === "redis" && major >= FIRST_MAJOR_WITH_JSON;
 }
 
-/** Valkey tells its clients that it is Redis 7.2.4, and Redis Stack has ended with 7.4. */
-function readVersion(container: Container): string {
+/**
+ * Valkey 8 tells its clients that it is Redis 7.2.4, and a server without a version has its few newer options.
+ * Valkey 9 adds the expiry of fields. Redis Stack has ended with 7.4.
+ */
+function readVersion(container: Container): string | undefined {
   if (productOf(container) === "valkey") {
-    container.notes.add(`it runs as Redis ${VALKEY_AS_REDIS}, without Valkey's own commands`);
-    return VALKEY_AS_REDIS;
+    const hasFieldExpiry = parseInt(container.taggedVersion ?? "9") >= 9;
+    const version = hasFieldExpiry ? findVersion(REDIS_VERSIONS, "8.4") : undefined;
+    container.notes.add(
+      `it runs as Redis ${version ?? REDIS_VERSIONS[0]}, without Valkey's own commands`,
+    );
+    return version;
   }
   const newest = isStack(container) ? NEWEST_STACK : undefined;
   return container.chooseVersion(REDIS_VERSIONS, container.taggedVersion ?? newest);
@@ -254,7 +260,7 @@ function read(container: Container): Reading {
       config: writeConfig(container, files, kept),
       args: args.length > 0 ? args : undefined,
       version: readVersion(container),
-      json: hasJson && !isSentinel || undefined,
+      json: hasJson && !isSentinel,
       replicaOf: primary && addressOf(primary),
       sentinel: sentinel?.primaries,
     },

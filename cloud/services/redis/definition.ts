@@ -11,7 +11,7 @@ export interface RedisSettings {
   password?: string;
   /** The version of Redis, such as `8` or `"7.4"`; 7.2 by default. */
   version?: string | number;
-  /** Adds the `JSON.*` commands of Redis Stack and Redis 8. */
+  /** Adds the `JSON.*` commands of Redis Stack and Redis 8. They are on by default from version 8. */
   json?: boolean;
   /** Files with a command on each line, or folders of `.redis` files, that run at the first start. */
   init?: readonly string[];

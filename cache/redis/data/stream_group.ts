@@ -1,0 +1,125 @@
+/** The consumer groups of a stream, with the entries that they have delivered and that are not acknowledged. */
+import { INT64_MAX } from "./numbers.ts";
+import { SortedMap } from "./sorted_map.ts";
+
+/** The count of deliveries that marks an entry as failed for good. As a double, it stays the same when 1 is added. */
+export const MAX_DELIVERIES: number = Number(INT64_MAX);
+
+/** An entry that was delivered and not acknowledged. */
+export interface Pending {
+  /** The consumer that owns it, or the group's {@linkcode Group.nobody}. */
+  consumer: Consumer;
+  /** When it was delivered last, epoch milliseconds; 0 if it was given back. */
+  time: number;
+  /** How often it was delivered. */
+  count: number;
+}
+
+/** A consumer of a group. */
+export interface Consumer {
+  /** Its name. */
+  name: string;
+  /** When it last tried to read. */
+  seen: number;
+  /** When it last got something, or -1. */
+  active: number;
+  /** What it holds. */
+  pending: SortedMap<Pending>;
+}
+
+/** Returns a consumer that holds nothing. */
+export function newConsumer(name: string, seen: number, active = -1): Consumer {
+  return { name, seen, active, pending: new SortedMap<Pending>() };
+}
+
+/** Returns the count of an entry's deliveries as Redis has it, in 64 bits. */
+export function deliveriesOf({ count }: Pending): number | bigint {
+  return count >= MAX_DELIVERIES ? INT64_MAX : count;
+}
+
+/** A consumer group. */
+export class Group {
+  /** Entries that are not acknowledged. */
+  readonly pending: SortedMap<Pending> = new SortedMap<Pending>();
+  /** Consumers by name. */
+  readonly consumers: Map<string, Consumer> = new Map<string, Consumer>();
+  /** Stands as the owner of the entries that were given back. */
+  readonly nobody: Consumer = newConsumer("", 0);
+  /** Those entries, in the order in which they were given back. */
+  readonly released: Set<bigint> = new Set<bigint>();
+  /** No entry that a consumer holds was delivered before this time. It spares most searches for idle ones. */
+  #oldestDelivery = Infinity;
+
+  /**
+   * @param lastId Last id delivered.
+   * @param read Entries read so far, or -1 when unknown.
+   */
+  constructor(public lastId: bigint, public read: number) {}
+
+  /** Gives an entry to a consumer, whoever has had it. */
+  assign(id: bigint, consumer: Consumer, time: number, count: number): Pending {
+    const owner = this.pending.get(id)?.consumer;
+    if (owner !== undefined && owner !== consumer) this.#disown(id, owner);
+    const pending = { consumer, time, count };
+    this.pending.set(id, pending);
+    consumer.pending.set(id, pending);
+    if (time < this.#oldestDelivery) this.#oldestDelivery = time;
+    return pending;
+  }
+
+  /** Takes an entry off the pending list; false when it is not on it. */
+  acknowledge(id: bigint): boolean {
+    const pending = this.pending.get(id);
+    if (pending === undefined) return false;
+    this.#disown(id, pending.consumer);
+    return this.pending.delete(id);
+  }
+
+  /** Leaves an entry pending without an owner, to be claimed before all others. */
+  release(id: bigint, count: number): void {
+    this.acknowledge(id);
+    this.pending.set(id, { consumer: this.nobody, time: 0, count });
+    this.released.add(id);
+  }
+
+  /** The time since which an entry that a consumer holds may have been idle, or Infinity. */
+  get oldestDelivery(): number {
+    return this.#oldestDelivery;
+  }
+
+  /** Returns up to `limit` entries that may be claimed: those given back, then those idle since `cutoff`, longest first. */
+  claimable(cutoff: number, limit: number, exists: (id: bigint) => boolean): bigint[] {
+    const ids: bigint[] = [];
+    for (const id of this.released) {
+      if (exists(id) && ids.push(id) === limit) return ids;
+    }
+    if (this.#oldestDelivery > cutoff) return ids;
+
+    const idle: [bigint, number][] = [];
+    this.#oldestDelivery = Infinity;
+    for (const [id, { consumer, time }] of this.pending) {
+      if (consumer === this.nobody || !exists(id)) continue;
+      this.#oldestDelivery = Math.min(this.#oldestDelivery, time);
+      if (time <= cutoff) idle.push([id, time]);
+    }
+    idle.sort(([, a], [, b]) => a - b);
+    return ids.concat(idle.slice(0, limit - ids.length).map(([id]) => id));
+  }
+
+  /** Returns an independent copy. */
+  clone(): Group {
+    const copy = new Group(this.lastId, this.read);
+    for (const { name, seen, active, pending } of this.consumers.values()) {
+      const consumer = newConsumer(name, seen, active);
+      copy.consumers.set(name, consumer);
+      for (const [id, { time, count }] of pending) copy.assign(id, consumer, time, count);
+    }
+    for (const id of this.released) copy.release(id, this.pending.get(id)!.count);
+    return copy;
+  }
+
+  #disown(id: bigint, owner: Consumer): void {
+    if (owner === this.nobody) this.released.delete(id);
+    else owner.pending.delete(id);
+  }
+}
