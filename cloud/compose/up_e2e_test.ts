@@ -8,6 +8,7 @@ import {
 import { join } from "@std/path";
 import { existsSync, readdirSync } from "node:fs";
 import { findProgram } from "../../_internal/testing/programs.ts";
+import { eventually } from "../../_internal/testing/until.ts";
 import { commandLine } from "../stack/_test_cli.ts";
 import { claimForks } from "../testing/_shared.ts";
 import { globalSetup, sharedService } from "../testing/mod.ts";
@@ -103,6 +104,28 @@ test("`up --detach` adds services and the console to a running project, and `dow
   const urls = urlsIn(await project.ok("up -f dev.yaml -d --console b"));
   assertEquals(Object.keys(urls), ["a", "b", "console"]);
   assertStringIncludes(await (await fetch(new URL("/redis", urls.console))).text(), "kept");
+
+  await ask(urls.b!, "SET second 1");
+  const second = await (await fetch(new URL("/redis-b", urls.console))).text();
+  assertMatch(second, /Redis · b[^]*action="\/redis-b"[^]*href="\/redis-b\?hex=\w+">second</);
+
+  // The console starts anew with each change, which may cut the response off.
+  const control = async (name: string, action: string, state: string) => {
+    const body = new URLSearchParams({ name, do: action });
+    await fetch(new URL("/services", urls.console), { method: "POST", body })
+      .then((response) => response.text(), () => {});
+    await eventually(async () =>
+      new RegExp(`state-${name}"[^>]*>${state}<[^]*control-${name}`).test(
+        await (await fetch(urls.console!)).text(),
+      )
+    );
+  };
+  await control("a", "stop", "stopped");
+  await control("b", "stop", "stopped");
+  await control("a", "start", "running");
+  assertStringIncludes(await ask(a!, "EXISTS kept"), "1");
+  await control("a", "stop", "stopped");
+  await control("b", "start", "running");
   assertMatch(await project.ok("down"), /^Stopped\./);
 });
 

@@ -246,6 +246,23 @@ Deno.test("a day's work in the console (needs Chromium)", {
     },
   );
 
+  await t.step("PostgreSQL returns to a snapshot", async () => {
+    await page.navigate(`${url}sql?view=snapshots`);
+    await user.follows("[value=save]", { "#snapshots .field": "before" });
+    await user.follows("[href*='view=sql']");
+    await run("DELETE FROM pets WHERE id > 1");
+    await user.follows("[href*='view=snapshots']");
+    await user.sees("#changes tbody", /pets002$/);
+    await user.follows("[value=restore]");
+    await user.sees(".done", /before/);
+
+    await user.follows("[href*='view=sql']");
+    await run("DELETE FROM pets");
+    await user.sees("#error", /^Nothing was run: this tab's session has ended/);
+    await run("TABLE pets");
+    await user.sees("#message", /^3 rows/);
+  });
+
   await t.step("Redis shows what clients send, without passwords", async () => {
     await using client = await RedisClient.connect(redis.endpoints[0]!.url);
     await page.navigate(`${url}redis?view=live`);

@@ -1,6 +1,6 @@
 /** The routes of a page, which are the same in the console and in a service's thread. */
 import { type App, bodyLimit } from "../../web/mod.ts";
-import type { ConsoleMount } from "../stack/service.ts";
+import type { ConsoleMount, ConsolePage } from "../stack/service.ts";
 
 /** The longest body of a form that a page is given. */
 const MAX_BODY_BYTES = 262_144;
@@ -19,4 +19,27 @@ export function pageRoutes(
       void app.post(at(pattern), bodyLimit({ maxBytes: maxBodyBytes }), handler),
     handle: (pattern, handler) => void app.all(at(pattern), (c) => handler(c.req, c)),
   };
+}
+
+/**
+ * Returns a page at another path, for a further server of its kind. The addresses that its template
+ * spells out move with it; those that its code makes must begin with `ConsoleMount.path`.
+ */
+export function movePage(page: ConsolePage, path: string): ConsolePage {
+  if (path === page.path) return page;
+  const address = new RegExp(`="${page.path}(?=["/?])`, "g");
+  return {
+    ...page,
+    path,
+    mount: (console) =>
+      page.mount({
+        ...console,
+        template: (text) => console.template(text.replace(address, `="${path}`)),
+      }),
+  };
+}
+
+/** Returns the path of the page that a URL belongs to. */
+export function pagePathOf(url: URL): string {
+  return `/${url.pathname.split("/")[1]}`;
 }

@@ -122,13 +122,17 @@ main > * { min-width: 0; }
 .tile dd small { font-size: 13.5px; font-weight: 500; letter-spacing: 0; color: var(--muted); margin-left: 3px; }
 
 .upload { margin-top: 18px; }
-.services { display: grid; }
-.service { display: grid; gap: 3px 12px; grid-template-columns: minmax(0, 1fr) auto; padding: 12px 0; border-top: 1px solid var(--line); }
-.service:first-child { border-top: 0; padding-top: 0; }
-.service h3 { font-size: 14.5px; font-weight: 600; }
-.service h3 a { color: inherit; text-decoration: none; }
-.service h3 a:hover { text-decoration: underline; }
-.service > p, .service > .copy { grid-column: 1 / -1; }
+.panel.services { padding-top: 2px; padding-bottom: 2px; }
+.service { display: grid; gap: 4px 20px; grid-template-columns: minmax(0, 2fr) minmax(0, 3fr) 150px; align-items: center; padding: 10px 0; }
+.services > * + * { border-top: 1px solid var(--line); }
+.service h2 .code { margin-left: 4px; font-weight: 400; }
+.service h2 a { color: inherit; text-decoration: none; }
+.service h2 a:hover { text-decoration: underline; }
+.service form { flex-wrap: nowrap; justify-content: space-between; }
+.service > p { grid-column: 1 / -1; }
+.service code { overflow: hidden; text-overflow: ellipsis; white-space: nowrap; }
+#demos { padding: 10px 0; }
+.copy { grid-column: 1 / -1; }
 .copy { display: flex; align-items: center; gap: 4px; min-width: 0; max-width: 100%; }
 .copy code { min-width: 0; overflow-wrap: anywhere; font-family: var(--mono); font-size: 12.5px; }
 .copy .button { flex: none; min-height: 26px; padding: 2px 6px; }
@@ -139,6 +143,7 @@ main > * { min-width: 0; }
 
 .button { appearance: none; font: inherit; font-size: 13px; font-weight: 550; color: var(--text); background: var(--panel); border: 1px solid var(--line-strong); border-radius: 8px; padding: 4px 12px; cursor: pointer; text-decoration: none; display: inline-flex; align-items: center; justify-content: center; gap: 6px; min-height: 32px; white-space: nowrap; }
 .button:hover { background: var(--raised); }
+.button[aria-disabled="true"] { cursor: progress; }
 .button.plain { border-color: transparent; background: none; color: var(--muted); padding: 4px 8px; }
 .button.plain:hover { color: var(--text); background: color-mix(in srgb, var(--text) 7%, transparent); }
 .button.primary { background: var(--accent); border-color: var(--accent); color: var(--panel); }
@@ -246,7 +251,8 @@ th[aria-sort="ascending"] a::after { content: " ↑"; } th[aria-sort="descending
 
 @media (max-width: 1100px) {
   .split { grid-template-columns: minmax(0, 1fr); }
-  .overview-services { order: -1; }
+  .service { grid-template-columns: minmax(0, 1fr) auto; grid-auto-flow: dense; }
+  .service > :nth-child(2) { grid-column: 1 / -1; }
 }
 @media (max-width: 860px) {
   body { grid-template-columns: minmax(0, 1fr); }

@@ -12,6 +12,8 @@ import type { ConsoleMount } from "../stack/service.ts";
 export interface TabSession {
   readonly transaction: "idle" | "open" | "failed";
   readonly isClosed: boolean;
+  /** What a command line shows before the next command. */
+  readonly prompt?: string;
   /** Asks the server to give up what the session runs. */
   cancel(): Promise<void>;
   close(): void;
@@ -62,7 +64,8 @@ export class TabSessions<Session extends TabSession> {
 
       if (action === "close") this.#close(id);
       else this.renew(id, action === "leave" ? LEAVING_TICKS : LEASE_TICKS);
-      return c.json({ id, state: this.stateOf(id) }, 200, { "cache-control": "no-store" });
+      const prompt = this.#leases.get(id)?.session.prompt;
+      return c.json({ id, state: this.stateOf(id), prompt }, 200, { "cache-control": "no-store" });
     });
   }
 

@@ -1,4 +1,5 @@
 import { join } from "node:path";
+import { movePage } from "../console/mounting.ts";
 import { serviceNamed } from "../services/catalog.ts";
 import { portsOf } from "../stack/defined_service.ts";
 import type { ServiceDefinition, Settings } from "../stack/definition.ts";
@@ -134,7 +135,12 @@ export class Member implements Service {
       this.#inner.endpoints.filter(({ url }) => url.includes(`:${port}`));
 
     const loginUrl = describeAddress(this.#definition, server, port).url;
-    const main = { label: this.title, ...at(port)[0], url: withoutLogin(loginUrl), loginUrl };
+    const main = {
+      label: this.title,
+      ...at(port)[0],
+      url: withoutLogin(loginUrl),
+      loginUrl,
+    };
     const further = others.filter(([target]) => published.some((open) => open.target === target));
     return [main, ...further.flatMap(([, port]) => at(port))];
   }
@@ -146,13 +152,12 @@ export class Member implements Service {
     return !server.settings["trust"] && (url.includes("@") || "password" in server.settings);
   }
 
-  /** Lets the console show it, unless its page's path is taken: one server of a kind can have it. */
-  offerPage(takenPaths: Set<string>): void {
+  /** Lets the console show it. With a `label`, its page is one of several of its kind. */
+  offerPage(label: string | undefined, suffix: string): void {
     const { page } = this.#inner;
-    delete this.page;
-    if (page === undefined || takenPaths.has(page.path)) return;
-    takenPaths.add(page.path);
-    this.page = page;
+    if (page === undefined) return;
+    const title = label === undefined ? page.title : `${page.title} · ${label}`;
+    this.page = { ...movePage(page, page.path + suffix), title };
   }
 
   async start(context: ServiceContext): Promise<void> {

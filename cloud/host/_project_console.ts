@@ -1,25 +1,65 @@
 /** The web console of a project's stack, whose servers come and go. */
 import { Mutex } from "../../_internal/sync/mutex.ts";
+import { serviceNamed } from "../services/catalog.ts";
 import { Access } from "../stack/access.ts";
 import { CONSOLE, loadService } from "../stack/load_services.ts";
-import type { Service } from "../stack/service.ts";
+import type { Service, ServiceContext } from "../stack/service.ts";
 import type { Host } from "./host.ts";
-import type { Member } from "./_member.ts";
+import type { HostedContainer } from "./hosted_container.ts";
 
 /** The user in the URL. The console takes any. */
 const USER = "admin";
 const PASSWORD_BYTES = 12;
 
+type Control = NonNullable<ServiceContext["control"]>;
+
+/** Stands in the console for a server that does not run. */
+function stoppedService({ spec }: HostedContainer): Service {
+  const { title, description } = serviceNamed(spec.server!.kind);
+  const name = spec.service ?? spec.name;
+  const refuse = () =>
+    Promise.reject(new Error(`${name} is started and stopped with its container`));
+  return {
+    name,
+    title,
+    description,
+    state: "stopped",
+    endpoints: [],
+    start: refuse,
+    stop: refuse,
+  };
+}
+
 /** Runs the console, with a password of its own: that of a stack would replace those of its servers. */
 export class ProjectConsole {
   readonly #host: Host;
+  readonly #control: Control;
+  readonly #stopped = new WeakMap<HostedContainer, Service>();
   readonly #mutex = new Mutex();
   #isWanted = false;
   #password: string | undefined;
-  #running: { service: Service; members: Member[]; password: string | undefined } | undefined;
+  /** The container that the user has last stopped in the console. */
+  #held: HostedContainer | undefined;
+  #running: { service: Service; members: Service[]; password: string | undefined } | undefined;
 
-  constructor(host: Host) {
+  constructor(host: Host, control: Control) {
     this.#host = host;
+    this.#control = (name, action) => {
+      const container = this.#servers().find(({ spec }) => spec.service === name);
+      if (container === undefined) return Promise.reject(new Error("there is no such service"));
+      if (action === "stop") this.#held = container;
+      return control(name, action);
+    };
+    host.follow((container, action) => {
+      if (container === this.#held && (action === "start" || action === "destroy")) {
+        this.#held = undefined;
+      }
+    });
+  }
+
+  /** Whether a server was stopped here and waits for its start, so that the stack must not end. */
+  get isWaiting(): boolean {
+    return this.#held !== undefined;
   }
 
   /** Its address, if it runs. */
@@ -45,10 +85,8 @@ export class ProjectConsole {
   update(): Promise<void> {
     return this.#mutex.run(async () => {
       if (!this.#isWanted) return;
-      const members = this.#host.containers()
-        .sort((a, b) => a.spec.compose!.position - b.spec.compose!.position)
-        .flatMap((container) => this.#host.memberOf(container) ?? []);
-      if (members.some(({ hasLogin }) => hasLogin)) {
+      const members = this.#servers().map((container) => this.#serviceOf(container));
+      if (this.#servers().some((container) => this.#host.memberOf(container)?.hasLogin)) {
         this.#password ??= crypto.getRandomValues(new Uint8Array(PASSWORD_BYTES)).toHex();
       }
 
@@ -62,13 +100,42 @@ export class ProjectConsole {
     });
   }
 
-  async #start(members: Member[], password: string | undefined): Promise<void> {
-    const takenPaths = new Set<string>();
-    for (const member of members) member.offerPage(takenPaths);
+  /** Returns the containers that have a server, in the order of the file. */
+  #servers(): HostedContainer[] {
+    return this.#host.containers().filter(({ spec }) =>
+      spec.server && spec.server.joins === undefined
+    )
+      .sort((a, b) => a.spec.compose!.position - b.spec.compose!.position);
+  }
 
+  #serviceOf(container: HostedContainer): Service {
+    if (!this.#stopped.has(container)) this.#stopped.set(container, stoppedService(container));
+    return this.#host.memberOf(container) ?? this.#stopped.get(container)!;
+  }
+
+  /** The first server of a kind has its usual path, and each further one that path with its name. */
+  #offerPages(): void {
+    for (const alike of Map.groupBy(this.#servers(), ({ spec }) => spec.server!.kind).values()) {
+      const suffixes = new Set<string>();
+      for (const container of alike) {
+        const name = container.spec.service ?? container.spec.name;
+        let suffix = suffixes.size === 0 ? "" : `-${name.toLowerCase().replace(/[^a-z0-9]/g, "-")}`;
+        if (suffixes.has(suffix)) suffix += `-${suffixes.size}`;
+        suffixes.add(suffix);
+        this.#host.memberOf(container)?.offerPage(alike.length > 1 ? name : undefined, suffix);
+      }
+    }
+  }
+
+  async #start(members: Service[], password: string | undefined): Promise<void> {
+    this.#offerPages();
     const service = await loadService(CONSOLE, {}, false);
     const access = new Access(password === undefined ? {} : { password });
-    await this.#host.stack.add(service, { access, services: [...members, service] });
+    await this.#host.stack.add(service, {
+      access,
+      control: this.#control,
+      services: [...members, service],
+    });
     this.#running = { service, members, password };
   }
 }

@@ -36,7 +36,13 @@ class ProjectTenant implements Tenant {
     this.#host = host;
     this.#project = project;
     this.#attend = attend;
-    this.#console = new ProjectConsole(host);
+    this.#console = new ProjectConsole(host, (service, action) => {
+      const project = this.#specs().find((spec) => spec.service === service)!.project!;
+      return this.#operations[action]({ project, services: [service] }, {
+        tell() {},
+        signal: running.signal,
+      });
+    });
     this.#operations = new Projects(host, {
       console: async ({ isWanted, password }) => {
         if (isWanted) await this.#console.show(password);
@@ -100,7 +106,8 @@ class ProjectTenant implements Tenant {
   }
 
   #endIfIdle(): boolean {
-    if (this.#attend === undefined && !this.#server!.hasClients && this.#host.isIdle) {
+    const isUsed = this.#server!.hasClients || this.#console.isWaiting || !this.#host.isIdle;
+    if (this.#attend === undefined && !isUsed) {
       this.#running.end(0);
     }
     return this.#running.signal.aborted;

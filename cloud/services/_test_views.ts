@@ -30,6 +30,7 @@ const DETAILS = [
   "broker?queue=mail",
   "broker?topic=orders",
   "search?q=tea",
+  "sql?table=orders&view=structure",
   "prometheus?query=vector(time())",
 ];
 

@@ -35,6 +35,8 @@ interface Watched {
   readonly service: Service;
   /** Why it refuses work, if it does. */
   problem: string | undefined;
+  /** Whether the user has stopped it, so that it is left alone. */
+  isHeld: boolean;
   /** Restarts since it last ran soundly. */
   restarts: number;
   /** When it is started again; undefined while it runs. */
@@ -54,6 +56,7 @@ function watch(service: Service): Watched {
   return {
     service,
     problem: undefined,
+    isHeld: false,
     restarts: 0,
     restartAtMs: undefined,
     startedAtMs: systemClock.monotonic(),
@@ -119,6 +122,7 @@ export class Supervisor {
     const done = (async () => {
       await this.#host.stop(service);
       watched.folder = "none";
+      watched.isHeld = false;
       watched.restartAtMs = 0;
       whileStopped();
       await this.#host.start(service);
@@ -127,6 +131,33 @@ export class Supervisor {
     })();
     this.#run(watched, () => done.catch(() => {}));
     await done;
+  }
+
+  /** Stops a service and leaves it so, or starts one that does not run. A start that fails is not repeated. */
+  async control(name: string, action: "start" | "stop"): Promise<void> {
+    const watched = this.#watched.find(({ service }) => service.name === name);
+    if (watched === undefined) throw new Error("there is no such service");
+    while (watched.work !== undefined) await watched.work;
+    if (this.#timer === undefined) throw new Error("the stack does not run");
+    if (watched.folder === "lost") throw new Error(watched.problem);
+    const { service } = watched;
+    if (action === "start" && service.state === "running") return;
+
+    const done = (async () => {
+      watched.isHeld = true;
+      watched.restartAtMs = watched.problem = undefined;
+      await this.#host.stop(service);
+      if (action === "stop") return;
+      await this.#host.start(service);
+      watched.isHeld = false;
+    })();
+    this.#run(watched, () => done.catch(() => {}));
+    await done;
+    this.#host.report(
+      "info",
+      name,
+      action === "stop" ? "It was stopped by request" : "It runs again",
+    );
   }
 
   health(): HealthReport {
@@ -144,7 +175,7 @@ export class Supervisor {
   #tick(): void {
     const nowMs = systemClock.monotonic();
     for (const watched of this.#watched) {
-      if (watched.work !== undefined || !this.#lookAtFolder(watched)) continue;
+      if (watched.isHeld || watched.work !== undefined || !this.#lookAtFolder(watched)) continue;
       const { state } = watched.service;
       if (state === "failed" || watched.restartAtMs !== undefined) {
         this.#handleFailure(watched, nowMs);

@@ -89,6 +89,8 @@ export interface ServiceContext {
   readonly followLog?: (follow: (entry: LogEntry) => void) => Disposable;
   /** Whether the stack can do its work. */
   readonly health?: () => HealthReport;
+  /** Stops a service by its name until it is started again this way, or starts it. */
+  readonly control?: (name: string, action: "start" | "stop") => Promise<void>;
   /** Collects the figures of `/metrics`, but for those whose `stats()` have a cost. */
   readonly collectMetrics?: () => Promise<MetricSnapshot[]>;
   /** Memory that this service may fill with what it keeps, by its {@linkcode Service.memoryShare}. */

@@ -186,6 +186,7 @@ export class Stack implements AsyncDisposable {
         return { [Symbol.dispose]: () => void this.#followers.delete(follow) };
       },
       health: () => this.health(),
+      control: (name, action) => this.#supervisor.control(name, action),
       collectMetrics: async () => {
         const { stackMetrics } = await import(STACK_METRICS.href);
         return await (this.#ownMetrics ??= stackMetrics(this.#context, "limits")).collect();

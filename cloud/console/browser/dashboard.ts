@@ -1,6 +1,6 @@
 /** Loads and draws the panels of a dashboard, as they come into view. */
 import { Chart } from "./chart.ts";
-import { byId, element, findAll, shape } from "./dom.ts";
+import { byId, element, findAll, pagePath, shape } from "./dom.ts";
 import { choosePeriod, navigate } from "./period.ts";
 import { fetchSeries, type Series } from "./series.ts";
 import { formatValue } from "./units.ts";
@@ -261,7 +261,7 @@ function prepare(root: HTMLElement, panel: Panel): () => Promise<void> {
       const answers = await Promise.all(
         queries.map(({ expr, isLoki, isInstant }) =>
           fetchSeries(
-            isLoki ? "/logs/api/v1" : "/prometheus/api/v1",
+            isLoki ? "/logs/api/v1" : `${pagePath}/api/v1`,
             withPeriod(expr),
             period,
             isInstant && !chart,

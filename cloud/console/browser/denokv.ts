@@ -1,5 +1,5 @@
 /** The stores and regions of Deno KV's cluster. */
-import { byId, delay, findAll, setText } from "./dom.ts";
+import { byId, delay, findAll, pagePath, setText } from "./dom.ts";
 
 interface Store {
   id: number;
@@ -108,7 +108,7 @@ function showRegion(row: HTMLElement, { start, sizeBytes, leader, voters, move }
 
 async function refresh(): Promise<void> {
   const { running, status }: { running: number[]; status?: Status } =
-    await (await fetch("/sharded/stats" + location.search)).json();
+    await (await fetch(pagePath + "/stats" + location.search)).json();
   known = status ?? known;
   // Without a quorum the scheduler is silent, but the stores must still be there to be started.
   const last = Math.max(4, known.stores.length, ...running);
@@ -144,7 +144,7 @@ part("page").addEventListener("click", async ({ target }) => {
   if (!(target instanceof HTMLButtonElement) || !target.value || target.ariaBusy === "true") return;
   target.ariaBusy = "true";
   const body = new URLSearchParams({ action: target.value, store: target.dataset.store ?? "" });
-  const problem = await fetch("/sharded" + location.search, { method: "POST", body })
+  const problem = await fetch(pagePath + location.search, { method: "POST", body })
     .then((response) => response.ok ? "" : response.text(), () => "The stack does not answer.");
   target.ariaBusy = "false";
   part("problem").hidden = !problem;

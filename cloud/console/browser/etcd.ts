@@ -1,5 +1,5 @@
 /** The nodes of etcd's cluster, and the messages between them. */
-import { byId, fieldsOf, findAll, setText } from "./dom.ts";
+import { byId, fieldsOf, findAll, pagePath, setText } from "./dom.ts";
 
 interface Member {
   id: number;
@@ -77,7 +77,7 @@ function showCluster({ nodes, messages }: Cluster): void {
 
 async function refresh(): Promise<void> {
   const state: Cluster =
-    await (await fetch("/raft/stats" + location.search + "&revision=" + revision)).json();
+    await (await fetch(pagePath + "/stats" + location.search + "&revision=" + revision)).json();
   showCluster(state);
   if (!state.store) return;
   const body = byId<HTMLTableSectionElement>("raft-events");
@@ -100,7 +100,7 @@ async function refresh(): Promise<void> {
 document.querySelector("main")!.addEventListener("submit", async (event) => {
   event.preventDefault();
   const body = fieldsOf(event.target as HTMLFormElement, event.submitter);
-  const problem = await fetch("/raft" + location.search, { method: "POST", body })
+  const problem = await fetch(pagePath + location.search, { method: "POST", body })
     .then((response) => response.text(), () => "The stack cannot be reached.");
   Object.assign(byId("raft-problem"), { textContent: problem, hidden: problem === "" });
 });

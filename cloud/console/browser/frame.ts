@@ -1,5 +1,5 @@
-/** The script of every page: the theme, the time zone, confirmations and copying. */
-import { byId, findAll, remembered } from "./dom.ts";
+/** The script of every page: the theme, the time zone and confirmations. */
+import { byId, remembered } from "./dom.ts";
 import { enhance } from "./enhance.ts";
 import { isUtc, zoneName } from "./time.ts";
 import "./connection.ts";
@@ -60,23 +60,3 @@ addEventListener("click", (event) => {
   event.preventDefault();
   event.stopPropagation();
 }, true);
-
-/* Copying */
-if (navigator.clipboard) {
-  for (const button of findAll(document, "[data-copy]")) {
-    button.hidden = false;
-    button.addEventListener("click", async () => {
-      const label = button.querySelector(".label") || button;
-      const before = label.textContent;
-      try {
-        await navigator.clipboard.writeText(button.dataset.copy!);
-        label.textContent = "Copied";
-      } catch {
-        label.textContent = "Select and copy";
-      }
-      setTimeout(() => {
-        label.textContent = before;
-      }, 1500);
-    });
-  }
-}

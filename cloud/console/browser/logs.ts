@@ -1,6 +1,6 @@
 /** The search for log lines, which follows new ones. */
 import { Chart } from "./chart.ts";
-import { byId, type Child, delay, element, findAll, jsonLines } from "./dom.ts";
+import { byId, type Child, delay, element, findAll, jsonLines, pagePath } from "./dom.ts";
 import { markError, startEditor } from "./editor.ts";
 import { choosePeriod, type Period } from "./period.ts";
 import { fetchSeries } from "./series.ts";
@@ -118,7 +118,7 @@ async function request(
   signal = run.signal,
 ): Promise<Response> {
   for (const [name, value] of Object.entries(more)) parameters.set(name, String(value));
-  const response = await fetch("/logs/v1/" + path + "?" + parameters, { signal });
+  const response = await fetch(pagePath + "/v1/" + path + "?" + parameters, { signal });
   if (response.ok) return response;
   const body = await response.json().catch(() => ({}));
   throw Object.assign(
@@ -353,7 +353,13 @@ const graph = new Chart(byId("graph"), {
 });
 
 async function loadGraph(): Promise<void> {
-  const found = await fetchSeries("/logs/api/v1", view.get("text")!, period, false, run.signal);
+  const found = await fetchSeries(
+    `${pagePath}/api/v1`,
+    view.get("text")!,
+    period,
+    false,
+    run.signal,
+  );
   graph.set({ ...found, series: found.series.slice(0, MAX_SERIES) });
   if (found.series.length > MAX_SERIES) {
     throw new Error("Showing the first " + MAX_SERIES + " of " + found.series.length + " series.");

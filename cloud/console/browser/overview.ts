@@ -1,6 +1,7 @@
 /** The overview: the states of the services, their traffic and the last requests. */
 import { Chart } from "./chart.ts";
-import { byId, type Child, element } from "./dom.ts";
+import { byId, type Child, element, fetchPage, fieldsOf } from "./dom.ts";
+import { enhance } from "./enhance.ts";
 import { timeOfDay } from "./time.ts";
 import { whole } from "./units.ts";
 
@@ -75,21 +76,45 @@ function showSummary(summary: Summary, uptimeSeconds: number): void {
   put("uptime", "Up " + formatUptime(uptimeSeconds));
 }
 
-const TONES: Record<string, string> = {
-  running: "ok",
-  starting: "warn",
-  stopping: "warn",
-  failed: "bad",
-};
+/** The names and states that the list of services was last made for. */
+let listed: string | undefined;
+
+/** Takes the list from a page of the overview. The keyboard stays on its button. */
+function replaceServices(page: Document): void {
+  const list = page.getElementById("services");
+  if (list === null) return;
+  const focused = byId("services").contains(document.activeElement) && document.activeElement!.id;
+  byId("services").replaceChildren(...list.childNodes);
+  enhance(byId("services"));
+  if (focused) document.getElementById(focused)?.focus();
+}
 
 function showServices(services: Status["services"]): void {
-  for (const service of services) {
-    const badge = byId("state-" + service.name);
-    if (!badge || badge.textContent === service.state) continue;
-    badge.textContent = service.state;
-    badge.dataset.tone = TONES[service.state] || "off";
+  const states = JSON.stringify(services.map(({ name, state }) => [name, state]));
+  const isShown = services.every(({ name, state }) =>
+    (document.getElementById(`state-${name}`)?.textContent ?? state) === state
+  );
+  if (listed === undefined ? !isShown : listed !== states) {
+    fetchPage("/").then(replaceServices, () => listed = "");
   }
+  listed = states;
 }
+
+byId("services").addEventListener("submit", async (event) => {
+  event.preventDefault();
+  const button = event.submitter!;
+  if (button.ariaDisabled === "true") return;
+  button.ariaDisabled = "true";
+  document.getElementById("problem")?.remove();
+
+  // Under `up` the console starts anew with its servers. The live connection then brings their states.
+  const body = fieldsOf(event.target as HTMLFormElement, button);
+  const page = await fetchPage("/services", { method: "POST", body }).catch(() => undefined);
+  button.ariaDisabled = "false";
+  if (page === undefined) return;
+  byId("services").before(page.getElementById("problem") ?? "");
+  replaceServices(page);
+});
 
 const MAX_ROWS = 50;
 let paused = false;

@@ -6,26 +6,32 @@ import { withQuery } from "./dom.ts";
 
 export type SessionState = "none" | "idle" | "open" | "failed" | "ended";
 
+/** `prompt` is what a command line shows for the session, if it has one. */
+type Watcher = (state: SessionState, prompt?: string) => void;
+
 const RENEW_MS = 2000;
 const STORAGE_KEY = "sessions";
 
 const ids = new Map<string, string>();
-const watchers = new Map<string, (state: SessionState) => void>();
+const watchers = new Map<string, Watcher>();
 let renewedMs = -Infinity;
 
 function urlOf(url: string, action: string): string {
   return withQuery(url, { do: action, id: ids.get(url) ?? "" });
 }
 
-async function send(url: string, action: string): Promise<{ id: string; state: SessionState }> {
+async function send(
+  url: string,
+  action: string,
+): Promise<{ id: string; state: SessionState; prompt?: string }> {
   const response = await fetch(urlOf(url, action), { method: "POST" });
   if (!response.ok) throw new Error(await response.text());
   return await response.json();
 }
 
 async function renew(url: string): Promise<SessionState> {
-  const { id, state } = await send(url, "renew");
-  if (ids.get(url) === id) watchers.get(url)?.(state);
+  const { id, state, prompt } = await send(url, "renew");
+  if (ids.get(url) === id) watchers.get(url)?.(state, prompt);
   return state;
 }
 
@@ -47,7 +53,7 @@ function takeOver(): void {
 }
 
 /** Calls a function whenever the state of a session is learnt. */
-export function watchSession(url: string, watcher: (state: SessionState) => void): void {
+export function watchSession(url: string, watcher: Watcher): void {
   watchers.set(url, watcher);
 }
 

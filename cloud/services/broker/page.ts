@@ -1,7 +1,6 @@
 /** The console's page of the broker: queues, topics and groups, their messages, and dead letters. */
 import { activityOf } from "../../../_internal/activity.ts";
 import { isJson } from "../../../_internal/is_json.ts";
-import { inspect } from "node:util";
 import { KafkaError, type TopicInfo } from "../../../rpc/broker/client/mod.ts";
 import { AmqpError, type Broker, type QueueInfo } from "../../../rpc/broker/mod.ts";
 import { BROKER } from "./definition.ts";
@@ -42,7 +41,7 @@ const TEMPLATE = `
 <section class="panel" id="dead"><h2>Dead letters</h2>
 <div class="table-wrap"><table>
 <thead><tr><th>Queue</th><th class="num">Messages</th><th class="wide">The oldest came from</th><th class="wide">Reason</th><th><span class="sr">Action</span></th></tr></thead>
-<tbody>{{range .dead}}<tr><td><a href="{{.link}}">{{.name}}</a></td><td class="num">{{.count}}</td><td class="wide">{{.origin}}</td><td class="wide text">{{.reason}}</td>
+<tbody>{{range .dead}}<tr><td><a href="/broker{{.link}}">{{.name}}</a></td><td class="num">{{.count}}</td><td class="wide">{{.origin}}</td><td class="wide text">{{.reason}}</td>
 <td class="num"><form method="post" action="/broker"><input type="hidden" name="queue" value="{{.name}}"><button class="button" id="redrive-{{.name}}">Send again</button></form></td></tr>{{end}}</tbody>
 </table></div></section>
 {{- end}}
@@ -51,10 +50,11 @@ const TEMPLATE = `
 {{- if .isQueue}}<button class="button danger" name="do" value="purge" data-confirm="Delete all messages of the {{.target}}?">Purge</button>{{end}}
 {{- if .target}}<button class="button danger" name="do" value="delete" data-confirm="Delete the {{.target}} and all that is in it?">Delete</button>{{end}}<a href="/broker">Close</a></form></div>
 {{- if .messages}}
-<div class="table-wrap"><table>
-<thead><tr><th>Key</th><th>Body</th><th class="wide">{{.detailTitle}}</th><th class="num wide">Size</th></tr></thead>
-<tbody>{{range .messages}}<tr><td class="text">{{.key}}</td><td class="text"><div class="body" {{if .isJson}}data-json{{end}}>{{.body}}</div>{{if .headers}}<p class="muted code">{{.headers}}</p>{{end}}</td><td class="wide text muted">{{.detail}}</td><td class="num wide">{{.size}}</td></tr>{{end}}</tbody>
-</table></div>
+{{- range .messages}}<article class="message">
+<dl class="facts">{{range .facts}}<div><dt>{{.name}}</dt><dd class="code">{{.value}}</dd></div>{{end}}</dl>
+<div><h3>Body</h3><div class="value body" tabindex="0" {{if .isJson}}data-json{{end}}>{{.body}}</div></div>
+{{- if .headers}}<div><h3>Headers</h3><pre class="value headers" tabindex="0">{{.headers}}</pre></div>{{end}}
+</article>{{end}}
 {{- else}}<p class="empty">{{.empty}}</p>{{end}}
 </section>
 {{- end}}
@@ -62,7 +62,7 @@ const TEMPLATE = `
 {{- if .queues}}
 <div class="table-wrap"><table>
 <thead><tr><th>Name</th><th class="num">Ready</th><th class="num">Unacked</th><th class="num wide">Pending</th><th class="num wide">Consumers</th><th class="num">In/s</th><th class="num wide">Acked/s</th></tr></thead>
-<tbody>{{range .queues}}<tr><td class="text"><a href="{{.link}}">{{.name}}</a></td><td class="num">{{.ready}}</td><td class="num">{{.unacknowledged}}</td><td class="num wide">{{.pending}}</td><td class="num wide">{{.consumers}}</td><td class="num">{{.inRate}}</td><td class="num wide">{{.outRate}}</td></tr>{{end}}</tbody>
+<tbody>{{range .queues}}<tr><td class="text"><a href="/broker{{.link}}">{{.name}}</a></td><td class="num">{{.ready}}</td><td class="num">{{.unacknowledged}}</td><td class="num wide">{{.pending}}</td><td class="num wide">{{.consumers}}</td><td class="num">{{.inRate}}</td><td class="num wide">{{.outRate}}</td></tr>{{end}}</tbody>
 </table></div>
 {{- else}}<p class="empty">No queues yet. Try <span class="code">{{.tryQueue}}</span></p>{{end}}
 </section>
@@ -71,7 +71,7 @@ const TEMPLATE = `
 {{- if .topics}}
 <div class="table-wrap"><table>
 <thead><tr><th>Name</th><th class="num wide">Partitions</th><th class="num">Records</th><th class="num">In/s</th></tr></thead>
-<tbody>{{range .topics}}<tr><td class="text"><a href="{{.link}}">{{.name}}</a></td><td class="num wide">{{.partitions}}</td><td class="num">{{.records}}</td><td class="num">{{.inRate}}</td></tr>{{end}}</tbody>
+<tbody>{{range .topics}}<tr><td class="text"><a href="/broker{{.link}}">{{.name}}</a></td><td class="num wide">{{.partitions}}</td><td class="num">{{.records}}</td><td class="num">{{.inRate}}</td></tr>{{end}}</tbody>
 </table></div>
 {{- else}}<p class="empty">No topics yet. Try <span class="code">{{.tryTopic}}</span></p>{{end}}
 </section>
@@ -90,15 +90,19 @@ const TEMPLATE = `
 
 const STYLE = `
 .broker .text { white-space: normal; overflow-wrap: anywhere; }
-.broker .body { font-family: var(--mono); font-size: 12.5px; }
+.message { display: grid; gap: 8px 16px; grid-template-columns: repeat(auto-fit, minmax(min(100%, 380px), 1fr)); padding: 14px 0; border-top: 1px solid var(--line); }
+.message .facts { grid-column: 1 / -1; }
+.message .facts div { align-items: baseline; max-width: 100%; }
+.message dt { flex: none; }
+.message dd { min-width: 0; overflow-wrap: anywhere; }
+.message h3 { margin-bottom: 4px; font-size: 12.5px; color: var(--muted); }
+.message .value { max-height: 240px; font-size: 12.5px; }
 .broker td { vertical-align: middle; }
 .broker .grid { align-items: start; }
 `;
 
-/** Replaces the figures unless the user is selecting text, and keeps the keyboard's focus. */
-
-const linkTo = (kind: string, name: string): string =>
-  `/broker?${kind}=${encodeURIComponent(name)}`;
+/** The query string of a queue or topic. The template puts the page's path before it. */
+const linkTo = (kind: string, name: string): string => `?${kind}=${encodeURIComponent(name)}`;
 
 function preview(bytes: Uint8Array | null): string {
   if (bytes === null) return "";
@@ -106,21 +110,30 @@ function preview(bytes: Uint8Array | null): string {
   return textOf(valueOfBytes(bytes.subarray(0, 64 * PREVIEW_BYTES)), PREVIEW_BYTES);
 }
 
-function describeBody(bytes: Uint8Array, headers: object): object {
-  const body = preview(bytes);
-  const write = (value: unknown): string =>
-    value instanceof Uint8Array
-      ? preview(value)
-      : typeof value === "string"
-      ? value
-      : inspect(value);
+/** Writes headers as JSON. Bytes become text, and integers beyond 2^53 strings. */
+function formatHeaders(headers: object): string {
+  const write = function (this: Record<string, unknown>, name: string, value: unknown): unknown {
+    // A `Buffer` has been through its `toJSON()` by now.
+    if (this[name] instanceof Uint8Array) return preview(this[name]);
+    if (typeof value !== "bigint") return value;
+    return Number.isSafeInteger(Number(value)) ? Number(value) : String(value);
+  };
+  return Object.keys(headers).length === 0
+    ? ""
+    : textOf(JSON.stringify(headers, write, 2), 4 * PREVIEW_BYTES);
+}
+
+/** Describes a message. Of `facts`, those without a value are left out. */
+function describeMessage(bytes: Uint8Array | null, headers: object, facts: object): object {
+  const body = bytes === null ? "(tombstone)" : preview(bytes);
+  const write = (value: unknown) =>
+    value instanceof Date ? value.toJSON() : textOf(value, PREVIEW_BYTES);
   return {
     body,
     isJson: /^\s*[[{]/.test(body) && isJson(body),
-    headers: textOf(
-      Object.entries(headers).map(([name, value]) => `${name}: ${write(value)}`).join(", "),
-      PREVIEW_BYTES,
-    ),
+    headers: formatHeaders(headers),
+    facts: Object.entries({ ...facts, size: formatSize(bytes?.length ?? 0) })
+      .map(([name, value]) => ({ name, value: write(value) })).filter(({ value }) => value),
   };
 }
 
@@ -162,20 +175,21 @@ async function deadLetters({ amqp }: Broker, queues: readonly QueueInfo[]) {
 }
 
 async function queueView({ amqp }: Broker, name: string) {
-  const messages = (await amqp.peek(name, MAX_MESSAGES)).map((
-    { routingKey, body, headers, death },
-  ) => ({
-    key: routingKey,
-    ...describeBody(body, headers),
-    detail: death ? `${death.queue}: ${death.error ?? death.reason}` : "",
-    size: formatSize(body.length),
-  }));
-  const detailTitle = messages.some(({ detail }) => detail) ? "Dead letter of" : "";
+  const messages = (await amqp.peek(name, MAX_MESSAGES)).map((message) => {
+    const { exchange, routingKey, body, headers, death } = message;
+    const { headers: _, ...properties } = message.properties;
+    const deadLetterOf = death && `${death.queue}: ${death.error ?? death.reason}`;
+    return describeMessage(body, headers, {
+      routingKey,
+      exchange,
+      ...properties,
+      "dead letter of": deadLetterOf,
+    });
+  });
   return {
     target: `queue ${name}`,
     isQueue: true,
     title: `Next in ${name}`,
-    detailTitle,
     messages,
     empty: "No message is waiting.",
   };
@@ -189,19 +203,18 @@ async function topicView({ kafka }: Broker, topic: string) {
     latest.push(...(await kafka.read({ topic, partition, offset })).records.slice(-MAX_MESSAGES));
   }
   latest.sort((a, b) => b.timestamp - a.timestamp || b.offset - a.offset);
-  const messages = latest.slice(0, MAX_MESSAGES).map((
-    { key, value, headers, partition, offset },
-  ) => ({
-    key: preview(key),
-    ...value === null ? { body: "(tombstone)" } : describeBody(value, headers),
-    detail: `${partition} / ${offset}`,
-    size: formatSize(value?.length ?? 0),
-  }));
-  const detailTitle = "Partition / offset";
+  const messages = latest.slice(0, MAX_MESSAGES).map((record) => {
+    const { key, value, headers, partition, offset, timestamp } = record;
+    return describeMessage(value, headers, {
+      key: preview(key),
+      partition,
+      offset,
+      timestamp: new Date(timestamp),
+    });
+  });
   return {
     target: `topic ${topic}`,
     title: `Latest in ${topic}`,
-    detailTitle,
     messages,
     empty: "It has no records.",
   };
@@ -377,7 +390,7 @@ export function brokerPage(
           if (!isRefusal(error)) throw error;
           return "failed";
         });
-        return c.redirect(`/broker?sent=${sent}`, 303);
+        return c.redirect(`${console.path}?sent=${sent}`, 303);
       });
     },
   };

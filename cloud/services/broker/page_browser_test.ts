@@ -1,4 +1,4 @@
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertStringIncludes } from "@std/assert";
 import { Chromium, findChromium } from "../../../_internal/testing/browser.ts";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
 import { AmqpClient } from "../../../rpc/broker/_test_internal.ts";
@@ -26,7 +26,10 @@ Deno.test(
     const dead = { "x-dead-letter-exchange": "", "x-dead-letter-routing-key": "mail.dead" };
     await amqp.call(1, "queue.declare", { queue: "mail.dead" });
     await amqp.call(1, "queue.declare", { queue: "mail", arguments: dead });
-    amqp.publish(1, { routingKey: "mail" }, new TextEncoder().encode('{"to":"ada"}'));
+    amqp.publish(1, { routingKey: "mail" }, new TextEncoder().encode('{"to":"ada"}'), {
+      messageId: MARKUP,
+      contentType: "application/json",
+    });
     await amqp.call(1, "basic.get", { queue: "mail" });
     amqp.send(1, "basic.reject", { deliveryTag: 1 });
     await kafka.createTopic("orders");
@@ -44,6 +47,13 @@ Deno.test(
     await page.waitForValue(textOf("#messages .body"), MARKUP);
     await page.waitForValue(textOf("#groups tbody td:last-child"), "1");
     await page.waitForValue(textOf("#dead tbody .text"), "rejected");
+    await page.navigate(await page.evaluate(`document.querySelector("#dead a").href`));
+    assertStringIncludes(
+      await page.evaluate(textOf(".message .facts")),
+      `contentTypeapplication/jsonmessageId${MARKUP}`,
+    );
+    const [death] = JSON.parse(await page.evaluate(textOf(".headers")))["x-death"];
+    assertEquals([death.count, death.queue, death["routing-keys"]], [1, "mail", ["mail"]]);
     for (const width of [1440, 390]) {
       await page.resize(width, 900);
       assertEquals([await page.evaluate(CUT_OFF), await page.evaluate(LOW_CONTRAST)], [[], []]);
@@ -71,11 +81,11 @@ Deno.test(
     await submit("publish", { to: "queue mail", headers: '{"lang":"de"}', body: '{"n":1}' });
     await shows(".notice", /Sent to 1 queue/);
     await page.navigate(`${base}?queue=mail`);
-    await shows("#messages tbody", /n: 1lang: de/);
+    await shows(".message", /routingKeymail[^]*n: 1[^]*"lang": "de"/);
     await submit("purge");
     await shows(".notice", /Purged 1 from mail/);
     await page.navigate(`${base}?topic=orders`);
-    await shows("#messages tbody", /twoa: b/);
+    await shows(".message", /offset1[^]*two[^]*"a": "b"/);
     await submit("delete");
     await shows("#topics", /No topics/);
     await page.navigate(`${base}?view=exchanges`);

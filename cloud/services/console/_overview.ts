@@ -2,12 +2,32 @@
 import type { ConsolePage, Service } from "../../stack/service.ts";
 import { CONSOLE } from "./definition.ts";
 import { serveModule } from "../../console/assets.ts";
+import { messageOf } from "../../../_internal/message_of.ts";
+import type { Context } from "../../../web/mod.ts";
+import { copyTemplate } from "../../console/workspace.ts";
 
 const TEMPLATE = `
 <div class="page-head">
 <h1>Overview</h1>
 <p class="muted small"><span id="uptime">{{.uptime}}</span> · data in <span class="code">{{.dataDir}}</span></p>
 </div>
+
+{{if .problem}}<p class="banner" id="problem" role="alert">{{.problem}}</p>{{end}}
+<section class="panel services" id="services" aria-label="Services">
+{{- range .services}}
+<section class="service">
+<div><h2>{{if .page}}<a href="{{.page}}">{{.title}}</a>{{else}}{{.title}}{{end}} <span class="code muted">{{.displayName}}</span></h2><p class="muted small">{{.description}}</p></div>
+<div>{{range .endpoints}}${copyTemplate(".text")}{{end}}</div>
+<form class="row" method="post" action="/services"><input type="hidden" name="name" value="{{.name}}">
+<span class="badge" data-name="{{.displayName}}" id="state-{{.name}}" data-tone="{{.tone}}">{{.state}}</span>
+{{- if .action}}<button class="button" id="control-{{.name}}" name="do" value="{{.action}}">{{if eq .action "stop"}}Stop{{else}}Start{{end}}<span class="sr"> {{.displayName}}</span></button>{{end}}</form>
+{{- if .problem}}<p class="banner">{{.problem}}</p>{{end}}
+</section>
+{{- end}}
+{{- if .demos}}
+<p class="muted small" id="demos">Demonstrations: {{range $index, $demo := .demos}}{{if $index}}, {{end}}<a href="{{$demo.page}}">{{$demo.title}}</a>{{end}}</p>
+{{- end}}
+</section>
 
 <dl class="panel tiles">
 <div class="tile"><dt>Traffic now</dt><dd id="stat-rate">–</dd></div>
@@ -31,7 +51,6 @@ const TEMPLATE = `
 </section>
 </div>
 
-<div class="split">
 <section class="panel" aria-labelledby="requests-title">
 <div class="panel-head"><h2 id="requests-title">Last requests</h2>
 <button class="button" type="button" id="pause" aria-pressed="false">Pause</button></div>
@@ -43,26 +62,6 @@ const TEMPLATE = `
 <div class="empty" id="requests-empty"><strong>No requests yet</strong><p>HTTP and gRPC requests of clients show up here. Redis commands and SQL statements count in the totals and the rate.</p></div>
 </div>
 </section>
-<section class="panel overview-services" aria-labelledby="services-title">
-<div class="panel-head"><h2 id="services-title">Services</h2></div>
-<div class="services">
-{{- range .services}}
-<section class="service">
-<h3>{{if .page}}<a href="{{.page}}">{{.title}}</a>{{else}}{{.title}}{{end}}</h3>
-<span class="badge" data-name="{{.displayName}}" id="state-{{.name}}" data-tone="{{.tone}}">{{.state}}</span>
-<p class="muted small">{{.description}}</p>
-{{- if .problem}}<p class="banner">{{.problem}}</p>{{end}}
-{{- range .endpoints}}
-<div class="copy" title="{{.label}}"><code>{{.text}}</code><button class="button plain" type="button" data-copy="{{.text}}" hidden><span class="label">Copy</span><span class="sr"> {{.text}}</span></button></div>
-{{- end}}
-</section>
-{{- end}}
-</div>
-{{- if .demos}}
-<p class="muted small" id="demos">Demonstrations: {{range $index, $demo := .demos}}{{if $index}}, {{end}}<a href="{{$demo.page}}">{{$demo.title}}</a>{{end}}</p>
-{{- end}}
-</section>
-</div>
 `;
 
 const TONES: Readonly<Record<string, string>> = {
@@ -72,7 +71,7 @@ const TONES: Readonly<Record<string, string>> = {
   failed: "bad",
 };
 
-function describe(service: Service, problem: string | undefined): Record<string, unknown> {
+function describe(service: Service, problem?: string, canControl = false): Record<string, unknown> {
   return {
     name: service.name,
     displayName: service.displayName ?? service.name,
@@ -82,9 +81,11 @@ function describe(service: Service, problem: string | undefined): Record<string,
     tone: TONES[service.state] ?? "off",
     page: service.page?.path === "/" ? undefined : service.page?.path,
     problem,
+    action: canControl && service.name !== CONSOLE.name &&
+      (service.state === "running" ? "stop" : "start"),
     endpoints: service.endpoints.filter(({ isDetail }) => !isDetail).flatMap((endpoint) => {
-      const { label, url, loginUrl = url, command } = endpoint;
-      return [loginUrl, command ?? []].flat().map((text) => ({ label, text }));
+      const { url, loginUrl = url, command } = endpoint;
+      return [loginUrl, command ?? []].flat().map((text) => ({ text }));
     }),
   };
 }
@@ -93,22 +94,46 @@ function describe(service: Service, problem: string | undefined): Record<string,
 export const overviewPage: ConsolePage = {
   ...CONSOLE.page,
   mount(console) {
-    const { services, metrics, dataDir, health } = console.context;
+    const { services, metrics, dataDir, health, control } = console.context;
     const scripts = [serveModule(console, "overview")];
     console.template(TEMPLATE);
-    console.get("/", (c) => {
+    const show = (c: Context, problem?: string): Response => {
       const reports = health?.().services;
       const { totalRequests, totalErrors } = metrics.summary();
       return console.render(c, {
+        problem,
         dataDir,
         uptime: `Up ${metrics.uptimeSeconds} s`,
         totalRequests,
         totalErrors,
-        demos: services.filter(({ isDemo }) => isDemo).map((demo) => describe(demo, undefined)),
+        demos: services.filter(({ isDemo }) => isDemo).map((demo) => describe(demo)),
         services: services.filter(({ isDemo }) => !isDemo).map((service) =>
-          describe(service, reports?.find(({ name }) => name === service.name)?.problem)
+          describe(
+            service,
+            reports?.find(({ name }) => name === service.name)?.problem,
+            control !== undefined,
+          )
         ),
       }, { scripts });
+    };
+    console.get("/", (c) => show(c));
+    console.post("/services", async (c) => {
+      const form = await c.req.formData();
+      const name = String(form.get("name"));
+      const action = form.get("do");
+      if (
+        control === undefined || name === CONSOLE.name || (action !== "start" && action !== "stop")
+      ) {
+        return c.text("A service can be started or stopped, and the console neither.\n", 400);
+      }
+
+      try {
+        await control(name, action);
+      } catch (error) {
+        const shown = services.find((service) => service.name === name)?.displayName ?? name;
+        return show(c, `Cannot ${action} ${shown}: ${messageOf(error)}`);
+      }
+      return c.redirect("/", 303);
     });
   },
 };

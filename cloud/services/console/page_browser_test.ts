@@ -1,5 +1,6 @@
 import { assertEquals, assertMatch } from "@std/assert";
 import { Stack } from "../../stack/stack.ts";
+import { User } from "../../console/_test_user.ts";
 import { fileHost } from "../files/service.ts";
 import { webConsole } from "./service.ts";
 import { Chromium, findChromium } from "../../../_internal/testing/browser.ts";
@@ -60,13 +61,13 @@ Deno.test(`the console works in a browser${reason}`, {
 
   await t.step("the keyboard reaches everything", async () => {
     const seen: string[] = [];
-    for (let i = 0; i < 11; i++) {
+    for (let i = 0; i < 10; i++) {
       await page.press("Tab");
       seen.push(
         await page.evaluate(`document.activeElement.id || document.activeElement.textContent`),
       );
     }
-    assertEquals(seen.slice(0, 10), [
+    const frame = [
       "Skip to content",
       "groundwork",
       "Overview",
@@ -74,10 +75,8 @@ Deno.test(`the console works in a browser${reason}`, {
       "Files",
       "zone",
       "theme",
-      "rate-chart",
-      "latency-chart",
-      "pause",
-    ]);
+    ];
+    assertEquals(seen.slice(0, 9), [...frame, "Files", `Copy ${files}`]);
     await page.evaluate(`document.getElementById("rate-chart").focus()`);
     await page.press("ArrowLeft");
     assertMatch(
@@ -99,6 +98,17 @@ Deno.test(`the console works in a browser${reason}`, {
     assertEquals(await page.evaluate(`document.querySelectorAll("#requests tr").length`), before);
     await page.evaluate(`document.getElementById("pause").click()`);
     await page.waitFor(`document.querySelectorAll("#requests tr").length === ${before + 1}`);
+  });
+
+  await t.step("a service is stopped and started with its button", async () => {
+    const user = new User(page);
+    await user.clicks("#control-files");
+    await user.sees("#control-files", /^Start/);
+    assertEquals([await text("state-files"), stack.services[0]!.state], ["stopped", "stopped"]);
+    await user.clicks("#control-files");
+    await user.sees("#state-files", /^running$/);
+    const address = await page.evaluate(`document.querySelector(".service code").textContent`);
+    assertEquals(await (await fetch(`${address}hello.txt`)).text(), "hello");
   });
 
   await t.step("no page is wider than a phone, in light and dark", async () => {

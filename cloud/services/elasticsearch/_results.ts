@@ -37,6 +37,7 @@ const PAGE_SIZE = 10;
 const MAX_FACETS = 3;
 const MAX_FIELDS = 40;
 const TIMEOUT_MS = 2_000;
+const MAX_SOURCE_LENGTH = 20_000;
 const PREVIEW_LENGTH = 200;
 const whole = new Intl.NumberFormat("en-US");
 
@@ -122,6 +123,9 @@ function hitOf(
     marked.find((entry) => !isTitle(entry));
   // The highlighter has escaped the fragments.
   return {
+    id,
+    showsId: Boolean(document.title),
+    source: textOf(JSON.stringify(document, undefined, 2), MAX_SOURCE_LENGTH),
     link: linkOf({ id, document }),
     title: safeHtml(
       marked.find(isTitle)?.[1][0] ??
@@ -262,6 +266,7 @@ export async function resultsOfJson(
       aggregations: aggregations && stringify(aggregations, { indent: 2 }),
       hits: hits.hits.map(({ _id, _source = {} }) => ({
         title: _id,
+        source: textOf(stringify(_source, { indent: 2 }), MAX_SOURCE_LENGTH),
         text: textOf(stringify(_source), PREVIEW_LENGTH),
       })),
       ...pagingOf(search, isPaged ? total : 0, linkTo),

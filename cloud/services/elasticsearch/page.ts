@@ -1,12 +1,14 @@
 /** The console's page that searches the manual, or any index of the search service, as one types. */
 import { SearchError, type SearchIndex } from "../../../kv/search/mod.ts";
-import { safeHtml } from "../../../web/mod.ts";
+import { type Context, safeHtml } from "../../../web/mod.ts";
 import { ELASTICSEARCH } from "./definition.ts";
 import type { Manual } from "./_manual.ts";
 import type { ConsoleMount, ConsolePage } from "../../stack/service.ts";
 import { renderMarkdown } from "../../console/markdown.ts";
 import { resultsOf, resultsOfJson, type Search } from "./_results.ts";
 import { serveModule } from "../../console/assets.ts";
+import { describeMapping, MAPPING_VIEW } from "./_page_mapping.ts";
+import { exampleFor, REQUESTS_VIEW, runRequests } from "./_page_requests.ts";
 
 /** The running service, as the page sees it. */
 export interface OpenSearch {
@@ -16,10 +18,11 @@ export interface OpenSearch {
   /** Returns one of them. */
   index(name: string): Promise<SearchIndex>;
   /** Responds to a request of Elasticsearch's API. */
-  handle(request: Request): Promise<Response>;
+  readonly handle: (request: Request) => Promise<Response>;
 }
 
 const PATH = ELASTICSEARCH.page.path;
+const VIEWS = ["Search", "Requests", "Mapping"];
 const MAX_TEXT_LENGTH = 2_000;
 
 const RESULTS = `
@@ -32,7 +35,9 @@ const RESULTS = `
 {{- range .hits}}
 <article class="hit">
 <h2>{{if .link}}<a href="{{.link}}" rel="noreferrer">{{.title}}</a>{{else}}{{.title}}{{end}}</h2>
-<p>{{.text}}</p>
+{{- if .showsId}}<p class="muted code id">_id: {{.id}}</p>{{end}}
+<p class="text">{{.text}}</p>
+{{- if .source}}<details><summary>Source</summary><pre class="value">{{.source}}</pre></details>{{end}}
 {{- if .reason}}<details><summary>Why the score is {{.score}}</summary><pre class="value">{{.reason}}</pre></details>{{end}}
 </article>
 {{- end}}
@@ -53,27 +58,35 @@ const RESULTS = `
 </div>
 {{- end}}`;
 
+const HEAD = `<div class="page-head"><h1>Elasticsearch</h1><nav class="tabs" aria-label="Views">
+{{- range .tabs}}<a href="{{.link}}"{{if .isCurrent}} aria-current="page"{{end}}>{{.title}}</a>{{end}}</nav></div>`;
+
 const TEMPLATE = `
 {{- if .sections}}
 <div class="page-head"><h1>{{.heading}}</h1><a class="button" href="${PATH}?index=">Search the manual</a></div>
 <div class="panel manual">{{range .sections}}<section id="{{.anchor}}">{{.html}}</section>{{end}}</div>
 {{- else}}
-<div class="page-head"><h1>Elasticsearch</h1><p class="muted small">Finds all of the words, a phrase in quotes, <code>field:value</code>, or a query in JSON.</p></div>
+<div class="workspace">${HEAD}
+{{- if .is.requests}}${REQUESTS_VIEW}
+{{- else if .is.mapping}}<div class="scrolls" tabindex="0">${MAPPING_VIEW}</div>
+{{- else}}<div class="scrolls">
 <form class="panel row" id="search" role="search" action="${PATH}">
-<input class="field" id="words" type="search" name="q" value="{{.text}}" maxlength="${MAX_TEXT_LENGTH}" aria-label="Words to look for" placeholder="Type to search" autocomplete="off" autofocus>
+<input class="field" id="words" type="search" name="q" value="{{.text}}" maxlength="${MAX_TEXT_LENGTH}" aria-label="Words to look for" placeholder="Words, a &quot;phrase&quot;, brand:north AND price:>10, or a query in JSON" autocomplete="off" autofocus>
 <select class="field" name="index" aria-label="Index"><option value="">The manual</option>
 {{- range .indexes}}<option value="{{.name}}" {{if .isChosen}}selected{{end}}>{{.name}}</option>{{end -}}
 </select>
 {{- range .filters}}<input type="hidden" name="filter" value="{{.}}">{{end}}
 </form>
-<div class="stack" id="results" aria-live="polite">${RESULTS}</div>
-{{- end}}`;
+<div class="stack" id="results" aria-live="polite">${RESULTS}</div></div>
+{{- end}}</div>{{end}}`;
 
 const STYLE = `
 #search > #words { flex: 4 1 220px; }
 .found { display: grid; gap: 16px; grid-template-columns: minmax(0, 1fr); align-items: start; }
 @media (min-width: 901px) { .found { grid-template-columns: minmax(0, 1fr) 260px; } }
 .hit { display: grid; gap: 3px; grid-template-columns: minmax(0, 1fr); padding-top: 14px; border-top: 1px solid var(--line); overflow-wrap: anywhere; }
+.response { gap: 6px; overflow-wrap: anywhere; }
+.response .value { max-height: none; }
 .hit mark { background: var(--warn-soft); color: var(--text); font-weight: 600; border-radius: 3px; }
 .facet h2 { margin-bottom: 6px; }
 .facet a { display: flex; justify-content: space-between; gap: 12px; margin: 0 -8px; padding: 3px 8px; border-radius: 6px; color: var(--text); text-decoration: none; }
@@ -87,13 +100,11 @@ const STYLE = `
 .manual :is(h3, h4, h5, h6) { margin: 0; font-size: 16px; }
 `;
 
-/** Replaces the results at each key. The response to an earlier key is dropped. */
-
 /** Resolves a relative link of a page. A file outside the manual has no address here. */
-function linkInManual(page: string, target: string): string | undefined {
+function linkInManual(path: string, page: string, target: string): string | undefined {
   const url = URL.parse(target, `file:///docs/${page}.md`);
   const name = /^\/docs\/(.+)\.md$/.exec(url?.pathname ?? "")?.[1];
-  return name && `${PATH}/manual/${name}${url!.hash}`;
+  return name && `${path}/manual/${name}${url!.hash}`;
 }
 
 function linkOfDocument({ document }: { document: object }): string | undefined {
@@ -104,6 +115,7 @@ function linkOfDocument({ document }: { document: object }): string | undefined 
 
 async function contentOf(
   open: OpenSearch,
+  path: string,
   name: string,
   search: Search,
   signal: AbortSignal,
@@ -116,7 +128,7 @@ async function contentOf(
     return { problem: "This copy of the package has no manual. Choose another index." };
   }
   const linkTo = ({ text, filters, offset }: Search) =>
-    `${PATH}?${new URLSearchParams([
+    `${path}?${new URLSearchParams([
       ["q", text],
       ["index", name],
       ...filters.map((one) => ["filter", one]),
@@ -133,7 +145,7 @@ async function contentOf(
 
   try {
     const index = manual?.index ?? await open.index(name);
-    const linkOf = manual ? ({ id }: { id: string }) => `${PATH}/manual/${id}` : linkOfDocument;
+    const linkOf = manual ? ({ id }: { id: string }) => `${path}/manual/${id}` : linkOfDocument;
     return { results: await resultsOf(index, search, linkTo, linkOf, signal) };
   } catch (error) {
     if (!(error instanceof SearchError)) throw error;
@@ -145,7 +157,7 @@ function mount(console: ConsoleMount, opened: () => OpenSearch | undefined): voi
   const styles = [console.asset("search.css", STYLE)];
   const scripts = [serveModule(console, "elasticsearch")];
   console.template(TEMPLATE);
-  console.get("/", async (c) => {
+  const show = async (c: Context): Promise<Response> => {
     const form = c.url.searchParams;
     const open = opened();
     const names = await open?.names() ?? [];
@@ -159,27 +171,46 @@ function mount(console: ConsoleMount, opened: () => OpenSearch | undefined): voi
       name: one,
       isChosen: one === name,
     }));
-    const content = open
-      ? await contentOf(open, name, search, c.req.signal)
-      : { problem: "Search is not running." };
-    return console.render(c, { ...search, indexes, ...content }, {
+    const isRun = c.method === "POST";
+    const asked = isRun ? "requests" : form.get("view");
+    const view = VIEWS.map((title) => title.toLowerCase()).find((id) => id === asked) ?? "search";
+    const tabs = VIEWS.map((title) => ({
+      title,
+      link: `${console.path}?${new URLSearchParams({ view: title.toLowerCase(), index: name })}`,
+      isCurrent: title.toLowerCase() === view,
+    }));
+
+    const { signal } = c.req;
+    let content: object;
+    if (open === undefined) content = { problem: "Search is not running." };
+    else if (view === "search") content = await contentOf(open, console.path, name, search, signal);
+    else if (view === "mapping") content = await describeMapping(open.handle, name || names[0]);
+    else if (!isRun) content = { example: exampleFor(name) };
+    else {content = await runRequests(
+        open.handle,
+        String((await c.req.formData()).get("requests") ?? ""),
+        signal,
+      );}
+    return console.render(c, { ...search, indexes, tabs, is: { [view]: true }, ...content }, {
       status: open ? 200 : 503,
       styles,
       scripts,
     });
-  });
+  };
+  console.get("/", show);
+  console.post("/", show);
   console.get("/manual/*name", async (c) => {
     const name = c.param("name")!;
     const sections = (await opened()?.manual())?.pages.get(name);
     if (sections === undefined) {
-      return console.render(c, { text: "", problem: "The manual has no such page." }, {
+      return console.render(c, { text: "", is: {}, problem: "The manual has no such page." }, {
         status: 404,
         styles,
         scripts,
       });
     }
     const { heading } = sections[0]!;
-    const resolve = (target: string) => linkInManual(name, target);
+    const resolve = (target: string) => linkInManual(console.path, name, target);
     const parts = sections.map(({ anchor, markdown }) => ({
       anchor,
       html: safeHtml(renderMarkdown(markdown.replace(/^# .*/, ""), resolve)),

@@ -3,6 +3,7 @@ import { Chromium, findChromium } from "../../../_internal/testing/browser.ts";
 import { searchService } from "./service.ts";
 import { Stack } from "../../stack/stack.ts";
 import { CUT_OFF, LOW_CONTRAST } from "../../console/_test_pages.ts";
+import { User } from "../../console/_test_user.ts";
 import { webConsole } from "../console/service.ts";
 
 const executable = findChromium();
@@ -66,6 +67,24 @@ Deno.test(
     await shows(".hit p", `green tea ${MARKUP}`);
     await shows(".hit h2", MARKUP);
     assertEquals(await page.evaluate("document.querySelector('#markup, .hit a')"), null);
+
+    const user = new User(page);
+    await user.follows("[href*='view=requests']");
+    await user.fills({
+      "#requests":
+        `# Two requests.\nPOST _bulk?refresh\n{"index":{"_index":"shop","_id":"${MARKUP}"}}
+        {"title":"Oolong","price":9007199254740993}\nGET /shop/_search?q=title:oolong\nGET /gone/_count`,
+    });
+    await user.clicks("#request-form .primary");
+    await user.sees(
+      "#results",
+      /"created"[^]*9007199254740993[^]*404[^]*index_not_found_exception/,
+    );
+    await user.findsItTidy();
+    await user.follows("[href*='view=mapping']");
+    await user.sees("#fields", /pricelong[^]*title.keywordkeywordignore_above: 256/);
+    await page.navigate(`${home}search?index=shop&q=title:oolong+AND+price:>1`);
+    await shows(".hit .id", `_id: ${MARKUP}`);
     assertEquals(page.problems, []);
   },
 );

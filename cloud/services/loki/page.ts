@@ -68,7 +68,10 @@ export function logsPage(opened: () => OpenLogs | undefined): ConsolePage {
         return open.handler(new Request(`http://localhost${target}`, { ...init, signal }));
       };
       for (const name of READS) {
-        console.get(`/v1/${name}`, (c) => forward(c, c.path + c.url.search));
+        console.get(
+          `/v1/${name}`,
+          (c) => forward(c, `${LOKI.page.path}/v1/${name}${c.url.search}`),
+        );
       }
       for (const path of ["/api/v1/query", "/api/v1/query_range"]) {
         console.get(path, (c) => forward(c, `/loki${path}${c.url.search}`));
@@ -77,7 +80,7 @@ export function logsPage(opened: () => OpenLogs | undefined): ConsolePage {
         const data = await describeAlerts(
           (path, init) => forward(c, path, init),
           c,
-          "/logs/alerts",
+          `${console.path}/alerts`,
         );
         return data instanceof Response ? data : console.render(c, data);
       };

@@ -79,7 +79,7 @@ export function snapshotsView(service: WithSnapshots): ExtraView {
         snapshots: snapshots.map(({ name, savedAt, sizeBytes }) => ({
           name,
           savedAt,
-          saved: new Date(savedAt).toLocaleString("sv-SE"),
+          saved: new Date(savedAt).toISOString().slice(0, 19).replace("T", " "),
           size: formatSize(sizeBytes),
           isCompared: name === compared,
         })),

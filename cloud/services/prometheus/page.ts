@@ -22,6 +22,7 @@ import type { Period } from "./_variables.ts";
 import { TEMPLATE } from "./_template.ts";
 import { complete, quoteLabel, selectorOf } from "./_promql_completion.ts";
 import { serveModule } from "../../console/assets.ts";
+import { pagePathOf } from "../../console/mounting.ts";
 
 /** The part of a target's status that the page shows. */
 export type Target = Omit<
@@ -39,7 +40,6 @@ export interface OpenPrometheus {
   ruleGroups(): readonly RuleGroupStatus[];
 }
 
-const PATH = PROMETHEUS.page.path;
 const VIEWS = ["Graph", "Table", "Dashboards", "Alerts", "Rules", "Targets", "Cardinality"];
 const MAX_IMPORT_BYTES = 8 * 2 ** 20;
 const DEFAULT_RANGE = "15m";
@@ -66,10 +66,10 @@ const TONES: Readonly<Record<string, string>> = {
 };
 const whole = new Intl.NumberFormat("en-US");
 
-/** A link to a view, which keeps the period of `from`. */
+/** The query string of a view, which keeps the period of `from`. */
 function linkTo(view: string, query: string, from = new URLSearchParams()): string {
   const period = [...from].filter(([name]) => ["range", "from", "to"].includes(name));
-  return `${PATH}?${new URLSearchParams([
+  return `?${new URLSearchParams([
     ["view", view],
     ...query ? [["query", query]] : [],
     ...period,
@@ -267,7 +267,9 @@ async function contentOf(
     const period = (fallback: string): Period => periodOf(search, fallback);
     return { id, dashboard: await describeDashboard(open.db, json, search, period) };
   }
-  if (view === "alerts") return await describeAlerts(open.api, c, linkTo(view, ""));
+  if (view === "alerts") {
+    return await describeAlerts(open.api, c, pagePathOf(c.url) + linkTo(view, ""));
+  }
   if (view === "rules") {
     return {
       groups: open.ruleGroups().map((group) => ({ ...group, rules: group.rules.map(ruleOf) })),
@@ -341,7 +343,7 @@ export function prometheusPage(opened: () => OpenPrometheus | undefined): Consol
         const hasEditor = view === "graph" || view === "table";
         const tabs = VIEWS.map((title) => ({
           title,
-          link: linkTo(title.toLowerCase(), query, c.url.searchParams),
+          link: console.path + linkTo(title.toLowerCase(), query, c.url.searchParams),
           isCurrent: title.toLowerCase() === view,
         }));
         const data = { view, query, hasEditor, is: { [view]: true }, tabs, ...content };
@@ -364,7 +366,7 @@ export function prometheusPage(opened: () => OpenPrometheus | undefined): Consol
               view: "dashboards",
               ...id ? { id: `${id}` } : {},
             });
-            return c.redirect(`${PATH}?${search}`, 303);
+            return c.redirect(`${console.path}?${search}`, 303);
           });
         console.post(`/${name}`, respond, { maxBodyBytes: MAX_IMPORT_BYTES });
       }

@@ -29,7 +29,9 @@ export interface OpenRedis extends RedisAddress {
   stats(): RedisServerStats;
 }
 
-const MAX_REPLY_BYTES = 1_048_576;
+/** The longest reply to a user's command, and to one of the stack's, which reads thousands of keys at a time. */
+const MAX_REPLY_BYTES = 2 ** 20;
+const MAX_OWN_REPLY_BYTES = 64 * 2 ** 20;
 const TIMEOUT_MS = 2_000;
 /** Rates are those of about this time. */
 const RATE_MS = 3_000;
@@ -66,16 +68,19 @@ export class OwnUse {
 export class RedisSession implements Disposable {
   readonly #conn: Connection;
   readonly #ownUse: OwnUse;
-  readonly #timer: Timer;
-  readonly #parser = new ReplyParser({ maxReplyBytes: MAX_REPLY_BYTES, statuses: true });
+  readonly #timer: Timer | undefined;
+  readonly #parser: ReplyParser;
   readonly #buffer = new Uint8Array(65_536);
   #closed = false;
   #isLate = false;
 
-  private constructor(conn: Connection, ownUse: OwnUse, timeoutMs: number) {
+  private constructor(conn: Connection, ownUse: OwnUse, timeoutMs: number, isOwn: boolean) {
+    const maxReplyBytes = isOwn ? MAX_OWN_REPLY_BYTES : MAX_REPLY_BYTES;
+    this.#parser = new ReplyParser({ maxReplyBytes, statuses: true });
     this.#conn = conn;
     this.#ownUse = ownUse;
     ownUse.sessions++;
+    if (timeoutMs === Infinity) return;
     this.#timer = systemClock.after(timeoutMs, () => {
       this.#isLate = true;
       this.#close();
@@ -98,9 +103,12 @@ export class RedisSession implements Disposable {
     isOwn: boolean,
   ): Promise<RedisSession> {
     const session = new RedisSession(
-      await dial({ hostname, port }, { timeoutMs }),
+      await dial({ hostname, port }, {
+        timeoutMs: timeoutMs === Infinity ? TIMEOUT_MS : timeoutMs,
+      }),
       ownUse,
       timeoutMs,
+      isOwn,
     );
     try {
       if (password !== undefined) {
@@ -114,6 +122,10 @@ export class RedisSession implements Disposable {
       session[Symbol.dispose]();
       throw error;
     }
+  }
+
+  get isClosed(): boolean {
+    return this.#closed;
   }
 
   /** Sends a command of somebody who uses the console. */

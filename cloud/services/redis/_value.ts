@@ -12,7 +12,7 @@ export const VALUE_TEMPLATE = `
 <div class="panel-head"><h2 class="code" id="key-title">{{.name}}</h2><span class="badge">{{.type}}</span></div>
 <dl class="facts"><div><dt>Size</dt><dd>{{.size}}</dd></div>
 {{- if .length}}<div><dt>Elements</dt><dd>{{.length}}</dd></div>{{end}}
-<div><dt>Time left</dt><dd id="ttl">{{.ttl}}</dd></div></dl>
+<div><dt>TTL</dt><dd id="ttl">{{.ttl}}</dd></div></dl>
 {{- if .isText}}
 <form class="form redis-gap" method="post" action="/redis/key?db={{$.db}}">
 <input type="hidden" name="hex" value="{{.hex}}"><input type="hidden" name="back" value="{{.back}}">

@@ -2,6 +2,7 @@ import { assertEquals, assertStringIncludes } from "@std/assert";
 import { RedisServer } from "../../../cache/redis/mod.ts";
 import { redisService } from "./service.ts";
 import { Stack } from "../../stack/stack.ts";
+import { find, MARKUP, User } from "../../console/_test_user.ts";
 import { webConsole } from "../console/service.ts";
 import { Chromium, findChromium } from "../../../_internal/testing/browser.ts";
 
@@ -21,21 +22,31 @@ Deno.test(`the Redis page works in a browser${reason}`, {
   await using browser = await Chromium.launch(executable!);
   const page = await browser.open(`${url}redis`, 1280, 800);
   const text = (id: string) => page.evaluate(`document.getElementById("${id}").textContent`);
-  const submit = async (line: string) => {
-    await page.evaluate(`document.getElementById("command").value = ${JSON.stringify(line)};
-      window.old = true; document.getElementById("command").form.submit()`);
-    await page.waitFor(`!window.old && document.readyState === "complete"`);
+  const user = new User(page);
+  const run = async (line: string): Promise<string> => {
+    await user.fills({ "#command": line });
+    await user.clicks(".redis-commands .primary");
+    await page.waitFor(`log.lastElementChild.ariaBusy === "false"`);
+    return await page.evaluate("log.lastElementChild.lastChild.textContent");
   };
 
-  await t.step("a command is run, and its status has no quotes", async () => {
-    await submit('SET "<img src=x onerror=pwn()>" 1 EX 100');
-    assertEquals(await text("reply"), "OK");
-    await submit('GET "<img src=x onerror=pwn()>"');
-    assertEquals(await text("reply"), '"1"');
-    assertEquals(
-      await page.evaluate(`document.querySelector("#keys tr").cells[1].textContent`),
-      "string",
-    );
+  await t.step("the command box keeps its session", async () => {
+    assertEquals(await run(`SET "${MARKUP}" 1 EX 1000`), "OK");
+    await user.sees("#tree a", /^<b id=markup>string17 min\d+ B$/);
+    assertEquals([await run("MULTI"), await run(`DEL "${MARKUP}"`)], ["OK", "QUEUED"]);
+    await page.navigate(`${url}redis`);
+    await user.sees("#prompt", /^db0\(TX\)>$/);
+    assertEquals([await run("DISCARD"), await run(`GET "${MARKUP}"`)], ["OK", '"1"']);
+    assertEquals([await run("SELECT 2"), await text("prompt")], ["OK", "db2>"]);
+
+    const blocked = run("BLPOP nothing 0");
+    await page.waitFor(`!${find("#cancel")}.hidden`);
+    // The command may not have reached the server by the first click.
+    await page.waitFor(`(${find("#cancel")}.click(), log.textContent.includes("UNBLOCKED"))`);
+    assertStringIncludes(await blocked, "UNBLOCKED");
+    assertStringIncludes(await run("SUBSCRIBE news"), "use redis-cli");
+    assertStringIncludes(await run("QUIT"), "The session has ended");
+    assertEquals([await run("DBSIZE"), await text("prompt")], ["(integer) 1", "db0>"]);
   });
 
   await t.step("a replica is listed with its lag", async () => {
@@ -63,7 +74,40 @@ Deno.test(`the Redis page works in a browser${reason}`, {
     );
   });
 
-  await t.step("a pattern narrows the keys, pages follow, and a key shows its value", async () => {
+  await t.step(
+    "the tree opens by prefix, edits a key, and deletes after showing the count",
+    async () => {
+      await run("MSET a*:1 x a*:b:2 y a*:b:3 z ab:1 kept");
+      await user.sees("#tree", /a\*:3 keys\d+ B×ab:1 key[^]*key:300 keys≈ /);
+      await user.clicks("#tree [title='a*:']");
+      await user.sees("#tree ul", /^b:2 keys.*1stringno limit/);
+      await user.clicks("#tree ul a");
+      await user.sees("#key-title", /^a\*:1$/);
+      await user.fills({ "#value": MARKUP });
+      await user.clicks("[value=save]");
+      await user.sees("#details .done", /Saved/);
+      assertEquals(await run("GET a*:1"), `"${MARKUP}"`);
+      await user.findsItTidy();
+
+      await user.clicks("#tree [title='a*:'] + button");
+      await user.sees("dialog .danger", /^Delete 3 keys$/);
+      await user.clicks("dialog .danger");
+      await user.sees("dialog p", /^Deleted 3 keys/);
+      await user.clicks("dialog button");
+      await user.sees("#tree-count", /^302 keys$/);
+      await user.fills({ "#match": "key:2?" });
+      await user.clicks("#delete-matching");
+      await user.sees("dialog p", /^10 keys, such as/);
+      assertEquals(await text("tree-count"), "302 keys");
+      await user.clicks("dialog .danger");
+      await user.sees("dialog p", /^Deleted 10 keys/);
+      await user.clicks("dialog button");
+      assertEquals(await run("EXISTS ab:1 key:2 key:20 key:200"), "(integer) 3");
+    },
+  );
+
+  await t.step("a pattern narrows the list, pages follow, and a key shows its value", async () => {
+    await page.navigate(`${url}redis?view=list`);
     await page.evaluate(`window.old = true;
       document.getElementById("match").value = "key:1*";
       document.getElementById("match").form.submit()`);

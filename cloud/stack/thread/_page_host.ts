@@ -1,6 +1,6 @@
 /** A console page inside a service's thread. It renders its content; the console adds the layout. */
 import { App, TemplateSet } from "../../../web/mod.ts";
-import { pageRoutes } from "../../console/mounting.ts";
+import { movePage, pageRoutes } from "../../console/mounting.ts";
 import { assetUrl } from "../../console/assets.ts";
 import type { ConsolePage, ServiceContext } from "../service.ts";
 import type { PageReply } from "./_protocol.ts";
@@ -14,7 +14,9 @@ export class PageHost {
   readonly #handedBack = new Map<string, PageReply>();
   #nextKey = 0;
 
-  constructor(page: ConsolePage, service: string, context: ServiceContext) {
+  /** `path` is where the console shows the page. */
+  constructor(own: ConsolePage, path: string, service: string, context: ServiceContext) {
+    const page = movePage(own, path);
     const templates = new TemplateSet();
     this.#app = new App({
       logError: (error, { method, path }) =>

@@ -16,6 +16,7 @@ import { requestSnapshot } from "../snapshots.ts";
 import { Channel, portable } from "./_channel.ts";
 import type { PageHost } from "./_page_host.ts";
 import type { Launch, ServiceSnapshot, StackMethods, ThreadMethods } from "./_protocol.ts";
+import { getOrInsert } from "../../../_internal/get_or_insert.ts";
 
 /** Loaded at the first visit of the page, with the web framework behind it. */
 const PAGE_HOST = new URL("./_page_host.ts", import.meta.url);
@@ -34,7 +35,8 @@ const neighbors: Service[] = [];
 const followers = new Set<(entry: LogEntry) => void>();
 let service: Service;
 let context: ServiceContext;
-let pageHost: Promise<PageHost> | undefined;
+/** By the path at which the console shows the page. */
+const pageHosts = new Map<string, Promise<PageHost>>();
 
 class ForwardedMetrics extends RequestMetrics {
   override record(request: Parameters<RequestMetrics["record"]>[0]): void {
@@ -115,8 +117,8 @@ async function start(launch: Launch): Promise<readonly Endpoint[]> {
   return service.endpoints;
 }
 
-async function openPage(page: NonNullable<Service["page"]>): Promise<PageHost> {
-  return new (await import(PAGE_HOST.href)).PageHost(page, service.name, context);
+async function openPage(page: NonNullable<Service["page"]>, path: string): Promise<PageHost> {
+  return new (await import(PAGE_HOST.href)).PageHost(page, path, service.name, context);
 }
 
 const methods: ThreadMethods = {
@@ -138,7 +140,8 @@ const methods: ThreadMethods = {
     const controller = new AbortController();
     requests.set(id, controller);
     try {
-      const host = await (pageHost ??= openPage(service.page));
+      const path = `/${new URL(url).pathname.split("/")[1]}`;
+      const host = await getOrInsert(pageHosts, path, () => openPage(service.page!, path));
       const stream = body === undefined ? null : stack.borrow(body);
       const reply = await host.fetch(
         new Request(url, { method, headers, body: stream, signal: controller.signal }),
