@@ -137,6 +137,15 @@ Deno.test("changes go once the slowest slot has confirmed them, and large result
   await until(() => loggedChanges(db) === 0);
 });
 
+Deno.test("the changes of a transaction that outlasts the last slot are freed", async () => {
+  await using db = await withSlot(Engine.open(undefined, LOGICAL));
+  await db.transaction(async (transaction) => {
+    await transaction.query("insert into t values (1)");
+    await db.query("select pg_drop_replication_slot('s')");
+  });
+  await until(() => loggedChanges(db) === 0);
+});
+
 Deno.test("a prepared transaction arrives at its commit", async () => {
   const settings = { wal_level: "logical", max_prepared_transactions: 1 };
   await using db = await withSlot(Engine.open(undefined, { settings }));

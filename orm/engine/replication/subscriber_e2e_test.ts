@@ -3,14 +3,14 @@ import { assert, assertEquals } from "@std/assert";
 import { runWithHeap } from "../../../_internal/testing/deno.ts";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
 import { randomIntegers } from "../../../_internal/testing/random.ts";
+import { IS_SOAK, setting } from "../../../_internal/testing/settings.ts";
 import { eventually } from "../../../_internal/testing/until.ts";
 import { cluster, freePort, postgresTest } from "../../postgres/_test_cluster.ts";
 import { PostgresPool } from "../../postgres/mod.ts";
 import { denoRun } from "../../testdata/deno_run.ts";
 
-const SOAK = Boolean(Deno.env.get("GROUNDWORK_SOAK"));
-const SEED = Number(Deno.env.get("GROUNDWORK_SEED") ?? 1);
-const ROUNDS = SOAK ? 40 : 4;
+const SEED = Number(setting("GROUNDWORK_SEED") ?? 1);
+const ROUNDS = IS_SOAK ? 40 : 4;
 const STATEMENTS_PER_ROUND = 40;
 
 const SCHEMA = `create type mood as enum ('ok', 'sad');

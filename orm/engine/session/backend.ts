@@ -430,12 +430,11 @@ export class Backend implements SystemContext {
   commit(): void {
     if (this.scheduler.ended) throw this.scheduler.ended;
     const { feed } = this.database;
+    let isSealed;
     try {
       if (this.transaction.deferred.length > 0) this.complete(this.transaction.runDeferred(true));
       if (this.hasTemporarySchema) applyOnCommit(this);
-      if (feed.isRecording) {
-        feed.seal(this.transaction.writes, this.transaction.recorder, this.transaction.id);
-      }
+      isSealed = feed.seal(this.transaction);
       this.transaction.publish();
     } catch (error) {
       if (!(error instanceof Wait)) this.rollback();
@@ -443,7 +442,7 @@ export class Backend implements SystemContext {
     }
     const isDefinition = this.transaction.writes.current.has(BY_OID.id);
     this.database.counts.commits++;
-    if (feed.isRecording && this.transaction.writes.current.size > 0) feed.announce();
+    if (isSealed) feed.announce();
     this.#endTransaction();
     if (isDefinition) this.database.cluster.shareObjects(this.database);
   }

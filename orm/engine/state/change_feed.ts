@@ -181,11 +181,16 @@ export class ChangeFeed {
     }
   }
 
-  /** Adds the record of its commit to a transaction that has changed rows or definitions. */
-  seal(writes: Writes, recorder: ChangeRecorder | undefined, xid: number): void {
-    if (!writes.current.has(CHANGES.id) && !writes.current.has(BY_OID.id)) return;
+  /** Adds the record of its commit to a transaction that has changed rows or definitions. Returns whether it has. */
+  seal(
+    { writes, recorder, id }: { writes: Writes; recorder: ChangeRecorder | undefined; id: number },
+  ): boolean {
+    // Changes for a slot that has gone since need the record too, since they are removed with it.
+    if (!this.isRecording && !recorder) return false;
+    if (!writes.current.has(CHANGES.id) && !writes.current.has(BY_OID.id)) return false;
     this.enforceLimit(false);
-    this.#seal(writes, recorder ?? new ChangeRecorder(this.#database.next, xid));
+    this.#seal(writes, recorder ?? new ChangeRecorder(this.#database.next, id));
+    return true;
   }
 
   /** Commits a message at once, whatever becomes of the transaction that sends it. Returns its LSN. */
@@ -201,7 +206,9 @@ export class ChangeFeed {
     return lsn;
   }
 
+  /** Follows a commit that was sealed. */
   announce(): void {
+    if (!this.isRecording) this.#noteSlots();
     for (const listener of this.listeners) listener();
   }
 

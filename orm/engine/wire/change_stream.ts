@@ -27,7 +27,8 @@ export class ChangeStream {
   readonly #timeoutMs: number;
   /** The LSN in the last keepalive message. */
   #announcedLsn = 0;
-  #replyAtMs: number;
+  /** The time of the client's last message, or of the request for one. */
+  #silentSinceMs: number;
   #hasAskedForReply = false;
   #isDone = false;
   /** Ends the present wait. */
@@ -43,7 +44,7 @@ export class ChangeStream {
     this.#decoder = new Decoder(backend, slot, options);
     this.#sender = backend.sender!;
     this.#timeoutMs = serverSettings().get(timeout)!.amountOf(backend.setting(timeout)) || Infinity;
-    this.#replyAtMs = systemClock.monotonic();
+    this.#silentSinceMs = systemClock.monotonic();
   }
 
   /** Streams the commits from an LSN on, until the client ends the copy. None that is yet to come is skipped. */
@@ -139,15 +140,18 @@ export class ChangeStream {
     while (!this.#isDone && channel.hasMessage(MAX_REPLY_BYTES)) this.#receive(channel.take());
     if (slot.isLost) throw lostSlot(backend, slot, "stream");
 
-    const silentMs = systemClock.monotonic() - this.#replyAtMs;
-    if (silentMs >= this.#timeoutMs) {
+    // The second half counts from the request, since this process may have been stalled itself.
+    const nowMs = systemClock.monotonic();
+    if (nowMs - this.#silentSinceMs < this.#timeoutMs / 2) return;
+    if (this.#hasAskedForReply) {
       this.#end(new SqlError("08006", "terminating walsender process due to replication timeout"));
     }
-    if (silentMs >= this.#timeoutMs / 2 && !this.#hasAskedForReply) this.#sendKeepalive(true);
+    this.#silentSinceMs = nowMs;
+    this.#sendKeepalive(true);
   }
 
   #receive(message: Message): void {
-    this.#replyAtMs = systemClock.monotonic();
+    this.#silentSinceMs = systemClock.monotonic();
     this.#hasAskedForReply = false;
     if (message.type === "c") this.#isDone = true;
     else if (message.type === "X") this.#end();

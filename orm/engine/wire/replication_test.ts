@@ -14,6 +14,8 @@ interface Streamed {
 
 /** A client of the replication protocol. An answer is a list of rows, tags and errors. */
 class Receiver implements Disposable {
+  /** The routine of the last error. */
+  routine: string | undefined;
   readonly #socket: Duplex;
   readonly #chunks: AsyncIterator<Uint8Array>;
   #received = Buffer.alloc(0);
@@ -46,6 +48,7 @@ class Receiver implements Disposable {
     for (let next; (next = await this.#next()) && !"ZW".includes(next.type);) {
       const { type, body } = next;
       if (type === "C") lines.push(body.toString().slice(0, -1));
+      if (type === "E") this.routine = /\0R(\w+)/.exec(body.toString())?.[1];
       if (type === "E") lines.push(/\0C(\w+)\0M([^\0]*)/.exec(body.toString())!.slice(1).join(" "));
       if (type !== "D") continue;
       const values = [];
@@ -132,6 +135,10 @@ Deno.test("a stream resumes after what was confirmed, and returns to commands", 
     ["streaming", true, true, true],
   );
   await assertFails(db.query("select pg_drop_replication_slot('s')"), "55006");
+  using second = await Receiver.start(db);
+  assertMatch((await second.query(START))[0]!, /^55006 replication slot "s" is active for PID/);
+  // pg-transactional-outbox knows the error by it.
+  assertEquals(second.routine, "ReplicationSlotAcquire");
   assertEquals(await client.send("c"), ["COPY 0", "START_REPLICATION"]);
 
   await client.query(START);

@@ -87,6 +87,8 @@ const routines = lazy((): Record<string, Entry[]> => ({
   "42702": [[/^column reference/, "colNameToVar"]],
   "42703": [[/of relation/, "checkInsertTargets"], [/./, "errorMissingColumn"]],
   "42704": [
+    [/^replication slot/, "ReplicationSlotAcquire"],
+    [/^publication/, "get_publication_oid"],
     [/^type/, "typenameType"],
     [/^index/, "DropErrorMsgNonExistent"],
     [/^role/, "DropRole"],
@@ -97,6 +99,9 @@ const routines = lazy((): Record<string, Entry[]> => ({
     [/^constraint .* for table/, "get_relation_constraint_attnos"],
   ],
   "42710": [
+    [/^replication slot/, "ReplicationSlotCreate"],
+    [/^publication/, "CreatePublication"],
+    [/already member of publication/, "publication_add_relation"],
     [/^constraint/, "MergeWithExistingConstraint"],
     [/^enum label/, "AddEnumLabel"],
     [/^type/, "DefineEnum"],
@@ -140,6 +145,8 @@ const routines = lazy((): Record<string, Entry[]> => ({
   ]],
   "42P16": [[/^multiple primary/, "index_check_primary_key"]],
   "44000": [[/./, "ExecWithCheckOptions"]],
+  "53400": [[/^all replication slots/, "ReplicationSlotCreate"]],
+  "55006": [[/^replication slot/, "ReplicationSlotAcquire"]],
   "57014": [[/^canceling/, "ProcessInterrupts"]],
   "P0001": [[/./, "exec_stmt_raise"]],
   "P0002": [[/./, "exec_stmt_execsql"]],
