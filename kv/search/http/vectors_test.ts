@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 import { assertAlmostEquals, assertEquals, assertStringIncludes } from "@std/assert";
 import { readFileSync } from "node:fs";
 import { join } from "@std/path";

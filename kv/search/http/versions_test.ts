@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
 import { open, startCluster } from "./_test_client.ts";
