@@ -36,6 +36,7 @@ export const SEARCH_VERSION_RULE: CustomRule = {
   expected: "a version of Elasticsearch from 7.0 to 9.5, or of OpenSearch from 2.0 to 3.8",
   test: (value) => findVersion(SEARCH_VERSIONS, value) !== undefined,
 };
+export const KAFKA_VERSIONS: Versions = ["3.9.1", "4.0.0", "4.1.0"];
 export const ETCD_VERSION = "3.4.31";
 export const ALERTMANAGER_VERSION = "0.25.0";
 export const LOKI_VERSION = "3.0.0";

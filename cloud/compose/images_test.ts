@@ -92,7 +92,6 @@ Deno.test("`readPlan()` stops at a setting that clients would miss", async () =>
     ["image: bitnami/redis", "set REDIS_PASSWORD, or ALLOW_EMPTY_PASSWORD=yes"],
     ["image: redis, command: --locale-collate de_DE.utf8", "locale-collate"],
     [`${POSTGRES}], command: -c wal_keep_segments=8`, "version 18 has no setting"],
-    [`${kafka} { KAFKA_GROUP_MIN_SESSION_TIMEOUT_MS: 9000 }`, "session.timeout.ms=9000"],
     [`${kafka} { KAFKA_AUTHORIZER_CLASS_NAME: a.B }`, "authorizer.class.name"],
     [rabbit, "loopback_users.guest=true", { "mq/rabbitmq.conf": "loopback_users.guest = true" }],
     ["image: prom/prometheus, command: --query.timeout=1s", "below 2m"],
@@ -232,7 +231,7 @@ Deno.test("`readPlan()` joins the nodes of a cluster, and no others", async () =
   );
   const joined = servers.flatMap(({ name, joins }) => joins ? `${name}>${joins}` : []);
   assertEquals(joined, ["controller>a1", "a2>a1", "b2>b1", "f2>f1", "g2>g1"]);
-  assertEquals(servers[1]!.settings, { maxReplicationFactor: 2 });
+  assertEquals(servers[1]!.settings, { kafkaVersion: "4.1.0", maxReplicationFactor: 2 });
 });
 
 Deno.test("`readPlan()` serves Kafka's published listener, with its logins", async () => {
@@ -250,12 +249,18 @@ Deno.test("`readPlan()` serves Kafka's published listener, with its logins", asy
     moreTargets: { 9092: "kafka" },
     unused: ["num.io.threads"],
   });
-  assertEquals(moved.settings, { kafkaConfigs: { "log.retention.hours": "1" } });
+  assertEquals(moved.settings, {
+    kafkaVersion: "4.1.0",
+    kafkaConfigs: { "log.retention.hours": "1" },
+  });
 
   const guarded = await serverOf(`image: apache/kafka, ports: [9092], environment: {
     KAFKA_LISTENERS: "IN://:19092,OUT://:9092", KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: "IN:PLAINTEXT,OUT:SASL_PLAINTEXT",
     KAFKA_LISTENER_NAME_OUT_PLAIN_SASL_JAAS_CONFIG: 'a.PlainLoginModule required user_ada="x";' }`);
-  assertEquals([guarded.settings, guarded.moreTargets], [{ users: { ada: "x" } }, {}]);
+  assertEquals([guarded.settings, guarded.moreTargets], [{
+    kafkaVersion: "4.1.0",
+    users: { ada: "x" },
+  }, {}]);
 });
 
 Deno.test("`readPlan()` reads RabbitMQ's limits, and Elasticsearch's file", async () => {
@@ -388,12 +393,19 @@ Deno.test("`readPlan()` takes the version from the tag, and names the one that r
     ["rabbitmq:management", "4.2.5"],
     ["rabbitmq:3.7.4", "3.8.35", instead("3.7.4", "3.8.35")],
     ["quay.io/coreos/etcd:v3.5.9", undefined, instead("3.5.9", "3.4.31")],
+    ["apache/kafka:4.0.1", "4.0.1"],
+    ["confluentinc/cp-kafka:8.1.0", "4.1.0"],
+    ["confluentinc/cp-kafka:7.4.4", "3.9.1", instead("3.4", "3.9.1")],
+    ["wurstmeister/kafka:2.13-2.7.1", "3.9.1", instead("2.7", "3.9.1")],
     ["bitnami/etcd:3.4", undefined],
     ["prom/prometheus:v2.53.0", undefined, instead("2.53.0", "3.14.0")],
     ["grafana/loki", undefined, "it runs as version 3.0.0"],
   ];
   for (const [image, version, note] of cases) {
     const { settings, notes } = await serverOf(`image: "${image}"`);
-    assertEquals([settings["version"], notes], [version, note ? [note] : []], image);
+    assertEquals([settings["version"] ?? settings["kafkaVersion"], notes], [
+      version,
+      note ? [note] : [],
+    ], image);
   }
 });

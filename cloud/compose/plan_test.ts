@@ -147,7 +147,11 @@ Deno.test("`readPlan()` reads the images of the other services", async () => {
     "http://127.0.0.1:4001",
     "http://127.0.0.1:9090",
   ]);
-  assertEquals(servers[0]!.settings, { autoCreateTopics: false, partitions: 3 });
+  assertEquals(servers[0]!.settings, {
+    kafkaVersion: "3.9.1",
+    autoCreateTopics: false,
+    partitions: 3,
+  });
   assertEquals(servers.flatMap(({ unused }) => unused), []);
   assertEquals(servers[0]!.moreTargets, { 9092: "kafka" });
   assertEquals(servers.flatMap(({ otherPorts }) => Object.values(otherPorts)), [15_672]);

@@ -17,7 +17,7 @@ import type { Log } from "../../_internal/log.ts";
 import { messageOf } from "../../_internal/message_of.ts";
 import { isLoopback } from "../../_internal/net/address.ts";
 import { decodeText } from "../../_internal/text_file.ts";
-import { RABBITMQ_VERSIONS } from "../../_internal/versions.ts";
+import { KAFKA_VERSIONS, RABBITMQ_VERSIONS } from "../../_internal/versions.ts";
 import type { CommandContext, Protocol } from "./_cli_context.ts";
 import { Broker } from "./broker.ts";
 import type { Replication } from "./log/mod.ts";
@@ -118,6 +118,7 @@ async function serve(
     sync,
     allowAnonymous,
     version: readVersion("rabbitmq-version", text["rabbitmq-version"], RABBITMQ_VERSIONS),
+    kafkaVersion: readVersion("kafka-version", text["kafka-version"], KAFKA_VERSIONS),
     vhosts: lists.vhost,
     advertised: readAddress(text.advertise),
     defaultPartitions: readNumber("partitions", text.partitions, 1, 10_000),
@@ -161,6 +162,7 @@ export function serveCommand(protocol?: Protocol, cluster?: ClusterFlags): Comma
       "--management-port <number>": "The port of RabbitMQ's management API. " +
         `[default: ${MANAGEMENT_PORT} if AMQP has ${PORTS.amqp}, or else none]`,
       "--rabbitmq-version <version>": "The version of RabbitMQ, such as 4 or 3.12.",
+      "--kafka-version <version>": "The version of Kafka, 3 or 4.",
       "--users-file <file>": "Further users, as lines of NAME=PASSWORD.",
       "--definitions <file>": "Load RabbitMQ's definitions.json.",
       "--consumer-timeout <duration>":

@@ -133,7 +133,14 @@ export class AmqpHost {
   /** Creates an exchange unless an equal one exists. */
   async declareExchange(
     name: string,
-    type: "direct" | "topic" | "fanout" | "headers" | "x-delayed-message" | "x-kafka-topic",
+    type:
+      | "direct"
+      | "topic"
+      | "fanout"
+      | "headers"
+      | "x-consistent-hash"
+      | "x-delayed-message"
+      | "x-kafka-topic",
     options: DeclareOptions = {},
   ): Promise<void> {
     const declaration = this.#declaration("declareExchange()", name, options);

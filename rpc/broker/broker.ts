@@ -12,6 +12,7 @@ import type { AmqpStats } from "./amqp/_link.ts";
 import { capture, clear, fill } from "./amqp/_snapshot.ts";
 import { type Given, Settings } from "./amqp/_settings.ts";
 import { AmqpError } from "./amqp/errors.ts";
+import { findVersion, KAFKA_VERSIONS } from "../../_internal/versions.ts";
 import { RabbitVersion } from "./amqp/_version.ts";
 import { AmqpServer } from "./amqp/server.ts";
 import { AmqpHost } from "./amqp_host.ts";
@@ -93,6 +94,7 @@ export class Broker implements AsyncDisposable {
       maxReplicationFactor: options.maxReplicationFactor,
       rebalanceDelayMs: options.rebalanceDelayMs,
       clientClock: options.clientClock,
+      version: findVersion(KAFKA_VERSIONS, options.kafkaVersion),
       configs: options.kafkaConfigs as Record<string, string>,
     });
     this.#kafkaListener = { passwordOf: options.users && ((user) => given.users.get(user)) };

@@ -13,7 +13,7 @@ import {
   type OptionRules,
 } from "../../_internal/options.ts";
 import type { Clock } from "../../_internal/time.ts";
-import { RABBITMQ_VERSIONS, versionRule } from "../../_internal/versions.ts";
+import { KAFKA_VERSIONS, RABBITMQ_VERSIONS, versionRule } from "../../_internal/versions.ts";
 import { isTable } from "./amqp/_fields.ts";
 import { RabbitVersion } from "./amqp/_version.ts";
 import { type AmqpLimits, DEFAULT_AMQP_LIMITS } from "./amqp/limits.ts";
@@ -66,6 +66,11 @@ export interface BrokerOptions {
    * image's tag, the parts that are left out mean the newest. Default: 3.13.0, with the largest message of version 4.
    */
   version?: string | number | undefined;
+  /**
+   * The version of Kafka, `3` or `4`. With either, sessions last at least 6 seconds as in Kafka, and version 3 lacks
+   * `group.protocol=consumer`. Default: none, which allows both.
+   */
+  kafkaVersion?: string | number | undefined;
   /** AMQP's virtual hosts beside `/`. */
   vhosts?: readonly string[] | undefined;
   /**
@@ -112,6 +117,7 @@ export interface BrokerOptions {
 /** The user of a broker that is given only a password. */
 export const DEFAULT_USER = "admin";
 
+const KAFKA_MIN_SESSION_TIMEOUT_MS = 6_000;
 const OWNER = "Broker.start()";
 const TEXT: CustomRule = {
   expected: "a string that is not empty",
@@ -133,6 +139,7 @@ const RULES: OptionRules<BrokerOptions> = {
   },
   allowAnonymous: "boolean",
   version: versionRule(RABBITMQ_VERSIONS),
+  kafkaVersion: versionRule(KAFKA_VERSIONS),
   vhosts: "strings",
   definitions: "any",
   topics: "object",
@@ -219,7 +226,11 @@ export function checkBrokerOptions(given: BrokerOptions): BrokerOptions & { limi
   if (replication && replication.members.length > 1 && (options.topics || options.definitions)) {
     refuse('a member of a cluster takes no "topics" or "definitions"');
   }
-  const defaults = { ...DEFAULT_BROKER_LIMITS, ...new RabbitVersion(options.version).limits };
+  const defaults = {
+    ...DEFAULT_BROKER_LIMITS,
+    ...new RabbitVersion(options.version).limits,
+    ...options.kafkaVersion !== undefined && { minSessionTimeoutMs: KAFKA_MIN_SESSION_TIMEOUT_MS },
+  };
   const limits = checkLimits(OWNER, defaults, options.limits);
   checkTopics(options, limits.maxPartitions);
   return {

@@ -1,4 +1,5 @@
 /** The images of Kafka by Apache, Confluent and Bitnami, and Redpanda's. */
+import { KAFKA_VERSIONS } from "../../../_internal/versions.ts";
 import { CHECKED_BROKER_CONFIGS } from "../../../rpc/broker/internal.ts";
 import { type Container, type Image, readFlags, type Reading } from "../../compose/container.ts";
 import { type FixedSetting, reportUnread } from "../../compose/fixed_settings.ts";
@@ -22,7 +23,6 @@ const FIXED: readonly FixedSetting[] = [
   { names: /(?:^|\.)max\.connection|^quota\.(?:producer|consumer)\.default$/ },
   { names: /(?:^|\.)connections\.max\.reauth\.ms$/, value: /^0$/ },
   { names: /^group\.consumer\.max\.size$/, value: /^2147483647$/ },
-  { names: /^group\.min\.session\.timeout\.ms$/, value: /^(?:[0-5]?\d{1,3}|6000)$/ },
   { names: /^producer\.id\.expiration\.ms$/, value: /^(?:86400000|\d{9,})$/ },
   { names: /^transactional\.id\.expiration\.ms$/, value: /^(?:604800000|\d{10,})$/ },
 ];
@@ -35,6 +35,7 @@ const REDPANDA_PROPERTIES: Readonly<Record<string, string>> = {
   log_cleanup_policy: "log.cleanup.policy",
   log_retention_ms: "log.retention.ms",
 };
+const LAST_OF_WURSTMEISTER = "2.8";
 const REDPANDA_LOGINS =
   /\b(?:enable_sasl|kafka_enable_authorization)["']?\s*[=:]\s*true|authentication_method["']?\s*[=:]\s*["']?(?:sasl|mtls)/;
 /** The usual ports of its HTTP servers. */
@@ -103,6 +104,27 @@ function peersOf(configs: KafkaConfigs): string[] {
     .filter(Boolean);
 }
 
+/** Confluent's versions are four ahead of Kafka's, and Wurstmeister's tags begin with the version of Scala. */
+function readVersion(container: Container): string {
+  const { repository, tag, taggedVersion } = container;
+  if (repository.endsWith("/redpanda")) {
+    container.notes.add(`it runs as Kafka ${KAFKA_VERSIONS[0]}`);
+    return KAFKA_VERSIONS[0]!;
+  }
+  if (repository.startsWith("wurstmeister/")) {
+    return container.chooseVersion(
+      KAFKA_VERSIONS,
+      /-(\d+\.\d+)/.exec(tag)?.[1] ?? LAST_OF_WURSTMEISTER,
+    );
+  }
+  if (!repository.startsWith("confluentinc/") || taggedVersion === undefined) {
+    return container.chooseVersion(KAFKA_VERSIONS);
+  }
+  const [major, minor] = taggedVersion.split(".").map(Number) as [number, number?];
+  const asked = major < 7 ? "2" : [major - 4, minor ?? []].flat().join(".");
+  return container.chooseVersion(KAFKA_VERSIONS, asked);
+}
+
 function readBroker(container: Container, configs: KafkaConfigs): Reading {
   const checked = new Map<string, string>();
   for (const [name, value] of configs) {
@@ -135,6 +157,7 @@ function readBroker(container: Container, configs: KafkaConfigs): Reading {
     peers: peersOf(configs),
     isCoordinator: configs.get("process.roles")?.trim() === "controller",
     settings: {
+      kafkaVersion: readVersion(container),
       users,
       autoCreateTopics: creates === undefined ? undefined : creates.toLowerCase() === "true",
       partitions: takeInteger("num.partitions"),

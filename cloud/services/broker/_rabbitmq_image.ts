@@ -64,7 +64,7 @@ const ERLANG_REFUSED =
   /\b(?:ssl_listeners|auth_backends|loopback_users|default_(?:permissions|consumer_prefetch)|path_prefix)\b(?![\s,]*\[\s*\])/;
 /** These are built in, or only add pages and metrics. */
 const KNOWN_PLUGIN =
-  /^rabbitmq_(?:(?:\w+_)?management(?:_agent|_visualiser)?|web_dispatch|prometheus|top|delayed_message_exchange|peer_discovery_\w+)$/;
+  /^rabbitmq_(?:(?:\w+_)?management(?:_agent|_visualiser)?|web_dispatch|prometheus|top|(?:delayed_message|consistent_hash)_exchange|peer_discovery_\w+)$/;
 
 function configFolder(container: Container): string {
   return container.isBitnami ? "/bitnami/rabbitmq/conf" : "/etc/rabbitmq";

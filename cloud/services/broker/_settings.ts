@@ -27,6 +27,7 @@ export async function brokerStarter(
     // Without users, the stack has decided whether its address may be open.
     ...Object.keys(users).length > 0 ? { users } : { allowAnonymous: true },
     version: settings.version,
+    kafkaVersion: settings.kafkaVersion,
     vhosts: virtualHosts,
     definitions: file && (await file.parse() ?? []),
     topics: topicsOf(settings),

@@ -1,4 +1,4 @@
-import { RABBITMQ_VERSIONS, versionRule } from "../../../_internal/versions.ts";
+import { KAFKA_VERSIONS, RABBITMQ_VERSIONS, versionRule } from "../../../_internal/versions.ts";
 import type { ServiceDefinition } from "../../stack/definition.ts";
 
 /** The broker's user in a stack with a password. */
@@ -12,6 +12,8 @@ export interface BrokerSettings {
   users?: Readonly<Record<string, string>>;
   /** The version of RabbitMQ, such as `4` or `"3.12"`, which decides the greeting and the default limits. */
   version?: string | number;
+  /** The version of Kafka, `3` or `4`, which decides its group protocols and its shortest session. */
+  kafkaVersion?: string | number;
   /** AMQP's virtual hosts beside `/`. The first is in the URL. */
   virtualHosts?: readonly string[];
   /** The path of RabbitMQ's `definitions.json`, with users, virtual hosts, permissions, policies, exchanges, queues and bindings. */
@@ -104,6 +106,10 @@ export const BROKER = {
     version: {
       rule: versionRule(RABBITMQ_VERSIONS),
       flag: { value: "version", help: "The version of RabbitMQ, such as 4 or 3.12." },
+    },
+    kafkaVersion: {
+      rule: versionRule(KAFKA_VERSIONS),
+      flag: { value: "version", help: "The version of Kafka, 3 or 4." },
     },
     virtualHosts: {
       rule: "strings",

@@ -4,16 +4,21 @@
  */
 import { didYouMean } from "../../../_internal/did_you_mean.ts";
 import { type CustomRule, describeValue, integer, oneOf } from "../../../_internal/options.ts";
+import { checkHashArguments, checkWeight } from "./_consistent_hash.ts";
 import { encodeTable, type FieldTable, floatsIn } from "./_fields.ts";
 import { MAX_TTL_MS } from "./_message.ts";
+import type { RabbitVersion } from "./_version.ts";
 import { AmqpError } from "./errors.ts";
 
-export const ROUTING_TYPES: readonly string[] = ["direct", "topic", "fanout", "headers"];
+/** Routes each message to one destination (_consistent_hash.ts). */
+export const HASH_TYPE = "x-consistent-hash";
+export const ROUTING_TYPES: readonly string[] = ["direct", "topic", "fanout", "headers", HASH_TYPE];
 /** Routes as its `x-delayed-type` does, and holds messages back for their `x-delay` header. */
 export const DELAYED_TYPE = "x-delayed-message";
 /** A topic exchange that is also the Kafka topic of its name. */
 export const BRIDGE_TYPE = "x-kafka-topic";
 
+const DEFAULT_DELIVERY_LIMIT = 20;
 const MAX_ARGUMENT_BYTES = 32_768;
 export const NAME: CustomRule = {
   expected: "a string of at most 255 bytes",
@@ -119,6 +124,8 @@ export interface QueueSettings {
   readonly countsDeliveries: boolean;
   readonly singleActiveConsumer: boolean;
   readonly isQuorum: boolean;
+  /** Whether it has the two priorities of RabbitMQ 4's quorum queues, in place of `maxPriority`. */
+  readonly hasFairPriorities: boolean;
 }
 
 function invalid(name: string, owner: string, reason: string): AmqpError {
@@ -196,12 +203,14 @@ export function checkExchangeArguments(owner: string, type: string, table: Field
     throw new AmqpError("precondition_failed", `unknown exchange type '${type}'`);
   }
   check(owner, table, EXCHANGE_ARGUMENTS);
+  if (type === HASH_TYPE || table["x-delayed-type"] === HASH_TYPE) checkHashArguments(table);
   if (type === DELAYED_TYPE && !("x-delayed-type" in table)) {
     throw invalid("x-delayed-type", owner, `the type '${DELAYED_TYPE}' needs it`);
   }
 }
 
-export function checkBindingArguments(owner: string, type: string, table: FieldTable): void {
+export function checkBinding(owner: string, type: string, key: string, table: FieldTable): void {
+  if (type === HASH_TYPE) checkWeight(key);
   checkSize(owner, table);
   const { test, expected } = oneOf(undefined, "all", "any", "all-with-x", "any-with-x");
   if (type === "headers" && !test(table["x-match"])) {
@@ -217,10 +226,15 @@ export function consumerPriority(owner: string, table: FieldTable): number {
 }
 
 /** Reads arguments that have been checked. */
-export function queueSettings(table: FieldTable, isStrict = false): QueueSettings {
+export function queueSettings(
+  table: FieldTable,
+  version: RabbitVersion,
+  isStrict = false,
+): QueueSettings {
   const get = <Value>(name: string, fallback: Value) => (table[name] ?? fallback) as Value;
-  const deliveryLimit = get("x-delivery-limit", -1);
   const isQuorum = queueTypeOf(table) === "quorum";
+  const isQuorumOf4 = isQuorum && version.has("4.0");
+  const deliveryLimit = get("x-delivery-limit", isQuorumOf4 ? DEFAULT_DELIVERY_LIMIT : -1);
   const given = get<QueueSettings["overflow"]>("x-overflow", "drop-head");
   // RabbitMQ's quorum queues fall back to the default where they lack a mode.
   const overflow = isStrict && isQuorum && given === "reject-publish-dlx" ? "drop-head" : given;
@@ -239,5 +253,6 @@ export function queueSettings(table: FieldTable, isStrict = false): QueueSetting
     countsDeliveries: deliveryLimit >= 0 || isQuorum,
     singleActiveConsumer: get("x-single-active-consumer", false),
     isQuorum,
+    hasFairPriorities: isQuorumOf4 && !("x-max-priority" in table),
   };
 }

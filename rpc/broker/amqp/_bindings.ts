@@ -1,3 +1,5 @@
+import { HASH_TYPE } from "./_arguments.ts";
+import { chooserOf } from "./_consistent_hash.ts";
 import type { BindingDefinition } from "./_definitions.ts";
 import { type FieldTable, fingerprint } from "./_fields.ts";
 
@@ -39,9 +41,12 @@ export class Bindings {
   readonly #byKey = new Map<string, Set<BindingDefinition>>();
   /** Built when a topic exchange first needs it. */
   #trie: Node | undefined;
+  /** Built when a consistent-hash exchange first needs it after a change. */
+  #choose: ((text: string) => BindingDefinition) | undefined;
 
   add(binding: BindingDefinition): void {
     this.all.add(binding);
+    this.#choose = undefined;
     const { routingKey } = binding;
     this.#byKey.set(routingKey, (this.#byKey.get(routingKey) ?? new Set()).add(binding));
     if (this.#trie) this.#pathOf(binding).at(-1)!.bindings.add(binding);
@@ -49,6 +54,7 @@ export class Bindings {
 
   delete(binding: BindingDefinition): void {
     this.all.delete(binding);
+    this.#choose = undefined;
     const same = this.#byKey.get(binding.routingKey)!;
     if (same.delete(binding) && same.size === 0) this.#byKey.delete(binding.routingKey);
     if (!this.#trie) return;
@@ -72,6 +78,7 @@ export class Bindings {
   match(type: string, routingKey: string, headers: FieldTable): Iterable<BindingDefinition> {
     if (type === "fanout") return this.all;
     if (type === "direct") return this.#byKey.get(routingKey) ?? [];
+    if (type === HASH_TYPE) return [(this.#choose ??= chooserOf(this.all))(routingKey)];
     if (type === "topic") return this.#matchTopic(routingKey);
     return [...this.all].filter((binding) => matchesHeaders(binding.arguments, headers));
   }

@@ -8,13 +8,7 @@ import type { Core } from "./_core.ts";
 import type { Definition, QueueDefinition } from "./_definitions.ts";
 import { type FieldReader, type FieldTable, isTable, NO_FIELDS } from "./_fields.ts";
 import { FrameReader } from "./_frame_reader.ts";
-import {
-  FRAME_MAX,
-  greetingOf,
-  logIn,
-  MAX_HEARTBEAT_SECONDS,
-  MIN_FRAME_MAX,
-} from "./_handshake.ts";
+import { FRAME_MAX, greetingOf, logIn, MAX_HEARTBEAT_SECONDS } from "./_handshake.ts";
 import type { Link, Traffic } from "./_link.ts";
 import {
   BODY_FRAME,
@@ -287,8 +281,9 @@ export class Connection implements Link {
   }
 
   #tune({ channelMax, frameMax, heartbeat }: Fields<"connection.tune-ok">): void {
-    if (frameMax !== 0 && (frameMax < MIN_FRAME_MAX || frameMax > FRAME_MAX)) {
-      const message = `frame_max ${frameMax} is not from ${MIN_FRAME_MAX} to ${FRAME_MAX}`;
+    const { minFrameBytes } = this.core.version;
+    if (frameMax !== 0 && (frameMax < minFrameBytes || frameMax > FRAME_MAX)) {
+      const message = `frame_max ${frameMax} is not from ${minFrameBytes} to ${FRAME_MAX}`;
       throw new AmqpError("not_allowed", message);
     }
     this.#channelMax = Math.min(this.#channelMax, channelMax || Infinity);

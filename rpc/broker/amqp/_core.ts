@@ -3,8 +3,9 @@ import { Activity } from "../../../_internal/activity.ts";
 import { type Log, logEntry } from "../../../_internal/log.ts";
 import { type Clock, microtask, systemClock, type Timer } from "../../../_internal/time.ts";
 import type { Replication } from "../log/mod.ts";
-import { BRIDGE_TYPE, DELAYED_TYPE, inertArguments, queueTypeOf } from "./_arguments.ts";
+import { BRIDGE_TYPE, DELAYED_TYPE, HASH_TYPE, inertArguments, queueTypeOf } from "./_arguments.ts";
 import { Catalog } from "./_catalog.ts";
+import { hashedPartOf } from "./_consistent_hash.ts";
 import { cycleOf, keysIn } from "./_dead_letter.ts";
 import {
   type Definition,
@@ -136,6 +137,7 @@ export class Core {
     this.queues = new Queues(replication, {
       clock,
       limits,
+      version: this.version,
       argumentsOf: (queue) =>
         queue === this.#delayQueue ? NO_FIELDS : this.topology.settings.argumentsOf(queue),
       forward: (vhost, message, done) => this.forward(vhost, message, done),
@@ -348,8 +350,9 @@ export class Core {
       const bindings = host.bindings.get(exchange.name);
       const type = routingTypeOf(exchange);
       let hasMatched = false;
-      // The key plays no part in the other types.
-      for (const key of type === "direct" || type === "topic" ? keys : [""]) {
+      // In the other types, the keys play no part, or one text stands for them.
+      const hashed = type === HASH_TYPE ? hashedPartOf(exchange.arguments, message, headers) : "";
+      for (const key of type === "direct" || type === "topic" ? keys : [hashed]) {
         if (exchange.name === "") {
           if (key.startsWith(`${REPLY_QUEUE}.`)) found.add(this.replies.destination(key));
           else reach("queue", key);

@@ -1,5 +1,5 @@
 /** The exchanges, queues, bindings and settings that clients declare, as plain data that a table can hold. */
-import { DELAYED_TYPE } from "./_arguments.ts";
+import { BRIDGE_TYPE, DELAYED_TYPE } from "./_arguments.ts";
 import { type FieldTable, type FieldValue, fingerprint } from "./_fields.ts";
 
 export type ExchangeDefinition = Readonly<{
@@ -83,5 +83,5 @@ export function logNameOf(queue: QueueDefinition): string {
 /** Returns the type by which an exchange matches its bindings. */
 export function routingTypeOf(exchange: ExchangeDefinition): string {
   if (exchange.type === DELAYED_TYPE) return exchange.arguments["x-delayed-type"] as string;
-  return exchange.type.startsWith("x-") ? "topic" : exchange.type;
+  return exchange.type === BRIDGE_TYPE ? "topic" : exchange.type;
 }

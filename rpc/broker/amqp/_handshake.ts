@@ -7,7 +7,6 @@ import type { RabbitVersion } from "./_version.ts";
 import { AmqpError } from "./errors.ts";
 
 export const FRAME_MAX = 131_072;
-export const MIN_FRAME_MAX = 4_096;
 export const MAX_HEARTBEAT_SECONDS = 65_535;
 
 /** Clients decide by the product and its version what `basic.qos` means, and which features there are. */

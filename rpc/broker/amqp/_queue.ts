@@ -18,6 +18,7 @@ import type {
   QueuePort,
   Settlement,
 } from "./_queue_port.ts";
+import type { RabbitVersion } from "./_version.ts";
 import { AmqpError, describe, notFound } from "./errors.ts";
 import type { AmqpLimits } from "./limits.ts";
 
@@ -28,9 +29,14 @@ const MAX_MOVING_BYTES = 2 ** 20;
 const PEEK_BYTES = 2 ** 20;
 
 /** The things that a queue needs of its broker. */
+/** RabbitMQ 4's quorum queues: a message from this priority on is high, and so many go before a normal one. */
+const LEAST_HIGH_PRIORITY = 5;
+const HIGH_PER_NORMAL = 2;
+
 export interface QueueContext {
   readonly clock: Clock;
   readonly limits: AmqpLimits;
+  readonly version: RabbitVersion;
   /** Returns a queue's arguments, with those of its policies. */
   argumentsOf(queue: QueueDefinition): FieldTable;
   /** Routes a dead letter. One that reaches no queue is `rejected`. */
@@ -92,6 +98,8 @@ export class Queue implements QueuePort {
   #acknowledged = 0;
   #mayExpire = false;
   #isPumping = false;
+  /** The messages of high priority that have left since the last normal one. */
+  #highInARow = 0;
   #isMoveDue = false;
   #wakeAt = Infinity;
   #wakeTimer: Timer | undefined;
@@ -100,7 +108,7 @@ export class Queue implements QueuePort {
 
   constructor(definition: QueueDefinition, store: MessageStore, context: QueueContext) {
     this.#definition = definition;
-    this.#settings = queueSettings(definition.arguments, definition.isStrict);
+    this.#settings = queueSettings(definition.arguments, context.version, definition.isStrict);
     this.#ttlMs = this.#settings.ttlMs;
     this.#store = store;
     this.#context = context;
@@ -131,7 +139,7 @@ export class Queue implements QueuePort {
   configure(): void {
     const { expiresMs } = this.#settings;
     const table = this.#context.argumentsOf(this.#definition);
-    this.#settings = queueSettings(table, this.#definition.isStrict);
+    this.#settings = queueSettings(table, this.#context.version, this.#definition.isStrict);
     if (!this.#isStarted) return;
     if (this.#settings.expiresMs !== expiresMs) this.#used();
     this.#pump();
@@ -192,7 +200,11 @@ export class Queue implements QueuePort {
   }
 
   #laneOf(message: Message): OffsetSet {
-    return this.#lanes[Math.min(message.priority, this.#settings.maxPriority)] ??= new OffsetSet();
+    const { hasFairPriorities, maxPriority } = this.#settings;
+    const lane = hasFairPriorities
+      ? Number(message.priority >= LEAST_HIGH_PRIORITY)
+      : Math.min(message.priority, maxPriority);
+    return this.#lanes[lane] ??= new OffsetSet();
   }
 
   /** With `after`, the message does not take its old place, but one behind that id. */
@@ -207,7 +219,9 @@ export class Queue implements QueuePort {
 
   /** Takes the head out. */
   #leave(id: number, message: Message): void {
-    if (!this.#laneOf(message).delete(id)) this.#returned.pop();
+    const lane = this.#laneOf(message);
+    if (!lane.delete(id)) this.#returned.pop();
+    else this.#highInARow = lane === this.#lanes[0] ? 0 : this.#highInARow + 1;
     this.#readyBytes -= message.body.length;
     if (--this.#ready === 0) this.#mayExpire = false;
   }
@@ -215,7 +229,9 @@ export class Queue implements QueuePort {
   #head(): number {
     let priority = this.#lanes.length - 1;
     while (priority >= 0 && !this.#lanes[priority]?.size) priority--;
-    const first = priority < 0 ? Infinity : this.#lanes[priority]!.first();
+    let first = priority < 0 ? Infinity : this.#lanes[priority]!.first();
+    const isNormalsTurn = this.#settings.hasFairPriorities && this.#highInARow >= HIGH_PER_NORMAL;
+    if (isNormalsTurn && this.#lanes[0]?.size) first = Math.min(first, this.#lanes[0].first());
     const returned = this.#returned.peek();
     return returned !== undefined && returned.after < first ? returned.id : first;
   }

@@ -1,7 +1,7 @@
 /** The declared exchanges, queues and bindings in memory, and the rules for changing them. */
 import {
   BRIDGE_TYPE,
-  checkBindingArguments,
+  checkBinding,
   checkExchangeArguments,
   checkQueueArguments,
   comparedArguments,
@@ -301,7 +301,7 @@ export class Topology {
     const source = host.exchange(binding.source);
     host[binding.target](binding.destination, owner);
     const name = `a binding of ${describe("exchange", source)}`;
-    checkBindingArguments(name, routingTypeOf(source), binding.arguments);
+    checkBinding(name, routingTypeOf(source), binding.routingKey, binding.arguments);
   }
 
   /** Removes something with its bindings, and the auto-delete exchanges that lose their last. */

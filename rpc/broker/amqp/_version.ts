@@ -21,6 +21,11 @@ export class RabbitVersion {
     };
   }
 
+  /** The smallest `frame_max` that a client may choose. */
+  get minFrameBytes(): number {
+    return this.has("4.1") ? 8_192 : 4_096;
+  }
+
   /** Tells whether it has what came with a version. */
   has(since: string): boolean {
     return versionNumber(this.text) >= versionNumber(since);

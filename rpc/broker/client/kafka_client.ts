@@ -261,13 +261,14 @@ export class KafkaClient implements AsyncDisposable {
     });
   }
 
-  /** Describes some topics, or all of them by name. */
+  /** Describes some topics, or by name all but the internal ones. */
   topics(names?: readonly string[]): Promise<TopicInfo[]> {
     const cluster = this.#cluster;
     return cluster.retry(async () => {
       const { topics } = await cluster.metadata(names ?? null);
       const infos: TopicInfo[] = [];
       for (const topic of topics.toSorted((a, b) => a.name < b.name ? -1 : 1)) {
+        if (topic.isInternal && names === undefined) continue;
         check(`find the topic ${topic.name}`, topic);
         const partitions = [];
         for (const { partition, leader } of topic.partitions) {

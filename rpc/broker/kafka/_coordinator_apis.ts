@@ -2,7 +2,9 @@
 import type { Clock } from "../../../_internal/time.ts";
 import type { Replication } from "../log/replication.ts";
 import type { Coordinated, Coordinator } from "./_coordinator.ts";
+import { JOINING } from "./_consumer_group.ts";
 import { COORDINATOR_LOG } from "./_entries.ts";
+import type { Group } from "./_group.ts";
 import type { Committed } from "./_groups.ts";
 import { attempt, eachPartition, type Handlers, OPERATIONS } from "./_handlers.ts";
 import type { Peers } from "./_peers.ts";
@@ -33,14 +35,12 @@ function answer<Result extends object>(
 function answerMember<Result extends object>(
   { coordinator }: CoordinatorApiContext,
   groupId: string,
-  run: (
-    group: NonNullable<ReturnType<Coordinated["groups"]["get"]>>,
-  ) => Result | void | Promise<Result>,
+  run: (group: Group) => Result | void | Promise<Result>,
 ) {
   return attempt(() => {
     if (groupId === "") throw refusal("invalid_group_id");
     const group = coordinator.require().groups.get(groupId);
-    if (group === undefined) throw refusal("unknown_member_id");
+    if (group?.type !== "classic") throw refusal("unknown_member_id");
     return run(group);
   }, "coordinator_not_available");
 }
@@ -137,7 +137,7 @@ export function groupApis(context: CoordinatorApiContext): Handlers<
     async JoinGroup(request, call) {
       const { groupId, memberId } = request;
       const opened = memberId === "" && groupId !== ""
-        ? await attempt(() => void coordinator.require().groups.open(groupId))
+        ? await attempt(() => coordinator.require().groups.openFor(groupId, "classic"))
         : {};
       if (opened.error) return opened;
       return { memberId, ...await answerMember(context, groupId, (g) => g.join(request, call)) };
@@ -190,9 +190,9 @@ export function groupApis(context: CoordinatorApiContext): Handlers<
         const allows = (filter: string[], name: string) =>
           filter.length === 0 || filter.some((one) => one.toLowerCase() === name.toLowerCase());
         const groups = (coordinator.find()?.groups.all() ?? [])
-          .filter(({ state }) => allows(states, state) && allows(types, "classic"))
-          .map(({ id, protocolType, state }) => ({ groupId: id, protocolType, state }));
-        return { groups: groups.map((group) => ({ ...group, type: "classic" })) };
+          .map(({ id, protocolType, state, type }) => ({ groupId: id, protocolType, state, type }))
+          .filter(({ state, type }) => allows(states, state) && allows(types, type));
+        return { groups };
       }),
 
     DescribeGroups: async (request) => ({
@@ -211,6 +211,40 @@ export function groupApis(context: CoordinatorApiContext): Handlers<
       groups: await Promise.all(request.groups.map(async (groupId) => ({
         groupId,
         ...await answer(context, ({ groups }) => groups.delete(groupId)),
+      }))),
+    }),
+  };
+}
+
+/** The requests of the consumer protocol. `isOn` is false for a broker of a version that lacks it. */
+export function consumerGroupApis(
+  context: CoordinatorApiContext,
+  isOn: boolean,
+): Handlers<"ConsumerGroupHeartbeat" | "ConsumerGroupDescribe"> {
+  const find = ({ groups }: Coordinated, groupId: string, opens = false) => {
+    if (!isOn) throw refusal("unsupported_version", "group.protocol=consumer needs Kafka 4");
+    if (groupId === "") throw refusal("invalid_request", "GroupId can't be empty.");
+    if (opens) groups.openFor(groupId, "consumer");
+    const group = groups.get(groupId);
+    return group?.type === "consumer" ? group : undefined;
+  };
+  return {
+    ConsumerGroupHeartbeat: (request, call) =>
+      answer(context, (state) => {
+        const group = find(state, request.groupId, request.epoch === JOINING);
+        if (group === undefined) throw refusal("unknown_member_id");
+        return group.heartbeat(request, call);
+      }),
+
+    ConsumerGroupDescribe: async (request) => ({
+      groups: await Promise.all([...new Set(request.groups)].map(async (groupId) => ({
+        groupId,
+        operations: request.withOperations ? OPERATIONS.group : undefined,
+        ...await answer(context, (state) => {
+          const group = find(state, groupId);
+          if (group !== undefined) return group.details();
+          throw refusal("group_id_not_found", `Group ${groupId} is not a consumer group.`);
+        }),
       }))),
     }),
   };

@@ -6,6 +6,7 @@
  * kafka#metadata:    "cluster" -> its id          "topic", name -> Topic (_topics.ts)
  *                    "configs", "", the brokers' Configs -> null, which the first release passes over
  * kafka#coordinator: "group", id -> StoredGroup (_group.ts)
+ *                    "member", group, id -> StoredMember (_consumer_group.ts), which the first release passes over
  *                    "offset", group, topic, partition -> Committed (_groups.ts)
  *                    "transaction", id -> Transaction (_transactions.ts)
  *                    "producers" -> the first producer id that was never given out

@@ -3,6 +3,7 @@ import { equals } from "@std/bytes";
 import { decodeBase64, encodeBase64 } from "@std/encoding";
 import type { Clock, Timer } from "../../../_internal/time.ts";
 import type { Call } from "./_handlers.ts";
+import { memberTimer } from "./_member_timer.ts";
 import { type NewResponse, type Request, SUBSCRIPTION } from "./protocol/apis.ts";
 import { read, Reader } from "./protocol/codec.ts";
 import { type ErrorName, ERRORS, refusal } from "./protocol/kafka_error.ts";
@@ -34,6 +35,8 @@ interface Member extends Profile {
 
 /** A group as the log has it, when it has become stable or empty. Bytes are in base64. */
 export interface StoredGroup {
+  /** Set for a group of the consumer protocol, whose members have entries of their own. */
+  type?: "consumer";
   generation: number;
   protocolType: string;
   protocol: string;
@@ -46,6 +49,7 @@ export interface GroupContext {
   readonly clock: Clock;
   readonly clientClock: Clock;
   readonly maxMembers: number;
+  readonly minSessionTimeoutMs: number;
   /** How long a group that was empty waits for further members. */
   readonly rebalanceDelayMs: number;
   /** Resolves when the group is durable. */
@@ -57,6 +61,7 @@ const MAX_METADATA_BYTES = 2 ** 20;
 const EMPTY = new Uint8Array(0);
 
 export class Group {
+  readonly type = "classic";
   readonly id: string;
   state: State = "Empty";
   protocolType = "";
@@ -117,25 +122,11 @@ export class Group {
     });
   }
 
-  /** Starts a timer that a jump of the clock does not shorten, as long as its members are connected. */
-  #after(delayMs: number, members: () => Member[], run: () => void): Timer {
-    const { clock, clientClock } = this.#context;
-    const dueAt = clientClock.monotonic() + delayMs;
-    const check = () => {
-      const leftMs = clock === clientClock ? 0 : dueAt - clientClock.monotonic();
-      if (leftMs < 1 || !members().some(({ signal }) => signal?.aborted === false)) run();
-      else timer = clock.after(leftMs, check).unref();
-    };
-    let timer = clock.after(delayMs, check).unref();
-    const outer: Timer = { cancel: () => timer.cancel(), unref: () => outer };
-    return outer;
-  }
-
   /** Restarts a member's session. One that waits for the others cannot send heartbeats. */
   #touch(member: Member): void {
     this.#doubted.delete(member);
     member.timer?.cancel();
-    member.timer = this.#after(member.sessionTimeoutMs, () => [member], () => {
+    member.timer = memberTimer(this.#context, member.sessionTimeoutMs, () => [member], () => {
       if (member.onJoin || member.onSync) return this.#touch(member);
       this.#remove(member, "unknown_member_id");
       this.rebalance();
@@ -210,7 +201,7 @@ export class Group {
   #startTimer(timeouts: number[], run: () => void): void {
     this.#timer?.cancel();
     const awaited = () => [...this.#members.values()].filter((one) => !one.onJoin && !one.onSync);
-    this.#timer = this.#after(Math.max(0, ...timeouts), awaited, run);
+    this.#timer = memberTimer(this.#context, Math.max(0, ...timeouts), awaited, run);
   }
 
   #endJoin(): void {
@@ -269,7 +260,10 @@ export class Group {
 
   #checkJoin(request: Request<"JoinGroup">, known: Member | undefined): void {
     const { sessionTimeoutMs, protocolType, protocols } = request;
-    if (sessionTimeoutMs < 1 || sessionTimeoutMs > MAX_SESSION_TIMEOUT_MS) {
+    if (
+      sessionTimeoutMs < this.#context.minSessionTimeoutMs ||
+      sessionTimeoutMs > MAX_SESSION_TIMEOUT_MS
+    ) {
       throw refusal("invalid_session_timeout");
     }
     const isOfType = protocolType !== "" &&

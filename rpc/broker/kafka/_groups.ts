@@ -1,5 +1,6 @@
 import type { Clock } from "../../../_internal/time.ts";
 import type { WritableLog } from "../log/log.ts";
+import { ConsumerGroup, type ConsumerGroupContext, type StoredMember } from "./_consumer_group.ts";
 import { appendEntries, type Entry } from "./_entries.ts";
 import { Group, type GroupContext, type StoredGroup } from "./_group.ts";
 import type { Topics } from "./_topics.ts";
@@ -32,13 +33,17 @@ export interface CoordinatorContext {
   readonly signal: AbortSignal;
 }
 
+/** A group of either protocol. An empty one changes to that of the next member. */
+export type AnyGroup = Group | ConsumerGroup;
+
 const keyOf = ({ groupId, topic, partition }: Committed) => ["offset", groupId, topic, partition];
 
 /** The groups and their offsets. Memory is ahead of the disk, so answers wait for a flush. */
 export class Groups {
   readonly #context: CoordinatorContext;
   readonly #groupContext: GroupContext;
-  readonly #groups = new Map<string, { group: Group; offsets: Map<string, Committed> }>();
+  readonly #consumerContext: ConsumerGroupContext;
+  readonly #groups = new Map<string, { group: AnyGroup; offsets: Map<string, Committed> }>();
 
   constructor(context: CoordinatorContext, entries: readonly Entry[]) {
     const { log, clock, clientClock, limits, rebalanceDelayMs } = this.#context = context;
@@ -47,13 +52,22 @@ export class Groups {
       clientClock,
       rebalanceDelayMs,
       maxMembers: limits.maxGroupMembers,
+      minSessionTimeoutMs: limits.minSessionTimeoutMs,
       async save(id, group) {
         appendEntries(log, [[["group", id], group]]);
         await log.flush();
       },
     };
-    for (const [[kind, id], value] of entries) {
-      if (kind === "group") this.#add(id as string, value as StoredGroup);
+    this.#consumerContext = { ...context, save: (entries) => appendEntries(log, entries) };
+    const members = Map.groupBy(entries.filter(([[kind]]) => kind === "member"), ([[, id]]) => id);
+    for (const [[kind, key], value] of entries) {
+      if (kind !== "group") continue;
+      const [id, stored] = [key as string, value as StoredGroup];
+      const own = members.get(id)?.map(([, member]) => member as StoredMember);
+      const group = stored.type === "consumer"
+        ? new ConsumerGroup(this.#consumerContext, id, stored, own)
+        : new Group(this.#groupContext, id, stored);
+      this.#add(id, group);
     }
     for (const [[kind], value] of entries) if (kind === "offset") this.#put(value as Committed);
     context.signal.addEventListener("abort", () => {
@@ -61,8 +75,9 @@ export class Groups {
     });
   }
 
-  #add(id: string, stored?: StoredGroup) {
-    const entry = { group: new Group(this.#groupContext, id, stored), offsets: new Map() };
+  /** Adds a group, in place of any of its id, whose offsets it keeps. */
+  #add(id: string, group: AnyGroup = new Group(this.#groupContext, id)) {
+    const entry = { group, offsets: this.#groups.get(id)?.offsets ?? new Map<string, Committed>() };
     this.#groups.set(id, entry);
     return entry;
   }
@@ -73,21 +88,35 @@ export class Groups {
     offsets.set(`${topic} ${partition}`, committed);
   }
 
-  all(): Group[] {
+  all(): AnyGroup[] {
     return [...this.#groups.values()].map(({ group }) => group);
   }
 
-  get(id: string): Group | undefined {
+  get(id: string): AnyGroup | undefined {
     return this.#groups.get(id)?.group;
   }
 
   /** Returns a group, which it creates if need be. */
-  open(id: string): Group {
+  open(id: string): AnyGroup {
     const { maxGroups } = this.#context.limits;
     if (!this.#groups.has(id) && this.#groups.size >= maxGroups) {
       throw refusal("policy_violation", `there can be at most ${maxGroups} groups`);
     }
     return this.get(id) ?? this.#add(id).group;
+  }
+
+  /** Opens a group for a member of one protocol, which is refused while the group has members of the other. */
+  openFor(id: string, type: AnyGroup["type"]): void {
+    const group = this.open(id);
+    if (group.type === type) return;
+    if (group.state !== "Empty") {
+      const reason = `Group ${id} has members of the ${group.type} protocol.`;
+      throw refusal(
+        type === "classic" ? "inconsistent_group_protocol" : "group_id_not_found",
+        reason,
+      );
+    }
+    this.#add(id, type === "consumer" ? new ConsumerGroup(this.#consumerContext, id) : undefined);
   }
 
   /** Returns a group's offsets in the topics that still exist, by `topic partition`. */

@@ -2,7 +2,7 @@
 import { turnIfDue } from "../../../_internal/event_loop.ts";
 import { type Clock, systemClock } from "../../../_internal/time.ts";
 import type { Compression } from "../log/compression.ts";
-import { BATCH_HEADER_BYTES, batchSizeAt, RecordBatch } from "../log/record_batch.ts";
+import { BATCH_HEADER_BYTES, batchSizeAt, LEADER_EPOCH, RecordBatch } from "../log/record_batch.ts";
 import type { Replication } from "../log/replication.ts";
 import { attempt, type Call, eachPartition, failureOf, type Handlers } from "./_handlers.ts";
 import { isOldFormat, readMessages, toBatch } from "./_old_messages.ts";
@@ -247,7 +247,7 @@ async function fetch(
 
 export function recordApis(
   context: RecordContext,
-): Handlers<"Produce" | "Fetch" | "ListOffsets" | "DeleteRecords"> {
+): Handlers<"Produce" | "Fetch" | "ListOffsets" | "OffsetForLeaderEpoch" | "DeleteRecords"> {
   const { partitions, replication, topics } = context;
   return {
     Produce: (request, call) => produce(context, request, call),
@@ -259,7 +259,7 @@ export function recordApis(
         const end = endOf(source, request.isolation);
         if (timestamp === LATEST || timestamp === EARLIEST) {
           const offset = timestamp === LATEST ? end : source.log.startOffset;
-          return { timestamp: -1, offset, offsets: [offset] };
+          return { timestamp: -1, offset, offsets: [offset], leaderEpoch: LEADER_EPOCH };
         }
         if (timestamp < MAX_TIMESTAMP) throw refusal("unsupported_version");
         const copy = replication.store.log(source.log.name);
@@ -269,7 +269,23 @@ export function recordApis(
             : timestamp,
         );
         if (record === undefined || record.offset >= end) return;
-        return { timestamp: record.timestamp, offset: record.offset, offsets: [record.offset] };
+        const { offset } = record;
+        return {
+          timestamp: record.timestamp,
+          offset,
+          offsets: [offset],
+          leaderEpoch: LEADER_EPOCH,
+        };
+      }),
+    }),
+
+    OffsetForLeaderEpoch: async (request) => ({
+      topics: await eachPartition(request.topics, async (name, { partition, leaderEpoch }) => {
+        const { log } = await partitions.lead(name, partition);
+        if (leaderEpoch < LEADER_EPOCH) return;
+        // A leader that has been replaced must not make a consumer believe that records were lost.
+        await replication.catchUp(log.name);
+        return { leaderEpoch: LEADER_EPOCH, endOffset: log.endOffset };
       }),
     }),
 

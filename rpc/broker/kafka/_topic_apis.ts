@@ -1,16 +1,20 @@
 /** The requests about topics, their configs, and the cluster. */
 import { randomBytes } from "node:crypto";
+import { LEADER_EPOCH } from "../log/record_batch.ts";
 import type { Replication } from "../log/replication.ts";
-import { METADATA_LOG } from "./_entries.ts";
+import type { Coordinator } from "./_coordinator.ts";
+import { COORDINATOR_LOG, METADATA_LOG } from "./_entries.ts";
 import { attempt, type Handlers, OPERATIONS } from "./_handlers.ts";
 import type { Peers } from "./_peers.ts";
 import {
+  brokerNameOf,
   changeBrokerConfigs,
   changeConfigs,
   type ConfigChanges,
   type Configs,
   DEFAULT_CONFIGS,
   impliedConfigs,
+  typeOfConfig,
 } from "./_topic_config.ts";
 import { logNamesOf, OFFSETS_TOPIC, type Topic, type Topics } from "./_topics.ts";
 import type { KafkaLimits } from "./options.ts";
@@ -21,7 +25,9 @@ export interface TopicContext {
   readonly replication: Replication;
   readonly topics: Topics;
   readonly peers: Peers;
+  readonly coordinator: Coordinator;
   readonly limits: KafkaLimits;
+  readonly version: string | undefined;
   readonly autoCreateTopics: boolean;
   readonly defaultPartitions: number;
   readonly rebalanceDelayMs: number;
@@ -98,7 +104,8 @@ function describeConfigs(topics: Topics, configs: Configs, withSynonyms = false)
     const source = !isDefault ? SOURCE.topic : name in effective ? SOURCE.broker : SOURCE.default;
     // Kafka's broker has `log.retention.hours`, which is not a synonym in the protocol's sense.
     const hasSynonym = withSynonyms && !(isDefault && name.endsWith(".ms"));
-    return { ...own, isDefault, source, synonyms: hasSynonym ? [{ ...own, source }] : [] };
+    const synonym = { ...own, name: isDefault ? brokerNameOf(name) : name, source };
+    return { ...own, isDefault, source, synonyms: hasSynonym ? [synonym] : [] };
   });
 }
 
@@ -197,13 +204,24 @@ export function topicApis(context: TopicContext): Handlers<
     );
   };
 
+  /** Kafka creates `__consumer_offsets` for its first group. Of a cluster, only the coordinator knows of groups. */
+  const listedTopics = (): Topic[] => {
+    if (context.version === undefined) return topics.all();
+    const hasGroups = members.length > 1
+      ? replication.store.log(COORDINATOR_LOG).endOffset > 0
+      : context.coordinator.find()?.groups.all().length;
+    return hasGroups
+      ? [...new Set([...topics.all(), topics.require(OFFSETS_TOPIC.name)])]
+      : topics.all();
+  };
+
   return {
     async Metadata(request, call) {
       const id = await clusterId();
       await Promise.all([topics.refresh(), peers.ready]);
       const wanted = call.version === 0 && request.topics?.length === 0 ? null : request.topics;
       const asked = new Map(
-        (wanted ?? topics.all()).map((topic) => [topic.name ?? topic.id, topic]),
+        (wanted ?? listedTopics()).map((topic) => [topic.name ?? topic.id, topic]),
       );
       const found = await Promise.all([...asked.values()].map(async ({ name, id }) => ({
         name: name ?? "",
@@ -233,7 +251,15 @@ export function topicApis(context: TopicContext): Handlers<
           partitions: (topic.logs ?? []).map((log, partition) => {
             const leader = leaderOf(log);
             const error = leader < 0 ? ERRORS.leader_not_available : 0;
-            return { error, partition, leader, replicas: members, inSync: up, offline };
+            return {
+              error,
+              partition,
+              leader,
+              leaderEpoch: LEADER_EPOCH,
+              replicas: members,
+              inSync: up,
+              offline,
+            };
           }),
         })),
       };
@@ -313,7 +339,8 @@ export function topicApis(context: TopicContext): Handlers<
             const all = type === BROKER_RESOURCE
               ? brokerConfigs()
               : describeConfigs(topics, topics.require(name).configs, withSynonyms);
-            return { configs: all.filter(({ name }) => !keys?.length || keys.includes(name)) };
+            const configs = all.filter(({ name }) => !keys?.length || keys.includes(name));
+            return { configs: configs.map((one) => ({ ...one, type: typeOfConfig(one.name) })) };
           }),
         }))),
       };

@@ -3,29 +3,46 @@ import { refusal } from "./protocol/kafka_error.ts";
 
 export type Configs = Readonly<Record<string, string>>;
 
+/** The types of configs, as DescribeConfigs numbers them. */
+const TYPE = { unknown: 0, boolean: 1, string: 2, int: 3, long: 5, double: 6, list: 7 } as const;
+
 /** Returns a value in its usual spelling, or `undefined` if it is not valid. */
-type Read = (text: string) => string | undefined;
+interface Read {
+  (text: string): string | undefined;
+  readonly type: number;
+}
+
+function typed(type: number, read: (text: string) => string | undefined): Read {
+  return Object.assign((text: string) => read(text), { type });
+}
 
 const NEVER = "9223372036854775807";
 const WEEK = "604800000";
 const MAX_BROKER_CONFIG_LENGTH = 65_536;
-const long =
-  (least = -BigInt(NEVER) - 1n as number | bigint, most = BigInt(NEVER)): Read => (text) =>
-    /^[+-]?\d{1,30}$/.test(text) && BigInt(text) >= least && BigInt(text) <= most
-      ? `${BigInt(text)}`
-      : undefined;
-const int = (least: number, most = 2 ** 31 - 1): Read => long(least, BigInt(most));
-const among = (...choices: string[]): Read => (text) => choices.find((one) => one === text);
-const flag = (...choices: string[]): Read => (text) => among(...choices)(text.toLowerCase());
+const long = (least = -BigInt(NEVER) - 1n as number | bigint, most = BigInt(NEVER)): Read =>
+  typed(
+    TYPE.long,
+    (text) =>
+      /^[+-]?\d{1,30}$/.test(text) && BigInt(text) >= least && BigInt(text) <= most
+        ? `${BigInt(text)}`
+        : undefined,
+  );
+const int = (least: number, most = 2 ** 31 - 1): Read => typed(TYPE.int, long(least, BigInt(most)));
+const among = (...choices: string[]): Read =>
+  typed(TYPE.string, (text) => choices.find((one) => one === text));
+const flag = (...choices: string[]): Read =>
+  typed(TYPE.boolean, (text) => among(...choices)(text.toLowerCase()));
 const BOOLEAN = flag("true", "false");
-const RATIO: Read = (text) => {
+const RATIO: Read = typed(TYPE.double, (text) => {
   const [, number = "none"] = /^\+?((?:\d+\.?\d*|\.\d+)(?:e[+-]?\d+)?)[df]?$/i.exec(text) ?? [];
   return Number(number) <= 1 ? number : undefined;
-};
-const list = (item: RegExp): Read => (text) => {
-  const items = text === "" ? [] : text.split(/\s*,\s*/);
-  return items.every((one) => item.test(one)) ? items.join() : undefined;
-};
+});
+const list = (item: RegExp): Read =>
+  typed(TYPE.list, (text) => {
+    const items = text === "" ? [] : text.split(/\s*,\s*/);
+    return items.every((one) => item.test(one)) ? items.join() : undefined;
+  });
+const ANY_TEXT: Read = typed(TYPE.unknown, (text) => text);
 const REPLICAS = list(/^(?:\d+:\d+|\*)$/);
 
 /** Those with an effect: each one's default, its reader, and the broker's config that replaces the default. */
@@ -63,7 +80,7 @@ const CONFIGS = {
 /** The rest only tune Kafka's storage and replicas. They are stored and described. */
 const ALL_CONFIGS: Readonly<Record<string, readonly [string, Read, string?]>> = {
   ...CONFIGS,
-  "compression.gzip.level": ["-1", (text) => among("-1")(text) ?? int(1, 9)(text)],
+  "compression.gzip.level": ["-1", typed(TYPE.int, (text) => among("-1")(text) ?? int(1, 9)(text))],
   "compression.lz4.level": ["9", int(1, 17)],
   "compression.zstd.level": ["3", int(-131_072, 22)],
   "file.delete.delay.ms": ["60000", long(0)],
@@ -74,7 +91,10 @@ const ALL_CONFIGS: Readonly<Record<string, readonly [string, Read, string?]>> = 
   "leader.replication.throttled.replicas": ["", REPLICAS],
   "local.retention.bytes": ["-2", long(-2)],
   "local.retention.ms": ["-2", long(-2)],
-  "message.format.version": ["3.0-IV1", (text) => /^\d+(?:\.\d+)+(?:-IV\d)?$/.exec(text)?.[0]],
+  "message.format.version": [
+    "3.0-IV1",
+    typed(TYPE.string, (text) => /^\d+(?:\.\d+)+(?:-IV\d)?$/.exec(text)?.[0]),
+  ],
   "min.insync.replicas": ["1", int(1)],
   "preallocate": ["false", BOOLEAN],
   "remote.log.copy.disable": ["false", BOOLEAN],
@@ -85,6 +105,8 @@ const ALL_CONFIGS: Readonly<Record<string, readonly [string, Read, string?]>> = 
   "segment.jitter.ms": ["0", long(0)],
   "unclean.leader.election.enable": ["false", BOOLEAN],
 };
+
+export const PROTOCOLS_CONFIG = "group.coordinator.rebalance.protocols";
 
 /** A broker's config that stands for a topic's config, an option or a limit, in units of `scale`. */
 interface BrokerConfig {
@@ -108,15 +130,19 @@ const BROKER_CONFIGS: Readonly<Record<string, BrokerConfig>> = {
   "group.initial.rebalance.delay.ms": { read: int(0), option: "rebalanceDelayMs" },
   "connections.max.idle.ms": { read: long(1), limit: "idleTimeoutMs" },
   "fetch.max.bytes": { read: int(1_024), limit: "maxFetchBytes" },
+  "group.consumer.heartbeat.interval.ms": { read: int(1), limit: "consumerHeartbeatMs" },
+  "group.consumer.session.timeout.ms": { read: int(1), limit: "consumerSessionTimeoutMs" },
+  "group.min.session.timeout.ms": { read: int(0), limit: "minSessionTimeoutMs" },
   "group.max.size": { read: int(1), limit: "maxGroupMembers" },
   "offsets.retention.minutes": { read: int(1), limit: "groupRetentionMs", scale: 60_000 },
   "socket.request.max.bytes": { read: int(1), limit: "maxRequestBytes" },
   "transaction.max.timeout.ms": { read: int(1), limit: "maxTransactionTimeoutMs" },
+  [PROTOCOLS_CONFIG]: { read: list(/^(?:classic|consumer|share|streams)$/i) },
   "delete.topic.enable": { read: flag("true") },
   "log.cleaner.enable": { read: flag("true") },
   "remote.log.storage.system.enable": { read: flag("false") },
-  "group.max.session.timeout.ms": { read: among("1800000") },
-  "offset.metadata.max.bytes": { read: among("4096") },
+  "group.max.session.timeout.ms": { read: int(1_800_000, 1_800_000) },
+  "offset.metadata.max.bytes": { read: int(4_096, 4_096) },
 };
 /** Plug-ins, listeners, logins and quotas. Any name that neither table has is stored without effect. */
 const UNSUPPORTED =
@@ -124,7 +150,8 @@ const UNSUPPORTED =
 
 /** The names of the broker's configs that have an effect. */
 export const EFFECTIVE_BROKER_CONFIGS: readonly string[] = Object.entries(BROKER_CONFIGS)
-  .filter(([, { topic, option, limit }]) => topic ?? option ?? limit).map(([name]) => name);
+  .filter(([, { topic, option, limit }]) => topic ?? option ?? limit).map(([name]) => name)
+  .concat(PROTOCOLS_CONFIG);
 
 /** The names of the broker's configs that have an effect, or that only take the value that it has in any case. */
 export const CHECKED_BROKER_CONFIGS: readonly string[] = Object.keys(BROKER_CONFIGS);
@@ -134,6 +161,16 @@ export type ConfigName = keyof typeof CONFIGS;
 export const DEFAULT_CONFIGS: Configs = Object.fromEntries(
   Object.entries(ALL_CONFIGS).map(([name, [value]]) => [name, value]),
 );
+
+/** Returns the type of a topic's or a broker's config. That of one which is only stored is unknown. */
+export function typeOfConfig(name: string): number {
+  if (name === "broker.id" || name === "default.replication.factor") return TYPE.int;
+  if (Object.hasOwn(ALL_CONFIGS, name)) return ALL_CONFIGS[name]![1].type;
+  return Object.hasOwn(BROKER_CONFIGS, name) ? BROKER_CONFIGS[name]!.read.type : TYPE.unknown;
+}
+
+/** Returns the name of the broker's config that is the default of a topic's. */
+export const brokerNameOf = (name: string): string => ALL_CONFIGS[name]?.[2] ?? name;
 
 export const configOf = (configs: Configs, name: ConfigName): string =>
   configs[name] ?? CONFIGS[name][0];
@@ -205,7 +242,7 @@ export function changeBrokerConfigs(
     if (UNSUPPORTED.test(name) || /password|secret/.test(name)) {
       throw refusal("invalid_config", `the broker config ${name} is not supported`);
     }
-    if (!Object.hasOwn(BROKER_CONFIGS, name)) return (text) => text;
+    if (!Object.hasOwn(BROKER_CONFIGS, name)) return ANY_TEXT;
     const { read, topic, scale } = BROKER_CONFIGS[name]!;
     if (!isRunning || topic && !scale) return read;
     throw refusal("invalid_request", `Cannot update these configs dynamically: ${name}`);
@@ -222,6 +259,8 @@ export function effectOf(configs: Configs, target: "topic" | "option" | "limit")
   const entries = Object.entries(BROKER_CONFIGS).flatMap(([name, { scale, [target]: key }]) => {
     const value = configs[name];
     if (key === undefined || value === undefined) return [];
+    // A limit is positive, and no session can be shorter than that.
+    if (key === "minSessionTimeoutMs" && value === "0") return [[key, "1"]];
     return [[key, scale && value !== "-1" ? `${Number(value) * scale}` : value]];
   });
   return Object.fromEntries(entries);

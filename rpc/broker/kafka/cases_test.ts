@@ -48,6 +48,7 @@ const DEFAULTS: Partial<Record<ApiName, object>> = {
   OffsetCommit: MEMBER,
   OffsetFetch: MEMBER,
   OffsetDelete: MEMBER,
+  ConsumerGroupHeartbeat: MEMBER,
   InitProducerId: { ...PRODUCER, timeoutMs: 20_000 },
   AddPartitionsToTxn: PRODUCER,
   AddOffsetsToTxn: { ...PRODUCER, ...MEMBER },

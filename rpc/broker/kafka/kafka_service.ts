@@ -9,7 +9,7 @@ import type { Marker } from "../log/record_batch.ts";
 import { groupOf, type Replication } from "../log/replication.ts";
 import { Connection, type ConnectionContext } from "./_connection.ts";
 import { Coordinator } from "./_coordinator.ts";
-import { groupApis, transactionApis } from "./_coordinator_apis.ts";
+import { consumerGroupApis, groupApis, transactionApis } from "./_coordinator_apis.ts";
 import { COORDINATOR_LOG } from "./_entries.ts";
 import type { Call, Handlers } from "./_handlers.ts";
 import { Partitions } from "./_partitions.ts";
@@ -18,6 +18,7 @@ import { recordApis } from "./_record_apis.ts";
 import { capture, type KafkaSnapshot, restore, type SnapshotContext } from "./_snapshot.ts";
 import { toolApis } from "./_tool_apis.ts";
 import { topicApis } from "./_topic_apis.ts";
+import { PROTOCOLS_CONFIG } from "./_topic_config.ts";
 import { logNameOf, Topics } from "./_topics.ts";
 import type { Enlistment } from "./_transactions.ts";
 import {
@@ -50,6 +51,12 @@ export interface KafkaStats {
 
 const MAINTENANCE_MS = 30_000;
 const VERSIONS = Object.values(APIS).map(({ key, versions: [min, max] }) => ({ key, min, max }));
+
+/** Kafka 3 has the protocol as a preview, which a config turns on. */
+function hasConsumerProtocol({ version, configs = {} }: KafkaServiceOptions): boolean {
+  const protocols = configs[PROTOCOLS_CONFIG];
+  return protocols === undefined ? !version?.startsWith("3.") : /\bconsumer\b/i.test(protocols);
+}
 
 /** Kafka's side of a broker: it serves byte streams, and clients in this process. */
 export class KafkaService implements AsyncDisposable {
@@ -127,12 +134,14 @@ export class KafkaService implements AsyncDisposable {
       ...recordApis({ ...shared, clientClock, verify }),
       ...topicApis({
         ...shared,
+        version: options.version,
         autoCreateTopics,
         defaultPartitions,
         rebalanceDelayMs,
         maxReplicationFactor,
       }),
       ...groupApis(shared),
+      ...consumerGroupApis(shared, hasConsumerProtocol(options)),
       ...toolApis(shared),
       ...transactionApis(shared),
       ApiVersions: (request) =>

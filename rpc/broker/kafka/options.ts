@@ -21,6 +21,12 @@ export interface KafkaLimits {
   maxGroups: number;
   /** The members of a group. Default: 1,000. */
   maxGroupMembers: number;
+  /** The shortest session that a member may ask for. Default: 1 ms, and with a `kafkaVersion` 6 s as in Kafka. */
+  minSessionTimeoutMs: number;
+  /** The session of a member with `group.protocol=consumer`. Default: 45 s. */
+  consumerSessionTimeoutMs: number;
+  /** The interval of its heartbeats, at each of which a rebalance takes a step. Default: 500 ms; Kafka's is 5 s. */
+  consumerHeartbeatMs: number;
   /** The longest timeout that a transaction may ask for. Default: 15 minutes. */
   maxTransactionTimeoutMs: number;
   /** How long an empty group's offsets, and an unused transactional id, are kept. Default: 7 days. */
@@ -37,6 +43,9 @@ export const DEFAULT_KAFKA_LIMITS: Readonly<KafkaLimits> = Object.freeze({
   maxPartitions: 10_000,
   maxGroups: 100_000,
   maxGroupMembers: 1_000,
+  minSessionTimeoutMs: 1,
+  consumerSessionTimeoutMs: 45_000,
+  consumerHeartbeatMs: 500,
   maxTransactionTimeoutMs: 900_000,
   groupRetentionMs: 604_800_000,
 });
@@ -59,6 +68,8 @@ export interface KafkaServiceOptions {
   clientClock?: Clock | undefined;
   /** Kafka's broker configs, of which it applies those that are defaults for topics. */
   configs?: Readonly<Record<string, string>> | undefined;
+  /** The version of Kafka, in full. Without one, the broker has what any version has. */
+  version?: string | undefined;
   /** Default: {@linkcode DEFAULT_KAFKA_LIMITS}. */
   limits?: Partial<KafkaLimits> | undefined;
   /** Hears of refused connections and of failures in the background. */

@@ -24,6 +24,7 @@ import {
   batchSizeAt,
   int32At,
   int64At,
+  LEADER_EPOCH,
   nextOffsetAt,
   RecordBatch,
 } from "./record_batch.ts";
@@ -280,7 +281,7 @@ export class Segment {
       if (this.#isSealed && !new RecordBatch(bytes.subarray(stop, next)).isIntact) {
         throw this.damage(position + stop);
       }
-      writeU32(bytes, stop + 12, -1);
+      writeU32(bytes, stop + 12, LEADER_EPOCH);
       stop = next;
     }
     return bytes.subarray(start, stop);

@@ -60,6 +60,11 @@ export interface BatchOptions {
 }
 
 export const BATCH_HEADER_BYTES = 61;
+/**
+ * The leader epoch of every partition and record. Kafka raises it with each leader, so that consumers notice records
+ * that a new leader lacks. Here they see only records that every later leader has.
+ */
+export const LEADER_EPOCH = 0;
 /** The most that a stored batch may expand to; a broker's own limit is lower. */
 const MAX_EXPANDED_BYTES = 2 ** 30;
 const LOG_APPEND_TIME = 8;

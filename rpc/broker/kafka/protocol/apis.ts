@@ -1,6 +1,6 @@
 /**
  * Kafka's requests and responses in the notation of codec.ts, after the specifications in
- * `clients/src/main/resources/common/message` of Apache Kafka 3.9. Fields that mean the same have the
+ * `clients/src/main/resources/common/message` of Apache Kafka 3.9 and 4.0. Fields that mean the same have the
  * same name in every message here.
  */
 import type { Decoded, Encodable } from "./codec.ts";
@@ -20,6 +20,8 @@ const COMMITTED = {
     error: "i16",
   }],
 } as const;
+const IDENTIFIED_PARTITIONS = { id: "uuid", partitions: ["i32"] } as const;
+const NAMED_ASSIGNMENT = [{ topics: [{ id: "uuid", ...TOPIC_PARTITIONS }] }, "one"] as const;
 const PRODUCER = { transactionalId: "string", producerId: "i64", producerEpoch: "i16" } as const;
 const ALTERED = {
   throttleMs: "i32",
@@ -445,6 +447,30 @@ export const APIS = {
     },
     response: { throttleMs: "i32", error: "i16", producerId: "i64 =-1", producerEpoch: "i16 =-1" },
   },
+  OffsetForLeaderEpoch: {
+    key: 23,
+    versions: [0, 4],
+    flexible: 4,
+    request: {
+      replicaId: "i32 3+ =-2",
+      topics: [{
+        name: "string",
+        partitions: [{ partition: "i32", currentEpoch: "i32 2+ =-1", leaderEpoch: "i32" }],
+      }],
+    },
+    response: {
+      throttleMs: "i32 2+",
+      topics: [{
+        name: "string",
+        partitions: [{
+          error: "i16",
+          partition: "i32",
+          leaderEpoch: "i32 1+ =-1",
+          endOffset: "i64 =-1",
+        }],
+      }],
+    },
+  },
   AddPartitionsToTxn: {
     key: 24,
     versions: [0, 3],
@@ -713,6 +739,61 @@ export const APIS = {
       error: "i16",
       unknown: ["string"],
       transactions: [{ transactionalId: "string", producerId: "i64", state: "string" }],
+    },
+  },
+  ConsumerGroupHeartbeat: {
+    key: 68,
+    versions: [0, 1],
+    flexible: 0,
+    request: {
+      groupId: "string",
+      memberId: "string",
+      epoch: "i32",
+      instanceId: "string?",
+      rack: "string?",
+      rebalanceTimeoutMs: "i32 =-1",
+      topicNames: ["string", "?"],
+      topicPattern: "string? 1+",
+      assignor: "string?",
+      owned: [IDENTIFIED_PARTITIONS, "?"],
+    },
+    response: {
+      throttleMs: "i32",
+      ...OUTCOME,
+      memberId: "string?",
+      epoch: "i32",
+      intervalMs: "i32",
+      assignment: [{ topics: [IDENTIFIED_PARTITIONS] }, "optional"],
+    },
+  },
+  ConsumerGroupDescribe: {
+    key: 69,
+    versions: [0, 0],
+    flexible: 0,
+    request: { groups: ["string"], withOperations: "bool" },
+    response: {
+      throttleMs: "i32",
+      groups: [{
+        ...OUTCOME,
+        groupId: "string",
+        state: "string",
+        epoch: "i32",
+        assignmentEpoch: "i32",
+        assignor: "string",
+        members: [{
+          memberId: "string",
+          instanceId: "string?",
+          rack: "string?",
+          epoch: "i32",
+          clientId: "string",
+          clientHost: "string",
+          topicNames: ["string"],
+          topicPattern: "string?",
+          assignment: NAMED_ASSIGNMENT,
+          target: NAMED_ASSIGNMENT,
+        }],
+        operations: "i32 =-2147483648",
+      }],
     },
   },
 } as const;

@@ -2,7 +2,8 @@
  * Reads and writes the messages that tables describe (kafka.apache.org/protocol).
  *
  * A field is `"TYPE[?] [VERSIONS] [=DEFAULT]"`, such as `"string? 3+"` or `"i32 0-14 =-1"`, or an
- * array `[ELEMENT, "[?] [VERSIONS]"]` of a type or a table. `?` allows null. A field that a version
+ * array `[ELEMENT, "[?] [VERSIONS]"]` of a type or a table. `?` allows null. With the modifier `one`
+ * the array stands for a single table, and with `optional` for one or none. A field that a version
  * lacks, or that a writer leaves out, has its default. Flexible versions have compact lengths and
  * tagged fields, which are optional by definition: none are written, and all are skipped.
  */
@@ -126,6 +127,14 @@ const COMPACT_LENGTH: Coder<number> = {
   write: (out, length) => out.varint(length + 1),
 };
 
+/** The byte before a table that may be null, as the number of tables. */
+const PRESENCE: Coder<number> = {
+  empty: 0,
+  read: (r) => Number(SCALARS.i8.read(r) >= 0),
+  write: (out, count) => SCALARS.i8.write(out, count > 0 ? 1 : -1),
+};
+const ALWAYS_ONE: Coder<number> = { empty: 1, read: () => 1, write() {} };
+
 /** Makes the coder of a value that follows its length, which is -1 for null. */
 function sized<Value>(
   length: Coder<number>,
@@ -152,13 +161,14 @@ function compileField(field: Field, version: number, isFlexible: boolean): Coder
     const element = typeof field[0] === "string"
       ? compileField(field[0], version, isFlexible)
       : compileTable(field[0], version, isFlexible);
-    return sized<readonly unknown[]>(length, orNull(Object.freeze([])), (reader, count) => {
-      if (count < 0 || (reader.elementsLeft -= count) < 0) throw malformed("has too many elements");
+    const count = text.includes("optional") ? PRESENCE : text.includes("one") ? ALWAYS_ONE : length;
+    return sized<readonly unknown[]>(count, orNull(Object.freeze([])), (reader, size) => {
+      if (size < 0 || (reader.elementsLeft -= size) < 0) throw malformed("has too many elements");
       const elements = [];
-      for (let i = 0; i < count; i++) elements.push(element.read(reader));
+      for (let i = 0; i < size; i++) elements.push(element.read(reader));
       return elements;
     }, (out, elements) => {
-      length.write(out, elements.length);
+      count.write(out, elements.length);
       for (const value of elements) element.write(out, value);
     });
   }
