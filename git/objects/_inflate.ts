@@ -9,7 +9,7 @@
 import { corrupt, type GitError } from "../errors.ts";
 import { zlib } from "../_builtins.ts";
 
-const LENGTH_BASE = new Uint16Array([
+export const LENGTH_BASE: Uint16Array = new Uint16Array([
   3,
   4,
   5,
@@ -42,7 +42,7 @@ const LENGTH_BASE = new Uint16Array([
   0,
   0,
 ]);
-const LENGTH_EXTRA = new Uint8Array([
+export const LENGTH_EXTRA: Uint8Array = new Uint8Array([
   0,
   0,
   0,
@@ -75,7 +75,7 @@ const LENGTH_EXTRA = new Uint8Array([
   0,
   0,
 ]);
-const DISTANCE_BASE = new Uint16Array([
+export const DISTANCE_BASE: Uint16Array = new Uint16Array([
   1,
   2,
   3,
@@ -109,7 +109,7 @@ const DISTANCE_BASE = new Uint16Array([
   0,
   0,
 ]);
-const DISTANCE_EXTRA = new Uint8Array([
+export const DISTANCE_EXTRA: Uint8Array = new Uint8Array([
   0,
   0,
   0,
@@ -143,10 +143,30 @@ const DISTANCE_EXTRA = new Uint8Array([
   0,
   0,
 ]);
-const ORDER = new Uint8Array([16, 17, 18, 0, 8, 7, 9, 6, 10, 5, 11, 4, 12, 3, 13, 2, 14, 1, 15]);
+export const ORDER: Uint8Array = new Uint8Array([
+  16,
+  17,
+  18,
+  0,
+  8,
+  7,
+  9,
+  6,
+  10,
+  5,
+  11,
+  4,
+  12,
+  3,
+  13,
+  2,
+  14,
+  1,
+  15,
+]);
 
 /** A canonical Huffman code: short codes by table (symbol << 4 | length), long ones by counting. */
-class Huffman {
+export class Huffman {
   readonly fast: Uint16Array;
   readonly mask: number;
   readonly count = new Uint16Array(16);
@@ -218,8 +238,8 @@ class Huffman {
   }
 }
 
-const fixedLiterals = new Huffman(288, 9);
-const fixedDistances = new Huffman(32, 7);
+export const fixedLiterals: Huffman = new Huffman(288, 9);
+export const fixedDistances: Huffman = new Huffman(32, 7);
 {
   const lengths = new Uint8Array(288);
   lengths.fill(8, 0, 144);
@@ -237,12 +257,12 @@ const codeLengths = new Uint8Array(320);
 /** Thrown (as a `GitError`) when the input ended before the stream did. */
 export const TRUNCATED = "deflate stream is truncated";
 
-function bad(what: string): GitError {
+export function bad(what: string): GitError {
   return corrupt(`inflate: ${what}`);
 }
 
 /** Whether the codes that were read can be used: complete, or a single code of one bit. */
-function usable(code: Huffman, left: number, n: number): boolean {
+export function usable(code: Huffman, left: number, n: number): boolean {
   return left === 0 || (left > 0 && n === code.count[0]! + code.count[1]!);
 }
 

@@ -4,9 +4,9 @@
  * @module
  */
 import { sleep } from "../../_internal/time.ts";
-import { zlib } from "../_builtins.ts";
 import { fromByteString, toHex } from "../_bytes.ts";
 import { corrupt } from "../errors.ts";
+import { StreamInflater } from "./_stream_inflater.ts";
 import type { HashAlgorithm, ObjectId, ObjectType } from "./hash_algorithm.ts";
 import type { ObjectStore } from "./object_store.ts";
 import type { ByteSource } from "./pack_file.ts";
@@ -65,24 +65,6 @@ export function* blocksOf(source: ByteSource, at: number, end: number): Generato
   for (; at < end; at += BLOCK_SIZE) yield source.read(at, Math.min(BLOCK_SIZE, end - at));
 }
 
-/** The part of a zlib stream that works synchronously, for which `node:zlib` has no public call. */
-interface InflateEngine {
-  _handle: {
-    onerror: (message: string) => void;
-    writeSync(
-      flush: number,
-      input: Uint8Array,
-      inputAt: number,
-      inputLength: number,
-      output: Uint8Array,
-      outputAt: number,
-      outputLength: number,
-    ): void;
-  };
-  /** The bytes that the last call left unused. */
-  _writeState: [output: number, input: number];
-}
-
 /**
  * Inflates a zlib stream that begins at `at`, of which `size` bytes are wanted; `skip` bytes before
  * them are dropped. Returns where the stream ends. Memory: a few pieces, whatever the size.
@@ -94,33 +76,17 @@ export function* inflatePieces(
   skip: number,
   size: number,
 ): Generator<Uint8Array, number> {
-  const { constants, createInflate } = zlib();
-  const inflater = createInflate();
-  const engine = inflater as unknown as InflateEngine;
-  let problem: string | undefined;
-  engine._handle.onerror = (message) => problem = message;
-  const output = new Uint8Array(BLOCK_SIZE);
-  let input: Uint8Array = new Uint8Array(0), made = 0;
-  try {
-    for (let ended = false; !ended;) {
-      if (input.length === 0) input = source.read(at, Math.min(BLOCK_SIZE, end - at));
-      const flush = at + input.length >= end ? constants.Z_FINISH : constants.Z_NO_FLUSH;
-      engine._handle.writeSync(flush, input, 0, input.length, output, 0, output.length);
-      if (problem !== undefined) throw corrupt(`inflate: ${problem}`);
-      const [room, unread] = engine._writeState;
-      at += input.length - unread;
-      input = input.subarray(input.length - unread);
-      ended = room > 0 && (unread > 0 || at >= end);
-      const piece = output.subarray(Math.max(0, skip - made), output.length - room);
-      made += output.length - room;
-      if (made > skip + size) throw corrupt("object is longer than it says");
-      if (piece.length > 0) yield piece;
-    }
-  } finally {
-    inflater.destroy();
+  const pieces = new StreamInflater(source, at, end, BLOCK_SIZE).pieces();
+  let made = 0;
+  let next = pieces.next();
+  for (; !next.done; next = pieces.next()) {
+    const piece = next.value.subarray(Math.max(0, skip - made));
+    made += next.value.length;
+    if (made > skip + size) throw corrupt("object is longer than it says");
+    if (piece.length > 0) yield piece;
   }
   if (made < skip + size) throw corrupt("object is shorter than it says");
-  return at;
+  return next.value;
 }
 
 /** Gives the pieces on, and checks at the end that they are the object that was asked for. */
