@@ -2,6 +2,7 @@
  * The end of the heap. V8 aborts the process there, and estimates of object sizes come out 2 to 5
  * times too low, so whatever stores its clients' data asks {@linkcode heapGuard} before it grows.
  */
+import { totalmem } from "node:os";
 import process from "node:process";
 import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
@@ -19,9 +20,14 @@ const MEASURE_EVERY_BYTES = 256 * 1024;
 /** The least that a call counts for, since callers underestimate. */
 const MIN_CALL_BYTES = 2_048;
 
+/** Bun's heap has no limit. It makes up V8's statistics, by a walk over all objects. */
+const IS_BUN = "bun" in process.versions;
+/** The limit that V8 would set. */
+const BUN_HEAP_BYTES = 4_096 * MIB;
+
 /** Returns the bytes in use on the heap, garbage included. */
 export function heapUsedBytes(): number {
-  return getHeapStatistics().used_heap_size;
+  return IS_BUN ? process.memoryUsage().heapUsed : getHeapStatistics().used_heap_size;
 }
 
 /**
@@ -29,6 +35,7 @@ export function heapUsedBytes(): number {
  * V8 reports only its sum with the young generation, whose size depends on the runtime.
  */
 export function heapLimitBytes(): number {
+  if (IS_BUN) return Math.min(BUN_HEAP_BYTES, totalmem() / 2);
   const totalBytes = getHeapStatistics().heap_size_limit;
   const youngMib = "deno" in process.versions ? 96 : parseInt(process.versions.v8) >= 13 ? 192 : 48;
   return Math.max(totalBytes - youngMib * MIB, totalBytes / 4);
@@ -39,7 +46,7 @@ const LARGE_VALUE_BYTES = 32 * 1024;
 
 /** Returns the bytes that are not available to a value. Two values of 100 KB fill a whole page. */
 function occupiedBytes(valueBytes: number): number {
-  if (valueBytes < LARGE_VALUE_BYTES) return heapUsedBytes();
+  if (IS_BUN || valueBytes < LARGE_VALUE_BYTES) return heapUsedBytes();
   return getHeapSpaceStatistics().reduce(
     (sum, space) =>
       sum + (space.space_name === "old_space" ? space.space_size : space.space_used_size),

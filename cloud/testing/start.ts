@@ -13,6 +13,9 @@ import { Handle } from "./_handle.ts";
 import type { TestService } from "./test_service.ts";
 import { TestServiceError } from "./test_service_error.ts";
 
+/** Whether a bundler has merged this module into another file. */
+const IS_BUNDLED = !/\/testing\/start\.[jt]s(?:[?#]|$)/.test(import.meta.url);
+
 /** The options of every service. */
 export interface ServiceOptions {
   /**
@@ -86,6 +89,14 @@ async function startThread(
   { name, testing }: ServiceDefinition,
   workerData: Settings,
 ): Promise<Handle> {
+  if (IS_BUNDLED) {
+    throw new TestServiceError(
+      "failed",
+      `Cannot start ${name} from a bundle, which lacks the files of its thread. ` +
+        "Mark @groundwork/std as external in your bundler, and keep it installed.",
+    );
+  }
+
   // The runner's flags would load its transpiler and its mocks into the thread.
   const worker = new Worker(threadUrl(testing!.thread()), { workerData, execArgv: [] });
   let hasStarted = false;

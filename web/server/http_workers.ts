@@ -4,6 +4,7 @@ import { checkServerTls } from "../../_internal/net/server_tls.ts";
 import { urlOf } from "../../_internal/net/address.ts";
 import { LIST, whole } from "../_options.ts";
 import { checkOptions, numeric, type OptionRules, truthy } from "../../_internal/options.ts";
+import { isDeno } from "../../_internal/runtime.ts";
 import { ListenError } from "../../_internal/net/listen_error.ts";
 import { completeLimits } from "./_http_host.ts";
 import { type Log, type LogEntry, logEntry } from "../../_internal/log.ts";
@@ -81,7 +82,7 @@ class Thread {
   #waiting: PromiseWithResolvers<WorkerMessage> | undefined;
 
   constructor(log: Log | undefined) {
-    if (!("Worker" in globalThis)) {
+    if (!isDeno()) {
       throw new TypeError("Cannot use serve({ workers }): it needs Deno");
     }
     const url = new URL("./_http_worker.ts", import.meta.url);
