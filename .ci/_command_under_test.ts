@@ -39,7 +39,7 @@ case $entry in
     shift $count
     [ "$entry" = cloud/cli.ts ] && set -- cloud "$@"
     export GROUNDWORK_COMMAND="\${GROUNDWORK_COMMAND:-deno task groundwork}"
-    exec "$runtime" "$package/cloud/_bin.js" "$@" ;;
+    exec "$runtime" "$package/cloud/_bin.cjs" "$@" ;;
   */cli.ts)
     shift $count
     exec "$runtime" "$package/\${entry%.ts}.js" "$@" ;;

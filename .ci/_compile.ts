@@ -1,11 +1,10 @@
 /** Compiles single files for the npm package, and for the tests that run against it. */
-import { dirname, join, relative } from "@std/path";
+import { dirname, join } from "@std/path";
 import { createHash } from "node:crypto";
 import ts from "npm:typescript@5.9.3";
 import { deno, ROOT } from "./_project.ts";
-import { redirectBuiltIns } from "./_rewrite.ts";
+import { NODE_FOLDER, redirectBuiltIns, relativeSpecifier } from "./_rewrite.ts";
 
-export const NODE_FOLDER = "_internal/node";
 /** Holds what the next build can use again. It may be deleted at any time. */
 export const CACHE: string = Deno.env.get("GROUNDWORK_BUILD_CACHE") ??
   join(ROOT, "node_modules", ".cache", "groundwork");
@@ -22,7 +21,10 @@ const STD = /(\bfrom |\bimport\(|\bimport\.meta\.resolve\(|^import )(["'])@std\/
 /** Files that are named by a URL, and the imports that the compiler overlooks in a block with `using`. */
 const FILE_URL = /(new URL\(\s*"|\bimport\(\s*"|import\.meta\.resolve\(\s*")(\.{1,2}\/[^"]+)\.ts"/g;
 
-const COMPILER = ["_compile.ts", "_module_parts.ts", "_rewrite.ts"]
+/** The modules to which the others are redirected. */
+const UNCHANGED = [`${NODE_FOLDER}/features.ts`, `${NODE_FOLDER}/module_url.ts`];
+
+const COMPILER = ["_compile.ts", "_rewrite.ts"]
   .map((name) => Deno.readTextFileSync(join(ROOT, ".ci", name))).join();
 
 export function writeFile(path: string, text: string): void {
@@ -48,12 +50,6 @@ export function cached(inputs: string[], make: () => string): string {
   return text;
 }
 
-/** Makes the specifier by which one file of the package imports another. */
-export function relativeSpecifier(from: string, target: string): string {
-  const path = relative(dirname(from), target).replaceAll("\\", "/") || ".";
-  return path.startsWith(".") ? path : `./${path}`;
-}
-
 /** Compiles the TypeScript of the file at `path`. Its imports of `@std` lead to `stdFolder`. */
 export function compileScript(path: string, source: string, stdFolder: string): string {
   return cached(["script", path, source, stdFolder], () => {
@@ -64,9 +60,7 @@ export function compileScript(path: string, source: string, stdFolder: string): 
         return before + quote + target + quote;
       })
       .replaceAll(FILE_URL, '$1$2.js"');
-    if (path === `${NODE_FOLDER}/features.ts`) return code;
-    const isStandIn = dirname(path) === NODE_FOLDER && !path.endsWith("_test.ts");
-    return redirectBuiltIns(code, relativeSpecifier(path, NODE_FOLDER), isStandIn);
+    return UNCHANGED.includes(path) ? code : redirectBuiltIns(code, path.replace(/ts$/, "js"));
   });
 }
 
@@ -109,7 +103,7 @@ export async function vendorStd(
     const texts = [...Deno.readDirSync(target)].map(({ name }) => {
       // The bundler's comments give each part's path on this machine.
       const code = Deno.readTextFileSync(join(target, name)).replaceAll(/^\/\/ \S*\/\S*\n/gm, "");
-      return [`${stdFolder}/${name}`, redirectBuiltIns(code, `../${NODE_FOLDER}`)] as const;
+      return [`${stdFolder}/${name}`, redirectBuiltIns(code, `${stdFolder}/${name}`)] as const;
     });
     return new Map(texts.sort(([one], [other]) => one < other ? -1 : 1));
   } finally {

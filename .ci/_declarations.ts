@@ -2,11 +2,11 @@
 import { join } from "@std/path";
 import { basename, dirname, join as joinPosix } from "@std/path/posix";
 import ts from "npm:typescript@5.9.3";
-import { cached, NODE_FOLDER, relativeSpecifier, writeFile } from "./_compile.ts";
+import { cached, writeFile } from "./_compile.ts";
 import { run } from "./_installed.ts";
 import { listPublished, readConfig, ROOT } from "./_project.ts";
 import { pruneDeclarations } from "./_prune_declarations.ts";
-import { freeNames } from "./_rewrite.ts";
+import { freeNames, NODE_FOLDER, relativeSpecifier } from "./_rewrite.ts";
 
 const TYPES = `${NODE_FOLDER}/types.ts`;
 const RELATIVE = /((?:\bfrom |\bimport\(|^import )")(\.{1,2}\/[^"]+)\.ts"/gm;

@@ -1,7 +1,7 @@
 /** What a user of Node.js relies on in an installed copy of the package, beside its behaviour. */
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { dirname, join } from "@std/path";
-import { existsSync, readdirSync } from "node:fs";
+import { existsSync, readdirSync, rmSync } from "node:fs";
 import { homedir, tmpdir } from "node:os";
 import { findNode, NODE_VERSIONS, NPM, run } from "./_installed.ts";
 import { findUncovered } from "./_node_gaps.ts";
@@ -98,6 +98,34 @@ function checkContents(root: string): void {
       assert(existsSync(join(root, dirname(path), page!)), `${path} links to a missing ${page}`);
     }
   }
+}
+
+/** Runs the commands with only Node.js in `PATH`, and on Linux in a network of its own with only loopback. */
+export async function checkWithNodeAlone(folder: string): Promise<void> {
+  const programs = join(folder, "only_node");
+  const node = join(programs, "node");
+  Deno.mkdirSync(programs);
+  Deno.symlinkSync(await findNode(NODE_VERSIONS[0]!), node);
+  // It names the Deno that an earlier command has found.
+  rmSync(join(folder, "node_modules", PACKAGE, "node_modules"), { recursive: true, force: true });
+
+  const script = 'ip link set lo up && PATH="$0" exec "$@"';
+  const offline = ["unshare", "--map-root-user", "--net", "sh", "-c", script, programs];
+  const isOffline = await run(folder, [...offline, node, "--version"]).then(
+    () => true,
+    () => false,
+  );
+  const command = [
+    node,
+    join(ROOT, ".ci", "install_commands.mjs"),
+    join(folder, "node_modules", ".bin", "groundwork"),
+  ];
+  if (isOffline) await run(folder, [...offline, ...command]);
+  else await run(folder, command, { PATH: programs });
+  const network = isOffline
+    ? "and no network"
+    : "but a network, since this machine allows no namespace";
+  console.log(`ok     the commands with only Node.js in PATH, ${network}`);
 }
 
 /** Checks the tarball that is installed in a folder. */

@@ -3,13 +3,11 @@
  * runtimes report, so a use of anything newer is found without a list.
  */
 import { join } from "@std/path";
-import { dirname, join as joinPosix } from "@std/path/posix";
+import { readdirSync } from "node:fs";
 import ts from "npm:typescript@5.9.3";
-import { NODE_FOLDER } from "./_compile.ts";
 import { run } from "./_installed.ts";
-import { readConfig, ROOT } from "./_project.ts";
-import { freeNames, METHODS, parseScript, roleOf } from "./_rewrite.ts";
-import { NEEDS_DENO } from "./pack.ts";
+import { ROOT } from "./_project.ts";
+import { freeNames, METHODS, NODE_FOLDER, parseScript, roleOf } from "./_rewrite.ts";
 
 /** Uses that Node.js never reaches, or that are checked for first, as `file: name`. */
 const GUARDED: ReadonlySet<string> = new Set([
@@ -24,12 +22,8 @@ const GUARDED: ReadonlySet<string> = new Set([
   "web/server/http_workers.js: navigator",
 ]);
 
-const SCRIPT = /"(\.{1,2}\/[^"]+)\.c?js"/g;
-/** Files that others name by a URL, but that only Deno starts. */
-const ONLY_ON_DENO = /^cloud\/(?:container|platform)\/cli\.js$/;
-
-/** The console loads these with the client of the containers' engine, and calls none. */
-const KERNEL_CALLS = /^cloud\/container\/(?:linux|runtime)\/\w+\.js: Deno\.(?:dlopen|Unsafe)/;
+/** The stand-ins, and what only Deno runs. The console loads some of the latter for its clients. */
+const UNCHECKED = /^(?:_internal\/node|cloud\/container|cloud\/platform)\//;
 
 /** What a runtime lacks: globals and static members by full name, methods by their own. */
 export interface Gaps {
@@ -91,35 +85,23 @@ export function usedGaps(code: string, gaps: Gaps, defined: Set<string>): [numbe
 }
 
 /**
- * Checks the files that the exports for Node.js lead to. A method is passed over if the package has
+ * Checks the files of a built package. A method is passed over if the package has
  * one of the same name; the tests on Node.js are the check for those.
  */
 export async function findUncovered(node: string, tree: string): Promise<string[]> {
   const gaps = await findGaps(node, tree);
-  const paths = new Set(
-    Object.entries(readConfig().exports).filter(([name]) => !NEEDS_DENO.test(name))
-      .map(([, path]) => joinPosix(path.replace(/ts$/, "js"))),
-  );
   const defined = new Set<string>();
   const uses = new Set<string>();
-  for (const path of paths) {
-    if (dirname(path) === NODE_FOLDER || ONLY_ON_DENO.test(path)) continue;
-    let code: string;
-    try {
-      code = Deno.readTextFileSync(join(tree, path));
-    } catch {
-      continue; // A string that only looks like a specifier.
-    }
-    for (const [, target] of code.matchAll(SCRIPT)) {
-      paths.add(joinPosix(dirname(path), `${target}.js`));
-    }
+  for (const path of readdirSync(tree, { recursive: true, encoding: "utf8" })) {
+    if (!/(?<!\.refusal)\.js$/.test(path)) continue;
+    const code = Deno.readTextFileSync(join(tree, path));
     // A comment begins each module of a chunk.
-    const starts = [...code.matchAll(/^\/\/ (\S+)\.ts$/gm)];
+    const starts = [...code.matchAll(/^\/\/ (\S+)\.js$/gm)];
     for (const [position, name] of usedGaps(code, gaps, defined)) {
       uses.add(`${starts.findLast(({ index }) => index < position)![1]}.js: ${name}`);
     }
   }
   return [...uses].filter((use) =>
-    !defined.has(use.split(": ")[1]!) && !GUARDED.has(use) && !KERNEL_CALLS.test(use)
+    !defined.has(use.split(": ")[1]!) && !GUARDED.has(use) && !UNCHECKED.test(use)
   );
 }

@@ -1,10 +1,13 @@
 /**
- * Redirects the uses of built-ins that Node.js 20 lacks to the private versions in `_internal/node/`.
+ * Redirects the uses of built-ins that Node.js 20 lacks, and of `import.meta`, to `_internal/node/`.
  *
  * It goes by syntax alone, so it also covers `@std` and values of type `any`. Whether the receiver of
  * `x.map()` is an iterator is decided at run time, by the function that is put around it.
  */
+import { dirname, join, relative } from "@std/path/posix";
 import ts from "npm:typescript@5.9.3";
+
+export const NODE_FOLDER = "_internal/node";
 
 /** For each static method, its export of `features.ts`. */
 const STATICS: ReadonlyMap<string, string> = new Map([
@@ -40,12 +43,15 @@ const GLOBALS: ReadonlyMap<string, string> = new Map([
   ["Worker", "worker"],
 ]);
 
-/** Node.js has `import.meta.main` from 22.18 on. */
-const IS_MAIN = "(import.meta.main ?? import.meta.url === Deno.mainModule)";
-
 /** Calls that never return an iterator. */
 const MAKES_ARRAY =
   /^(?:(?:Object\.(?:keys|values|entries)|Array\.from)$|\w*\.(?:split|slice|sort|toSorted)$)/;
+
+/** Makes the specifier by which one file of the package imports another. */
+export function relativeSpecifier(from: string, target: string): string {
+  const path = relative(`/${dirname(from)}`, join("/", target)) || ".";
+  return path.startsWith(".") ? path : `./${path}`;
+}
 
 function nameOf({ expression, name }: ts.PropertyAccessExpression): string {
   return `${ts.isIdentifier(expression) ? expression.text : ""}.${name.text}`;
@@ -89,16 +95,30 @@ export function parseScript(code: string): ts.SourceFile {
   return ts.createSourceFile("file.js", code, ts.ScriptTarget.Latest, true);
 }
 
-/** Rewrites a compiled module. `folder` is the specifier of `_internal/node/` from it. */
-export function redirectBuiltIns(code: string, folder: string, isStandIn = false): string {
+/** Returns what stands for a member of `import.meta`, which would be that of the module's chunk. */
+function metaOf(member: string, path: string): string {
+  const url = `__moduleUrl(${JSON.stringify(path)})`;
+  if (member === "url") return url;
+  if (member === "main") return `(${url} === Deno.mainModule)`;
+  if (member === "resolve") return `((specifier) => new URL(specifier, ${url}).href)`;
+  // Only tests use others, and each test is a file of its own.
+  return `import.meta.${member}`;
+}
+
+/** Rewrites a compiled module. `path` is its place in the package. */
+export function redirectBuiltIns(code: string, path: string): string {
+  const folder = relativeSpecifier(path, NODE_FOLDER);
+  const isStandIn = dirname(path) === NODE_FOLDER && !path.endsWith("_test.js");
   const file = parseScript(code);
   const edits: [start: number, end: number, text: string][] = [];
   const helpers = new Set<string>();
+  const metas = new Set<string>();
   const helper = (name: string) => (helpers.add(name), `__${name}`);
   (function visit(node: ts.Node): void {
     if (ts.isPropertyAccessExpression(node)) {
-      if (ts.isMetaProperty(node.expression) && node.name.text === "main") {
-        return void edits.push([node.getStart(), node.end, IS_MAIN]);
+      if (ts.isMetaProperty(node.expression) && node.expression.name.text === "meta") {
+        metas.add(node.name.text);
+        return void edits.push([node.getStart(), node.end, metaOf(node.name.text, path)]);
       }
       const replacement = STATICS.get(nameOf(node));
       if (replacement) return void edits.push([node.getStart(), node.end, helper(replacement)]);
@@ -118,6 +138,17 @@ export function redirectBuiltIns(code: string, folder: string, isStandIn = false
       }
     }
     if (
+      ts.isIfStatement(node) && node.expression.getText() === "import.meta.main" &&
+      !node.elseStatement
+    ) {
+      // A module with `await` at its top level cannot be imported as a script.
+      const { thenStatement } = node;
+      visit(node.expression);
+      edits.push([thenStatement.getStart(), thenStatement.getStart(), "(async () => { "]);
+      visit(thenStatement);
+      return void edits.push([thenStatement.end, thenStatement.end, " })();"]);
+    }
+    if (
       ts.isNewExpression(node) && node.expression.getText() === "Request" && node.arguments?.[1]
     ) {
       const [input, init] = node.arguments;
@@ -130,8 +161,11 @@ export function redirectBuiltIns(code: string, folder: string, isStandIn = false
   })(file);
 
   const free = freeNames(file);
-  if (edits.some(([, , text]) => text === IS_MAIN)) free.add("Deno");
   const imports: string[] = [];
+  if (metas.has("main")) free.add("Deno");
+  if (metas.size > 0) {
+    imports.push(`import { moduleUrl as __moduleUrl } from "${folder}/module_url.js";\n`);
+  }
   if (helpers.size > 0 || /\bSymbol\.(?:asyncD|d)ispose\b/.test(code)) {
     const names = [...helpers].map((name) => `${name} as __${name}`).join(", ");
     imports.push(`import { ${names} } from "${folder}/features.js";\n`);

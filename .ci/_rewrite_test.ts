@@ -3,7 +3,7 @@ import { usedGaps } from "./_node_gaps.ts";
 import { redirectBuiltIns } from "./_rewrite.ts";
 
 const withoutImports = (code: string) =>
-  redirectBuiltIns(code, ".").replaceAll(/^import .*\n/gm, "");
+  redirectBuiltIns(code, "kv/a.js").replaceAll(/^import .*\n/gm, "");
 
 Deno.test("redirectBuiltIns() wraps receivers, also nested ones and those in optional chains", () => {
   const cases = {
@@ -11,6 +11,9 @@ Deno.test("redirectBuiltIns() wraps receivers, also nested ones and those in opt
     "a.keys().take(1).toArray()":
       "__withIteratorMethods(__withIteratorMethods(a.keys()).take(1)).toArray()",
     "a?.b.union(Uint8Array.fromHex(c))": "__withSetMethods(a?.b)?.union(__bytesFromHex(c))",
+    "f(import.meta.url)": 'f(__moduleUrl("kv/a.js"))',
+    "if (import.meta.main) await f();":
+      'if ((__moduleUrl("kv/a.js") === Deno.mainModule)) (async () => { await f(); })();',
     "new Request(a, { body })": "new Request(a, __withDuplex({ body }))",
     "[1].map(f).filter(g); a.map; 'a.map(f)'": "[1].map(f).filter(g); a.map; 'a.map(f)'",
   };
@@ -20,7 +23,10 @@ Deno.test("redirectBuiltIns() wraps receivers, also nested ones and those in opt
 });
 
 Deno.test("redirectBuiltIns() imports a global only where the file does not declare it", () => {
-  assertEquals(redirectBuiltIns("Deno.pid", "."), 'import { Deno } from "./deno.js";\nDeno.pid');
+  assertEquals(
+    redirectBuiltIns("Deno.pid", "."),
+    'import { Deno } from "./_internal/node/deno.js";\nDeno.pid',
+  );
   const own = 'import { Worker } from "node:worker_threads"; new Worker(a.Deno, { Deno: 1 })';
   assertEquals(redirectBuiltIns(own, "."), own);
 });

@@ -2,9 +2,10 @@
  * Installs the package as others do, in empty folders: from the tarball of `deno task pack`, from a
  * git URL, as a clone that Deno imports, and from a stand-in for JSR. Runs an example a module on Deno and
  * on Node.js, and the stack with all its pages. With `--jsr` it installs only from that stand-in.
+ * With `--all` it only tries the tarball with every package manager on every runtime, and prints a table.
  * `--tarball=FILE` names a tarball that has been packed already.
  */
-import { assertStringIncludes } from "@std/assert";
+import { assertRejects, assertStringIncludes } from "@std/assert";
 import { join, resolve, toFileUrl } from "@std/path";
 import { CACHE } from "./_compile.ts";
 import {
@@ -18,11 +19,13 @@ import {
   run,
   withStack,
 } from "./_installed.ts";
-import { checkOnNode } from "./_installed_on_node.ts";
+import { checkMatrix } from "./_installed_matrix.ts";
+import { checkOnNode, checkWithNodeAlone } from "./_installed_on_node.ts";
 import { fromJsr } from "./_installed_from_jsr.ts";
 import { readConfig, ROOT } from "./_project.ts";
 
 const DENO_RUN = [Deno.execPath(), "run", "-A"];
+const GIT_URL = `git+${toFileUrl(ROOT).href.replace(/\/$/, "")}`;
 const config = readConfig();
 const specifiers = Object.keys(config.exports).map((name) => config.name + name.slice(1));
 
@@ -41,6 +44,8 @@ async function installAndUse(folder: string, source: string): Promise<void> {
   }
   const help = await run(folder, [NPX, "groundwork", "redis", "--help"]);
   assertStringIncludes(help, "npx groundwork redis <command>");
+  // One of the few that turn to Deno.
+  assertStringIncludes(await run(folder, [NPX, "groundwork", "platform", "help", "init"]), "Usage");
   // It imports its code late, as several commands do.
   await run(folder, [NPX, "groundwork", "postgres", "shell"]);
   await withStack(folder, [NPX, "groundwork"], async (url) => {
@@ -50,16 +55,42 @@ async function installAndUse(folder: string, source: string): Promise<void> {
   console.log("ok     the command lines, and the stack with its pages and workers");
 }
 
-async function fromTarball(folder: string): Promise<void> {
+let packed: Promise<string> | undefined;
+
+/** Returns the path of the tarball, which is packed once. */
+function findTarball(): Promise<string> {
+  const given = Deno.args.find((argument) => argument.startsWith("--tarball="))?.slice(10);
+  if (given !== undefined) return Promise.resolve(resolve(given));
   const std = Deno.args.filter((argument) => argument.startsWith("--import-map="));
-  const tarball = Deno.args.find((argument) => argument.startsWith("--tarball="))?.slice(10) ??
-    (await run(ROOT, [...DENO_RUN, ...std, ".ci/pack.ts", ...std])).trim();
-  await installAndUse(folder, resolve(tarball));
+  return packed ??= run(ROOT, [...DENO_RUN, ...std, ".ci/pack.ts", ...std]).then((path) =>
+    path.trim()
+  );
+}
+
+async function fromTarball(folder: string): Promise<void> {
+  await installAndUse(folder, await findTarball());
+  await checkWithNodeAlone(folder);
   await checkOnNode(folder);
 }
 
+async function byOtherManagers(folder: string): Promise<void> {
+  await checkMatrix(folder, await findTarball(), Deno.args.includes("--all"));
+}
+
 function fromGit(folder: string): Promise<void> {
-  return installAndUse(folder, `git+${toFileUrl(ROOT).href.replace(/\/$/, "")}`);
+  return installAndUse(folder, GIT_URL);
+}
+
+async function fromGitWithoutScripts(folder: string): Promise<void> {
+  await run(folder, [NPM, "install", "--ignore-scripts", GIT_URL]);
+  const uses = [
+    [NPX, "groundwork", "--version"],
+    ["node", "--input-type=module", "-e", `import { App } from "${config.name}/web"`],
+    ["node", "-e", `require("${config.name}")`],
+  ];
+  for (const use of uses) {
+    await assertRejects(() => run(folder, use), Error, "its build script has not run");
+  }
 }
 
 async function fromClone(folder: string): Promise<void> {
@@ -75,14 +106,23 @@ async function fromClone(folder: string): Promise<void> {
 type Step = [name: string, run: (folder: string) => Promise<void>];
 
 const FROM_JSR: Step = ["from JSR's stand-in", fromJsr];
-const steps: Step[] = Deno.args.includes("--jsr") ? [FROM_JSR] : [
-  ["from the tarball", fromTarball],
-  ["from a git URL", fromGit],
-  ["as a clone", fromClone],
-  FROM_JSR,
-];
+const BY_OTHERS: Step = ["by other package managers", byOtherManagers];
+
+function chooseSteps(): Step[] {
+  if (Deno.args.includes("--jsr")) return [FROM_JSR];
+  if (Deno.args.includes("--all")) return [BY_OTHERS];
+  return [
+    ["from the tarball", fromTarball],
+    BY_OTHERS,
+    ["from a git URL", fromGit],
+    ["from a git URL without scripts", fromGitWithoutScripts],
+    ["as a clone", fromClone],
+    FROM_JSR,
+  ];
+}
+
 let failed = 0;
-for (const [name, step] of steps) {
+for (const [name, step] of chooseSteps()) {
   const folder = await Deno.makeTempDir({ prefix: "groundwork-install-" });
   try {
     await step(folder);

@@ -1,6 +1,6 @@
 /**
  * Runs compiled test files on Node.js, one after another in this process, and sends each result to
- * `test_node.ts` as a line of JSON. It is copied into the unpacked tarball, and adds `test()` to the
+ * `test_node.ts` as a line of JSON. It is copied into the built package, and adds `test()` to the
  * package's private stand-in for `Deno`: no global is changed.
  *
  * Arguments: the file for the results, the deadline of a test in milliseconds, and the test files.

@@ -1,53 +1,37 @@
 /**
- * Builds the npm package: JavaScript and declarations in `dist/`, with `@std` inside, and from them
- * `groundwork-std-<version>.tgz`. `--build` stops before the tarball, `--exports` after
- * `package.json` and the import map are written; `--check` only says whether
- * `package.json` and the import map have the exports of `deno.json`.
+ * Builds the npm package, with `@std` inside, as `groundwork-std-<version>.tgz`.
+ *
+ * - `--build` writes its files to `dist/` instead.
+ * - `--prepare` also points `package.json` at them, for an installation from Git.
+ * - `--exports` only brings `package.json` and the import map up to date with `deno.json`, and `--check`
+ *   says whether they are.
  *
  * Deno and Node.js 20 run the same files: `using` is written out, and `_rewrite.ts` redirects what
- * Node.js lacks to `_internal/node/`. `_link.ts` joins the modules into chunks, and `require()` gets
+ * Node.js lacks to `_internal/node/`. Rolldown joins the modules into chunks, and `require()` gets
  * the same chunks through `_internal/node/load_chunks.ts`.
  *
  * Takes the argument that `.ci/std.ts` printed, if any.
  */
-import { basename, dirname, join } from "@std/path";
-import { createHash } from "node:crypto";
+import { join } from "@std/path";
 import { cpSync, rmSync } from "node:fs";
 import { readPublished } from "./_browser_files.ts";
-import {
-  compileCommonJs,
-  compileScript,
-  NODE_FOLDER,
-  relativeSpecifier,
-  vendorStd,
-  writeFile,
-} from "./_compile.ts";
+import { bundle, type Chunk } from "./_bundle.ts";
+import { commonJsFiles, LOADER, redirectPrograms } from "./_common_js.ts";
+import { compileCommonJs, compileScript, vendorStd, writeFile } from "./_compile.ts";
 import { writeDeclarations } from "./_declarations.ts";
 import { NPM, run } from "./_installed.ts";
-import { link, type Linked } from "./_link.ts";
 import { describeSize, measure } from "./_package_size.ts";
 import { listPublished, readConfig, ROOT } from "./_project.ts";
+import { NODE_FOLDER, relativeSpecifier } from "./_rewrite.ts";
 
 /** Exports that need Deno itself: elsewhere their import says so. */
 export const NEEDS_DENO = /^\.\/cloud\/(?:container|platform)/;
-/** Exports that use `await` at their top level, which CommonJS lacks. */
-const AWAITS = /\/examples\/|\/vitest$|\/cli$|^\.\/cloud$/;
-/** Starts as CommonJS, which spares the thread the start of the loader for ES modules. */
-const THREAD = /^cloud\/services\/\w+\/testing_thread\.js$/;
+/** Programs, and exports that use `await` at their top level. */
+const ONLY_MODULES = /\/examples\/|\/vitest$|\/cli$|^\.\/cloud$/;
 const FEATURES = `${NODE_FOLDER}/features.js`;
-const LOADER = `${NODE_FOLDER}/load_chunks.ts`;
-/** The sources that the package has only as CommonJS. */
-const COMMON_JS = [LOADER];
-/** Modules that `package.json`, the tests or a filter of stack traces know by their paths. */
-const KEPT_APART = [
-  FEATURES,
-  `${NODE_FOLDER}/deno.js`,
-  "rpc/concurrency/_call_site.js",
-  "rpc/concurrency/_leak_sources.js",
-];
-/** A test that imports a module from the same chunk would start these. */
-const RUNS_ON_IMPORT = /(?:_worker|\/testing_thread)\.js$/;
 const HELPER = /^var (__\w+) = \(this && [^]*?^\}\)?;\n/gm;
+const NOT_BUILT = "./.ci/from_git/not_built";
+const PACKAGE_JSON = join(ROOT, "package.json");
 const IMPORT_MAP = join(ROOT, ".ci", "std_npm.json");
 
 /** The holders of the code in `_std/`, all of which is under the MIT license. */
@@ -65,7 +49,7 @@ const config = readConfig();
 
 /** Tells whether an export is also built as CommonJS, which is all that Jest loads without a flag. */
 export function hasCommonJs(name: string): boolean {
-  return !NEEDS_DENO.test(name) && !AWAITS.test(name);
+  return !NEEDS_DENO.test(name) && !ONLY_MODULES.test(name);
 }
 
 function compiled(path: string): string {
@@ -109,21 +93,30 @@ function importMapText(): string {
   return `${JSON.stringify({ imports: Object.fromEntries([...std, ...own]) }, null, 2)}\n`;
 }
 
-/** `package.json` as it should be. */
-function packageText(): string {
-  const path = join(ROOT, "package.json");
-  const now = JSON.parse(Deno.readTextFileSync(path));
+/** Returns `package.json` with the exports of a build in `dist/`. */
+function describeBuild(): Record<string, unknown> {
   // TypeScript's `node10` resolution, the default for CommonJS, does not read `exports`.
   const types = Object.entries(config.exports).filter(([name]) => hasCommonJs(name) && name !== ".")
     .map(([name, path]) => [name.slice(2), [`${compiled(path)}.d.cts`]]);
-  const next = {
-    ...now,
+  return {
+    ...JSON.parse(Deno.readTextFileSync(PACKAGE_JSON)),
     version: config.version,
+    browser: {
+      [compiled(`${NODE_FOLDER}/deno.ts`) + ".js"]: compiled(`${NODE_FOLDER}/browser.ts`) + ".js",
+    },
     exports: packageExports(),
     types: `${compiled(config.exports["."]!)}.d.cts`,
     typesVersions: { "*": Object.fromEntries(types) },
   };
-  return `${JSON.stringify(next, null, 2)}\n`;
+}
+
+/** `package.json` as the clone has it, whose exports say that nothing is built. */
+function packageText(): string {
+  const { browser: _1, types: _2, typesVersions: _3, ...description } = describeBuild();
+  const notBuilt = { require: `${NOT_BUILT}.cjs`, default: `${NOT_BUILT}.mjs` };
+  return `${
+    JSON.stringify({ ...description, exports: { ".": notBuilt, "./*": notBuilt } }, null, 2)
+  }\n`;
 }
 
 /** Runs a part of the build, and tells on standard error what it is and how long it took. */
@@ -156,24 +149,32 @@ function shareHelpers(scripts: Map<string, string>): void {
   scripts.set(FEATURES, scripts.get(FEATURES) + [...helpers.values()].join(""));
 }
 
-/** Compiles and links the package's ES modules, which hold all of its code. */
-export async function linkModules(std: string[]): Promise<Linked> {
-  const paths = listPublished().filter((path) => path.endsWith(".ts") && !COMMON_JS.includes(path));
+/**
+ * Compiles and bundles the package's ES modules, which hold all of its code.
+ *
+ * @param exposed Private modules that are also to be files, for tests.
+ */
+export async function bundleModules(
+  std: string[],
+  exposed: Iterable<string> = [],
+): Promise<Map<string, Chunk>> {
+  const paths = listPublished().filter((path) => path.endsWith(".ts") && path !== `${LOADER}.ts`);
   const scripts = new Map<string, string>();
   for (const [index, path] of paths.entries()) {
-    const code = compileScript(path, readPublished(path), "_std");
-    scripts.set(path.replace(/ts$/, "js"), code);
+    scripts.set(scriptOf(path), compileScript(path, readPublished(path), "_std"));
     showCount(index + 1, paths.length);
   }
   for (const [path, code] of await vendorStd("_std", scripts.values(), std)) {
     scripts.set(path, code);
   }
   shareHelpers(scripts);
-  const programs = scripts.keys().filter((path) => RUNS_ON_IMPORT.test(path));
-  return link(scripts, [
-    ...Object.values(config.exports).map(scriptOf),
-    ...KEPT_APART,
+  const programs = redirectPrograms(scripts);
+
+  return await bundle(scripts, [
+    ...[...Object.values(config.exports), ...exposed].map(scriptOf),
     ...programs,
+    `${NODE_FOLDER}/browser.js`,
+    `${NODE_FOLDER}/needs_deno.js`,
   ]);
 }
 
@@ -181,49 +182,23 @@ export async function linkModules(std: string[]): Promise<Linked> {
  * Writes what Node.js imports in place of an export that needs Deno. It has the same names, or an
  * import of one would fail with a `SyntaxError` before the reason is given.
  */
-function refusalOf(path: string, code: string): string {
-  const names = (/^export .*/m.exec(code)![0].match(/[\w$]+(?=,| \})/g) ?? []).map((name) =>
-    `none as ${name}`
-  );
+function refusalOf(path: string, { exports }: Chunk): string {
+  const names = exports.map((name) => `none as ${name}`);
   return `import "${relativeSpecifier(path, `${NODE_FOLDER}/needs_deno.js`)}";\n` +
     `const none = undefined;\nexport { ${names.join(", ")} };\n`;
 }
 
-/** Writes the CommonJS files: each export and each thread of `testing` calls `load_chunks.ts`. */
-function writeCommonJs(out: string, files: ReadonlyMap<string, string>): void {
-  for (const path of COMMON_JS) {
-    const code = compileCommonJs(Deno.readTextFileSync(join(ROOT, path)));
-    writeFile(join(out, path.replace(/ts$/, "cjs")), code);
-  }
-  const loaderFrom = (path: string) =>
-    `require("${relativeSpecifier(path, LOADER.replace(/ts$/, "cjs"))}")`;
-  const write = (path: string, code: string) =>
-    writeFile(join(out, path.replace(/js$/, "cjs")), `${code};\n`);
-  const file = '__filename.replace(/cjs$/, "js")';
-  for (const [name, source] of Object.entries(config.exports)) {
-    if (!hasCommonJs(name)) continue;
-    const path = scriptOf(source);
-    // Jest calls a set-up file's `module.exports`.
-    const member = /^export \{.* as default\b/m.test(files.get(path)!) ? ".default" : "";
-    write(path, `module.exports = ${loaderFrom(path)}.requireModule(${file}, require)${member}`);
-  }
-  const hash = createHash("sha256").update([...files.values()].join()).digest("hex").slice(0, 16);
-  for (const path of files.keys().filter((path) => THREAD.test(path))) {
-    const root = `__dirname + "/${relativeSpecifier(path, ".")}"`;
-    const name = `${basename(dirname(path))}-${hash}`;
-    write(path, `${loaderFrom(path)}.runWithCache(${file}, ${root}, "${name}")`);
-  }
-}
-
-/** Returns the text of a linked file as the package has it. */
-export function finalText(code: string): string {
-  return code.replaceAll('/testing_thread.js"', '/testing_thread.cjs"');
+function writeCommonJs(out: string, chunks: ReadonlyMap<string, Chunk>): void {
+  writeFile(join(out, `${LOADER}.cjs`), compileCommonJs(readPublished(`${LOADER}.ts`)));
+  const exported = Object.entries(config.exports).filter(([name]) => hasCommonJs(name))
+    .map(([, source]) => scriptOf(source));
+  for (const [path, code] of commonJsFiles(chunks, exported)) writeFile(join(out, path), code);
 }
 
 /** Writes all of the package that runs. */
-export function writeModules(out: string, { files }: Linked): void {
+export function writeModules(out: string, chunks: ReadonlyMap<string, Chunk>): void {
   rmSync(out, { recursive: true, force: true });
-  for (const [path, code] of files) writeFile(join(out, path), finalText(code));
+  for (const [path, { code }] of chunks) writeFile(join(out, path), code);
   for (const path of listPublished()) {
     if (!path.endsWith(".ts") && path.includes("/")) cpSync(join(ROOT, path), join(out, path));
   }
@@ -233,20 +208,21 @@ export function writeModules(out: string, { files }: Linked): void {
   for (const [name, source] of Object.entries(config.exports)) {
     if (!NEEDS_DENO.test(name)) continue;
     const path = scriptOf(source);
-    writeFile(join(out, path.replace(/js$/, "refusal.js")), refusalOf(path, files.get(path)!));
+    writeFile(join(out, path.replace(/js$/, "refusal.js")), refusalOf(path, chunks.get(path)!));
   }
-  writeCommonJs(out, files);
+  writeCommonJs(out, chunks);
 }
 
 async function build(out: string, std: string[]): Promise<void> {
-  await step("Compiling and linking", async () => writeModules(out, await linkModules(std)));
+  await step("Compiling and bundling", async () => writeModules(out, await bundleModules(std)));
   await step("Writing the declarations", () => writeDeclarations(out));
 }
 
 /** Describes a package whose root is the folder of the build. It has no scripts: `prepare` is for installing from a git URL, and npm warns of it elsewhere. */
 export function writeManifest(out: string): void {
+  const bin = { groundwork: "./dist/cloud/_bin.cjs" };
   const { scripts: _scripts, files: _files, ...description } = JSON.parse(
-    packageText().replaceAll('"./dist/', '"./'),
+    JSON.stringify({ ...describeBuild(), bin }).replaceAll('"./dist/', '"./'),
   );
   writeFile(join(out, "package.json"), JSON.stringify(description, null, 2));
 }
@@ -273,16 +249,18 @@ async function makeTarball(std: string[]): Promise<string> {
 
 if (import.meta.main) {
   const std = Deno.args.filter((argument) => argument.startsWith("--import-map="));
-  const texts = [[join(ROOT, "package.json"), packageText()], [IMPORT_MAP, importMapText()]];
+  const texts = [[PACKAGE_JSON, packageText()], [IMPORT_MAP, importMapText()]];
   const stale = texts.filter(([path, text]) => Deno.readTextFileSync(path!) !== text);
   if (Deno.args.includes("--check")) {
     for (const [path] of stale) {
-      console.error(`${path} lacks what deno.json exports: run \`deno task pack --exports\``);
+      console.error(`${path} does not agree with deno.json: run \`deno task pack --exports\``);
     }
     Deno.exit(stale.length === 0 ? 0 : 1);
   }
   for (const [path, text] of stale) Deno.writeTextFileSync(path!, text!);
   if (Deno.args.includes("--exports")) Deno.exit(0);
-  if (Deno.args.includes("--build")) await build(join(ROOT, "dist"), std);
+  const isPreparing = Deno.args.includes("--prepare");
+  if (isPreparing || Deno.args.includes("--build")) await build(join(ROOT, "dist"), std);
   else console.log(await makeTarball(std));
+  if (isPreparing) writeFile(PACKAGE_JSON, `${JSON.stringify(describeBuild(), null, 2)}\n`);
 }

@@ -1,10 +1,10 @@
 /**
- * Runs the unit tests and the manual's examples against the tarball's code, on each version of
- * Node.js that is supported. `CONTRIBUTING.md` states which tests are skipped.
+ * Runs the unit tests and the manual's examples on each version of Node.js that is supported. They run
+ * against a build like the package's, in which the private modules that they import are files too.
+ * `CONTRIBUTING.md` states which tests are skipped.
  *
  * Arguments are files and folders, what `.ci/std.ts` printed, and:
  *
- * - `--tarball=FILE`: the result of `deno task pack`. Without it, the same modules are built afresh.
  * - `--node=20`: only this version.
  * - `--brief`: the longest seeded tests run a fifth of their rounds.
  * - `--filter=TEXT`: only the tests with this in their names.
@@ -16,14 +16,15 @@ import { dirname, join as joinPosix } from "@std/path/posix";
 import { fixedEnvironment } from "../_internal/testing/environment.ts";
 import { SUITES } from "../_internal/testing/suites.ts";
 import { examplesOf } from "./_examples.ts";
-import { findNode, NODE_VERSIONS, run } from "./_installed.ts";
-import { addTests, exposeModules } from "./_node_tree.ts";
+import { findNode, NODE_VERSIONS } from "./_installed.ts";
+import { addTests, compileTests } from "./_node_tree.ts";
 import { readConfig, ROOT } from "./_project.ts";
+import { NODE_FOLDER } from "./_rewrite.ts";
 import { DEADLINES_MS } from "./_test_kinds.ts";
 import { planTests, selectFiles } from "./_test_plan.ts";
 import { type Case, count, line } from "./_test_report.ts";
 import { importsOf } from "./layers.ts";
-import { linkModules, NEEDS_DENO, writeManifest, writeModules } from "./pack.ts";
+import { bundleModules, NEEDS_DENO, writeManifest, writeModules } from "./pack.ts";
 
 /** The files of one process share their modules, and the code that V8 has optimized. */
 const BATCH_FILES = 32;
@@ -42,7 +43,9 @@ interface Result extends Case {
 type Message = Result | { started: string } | { finished: string };
 
 const ONLY_ON_DENO = new Set(
-  Object.entries(readConfig().exports).filter(([name]) => NEEDS_DENO.test(name))
+  Object.entries(readConfig().exports).filter(([name]) =>
+    NEEDS_DENO.test(name) || name.endsWith("/cli")
+  )
     .map(([, path]) => joinPosix(path)),
 );
 
@@ -155,17 +158,10 @@ const folder = Deno.makeTempDirSync({ prefix: "groundwork-node-" });
 const all: Result[] = [];
 try {
   const tree = join(folder, "package");
-  const tarball = flag("tarball");
-  const linked = await linkModules(std);
-  if (tarball === undefined) {
-    writeModules(tree, linked);
-    writeManifest(tree);
-  } else {
-    Deno.copyFileSync(tarball, join(folder, "package.tgz"));
-    await run(folder, ["tar", "-xzf", "package.tgz"]);
-  }
-  exposeModules(tree, linked);
-  await addTests(tree, sources, std);
+  const tests = compileTests(sources);
+  writeModules(tree, await bundleModules(std, [...tests.modules, `${NODE_FOLDER}/features.ts`]));
+  writeManifest(tree);
+  await addTests(tree, tests, std);
   Deno.copyFileSync(join(ROOT, ".ci", "node_harness.mjs"), join(tree, "node_harness.mjs"));
   const versions = flag("node")?.split(",") ?? NODE_VERSIONS;
   for (const [version, results] of await runAll(tree, versions, [...sources.keys()])) {

@@ -16,7 +16,7 @@ const MODULE = "@testcontainers/postgresql";
 const IMAGE = "postgres:18-alpine";
 const PEERS = new URL("../node_modules/.cache/bench/", import.meta.url);
 const SELF = fileURLToPath(import.meta.url);
-const GROUNDWORK = fileURLToPath(new URL("../dist/cloud/_bin.js", import.meta.url));
+const GROUNDWORK = fileURLToPath(new URL("../dist/cloud/_bin.cjs", import.meta.url));
 
 async function measure(setsUp) {
   const elapsedMs = {};
@@ -27,7 +27,7 @@ async function measure(setsUp) {
     return result;
   };
 
-  const { globalSetup } = await import("@groundwork/std/testing");
+  const { globalSetup } = await import("../dist/cloud/testing/mod.js");
   const tearDown = setsUp && await timed("set-up", globalSetup({ docker: true }));
   const { PostgreSqlContainer } = createRequire(PEERS)(MODULE);
   const start = () => new PostgreSqlContainer(IMAGE).start();

@@ -39,7 +39,7 @@ function times() {
 
 async function measure([start, query, end]) {
   const booted = times();
-  const server = await (await import("@groundwork/std/testing"))[start]();
+  const server = await (await import("../dist/cloud/testing/mod.js"))[start]();
   const started = times();
   const socket = connect(server.port, server.hostname).setEncoding("latin1");
   socket.write(query, "latin1");

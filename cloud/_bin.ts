@@ -1,4 +1,3 @@
-#!/usr/bin/env node
 /** npm's `groundwork`. It runs the command on the runtime that has started it. */
 import process from "node:process";
 import { switchToDeno } from "../_internal/cli/switch_to_deno.ts";

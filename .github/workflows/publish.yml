@@ -26,7 +26,7 @@ jobs:
           npx -y deno@2.9.6 task pack
           git checkout package.json
       - run: npx -y deno@2.9.6 task install-check --tarball="$(ls ./*.tgz)"
-      - run: npx -y deno@2.9.6 task test-node --tarball="$(ls ./*.tgz)"
+      - run: npx -y deno@2.9.6 task test-node
       - run: npx -y deno@2.9.6 task jsr && cd dist/jsr && npx -y deno@2.9.6 publish --dry-run
       - uses: actions/upload-artifact@v4
         with:

@@ -3,41 +3,31 @@
  * where it cannot load an ES module (Jest, and Node.js before 20.19), and V8's code cache, which
  * Node.js 20 offers only for scripts. The package has this file as CommonJS.
  *
- * It relies on what the build guarantees: no files import each other in a circle, no import changes
- * its value, a file begins with its imports and its one `export`, a line each, and an empty comment
- * precedes every `import()` and `import.meta`. Lines keep their numbers.
+ * It changes no code. The build (`.ci/_script_header.ts`) gives each file a first line for an ES module
+ * and a second for a script, and a comment that opens before the file selects the second.
  */
 import { mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { dirname, join } from "node:path";
-import { arch, pid, versions } from "node:process";
+import process from "node:process";
 import { fileURLToPath, pathToFileURL } from "node:url";
+import { clearTimeout, setTimeout } from "node:timers";
+import { deserialize, serialize } from "node:v8";
 import { Script } from "node:vm";
 import { threadId } from "node:worker_threads";
 
 type Exports = Record<string, unknown>;
 type Require = (specifier: string) => unknown;
-type Body = (require: Require, load: Require, meta: () => object) => Exports;
+type Body = (require: Require, load: Require, meta: { url: string }) => Exports;
 
-const IMPORT = /^import (.*) from (".*");$/gm;
-const REQUIRE = /__require\("(\.[^"]*)"/g;
-const SYNTAX = /\/\*\*\/import(\.meta)?/g;
+const IS_DENO = "deno" in process.versions;
+/** A program that has loaded nothing for so long has started. */
+const SETTLE_MS = 1_000;
 
 /** Returns the source of a module's {@linkcode Body}. An async one may use `await`. */
 function readBody(filename: string, isAsync: boolean): string {
-  const text = readFileSync(filename, "utf8");
-  const start = text.startsWith("export {") ? 0 : text.indexOf("\nexport {") + 1;
-  const end = text.indexOf("\n", start);
-  const imports = text.slice(0, start).replaceAll("import * as ", "import ").replaceAll(
-    " as ",
-    ": ",
-  )
-    .replace(IMPORT, "const $1 = __require($2);");
-  const exports = text.slice(start + "export".length, end)
-    .replace(/([\w$]+) as ([\w$]+)/g, "$2: $1");
-  const body = text.slice(end).replace(SYNTAX, (_, meta) => meta ? "__meta()" : "__import");
-  const head = `(${isAsync ? "async " : ""}function (__require, __import, __meta) {"use strict";`;
-  return `${head}${imports}${body}return${exports}})`;
+  const head = `${isAsync ? "async " : ""}function (__require, __import, __meta) {"use strict";`;
+  return `(${head}/*${readFileSync(filename, "utf8")}\nreturn __exports()})`;
 }
 
 /** Returns a function that runs a module once, and gives its exports. */
@@ -53,11 +43,12 @@ function createLoader(
       if (specifier.startsWith(".")) return load(join(dirname(filename), specifier));
       return builtIn(specifier);
     };
-    const meta = (): object => {
-      const url = pathToFileURL(filename).href;
-      return { url, main: false, resolve: (path: string) => new URL(path, url).href };
-    };
     const importLater = (specifier: string) => Promise.resolve(specifier).then(require);
+    const meta = {
+      get url(): string {
+        return pathToFileURL(filename).href;
+      },
+    };
     loaded.set(filename, compile(filename)(require, importLater, meta));
     return loaded.get(filename)!;
   };
@@ -86,57 +77,66 @@ function attempt<Result>(use: () => Result): Result | undefined {
   }
 }
 
-/** Writes a file of the cache, which other threads may be reading and writing. */
-function store(file: string, data: string | Uint8Array, flush: boolean): void {
-  const partial = `${file}.${pid}.${threadId}`;
-  writeFileSync(partial, data, { flush });
-  renameSync(partial, file);
-}
+/**
+ * V8's compiled code for the modules of one program, in one file. Compiling is about a third of the time
+ * that a service takes to start. The file is inside the package, so that only those who can change its code
+ * can change the cache.
+ */
+class CodeCache {
+  readonly #file: string;
+  readonly #stored: Map<string, Uint8Array>;
+  /** The scripts that the file lacks. */
+  readonly #fresh = new Map<string, Script>();
+  #timer: ReturnType<typeof setTimeout> | undefined;
 
-/** Makes one script of all that `entry` imports: an object of the bodies, by their paths in `root`. */
-function joinBodies(entry: string, root: string): string {
-  const filenames = new Set([entry]);
-  let members = "";
-  for (const filename of filenames) {
-    const body = readBody(filename, filename === entry);
-    for (const [, path] of body.matchAll(REQUIRE)) filenames.add(join(dirname(filename), path!));
-    members += `${JSON.stringify(filename.slice(root.length))}: ${body},\n`;
+  constructor(file: string) {
+    this.#file = file;
+    // Deno would ask for the permission to read.
+    this.#stored = (IS_DENO ? undefined : attempt(() => deserialize(readFileSync(file)))) ??
+      new Map();
   }
-  return `({${members}})`;
+
+  compile(filename: string, isAsync: boolean): Body {
+    const cachedData = this.#stored.get(filename);
+    const script = new Script(readBody(filename, isAsync), { filename, cachedData });
+    if (script.cachedDataRejected !== false && !IS_DENO) {
+      this.#fresh.set(filename, script);
+      // A server may be killed, or its thread ended, without an exit.
+      clearTimeout(this.#timer);
+      this.#timer = setTimeout(() => this.save(), SETTLE_MS).unref();
+    }
+    return script.runInThisContext();
+  }
+
+  /** Stores the new scripts, with the functions that have been called so far. */
+  save(): void {
+    if (this.#fresh.size === 0) return;
+    attempt(() => {
+      mkdirSync(dirname(this.#file), { recursive: true });
+      for (const [filename, script] of this.#fresh) {
+        this.#stored.set(filename, script.createCachedData());
+      }
+      // Other threads may be reading and writing the file, and V8 does not check what it is given.
+      const partial = `${this.#file}.${process.pid}.${threadId}`;
+      writeFileSync(partial, serialize(this.#stored), { flush: true });
+      renameSync(partial, this.#file);
+    });
+    this.#fresh.clear();
+  }
 }
 
 /**
- * Runs the module at `entry` with a code cache, since compiling is about a third of the time that a
- * service for tests takes to start. The cache is of one script, which V8 reads in half the time of a
- * hundred. It is inside the package, so that only those who can change its code can change the cache.
+ * Runs a program of the package with a code cache, and so all that it imports.
  *
- * @param name Identifies the text of all that the module imports, which V8 does not check.
+ * @param root The package's folder.
+ * @param name Names the cache. It must change with the package's code, which V8 checks only by its length.
  */
-export async function runWithCache(entry: string, folder: string, name: string): Promise<void> {
-  const root = join(folder, "/");
-  const filename = join(root, "node_modules", ".cache", `${name}.js`);
-  const codeFile = `${filename}-${versions.v8}-${arch}`;
-  // Deno would ask for the permission to write.
-  const usesCache = !("deno" in versions);
-  const text = usesCache ? attempt(() => readFileSync(filename, "utf8")) : undefined;
-  // The first query would wait for a flush of the script, so a power cut may have left part of it.
-  const stored = text?.endsWith(",\n})") && !text.includes("\0") ? text : undefined;
-  const make = (): string => {
-    // Stack traces will name the script, so it is of use only where it can be stored.
-    mkdirSync(dirname(filename), { recursive: true });
-    return joinBodies(entry, root);
-  };
-  const source = usesCache ? stored ?? attempt(make) : undefined;
-  const cachedData = source === undefined ? undefined : attempt(() => readFileSync(codeFile));
-  const script = new Script(source ?? "({})", { filename, cachedData });
-  const bodies: Record<string, Body> = script.runInThisContext();
-  const compile = (path: string): Body =>
-    bodies[path.slice(root.length)] ??
-      new Script(readBody(path, path === entry), { filename: path }).runInThisContext();
+export async function runWithCache(root: string, path: string, name: string): Promise<void> {
+  const entry = join(root, path);
+  const file = `${name.replace(/\W/g, "-")}-${process.versions.v8}-${process.arch}`;
+  const cache = new CodeCache(join(root, "node_modules", ".cache", file));
+  const compile = (filename: string): Body => cache.compile(filename, filename === entry);
+  process.on("exit", () => cache.save());
   await createLoader(compile, createRequire(entry))(entry);
-  if (source === undefined) return;
-  if (stored === undefined) attempt(() => store(filename, source, false));
-  if (script.cachedDataRejected === false) return;
-  // Made now, it includes the functions that the start has called.
-  attempt(() => store(codeFile, script.createCachedData(), true));
+  cache.save();
 }

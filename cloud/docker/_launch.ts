@@ -10,7 +10,7 @@ export function commandOf(module: URL): [program: string, ...args: string[]] {
   if (!isDeno()) return [runtimePath(), "--no-warnings", path];
 
   // The project in the working directory has no say in how the package's own files load.
-  const flags = path.endsWith(".js") ? ["--no-config", "--unstable-lazy-dynamic-imports"] : [];
+  const flags = /\.c?js$/.test(path) ? ["--no-config", "--unstable-lazy-dynamic-imports"] : [];
   const run = denoArguments("cloud").slice(0, -1);
   return [Deno.execPath(), ...run, "--quiet", "--no-check", "--no-lock", ...flags, path];
 }

@@ -13,8 +13,10 @@ const WATCH_MS = 250;
  */
 export function startThread(url: URL, options: { name?: string; workerData?: unknown }): Worker {
   const resourceLimits = { maxOldGenerationSizeMb: Math.floor(heapLimitBytes() / 2 ** 20) };
+  // The npm package keeps a code cache for each first argument.
+  const argv = [options.name ?? ""];
   // The flags of a test runner would load its transpiler and its mocks into the thread.
-  return new Worker(threadUrl(url), { ...options, resourceLimits, execArgv: [] });
+  return new Worker(threadUrl(url), { ...options, argv, resourceLimits, execArgv: [] });
 }
 
 /**
