@@ -1,9 +1,10 @@
 /**
  * The console's data grid on a table of a million rows, in PostgreSQL and SQLite, and its tree on a million keys: the time until a whole
- * response has arrived, the first time and as the median of seven.
+ * response has arrived, the first time and as the median of seven, and the mean CPU time of all threads.
  *
  *     deno task script bench/console_grid.ts
  */
+import process from "node:process";
 import { temporaryFolder } from "../_internal/testing/folders.ts";
 import { RedisClient } from "../cache/redis_client/mod.ts";
 import { loadServices, Stack } from "../cloud/mod.ts";
@@ -33,12 +34,15 @@ async function request(path: string, form?: Record<string, string>): Promise<str
 
 async function time(name: string, run: (round: number) => Promise<unknown>): Promise<void> {
   const times: number[] = [];
+  const start = process.cpuUsage();
   for (let round = 0; round < 7; round++) {
     const startMs = performance.now();
     await run(round);
     times.push(Math.round(performance.now() - startMs));
   }
-  console.log(`${name}: first ${times[0]} ms, median ${times.sort((a, b) => a - b)[3]} ms`);
+  const { user, system } = process.cpuUsage(start);
+  const cpu = `CPU ${Math.round((user + system) / 7_000)} ms`;
+  console.log(`${name}: first ${times[0]} ms, median ${times.sort((a, b) => a - b)[3]} ms, ${cpu}`);
 }
 
 for (const page of ["sql", "orm"]) {

@@ -42,6 +42,7 @@ export class TabSessions<Session extends TabSession> {
   readonly #leases = new Map<string, Lease<Session>>();
   readonly #clock: Clock;
   #timer: Timer | undefined;
+  #stopping: AbortSignal | undefined;
 
   constructor(clock: Clock = systemClock) {
     this.#clock = clock;
@@ -49,9 +50,7 @@ export class TabSessions<Session extends TabSession> {
 
   /** Registers `POST /session`, whose `do` is `open`, `renew`, `leave`, `cancel` or `close`. */
   mount(console: ConsoleMount, open: (c: Context) => Promise<Session>): void {
-    console.context.signal.addEventListener("abort", () => {
-      for (const id of this.#leases.keys()) this.#close(id);
-    });
+    this.#stopping = console.context.signal;
     console.post("/session", async (c) => {
       let id = c.query("id", "");
       const action = c.query("do");
@@ -79,6 +78,7 @@ export class TabSessions<Session extends TabSession> {
     const id = crypto.randomUUID();
     this.#leases.set(id, { session, ticksLeft: LEASE_TICKS, idleTicks: 0, isBusy: false });
     this.#timer ??= this.#clock.every(TICK_MS, () => this.#tick()).unref();
+    this.#stopping?.addEventListener("abort", this.#closeAll);
     return id;
   }
 
@@ -141,5 +141,10 @@ export class TabSessions<Session extends TabSession> {
     if (this.#leases.size > 0) return;
     this.#timer?.cancel();
     this.#timer = undefined;
+    this.#stopping?.removeEventListener("abort", this.#closeAll);
   }
+
+  readonly #closeAll = (): void => {
+    for (const id of this.#leases.keys()) this.#close(id);
+  };
 }

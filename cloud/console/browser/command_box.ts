@@ -1,5 +1,5 @@
 /** The box for Redis' commands, which runs them in the tab's session and keeps a log as redis-cli does. */
-import { byId, element, pagePath, withQuery } from "./dom.ts";
+import { byId, element, pagePath, problemOf, withQuery } from "./dom.ts";
 import { loadHistory, setValue, startEditor } from "./editor.ts";
 import { cancelSession, watchSession, withSession } from "./session.ts";
 
@@ -37,7 +37,7 @@ export function startCommandBox(db: string, onReply: () => void): void {
         method: "POST",
         body: line,
       });
-      if (!response.ok) throw new Error("The server does not answer.");
+      if (!response.ok) throw await problemOf(response);
       return await response.json();
     }).catch((error) => ({ reply: `(error) ${error.message}` }));
   }

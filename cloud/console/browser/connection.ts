@@ -4,11 +4,13 @@
  * `detail`.
  */
 import { byId } from "./dom.ts";
+import { hasSessions } from "./session.ts";
 import { timeOfDay } from "./time.ts";
 
 const FIRST_RETRY_MS = 500;
 const MAX_RETRY_MS = 10000;
 const OFFLINE_AFTER_MS = 8000;
+const RELEASE_AFTER_MS = 5000;
 const SILENT_AFTER_MS = 6000;
 const LABELS = {
   connecting: "Connecting",
@@ -78,7 +80,18 @@ setInterval(() => {
   }
 }, 1000);
 addEventListener("online", connect);
+
+/** A browser has six connections for all tabs. A hidden one needs its own only to renew a session. */
+function release(): void {
+  if (!document.hidden || hasSessions()) return;
+  clearTimeout(retryTimer);
+  source?.close();
+  setConnection("connecting");
+}
+
+setTimeout(release, RELEASE_AFTER_MS);
 addEventListener("visibilitychange", () => {
+  if (document.hidden) setTimeout(release, RELEASE_AFTER_MS);
   if (!document.hidden && byId("live").dataset.state !== "live") connect();
 });
 addEventListener("pagehide", () => source?.close());

@@ -109,3 +109,13 @@ export function fieldsOf(form: HTMLFormElement, submitter?: HTMLElement | null):
     [...new FormData(form, submitter)].map(([name, value]) => [name, String(value)]),
   );
 }
+
+/** Returns why a request has failed: the banner of a page, or else the response's text. */
+export async function problemOf(response: Response): Promise<Error> {
+  const text = await response.text();
+  if (!response.headers.get("content-type")?.startsWith("text/html")) return new Error(text);
+  const page = new DOMParser().parseFromString(text, "text/html");
+  return new Error(
+    page.querySelector(".banner:not([hidden])")?.textContent ?? "The service does not run.",
+  );
+}

@@ -3,7 +3,12 @@ import { byId, remembered } from "./dom.ts";
 import { enhance } from "./enhance.ts";
 import { isUtc, zoneName } from "./time.ts";
 import "./connection.ts";
-import "./session.ts";
+
+// `up` prints an address with the password, from which a page may not fetch. The browser remembers the login.
+const { username, password } = new URL(document.baseURI);
+if (username || password) {
+  location.replace(location.origin + location.pathname + location.search + location.hash);
+}
 
 /* Theme: as the system has it, or the other way round */
 const dark = matchMedia("(prefers-color-scheme: dark)");

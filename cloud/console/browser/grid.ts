@@ -1,6 +1,6 @@
 /** The data grid: moving through its cells, editing them in place, and choosing rows. */
 import { type Choice, type Column, editCell, type Values } from "./cell_editor.ts";
-import { byId, element, findAll, withQuery } from "./dom.ts";
+import { byId, element, findAll, problemOf, withQuery } from "./dom.ts";
 
 interface Cell {
   text: string;
@@ -14,7 +14,7 @@ const PAGE_STEP = 20;
 /** Returns the body of a response of the grid's routes, and throws the problem that it reports. */
 async function ask<Body>(url: string, options?: RequestInit): Promise<Body> {
   const response = await fetch(url, options);
-  if (!response.ok) throw new Error(await response.text());
+  if (!response.ok) throw await problemOf(response);
   const body = await response.json();
   if ("problem" in body) throw new Error(body.problem);
   return body;

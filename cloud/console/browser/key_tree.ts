@@ -1,5 +1,5 @@
 /** Redis' keys as a tree, and the deletion of many of them. */
-import { byId, element, findAll, jsonLines, pagePath, withQuery } from "./dom.ts";
+import { byId, element, findAll, jsonLines, pagePath, problemOf, withQuery } from "./dom.ts";
 import { whole } from "./units.ts";
 
 interface Entry {
@@ -45,7 +45,7 @@ async function* pass<Result extends object>(
   options: RequestInit,
 ): AsyncGenerator<Result> {
   const response = await fetch(withQuery(pagePath + route, range), options);
-  if (!response.ok) throw new Error("The server does not answer.");
+  if (!response.ok) throw await problemOf(response);
   for await (const results of jsonLines<Result & { problem?: string }>(response)) {
     const last = results.at(-1);
     if (last?.problem) throw new Error(last.problem);

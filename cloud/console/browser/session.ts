@@ -2,7 +2,7 @@
  * The sessions that this tab has on servers, by the URL that opens them. Every page of the console
  * renews them, and hands them to the next page. The server closes one that is no longer renewed.
  */
-import { withQuery } from "./dom.ts";
+import { problemOf, withQuery } from "./dom.ts";
 
 export type SessionState = "none" | "idle" | "open" | "failed" | "ended";
 
@@ -25,7 +25,7 @@ async function send(
   action: string,
 ): Promise<{ id: string; state: SessionState; prompt?: string }> {
   const response = await fetch(urlOf(url, action), { method: "POST" });
-  if (!response.ok) throw new Error(await response.text());
+  if (!response.ok) throw await problemOf(response);
   return await response.json();
 }
 
@@ -52,6 +52,10 @@ function takeOver(): void {
   } catch { /* Without storage, a session lasts as long as the page. */ }
 }
 
+export function hasSessions(): boolean {
+  return ids.size > 0;
+}
+
 /** Calls a function whenever the state of a session is learnt. */
 export function watchSession(url: string, watcher: Watcher): void {
   watchers.set(url, watcher);
@@ -66,7 +70,7 @@ export async function withSession<Result>(
   const result = await work(ids.get(url)!);
 
   // The result has told the user, so the next command may have a new session.
-  if (await renew(url) === "ended") {
+  if (await renew(url).catch(() => {}) === "ended") {
     ids.delete(url);
     watchers.get(url)?.("none");
   }

@@ -1,5 +1,5 @@
 /** The SQL editor. It posts its form in the tab's session, and takes the results from the page that comes back. */
-import { byId, element, findAll } from "./dom.ts";
+import { byId, element, findAll, problemOf } from "./dom.ts";
 import { keepDraft, markError, startEditor } from "./editor.ts";
 import { highlightEditor, SQL } from "./highlight.ts";
 import { startSavedQueries } from "./saved_queries.ts";
@@ -15,6 +15,7 @@ function save(file: Blob, name: string): void {
 
 /** Shows a response. `start` is the place in the editor of the text that was run. */
 async function show(response: Response, box: HTMLTextAreaElement, start: number): Promise<void> {
+  if (!response.ok) throw await problemOf(response);
   const name = /filename="(?<name>.*)"/.exec(response.headers.get("content-disposition") ?? "")
     ?.groups?.name;
   if (name !== undefined) {

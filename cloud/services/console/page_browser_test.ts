@@ -134,5 +134,12 @@ Deno.test(`the console works in a browser${reason}`, {
     assertEquals(await page.evaluate("document.body.classList.contains('stale')"), false);
     await again.stop();
   });
+
+  await t.step("a page that is opened with the password in its address can fetch", async () => {
+    await using guarded = new Stack(services(), { dataDir, password: "word" });
+    await guarded.start();
+    await page.navigate(guarded.services[1]!.endpoints[0]!.url.replace("//", "//admin:word@"));
+    await page.waitFor(`fetch("/api/status").then(({ ok }) => ok)`);
+  });
   await Deno.remove(dataDir, { recursive: true });
 });
