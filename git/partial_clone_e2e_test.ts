@@ -69,7 +69,7 @@ Deno.test("a bundled program uses a partial clone and packs what it hosts", asyn
   const code = await Deno.readTextFile(new URL(original));
   await Deno.writeTextFile(
     `${root.path}/dist/app.ts`,
-    code.replace('"./_builtins.ts"', JSON.stringify(import.meta.resolve("./_builtins.ts"))),
+    code.replaceAll(/(?<= from ")\.[^"]+/g, (path) => import.meta.resolve(path)),
   );
   const imports = { [original]: "./dist/app.ts" };
   await Deno.writeTextFile(`${root.path}/map.json`, JSON.stringify({ imports }));

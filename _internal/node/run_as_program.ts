@@ -10,7 +10,7 @@ import { flushOutput, writeAll } from "./standard_streams.ts";
 const STDOUT = 1;
 const STDERR = 2;
 
-/** A stream that has written everything when `write()` returns. As in Deno, a closed pipe is no error. */
+/** A stream that has written everything when `write()` returns. As in Deno, a closed pipe is not an error. */
 function blockingStream(fd: number): Writable {
   return new Writable({
     write(bytes: Uint8Array, _encoding, done): void {

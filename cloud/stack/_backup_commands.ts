@@ -191,9 +191,11 @@ export function restore(dataDir = defaultDataDir(), file: string): Promise<numbe
       }
     });
     const { services, files, sizeBytes, createdAt, leftOut = [] } = restored;
+    const unread = keptIn(dataDir).filter((one) => one.whyUnavailable?.() !== undefined);
     const names = services.map((id) => findService(id)?.name ?? printable(id));
     return `Restored ${names.join(", ")} to ${dataDir}: ${files} files, ` +
       `${formatBytes(sizeBytes, { binary: true })}, as of ${createdAt.toISOString()}; all checked` +
+      unread.map(({ name }) => `, but ${name} only by its checksums`).join("") +
       (leftOut.length === 0
         ? ""
         : `\nNot in the backup, and so not restored: ${printable(leftOut.join(", "))}`);

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { setMaxListeners } from "node:events";
 import { join, resolve } from "@std/path";
 import { existsSync } from "node:fs";
 import { CodedError } from "../../_internal/coded_error.ts";
@@ -155,6 +156,8 @@ export class Stack implements AsyncDisposable {
       this.#displayNames.set(name, displayName);
     }
     options = checkOptions("Stack", options, RULES);
+    // Each service listens to it, and Node.js would warn of more than ten.
+    setMaxListeners(0, this.#controller.signal);
     const { hostname = "127.0.0.1", dataDir: folder = "data", publicUrl, journal } = options;
     // A service that is started again after `Deno.chdir()` must find its data.
     const dataDir = resolve(folder);

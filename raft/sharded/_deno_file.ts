@@ -4,6 +4,7 @@ import { clientKey, storedKey } from "../../kv/connect/internal.ts";
 import type { Saved } from "./_backup.ts";
 import type { Entry } from "./_requests.ts";
 import { ShardedError } from "./store/sharded_error.ts";
+import { whyNoSqlite } from "../../_internal/runtime.ts";
 
 const SCHEMA_VERSION = 3;
 const SCHEMA = `
@@ -31,7 +32,7 @@ export async function* readDenoFile(
   path: string,
   prefix: Uint8Array,
 ): AsyncGenerator<readonly Saved[]> {
-  const { DatabaseSync } = await import("node:sqlite");
+  const { DatabaseSync } = await loadSqlite();
   const refuse = (reason: string, cause?: unknown): never => {
     throw new ShardedError("invalid_argument", `Cannot import ${path}: ${reason}`, { cause });
   };
@@ -82,7 +83,7 @@ export async function writeDenoFile(
   prefix: Uint8Array,
   pages: AsyncIterable<readonly Entry[]>,
 ): Promise<void> {
-  const { DatabaseSync } = await import("node:sqlite");
+  const { DatabaseSync } = await loadSqlite();
   const db = new DatabaseSync(path);
   try {
     db.exec(`BEGIN; ${SCHEMA}`);
@@ -97,4 +98,10 @@ export async function writeDenoFile(
   } finally {
     db.close();
   }
+}
+
+async function loadSqlite(): Promise<typeof import("node:sqlite")> {
+  const problem = whyNoSqlite();
+  if (problem !== undefined) throw new Error(problem);
+  return await import("node:sqlite");
 }
