@@ -20,7 +20,7 @@ const ONE_DOWNLOAD = "A download takes exactly one statement that returns rows."
 
 type Data = Record<string, unknown>;
 
-/** What the user has asked for: `action` is `run`, `explain` or the format of a download. */
+/** A run of the editor. `action` is `run`, `explain` or the format of a download. */
 export interface RunRequest {
   readonly text: string;
   readonly action: string;

@@ -29,7 +29,7 @@ const READERS = new Map<number, (text: string) => unknown>([
   [3802, jsonCell],
 ]);
 const SAVEPOINT = "groundwork_console";
-const COPY_OUT = /^copy\b[^]*\bto\s+stdout\b/i;
+const COPY_STREAM = /^copy\b[^]*\b(?:from\s+stdin|to\s+stdout)\b/i;
 
 /** Runs a text, and returns the result of each of its statements. */
 export async function queryAll(
@@ -104,8 +104,11 @@ export class EngineSession implements SqlSession {
   ): Promise<StatementResult> {
     this.#maxRows = maxRows;
     this.#onNotice = onNotice;
-    if (COPY_OUT.test(text)) {
-      throw new DatabaseError("bad_query", "COPY TO STDOUT has no rows to show: use a download");
+    if (data === undefined && COPY_STREAM.test(text)) {
+      throw new DatabaseError(
+        "bad_query",
+        "COPY has no file here: use the Import tab or a download",
+      );
     }
     if (data !== undefined && !readOnly) {
       const copy = this.#connection.copyIn(text);
