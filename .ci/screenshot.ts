@@ -30,7 +30,7 @@ const url = `${services.at(-1)!.endpoints[0]!.url}sql?table=orders`;
 await (await fetch(url, { method: "POST", body: new URLSearchParams({ statement: STATEMENT }) }))
   .text();
 await using browser = await Chromium.launch(executable);
-const page = await browser.open(url, 1280, 800);
+const page = await browser.open(url, 1280, 630);
 await page.waitFor(`document.getElementById("live").dataset.state === "live"`);
 await page.evaluate(`document.querySelector("#rows tbody").rows[3].cells[2]
   .dispatchEvent(new MouseEvent("dblclick", { bubbles: true }))`);

@@ -1,6 +1,6 @@
 /** The overview: the states of the services, their traffic and the last requests. */
 import { Chart } from "./chart.ts";
-import { byId, type Child, element, fetchPage, fieldsOf } from "./dom.ts";
+import { byId, type Child, element, fetchPage, fieldsOf, findAll } from "./dom.ts";
 import { enhance } from "./enhance.ts";
 import { timeOfDay } from "./time.ts";
 import { whole } from "./units.ts";
@@ -79,12 +79,14 @@ function showSummary(summary: Summary, uptimeSeconds: number): void {
 /** The names and states that the list of services was last made for. */
 let listed: string | undefined;
 
-/** Takes the list from a page of the overview. The keyboard stays on its button. */
+/** Takes the list and the navigation from a page of the overview. The keyboard stays on its button. */
 function replaceServices(page: Document): void {
   const list = page.getElementById("services");
   if (list === null) return;
   const focused = byId("services").contains(document.activeElement) && document.activeElement!.id;
   byId("services").replaceChildren(...list.childNodes);
+  for (const group of findAll(byId("pages"), ":scope > :not(#zone)")) group.remove();
+  byId("pages").prepend(...findAll(page, "#pages > :not(#zone)"));
   enhance(byId("services"));
   if (focused) document.getElementById(focused)?.focus();
 }

@@ -105,6 +105,7 @@ Deno.test(`the console works in a browser${reason}`, {
     await user.clicks("#control-files");
     await user.sees("#control-files", /^Start/);
     assertEquals([await text("state-files"), stack.services[0]!.state], ["stopped", "stopped"]);
+    await user.sees("#pages", /Profiler\s*Times/);
     await user.clicks("#control-files");
     await user.sees("#state-files", /^running$/);
     const address = await page.evaluate(`document.querySelector(".service code").textContent`);
