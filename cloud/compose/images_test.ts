@@ -139,6 +139,16 @@ Deno.test("`readPlan()` reads the other ways to configure PostgreSQL", async () 
   assertEquals([notes.length, unused], [0, ["log_file_mode"]]);
 });
 
+Deno.test("`readPlan()` gives Debezium's image of PostgreSQL logical replication", async () => {
+  const { settings } = await serverOf(
+    "image: quay.io/debezium/postgres:16, environment: [POSTGRES_PASSWORD=x], command: -c max_wal_senders=9",
+  );
+  assertObjectMatch(settings, {
+    version: 16,
+    settings: { wal_level: "logical", max_wal_senders: "9", max_replication_slots: "4" },
+  });
+});
+
 Deno.test("`readPlan()` turns JSON on for the images of Redis that have it", async () => {
   const cases: [keys: string, json: boolean][] = [
     ["image: redis", true],

@@ -33,6 +33,12 @@ const BITNAMI_VARIABLES: Readonly<Values> = {
   STATEMENT_TIMEOUT: "statement_timeout",
   WAL_LEVEL: "wal_level",
 };
+/** Debezium's image has these in its configuration file. */
+const DEBEZIUM_SETTINGS: Readonly<Values> = {
+  wal_level: "logical",
+  max_wal_senders: "4",
+  max_replication_slots: "4",
+};
 const BITNAMI_FOLDERS = ["/opt/bitnami/postgresql/conf", "/bitnami/postgresql/conf"];
 
 /** The harmless settings that the engine lacks, and would warn of one by one. */
@@ -138,7 +144,8 @@ export function readSettings(container: Container, dataFolder: string, version: 
     ? usualFiles(container, given["data_directory"] ?? dataFolder, version)
     : [container.resolve(file)];
 
-  const settings: Values = {};
+  const hasOwnFile = container.repository === "debezium/postgres" && files.length === 0;
+  const settings: Values = hasOwnFile ? { ...DEBEZIUM_SETTINGS } : {};
   for (const [name, setting] of container.isBitnami ? Object.entries(BITNAMI_VARIABLES) : []) {
     const value = container.variable(`POSTGRESQL_${name}`, `POSTGRES_${name}`);
     if (value !== undefined) settings[setting] = value;

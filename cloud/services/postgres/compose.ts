@@ -128,7 +128,8 @@ function read(container: Container): Reading {
 }
 
 export const IMAGES: readonly Image[] = [{
-  names: /^(?:postgres|(?:pgvector|ankane)\/pgvector|bitnami(?:legacy)?\/postgresql)$/,
+  names:
+    /^(?:(?:debezium\/)?postgres|(?:pgvector|ankane)\/pgvector|bitnami(?:legacy)?\/postgresql)$/,
   programs: /^(?:postgres|run\.sh)$/,
   dataPaths,
   variables: /^POSTGRESQL_|^POSTGRES_INITDB_/,
