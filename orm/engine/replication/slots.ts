@@ -1,38 +1,20 @@
-// Creating, finding and dropping logical replication slots, with PostgreSQL's checks. SQL's functions and the
+// Creating, holding and dropping logical replication slots, with PostgreSQL's checks. SQL's functions and the
 // commands of the replication protocol share these.
 import { sleep } from "../../../_internal/time.ts";
 import { insufficientPrivilege } from "../catalog/rights.ts";
 import { SqlError, unsupported } from "../sql_error.ts";
-import type { ChangeFeed, Slot } from "../state/change_feed.ts";
+import type { Slot } from "../state/change_feed.ts";
 import type { Task } from "../state/wait.ts";
 import { MAX_NAME_BYTES } from "../syntax/lexer.ts";
 import { needsVersion } from "../versions.ts";
 import type { ReplicationContext } from "./context.ts";
+import { allSlots, findSlot } from "./find_slot.ts";
 import { findPlugin } from "./plugins.ts";
 
 const POLL_MS = 10;
 
 export interface SlotRequest extends Pick<Slot, "name" | "plugin" | "isTemporary" | "failover"> {
   isTwoPhase?: boolean;
-}
-
-/** A slot, with the name and the feed of its database. */
-export interface FoundSlot {
-  slot: Slot;
-  feed: ChangeFeed;
-  database: string;
-}
-
-export function allSlots({ database: { cluster } }: ReplicationContext): FoundSlot[] {
-  return [...cluster.databases].flatMap(([database, { feed }]) =>
-    Array.from(feed.slots.values(), (slot) => ({ slot, feed, database }))
-  ).sort((a, b) => a.slot.id - b.slot.id);
-}
-
-export function findSlot(backend: ReplicationContext, name: string): FoundSlot {
-  const found = allSlots(backend).find(({ slot }) => slot.name === name);
-  if (!found) throw new SqlError("42704", `replication slot "${name}" does not exist`);
-  return found;
 }
 
 export function requireReplicationRole(backend: ReplicationContext, use: "slots" | "sender"): void {

@@ -1,33 +1,28 @@
 // The functions and views of logical replication (PostgreSQL 15, sections 9.27.6 and 54.19).
 import { type Library, NULLABLE, VOLATILE } from "../functions/library.ts";
-import type { CallSite } from "../functions/mod.ts";
+import type { CallSite, Implementation } from "../functions/mod.ts";
+import type { Row } from "../plan/rows.ts";
 import { emitMessage } from "../replication/capture.ts";
-import type { PluginOption } from "../replication/plugin.ts";
-import { readChanges } from "../replication/read_changes.ts";
-import {
-  allSlots,
-  copySlot,
-  createSlot,
-  dropSlot,
-  findSlot,
-  type FoundSlot,
-  holdingSlot,
-  requireDecoding,
-  requireReplicationRole,
-} from "../replication/slots.ts";
-import { SqlError } from "../sql_error.ts";
-import type { Slot } from "../state/change_feed.ts";
-import { formatLsn } from "../state/change_log.ts";
+import { allSlots, findSlot, type FoundSlot } from "../replication/find_slot.ts";
 import { pausing, type Task } from "../state/wait.ts";
 import { UNIX_EPOCH } from "../types/calendar.ts";
-import { SqlRow, type Value } from "../types/mod.ts";
+import { SqlRow } from "../types/mod.ts";
 import { definer } from "./catalog_functions.ts";
 import type { SystemContext } from "./context.ts";
 import { activityRow } from "./pg_views.ts";
 import type { SystemRow, SystemTable } from "./system_table.ts";
 
 const VOID = "";
-const NAME_AND_LSN = "(slot_name name, lsn pg_lsn)";
+/** By the names of their code. */
+const SLOT_FUNCTIONS = {
+  create:
+    "pg_create_logical_replication_slot(slot_name name, plugin name, temporary bool = false, twophase bool = false, failover bool = false) -> (slot_name name, lsn pg_lsn)",
+  copy:
+    "pg_copy_logical_replication_slot(name, name [, bool [, name]) -> (slot_name name, lsn pg_lsn)",
+  advance:
+    "pg_replication_slot_advance(slot_name name, upto_lsn pg_lsn) -> (slot_name name, end_lsn pg_lsn)",
+  drop: "pg_drop_replication_slot(name) -> void",
+};
 const COUNTERS = [
   "spill_txns",
   "spill_count",
@@ -36,6 +31,10 @@ const COUNTERS = [
   "stream_count",
   "stream_bytes",
 ];
+
+type SlotFunctions = typeof import("../replication/slot_functions.ts");
+
+let code: SlotFunctions | undefined;
 
 function lsnValue(lsn: number | undefined): bigint | null {
   return lsn ? BigInt(lsn) : null;
@@ -112,63 +111,37 @@ export function slotStatistics(backend: SystemContext): SystemRow[] {
   }));
 }
 
-function pluginOptions(words: (string | null)[]): PluginOption[] {
-  if (words.includes(null)) throw new SqlError("0A000", "array must not contain nulls");
-  if (words.length % 2 > 0) throw new SqlError("0A000", "array must have even number of elements");
-  return words.flatMap((name, i) => i % 2 === 0 ? [[name!, words[i + 1]!] as const] : []);
-}
-
-function* advance(backend: SystemContext, name: string, target: bigint): Task<Value[]> {
-  const { feed } = backend.database;
-  if (target === 0n) {
-    throw new SqlError(backend.version >= 17 ? "22023" : "XX000", "invalid target WAL LSN");
-  }
-  const lsn = Math.min(Number(target), feed.currentLsn);
-  return yield* holdingSlot(backend, name, "advance", function* (slot) {
-    if (lsn < slot.confirmedLsn!) {
-      const [wanted, least] = [lsn, slot.confirmedLsn!].map(formatLsn);
-      throw new SqlError(
-        "55000",
-        `cannot advance replication slot to ${wanted}, minimum is ${least}`,
-      );
-    }
-    feed.confirm(slot, lsn);
-    return [name, BigInt(lsn)];
-  });
+/** Most engines never need the plugins, and start sooner without them. */
+function* loadCode({ scheduler }: SystemContext): Task<SlotFunctions> {
+  if (code) return code;
+  const loading = import("../replication/slot_functions.ts").then((module) => code = module);
+  return yield* scheduler.wait(loading);
 }
 
 /** Binds a function that needs the right to use slots, and that may wait. */
-function slotFunction<Args extends unknown[], T>(
-  { context }: CallSite,
-  run: (backend: SystemContext, ...args: Args) => Task<T>,
-): (...args: unknown[]) => T {
-  const backend = context as SystemContext;
-  return pausing(backend, (...args) => {
-    requireReplicationRole(backend, "slots");
-    return run(backend, ...args as Args);
-  });
+function binder<T>(
+  run: (code: SlotFunctions, backend: SystemContext, args: Row, site: CallSite) => Task<T>,
+): (site: CallSite) => Implementation<T> {
+  return (site) => {
+    const backend = site.context as SystemContext;
+    return pausing(backend, function* (...args) {
+      const functions = yield* loadCode(backend);
+      functions.requireReplicationRole(backend, "slots");
+      return yield* run(functions, backend, args, site);
+    });
+  };
+}
+
+function* recordsOf({ result }: CallSite, rows: Iterable<Row>): Generator<SqlRow, void> {
+  for (const row of rows) yield new SqlRow(result.fields!, row);
 }
 
 function addReadFunction(library: Library, verb: "get" | "peek", isBinary: boolean): void {
   const name = `pg_logical_slot_${verb}_${isBinary ? "binary_" : ""}changes`;
   const result = `(lsn pg_lsn, xid xid, data ${isBinary ? "bytea" : "text"})`;
-  type Args = [string | null, bigint | null, number | null, ...(string | null)[]];
-  const bind = (site: CallSite) =>
-    slotFunction(site, function* (backend, ...[slot, lastLsn, maxRows, ...words]: Args) {
-      requireDecoding(backend);
-      if (slot === null) throw new SqlError("22004", "slot name must not be null");
-      const rows = yield* readChanges(backend, {
-        name: slot,
-        lastLsn: Number(lastLsn) || Infinity,
-        maxRows: maxRows || Infinity,
-        options: pluginOptions(words),
-        isBinary,
-        consumes: verb === "get",
-      });
-      return (function* () {
-        for (const row of rows) yield new SqlRow(site.result.fields!, row);
-      })();
-    });
+  const bind = binder(function* ({ read }, backend, args, site) {
+    return recordsOf(site, yield* read(backend, args, { isBinary, consumes: verb === "get" }));
+  });
   for (const options of ["", ", ...options text"]) {
     const signature = `${name}(slot_name name, upto_lsn pg_lsn, upto_nchanges int4${options})`;
     library.set(`${signature} -> ${result}`, bind, { ...VOLATILE, ...NULLABLE });
@@ -176,71 +149,13 @@ function addReadFunction(library: Library, verb: "get" | "peek", isBinary: boole
 }
 
 function addSlotFunctions(library: Library): void {
-  const nameAndLsn = ({ result }: CallSite, { name, confirmedLsn }: Slot) =>
-    new SqlRow(result.fields!, [name, BigInt(confirmedLsn!)]);
-  const create = (site: CallSite) =>
-    slotFunction(
-      site,
-      function* (
-        backend,
-        name: string,
-        plugin: string,
-        isTemporary: boolean,
-        isTwoPhase: boolean,
-        failover: boolean,
-      ) {
-        const slot = yield* createSlot(backend, {
-          name,
-          plugin,
-          isTemporary,
-          isTwoPhase,
-          failover,
-        });
-        backend.replayLog.noteUnrepeatable();
-        return nameAndLsn(site, slot);
-      },
-    );
-  library.generic(
-    `pg_create_logical_replication_slot(slot_name name, plugin name, temporary bool = false, twophase bool = false, failover bool = false) -> ${NAME_AND_LSN}`,
-    create,
-    VOLATILE,
-  );
-  library.generic(
-    `pg_copy_logical_replication_slot(name, name [, bool [, name]) -> ${NAME_AND_LSN}`,
-    (site) => (from, name, isTemporary, plugin) => {
-      const backend = site.context as SystemContext;
-      requireReplicationRole(backend, "slots");
-      const { slot } = findSlot(backend, from);
-      const traits = {
-        isTemporary: isTemporary ?? slot.isTemporary,
-        plugin: plugin ?? slot.plugin,
-      };
-      const copy = backend.replayLog.once(
-        copySlot,
-        () => copySlot(backend, slot, { name, failover: false, ...traits }),
-      );
-      return nameAndLsn(site, copy);
-    },
-    VOLATILE,
-  );
-  library.generic(
-    "pg_drop_replication_slot(name) -> void",
-    (site) =>
-      slotFunction(site, function* (backend, name: string) {
-        yield* dropSlot(backend, name);
-        backend.replayLog.noteUnrepeatable();
-        return VOID;
-      }),
-    VOLATILE,
-  );
-  library.generic(
-    "pg_replication_slot_advance(slot_name name, upto_lsn pg_lsn) -> (slot_name name, end_lsn pg_lsn)",
-    (site) =>
-      slotFunction(site, function* (backend, name: string, target: bigint) {
-        return new SqlRow(site.result.fields!, yield* advance(backend, name, target));
-      }),
-    VOLATILE,
-  );
+  for (const [name, signature] of Object.entries(SLOT_FUNCTIONS)) {
+    const bind = binder(function* (functions, backend, args, { result }) {
+      const row = yield* functions[name as keyof typeof SLOT_FUNCTIONS](backend, args);
+      return row ? new SqlRow(result.fields!, row) : VOID;
+    });
+    library.generic(signature, bind, VOLATILE);
+  }
 }
 
 export function addReplicationFunctions(library: Library): void {

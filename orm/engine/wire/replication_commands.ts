@@ -1,11 +1,10 @@
 // A connection with `replication=database`, which takes the commands of the replication protocol beside SQL.
 import { parseReplicationCommand, type ReplicationCommand } from "../replication/command_syntax.ts";
+import { allSlots, findSlot } from "../replication/find_slot.ts";
 import { parseBoolean, type PluginOption } from "../replication/plugin.ts";
 import {
-  allSlots,
   createSlot,
   dropSlot,
-  findSlot,
   holdingSlot,
   requireFree,
   requireReplicationRole,

@@ -3,17 +3,16 @@ import { randomInt } from "node:crypto";
 import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import type { TLSSocket } from "node:tls";
-import { parseBoolean } from "../replication/plugin.ts";
 import { DEFAULT_ENGINE_SERVER_LIMITS } from "../server_limits.ts";
 import { type Backend, toSqlError } from "../session/backend.ts";
 import type { Cluster } from "../session/cluster.ts";
 import { logIn } from "../session/login.ts";
 import { SqlError, unsupported } from "../sql_error.ts";
+import { isOn } from "../state/settings.ts";
 import { authenticate, type LoginPolicy, takeLocalSecret } from "./authentication.ts";
 import { Channel, type Message, protocolViolation } from "./channel.ts";
 import { Connection, type ConnectionOptions } from "./connection.ts";
 import { linkOf } from "./link.ts";
-import { ReplicationCommands } from "./replication_commands.ts";
 import { ScramVerifier, sendAuthentication } from "./scram.ts";
 import { LocalSocket } from "./local_socket.ts";
 
@@ -65,12 +64,8 @@ function takeReplication(parameters: Map<string, string>): boolean {
   const value = parameters.get("replication") ?? "off";
   parameters.delete("replication");
   if (value === "database") return true;
-  const isPhysical = parseBoolean(value);
-  if (isPhysical) throw unsupported("physical replication");
-  if (isPhysical === false) return false;
-  throw new SqlError("22023", `invalid value for parameter "replication": "${value}"`, {
-    hint: 'Valid values are: "false", 0, "true", 1, "database".',
-  });
+  if (isOn(value, "replication")) throw unsupported("physical replication");
+  return false;
 }
 
 function settingsOf(parameters: Map<string, string>): [string, string][] {
@@ -109,6 +104,8 @@ class Startup {
     const isReplication = takeReplication(parameters);
     const isLocal = takeLocalSecret(parameters, admission?.localSecret);
     if (admission && !isLocal) await authenticate(channel, cluster, admission, user, name);
+    // Most engines never need these modules, and start sooner without them.
+    const replication = isReplication && await import("./replication_commands.ts");
     sendAuthentication(channel, 0);
     const [role, database] = admission
       ? [user, cluster.database(name)]
@@ -122,7 +119,7 @@ class Startup {
     const [backend, key] = [this.backend = connection.backend, randomInt(2 ** 31)];
     if (admission?.addresses) backend.client.link = linkOf(channel.stream as TLSSocket);
     logIn(backend, role);
-    if (isReplication) connection.replication = new ReplicationCommands(backend, channel);
+    if (replication) connection.replication = new replication.ReplicationCommands(backend, channel);
     admission?.admit(backend);
     cancelKeys.set(backend, key);
     channel.send("K", (out) => [backend.pid, key].forEach((number) => out.u32(number)));
