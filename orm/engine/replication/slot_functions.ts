@@ -66,7 +66,7 @@ export function* advance(backend: ReplicationContext, [name, target]: Row): Task
   });
 }
 
-/** A limit that is null or 0 is no limit. */
+/** Null or 0 stands for no limit. */
 export function read(
   backend: ReplicationContext,
   [name, lastLsn, maxRows, ...words]: Row,
