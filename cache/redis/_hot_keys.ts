@@ -1,7 +1,7 @@
 /** A session of HOTKEYS: the time and the bytes that commands spend on each key. */
 import { cpuUsage } from "node:process";
 import { systemClock } from "../../_internal/time.ts";
-import { slotOfByteString } from "../_key_slot.ts";
+import { slotOfByteString } from "../internal.ts";
 import type { Client } from "./_client.ts";
 import { type Command, keyPositions } from "./_command.ts";
 

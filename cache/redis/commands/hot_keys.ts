@@ -1,5 +1,5 @@
 /** HOTKEYS, which Redis has since 8.6. */
-import { SLOTS } from "../../_key_slot.ts";
+import { SLOTS } from "../../internal.ts";
 import { type Caller, type CommandRow, NO_KEYS } from "./caller.ts";
 import { helpRow } from "./_help.ts";
 import { type HotKeyOptions, HotKeys, type Metric } from "../_hot_keys.ts";

@@ -6,7 +6,7 @@ import { MAX_DELIVERIES } from "../data/stream_group.ts";
 import { parseId } from "../data/stream_id.ts";
 import { CommandError, type StreamValue, SYNTAX_ERROR } from "../data/values.ts";
 
-/** What deleting an entry does about the groups that still need it. */
+/** The ways to treat the groups that still need an entry which is deleted. */
 export type Policy = "keepref" | "delref" | "acked";
 
 /** The replies for an entry. */
