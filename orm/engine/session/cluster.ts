@@ -2,7 +2,7 @@ import type { Log } from "../../../_internal/log.ts";
 import { FIRST_USER_OID } from "../catalog/objects.ts";
 import type { OpenObjects } from "../external/objects.ts";
 import { SqlError } from "../sql_error.ts";
-import { withoutFeed } from "../state/change_log.ts";
+import { currentLsn, withoutFeed } from "../state/change_log.ts";
 import { AbortedTransactions, type DatabaseConfig } from "../state/database_state.ts";
 import type { Pager } from "../storage/pager.ts";
 import type { HostFunction } from "../table_source.ts";
@@ -20,6 +20,8 @@ export class Cluster {
   readonly databases = new Map<string, Database>();
   /** The next unused numbers. */
   readonly next = { oid: FIRST_USER_OID, position: 1, loggedBytes: 0, pid: 1, transaction: 1 };
+  /** The last LSN that it or any engine of the same origin has sent to a client of a slot. */
+  sent = { lsn: 0 };
   readonly startMicros: number;
   /** The `system_identifier` of `pg_control_system()`. */
   identifier = Math.floor(Math.random() * 2 ** 53);
@@ -115,6 +117,9 @@ export class Cluster {
   fork(hasSlots = true): Cluster {
     const copy = new Cluster(this.config);
     Object.assign(copy.next, this.next);
+    // A fork may take the place of another, as in a reset, and that one's clients resume where they were.
+    copy.sent = this.sent;
+    copy.next.loggedBytes += Math.max(0, this.sent.lsn - currentLsn(this.next));
     copy.aborted.firstKnown = this.next.transaction;
     copy.storedSettings = this.storedSettings;
     copy.sources = new Map(this.sources);

@@ -57,6 +57,7 @@ export interface FeedDatabase extends Pick<DatabaseState, "config" | "forest" | 
   readonly isClosed: boolean;
   readonly cluster: {
     readonly settings: ReadonlyMap<string, string>;
+    readonly sent: { lsn: number };
     readonly folder: { saveLsn(): Promise<void> } | undefined;
   };
   /** Commits changes that are not part of any transaction. */
@@ -212,9 +213,14 @@ export class ChangeFeed {
     for (const listener of this.listeners) listener();
   }
 
-  /** Resolves when all commits so far are durable, and no crash can bring the present LSN back. */
+  /**
+   * Comes before a client is sent anything. It resolves when all commits so far are durable, and neither a crash
+   * nor a later fork can bring the present LSN back.
+   */
   durable(): Promise<void> | undefined {
-    return this.#database.cluster.folder?.saveLsn();
+    const { sent, folder } = this.#database.cluster;
+    sent.lsn = Math.max(sent.lsn, this.currentLsn);
+    return folder?.saveLsn();
   }
 
   /** The size of the commits that a slot has not confirmed. */

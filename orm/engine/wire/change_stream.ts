@@ -52,7 +52,11 @@ export class ChangeStream {
     const { channel, slot, backend: { database: { feed } } } = this;
     const { onChange } = channel;
     const wake = () => this.#wake?.();
-    this.#noteSent(Math.max(slot.confirmedLsn!, Math.min(requestedLsn, feed.currentLsn)));
+    // Some clients add 1 to what they have. A later LSN is from other data, and says nothing of these commits.
+    const knownLsn = requestedLsn > feed.currentLsn + 1
+      ? 0
+      : Math.min(requestedLsn, feed.currentLsn);
+    this.#noteSent(Math.max(slot.confirmedLsn!, knownLsn));
     this.#sender.state = "catchup";
     channel.send("W", (out) => {
       out.byte(0);

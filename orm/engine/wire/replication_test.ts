@@ -151,12 +151,30 @@ Deno.test("an LSN from the future, asked for or confirmed, skips no later commit
   await using db = await open();
   using client = await Receiver.start(db);
   await client.query(CREATE);
+  await db.query("insert into t values (0)");
   await client.query("START_REPLICATION SLOT s LOGICAL FF/0");
+  assertEquals((await client.transaction()).ids, [0]);
   client.confirm(2n ** 50n);
   await client.send("c");
   await db.query("insert into t values (1)");
   await client.query(START);
   assertEquals((await client.transaction()).ids, [1]);
+});
+
+Deno.test("a client that moves to a later fork of the same engine misses none of its commits", async () => {
+  await using template = await open();
+  await template.query("select pg_create_logical_replication_slot('s', 'test_decoding')");
+  await using first = template.fork();
+  using before = await Receiver.start(first);
+  await before.query(START);
+  await first.query("insert into t values (1), (2)");
+  const { lsn } = await before.transaction();
+
+  await using second = template.fork();
+  for (let id = 3; id < 9; id++) await second.query("insert into t values ($1)", [id]);
+  using after = await Receiver.start(second);
+  await after.query(`START_REPLICATION SLOT s LOGICAL 0/${lsn.toString(16)}`);
+  assertEquals((await after.transaction()).ids, [3]);
 });
 
 Deno.test("a new slot waits for open writers, and its snapshot ends where its stream begins", async () => {
