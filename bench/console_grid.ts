@@ -46,7 +46,10 @@ async function time(name: string, run: (round: number) => Promise<unknown>): Pro
 }
 
 for (const page of ["sql", "orm"]) {
-  const run = (statement: string) => request(page, { statement });
+  // In a tab's session, since that has no time limit. It is renewed as a tab renews it.
+  const { id } = JSON.parse(await request(`${page}/session?do=open`, {}));
+  const renewal = setInterval(() => request(`${page}/session?do=renew&id=${id}`, {}), 2_000);
+  const run = (statement: string) => request(page, { statement, session: id });
   await run("CREATE TABLE big (id integer PRIMARY KEY, name text, score integer)");
   await run("CREATE INDEX big_score ON big (score)");
   for (let first = 1; first <= ROWS; first += PART) {
@@ -54,6 +57,8 @@ for (const page of ["sql", "orm"]) {
       (SELECT ${first} UNION ALL SELECT n + 1 FROM c WHERE n < ${first + PART - 1})
       SELECT n, 'Name ' || n, n * 997 % 100003 FROM c`);
   }
+  clearInterval(renewal);
+
   await time(`/${page}, first page`, () => request(`${page}?table=big`));
   await time(`/${page}, sorted by an index`, () => request(`${page}?table=big&sort=score&desc=`));
   await time(`/${page}, the count`, () => request(`${page}/count?table=big`));

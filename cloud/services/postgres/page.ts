@@ -26,6 +26,8 @@ import {
   TIMEOUT_MS,
 } from "../../console/database_view.ts";
 
+/** The limit for the page's own statements: a filter may have to read millions of rows from the disk. */
+const OWN_TIMEOUT_MS = 30_000;
 const OWN = "nspname !~ '^(pg_|information_schema$)'";
 /** The names come quoted and qualified, ready for a statement. */
 const OBJECTS =
@@ -104,15 +106,10 @@ const REPORTS = {
       mode AS "Mode", CASE WHEN granted THEN 'held' ELSE 'waiting' END AS "State"
     FROM pg_locks WHERE pid <> pg_backend_pid() ORDER BY granted, pid LIMIT 200`,
 };
-/** Runs a text within the time limit. */
-async function queryInTime(session: PostgresConnection, sql: string): Promise<StatementResult[]> {
-  using timeout = timeoutSignal(TIMEOUT_MS);
-  return await queryAll(session, sql, timeout.signal);
-}
-
 /** Runs a text of the page's own, and returns its last statement's result. */
 async function query(session: PostgresConnection, sql: string): Promise<StatementResult> {
-  return (await queryInTime(session, sql)).at(-1)!;
+  using timeout = timeoutSignal(OWN_TIMEOUT_MS);
+  return (await queryAll(session, sql, timeout.signal)).at(-1)!;
 }
 
 /** But for a tab's session, each request has one of its own, so nothing that it leaves behind reaches the next. */
@@ -133,7 +130,9 @@ export class EngineView implements DatabaseView {
   /** Opens a session in a transaction that is rolled back unless `read` commits. */
   async #peeking<Result>(read: (session: PostgresConnection) => Promise<Result>): Promise<Result> {
     await using session = await connectTo(this.engine, this.#login);
-    await session.script(`SET statement_timeout = ${TIMEOUT_MS}; SET lock_timeout = 250; BEGIN`);
+    await session.script(
+      `SET statement_timeout = ${OWN_TIMEOUT_MS}; SET lock_timeout = 250; BEGIN`,
+    );
     return await read(session);
   }
 
@@ -262,7 +261,8 @@ export class EngineView implements DatabaseView {
       `SET statement_timeout = ${TIMEOUT_MS}; SET default_transaction_read_only = ${readOnly}`,
     );
 
-    const results = await queryInTime(session, text);
+    using timeout = timeoutSignal(TIMEOUT_MS);
+    const results = await queryAll(session, text, timeout.signal);
     if (session.transactionStatus !== "idle") {
       throw new SqlError("25001", "the transaction was rolled back because it has no COMMIT");
     }

@@ -71,6 +71,7 @@ interface Shape {
 }
 
 const LAST = String(SHOWN_ELEMENTS - 1);
+const LAST_ARRAY_INDEX = String(2n ** 64n - 2n);
 const COUNT = String(SHOWN_ELEMENTS);
 
 /** What a list's element is set to before it is removed: LREM takes values, not places. */
@@ -129,6 +130,16 @@ const SHAPES: Readonly<Record<string, Shape>> = {
       })),
     add: (key, value) => ["RPUSH", key, value],
     remove: (key, index) => [["LSET", key, index, REMOVED], ["LREM", key, "1", REMOVED]],
+  },
+  array: {
+    heads: ["Index", "Value"],
+    addLabel: "Set",
+    inputs: [{ name: "first", label: "Index" }, { name: "second", label: "Value" }],
+    count: "ARCOUNT",
+    read: (key) => ["ARSCAN", key, "0", LAST_ARRAY_INDEX, "LIMIT", COUNT],
+    rows: (reply) => pairs(reply).map((cells) => ({ cells, id: cells[0] })),
+    add: (key, index, value) => ["ARSET", key, index, value],
+    remove: (key, index) => [["ARDEL", key, index]],
   },
   stream: {
     heads: ["Id", "Fields"],

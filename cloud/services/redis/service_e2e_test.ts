@@ -6,6 +6,7 @@ import { redisService } from "./service.ts";
 import { kvService } from "../kv/service.ts";
 import { Stack, type StackOptions } from "../../stack/stack.ts";
 import { webConsole } from "../console/service.ts";
+import { temporaryFolder } from "../../../_internal/testing/folders.ts";
 
 Deno.test("The Redis service runs in the stack, keeps its data, and has a page with a command box", async () => {
   const dataDir = await Deno.makeTempDir();
@@ -271,4 +272,21 @@ Deno.test("The Redis page refuses commands whose effect would end with its conne
     assertStringIncludes(await command("XREAD STREAMS block 0"), "(nil)");
     assertStringIncludes(await command("XREAD BLOCK 0 STREAMS s 0"), "This command waits");
   });
+});
+
+Deno.test("The Redis page shows arrays, JSON and hashes whose fields expire", async () => {
+  using folder = temporaryFolder();
+  const services = [redisService({ port: 0, version: "8.8" }), webConsole({ port: 0 })];
+  await using stack = new Stack(services, { dataDir: folder.path });
+  await stack.start();
+  const [address, url] = services.map(({ endpoints }) => endpoints[0]!.url);
+  await using client = await RedisClient.connect(address!);
+  await client.command("ARSET", "a", "4000000000", "far");
+  await client.command("JSON.SET", "b", "$", '{"n":12}');
+  await client.command("HSETEX", "c", "EX", "1000", "FIELDS", "1", "field", "value");
+
+  const page = async (hex: string) => await (await fetch(`${url}redis?hex=${hex}`)).text();
+  assertMatch(await page("61"), />4000000000<.*>far</);
+  assertStringIncludes(await page("62"), "&#34;n&#34;: 12");
+  assertMatch(await page("63"), />field<.*>value</);
 });
