@@ -15,8 +15,8 @@ class ThreadWorker extends EventTarget {
       workerData: String(url),
       execArgv: [],
     });
-    this.addEventListener("message", (event) => this.onmessage?.(event));
-    this.addEventListener("error", (event) => this.onerror?.(event));
+    this.addEventListener("message", (event) => this.onmessage?.(event as Event));
+    this.addEventListener("error", (event) => this.onerror?.(event as Event));
     this.#thread.on("message", (data) => {
       if (!this.#isTerminated) this.dispatchEvent(new MessageEvent("message", { data }));
     });

@@ -16,7 +16,7 @@ const scope = Object.assign(globalThis, {
   // In a thread, this ends only the thread.
   close: () => setImmediate(() => process.exit()),
 });
-events.addEventListener("message", (event) => scope.onmessage?.(event));
+events.addEventListener("message", (event) => scope.onmessage?.(event as Event));
 
 await import(workerData);
 port.on("message", (data) => events.dispatchEvent(new MessageEvent("message", { data })));

@@ -69,7 +69,7 @@ export function serveWorker(service: object): void {
     ]);
   const succeed = (value: unknown) => {
     const transfers = takeTransfers([value]);
-    port.postMessage([RESULT, parcel(value, transfers)], transfers);
+    port.postMessage([RESULT, parcel(value, transfers)], transfers ?? []);
   };
   /** Tells whether it has answered a call. */
   const handle = (message: ToWorker): boolean => {

@@ -232,7 +232,7 @@ export class WorkerPool<Service extends object> implements AsyncDisposable {
       request.thread = thread;
       try {
         const { method, args, transfers } = request;
-        thread.port.postMessage([CALL, method, parcel(args, transfers)], transfers);
+        thread.port.postMessage([CALL, method, parcel(args, transfers)], transfers ?? []);
         Atomics.add(thread.calls, 0, 1);
         return void Atomics.notify(thread.calls, 0);
       } catch (error) {
