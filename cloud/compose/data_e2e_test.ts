@@ -271,3 +271,11 @@ Deno.test("`reset` deletes only what the services have written", async () => {
   await project.ok("reset --yes");
   assertEquals(filesIn(), before);
 });
+
+Deno.test("`reset` leaves no file of a broker that has been used", async () => {
+  await using project = projectWith({});
+  const printed = await project.ok("start -d kafka --kafka-port 0 --rabbitmq-port 0");
+  await project.ok(`kafka topics --url ${/kafka:\/\/\S+/.exec(printed)![0]}`);
+  await project.ok("stop");
+  assertEquals((await project.gw("reset --yes")).stderr, "");
+});
