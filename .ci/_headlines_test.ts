@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 import { assertEquals } from "@std/assert";
 import { describeHeadline, HEADLINES } from "./_headlines.ts";
 import { ROOT } from "./_project.ts";

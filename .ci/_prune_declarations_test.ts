@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 import { assertEquals } from "@std/assert";
 import { pruneDeclarations } from "./_prune_declarations.ts";
 

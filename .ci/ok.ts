@@ -10,21 +10,12 @@ import { BROWSER_FOLDER, deno, listFiles, readConfig, ROOT } from "./_project.ts
 /** `deno lint` asks the registry and takes no import map; a closed port makes it give up at once. */
 const NO_REGISTRY = { env: { JSR_URL: "http://127.0.0.1:9" } };
 
-const TEST_CODE = /_test\.ts$|\/_test_[^/]*$|\/testdata\//;
-/** The marks of a test that is about types. */
-const TESTS_TYPES =
-  /@ts-expect-error|\bassertType\b|\bsatisfies\b|\b(?:Equals?|Expect|Same|Exact|IsExact)</;
-
 const std = Deno.args;
 const entries = Object.values(readConfig().exports);
-const files = listFiles();
-const typeTests = files.filter((path) =>
-  path.endsWith("_test.ts") && TESTS_TYPES.test(Deno.readTextFileSync(`${ROOT}/${path}`))
+/** With the tests, which plain `deno test` checks too. One without annotations says `@ts-nocheck`. */
+const typed = listFiles().filter((path) =>
+  /\.(?:ts|md)$/.test(path) && !path.includes("/testdata/") && !path.startsWith(BROWSER_FOLDER)
 );
-if (typeTests.length <= 5) throw new Error("The tests of types were not found");
-/** The source and the pages, with their examples, and the tests of types. Other tests are only linted. */
-const typed = files.filter((path) => /\.(?:ts|md)$/.test(path) && !TEST_CODE.test(path))
-  .filter((path) => !path.startsWith(BROWSER_FOLDER)).concat(typeTests);
 /** Windows takes command lines of 32,767 characters. */
 const FILES_PER_CHECK = Deno.build.os === "windows" ? 600 : Infinity;
 

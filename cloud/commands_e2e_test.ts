@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 /** Walks all commands of `groundwork`, and checks what `docs/reference/conventions.md` promises of them. */
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { isUnderGroundwork, setProgramName } from "../_internal/cli/command_name.ts";

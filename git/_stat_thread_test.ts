@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 import { assertEquals } from "@std/assert";
 import { until } from "../_internal/testing/until.ts";
 import { temporaryDirectory } from "./_files.ts";

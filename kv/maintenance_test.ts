@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
 import process from "node:process";
 import { stub } from "@std/testing/mock";

@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 import { assertEquals, assertThrows } from "@std/assert";
 import {
   didYouMean,

@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 import { assertEquals, assertThrows } from "@std/assert";
 import type { LogEntry } from "../log.ts";
 import { Inventory, INVENTORY_FILE } from "./inventory.ts";

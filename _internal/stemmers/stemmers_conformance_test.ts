@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 import { assertEquals } from "@std/assert";
 import { SUITES } from "../testing/suites.ts";
 

@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { randomIntegers } from "../../_internal/testing/random.ts";

@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 /** Connections that break: nothing is lost or repeated without a word. */
 import { assert, assertEquals, assertInstanceOf, assertRejects } from "@std/assert";
 import { backoffMs } from "../../_internal/backoff.ts";

@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 /** Takes a browser through every view of the console: empty, with data, and after an error. */
 import { formatCommit, formatTree, Repository } from "../../git/mod.ts";
 import { AmqpClient } from "../../rpc/broker/_test_internal.ts";

@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 import { assertEquals } from "@std/assert";
 import axe from "npm:axe-core@4.14.1";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";

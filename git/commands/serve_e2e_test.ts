@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 import { Buffer } from "node:buffer";
 import { assertEquals, assertMatch, assertRejects, assertStringIncludes } from "@std/assert";
 import { fromFileUrl, join } from "@std/path";

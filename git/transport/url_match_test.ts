@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 import { assertEquals, assertThrows } from "@std/assert";
 import { Config } from "../config.ts";
 import { GitError } from "../errors.ts";

@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 /** A mail server and a webhook that keep what they get. */
 import { Buffer } from "node:buffer";
 import { createServer } from "node:net";

@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 /** Runs the cases of `testdata/notifications.txt`. As a program, it records them from Alertmanager. */
 import { parse } from "@std/yaml";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";

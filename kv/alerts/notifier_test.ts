@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 import { assertEquals, assertMatch, assertStringIncludes, assertThrows } from "@std/assert";
 import { copyFileSync, readdirSync, writeFileSync } from "node:fs";
 import { RealFileSystem } from "../../_internal/disk/file_system.ts";

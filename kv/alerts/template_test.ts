@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 /** The usual templates are in `_test_cases.ts`, where promtool checks them too. */
 import { assertEquals, assertStringIncludes, assertThrows } from "@std/assert";
 import { TemplateError } from "../../parser/go_template/internal.ts";

@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 import { assertEquals } from "@std/assert";
 import { linePrinter, tableText } from "./_cli_output.ts";
 

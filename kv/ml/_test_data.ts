@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 /** Data for the tests. */
 import { assertEquals, assertRejects, assertStringIncludes, assertThrows } from "@std/assert";
 import { MlError } from "./mod.ts";

@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 import { assert } from "@std/assert";
 import { existsSync } from "node:fs";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";

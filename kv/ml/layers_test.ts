@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 /** Layers and losses on inputs small enough to work out by their definitions. */
 import { assertEquals, assertThrows } from "@std/assert";
 import * as ml from "./mod.ts";

@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 import { assert, assertAlmostEquals, assertEquals, assertThrows } from "@std/assert";
 import { SearchIndex } from "../search/mod.ts";
 import { assertFails, assertFailsLater } from "./_test_data.ts";

@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 /** Learned ranking on Cranfield, by five-fold cross-validation over its 225 queries. */
 import { assert } from "@std/assert";
 import { hasCranfield, judge, readCranfield } from "../search/_test_cranfield.ts";

@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 import { assertAlmostEquals, assertEquals, assertThrows } from "@std/assert";
 import * as ml from "./mod.ts";
 

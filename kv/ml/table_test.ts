@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 import { assert, assertEquals } from "@std/assert";
 import { encodeText } from "../../_internal/text_file.ts";
 import { readTime } from "./_cells.ts";

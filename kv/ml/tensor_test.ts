@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 import { assert, assertAlmostEquals, assertEquals, assertThrows } from "@std/assert";
 import process from "node:process";
 import { FORMULAS } from "./_formulas.ts";

@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 /** Values, gradients, training and weights files beside PyTorch's. */
 import { assert, assertEquals } from "@std/assert";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";

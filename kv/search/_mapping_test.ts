@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { textsAt } from "./_json.ts";
 import { beside, integersAround } from "./_longs.ts";

@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 /** Seeded documents and queries for the tests of the index. */
 
 import { randomFractions } from "../../_internal/testing/random.ts";

@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 /** The Cranfield collection: Cleverdon's 1,400 abstracts and 225 queries, with their judgements. */
 
 import { SUITES } from "../../_internal/testing/suites.ts";

@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 /** The quality of the ranking, on the Cranfield collection. */
 import { assert, assertEquals } from "@std/assert";
 import { hasCranfield, judge, readCranfield } from "./_test_cranfield.ts";

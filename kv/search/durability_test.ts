@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 /** Power cuts, full disks and damaged files. */
 import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { MemoryFileSystem } from "../../_internal/disk/memory_file_system.ts";

@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 /** The index against a plain list of documents, and its shortcuts against its own full search. */
 import { assert, assertAlmostEquals, assertEquals } from "@std/assert";
 import { IS_SOAK, setting } from "../../_internal/testing/settings.ts";

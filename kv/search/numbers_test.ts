@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 /** Numbers in the library keep their digits. */
 import { assertEquals, assertRejects } from "@std/assert";
 import { MemoryFileSystem } from "../../_internal/disk/memory_file_system.ts";

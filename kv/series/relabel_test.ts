@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 import { assertEquals } from "@std/assert";
 import { Settings, toTree } from "../../_internal/cli/yaml.ts";
 import { toLabelList, toLabelObject } from "./internal.ts";

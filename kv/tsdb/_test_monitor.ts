@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 /** A monitor on a manual clock, with servers for it to talk to. */
 import { ManualClock } from "../../_internal/manual_clock.ts";
 import { until } from "../../_internal/testing/until.ts";

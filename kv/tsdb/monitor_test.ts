@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { TimeSeriesError } from "../series/internal.ts";
 import { startMonitor } from "./_test_monitor.ts";

@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 import { assertEquals, assertRejects } from "@std/assert";
 import { ManualClock } from "../../_internal/manual_clock.ts";
 import { until } from "../../_internal/testing/until.ts";

@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 import { assertAlmostEquals, assertEquals, assertRejects } from "@std/assert";
 import { until } from "../../_internal/testing/until.ts";
 import { Metrics } from "../../web/telemetry/mod.ts";

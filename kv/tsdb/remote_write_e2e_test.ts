@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { STD_FLAGS } from "../../_internal/testing/deno.ts";
 import { until } from "../../_internal/testing/until.ts";

@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import * as orm from "../mod.ts";

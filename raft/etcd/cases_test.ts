@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 /**
  * Replays the requests of `testdata/*.txt` through the JSON gateway, each file on a new member.
  * `GROUNDWORK_RECORD_ETCD=1` starts the `etcd` in `PATH` instead, and writes its answers into the files.

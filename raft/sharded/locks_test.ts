@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 /** What a client decides and sends when it meets locks, conflicts and changed regions. */
 import { assertEquals, assertRejects } from "@std/assert";
 import { DatabaseClosedError, type Operation, TransactionConflictError } from "../../kv/mod.ts";

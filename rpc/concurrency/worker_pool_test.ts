@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { once } from "node:events";
 import { MessageChannel } from "node:worker_threads";

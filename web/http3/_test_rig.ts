@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 /** A server with a client, and a peer that writes frames by hand. */
 import { concat } from "@std/bytes";
 import { ByteWriter } from "../../_internal/bytes/byte_writer.ts";

@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 /** The same seeded requests to the same handlers over HTTP/1.1, HTTP/2 and HTTP/3. */
 import { assertEquals } from "@std/assert";
 import { join } from "@std/path";

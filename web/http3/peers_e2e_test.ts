@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 /** HTTP/3 with other implementations. Bodies are 5 MB, and 100 MB with `GROUNDWORK_SOAK=1`. */
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { delay } from "@std/async";

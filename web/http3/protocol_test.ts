@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 /** The server against a peer that breaks the rules of RFC 9114. */
 import { assertEquals } from "@std/assert";
 import { until } from "../../_internal/testing/until.ts";

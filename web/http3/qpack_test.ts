@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 import { assertEquals, assertInstanceOf, assertRejects, assertThrows } from "@std/assert";
 import { decodeHex, encodeHex } from "@std/encoding";
 import { ByteWriter } from "../../_internal/bytes/byte_writer.ts";

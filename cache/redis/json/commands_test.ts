@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { message, Wire } from "../_test_wire.ts";
 import { utf8 } from "../data/values.ts";

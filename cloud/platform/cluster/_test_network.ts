@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 /**
  * Three nodes in network namespaces, and what happens when they die, pause or lose their cable. It must run as the only
  * program of new network and PID namespaces, which end with it. It prints the times that it measures.

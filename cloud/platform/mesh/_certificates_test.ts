@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 import { assertEquals } from "@std/assert";
 import { X509Certificate } from "node:crypto";
 import { TestAuthority } from "../../../_internal/testing/certificates.ts";

@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 import { assertEquals, assertRejects } from "@std/assert";
 import type { Socket } from "node:dgram";
 import { Resolver } from "node:dns/promises";

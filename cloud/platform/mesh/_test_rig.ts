@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 /** Meshes and replicas in this process, all on 127.0.0.1. */
 import { type ByteStream, closeStream } from "../../../_internal/net/byte_stream.ts";
 import { listen } from "../../../_internal/net/listen.ts";

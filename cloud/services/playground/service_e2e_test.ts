@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { describeJson, describeMonkey, type MonkeyReport } from "./_playground.ts";
 import { playgroundService } from "./service.ts";

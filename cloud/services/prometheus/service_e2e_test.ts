@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 import {
   assert,
   assertEquals,

@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 import { assertEquals, assertObjectMatch, assertThrows } from "@std/assert";
 import { resolve } from "@std/path";
 import { type FileSource, loadTree, readConfig } from "./_config.ts";

@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 import { assertEquals, assertObjectMatch } from "@std/assert";
 import { Buffer } from "node:buffer";
 import { ManualClock } from "../../../_internal/manual_clock.ts";

@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 import { assertEquals } from "@std/assert";
 import type { Buffer } from "node:buffer";
 import * as fs from "node:fs";

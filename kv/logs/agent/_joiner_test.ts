@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 import { assertEquals } from "@std/assert";
 import { type Flush, Joiner, type MultilineRule, type Part } from "./_joiner.ts";
 

@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 import { assertEquals, assertMatch, assertObjectMatch, assertThrows } from "@std/assert";
 import { Buffer } from "node:buffer";
 import { ByteWriter } from "../../../_internal/bytes/byte_writer.ts";

@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 import { assertAlmostEquals, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { setting } from "../../../_internal/testing/settings.ts";
 import { checkCases, sortedJson } from "../_test_cases.ts";

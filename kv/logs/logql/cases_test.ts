@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 import { assertEquals, assertThrows } from "@std/assert";
 import { checkCases, sortedJson } from "../_test_cases.ts";
 import { found, NOW, openStore } from "../_test_helpers.ts";

@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 /** The cases of `testdata/api_cases.txt`, on one server and on three. */
 import { assertEquals } from "@std/assert";
 import { open, startCluster } from "./_test_client.ts";

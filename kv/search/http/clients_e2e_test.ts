@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 /** Clients and shippers of Elasticsearch and OpenSearch, unchanged. */
 import { assertEquals, assertRejects } from "@std/assert";
 import { join } from "@std/path";

@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 import { assert, assertEquals, assertMatch, assertThrows } from "@std/assert";
 import { placeOf } from "./_cluster.ts";
 import { rounds } from "../../../_internal/testing/depth.ts";

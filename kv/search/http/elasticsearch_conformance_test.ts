@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 /** Quickwit's scenarios of Elasticsearch's API, without the steps that are marked as its own. */
 import { assertEquals } from "@std/assert";
 import { join, parse as parsePath } from "@std/path";

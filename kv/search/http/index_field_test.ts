@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 /** The field `_index`. The expected values are OpenSearch 3.5's. */
 import { assertEquals, assertMatch } from "@std/assert";
 import { open } from "./_test_client.ts";

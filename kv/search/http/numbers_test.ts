@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 /** Numbers keep their digits and their kind. The expected values are OpenSearch 3.5's, except where noted. */
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";

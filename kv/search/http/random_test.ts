@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 /**
  * Random searches against fingerprints of OpenSearch's responses. `testdata/random.txt` has a line for
  * each seed: its number, a hash of the hits and buckets without their fractions, and a weighted sum of

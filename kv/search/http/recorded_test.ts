@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 /**
  * The scripts in `testdata/recorded/`. A line `METHOD /path body` is a request, in whose body " ⏎ " is a
  * line break. After `~ METHOD /path body`, a line `- text` is that request with the text in place of `…`.

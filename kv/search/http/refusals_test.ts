@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 /** A request that is refused has no effect, and one that does not fit gets 429. */
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { join } from "@std/path";

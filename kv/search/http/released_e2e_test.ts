@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 /** A folder that the released version has written, with the numbers that it has rounded. */
 import { assert, assertEquals } from "@std/assert";
 import { join, toFileUrl } from "@std/path";

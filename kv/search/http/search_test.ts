@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 import { assertAlmostEquals, assertEquals, assertMatch } from "@std/assert";
 import { DEEP } from "../../../_internal/testing/depth.ts";
 import { idsOf, open } from "./_test_client.ts";

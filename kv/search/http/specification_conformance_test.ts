@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 /** OpenSearch's API specification: every name in it has a class, and its stories pass. */
 import { assertEquals } from "@std/assert";
 import { readdirSync } from "node:fs";

@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 import { assertEquals, assertMatch } from "@std/assert";
 import { ManualClock } from "../../../_internal/manual_clock.ts";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";

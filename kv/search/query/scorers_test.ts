@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 /** The shortcuts of scorers and collectors change no result, so these tests count what they pass over. */
 import { assertEquals } from "@std/assert";
 import { SearchIndex } from "../mod.ts";

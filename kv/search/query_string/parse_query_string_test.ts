@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 import { assertEquals, assertThrows } from "@std/assert";
 import { SearchError } from "../errors.ts";
 import { SearchIndex } from "../search_index.ts";

@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 /** The structures of a segment, each written and read back by itself. */
 import { assertEquals, assertThrows } from "@std/assert";
 import { ByteWriter } from "../../../_internal/bytes/byte_writer.ts";

@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 import { assert, assertAlmostEquals, assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { randomFractions } from "../../../_internal/testing/random.ts";
 import { TimeSeriesError } from "../errors.ts";

@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 /** The scripts of Prometheus' `promqltest`. Instant queries also run as the middle step of a range. */
 import { assert, assertEquals } from "@std/assert";
 import { parseDuration, parseFloat64, unquote } from "../../../_internal/go_text.ts";

@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 /** Prometheus as a reader, a peer and a federating scraper, and the clients from npm. */
 import { assertEquals, assertRejects } from "@std/assert";
 import { PrometheusDriver } from "npm:prometheus-query@3.5.1";

@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 import { assertEquals } from "@std/assert";
 import * as fs from "node:fs";
 import { writeAll } from "../../../_internal/net/byte_stream.ts";

@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 /**
  * Range queries over the same data here and in Prometheus. The ranges of version 2 include their
  * start, so neither a sample nor the step of a subquery lies on the edge of a window.

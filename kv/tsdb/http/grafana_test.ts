@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 /**
  * The requests of Grafana's Prometheus data source, as `pkg/promlib` (client, health check, heuristics and
  * the list of allowed resources) and `packages/grafana-prometheus/src/resource_clients.ts` make them.

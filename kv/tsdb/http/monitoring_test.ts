@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 /** A server with a configuration: rules, targets, reloads and external labels. */
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { join } from "@std/path";

@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 /** Remote read, as a server and as the client of peers. */
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { until } from "../../../_internal/testing/until.ts";

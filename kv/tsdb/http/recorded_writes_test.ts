@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 /** Request bodies that Prometheus 2.42 and vmagent 1.79 have sent. */
 import { assertEquals } from "@std/assert";
 import { ManualClock } from "../../../_internal/manual_clock.ts";

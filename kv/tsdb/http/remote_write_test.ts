@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { ProtobufWriter } from "../../../_internal/bytes/protobuf_writer.ts";
 import { runWithHeap } from "../../../_internal/testing/deno.ts";

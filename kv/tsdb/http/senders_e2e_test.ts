@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 /** Prometheus and vmagent write to a server that is killed again and again, and to one that is not. */
 import { assert, assertEquals } from "@std/assert";
 import { join } from "@std/path";

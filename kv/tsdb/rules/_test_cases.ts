@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 /** Unit tests of rules that must pass here and in promtool 2.42. */
 
 const each = (call, values) => values.map((value) => `{{ ${call} ${value} }}`).join(" ");

@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 import { assertEquals, assertMatch } from "@std/assert";
 import { until } from "../../../_internal/testing/until.ts";
 import { mockServer, START_MS, startMonitor, tempFolder } from "../_test_monitor.ts";

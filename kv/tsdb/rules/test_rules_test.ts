@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { TimeSeriesError } from "../../series/internal.ts";
 import { tempFolder } from "../_test_monitor.ts";

@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 import { ExpositionParser } from "./exposition.ts";
 
 /** Parses a whole text. */

@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 /** The parser tests of the OpenMetrics project. */
 import { assert, assertEquals } from "@std/assert";
 import { SUITES } from "../../../_internal/testing/suites.ts";

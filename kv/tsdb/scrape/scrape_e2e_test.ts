@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 import { assertEquals, assertMatch } from "@std/assert";
 import client from "npm:prom-client@15.1.3";
 import { TestAuthority } from "../../../_internal/testing/certificates.ts";

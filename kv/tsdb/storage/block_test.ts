@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 /** Two blocks that promtool 2.42 made of `testdata/input.om.gz`. */
 import { assertEquals } from "@std/assert";
 import { fromFileUrl } from "@std/path";

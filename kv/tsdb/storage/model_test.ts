@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 /** Random writes, deletions, imports, compactions and power cuts, beside a plain model. */
 import { assert, assertAlmostEquals, assertEquals } from "@std/assert";
 import { MemoryFileSystem } from "../../../_internal/disk/memory_file_system.ts";

@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 /** Prometheus and its tools read our folders, and we read theirs. */
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";

@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 /** `GROUNDWORK_PREVIOUS` names a checkout of the previous release. */
 import { assertEquals } from "@std/assert";
 import { join, toFileUrl } from "@std/path";

@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 /** The behaviours that the TinyKV course tests in its project 3C. */
 import { assert, assertEquals } from "@std/assert";
 import { firstMembers } from "../../multi/internal.ts";

@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 // Needs Deno: it changes the TypeScript source and imports the result.
 import { assert, assertEquals } from "@std/assert";
 import { IS_SOAK } from "../../../_internal/testing/settings.ts";

@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 /** The behaviours that the TinyKV course tests in its projects 2B, 2C and 3B. */
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { IS_SOAK } from "../../../_internal/testing/settings.ts";

@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { bytes, read, write } from "./_test_lists.ts";
 import { inWorld, placeOn, until, valuesOn } from "./_test_world.ts";

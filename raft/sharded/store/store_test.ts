@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 /** Stores on real sockets and folders. */
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { until } from "../../../_internal/testing/until.ts";

@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 /**
  * Runs the same random operations on two brokers, and compares all that clients see after each:
  * deliveries with their tags, flags and headers, returns, confirms, errors, and the queues' counts.

@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 import { assert, assertEquals } from "@std/assert";
 import { fromFileUrl } from "@std/path";
 import { KafkaClient } from "../client/mod.ts";

@@ -1,3 +1,4 @@
+// @ts-nocheck: tests need no type annotations
 import { assertEquals } from "@std/assert";
 import { stub } from "@std/testing/mock";
 import { systemClock } from "../../../../_internal/time.ts";
