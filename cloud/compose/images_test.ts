@@ -264,6 +264,13 @@ Deno.test("`readPlan()` serves Kafka's published listener, with its logins", asy
     kafkaConfigs: { "log.retention.hours": "1" },
   });
 
+  const expiring = await serverOf(`image: apache/kafka, environment: {
+    KAFKA_CONNECTIONS_MAX_REAUTH_MS: 5000, KAFKA_DEFAULT_REPLICATION_FACTOR: 1 }`);
+  assertEquals(expiring.settings, {
+    kafkaVersion: "4.1.0",
+    kafkaConfigs: { "connections.max.reauth.ms": "5000", "default.replication.factor": "1" },
+  });
+
   const guarded = await serverOf(`image: apache/kafka, ports: [9092], environment: {
     KAFKA_LISTENERS: "IN://:19092,OUT://:9092", KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: "IN:PLAINTEXT,OUT:SASL_PLAINTEXT",
     KAFKA_LISTENER_NAME_OUT_PLAIN_SASL_JAAS_CONFIG: 'a.PlainLoginModule required user_ada="x";' }`);

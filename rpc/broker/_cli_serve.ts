@@ -125,6 +125,11 @@ async function serve(
     definitions: text.definitions === undefined ? undefined : readDefinitionsFile(text.definitions),
     kafkaConfigs: readPairs("kafka-config", lists["kafka-config"] ?? []),
     autoCreateTopics: creates && creates === "true",
+    delayAutoCreate: flags["delay-auto-create"],
+    reportedReplicas: readChoice("reported-replicas", text["reported-replicas"], [
+      "all",
+      "requested",
+    ]),
     limits: defined({ maxMessageBytes, consumerTimeoutMs }),
     signal: context.signal,
   };
@@ -168,6 +173,9 @@ export function serveCommand(protocol?: Protocol, cluster?: ClusterFlags): Comma
       "--consumer-timeout <duration>":
         "How long a delivery may stay unacknowledged. [default: 30m]",
       "--auto-create-topics <true|false>": "Create topics at their first use. [default: true]",
+      "--delay-auto-create": "Call such a topic unknown in the first response, as Kafka does.",
+      "--reported-replicas <which>":
+        "The replicas that Kafka's clients see: all or requested. [default: all in a cluster]",
       "--kafka-config <name=value>...":
         "A config of Kafka's brokers, such as log.retention.hours=24.",
       "--user <name>": `The user that has the password. [default: ${DEFAULT_USER}]`,

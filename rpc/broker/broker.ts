@@ -92,6 +92,8 @@ export class Broker implements AsyncDisposable {
       autoCreateTopics,
       defaultPartitions,
       maxReplicationFactor: options.maxReplicationFactor,
+      delayAutoCreate: options.delayAutoCreate,
+      reportedReplicas: options.reportedReplicas,
       rebalanceDelayMs: options.rebalanceDelayMs,
       clientClock: options.clientClock,
       version: findVersion(KAFKA_VERSIONS, options.kafkaVersion),

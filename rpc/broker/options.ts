@@ -91,10 +91,17 @@ export interface BrokerOptions {
   advertised?: Partial<BrokerAddress> | undefined;
   /** Whether a Kafka client that asks for an unknown topic creates it. Default: true. */
   autoCreateTopics?: boolean | undefined;
+  /** Whether the response that creates a topic at its first use still calls it unknown, as Kafka's does. Default: false. */
+  delayAutoCreate?: boolean | undefined;
   /** The partitions of a topic that is created without a number. Default: 1. */
   defaultPartitions?: number | undefined;
   /** The highest replication factor and `min.insync.replicas` that a topic may ask for, without more copies. */
   maxReplicationFactor?: number | undefined;
+  /**
+   * The replicas that Kafka's clients are told of. Every broker stores every partition in either case.
+   * Default: `"requested"` for a single broker, and `"all"` in a cluster.
+   */
+  reportedReplicas?: "all" | "requested" | undefined;
   /** The logs of a cluster, in place of `path`. Whoever has made them closes them. */
   replication?: Replication | undefined;
   /** Serves both ports with TLS. */
@@ -147,8 +154,10 @@ const RULES: OptionRules<BrokerOptions> = {
   rebalanceDelayMs: integer(0),
   advertised: "object",
   autoCreateTopics: "boolean",
+  delayAutoCreate: "boolean",
   defaultPartitions: integer(1, 10_000),
   maxReplicationFactor: integer(1),
+  reportedReplicas: oneOf("all", "requested"),
   replication: "object",
   tls: "object",
   limits: "object",

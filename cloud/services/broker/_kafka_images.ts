@@ -21,7 +21,7 @@ const FIXED: readonly FixedSetting[] = [
   { names: /^authorizer\.class\.name$|\.policy\.class\.name$|\.callback(?:\.handler)?\.class$/ },
   { names: /^principal\.builder\.class$/, value: /\.DefaultKafkaPrincipalBuilder$/ },
   { names: /(?:^|\.)max\.connection|^quota\.(?:producer|consumer)\.default$/ },
-  { names: /(?:^|\.)connections\.max\.reauth\.ms$/, value: /^0$/ },
+  { names: /\.connections\.max\.reauth\.ms$/, value: /^0$/ },
   { names: /^group\.consumer\.max\.size$/, value: /^2147483647$/ },
   { names: /^producer\.id\.expiration\.ms$/, value: /^(?:86400000|\d{9,})$/ },
   { names: /^transactional\.id\.expiration\.ms$/, value: /^(?:604800000|\d{10,})$/ },

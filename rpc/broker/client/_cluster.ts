@@ -3,7 +3,7 @@ import { sleep, systemClock } from "../../../_internal/time.ts";
 import type { BrokerAddress } from "../kafka/options.ts";
 import { type ApiName, APIS, type NewRequest, type Response } from "../kafka/protocol/apis.ts";
 import { decodeResponse, encodeRequest } from "../kafka/protocol/frames.ts";
-import { check, hasCode, KafkaError, refusal } from "../kafka/protocol/kafka_error.ts";
+import { check, ERRORS, hasCode, KafkaError, refusal } from "../kafka/protocol/kafka_error.ts";
 
 /** A connection that carries one request at a time. */
 export interface Link {
@@ -203,7 +203,7 @@ export class Cluster {
     const response = await this.send("any", "Metadata", { topics, autoCreate });
     for (const broker of response.brokers) this.#brokers.set(broker.id, broker);
     this.#isAlone = this.#brokers.size === 1 &&
-      response.topics.every(({ partitions }) => (partitions[0]?.replicas.length ?? 1) === 1);
+      response.topics.every(({ partitions }) => new Set(partitions[0]?.replicas).size <= 1);
     const until = systemClock.monotonic() + METADATA_TTL_MS;
     for (const { name, error, partitions } of response.topics) {
       const leaders = partitions.toSorted((a, b) => a.partition - b.partition).map((p) => p.leader);
@@ -217,7 +217,11 @@ export class Cluster {
   async leaders(topic: string, autoCreate = false): Promise<number[]> {
     const known = this.#leaders.get(topic);
     if (known !== undefined && known.until > systemClock.monotonic()) return known.leaders;
-    const [found] = (await this.metadata([topic], autoCreate)).topics;
+    let [found] = (await this.metadata([topic], autoCreate)).topics;
+    // Kafka creates a topic after the response to its first use.
+    if (autoCreate && found!.error === ERRORS.unknown_topic_or_partition) {
+      [found] = (await this.metadata([topic], autoCreate)).topics;
+    }
     check(`find the topic ${topic}`, found!);
     return found!.partitions.toSorted((a, b) => a.partition - b.partition).map((p) => p.leader);
   }

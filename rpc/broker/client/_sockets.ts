@@ -1,9 +1,9 @@
 import { hostnameOf } from "../../../_internal/net/address.ts";
 import { closeStream, writeAll } from "../../../_internal/net/byte_stream.ts";
 import { type ClientTls, dial } from "../../../_internal/net/dial.ts";
-import { deadline } from "../../../_internal/time.ts";
+import { deadline, systemClock } from "../../../_internal/time.ts";
 import type { BrokerAddress } from "../kafka/options.ts";
-import type { NewRequest } from "../kafka/protocol/apis.ts";
+import { type ApiName, APIS, type NewRequest, type Response } from "../kafka/protocol/apis.ts";
 import { decodeResponse, encodeRequest, PieceReader } from "../kafka/protocol/frames.ts";
 import { check } from "../kafka/protocol/kafka_error.ts";
 import { logIn, type SaslMechanism } from "../kafka/protocol/sasl.ts";
@@ -12,28 +12,62 @@ import type { Link, Network } from "./_cluster.ts";
 
 const MAX_RESPONSE_BYTES = 2 ** 28;
 const CONNECT_TIMEOUT_MS = 10_000;
+/** The share of a login's lifetime after which it is repeated. */
+const RENEWAL_SHARE = 0.8;
 
-async function authenticate(link: Link, mechanism: SaslMechanism, url: URL): Promise<void> {
-  const ask = async <Name extends "SaslHandshake" | "SaslAuthenticate">(
-    api: Name,
-    version: number,
-    request: NewRequest<Name>,
-  ) => {
-    const header = { api, version, correlationId: 0, clientId: "" };
-    return decodeResponse(header, await link.exchange(encodeRequest(header, request)));
-  };
-  check("log in", await ask("SaslHandshake", 1, { mechanism }));
+async function ask<Name extends ApiName>(
+  link: Link,
+  api: Name,
+  version: number,
+  request: NewRequest<Name>,
+): Promise<Response<Name>> {
+  const header = { api, version, correlationId: 0, clientId: "" };
+  return decodeResponse(header, await link.exchange(encodeRequest(header, request)));
+}
+
+/** Logs in, and returns how long that lasts; 0 for no limit. */
+async function authenticate(
+  link: Link,
+  mechanism: SaslMechanism,
+  url: URL,
+  version: number,
+): Promise<number> {
+  check("log in", await ask(link, "SaslHandshake", 1, { mechanism }));
   const exchange = logIn(
     mechanism,
     decodeURIComponent(url.username),
     decodeURIComponent(url.password),
   );
+  let lifetimeMs = 0;
   for (let step = await exchange.next(); !step.done;) {
     const token = new TextEncoder().encode(step.value);
-    const response = await ask("SaslAuthenticate", 0, { token });
+    const response = await ask(link, "SaslAuthenticate", version, { token });
     check("log in", response);
     step = await exchange.next(new TextDecoder().decode(response.token));
+    lifetimeMs = response.lifetimeMs;
   }
+  return lifetimeMs;
+}
+
+/** Logs in, and returns a link that does so again before the login expires. */
+async function withLogin(link: Link, mechanism: SaslMechanism, url: URL): Promise<Link> {
+  const { apis } = await ask(link, "ApiVersions", 0, {});
+  // Brokers before Kafka 2.2 lack the version that tells the lifetime.
+  const version = Math.min(apis.find(({ key }) => key === APIS.SaslAuthenticate.key)?.max ?? 0, 1);
+  const renew = async (): Promise<number> => {
+    const startMs = systemClock.monotonic();
+    const lifetimeMs = await authenticate(link, mechanism, url, version);
+    return lifetimeMs > 0 ? startMs + lifetimeMs * RENEWAL_SHARE : Infinity;
+  };
+
+  let renewalMs = await renew();
+  return {
+    close: () => link.close(),
+    async exchange(frame) {
+      if (systemClock.monotonic() >= renewalMs) renewalMs = await renew();
+      return await link.exchange(frame);
+    },
+  };
 }
 
 function parseUrl(text: string): URL {
@@ -73,9 +107,12 @@ export function socketNetwork(
     };
     if (first.username === "") return link;
     try {
-      const login = authenticate(link, options.mechanism ?? "SCRAM-SHA-256", first);
-      await deadline(login, timeoutMs, () => Promise.reject(new Error("the login has timed out")));
-      return link;
+      const login = withLogin(link, options.mechanism ?? "SCRAM-SHA-256", first);
+      return await deadline(
+        login,
+        timeoutMs,
+        () => Promise.reject(new Error("the login has timed out")),
+      );
     } catch (error) {
       link.close();
       throw error;

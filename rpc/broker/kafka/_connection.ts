@@ -1,7 +1,7 @@
 import type { Activity } from "../../../_internal/activity.ts";
 import { turnIfDue } from "../../../_internal/event_loop.ts";
 import { type ByteStream, closeStream, writeAll } from "../../../_internal/net/byte_stream.ts";
-import { systemClock, type Timer } from "../../../_internal/time.ts";
+import { type Clock, systemClock, type Timer } from "../../../_internal/time.ts";
 import { int32At } from "../log/record_batch.ts";
 import { attempt, type Call } from "./_handlers.ts";
 import { PROXY_BINARY, PROXY_TEXT, readProxyHeader } from "./_proxy_header.ts";
@@ -14,6 +14,9 @@ import { acceptLogin, type Exchange, MECHANISMS, type SaslMechanism } from "./pr
 export interface ConnectionContext {
   readonly limits: KafkaLimits;
   readonly counts: { bufferedBytes: number };
+  /** How long a login lasts before the client must repeat it (KIP-368); 0 for no limit. */
+  readonly loginLifetimeMs: number;
+  readonly clientClock: Clock;
   /** The brokers that are up, for a client that has reached this one at an address. */
   brokers(dialled: BrokerAddress): ReturnType<Call["brokers"]>;
   /** Answers any request but those of SASL. */
@@ -73,7 +76,11 @@ export class Connection {
   #isLoggedIn: boolean;
   #loginTimer: Timer | undefined;
   /** After version 0 of the handshake, a login's messages are frames without a header. */
-  #login: { mechanism: SaslMechanism; isRaw: boolean; exchange?: Exchange<string> } | undefined;
+  #login:
+    | { mechanism: SaslMechanism; isRaw: boolean; exchange?: Exchange<string>; user?: string }
+    | undefined;
+  /** The last login, if logins expire. */
+  #session: { mechanism: SaslMechanism; user: string | undefined; endMs: number } | undefined;
   #written: Promise<void> = Promise.resolve();
   /** Closing a stream need not end a write that waits for its reader. */
   #endWrite = () => {};
@@ -197,13 +204,19 @@ export class Connection {
         & Request<"SaslAuthenticate">;
       const response = header.api === "SaslHandshake"
         ? this.#handshake(mechanism as SaslMechanism, header.version)
-        : await attempt(async () => ({ token: await this.#authenticate(token) }));
+        : await attempt(async () => ({
+          token: await this.#authenticate(token),
+          lifetimeMs: this.#login ? 0 : this.#context.loginLifetimeMs,
+        }));
       await this.#written;
       await this.#write(encodeResponse(header, response));
       return check("log in", { ...response, error: response.error ?? 0 });
     }
     if (!this.#isLoggedIn && header.api !== "ApiVersions") {
       throw refusal("illegal_sasl_state", `it sent ${header.api} without logging in`);
+    }
+    if (this.#session && this.#context.clientClock.monotonic() > this.#session.endMs) {
+      throw refusal("sasl_authentication_failed", `it sent ${header.api} after its login expired`);
     }
     const { mapAddress = (address) => address } = this.#listener;
     const proceeded = Promise.withResolvers<void>();
@@ -263,13 +276,29 @@ export class Connection {
     const login = this.#login;
     if (login === undefined) throw refusal("illegal_sasl_state");
     const text = new TextDecoder().decode(token);
-    login.exchange ??= acceptLogin(login.mechanism, text, this.#listener.passwordOf!);
+    if (this.#session && this.#session.mechanism !== login.mechanism) {
+      throw refusal("sasl_authentication_failed", "a repeated login must keep its mechanism");
+    }
+    login.exchange ??= acceptLogin(login.mechanism, text, (user, mechanism) => {
+      login.user = user;
+      return this.#listener.passwordOf!(user, mechanism);
+    });
     const { done, value } = await login.exchange.next(text);
     if (done) {
+      this.#renewSession(login.mechanism, login.user);
       this.#isLoggedIn = true;
       this.#login = undefined;
       this.#loginTimer?.cancel();
     }
     return new TextEncoder().encode(value);
+  }
+
+  #renewSession(mechanism: SaslMechanism, user: string | undefined): void {
+    const { loginLifetimeMs, clientClock } = this.#context;
+    if (loginLifetimeMs === 0) return;
+    if (this.#session && this.#session.user !== user) {
+      throw refusal("sasl_authentication_failed", "a repeated login must keep its user");
+    }
+    this.#session = { mechanism, user, endMs: clientClock.monotonic() + loginLifetimeMs };
   }
 }

@@ -2,6 +2,7 @@
 import type { CoordinatorApiContext } from "./_coordinator_apis.ts";
 import { attempt, eachPartition, type Handlers } from "./_handlers.ts";
 import type { Partitions } from "./_partitions.ts";
+import { type ReplicaContext, replicasOf } from "./_replicas.ts";
 import { logNamesOf } from "./_topics.ts";
 import type { Transaction } from "./_transactions.ts";
 import { ERRORS, refusal } from "./protocol/kafka_error.ts";
@@ -21,7 +22,19 @@ function stateOf({ state, isCommit }: Transaction): string {
   return (state === "ending" ? "Prepare" : "Complete") + (isCommit ? "Commit" : "Abort");
 }
 
-export function toolApis(context: CoordinatorApiContext & { partitions: Partitions }): Handlers<
+interface ToolContext extends CoordinatorApiContext, ReplicaContext {
+  readonly partitions: Partitions;
+  readonly version: string | undefined;
+}
+
+/** Returns the folder that clients are told of. With a version, the default is that of Confluent's image. */
+function logFolderOf({ topics: { staticConfigs }, version }: ToolContext): string {
+  const given = staticConfigs["log.dirs"] ?? staticConfigs["log.dir"];
+  if (given !== undefined) return given.split(",")[0]!.trim();
+  return version === undefined ? "/data" : "/var/lib/kafka/data";
+}
+
+export function toolApis(context: ToolContext): Handlers<
   | "DescribeLogDirs"
   | "DescribeProducers"
   | "ListTransactions"
@@ -45,9 +58,12 @@ export function toolApis(context: CoordinatorApiContext & { partitions: Partitio
         name: topic.name,
         partitions: logNamesOf(topic)
           .map((log, partition) => ({ partition, sizeBytes: replication.store.log(log).sizeBytes }))
-          .filter(({ partition }) => wanted?.get(topic.name)?.includes(partition) ?? true),
+          .filter(({ partition }) => wanted?.get(topic.name)?.includes(partition) ?? true)
+          .filter(({ partition }) =>
+            replicasOf(context, topic, partition).includes(replication.self)
+          ),
       }));
-      return { folders: [{ path: "/data", topics: found }] };
+      return { folders: [{ path: logFolderOf(context), topics: found }] };
     },
 
     DescribeProducers: async (request) => ({

@@ -1,11 +1,12 @@
 /** The requests about topics, their configs, and the cluster. */
 import { randomBytes } from "node:crypto";
 import { LEADER_EPOCH } from "../log/record_batch.ts";
-import type { Replication } from "../log/replication.ts";
+import { brokerConfigHelp, topicConfigHelp } from "./_config_help.ts";
 import type { Coordinator } from "./_coordinator.ts";
 import { COORDINATOR_LOG, METADATA_LOG } from "./_entries.ts";
 import { attempt, type Handlers, OPERATIONS } from "./_handlers.ts";
 import type { Peers } from "./_peers.ts";
+import { type ReplicaContext, replicaCountOf, replicasOf } from "./_replicas.ts";
 import {
   brokerNameOf,
   changeBrokerConfigs,
@@ -14,6 +15,7 @@ import {
   type Configs,
   DEFAULT_CONFIGS,
   impliedConfigs,
+  REPLICAS_CONFIG,
   typeOfConfig,
 } from "./_topic_config.ts";
 import { logNamesOf, OFFSETS_TOPIC, type Topic, type Topics } from "./_topics.ts";
@@ -21,26 +23,28 @@ import type { KafkaLimits } from "./options.ts";
 import { BROKER_RESOURCE, type Request, TOPIC_RESOURCE } from "./protocol/apis.ts";
 import { ERRORS, hasCode, refusal } from "./protocol/kafka_error.ts";
 
-export interface TopicContext {
-  readonly replication: Replication;
+export interface TopicContext extends ReplicaContext {
   readonly topics: Topics;
   readonly peers: Peers;
   readonly coordinator: Coordinator;
   readonly limits: KafkaLimits;
   readonly version: string | undefined;
   readonly autoCreateTopics: boolean;
+  readonly delayAutoCreate: boolean;
   readonly defaultPartitions: number;
   readonly rebalanceDelayMs: number;
   readonly maxReplicationFactor: number | undefined;
 }
+
+type Placement = Pick<Topic, "leaders" | "assignments">;
 
 /** A change that the controller makes, whichever broker was asked. */
 type Change =
   & { name: string; validateOnly?: boolean }
   & (
     | { kind: "none" }
-    | { kind: "create"; partitions: number; configs: Configs; leaders?: Topic["leaders"] }
-    | { kind: "grow"; partitions: number; leaders: Topic["leaders"] }
+    | { kind: "create"; partitions: number; configs: Configs; replicas: number } & Placement
+    | { kind: "grow"; partitions: number } & Placement
     | { kind: "configure"; isWhole: boolean; changes: ConfigChanges }
     | { kind: "delete" }
   );
@@ -69,14 +73,15 @@ function decide(context: TopicContext, change: Change): Topic | null | undefined
   };
   if (change.kind === "none") return undefined;
   if (change.kind === "create") {
-    const { partitions, configs, leaders } = change;
+    const { partitions, configs, leaders, replicas, assignments } = change;
     if (topics.get(name)) throw refusal("topic_already_exists", `Topic '${name}' already exists.`);
     if (name === "__transaction_state") {
       throw refusal("invalid_topic_exception", `the internal topic ${name} is not supported`);
     }
     if (partitions < 1) throw refusal("invalid_partitions", "a topic needs at least one partition");
     checkRoom(partitions);
-    return { name, id: randomBytes(16).toString("hex"), partitions, configs, leaders };
+    const id = randomBytes(16).toString("hex");
+    return { name, id, partitions, configs, leaders, replicas, assignments };
   }
   const topic = topics.require(name);
   if (topic === OFFSETS_TOPIC) throw refusal("invalid_topic_exception", `${name} is internal`);
@@ -93,6 +98,7 @@ function decide(context: TopicContext, change: Change): Topic | null | undefined
     ...topic,
     partitions: change.partitions,
     leaders: { ...topic.leaders, ...change.leaders },
+    assignments: { ...topic.assignments, ...change.assignments },
   };
 }
 
@@ -121,6 +127,11 @@ export function topicApis(context: TopicContext): Handlers<
 > {
   const { replication, topics, peers, limits, defaultPartitions } = context;
   const { members } = replication;
+  const maxReplicas = context.maxReplicationFactor ?? members.length;
+  const defaultReplicas = Math.min(
+    Number(topics.staticConfigs[REPLICAS_CONFIG] ?? members.length),
+    maxReplicas,
+  );
   const askController = peers.define(
     "kafka.topics",
     (change: Change) =>
@@ -154,24 +165,31 @@ export function topicApis(context: TopicContext): Handlers<
   };
 
   /** Every broker has every partition, so of a list of replicas only the first is a choice. */
-  const leadersOf = (assignments: readonly { partition: number; brokers: number[] }[]) =>
-    Object.fromEntries(assignments.map(({ partition, brokers }) => {
-      if (brokers.length > 0 && brokers.every((id) => members.includes(id))) {
-        return [partition, brokers[0]!];
+  const placementOf = (lists: readonly { partition: number; brokers: number[] }[]): Placement => {
+    const leaders: Record<number, number> = {};
+    const assignments: Record<number, number[]> = {};
+    for (const { partition, brokers } of lists) {
+      if (brokers.length === 0 || !brokers.every((id) => members.includes(id))) {
+        throw refusal("invalid_replica_assignment", `the brokers are ${members.join(", ")}`);
       }
-      throw refusal("invalid_replica_assignment", `the brokers are ${members.join(", ")}`);
-    }));
+      leaders[partition] = brokers[0]!;
+      assignments[partition] = [...new Set(brokers)];
+    }
+    return { leaders, assignments };
+  };
 
   const find = async (name: string, autoCreate: boolean): Promise<Topic> => {
     checkName(name);
     if (!topics.get(name) && autoCreate && context.autoCreateTopics) {
-      await make({ kind: "create", name, partitions: defaultPartitions, configs: {} })
+      const defaults = { partitions: defaultPartitions, replicas: defaultReplicas, configs: {} };
+      await make({ kind: "create", name, ...defaults })
         .catch((error) => {
           if (hasCode(error, "topic_already_exists")) return topics.refresh();
           throw hasCode(error, "policy_violation", "invalid_topic_exception")
             ? error
             : refusal("leader_not_available");
         });
+      if (context.delayAutoCreate) throw refusal("unknown_topic_or_partition");
     }
     return topics.require(name);
   };
@@ -193,7 +211,7 @@ export function topicApis(context: TopicContext): Handlers<
 
   const brokerConfigs = () => {
     const { staticConfigs, dynamicConfigs } = topics;
-    const own = { "broker.id": replication.self, "default.replication.factor": members.length };
+    const own = { "broker.id": replication.self, [REPLICAS_CONFIG]: members.length };
     const implied = { ...impliedConfigs({ ...context, ...limits }), ...own };
     return Object.entries({ ...implied, ...staticConfigs, ...dynamicConfigs }).map(
       ([name, value]) => {
@@ -230,7 +248,12 @@ export function topicApis(context: TopicContext): Handlers<
           const known = name ?? topics.byId(id)?.name;
           if (known === undefined) throw refusal("unknown_topic_id");
           const topic = await find(known, request.autoCreate && wanted !== null);
-          return { ...topic, isInternal: topic === OFFSETS_TOPIC, logs: logNamesOf(topic) };
+          return {
+            ...topic,
+            isInternal: topic === OFFSETS_TOPIC,
+            logs: logNamesOf(topic),
+            stored: topic,
+          };
         }),
       })));
       // Some clients fail for one partition without a leader, and an election is soon over.
@@ -238,7 +261,6 @@ export function topicApis(context: TopicContext): Handlers<
       await peers.awaitLeaders([METADATA_LOG, ...logs], ELECTION_WAIT_MS);
       const brokers = call.brokers();
       const up = brokers.map(({ id }) => id);
-      const offline = members.filter((id) => !up.includes(id));
       const leaderOf = (log: string) => up.find((id) => id === replication.leader(log)) ?? -1;
       return {
         brokers,
@@ -251,14 +273,15 @@ export function topicApis(context: TopicContext): Handlers<
           partitions: (topic.logs ?? []).map((log, partition) => {
             const leader = leaderOf(log);
             const error = leader < 0 ? ERRORS.leader_not_available : 0;
+            const replicas = replicasOf(context, topic.stored!, partition);
             return {
               error,
               partition,
               leader,
               leaderEpoch: LEADER_EPOCH,
-              replicas: members,
-              inSync: up,
-              offline,
+              replicas,
+              inSync: replicas.filter((id) => up.includes(id)),
+              offline: replicas.filter((id) => !up.includes(id)),
             };
           }),
         })),
@@ -276,23 +299,32 @@ export function topicApis(context: TopicContext): Handlers<
       topics: await Promise.all(wanted.map(async (topic) => ({
         name: topic.name,
         ...await attempt(async () => {
-          const { name, replicas, assignments } = topic;
+          const { name, assignments } = topic;
           checkName(name);
-          const leaders = leadersOf(assignments);
-          const most = context.maxReplicationFactor ?? members.length;
-          if (replicas !== -1 && (replicas < 1 || replicas > most)) {
-            const reason = `the replication factor must be from 1 to ${most}`;
+          const placement = placementOf(assignments);
+          if (topic.replicas !== -1 && (topic.replicas < 1 || topic.replicas > maxReplicas)) {
+            const reason = `the replication factor must be from 1 to ${maxReplicas}`;
             throw refusal("invalid_replication_factor", reason);
           }
           const partitions = assignments.length ||
             (topic.partitions === -1 ? defaultPartitions : topic.partitions);
           const configs = changeConfigs({}, topic.configs, maxInSync(context));
-          await make({ kind: "create", name, partitions, configs, leaders, validateOnly });
+          const replicas = Object.values(placement.assignments ?? {})[0]?.length ??
+            (topic.replicas === -1 ? defaultReplicas : topic.replicas);
+          await make({
+            kind: "create",
+            name,
+            partitions,
+            configs,
+            replicas,
+            ...placement,
+            validateOnly,
+          });
           const id = topics.get(name)?.id;
           return {
             id,
             partitions,
-            replicas: members.length,
+            replicas: replicaCountOf(context, { replicas }),
             configs: describeConfigs(topics, configs),
           };
         }),
@@ -321,12 +353,12 @@ export function topicApis(context: TopicContext): Handlers<
             partition: partitions - all.length + i,
             brokers,
           }));
-          return make({ kind: "grow", name, partitions, leaders: leadersOf(added), validateOnly });
+          return make({ kind: "grow", name, partitions, ...placementOf(added), validateOnly });
         }),
       }))),
     }),
 
-    async DescribeConfigs({ resources, withSynonyms }) {
+    async DescribeConfigs({ resources, withSynonyms, withDocumentation }) {
       await topics.refresh();
       return {
         resources: await Promise.all(resources.map(async ({ type, name, keys }) => ({
@@ -340,7 +372,14 @@ export function topicApis(context: TopicContext): Handlers<
               ? brokerConfigs()
               : describeConfigs(topics, topics.require(name).configs, withSynonyms);
             const configs = all.filter(({ name }) => !keys?.length || keys.includes(name));
-            return { configs: configs.map((one) => ({ ...one, type: typeOfConfig(one.name) })) };
+            const helpOf = type === BROKER_RESOURCE ? brokerConfigHelp : topicConfigHelp;
+            return {
+              configs: configs.map((config) => ({
+                ...config,
+                type: typeOfConfig(config.name),
+                documentation: withDocumentation ? helpOf(config.name) : undefined,
+              })),
+            };
           }),
         }))),
       };

@@ -107,6 +107,8 @@ const ALL_CONFIGS: Readonly<Record<string, readonly [string, Read, string?]>> = 
 };
 
 export const PROTOCOLS_CONFIG = "group.coordinator.rebalance.protocols";
+export const REPLICAS_CONFIG = "default.replication.factor";
+export const REAUTH_CONFIG = "connections.max.reauth.ms";
 
 /** A broker's config that stands for a topic's config, an option or a limit, in units of `scale`. */
 interface BrokerConfig {
@@ -117,7 +119,7 @@ interface BrokerConfig {
   readonly scale?: number;
 }
 
-/** One without a target takes only the value that the broker has in any case. Of synonyms, the last counts. */
+/** One without a target is read by its name, or takes only the value that the broker has in any case. Of synonyms, the last counts. */
 const BROKER_CONFIGS: Readonly<Record<string, BrokerConfig>> = {
   "log.retention.hours": { read: int(-1), topic: "retention.ms", scale: 3_600_000 },
   "log.retention.minutes": { read: int(-1), topic: "retention.ms", scale: 60_000 },
@@ -138,6 +140,8 @@ const BROKER_CONFIGS: Readonly<Record<string, BrokerConfig>> = {
   "socket.request.max.bytes": { read: int(1), limit: "maxRequestBytes" },
   "transaction.max.timeout.ms": { read: int(1), limit: "maxTransactionTimeoutMs" },
   [PROTOCOLS_CONFIG]: { read: list(/^(?:classic|consumer|share|streams)$/i) },
+  [REPLICAS_CONFIG]: { read: int(1) },
+  [REAUTH_CONFIG]: { read: long(0) },
   "delete.topic.enable": { read: flag("true") },
   "log.cleaner.enable": { read: flag("true") },
   "remote.log.storage.system.enable": { read: flag("false") },
@@ -151,7 +155,7 @@ const UNSUPPORTED =
 /** The names of the broker's configs that have an effect. */
 export const EFFECTIVE_BROKER_CONFIGS: readonly string[] = Object.entries(BROKER_CONFIGS)
   .filter(([, { topic, option, limit }]) => topic ?? option ?? limit).map(([name]) => name)
-  .concat(PROTOCOLS_CONFIG);
+  .concat(PROTOCOLS_CONFIG, REPLICAS_CONFIG, REAUTH_CONFIG, "log.dir", "log.dirs");
 
 /** The names of the broker's configs that have an effect, or that only take the value that it has in any case. */
 export const CHECKED_BROKER_CONFIGS: readonly string[] = Object.keys(BROKER_CONFIGS);
@@ -164,7 +168,7 @@ export const DEFAULT_CONFIGS: Configs = Object.fromEntries(
 
 /** Returns the type of a topic's or a broker's config. That of one which is only stored is unknown. */
 export function typeOfConfig(name: string): number {
-  if (name === "broker.id" || name === "default.replication.factor") return TYPE.int;
+  if (name === "broker.id") return TYPE.int;
   if (Object.hasOwn(ALL_CONFIGS, name)) return ALL_CONFIGS[name]![1].type;
   return Object.hasOwn(BROKER_CONFIGS, name) ? BROKER_CONFIGS[name]!.read.type : TYPE.unknown;
 }

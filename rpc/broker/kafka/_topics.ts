@@ -20,6 +20,10 @@ export interface Topic {
   readonly configs: Configs;
   /** The first leaders of partitions whose replicas a client has listed. */
   readonly leaders?: Readonly<Record<number, number>> | undefined;
+  /** The replication factor that was asked for. Without one, it is the number of brokers. */
+  readonly replicas?: number | undefined;
+  /** The lists of replicas that a client has given, by partition. */
+  readonly assignments?: Readonly<Record<number, readonly number[]>> | undefined;
 }
 
 /** A view of the coordinator's log (_offsets_topic.ts), for those who ask for it by name. */
@@ -39,6 +43,12 @@ export const logNameOf = (topic: Topic, partition: number): string =>
 
 export const logNamesOf = (topic: Topic): string[] =>
   Array.from({ length: topic.partitions }, (_, partition) => logNameOf(topic, partition));
+
+/** Returns the broker that a client has chosen to lead a partition at first, or whose turn it is. */
+export function firstLeaderOf(topic: Topic, partition: number, members: readonly number[]): number {
+  const first = parseInt(topic.id.slice(0, 4), 16);
+  return topic.leaders?.[partition] ?? members[(first + partition) % members.length]!;
+}
 
 /**
  * Declares the topics and partitions that only their logs still tell of, which the broker would delete otherwise.
@@ -129,10 +139,8 @@ export class Topics {
       this.#byName.set(name, topic);
       this.#byId.set(topic.id, topic);
       const { members } = this.#replication;
-      const first = parseInt(topic.id.slice(0, 4), 16);
       for (const [partition, log] of logNamesOf(topic).entries()) {
-        const inTurn = members[(first + partition) % members.length];
-        this.#replication.join(log, topic.leaders?.[partition] ?? inTurn);
+        this.#replication.join(log, firstLeaderOf(topic, partition, members));
       }
     }
   }

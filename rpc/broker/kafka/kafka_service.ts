@@ -18,7 +18,7 @@ import { recordApis } from "./_record_apis.ts";
 import { capture, type KafkaSnapshot, restore, type SnapshotContext } from "./_snapshot.ts";
 import { toolApis } from "./_tool_apis.ts";
 import { topicApis } from "./_topic_apis.ts";
-import { PROTOCOLS_CONFIG } from "./_topic_config.ts";
+import { PROTOCOLS_CONFIG, REAUTH_CONFIG } from "./_topic_config.ts";
 import { logNameOf, Topics } from "./_topics.ts";
 import type { Enlistment } from "./_transactions.ts";
 import {
@@ -130,25 +130,30 @@ export class KafkaService implements AsyncDisposable {
     );
 
     const shared = { replication, topics, peers, clock, limits, coordinator, partitions, counts };
+    const { version, reportedReplicas = replication.members.length > 1 ? "all" : "requested" } =
+      options;
     const handlers: Handlers<Exclude<ApiName, `Sasl${string}`>> = {
       ...recordApis({ ...shared, clientClock, verify }),
       ...topicApis({
         ...shared,
-        version: options.version,
+        version,
+        reportedReplicas,
         autoCreateTopics,
+        delayAutoCreate: options.delayAutoCreate ?? false,
         defaultPartitions,
         rebalanceDelayMs,
         maxReplicationFactor,
       }),
       ...groupApis(shared),
       ...consumerGroupApis(shared, hasConsumerProtocol(options)),
-      ...toolApis(shared),
+      ...toolApis({ ...shared, version, reportedReplicas }),
       ...transactionApis(shared),
       ApiVersions: (request) =>
         Promise.resolve({ error: request ? 0 : ERRORS.unsupported_version, apis: VERSIONS }),
     };
     this.#context = {
-      ...{ limits, counts, warn },
+      ...{ limits, counts, warn, clientClock },
+      loginLifetimeMs: Math.min(Number(configs[REAUTH_CONFIG] ?? 0), Number.MAX_SAFE_INTEGER),
       activity: () => activityOf(this),
       answer: (request, call) => handlers[call.api as "Metadata"](request as never, call),
       brokers: (dialled) =>

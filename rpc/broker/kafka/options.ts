@@ -76,10 +76,17 @@ export interface KafkaServiceOptions {
   log?: Log | undefined;
   /** Whether a client that asks for an unknown topic creates it. Default: true. */
   autoCreateTopics?: boolean | undefined;
+  /** Whether the response that creates a topic at its first use still calls it unknown, as Kafka's does. Default: false. */
+  delayAutoCreate?: boolean | undefined;
   /** The partitions of a topic that is created without a number. Default: 1. */
   defaultPartitions?: number | undefined;
   /** The highest replication factor and `min.insync.replicas` that a topic may ask for, without more copies. */
   maxReplicationFactor?: number | undefined;
+  /**
+   * The replicas that Kafka's clients are told of. Every broker stores every partition in either case.
+   * Default: `"requested"` for a single broker, and `"all"` in a cluster.
+   */
+  reportedReplicas?: "all" | "requested" | undefined;
   /** How long a group that was empty waits for further members. Default: 0. */
   rebalanceDelayMs?: number | undefined;
 }

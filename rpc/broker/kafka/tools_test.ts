@@ -151,3 +151,49 @@ Deno.test({
     assertEquals(text(zstdDecompress(zlib.zstdCompressSync(run), Infinity)!), text(run));
   },
 });
+
+Deno.test("DescribeLogDirs names `log.dirs`, or with a version the image's folder", async () => {
+  const cases = [
+    [{}, "/data"],
+    [{ version: "4.1.0" }, "/var/lib/kafka/data"],
+    [{ configs: { "log.dirs": "/a, /b", "log.dir": "/c" } }, "/a"],
+  ] as const;
+  for (const [options, path] of cases) {
+    await using broker = testBroker(options);
+    const { folders } = await broker.raw().send("DescribeLogDirs", { topics: null });
+    assertEquals(folders[0]!.path, path);
+  }
+});
+
+Deno.test("DescribeConfigs explains configs to a client that asks", async () => {
+  await using broker = testBroker();
+  await broker.client.createTopic("t");
+  const resources = [
+    { type: TOPIC_RESOURCE, name: "t", keys: ["segment.bytes", "flush.ms"] },
+    { type: BROKER_RESOURCE, keys: ["log.segment.bytes"] },
+  ];
+  const describe = async (withDocumentation: boolean) => {
+    const response = await broker.raw().send("DescribeConfigs", { resources, withDocumentation });
+    return response.resources.flatMap(({ configs }) => configs.map((one) => one.documentation));
+  };
+  assertEquals(await describe(false), [null, null, null]);
+  assertEquals(await describe(true), [
+    "The size at which a new segment is started.",
+    "Stored and described, without effect.",
+    "Sets the default of segment.bytes. The size at which a new segment is started.",
+  ]);
+});
+
+Deno.test("`delayAutoCreate` shows a new topic only from the second response on", async () => {
+  await using broker = testBroker({ delayAutoCreate: true });
+  const { send } = broker.raw();
+  const ask = async () => {
+    const { topics } = await send("Metadata", { topics: [{ name: "t" }], autoCreate: true });
+    return [nameOf(topics[0]!.error), topics[0]!.partitions.length];
+  };
+  assertEquals(await ask(), ["unknown_topic_or_partition", 0]);
+  assertEquals((await ask())[1], 1);
+
+  await broker.client.producer().send("other", { value: "a" });
+  assertEquals((await readAll(broker.client, "other")).map(({ value }) => text(value)), ["a"]);
+});
