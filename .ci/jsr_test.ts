@@ -1,6 +1,8 @@
 // @ts-nocheck: tests need no type annotations
 import { assert, assertEquals, assertStringIncludes, assertThrows } from "@std/assert";
 import { join } from "@std/path";
+// Installs the package, whose files a test reads.
+import "npm:deno-std@1.4.0/path/join.js";
 import { temporaryFolder } from "../_internal/testing/folders.ts";
 import { exportsOf } from "./_jsr_entries.ts";
 import { type Linker, parse, rewriteModule } from "./_jsr_module.ts";
@@ -92,7 +94,7 @@ Deno.test("checkSize() refuses a package of over 10 MiB", () => {
   assert(!checkSize("a", folder.path));
 });
 
-Deno.test("each name that the source imports from `@std` is in the file that stdFileOf() names", async () => {
+Deno.test("each name that the source imports from `@std` is in the file that stdFileOf() names", () => {
   const IMPORT = /^import \{(?<names>[^}]*)\} from "(?<barrel>@std\/[^"]+)"/gm;
   const used = new Set<string>();
   for (const path of listPublished()) {
@@ -107,7 +109,6 @@ Deno.test("each name that the source imports from `@std` is in the file that std
 
   // The copy on npm has the same files. It is read, since some of them cannot be loaded.
   const root = import.meta.resolve("npm:deno-std@1.4.0/path/join.js");
-  await import(root);
   for (const [barrel, name] of [...used].map((pair) => pair.split(" "))) {
     const file = stdFileOf(barrel, name).replace("@std/", "").replaceAll("-", "_");
     assertStringIncludes(Deno.readTextFileSync(new URL(`../${file}.js`, root)), name);

@@ -58,7 +58,11 @@ export function withFraction(wholeMs: number, digits = ""): Stamp {
 }
 
 /** Makes a time of the groups of a pattern. Without a year, it is at most a week ahead. */
-export function toStamp(found: Partial<Record<string, string>>, nowMs: number, zone = LOCAL) {
+export function toStamp(
+  found: Partial<Record<string, string>>,
+  nowMs: number,
+  zone: TimeZone = LOCAL,
+): Stamp | undefined {
   const { month: name = "1", day = 1, minute = 0, second = 0, half, offset, year: written } = found;
   const month = Number(name) || MONTHS.indexOf(name.toLowerCase()) + 1;
   const hour = half ? Number(found.hour) % 12 + (/p/i.test(half) ? 12 : 0) : +(found.hour ?? 0);
