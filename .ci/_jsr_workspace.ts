@@ -161,8 +161,15 @@ class Workspace {
     if (ownerOf(path) === STD) return;
 
     const specifier = this.#specifierOf(path);
-    let text = moduleDocOf(this.#read(path)) + reExport(exportsOf(path, this.#read), specifier);
-    if (this.#programs.has(path)) text += runAsMain(specifier);
+    const names = exportsOf(path, this.#read);
+    let text = moduleDocOf(this.#read(path));
+    if (this.#programs.has(path)) {
+      // By name, since a program has one more export in its module's package.
+      text += reExport(names, specifier) + runAsMain(specifier);
+    } else {
+      text += `export * from "${specifier}";\n`;
+      if (names.has("default")) text += `export { default } from "${specifier}";\n`;
+    }
     for (const { library, server } of Object.values(ON_DEMAND)) {
       if (library !== path) continue;
       text +=
