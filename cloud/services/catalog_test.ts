@@ -13,12 +13,12 @@ Deno.test("the catalog has each folder of services once, and no word twice", () 
   assertEquals([...new Set(words)], words);
 });
 
-Deno.test("a definition imports only types and the list of versions, and does not use `Deno`", () => {
+Deno.test("a definition imports only types and two small files of the floor, and does not use `Deno`", () => {
   for (const { name } of CATALOG) {
     const source = Deno.readTextFileSync(new URL(`./${name}/definition.ts`, import.meta.url));
     assertEquals(
       source.match(
-        /^import (?!type |.*\/_internal\/versions\.ts";$).*|\bimport\(|\bDeno\.(?!openKv)/gm,
+        /^import (?!type |.*\/_internal\/(?:versions|runtime)\.ts";$).*|\bimport\(|\bDeno\.(?!openKv)/gm,
       ),
       null,
       name,
