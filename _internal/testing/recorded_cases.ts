@@ -23,6 +23,8 @@ export interface Place {
   readonly variant: string;
   /** The inputs of all its steps, for a system that sends some ahead. */
   readonly inputs: readonly string[];
+  /** The answers that those steps expect. They are missing while the file is recorded. */
+  readonly answers?: readonly string[];
 }
 
 /** A system that runs the steps of one case. Its disposal may check what the case has left behind. */
@@ -40,6 +42,8 @@ export interface System {
   readonly folder: URL;
   /** The names of the files, if the folder has those of other systems too. */
   readonly files?: RegExp;
+  /** Skips all cases, where the system cannot run. */
+  readonly ignore?: boolean;
   /** Further ways to run each case, such as another version. */
   variants?(file: string, title: string): readonly string[];
   startOurs(place: Place): Promise<Session>;
@@ -99,12 +103,9 @@ export async function checkCase(
   variant = USUAL,
 ): Promise<void> {
   if (one.steps.length === 0) throw new Error(`The case "${one.title}" has no step`);
-  const session = await system.startOurs(placeOf(file, one, variant));
-  const answers = await answersOf(
-    session,
-    one.steps,
-    (step) => oursOf(expectationOf(step, variant)),
-  );
+  const expected = (step: Step) => oursOf(expectationOf(step, variant));
+  const place = { ...placeOf(file, one, variant), answers: one.steps.map(expected) };
+  const answers = await answersOf(await system.startOurs(place), one.steps, expected);
 
   const problems = one.steps.flatMap((step, index) => {
     const problem = problemOf(expectationOf(step, variant), answers[index]!);
@@ -141,6 +142,10 @@ export async function recordFile(
   { cases, isRecorded }: CaseFile,
   isOnlyOurs: boolean,
 ): Promise<void> {
+  if (isRecorded && !isOnlyOurs && system.startIncumbent === undefined) {
+    throw new Error(`Cannot record ${name}: this system cannot start its incumbent. Use --ours.`);
+  }
+
   for (const one of cases) {
     const variants = [USUAL, ...system.variants?.(name, one.title) ?? []];
     // Read before any is stored, since a variant without an answer of its own has the usual one.
@@ -206,7 +211,11 @@ export function recordedCases(subject: string, system: System): void {
     for (const one of file.cases.filter(({ title }) => IS_SOAK || !title.endsWith(SOAK_MARK))) {
       for (const variant of [USUAL, ...system.variants?.(name, one.title) ?? []]) {
         const title = `${subject}: ${name}, ${one.title}${variant && `, in ${variant}`}`;
-        Deno.test(title, () => checkCase(system, name, one, variant));
+        Deno.test({
+          name: title,
+          ignore: system.ignore ?? false,
+          fn: () => checkCase(system, name, one, variant),
+        });
       }
     }
   }

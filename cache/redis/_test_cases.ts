@@ -1,9 +1,8 @@
 /**
- * Runs the scripts of `testdata/`. Empty lines separate sections, and each section has new servers.
+ * Runs the steps of `testdata/*.cases`. Each case has new servers.
  *
- * | line                         | meaning                                                                          |
+ * | step                         | meaning                                                                          |
  * | ---------------------------- | -------------------------------------------------------------------------------- |
- * | `# name`                     | The section's heading; later ones are comments.                                  |
  * | `@server 2 hz 5`             | Parameters of a server, which starts on first use. `$folder` is empty.           |
  * | `@data`                      | Replies are followed by their keyspace events, and the files must hold the data. |
  * | `get k => "v"`               | A request on connection `a` of server 1, and the reply of Redis as JSON.         |
@@ -14,16 +13,17 @@
  * | `client id -> id`            | Keeps the reply for `$id`. `$port2` is a server's port.                          |
  * | `dump k | recorded -> bytes` | Keeps the reply of Redis, not ours.                                              |
  * | `m{1..3}`, `{ab*3}`          | Stand for `m1 m2 m3` and `ababab`; `{1..2:# m#}` for `1 m1 2 m2`.                |
- * | `  differs: why => "v"`      | A known difference in the line above, with our reply.                            |
+ *
+ * In a long reply, `{ab*3}` stands for repeated text too.
  */
-import { assertEquals, assertNotEquals } from "@std/assert";
+import { assertEquals } from "@std/assert";
 import { concat } from "@std/bytes";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import type { Place, Session } from "../../_internal/testing/recorded_cases.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { deadline } from "../../_internal/time.ts";
 import { Wire } from "./_test_wire.ts";
 import { encodeRequest, RespErrorReply, RespPush, splitArguments } from "./resp.ts";
-import { sha1 } from "./scripting/scripting.ts";
 
 type Parameters = Record<string, string>;
 
@@ -32,14 +32,41 @@ export type Start = (
   parameters: Parameters,
 ) => Promise<{ port: number } & AsyncDisposable>;
 
-const ARROW = " => ";
-const DIFFERS = "  differs: ";
 const RECORD_MS = 15_000;
 const REPLAY_MS = 180_000;
-const MAX_SHOWN_LENGTH = 900;
-const HAS_EVENTS = /\)$|… SHA-1 |^debug loadaof/;
-/** A line that only sends one request on the first connection and reads its reply. */
-const PLAIN = /^(?!\d?[a-z]: |.* (?:\||;|->) )[a-z].* => /;
+/** A longer reply has its repetitions folded. */
+const MAX_UNFOLDED_LENGTH = 900;
+/** Ten or more of an escaped byte, a few strings, a number, an event or a letter. */
+const REPETITION = /(\\u00\w\w|(?:"[\w.]+",){1,3}?|\b\d+,| \w+\(\w+\)|[a-z])\1{9,}/g;
+const ENDS_WITH_EVENT = /\)(?:\*\d+\})?$/;
+/** A step that only sends one request on the first connection and reads its reply. */
+const PLAIN = /^(?!\d?[a-z]: |.* (?:\||;|->) )[a-z]/;
+/** A step on another connection, or one that only reads. */
+const OUT_OF_TURN = /^\d?[a-z]: |^\.\.\./;
+
+/** Whether events are read after a step. One that Redis does not have shows at the next such step. */
+function hasEvents(input: string, expected: string | undefined): boolean {
+  return expected === undefined || ENDS_WITH_EVENT.test(expected) ||
+    input.startsWith("debug loadaof");
+}
+
+function foldRepetitions(text: string): string {
+  if (text.length <= MAX_UNFOLDED_LENGTH) return text;
+  return text.replace(REPETITION, (all, unit) => `{${unit}*${all.length / unit.length}}`);
+}
+
+/** Joins items that count up, or down, by one: `m3`, `m2`, `m1` become `m3..m1`. */
+function toRanges(items: string[]): string[] {
+  const moved = (item: string, by: number) => item.replace(/\d+$/, (n) => String(Number(n) + by));
+  const ranges: string[] = [];
+  for (let at = 0; at < items.length; at++) {
+    const first = items[at]!;
+    const by = items[at + 1] === moved(first, 1) ? 1 : -1;
+    while (/\d$/.test(first) && items[at + 1] === moved(items[at]!, by)) at++;
+    ranges.push(items[at] === first ? first : `${first}..${items[at]}`);
+  }
+  return ranges;
+}
 
 function toJson(reply: unknown): string {
   const text = JSON.stringify(reply, (_, value) => {
@@ -56,12 +83,14 @@ function toJson(reply: unknown): string {
 const matches = (reply: unknown, pattern: string): string[] =>
   (typeof reply === "string" ? reply : toJson(reply)).match(new RegExp(pattern, "g")) ?? [];
 
-/** Ways to leave out what differs from run to run. */
+/** Ways to leave out what differs from run to run, or to shorten a reply. */
 const FILTERS: Record<string, (reply: unknown, argument: string) => unknown> = {
   sorted: (reply) => [...reply as unknown[]].flat(Infinity).sort(),
   count: (reply) => [...reply as unknown[]].length,
   distinct: (reply) => new Set([...reply as unknown[]].flat(Infinity)).size,
   keep: matches,
+  first: (reply, count) => (reply as string | unknown[]).slice(0, Number(count)),
+  ranges: (reply) => toRanges(reply as string[]),
   /** Replaces each match in the JSON by 0. */
   hide: (reply, pattern) => JSON.parse(toJson(reply).replace(new RegExp(pattern, "g"), "0")),
   /** A payload of `DUMP` without its version and checksum. */
@@ -79,23 +108,34 @@ function expand(request: string): string {
     .replace(/\{(\w+)\*(\d+)\}/g, (_, text, count) => text.repeat(Number(count)));
 }
 
-/** The servers, connections and variables of a section. */
-class Session {
-  readonly parameters: Record<string, Parameters> = {};
+/** The servers, connections and variables of a case. */
+export class RedisSession implements Session {
+  readonly #start: Start;
+  readonly #place: Place;
+  readonly #stack = new AsyncDisposableStack();
+  readonly #parameters: Record<string, Parameters> = {};
   readonly #ports = new Map<string, number>();
   readonly #wires = new Map<string, Wire>();
   readonly #variables = new Map<string, string>();
   #events: Wire | undefined;
-  /** The number of lines whose requests were sent ahead. */
-  aheadCount = 0;
+  /** The index of the next step. */
+  #next = 0;
+  /** The number of steps whose requests were sent ahead. */
+  #aheadCount = 0;
+  readonly #maySendAhead: boolean;
 
-  constructor(readonly start: Start, readonly stack: AsyncDisposableStack) {}
+  constructor(start: Start, place: Place) {
+    this.#start = start;
+    this.#place = place;
+    this.#maySendAhead = place.answers !== undefined &&
+      !place.inputs.some((input) => OUT_OF_TURN.test(input));
+  }
 
   async #port(server: string): Promise<number> {
     if (this.#ports.has(server)) return this.#ports.get(server)!;
-    const parameters: Parameters = { "enable-debug-command": "yes", ...this.parameters[server] };
-    if (parameters.dir === "$folder") parameters.dir = this.stack.use(temporaryFolder()).path;
-    const { port } = this.stack.use(await this.start(parameters));
+    const parameters: Parameters = { "enable-debug-command": "yes", ...this.#parameters[server] };
+    if (parameters.dir === "$folder") parameters.dir = this.#stack.use(temporaryFolder()).path;
+    const { port } = this.#stack.use(await this.#start(parameters));
     this.#ports.set(server, port);
     this.#variables.set(`port${server}`, String(port));
     return port;
@@ -103,14 +143,14 @@ class Session {
 
   async #wire(server: string, name: string): Promise<Wire> {
     const wire = this.#wires.get(server + name) ??
-      this.stack.use(await Wire.to({ port: await this.#port(server) }));
+      this.#stack.use(await Wire.to({ port: await this.#port(server) }));
     this.#wires.set(server + name, wire);
     return wire;
   }
 
-  async watchData(): Promise<void> {
+  async #watchData(): Promise<void> {
     const files = { dir: "$folder", save: "", appendonly: "yes", appendfsync: "no" };
-    this.parameters[1] = { ...files, "notify-keyspace-events": "EA", ...this.parameters[1] };
+    this.#parameters[1] = { ...files, "notify-keyspace-events": "EA", ...this.#parameters[1] };
     this.#events = await this.#wire("1", "events");
     await this.#events.call("psubscribe", "__keyevent@*");
   }
@@ -126,7 +166,7 @@ class Session {
   }
 
   /** Checks that the append-only file and a snapshot give the same data back. */
-  async checkFiles(): Promise<void> {
+  async #checkFiles(): Promise<void> {
     if (this.#events === undefined) return;
     assertEquals(await this.#takeEvents(), "", "Events after the last that was recorded");
     const wire = await this.#wire("1", "files");
@@ -137,11 +177,21 @@ class Session {
     }
   }
 
-  /** Sends the requests of plain lines in one write, which costs less than a round trip for each. */
-  async sendAhead(lines: string[]): Promise<void> {
+  /**
+   * Sends the requests of plain steps in one write, which costs less than a round trip for each. It
+   * stops at the first after which events are read.
+   */
+  async #sendAhead(from: number): Promise<void> {
+    const { inputs, answers } = this.#place;
+    const requests: Uint8Array[] = [];
+    for (let at = from; PLAIN.test(inputs[at] ?? ""); at++) {
+      requests.push(this.#encode(inputs[at]!));
+      if (hasEvents(inputs[at]!, answers![at])) break;
+    }
+
     const wire = await this.#wire("1", "a");
-    await wire.raw(concat(lines.map((line) => this.#encode(line.split(ARROW)[0]!))));
-    this.aheadCount = lines.length;
+    await wire.raw(concat(requests));
+    this.#aheadCount = requests.length;
   }
 
   readonly #fill = (word: string): string =>
@@ -151,14 +201,14 @@ class Session {
     return encodeRequest(splitArguments(expand(request))!.map(this.#fill));
   }
 
-  /** Returns the reply to a line as a script has it; `recorded` is that of Redis, if it is known. */
-  async run(line: string, recorded: string | undefined): Promise<string> {
+  /** Returns the reply to a step as a file has it; `recorded` is the expected one, if it is known. */
+  async #replyTo(line: string, recorded: string | undefined): Promise<string> {
     const [, server, name = "a", rest, variable] = /^(?:(\d?)([a-z]): )?(.*?)(?: -> (\w+))?$/
       .exec(line)!;
     const [requests, ...filters] = rest!.split(" | ");
     const wire = await this.#wire(server || "1", name);
     const ask = async (): Promise<[unknown] | undefined> => {
-      if (this.aheadCount > 0) this.aheadCount--;
+      if (this.#aheadCount > 0) this.#aheadCount--;
       else if (requests !== "...") {
         await wire.raw(concat(requests!.split(" ; ").map((request) => this.#encode(request))));
       }
@@ -179,51 +229,35 @@ class Session {
     for (const [name, value] of this.#variables) {
       if (/^[\da-f]{40}$/.test(value)) text = text.replaceAll(value, `$${name}`);
     }
-    // An event that Redis does not have shows on the next line that has one.
-    const hasEvents = recorded === undefined || HAS_EVENTS.test(`${line}${ARROW}${recorded}`);
-    const events = hasEvents ? await this.#takeEvents() : "";
+    const events = hasEvents(line, recorded) ? await this.#takeEvents() : "";
     // A file's commands are replayed with their events, and may be others to the same effect.
     if (requests !== "debug loadaof") text += events;
-    return text.length <= MAX_SHOWN_LENGTH ? text : `${text.slice(0, 80)}… SHA-1 ${sha1(text)}`;
+    return foldRepetitions(text);
   }
-}
 
-/** The plain lines from one on, up to the first after which events are looked at. */
-function plainRun(lines: string[], from: number): string[] {
-  let end = from;
-  while (PLAIN.test(lines[end] ?? "")) {
-    if (HAS_EVENTS.test(lines[end++]!)) break;
-  }
-  return lines.slice(from, end);
-}
-
-/** Returns the lines of a section with the replies of a server; ours stand on the lines of differences. */
-export async function replay(section: string, start: Start, isRedis: boolean): Promise<string[]> {
-  await using stack = new AsyncDisposableStack();
-  const session = new Session(start, stack);
-  const lines = section.split("\n");
-  const maySendAhead = !isRedis && !/^\d?[a-z]: |^\.\.\./m.test(section);
-  for (const [at, line] of lines.entries()) {
-    if (line === "@data") await session.watchData();
-    if (line.startsWith("@server ")) {
-      const [, server, ...words] = splitArguments(line)!;
-      const pairs = words.flatMap((word, i) => i % 2 === 0 ? [[word, words[i + 1]]] : []);
-      session.parameters[server!] = Object.fromEntries(pairs);
+  async run(input: string, expected: string | undefined): Promise<string> {
+    const at = this.#next++;
+    if (input === "@data") {
+      await this.#watchData();
+      return "";
     }
-    if (/^[#@ ]/.test(line)) continue;
-    const [request, recorded] = line.split(ARROW);
-    const isKnown = !isRedis && lines[at + 1]?.startsWith(DIFFERS);
-    if (maySendAhead && session.aheadCount === 0) await session.sendAhead(plainRun(lines, at));
-    const running = session.run(request!, isRedis || isKnown ? undefined : recorded);
-    const reply = await deadline(running, isRedis ? RECORD_MS : REPLAY_MS, () => {
+    if (input.startsWith("@server ")) {
+      const [, server, ...words] = splitArguments(input)!;
+      const pairs = words.flatMap((word, i) => i % 2 === 0 ? [[word, words[i + 1]]] : []);
+      this.#parameters[server!] = Object.fromEntries(pairs);
+      return "";
+    }
+
+    if (this.#maySendAhead && this.#aheadCount === 0) await this.#sendAhead(at);
+    const patienceMs = expected === undefined ? RECORD_MS : REPLAY_MS;
+    return await deadline(this.#replyTo(input, expected), patienceMs, () => {
       throw new Error("No reply");
-    }).catch((cause) => {
-      throw new Error(`Cannot run line ${at + 1} of "${lines[0]}": ${request}`, { cause });
     });
-    if (isKnown) assertNotEquals(reply, recorded, `This no longer differs: ${request}`);
-    const target = isKnown ? at + 1 : at;
-    lines[target] = lines[target]!.split(ARROW)[0] + ARROW + reply;
   }
-  if (!isRedis) await session.checkFiles();
-  return lines;
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await using _ = this.#stack;
+    const { inputs, answers } = this.#place;
+    if (answers !== undefined && this.#next === inputs.length) await this.#checkFiles();
+  }
 }

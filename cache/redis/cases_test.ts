@@ -1,18 +1,13 @@
 /**
- * Replays the scripts of `testdata/`, whose replies are those of Redis 7.2, or of the version that a file's name
- * begins with; `_test_cases.ts` has the format. To record a file again, set GROUNDWORK_RECORD_REDIS to the path
- * of that version's `redis-server`, and choose the file with `--filter`.
+ * Replays `testdata/`, whose replies are those of Redis 7.2, or of the version that a file's name begins with.
+ * To record a file, set `GROUNDWORK_INCUMBENT` to the path of that version's `redis-server`.
  */
-import { assertEquals } from "@std/assert";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
-import { setting } from "../../_internal/testing/settings.ts";
+import { recordedCases } from "../../_internal/testing/recorded_cases.ts";
 import { eventually } from "../../_internal/testing/until.ts";
-import { replay, type Start } from "./_test_cases.ts";
+import { RedisSession, type Start } from "./_test_cases.ts";
 import { Wire } from "./_test_wire.ts";
 import { RedisServer } from "./mod.ts";
-
-const FOLDER = new URL("./testdata/", import.meta.url);
-const REDIS = setting("GROUNDWORK_RECORD_REDIS");
 
 /** The Redis that is recorded has no modules. */
 function starterOf(version: string | undefined): Start {
@@ -20,7 +15,7 @@ function starterOf(version: string | undefined): Start {
   return (parameters) => RedisServer.start({ ...options, port: 0, parameters, log: () => {} });
 }
 
-const startRedis: Start = async (parameters) => {
+async function startRedis(program: string, parameters: Parameters<Start>[0]): ReturnType<Start> {
   const listeners = [0, 0].map((port) => Deno.listen({ hostname: "127.0.0.1", port }));
   const [port, busPort] = listeners.map(({ addr }) => addr.port) as [number, number];
   for (const listener of listeners) listener.close();
@@ -35,7 +30,7 @@ const startRedis: Start = async (parameters) => {
     ...parameters,
   };
   const args = Object.entries(all).flatMap(([name, value]) => [`--${name}`, String(value)]);
-  const child = new Deno.Command(REDIS!, { args, stdout: "null" }).spawn();
+  const child = new Deno.Command(program, { args, stdout: "null" }).spawn();
   await eventually(async () => {
     using wire = await Wire.to({ port });
     return !/LOADING/.test(String(await wire.call("ping")));
@@ -48,30 +43,17 @@ const startRedis: Start = async (parameters) => {
       folder[Symbol.dispose]();
     },
   };
-};
-
-for (const name of [...Deno.readDirSync(FOLDER)].map(({ name }) => name).sort()) {
-  if (!name.endsWith(".txt")) continue;
-  const file = new URL(name, FOLDER);
-  const sections = Deno.readTextFileSync(file).trimEnd().split("\n\n");
-  if (REDIS !== undefined) {
-    Deno.test(`record ${name}`, async () => {
-      const recorded: string[] = [];
-      for (const section of sections) {
-        recorded.push((await replay(section, startRedis, true)).join("\n"));
-      }
-      Deno.writeTextFileSync(file, `${recorded.join("\n\n")}\n`);
-    });
-    continue;
-  }
-  for (const section of sections) {
-    const lines = section.split("\n");
-    Deno.test(`replies are those of Redis: ${name}, ${lines[0]!.slice(2)}`, async () => {
-      const replayed = await replay(section, starterOf(/^\d\.\d/.exec(name)?.[0]), false);
-      assertEquals(
-        replayed.filter((line, at) => line !== lines[at]),
-        lines.filter((line, at) => line !== replayed[at]),
-      );
-    });
-  }
 }
+
+recordedCases("replies are those of Redis", {
+  folder: new URL("./testdata/", import.meta.url),
+  startOurs(place) {
+    const version = /^\d\.\d/.exec(place.file)?.[0];
+    return Promise.resolve(new RedisSession(starterOf(version), place));
+  },
+  startIncumbent(place, program) {
+    if (program === undefined) throw new Error("Set GROUNDWORK_INCUMBENT to a redis-server");
+    const start: Start = (parameters) => startRedis(program, parameters);
+    return Promise.resolve(new RedisSession(start, place));
+  },
+});
