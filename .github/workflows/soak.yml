@@ -1,0 +1,21 @@
+name: Soak
+on:
+  schedule:
+    - cron: "17 2 * * 0" # Sundays
+  workflow_dispatch:
+permissions:
+  contents: read
+jobs:
+  soak:
+    strategy:
+      fail-fast: false
+      matrix:
+        module: [_internal, parser, web, kv, rpc, raft, cache, orm, git, cloud]
+    runs-on: ubuntu-latest
+    timeout-minutes: 360
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 22
+      - run: npx -y deno@2.9.6 task soak ${{ matrix.module }}
