@@ -1,22 +1,18 @@
 // @ts-nocheck: tests need no type annotations
 /**
- * Replays the requests of `testdata/*.txt` through the JSON gateway, each file on a new member.
- * `GROUNDWORK_RECORD_ETCD=1` starts the `etcd` in `PATH` instead, and writes its answers into the files.
+ * Replays the requests of `testdata/*.cases` through the JSON gateway, each case on a new member. They are
+ * recorded from the `etcd` in `PATH`.
  *
- *     > PATH [as USER] [take COUNT] JSON   a request; COUNT is the number of messages to read of a stream
- *     < STATUS JSON                        etcd's answer
- *     ! REASON                             a known difference: our answer is another one
+ *     PATH [as USER] [take COUNT] JSON => STATUS JSON   COUNT is the number of messages to read of a stream
  *
  * Bytes are written as text. A user's password is `pw`. `headless` before the JSON compares the rest of an answer
- * that has a header only here; `keys.txt` has that difference.
+ * that has a header only here; `keys.cases` has that difference.
  */
-import { assertEquals, assertNotEquals } from "@std/assert";
-import { setting } from "../../_internal/testing/settings.ts";
+import { recordedCases, type Session } from "../../_internal/testing/recorded_cases.ts";
 import { RealEtcd } from "../testdata/real_etcd.ts";
 import { EtcdMember } from "./member.ts";
 
-const FOLDER = new URL("./testdata/", import.meta.url);
-const REQUEST = /^> (\S+)(?: as (\w+))?(?: take (\d+))?( headless)? (.*)$/;
+const REQUEST = /^(\S+)(?: as (\w+))?(?: take (\d+))?( headless)? (.*)$/;
 /** These differ between two runs of etcd, or repeat another field. */
 const IGNORED = new Set([
   "cluster_id",
@@ -76,40 +72,27 @@ async function answerOf(send: Send, line: string, tokens: Map<string, string>): 
   if (headless) delete answers[0].header;
   // etcd refuses the tokens of before a change of users or roles.
   if (path.startsWith("auth/") && !/get|list/.test(path)) tokens.clear();
-  return `< ${response.status} ${JSON.stringify(convert(answers, bytes, atob)).slice(1, -1)}`;
+  return `${response.status} ${JSON.stringify(convert(answers, bytes, atob)).slice(1, -1)}`;
 }
 
-for (const { name } of Deno.readDirSync(FOLDER)) {
-  Deno.test(`EtcdServer answers ${name} as etcd did, except where that is marked`, async () => {
-    const file = new URL(name, FOLDER);
-    const lines = Deno.readTextFileSync(file).split("\n");
-    const tokens = new Map<string, string>();
-    if (setting("GROUNDWORK_RECORD_ETCD")) {
-      await using etcd = await RealEtcd.start();
-      const send: Send = (path, init) => fetch(`http://${etcd.endpoint}${path}`, init);
-      const recorded = [];
-      for (const line of lines.filter((line) => !line.startsWith("<"))) {
-        recorded.push(line);
-        if (line.startsWith(">")) {
-          recorded.push(await answerOf(send, line, tokens));
-        }
-      }
-      return Deno.writeTextFileSync(file, recorded.join("\n"));
-    }
-    await using member = await EtcdMember.start({ auth: { bcryptCost: 4 } });
-    const send: Send = (path, init) =>
-      member.fetch(new Request(`http://etcd${path}`, init), { remoteAddr: {} } as never);
-    const [ours, theirs] = [[] as string[], [] as string[]];
-    for (const [at, line] of lines.entries()) {
-      if (!line.startsWith(">")) continue;
-      const answer = await answerOf(send, line, tokens);
-      if (lines[at + 2]?.startsWith("!")) {
-        assertNotEquals(answer, lines[at + 1], `${line} now agrees`);
-      } else if (answer !== lines[at + 1]) {
-        ours.push(line, answer);
-        theirs.push(line, lines[at + 1]);
-      }
-    }
-    assertEquals(ours.join("\n"), theirs.join("\n"));
-  });
+function sessionOf(server: AsyncDisposable, send: Send): Session {
+  const tokens = new Map<string, string>();
+  return {
+    run: (input) => answerOf(send, input, tokens),
+    [Symbol.asyncDispose]: () => server[Symbol.asyncDispose](),
+  };
 }
+
+recordedCases("EtcdServer answers as etcd does", {
+  folder: new URL("./testdata/", import.meta.url),
+  async startOurs() {
+    const member = await EtcdMember.start({ auth: { bcryptCost: 4 } });
+    const send: Send = (path, init) =>
+      member.fetch(new Request(`http://etcd${path}`, init), { remoteAddr: {} });
+    return sessionOf(member, send);
+  },
+  async startIncumbent() {
+    const etcd = await RealEtcd.start();
+    return sessionOf(etcd, (path, init) => fetch(`http://${etcd.endpoint}${path}`, init));
+  },
+});
