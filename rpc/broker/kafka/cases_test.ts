@@ -1,6 +1,6 @@
 /**
- * Runs the scripts of `testdata/*.requests`. A case begins with `== TITLE`, perhaps followed by the
- * broker's options as JSON, and has a broker with the topics `t` (two partitions) and `u` (one).
+ * Runs `testdata/*.cases`, except the configs. A case's title may end with the broker's options as JSON. Each
+ * case has a broker with the topics `t` (two partitions) and `u` (one).
  *
  * ```text
  * API[/VERSION] FIELDS     a request on a connection of its own, by default in the latest version
@@ -8,19 +8,19 @@
  * await NAME               takes that response
  * wait MS                  lets time pass, and waits for the upkeep
  * restart                  starts the broker again on its folder
- * > FIELDS                 Kafka's response, or the part of it that matters; without this line, {}
- * ~ FIELDS                 ours, where it is known to differ
  * ```
  *
+ * An answer has the fields of the response that matter.
  * Fields are JSON without the outer braces, and with quotes only around strings that are not words.
  * `$name` takes the value at its first use in a response, and stands for it from then on. An `error`
  * that is not mentioned must be 0. Bytes are text; `metadata` lists a consumer's topics; `records`
  * are the options of a batch with its `values` in a request, and `offset:value` in a response.
  */
-import { assert, assertEquals, assertNotEquals } from "@std/assert";
+import { assert, assertEquals, equal } from "@std/assert";
 import { ByteWriter } from "../../../_internal/bytes/byte_writer.ts";
 import { MemoryFileSystem } from "../../../_internal/disk/memory_file_system.ts";
 import { ManualClock } from "../../../_internal/manual_clock.ts";
+import { recordedCases, type Session } from "../../../_internal/testing/recorded_cases.ts";
 import { immediate } from "../../../_internal/time.ts";
 import { batchesOf, encodeBatch } from "../log/record_batch.ts";
 import { bytes, testBroker, text } from "./_test_broker.ts";
@@ -31,7 +31,6 @@ import { ERRORS } from "./protocol/kafka_error.ts";
 // deno-lint-ignore no-explicit-any
 type Json = any;
 
-const FOLDER = new URL("./testdata/", import.meta.url);
 const START_MS = 1_000_000;
 const ERROR_NAMES = new Map(Object.entries(ERRORS).map(([name, code]) => [code as number, name]));
 const MEMBER = { groupId: "g" };
@@ -114,18 +113,18 @@ function project(value: Json, wanted: Json, key: string, known: Map<string, unkn
   );
 }
 
-async function checkCase(options: Json, steps: string[][]): Promise<void> {
+async function startSession(options: Json): Promise<Session> {
   const clock = new ManualClock(START_MS);
   const all = { ...options, clock, fileSystem: new MemoryFileSystem() };
   let broker = testBroker(all);
-  await using _last = { [Symbol.asyncDispose]: () => broker[Symbol.asyncDispose]() };
   await broker.client.createTopic("t", { partitions: 2 });
   await broker.client.createTopic("u");
   const known = new Map<string, unknown>();
   const waiting = new Map<string, Promise<unknown>>();
-  for (const [step, ...lines] of steps) {
+
+  async function run(step: string, expected = ""): Promise<string> {
     const [, name, verb, version, rest = ""] = /^(?:&(\w+) )?(\w+)(?:\/(\d+))?(?: (.*))?$/
-      .exec(step!)!;
+      .exec(step)!;
     if (verb === "wait") await clock.advance(Number(rest)).then(() => broker.service.maintain());
     else if (verb === "restart") {
       await broker[Symbol.asyncDispose]();
@@ -137,25 +136,27 @@ async function checkCase(options: Json, steps: string[][]): Promise<void> {
       waiting.set(name ?? "", sent);
     }
     if (name !== undefined) await new Promise<void>(immediate);
-    if (name !== undefined || verb === "wait" || verb === "restart") continue;
+    if (name !== undefined || verb === "wait" || verb === "restart") return "";
+
     const response = await waiting.get(verb === "await" ? rest : "");
     assert(response, step);
-    const [kafka = {}, ours] = [">", "~"].map((mark) => {
-      const line = lines.find((line) => line.startsWith(mark));
-      return line === undefined ? undefined : parse(line.slice(1).trim());
-    });
-    assertEquals(project(response, ours ?? kafka, "", known), ours ?? kafka, `after ${step}`);
-    if (ours) assertNotEquals(project(response, kafka, "", known), kafka, `${step} agrees now`);
+    const wanted = parse(expected);
+    const shown = project(response, wanted, "", known);
+    // The same fields can be written in several ways.
+    return equal(shown, wanted) ? expected : JSON.stringify(shown).slice(1, -1);
   }
-  assertEquals(broker.warnings, []);
+
+  return {
+    run,
+    async [Symbol.asyncDispose](): Promise<void> {
+      await using last = broker;
+      assertEquals(last.warnings, []);
+    },
+  };
 }
 
-for (const { name } of Deno.readDirSync(FOLDER)) {
-  if (!name.endsWith(".requests")) continue;
-  for (const one of Deno.readTextFileSync(new URL(name, FOLDER)).split(/^== /m).slice(1)) {
-    const [head, ...steps] = one.trim().split(/\n(?![>~])/);
-    const [title, options = "{}"] = head!.split(/ (?=\{)/);
-    const lines = steps.map((step) => step.split("\n"));
-    Deno.test(`${name}: ${title}`, () => checkCase(JSON.parse(options), lines));
-  }
-}
+recordedCases("Kafka's requests", {
+  folder: new URL("./testdata/", import.meta.url),
+  files: /^(?!configs$)/,
+  startOurs: ({ title }) => startSession(JSON.parse(/ (\{.*)/.exec(title)?.[1] ?? "{}")),
+});

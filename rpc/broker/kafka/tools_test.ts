@@ -1,5 +1,6 @@
 import { assert, assertEquals, assertThrows } from "@std/assert";
 import * as zlib from "node:zlib";
+import { recordedCases, type Session } from "../../../_internal/testing/recorded_cases.ts";
 import { IS_SOAK } from "../../../_internal/testing/settings.ts";
 import { ManualClock } from "../../../_internal/manual_clock.ts";
 import { runtimeHas } from "../../../_internal/runtime_has.ts";
@@ -13,29 +14,29 @@ const DAY_MS = 86_400_000;
 const nameOf = (code: number) => Object.entries(ERRORS).find(([, one]) => one === code)?.[0];
 const hex = (data: Uint8Array | null) => [...data!].map((byte) => byte.toString(16)).join(" ");
 
-Deno.test("configs.cases: values are read as Kafka reads them", async () => {
-  await using broker = testBroker();
-  await broker.client.createTopic("t");
-  const { send } = broker.raw();
-  const script = Deno.readTextFileSync(new URL("./testdata/configs.cases", import.meta.url));
-  for (
-    const [line, kind, name, value, expected] of script.matchAll(/^(\w+) (\S+)=(.*) -> (.*)$/gm)
-  ) {
-    const resource = kind === "topic"
-      ? { type: TOPIC_RESOURCE, name: "t" }
-      : { type: BROKER_RESOURCE };
-    const altered = await send("AlterConfigs", {
-      resources: [{ ...resource, configs: [{ name, value }] }],
-    });
-    const { resources } = await send("DescribeConfigs", {
-      resources: [{ ...resource, keys: [name!] }],
-    });
-    assertEquals(
-      nameOf(altered.resources[0]!.error) ?? resources[0]!.configs[0]!.value,
-      expected,
-      line,
-    );
-  }
+recordedCases("Values are read as Kafka reads them", {
+  folder: new URL("./testdata/", import.meta.url),
+  files: /^configs$/,
+  async startOurs(): Promise<Session> {
+    const broker = testBroker();
+    await broker.client.createTopic("t");
+    const { send } = broker.raw();
+
+    async function run(input: string): Promise<string> {
+      const { kind, name, value } = /^(?<kind>\w+) (?<name>\S+)=(?<value>.*)$/.exec(input)!.groups!;
+      const resource = kind === "topic"
+        ? { type: TOPIC_RESOURCE, name: "t" }
+        : { type: BROKER_RESOURCE };
+      const altered = await send("AlterConfigs", {
+        resources: [{ ...resource, configs: [{ name, value }] }],
+      });
+      const { resources } = await send("DescribeConfigs", {
+        resources: [{ ...resource, keys: [name!] }],
+      });
+      return nameOf(altered.resources[0]!.error) ?? String(resources[0]!.configs[0]!.value);
+    }
+    return { run, [Symbol.asyncDispose]: () => broker[Symbol.asyncDispose]() };
+  },
 });
 
 Deno.test("the brokers' configs are the defaults of topics, and a client's come first", async () => {
