@@ -1,25 +1,90 @@
 /** The English (Porter2) stemmer, as snowballstem.org describes it. */
 
-const words = (text: string) => text.split(/\s+/);
-const pairs = (text: string) =>
-  new Map(words(text).map((pair) => pair.split(">") as [string, string]));
+function mapOf(entries: Record<string, string>): ReadonlyMap<string, string> {
+  return new Map(Object.entries(entries));
+}
 
-const IRREGULAR = pairs(`skis>ski skies>sky dying>die lying>lie tying>tie idly>idl gently>gentl
-  ugly>ugli early>earli only>onli singly>singl`);
+const IRREGULAR = mapOf({
+  skis: "ski",
+  skies: "sky",
+  dying: "die",
+  lying: "lie",
+  tying: "tie",
+  idly: "idl",
+  gently: "gentl",
+  ugly: "ugli",
+  early: "earli",
+  only: "onli",
+  singly: "singl",
+});
 const INVARIANT = /^(?:..?|sky|news|howe|atlas|cosmos|bias|andes)$/u;
 const INVARIANT_SINGULAR = /^(?:(?:inn|out|cann|herr|earr)ing|(?:pro|ex|suc)ceed)$/;
 const SHORT_SYLLABLE = /(?:[^aeiouy][aeiouy][^aeiouywxY]|^[aeiouy][^aeiouy])$/;
 
-const STEP_2 = pairs(`tional>tion enci>ence anci>ance abli>able entli>ent izer>ize ization>ize
-  ational>ate ation>ate ator>ate alism>al aliti>al alli>al fulness>ful ousli>ous ousness>ous
-  iveness>ive iviti>ive biliti>ble bli>ble ogi>og fulli>ful lessli>less li>`);
-const STEP_3 = pairs(
-  "tional>tion ational>ate alize>al icate>ic iciti>ic ical>ic ful> ness> ative>",
-);
-const STEP_4 = pairs(`al> ance> ence> er> ic> able> ible> ant> ement> ment> ent> ism> ate> iti>
-  ous> ive> ize> ion>`);
+// Each step has suffixes and their replacements.
+const STEP_2 = mapOf({
+  tional: "tion",
+  enci: "ence",
+  anci: "ance",
+  abli: "able",
+  entli: "ent",
+  izer: "ize",
+  ization: "ize",
+  ational: "ate",
+  ation: "ate",
+  ator: "ate",
+  alism: "al",
+  aliti: "al",
+  alli: "al",
+  fulness: "ful",
+  ousli: "ous",
+  ousness: "ous",
+  iveness: "ive",
+  iviti: "ive",
+  biliti: "ble",
+  bli: "ble",
+  ogi: "og",
+  fulli: "ful",
+  lessli: "less",
+  li: "",
+});
+const STEP_3 = mapOf({
+  tional: "tion",
+  ational: "ate",
+  alize: "al",
+  icate: "ic",
+  iciti: "ic",
+  ical: "ic",
+  ful: "",
+  ness: "",
+  ative: "",
+});
+const STEP_4 = mapOf({
+  al: "",
+  ance: "",
+  ence: "",
+  er: "",
+  ic: "",
+  able: "",
+  ible: "",
+  ant: "",
+  ement: "",
+  ment: "",
+  ent: "",
+  ism: "",
+  ate: "",
+  iti: "",
+  ous: "",
+  ive: "",
+  ize: "",
+  ion: "",
+});
 /** Suffixes that count only after one of these letters. */
-const PRECEDED_BY = pairs("ogi>l li>cdeghkmnrt ion>st");
+const PRECEDED_BY = mapOf({
+  ogi: "l",
+  li: "cdeghkmnrt",
+  ion: "st",
+});
 const LONGEST_SUFFIX = 7;
 
 /** The offset after the first vowel and consonant from `start` on. */
@@ -46,7 +111,7 @@ function withoutParticiple(word: string, region: number): string {
 }
 
 /** Replaces the longest suffix that `step` has, if that lies in the region. */
-function replaceSuffix(word: string, step: Map<string, string>, region: number): string {
+function replaceSuffix(word: string, step: ReadonlyMap<string, string>, region: number): string {
   for (let at = Math.max(word.length - LONGEST_SUFFIX, 0); at < word.length; at++) {
     const suffix = word.slice(at);
     if (!step.has(suffix)) continue;
