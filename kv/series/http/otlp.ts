@@ -30,50 +30,145 @@ const SCALARS = {
   }],
 } satisfies Record<string, [number, (input: ProtobufReader) => unknown]>;
 
-const POINTS = "[] 2:aggregationTemporality:enum 3:isMonotonic:bool";
-const TOTALS = "3:timeUnixNano:fixed64 4:count:fixed64 5:sum:double";
-/** The fields that are stored, as `number:name:type`, after `logs.proto` and `metrics.proto`. */
-const SCHEMA = {
-  resourceLogs: "1:resourceLogs:ResourceLogs[]",
-  ResourceLogs: "1:resource:Resource 2:scopeLogs:ScopeLogs[]",
-  Resource: "1:attributes:KeyValue[]",
-  ScopeLogs: "1:scope:Scope 2:logRecords:LogRecord[]",
-  Scope: "1:name:string",
-  LogRecord: "1:timeUnixNano:fixed64 2:severityNumber:enum 3:severityText:string 5:body:AnyValue " +
-    "6:attributes:KeyValue[] 9:traceId:hex 10:spanId:hex 11:observedTimeUnixNano:fixed64 " +
-    "12:eventName:string",
-  KeyValue: "1:key:string 2:value:AnyValue",
-  AnyValue: "1:stringValue:string 2:boolValue:bool 3:intValue:int64 4:doubleValue:double " +
-    "5:arrayValue:ArrayValue 6:kvlistValue:KeyValueList 7:bytesValue:base64",
-  ArrayValue: "1:values:AnyValue[]",
-  KeyValueList: "1:values:KeyValue[]",
-  resourceMetrics: "1:resourceMetrics:ResourceMetrics[]",
-  ResourceMetrics: "1:resource:Resource 2:scopeMetrics:ScopeMetrics[]",
-  ScopeMetrics: "2:metrics:Metric[]",
-  Metric: "1:name:string 2:description:string 3:unit:string 5:gauge:Numbers 7:sum:Numbers " +
-    "9:histogram:Histograms 10:exponentialHistogram:Exponentials 11:summary:Summaries",
-  Numbers: `1:dataPoints:Number${POINTS}`,
-  Histograms: `1:dataPoints:Histogram${POINTS}`,
-  Exponentials: `1:dataPoints:Exponential${POINTS}`,
-  Summaries: "1:dataPoints:Summary[]",
-  Number:
-    "3:timeUnixNano:fixed64 4:asDouble:double 6:asInt:sfixed64 7:attributes:KeyValue[] 8:flags:enum",
-  Histogram:
-    `${TOTALS} 6:bucketCounts:fixed64[] 7:explicitBounds:double[] 9:attributes:KeyValue[] 10:flags:enum`,
-  Exponential: `${TOTALS} 1:attributes:KeyValue[] 6:scale:sint32 7:zeroCount:fixed64 ` +
-    "8:positive:Buckets 9:negative:Buckets 10:flags:enum 14:zeroThreshold:double",
-  Buckets: "1:offset:sint32 2:bucketCounts:int64[]",
-  Summary: `${TOTALS} 6:quantileValues:Quantile[] 7:attributes:KeyValue[] 8:flags:enum`,
-  Quantile: "1:quantile:double 2:value:double",
+interface Field {
+  readonly name: string;
+  /** A key of `SCALARS` or of `MESSAGES`. */
+  readonly type: string;
+  readonly isRepeated?: true;
+}
+
+/** The fields that are stored, by message and number, after `logs.proto` and `metrics.proto`. */
+const MESSAGES: Readonly<Record<string, Readonly<Record<number, Field>>>> = {
+  resourceLogs: {
+    1: { name: "resourceLogs", type: "ResourceLogs", isRepeated: true },
+  },
+  ResourceLogs: {
+    1: { name: "resource", type: "Resource" },
+    2: { name: "scopeLogs", type: "ScopeLogs", isRepeated: true },
+  },
+  Resource: {
+    1: { name: "attributes", type: "KeyValue", isRepeated: true },
+  },
+  ScopeLogs: {
+    1: { name: "scope", type: "Scope" },
+    2: { name: "logRecords", type: "LogRecord", isRepeated: true },
+  },
+  Scope: {
+    1: { name: "name", type: "string" },
+  },
+  LogRecord: {
+    1: { name: "timeUnixNano", type: "fixed64" },
+    2: { name: "severityNumber", type: "enum" },
+    3: { name: "severityText", type: "string" },
+    5: { name: "body", type: "AnyValue" },
+    6: { name: "attributes", type: "KeyValue", isRepeated: true },
+    9: { name: "traceId", type: "hex" },
+    10: { name: "spanId", type: "hex" },
+    11: { name: "observedTimeUnixNano", type: "fixed64" },
+    12: { name: "eventName", type: "string" },
+  },
+  KeyValue: {
+    1: { name: "key", type: "string" },
+    2: { name: "value", type: "AnyValue" },
+  },
+  AnyValue: {
+    1: { name: "stringValue", type: "string" },
+    2: { name: "boolValue", type: "bool" },
+    3: { name: "intValue", type: "int64" },
+    4: { name: "doubleValue", type: "double" },
+    5: { name: "arrayValue", type: "ArrayValue" },
+    6: { name: "kvlistValue", type: "KeyValueList" },
+    7: { name: "bytesValue", type: "base64" },
+  },
+  ArrayValue: {
+    1: { name: "values", type: "AnyValue", isRepeated: true },
+  },
+  KeyValueList: {
+    1: { name: "values", type: "KeyValue", isRepeated: true },
+  },
+  resourceMetrics: {
+    1: { name: "resourceMetrics", type: "ResourceMetrics", isRepeated: true },
+  },
+  ResourceMetrics: {
+    1: { name: "resource", type: "Resource" },
+    2: { name: "scopeMetrics", type: "ScopeMetrics", isRepeated: true },
+  },
+  ScopeMetrics: {
+    2: { name: "metrics", type: "Metric", isRepeated: true },
+  },
+  Metric: {
+    1: { name: "name", type: "string" },
+    2: { name: "description", type: "string" },
+    3: { name: "unit", type: "string" },
+    5: { name: "gauge", type: "Numbers" },
+    7: { name: "sum", type: "Numbers" },
+    9: { name: "histogram", type: "Histograms" },
+    10: { name: "exponentialHistogram", type: "Exponentials" },
+    11: { name: "summary", type: "Summaries" },
+  },
+  Numbers: {
+    1: { name: "dataPoints", type: "Number", isRepeated: true },
+    2: { name: "aggregationTemporality", type: "enum" },
+    3: { name: "isMonotonic", type: "bool" },
+  },
+  Histograms: {
+    1: { name: "dataPoints", type: "Histogram", isRepeated: true },
+    2: { name: "aggregationTemporality", type: "enum" },
+    3: { name: "isMonotonic", type: "bool" },
+  },
+  Exponentials: {
+    1: { name: "dataPoints", type: "Exponential", isRepeated: true },
+    2: { name: "aggregationTemporality", type: "enum" },
+    3: { name: "isMonotonic", type: "bool" },
+  },
+  Summaries: {
+    1: { name: "dataPoints", type: "Summary", isRepeated: true },
+  },
+  Number: {
+    3: { name: "timeUnixNano", type: "fixed64" },
+    4: { name: "asDouble", type: "double" },
+    6: { name: "asInt", type: "sfixed64" },
+    7: { name: "attributes", type: "KeyValue", isRepeated: true },
+    8: { name: "flags", type: "enum" },
+  },
+  Histogram: {
+    3: { name: "timeUnixNano", type: "fixed64" },
+    4: { name: "count", type: "fixed64" },
+    5: { name: "sum", type: "double" },
+    6: { name: "bucketCounts", type: "fixed64", isRepeated: true },
+    7: { name: "explicitBounds", type: "double", isRepeated: true },
+    9: { name: "attributes", type: "KeyValue", isRepeated: true },
+    10: { name: "flags", type: "enum" },
+  },
+  Exponential: {
+    1: { name: "attributes", type: "KeyValue", isRepeated: true },
+    3: { name: "timeUnixNano", type: "fixed64" },
+    4: { name: "count", type: "fixed64" },
+    5: { name: "sum", type: "double" },
+    6: { name: "scale", type: "sint32" },
+    7: { name: "zeroCount", type: "fixed64" },
+    8: { name: "positive", type: "Buckets" },
+    9: { name: "negative", type: "Buckets" },
+    10: { name: "flags", type: "enum" },
+    14: { name: "zeroThreshold", type: "double" },
+  },
+  Buckets: {
+    1: { name: "offset", type: "sint32" },
+    2: { name: "bucketCounts", type: "int64", isRepeated: true },
+  },
+  Summary: {
+    3: { name: "timeUnixNano", type: "fixed64" },
+    4: { name: "count", type: "fixed64" },
+    5: { name: "sum", type: "double" },
+    6: { name: "quantileValues", type: "Quantile", isRepeated: true },
+    7: { name: "attributes", type: "KeyValue", isRepeated: true },
+    8: { name: "flags", type: "enum" },
+  },
+  Quantile: {
+    1: { name: "quantile", type: "double" },
+    2: { name: "value", type: "double" },
+  },
 };
-const MESSAGES = new Map(
-  Object.entries(SCHEMA).map(([message, text]) => {
-    const fields = text.split(" ").map((field) =>
-      field.split(/[:[]/) as [string, string, string, string?]
-    );
-    return [message, new Map(fields.map(([number, ...field]) => [Number(number), field]))];
-  }),
-);
 
 const MAX_DEPTH = 128, MAX_VALUE_DEPTH = 32;
 /** OTLP lets a sender write 64-bit integers without quotes, which `JSON.parse()` would round. */
@@ -106,10 +201,10 @@ function decodeRequest(bytes: Uint8Array, root: string): Json {
     count();
     const object: Json = {};
     (depth === 0 ? readFields : readMessage)(input, (tag) => {
-      const field = MESSAGES.get(message)!.get(tag >>> 3);
+      const field = MESSAGES[message]![tag >>> 3];
       if (field === undefined) return;
-      const [name, type, repeated] = field,
-        list = (repeated && (object[name] ??= [])) as unknown[] | undefined;
+      const { name, type, isRepeated } = field;
+      const list = isRepeated ? (object[name] ??= []) as unknown[] : undefined;
       const [wireType, read] = isScalar(type)
         ? SCALARS[type]
         : [SIZED, () => decode(type, depth + 1)];
