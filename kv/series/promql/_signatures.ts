@@ -8,51 +8,157 @@ export interface Signature {
   readonly result: ValueType;
 }
 
-const TABLE: readonly [names: string, parameters: string, repeats?: number, result?: ValueType][] =
-  [
-    ["abs absent ceil exp floor ln log2 log10 sgn sqrt deg rad sort sort_desc timestamp", "vector"],
-    ["sin cos tan asin acos atan sinh cosh tanh asinh acosh atanh start_timestamp", "vector"],
-    ["histogram_avg histogram_count histogram_sum histogram_stddev histogram_stdvar", "vector"],
-    ["year month hour minute day_of_month day_of_week day_of_year days_in_month", "vector", 1],
-    ["rate increase delta irate idelta deriv changes resets", "matrix"],
-    ["sum_over_time avg_over_time count_over_time stddev_over_time stdvar_over_time", "matrix"],
-    ["min_over_time max_over_time first_over_time last_over_time mad_over_time", "matrix"],
-    [
-      "ts_of_min_over_time ts_of_max_over_time ts_of_first_over_time ts_of_last_over_time",
-      "matrix",
+/** Functions with one signature. By default, no parameter repeats and the result is a vector. */
+interface Group extends Partial<Signature> {
+  readonly names: readonly string[];
+  readonly parameters: readonly ValueType[];
+}
+
+const GROUPS: readonly Group[] = [
+  {
+    names: [
+      "abs",
+      "absent",
+      "ceil",
+      "exp",
+      "floor",
+      "ln",
+      "log2",
+      "log10",
+      "sgn",
+      "sqrt",
+      "deg",
+      "rad",
+      "sort",
+      "sort_desc",
+      "timestamp",
     ],
-    ["absent_over_time present_over_time", "matrix"],
-    ["quantile_over_time", "scalar matrix"],
-    ["predict_linear", "matrix scalar"],
-    ["double_exponential_smoothing", "matrix scalar scalar"],
-    ["clamp", "vector scalar scalar"],
-    ["clamp_min clamp_max", "vector scalar"],
-    ["round", "vector scalar", 1],
-    ["histogram_quantile", "scalar vector"],
-    ["histogram_quantiles", "vector string scalar scalar", 9],
-    ["histogram_fraction", "scalar scalar vector"],
-    ["info", "vector vector", 1],
-    ["label_replace", "vector string string string string"],
-    ["label_join", "vector string string string", Infinity],
-    ["sort_by_label sort_by_label_desc", "vector string", Infinity],
-    ["vector", "scalar"],
-    ["scalar", "vector", 0, "scalar"],
-    ["min_of max_of", "scalar scalar", 0, "scalar"],
-    ["time pi start end step range", "", 0, "scalar"],
-  ];
+    parameters: ["vector"],
+  },
+  {
+    names: [
+      "sin",
+      "cos",
+      "tan",
+      "asin",
+      "acos",
+      "atan",
+      "sinh",
+      "cosh",
+      "tanh",
+      "asinh",
+      "acosh",
+      "atanh",
+      "start_timestamp",
+    ],
+    parameters: ["vector"],
+  },
+  {
+    names: [
+      "histogram_avg",
+      "histogram_count",
+      "histogram_sum",
+      "histogram_stddev",
+      "histogram_stdvar",
+    ],
+    parameters: ["vector"],
+  },
+  {
+    names: [
+      "year",
+      "month",
+      "hour",
+      "minute",
+      "day_of_month",
+      "day_of_week",
+      "day_of_year",
+      "days_in_month",
+    ],
+    parameters: ["vector"],
+    repeats: 1,
+  },
+  {
+    names: ["rate", "increase", "delta", "irate", "idelta", "deriv", "changes", "resets"],
+    parameters: ["matrix"],
+  },
+  {
+    names: [
+      "sum_over_time",
+      "avg_over_time",
+      "count_over_time",
+      "stddev_over_time",
+      "stdvar_over_time",
+    ],
+    parameters: ["matrix"],
+  },
+  {
+    names: ["min_over_time", "max_over_time", "first_over_time", "last_over_time", "mad_over_time"],
+    parameters: ["matrix"],
+  },
+  {
+    names: [
+      "ts_of_min_over_time",
+      "ts_of_max_over_time",
+      "ts_of_first_over_time",
+      "ts_of_last_over_time",
+    ],
+    parameters: ["matrix"],
+  },
+  { names: ["absent_over_time", "present_over_time"], parameters: ["matrix"] },
+  { names: ["quantile_over_time"], parameters: ["scalar", "matrix"] },
+  { names: ["predict_linear"], parameters: ["matrix", "scalar"] },
+  { names: ["double_exponential_smoothing"], parameters: ["matrix", "scalar", "scalar"] },
+  { names: ["clamp"], parameters: ["vector", "scalar", "scalar"] },
+  { names: ["clamp_min", "clamp_max"], parameters: ["vector", "scalar"] },
+  { names: ["round"], parameters: ["vector", "scalar"], repeats: 1 },
+  { names: ["histogram_quantile"], parameters: ["scalar", "vector"] },
+  {
+    names: ["histogram_quantiles"],
+    parameters: ["vector", "string", "scalar", "scalar"],
+    repeats: 9,
+  },
+  { names: ["histogram_fraction"], parameters: ["scalar", "scalar", "vector"] },
+  { names: ["info"], parameters: ["vector", "vector"], repeats: 1 },
+  { names: ["label_replace"], parameters: ["vector", "string", "string", "string", "string"] },
+  {
+    names: ["label_join"],
+    parameters: ["vector", "string", "string", "string"],
+    repeats: Infinity,
+  },
+  {
+    names: ["sort_by_label", "sort_by_label_desc"],
+    parameters: ["vector", "string"],
+    repeats: Infinity,
+  },
+  { names: ["vector"], parameters: ["scalar"] },
+  { names: ["scalar"], parameters: ["vector"], result: "scalar" },
+  { names: ["min_of", "max_of"], parameters: ["scalar", "scalar"], result: "scalar" },
+  { names: ["time", "pi", "start", "end", "step", "range"], parameters: [], result: "scalar" },
+];
 
 export const FUNCTIONS: ReadonlyMap<string, Signature> = new Map(
-  TABLE.flatMap(([names, types, repeats = 0, result = "vector"]) => {
-    const parameters = (types === "" ? [] : types.split(" ")) as ValueType[];
-    return names.split(" ").map((name) => [name, { parameters, repeats, result }] as const);
-  }),
+  GROUPS.flatMap(({ names, parameters, repeats = 0, result = "vector" }) =>
+    names.map((name) => [name, { parameters, repeats, result }] as const)
+  ),
 );
 
 /** The type of each aggregation's parameter, if it has one. */
-export const AGGREGATIONS: ReadonlyMap<string, ValueType | undefined> = new Map([
-  ..."sum avg count min max group stddev stdvar".split(" ").map((name) =>
-    [name, undefined] as const
-  ),
-  ..."topk bottomk limitk limit_ratio quantile".split(" ").map((name) => [name, "scalar"] as const),
-  ["count_values", "string"] as const,
+export const AGGREGATIONS: ReadonlyMap<string, ValueType | undefined> = new Map<
+  string,
+  ValueType | undefined
+>([
+  ["sum", undefined],
+  ["avg", undefined],
+  ["count", undefined],
+  ["min", undefined],
+  ["max", undefined],
+  ["group", undefined],
+  ["stddev", undefined],
+  ["stdvar", undefined],
+  ["topk", "scalar"],
+  ["bottomk", "scalar"],
+  ["limitk", "scalar"],
+  ["limit_ratio", "scalar"],
+  ["quantile", "scalar"],
+  ["count_values", "string"],
 ]);
