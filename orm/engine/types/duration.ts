@@ -62,15 +62,36 @@ export const UNIT_MONTHS: Readonly<Record<string, number>> = {
   millennium: 12000,
 };
 
+/** The units and fields, each with its other spellings. */
+const SPELLINGS: Readonly<Record<string, readonly string[]>> = {
+  microsecond: ["us", "usec", "usecs", "usecond", "useconds"],
+  millisecond: ["ms", "msec", "msecs", "msecond", "mseconds"],
+  second: ["s", "sec", "secs", "seconds"],
+  minute: ["m", "min", "mins", "minutes"],
+  hour: ["h", "hr", "hrs", "hours"],
+  day: ["d", "days"],
+  week: ["w", "weeks"],
+  month: ["mon", "mons", "months"],
+  quarter: ["qtr"],
+  year: ["y", "yr", "yrs", "years"],
+  decade: ["dec", "decs", "decades"],
+  century: ["c", "cent", "centuries"],
+  millennium: ["mil", "mils", "millennia"],
+  timezone: [],
+  timezone_hour: [],
+  timezone_minute: [],
+  dow: [],
+  doy: [],
+  epoch: [],
+  isodow: [],
+  isoyear: [],
+  julian: ["j", "jd"],
+};
+
 const UNITS = new Map(
-  `microsecond us usec usecs usecond useconds, millisecond ms msec msecs msecond mseconds,
-  second s sec secs seconds, minute m min mins minutes, hour h hr hrs hours, day d days,
-  week w weeks, month mon mons months, quarter qtr, year y yr yrs years, decade dec decs decades,
-  century c cent centuries, millennium mil mils millennia, timezone, timezone_hour, timezone_minute,
-  dow, doy, epoch, isodow, isoyear, julian j jd`.split(",").flatMap((group) => {
-    const words = group.trim().split(" ");
-    return words.map((word) => [word.slice(0, 10), words[0]!] as const);
-  }),
+  Object.entries(SPELLINGS).flatMap(([unit, others]) =>
+    [unit, ...others].map((word) => [word.slice(0, 10), unit] as const)
+  ),
 );
 
 /** The canonical name of a unit or a field. Only the first ten letters count. */
