@@ -5,17 +5,50 @@ import { SqlError, unsupported } from "../sql_error.ts";
 import { memoize } from "./memoize.ts";
 
 /** PostgreSQL's encodings in the order of their numbers, each with its label for `TextDecoder`, if any. */
-const LABELS = new Map(
-  `SQL_ASCII EUC_JP:euc-jp EUC_CN:gbk EUC_KR:euc-kr EUC_TW EUC_JIS_2004 UTF8 MULE_INTERNAL
-  LATIN1:iso-8859-1 LATIN2:iso-8859-2 LATIN3:iso-8859-3 LATIN4:iso-8859-4 LATIN5:iso-8859-9
-  LATIN6:iso-8859-10 LATIN7:iso-8859-13 LATIN8:iso-8859-14 LATIN9:iso-8859-15 LATIN10
-  WIN1256:windows-1256 WIN1258:windows-1258 WIN866:ibm866 WIN874:windows-874 KOI8R:koi8-r
-  WIN1251:windows-1251 WIN1252:windows-1252 ISO_8859_5:iso-8859-5 ISO_8859_6:iso-8859-6
-  ISO_8859_7:iso-8859-7 ISO_8859_8:iso-8859-8 WIN1250:windows-1250 WIN1253:windows-1253
-  WIN1254:windows-1254 WIN1255:windows-1255 WIN1257:windows-1257 KOI8U:koi8-u SJIS:shift_jis
-  BIG5:big5 GBK:gbk UHC:euc-kr GB18030 JOHAB SHIFT_JIS_2004`
-    .split(/\s+/).map((entry) => entry.split(":") as [string, string | undefined]),
-);
+const LABELS = new Map<string, string | undefined>([
+  ["SQL_ASCII", undefined],
+  ["EUC_JP", "euc-jp"],
+  ["EUC_CN", "gbk"],
+  ["EUC_KR", "euc-kr"],
+  ["EUC_TW", undefined],
+  ["EUC_JIS_2004", undefined],
+  ["UTF8", undefined],
+  ["MULE_INTERNAL", undefined],
+  ["LATIN1", "iso-8859-1"],
+  ["LATIN2", "iso-8859-2"],
+  ["LATIN3", "iso-8859-3"],
+  ["LATIN4", "iso-8859-4"],
+  ["LATIN5", "iso-8859-9"],
+  ["LATIN6", "iso-8859-10"],
+  ["LATIN7", "iso-8859-13"],
+  ["LATIN8", "iso-8859-14"],
+  ["LATIN9", "iso-8859-15"],
+  ["LATIN10", undefined],
+  ["WIN1256", "windows-1256"],
+  ["WIN1258", "windows-1258"],
+  ["WIN866", "ibm866"],
+  ["WIN874", "windows-874"],
+  ["KOI8R", "koi8-r"],
+  ["WIN1251", "windows-1251"],
+  ["WIN1252", "windows-1252"],
+  ["ISO_8859_5", "iso-8859-5"],
+  ["ISO_8859_6", "iso-8859-6"],
+  ["ISO_8859_7", "iso-8859-7"],
+  ["ISO_8859_8", "iso-8859-8"],
+  ["WIN1250", "windows-1250"],
+  ["WIN1253", "windows-1253"],
+  ["WIN1254", "windows-1254"],
+  ["WIN1255", "windows-1255"],
+  ["WIN1257", "windows-1257"],
+  ["KOI8U", "koi8-u"],
+  ["SJIS", "shift_jis"],
+  ["BIG5", "big5"],
+  ["GBK", "gbk"],
+  ["UHC", "euc-kr"],
+  ["GB18030", undefined],
+  ["JOHAB", undefined],
+  ["SHIFT_JIS_2004", undefined],
+]);
 /** The names of the encodings by their numbers. */
 export const ENCODING_NAMES: readonly string[] = [...LABELS.keys()];
 const ALIASES: Record<string, string> = {
