@@ -21,24 +21,99 @@ import type { IntegerMode } from "./options.ts";
 import type { TypeCodec, TypeInfo, TypeRegistryOptions } from "./types.ts";
 import { Interval, JsonParameter, Range } from "./values.ts";
 
-/** Names, types and arrays of the built-in types that are not read as text only (pg_type.dat). */
-const BASE = `bool 16 1000,bytea 17 1001,char 18 1002,name 19 1003,int8 20 1016,int2 21 1005,\
-int4 23 1007,regproc 24 1008,text 25 1009,oid 26 1028,tid 27 1010,xid 28 1011,cid 29 1012,\
-json 114 199,xml 142 143,point 600 1017,lseg 601 1018,path 602 1019,box 603 1020,polygon 604 1027,\
-line 628 629,cidr 650 651,float4 700 1021,float8 701 1022,unknown 705 0,circle 718 719,\
-macaddr8 774 775,money 790 791,macaddr 829 1040,inet 869 1041,bpchar 1042 1014,varchar 1043 1015,\
-date 1082 1182,time 1083 1183,timestamp 1114 1115,timestamptz 1184 1185,interval 1186 1187,\
-timetz 1266 1270,bit 1560 1561,varbit 1562 1563,numeric 1700 1231,refcursor 1790 2201,\
-regprocedure 2202 2207,regoper 2203 2208,regoperator 2204 2209,regclass 2205 2210,\
-regtype 2206 2211,cstring 2275 1263,void 2278 0,uuid 2950 2951,txid_snapshot 2970 2949,\
-pg_lsn 3220 3221,tsvector 3614 3643,tsquery 3615 3645,regconfig 3734 3735,\
-regdictionary 3769 3770,jsonb 3802 3807,jsonpath 4072 4073,regnamespace 4089 4090,\
-regrole 4096 4097,regcollation 4191 4192,pg_snapshot 5038 5039,xid8 5069 271`;
+interface BaseType {
+  readonly name: string;
+  readonly oid: number;
+  /** The OID of its array type, if it has one. */
+  readonly array?: number;
+}
 
-/** Names, ranges, their arrays, multiranges, their arrays, and the bounds' types. */
-const RANGES = `int4 3904 3905 4451 6150 23,num 3906 3907 4532 6151 1700,\
-ts 3908 3909 4533 6152 1114,tstz 3910 3911 4534 6153 1184,date 3912 3913 4535 6155 1082,\
-int8 3926 3927 4536 6157 20`;
+/** The OIDs of a range type, of its multirange, of their arrays, and of the type of its bounds. */
+interface RangeFamily {
+  /** The start of the types' names. */
+  readonly stem: string;
+  readonly range: number;
+  readonly rangeArray: number;
+  readonly multi: number;
+  readonly multiArray: number;
+  readonly bound: number;
+}
+
+/** The built-in types that are not read as text only (pg_type.dat). */
+const BASE: readonly BaseType[] = [
+  { name: "bool", oid: 16, array: 1000 },
+  { name: "bytea", oid: 17, array: 1001 },
+  { name: "char", oid: 18, array: 1002 },
+  { name: "name", oid: 19, array: 1003 },
+  { name: "int8", oid: 20, array: 1016 },
+  { name: "int2", oid: 21, array: 1005 },
+  { name: "int4", oid: 23, array: 1007 },
+  { name: "regproc", oid: 24, array: 1008 },
+  { name: "text", oid: 25, array: 1009 },
+  { name: "oid", oid: 26, array: 1028 },
+  { name: "tid", oid: 27, array: 1010 },
+  { name: "xid", oid: 28, array: 1011 },
+  { name: "cid", oid: 29, array: 1012 },
+  { name: "json", oid: 114, array: 199 },
+  { name: "xml", oid: 142, array: 143 },
+  { name: "point", oid: 600, array: 1017 },
+  { name: "lseg", oid: 601, array: 1018 },
+  { name: "path", oid: 602, array: 1019 },
+  { name: "box", oid: 603, array: 1020 },
+  { name: "polygon", oid: 604, array: 1027 },
+  { name: "line", oid: 628, array: 629 },
+  { name: "cidr", oid: 650, array: 651 },
+  { name: "float4", oid: 700, array: 1021 },
+  { name: "float8", oid: 701, array: 1022 },
+  { name: "unknown", oid: 705 },
+  { name: "circle", oid: 718, array: 719 },
+  { name: "macaddr8", oid: 774, array: 775 },
+  { name: "money", oid: 790, array: 791 },
+  { name: "macaddr", oid: 829, array: 1040 },
+  { name: "inet", oid: 869, array: 1041 },
+  { name: "bpchar", oid: 1042, array: 1014 },
+  { name: "varchar", oid: 1043, array: 1015 },
+  { name: "date", oid: 1082, array: 1182 },
+  { name: "time", oid: 1083, array: 1183 },
+  { name: "timestamp", oid: 1114, array: 1115 },
+  { name: "timestamptz", oid: 1184, array: 1185 },
+  { name: "interval", oid: 1186, array: 1187 },
+  { name: "timetz", oid: 1266, array: 1270 },
+  { name: "bit", oid: 1560, array: 1561 },
+  { name: "varbit", oid: 1562, array: 1563 },
+  { name: "numeric", oid: 1700, array: 1231 },
+  { name: "refcursor", oid: 1790, array: 2201 },
+  { name: "regprocedure", oid: 2202, array: 2207 },
+  { name: "regoper", oid: 2203, array: 2208 },
+  { name: "regoperator", oid: 2204, array: 2209 },
+  { name: "regclass", oid: 2205, array: 2210 },
+  { name: "regtype", oid: 2206, array: 2211 },
+  { name: "cstring", oid: 2275, array: 1263 },
+  { name: "void", oid: 2278 },
+  { name: "uuid", oid: 2950, array: 2951 },
+  { name: "txid_snapshot", oid: 2970, array: 2949 },
+  { name: "pg_lsn", oid: 3220, array: 3221 },
+  { name: "tsvector", oid: 3614, array: 3643 },
+  { name: "tsquery", oid: 3615, array: 3645 },
+  { name: "regconfig", oid: 3734, array: 3735 },
+  { name: "regdictionary", oid: 3769, array: 3770 },
+  { name: "jsonb", oid: 3802, array: 3807 },
+  { name: "jsonpath", oid: 4072, array: 4073 },
+  { name: "regnamespace", oid: 4089, array: 4090 },
+  { name: "regrole", oid: 4096, array: 4097 },
+  { name: "regcollation", oid: 4191, array: 4192 },
+  { name: "pg_snapshot", oid: 5038, array: 5039 },
+  { name: "xid8", oid: 5069, array: 271 },
+];
+
+const RANGES: readonly RangeFamily[] = [
+  { stem: "int4", range: 3904, rangeArray: 3905, multi: 4451, multiArray: 6150, bound: 23 },
+  { stem: "num", range: 3906, rangeArray: 3907, multi: 4532, multiArray: 6151, bound: 1700 },
+  { stem: "ts", range: 3908, rangeArray: 3909, multi: 4533, multiArray: 6152, bound: 1114 },
+  { stem: "tstz", range: 3910, rangeArray: 3911, multi: 4534, multiArray: 6153, bound: 1184 },
+  { stem: "date", range: 3912, rangeArray: 3913, multi: 4535, multiArray: 6155, bound: 1082 },
+  { stem: "int8", range: 3926, rangeArray: 3927, multi: 4536, multiArray: 6157, bound: 20 },
+];
 
 /** `int2vector` and `oidvector`: the catalog lists them as arrays, but they are printed without braces. */
 const VECTORS = [22, 30];
@@ -58,21 +133,21 @@ function info(
 function builtIn(): Map<number, TypeInfo> {
   const types = new Map<number, TypeInfo>();
   const add = (type: TypeInfo) => types.set(type.oid, type);
-  for (const entry of BASE.split(",")) {
-    const [name = "", oid, array] = entry.split(" ");
-    add(info(Number(oid), name));
+
+  for (const { name, oid, array } of BASE) {
+    add(info(oid, name));
     // A box has commas of its own.
     const delimiter = name === "box" ? ";" : ",";
-    if (array !== "0") add(info(Number(array), `_${name}`, "array", Number(oid), delimiter));
+    if (array !== undefined) add(info(array, `_${name}`, "array", oid, delimiter));
   }
-  for (const entry of RANGES.split(",")) {
-    const [stem = "", ...numbers] = entry.split(" ");
-    const [range = 0, rangeArray = 0, multi = 0, multiArray = 0, bound = 0] = numbers.map(Number);
+
+  for (const { stem, range, rangeArray, multi, multiArray, bound } of RANGES) {
     add(info(range, `${stem}range`, "range", bound));
     add(info(rangeArray, `_${stem}range`, "array", range));
     add(info(multi, `${stem}multirange`, "multirange", bound));
     add(info(multiArray, `_${stem}multirange`, "array", multi));
   }
+
   add(info(RECORD, "record", "composite"));
   add(info(RECORD_ARRAY, "_record", "array", RECORD));
   return types;
