@@ -29,15 +29,60 @@ import type { Struct } from "./thrift.ts";
 
 const ELEMENT = { type: 1, length: 2, converted: 6, scale: 7, logical: 10 };
 const WIDTHS = [0, 4, 8, 12, 4, 8, 0];
-/** The members of `LogicalType` and of the older `ConvertedType`, by number. */
-const LOGICAL =
-  "- text map list text decimal date time timestamp - integer null json bson uuid float16".split(
-    " ",
-  );
-const CONVERTED =
-  ("text map map list text decimal date time:1 time:2 timestamp:1 timestamp:2 integer integer " +
-    "unsigned unsigned integer integer integer integer json bson interval").split(" ");
-const MILLIS = 1, MICROS = 2;
+const MILLIS = 1;
+const MICROS = 2;
+
+/** The meaning of an annotation. Without a unit here, a time has one in its `LogicalType`. */
+interface Meaning {
+  readonly kind: string;
+  readonly unit?: number;
+}
+
+/** The members of `LogicalType`, by number. */
+const LOGICAL: readonly Meaning[] = [
+  { kind: "-" }, // none
+  { kind: "text" }, // STRING
+  { kind: "map" }, // MAP
+  { kind: "list" }, // LIST
+  { kind: "text" }, // ENUM
+  { kind: "decimal" }, // DECIMAL
+  { kind: "date" }, // DATE
+  { kind: "time" }, // TIME
+  { kind: "timestamp" }, // TIMESTAMP
+  { kind: "-" }, // reserved
+  { kind: "integer" }, // INTEGER
+  { kind: "null" }, // UNKNOWN
+  { kind: "json" }, // JSON
+  { kind: "bson" }, // BSON
+  { kind: "uuid" }, // UUID
+  { kind: "float16" }, // FLOAT16
+];
+
+/** The members of the older `ConvertedType`, by number. */
+const CONVERTED: readonly Meaning[] = [
+  { kind: "text" }, // UTF8
+  { kind: "map" }, // MAP
+  { kind: "map" }, // MAP_KEY_VALUE
+  { kind: "list" }, // LIST
+  { kind: "text" }, // ENUM
+  { kind: "decimal" }, // DECIMAL
+  { kind: "date" }, // DATE
+  { kind: "time", unit: MILLIS }, // TIME_MILLIS
+  { kind: "time", unit: MICROS }, // TIME_MICROS
+  { kind: "timestamp", unit: MILLIS }, // TIMESTAMP_MILLIS
+  { kind: "timestamp", unit: MICROS }, // TIMESTAMP_MICROS
+  { kind: "integer" }, // UINT_8
+  { kind: "integer" }, // UINT_16
+  { kind: "unsigned" }, // UINT_32
+  { kind: "unsigned" }, // UINT_64
+  { kind: "integer" }, // INT_8
+  { kind: "integer" }, // INT_16
+  { kind: "integer" }, // INT_32
+  { kind: "integer" }, // INT_64
+  { kind: "json" }, // JSON
+  { kind: "bson" }, // BSON
+  { kind: "interval" }, // INTERVAL
+];
 
 interface Annotation {
   kind: string;
@@ -56,11 +101,12 @@ export type Primitive = Storage & Conversion;
 export function annotationOf(element: Struct): Annotation {
   const logical = element.struct(ELEMENT.logical);
   const details = logical.struct(logical.variant);
-  const name = LOGICAL[logical.variant] ?? CONVERTED[element.number(ELEMENT.converted, -1)] ?? "";
-  const [kind = "", unit = details.struct(2).variant] = name.split(":");
+  const meaning = LOGICAL[logical.variant] ?? CONVERTED[element.number(ELEMENT.converted, -1)];
+  const kind = meaning?.kind ?? "";
+  const unit = meaning?.unit ?? details.struct(2).variant;
   return {
     kind: kind === "integer" && !details.flag(2, true) ? "unsigned" : kind,
-    unit: Number(unit),
+    unit,
     isUtc: details.flag(1, true),
     scale: details.number(1, element.number(ELEMENT.scale, 0)),
   };
