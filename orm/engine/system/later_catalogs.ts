@@ -1,66 +1,154 @@
 // How PostgreSQL 16, 17 and 18 have changed the catalogs of 15.
 import type { SystemTable } from "./system_table.ts";
 
-/**
- * By version and relation: `a,b:type>c` adds columns after the column `c`, or without `>c` at the end, and
- * `-a` removes one. Names have their prefix, and `*` stands for `all`, `sys` and `user`.
- */
-const COLUMN_CHANGES: Record<number, Record<string, string>> = {
+/** New columns of one type. They go to the end, unless they are first or follow a named column. */
+interface Addition {
+  readonly add: readonly string[];
+  readonly type: string;
+  readonly after?: string;
+  readonly isFirst?: true;
+}
+
+type ColumnChange = Addition | { readonly remove: string };
+
+/** By version and relation. Names have their prefix, and `*` stands for `all`, `sys` and `user`. */
+const COLUMN_CHANGES: Record<number, Record<string, readonly ColumnChange[]>> = {
   16: {
-    pg_attribute: `-attndims attndims:int2>atttypmod -attinhcount -attstattarget
-      attinhcount,attstattarget:int2>attislocal`,
-    pg_auth_members: "oid:oid> inherit_option,set_option:bool",
-    pg_collation: "collicurules:text>colliculocale",
-    pg_constraint: "-coninhcount coninhcount:int2>conislocal",
-    pg_database: "daticurules:text>daticulocale",
-    pg_prepared_statements: "result_types:regtype[]>parameter_types",
-    pg_replication_slots: "conflicting:bool",
-    pg_stat_database_conflicts: "confl_active_logicalslot:int8",
-    pg_stat_gssapi: "credentials_delegated:bool",
-    pg_stat_subscription: "leader_pid:int4>pid",
-    "pg_stat_*_indexes": "last_idx_scan:timestamptz>idx_scan",
-    "pg_stat_*_tables": `last_seq_scan:timestamptz>seq_scan last_idx_scan:timestamptz>idx_scan
-      n_tup_newpage_upd:int8>n_tup_hot_upd`,
-    pg_subscription: `-substream substream:char>subbinary suborigin:text
-      subpasswordrequired,subrunasowner:bool>subdisableonerr`,
+    pg_attribute: [
+      { remove: "attndims" },
+      { add: ["attndims"], type: "int2", after: "atttypmod" },
+      { remove: "attinhcount" },
+      { remove: "attstattarget" },
+      { add: ["attinhcount", "attstattarget"], type: "int2", after: "attislocal" },
+    ],
+    pg_auth_members: [
+      { add: ["oid"], type: "oid", isFirst: true },
+      { add: ["inherit_option", "set_option"], type: "bool" },
+    ],
+    pg_collation: [{ add: ["collicurules"], type: "text", after: "colliculocale" }],
+    pg_constraint: [
+      { remove: "coninhcount" },
+      { add: ["coninhcount"], type: "int2", after: "conislocal" },
+    ],
+    pg_database: [{ add: ["daticurules"], type: "text", after: "daticulocale" }],
+    pg_prepared_statements: [{
+      add: ["result_types"],
+      type: "regtype[]",
+      after: "parameter_types",
+    }],
+    pg_replication_slots: [{ add: ["conflicting"], type: "bool" }],
+    pg_stat_database_conflicts: [{ add: ["confl_active_logicalslot"], type: "int8" }],
+    pg_stat_gssapi: [{ add: ["credentials_delegated"], type: "bool" }],
+    pg_stat_subscription: [{ add: ["leader_pid"], type: "int4", after: "pid" }],
+    "pg_stat_*_indexes": [{ add: ["last_idx_scan"], type: "timestamptz", after: "idx_scan" }],
+    "pg_stat_*_tables": [
+      { add: ["last_seq_scan"], type: "timestamptz", after: "seq_scan" },
+      { add: ["last_idx_scan"], type: "timestamptz", after: "idx_scan" },
+      { add: ["n_tup_newpage_upd"], type: "int8", after: "n_tup_hot_upd" },
+    ],
+    pg_subscription: [
+      { remove: "substream" },
+      { add: ["substream"], type: "char", after: "subbinary" },
+      { add: ["suborigin"], type: "text" },
+      { add: ["subpasswordrequired", "subrunasowner"], type: "bool", after: "subdisableonerr" },
+    ],
   },
   17: {
-    element_types: "-domain_default",
-    pg_attribute: "-attstattarget attstattarget:int2>attcollation",
-    pg_collation: "colllocale:text>colliculocale -colliculocale",
-    pg_database: "dathasloginevt:bool>datallowconn datlocale:text>daticulocale -daticulocale",
-    pg_replication_slots: `inactive_since:timestamptz>two_phase invalidation_reason:text
-      failover,synced:bool`,
-    pg_stat_bgwriter:
-      `-checkpoints_timed -checkpoints_req -checkpoint_write_time -checkpoint_sync_time
-      -buffers_checkpoint -buffers_backend -buffers_backend_fsync`,
-    pg_stat_progress_vacuum: `-max_dead_tuples -num_dead_tuples
-      max_dead_tuple_bytes,dead_tuple_bytes,num_dead_item_ids,indexes_total,indexes_processed:int8`,
-    pg_stat_subscription: "worker_type:text>subname",
-    pg_stats: "range_length_histogram:text range_empty_frac:float4 range_bounds_histogram:text",
-    pg_statistic_ext: "-stxstattarget stxstattarget:int2>stxkeys",
-    pg_subscription: "subfailover:bool>subrunasowner",
+    element_types: [{ remove: "domain_default" }],
+    pg_attribute: [
+      { remove: "attstattarget" },
+      { add: ["attstattarget"], type: "int2", after: "attcollation" },
+    ],
+    pg_collation: [
+      { add: ["colllocale"], type: "text", after: "colliculocale" },
+      { remove: "colliculocale" },
+    ],
+    pg_database: [
+      { add: ["dathasloginevt"], type: "bool", after: "datallowconn" },
+      { add: ["datlocale"], type: "text", after: "daticulocale" },
+      { remove: "daticulocale" },
+    ],
+    pg_replication_slots: [
+      { add: ["inactive_since"], type: "timestamptz", after: "two_phase" },
+      { add: ["invalidation_reason"], type: "text" },
+      { add: ["failover", "synced"], type: "bool" },
+    ],
+    pg_stat_bgwriter: [
+      { remove: "checkpoints_timed" },
+      { remove: "checkpoints_req" },
+      { remove: "checkpoint_write_time" },
+      { remove: "checkpoint_sync_time" },
+      { remove: "buffers_checkpoint" },
+      { remove: "buffers_backend" },
+      { remove: "buffers_backend_fsync" },
+    ],
+    pg_stat_progress_vacuum: [
+      { remove: "max_dead_tuples" },
+      { remove: "num_dead_tuples" },
+      {
+        add: [
+          "max_dead_tuple_bytes",
+          "dead_tuple_bytes",
+          "num_dead_item_ids",
+          "indexes_total",
+          "indexes_processed",
+        ],
+        type: "int8",
+      },
+    ],
+    pg_stat_subscription: [{ add: ["worker_type"], type: "text", after: "subname" }],
+    pg_stats: [
+      { add: ["range_length_histogram"], type: "text" },
+      { add: ["range_empty_frac"], type: "float4" },
+      { add: ["range_bounds_histogram"], type: "text" },
+    ],
+    pg_statistic_ext: [
+      { remove: "stxstattarget" },
+      { add: ["stxstattarget"], type: "int2", after: "stxkeys" },
+    ],
+    pg_subscription: [{ add: ["subfailover"], type: "bool", after: "subrunasowner" }],
   },
   18: {
-    pg_attribute: "-attcacheoff",
-    pg_class: "relallfrozen:int4>relallvisible",
-    pg_constraint: "conenforced:bool>condeferred conperiod:bool>connoinherit",
-    pg_publication: "pubgencols:char",
-    pg_replication_slots: "two_phase_at:pg_lsn>two_phase",
-    "pg_stat_*_tables":
-      "total_vacuum_time,total_autovacuum_time,total_analyze_time,total_autoanalyze_time:float8",
-    pg_stat_checkpointer: "num_done:int8>num_requested slru_written:int8>buffers_written",
-    pg_stat_database: "parallel_workers_to_launch,parallel_workers_launched:int8>sessions_killed",
-    pg_stat_progress_vacuum: "delay_time:float8",
-    pg_stat_io: `-op_bytes read_bytes:numeric>reads write_bytes:numeric>writes
-      extend_bytes:numeric>extends`,
+    pg_attribute: [{ remove: "attcacheoff" }],
+    pg_class: [{ add: ["relallfrozen"], type: "int4", after: "relallvisible" }],
+    pg_constraint: [
+      { add: ["conenforced"], type: "bool", after: "condeferred" },
+      { add: ["conperiod"], type: "bool", after: "connoinherit" },
+    ],
+    pg_publication: [{ add: ["pubgencols"], type: "char" }],
+    pg_replication_slots: [{ add: ["two_phase_at"], type: "pg_lsn", after: "two_phase" }],
+    "pg_stat_*_tables": [{
+      add: [
+        "total_vacuum_time",
+        "total_autovacuum_time",
+        "total_analyze_time",
+        "total_autoanalyze_time",
+      ],
+      type: "float8",
+    }],
+    pg_stat_checkpointer: [
+      { add: ["num_done"], type: "int8", after: "num_requested" },
+      { add: ["slru_written"], type: "int8", after: "buffers_written" },
+    ],
+    pg_stat_database: [{
+      add: ["parallel_workers_to_launch", "parallel_workers_launched"],
+      type: "int8",
+      after: "sessions_killed",
+    }],
+    pg_stat_progress_vacuum: [{ add: ["delay_time"], type: "float8" }],
+    pg_stat_io: [
+      { remove: "op_bytes" },
+      { add: ["read_bytes"], type: "numeric", after: "reads" },
+      { add: ["write_bytes"], type: "numeric", after: "writes" },
+      { add: ["extend_bytes"], type: "numeric", after: "extends" },
+    ],
   },
 };
 
-function changesOf(relation: string): { since: number; change: string }[] {
+function changesOf(relation: string): { since: number; change: ColumnChange }[] {
   const key = relation.replace(/_(?:all|sys|user)_/, "_*_");
   return Object.entries(COLUMN_CHANGES).flatMap(([since, relations]) =>
-    relations[key]?.split(/\s+/).map((change) => ({ since: Number(since), change })) ?? []
+    relations[key]?.map((change) => ({ since: Number(since), change })) ?? []
   );
 }
 
@@ -71,8 +159,14 @@ export function versionAdding(
   version: number,
 ): number | undefined {
   return changesOf(relation).find(({ since, change }) =>
-    since > version && change.split(":")[0]!.split(",").includes(column)
+    since > version && "add" in change && change.add.includes(column)
   )?.since;
+}
+
+function positionOf({ after, isFirst }: Addition, columns: readonly { name: string }[]): number {
+  if (isFirst) return 0;
+  if (after === undefined) return columns.length;
+  return columns.findIndex(({ name }) => name === after) + 1;
 }
 
 /** The columns of a relation in a version, from those that it had at first. `parse` reads `a,b:type`. */
@@ -84,15 +178,12 @@ export function columnsInVersion<Column extends { name: string }>(
 ): Column[] {
   let columns = [...original];
   for (const { change } of changesOf(relation).filter(({ since }) => since <= version)) {
-    if (change[0] === "-") {
-      columns = columns.filter(({ name }) => name !== change.slice(1));
-      continue;
+    if ("remove" in change) {
+      columns = columns.filter(({ name }) => name !== change.remove);
+    } else {
+      const added = parse(`${change.add.join(",")}:${change.type}`);
+      columns.splice(positionOf(change, columns), 0, ...added);
     }
-    const [group, after] = change.split(">");
-    const at = after === undefined
-      ? columns.length
-      : columns.findIndex(({ name }) => name === after) + 1;
-    columns.splice(at, 0, ...parse(group!));
   }
   return columns;
 }
