@@ -297,7 +297,9 @@ export function unread(stream: ByteStream, byte: number): ByteStream {
   const { remoteAddr, localAddr, secure = false, protocol = "" } = stream;
   let isPending = true;
   return {
-    ...{ remoteAddr, secure, protocol },
+    remoteAddr,
+    secure,
+    protocol,
     ...localAddr && { localAddr },
     read(buffer) {
       if (!isPending) return stream.read(buffer);

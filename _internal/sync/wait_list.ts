@@ -82,8 +82,14 @@ export class WaitList<Result, Data = undefined> {
     return new Promise((resolve, reject) => {
       const waiter = this.add(
         data,
-        (result) => (unlisten(), resolve(result)),
-        (reason) => (unlisten(), reject(reason)),
+        (result) => {
+          unlisten();
+          resolve(result);
+        },
+        (reason) => {
+          unlisten();
+          reject(reason);
+        },
       );
       const unlisten = onAbort(signal, () => {
         this.remove(waiter);
