@@ -106,8 +106,14 @@ function addStripe(lanes: BigUint64Array, input: DataView, at: number, secretAt:
 function hashLong(input: DataView): bigint {
   const length = input.byteLength;
   const lanes = BigUint64Array.of(
-    ...[PRIME32_3, PRIME64_1, PRIME64_2, PRIME64_3],
-    ...[PRIME64_4, PRIME32_2, PRIME64_5, PRIME32_1],
+    PRIME32_3,
+    PRIME64_1,
+    PRIME64_2,
+    PRIME64_3,
+    PRIME64_4,
+    PRIME32_2,
+    PRIME64_5,
+    PRIME32_1,
   );
   const lastSecret = SECRET.length - STRIPE_BYTES;
   for (let stripe = 0; (stripe + 1) * STRIPE_BYTES < length; stripe++) {
