@@ -74,8 +74,16 @@ const BLANKS = /(?:\s|#.*)*/y;
 const KEY = /(?:export[ \t]+)?([\w.\-[\]]+)[ \t]*(?:([=:])[ \t]*|$)/my;
 const VALUE = /"((?:[^"\\]|\\[^])*)"|'((?:[^'\\]|\\[^])*)'|(?!["'])(.*)/y;
 const ESCAPES: Readonly<Record<string, string>> = {
-  ...{ a: "\x07", b: "\b", f: "\f", n: "\n", r: "\r", t: "\t", v: "\v" },
-  ...{ '"': '"', "\\": "\\", $: "$$" },
+  a: "\x07",
+  b: "\b",
+  f: "\f",
+  n: "\n",
+  r: "\r",
+  t: "\t",
+  v: "\v",
+  '"': '"',
+  "\\": "\\",
+  $: "$$",
 };
 
 /** Reads an env file into `variables`, which its values may use where `outer` has no such name. */

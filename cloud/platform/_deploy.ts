@@ -42,7 +42,10 @@ async function spread(
       .catch((error) =>
         follower.print(`  Warning: ${node} has no copy of the release: ${error.message}`)
       )
-      .finally(() => (left.delete(node), store.wake()));
+      .finally(() => {
+        left.delete(node);
+        store.wake();
+      });
   }
   await follower.until((state) =>
     [...left].every((node) => state.nodes.get(node)?.isLost !== false)

@@ -223,7 +223,10 @@ export class PlatformNode {
       whenIdle: (id, done) => {
         const cancelled = new AbortController();
         mesh.idle(id, AbortSignal.any([signal, cancelled.signal])).then(
-          () => (done(), this.#changed()),
+          () => {
+            done();
+            this.#changed();
+          },
           () => {},
         );
         return () => cancelled.abort();

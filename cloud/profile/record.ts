@@ -162,7 +162,10 @@ export async function record(
     for (const detach of detachers) detach();
     if (exit === undefined) {
       kill("SIGTERM");
-      await deadline(exited, GRACE_MS, () => (kill("SIGKILL"), exited));
+      await deadline(exited, GRACE_MS, () => {
+        kill("SIGKILL");
+        return exited;
+      });
     }
     // A child of the program may hold the pipe open.
     await Promise.all([deadline(printed, GRACE_MS / 10, () => {}), ...sessions]);

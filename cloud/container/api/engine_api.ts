@@ -204,7 +204,10 @@ function addNetworkRoutes(app: App, engine: ApiEngine): void {
     (c) => json({ NetworksDeleted: find(queryOf(c).filters).filter(isUnused).map(remove) }),
   );
   app.get("/networks/:id", (c) => json(describe(networks.get(c.param("id")))));
-  app.delete("/networks/:id", (c) => (remove(networks.get(c.param("id"))), empty()));
+  app.delete("/networks/:id", (c) => {
+    remove(networks.get(c.param("id")));
+    return empty();
+  });
   for (const action of ["connect", "disconnect"] as const) {
     app.post(`/networks/:id/${action}`, async (c) => {
       const { Container = "", EndpointConfig } = await bodyOf<

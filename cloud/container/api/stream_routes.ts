@@ -211,7 +211,10 @@ async function runExec(exec: Exec, peer: Peer | undefined, isFramed: boolean): P
     process.close();
     container.emit("exec_die", { exitCode: String(code) });
   });
-  if (peer === undefined || !config.AttachStdin) return process.closeInput(), await ended;
+  if (peer === undefined || !config.AttachStdin) {
+    process.closeInput();
+    return await ended;
+  }
   const detached = pumpInput(
     peer,
     config.Tty ? parseKeys(config.DetachKeys) : [],
@@ -248,9 +251,11 @@ export function addStreamRoutes(app: App, engine: ApiEngine): void {
         socket.receive().then((message) =>
           typeof message === "string" ? new TextEncoder().encode(message) : message
         );
-      return converse(read, (bytes) => (socket.send(bytes), socket.drain()), session).finally(() =>
-        socket.close()
-      );
+      const write = (bytes: Uint8Array) => {
+        socket.send(bytes);
+        return socket.drain();
+      };
+      return converse(read, write, session).finally(() => socket.close());
     }, { origins: "*" });
   });
   app.get("/containers/:id/logs", (c) => {

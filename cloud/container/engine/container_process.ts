@@ -58,7 +58,10 @@ export class ContainerProcess {
     const { ended, terminal, outputs } = this.#parts;
     const pump = async (source: AsyncFd, index: number): Promise<void> => {
       let isOver = false, wake = (): void => {};
-      ended.then(() => (isOver = true, wake()));
+      ended.then(() => {
+        isOver = true;
+        wake();
+      });
       // After the exit nothing is waited for, or a client that does not read would hold it up.
       const wait = (promise: unknown) =>
         isOver || new Promise<void>((resolve) => {

@@ -576,9 +576,9 @@ export class ImageStore {
     if (obstacle) {
       throw new ContainerError("conflict", `conflict: unable to remove ${text}: ${obstacle}`);
     }
-    const removals: Removal[] = (isLast ? [...image.names] : [name]).map((
-      Untagged,
-    ) => (image.names.delete(Untagged), { Untagged }));
+    const untagged = isLast ? [...image.names] : [name];
+    for (const tag of untagged) image.names.delete(tag);
+    const removals: Removal[] = untagged.map((tag) => ({ Untagged: tag }));
     for (
       let at: Image | undefined = image;
       at && at.names.size === 0 && !this.#userOf(at.id) && !this.hasChildren(at);

@@ -105,7 +105,17 @@ export const date: Program = (process) => {
   ];
   const [H, M, S] = T.split(":");
   const fields: Record<string, string | undefined> = {
-    ...{ a, b, d, H, M, S, T, Y, "%": "%", Z: "UTC", z: "+0000" },
+    a,
+    b,
+    d,
+    H,
+    M,
+    S,
+    T,
+    Y,
+    "%": "%",
+    Z: "UTC",
+    z: "+0000",
     e: d.replace(/^0/, " "),
     F: iso.slice(0, "YYYY-MM-DD".length),
     m: iso.split("-")[1],

@@ -402,7 +402,10 @@ class FolderMember implements ClusterMember {
   /** Watches the folder, and takes up a seat that a removed node has left and a vote that is due. */
   async #tend(): Promise<void> {
     const { signal } = this.#closing;
-    while (await sleep(TEND_MS, { signal }), !signal.aborted) {
+    while (true) {
+      await sleep(TEND_MS, { signal });
+      if (signal.aborted) return;
+
       const vanished = this.vanished();
       if (vanished) return this.#fail(vanished);
       if (this.#file.external) continue;

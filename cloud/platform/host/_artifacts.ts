@@ -118,7 +118,10 @@ export class Artifacts {
       const response = await this.#peers.fetch(node, `/artifacts/${digest}`, { signal });
       if (!response.ok) throw new Error(await response.text());
       const counted = new TransformStream<Uint8Array, Uint8Array>({
-        transform: (chunk, controller) => (chunks++, controller.enqueue(chunk)),
+        transform: (chunk, controller) => {
+          chunks++;
+          controller.enqueue(chunk);
+        },
       });
       await this.write(response.body!.pipeThrough(counted, { signal }), digest);
     } finally {

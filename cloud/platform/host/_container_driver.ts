@@ -40,7 +40,11 @@ import { MOUNTED } from "./pack.ts";
 const SECRETS = "/run/secrets", APP = "/app";
 /** What a folder's container sees of the machine, read-only, beside the folders of `PATH`. */
 const MACHINE_PATHS = [
-  ...["/usr", "/bin", "/sbin", "/lib", "/lib64"],
+  "/usr",
+  "/bin",
+  "/sbin",
+  "/lib",
+  "/lib64",
   ...[
     "alternatives",
     "ld.so.cache",

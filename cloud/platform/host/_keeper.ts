@@ -63,7 +63,10 @@ function keep(folder: string, program: string, args: string[]): void {
   const child = spawn(program, args, { stdio: ["ignore", "pipe", "pipe"], windowsHide: true });
   child.stdout?.on("data", write);
   child.stderr?.on("data", write);
-  child.on("error", (error) => (write(`${error.message}\n`), end(127)));
+  child.on("error", (error) => {
+    write(`${error.message}\n`);
+    end(127);
+  });
   child.on("close", (code) => end(code ?? 1));
   // floor-ignore: this program imports nothing of the package. A child may hold the pipes open.
   child.on("exit", (code) => setTimeout(end, 1_000, code ?? 1));

@@ -88,7 +88,10 @@ export async function* mergeLogs(
   const maxBytes = heapLimitBytes() * HEAP_SHARE;
   let history: History | undefined = new History(query.tail, maxBytes), live: ReplicaLine[] = [];
   let arrived = Promise.withResolvers<void>(), taken = Promise.withResolvers<void>();
-  signal.addEventListener("abort", () => (arrived.resolve(), taken.resolve()));
+  signal.addEventListener("abort", () => {
+    arrived.resolve();
+    taken.resolve();
+  });
 
   async function read(node: string, query: LogQuery): Promise<void> {
     known.add(node);
@@ -135,7 +138,10 @@ export async function* mergeLogs(
   }
 
   try {
-    for (const node of nodes()) read(node, query), awaited.add(node);
+    for (const node of nodes()) {
+      read(node, query);
+      awaited.add(node);
+    }
     while (awaited.size > 0 && !signal.aborted && await next(PATIENCE_MS));
     if (signal.aborted) return;
     for (const node of awaited) warn(`Cannot read the logs of ${node}: it does not respond`);

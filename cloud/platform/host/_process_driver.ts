@@ -140,7 +140,10 @@ class ProcessRun implements Run {
     this.#table = table;
     this.#child = child;
     child?.stdin?.on("error", () => {});
-    child?.on("exit", () => (this.#isAlive = false, this.#wake.abort()));
+    child?.on("exit", () => {
+      this.#isAlive = false;
+      this.#wake.abort();
+    });
   }
 
   get listeners(): Listener[] {

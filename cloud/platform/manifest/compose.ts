@@ -59,9 +59,29 @@ interface Project {
 }
 
 const SERVICE_KEYS = [
-  ...["image", "build", "command", "entrypoint", "environment", "env_file", "ports", "expose"],
-  ...["healthcheck", "depends_on", "volumes", "secrets", "restart", "stop_grace_period", "deploy"],
-  ...["networks", "container_name", "configs", "tmpfs", "mem_limit", "cpus", "extends", "profiles"],
+  "image",
+  "build",
+  "command",
+  "entrypoint",
+  "environment",
+  "env_file",
+  "ports",
+  "expose",
+  "healthcheck",
+  "depends_on",
+  "volumes",
+  "secrets",
+  "restart",
+  "stop_grace_period",
+  "deploy",
+  "networks",
+  "container_name",
+  "configs",
+  "tmpfs",
+  "mem_limit",
+  "cpus",
+  "extends",
+  "profiles",
   ...Object.keys(CONTAINER_KEYS),
   "x-platform",
 ];
@@ -78,8 +98,17 @@ const REFUSED_KEYS: Readonly<Record<string, string>> = {
 const MOUNT_MODES = /^(?:r[ow]|[zZ]|cached|delegated|consistent)$/;
 const NEEDS_APPLY = "a pushed file gets no access to the node: deploy it with apply";
 const PLATFORM_KEYS = [
-  ...["dir", "rootfs", "port", "domains", "health", "autoscaling", "before", "timeout", "settle"],
-  ...["public", "health_host"],
+  "dir",
+  "rootfs",
+  "port",
+  "domains",
+  "health",
+  "autoscaling",
+  "before",
+  "timeout",
+  "settle",
+  "public",
+  "health_host",
 ] as const;
 
 /** The keys from which a field of a deployment comes, with the reader of those that one key gives. */
