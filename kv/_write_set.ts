@@ -243,7 +243,10 @@ export class MergedSource implements IteratorSource<Entry> {
     this.#base.seek(key);
     if (text < from || to !== undefined && text >= to) {
       if (this.#reverse) this.#writes?.seekBefore(from);
-      else this.#writes?.seekBefore(undefined), this.#writes?.next();
+      else {
+        this.#writes?.seekBefore(undefined);
+        this.#writes?.next();
+      }
       this.#observed = undefined;
       return;
     }

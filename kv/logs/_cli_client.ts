@@ -311,8 +311,12 @@ export const STATUS: LazyCommand<CommandContext> = define({
     const table = (head: string, rows: string[][], numbers?: number[]) =>
       rows.length === 0 ? "" : `\n${tableText([head.split(","), ...rows], numbers)}`;
     const agentRows = agents.map(({ name, isConnected, address, lines, lagBytes, lastSeenMs }) => [
-      ...[name, isConnected ? "connected" : "away", address],
-      ...[formatCount(lines), formatSize(lagBytes), formatTime(lastSeenMs, local)],
+      name,
+      isConnected ? "connected" : "away",
+      address,
+      formatCount(lines),
+      formatSize(lagBytes),
+      formatTime(lastSeenMs, local),
     ]);
     await context.write(
       `${formatLines(stats.lines)} in ${formatSize(stats.storageBytes)}, ` +

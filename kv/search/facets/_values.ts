@@ -152,8 +152,9 @@ export class FieldValues {
       }
       for (let k = 0; k < taken; k++) {
         let value = count === 0 ? missing! : column!.values[column!.start + k]!;
-        if (round !== undefined && (value = round(value), k > 0 && values[size - 1] === value)) {
-          continue;
+        if (round !== undefined) {
+          value = round(value);
+          if (k > 0 && values[size - 1] === value) continue;
         }
         values[size++] = value;
         owners?.push(docs[i]!);

@@ -76,7 +76,12 @@ export function intervalsOf(
     let [start, end] = [0, 0];
     return {
       next,
-      floor: (ms) => ms >= start && ms < end ? start : (end = next(start = floor(ms)), start),
+      floor: (ms) => {
+        if (ms >= start && ms < end) return start;
+        start = floor(ms);
+        end = next(start);
+        return start;
+      },
     };
   }
   if (typeof interval !== "number" || timeZone !== undefined) {

@@ -43,7 +43,11 @@ export function percentilesFacet({ context }: FacetScope, facet: PercentilesFace
   return (documents) => {
     const parts = documents.map((docs, index) => values.read(index, docs));
     const all = new Float64Array(parts.reduce((sum, { length }) => sum + length, 0));
-    parts.reduce((at, part) => (all.set(part, at), at + part.length), 0);
+    let filled = 0;
+    for (const part of parts) {
+      all.set(part, filled);
+      filled += part.length;
+    }
     all.sort();
     const length = Math.min(facet.sampleSize ?? 0, all.length);
     const step = (all.length - 1) / Math.max(1, length - 1);
