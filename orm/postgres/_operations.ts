@@ -519,8 +519,14 @@ export class Settle<T> {
   /** Calls something before either. */
   before(call: () => void): void {
     const { resolve, reject } = this;
-    this.resolve = (value) => (call(), resolve(value));
-    this.reject = (error) => (call(), reject(error));
+    this.resolve = (value) => {
+      call();
+      resolve(value);
+    };
+    this.reject = (error) => {
+      call();
+      reject(error);
+    };
   }
 }
 

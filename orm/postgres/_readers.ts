@@ -267,8 +267,13 @@ function readBytea(text: string): Uint8Array<ArrayBuffer> {
   const bytes: number[] = [];
   for (let i = 0; i < text.length; i++) {
     if (text[i] !== "\\") bytes.push(text.charCodeAt(i) & 0xff);
-    else if (text[i + 1] === "\\") bytes.push(0x5c), i++;
-    else bytes.push(parseInt(text.slice(i + 1, i + 4), 8) & 0xff), i += 3;
+    else if (text[i + 1] === "\\") {
+      bytes.push(0x5c);
+      i++;
+    } else {
+      bytes.push(parseInt(text.slice(i + 1, i + 4), 8) & 0xff);
+      i += 3;
+    }
   }
   return Uint8Array.from(bytes);
 }
@@ -332,7 +337,10 @@ function formatIpv6(groups: readonly number[]): string {
   for (let i = 0; i < 8; i++) {
     let length = 0;
     while (i + length < 8 && groups[i + length] === 0) length++;
-    if (length > bestLength) bestAt = i, bestLength = length;
+    if (length > bestLength) {
+      bestAt = i;
+      bestLength = length;
+    }
   }
   const hex = groups.map((group) => group.toString(16));
   const mapped = bestAt === 0 &&

@@ -26,9 +26,32 @@ function crosstabScript(count: number): string {
 }
 
 const BTREE_GIST_TYPES = [
-  ...["int2", "int4", "int8", "float4", "float8", "numeric", "cash", "oid", "bool", "enum", "uuid"],
-  ...["timestamp", "timestamptz", "time", "timetz", "date", "interval"],
-  ...["text", "bpchar", "bytea", "bit", "vbit", "macaddr", "macaddr8", "inet", "cidr"],
+  "int2",
+  "int4",
+  "int8",
+  "float4",
+  "float8",
+  "numeric",
+  "cash",
+  "oid",
+  "bool",
+  "enum",
+  "uuid",
+  "timestamp",
+  "timestamptz",
+  "time",
+  "timetz",
+  "date",
+  "interval",
+  "text",
+  "bpchar",
+  "bytea",
+  "bit",
+  "vbit",
+  "macaddr",
+  "macaddr8",
+  "inet",
+  "cidr",
 ];
 
 /** The trigger removes the large object that a row no longer refers to. */

@@ -220,7 +220,10 @@ class Variant {
   constructor(engine: Engine, readonly off: string[]) {
     const { settings } = this.#backend = (engine.session() as LocalSession).backend;
     for (const name of off) settings.set(`enable_${name}`, "off", false);
-    this.#backend.setting = (name) => (this.consulted.add(name), settings.get(name));
+    this.#backend.setting = (name) => {
+      this.consulted.add(name);
+      return settings.get(name);
+    };
   }
 
   async outcome(statement: Statement): Promise<string[]> {

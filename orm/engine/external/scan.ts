@@ -73,7 +73,10 @@ class ForeignScan {
       return {
         next: () => rows.next(),
         // A generator that waits hears of its end only through the signal.
-        return: () => (this.#ending.abort(), rows.return(undefined)),
+        return: () => {
+          this.#ending.abort();
+          return rows.return(undefined);
+        },
       };
     } catch (error) {
       throw this.#failure(error);

@@ -37,7 +37,9 @@ function scanWord(scanner: Scanner, end: "=" | ","): string | null {
   }
   const plain = isQuoted ? /[^"\\]*/y : end === "=" ? /[^ \t\n\r\f=\\]*/y : /[^ \t\n\r\f,\\]*/y;
   let word = !isQuoted && scanner.accept(",") ? "," : "";
-  while (word += scanner.match(plain)![0], scanner.accept("\\")) {
+  while (true) {
+    word += scanner.match(plain)![0];
+    if (!scanner.accept("\\")) break;
     if (scanner.done) throw unexpected(scanner);
     word += scanner.next();
   }
