@@ -71,7 +71,11 @@ export function print(value: Value): string {
   if (typeof value !== "object") return String(value ?? "<nil>");
   if (value instanceof Struct) return value.text();
   let length = 0;
-  const item = (text: string) => (checkLength(length += text.length + 1), text);
+  const item = (text: string) => {
+    length += text.length + 1;
+    checkLength(length);
+    return text;
+  };
   if (Array.isArray(value)) return `[${value.map((it) => item(print(it))).join(" ")}]`;
   return `map[${sortedEntries(value).map(([key, it]) => item(`${key}:${print(it)}`)).join(" ")}]`;
 }

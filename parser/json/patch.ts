@@ -210,7 +210,10 @@ function childPairs(a: unknown, b: unknown): [string | number, unknown, unknown]
   }
   if (!Array.isArray(a) || !Array.isArray(b)) return undefined;
   let [endA, endB] = [a.length, b.length];
-  while (endA !== endB && endA > 0 && endB > 0 && equal(a[endA - 1], b[endB - 1])) endA--, endB--;
+  while (endA !== endB && endA > 0 && endB > 0 && equal(a[endA - 1], b[endB - 1])) {
+    endA--;
+    endB--;
+  }
   // Each removal moves the following items down, so all removals have the same index.
   return Array.from({ length: Math.max(endA, endB) }, (_, i) => [
     Math.min(i, endB),

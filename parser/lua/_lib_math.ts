@@ -27,6 +27,24 @@ export class Drand48 implements RandomSource {
   }
 }
 
+/** The functions of one number that JavaScript's `Math` has under the same name. */
+const SHARED_FUNCTIONS = [
+  "abs",
+  "acos",
+  "asin",
+  "atan",
+  "ceil",
+  "cos",
+  "cosh",
+  "exp",
+  "floor",
+  "sin",
+  "sinh",
+  "sqrt",
+  "tan",
+  "tanh",
+] as const;
+
 /** The functions by name. */
 export function mathLibrary(random: RandomSource): Record<string, unknown> {
   const one = (name: string, calculate: (x: number) => number): LuaFunction => (x) =>
@@ -82,12 +100,7 @@ export function mathLibrary(random: RandomSource): Record<string, unknown> {
       return [];
     },
   };
-  for (
-    const name of [
-      ...["abs", "acos", "asin", "atan", "ceil", "cos", "cosh", "exp", "floor"],
-      ...["sin", "sinh", "sqrt", "tan", "tanh"],
-    ] as const
-  ) library[name] = one(name, Math[name as "abs"]);
+  for (const name of SHARED_FUNCTIONS) library[name] = one(name, Math[name as "abs"]);
   library.mod = library.fmod;
   return library;
 }

@@ -126,18 +126,21 @@ export class Loader {
     };
     for (
       const name of [
-        ...[
-          "callee",
-          "index",
-          "setIndex",
-          "arithmetic",
-          "negate",
-          "length",
-          "concat",
-          "equals",
-          "less",
-        ],
-        ...["atMost", "loopNumber", "badNext", "argTable", "append", "table"],
+        "callee",
+        "index",
+        "setIndex",
+        "arithmetic",
+        "negate",
+        "length",
+        "concat",
+        "equals",
+        "less",
+        "atMost",
+        "loopNumber",
+        "badNext",
+        "argTable",
+        "append",
+        "table",
       ]
     ) this.#runtime[name] = operators[name as keyof Operators];
   }

@@ -205,14 +205,20 @@ export class Monkey {
     vm.tier = undefined;
     try {
       const slice = () => vm.yieldAt = systemClock.monotonic() + 8;
-      let value = this.#guarded(() => (slice(), vm.start(main)));
+      let value = this.#guarded(() => {
+        slice();
+        return vm.start(main);
+      });
       while (value === undefined) {
         if (vm.pending === undefined) await sleep(0);
         else {
           vm.deliver(await vm.pending.result(this.#runtime));
           await turnIfDue(8);
         }
-        value = this.#guarded(() => (slice(), vm.resume()), false);
+        value = this.#guarded(() => {
+          slice();
+          return vm.resume();
+        }, false);
       }
       return value;
     } finally {
