@@ -108,7 +108,9 @@ class Claim {
     try {
       const oldest = listSegments(disk, folder)[0]?.name ?? "";
       this.inventory = Inventory.open({
-        ...{ folder, log, lock: { release, isLost } },
+        folder,
+        log,
+        lock: { release, isLost },
         isNeeded: (name) => {
           if (name < oldest) this.absent = `${folder}/${name}`;
           return name >= oldest;

@@ -50,7 +50,11 @@ async function start({ text, flags }: Given, log: Log): Promise<RaftReplication 
   const pem = (file: string) => Deno.readTextFileSync(file);
   const { RaftReplication } = await import("./raft_replication.ts");
   return await RaftReplication.start({
-    ...{ id, peers, path, secret, log },
+    id,
+    peers,
+    path,
+    secret,
+    log,
     fromCopy: flags["from-copy"],
     hostname: text["peer-host"],
     tls: cert && key ? { cert: pem(cert), key: pem(key), caCerts: ca ? [pem(ca)] : [] } : undefined,

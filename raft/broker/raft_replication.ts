@@ -145,7 +145,10 @@ export class RaftReplication implements Replication, AsyncDisposable {
       fromCopy: options.fromCopy ?? false,
     }, store.names().length > 0);
     this.#owner = {
-      ...{ self: id, store, clock, proposedBytes: 0 },
+      self: id,
+      store,
+      clock,
+      proposedBytes: 0,
       admit: (name, sizeBytes) => this.#admit(name, sizeBytes),
       // Listeners propose, and may throw, which must not happen inside Raft.
       changed: (name) => microtask(() => this.#listeners.forEach((listener) => listener(name))),

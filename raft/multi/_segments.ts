@@ -84,7 +84,10 @@ export class Segments {
     // An earlier release has written here since, and has removed old files without a word.
     const isOutdated = numbers.length > 0 && !recorded.has(nameOf(numbers.at(-1)!));
     this.#inventory = Inventory.open({
-      ...{ folder, lock, log, fileSystem: this.#fs },
+      folder,
+      lock,
+      log,
+      fileSystem: this.#fs,
       isNeeded: (name) => !isOutdated || parseInt(name) >= numbers[0]!,
       refuse: ({ path, reason }) => new RaftError("corrupted", `Cannot read ${path}: ${reason}`),
     });

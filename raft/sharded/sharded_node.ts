@@ -138,7 +138,14 @@ function openStore(options: CheckedOptions, { hostname, port }: Listener): Promi
     throw new ShardedError("invalid_argument", `A node that joins over https needs "tls" itself`);
   }
   return Store.open({
-    ...{ path, token, clusterSecret, region, zone, settings, clock, log },
+    path,
+    token,
+    clusterSecret,
+    region,
+    zone,
+    settings,
+    clock,
+    log,
     address: parseAddresses(advertise ?? authorityOf(hostname, port)).addresses[0]!,
     hasFixedAddress: path !== undefined && options.port !== 0,
     join: seeds?.addresses,
@@ -211,7 +218,11 @@ export class ShardedNode implements AsyncDisposable {
     // `ca` is for dialling: a listener would ask its clients for certificates.
     const { ca: _, ...certificate } = tls ?? {};
     const listener = await listen({
-      ...{ port, hostname, clock, keepAlive: true, alpnProtocols: ["h2", "http/1.1"] },
+      port,
+      hostname,
+      clock,
+      keepAlive: true,
+      alpnProtocols: ["h2", "http/1.1"],
       tls: tls && checkServerTls("tls", certificate as ServerTls),
       warn: (message, details) => log?.(logEntry("warn", message, details ?? {}, clock)),
     }, (connection) => void entrance.accept(connection));

@@ -57,7 +57,12 @@ const FINAL_CODES = new Set(["invalid_argument", "unauthorized", "closed"]);
 /** After any other failure, a write may be in the log. */
 const NO_EFFECT = new Set([
   ...FINAL_CODES,
-  ...["unsent", "not_leader", "no_leader", "busy", "proposal_dropped", "disk"],
+  "unsent",
+  "not_leader",
+  "no_leader",
+  "busy",
+  "proposal_dropped",
+  "disk",
 ]);
 
 /** Options of {@linkcode Router.connect}. */

@@ -338,7 +338,15 @@ export class Store {
       const rows = this.#rows ??= await this.#machinery.openRows();
       signal.throwIfAborted();
       this.#running = new RunningStore({
-        ...{ rows, fileSystem, runtime, commands, settings, duty, log, freeBytes, failed },
+        rows,
+        fileSystem,
+        runtime,
+        commands,
+        settings,
+        duty,
+        log,
+        freeBytes,
+        failed,
         place: { ...this.#place, id: this.id },
         logPath: `${path}/log`,
         peers: this.#peers!,
