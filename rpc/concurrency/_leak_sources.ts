@@ -195,7 +195,10 @@ function trackDenoSockets(undo: Undo, track: Track): void {
   const opening: ProxyHandler<AnyFunction> = {
     apply(original, self, args) {
       const [site, result] = [new CallSite(), original.apply(self, args)];
-      const see = (socket: Deno.Conn) => (undo.disposed || add(socket, site), socket);
+      const see = (socket: Deno.Conn) => {
+        if (!undo.disposed) add(socket, site);
+        return socket;
+      };
       return result instanceof Promise ? result.then(see) : see(result);
     },
   };

@@ -57,8 +57,14 @@ function waitForAny(all: readonly Case[], signal: AbortSignal | undefined): Prom
   return new Promise((resolve, reject) => {
     const leaves: (() => void)[] = [];
     const leave = () => leaves.forEach((one) => one());
-    const succeed = (result: object) => (leave(), resolve(result));
-    const fail = (reason: unknown) => (leave(), reject(reason));
+    const succeed = (result: object) => {
+      leave();
+      resolve(result);
+    };
+    const fail = (reason: unknown) => {
+      leave();
+      reject(reason);
+    };
     for (const { name, state: { senders, receivers }, sending } of all) {
       if (sending) {
         const waiter = senders.add(sending.value, () => succeed({ case: name }), fail);

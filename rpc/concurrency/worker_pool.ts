@@ -266,8 +266,18 @@ export class WorkerPool<Service extends object> implements AsyncDisposable {
       const unlisten = signal && onAbort(signal, () => this.#cancel(call, signal.reason));
       const call: Call = this.#queue.add(
         request,
-        unlisten ? (value) => (unlisten(), resolve(value)) : resolve,
-        unlisten ? (error) => (unlisten(), reject(error)) : reject,
+        unlisten
+          ? (value) => {
+            unlisten();
+            resolve(value);
+          }
+          : resolve,
+        unlisten
+          ? (error) => {
+            unlisten();
+            reject(error);
+          }
+          : reject,
       );
       this.#queued++;
       const thread = this.#idle.pop();

@@ -500,9 +500,13 @@ function readMessageSetItem(
     if (reader.pos >= reader.end) reader.truncated();
     const tag = reader.tag();
     if (tag === 12) break;
-    if (tag === 16) id = id === 0 ? reader.varint32() : (reader.varint32(), id);
-    else if (tag === 26) {
-      content = content === undefined ? reader.bytes() : (reader.bytes(), content);
+    // Of a repeated field, the first value counts.
+    if (tag === 16) {
+      const value = reader.varint32();
+      if (id === 0) id = value;
+    } else if (tag === 26) {
+      const bytes = reader.bytes();
+      content ??= bytes;
     } else reader.skip(tag);
   }
   const extension = type.file.registry.extensionOf(type.fullName, id);

@@ -111,7 +111,11 @@ export class Publisher {
     this.#missingBytes -= size;
     if (this.#missingBytes > 0) return this.#holdIncoming(size + 100);
     const body = new Uint8Array(this.#bodyBytes);
-    this.#pieces.reduce((at, piece) => (body.set(piece, at), at + piece.length), 0);
+    let filledBytes = 0;
+    for (const piece of this.#pieces) {
+      body.set(piece, filledBytes);
+      filledBytes += piece.length;
+    }
     this.#complete(body);
   }
 

@@ -97,7 +97,12 @@ export class KafkaService implements AsyncDisposable {
       (input: Parameters<Partitions["mark"]>) => partitions.mark(...input),
     );
     const coordinator = this.#coordinator = new Coordinator(replication, {
-      ...{ topics, clock, clientClock, limits, signal, rebalanceDelayMs },
+      topics,
+      clock,
+      clientClock,
+      limits,
+      signal,
+      rebalanceDelayMs,
       async mark(topicId: string, partition: number, marker: Marker) {
         const topic = topics.byId(topicId);
         if (topic === undefined) return;
@@ -152,7 +157,10 @@ export class KafkaService implements AsyncDisposable {
         Promise.resolve({ error: request ? 0 : ERRORS.unsupported_version, apis: VERSIONS }),
     };
     this.#context = {
-      ...{ limits, counts, warn, clientClock },
+      limits,
+      counts,
+      warn,
+      clientClock,
       loginLifetimeMs: Math.min(Number(configs[REAUTH_CONFIG] ?? 0), Number.MAX_SAFE_INTEGER),
       activity: () => activityOf(this),
       answer: (request, call) => handlers[call.api as "Metadata"](request as never, call),

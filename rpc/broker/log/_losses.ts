@@ -65,7 +65,10 @@ export function openInventory(place: Place, lock: StorageLock, log: Log | undefi
       .map(({ name }) => name),
   );
   return Inventory.open({
-    ...{ folder, fileSystem, lock, log },
+    folder,
+    fileSystem,
+    lock,
+    log,
     isNeeded: (name) => !explained.has(name),
     refuse: ({ path, reason }) => lost(path, reason),
   });
