@@ -3,6 +3,7 @@
  * maintenance are in files of their own, which say what they need of it.
  */
 import { turnIfDue } from "../_internal/event_loop.ts";
+import { invariant } from "../_internal/invariant.ts";
 import { checkOptions } from "../_internal/options.ts";
 import { type Clock, deadline } from "../_internal/time.ts";
 import {
@@ -341,6 +342,14 @@ export class Engine {
 
   /** Makes an edit durable, then shows it to readers. Created files are made durable with it. */
   apply(edit: Edit): void {
+    const { levels } = this.version;
+    invariant(
+      edit.removed.every(({ level, number }) =>
+        levels[level]!.some((table) => table.number === number)
+      ),
+      "an edit removes only tables that the manifest lists",
+    );
+
     const { sequence } = this;
     const logNumber = this.#frozen?.log.number ?? this.logNumber;
     const manifest = this.manifest!;

@@ -6,6 +6,7 @@
 import { isDiskFull } from "../../../_internal/disk/disk_full.ts";
 import type { FileSystem } from "../../../_internal/disk/file_system.ts";
 import type { LogWriter } from "../../../_internal/disk/log_writer.ts";
+import { invariant } from "../../../_internal/invariant.ts";
 import { logTornTail } from "../../../_internal/log.ts";
 import { heapLimitBytes } from "../../../_internal/memory.ts";
 import { Mutex } from "../../../_internal/sync/mutex.ts";
@@ -300,6 +301,7 @@ export class Store {
     this.#folder?.checkPresent(false);
     await this.#makeRoom();
     const runs = batches.flatMap((batch) => batch.runs), before = this.#lastSequence;
+    invariant(before >= this.contents.sequence, "no sequence number is used twice");
     for (const { entries } of runs) {
       for (const entry of entries) entry.sequence = ++this.#lastSequence;
     }

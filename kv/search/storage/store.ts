@@ -7,6 +7,7 @@
 import { ByteWriter } from "../../../_internal/bytes/byte_writer.ts";
 import { isDiskFull } from "../../../_internal/disk/disk_full.ts";
 import type { Inventory } from "../../../_internal/disk/inventory.ts";
+import { invariant } from "../../../_internal/invariant.ts";
 import { messageOf } from "../../../_internal/message_of.ts";
 import { systemClock } from "../../../_internal/time.ts";
 import { stringifyExact } from "../_exact_json.ts";
@@ -320,6 +321,8 @@ export class Store {
   }
 
   #writeManifest(folder: Folder): void {
+    invariant(this.buffer.isEmpty, "a new manifest has every document of the log that it replaces");
+
     for (const { segment: { file } } of this.segments) {
       if (!(file.source instanceof MemoryFile)) continue;
       folder.write(file.name, file.source.contents.view());

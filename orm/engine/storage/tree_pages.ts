@@ -1,5 +1,6 @@
 // Writes trees to pages, and reads them as a whole.
 import { getOrInsert } from "../../../_internal/get_or_insert.ts";
+import { invariant } from "../../../_internal/invariant.ts";
 import type { Value } from "../types/mod.ts";
 import { MAX_ITEMS, type Tree } from "./btree.ts";
 import { separatorOf } from "./item_codec.ts";
@@ -37,6 +38,11 @@ function appendLeaves(file: PageFile, items: Item[]): Child[] {
 
 function appendInner(file: PageFile, children: Child[]): Child {
   const nodes = children.map(({ node }) => node);
+  invariant(
+    nodes.every(({ page }) => page?.file === file),
+    "a page refers only to pages of its own file",
+  );
+
   const page = encoder.inner(children.map(({ last }) => last), nodes).appendTo(file);
   const size = nodes.reduce((sum, node) => sum + node.size, 0);
   return { node: Node.at(page, size), last: children.at(-1)!.last };
