@@ -51,6 +51,11 @@ export interface System {
   startIncumbent?(place: Place, where: string | undefined): Promise<Session>;
 }
 
+/** Returns a session whose steps share nothing, so that nothing is left to close. */
+export function separateSteps(run: Session["run"]): Promise<Session> {
+  return Promise.resolve({ run, [Symbol.asyncDispose]: () => Promise.resolve() });
+}
+
 const EXTENSION = ".cases";
 const SOAK_MARK = "(soak)";
 const SHOWN_PROBLEMS = 10;

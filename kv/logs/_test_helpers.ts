@@ -61,3 +61,11 @@ export function linesIn(events: readonly TailEvent[]): string[] {
 export function numbered(count: number, start = 0): string[] {
   return Array.from({ length: count }, (_, i) => `line ${start + i}`);
 }
+
+/** JSON with the keys of all objects in order. */
+export function sortedJson(value: unknown): string {
+  return JSON.stringify(
+    value,
+    (_, it) => it?.constructor === Object ? Object.fromEntries(Object.entries(it).sort()) : it,
+  );
+}

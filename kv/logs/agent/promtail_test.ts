@@ -1,7 +1,8 @@
 import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { createSocket } from "node:dgram";
+import { recordedCases, separateSteps } from "../../../_internal/testing/recorded_cases.ts";
 import { until } from "../../../_internal/testing/until.ts";
-import { type Case, checkCases, sortedJson } from "../_test_cases.ts";
+import { sortedJson } from "../_test_helpers.ts";
 import { LogsError } from "../errors.ts";
 import { loadTree } from "./_config.ts";
 import { readPromtail } from "./_promtail.ts";
@@ -9,7 +10,6 @@ import { setUp } from "./_test_rig.ts";
 import { LogAgent } from "./mod.ts";
 
 type Rig = ReturnType<typeof setUp>;
-type Result = { time: string; labels: object; line: string; metadata: object };
 
 function configOf(rig: Rig, jobs: string, rest = ""): string {
   return `positions: { filename: ${rig.path("positions.yaml")} }
@@ -21,44 +21,33 @@ function start(rig: Rig, config: string, expandEnv = false): Promise<LogAgent> {
   return LogAgent.start({ config, expandEnv, log: (entry) => rig.logged.push(entry) });
 }
 
-function partsOf({ input }: Case): { stages: string; lines: string[] } {
-  const [stages, lines] = input.replaceAll("<ESC>", "\x1b").split("\n\n");
-  return { stages: stages!, lines: lines?.split("\n") ?? [] };
-}
-
-async function runAgent(cases: Case[]): Promise<(Result[] | string)[]> {
+/** Sends some lines through some stages, and returns the entries that arrive. */
+async function runStages(input: string): Promise<string> {
   await using rig = setUp();
-  const jobs = cases.map(partsOf).map(({ stages, lines }, i) => {
-    Deno.writeTextFileSync(rig.path(`${i}.log`), lines.map((line) => `${line}\n`).join(""));
-    const job = `- static_configs: [labels: { job: j, __path__: ${rig.path(`${i}.log`)} }]
-  pipeline_stages:\n${
-      stages.replace(/^/gm, "  ")
-    }\n  - static_labels: { case: "${i}" }\n  - labeldrop: [filename]\n`;
-    try {
-      return readPromtail(...loadTree(undefined, configOf(rig, job))) && job;
-    } catch {
-      return "";
-    }
-  });
-  await using agent = await start(rig, configOf(rig, jobs.join("")));
+  const [stages, lines] = input.replaceAll("<ESC>", "\x1b").split("\n\n");
+  Deno.writeTextFileSync(rig.path("a.log"), lines === undefined ? "" : `${lines}\n`);
+  const job = `- static_configs: [labels: { job: j, __path__: ${rig.path("a.log")} }]
+  pipeline_stages:\n${stages!.replace(/^/gm, "  ")}\n  - labeldrop: [filename]\n`;
+  try {
+    readPromtail(...loadTree(undefined, configOf(rig, job)));
+  } catch {
+    return "refused";
+  }
+
+  await using agent = await start(rig, configOf(rig, job));
   await agent.flush();
-  return jobs.map((job, i) =>
-    job && rig.entries.filter(({ labels }) => labels.case === `${i}`).map((entry) => {
-      const { labels: { case: _, ...labels }, ns, line, fields: metadata = {} } = entry;
-      const date = new Date(Number(ns.slice(0, -6))), isNow = Date.now() - +date < 600_000;
-      const time = isNow ? "now" : date.toJSON().replace("Z", ns.slice(-6)).replace(/\.?0*$/, "Z");
-      return { time, labels, line, metadata };
-    })
-  );
+  return rig.entries.map(({ labels, ns, line, fields = {} }) => {
+    const date = new Date(Number(ns.slice(0, -6)));
+    const isNow = Date.now() - +date < 600_000;
+    const time = isNow ? "now" : date.toJSON().replace("Z", ns.slice(-6)).replace(/\.?0*$/, "Z");
+    return `${time} ${[labels, line, fields].map(sortedJson).join(" ")}`;
+  }).sort().join("\n");
 }
 
-Deno.test("The stages of a Promtail file do what Promtail's do", async () => {
-  const show = ({ time, labels, line, metadata }: Result) =>
-    `${time} ${[labels, line, metadata].map(sortedJson).join(" ")}`;
-  await checkCases("stages.txt", false, async (cases) => {
-    const results = await runAgent(cases);
-    return results.map((it) => typeof it === "string" ? "refused" : it.map(show).sort().join("\n"));
-  });
+recordedCases("The stages of a Promtail file do what Promtail's do", {
+  folder: new URL("../testdata/", import.meta.url),
+  files: /^stages$/,
+  startOurs: () => separateSteps(runStages),
 });
 
 Deno.test("A Promtail file gives its labels, credentials and offsets", async () => {

@@ -1,14 +1,12 @@
 // @ts-nocheck: tests need no type annotations
 import { assertAlmostEquals, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
-import { setting } from "../../../_internal/testing/settings.ts";
-import { checkCases, sortedJson } from "../_test_cases.ts";
-import { NOW, openStore } from "../_test_helpers.ts";
+import { recordedCases, separateSteps } from "../../../_internal/testing/recorded_cases.ts";
+import { NOW, openStore, sortedJson } from "../_test_helpers.ts";
 import { HEADERS } from "../protocol.ts";
 import { createHandler } from "./handler.ts";
 
-/** The URL of an empty Loki. */
-const RECORDER = setting("GROUNDWORK_RECORD_LOKI");
 const API = "http://localhost/loki/api/v1";
+const PUSHED_LINE = /^(?<seconds>\d+) (?<labels>\S+) (?<line>.*?)(?: \| (?<metadata>.*))?$/;
 
 function pushOf(streams: object[], headers = {}): RequestInit {
   const type = { "content-type": "application/json" };
@@ -29,32 +27,46 @@ function summaryOf(path: string, text: string): string {
   return (path === "index/volume" ? rows : rows.sort()).join("\n") || "nothing";
 }
 
-Deno.test("Loki's API responds as Loki does", async () => {
-  await using logs = await openStore({ discoverLabels: true });
-  await using handler = createHandler(logs);
-  const send = (path: string, init?: RequestInit) =>
-    RECORDER
-      ? fetch(`${RECORDER}/loki/api/v1/${path}`, init)
-      : handler(new Request(`${API}/${path}`, init));
-  const start = Math.floor((RECORDER ? Date.now() : NOW) / 1000) - 60, end = String(start + 60);
-  await checkCases("loki_api.txt", RECORDER !== undefined, async (cases, head) => {
-    const streams = [...head.matchAll(/^(\d+) (\S+) (.*?)(?: \| (.*))?$/gm)].map((found) => {
-      const [, seconds, labels, line, metadata = "{}"] = found;
-      const value = [`${start + Number(seconds)}000000000`, line, JSON.parse(metadata)];
-      return { stream: JSON.parse(labels!), values: [value] };
-    });
-    assertEquals((await send("push", pushOf(streams))).status, 204);
-    const results: string[] = [];
-    for (const { title } of cases) {
-      const [, path, rest] = /^(\S+) ?(.*)/.exec(title)!;
-      const pairs = rest!.split(" & ").filter(Boolean).map((it) => it.split(/=(.*)/, 2));
-      const period = [["start", String(start)], ["end", end], ["time", end]];
-      const response = await send(`${path}?${new URLSearchParams([...period, ...pairs])}`);
-      const text = await response.text();
-      results.push(response.ok ? summaryOf(path!, text) : `status ${response.status}`);
-    }
-    return results;
-  });
+/** Returns the way to run steps on a server. Their period is the minute before `nowMs`. */
+function stepsOn(send, nowMs: number) {
+  const end = Math.floor(nowMs / 1000);
+  const start = end - 60;
+  const streamOf = (row: string) => {
+    const { seconds, labels, line, metadata = "{}" } = PUSHED_LINE.exec(row).groups;
+    const value = [`${start + Number(seconds)}000000000`, line, JSON.parse(metadata)];
+    return { stream: JSON.parse(labels), values: [value] };
+  };
+
+  return async (input: string): Promise<string> => {
+    const [request, ...rows] = input.split("\n");
+    const [, path, rest] = /^(\S+) ?(.*)/.exec(request);
+    if (path === "push") return `status ${(await send(path, pushOf(rows.map(streamOf)))).status}`;
+
+    const pairs = rest.split(" & ").filter(Boolean).map((it) => it.split(/=(.*)/, 2));
+    const period = [["start", start], ["end", end], ["time", end]];
+    const response = await send(`${path}?${new URLSearchParams([...period, ...pairs])}`);
+    const text = await response.text();
+    return response.ok ? summaryOf(path, text) : `status ${response.status}`;
+  };
+}
+
+recordedCases("Loki's API responds as Loki does", {
+  folder: new URL("../testdata/", import.meta.url),
+  files: /^loki_api$/,
+  async startOurs() {
+    const stack = new AsyncDisposableStack();
+    const logs = stack.use(await openStore({ discoverLabels: true }));
+    const handler = stack.use(createHandler(logs));
+    return {
+      run: stepsOn((path, init) => handler(new Request(`${API}/${path}`, init)), NOW),
+      [Symbol.asyncDispose]: () => stack.disposeAsync(),
+    };
+  },
+  startIncumbent(_, url) {
+    if (url === undefined) throw new Error("Set GROUNDWORK_INCUMBENT to the URL of an empty Loki");
+    const send = (path, init) => fetch(`${url}/loki/api/v1/${path}`, init);
+    return separateSteps(stepsOn(send, Date.now()));
+  },
 });
 
 Deno.test("Volumes and patterns count the lines of a period, also in chunks", async () => {

@@ -1,15 +1,16 @@
 // @ts-nocheck: tests need no type annotations
 import { assertEquals, assertThrows } from "@std/assert";
-import { checkCases, sortedJson } from "../_test_cases.ts";
-import { found, NOW, openStore } from "../_test_helpers.ts";
+import { recordedCases, separateSteps } from "../../../_internal/testing/recorded_cases.ts";
+import { found, NOW, openStore, sortedJson } from "../_test_helpers.ts";
 import { LogsError } from "../errors.ts";
 import { parseLabels, parseQuery } from "./parse.ts";
 
 const MAX_QUERY_BYTES = 1000;
 
-async function resultOf(pipeline: string, input: string): Promise<string> {
+async function resultOf(input: string): Promise<string> {
+  const [pipeline, ...rows] = input.split("\n");
   await using logs = await openStore();
-  const lines = input.split("\n").map((row, at) => {
+  const lines = (rows.length > 0 ? rows : [""]).map((row, at) => {
     const [line, metadata = "{}"] = row.split(" | ");
     return { line, time: NOW - 1000 + at, metadata: JSON.parse(metadata) };
   });
@@ -25,12 +26,11 @@ async function resultOf(pipeline: string, input: string): Promise<string> {
   }
 }
 
-Deno.test("LogQL's pipelines give the lines and fields that Loki defines", () =>
-  checkCases(
-    "pipelines.txt",
-    false,
-    (cases) => Promise.all(cases.map(({ title, input }) => resultOf(title, input))),
-  ));
+recordedCases("LogQL gives the lines and fields that Loki defines", {
+  folder: new URL("../testdata/", import.meta.url),
+  files: /^pipelines$/,
+  startOurs: () => separateSteps(resultOf),
+});
 
 Deno.test("parseQuery() takes parentheses around a selector and a range", () => {
   const kinds = {
