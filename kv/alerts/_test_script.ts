@@ -1,24 +1,14 @@
 // @ts-nocheck: tests need no type annotations
-/** Runs the cases of `testdata/notifications.txt`. As a program, it records them from Alertmanager. */
+/** Runs the steps of `testdata/notifications.cases`, on our notifier or on Alertmanager. */
 import { parse } from "@std/yaml";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import { separateSteps } from "../../_internal/testing/recorded_cases.ts";
 import { sleep, systemClock } from "../../_internal/time.ts";
 import { freePort, startProgram, writeConfig } from "../tsdb/http/_test_programs.ts";
 import { webhookServer } from "./_test_receivers.ts";
 
 export const EXTERNAL_URL = "http://alerts.test";
-const FILE = new URL("./testdata/notifications.txt", import.meta.url);
 const END_SECONDS = 10, STEP_MS = 100;
-
-export function readCases() {
-  const [head, ...cases] = Deno.readTextFileSync(FILE).split(/^=== /m);
-  return cases.map((text) => {
-    const [name] = text.split("\n"), [config, rest] = text.slice(name.length).split("\n---\n");
-    const lines = rest.trim().split("\n");
-    const expected = lines.filter((it) => it[0] === ">").map((it) => it.slice(2));
-    return { head, name, config, steps: lines.filter((it) => it[0] !== ">"), expected };
-  });
-}
 
 const pairsOf = (labels) => Object.entries(labels).sort().map((it) => it.join("=")).join(",");
 
@@ -36,7 +26,7 @@ function summaryOf(body) {
 }
 
 /** `start(config)` gives a subject with `fetch(path, init)`, `now()` and `waitUntil(timeMs)`. */
-export async function runCase({ config, steps }, start) {
+async function play(config, steps, start) {
   await using hook = webhookServer();
   await using subject = await start(parse(config.replaceAll("HOOK", hook.url)));
   const startMs = subject.now(), events = [];
@@ -90,7 +80,20 @@ export async function runCase({ config, steps }, start) {
   return events.sort();
 }
 
-async function startAlertmanager(config) {
+/** Returns the session of a case, whose subject comes from `start()`. */
+export function sessionOf(start) {
+  let config;
+  return separateSteps(async (input) => {
+    const [verb, ...lines] = input.split("\n");
+    if (verb === "play") return (await play(config, lines, start)).join("\n");
+    if (verb !== "configure") throw new Error(`Unknown step: ${verb}`);
+
+    config = lines.join("\n");
+    return "";
+  });
+}
+
+export async function startAlertmanager(config) {
   const folder = temporaryFolder(), port = freePort();
   const program = await startProgram(
     "prometheus-alertmanager",
@@ -113,13 +116,4 @@ async function startAlertmanager(config) {
       folder[Symbol.dispose]();
     },
   };
-}
-
-if (import.meta.main) {
-  const cases = readCases(), texts = [];
-  for (const one of cases) {
-    const events = (await runCase(one, startAlertmanager)).map((it) => `> ${it}`);
-    texts.push(`=== ${one.name}${one.config}\n---\n${[...one.steps, ...events].join("\n")}\n`);
-  }
-  Deno.writeTextFileSync(FILE, cases[0].head + texts.join("\n"));
 }

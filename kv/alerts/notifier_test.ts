@@ -5,12 +5,13 @@ import { RealFileSystem } from "../../_internal/disk/file_system.ts";
 import { ManualClock } from "../../_internal/manual_clock.ts";
 import { makeCertificates } from "../../_internal/testing/certificates.ts";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import { recordedCases } from "../../_internal/testing/recorded_cases.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { Quota } from "../../web/api/internal.ts";
 import { Call, Endpoint } from "../series/http/internal.ts";
 import { StateFile, toLabelList } from "../series/internal.ts";
 import { mailServer, webhookServer } from "./_test_receivers.ts";
-import { EXTERNAL_URL, readCases, runCase } from "./_test_script.ts";
+import { EXTERNAL_URL, sessionOf, startAlertmanager } from "./_test_script.ts";
 import { respondAsAlertmanager } from "./api.ts";
 import { destinationOf, Notifier } from "./notifier.ts";
 import { loadRouting, routesOf } from "./routing.ts";
@@ -60,11 +61,11 @@ const heardAt = (hook, at) =>
     `${body.status} ${body.groupLabels.alertname}`
   );
 
-for (const one of readCases()) {
-  Deno.test(`Notifier does as Alertmanager: ${one.name}`, async () => {
-    assertEquals(await runCase(one, start), one.expected);
-  });
-}
+recordedCases("Notifier does as Alertmanager", {
+  folder: new URL("./testdata/", import.meta.url),
+  startOurs: () => sessionOf(start),
+  startIncumbent: () => sessionOf(startAlertmanager),
+});
 
 Deno.test("A receiver that hangs, fails or refuses delays no other, and later hears everything", async () => {
   await using hook = webhookServer();
