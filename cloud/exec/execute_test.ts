@@ -3,7 +3,7 @@ import { join, posix } from "node:path";
 import { Engine, EngineServer } from "../../orm/engine/mod.ts";
 import { RedisServer } from "../../cache/redis/mod.ts";
 import { folderWith } from "../testing/_test_folder.ts";
-import { run } from "./_test_cases.ts";
+import { run } from "./_test_run.ts";
 import { dryRun } from "./dry_run.ts";
 import { findUnsupported } from "./find_unsupported.ts";
 import type { Filesystem, Guest } from "./guest.ts";

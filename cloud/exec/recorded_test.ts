@@ -1,37 +1,63 @@
-import { assertEquals } from "@std/assert";
+/**
+ * Replays `testdata/*.cases`, whose steps are scripts for bash. A file is recorded with the bash and the clients
+ * that are first in `PATH`. They must lead to an empty server: through `PGHOST` (a socket's folder) and `PGPORT`,
+ * or a `redis-cli` that adds `-p`.
+ */
+import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import {
+  recordedCases,
+  separateSteps,
+  type Session,
+} from "../../_internal/testing/recorded_cases.ts";
 import { RedisServer } from "../../cache/redis/mod.ts";
 import { Engine, EngineServer } from "../../orm/engine/mod.ts";
-import { asRecorded, readCases, run } from "./_test_cases.ts";
+import { type Outcome, run } from "./_test_run.ts";
 import type { Guest } from "./guest.ts";
 
-async function replay(
-  t: Deno.TestContext,
-  name: string,
-  guest: Partial<Guest> = {},
-): Promise<void> {
-  for (const { script, expected } of readCases(name)) {
-    await t.step(script.split("\n")[0]!, async () => {
-      assertEquals(asRecorded(await run(script, guest)), expected);
-    });
+function answerOf({ stdout, stderr, code }: Outcome): string {
+  const ended = (text: string) => text.replace(/(?<=[^\n])$/, "<no newline>\n");
+  return `${ended(stdout)}${stderr && `--- stderr\n${ended(stderr)}`}--- exit ${code}`;
+}
+
+/** Starts the server that a file's scripts need. */
+async function startGuest(file: string, stack: AsyncDisposableStack): Promise<Partial<Guest>> {
+  if (file === "shell") return {};
+  if (file === "redis") {
+    const server = stack.use(await RedisServer.start({ port: 0 }));
+    return { resolve: () => server };
   }
+
+  const version = file === "postgres18" ? 18 : 15;
+  const engine = stack.use(await Engine.open(undefined, { version, locale: "C.UTF-8" }));
+  const { hostname, port } = stack.use(await EngineServer.start({ engine, localSecret: "secret" }));
+  return { env: { PGUSER: "postgres" }, resolve: () => ({ hostname, port, secret: "secret" }) };
 }
 
-Deno.test("the shell and the filters print what bash and GNU's programs do", (t) =>
-  replay(t, "shell"));
+async function runInBash(script: string): Promise<string> {
+  const { PGHOST = "\0", PGPORT = "\0" } = Deno.env.toObject();
+  const asInImage = (bytes: Uint8Array) =>
+    new TextDecoder().decode(bytes)
+      .replaceAll(PGHOST, "/var/run/postgresql")
+      .replaceAll(PGPORT, "5432");
 
-Deno.test("redis-cli prints what the real one does", async (t) => {
-  await using server = await RedisServer.start({ port: 0 });
-  await replay(t, "redis", { resolve: () => server });
+  using folder = temporaryFolder();
+  const { stdout, stderr, code } = await new Deno.Command("bash", {
+    args: ["-c", `${script}\n`],
+    cwd: folder.path,
+    stdin: "null",
+  }).output();
+  return answerOf({ stdout: asInImage(stdout), stderr: asInImage(stderr), code });
+}
+
+recordedCases("execute() prints what the real programs do", {
+  folder: new URL("./testdata/", import.meta.url),
+  async startOurs({ file }): Promise<Session> {
+    const stack = new AsyncDisposableStack();
+    const guest = await startGuest(file, stack);
+    return {
+      run: async (script) => answerOf(await run(`${script}\n`, guest)),
+      [Symbol.asyncDispose]: () => stack.disposeAsync(),
+    };
+  },
+  startIncumbent: () => separateSteps(runInBash),
 });
-
-for (const version of [15, 18] as const) {
-  Deno.test(`psql and its relatives print what those of PostgreSQL ${version} do`, async (t) => {
-    await using engine = await Engine.open(undefined, { version, locale: "C.UTF-8" });
-    await using server = await EngineServer.start({ engine, localSecret: "secret" });
-    const { hostname, port } = server;
-    await replay(t, `postgres${version}`, {
-      env: { PGUSER: "postgres" },
-      resolve: () => ({ hostname, port, secret: "secret" }),
-    });
-  });
-}
