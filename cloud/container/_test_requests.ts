@@ -1,33 +1,24 @@
 /**
- * Scripts of requests to Docker's Engine API, in `testdata/docker/`. Each begins with the image `base` and nothing else.
+ * Requests to Docker's Engine API, in `testdata/docker/`. Each case begins with the image `base` and nothing else.
  *
- *     METHOD PATH [JSON] [| FIELDS]   a request; lines after it that start with `|` are a Dockerfile, sent as a context
- *       STATUS [VALUES]               Docker's response: some fields of its last message, or with `| text` all of it
- *       differs: REASON               a known difference
+ *     METHOD PATH [JSON] [| FIELDS] => STATUS [VALUES]
  *
+ * Further lines of a step are a Dockerfile, sent as a context. The values are some fields of the last message, or
+ * with `| text` the whole response.
  * `$ID` is the last `Id` that a request returned. Lists that a path leads through are sorted, since Docker's order varies.
  *
- * As a program, this file records the responses of the `dockerd` in `PATH`, inside the sandbox. That needs root.
+ * The `dockerd` in `PATH` is recorded inside the sandbox, where this file runs as a program. That needs root.
  */
 import { Buffer } from "node:buffer";
 import { STD_FLAGS } from "../../_internal/testing/deno.ts";
+import { type Place, separateSteps, type Session } from "../../_internal/testing/recorded_cases.ts";
 import { eventually } from "../../_internal/testing/until.ts";
 import { HttpClient } from "../../web/http_client/mod.ts";
 import { tarOf } from "./_test_machine.ts";
 import { inSandbox, makeRootfs, shell } from "./_test_sandbox.ts";
 import type { Described } from "./commands/command.ts";
 
-export const FOLDER: URL = new URL("./testdata/docker/", import.meta.url);
-export const SCRIPTS: string[] = [...Deno.readDirSync(FOLDER)].map(({ name }) => name).sort();
-const STEP =
-  /^(([A-Z]+) (\S+) ?(.*?)(?: ?\| (.*))?\n((?:\|.*\n)*))(?: {2}(\d.*)\n)?( {2}differs: .*\n)?/gm;
-
-export interface Step {
-  request: string;
-  recorded: string | undefined;
-  differs: boolean;
-  actual: string;
-}
+const REQUEST = /^(?<method>[A-Z]+) (?<target>\S+) ?(?<json>.*?)(?: ?\| (?<fields>.*))?$/;
 
 function pick(value: Described, [name, ...rest]: string[]): unknown {
   if (!name) return value;
@@ -35,19 +26,15 @@ function pick(value: Described, [name, ...rest]: string[]): unknown {
   return value.map((item) => pick(item, [name, ...rest])).sort();
 }
 
-/** Sends the requests of a script to a socket. */
-export async function play(script: string, socketPath: string): Promise<Step[]> {
-  await using client = new HttpClient({ socketPath });
-  const steps: Step[] = [];
+/** Returns the way to send the steps of a case through a client. */
+export function requestsOn(client: HttpClient): (input: string) => Promise<string> {
   let lastId = "";
-  for (
-    const [, request, method, target, json, fields, lines, recorded, differs] of script.matchAll(
-      STEP,
-    )
-  ) {
+  return async (input) => {
+    const [request, ...lines] = input.split("\n");
+    const { method, target, json, fields } = REQUEST.exec(request!)!.groups!;
     const [path, query] = target!.replace("$ID", lastId).split("?");
-    const context = lines &&
-      await tarOf({ Dockerfile: lines.replace(/^\| ?/gm, ""), note: "note\n" });
+    const context = lines.length > 0 &&
+      await tarOf({ Dockerfile: `${lines.join("\n")}\n`, note: "note\n" });
     const response = await client.request(
       `http://docker/v1.41${path}?${new URLSearchParams(query)}`,
       {
@@ -64,23 +51,14 @@ export async function play(script: string, socketPath: string): Promise<Step[]> 
       : fields.split(" ").map((one) =>
         pick(JSON.parse(text.trim().split("\n").at(-1)!), one.split(".").filter(Boolean))
       );
-    const actual = [response.status, ...values.map((value) => JSON.stringify(value ?? null))].join(
-      " ",
-    );
-    steps.push({
-      request: request!,
-      recorded,
-      differs: !!differs,
-      actual: actual.replace(/[\da-f]{64}/g, "<id>"),
-    });
-  }
-  return steps;
+    const shown = values.map((value) => JSON.stringify(value ?? null));
+    return [response.status, ...shown].join(" ").replace(/[\da-f]{64}/g, "<id>");
+  };
 }
 
-async function record(name: string, folder: string): Promise<void> {
-  const file = new URL(name, FOLDER),
-    script = Deno.readTextFileSync(file),
-    socketPath = `${folder}/docker.sock`;
+/** Runs in the sandbox, and prints Docker's answers as JSON. */
+async function askDocker(inputs: string[], folder: string): Promise<void> {
+  const socketPath = `${folder}/docker.sock`;
   // The image has the statements of the fake kernel's programs that a shell lacks.
   await makeRootfs(`${folder}/rootfs`);
   await shell(
@@ -100,30 +78,23 @@ async function record(name: string, folder: string): Promise<void> {
   await eventually(async () =>
     await (await client.request("http://docker/images/create?fromSrc=-&repo=base", init)).text()
   );
-  const steps = await play(script, socketPath);
-  Deno.writeTextFileSync(
-    file,
-    script.replace(
-      STEP,
-      (_, request, ...groups) => `${request}  ${steps.shift()!.actual}\n${groups[6] ?? ""}`,
-    ),
-  );
+
+  const run = requestsOn(client);
+  const answers: string[] = [];
+  for (const input of inputs) answers.push(await run(input));
+  console.log(JSON.stringify(answers));
   // The end of the sandbox ends the daemon and its containers, without their ten seconds.
   Deno.exit();
 }
 
-if (import.meta.main && Deno.args[0] === "--inside") {
-  await record(Deno.args[1]!, Deno.env.get("SANDBOX")!);
+/** The socket exists only in the sandbox, so the whole case runs there at once. */
+export async function startDocker({ file, inputs }: Place): Promise<Session> {
+  const program = [Deno.execPath(), "run", "-A", ...STD_FLAGS, import.meta.filename!];
+  const { code, out, err } = await inSandbox([...program, JSON.stringify(inputs)]);
+  if (code !== 0) throw new Error(`Cannot record ${file}: ${err}`);
+
+  const answers: string[] = JSON.parse(out.trimEnd().split("\n").at(-1)!);
+  return await separateSteps(() => Promise.resolve(answers.shift()!));
 }
-for (const name of !import.meta.main ? [] : Deno.args.length > 0 ? Deno.args : SCRIPTS) {
-  const { code, err } = await inSandbox([
-    Deno.execPath(),
-    "run",
-    "-A",
-    ...STD_FLAGS,
-    import.meta.filename!,
-    "--inside",
-    name,
-  ]);
-  if (code !== 0) throw new Error(`Cannot record ${name}: ${err}`);
-}
+
+if (import.meta.main) await askDocker(JSON.parse(Deno.args[0]!), Deno.env.get("SANDBOX")!);

@@ -1,22 +1,18 @@
 // Needs Deno: system calls.
-import { assertEquals } from "@std/assert";
+import { recordedCases, type Session } from "../../_internal/testing/recorded_cases.ts";
+import { HttpClient } from "../../web/http_client/mod.ts";
 import { HAS_FAKE_KERNEL } from "./_test_kernel.ts";
 import { Machine } from "./_test_machine.ts";
-import { FOLDER, play, SCRIPTS } from "./_test_requests.ts";
+import { requestsOn, startDocker } from "./_test_requests.ts";
 
-for (const name of SCRIPTS) {
-  Deno.test(`The engine answers ${name} as Docker does`, { ignore: !HAS_FAKE_KERNEL }, async () => {
-    await using machine = await Machine.start();
-    const steps = await play(
-      Deno.readTextFileSync(new URL(name, FOLDER)),
-      `${machine.data}/engine.sock`,
-    );
-    const wrong = steps.filter(({ recorded, actual, differs }) => (recorded === actual) === differs)
-      .map(({ request, recorded, actual, differs }) =>
-        `${request.trim()} gives ${actual}, ${
-          differs ? "and no longer differs" : `and in Docker ${recorded}`
-        }`
-      );
-    assertEquals(wrong, []);
-  });
-}
+recordedCases("The engine answers as Docker does", {
+  folder: new URL("./testdata/docker/", import.meta.url),
+  ignore: !HAS_FAKE_KERNEL,
+  async startOurs(): Promise<Session> {
+    const stack = new AsyncDisposableStack();
+    const machine = stack.use(await Machine.start());
+    const client = stack.use(new HttpClient({ socketPath: `${machine.data}/engine.sock` }));
+    return { run: requestsOn(client), [Symbol.asyncDispose]: () => stack.disposeAsync() };
+  },
+  startIncumbent: startDocker,
+});

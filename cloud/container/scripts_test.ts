@@ -1,17 +1,17 @@
 // Needs Deno: system calls.
 /**
- * Runs the scripts in `testdata/` on the fake kernel. A step is followed by its output, indented:
+ * Runs `testdata/*.cases` on the fake kernel. The steps are:
  *
  *     $ WORDS [< INPUT]                 `groundwork containers WORDS`
  *     > METHOD PATH [JSON] [| FIELDS]   a request, with its status and its answer or some fields of that
- *     : WORD …                          one of `ACTIONS`; lines that start with `|` belong to it
+ *     : WORD …                          one of `ACTIONS`, with the step's further lines
  *
  * With `~` before it, a step is repeated until it gives its output. `$DIR` is the machine's folder, `$R` its
  * registry, `$ID` the last `Id` that a request returned, and `@NAME` a container's ID.
- * `GROUNDWORK_RECORD_CONTAINERS=1` writes the outputs into the scripts, to be read before they are committed.
  */
 import { assertEquals } from "@std/assert";
 import { Buffer } from "node:buffer";
+import { type Place, recordedCases, type Session } from "../../_internal/testing/recorded_cases.ts";
 import { eventually } from "../../_internal/testing/until.ts";
 import { sleep } from "../../_internal/time.ts";
 import { readChunks } from "./_streams.ts";
@@ -20,9 +20,9 @@ import { Machine, tarOf } from "./_test_machine.ts";
 import type { Described } from "./commands/command.ts";
 import { readEntries } from "./images/archive.ts";
 
-const FOLDER = new URL("./testdata/", import.meta.url);
-const IS_RECORDING = Deno.env.has("GROUNDWORK_RECORD_CONTAINERS");
-const STEP = /^(~ )?([$>:]) (.*)\n((?:\|.*\n)*)((?: {2}.*\n)*)/gm;
+const STEP = /^(?<repeats>~ )?(?<kind>[$>:]) (?<written>.*)$/;
+/** How long a step that repeats is given while its output is not known. */
+const SETTLING_MS = 1_000;
 
 /** Picks paths such as `State.Status`; one through a list gives a list. */
 function pick(value: Described, fields: string): string {
@@ -86,9 +86,8 @@ function normalize(text: string, { folder, registry }: Machine): string {
     ).replace(/ {2,}/g, "  ").replace(/ +$/gm, "");
 }
 
-async function runScript(file: URL): Promise<void> {
-  await using machine = await Machine.start();
-  const script = Deno.readTextFileSync(file), outputs: string[] = [];
+async function startSession({ answers }: Place): Promise<Session> {
+  const machine = await Machine.start();
   let lastId = "";
   const fill = (text: string) =>
     text.replaceAll("$DIR", machine.folder).replace(/\$R\b/g, `127.0.0.1:${machine.registry.port}`)
@@ -112,51 +111,40 @@ async function runScript(file: URL): Promise<void> {
       : text;
     return `${response.status} ${shown}`;
   };
-  for (const step of script.matchAll(STEP)) {
-    const [, repeats, kind, written, more, expected] = step, line = fill(written!);
-    const run = async (): Promise<string> => {
-      const [words, input] = line.split(" < "), [action, ...rest] = line.split(" ");
-      const output = await machine.capture(
-        () =>
-          kind === "$"
-            ? machine.command(
-              words!.match(/'[^']*'|\S+/g)!.map((word) => word.replace(/^'|'$/g, "")),
-            )
-            : kind === ">"
-            ? request(line).catch((error) => `${error.code}: ${error.message}`)
-            : ACTIONS[action!]!(machine, rest.join(" "), fill(more!.replace(/^\| ?/gm, ""))),
-        input && `${input}\n`,
-      );
-      return normalize(output, machine).split("\n").filter(Boolean).map((one) => `  ${one}\n`).join(
-        "",
-      );
+  const perform = (kind: string, line: string, text: string): unknown => {
+    if (kind === ">") return request(line).catch((error) => `${error.code}: ${error.message}`);
+    if (kind === "$") {
+      const words = line.split(" < ")[0]!.match(/'[^']*'|\S+/g)!;
+      return machine.command(words.map((word) => word.replace(/^'|'$/g, "")));
+    }
+    const [action, ...rest] = line.split(" ");
+    return ACTIONS[action!]!(machine, rest.join(" "), fill(text));
+  };
+
+  async function run(input: string, expected: string | undefined): Promise<string> {
+    const [first, ...more] = input.split("\n");
+    const { repeats, kind, written } = STEP.exec(first!)!.groups!;
+    const line = fill(written!);
+    const text = more.map((one) => `${one}\n`).join("");
+    const typed = line.split(" < ")[1];
+    const runOnce = async (): Promise<string> => {
+      const output = await machine.capture(() => perform(kind!, line, text), typed && `${typed}\n`);
+      return normalize(output, machine).split("\n").filter(Boolean).join("\n");
     };
-    const check = async (): Promise<true> => {
-      assertEquals(
-        await run(),
-        expected,
-        `line ${script.slice(0, step.index).split("\n").length}: ${written}`,
-      );
+
+    if (!repeats) return await runOnce();
+    if (answers === undefined) return await sleep(SETTLING_MS).then(runOnce);
+    await eventually(written!, async () => {
+      assertEquals(await runOnce(), expected);
       return true;
-    };
-    if (IS_RECORDING) outputs.push(await sleep(repeats ? 1_000 : 0).then(run));
-    else await (repeats ? eventually(written!, check) : check());
+    });
+    return expected!;
   }
-  if (!IS_RECORDING) return;
-  Deno.writeTextFileSync(
-    file,
-    script.replace(
-      STEP,
-      (whole, ...groups) => whole.slice(0, whole.length - groups[4].length) + outputs.shift(),
-    ),
-  );
+  return { run, [Symbol.asyncDispose]: () => machine[Symbol.asyncDispose]() };
 }
 
-const scripts = [...Deno.readDirSync(FOLDER)].filter(({ isFile }) => isFile);
-for (const name of scripts.map(({ name }) => name).sort()) {
-  Deno.test(
-    `The script ${name} gives its outputs`,
-    { ignore: !HAS_FAKE_KERNEL },
-    () => runScript(new URL(name, FOLDER)),
-  );
-}
+recordedCases("The engine gives its outputs", {
+  folder: new URL("./testdata/", import.meta.url),
+  ignore: !HAS_FAKE_KERNEL,
+  startOurs: startSession,
+});
