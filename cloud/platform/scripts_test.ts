@@ -1,16 +1,16 @@
 /**
- * Runs the scripts in `testdata/`: the command line and the operations, on the simulated cluster of `control/`. No
- * other program has these commands, so the outputs are written by hand, from the messages in the source.
+ * Runs `testdata/*.cases`: the command line and the operations, on the simulated cluster of `control/`. Each case
+ * has three nodes with 512 MB each.
  *
- *     = TITLE               begins a test, on three nodes with 512 MB each
- *     $ WORDS [| PATTERN]   `groundwork platform WORDS`, and its lines that match; they follow, indented
- *     : WORD …              one of `ACTIONS`; lines that start with `|` belong to it
+ *     $ WORDS [| PATTERN]   `groundwork platform WORDS`, and its lines that match
+ *     : WORD …              one of `ACTIONS`, with the step's further lines
  *
- * In an output, `…` stands for any text, and runs of spaces count as one. A variable `KIND` makes a program misbehave.
+ * In an output, runs of spaces count as one. A variable `KIND` makes a program misbehave.
  */
-import { assert } from "@std/assert";
 import { createHash } from "node:crypto";
+import { programName } from "../../_internal/cli/command_name.ts";
 import { runCommands } from "../../_internal/cli/run_commands.ts";
+import { recordedCases, type Session } from "../../_internal/testing/recorded_cases.ts";
 import { systemClock } from "../../_internal/time.ts";
 import { restoreVolume } from "./_node_operations.ts";
 import { Operations } from "./_operations.ts";
@@ -24,8 +24,6 @@ import { World } from "./control/_test_world.ts";
 import { type Action, type Change, put, type State } from "./control/state.ts";
 import { PlatformClient } from "./platform_client.ts";
 
-const FOLDER = new URL("./testdata/", import.meta.url);
-const STEP = /^([$:]) (.*)\n((?:\|.*\n)*)((?: {2}.*\n)*)/gm;
 const MAX_WAIT_MS = 600_000;
 
 class Cluster implements Disposable {
@@ -187,31 +185,32 @@ const ACTIONS: Record<string, (cluster: Cluster, words: string[], text: string) 
 
 const tidy = (line: string): string => line.replace(/ +/g, " ").trim();
 
-async function runCase(script: string): Promise<void> {
-  using cluster = new Cluster();
-  const wrong: string[] = [];
-  for (const [, kind, written, more, block] of script.matchAll(STEP)) {
-    const fill = (text: string) => text.replaceAll("$DIR", cluster.folder);
-    const [line, pattern = "."] = fill(written!).split(" | "),
-      [action, ...words] = line!.split(" ");
-    const printed = await capture(async () =>
-      kind === "$"
-        ? await cluster.command(line!)
-        : await ACTIONS[action!]!(cluster, words, fill(more!).replace(/^\| ?/gm, ""))
+async function runStep(cluster: Cluster, input: string): Promise<string> {
+  const [first, ...more] = input.replaceAll("$DIR", cluster.folder).split("\n");
+  const [line, pattern = "."] = first!.slice("$ ".length).split(" | ");
+  const [action, ...words] = line!.split(" ");
+  const printed = await capture(async () =>
+    first!.startsWith("$")
+      ? await cluster.command(line!)
+      : await ACTIONS[action!]!(cluster, words, more.map((one) => `${one}\n`).join(""))
+  );
+
+  const lines = printed.map(tidy).filter((one) => one.match(pattern) || /^\[exit/.test(one));
+  // A folder's digest depends on the modes that the system gives its files.
+  return lines.join("\n").replaceAll(cluster.folder, "$DIR").replaceAll(programName(), "groundwork")
+    .replace(
+      /\b[\da-f]{12}\b/g,
+      "<digest>",
     );
-    const expected = fill(block!).split("\n").map(tidy).filter(Boolean);
-    const lines = printed.map(tidy).filter((one) => one.match(pattern) || /^\[exit/.test(one));
-    const matched = lines.map((one, at) => {
-      const parts = expected[at]?.split("…").map(RegExp.escape);
-      return parts && one.match(`^${parts.join(".*")}$`) ? expected[at] : one;
-    });
-    if (matched.join("\n") !== expected.join("\n")) wrong.push(`${written} gives:`, ...lines);
-  }
-  assert(wrong.length === 0, wrong.join("\n"));
 }
 
-for (const name of [...Deno.readDirSync(FOLDER)].map(({ name }) => name).sort()) {
-  for (const script of Deno.readTextFileSync(new URL(name, FOLDER)).split(/^= /m).slice(1)) {
-    Deno.test(script.split("\n", 1)[0]!, () => runCase(script));
-  }
-}
+recordedCases("The platform", {
+  folder: new URL("./testdata/", import.meta.url),
+  startOurs(): Promise<Session> {
+    const cluster = new Cluster();
+    return Promise.resolve({
+      run: (input) => runStep(cluster, input),
+      [Symbol.asyncDispose]: () => Promise.resolve(cluster[Symbol.dispose]()),
+    });
+  },
+});
