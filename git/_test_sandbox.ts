@@ -23,7 +23,7 @@ const IN_GIT_DIRECTORY = /\.git\//;
 const NAMED_BY_CONTENT = /\/objects\/pack\/pack-/;
 /** Files with compressed data, stat data or samples, and those that only one of the programs keeps. */
 const NOT_COMPARED =
-  /\.(pack|idx|rev|bundle|zip|tgz|gz)$|\.git\/(.*\/)?(objects\/(?!info\/alternates)|hooks\/.*sample|description|info\/exclude|sharedindex|AUTO_MERGE|reftable\/|rebase-apply\/|rebase-merge\/(?!done|git-rebase-todo$|onto|head-name|orig-head|autostash)|COMMIT_EDITMSG|fast_import_crash|thisimage)/;
+  /\.(pack|idx|rev|bundle|zip|tgz|gz)$|\.git\/(.*\/)?(objects\/(?!info\/alternates)|hooks\/.*sample|description|info\/exclude|sharedindex|AUTO_MERGE|reftable\/|rebase-apply\/|rebase-merge\/(?!done|git-rebase-todo$|onto|head-name|orig-head|autostash)|COMMIT_EDITMSG|fast_import_crash|subtree-cache|thisimage)/;
 
 function isSame(one: Entry, other: Entry | undefined): boolean {
   return one.kind === other?.kind && one.content === other.content &&

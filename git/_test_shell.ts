@@ -243,6 +243,7 @@ export class Shell {
       case "echo":
         return `${args.join(" ")}\n`;
       case "printf": {
+        if (args[0] === "--") args.shift();
         const values = args.slice(1);
         let text = "";
         do text += unescape(args[0]!).replaceAll("%s", () => values.shift() ?? ""); while (

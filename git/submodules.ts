@@ -305,8 +305,16 @@ export function resolveSubmoduleUrl(
   const remote = repository.config.get(`remote.${defaultRemoteName(repository)}.url`) ??
     repository.paths.workTree!;
   const host = /^(?:\w[\w+.-]*:\/\/[^/]*|[^/]*:)?/.exec(remote)![0];
-  // Each `../` takes one part away, even the `.` that `git clone .` leaves at the end.
-  const base = remote.slice(host.length).replace(/\/\.$/, steps.includes("..") ? "/_" : "");
-  const path = normalisePath(`${base}/${url}`);
+
+  // Each `../` takes one part away, even the `.` that `git clone .` leaves at the end. The rest is
+  // not simplified, since a part before `..` may be a symbolic link.
+  const parts = remote.slice(host.length).replace(/\/+$/, "").split("/");
+  for (const step of steps.split("/")) {
+    if (step !== "..") continue;
+    if (parts.every((part) => part === "..")) parts.push("..");
+    else if (parts.length > 1 || parts[0] !== "") parts.pop();
+  }
+
+  const path = [...parts, url.slice(steps.length)].join("/").replace(/^\.\/|(?<=.)\/$/g, "");
   return host === "" && !isAbsolute(path) ? up + path : host + path;
 }

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { systemClock } from "../../_internal/time.ts";
 import type { ByteString } from "../_bytes.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo } from "../objects/object_store.ts";
@@ -20,6 +21,8 @@ import type { Cli } from "./_cli.ts";
 import { type Options, parseOptions } from "./_options.ts";
 import { expiryTime, timeArgument } from "./_revision_arguments.ts";
 import { run as logCommand } from "./log.ts";
+
+const SECONDS_PER_DAY = 86_400;
 
 function logName(cli: Cli, name: ByteString): ByteString | undefined {
   const { repo } = cli;
@@ -81,28 +84,21 @@ function deleteEntries(cli: Cli, args: ByteString[]): number {
 }
 
 /** The expiry of a log by `gc.<pattern>.<key>` and `gc.<key>`. Stashes stay. */
-function configuredExpiry(
-  { config }: Cli,
-  name: ByteString,
-  key: string,
-  fallback: string,
-): ByteString {
+function configuredExpiry({ config }: Cli, name: ByteString, key: string): ByteString | undefined {
   const pattern = config.subsections("gc").find((pattern) => wildmatch(pattern, name));
   if (pattern !== undefined) return config.get(`gc.${pattern}.${key}`) ?? "never";
-  return name === "refs/stash" ? "never" : config.get(`gc.${key}`) ?? fallback;
+  return name === "refs/stash" ? "never" : config.get(`gc.${key}`);
 }
 
 function expireLog(cli: Cli, o: Options, refs: FileRefStore, name: ByteString): void {
   const { objects, algorithm } = cli.repo;
-  const always = expiryTime(
-    cli,
-    o.text("expire") ?? configuredExpiry(cli, name, "reflogexpire", "90.days.ago"),
-  );
-  const ifUnreachable = expiryTime(
-    cli,
-    o.text("expire-unreachable") ??
-      configuredExpiry(cli, name, "reflogexpireunreachable", "30.days.ago"),
-  );
+  const limit = (option: string, key: string, defaultDays: number): number => {
+    const text = o.text(option) ?? configuredExpiry(cli, name, key);
+    if (text !== undefined) return expiryTime(cli, text);
+    return systemClock.now() / 1000 - defaultDays * SECONDS_PER_DAY;
+  };
+  const always = limit("expire", "reflogexpire", 90);
+  const ifUnreachable = limit("expire-unreachable", "reflogexpireunreachable", 30);
   let reachable: Set<ObjectId> | undefined;
   const isReachable = (id: ObjectId): boolean => {
     if (reachable === undefined) {

@@ -120,8 +120,8 @@ class RemoteCommand {
       }
     }
     if (mirrorPush) this.put(`remote.${name}.mirror`, "true");
-    if (o.negated("tags")) this.put(`remote.${name}.tagopt`, "--no-tags");
-    else if (o.flag("tags")) this.put(`remote.${name}.tagopt`, "--tags");
+    if (o.negated("tags")) this.put(`remote.${name}.tagOpt`, "--no-tags");
+    else if (o.flag("tags")) this.put(`remote.${name}.tagOpt`, "--tags");
     if (o.flag("fetch")) {
       cli.reopen();
       cli.out(`Updating ${name}\n`);
@@ -255,13 +255,13 @@ class RemoteCommand {
       }
     }
     for (const branch of repo.config.subsections("branch")) {
-      for (const key of ["remote", "pushremote"]) {
-        if (repo.config.entry(`branch.${branch}.${key}`)?.value === from) {
+      for (const key of ["remote", "pushRemote"]) {
+        if (repo.config.entry(`branch.${branch}.${key.toLowerCase()}`)?.value === from) {
           this.put(`branch.${branch}.${key}`, to);
         }
       }
     }
-    if (repo.config.get("remote.pushdefault") === from) this.put("remote.pushdefault", to);
+    if (repo.config.get("remote.pushdefault") === from) this.put("remote.pushDefault", to);
     if (!changed) return 0;
     const prefix = `refs/remotes/${from}/`;
     const refs = repo.refs.list(prefix);
@@ -358,11 +358,12 @@ class RemoteCommand {
       cli.warn(`${key} has multiple values`);
       die(`could not set '${key}' to '${url}'`);
     }
-    const rest = o.flag("delete")
-      ? urls.filter((one) => !matches.includes(one))
-      : urls.map((one) => matches.includes(one) ? url : one);
-    this.put(key, undefined);
-    for (const one of rest) this.put(key, one, true);
+    const edit = { all: true, matches: (one: ByteString) => pattern.test(one) };
+    const value = o.flag("delete") ? undefined : url;
+    updateConfigFile(
+      this.file,
+      (text) => editConfig(text, `file ${this.file}`, key, value, edit).text,
+    );
     return 0;
   }
 
@@ -459,7 +460,6 @@ class RemoteCommand {
       }
       target = state.heads[0];
     } else if (remove && !auto && o.rest.length === 1) {
-      if (!refs.exists(ref)) return cli.error(`Could not delete ${ref}`);
       refs.update({ name: ref, newId: algorithm.zero, noDeref: true });
       return 0;
     } else throw usageError("", USAGE);

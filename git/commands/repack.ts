@@ -10,10 +10,11 @@ import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { type PackWriterOptions, writePackFile } from "../objects/pack_writer.ts";
 import { walkObjects } from "../rev_list.ts";
 import type { Cli } from "./_cli.ts";
-import { parseOptions } from "./_options.ts";
+import { type Options, parseOptions } from "./_options.ts";
 import { rootsInUse } from "./_reachable.ts";
 import { timeArgument } from "./_revision_arguments.ts";
 import { run as prunePacked } from "./prune_packed.ts";
+import { run as updateServerInfo } from "./update_server_info.ts";
 
 /** Options that say how a pack is written, with the configured values. */
 function writerOptions(cli: Cli, text: (name: string) => string | undefined): PackWriterOptions {
@@ -56,9 +57,15 @@ export function run(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(
     cli,
     args,
-    "a A d f F .n q,quiet l,local &b,write-bitmap-index window= .window-memory= depth= .threads= k,keep-unreachable keep-pack* pack-kept-objects unpack-unreachable= ^cruft",
+    "a A d f F n q,quiet l,local &b,write-bitmap-index window= .window-memory= depth= .threads= k,keep-unreachable keep-pack* pack-kept-objects unpack-unreachable= ^cruft",
     "git repack [<options>]",
   );
+  repack(cli, o);
+  if (!o.flag("n") && cli.config.bool("repack.updateserverinfo", true)) updateServerInfo(cli, []);
+  return 0;
+}
+
+function repack(cli: Cli, o: Options): void {
   const { repo } = cli;
   const { objects } = repo;
   const all = o.flag("a") || o.flag("A");
@@ -101,7 +108,7 @@ export function run(cli: Cli, args: ByteString[]): number {
   if (list.length === 0 && !all) {
     if (!o.flag("quiet")) cli.err("Nothing new to pack.\n");
     if (o.flag("d")) prunePacked(cli, ["-q"]);
-    return 0;
+    return;
   }
   // With -A what nothing reaches becomes loose, until `prune` finds it old enough.
   if (o.flag("A") && o.flag("d")) {
@@ -121,7 +128,7 @@ export function run(cli: Cli, args: ByteString[]): number {
     reuseObjects: !o.flag("F"),
     fsync: repo.fsync,
   }).path;
-  if (!o.flag("d")) return 0;
+  if (!o.flag("d")) return;
   objects.close();
   const gone = going.filter((pack) => pack.path !== path);
   if (gone.length > 0) {
@@ -134,5 +141,4 @@ export function run(cli: Cli, args: ByteString[]): number {
     if (repo.fsync) syncDirectory(directory);
   }
   prunePacked(cli, ["-q"]);
-  return 0;
 }

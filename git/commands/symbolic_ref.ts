@@ -55,6 +55,6 @@ export function run(cli: Cli, args: ByteString[]): number {
   if (!isRefName(target, { oneLevel: true })) {
     die(`Refusing to set '${name}' to invalid ref '${target}'`);
   }
-  refs.setSymbolic(name, target, o.text("m"));
+  refs.setSymbolic(name, target, o.text("m") ?? "");
   return 0;
 }

@@ -465,6 +465,7 @@ export class FileRefStore {
       }
     }
     const before = this.id(name);
+    const after = message === undefined ? undefined : this.id(target);
     const path = this.path(name);
     if (lstat(path)?.isDirectory && !removeEmptyDirectories(path)) {
       throw new GitError(
@@ -475,9 +476,8 @@ export class FileRefStore {
     using lock = this.lockRef(name);
     lock.prepare({ kind: "symbolic", target });
     lock.commit();
-    if (message !== undefined) {
-      const after = this.id(target);
-      if (after !== undefined) this.appendLog(name, before ?? this.algorithm.zero, after, message);
+    if (message !== undefined && after !== undefined) {
+      this.appendLog(name, before ?? this.algorithm.zero, after, message);
     }
   }
 
@@ -533,12 +533,13 @@ export class FileRefStore {
     const { id } = value;
     const zero = "0".repeat(id.length);
     const history = this.readLog(from);
-    if (!options.copy) this.update({ name: from, newId: zero, noDeref: true, message });
-    if (from !== to && this.exists(to)) this.update({ name: to, newId: zero, noDeref: true });
+    if (!options.copy) {
+      this.update({ name: from, newId: zero, noDeref: true, message });
+      if (this.exists(to)) this.update({ name: to, newId: zero, noDeref: true });
+    }
     this.update({ name: to, newId: id, noDeref: true, skipReflog: true });
-    if (history === undefined) return;
-    this.writeLog(to, history);
-    this.appendLog(to, id, id, message, true);
+    if (history !== undefined) this.writeLog(to, history);
+    this.appendLog(to, id, id, message, history !== undefined);
   }
 
   /** Removes refs from `packed-refs`, or moves loose ones into it. */

@@ -4,7 +4,7 @@
  * @module
  */
 import type { ByteString } from "../_bytes.ts";
-import { lstat, removeEmptyDirectories } from "../_files.ts";
+import { directoriesAbove, lstat, removeEmptyDirectories } from "../_files.ts";
 import { GitError } from "../errors.ts";
 import { type LockFile, reason } from "../lock_file.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
@@ -54,9 +54,7 @@ export class RefTransaction {
     const zero = store.algorithm.zero;
     const seen = new Map<ByteString, Locked>();
     const names = new Set<ByteString>();
-    const deleting = new Set<ByteString>();
     for (const update of this.#updates) {
-      if (update.newId === zero) deleting.add(update.name);
       if (
         update.newId !== undefined && update.newId !== zero
           ? !isRefName(update.name, { oneLevel: true })
@@ -67,6 +65,8 @@ export class RefTransaction {
       }
       names.add(update.name);
     }
+    this.#refuseNested([...names]);
+
     let headTarget: ByteString | undefined;
     try {
       const head = store.read("HEAD");
@@ -133,7 +133,7 @@ export class RefTransaction {
       };
       seen.set(name, locked);
       this.#locked.push(locked);
-      this.#lock(locked, deleting);
+      this.#lock(locked);
       if (
         via.length === 0 && name === headTarget && update.name !== "HEAD" && !update.skipReflog
       ) {
@@ -163,7 +163,27 @@ export class RefTransaction {
     this.#prepared = true;
   }
 
-  #lock(locked: Locked, deleting: ReadonlySet<ByteString>): void {
+  /** Refuses `x` beside `x/y`, even if one is deleted: the lock of `x/y` needs `x` as a directory. */
+  #refuseNested(names: readonly ByteString[]): void {
+    const store = this.#store;
+    const all = new Set(names);
+    for (const below of names) {
+      const above = directoriesAbove(below).find((name) => all.has(name));
+      if (above === undefined) continue;
+
+      const pair = names.filter((name) => name === above || name === below);
+      const missing = pair.find((name) => !store.exists(name));
+      if (missing === undefined) continue;
+
+      const other = missing === above ? below : above;
+      const problem = store.exists(other)
+        ? `'${other}' exists; cannot create '${missing}'`
+        : `cannot process '${missing}' and '${other}' at the same time`;
+      throw new GitError("conflict", `cannot lock ref '${missing}': ${problem}`);
+    }
+  }
+
+  #lock(locked: Locked): void {
     const store = this.#store;
     const zero = store.algorithm.zero;
     const { update, name, original } = locked;
@@ -173,10 +193,10 @@ export class RefTransaction {
     // A file where a directory is needed is named as the ref it is.
     const creating = locked.write && !store.exists(name);
     if (creating) {
-      const inTheWay = store.conflict(name, deleting);
+      const inTheWay = store.conflict(name);
       if (inTheWay !== undefined) throw cannot(`'${inTheWay}' exists; cannot create '${name}'`);
       for (const other of this.#locked) {
-        if (other === locked || !other.write) continue;
+        if (other === locked) continue;
         if (other.name.startsWith(`${name}/`) || name.startsWith(`${other.name}/`)) {
           throw cannot(`cannot process '${other.name}' and '${name}' at the same time`);
         }

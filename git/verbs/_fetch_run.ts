@@ -952,10 +952,7 @@ export function registerPartialClone(
     const put = (key: ByteString, value: ByteString): void => {
       text = editConfig(text, `file ${file}`, key, value, { all: true }).text;
     };
-    if (context.config.entry("extensions.partialclone") === undefined) {
-      put("core.repositoryformatversion", "1");
-      put("extensions.partialclone", remote);
-    }
+    put("core.repositoryformatversion", "1");
     put(`remote.${remote}.promisor`, "true");
     put(`remote.${remote}.partialclonefilter`, filter);
     return text;

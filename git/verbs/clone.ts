@@ -509,7 +509,7 @@ async function cloneInto(context: Context, clone: CloneRun): Promise<boolean> {
     for (const [key, value] of clone.settings) put(key, value ?? "true", true);
     if (bare) put("core.bare", "true");
     put(`remote.${origin}.url`, clone.url);
-    if (noTags) put(`remote.${origin}.tagopt`, "--no-tags");
+    if (noTags) put(`remote.${origin}.tagOpt`, "--no-tags");
     addReferences(context, repository, options.reference ?? [], options.referenceIfAble ?? []);
     const repo = context.reopen();
 

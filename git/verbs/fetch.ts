@@ -208,6 +208,21 @@ async function fetchOne(
   return await new FetchRun(context, options, action, append).one(remote, refspecs);
 }
 
+/** The text for reflogs when `name` is one of several remotes: the command that Git runs for it. */
+function actionOfOne(options: FetchOptions, name: ByteString): ByteString {
+  const { prune, pruneTags, updateHeadOk, force, keep, tags } = options;
+  return [
+    "fetch --append --no-auto-gc --no-write-commit-graph",
+    ...asArguments({ prune, pruneTags }),
+    ...asArguments({ updateHeadOk, force, keep }).filter((word) => !word.startsWith("--no-")),
+    ...asArguments({ tags }),
+    ...(options.quiet
+      ? ["-q"]
+      : Array<string>(Math.max(0, Math.min(options.verbose ?? 0, 2))).fill("-v")),
+    name,
+  ].join(" ");
+}
+
 async function fetchSeveral(
   context: Context,
   options: FetchOptions,
@@ -220,13 +235,18 @@ async function fetchSeveral(
   if (!options.append && !options.dryRun && options.writeFetchHead !== false) {
     Deno.writeFileSync(nativePath(`${gitDir}/FETCH_HEAD`), new Uint8Array(0));
   }
+  // A caller such as `pull` names the action for all remotes, and `--all` with one is a plain fetch.
+  const isShared = context.env.get("GIT_REFLOG_ACTION") !== undefined ||
+    !action.startsWith("fetch") ||
+    (options.all && names.length === 1);
+  const actionFor = (name: ByteString) => isShared ? action : actionOfOne(options, name);
   for (const name of names) {
     if (!quiet) {
       context.out(`Fetching ${name}\n`);
       context.flush();
     }
     try {
-      const one = await fetchOne(context, options, name, [], action, true);
+      const one = await fetchOne(context, options, name, [], actionFor(name), true);
       if (one !== 0) {
         context.err(`error: could not fetch ${name}\n`);
         code = 1;

@@ -355,6 +355,6 @@ export function mergeInto(context: Context, head: ObjectId, request: MergeReques
     (index) => switchTree(context.repo, index, context.treeOf(head), context.treeOf(id), request),
   );
   say(context, request, `Fast-forward${request.note ?? ""}\n`);
-  conclude(context, request, head, id, "Fast-forward");
+  conclude(context, request, head, id, `Fast-forward${request.note ?? ""}`);
   return { kind: "fast-forward", conflicts: [] };
 }
