@@ -19,6 +19,8 @@ interface Item {
   fold: boolean;
   /** Length of the part before the first wildcard. */
   plain: number;
+  /** Whether a file has the attributes that `attr:` asks for. */
+  hasAttributes?: ((path: ByteString) => boolean) | undefined;
 }
 
 /** Global switches that change how pathspecs are read. */
@@ -31,6 +33,8 @@ export interface PathspecSettings {
   noglob?: boolean;
   /** `GIT_ICASE_PATHSPECS`: ignore case. */
   icase?: boolean;
+  /** The attributes of a path. Without it, the magic `attr:` is refused. */
+  attributes?: (path: ByteString) => ReadonlyMap<ByteString, boolean | ByteString>;
 }
 
 /** A set of pathspecs. */
@@ -92,7 +96,7 @@ export class Pathspec {
     if (this.#positive.length === 0) return true;
     const inner = `${path}/`;
     for (const item of this.#positive) {
-      if (item.match === "" || matchItem(item, path, true)) return true;
+      if (item.match === "" || matchName(item, path, true)) return true;
       const plain = item.match.slice(0, item.plain);
       const a = item.fold ? plain.toLowerCase() : plain;
       const b = item.fold ? inner.toLowerCase() : inner;
@@ -128,6 +132,7 @@ function parseItem(
   }
   let fromTop = false;
   let text = spec;
+  let hasAttributes: Item["hasAttributes"];
   if (!settings.literal && spec.startsWith(":(")) {
     const end = spec.indexOf(")");
     if (end < 0) {
@@ -141,7 +146,10 @@ function parseItem(
       else if (word === "icase") fold = true;
       else if (word === "exclude") exclude = true;
       else if (word.startsWith("attr:")) {
-        throw new GitError("invalid", "attribute pathspecs are not supported");
+        if (hasAttributes !== undefined) {
+          throw new GitError("invalid", "Only one 'attr:' specification is allowed.");
+        }
+        hasAttributes = attributeTest(word.slice("attr:".length), settings);
       } else throw new GitError("invalid", `Invalid pathspec magic '${word}' in '${spec}'`);
     }
     text = spec.slice(end + 1);
@@ -185,10 +193,43 @@ function parseItem(
     literal,
     fold,
     plain: wildcard < 0 ? path.length : wildcard,
+    hasAttributes,
+  };
+}
+
+/** Parses requirements such as `text -diff !merge eol=lf`, all of which must hold. */
+function attributeTest(
+  text: ByteString,
+  { attributes }: PathspecSettings,
+): (path: ByteString) => boolean {
+  if (attributes === undefined) {
+    throw new GitError("invalid", "attribute pathspecs are not supported here");
+  }
+  if (text === "") throw new GitError("invalid", "attr spec must not be empty");
+
+  const wanted = text.split(" ").filter((word) => word !== "").map((word) => {
+    const parts = /^(?<sign>[-!]?)(?<name>[\w.][\w.-]*)(?:=(?<value>[\w-]*))?$/.exec(word)?.groups;
+    if (parts === undefined || (parts.sign !== "" && parts.value !== undefined)) {
+      throw new GitError("invalid", `invalid attribute requirement '${word}'`);
+    }
+    return {
+      name: parts.name!,
+      value: parts.sign === "!" ? undefined : parts.value ?? parts.sign === "",
+    };
+  });
+  return (path) => {
+    const actual = attributes(path);
+    return wanted.every(({ name, value }) => actual.get(name) === value);
   };
 }
 
 function matchItem(item: Item, path: ByteString, directory: boolean): boolean {
+  if (!matchName(item, path, directory)) return false;
+  // The files of a directory may differ in their attributes, so it is never meant as a whole.
+  return item.hasAttributes === undefined || (!directory && item.hasAttributes(path));
+}
+
+function matchName(item: Item, path: ByteString, directory: boolean): boolean {
   let match = item.match;
   let name = path;
   if (item.fold) {

@@ -56,7 +56,8 @@ export function decodeFile(path: ByteString, data: Uint8Array, encoding: string)
     return fromByteString(text);
   }
   const mark = markOf(data, wide.bytes), family = `UTF-${wide.bytes * 8}`;
-  if (wide.marked && mark === undefined) {
+  // `UTF-16LE-BOM` names its byte order, so a file may lack the mark.
+  if (wide.marked && mark === undefined && !/-bom$/i.test(encoding)) {
     throw new GitError(
       "encoding",
       `BOM is required in '${path}' if encoded as ${encoding}\nhint: Please use ${family}BE or ${family}LE as working-tree-encoding.`,

@@ -119,6 +119,7 @@ const DIFF_OPTIONS = optionTable<DiffOutput>({
   "--output": (_, { cli, value }) => cli.redirect(cli.fileArgument(value())),
   "--remerge-diff": (d) => d.mergesImplyPatch = d.setMerges("remerge"),
   "-U --unified": (d, { inline }) => {
+    if (inline && !/^[-+]?\d+$/.test(inline)) usage("--unified expects a numerical value");
     if (inline !== undefined) d.output.context = Number(inline);
     d.patch = true;
     d.given = true;
@@ -139,7 +140,7 @@ const DIFF_OPTIONS = optionTable<DiffOutput>({
   "-D --irreversible-delete": (d) => d.output.irreversibleDelete = true,
   "-M --find-renames": (d, { inline }) => {
     d.findRenames = true;
-    if (inline !== undefined) d.renameScore = score(inline);
+    if (inline !== undefined) d.renameScore = score(inline, "find-renames");
   },
   "--no-renames": (d) => {
     d.findRenames = false;
@@ -148,7 +149,7 @@ const DIFF_OPTIONS = optionTable<DiffOutput>({
   "-C --find-copies": (d, { inline }) => {
     d.findRenames = true;
     d.copies = d.copies !== false ? "harder" : true;
-    if (inline !== undefined) d.renameScore = score(inline);
+    if (inline !== undefined) d.renameScore = score(inline, "find-copies");
   },
   "--find-copies-harder": (d) => {
     d.findRenames = true;
@@ -182,7 +183,11 @@ const DIFF_OPTIONS = optionTable<DiffOutput>({
       regex: d.pickaxe?.regex ?? false,
       all: true,
     },
-  "--diff-filter": (d, { value }) => d.filter = value(),
+  "--diff-filter": (d, { value }) => {
+    d.filter = value();
+    const unknown = /[^ACDMRTUXB*]/i.exec(d.filter)?.[0];
+    if (unknown) usage(`unknown change class '${unknown}' in --diff-filter=${d.filter}`);
+  },
   "--relative": (d, { cli, inline }) =>
     d.relative = inline === undefined
       ? cli.prefix
@@ -289,12 +294,12 @@ const DIFF_OPTIONS = optionTable<DiffOutput>({
   },
 });
 
-function score(text: string): number {
+function score(text: string, option = "break-rewrites"): number {
   if (text === "") return MAX_SCORE / 2;
   const percentText = /^(\d+(?:\.\d+)?)%$/.exec(text);
   if (percentText !== null) return Math.floor(Number(percentText[1]) * MAX_SCORE / 100);
   if (/^\d*\.\d+$/.test(text)) return Math.floor(Number(text) * MAX_SCORE);
-  if (!/^\d+$/.test(text)) die(`invalid rename score '${text}'`);
+  if (!/^\d+$/.test(text)) usage(`invalid argument to ${option}`);
   return Math.min(MAX_SCORE, Math.floor(Number(`0.${text}`) * MAX_SCORE));
 }
 
@@ -345,6 +350,9 @@ export function parseDiffOptions(
 ): { diff: DiffOutput; rest: ByteString[] } {
   const diff = new DiffOutput();
   const rest = DIFF_OPTIONS(cli, diff, args);
+  if ([diff.nameOnly, diff.nameStatus, diff.check].filter(Boolean).length > 1) {
+    die("options '--name-only', '--name-status', '--check', and '-s' cannot be used together");
+  }
   diff.normalise();
   return { diff, rest };
 }

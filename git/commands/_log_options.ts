@@ -4,6 +4,7 @@
  * @module
  */
 import type { ByteString } from "../_bytes.ts";
+import { parseBool } from "../config.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { readTag } from "../objects/object_store.ts";
 import type { Commit } from "../objects/objects.ts";
@@ -148,8 +149,12 @@ const LOG_OPTIONS = optionTable<LogSettings>({
   "-g --walk-reflogs": (s) => s.walkReflogs = true,
   "--no-walk": (s, { inline }) => s.noWalk = inline === "unsorted" ? "unsorted" : "sorted",
   "--do-walk": (s) => s.noWalk = false,
-  "--decorate": (s, { inline }) =>
-    s.decorate = inline === "no" ? "no" : inline === "full" ? "full" : "short",
+  "--decorate": (s, { inline = "short" }) => {
+    if (inline === "short" || inline === "full" || inline === "auto") s.decorate = inline;
+    else {s.decorate = (parseBool(inline) ?? die(`invalid --decorate option: ${inline}`))
+        ? "short"
+        : "no";}
+  },
   "--no-decorate": (s) => s.decorate = "no",
   "--header": (s) => s.header = true,
   "--objects": (s) => s.objects = true,
@@ -290,6 +295,8 @@ export function parseLogOptions(cli: Cli, args: ByteString[]): LogSettings {
   s.walk.keepMerges = s.parents || s.graph || s.children;
   const together = (a: string, b: string): never =>
     die(`options '${a}' and '${b}' cannot be used together`);
+  if (s.parents && s.children) together("--parents", "--children");
+  if (s.reverse && s.walkReflogs) together("--reverse", "--walk-reflogs");
   if (s.graph && s.reverse) together("--reverse", "--graph");
   if (s.graph && s.walkReflogs) together("--walk-reflogs", "--graph");
   if (s.graph && s.noWalk !== false) together("--no-walk", "--graph");
@@ -309,7 +316,11 @@ function setPretty(cli: Cli, s: LogSettings, text: ByteString, aliases: ByteStri
     const style = STYLES.find((one) => one === text) ??
       STYLES.find((one) => one.startsWith(text));
     if (style === undefined) {
-      const custom = cli.config.get(`pretty.${text}`);
+      // As with the built-in styles, the start of a name is enough, and the shortest name wins.
+      const [key] = cli.config.entries.map(({ key }) => key)
+        .filter((key) => key.startsWith(`pretty.${text.toLowerCase()}`))
+        .sort((a, b) => a.length - b.length);
+      const custom = key && cli.config.get(key);
       if (custom === undefined) die(`invalid --pretty format: ${text}`);
       if (aliases.includes(text)) {
         die(`invalid --pretty format: '${aliases[0]}' references an alias which points to itself`);

@@ -137,6 +137,14 @@ export function refuseTogether(o: Options, ...names: string[]): void {
   if (second !== undefined) die(`options '${first}' and '${second}' cannot be used together`);
 }
 
+/** Fails with a usage error when more than one of a command's modes is chosen. */
+export function refuseSeveralModes(o: Options, ...names: string[]): void {
+  const given = o.order.map(([key]) => key).filter((key) => names.includes(key) && o.flag(key));
+  const [first, second] = new Set(given);
+  if (second === undefined) return;
+  throw new Exit(129, `error: option \`${second}' is incompatible with ${optionName(first!)}\n`);
+}
+
 /** An option's name with its dashes. */
 export function optionName(key: string): string {
   return key.length === 1 ? `-${key}` : `--${key}`;

@@ -4,6 +4,7 @@
  * @module
  */
 import { type ByteString, toByteString, trimSpace } from "../_bytes.ts";
+import { lstat } from "../_files.ts";
 import { COLOR_RESET, colorSequence } from "../color.ts";
 import { currentTime, formatDate, parseDateMode } from "../date.ts";
 import { isAncestor } from "../merge_base.ts";
@@ -15,6 +16,7 @@ import { shortenRef } from "../ref_filter.ts";
 import { mapRefspec, pushRemote, pushTarget, trackingRef } from "../revision.ts";
 import { aheadBehind } from "../verbs/_status_text.ts";
 import { die, Exit } from "../verbs/context.ts";
+import { listWorktrees } from "../worktree_list.ts";
 import type { Cli } from "./_cli.ts";
 import type { parseOptions } from "./_options.ts";
 
@@ -121,6 +123,7 @@ export function expandRefFormat(
     } else if (atom === "end") {
       const frame = stack.pop()!;
       if (frame.kind === "top") die("format: %(end) atom used without corresponding atom");
+      if (frame.kind === "if") die("format: %(if) atom used without a %(then) atom");
       let text = frame.kind === "then"
         ? (frame.met ? frame.text : "")
         : frame.kind === "else"
@@ -130,7 +133,9 @@ export function expandRefFormat(
         let width = 0, position = "left";
         for (const part of frame.width!.split(",")) {
           if (/^(width=)?\d+$/.test(part)) width = Number(part.replace("width=", ""));
-          else position = part.replace("position=", "");
+          else if (/^(position=)?(left|middle|right)$/.test(part)) {
+            position = part.replace("position=", "");
+          } else die(`unrecognized %(align) argument: ${part}`);
         }
         const gap = Math.max(0, width - text.length);
         text = position === "right"
@@ -169,6 +174,10 @@ function refNameForm(cli: Cli, name: ByteString, form: string | undefined): Byte
   }
   if (n < 0) n = Math.max(0, parts.length + n);
   return n >= parts.length ? "" : parts.slice(n).join("/");
+}
+
+function isOnlyPacked({ repo: { refs } }: Cli, name: ByteString): boolean {
+  return refs.isPacked(name) && !lstat(refs.path(name))?.isFile;
 }
 
 function refAtom(cli: Cli, atomText: string, row: RefRow): ByteString {
@@ -214,11 +223,20 @@ function refAtom(cli: Cli, atomText: string, row: RefRow): ByteString {
     case "objecttype":
       return objects.describe(id)?.type ?? die(`missing object ${id} for ${row.name}`);
     case "objectsize":
+      if (form && form !== "disk") die(`unrecognized %(objectsize) argument: ${form}`);
       return String(
         form === "disk" ? objects.locate(id)?.diskSize ?? 0 : objects.describe(id)?.size ?? 0,
       );
     case "deltabase":
       return objects.locate(id)?.deltaBase ?? "";
+    case "worktreepath":
+      return listWorktrees(repo).find(({ bare, branch }) => !bare && branch === row.name)?.path ??
+        "";
+    case "flag":
+      if (row.symbolic !== undefined) {
+        return isOnlyPacked(cli, row.symbolic) ? "symref,packed" : "symref";
+      }
+      return isOnlyPacked(cli, row.name) ? "packed" : "";
     case "HEAD":
       return repo.headBranch() === row.name ? "*" : " ";
     case "upstream":
@@ -363,7 +381,8 @@ function contentAtom(
     case "raw":
       return form === "size" ? String(data.length) : text;
     case "color":
-      return row.color === true && form !== undefined ? colorSequence(form) : "";
+      if (form === undefined) die("expected format: %(color:<color>)");
+      return row.color === true ? colorSequence(form) : "";
     default:
       return die(`unknown field name: ${atomText}`);
   }

@@ -423,6 +423,10 @@ export function run(cli: Cli, args: ByteString[]): number {
     "show-current-patch",
   ] as const;
   refuseTogether(o, ...actions);
+  const part = o.text("show-current-patch");
+  if (part !== undefined && part !== "raw" && part !== "diff") {
+    return cli.error(`invalid value for '--show-current-patch': '${part}'`, 129);
+  }
   if (new Set(o.forward("show-current-patch").map((word) => word.endsWith("=diff"))).size > 1) {
     die("--show-current-patch is either raw or diff");
   }

@@ -28,6 +28,7 @@ import {
 import { type FileStat, formatNumStat, formatSummary, summaryLine } from "../diff/diff_format.ts";
 import { mergeFile } from "../diff/merge_file.ts";
 import type { DiffPair } from "../diff/tree_diff.ts";
+import { fixWhitespace } from "../diff/whitespace.ts";
 import { GitError } from "../errors.ts";
 import { type GitIndex, makeEntry, statDataOf } from "../index_file.ts";
 import { hashObject, type ObjectId } from "../objects/hash_algorithm.ts";
@@ -38,6 +39,7 @@ import { ensureSafePath } from "../safe_path.ts";
 import { readWorktreeFile, WorktreeComparer, writeIndexTree } from "../status.ts";
 import { intendedEntry } from "../verbs/_add_path.ts";
 import { DiffOutput } from "../verbs/_diff_output.ts";
+import { whitespaceRule } from "../verbs/_whitespace.ts";
 import { conflictStyle } from "../verbs/merging/_merge_settings.ts";
 import { die, Exit } from "../verbs/context.ts";
 import { wildmatch } from "../wildmatch.ts";
@@ -486,7 +488,7 @@ function warnWhitespace(cli: Cli, name: ByteString, text: ByteString, mode: stri
   if (count > 5) cli.warn(`squelched ${count - 5} whitespace error${count - 5 === 1 ? "" : "s"}`);
   if (mode.startsWith("error")) {
     throw new Exit(
-      1,
+      128,
       `error: ${count} line${count === 1 ? " adds" : "s add"} whitespace errors.\n`,
     );
   }
@@ -545,6 +547,12 @@ function applyInputs(
     );
   }
   const mode = o.text("whitespace") ?? cli.config.get("apply.whitespace") ?? "warn";
+  if (!["warn", "nowarn", "error", "error-all", "fix", "strip"].includes(mode)) {
+    throw new Exit(
+      o.given("whitespace") ? 129 : 128,
+      `error: unrecognized whitespace option '${mode}'\n`,
+    );
+  }
   const limits: Limits = { rules: [], hasInclude: false };
   for (const [key, value] of o.order) {
     if ((key === "include" || key === "exclude") && typeof value === "string") {
@@ -552,7 +560,7 @@ function applyInputs(
       limits.hasInclude ||= key === "include";
     }
   }
-  const strip = o.text("p") === undefined ? 1 : Number(o.text("p"));
+  const strip = o.text("p") === undefined ? undefined : Number(o.text("p"));
   const patches: FilePatch[] = [];
   const reportOnly =
     (o.flag("stat") || o.flag("numstat") || o.flag("summary") || o.flag("check")) &&
@@ -587,10 +595,11 @@ function applyInputs(
   }
   if (mode === "fix" || mode === "strip") {
     for (const patch of patches) {
+      const rule = whitespaceRule(cli, patch.newName ?? patch.oldName!);
       patch.hunks = patch.hunks.map((hunk) => ({
         ...hunk,
         lines: hunk.lines.map((line) =>
-          line.startsWith("+") ? line.replace(/[ \t\r]+$/, "") : line
+          line.startsWith("+") ? `+${fixWhitespace(line.slice(1), rule)}` : line
         ),
       }));
     }

@@ -19,7 +19,7 @@ export function run(cli: Cli, args: ByteString[]): number {
       : cli.findRepository() === undefined
       ? args[1]
       : interpretBranchName(cli.repo, args[1]);
-    if (name.startsWith("-") || !isRefName(`refs/heads/${name}`)) {
+    if (name.startsWith("-") || name === "HEAD" || !isRefName(`refs/heads/${name}`)) {
       die(`'${args[1]}' is not a valid branch name`);
     }
     cli.out(`${name}\n`);
@@ -32,7 +32,7 @@ export function run(cli: Cli, args: ByteString[]): number {
     else if (args[i] === "--refspec-pattern") pattern = true;
     else break;
   }
-  if (i !== args.length - 1) {
+  if (i !== args.length - 1 || args[i]!.startsWith("-")) {
     throw usageError("", "git check-ref-format [--normalize] [<options>] <refname>");
   }
   const name = normalize ? args[i]!.replace(/\/+/g, "/").replace(/^\//, "") : args[i]!;

@@ -99,6 +99,12 @@ export function run(cli: Cli, args: ByteString[]): number {
     "git checkout-index [<options>] [--] [<file>...]",
   );
   cli.needWorkTree();
+  if (o.rest.length > 0 && o.lastOf("all", "stdin")) {
+    die(
+      `git checkout-index: don't mix '--${o.flag("all") ? "all" : "stdin"}' and explicit filenames`,
+    );
+  }
+  if (o.flag("all") && o.flag("stdin")) die("git checkout-index: don't mix '--all' and '--stdin'");
   const index = cli.repo.readIndex();
   const stages = o.text("stage") === "all" ? [1, 2, 3] : [Number(o.text("stage") ?? 0)];
   const paths = o.flag("all")

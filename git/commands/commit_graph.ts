@@ -28,6 +28,9 @@ export function run(cli: Cli, args: ByteString[]): number {
     "object-dir= append .split? reachable stdin-packs stdin-commits .changed-paths .max-new-filters= .size-multiple= .max-commits= .expire-time= .progress .shallow",
     GRAPH_USAGE,
   );
+  if (["reachable", "stdin-commits", "stdin-packs"].filter((name) => o.flag(name)).length > 1) {
+    die("use at most one of --reachable, --stdin-commits, or --stdin-packs");
+  }
   const { repo } = cli;
   const store = repo.objects;
   store.setReplacements(undefined);

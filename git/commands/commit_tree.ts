@@ -10,13 +10,14 @@ import { encodingHeader } from "../verbs/_record_commit.ts";
 import { storeCommit } from "../verbs/_signing.ts";
 import { die } from "../verbs/context.ts";
 import type { Cli } from "./_cli.ts";
-import { parseOptions, signingOption } from "./_options.ts";
+import { parseOptions, signingOption, usageError } from "./_options.ts";
 
 /** `git commit-tree` */
 export function run(cli: Cli, args: ByteString[]): number {
   const usage =
     "git commit-tree <tree> [(-p <parent>)...]\n   or: git commit-tree [(-p <parent>)...] [-S[<keyid>]] [(-m <message>)...]\n                       [(-F <file>)...] <tree>";
   const o = parseOptions(cli, args, "!p* !m* !F* S,gpg-sign?", usage);
+  if (args.length === 0) throw usageError("", usage);
   if (o.rest.length !== 1) die("must give exactly one tree");
   const { repo } = cli;
   const treeId = cli.tryRevision(o.rest[0]!, { prefer: "treeish" });

@@ -27,6 +27,7 @@ import { quotePath } from "../quote.ts";
 import { configPaths, loadConfig } from "../config_files.ts";
 import { settingsForUrl } from "../transport/url_match.ts";
 import { die, Exit } from "../verbs/context.ts";
+import { listWorktrees } from "../worktree_list.ts";
 import type { Cli } from "./_cli.ts";
 import { type Options, parseOptions, usageError } from "./_options.ts";
 
@@ -155,6 +156,15 @@ function readRequest(cli: Cli, args: ByteString[]) {
   } else if (o.flag("worktree")) {
     if (cli.findRepository() === undefined) {
       die("--worktree can only be used inside a git repository");
+    }
+    if (
+      !cli.config.bool("extensions.worktreeconfig", false) && listWorktrees(cli.repo).length > 1
+    ) {
+      die(
+        "--worktree cannot be used with multiple working trees unless the config\n" +
+          'extension worktreeConfig is enabled. Please read "CONFIGURATION FILE"\n' +
+          'section in "git help worktree" for details',
+      );
     }
     file = cli.config.bool("extensions.worktreeconfig", false)
       ? `${cli.repo.paths.gitDir}/config.worktree`

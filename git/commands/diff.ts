@@ -186,7 +186,7 @@ function diffNoIndex(cli: Cli, args: ByteString[]): number {
       };
     }
     const info = lstat(full(path));
-    if (info === undefined) die(`Could not access '${path}'`);
+    if (info === undefined) throw new Exit(1, `error: Could not access '${path}'\n`);
     const link = info.isSymlink;
     return {
       path: shown,

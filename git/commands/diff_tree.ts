@@ -80,7 +80,8 @@ export function run(cli: Cli, args: ByteString[]): number {
   if (names.length === 1) {
     const commit = peelTo(store, names[0]!.id, "commit");
     if (commit === undefined) {
-      if (!stdin) die(`ambiguous: ${names[0]!.name} is not a commit`);
+      const { id } = names[0]!;
+      cli.error(`object ${id} is a ${store.describe(id)?.type}, not a commit`);
     } else commitOne(commit);
   } else if (names.length === 2) {
     const [a, b] = names[1]!.negative && !names[0]!.negative

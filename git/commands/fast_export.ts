@@ -174,7 +174,9 @@ export function run(cli: Cli, args: ByteString[]): number {
   if (out !== undefined) {
     writeFile(
       cli.fileArgument(out),
-      [...marks].map(([id, number]) => `:${number} ${id}\n`).join(""),
+      [...marks].filter(([id]) => store.describe(id)?.type === "commit").map(([id, number]) =>
+        `:${number} ${id}\n`
+      ).join(""),
     );
   }
   if (o.flag("use-done-feature")) cli.out("done\n");

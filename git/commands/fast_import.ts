@@ -22,7 +22,7 @@ import {
 } from "../objects/objects.ts";
 import { unquotePath } from "../quote.ts";
 import { isRefName } from "../refs/ref_name.ts";
-import { die } from "../verbs/context.ts";
+import { die, Exit } from "../verbs/context.ts";
 import type { Cli } from "./_cli.ts";
 import { parseOptions } from "./_options.ts";
 
@@ -125,6 +125,8 @@ class Importer {
   force = false;
   dateFormat = "raw";
   exportMarks: ByteString | undefined;
+  /** Stays set if a file of marks cannot be read, which must then not be overwritten. */
+  isReadingMarks = false;
   done = false;
   needsDone = false;
 
@@ -555,7 +557,9 @@ class Importer {
       die(`feature '${text.split("=")[0]}' forbidden in input without --allow-unsafe-features`);
     } else if (text.startsWith("export-marks=")) this.exportMarks = text.slice(13);
     else if (text.startsWith("import-marks=") || text.startsWith("import-marks-if-exists=")) {
+      this.isReadingMarks = true;
       this.readMarks(text.slice(text.indexOf("=") + 1), text.startsWith("import-marks="));
+      this.isReadingMarks = false;
     } else if (
       !["cat-blob", "ls", "get-mark", "notes", "relative-marks", "no-relative-marks"].includes(text)
     ) {
@@ -634,14 +638,19 @@ class Importer {
     for (const [name, id] of this.tags) {
       refs.update({ name: `refs/tags/${name}`, newId: id, message: "fast-import" });
     }
-    if (this.exportMarks !== undefined) {
-      const rows = [...this.marks].sort((a, b) => a[0] - b[0]);
-      writeFile(
-        cli.fileArgument(this.exportMarks),
-        rows.map(([mark, id]) => `:${mark} ${id}\n`).join(""),
-      );
-    }
+    this.saveMarks();
     return failed;
+  }
+
+  /** Writes the marks, if a file is named for them, after the objects that they name. */
+  saveMarks(): void {
+    if (this.exportMarks === undefined) return;
+    this.#store.flush();
+    const rows = [...this.marks].sort((a, b) => a[0] - b[0]);
+    writeFile(
+      this.cli.fileArgument(this.exportMarks),
+      rows.map(([mark, id]) => `:${mark} ${id}\n`).join(""),
+    );
   }
 }
 
@@ -663,6 +672,12 @@ export function run(cli: Cli, args: ByteString[]): number {
   if (o.text("import-marks-if-exists") !== undefined) {
     run.readMarks(o.text("import-marks-if-exists")!, false);
   }
-  run.run();
+  try {
+    run.run();
+  } catch (error) {
+    // With the marks so far, a corrected stream can go on from here.
+    if (error instanceof Exit && run.marks.size > 0 && !run.isReadingMarks) run.saveMarks();
+    throw error;
+  }
   return run.save() ? 1 : 0;
 }

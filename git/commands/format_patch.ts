@@ -6,6 +6,7 @@
 import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import { type ByteString, concatBytes } from "../_bytes.ts";
 import { makeDirectories, nativePath } from "../_files.ts";
+import { parseBool } from "../config.ts";
 import { formatDate } from "../date.ts";
 import { patchId } from "../diff/patch_id.ts";
 import { diffTrees } from "../diff/tree_diff.ts";
@@ -17,7 +18,7 @@ import { foldWords, subjectOf } from "../pretty.ts";
 import { walkCommits } from "../rev_list.ts";
 import type { DiffOutput } from "../verbs/_diff_output.ts";
 import { makePathspec, parseRevs } from "../verbs/_revisions.ts";
-import { Exit } from "../verbs/context.ts";
+import { die, Exit } from "../verbs/context.ts";
 import type { Cli } from "./_cli.ts";
 import { parseDiffOptions } from "./_diff_arguments.ts";
 import { parseLogOptions } from "./_log_options.ts";
@@ -127,7 +128,7 @@ function parsePatchOptions(cli: Cli, args: readonly ByteString[]): [PatchOptions
     startNumber: 1,
     suffix: config.get("format.suffix") ?? ".patch",
     prefix: config.get("format.subjectprefix") ?? "PATCH",
-    directory: config.get("format.outputdirectory"),
+    directory: undefined,
     cover: false,
     coverAuto: false,
     attach: attach === undefined ? undefined : true,
@@ -166,6 +167,10 @@ function parsePatchOptions(cli: Cli, args: readonly ByteString[]): [PatchOptions
   else if (threadSetting !== undefined && config.bool("format.thread", false)) o.thread = "shallow";
   const self = (): Signature => parseSignature(cli.ident("committer"));
   const rest = PATCH_OPTIONS(cli, o, args);
+  if (o.stdout && o.directory !== undefined) {
+    die("options '--stdout' and '--output-directory' cannot be used together");
+  }
+  o.directory ??= config.get("format.outputdirectory");
   o.headers = o.headers.replace(/^(to|cc): (.*)\n/gim, (_, name: string, address) => {
     o[name.toLowerCase() as "to" | "cc"].push(address);
     return "";
@@ -180,6 +185,15 @@ function parsePatchOptions(cli: Cli, args: readonly ByteString[]): [PatchOptions
   }
   if (o.reroll !== "") o.prefix += ` v${o.reroll}`;
   return [o, rest];
+}
+
+/** `format.notes` as options: each value is a boolean or the name of a notes ref. */
+function notesOptions({ config }: Cli): ByteString[] {
+  return config.entries.filter(({ key }) => key === "format.notes").map(({ value }) => {
+    const isOn = parseBool(value);
+    if (isOn === undefined) return `--notes=${value}`;
+    return isOn ? "--notes" : "--no-notes";
+  });
 }
 
 function sanitised(subject: ByteString): ByteString {
@@ -199,6 +213,9 @@ export function run(cli: Cli, args: ByteString[]): number {
   if (settings.rest.length > 0) {
     throw new Exit(128, `fatal: unrecognized argument: ${settings.rest[0]}\n`);
   }
+  if (diff.nameOnly) die("--name-only does not make sense");
+  if (diff.nameStatus) die("--name-status does not make sense");
+  if (diff.check) die("--check does not make sense");
   const store = cli.repo.objects;
   if (revs.names.length === 1 && !revs.names[0]!.negative && !o.root && settings.maxCount < 0) {
     // One revision: what HEAD has that it has not.
@@ -239,7 +256,10 @@ export function run(cli: Cli, args: ByteString[]): number {
   if (o.coverAuto && total > 1) o.cover = true;
   const numbered = o.numbered ?? (total > 1 || o.cover);
   settings.pretty = settings.pretty === "mboxrd" ? "mboxrd" : "email";
-  settings.showNotes ??= cli.config.bool("format.notes", false) ? true : false;
+  if (settings.showNotes === undefined) {
+    const { showNotes = false, notesRefs, defaultNotes } = parseLogOptions(cli, notesOptions(cli));
+    Object.assign(settings, { showNotes, notesRefs, defaultNotes });
+  }
   if (o.keepSubject && o.numbered === true) {
     throw new Exit(128, "fatal: options '-n' and '-k' cannot be used together\n");
   }
@@ -302,7 +322,7 @@ export function run(cli: Cli, args: ByteString[]): number {
     write(
       o.numberedFiles ? "0" : fileName(mail.nr, "cover-letter"),
       () => {
-        coverLetter(cli, { mail, head, ordered, diff, exclude, pathspec, o });
+        coverLetter(cli, { mail, head, ordered, diff, pathspec, o });
         signature();
         return true;
       },
@@ -342,12 +362,11 @@ function coverLetter(
     head: ObjectId;
     ordered: readonly { id: ObjectId }[];
     diff: DiffOutput;
-    exclude: readonly ObjectId[];
     pathspec: ReturnType<typeof makePathspec> | undefined;
     o: PatchOptions;
   },
 ): void {
-  const { mail, head, ordered, diff, exclude, pathspec, o } = what;
+  const { mail, head, ordered, diff, pathspec, o } = what;
   const store = cli.repo.objects;
   const who = parseSignature(cli.ident("committer"));
   const width = String(mail.total).length;
@@ -375,8 +394,11 @@ function coverLetter(
     cli.out("\n");
   }
   // Statistics over all of it, when there is one place it starts from.
-  const origin = exclude.length === 1 ? exclude[0] : undefined;
-  if (origin === undefined) return;
+  const listed = new Set(ordered.map(({ id }) => id));
+  const [origin, ...others] = new Set(
+    commits.flatMap(({ parents }) => parents).filter((id) => !listed.has(id)),
+  );
+  if (origin === undefined || others.length > 0) return;
   const pairs = diffTrees(
     store,
     commitLinks(store, origin).tree,

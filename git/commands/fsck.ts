@@ -23,6 +23,7 @@ import { currentProcess } from "../_process.ts";
 import { expandHome } from "../config.ts";
 import { GitError, unlessFailing } from "../errors.ts";
 import type { CacheTree } from "../index_file.ts";
+import { shallowCommits } from "../merge_base.ts";
 import { decodeLoose, type Pack } from "../objects/file_object_store.ts";
 import { type FsckSeverity, ObjectChecker, type ObjectCheckerOptions } from "../objects/fsck.ts";
 import { hashObject, type ObjectId, type ObjectType } from "../objects/hash_algorithm.ts";
@@ -270,12 +271,13 @@ class Fsck {
     try {
       if (type === "commit") {
         const commit = parseCommit(data, algorithm);
-        isRoot = commit.parents.length === 0;
+        const parents = shallowCommits(this.#cli.repo.objects).has(id) ? [] : commit.parents;
+        isRoot = parents.length === 0;
         if (!this.#use(fromHex(commit.tree), 0, 2)) {
           this.#err(`error: bad tree pointer ${commit.tree} in commit ${id}`);
           return false;
         }
-        for (const parent of commit.parents) {
+        for (const parent of parents) {
           if (this.#use(fromHex(parent), 0, 1)) continue;
           this.#err(`error: bad parent ${parent} in commit ${id}`);
           return false;
@@ -701,6 +703,7 @@ class Fsck {
         const commit = parseCommit(object.data, algorithm);
         if (name !== undefined) this.#name(commit.tree, `${name}:`);
         this.#walkTo(number, commit.tree, 2);
+        if (shallowCommits(objects).has(id)) return;
         commit.parents.forEach((parent, i) => {
           if (name !== undefined) this.#name(parent, parentName(name, i));
           this.#walkTo(number, parent, 1);

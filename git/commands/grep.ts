@@ -18,7 +18,7 @@ import { hasWildcard } from "../wildmatch.ts";
 import { attributesOf } from "../worktree_content.ts";
 import type { Cli } from "./_cli.ts";
 import { type Candidate, indexFiles, type Scope, splitLines, treeFiles } from "./_grep_files.ts";
-import { type Options, parseOptions } from "./_options.ts";
+import { type Options, parseOptions, refuseTogether } from "./_options.ts";
 import {
   compilePattern,
   configuredPatternType,
@@ -323,6 +323,7 @@ export function run(cli: Cli, args: ByteString[]): number {
   const cached = o.flag("cached"),
     untracked = o.flag("untracked"),
     standard = o.toggle("exclude-standard");
+  refuseTogether(o, "untracked", "cached");
   let { dashes } = o, noIndex = o.flag("no-index");
   if (!tokens.some((token) => "pattern" in token)) {
     const first = rest.shift();

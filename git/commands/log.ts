@@ -4,15 +4,35 @@
  * @module
  */
 import type { ByteString } from "../_bytes.ts";
+import { makePathspec } from "../verbs/_revisions.ts";
 import { die } from "../verbs/context.ts";
 import type { Cli } from "./_cli.ts";
 import { showLineLog } from "./_line_log.ts";
 import { namesNothing } from "./_revision_arguments.ts";
 import { logSettings, needsDiff, showLog } from "./_show_log.ts";
 
+/** The commits that `--merge` looks at. */
+function mergeRange(cli: Cli): ByteString {
+  const other = cli.tryRevision("MERGE_HEAD") ?? die("--merge without MERGE_HEAD?");
+  return `HEAD...${other}`;
+}
+
+/** Pathspecs for those files among `paths` that have conflicts. */
+function conflictedPaths(cli: Cli, paths: readonly ByteString[]): ByteString[] {
+  const pathspec = makePathspec(cli, paths);
+  const entries = cli.repo.readIndex().entries.filter(({ path, stage }) =>
+    stage > 0 && pathspec.matches(path)
+  );
+  return [...new Set(entries.map(({ path }) => `:(top,literal)${path}`))];
+}
+
 /** `git log` */
 export function run(cli: Cli, args: ByteString[]): number {
-  const { revs, settings, diff } = logSettings(cli, args);
+  const dashes = args.includes("--") ? args.indexOf("--") : args.length;
+  const at = args.slice(0, dashes).indexOf("--merge");
+  const { revs, settings, diff } = logSettings(cli, at < 0 ? args : args.with(at, mergeRange(cli)));
+  if (at >= 0) revs.paths = conflictedPaths(cli, revs.paths);
+  if (settings.follow && revs.paths.length !== 1) die("--follow requires exactly one pathspec");
   if (namesNothing(revs)) {
     const head = cli.repo.head();
     if (head === undefined) {

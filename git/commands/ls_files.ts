@@ -18,7 +18,7 @@ import { makePathspec, refuseUnmatched } from "../verbs/_revisions.ts";
 import { die } from "../verbs/context.ts";
 import { attributesOf, lineEndings } from "../worktree_content.ts";
 import type { Cli } from "./_cli.ts";
-import { type Options, parseOptions } from "./_options.ts";
+import { type Options, parseOptions, usageError } from "./_options.ts";
 
 /** The rules that the options `--exclude*` give. */
 function excludeRules(cli: Cli, o: Options, index: GitIndex): IgnoreRules {
@@ -129,9 +129,18 @@ export function run(cli: Cli, args: ByteString[]): number {
     "z t v f deduplicate c,cached d,deleted m,modified o,others i,ignored s,stage k,killed directory eol empty-directory u,unmerged resolve-undo x,exclude* X,exclude-from* exclude-per-directory= exclude-standard full-name recurse-submodules error-unmatch with-tree= abbrev? debug sparse format=",
     "git ls-files [<options>] [<file>...]",
   );
+  const fixesFormat = ["stage", "others", "killed", "t", "resolve-undo", "deduplicate", "eol"];
+  if (o.given("format") && fixesFormat.some((name) => o.flag(name))) {
+    throw usageError(
+      "fatal: --format cannot be used with -s, -o, -k, -t, --resolve-undo, --deduplicate, --eol",
+      "git ls-files [<options>] [<file>...]",
+    );
+  }
   const { repo } = cli;
   const index = o.flag("sparse") ? readIndex(repo.indexPath, repo.algorithm) : repo.readIndex();
-  const pathspec = makePathspec(cli, o.rest.length === 0 && cli.prefix !== "" ? ["."] : o.rest);
+  const pathspec = makePathspec(cli, o.rest.length === 0 && cli.prefix !== "" ? ["."] : o.rest, {
+    attributes: (path) => attributesOf(repo).get(path),
+  });
   const rules = excludeRules(cli, o, index);
   const print = printer(cli, o);
   if (o.flag("ignored") && !o.lastOf("others", "cached")) {

@@ -10,7 +10,7 @@ import { isTreeMode, type TreeEntry } from "../objects/objects.ts";
 import { quotePath, relativeToPrefix } from "../quote.ts";
 import { die } from "../verbs/context.ts";
 import type { Cli } from "./_cli.ts";
-import { parseOptions, usageError } from "./_options.ts";
+import { parseOptions, refuseSeveralModes, usageError } from "./_options.ts";
 
 /** `git ls-tree` */
 export function run(cli: Cli, args: ByteString[]): number {
@@ -22,6 +22,7 @@ export function run(cli: Cli, args: ByteString[]): number {
     "d r t z l,long name-only name-status object-only full-name full-tree format= abbrev?",
     usage,
   );
+  refuseSeveralModes(o, "long", "name-only", "name-status", "object-only");
   if (o.rest.length === 0) throw usageError("", usage);
   const { repo } = cli;
   const id = cli.tryRevision(o.rest[0]!, { prefer: "treeish" });

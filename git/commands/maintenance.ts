@@ -7,6 +7,7 @@ import type { ByteString } from "../_bytes.ts";
 import { Exit } from "../verbs/context.ts";
 import type { Cli } from "./_cli.ts";
 import { parseOptions, subcommandError } from "./_options.ts";
+import { run as commitGraph } from "./commit_graph.ts";
 import { run as gc } from "./gc.ts";
 import { run as packRefs } from "./pack_refs.ts";
 import { run as repack } from "./repack.ts";
@@ -27,7 +28,11 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
     } else if (task === "pack-refs") packRefs(cli, ["--all", "--prune"]);
     else if (task === "loose-objects") repack(cli, ["-d", "-q"]);
     else if (task === "incremental-repack") repack(cli, ["-d", "-q"]);
-    else throw new Exit(129, `error: '${task}' is not a valid task\n`);
+    else if (task === "commit-graph") {
+      if (cli.config.bool("core.commitgraph", true)) {
+        await commitGraph(cli, ["write", "--reachable"]);
+      }
+    } else throw new Exit(129, `error: '${task}' is not a valid task\n`);
   }
   return 0;
 }

@@ -10,7 +10,7 @@ import { peelTo } from "../objects/object_store.ts";
 import { forkPoint } from "../verbs/merging/_fork_point.ts";
 import { die } from "../verbs/context.ts";
 import type { Cli } from "./_cli.ts";
-import { parseOptions, usageError } from "./_options.ts";
+import { parseOptions, refuseTogether, usageError } from "./_options.ts";
 
 function commitArgument(cli: Cli, name: ByteString): ObjectId {
   const id = cli.tryRevision(name, { prefer: "committish" });
@@ -26,6 +26,7 @@ export function run(cli: Cli, args: ByteString[]): number {
     "a,all octopus independent is-ancestor fork-point",
     "git merge-base [-a | --all] <commit> <commit>...",
   );
+  if (o.flag("all")) refuseTogether(o, "is-ancestor", "independent", "all");
   const store = cli.repo.objects;
   const ids = o.rest.map((name) => commitArgument(cli, name));
   if (o.flag("fork-point") && ids.length > 0) {
@@ -34,6 +35,7 @@ export function run(cli: Cli, args: ByteString[]): number {
     return fork === undefined ? 1 : 0;
   }
   if (o.flag("is-ancestor")) {
+    if (ids.length < 2) throw usageError("", "git merge-base --is-ancestor <commit> <commit>");
     if (ids.length !== 2) die("--is-ancestor takes exactly two commits");
     return isAncestor(store, ids[0]!, ids[1]!) ? 0 : 1;
   }

@@ -6,7 +6,7 @@
 import type { ByteString } from "../_bytes.ts";
 import { nativePath, readFileIfAny } from "../_files.ts";
 import { mergeFile } from "../diff/merge_file.ts";
-import { die, Exit } from "../verbs/context.ts";
+import { Exit } from "../verbs/context.ts";
 import type { Cli } from "./_cli.ts";
 import { parseOptions, usageError } from "./_options.ts";
 
@@ -18,15 +18,18 @@ export function run(cli: Cli, args: ByteString[]): number {
     "p,stdout diff3 zdiff3 ours theirs union marker-size= .q,quiet L*",
     "git merge-file [<options>] [-L <name1> [-L <orig> [-L <name2>]]] <file1> <orig-file> <file2>",
   );
+  if (o.list("L").length > 3) return cli.error("too many labels on the command line", 129);
   if (o.rest.length !== 3) {
     throw usageError(
       "",
       "git merge-file [<options>] [-L <name1> [-L <orig> [-L <name2>]]] <file1> <orig-file> <file2>",
     );
   }
-  const [ours, base, theirs] = o.rest.map((path) =>
-    readFileIfAny(cli.fileArgument(path)) ?? die(`Could not stat ${path}`)
-  ) as [Uint8Array, Uint8Array, Uint8Array];
+  const [ours, base, theirs] = o.rest.map((path) => {
+    const data = readFileIfAny(cli.fileArgument(path));
+    if (data !== undefined) return data;
+    throw new Exit(255, `error: Could not stat ${path}: No such file or directory\n`);
+  }) as [Uint8Array, Uint8Array, Uint8Array];
   for (const data of [ours, base, theirs]) {
     if (data.subarray(0, 8000).includes(0)) {
       throw new Exit(255, `error: Cannot merge binary files: ${o.rest[0]}\n`);

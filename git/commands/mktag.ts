@@ -12,13 +12,17 @@ import { parseOptions } from "./_options.ts";
 
 /** `git mktag` */
 export function run(cli: Cli, args: ByteString[]): number {
-  parseOptions(cli, args, "strict", "git mktag");
+  const o = parseOptions(cli, args, "strict", "git mktag");
   const data = cli.readStdin();
-  const problems = checkObject("tag", data, cli.repo.algorithm);
-  if (problems.length > 0) {
-    cli.err(`error: tag input does not pass fsck: ${problems[0]!.id}: ${problems[0]!.message}\n`);
-    die("tag on stdin did not pass our strict fsck check");
+  for (const { id, severity, message } of checkObject("tag", data, cli.repo.algorithm)) {
+    const text = `tag input does not pass fsck: ${id}: ${message}`;
+    if (severity === "error" || !o.negated("strict")) {
+      cli.error(text);
+      die("tag on stdin did not pass our strict fsck check");
+    }
+    cli.warn(text);
   }
+
   const tag = parseTag(data, cli.repo.algorithm);
   const info = cli.repo.objects.describe(tag.object);
   if (info === undefined) die("could not read tagged object '" + tag.object + "'");

@@ -42,10 +42,14 @@ export function run(cli: Cli, args: ByteString[]): number {
     if (type !== match[2]) {
       die(`entry '${name}' object type (${match[2]}) doesn't match mode type (${type})`);
     }
-    if (!o.flag("missing") && type !== "commit") {
-      const actual = repo.objects.describe(match[3]!)?.type;
-      if (actual === undefined) die(`entry '${name}' object ${match[3]} is unavailable`);
-      if (actual !== type) {
+    if (type !== "commit") {
+      // A partial clone must not fetch what may be missing.
+      const isAbsent = o.flag("missing") && !repo.objects.has(match[3]!);
+      const actual = isAbsent ? undefined : repo.objects.describe(match[3]!)?.type;
+      if (actual === undefined && !o.flag("missing")) {
+        die(`entry '${name}' object ${match[3]} is unavailable`);
+      }
+      if (actual !== undefined && actual !== type) {
         die(
           `entry '${name}' object ${match[3]} is a ${actual} but specified type was (${match[2]})`,
         );

@@ -80,6 +80,7 @@ export function run(cli: Cli, args: ByteString[]): number {
       "git pack-objects --stdout [<options>] [< <ref-list> | < <object-list>]\n   or: git pack-objects [<options>] <base-name> [< <ref-list> | < <object-list>]",
     );
   }
+  if (o.flag("thin") && !o.flag("stdout")) die("--thin cannot be used to build an indexable pack");
   let list: { id: ObjectId; path: ByteString }[] = [];
   const boundary: ObjectId[] = [];
   if (o.flag("stdin-packs")) {

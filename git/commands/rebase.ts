@@ -7,12 +7,21 @@
  * @module
  */
 import type { ByteString } from "../_bytes.ts";
+import { die } from "../verbs/context.ts";
 import { rebase, type RebaseOptions, resumeRebase } from "../verbs/rebase.ts";
 import type { Cli } from "./_cli.ts";
-import { type Options, parseOptions, usageError } from "./_options.ts";
+import {
+  type Options,
+  parseOptions,
+  refuseSeveralModes,
+  refuseTogether,
+  usageError,
+} from "./_options.ts";
 
 const USAGE =
   "git rebase [-i] [options] [--exec <cmd>] [--onto <newbase> | --keep-base] [<upstream> [<branch>]]\n   or: git rebase [-i] [options] [--exec <cmd>] [--onto <newbase>] --root [<branch>]\n   or: git rebase --continue | --abort | --skip | --edit-todo";
+
+const STEPS = ["continue", "skip", "abort", "quit", "edit-todo", "show-current-patch"] as const;
 
 /** `git rebase` */
 export async function run(cli: Cli, args: ByteString[]): Promise<number> {
@@ -22,9 +31,20 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
     "onto= keep-base no-verify q,quiet v,verbose .n,no-stat &stat signoff committer-date-is-author-date reset-author-date ignore-date &C= ignore-whitespace &whitespace= f,force-rebase no-ff ff continue skip abort quit edit-todo show-current-patch .apply .m,merge i,interactive rerere-autoupdate empty= keep-empty autosquash update-refs S,gpg-sign? autostash x,exec* r,rebase-merges? fork-point s,strategy= X,strategy-option* root reschedule-failed-exec reapply-cherry-picks",
     USAGE,
   );
-  const step = o.lastOf("continue", "skip", "abort", "quit", "edit-todo", "show-current-patch");
+  refuseSeveralModes(o, ...STEPS);
+  const step = o.lastOf(...STEPS);
   if (step !== undefined) return await resumeRebase(cli, step);
   if (o.rest.length > (o.flag("root") ? 1 : 2)) throw usageError("", USAGE);
+  if (o.flag("keep-base")) refuseTogether(o, "keep-base", "onto", "root");
+  const empty = o.text("empty");
+  if (empty !== undefined && !/^(drop|keep|ask)$/i.test(empty)) {
+    die(`unrecognized empty type '${empty}'; valid values are "drop", "keep", and "ask".`);
+  }
+  for (const command of o.list("exec")) {
+    if (command.includes("\n")) return cli.error("exec commands cannot contain newlines");
+    if (/^[ \t\r\f\v]*$/.test(command)) return cli.error("empty exec command");
+  }
+
   return await rebase(cli, o.rest, rebaseOptions(o));
 }
 

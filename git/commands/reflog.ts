@@ -18,7 +18,7 @@ import { isConnected } from "../transport/fetch_pack.ts";
 import { wildmatch } from "../wildmatch.ts";
 import { listWorktrees } from "../worktree_list.ts";
 import type { Cli } from "./_cli.ts";
-import { type Options, parseOptions } from "./_options.ts";
+import { type Options, parseOptions, usageError } from "./_options.ts";
 import { expiryTime, timeArgument } from "./_revision_arguments.ts";
 import { run as logCommand } from "./log.ts";
 
@@ -141,6 +141,7 @@ function expire(cli: Cli, args: ByteString[]): number {
 /** `git reflog` */
 export function run(cli: Cli, args: ByteString[]): number {
   const [word, ...rest] = args;
+  if (word === "exists" && rest.length === 0) throw usageError("", "git reflog exists <ref>");
   if (word === "exists") return cli.repo.refs.hasLog(rest.at(-1) ?? "") ? 0 : 1;
   if (word === "delete") return deleteEntries(cli, rest);
   if (word === "expire") return expire(cli, rest);

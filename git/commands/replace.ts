@@ -7,7 +7,7 @@ import type { ByteString } from "../_bytes.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo, readCommit } from "../objects/object_store.ts";
 import { formatCommit } from "../objects/objects.ts";
-import { die } from "../verbs/context.ts";
+import { die, Exit } from "../verbs/context.ts";
 import { wildmatch } from "../wildmatch.ts";
 import type { Cli } from "./_cli.ts";
 import { parseOptions, usageError } from "./_options.ts";
@@ -22,8 +22,14 @@ export function run(cli: Cli, args: ByteString[]): number {
   const { repo } = cli;
   repo.objects.setReplacements(undefined);
   const { objects, refs } = repo;
-  const resolve = (name: ByteString): ObjectId =>
-    cli.tryRevision(name) ?? die(`failed to resolve '${name}' as a valid ref`);
+  const resolve = (name: ByteString): ObjectId => {
+    const id = cli.tryRevision(name);
+    if (id !== undefined) return id;
+    const problem = o.flag("graft")
+      ? `not a valid object name: '${name}'`
+      : `failed to resolve '${name}' as a valid ref`;
+    throw new Exit(255, `error: ${problem}\n`);
+  };
   const type = (id: ObjectId): string => objects.describe(id)?.type ?? "bad";
   const put = (id: ObjectId, replacement: ObjectId): number => {
     const name = PREFIX + id;
@@ -72,10 +78,7 @@ export function run(cli: Cli, args: ByteString[]): number {
         ),
       }),
     );
-    if (replacement === id) {
-      cli.warn(`graft for '${id}' unnecessary`);
-      return 0;
-    }
+    if (replacement === id) return cli.error(`new commit is the same as the old one: '${id}'`, 255);
     return put(id, replacement);
   }
   if (o.flag("list") || o.rest.length === 0) {

@@ -4,7 +4,7 @@
  * @module
  */
 import { getOrInsert } from "../../_internal/get_or_insert.ts";
-import type { ByteString } from "../_bytes.ts";
+import { type ByteString, joinLines } from "../_bytes.ts";
 import { commitLinks } from "../merge_base.ts";
 import type { FileObjectStore } from "../objects/file_object_store.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
@@ -14,6 +14,7 @@ import { formatMessage } from "../pretty.ts";
 import { ObjectWalk, parseFilter, walkCommits, type WalkedCommit } from "../rev_list.ts";
 import { LogColors } from "../verbs/_colors.ts";
 import { makePathspec, parseRevs, type RevArguments } from "../verbs/_revisions.ts";
+import { bisectionOf, estimateSteps } from "../verbs/bisect.ts";
 import { die, Exit } from "../verbs/context.ts";
 import type { Cli } from "./_cli.ts";
 import { parseDiffOptions } from "./_diff_arguments.ts";
@@ -25,10 +26,12 @@ import { excludedCommits, leftSide, startingCommits, walkHistory } from "./_walk
 
 /** `git rev-list` */
 export function run(cli: Cli, args: ByteString[]): number {
-  const revs = parseRevs(cli, args, { takesValue: VALUE_OPTIONS, stdin: true });
+  const revs = parseRevs(cli, args, { takesValue: VALUE_OPTIONS, stdin: true, keepsBisect: true });
   const settings = parseLogOptions(cli, revs.rest);
   let abbrev: number | undefined;
+  const bisectOptions = settings.rest.filter((option) => /^--bisect(-all|-vars)?$/.test(option));
   const unknown = settings.rest.filter((option) => {
+    if (bisectOptions.includes(option)) return false;
     const match = /^--abbrev(?:=(\d+))?$/.exec(option);
     if (match !== null) abbrev = match[1] === undefined ? cli.abbrevLength : Number(match[1]);
     if (option === "--quiet" || option === "-q") settings.quiet = true;
@@ -47,6 +50,10 @@ export function run(cli: Cli, args: ByteString[]): number {
   const pathspec = revs.paths.length > 0 ? makePathspec(cli, revs.paths) : undefined;
   const name = (id: ObjectId): string => settings.abbrevCommit ? cli.abbrev(id, abbrev) : id;
   const keep = commitFilter(settings);
+  if (bisectOptions.length > 0) {
+    const commits = walkHistory(cli, revs, settings, pathspec).commits;
+    return showBisection(cli, [...commits].reverse(), settings, bisectOptions);
+  }
   if (settings.objects) {
     return listObjects(settings, store, revs, pathspec, cli, name);
   }
@@ -135,6 +142,42 @@ export function run(cli: Cli, args: ByteString[]): number {
     for (const id of boundary) show({ id, parents: commitLinks(store, id).parents });
   }
   if (settings.count) cli.out(side === undefined ? `${count}\n` : `${left}\t${right}\n`);
+  return 0;
+}
+
+/** Prints what `--bisect`, `--bisect-all` and `--bisect-vars` ask about commits, oldest first. */
+function showBisection(
+  cli: Cli,
+  commits: readonly WalkedCommit[],
+  settings: LogSettings,
+  options: readonly ByteString[],
+): number {
+  const showsAll = options.includes("--bisect-all");
+  const showsVariables = options.includes("--bisect-vars");
+  const { best, ranked, weights } = bisectionOf(commits);
+  const chosen = showsAll ? ranked[0]?.id : best;
+  if (chosen === undefined) return showsVariables ? 1 : 0;
+
+  if (showsAll) {
+    const decorations = new Decorations(cli, settings);
+    const plain = new LogColors(cli, false);
+    for (const { id, distance } of ranked) {
+      cli.out(`${id} (${decorations.text(id, plain, "", ", ", ", ")}dist=${distance})\n`);
+    }
+    if (showsVariables) cli.out("------\n");
+  } else if (!showsVariables) cli.out(`${chosen}\n`);
+  if (!showsVariables) return 0;
+
+  const leftIfBad = weights.get(chosen)! - 1;
+  const leftIfGood = commits.length - weights.get(chosen)! - 1;
+  cli.out(joinLines([
+    `bisect_rev='${chosen}'`,
+    `bisect_nr=${Math.max(leftIfGood, leftIfBad)}`,
+    `bisect_good=${leftIfGood}`,
+    `bisect_bad=${leftIfBad}`,
+    `bisect_all=${commits.length}`,
+    `bisect_steps=${estimateSteps(commits.length)}`,
+  ]));
   return 0;
 }
 

@@ -96,6 +96,8 @@ export function run(cli: Cli, args: ByteString[]): number {
       "--author",
     ]),
   });
+  const unknown = groups.find((group) => !/^(author$|committer$|trailer:|format:)|%/i.test(group));
+  if (unknown !== undefined) return cli.error(`unknown group type: ${unknown}`, 129);
   collectEntries(revs, groups, cli, put, identity, clean, repo, usage, format);
   const rows = [...order].sort(([a], [b]) => a < b ? -1 : a > b ? 1 : 0);
   if (numbered) rows.sort((a, b) => b[1].length - a[1].length);

@@ -172,7 +172,7 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
       // Without a word, or with options only, it is push.
       if (word !== undefined && !word.startsWith("-")) {
         throw new Exit(
-          1,
+          128,
           `fatal: subcommand wasn't specified; 'push' can't be assumed due to unexpected token '${word}'\n`,
         );
       }

@@ -6,7 +6,7 @@
 import { type ByteString, toByteString } from "../_bytes.ts";
 import { cleanupMessage } from "../verbs/_message.ts";
 import type { Cli } from "./_cli.ts";
-import { parseOptions } from "./_options.ts";
+import { parseOptions, refuseSeveralModes } from "./_options.ts";
 
 /** `git stripspace` */
 export function run(cli: Cli, args: ByteString[]): number {
@@ -16,6 +16,7 @@ export function run(cli: Cli, args: ByteString[]): number {
     "s,strip-comments c,comment-lines",
     "git stripspace [-s | --strip-comments]\n   or: git stripspace [-c | --comment-lines]",
   );
+  refuseSeveralModes(o, "strip-comments", "comment-lines");
   const text = toByteString(cli.readStdin());
   const comment = cli.config.get("core.commentchar") ?? "#";
   if (o.flag("comment-lines")) {

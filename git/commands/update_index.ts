@@ -158,7 +158,7 @@ class IndexUpdate {
     const words = args.splice(0, joined ? 1 : 3);
     const [mode = "", id = "", path = ""] = joined?.slice(1) ?? words;
     if (!isObjectId(this.#cli.repo.algorithm, id)) {
-      die("option 'cacheinfo' expects <mode>,<sha1>,<path>");
+      throw new Exit(129, "error: option 'cacheinfo' expects <mode>,<sha1>,<path>\n");
     }
     const fatal = `git update-index: --cacheinfo cannot add ${path}`;
     if (!isSafePath(path, parseInt(mode, 8))) die(fatal);
@@ -206,7 +206,9 @@ class IndexUpdate {
       ) if (file.mode !== 0) this.#fromWorktree(file.path);
     } else if (/^--(index-version|clear-resolve-undo|force-write-index)(=|$)/.test(name)) {
       if (name.startsWith("--index-version")) {
-        index.version = Number(name.split("=")[1] ?? args.shift());
+        const version = Number(name.split("=")[1] ?? args.shift());
+        if (![2, 3, 4].includes(version)) die(`index-version ${version} not in range: 2..4`);
+        index.version = version;
       }
       if (name === "--clear-resolve-undo") index.resolveUndo.clear();
       index.changed = true;

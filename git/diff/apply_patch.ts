@@ -103,19 +103,22 @@ function decode85(text: ByteString, length: number): Uint8Array {
 
 /** How names in a patch become paths. */
 export interface ParseOptions {
-  /** How many leading parts of a path are dropped. Default 1. */
-  strip?: number;
+  /** How many leading parts of a path are dropped. Default 1, or 0 for names without a directory. */
+  strip?: number | undefined;
 }
 
 class PatchParser {
   readonly #lines: ByteString[];
-  readonly #strip: number;
+  #strip: number;
+  /** Whether the names of a patch without `diff --git` decide how much is stripped. */
+  readonly #guessesStrip: boolean;
   #at = 0;
 
-  constructor(text: ByteString, strip: number) {
+  constructor(text: ByteString, strip: number | undefined) {
     this.#lines = text.split("\n");
     if (this.#lines.at(-1) === "") this.#lines.pop();
-    this.#strip = strip;
+    this.#strip = strip ?? 1;
+    this.#guessesStrip = strip === undefined;
   }
 
   #stripName(name: ByteString): ByteString | undefined {
@@ -216,6 +219,9 @@ class PatchParser {
     const before = this.#lines[this.#at]!.slice(4), after = this.#lines[this.#at + 1]!.slice(4);
     this.#at += 2;
     const epoch = /\t(?:1969-12-31|1970-01-01) /;
+    // A new name without a directory has no prefix to strip.
+    if (this.#guessesStrip && !after.split("\t", 1)[0]!.includes("/")) this.#strip = 0;
+
     const a = this.#fileName(before, true), b = this.#fileName(after, true);
     if (before.startsWith("/dev/null") || epoch.test(before)) {
       patch.isNew = true;
@@ -357,7 +363,10 @@ class PatchParser {
       const header = /^@@ -(\d+)(?:,(\d+))? \+(\d+)(?:,(\d+))? @@/.exec(
         this.#lines[this.#at] ?? "",
       );
-      if (header === null) return;
+      if (header === null) {
+        if (!this.#lines[this.#at]?.startsWith("@@ -")) return;
+        throw new GitError("invalid", `corrupt patch at line ${this.#at + 1}`);
+      }
       const start = this.#at + 1;
       const oldCount = Number(header[2] ?? 1), newCount = Number(header[4] ?? 1);
       this.#at++;
@@ -409,7 +418,7 @@ class PatchParser {
 
 /** Parses all patches in a text. Throws `GitError` ("invalid"). */
 export function parsePatches(text: ByteString, options: ParseOptions = {}): FilePatch[] {
-  return new PatchParser(text, options.strip ?? 1).parse();
+  return new PatchParser(text, options.strip).parse();
 }
 
 /** The same change, backwards. */

@@ -150,6 +150,29 @@ export function whitespaceErrors(line: ByteString, rule: WhitespaceRule): ByteSt
   return words.join(", ");
 }
 
+/** Corrects the whitespace errors of a line (without its line feed). */
+export function fixWhitespace(line: ByteString, rule: WhitespaceRule): ByteString {
+  const found = examine(line, rule);
+  const carriageReturn = rule.crAtEol && line.endsWith("\r") ? "\r" : "";
+  let end = line.length - carriageReturn.length;
+  while (found.blankAtEol && end > 0 && isSpace(line.charCodeAt(end - 1))) end--;
+
+  const text = line.slice(0, end);
+  const indent = /^[ \t]*/.exec(text)![0];
+  // Each run of spaces but the last is followed by a tab.
+  const runs = indent.split("\t");
+  const last = runs.pop()!;
+  const stops = (run: ByteString) => Math.floor(run.length / rule.tabWidth);
+  const tabs = runs.reduce((sum, run) => sum + stops(run) + 1, 0);
+
+  let fixed = indent;
+  if (found.indentWithNonTab) {
+    fixed = "\t".repeat(tabs + stops(last)) + " ".repeat(last.length % rule.tabWidth);
+  } else if (found.spaceBeforeTab) fixed = "\t".repeat(tabs) + last;
+  else if (found.tabInIndent) fixed = " ".repeat(tabs * rule.tabWidth) + last;
+  return fixed + text.slice(indent.length) + carriageReturn;
+}
+
 /** Where blank lines at the end begin, when a text ends with more of them than it did before. */
 export interface BlankAtEnd {
   /** Line (from 1) in the text before. */

@@ -281,6 +281,7 @@ export class DiffOutput {
       } else this.findRenames = config.bool("diff.renames", true);
     }
     if (this.output.context === undefined) this.output.context = config.int("diff.context", 3);
+    if (config.int("diff.context", 3) < 0) die("bad config variable 'diff.context'");
     if (this.output.interHunk === undefined) {
       this.output.interHunk = config.int("diff.interhunkcontext", 0);
     }
@@ -288,6 +289,11 @@ export class DiffOutput {
       const algorithm = config.get("diff.algorithm");
       if (algorithm === "patience" || algorithm === "histogram") this.output.algorithm = algorithm;
       else if (algorithm === "minimal") this.output.minimal = true;
+      else if (
+        algorithm !== undefined && !/^(myers|default|patience|histogram|minimal)$/i.test(algorithm)
+      ) {
+        die("bad config variable 'diff.algorithm'");
+      }
     }
     if (this.output.indentHeuristic === undefined) {
       this.output.indentHeuristic = config.bool("diff.indentheuristic", true);

@@ -4,13 +4,13 @@
  * @module
  */
 import { type ByteString, joinLines } from "../_bytes.ts";
-import { lstat } from "../_files.ts";
+import { lstat, readTextIfAny } from "../_files.ts";
 import { type Context, die, Exit } from "./context.ts";
 import { GitError } from "../errors.ts";
 import { mergeBases } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo, readCommit } from "../objects/object_store.ts";
-import { Pathspec } from "../pathspec.ts";
+import { Pathspec, type PathspecSettings } from "../pathspec.ts";
 import type { Repository } from "../repository.ts";
 import { hasWildcard, wildmatch } from "../wildmatch.ts";
 import { listWorktrees } from "../worktree_list.ts";
@@ -36,7 +36,7 @@ export interface RevArguments {
 export function parseRevs(
   context: Context,
   args: readonly ByteString[],
-  options: { takesValue?: ReadonlySet<string>; stdin?: boolean } = {},
+  options: { takesValue?: ReadonlySet<string>; stdin?: boolean; keepsBisect?: boolean } = {},
 ): RevArguments {
   const out: RevArguments = {
     include: [],
@@ -51,6 +51,7 @@ export function parseRevs(
   const { repo } = context;
   const lenient = args.includes("--ignore-missing");
   let not = false;
+  let fallback: ByteString | undefined;
   let excludes: ByteString[] = [];
   const add = (id: ObjectId, name: ByteString, negative: boolean): void => {
     out.names.push({ name, id, negative: negative !== not });
@@ -72,6 +73,12 @@ export function parseRevs(
       add(ref.id, ref.name, false);
     }
     excludes = [];
+  };
+  const addBisection = (): void => {
+    const terms = readTextIfAny(context.gitPath("BISECT_TERMS")) ?? "bad\ngood";
+    const [bad, good] = terms.split("\n");
+    for (const { id, name } of repo.refs.list(`refs/bisect/${bad}`)) add(id, name, false);
+    for (const { id, name } of repo.refs.list(`refs/bisect/${good}-`)) add(id, name, true);
   };
   const revision = (argument: ByteString): boolean => {
     const range = /^(.*?)(\.\.\.?)(.*)$/s.exec(argument);
@@ -152,7 +159,12 @@ export function parseRevs(
       else if (name === "--exclude") excludes.push(value ?? args[++i] ?? "");
       else if (name === "--not") not = !not;
       else if (name === "--reflog") { for (const id of loggedCommits(repo)) add(id, "", false); }
-      else if (name === "--ignore-missing") out.all = true;
+      else if (name === "--bisect") {
+        addBisection();
+        if (options.keepsBisect) out.rest.push(argument);
+      } else if (name === "--default") {
+        fallback = value ?? args[++i] ?? die("bad --default argument");
+      } else if (name === "--ignore-missing") out.all = true;
       else if (name === "--stdin" && options.stdin) {
         let paths = false;
         for (const line of context.stdinLines()) {
@@ -174,6 +186,10 @@ export function parseRevs(
     // The first argument that is not a revision begins the paths.
     takePaths(context, args.slice(i), out);
     break;
+  }
+
+  if (fallback !== undefined && out.names.length === 0 && !out.all && !revision(fallback)) {
+    die(`bad revision '${fallback}'`);
   }
   return out;
 }
@@ -202,13 +218,21 @@ function loggedCommits({ refs, objects }: Repository): ObjectId[] {
 }
 
 /** The pathspec of some arguments. */
-export function makePathspec(context: Context, paths: readonly ByteString[]): Pathspec {
+export function makePathspec(
+  context: Context,
+  paths: readonly ByteString[],
+  settings: Pick<PathspecSettings, "attributes"> = {},
+): Pathspec {
   const truthy = (name: string): boolean => /^(1|true|yes|on)$/i.test(context.env.get(name) ?? "");
+  if (truthy("GIT_GLOB_PATHSPECS") && truthy("GIT_NOGLOB_PATHSPECS") && paths.length > 0) {
+    die("global 'glob' and 'noglob' pathspec settings are incompatible");
+  }
   return new Pathspec(paths, context.prefix, context.repo.paths.workTree ?? "", {
     literal: truthy("GIT_LITERAL_PATHSPECS"),
     glob: truthy("GIT_GLOB_PATHSPECS"),
     noglob: truthy("GIT_NOGLOB_PATHSPECS"),
     icase: truthy("GIT_ICASE_PATHSPECS"),
+    ...settings,
   });
 }
 

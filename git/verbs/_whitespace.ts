@@ -16,7 +16,7 @@ import {
   type WhitespaceRule,
 } from "../diff/whitespace.ts";
 import { attributesOf } from "../worktree_content.ts";
-import type { Context } from "./context.ts";
+import { type Context, die } from "./context.ts";
 
 /** The rule for a path. */
 export function whitespaceRule(context: Context, path: ByteString): WhitespaceRule {
@@ -30,9 +30,13 @@ export function whitespaceRule(context: Context, path: ByteString): WhitespaceRu
   if (attribute === true) {
     return parseWhitespaceRule("trailing-space,space-before-tab,indent-with-non-tab,cr-at-eol");
   }
-  return parseWhitespaceRule(
+  const rule = parseWhitespaceRule(
     typeof attribute === "string" ? attribute : context.config.get("core.whitespace") ?? "",
   );
+  if (rule.tabInIndent && rule.indentWithNonTab) {
+    die("cannot enforce both tab-in-indent and indent-with-non-tab");
+  }
+  return rule;
 }
 
 /** The options of {@linkcode checkWhitespace}. */

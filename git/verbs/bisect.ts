@@ -149,7 +149,7 @@ export class Bisect {
         const commit = id === undefined ? undefined : peelTo(repo.objects, id, "commit");
         if (commit === undefined) {
           if (args.includes("--")) {
-            throw new Exit(1, `fatal: '${word}' does not appear to be a valid revision\n`);
+            throw new Exit(128, `fatal: '${word}' does not appear to be a valid revision\n`);
           }
           break;
         }
@@ -202,15 +202,12 @@ export class Bisect {
   async autoNext(): Promise<number> {
     const { context } = this;
     const { bad, good } = this.known();
-    const terms = this.terms;
     if (bad !== undefined && good.length > 0) return await this.next();
     const text = bad === undefined && good.length === 0
-      ? `waiting for both ${terms.good} and ${terms.bad} commits`
+      ? "waiting for both good and bad commits"
       : bad === undefined
-      ? `waiting for ${terms.bad} commit, ${good.length} ${terms.good} commit${
-        good.length === 1 ? "" : "s"
-      } known`
-      : `waiting for ${terms.good} commit(s), ${terms.bad} commit known`;
+      ? `waiting for bad commit, ${good.length} good commit${good.length === 1 ? "" : "s"} known`
+      : "waiting for good commit(s), bad commit known";
     context.out(`status: ${text}\n`);
     this.write("BISECT_LOG", `# status: ${text}\n`, true);
     return 0;
@@ -294,12 +291,13 @@ export class Bisect {
       context.out(`${bad} was both ${terms.good} and ${terms.bad}\n`);
       return 1;
     }
-    const weights = weigh(list);
+    const bisection = bisectionOf(list);
+    const { weights } = bisection;
     const skipped = new Set(skip);
-    const ranked = rank(list, weights);
+    const ranked = bisection.ranked.map(({ id }) => id);
     let chosen = ranked.find((id) => !skipped.has(id));
     const tried = ranked.filter((id) => skipped.has(id));
-    if (skipped.size === 0) chosen = halfway(list, weights) ?? ranked[0];
+    if (skipped.size === 0) chosen = bisection.best;
     if (chosen === undefined || (chosen === bad && tried.length > 0)) {
       if (tried.length === 0) chosen = bad;
       else {
@@ -311,8 +309,8 @@ export class Bisect {
         this.write(
           "BISECT_LOG",
           `# only skipped commits left to test\n${
-            [bad, ...tried.filter((id) => id !== bad)].map((id) =>
-              `# possible first ${terms.bad} commit: ${this.describe(id)}\n`
+            list.toReversed().map(({ id }) => id).filter((id) => id === bad || skipped.has(id)).map(
+              (id) => `# possible first ${terms.bad} commit: ${this.describe(id)}\n`,
             ).join("")
           }`,
           true,
@@ -510,6 +508,29 @@ function checkTerm(term: ByteString, bad: ByteString, good: ByteString): void {
   }
 }
 
+/** How the commits of a list, oldest first, split it. */
+export interface Bisection {
+  /** The commit to test next. */
+  best: ObjectId | undefined;
+  /** Every commit with the size of the smaller part, best first and then by id. */
+  ranked: { id: ObjectId; distance: number }[];
+  /** How many commits of the list each one reaches, itself included. */
+  weights: ReadonlyMap<ObjectId, number>;
+}
+
+/** Finds the commits that split a list, oldest first, most evenly. */
+export function bisectionOf(list: readonly Listed[]): Bisection {
+  const weights = weigh(list);
+  const distance = (id: ObjectId) => Math.min(weights.get(id)!, list.length - weights.get(id)!);
+  const ids = list.map(({ id }) => id);
+  const byDistance = (a: ObjectId, b: ObjectId) => distance(b) - distance(a);
+  return {
+    best: halfway(list, weights) ?? ids.toSorted(byDistance)[0],
+    ranked: ids.toSorted().sort(byDistance).map((id) => ({ id, distance: distance(id) })),
+    weights,
+  };
+}
+
 type Listed = { id: ObjectId; parents: readonly ObjectId[] };
 
 /** How many commits of the list each one reaches, itself included. */
@@ -568,11 +589,4 @@ function halfway(
     one.parents.filter((parent) => inside.has(parent)).length === 1
   );
   return [...merges, ...rest].find((one) => near(one.id))?.id;
-}
-
-/** Commits by how evenly they split the list, best first. */
-function rank(list: readonly Listed[], weights: ReadonlyMap<ObjectId, number>): ObjectId[] {
-  const total = list.length;
-  const value = (id: ObjectId): number => Math.min(weights.get(id)!, total - weights.get(id)!);
-  return list.map((one) => one.id).sort((a, b) => value(b) - value(a));
 }

@@ -384,6 +384,7 @@ class Picker {
       if (!revert) this.#write("CHERRY_PICK_HEAD", `${id}\n`);
       return makeCommit(context, {
         edit,
+        reflogAction: action,
         gpgSign: settings.signing,
         cleanup: settings.cleanup,
         allowEmptyMessage: settings.allowEmptyMessage,

@@ -51,6 +51,8 @@ export interface MakeCommitOptions {
   only?: boolean | undefined;
   quiet?: boolean | undefined;
   reeditMessage?: ByteString | undefined;
+  /** The word in front of the subject in reflogs. */
+  reflogAction?: ByteString | undefined;
   resetAuthor?: boolean | undefined;
   reuseMessage?: ByteString | undefined;
   signoff?: boolean | undefined;
@@ -366,7 +368,7 @@ function commit(context: Context, request: CommitRequest, paths: ByteString[]): 
     committer,
     message,
     extra: extraHeaders(context, request),
-  }, { head, action: reflogAction(request), signing: options.gpgSign });
+  }, { head, action: options.reflogAction ?? reflogAction(request), signing: options.gpgSign });
   prepared.commit();
   context.runHook("post-commit", [], { env: request.useEditor ? {} : { GIT_EDITOR: ":" } });
   if (amend && !options.noPostRewrite) {

@@ -96,7 +96,7 @@ export function readPlan(context: Context, names: readonly ByteString[], options
       const tracked = branch && trackingRef(repo, branch.replace(/^refs\/heads\//, ""));
       if (id === undefined) tracked ? die(`invalid upstream '${tracked}'`) : noUpstream(context);
       upstream = id;
-      upstreamName = "@{upstream}";
+      upstreamName = tracked || "@{upstream}";
     } else {
       if (upstreamName === "-") upstreamName = "@{-1}";
       upstream = commitOf(upstreamName);

@@ -20,7 +20,7 @@ import { commitLinks, isAncestor } from "../../merge_base.ts";
 import type { ObjectId } from "../../objects/hash_algorithm.ts";
 import { peelTo, readCommit } from "../../objects/object_store.ts";
 import { formatCommit, parseSignature } from "../../objects/objects.ts";
-import { firstLineOf, subjectOf } from "../../pretty.ts";
+import { firstLineOf } from "../../pretty.ts";
 import { diffIndexWorktree, diffTreeIndex, writeIndexTree } from "../../status.ts";
 import { SwitchError, type SwitchOptions, switchTree } from "../../worktree.ts";
 import { applyMerge, showMerge } from "./_apply_merge.ts";
@@ -307,7 +307,7 @@ export class Rebase {
     context.repo.refs.update({
       name: "HEAD",
       newId: id,
-      message: `${this.action(what)}: ${subjectOf(text)}`,
+      message: `${this.action(what)}: ${text.split("\n", 1)[0]}`,
     });
     this.#forget("CHERRY_PICK_HEAD", "MERGE_MSG");
     context.runHook("post-commit");
