@@ -466,6 +466,14 @@ function statText(stats: readonly FileStat[], quote: (path: ByteString) => ByteS
   return out + summaryLine(stats.length, added, deleted);
 }
 
+/** A hunk without the blank lines that it adds at its end. */
+function withoutBlankEnd(hunk: PatchHunk): PatchHunk {
+  if (hunk.newNoEnd) return hunk;
+  const end = hunk.lines.findLastIndex((line) => !/^\+[ \t\r]*$/.test(line)) + 1;
+  const dropped = hunk.lines.length - end;
+  return { ...hunk, lines: hunk.lines.slice(0, end), newCount: hunk.newCount - dropped };
+}
+
 function warnWhitespace(cli: Cli, name: ByteString, text: ByteString, mode: string): number {
   if (mode === "nowarn") return 0;
   let count = 0;
@@ -596,12 +604,21 @@ function applyInputs(
   if (mode === "fix" || mode === "strip") {
     for (const patch of patches) {
       const rule = whitespaceRule(cli, patch.newName ?? patch.oldName!);
+      // A file that already has CRLF keeps it in its new lines.
+      rule.crAtEol ||= patch.hunks.some(({ lines }) =>
+        lines.some((line) => !line.startsWith("+") && line.endsWith("\r"))
+      );
       patch.hunks = patch.hunks.map((hunk) => ({
         ...hunk,
         lines: hunk.lines.map((line) =>
           line.startsWith("+") ? `+${fixWhitespace(line.slice(1), rule)}` : line
         ),
       }));
+      // Without context lines, nothing tells whether a hunk is at the end of its file.
+      const last = patch.hunks.at(-1);
+      if (last !== undefined && rule.blankAtEof && !o.flag("unidiff-zero")) {
+        patch.hunks = patch.hunks.with(-1, withoutBlankEnd(last));
+      }
     }
   }
   let code = 0;

@@ -4,9 +4,11 @@
  * @module
  */
 import { type ByteString, toByteString } from "../_bytes.ts";
+import { diffTrees } from "../diff/tree_diff.ts";
 import { commitLinks, TimeQueue } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo, readTag } from "../objects/object_store.ts";
+import { walkCommits } from "../rev_list.ts";
 import { diffTreeIndex } from "../status.ts";
 import { die } from "../verbs/context.ts";
 import { wildmatch } from "../wildmatch.ts";
@@ -118,7 +120,7 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
     die("option '--dirty' and commit-ishes cannot be used together");
   }
   if (names.size === 0 && !o.flag("always")) die("No names found, cannot describe anything.");
-  let suffix = "";
+  let dirty = "";
   if (dirtyMark !== undefined || o.given("broken")) {
     const head = repo.head();
     const changed = diffTreeIndex(
@@ -127,7 +129,7 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
       repo.readIndex(),
       { cached: false },
     );
-    if (changed.length > 0) suffix = dirtyMark ?? "-dirty";
+    if (changed.length > 0) dirty = dirtyMark ?? "-dirty";
   }
   const wanted = all ? 0 : tags ? 1 : 2;
   const shortId = (id: ObjectId): ByteString =>
@@ -145,13 +147,10 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
   for (const argument of o.rest.length > 0 ? o.rest : ["HEAD"]) {
     const id = cli.tryRevision(argument);
     if (id === undefined) die(`Not a valid object name ${argument}`);
-    const start = peelTo(store, id, "commit");
-    if (start === undefined) {
-      if (store.describe(id)?.type === "blob") {
-        die(`describing a blob is not available: ${argument}`);
-      }
+    const blob = store.describe(id)?.type === "blob" ? firstPlaceOf(cli, id) : undefined;
+    const start = blob?.commit ?? peelTo(store, id, "commit") ??
       die(`${argument} is neither a commit nor blob`);
-    }
+    const suffix = blob === undefined ? dirty : `:${blob.path}`;
     const exact = names.get(start);
     if (exact !== undefined && (exact.rank >= wanted)) {
       let text = shown(exact);
@@ -180,6 +179,18 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
     cli.out(`${shown(found.best.name)}${tail}${suffix}\n`);
   }
   return 0;
+}
+
+/** The oldest commit of the history of `HEAD` that has a blob, and the blob's path there. */
+function firstPlaceOf(cli: Cli, blob: ObjectId): { commit: ObjectId; path: ByteString } {
+  const store = cli.repo.objects;
+  for (const { id } of walkCommits(store, { include: [cli.revision("HEAD")], reverse: true })) {
+    const { tree, parents: [parent] } = commitLinks(store, id);
+    const before = parent === undefined ? undefined : commitLinks(store, parent).tree;
+    const pair = diffTrees(store, before, tree).find((pair) => pair.new.id === blob);
+    if (pair !== undefined) return { commit: id, path: pair.new.path };
+  }
+  return die(`blob '${blob}' not reachable from HEAD`);
 }
 
 function search(

@@ -31,13 +31,8 @@ import { type Options, parseOptions } from "./_options.ts";
 function quoted(path: ByteString): ByteString {
   // Spaces end a path where another follows.
   // deno-lint-ignore no-control-regex
-  if (/[\x00-\x1f"\\\x7f-\xff]/.test(path)) return `"${quoteBody(path)}"`;
+  if (/[\x00-\x20"\\\x7f-\xff]/.test(path)) return `"${quoteBody(path)}"`;
   return path;
-}
-
-function quotedSource(path: ByteString): ByteString {
-  const plain = quoted(path);
-  return plain.startsWith('"') || !path.includes(" ") ? plain : `"${path}"`;
 }
 
 /** `git fast-export` */
@@ -307,7 +302,7 @@ function exportCommits(
         continue;
       }
       if (pair.status === "R" || pair.status === "C") {
-        cli.out(`${pair.status} ${quotedSource(pair.old.path)} ${quoted(pair.new.path)}\n`);
+        cli.out(`${pair.status} ${quoted(pair.old.path)} ${quoted(pair.new.path)}\n`);
         if (pair.old.id === pair.new.id && pair.old.mode === pair.new.mode) continue;
       }
       const { mode, id: blob, path } = pair.new;

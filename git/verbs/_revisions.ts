@@ -60,25 +60,8 @@ export function parseRevs(
   };
   const addRefs = (prefix: ByteString, pattern?: ByteString): void => {
     out.all = true;
-    let glob = pattern;
-    if (glob !== undefined) {
-      if (!glob.startsWith("refs/")) glob = prefix + glob;
-      if (!hasWildcard(glob)) glob = `${glob.replace(/\/$/, "")}/*`;
-    }
-    for (const ref of repo.refs.list(glob === undefined ? prefix : "refs/")) {
-      if (ref.broken || (glob !== undefined && !wildmatch(glob, ref.name))) continue;
-      if (excludes.some((ex) => wildmatch(ex, ref.name) || wildmatch(prefix + ex, ref.name))) {
-        continue;
-      }
-      add(ref.id, ref.name, false);
-    }
+    for (const { id, name } of matchingRefs(repo, prefix, pattern, excludes)) add(id, name, false);
     excludes = [];
-  };
-  const addBisection = (): void => {
-    const terms = readTextIfAny(context.gitPath("BISECT_TERMS")) ?? "bad\ngood";
-    const [bad, good] = terms.split("\n");
-    for (const { id, name } of repo.refs.list(`refs/bisect/${bad}`)) add(id, name, false);
-    for (const { id, name } of repo.refs.list(`refs/bisect/${good}-`)) add(id, name, true);
   };
   const revision = (argument: ByteString): boolean => {
     const range = /^(.*?)(\.\.\.?)(.*)$/s.exec(argument);
@@ -160,7 +143,7 @@ export function parseRevs(
       else if (name === "--not") not = !not;
       else if (name === "--reflog") { for (const id of loggedCommits(repo)) add(id, "", false); }
       else if (name === "--bisect") {
-        addBisection();
+        for (const { id, name, isGood } of bisectionRefs(context)) add(id, name, isGood);
         if (options.keepsBisect) out.rest.push(argument);
       } else if (name === "--default") {
         fallback = value ?? args[++i] ?? die("bad --default argument");
@@ -192,6 +175,34 @@ export function parseRevs(
     die(`bad revision '${fallback}'`);
   }
   return out;
+}
+
+/** The refs below `prefix` that match `pattern`, if there is one, and none of `excludes`. */
+function matchingRefs(
+  { refs }: Repository,
+  prefix: ByteString,
+  pattern: ByteString | undefined,
+  excludes: readonly ByteString[],
+): { id: ObjectId; name: ByteString }[] {
+  let glob = pattern;
+  if (glob !== undefined) {
+    if (!glob.startsWith("refs/")) glob = prefix + glob;
+    if (!hasWildcard(glob)) glob = `${glob.replace(/\/$/, "")}/*`;
+  }
+
+  return refs.list(glob === undefined ? prefix : "refs/").filter(({ name, broken }) =>
+    !broken && (glob === undefined || wildmatch(glob, name)) &&
+    !excludes.some((one) => wildmatch(one, name) || wildmatch(prefix + one, name))
+  );
+}
+
+/** The refs of the commits that a bisection has marked as bad or good. */
+function bisectionRefs(context: Context): { id: ObjectId; name: ByteString; isGood: boolean }[] {
+  const terms = readTextIfAny(context.gitPath("BISECT_TERMS")) ?? "bad\ngood";
+  const [bad, good] = terms.split("\n");
+  return context.repo.refs.list("refs/bisect/")
+    .map(({ id, name }) => ({ id, name, isGood: name.startsWith(`refs/bisect/${good}-`) }))
+    .filter(({ name, isGood }) => isGood || name === `refs/bisect/${bad}`);
 }
 
 function takePaths(context: Context, args: readonly ByteString[], out: RevArguments): void {
