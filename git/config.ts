@@ -131,6 +131,7 @@ export function parseConfig(
         if (!isKeyChar(c) && c !== 46) throw fail();
         section += String.fromCharCode(c).toLowerCase();
       }
+      if (section === "") throw fail();
       section += ".";
       haveSection = true;
       tokens.push({

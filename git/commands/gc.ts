@@ -117,9 +117,11 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
         `--depth=${repo.config.int("gc.aggressivedepth") ?? 50}`,
       ]
       : [];
-    repack(cli, ["-d", "-l", "-q", ...options, ...deep]);
-    cli.reopen();
-    if (expire !== "never") prune(cli, ["--expire", expire]);
+    if (!repo.config.bool("extensions.preciousobjects", false)) {
+      repack(cli, ["-d", "-l", "-q", ...options, ...deep]);
+      cli.reopen();
+      if (expire !== "never") prune(cli, ["--expire", expire]);
+    }
     await worktreeCommand(cli, [
       "prune",
       `--expire=${repo.config.get("gc.worktreepruneexpire") ?? "3.months.ago"}`,

@@ -9,6 +9,7 @@ import type { Pack } from "../objects/file_object_store.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { type PackWriterOptions, writePackFile } from "../objects/pack_writer.ts";
 import { walkObjects } from "../rev_list.ts";
+import { die } from "../verbs/context.ts";
 import type { Cli } from "./_cli.ts";
 import { type Options, parseOptions } from "./_options.ts";
 import { rootsInUse } from "./_reachable.ts";
@@ -60,6 +61,10 @@ export function run(cli: Cli, args: ByteString[]): number {
     "a A d f F n q,quiet l,local &b,write-bitmap-index window= .window-memory= depth= .threads= k,keep-unreachable keep-pack* pack-kept-objects unpack-unreachable= ^cruft",
     "git repack [<options>]",
   );
+  if (o.flag("d") && cli.config.bool("extensions.preciousobjects", false)) {
+    die("cannot delete packs in a precious-objects repo");
+  }
+
   repack(cli, o);
   if (!o.flag("n") && cli.config.bool("repack.updateserverinfo", true)) updateServerInfo(cli, []);
   return 0;
