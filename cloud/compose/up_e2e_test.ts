@@ -94,31 +94,35 @@ test("`up --detach` starts a file's services, and the other commands find them f
 });
 
 test("`up --detach` adds services and the console to a running project, and `down` needs no `-f`", async () => {
+  const consolePort = freePort();
   await using project = projectWith({
-    "dev.yaml": `services:
+    "dev.yaml": `name: dev
+services:
   a: { image: redis, ports: ["${freePort()}:6379"] }
   b: { image: redis, ports: ["6379"], profiles: [more] }`,
+    // While the console starts anew, that of another test would take the default port.
+    ".groundwork/dev/ports.json": JSON.stringify({ console: consolePort }),
   });
   const { a } = urlsIn(await project.ok("-f dev.yaml up -d"));
   await ask(a!, "SET kept 1");
   const urls = urlsIn(await project.ok("up -f dev.yaml -d --console b"));
   assertEquals(Object.keys(urls), ["a", "b", "console"]);
+  assertEquals(new URL(urls.console!).port, String(consolePort));
   assertStringIncludes(await (await fetch(new URL("/redis", urls.console))).text(), "kept");
 
   await ask(urls.b!, "SET second 1");
   const second = await (await fetch(new URL("/redis-b", urls.console))).text();
   assertMatch(second, /Redis · b[^]*action="\/redis-b"[^]*href="\/redis-b\?hex=\w+">second</);
 
-  // The console starts anew with each change, which may cut the response off.
+  // The console starts anew with each change, which may cut a request or its response off.
   const control = async (name: string, action: string, state: string) => {
     const body = new URLSearchParams({ name, do: action });
-    await fetch(new URL("/services", urls.console), { method: "POST", body })
-      .then((response) => response.text(), () => {});
-    await eventually(async () =>
-      new RegExp(`state-${name}"[^>]*>${state}<[^]*control-${name}`).test(
-        await (await fetch(urls.console!)).text(),
-      )
-    );
+    const shown = new RegExp(`state-${name}"[^>]*>${state}<[^]*control-${name}`);
+    await eventually(async () => {
+      if (shown.test(await (await fetch(urls.console!)).text())) return true;
+      await (await fetch(new URL("/services", urls.console), { method: "POST", body })).text();
+      return false;
+    });
   };
   await control("a", "stop", "stopped");
   await control("b", "stop", "stopped");
