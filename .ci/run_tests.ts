@@ -12,7 +12,7 @@
 import { join } from "@std/path";
 import { fixedEnvironment } from "../_internal/testing/environment.ts";
 import { SUITES } from "../_internal/testing/suites.ts";
-import { writeStandIn } from "./_command_under_test.ts";
+import { writeStandIn } from "./_stand_in_command.ts";
 import { ROOT } from "./_project.ts";
 import { findSuites } from "./_suites.ts";
 import { DEADLINES_MS, type Kind } from "./_test_kinds.ts";
