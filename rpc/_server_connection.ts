@@ -31,7 +31,7 @@ import {
 } from "./_streams.ts";
 import { callAttributes } from "./_trace.ts";
 import { type CodecMessage, readValue, type RpcCodec, withVersions, writeValue } from "./codec.ts";
-import { enterContext, type RpcContext } from "./context.ts";
+import { inCall, type RpcContext } from "./context.ts";
 import type { RpcServerLimits } from "./limits.ts";
 import { readMessagePack } from "./message_pack.ts";
 import { RpcError } from "./rpc_error.ts";
@@ -146,12 +146,7 @@ class ServerCall implements RpcContext, Deadline {
     // An interceptor may have waited beyond the end of the call.
     if (this.ended) this.signal.throwIfAborted();
     this.started = true;
-    const before = enterContext(this);
-    try {
-      return run.apply(target, this.args);
-    } finally {
-      enterContext(before);
-    }
+    return inCall(this, () => run.apply(target, this.args));
   }
 
   /** Runs the method for an interceptor, and notes its error. */
@@ -570,17 +565,16 @@ export class ServerConnection implements FrameHandler, StreamHost {
     call.startMs = Math.max(this.#endedMs, this.channel.lastReadMs);
     call.latencies = bound.latencies;
     bound.latencies.active++;
-    const before = enterContext(call);
     try {
-      const args = bound.schema === undefined ? call.args : checkArguments(bound.schema, call);
-      result = Array.isArray(args)
-        ? this.#run(call, bound, args)
-        : this.#runLater(call, bound, args);
+      result = inCall(call, () => {
+        const args = bound.schema === undefined ? call.args : checkArguments(bound.schema, call);
+        return Array.isArray(args)
+          ? this.#run(call, bound, args)
+          : this.#runLater(call, bound, args);
+      });
     } catch (error) {
       this.#failInvoked(call, error);
       return;
-    } finally {
-      enterContext(before);
     }
     if (typeof (result as PromiseLike<unknown> | undefined)?.then !== "function") {
       this.#finish(call, result);
@@ -612,12 +606,7 @@ export class ServerConnection implements FrameHandler, StreamHost {
     checked: Promise<unknown[]>,
   ): Promise<unknown> {
     const args = await checked;
-    const before = enterContext(call);
-    try {
-      return this.#run(call, bound, args);
-    } finally {
-      enterContext(before);
-    }
+    return inCall(call, () => this.#run(call, bound, args));
   }
 
   /** Fails a call with what its schema, an interceptor or its method threw. */

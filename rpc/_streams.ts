@@ -3,7 +3,7 @@ import type { ByteReader } from "./_byte_reader.ts";
 import { Frame, type FrameChannel } from "./_channel.ts";
 import { describeError, type ErrorData, restoreError } from "./_errors.ts";
 import { type CodecMessage, readValue, type RpcCodec, writeValue } from "./codec.ts";
-import { enterContext, type RpcContext } from "./context.ts";
+import { inCall, type RpcContext } from "./context.ts";
 import { readMessagePack, writeMessagePack } from "./message_pack.ts";
 import { RpcError } from "./rpc_error.ts";
 
@@ -86,9 +86,13 @@ export class StreamSender {
   ): Promise<{ error: unknown } | undefined> {
     const { channel } = this.#host;
     try {
-      const iterator = Symbol.asyncIterator in source
-        ? source[Symbol.asyncIterator]()
-        : source[Symbol.iterator]();
+      const iterator = inCall(
+        this.#context,
+        () =>
+          Symbol.asyncIterator in source
+            ? source[Symbol.asyncIterator]()
+            : source[Symbol.iterator](),
+      );
       this.#iterator = iterator;
       while (!this.#stopped) {
         if (this.#creditBytes <= 0) {
@@ -96,14 +100,7 @@ export class StreamSender {
           continue;
         }
         // A generator's body runs in here.
-        const before = enterContext(this.#context);
-        let pulled: ReturnType<typeof iterator.next>;
-        try {
-          pulled = iterator.next();
-        } finally {
-          enterContext(before);
-        }
-        const next = await pulled;
+        const next = await inCall(this.#context, () => iterator.next());
         if (this.#stopped) return;
         if (next.done) {
           const start = channel.begin(Frame.END, this.#id);
@@ -161,7 +158,8 @@ export class StreamSender {
     this.#wakeUp();
     try {
       // An iterator may lack `return()`, and what it throws concerns nobody any more.
-      void Promise.resolve(this.#iterator?.return?.()).catch(() => {});
+      const returned = inCall(this.#context, () => this.#iterator?.return?.());
+      void Promise.resolve(returned).catch(() => {});
     } catch {
       // As above.
     }

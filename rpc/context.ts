@@ -1,3 +1,4 @@
+import type { AsyncLocalStorage } from "node:async_hooks";
 import { RpcError } from "./rpc_error.ts";
 
 /** A call as the server sees it. */
@@ -21,11 +22,13 @@ export interface RpcContext {
 }
 
 let current: RpcContext | undefined;
+/** Set by the first `CallVariable`. This file also loads in browsers, which have no such class. */
+let storage: AsyncLocalStorage<RpcContext | undefined> | undefined;
 
 /**
  * The context of the call that runs. Ask for it before the first `await` of a method: afterwards other calls may run.
  *
- * @throws {RpcError} With the code `not_found` outside of a call.
+ * @throws {RpcError} With the code `unsupported` outside of a call.
  *
  * @example
  * ```ts
@@ -44,51 +47,31 @@ let current: RpcContext | undefined;
  * ```
  */
 export function callContext(): RpcContext {
-  if (current === undefined) throw new RpcError("not_found", "There is no call here");
-  return current;
+  const context = runningCall();
+  if (context !== undefined) return context;
+  throw new RpcError(
+    "unsupported",
+    "Cannot find the running call: write `const context = callContext()` in a method, before its first await",
+  );
 }
 
-/**
- * A typed value that methods get from outside their arguments, such as the user who is logged in.
- *
- * @example
- * ```ts
- * import { CallVariable, RpcClient, RpcServer } from "@groundwork/std/rpc";
- * import { assertEquals } from "@std/assert";
- *
- * const user = new CallVariable<{ name: string }>();
- * await using server = new RpcServer({
- *   services: { Who: { am: () => user.get()?.name } },
- *   interceptors: [(context, next) => {
- *     user.set(context, { name: "Ada" });
- *     return next();
- *   }],
- * });
- * await using client = await RpcClient.connect(server);
- * assertEquals(await client.call("Who.am"), "Ada");
- * ```
- */
-export class CallVariable<Value> {
-  readonly #values = new WeakMap<object, Value>();
-
-  /** Sets the value for one call, or for all calls of a request before the server is given that request. */
-  set(owner: RpcContext | Request, value: Value): void {
-    this.#values.set(owner, value);
-  }
-
-  /**
-   * The value for a call, or else for its request. Without an argument, ask before the first `await` of a method.
-   *
-   * @throws {RpcError} With the code `not_found` outside of a call.
-   */
-  get(context: RpcContext = callContext()): Value | undefined {
-    return this.#values.get(this.#values.has(context) ? context : context.request ?? context);
-  }
+/** The call that the calling code belongs to, if any. */
+export function runningCall(): RpcContext | undefined {
+  return current ?? storage?.getStore();
 }
 
-/** Makes a call the one that runs, and returns the one before. */
-export function enterContext(context: RpcContext | undefined): RpcContext | undefined {
+/** Makes calls keep their context across `await` from now on. */
+export function followCalls(given: AsyncLocalStorage<RpcContext | undefined>): void {
+  storage = given;
+}
+
+/** Runs code as a part of a call, or of none. */
+export function inCall<Result>(context: RpcContext | undefined, run: () => Result): Result {
   const before = current;
   current = context;
-  return before;
+  try {
+    return storage === undefined ? run() : storage.run(context, run);
+  } finally {
+    current = before;
+  }
 }

@@ -1,4 +1,5 @@
 import { assertEquals, assertRejects, assertThrows } from "@std/assert";
+import { sleep } from "../_internal/time.ts";
 import { JsonSchema } from "../parser/json/mod.ts";
 import { App, serve } from "../web/mod.ts";
 import { BrowserRpcClient } from "./browser.ts";
@@ -75,4 +76,43 @@ Deno.test("`register()` takes Standard Schemas of one argument or of each", asyn
   await assertRejects(async () => await stub.all({}), RpcError, "arguments: must be an object");
   const schemas = { one: {} as never };
   assertThrows(() => server.register("T", service, { schemas }), RpcError, "neither a function");
+});
+
+Deno.test("`CallVariable.get()` keeps each call's value across `await`", async () => {
+  const gate = Promise.withResolvers<void>();
+  const Slow = {
+    async name() {
+      await gate.promise;
+      return user.get();
+    },
+    async *names() {
+      for (let count = 0; count < 2; count++) {
+        await sleep(0);
+        yield user.get();
+      }
+    },
+  };
+  const seen: unknown[] = [];
+  await using server = new RpcServer({
+    services: { Slow },
+    interceptors: [async (context, next) => {
+      await sleep(0);
+      user.set(context, context.metadata.user!);
+      seen.push(user.get());
+      if (seen.length === 2) gate.resolve();
+      return await next();
+    }],
+  });
+  await using client = await RpcClient.connect(server);
+  const as = (user: string) => client.service<typeof Slow>("Slow", { metadata: { user } });
+
+  assertEquals(await Promise.all([as("ada").name(), as("bob").name()]), ["ada", "bob"]);
+  assertEquals(await Array.fromAsync(as("eve").names()), ["eve", "eve"]);
+  assertEquals(seen, ["ada", "bob", "eve"]);
+});
+
+Deno.test("`CallVariable.get()` and `callContext()` say what to write outside of a call", () => {
+  const error = assertThrows(() => user.get(), RpcError, "write get(context)");
+  assertEquals(error.code, "unsupported");
+  assertEquals(assertThrows(callContext, RpcError, "before its first await").code, "unsupported");
 });

@@ -13,7 +13,7 @@ export { callAttributes, startCallSpan, traceFields } from "./_trace.ts";
 export { eitherSignal } from "./_wait.ts";
 export { type BalancePolicy, type Candidate, roundRobin } from "./balance.ts";
 export { CircuitBreaker, type CircuitBreakerOptions } from "./circuit_breaker.ts";
-export { enterContext, type RpcContext } from "./context.ts";
+export { inCall, type RpcContext } from "./context.ts";
 export type { Endpoint, Resolver } from "./endpoint.ts";
 export { OutlierEjection, type OutlierEjectionOptions } from "./outlier_ejection.ts";
 export { RpcError } from "./rpc_error.ts";

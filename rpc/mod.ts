@@ -27,7 +27,8 @@ export {
   strictCodec,
 } from "./codec.ts";
 export * from "./codec_error.ts";
-export { callContext, CallVariable, type RpcContext } from "./context.ts";
+export { CallVariable } from "./call_variable.ts";
+export { callContext, type RpcContext } from "./context.ts";
 export * from "./interceptors.ts";
 export { DEFAULT_RPC_SERVER_LIMITS, type RpcServerLimits } from "./limits.ts";
 export {

@@ -1,7 +1,7 @@
 import { receiveMessageOnPort, workerData as link } from "node:worker_threads";
 import { parcel, unwrap } from "../../_internal/parcel.ts";
 import { systemClock } from "../../_internal/time.ts";
-import { describeError, enterContext, offerOf, type RpcContext, RpcError } from "../internal.ts";
+import { describeError, inCall, offerOf, type RpcContext, RpcError } from "../internal.ts";
 import {
   CANCEL,
   FAILURE,
@@ -79,11 +79,13 @@ export function serveWorker(service: object): void {
     }
     started = started + 1 | 0;
     const name = message[1], args = unwrap(message[2]);
-    const outer = enterContext(current = new Call(name, args));
+    current = new Call(name, args);
     try {
       const method = methods.get(name);
       if (!method) throw new RpcError("not_found", `The worker has no method ${name}`);
-      const result = method.apply(service, args) as PromiseLike<unknown> | undefined;
+      const result = inCall(current, () => method.apply(service, args)) as
+        | PromiseLike<unknown>
+        | undefined;
       if (typeof result?.then === "function") {
         Promise.resolve(result).then(succeed).catch(fail);
         return false;
@@ -91,8 +93,6 @@ export function serveWorker(service: object): void {
       succeed(result);
     } catch (error) {
       fail(error);
-    } finally {
-      enterContext(outer);
     }
     return true;
   };

@@ -1,0 +1,59 @@
+import { AsyncLocalStorage } from "node:async_hooks";
+import { followCalls, type RpcContext, runningCall } from "./context.ts";
+import { RpcError } from "./rpc_error.ts";
+
+const storage = new AsyncLocalStorage<RpcContext | undefined>();
+
+/**
+ * A typed value that methods get from outside their arguments, such as the user who is logged in.
+ *
+ * It follows a call across `await`, through an `AsyncLocalStorage`. Calls pay for that only once the
+ * program has made a `CallVariable`.
+ *
+ * @example
+ * ```ts
+ * import { CallVariable, RpcClient, RpcServer } from "@groundwork/std/rpc";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const user = new CallVariable<{ name: string }>();
+ * await using server = new RpcServer({
+ *   services: { Who: { am: () => user.get()?.name } },
+ *   interceptors: [(context, next) => {
+ *     user.set(context, { name: "Ada" });
+ *     return next();
+ *   }],
+ * });
+ * await using client = await RpcClient.connect(server);
+ * assertEquals(await client.call("Who.am"), "Ada");
+ * ```
+ */
+export class CallVariable<Value> {
+  readonly #values = new WeakMap<object, Value>();
+
+  /** Makes a variable without a value. */
+  constructor() {
+    followCalls(storage);
+  }
+
+  /** Sets the value for one call, or for all calls of a request before the server is given that request. */
+  set(owner: RpcContext | Request, value: Value): void {
+    this.#values.set(owner, value);
+  }
+
+  /**
+   * The value for a call, or else for its request.
+   *
+   * @throws {RpcError} With the code `unsupported` outside of a call, unless it is given a context.
+   */
+  get(context: RpcContext = runningCall() ?? refuse()): Value | undefined {
+    return this.#values.get(this.#values.has(context) ? context : context.request ?? context);
+  }
+}
+
+function refuse(): never {
+  throw new RpcError(
+    "unsupported",
+    "Cannot read a CallVariable outside of a call: call get() in a method or an interceptor, " +
+      "or keep `const context = callContext()` there and write get(context)",
+  );
+}
