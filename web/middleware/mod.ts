@@ -40,7 +40,10 @@ export {
   MemorySessionStore,
   Session,
   session,
+  type SessionCache,
+  type SessionDatabase,
   type SessionOptions,
+  type SessionRedisClient,
   type SessionStore,
 } from "./session.ts";
 export { timeout, type TimeoutOptions } from "./timeout.ts";

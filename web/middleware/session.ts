@@ -6,6 +6,14 @@ import { checkOptions, checkValue, numeric, type OptionRules } from "../../_inte
 import type { Context, Middleware } from "../context.ts";
 import { checkCookieOptions, type CookieOptions, Signer } from "../cookies.ts";
 import { type Content, type Found, inCookie, inStore } from "./_session_keepers.ts";
+import {
+  openStore,
+  type SessionCache,
+  type SessionDatabase,
+  type SessionRedisClient,
+} from "./_session_stores.ts";
+
+export type { SessionCache, SessionDatabase, SessionRedisClient };
 
 const RULES: OptionRules<SessionOptions> = {
   keys: "array",
@@ -16,7 +24,7 @@ const RULES: OptionRules<SessionOptions> = {
 };
 const POLICY = { guards: ["keys", "store"] };
 
-/** Where sessions are kept. Redis, `kv` or anything else with a lifetime for its keys will do. */
+/** A place of your own for sessions: anything that keeps text by id, with a TTL. */
 export interface SessionStore {
   /** The data of a session; `undefined` or `null` if it is missing or has expired. */
   get(id: string): Promise<string | null | undefined> | string | null | undefined;
@@ -34,11 +42,13 @@ export interface SessionOptions {
    */
   keys?: readonly string[];
   /**
-   * Keeps sessions here, and their id in the cookie.
+   * Keeps sessions here, and their id in the cookie: a `kv` database that was opened with `ttl: true`
+   * (in its namespace `session`), a cache such as `LruCache`, a `RedisClient` or `RedisCluster` (under
+   * `session:ID`), or a store of your own.
    *
    * @default {the memory of this process, unless there are `keys`}
    */
-  store?: SessionStore;
+  store?: SessionStore | SessionDatabase | SessionCache | SessionRedisClient;
   /**
    * How long a session lives after it was last used, in milliseconds.
    *
@@ -249,16 +259,11 @@ export class MemorySessionStore implements SessionStore {
  *
  * const redis = await RedisClient.connect("redis://127.0.0.1");
  * const app = new App();
- * app.use(session({
- *   store: {
- *     get: (id) => redis.get(`session:${id}`),
- *     set: (id, data, ttlMs) => redis.set(`session:${id}`, data, { ttlMs }),
- *     delete: (id) => redis.del(`session:${id}`),
- *   },
- * }));
+ * app.use(session({ store: redis }));
  * ```
  *
- * @throws {TypeError} If `keys` or `store` is given as `undefined`, or a key is too short.
+ * @throws {TypeError} If `keys` or `store` is given as `undefined`, a key is too short, or the store
+ * is of no known kind.
  */
 export function session(options: SessionOptions = {}): Middleware {
   options = checkOptions("session()", options, RULES, POLICY);
@@ -267,9 +272,10 @@ export function session(options: SessionOptions = {}): Middleware {
     throw new TypeError("Cannot use session(): it has both keys and a store");
   }
 
-  const isShared = store !== undefined && !(store instanceof MemorySessionStore);
+  const opened = openStore(store ?? new MemorySessionStore());
+  const isShared = opened.isShared && !(opened.store instanceof MemorySessionStore);
   const keeper = keys === undefined
-    ? inStore(store ?? new MemorySessionStore(), ttlMs, isShared)
+    ? inStore(opened.store, ttlMs, isShared)
     : inCookie(new Signer("session()", keys), name, ttlMs);
   const cookie: CookieOptions = checkCookieOptions({ ...options.cookie });
 

@@ -1,0 +1,97 @@
+/**
+ * Turns what `session({ store })` is given into a `SessionStore`. This module may not import `kv` or
+ * `cache`, so their objects are recognised by their methods.
+ */
+import type { SessionStore } from "./session.ts";
+
+/** The part of a `Database` or a `Namespace` of `kv` that sessions use. It needs `ttl: true`. */
+export interface SessionDatabase {
+  /** Makes the namespace that holds the sessions. */
+  namespace(name: string, options: { keyEncoding: "utf8"; valueEncoding: "utf8" }): {
+    get(id: string): Promise<string | undefined>;
+    put(id: string, data: string, options: { ttlMs: number }): Promise<void>;
+    delete(id: string): Promise<void>;
+  };
+}
+
+/** The part of an `LruCache` or one of its siblings that sessions use. */
+export interface SessionCache {
+  /** Returns a fresh value. */
+  get(id: string): unknown;
+  /** Tells a cache from a {@linkcode SessionStore}. */
+  sweep(): number;
+  /** Stores a value, and returns whether it fitted. */
+  set(id: string, data: string, options: { ttlMs: number; sizeBytes: number }): boolean;
+  /** Drops a value. */
+  delete(id: string): unknown;
+}
+
+/** The part of a `RedisClient` or a `RedisCluster` that sessions use. */
+export interface SessionRedisClient {
+  /** Sends a command and resolves to its reply. */
+  command(name: string, ...args: (string | number)[]): Promise<unknown>;
+  /** Tells this client from others, whose `command()` means Redis's `COMMAND`. */
+  session: unknown;
+}
+
+type Given = SessionStore | SessionDatabase | SessionCache | SessionRedisClient;
+
+/** The name of the namespace, and the beginning of the keys in Redis. */
+const NAME = "session";
+
+/**
+ * Returns the store, and whether other processes may write to it.
+ *
+ * @throws {TypeError} If it is none of the known kinds.
+ */
+export function openStore(given: Given): { store: SessionStore; isShared: boolean } {
+  const has = <Kind extends Given>(value: Given, ...names: (keyof Kind)[]): value is Kind =>
+    names.every((name) => typeof Reflect.get(value, name) === "function");
+
+  if (has<SessionCache>(given, "get", "set", "delete", "sweep") && "getOrLoad" in given) {
+    return { store: inCache(given), isShared: false };
+  }
+  if (has<SessionStore>(given, "get", "set", "delete")) return { store: given, isShared: true };
+  if (has<SessionDatabase>(given, "namespace")) {
+    return { store: inDatabase(given), isShared: false };
+  }
+  if (has<SessionRedisClient>(given, "command", "session")) {
+    return { store: inRedis(given), isShared: true };
+  }
+  throw new TypeError(
+    'Cannot use session(): "store" must be a kv database, a cache such as LruCache, a RedisClient, ' +
+      "or an object with get(id), set(id, text, ttlMs) and delete(id)",
+  );
+}
+
+function inCache(cache: SessionCache): SessionStore {
+  return {
+    get: (id) => cache.get(id) as string | undefined,
+    set(id, data, ttlMs) {
+      // A string takes up to two bytes for each of its units.
+      const sizeBytes = 2 * (id.length + data.length);
+      if (cache.set(id, data, { ttlMs, sizeBytes })) return;
+      throw new RangeError(
+        `Cannot save a session of ${sizeBytes} bytes: raise the cache's maxBytes`,
+      );
+    },
+    delete: (id) => cache.delete(id),
+  };
+}
+
+function inDatabase(database: SessionDatabase): SessionStore {
+  const sessions = database.namespace(NAME, { keyEncoding: "utf8", valueEncoding: "utf8" });
+  return {
+    get: (id) => sessions.get(id),
+    set: (id, data, ttlMs) => sessions.put(id, data, { ttlMs }),
+    delete: (id) => sessions.delete(id),
+  };
+}
+
+function inRedis(client: SessionRedisClient): SessionStore {
+  return {
+    get: (id) => client.command("GET", `${NAME}:${id}`) as Promise<string | null>,
+    set: (id, data, ttlMs) => client.command("SET", `${NAME}:${id}`, data, "PX", Math.ceil(ttlMs)),
+    delete: (id) => client.command("DEL", `${NAME}:${id}`),
+  };
+}
