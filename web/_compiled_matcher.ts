@@ -5,10 +5,11 @@
  * split, and nothing but the match is allocated.
  *
  * Nothing from a pattern gets into the code but string literals made by `JSON.stringify()`, numbers,
- * and parameter names, which are identifiers by the grammar of patterns and quoted besides. Routes
+ * and parameter names, which are quoted likewise. Routes
  * and expressions are passed in by reference.
  *
- * A path with a percent sign where it could matter goes to the tree walk, which decodes.
+ * A path with a percent sign where it could matter goes to the tree walk, which decodes. So does one
+ * that gets as far as a parameter that spans segments, or a wildcard behind text.
  */
 import { compileFunction } from "../_internal/generated_code.ts";
 import { getOrInsert } from "../_internal/get_or_insert.ts";
@@ -86,7 +87,12 @@ function* childrenOf<T>(node: TreeNode<T>): Generator<TreeNode<T>> {
 }
 
 function hasChildren<T>(node: TreeNode<T>): boolean {
-  return !childrenOf(node).next().done || node.wildcard !== undefined;
+  return !childrenOf(node).next().done || node.wildcard !== undefined || needsWalk(node);
+}
+
+/** Whether a node has children that only the tree walk matches. */
+function needsWalk<T>(node: TreeNode<T>): boolean {
+  return node.spanning.length > 0 || node.prefixedWildcards.length > 0;
 }
 
 function compileTree<T>(tree: TreeNode<T>, walk: Find<T>): Find<T> {
@@ -302,6 +308,7 @@ class CodeGenerator<T> {
       code += `if(${this.#verify(place)}){${this.#scan(node, place, start, to)}` +
         `if(${to}>${start}){${inner}}}`;
     }
+    if (needsWalk(node)) return `${code}if(${this.#verify(place)})return walk(m,p);`;
     if (node.wildcard !== undefined) {
       const result = this.#result(node.wildcard, [...place.captures, { start, end: "n" }]);
       code += `if(${this.#verify(place)}){` +
@@ -345,7 +352,8 @@ class CodeGenerator<T> {
         ),
       );
     }
-    const params = leaf.names.map((name, index) => {
+    const params = leaf.names.flatMap((name, index) => {
+      if (name === "") return [];
       const { start, end } = captures[index]!;
       return `${JSON.stringify(name)}:p.substring(${start},${end})`;
     });
@@ -366,7 +374,7 @@ function isEncoded(text: string): boolean {
 /** Whether the literals that lead to a node have to be in the trie for its own sake. */
 function isUseful<T>(node: TreeNode<T>, isFromRoot: boolean): boolean {
   return (node.leaf !== undefined && !isFromRoot) || node.param !== undefined ||
-    node.constrained.length > 0 || node.wildcard !== undefined;
+    node.constrained.length > 0 || node.wildcard !== undefined || needsWalk(node);
 }
 
 /** The position whose characters tell the most paths apart. */

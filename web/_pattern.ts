@@ -2,14 +2,17 @@
  * Route patterns: their grammar, and the checks at registration.
  *
  * ```txt
- * pattern  = "/" | 1*( "/" segment ) [ "/" ]
- * segment  = literal | [ literal ] ":" name [ "{" expression "}" ] [ "?" ] | "*" [ name ]
+ * pattern  = *( "/" segment ) [ "/" [ wildcard ] ]
+ * segment  = literal | [ literal ] ":" name [ "{" expression "}" ] [ "?" ] | "*"
+ * wildcard = "*" [ name ] | literal "*"
  * name     = ( letter | "_" ) *( letter | digit | "_" )
  * ```
  *
  * A literal is percent-decoded once, as paths are, so `/caf%C3%A9` and `/café` are one pattern and
  * `/%3Aid` is a literal colon. A parameter may stand behind literal text, as in `/@:user`; the text of
- * the pattern itself still matches first, so `/users:list` and `/users:batchGet` are two routes.
+ * the pattern itself still matches first, so `/users:list` and `/users:batchGet` are two routes. A
+ * parameter that is a whole segment may also have `-`, `$`, digits and letters of any script anywhere in
+ * its name. A `*` before the last segment is a parameter without a name.
  */
 import { messageOf } from "../_internal/message_of.ts";
 
@@ -25,12 +28,13 @@ export type PatternSegment =
   | { readonly kind: "static"; readonly text: string }
   | {
     readonly kind: "param";
+    /** Empty for a `*`, whose value is not kept. */
     readonly name: string;
     readonly constraint: string | undefined;
     /** The literal text before the value. */
     readonly prefix: string;
   }
-  | { readonly kind: "wildcard"; readonly name: string };
+  | { readonly kind: "wildcard"; readonly name: string; readonly prefix: string };
 
 /** A parsed pattern with its optional segments expanded. */
 export interface ParsedPattern {
@@ -71,6 +75,7 @@ export class RoutePatternError extends Error {
 }
 
 const NAME = /^[A-Za-z_][A-Za-z0-9_]*$/;
+const PARAM_NAME = /^[\p{L}\p{N}_$-]+$/u;
 
 function invalid(pattern: string, reason: string): RoutePatternError {
   return new RoutePatternError(`Cannot use the route pattern "${pattern}": ${reason}`, pattern);
@@ -113,12 +118,12 @@ function parseParam(pattern: string, segment: string): {
     rest = rest.slice(0, brace);
     if (constraint === "") throw invalid(pattern, `"${segment}" has an empty constraint`);
     try {
-      new RegExp(`^(?:${constraint})$`, "u");
+      compileConstraint(constraint);
     } catch (error) {
       throw invalid(pattern, messageOf(error));
     }
   }
-  checkName(pattern, rest);
+  checkName(pattern, rest, PARAM_NAME);
   return { segment: { kind: "param", name: rest, constraint, prefix }, optional };
 }
 
@@ -127,17 +132,53 @@ function isPrefixed(segment: string): boolean {
   return /^[^:{}]+:[A-Za-z_][A-Za-z0-9_]*(?:\{.*\})?\??$/s.test(segment);
 }
 
-function checkName(pattern: string, name: string): void {
-  if (!NAME.test(name) || name === "__proto__") {
-    throw invalid(pattern, `"${name}" is not a name for a parameter`);
+function checkName(pattern: string, name: string, grammar: RegExp): void {
+  if (grammar.test(name) && name !== "__proto__") return;
+  const advice = name.includes(".") ? "; to match an ending, write :file{.+\\.png}" : "";
+  throw invalid(pattern, `"${name}" is not a name for a parameter${advice}`);
+}
+
+/** Parses a segment that begins with `*`. */
+function parseStar(pattern: string, text: string, isLast: boolean): PatternSegment {
+  if (text === "*") {
+    return isLast
+      ? { kind: "wildcard", name: "*", prefix: "" }
+      : { kind: "param", name: "", constraint: undefined, prefix: "" };
+  }
+
+  const name = text.slice(1);
+  checkName(pattern, name, NAME);
+  if (isLast) return { kind: "wildcard", name, prefix: "" };
+  throw invalid(pattern, `"${text}" must be last; for several segments here, write :${name}{.+}`);
+}
+
+/**
+ * Compiles a constraint, with the `u` flag if it is valid with that.
+ *
+ * @throws {SyntaxError} If it is not a regular expression.
+ */
+export function compileConstraint(source: string): RegExp {
+  try {
+    return new RegExp(`^(?:${source})$`, "u");
+  } catch {
+    return new RegExp(`^(?:${source})$`);
   }
 }
 
-function parseLiteral(pattern: string, segment: string): PatternSegment {
+/** The parts of an expression that could stand for a slash: classes, escapes, a dot, and itself. */
+const ATOMS = /\[(?:\\.|[^\]\\])*\]|\\[pPu]\{[^}]*\}|\\x..|\\u....|\\.|[./]/gs;
+
+/** Whether a constraint may take something other than one segment: a slash, or nothing. */
+export function canSpan(source: string, expression: RegExp): boolean {
+  const takesSlash = (atom: string) => !/^\\[1-9k]/.test(atom) && compileConstraint(atom).test("/");
+  return expression.test("") || (source.match(ATOMS) ?? []).some(takesSlash);
+}
+
+function parseLiteral(pattern: string, segment: string): string {
   if (/[{}?#]/.test(segment)) {
     throw invalid(pattern, `"${segment}" has a character that must be percent-encoded`);
   }
-  return { kind: "static", text: decodeLiteral(pattern, segment) };
+  return decodeLiteral(pattern, segment);
 }
 
 function decodeLiteral(pattern: string, segment: string): string {
@@ -170,14 +211,16 @@ export function parsePattern(pattern: string): ParsedPattern {
     let parsed: { segment: PatternSegment; optional: boolean };
     if (text.startsWith(":") || isPrefixed(text)) parsed = parseParam(pattern, text);
     else if (text.startsWith("*")) {
-      if (!isLast) throw invalid(pattern, "a wildcard must be its last segment");
-      if (text !== "*") checkName(pattern, text.slice(1));
-      const name = text === "*" ? "*" : text.slice(1);
-      parsed = { segment: { kind: "wildcard", name }, optional: false };
-    } else parsed = { segment: parseLiteral(pattern, text), optional: false };
-    if (parsed.segment.kind !== "static") {
+      parsed = { segment: parseStar(pattern, text, isLast), optional: false };
+    } else if (isLast && text.endsWith("*")) {
+      const prefix = parseLiteral(pattern, text.slice(0, -1));
+      parsed = { segment: { kind: "wildcard", name: "*", prefix }, optional: false };
+    } else {
+      parsed = { segment: { kind: "static", text: parseLiteral(pattern, text) }, optional: false };
+    }
+    if (parsed.segment.kind !== "static" && parsed.segment.name !== "") {
       if (names.has(parsed.segment.name)) {
-        throw invalid(pattern, `it names "${parsed.segment.name}" twice`);
+        throw invalid(pattern, `it names "${parsed.segment.name}" twice; rename one`);
       }
       names.add(parsed.segment.name);
     }
@@ -248,8 +291,8 @@ function expandOptional(
 export function shapeOf(form: readonly PatternSegment[]): string {
   return form.map((segment) => {
     if (segment.kind === "static") return encodeURIComponent(segment.text);
-    if (segment.kind === "wildcard") return "*";
     const prefix = encodeURIComponent(segment.prefix);
+    if (segment.kind === "wildcard") return `${prefix}{*}`;
     // Behind a word it may be the name of a method, as in `/users:list`: each is a route of its own.
     const name = /[A-Za-z0-9]$/.test(segment.prefix) ? segment.name : "";
     return `${prefix}:${name}${segment.constraint === undefined ? "" : `{${segment.constraint}}`}`;

@@ -1,14 +1,20 @@
 /**
  * The tree that both matchers are built from: one for each method, over decoded segments. A node is
- * a number of segments deep, so a walk with full backtracking visits each node at most once.
+ * a number of segments deep, so a walk with full backtracking visits each node at most once. Below a
+ * parameter that spans segments, it visits each node at most once for each segment of the path.
  */
-import type { PatternSegment } from "./_pattern.ts";
+import { canSpan, compileConstraint, type PatternSegment } from "./_pattern.ts";
 
 /**
  * Longest segment in UTF-16 units that a constraint is run on; a longer one does not satisfy it.
  * The expression is the application's, the segment a stranger's.
  */
 export const MAX_CONSTRAINED_LENGTH = 256;
+
+/** Most segments that one constrained parameter takes. */
+export const MAX_SPAN_SEGMENTS = 64;
+/** Longest value in UTF-16 units of a parameter that takes several segments. */
+export const MAX_SPAN_LENGTH = 2_048;
 
 /** Captured parameters by name. */
 export type Params = Readonly<Record<string, string>>;
@@ -45,7 +51,7 @@ export interface Matcher<T> {
 /** The end of a form of a pattern. */
 export interface Leaf<T> {
   readonly route: Route<T>;
-  /** The parameters' names in the order in which the walk captures them. */
+  /** The parameters' names in the order in which the walk captures them; empty for a `*`. */
   readonly names: readonly string[];
   /** The wildcard that a path without its slash leaves empty. */
   readonly emptyName: string | undefined;
@@ -71,6 +77,10 @@ export interface TreeNode<T> {
   readonly statics: Map<string, TreeNode<T>>;
   readonly constrained: ConstrainedChild<T>[];
   param: TreeNode<T> | undefined;
+  /** Those of `constrained` that may also take several segments, or an empty one. */
+  readonly spanning: ConstrainedChild<T>[];
+  /** Wildcards behind literal text, as in `/assets*`, the longest text first. */
+  readonly prefixedWildcards: { readonly prefix: string; readonly leaf: Leaf<T> }[];
   wildcard: Leaf<T> | undefined;
   leaf: Leaf<T> | undefined;
 }
@@ -81,6 +91,8 @@ export function createNode<T>(): TreeNode<T> {
     statics: new Map(),
     constrained: [],
     param: undefined,
+    spanning: [],
+    prefixedWildcards: [],
     wildcard: undefined,
     leaf: undefined,
   };
@@ -109,10 +121,14 @@ function childOf<T>(
   if (source === undefined && prefix === "") return node.param ??= createNode();
   let child = node.constrained.find((entry) => entry.source === source && entry.prefix === prefix);
   if (!child) {
-    const expression = source === undefined ? undefined : new RegExp(`^(?:${source})$`, "u");
+    const expression = source === undefined ? undefined : compileConstraint(source);
     child = { prefix, source, expression, node: createNode() };
     node.constrained.push(child);
     node.constrained.sort((a, b) => b.prefix.length - a.prefix.length);
+    if (expression !== undefined && canSpan(source!, expression)) {
+      node.spanning.push(child);
+      node.spanning.sort((a, b) => b.prefix.length - a.prefix.length);
+    }
   }
   return child.node;
 }
@@ -133,7 +149,8 @@ export const NO_PARAMS: Params = Object.freeze(Object.create(null));
 export function matchOf<T>(leaf: Leaf<T>, values: readonly string[]): RouteMatch<T> {
   const params: Record<string, string> = {};
   for (let index = 0; index < leaf.names.length; index++) {
-    params[leaf.names[index]!] = values[index]!;
+    const name = leaf.names[index]!;
+    if (name !== "") params[name] = values[index]!;
   }
   if (leaf.emptyName !== undefined) params[leaf.emptyName] = "";
   if (leaf.fixed !== undefined) Object.assign(params, leaf.fixed);

@@ -158,7 +158,8 @@ interface AnyRequest {
 }
 
 /** A parameter with the text before it, or the rest at the end. */
-const PLACEHOLDER = /(\/[^/{}:*]*):(\w+)(?:\{(?:[^{}]|\{[^{}]*\})*\})?(\??)|\/\*(\w*)$/g;
+const PLACEHOLDER =
+  /(\/[^/{}:*]*):([\p{L}\p{N}_$-]+)(?:\{(?:[^{}]|\{[^{}]*\})*\})?(\??)|(?:(?<=\/)|(?=\*$))\*(\w*)$/gu;
 
 /** A segment that a URL resolves, even when it is percent-encoded. */
 const DOT_SEGMENT = /\/\.\.?(?:\/|$)/;
@@ -179,7 +180,7 @@ function fillPattern(pattern: string, params: Readonly<Record<string, unknown>>)
         const value = params[rest || "*"];
         if (value === undefined || value === null) throw refusal("the rest is missing");
         if (value !== "") checkNoGap(rest || "*");
-        return `/${textOf(rest || "*", value).split("/").map(encodeURIComponent).join("/")}`;
+        return textOf(rest || "*", value).split("/").map(encodeURIComponent).join("/");
       }
       const text = textOf(name, params[name] ?? "");
       if (text !== "") {

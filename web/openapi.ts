@@ -199,7 +199,7 @@ export function openApi(
   const paths: OpenApiDocument["paths"] = {};
   const components = { schemas: {}, securitySchemes: {} };
   for (const { method, pattern, value } of table.router.routes) {
-    if (!METHODS.test(method) || pattern.endsWith("/*")) continue;
+    if (!METHODS.test(method) || /\*$|\/\*\//.test(pattern)) continue;
     const route: RouteDescription = Reflect.get(value.handler, "~description") ?? {};
     for (const [index, form] of parsePattern(pattern).forms.entries()) {
       const path = `/${form.map(templateOf).join("/")}`;

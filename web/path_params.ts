@@ -15,11 +15,12 @@ export type SegmentParams<Segment extends string> = Segment extends `:${infer Na
   ? NamedParam<Name>
   : Segment extends `*${infer Name}` ? { [Key in Name extends "" ? "*" : Name]: string }
   : Segment extends `${string}:${infer Name}` ? NamedParam<Name>
+  : Segment extends `${string}*` ? { "*": string }
   : unknown;
 
 /** The parameters of segments with slashes between them. */
 export type SegmentsParams<Path extends string> = Path extends `${infer Segment}/${infer Rest}`
-  ? SegmentParams<Segment> & SegmentsParams<Rest>
+  ? (Segment extends `${string}*` ? unknown : SegmentParams<Segment>) & SegmentsParams<Rest>
   : SegmentParams<Path>;
 
 /** An intersection written as one object. */

@@ -59,20 +59,22 @@ const METHOD = /^[!#$%&'*+\-.^_`|~0-9A-Za-z]{1,32}$/;
  * Finds the value that was registered for a method and a path.
  *
  * A pattern's segments are literals, parameters (`:id`, with a constraint `:id{[0-9]+}`, optional
- * `:id?`, behind literal text `@:user`) or, at the end, a wildcard (`*path`, or `*` under the name `"*"`) that takes the rest of
- * the path, which may be empty. At each segment a literal is tried before a parameter behind text
- * (the longest text first), before a constrained parameter
- * (in order of registration), before a parameter, before the wildcard, and a branch that leads
- * nowhere is given up for the next one. Two patterns that match the same paths under the same
- * method are refused.
+ * `:id?`, behind literal text `@:user`, without a name `*`) or, at the end, a wildcard (`*path`, or `*`
+ * and `text*` under the name `"*"`) that takes the rest of the path, which may be empty. `/a/*` also
+ * matches `/a` if nothing else does.
+ *
+ * At each segment a literal is tried first, then a parameter behind text (the longest text first), a
+ * constrained parameter (in order of registration), a parameter, a constrained parameter over several
+ * segments (as many as possible), and a wildcard. A branch that leads nowhere is given up for the next
+ * one. Two patterns that match the same paths under the same method are refused.
  *
  * The path is split while it is raw and each segment is decoded once: `a%2Fb` is one segment and
  * gives the parameter `a/b`. In a wildcard's value an encoded slash stays `%2F`.
  *
- * A constraint is an ordinary regular expression with the `u` flag that must match the whole
- * segment. It runs on data from strangers, and JavaScript's engine backtracks: write expressions
- * that are linear (no nested quantifiers such as `(a+)+`). A segment longer than 256 UTF-16 units
- * never satisfies a constraint, which bounds the damage but does not remove it.
+ * A constraint is an ordinary regular expression that must match the whole value, slashes included. It
+ * runs on data from strangers, and JavaScript's engine backtracks: write expressions that are linear (no
+ * nested quantifiers such as `(a+)+`). A value never satisfies a constraint if it has over 2,048 UTF-16
+ * units, over 64 segments, or a segment of over 256 units, which bounds the damage but does not remove it.
  *
  * Registering costs time linear in the pattern; the first match after it builds the trees of all
  * routes. A match costs time linear in the path, and with backtracking at most in the routes too.
@@ -101,6 +103,8 @@ export class Router<T> {
   /** The pattern that owns each shape of each method. */
   readonly #shapes = new Map<string, string>();
   #matcher: Matcher<T> | undefined;
+  /** Finds `/a/*` for `/a`. It is asked last, so that it takes no path from any other route. */
+  #bareMatcher: Matcher<T> | undefined;
   #methods: string[] = [];
 
   /** Makes an empty router. */
@@ -161,7 +165,8 @@ export class Router<T> {
    * @throws {MalformedPathError} If the path is not valid percent-encoded UTF-8.
    */
   match(method: string, path: string): RouteMatch<T> | undefined {
-    return (this.#matcher ?? this.#build()).match(method, path);
+    return (this.#matcher ?? this.#build()).match(method, path) ??
+      this.#bareMatcher?.match(method, path);
   }
 
   /**
@@ -189,28 +194,49 @@ export class Router<T> {
   #build(): Matcher<T> {
     const own = new Set(this.#registrations.map((registration) => registration.route.method));
     const candidates = new Set<string>();
-    const trees = new Map<string, TreeNode<T>>();
     for (const method of [...own, ...(own.has("*") ? COMMON_METHODS : [])]) {
       if (method === "*") continue;
       candidates.add(method);
       if (method === "GET") candidates.add("HEAD");
     }
-    for (const method of own) {
-      if (method !== "*") trees.set(method, this.#tree(method));
-    }
-    const others = this.#tree("*");
-    if (!own.has("HEAD")) trees.set("HEAD", trees.get("GET") ?? others);
     this.#methods = [...candidates];
-    return this.#matcher = createMatcher(this.#strategy, trees, others);
+
+    const hasBare = this.#trailingSlash === "strict" &&
+      this.#registrations.some(({ forms }) => forms.some(endsWithStar));
+    this.#bareMatcher = hasBare
+      ? this.#matcherOf(own, (methods) => this.#bareTree(methods))
+      : undefined;
+    return this.#matcher = this.#matcherOf(own, (methods) => this.#tree(methods));
   }
 
-  /** Builds the tree of a method: its own routes win over those it falls back to. */
-  #tree(method: string): TreeNode<T> {
-    const methods = method === "HEAD"
-      ? ["HEAD", "GET", "*"]
-      : method === "*"
-      ? ["*"]
-      : [method, "*"];
+  /** Makes a matcher with a tree for each method, of its own routes and those it falls back to. */
+  #matcherOf(own: ReadonlySet<string>, treeOf: (methods: string[]) => TreeNode<T>): Matcher<T> {
+    const trees = new Map<string, TreeNode<T>>();
+    for (const method of own) {
+      if (method === "*") continue;
+      trees.set(method, treeOf(method === "HEAD" ? ["HEAD", "GET", "*"] : [method, "*"]));
+    }
+    const others = treeOf(["*"]);
+    if (!own.has("HEAD")) trees.set("HEAD", trees.get("GET") ?? others);
+    return createMatcher(this.#strategy, trees, others);
+  }
+
+  /** Builds the tree of the patterns that end with `/*`, without that end. */
+  #bareTree(methods: readonly string[]): TreeNode<T> {
+    const root = createNode<T>();
+    for (const method of methods) {
+      for (const { route, forms } of this.#registrations) {
+        if (route.method !== method) continue;
+        for (const form of forms.filter(endsWithStar)) {
+          insertLeaf(root, form.slice(0, -1), route, undefined, form);
+        }
+      }
+    }
+    return root;
+  }
+
+  /** Builds the tree of some methods: the routes of an earlier one win. */
+  #tree(methods: readonly string[]): TreeNode<T> {
     const root = createNode<T>();
     const redirects: (() => void)[] = [];
     for (const own of methods) {
@@ -274,8 +300,20 @@ function insertLeaf<T>(
     redirect,
     fixed,
   };
-  if (last.kind === "wildcard") node.wildcard ??= leaf;
-  else node.leaf ??= leaf;
+  if (last.kind !== "wildcard") {
+    node.leaf ??= leaf;
+  } else if (last.prefix === "") {
+    node.wildcard ??= leaf;
+  } else {
+    node.prefixedWildcards.push({ prefix: last.prefix, leaf });
+    node.prefixedWildcards.sort((a, b) => b.prefix.length - a.prefix.length);
+  }
+}
+
+/** Whether a form ends with `/*` behind at least one segment. */
+function endsWithStar(form: readonly PatternSegment[]): boolean {
+  const last = form.at(-1)!;
+  return form.length > 1 && last.kind === "wildcard" && last.name === "*" && last.prefix === "";
 }
 
 function hasTrailingSlash(form: readonly PatternSegment[]): boolean {
@@ -292,7 +330,9 @@ function toggleTrailingSlash(
   form: readonly PatternSegment[],
 ): readonly PatternSegment[] | undefined {
   const last = form.at(-1)!;
-  if (last.kind === "wildcard") return form.length > 1 ? form.slice(0, -1) : undefined;
+  if (last.kind === "wildcard") {
+    return form.length > 1 && last.prefix === "" ? form.slice(0, -1) : undefined;
+  }
   if (hasTrailingSlash(form)) return form.slice(0, -1);
   if (last.kind === "static" && last.text === "") return undefined;
   return [...form, { kind: "static", text: "" }];

@@ -154,6 +154,73 @@ const CASES: Case[] = [
     },
   },
   {
+    name: "lets a constraint take several segments, after the routes that take one",
+    routes: [
+      "GET /f/:name{.+\\.png}",
+      "GET /f/:dir/index.png",
+      "GET /f/*rest",
+      "GET /v2/:image{[a-z/]+}/blobs/:digest?",
+      "GET /one/:x{[^/]+}",
+      "GET /any/:x{.*}",
+      "GET /at/@:x{\\S+}",
+    ],
+    requests: {
+      "GET /f/b.png": ["/f/:name{.+\\.png}", { name: "b.png" }],
+      "GET /f/a/b%20c.png": ["/f/:name{.+\\.png}", { name: "a/b c.png" }],
+      "GET /f/a/index.png": ["/f/:dir/index.png", { dir: "a" }],
+      "GET /f/a/b.jpg": ["/f/*rest", { rest: "a/b.jpg" }],
+      "GET /v2/a/b/blobs/7": ["/v2/:image{[a-z/]+}/blobs/:digest?", { image: "a/b", digest: "7" }],
+      "GET /v2/a/b/blobs/blobs": ["/v2/:image{[a-z/]+}/blobs/:digest?", { image: "a/b/blobs" }],
+      "GET /v2/a/1/blobs": undefined,
+      "GET /one/a/b": undefined,
+      "GET /any/": ["/any/:x{.*}", { x: "" }],
+      "GET /any/a/": ["/any/:x{.*}", { x: "a/" }],
+      "GET /any": undefined,
+      "GET /at/@a/b": ["/at/@:x{\\S+}", { x: "a/b" }],
+      "GET /at/a/b": undefined,
+    },
+  },
+  {
+    name: "leaves an ignored trailing slash out of several segments",
+    options: { trailingSlash: "ignore" },
+    routes: ["GET /f/:name{.+}"],
+    requests: { "GET /f/a/b/": ["/f/:name{.+}", { name: "a/b" }] },
+  },
+  {
+    name: "takes a star for one segment in the middle, and for the rest behind text",
+    routes: ["GET /a/*/c", "GET /a/*/*/:x/*", "GET /assets*", "GET /assets-v*", "GET /assets/x"],
+    requests: {
+      "GET /a/b/c": ["/a/*/c"],
+      "GET /a/b/b/c/d": ["/a/*/*/:x/*", { x: "c", "*": "d" }],
+      "GET /a/c": undefined,
+      "GET /assets": ["/assets*", { "*": "" }],
+      "GET /assets/app.js": ["/assets*", { "*": "/app.js" }],
+      "GET /assets-v2/a": ["/assets-v*", { "*": "2/a" }],
+      "GET /assets/x": ["/assets/x"],
+      "GET /asset": undefined,
+    },
+  },
+  {
+    name: "takes the path before a last star if no other route does",
+    routes: ["GET /a/*", "* /b/:x/*", "GET /c/d/*", "GET /c/:x"],
+    requests: {
+      "GET /a": ["/a/*", { "*": "" }],
+      "HEAD /a": ["/a/*", { "*": "" }],
+      "POST /a": undefined,
+      "GET /ab": undefined,
+      "PUT /b/1": ["/b/:x/*", { x: "1", "*": "" }],
+      "GET /c/d": ["/c/:x", { x: "d" }],
+    },
+  },
+  {
+    name: "takes names with hyphens, and constraints that the `u` flag refuses",
+    routes: ["GET /a/:user-id", "GET /b/:1{[\\w-.]+\\-x}"],
+    requests: {
+      "GET /a/7": ["/a/:user-id", { "user-id": "7" }],
+      "GET /b/a.b-x": ["/b/:1{[\\w-.]+\\-x}", { 1: "a.b-x" }],
+    },
+  },
+  {
     name: "makes the root optional",
     routes: ["GET /:page?"],
     requests: { "GET /": ["/:page?"], "GET /p": ["/:page?", { page: "p" }], "GET //": undefined },
@@ -314,6 +381,19 @@ for (const matcher of MATCHERS) {
     assertEquals(router.match("GET", "/" + "%31".repeat(256))?.route.value, "id");
     assertEquals(router.match("GET", "/" + "%31".repeat(257)), undefined);
   });
+
+  Deno.test(`\`Router.match()\` (${matcher}) bounds the work for constraints with slashes`, () => {
+    const router = new Router<string>({ matcher });
+    router.add("GET", "/one/:a{.+}", "one");
+    assertEquals(router.match("GET", "/one" + "/x".repeat(64))?.route.value, "one");
+    assertEquals(router.match("GET", "/one" + "/x".repeat(65)), undefined);
+    assertEquals(router.match("GET", "/one" + `/${"x".repeat(250)}`.repeat(9)), undefined);
+
+    // Trying each way to divide this path would take 64 to the power of 6 steps.
+    router.add("GET", "/:a{.+}/:b{.+}/:c{.+}/:d{.+}/:e{.+}/:f{.+}/end", "six");
+    assertEquals(router.match("GET", "/x".repeat(4_000)), undefined);
+    assertEquals(router.match("GET", "/x".repeat(20) + "/end")?.route.value, "six");
+  });
 }
 
 Deno.test("`Router.match()` is linear where every level can branch", () => {
@@ -385,8 +465,8 @@ Deno.test("`Router.add()` refuses a malformed pattern", () => {
     "/a//b",
     "/*a/b",
     "/:",
-    "/:1",
-    "/:a-b",
+    "/:a.png",
+    "/:a-:b",
     "/:a{",
     "/:a{}",
     "/:a{(}",
@@ -464,6 +544,8 @@ Deno.test("`PathParams` follows the pattern", () => {
   assertType<PathParams<"/a/:b?">, { b?: string }>(true);
   assertType<PathParams<"/a/:b{[0-9]+}/*">, { b: string; "*": string }>(true);
   assertType<PathParams<"/:y{\\d{4}}/:m{\\d\\d}?">, { y: string; m?: string }>(true);
+  assertType<PathParams<"/a/*/:b{.+/x}/c*">, { b: string; "*": string }>(true);
+  assertType<PathParams<"/a/*/:b">, { b: string }>(true);
   assertType<PathParams<string>, Record<string, string | undefined>>(true);
 });
 
@@ -554,7 +636,7 @@ const PATTERN_SEGMENTS = [
   ":x{[0-9]+}",
   ":x{[a-b]+}",
   ":x?",
-  ":x{a.*}?",
+  ":x{a[^/]*}?",
 ]; // deno-fmt-ignore
 const PATH_SEGMENTS = [
   "a", "b", "ab", "abc", "b1", "1", "caf%C3%A9", "a%2Fb", "a/b", "12", "%61", "%61b", "", "zz", "a%25",
@@ -577,7 +659,7 @@ Deno.test("`Router.match()` agrees with a naive matcher on random route sets", (
         { length: 1 + random(4) },
         (_, depth) => pick(PATTERN_SEGMENTS).replace(":x", `:p${depth}`),
       );
-      const tail = pick(["", "", "", "", "/", "/*", "/*rest"]);
+      const tail = pick(["", "", "", "", "/", "/*all", "/*rest"]);
       const pattern = "/" + segments.join("/") + tail;
       const method = pick(["GET", "GET", "GET", "*"]);
       try {
@@ -607,4 +689,33 @@ Deno.test("`Router.match()` agrees with a naive matcher on random route sets", (
     }
   }
   assert(matched > sets, `too few requests match anything: ${matched}`);
+});
+
+Deno.test("`Router.match()` gives the same by both matchers for stars and spanning constraints", () => {
+  const seed = Number(setting("GROUNDWORK_SEED") ?? 7_654_321);
+  const random = randomIntegers(seed);
+  const pick = <V>(values: readonly V[]): V => values[random(values.length)]!;
+  const choices = ["a", "b", "ab", "*", "a*", ":x", ":x?", ":x{.+}", ":x{[ab/]*}", "a:x{.+1}"];
+  let matched = 0;
+  for (let set = 0; set < rounds(200); set++) {
+    const trailingSlash = pick(["strict", "redirect", "ignore"] as const);
+    const routers = MATCHERS.map((matcher) => new Router<null>({ matcher, trailingSlash }));
+    for (let count = 1 + random(6); count > 0; count--) {
+      const segment = (_: unknown, depth: number) => pick(choices).replace(":x", `:p${depth}`);
+      const pattern = "/" + Array.from({ length: 1 + random(3) }, segment).join("/");
+      try {
+        for (const router of routers) router.add("GET", pattern, null);
+      } catch (error) {
+        assertInstanceOf(error, RoutePatternError);
+      }
+    }
+
+    for (let request = 0; request < 12; request++) {
+      const path = "/" + Array.from({ length: 1 + random(4) }, () => pick(PATH_SEGMENTS)).join("/");
+      const [walked, compiled] = routers.map((router) => JSON.stringify(router.match("GET", path)));
+      assertEquals(compiled, walked, `seed ${seed}, set ${set}: ${path}`);
+      if (walked !== undefined) matched++;
+    }
+  }
+  assert(matched > 0);
 });
