@@ -1,6 +1,6 @@
 /** Services that several processes use. An environment variable tells those where they are. */
 import { renamed } from "../stack/renamed.ts";
-import { type Descriptor, send } from "./control.ts";
+import { type Descriptor, refuseCommands, send } from "./control.ts";
 import { Handle } from "./_handle.ts";
 import { startService } from "./start.ts";
 import { TestServiceError } from "./test_service_error.ts";
@@ -21,6 +21,11 @@ export type Descriptors = Record<string, Descriptor>;
 export interface SharedServices {
   servers: Descriptors;
   env: Record<string, string>;
+  /**
+   * Starts a service anew on the same ports, and resolves to whether that worked. If not, the workers get its
+   * error until the next restart.
+   */
+  restart(service: Wanted): Promise<boolean>;
   stop(): Promise<void>;
 }
 
@@ -54,7 +59,8 @@ export async function startShared(wanted: readonly Wanted[]): Promise<SharedServ
     wanted.map(({ definition, options }) => startService(definition, options)),
   );
   const handles = results.flatMap((one) => one.status === "fulfilled" ? [one.value] : []);
-  const stop = async () => void await Promise.all(handles.map((handle) => handle.stop()));
+  const stops = handles.map((handle) => () => handle.stop());
+  const stop = async () => void await Promise.all(stops.map((stopOne) => stopOne()));
   for (const [index, result] of results.entries()) {
     if (result.status === "fulfilled") continue;
     await stop();
@@ -69,8 +75,22 @@ export async function startShared(wanted: readonly Wanted[]): Promise<SharedServ
     const compose = server && { service: server.service, variables: server.variables };
     servers[key] = { ...Handle.descriptorOf(handles[index]!), ...compose && { compose } };
   }
+
+  const restart = async (service: Wanted): Promise<boolean> => {
+    const { key, definition, options } = service;
+    const index = wanted.indexOf(service);
+    await stops[index]!();
+    try {
+      const handle = await startService(definition, options, definition.name, servers[key]);
+      stops[index] = () => handle.stop();
+      return true;
+    } catch (error) {
+      stops[index] = refuseCommands(servers[key]!, error);
+      return false;
+    }
+  };
   // Those of an enclosing `groundwork run` stay in reach.
-  return { servers, env: envOf({ ...readShared(), ...servers }), stop };
+  return { servers, env: envOf({ ...readShared(), ...servers }), restart, stop };
 }
 
 /** Points the environment at a worker's own forks of the shared services, in their first state. */

@@ -17,6 +17,7 @@ import {
 } from "./start.ts";
 import type { ServiceName, TestService } from "./test_service.ts";
 import { listWanted, readCompose } from "./_wanted.ts";
+import { followFiles, isWatching } from "./_watch_mode.ts";
 
 /** The services that {@linkcode globalSetup} starts, by name or alias; at least one, or `docker`. */
 export interface GlobalSetupOptions {
@@ -99,7 +100,8 @@ function readWanted(
  * Returns the global set-up for Vitest or Jest. It starts the services, migrates once, sets their
  * environment variables, and resolves to its teardown. With `@groundwork/std/testing/vitest` or
  * `@groundwork/std/testing/jest` in `setupFiles`, each worker gets forks of its own.
- * In a run of several projects, each has the services of its own set-up.
+ * In a run of several projects, each has the services of its own set-up. In watch mode, a service starts
+ * anew when its migrations or other files have changed.
  *
  * @throws {TypeError} For an option that is unknown or of the wrong type, or if no service is named.
  */
@@ -113,19 +115,27 @@ export function globalSetup(options: GlobalSetupOptions): () => Promise<() => Pr
     const project = projectOf(runner);
     // Jest ignores the teardown, and in watch mode sets up again for each run.
     await tearDowns.get(project.id)?.();
-    using plan = selection && await readCompose(selection);
+    using files = new DisposableStack();
+    const plan = files.use(selection && await readCompose(selection));
     const wanted = listWanted(named, plan?.servers);
     refuseOverlap(project, wanted.map(({ key }) => key));
     for (const line of plan?.omissions ?? []) console.warn(line);
+
     const releaseDocker = options.docker ? await useDocker() : undefined;
-    const { servers, stop } = await startShared(wanted).catch(async (error) => {
+    const { servers, restart, stop } = await startShared(wanted).catch(async (error) => {
       await releaseDocker?.();
       throw error;
     });
     const withdraw = publish(project, servers);
+
+    // A restart reads the plan's files again.
+    const keptFiles = isWatching(runner[0]) ? files.move() : undefined;
+    if (isWatching(runner[0])) followFiles(runner[0], wanted, restart);
+
     const tearDown = async (): Promise<void> => {
       tearDowns.delete(project.id);
       withdraw();
+      keptFiles?.dispose();
       await Promise.all([stop(), releaseDocker?.()]);
     };
     tearDowns.set(project.id, tearDown);

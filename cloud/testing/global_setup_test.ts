@@ -3,6 +3,7 @@ import { assertEquals, assertNotEquals, assertRejects, assertThrows } from "@std
 import process from "node:process";
 import { PostgresConnection } from "../../orm/postgres/mod.ts";
 import { claimForks, PROJECT_VARIABLE } from "./_shared.ts";
+import { folderWith } from "./_test_folder.ts";
 import { globalSetup, sharedService, TestServiceError } from "./mod.ts";
 
 const WORKER_ID = "GROUNDWORK_TEST_WORKER_ID";
@@ -72,4 +73,55 @@ Deno.test("globalSetup() gives each project of a run its own services", async ()
   for (const runner of [[], [users], [{}, jestProject("third", [])]]) {
     await assertRejects(() => setUp()(...runner), TestServiceError, "another globalSetup()");
   }
+});
+
+/** What Vitest gives to a global set-up in watch mode. */
+function watchingProject() {
+  const listeners = [];
+  const config = { watch: true, forceRerunTriggers: [] };
+  return {
+    config: {},
+    vitest: { config, vite: { watcher: { add() {} } } },
+    isRootProject: () => true,
+    onTestsRerun: (listener) => listeners.push(listener),
+    async rerun() {
+      await Promise.all(listeners.map((listener) => listener()));
+      await claimForks(WORKER_ID);
+    },
+  };
+}
+
+Deno.test("globalSetup() takes up new, broken and mended migrations in watch mode", async () => {
+  using folder = folderWith({ "1_users/migration.sql": "CREATE TABLE users AS SELECT 1 AS id" });
+  const write = (sql) => Deno.writeTextFileSync(`${folder.path}/2_phone.sql`, sql);
+  const users = () => query(sharedService("postgres").url, "TABLE users");
+  const project = watchingProject();
+  await using stack = new AsyncDisposableStack();
+  stack.defer(await globalSetup({ postgres: { migrations: folder.path }, redis: true })(project));
+  assertEquals(project.vitest.config.forceRerunTriggers.length, 3);
+
+  await project.rerun();
+  const { port } = sharedService("postgres");
+  await project.rerun();
+  assertEquals([await users(), sharedService("postgres").port], [[{ id: 1 }], port]);
+
+  write("ALTER TABLE users ADD phone txet");
+  for (let run = 0; run < 2; run++) {
+    const error = await assertRejects(() => project.rerun(), TestServiceError, "2_phone.sql:1");
+    assertEquals(error.code, "migration_failed");
+  }
+
+  write("ALTER TABLE users ADD phone text");
+  await project.rerun();
+  assertEquals(await users(), [{ id: 1, phone: null }]);
+});
+
+Deno.test("globalSetup() calls a migration function before each run in watch mode", async () => {
+  let runs = 0;
+  const migrations = (url) => query(url, `CREATE TABLE t AS SELECT ${++runs} AS run`);
+  const project = watchingProject();
+  await using stack = new AsyncDisposableStack();
+  stack.defer(await globalSetup({ postgres: { migrations } })(project));
+  await project.rerun();
+  assertEquals(await query(sharedService("postgres").url, "TABLE t"), [{ run: 2 }]);
 });

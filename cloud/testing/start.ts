@@ -8,7 +8,7 @@ import type { PostgresSettings } from "../services/postgres/definition.ts";
 import type { RedisSettings } from "../services/redis/definition.ts";
 import type { ServiceDefinition, Settings } from "../stack/definition.ts";
 import { resolveSettings } from "../stack/resolve_settings.ts";
-import { type Response, send, unwrap } from "./control.ts";
+import { type Descriptor, type Response, send, unwrap } from "./control.ts";
 import { Handle } from "./_handle.ts";
 import type { TestService } from "./test_service.ts";
 import { TestServiceError } from "./test_service_error.ts";
@@ -124,11 +124,17 @@ async function startThread(
   }
 }
 
-/** Starts a service that tests can start. `owner` is the function that took the options, for errors. */
+/**
+ * Starts a service that tests can start.
+ *
+ * @param owner The function that took the options, for errors.
+ * @param predecessor A stopped server whose ports and token it takes over.
+ */
 export async function startService(
   definition: ServiceDefinition,
   options: object = {},
   owner = definition.name,
+  predecessor?: Descriptor,
 ): Promise<Handle> {
   const rules: Record<string, Rule> = {};
   for (const [name, { rule, flag }] of Object.entries(definition.settings ?? {})) {
@@ -144,6 +150,11 @@ export async function startService(
     if (typeof value === "function") preparations.push(value as (url: string) => unknown);
     if (value !== undefined) setup[name] = typeof value === "function" || value;
   }
+  if (predecessor !== undefined) {
+    setup["port"] = predecessor.port;
+    setup["control"] = { port: predecessor.controlPort, token: predecessor.token };
+  }
+
   const service = await startThread(definition, setup);
   if (preparations.length === 0) return service;
   try {

@@ -38,7 +38,7 @@ async function respond(run: () => Promise<Descriptor | void>): Promise<Response>
 class ServiceThread<Data> {
   readonly #definition: TestingDefinition;
   readonly #driver: Driver<Data>;
-  readonly #token = crypto.randomUUID();
+  readonly #token: string = workerData.control?.token ?? crypto.randomUUID();
   readonly #entries = new Map<number, Entry<Data>>();
   #controlPort = 0;
   #nextId = FIRST_ID;
@@ -53,7 +53,8 @@ class ServiceThread<Data> {
   async start(): Promise<Descriptor> {
     const data = await this.#driver.initialData();
     const instance = await Instance.start(this.#driver, data, { port: workerData.port });
-    const control = await listenSockets({ hostname: HOSTNAME }, (socket) => this.#serve(socket));
+    const address = { hostname: HOSTNAME, port: workerData.control?.port ?? 0 };
+    const control = await listenSockets(address, (socket) => this.#serve(socket));
     this.#controlPort = control.port;
     return this.#add(instance);
   }
