@@ -21,7 +21,7 @@ import type { Query } from "./query.ts";
 import { Collector } from "./query/collect.ts";
 import { compile, namedAnalyzers } from "./query/compile.ts";
 import { OutOfTime, QueryContext, type View } from "./query/context.ts";
-import { COMPUTED, type Extended, INDEX_ORDER, UNSCALED_BM25 } from "./query/extensions.ts";
+import { COMPUTED, type Extended, INDEX_ORDER, OPENSEARCH_3_SCORES } from "./query/extensions.ts";
 import { explainAll, hitOf, probe, textsOf } from "./query/hits.ts";
 import type { Plan } from "./query/scorer.ts";
 import { type Ranked, TopHits } from "./query/top_hits.ts";
@@ -117,7 +117,7 @@ class Search<Document> {
     this.#context = new QueryContext(view, this.#timeoutMs);
     this.#context.computed = extended[COMPUTED];
     this.#context.indexOrder = extended[INDEX_ORDER] ?? [];
-    this.#context.isBm25Unscaled = extended[UNSCALED_BM25] ?? false;
+    this.#context.hasOpenSearch3Scores = extended[OPENSEARCH_3_SCORES] ?? false;
     this.#context.shared = request.statistics;
   }
 

@@ -91,7 +91,8 @@ export function toIndexed(field: FieldInfo, value: unknown): string | Long | und
   return fits && (coerce || Number.isInteger(number)) ? whole : undefined;
 }
 
-function formatIp(term: string): string {
+/** Writes the term of an address as that address. */
+export function formatIp(term: string): string {
   if (term.startsWith("00000000000000000000ffff")) {
     return term.slice(24).match(/../g)!.map((part) => parseInt(part, 16)).join(".");
   }

@@ -11,7 +11,7 @@ import {
 } from "./_characters.ts";
 import { SNOWBALL_STEMMERS, stemFilter, STEMMERS, stopFilter } from "./_languages.ts";
 import type { Factories, Parameters } from "./_parameters.ts";
-import { matchesOf, readReplacement } from "./_patterns.ts";
+import { matchesOf, readReplacement, replaceMatches } from "./_patterns.ts";
 import { cjkBigrams, fingerprint, shingles } from "./_shingles.ts";
 import { type Analyze, FLATTEN_GRAPH, stackedSynonyms, synonymGraph } from "./_synonyms.ts";
 import {
@@ -231,7 +231,7 @@ export const FILTERS: Factories<Filter, Analyze> = {
     const pattern = await parameters.pattern(parameters.string("pattern"));
     const replacement = readReplacement(parameters, pattern);
     if (parameters.boolean("all", true)) {
-      return mapCharacters((term) => pattern.replaceAll(term, replacement));
+      return mapCharacters((term) => replaceMatches(pattern, term, replacement));
     }
     return mapCharacters((term) => {
       const match = pattern.exec(term);

@@ -7,8 +7,24 @@ export function* matchesOf(pattern: Re2, text: string): Generator<Re2Match> {
     const match = pattern.exec(text, from);
     if (match === undefined) return;
     yield match;
-    from = match.end > match.start ? match.end : match.end + 1;
+    const isPair = text.codePointAt(match.end)! > 0xffff;
+    from = match.end > match.start ? match.end : match.end + (isPair ? 2 : 1);
   }
+}
+
+/** Unlike RE2, Java also replaces an empty match right after another match. */
+export function replaceMatches(
+  pattern: Re2,
+  text: string,
+  replace: (match: Re2Match) => string,
+): string {
+  let result = "";
+  let copied = 0;
+  for (const match of matchesOf(pattern, text)) {
+    result += text.slice(copied, match.start) + replace(match);
+    copied = match.end;
+  }
+  return result + text.slice(copied);
 }
 
 /** Reads the parameter `replacement`, in which `$1` and `${name}` stand for groups. */

@@ -10,7 +10,7 @@ export type Interval = [least: Long, greatest: Long];
 const BOUNDS = ["gt", "gte", "lt", "lte"];
 
 /** Reads a CIDR block. */
-function blockOf(text: string): Interval | undefined {
+export function blockOf(text: string): Interval | undefined {
   const [, start = "", length] = /^([^/]*)\/(\d+)$/.exec(text) ?? [];
   const address = parseIp(start);
   const free = (start.includes(":") ? 128 : 32) - Number(length);

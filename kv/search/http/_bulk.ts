@@ -25,6 +25,7 @@ import {
   readConditions,
   readRefresh,
   readUpdate,
+  refreshNotice,
   withSource,
   writeAll,
 } from "./_writing.ts";
@@ -141,8 +142,9 @@ class Bulk {
       for (const action of actions) action.outcome ??= json;
     }
     await writeAll(actions, false, this.#context);
+    const notice = refreshNotice(this.#call.parameters);
     for (const action of actions) {
-      const item = describe(action, this.#call.dialect);
+      const item = describe(action, this.#call.dialect, notice);
       if (item.error) this.#hasErrors = true;
       else this.#written.add(action.index);
       const comma = this.done++ > 0 ? "," : "";

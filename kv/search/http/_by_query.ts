@@ -18,6 +18,8 @@ interface Job {
   targets(): Target[];
   query: unknown;
   pageSize?: number | undefined;
+  /** The counts that its response lacks. */
+  omitted?: readonly ("created" | "updated")[];
   /** The part of each document that its item needs. */
   source: SourceFilter;
   /** Returns nothing for a document that a script leaves alone. */
@@ -123,7 +125,8 @@ async function carryOut(
   const indexes = job.refresh ? [...written] : [];
   await context.cluster.each(indexes, "maintain", (index) => ({ index, action: "_refresh" }));
   const canceled = task.isCancelled ? "by user request" : undefined;
-  return { took: call.tookMs, timed_out: false, ...counts, canceled, failures };
+  const omitted = Object.fromEntries((job.omitted ?? []).map((name) => [name, undefined]));
+  return { took: call.tookMs, timed_out: false, ...counts, ...omitted, canceled, failures };
 }
 
 async function run(
@@ -166,6 +169,7 @@ function inPlace(isDelete: boolean): Endpoint {
         targets: () => call.targets(),
         query,
         source: !isDelete,
+        omitted: isDelete ? ["created", "updated"] : ["created"],
         itemOf: (hit) => change(itemOf(hit), hit),
       };
     });

@@ -382,7 +382,11 @@ export function templateEndpoints(kind: TemplateKind): Record<"get" | "put" | "d
     async delete({ path }, { catalog, cluster }) {
       const { templates } = catalog.state;
       const names = Object.keys(templates[kind]).filter((one) => fitsPattern(path.name!, one));
-      if (names.length === 0 && !path.name!.includes("*")) throw missing(path.name!);
+      if (names.length === 0 && !path.name!.includes("*")) {
+        if (kind === "component_template") throw missing(path.name!);
+        const reason = `index_template [${path.name}] missing`;
+        throw new Failure(404, "index_template_missing_exception", reason);
+      }
       const used = Object.values(templates.index_template).flatMap((one) => one.composed_of ?? []);
       const inUse = kind === "component_template" && names.find((name) => used.includes(name));
       if (inUse) {

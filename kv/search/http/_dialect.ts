@@ -89,8 +89,8 @@ export class Dialect {
     return this.major === FIRST_ELASTICSEARCH;
   }
 
-  /** Whether scores lack the constant factor of BM25. */
-  get isBm25Unscaled(): boolean {
+  /** Whether scores lack the constant factor of BM25, and keywords are not scored by their rarity. */
+  get hasOpenSearch3Scores(): boolean {
     return this.isAtLeast({ opensearch: "3" });
   }
 

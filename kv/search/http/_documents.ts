@@ -14,6 +14,7 @@ import {
   readConditions,
   readRefresh,
   readUpdate,
+  refreshNotice,
   withSource,
   writeAll,
 } from "./_writing.ts";
@@ -41,7 +42,7 @@ function itemOf({ path, parameters }: Call, ifAbsent: boolean): Item {
 async function writeOne(item: Item, call: Call, context: Context): Promise<Reply> {
   await writeAll([item], readRefresh(call.parameters), context);
   call.hasTakenEffect = true;
-  const { status, ...body } = describe(item, call.dialect);
+  const { status, ...body } = describe(item, call.dialect, refreshNotice(call.parameters));
   if (body.error) throw Failure.from({ status, error: body.error as Cause });
   return new ResponseBody(call).add([withSource(body, item)]).reply(status);
 }

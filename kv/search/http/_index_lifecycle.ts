@@ -83,7 +83,10 @@ export const copyIndex: Endpoint = async (call, context) => {
   const given = readAll("resize", json, readDefinition);
   if (!catalog.has(from)) throw noSuchIndex(from);
   checkIndexName(name);
-  if (indexesOf(catalog, name).length > 0) throw illegal(`[${name}] already exists as an alias`);
+  if (indexesOf(catalog, name).length > 0) {
+    const reason = `Invalid index name [${name}], already exists as alias`;
+    throw new Failure(400, "invalid_index_name_exception", reason, { index: name });
+  }
   const { tuning, source } = catalog.entry(from);
   if (!tuning.isReadOnly) {
     throw new Failure(

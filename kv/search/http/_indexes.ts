@@ -55,10 +55,9 @@ export function settingsOf(
 export function describeIndexes(...parts: string[]): Endpoint {
   return async (call, context) => {
     const indexes = call.indexes();
-    if (indexes.length === 0 && call.request.method === "HEAD") throw noSuchIndex(call.path.index!);
     const patterns = call.path.name?.split(",");
     const schemas = parts.includes("mappings") ? await schemasOf(indexes, context) : [];
-    return dictionary(indexes.map((name, at) => {
+    return dictionary(indexes.flatMap((name, at): [string, Json][] => {
       const { aliases, root, stream } = context.catalog.info(name);
       const plain = schemas[at] && mappingsOf(schemas[at], root);
       const mappings = includesType(call) ? { _doc: plain } : plain;
@@ -69,11 +68,13 @@ export function describeIndexes(...parts: string[]): Endpoint {
       };
       const defaults = call.parameters.boolean("include_defaults") &&
         { defaults: settingsOf(name, call.parameters, context, patterns, true) };
-      return [name, {
+      // An index that has none of the named settings is left out.
+      if (patterns && !defaults && Object.keys(all.settings as Json).length === 0) return [];
+      return [[name, {
         ...Object.fromEntries(parts.map((part) => [part, all[part]])),
         ...defaults,
         data_stream: parts.length > 1 ? stream?.name : undefined,
-      }];
+      }]];
     }));
   };
 }

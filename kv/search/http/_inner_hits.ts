@@ -5,7 +5,7 @@ import { SearchError } from "../errors.ts";
 import { defined, type FieldLookup } from "../query_string/_leaves.ts";
 import type { ScoringStatistics, SearchRequest } from "../request.ts";
 import type { NestedQuery } from "../query.ts";
-import { UNSCALED_BM25 } from "../query/extensions.ts";
+import { OPENSEARCH_3_SCORES } from "../query/extensions.ts";
 import { SearchIndex } from "../search_index.ts";
 import type { SearchSnapshot } from "../snapshot.ts";
 import type { SearchedEntry } from "./_catalog.ts";
@@ -103,7 +103,7 @@ function scoredFor(
   request: Parameters<typeof defined<SearchRequest>>[0],
 ): SearchRequest {
   return Object.assign(defined<SearchRequest>(request), {
-    [UNSCALED_BM25]: dialect?.isBm25Unscaled,
+    [OPENSEARCH_3_SCORES]: dialect?.hasOpenSearch3Scores,
   });
 }
 

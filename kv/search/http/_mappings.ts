@@ -86,7 +86,8 @@ function readSimilarity(reader: Reader, settings: Settings): Similarity | undefi
   const name = reader.string("similarity") ?? "default";
   const setting = (part: string) => settings[`similarity.${name}.${part}`];
   const type = setting("type") ?? name;
-  if (type === "default") return undefined;
+  const isAskedFor = reader.json.type === "keyword" && reader.boolean("use_similarity");
+  if (type === "default") return isAskedFor ? "bm25" : undefined;
   if (type === "boolean" || type === "classic") return type === "boolean" ? "constant" : "tfidf";
   if (type !== "BM25") throw reader.error(`does not support the similarity [${type}]`);
   return { k1: Number(setting("k1") ?? 1.2), b: Number(setting("b") ?? 0.75) };

@@ -6,12 +6,12 @@ import type { FieldInfo } from "../_field_info.ts";
 import { mappingOf } from "../_internals.ts";
 import type { Long } from "../_longs.ts";
 import { withVisitor } from "../_search.ts";
-import { fromIndexed, toIndexed } from "../_values.ts";
+import { fromIndexed, isNumeric, toIndexed } from "../_values.ts";
 import type { FacetResult } from "../facet.ts";
 import { printNanos, toNanos } from "../fields/nanos.ts";
 import type { Query } from "../query.ts";
 import type { ComputedField } from "../query/context.ts";
-import { COMPUTED, INDEX_ORDER, UNSCALED_BM25 } from "../query/extensions.ts";
+import { COMPUTED, INDEX_ORDER, OPENSEARCH_3_SCORES } from "../query/extensions.ts";
 import { boosted, defined } from "../query_string/_leaves.ts";
 import type { ScoringStatistics, SearchRequest, SearchResult } from "../request.ts";
 import type { QueryValue } from "../schema.ts";
@@ -31,6 +31,7 @@ import {
   sortFor,
   useColumn,
 } from "./_hits.ts";
+import { numberPrinter } from "./aggregations/_number_format.ts";
 import { INDEX } from "./_index_field.ts";
 import { addInnerHits, showNestedHit } from "./_inner_hits.ts";
 import { translateQuery } from "./_query_dsl.ts";
@@ -90,6 +91,11 @@ const COLLAPSE_PAGE = 200;
 /** Returns the function that turns an indexed value into one of `fields`. */
 function printerOf(field: FieldInfo, format?: string): (indexed: string | Long) => unknown {
   const print = field.type === "date" && datePrinter(format ?? field.definition.format);
+  const hasPattern = format !== undefined && format !== "use_field_mapping";
+  if (hasPattern && !print && isNumeric(field.type) && field.type !== "boolean") {
+    const printNumber = numberPrinter(format);
+    return (indexed) => printNumber(typeof indexed === "bigint" ? `${indexed}` : indexed);
+  }
   return (indexed) => {
     if (print) return print(indexed as number);
     const isFloat = field.type === "float";
@@ -233,7 +239,7 @@ export class ShardSearch {
     return Object.assign(request, {
       [COMPUTED]: context.computed,
       [INDEX_ORDER]: order,
-      [UNSCALED_BM25]: context.dialect?.isBm25Unscaled,
+      [OPENSEARCH_3_SCORES]: context.dialect?.hasOpenSearch3Scores,
     });
   }
 

@@ -19,22 +19,28 @@ export function readSourceFilter(value: unknown): SourceFilter | undefined {
   }));
 }
 
-/** A test of a path: whether all below it is kept, none of it, or it depends on what follows. */
-type Verdict = (path: string, isInside: boolean) => boolean | undefined;
+/** A test of the keys that lead to a value: whether all of it is kept, none of it, or it depends on what follows. */
+type Verdict = (keys: readonly string[], isInside: boolean) => boolean | undefined;
 
-function prune(value: unknown, path: string, isInside: boolean, verdict: Verdict): unknown {
+function isEmptyObject(value: unknown): boolean {
+  return isObject(value) && Object.keys(value).length === 0;
+}
+
+function prune(value: unknown, keys: string[], isInside: boolean, verdict: Verdict): unknown {
   if (Array.isArray(value)) {
-    const items = value.map((item) => prune(item, path, isInside, verdict))
-      .filter((item) => item !== undefined);
+    // An item that has lost all its members is left out.
+    const items = value.map((item) => prune(item, keys, isInside, verdict))
+      .filter((item, at) => item !== undefined && isEmptyObject(item) === isEmptyObject(value[at]));
     return items.length > 0 || isInside ? items : undefined;
   }
   if (!isObject(value)) return isInside ? value : undefined;
   const kept: Json = dictionary();
   let isEmpty = true;
   for (const [name, inner] of Object.entries(value)) {
-    const keeps = verdict(path + name, isInside);
+    const innerKeys = [...keys, name];
+    const keeps = verdict(innerKeys, isInside);
     if (keeps === false) continue;
-    const part = prune(inner, `${path}${name}.`, keeps === true, verdict);
+    const part = prune(inner, innerKeys, keeps === true, verdict);
     if (part === undefined) continue;
     kept[name] = part;
     isEmpty = false;
@@ -50,17 +56,19 @@ export function filterSource(text: string, filter: SourceFilter): string | undef
   // A key with dots lies inside the objects that its parts name.
   const covers = (patterns: string[], path: string) =>
     patterns.some((pattern) => fitsPattern(pattern, path) || path.startsWith(`${pattern}.`));
-  const verdict: Verdict = (path, isInside) =>
-    covers(excludes, path) ? false : isInside || covers(includes, path) || undefined;
-  return stringifyExact(prune(parseExact(text), "", includes.length === 0, verdict) ?? {});
+  const verdict: Verdict = (keys, isInside) => {
+    const path = keys.join(".");
+    return covers(excludes, path) ? false : isInside || covers(includes, path) || undefined;
+  };
+  return stringifyExact(prune(parseExact(text), [], includes.length === 0, verdict) ?? {});
 }
 
-/** Applies `filter_path`, where `*` stays within a name, `**` spans any names and `-` excludes. */
+/** Applies `filter_path`, where `*` stays within a key, `**` spans any keys, `\.` is a key's dot and `-` excludes. */
 export function filterPaths(response: unknown, filters: string[]): unknown {
-  const fits = (filter: string, path: string) => {
+  const fits = (filter: string, names: readonly string[]) => {
     let reached = [0];
-    const names = path.split(".");
-    for (const part of filter.split(".")) {
+    for (const escaped of filter.split(/(?<!\\)\./)) {
+      const part = escaped.replaceAll("\\.", ".");
       reached = part === "**"
         ? [...names.keys(), names.length].filter((at) => at >= (reached[0] ?? Infinity))
         : reached.filter((at) => at < names.length && fitsPattern(part, names[at]!)).map((at) =>
@@ -70,11 +78,11 @@ export function filterPaths(response: unknown, filters: string[]): unknown {
     return reached.includes(names.length);
   };
   const includes = filters.filter((filter) => filter[0] !== "-");
-  const verdict: Verdict = (path, isInside) =>
-    filters.some((filter) => filter[0] === "-" && fits(filter.slice(1), path))
+  const verdict: Verdict = (keys, isInside) =>
+    filters.some((filter) => filter[0] === "-" && fits(filter.slice(1), keys))
       ? false
-      : isInside || includes.some((filter) => fits(filter, path)) || undefined;
-  return prune(response, "", includes.length === 0, verdict) ?? {};
+      : isInside || includes.some((filter) => fits(filter, keys)) || undefined;
+  return prune(response, [], includes.length === 0, verdict) ?? {};
 }
 
 /** Lists the values at a path with dots, through arrays and through keys that have dots themselves. */

@@ -14,7 +14,7 @@ import {
   type TermSuggestOptions,
 } from "../text/suggest.ts";
 import { readFuzziness, suggestCompletions, type Suggestion } from "./fields/completion.ts";
-import { malformed } from "./_failure.ts";
+import { illegal, malformed } from "./_failure.ts";
 import { type Json, own, readAll, Reader } from "./_reader.ts";
 import { filterSource, type SourceFilter } from "./_source.ts";
 
@@ -154,7 +154,10 @@ const KINDS: Readonly<Record<string, (reader: Reader, common: Common) => Suggest
       const field = mappingOf(snapshot).field(name);
       if (field?.type === "completion") return suggestCompletions(snapshot, field, request);
       // Older versions indexed a completion field as a keyword.
-      const maxEdits = fuzzy && (fuzzy.edits ?? (text.length > 5 ? 2 : 1));
+      if (field?.type !== "keyword") {
+        throw illegal(`Field [${name}] is not a completion suggest field`);
+      }
+      const maxEdits = fuzzy?.edits;
       return complete(
         snapshot,
         defined<CompleteOptions>({ field: name, prefix: text, limit, maxEdits }),

@@ -18,7 +18,7 @@ export class Client {
   }
 
   /** Sends `METHOD /path`. An array becomes a line of JSON for each item. */
-  #request(line: string, body: unknown, headers = {}): Promise<Response> {
+  request(line: string, body: unknown, headers = {}): Promise<Response> {
     const [method, path] = line.split(" ") as [string, string];
     const text = Array.isArray(body)
       ? body.map((item) => `${JSON.stringify(item)}\n`).join("")
@@ -37,11 +37,11 @@ export class Client {
 
   /** Returns a response as it is, with the digits of its numbers. */
   async text(line: string, body?: unknown): Promise<string> {
-    return await (await this.#request(line, body)).text();
+    return await (await this.request(line, body)).text();
   }
 
   async send(line: string, body?: unknown, headers = {}): Promise<{ status: number; body: Any }> {
-    const response = await this.#request(line, body, headers);
+    const response = await this.request(line, body, headers);
     const reply = await response.text();
     const isJson = reply !== "" && response.headers.get("content-type")!.includes("json");
     return { status: response.status, body: isJson ? JSON.parse(reply) : reply };

@@ -30,6 +30,7 @@ export interface Item {
 const STATUSES = { created: 201, updated: 200, deleted: 200, unchanged: 200, not_found: 404 };
 /** The outcome that Elasticsearch reports for a document that a pipeline has dropped. */
 const DROPPED = { result: "unchanged", version: -3, sequence: 0 } as const;
+const NO_VERSION = -1;
 const ONE_SHARD = { total: 1, successful: 1, failed: 0 };
 /** Ids with a common start keep the dictionary small. */
 const ids = { prefix: "", next: 0 };
@@ -81,6 +82,12 @@ export function readUpdate(json: Json, item: Item): void {
 
 export function readRefresh(parameters: Reader): boolean {
   return (parameters.choice("refresh", "true", "false", "wait_for", "") ?? "false") !== "false";
+}
+
+/** Returns the member that tells of a refresh, which one that is only waited for does not get. */
+export function refreshNotice(parameters: Reader): { forced_refresh?: true } {
+  const isForced = readRefresh(parameters) && parameters.string("refresh") !== "wait_for";
+  return isForced ? { forced_refresh: true } : {};
 }
 
 async function indexFor({ index, write, requiresAlias }: Item, context: Context): Promise<string> {
@@ -209,10 +216,15 @@ export async function writeAll(items: Item[], refresh: boolean, context: Context
   }));
 }
 
-/** Describes an item that has been carried out, with its `status` and perhaps an `error`. */
+/**
+ * Describes an item that has been carried out, with its `status` and perhaps an `error`.
+ *
+ * @param notice Further members of an item that has been written.
+ */
 export function describe(
   { index, write, outcome }: Item,
   dialect: Dialect,
+  notice: Json = {},
 ): Json & { status: number } {
   const _index = index, _id = write.id;
   if ("error" in outcome!) {
@@ -233,12 +245,15 @@ export function describe(
     };
     return { _index, ...dialect.type, _id, status: 404, error };
   }
+
+  const isNoop = result === "unchanged" || isDeclined;
   return {
     _index,
     ...dialect.type,
     _id,
-    _version: version,
-    result: result === "unchanged" || isDeclined ? "noop" : result,
+    _version: isDeclined ? NO_VERSION : version,
+    result: isNoop ? "noop" : result,
+    ...!isNoop && notice,
     _shards: ONE_SHARD,
     _seq_no: sequence,
     _primary_term: 1,

@@ -1,12 +1,32 @@
-import { assertEquals } from "@std/assert";
-import { CASE_FILES, outcomeOf, readCases } from "./_test_cases.ts";
-import { open } from "./_test_client.ts";
+/**
+ * The cases in `testdata/`, on a server that answers as OpenSearch 3. To record them, set
+ * `GROUNDWORK_INCUMBENT` to the URL of an OpenSearch 3.5. All its data is deleted.
+ */
+import { recordedCases } from "../../../_internal/testing/recorded_cases.ts";
+import { emptyOpenSearch, sessionOf } from "./_test_cases.ts";
+import { Client, open, startCluster } from "./_test_client.ts";
 
-for (const name of CASE_FILES) {
-  Deno.test(`the requests about ${name} have the outcomes that OpenSearch gave`, async () => {
-    await using client = await open();
-    for (const { request, expected } of await readCases(name)) {
-      assertEquals(await outcomeOf(client, request), expected, request);
+const CLUSTER = "a cluster";
+
+recordedCases("The search API", {
+  folder: new URL("testdata/", import.meta.url),
+  variants: (file, title) => file === "api" && title !== "on one server" ? [CLUSTER] : [],
+
+  async startOurs({ file, variant }) {
+    // Only a server without a version has the vectors of both products.
+    const options = file === "vectors" ? {} : { version: 3 };
+    if (variant === CLUSTER) {
+      const cluster = await startCluster(3, options);
+      return sessionOf(cluster.clients[1]!, cluster);
     }
-  });
-}
+    const client = await open(options);
+    return sessionOf(client, client);
+  },
+
+  async startIncumbent(_, url) {
+    if (url === undefined) throw new Error("Set GROUNDWORK_INCUMBENT to the URL of OpenSearch");
+    const client = new Client(url);
+    await emptyOpenSearch(client);
+    return sessionOf(client);
+  },
+});

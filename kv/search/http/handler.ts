@@ -66,13 +66,14 @@ const CHALLENGE = 'Basic realm="groundwork", ApiKey';
 function reshaped(reply: Reply, call: Call): Reply["body"] {
   const { json } = call.parameters, { body } = reply;
   const isPretty = json.pretty !== undefined && json.pretty !== "false";
-  const filters = reply.status < 400 ? `${json.filter_path ?? ""}`.split(",").filter(Boolean) : [];
+  const filters = `${json.filter_path ?? ""}`.split(",").filter(Boolean);
   if (!reply.isJson || (!isPretty && filters.length === 0)) return body;
   try {
     const bytes = typeof body === "string" ? undefined : concat(body);
     if (bytes) requireRoom(CHARACTER_BYTES * bytes.length);
-    const value = parseExact(bytes ? decodeText(bytes) : body as string);
-    const shown = filters.length > 0 ? filterPaths(value, filters) : value;
+    const value = parseExact<{ error?: unknown }>(bytes ? decodeText(bytes) : body as string);
+    const isError = reply.status >= 400 && value.error !== undefined;
+    const shown = filters.length > 0 && !isError ? filterPaths(value, filters) : value;
     const indent = isPretty ? 2 : 0;
     if (bytes || body.length >= SMALL_JSON_BYTES) requireRoomForJson(shown, indent);
     const text = stringifyExact(shown, indent) + (isPretty ? "\n" : "");

@@ -1,4 +1,4 @@
-/** What `testdata/recorded/derived.txt` cannot show, since OpenSearch lacks it. */
+/** What `testdata/derived.cases` cannot show, since OpenSearch lacks it. */
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { open } from "./_test_client.ts";
 

@@ -1,5 +1,5 @@
 // @ts-nocheck: tests need no type annotations
-import { assertAlmostEquals, assertEquals, assertStringIncludes } from "@std/assert";
+import { assertEquals, assertStringIncludes } from "@std/assert";
 import { readFileSync } from "node:fs";
 import { join } from "@std/path";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
@@ -23,39 +23,6 @@ async function scores(client: Client, search: object): Promise<string> {
   const { hits } = await client.ok("POST /i/_search", search);
   return hits.hits.map((hit) => `${hit._id}=${Number(hit._score.toFixed(4))}`).join(" ");
 }
-
-Deno.test("`knn` has the hits and scores of Lucene's exact search", async () => {
-  const url = new URL("testdata/vectors.json", import.meta.url);
-  const { vectors, searches } = JSON.parse(readFileSync(url, "utf8"));
-  const names = {
-    EUCLIDEAN: ["l2_norm", "l2"],
-    COSINE: ["cosine", "cosinesimil"],
-    MAXIMUM_INNER_PRODUCT: ["max_inner_product", "innerproduct"],
-  };
-  await using client = await open();
-  for (const [at, { similarity, vector, hits }] of searches.entries()) {
-    const [elastic, space_type] = names[similarity];
-    const dense = { type: "dense_vector", similarity: elastic };
-    const knn = { type: "knn_vector", dimension: 5, method: { name: "hnsw", space_type } };
-    await client.ok(`PUT /i${at}`, { mappings: { properties: { dense, knn } } });
-    await client.load(`i${at}`, vectors.map((one) => ({ dense: one, knn: one })));
-    const params = { field: "knn", query_value: vector, space_type };
-    const script = { lang: "knn", source: "knn_score", params };
-    for (
-      const search of [
-        { knn: { field: "dense", query_vector: vector, k: 5 } },
-        { query: { knn: { knn: { vector, k: 5 } } } },
-        { size: 5, query: { script_score: { query: { match_all: {} }, script } } },
-      ]
-    ) {
-      const found = await client.ok(`POST /i${at}/_search`, search);
-      assertEquals(idsOf(found), hits.map(([id]) => id).join(" "), JSON.stringify(search));
-      found.hits.hits.forEach(({ _score }, rank) =>
-        assertAlmostEquals(_score, hits[rank][1], 1e-5)
-      );
-    }
-  }
-});
 
 Deno.test("`knn` filters before it chooses, and adds its scores to the query's", async () => {
   await using client = await open();

@@ -10,6 +10,7 @@ import {
   asLong,
   type Budget,
   cast,
+  Exception,
   isInstance,
   ITEM_BYTES,
   ScriptError,
@@ -369,12 +370,16 @@ export abstract class ExpressionCompiler {
     const type = this.type();
     if (type.endsWith("[]")) {
       this.expect("{");
-      return this.#listOf(this.list("}", () => this.expression()));
+      const items = this.list("}", () => this.expression());
+      const itemType = type.slice(0, -"[]".length);
+      return this.#listOf(
+        items.map((item) => this.#node((frame) => cast(item.run(frame), itemType, false), item)),
+      );
     }
     if (type.endsWith("Exception")) {
       const [message] = this.#arguments();
       const exception = type.replace(/\B[A-Z]/g, "_$&").toLowerCase();
-      return this.#node((frame) => [exception, message?.run(frame) ?? null]);
+      return this.#node((frame) => new Exception(exception, message?.run(frame) ?? null));
     }
     if (!this.stream.accept("[")) return this.#static(`new ${type}`);
     const size = this.expression();

@@ -13,7 +13,17 @@ import {
   type Frame,
   type Variable,
 } from "./_expressions.ts";
-import { asBoolean, Budget, cast, itemsOf, ScriptError, toText, type Value } from "./values.ts";
+import {
+  asBoolean,
+  Budget,
+  cannotCast,
+  cast,
+  Exception,
+  itemsOf,
+  ScriptError,
+  toText,
+  type Value,
+} from "./values.ts";
 
 export type HostFunctions = Frame["host"];
 
@@ -171,8 +181,9 @@ class Compiler extends ExpressionCompiler {
     if (stream.accept("throw")) {
       const { run } = this.expression();
       return (frame) => {
-        const [exception, message = null] = itemsOf(run(frame), frame.budget);
-        throw new ScriptError(toText(message, frame.budget), `${exception}`);
+        const thrown = run(frame);
+        if (!(thrown instanceof Exception)) throw cannotCast(thrown, "Exception");
+        throw new ScriptError(toText(thrown.message, frame.budget), thrown.type);
       };
     }
     if (this.#atDeclaration()) return this.#declaration();
@@ -260,11 +271,15 @@ class Compiler extends ExpressionCompiler {
 
   #try(): Statement {
     const body = this.#block();
-    const handlers: [type: string, handler: Statement][] = [];
+    const handlers: [caught: Variable, handler: Statement][] = [];
     do {
       this.expect("catch");
       this.expect("(");
-      handlers.push(this.nested(() => [this.parameters()[0]?.type ?? "", this.#block()]));
+      handlers.push(this.nested(() => {
+        const [caught] = this.parameters();
+        if (caught === undefined) throw new ScriptError("[catch] needs an exception");
+        return [caught, this.#block()];
+      }));
     } while (this.stream.at("catch"));
     return (frame) => {
       try {
@@ -274,11 +289,13 @@ class Compiler extends ExpressionCompiler {
         if (!(error instanceof ScriptError) || !error.exception.endsWith("exception")) throw error;
         frame.budget.step(STEPS_PER_EXCEPTION);
         const name = error.exception.replaceAll("_", "");
-        const found = handlers.find(([type]) =>
+        const found = handlers.find(([{ type }]) =>
           /^(?:Runtime)?Exception$/.test(type) || type.toLowerCase() === name
         );
         if (found === undefined) throw error;
-        return found[1](frame);
+        const [{ slot }, handler] = found;
+        frame.slots[slot] = new Exception(error.exception, error.message);
+        return handler(frame);
       }
     };
   }

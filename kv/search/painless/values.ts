@@ -29,6 +29,19 @@ export abstract class HostObject {
   member?(key: Value): Value;
 }
 
+/** An exception that a script has made or caught. `type` is as in {@linkcode ScriptError}. */
+export class Exception extends HostObject {
+  readonly className = "Exception";
+
+  constructor(readonly type: string, readonly message: Value) {
+    super();
+  }
+
+  call(method: string): Value | undefined {
+    return method === "getMessage" || method === "getLocalizedMessage" ? this.message : undefined;
+  }
+}
+
 /** A script that does not compile, or that fails. `exception` is the name of Java's exception. */
 export class ScriptError extends SearchError {
   phase: "compile" | "runtime" = "runtime";

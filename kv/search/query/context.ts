@@ -87,8 +87,8 @@ export class QueryContext {
   shared: ScoringStatistics | undefined;
   computed: ReadonlyMap<string, ComputedField> | undefined;
   indexOrder: readonly Sort[] = [];
-  /** Whether BM25 leaves out its constant factor `k1 + 1`, as Lucene does since version 8. */
-  isBm25Unscaled = false;
+  /** Whether BM25 leaves out its factor `k1 + 1`, and a keyword without a similarity has a constant score. */
+  hasOpenSearch3Scores = false;
   /** For each segment the score of each match, if facets need them. */
   scores: readonly (Float32Array | undefined)[] = [];
   #deadlineMs: number;

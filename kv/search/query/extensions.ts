@@ -19,8 +19,8 @@ import { explanation, type Plan, Scorer } from "./scorer.ts";
 export const COMPUTED: unique symbol = Symbol("computed fields");
 /** On a request: the order of its index, which `_doc` stands for and which breaks ties. */
 export const INDEX_ORDER: unique symbol = Symbol("index order");
-/** On a request: true leaves out the constant factor of BM25. */
-export const UNSCALED_BM25: unique symbol = Symbol("unscaled BM25");
+/** On a request: true scores as OpenSearch 3 does. */
+export const OPENSEARCH_3_SCORES: unique symbol = Symbol("scores of OpenSearch 3");
 /** On a score function: its value. */
 export const MEASURE: unique symbol = Symbol("measure");
 /** On a query: the function that makes its plan. */
@@ -36,7 +36,7 @@ export interface PlanScope {
 export interface Extended {
   [COMPUTED]?: ReadonlyMap<string, ComputedField>;
   [INDEX_ORDER]?: readonly Sort[];
-  [UNSCALED_BM25]?: boolean;
+  [OPENSEARCH_3_SCORES]?: boolean;
   [MEASURE]?: PerDocument<number>;
   /** Receives the plans of the inner queries, which have no boost. */
   [PLANNER]?: (scope: PlanScope, inner: Plan[]) => Plan;

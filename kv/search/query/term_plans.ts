@@ -34,7 +34,7 @@ export function weigh(
   statistics: FieldStatistics = context.statistics(field.name),
 ): Weight {
   const { similarity = "bm25" } = field.definition;
-  const scale = context.isBm25Unscaled ? 1 / constantFactorOf(similarity) : 1;
+  const scale = context.hasOpenSearch3Scores ? 1 / constantFactorOf(similarity) : 1;
   return new (counts ? Occurrences : Weight)(similarity, statistics, frequencies, scale * boost);
 }
 
@@ -63,12 +63,18 @@ export function termPlan(
   context: QueryContext,
   target: Target,
   terms: readonly Term[],
-  frequency: number = Math.max(...terms.map(({ documents }) => documents)),
+  frequency?: number,
 ): Plan {
   context.countClauses(1);
   if (terms.every(({ documents }) => documents === 0)) return NOTHING;
-  const { name } = target.field;
-  const weight = weigh(context, target, [frequency]);
+
+  const { name, type, definition } = target.field;
+  const isUnscored = context.hasOpenSearch3Scores && type === "keyword" &&
+    definition.similarity === undefined && frequency === undefined;
+  const frequencies = [frequency ?? Math.max(...terms.map(({ documents }) => documents))];
+  const weight = isUnscored
+    ? new Weight("constant", context.statistics(name), frequencies, target.boost)
+    : weigh(context, target, frequencies);
   const texts = terms.map(({ text }) => text);
   context.leaves?.push({
     field: name,

@@ -1,5 +1,9 @@
 /** The aggregations whose buckets are ranges and intervals. */
+import { parseIp } from "../../../../_internal/net/parse_ip.ts";
 import { type CalendarUnit, dateRounding } from "../../_dates.ts";
+import { compareLongs } from "../../_longs.ts";
+import { formatIp, ipTerm } from "../../_values.ts";
+import { blockOf } from "../../fields/ranges.ts";
 import type { HistogramFacet, RangeFacet } from "../../facet.ts";
 import { defined } from "../../query_string/_leaves.ts";
 import type { QueryValue } from "../../schema.ts";
@@ -38,14 +42,33 @@ function toNumber(value: QueryValue, source: Source, isDate: boolean, context: F
   return number;
 }
 
+interface GivenRange {
+  key: string | undefined;
+  from: QueryValue | undefined;
+  to: QueryValue | undefined;
+}
+
+const LAST_ADDRESS = 2n ** 128n - 1n;
+
+function readRange(reader: Reader, kind: string): GivenRange {
+  const key = reader.string("key");
+  const mask = kind === "ip_range" ? reader.string("mask") : undefined;
+  if (mask === undefined) return { key, from: reader.value("from"), to: reader.value("to") };
+
+  const block = blockOf(mask);
+  if (block === undefined) throw illegal(`Expected [ip/prefix] but was [${mask}]`);
+  const [first, last] = block.map(BigInt) as [bigint, bigint];
+  return {
+    key: key ?? mask,
+    from: first === 0n ? undefined : formatIp(ipTerm(first)),
+    to: last === LAST_ADDRESS ? undefined : formatIp(ipTerm(last + 1n)),
+  };
+}
+
 const readRanges: AggregationReader = (reader, level) => {
   const source = new Source(reader), isKeyed = reader.boolean("keyed"), kind = reader.owner;
   const given = (reader.array("ranges") ?? []).map((item) =>
-    readAll("ranges", item, (range) => ({
-      key: range.string("key"),
-      from: range.value("from"),
-      to: range.value("to"),
-    }))
+    readAll("ranges", item, (range) => readRange(range, kind))
   );
   if (given.length === 0) reader.missing("ranges");
   const isDate = (context: Facts) => kind === "date_range" || source.type(context) === "date";
@@ -55,10 +78,11 @@ const readRanges: AggregationReader = (reader, level) => {
         ? value?.toString()
         : toNumber(value, source, isDate(context), context);
     const ranges = given.map(({ key, from, to }) => ({ key, from: bound(from), to: bound(to) }));
-    if (kind === "ip_range") return ranges;
-    const gap = (one: unknown, other: unknown, open: number) =>
-      Number(one ?? open) - Number(other ?? open);
-    return ranges.sort((a, b) => gap(a.from, b.from, -Infinity) || gap(a.to, b.to, Infinity) || 0);
+    const place = (bound: number | string | undefined, open: number) =>
+      typeof bound === "string" ? parseIp(bound) ?? open : bound ?? open;
+    const gap = (one: number | string | undefined, other: typeof one, open: number) =>
+      compareLongs(place(one, open), place(other, open));
+    return ranges.sort((a, b) => gap(a.from, b.from, -Infinity) || gap(a.to, b.to, Infinity));
   };
   return {
     facet: (context) => ({

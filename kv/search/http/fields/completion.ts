@@ -126,8 +126,7 @@ function readContexts(
 }
 
 export interface Fuzziness {
-  /** Undefined chooses by the length of the prefix. */
-  edits: number | undefined;
+  edits: number;
   minLength: number;
   prefixLength: number;
 }
@@ -138,7 +137,8 @@ export function readFuzziness(reader: Reader): Fuzziness {
   // Edits always count letters here, never bytes.
   reader.ignore("unicode_aware", "max_determinized_states");
   return {
-    edits: edits === "auto" ? undefined : Number(edits),
+    // Unlike in a query, `auto` does not depend on the length.
+    edits: edits === "auto" ? 1 : Number(edits),
     minLength: reader.integer("min_length") ?? 3,
     prefixLength: reader.integer("prefix_length") ?? 1,
   };
@@ -162,7 +162,7 @@ function* candidatesOf(
     if (form === "") continue;
     const letters = [...form];
     const {
-      edits = prefix.length > 5 ? 2 : prefix.length > 2 ? 1 : 0,
+      edits = 0,
       minLength = Infinity,
       prefixLength = 0,
     } = fuzzy ?? {};

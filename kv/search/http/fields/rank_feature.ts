@@ -34,7 +34,7 @@ function readFunction(
     }),
     reader.inner("saturation", (options) => {
       const pivot = pivotOf(options);
-      return pivot === undefined ? undefined : (value: number) => value / (value + pivot);
+      return (value: number, guess: () => number) => value / (value + (pivot ?? guess()));
     }),
   ].filter((one) => one !== undefined);
   if (second) throw illegal("Can only specify one of [log], [saturation], [sigmoid] and [linear]");

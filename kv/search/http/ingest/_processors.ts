@@ -4,7 +4,7 @@ import { dateParser, datePrinter } from "../../_dates.ts";
 import { copyExact, isContainer, JsonNumber, stringifyExact } from "../../_exact_json.ts";
 import { CHARACTER_BYTES, requireRoom } from "../../_room.ts";
 import { Parameters } from "../../analysis/_parameters.ts";
-import { matchesOf, readReplacement } from "../../analysis/_patterns.ts";
+import { matchesOf, readReplacement, replaceMatches } from "../../analysis/_patterns.ts";
 import { Failure, illegal } from "../_failure.ts";
 import { compileDissect, compileGrok, type Extractor, regexpOf } from "./_grok.ts";
 import { compareValues, jsonValue } from "../_hits.ts";
@@ -175,7 +175,7 @@ export const PROCESSORS: Readonly<Record<string, (reader: Reader) => Processor>>
     const replacement = readReplacement(new Parameters("the processor [gsub]", given), pattern);
     return eachText(reader, (text) => {
       requireRoom(CHARACTER_BYTES * text.length * (1 + given.replacement.length));
-      return pattern.replaceAll(text, replacement);
+      return replaceMatches(pattern, text, replacement);
     });
   },
   split(reader) {
