@@ -1,60 +1,62 @@
-import { assertEquals, assertNotEquals } from "@std/assert";
-import { IS_SOAK } from "../../_internal/testing/settings.ts";
-import {
-  type Answers,
-  readScript,
-  runOnEngine,
-  scriptNames,
-  VARIANT,
-  versionOf,
-} from "./_test_scripts.ts";
-import type { EngineOptions } from "./mod.ts";
+/**
+ * Replays `testdata/cases`; `_test_cases.ts` describes the steps. A file named `NAME.18` is for version 18, and
+ * one without a number for 15, with the locale `C.UTF-8`.
+ *
+ * To record, set `GROUNDWORK_INCUMBENT` to the folders of the programs of each version, separated by colons.
+ * `vectors.18` needs pgvector, `feed_text` wal2json, and `feed_decoderbufs`, which is only for 15, decoderbufs.
+ */
+import { type Place, recordedCases } from "../../_internal/testing/recorded_cases.ts";
+import { IS_SOAK, setting } from "../../_internal/testing/settings.ts";
+import { DATABASE, type Server, SqlSession } from "./_test_cases.ts";
+import { startPostgres } from "./_test_incumbent.ts";
+import { Engine } from "./mod.ts";
 import { openOn } from "./session/_test_folders.ts";
 
-/** The scripts that always run in the variant too. The others do in a soak test. */
+/** The variant that a Compose file usually asks for: version 18 with the locale `en_US.utf8`. */
+const LATEST = "18";
+/** The files that always run in that variant too. The others do in a soak test. */
 const SENSITIVE =
-  /^(?:catalog_rows|collations|feed_pgoutput|feed_slots|locales|migrations|not_null|queries|retyping|schema|text_names)\./;
-/** The same for those that run in pages too. */
+  /^(?:catalog_rows|collations|feed_pgoutput|feed_slots|locales|migrations|not_null|queries|retyping|schema|text_names)\b/;
+/** The variant with a folder and a cache of a few pages, which has no answers of its own. */
+const PAGES = "pages";
 const PAGED =
-  /^(?:changes|feed_slots|feed_text|indexes_and_types|large_objects|retyping|row_types|sessions|vectors)\./;
+  /^(?:changes|feed_slots|feed_text|indexes_and_types|large_objects|retyping|row_types|sessions|vectors)\b/;
 
-function check(text: string, answer: string[], { expected, differing }: Answers): void {
-  if (differing) assertNotEquals(answer, expected, `No longer differs: ${text}`);
-  assertEquals(answer, differing ?? expected, text);
+function versionOf(file: string): number {
+  return Number(file.split(".")[1] ?? 15);
 }
 
-for (const name of scriptNames()) {
-  Deno.test(`the engine answers ${name} as PostgreSQL did, except where that is marked`, async () => {
-    const steps = readScript(name);
-    const answers = await runOnEngine(steps, { version: versionOf(name) });
-    for (const [at, step] of steps.entries()) check(step.text, answers[at]!, step);
-  });
+function variantsOf(file: string): string[] {
+  // What a version has added, the one before must refuse.
+  if (file.startsWith("additions.")) return [String(versionOf(file) - 1)];
 
-  if (IS_SOAK || PAGED.test(name)) {
-    Deno.test(`the engine answers ${name} the same with a folder and a cache of a few pages`, async () => {
-      const steps = readScript(name);
-      // At serializable, a transaction that has written pages conflicts with all who read its tables.
-      const cacheBytes = name === "writes_in_detail.txt" ? 16_384 : 2_048;
-      const open = (options: EngineOptions) => openOn(undefined, { ...options, cacheBytes });
-      const answers = await runOnEngine(steps, { version: versionOf(name) }, open);
-      for (const [at, step] of steps.entries()) check(step.text, answers[at]!, step);
-    });
-  }
-
-  if (!IS_SOAK && !SENSITIVE.test(name)) continue;
-  Deno.test(`the engine answers ${name} as PostgreSQL 18 did with the locale en_US.utf8`, async () => {
-    const steps = readScript(name);
-    const answers = await runOnEngine(steps, VARIANT);
-    for (const [at, step] of steps.entries()) check(step.text, answers[at]!, step.variant ?? step);
-  });
+  const latest = file === "feed_decoderbufs" ? [] : [LATEST];
+  if (setting("GROUNDWORK_RECORD")) return latest;
+  if (IS_SOAK) return [...latest, PAGES];
+  return [...SENSITIVE.test(file) ? latest : [], ...PAGED.test(file) ? [PAGES] : []];
 }
 
-Deno.test("each known difference in which the engine reports no error has a reason", () => {
-  const isSilent = (answers: Answers | undefined) =>
-    answers?.differing?.every((line) => !line.startsWith("ERROR"));
-  const unexplained = scriptNames().flatMap(readScript).filter((step) =>
-    (isSilent(step) || isSilent(step.variant)) &&
-    !step.comments.some((line) => line.startsWith("# Known: "))
-  );
-  assertEquals(unexplained.map(({ text }) => text), []);
+function serverOptionsOf({ file, variant }: Place): { version: number; locale?: string } {
+  if (variant === LATEST) return { version: 18, locale: "en_US.utf8" };
+  return { version: /^\d+$/.test(variant) ? Number(variant) : versionOf(file) };
+}
+
+function openEngine(place: Place): Promise<Server> {
+  const hasSlots = place.inputs.some((sql) => sql.includes("pg_create_logical_replication_slot"));
+  const settings = hasSlots ? { wal_level: "logical" } : {};
+  const options = { ...serverOptionsOf(place), database: DATABASE, settings };
+  if (place.variant !== PAGES) return Engine.open(undefined, options);
+
+  // At serializable, a transaction that has written pages conflicts with all who read its tables.
+  const cacheBytes = place.file === "writes_in_detail" ? 16_384 : 2_048;
+  return openOn(undefined, { ...options, cacheBytes });
+}
+
+recordedCases("the engine answers as PostgreSQL", {
+  folder: new URL("testdata/cases/", import.meta.url),
+  variants: variantsOf,
+  startOurs: async (place) => new SqlSession(await openEngine(place)),
+  async startIncumbent(place, folders) {
+    return new SqlSession(await startPostgres(serverOptionsOf(place), folders));
+  },
 });

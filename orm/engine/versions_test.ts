@@ -1,7 +1,7 @@
-import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
+import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { ManualClock } from "../../_internal/manual_clock.ts";
 import { assertFails, valuesOf } from "./_test_helpers.ts";
-import { Engine, SqlError } from "./mod.ts";
+import { Engine } from "./mod.ts";
 
 const read = (name: string) =>
   Deno.readTextFile(new URL(`testdata/later/${name}`, import.meta.url));
@@ -20,23 +20,6 @@ async function withFolder(run: (path: string) => Promise<void>): Promise<void> {
   } finally {
     await Deno.remove(path, { recursive: true });
   }
-}
-
-for (const version of [16, 17, 18]) {
-  Deno.test(`version ${version} has its additions, and the one before refuses them`, async () => {
-    const settings = { timezone: "UTC" };
-    await using earlier = await Engine.open(undefined, { version: version - 1, settings });
-    await using engine = await Engine.open(undefined, { version, settings });
-    for (const block of (await read("cases.txt")).trim().split(/\r?\n\r?\n/).slice(1)) {
-      const [head, row, code] = block.split(/\r?\n/);
-      if (parseInt(head!) !== version) continue;
-      const sql = head!.slice(3);
-      assertEquals(await lastRow(engine, sql), row, sql);
-      const error = await assertRejects(() => lastRow(earlier, sql), SqlError, undefined, sql);
-      assertEquals(error.code, code, `${sql}: ${error.message}`);
-      assertStringIncludes(error.fields.hint ?? "", `--pg-version to ${version}`, sql);
-    }
-  });
 }
 
 Deno.test("definitions of version 18 work after a restart, also under version 15", () =>

@@ -17,6 +17,9 @@ import { setting } from "../../_internal/testing/settings.ts";
 import type { Engine, EngineServerOptions } from "../engine/mod.ts";
 import { denoRun } from "../testdata/deno_run.ts";
 import { run } from "../testdata/run.ts";
+import { freePort, identityOf } from "./_test_process.ts";
+
+export { freePort, identityOf };
 
 /** A running server that tests may do anything with. */
 export interface TestCluster {
@@ -125,24 +128,6 @@ function findPrograms(): string | undefined {
       return false;
     }
   });
-}
-
-/** Whose processes the server's are: it refuses to run as root. */
-export async function identityOf(
-  folder: string,
-): Promise<{ cwd: string; uid?: number; gid?: number }> {
-  if (Deno.uid() !== 0) return { cwd: folder };
-  const uid = Number(await run("id", ["-u", "postgres"]));
-  const gid = Number(await run("id", ["-g", "postgres"]));
-  return { uid, gid, cwd: folder };
-}
-
-/** A port of 127.0.0.1 that is free now. */
-export function freePort(): number {
-  const listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
-  const { port } = listener.addr as Deno.NetAddr;
-  listener.close();
-  return port;
 }
 
 async function startStandby(

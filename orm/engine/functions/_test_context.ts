@@ -2,7 +2,7 @@ import { systemClock } from "../../../_internal/time.ts";
 import type { CallContext } from "../types/type.ts";
 import { BASE_VERSION } from "../versions.ts";
 
-export const DEFAULT_SETTINGS: Readonly<Record<string, string>> = {
+const DEFAULT_SETTINGS: Readonly<Record<string, string>> = {
   timezone: "America/New_York",
   datestyle: "ISO, MDY",
   intervalstyle: "postgres",

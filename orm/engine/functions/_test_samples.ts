@@ -1,8 +1,17 @@
 /** Inputs for the comparison with PostgreSQL, by type. Some are malformed on purpose. */
+import {
+  arrayOf,
+  BUILTIN_TYPES,
+  type CallContext,
+  int4,
+  text,
+  type Type,
+  type Value,
+} from "../types/mod.ts";
 
 /** Splits at ` ¦ ` and at line ends. */
-export function list(text: TemplateStringsArray): string[] {
-  return text.raw[0]!.split(/ ¦ |\n */);
+function list(template: TemplateStringsArray): string[] {
+  return template.raw[0]!.split(/ ¦ |\n */);
 }
 
 const SMALL =
@@ -128,6 +137,24 @@ export const SAMPLES: Readonly<Record<string, string[]>> = {
     list`{} ¦ {a} ¦ {0} ¦ {-1} ¦ {9} ¦ {a,b} ¦ {a,b,1} ¦ {0,a} ¦ {a,NULL} ¦ {{a,1},{b,2}} ¦ {"", a b ,"null",\"\\} ¦ {"a"b}`,
   _float8: list`{0,0.3,NULL,1} ¦ {{0.5}}`,
 };
+
+export const SAMPLED_TYPES: readonly Type[] = [...BUILTIN_TYPES, arrayOf(int4), arrayOf(text)]
+  .filter(({ name }) => name in SAMPLES);
+
+/** Returns the texts that a type accepts, with their values. */
+export function validSamples(
+  type: Type,
+  context: CallContext,
+  texts: string[] = SAMPLES[type.name] ?? [],
+): { text: string; value: Value }[] {
+  return texts.flatMap((text) => {
+    try {
+      return { text, value: type.parse(text, context) };
+    } catch {
+      return [];
+    }
+  });
+}
 
 const UNITS =
   list`microseconds ¦ ms ¦ second ¦ MINUTE ¦ hours ¦ day ¦ week ¦ month ¦ quarter ¦ year ¦ decade

@@ -1,4 +1,5 @@
 import { assert, assertEquals } from "@std/assert";
+import { recordedCases, type Session } from "../../../_internal/testing/recorded_cases.ts";
 import { engineWith, valuesOf } from "../_test_helpers.ts";
 import type { PlanNode } from "../executor/description.ts";
 import type { Engine } from "../mod.ts";
@@ -35,22 +36,31 @@ function shapeOf(node: PlanNode): string {
   return `${join} ${name}${filter}${inputs}`.trim();
 }
 
-Deno.test("the planner follows its rules, and its plans give the rows of full scans", async () => {
-  await using db = await engineWith(`${TABLES}; ${MORE}`);
-  await using naive = db.session();
+/** Answers a query with the shape of its plan, and checks that its indexes give the rows of full scans. */
+async function startPlanner(): Promise<Session> {
+  const db = await engineWith(`${TABLES}; ${MORE}`);
+  const naive = db.session();
   await naive.query("set enable_indexscan = off; set enable_constant_folding = off");
-  const text = Deno.readTextFileSync(new URL("../testdata/plans.txt", import.meta.url));
-  const differences: string[] = [];
-  for (const line of text.split(/\r?\n/).filter((line) => /^\w/.test(line))) {
-    const [sql, expected] = line.split(" => ") as [string, string];
-    const shape = shapeOf(await planOf(db, sql));
-    if (shape !== expected) differences.push(`${line} <> ${shape}`);
-    // Other tests compare the rows of joins, which take long without their indexes.
-    if (!/_(?:idx|p?key|index)/.test(shape) || /small/.test(sql)) continue;
-    const [actual, plain] = [await valuesOf(db, sql), await valuesOf(naive, sql)];
-    assertEquals(actual.sort().join(), plain.sort().join(), sql);
-  }
-  assertEquals(differences, []);
+  return {
+    async run(sql) {
+      const shape = shapeOf(await planOf(db, sql));
+      // Other tests compare the rows of joins, which take long without their indexes.
+      if (/_(?:idx|p?key|index)/.test(shape) && !/small/.test(sql)) {
+        const [actual, plain] = [await valuesOf(db, sql), await valuesOf(naive, sql)];
+        assertEquals(actual.sort().join(), plain.sort().join());
+      }
+      return shape;
+    },
+    async [Symbol.asyncDispose]() {
+      await naive[Symbol.asyncDispose]();
+      await db[Symbol.asyncDispose]();
+    },
+  };
+}
+
+recordedCases("the planner follows", {
+  folder: new URL("../testdata/", import.meta.url),
+  startOurs: startPlanner,
 });
 
 Deno.test("estimates of evenly spread rows are within a third of the real numbers", async () => {

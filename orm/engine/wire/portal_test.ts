@@ -1,5 +1,5 @@
 import { assert, assertEquals } from "@std/assert";
-import { Client } from "../_test_scripts.ts";
+import { Client } from "../_test_client.ts";
 import { Engine } from "../mod.ts";
 
 Deno.test("statement_timeout runs on while a portal is suspended, until Sync", async () => {
