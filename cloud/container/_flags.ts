@@ -11,52 +11,74 @@ export class FlagError extends Error {
   override readonly name = "FlagError";
 }
 
+/** A flag. Its name, as in `--name`, is its key in a {@linkcode FlagTable}. */
+export interface Flag {
+  /** A letter, as in `-d`. */
+  readonly short?: string;
+  /** A second long name. */
+  readonly alias?: string;
+  readonly hasValue?: boolean;
+  /** Whether it is one of Docker's that we do not support. */
+  readonly isRefused?: boolean;
+}
+
+export type FlagTable = Readonly<Record<string, Flag>>;
+
+export const SWITCH: Flag = {};
+export const VALUE: Flag = { hasValue: true };
+export const REFUSED: Flag = { isRefused: true };
+
+/** The flag as it was typed, and what follows it: `=value`, or the rest of a cluster. */
+const ARGUMENT = /^(?<typed>--[^=]*|-.)(?<tail>.*)$/s;
+
+function spellingsOf(name: string, { short, alias }: Flag): string[] {
+  return [`--${name}`, ...short ? [`-${short}`] : [], ...alias ? [`--${alias}`] : []];
+}
+
+/** @throws {FlagError} If the table lacks the flag, or refuses it. */
+function findFlag(table: FlagTable, typed: string): [name: string, flag: Flag] {
+  const entries = Object.entries(table);
+  const found = entries.find(([name, flag]) => spellingsOf(name, flag).includes(typed));
+  if (found?.[1].isRefused) throw new FlagError(`Not supported: ${typed}`);
+  if (found !== undefined) return found;
+
+  const offered = entries.flatMap(([name, flag]) => flag.isRefused ? [] : spellingsOf(name, flag));
+  throw new FlagError(`Unknown flag ${typed}.${didYouMean(typed, offered)}`);
+}
+
 export class Flags {
   readonly words: string[] = [];
   readonly #values = new Map<string, string[]>();
 
-  /**
-   * `table` lists the flags as `detach,d name= env,e=`: `=` marks those with a value, and `!name`
-   * one of Docker that is refused. Flags end after `wordsWithFlags` words.
-   */
-  constructor(args: readonly string[], table: string, wordsWithFlags = Infinity) {
-    const known = new Map(
-      `help ${table}`.trim().split(/\s+/).flatMap((entry) => {
-        const names = entry.replace(/=$/, "").split(",");
-        const flag = { name: names[0]!, hasValue: entry.endsWith("=") };
-        return names.map((name) => [name.length === 1 ? `-${name}` : `--${name}`, flag] as const);
-      }),
-    );
+  /** Flags end after `wordsWithFlags` words. */
+  constructor(args: readonly string[], table: FlagTable, wordsWithFlags = Infinity) {
+    const known = { help: SWITCH, ...table };
     const rest = [...args];
     while (rest.length > 0 && this.words.length < wordsWithFlags) {
       const arg = rest.shift()!;
       if (arg === "--") break;
-      if (!/^-./.test(arg)) {
-        this.words.push(arg);
-        continue;
-      }
-      const [, typed, tail] = /^(--[^=]*|-.)(.*)$/s.exec(arg)!;
-      const flag = known.get(typed!);
-      if (known.has(`--!${typed!.slice(2)}`)) throw new FlagError(`Not supported: ${typed}`);
-      if (flag === undefined) {
-        throw new FlagError(
-          `Unknown flag ${typed}.${
-            didYouMean(
-              typed!,
-              [...known.keys()].filter((name) => !name.includes("!")),
-            )
-          }`,
-        );
-      }
-      let value = tail!.startsWith("=") ? tail!.slice(1) : undefined;
-      if (flag.hasValue) value ??= tail || rest.shift();
-      else if (value === undefined && tail) rest.unshift(`-${tail}`);
-      if (flag.hasValue ? value === undefined : !/^(?:true|false)$/.test(value ?? "true")) {
-        throw new FlagError(`${typed} ${flag.hasValue ? "needs a value" : "is true or false"}.`);
-      }
-      this.#values.set(flag.name, [...this.list(flag.name), value ?? "true"]);
+      if (/^-./.test(arg)) this.#readFlag(known, arg, rest);
+      else this.words.push(arg);
     }
     this.words.push(...rest);
+  }
+
+  /** Takes a value from `rest` if the flag needs one, and puts the remainder of a cluster back there. */
+  #readFlag(table: FlagTable, arg: string, rest: string[]): void {
+    const { typed = "", tail = "" } = ARGUMENT.exec(arg)!.groups!;
+    const [name, { hasValue }] = findFlag(table, typed);
+
+    let value = tail.startsWith("=") ? tail.slice(1) : undefined;
+    if (hasValue) {
+      value ??= tail || rest.shift();
+      if (value === undefined) throw new FlagError(`${typed} needs a value.`);
+    } else if (value === undefined) {
+      if (tail) rest.unshift(`-${tail}`);
+      value = "true";
+    } else if (value !== "true" && value !== "false") {
+      throw new FlagError(`${typed} is true or false.`);
+    }
+    this.#values.set(name, [...this.list(name), value]);
   }
 
   list(name: string): string[] {
@@ -104,17 +126,11 @@ export function parseSize(text: string): number | undefined {
   return text === "-1" ? -1 : parseBytes(text);
 }
 
-/** Returns the flags of a table for {@linkcode Flags} as the help shows them. */
-export function helpOf(table: string): Options {
-  return Object.fromEntries(
-    table.trim().split(/\s+/).filter((entry) => entry[0] !== "!").map((entry) => {
-      const [name, ...others] = entry.replace(/=$/, "").split(",");
-      const short = others.find((other) => other.length === 1);
-      const spec = `${short ? `-${short}, ` : ""}--${name}${entry.endsWith("=") ? " <value>" : ""}`;
-      return [
-        spec,
-        others.filter((other) => other !== short).map((it) => `Also --${it}.`).join(" "),
-      ];
-    }),
-  );
+/** Returns flags as the help shows them. */
+export function helpOf(table: FlagTable): Options {
+  const offered = Object.entries(table).filter(([, { isRefused }]) => !isRefused);
+  return Object.fromEntries(offered.map(([name, { short, alias, hasValue }]) => {
+    const spec = `${short ? `-${short}, ` : ""}--${name}${hasValue ? " <value>" : ""}`;
+    return [spec, alias ? `Also --${alias}.` : ""];
+  }));
 }

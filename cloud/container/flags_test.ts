@@ -1,9 +1,15 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import { readCommand } from "../../_internal/cli/run_commands.ts";
-import { FlagError, Flags, helpOf } from "./_flags.ts";
+import { FlagError, Flags, type FlagTable, helpOf, SWITCH } from "./_flags.ts";
 
 Deno.test("`Flags` reads clusters, and ends at the image's name", () => {
-  const known = "tty,t interactive,i env,e= memory,m= rm";
+  const known = {
+    tty: { short: "t" },
+    interactive: { short: "i" },
+    env: { short: "e", hasValue: true },
+    memory: { short: "m", hasValue: true },
+    rm: SWITCH,
+  };
   const flags = new Flags(
     ["-ite", "A=1", "--env=B=2", "-m1.5k", "--rm=false", "image", "-t", "--other"],
     known,
@@ -21,6 +27,10 @@ Deno.test("`Flags` reads clusters, and ends at the image's name", () => {
 });
 
 Deno.test("-h asks for help only where it is not the host name", () => {
-  const read = (table: string) => readCommand({ isRaw: true, options: helpOf(table) }, ["-h", "a"]);
-  assertEquals([typeof read("rm hostname,h="), read("rm")], ["object", "help"]);
+  const read = (table: FlagTable) =>
+    readCommand({ isRaw: true, options: helpOf(table) }, ["-h", "a"]);
+  assertEquals([
+    typeof read({ rm: SWITCH, hostname: { short: "h", hasValue: true } }),
+    read({ rm: SWITCH }),
+  ], ["object", "help"]);
 });

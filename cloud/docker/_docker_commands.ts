@@ -29,7 +29,7 @@ function report(
   return {
     summary,
     examples: [""],
-    flags: "format,f=",
+    flags: { format: { short: "f", hasValue: true } },
     async run(client, flags) {
       const item = await read(client);
       const template = flags.text("format");

@@ -2,7 +2,7 @@
 import { Buffer } from "node:buffer";
 import type { ApiClient } from "../_api_client.ts";
 import { allCredentials } from "../_credentials.ts";
-import { FlagError, type Flags } from "../_flags.ts";
+import { FlagError, type Flags, REFUSED, SWITCH, VALUE } from "../_flags.ts";
 import { type Entry, fileEntry, pack } from "../images/archive.ts";
 import { splitPair } from "../images/dockerfile.ts";
 import { walk } from "../images/pack.ts";
@@ -64,8 +64,32 @@ export const BUILD_COMMAND: Command = {
   summary: "Build an image from a Dockerfile.",
   usage: "FOLDER",
   examples: ["-t app ."],
-  flags:
-    `tag,t= file,f= build-arg= secret= target= label= no-cache pull network= platform= add-host= quiet,q
-      progress= load rm force-rm compress !ssh !output !push !build-context !cache-from !cache-to !iidfile !squash`,
+  flags: {
+    tag: { short: "t", hasValue: true },
+    file: { short: "f", hasValue: true },
+    "build-arg": VALUE,
+    secret: VALUE,
+    target: VALUE,
+    label: VALUE,
+    "no-cache": SWITCH,
+    pull: SWITCH,
+    network: VALUE,
+    platform: VALUE,
+    "add-host": VALUE,
+    quiet: { short: "q" },
+    progress: VALUE,
+    load: SWITCH,
+    rm: SWITCH,
+    "force-rm": SWITCH,
+    compress: SWITCH,
+    ssh: REFUSED,
+    output: REFUSED,
+    push: REFUSED,
+    "build-context": REFUSED,
+    "cache-from": REFUSED,
+    "cache-to": REFUSED,
+    iidfile: REFUSED,
+    squash: REFUSED,
+  },
   run: build,
 };

@@ -3,7 +3,7 @@ import { formatTable } from "../../../_internal/cli/table.ts";
 import { messageOf } from "../../../_internal/message_of.ts";
 import { writeAll } from "../../../_internal/net/byte_stream.ts";
 import type { ApiClient, Message } from "../_api_client.ts";
-import { FlagError, type Flags } from "../_flags.ts";
+import { FlagError, type Flags, type FlagTable, SWITCH } from "../_flags.ts";
 import { humanSize } from "../_format.ts";
 import type { Chunks } from "../_streams.ts";
 import { splitPair } from "../images/dockerfile.ts";
@@ -14,8 +14,7 @@ export interface Command {
   /** The arguments, as the help shows them. */
   usage?: string;
   examples: readonly string[];
-  /** For {@linkcode Flags}. */
-  flags?: string;
+  flags?: FlagTable;
   /** Whether the flags end at the first word. */
   takesCommand?: boolean;
   run(client: ApiClient, flags: Flags): Promise<number | void>;
@@ -91,7 +90,7 @@ export function inspector(example: string, ...paths: ((name: string) => string)[
     summary: "Show the details as JSON.",
     usage: "NAME...",
     examples: [example],
-    flags: "format,f= json size,s",
+    flags: { format: { short: "f", hasValue: true }, json: SWITCH, size: { short: "s" } },
     async run(client, flags) {
       const found: Described[] = [], template = flags.text("format");
       const code = await forEach(flags, async (name) => {

@@ -3,7 +3,7 @@ import { writeAll } from "../../../_internal/net/byte_stream.ts";
 import { sleep, systemClock } from "../../../_internal/time.ts";
 import type { ApiClient, CallOptions } from "../_api_client.ts";
 import { copyIn, copyOut, type LocalFiles } from "../_copy.ts";
-import { FlagError, type Flags } from "../_flags.ts";
+import { FlagError, type Flags, type FlagTable, SWITCH, VALUE } from "../_flags.ts";
 import { humanDuration, humanSize } from "../_format.ts";
 import { type Chunks, chunksOf, unframe } from "../_streams.ts";
 import {
@@ -258,7 +258,7 @@ async function stats(client: ApiClient, flags: Flags): Promise<void> {
 function action(
   name: string,
   summary: string,
-  flags = "",
+  flags: FlagTable = {},
   query: Record<string, string> = {},
 ): Command {
   return {
@@ -297,6 +297,11 @@ export function copyCommand(files: LocalFiles): Command {
   };
 }
 
+const STOP_FLAGS: FlagTable = {
+  timeout: { alias: "time", short: "t", hasValue: true },
+  signal: { short: "s", hasValue: true },
+};
+
 export const CONTAINER_COMMANDS: Commands = {
   run: {
     summary: "Create and start a container, from an image or with --rootfs from a folder.",
@@ -306,7 +311,7 @@ export const CONTAINER_COMMANDS: Commands = {
       "-d --name web -p 8080:80 nginx",
       "--rootfs ./alpine-rootfs --cmd /bin/sh",
     ],
-    flags: `detach,d ${CREATE_FLAGS}`,
+    flags: { detach: { short: "d" }, ...CREATE_FLAGS },
     takesCommand: true,
     run,
   },
@@ -322,7 +327,7 @@ export const CONTAINER_COMMANDS: Commands = {
     summary: "Start containers.",
     usage: "CONTAINER...",
     examples: ["web"],
-    flags: "attach,a interactive,i",
+    flags: { attach: { short: "a" }, interactive: { short: "i" } },
     async run(client, flags) {
       if (!flags.has("attach") && !flags.has("interactive")) {
         return await forEach(flags, (name) => client.call("POST", pathOf(name, "/start")));
@@ -340,14 +345,16 @@ export const CONTAINER_COMMANDS: Commands = {
   stop: action(
     "stop",
     "Stop containers, and kill them after 10 seconds",
-    "timeout,time,t= signal,s=",
+    STOP_FLAGS,
     { t: "timeout", signal: "signal" },
   ),
-  restart: action("restart", "Stop and start containers", "timeout,time,t= signal,s=", {
+  restart: action("restart", "Stop and start containers", STOP_FLAGS, {
     t: "timeout",
     signal: "signal",
   }),
-  kill: action("kill", "Send a signal", "signal,s=", { signal: "signal" }),
+  kill: action("kill", "Send a signal", { signal: { short: "s", hasValue: true } }, {
+    signal: "signal",
+  }),
   pause: action("pause", "Freeze containers"),
   unpause: action("unpause", "Let frozen containers go on"),
   wait: {
@@ -368,7 +375,7 @@ export const CONTAINER_COMMANDS: Commands = {
     summary: "Remove containers.",
     usage: "CONTAINER...",
     examples: ["-f web"],
-    flags: "force,f volumes,v",
+    flags: { force: { short: "f" }, volumes: { short: "v" } },
     run: (client, flags) =>
       forEach(
         flags,
@@ -383,14 +390,29 @@ export const CONTAINER_COMMANDS: Commands = {
   ps: {
     summary: "List containers.",
     examples: ["--all"],
-    flags: "all,a quiet,q filter,f= format= json no-trunc",
+    flags: {
+      all: { short: "a" },
+      quiet: { short: "q" },
+      filter: { short: "f", hasValue: true },
+      format: VALUE,
+      json: SWITCH,
+      "no-trunc": SWITCH,
+    },
     run: ps,
   },
   exec: {
     summary: "Run a command in a container.",
     usage: "CONTAINER COMMAND...",
     examples: ["-it web sh"],
-    flags: "detach,d interactive,i tty,t env,e= env-file= user,u= workdir,w=",
+    flags: {
+      detach: { short: "d" },
+      interactive: { short: "i" },
+      tty: { short: "t" },
+      env: { short: "e", hasValue: true },
+      "env-file": VALUE,
+      user: { short: "u", hasValue: true },
+      workdir: { short: "w", hasValue: true },
+    },
     takesCommand: true,
     run: exec,
   },
@@ -398,7 +420,13 @@ export const CONTAINER_COMMANDS: Commands = {
     summary: "Print a container's output.",
     usage: "CONTAINER",
     examples: ["-f web"],
-    flags: "follow,f timestamps,t tail,n= since= until=",
+    flags: {
+      follow: { short: "f" },
+      timestamps: { short: "t" },
+      tail: { short: "n", hasValue: true },
+      since: VALUE,
+      until: VALUE,
+    },
     async run(client, flags) {
       const { Id, Config } = await client.call<Described>(
         "GET",
@@ -419,7 +447,7 @@ export const CONTAINER_COMMANDS: Commands = {
     summary: "Show published ports.",
     usage: "CONTAINER [PORT]",
     examples: ["web 80"],
-    flags: "json",
+    flags: { json: SWITCH },
     async run(client, flags) {
       const [name, port] = flags.expect(1, 2),
         { NetworkSettings } = await client.call<Described>("GET", pathOf(name!, "/json"));
@@ -448,14 +476,14 @@ export const CONTAINER_COMMANDS: Commands = {
     summary: "Show CPU and memory usage.",
     usage: "[CONTAINER...]",
     examples: ["--no-stream"],
-    flags: "no-stream format= json",
+    flags: { "no-stream": SWITCH, format: VALUE, json: SWITCH },
     run: stats,
   },
   export: {
     summary: "Write a container's files as a tar archive.",
     usage: "CONTAINER",
     examples: ["web -o web.tar"],
-    flags: "output,o=",
+    flags: { output: { short: "o", hasValue: true } },
     run: async (client, flags) =>
       writeArchive(
         flags,
@@ -465,7 +493,7 @@ export const CONTAINER_COMMANDS: Commands = {
   events: {
     summary: "Print events as JSON lines.",
     examples: ["--filter container=web"],
-    flags: "since= until= filter,f=",
+    flags: { since: VALUE, until: VALUE, filter: { short: "f", hasValue: true } },
     async run(client, flags) {
       const query = {
         since: flags.text("since"),

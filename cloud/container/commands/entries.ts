@@ -3,7 +3,7 @@ import { isBrokenPipe, printable } from "../../../_internal/cli/command_line.ts"
 import type { Command, Options } from "../../../_internal/cli/commands.ts";
 import { messageOf } from "../../../_internal/message_of.ts";
 import type { ApiClient } from "../_api_client.ts";
-import { FlagError, Flags, helpOf } from "../_flags.ts";
+import { FlagError, Flags, helpOf, VALUE } from "../_flags.ts";
 import { ContainerError } from "../container_error.ts";
 import type { Commands } from "./command.ts";
 
@@ -24,20 +24,24 @@ export function commandEntries(
   common: Options,
   connect: (flags: Flags) => Promise<ApiClient>,
 ): Record<string, Command<void>> {
-  const commonFlags = Object.keys(common).map((spec) => spec.replace(/^--(\S+).*/, "$1=")).join(
-    " ",
+  const commonFlags = Object.fromEntries(
+    Object.keys(common).map((spec) => [spec.replace(/^--(\S+).*/, "$1"), VALUE]),
   );
   return Object.fromEntries(
     Object.entries(commands).map(([name, definition]) => {
-      const { flags: known = "", takesCommand, run, ...help } = definition;
+      const { flags: known = {}, takesCommand, run, ...help } = definition;
       const entry: Command<void> = {
         ...help,
-        options: { ...known && helpOf(known), ...common },
+        options: { ...helpOf(known), ...common },
         details: "The flags mean what they do in Docker.",
         isRaw: true,
         async run({ args }) {
           try {
-            const flags = new Flags(args, `${commonFlags} ${known}`, takesCommand ? 1 : Infinity);
+            const flags = new Flags(
+              args,
+              { ...commonFlags, ...known },
+              takesCommand ? 1 : Infinity,
+            );
             if (flags.has("help")) return "help";
             await using client = await connect(flags);
             return await run(client, flags);

@@ -1,7 +1,7 @@
 /** The commands about images, networks and volumes. */
 import { systemClock } from "../../../_internal/time.ts";
 import type { ApiClient } from "../_api_client.ts";
-import type { Flags } from "../_flags.ts";
+import { type Flags, type FlagTable, SWITCH, VALUE } from "../_flags.ts";
 import { humanDuration, humanSize } from "../_format.ts";
 import {
   type Command,
@@ -55,7 +55,11 @@ export function pruner(summary: string, kinds: readonly string[]): Command {
   return {
     summary: `${summary}.`,
     examples: [""],
-    flags: `force,f filter= ${kinds.some((kind) => kind in wider) ? "all,a" : ""}`,
+    flags: {
+      force: { short: "f" },
+      filter: VALUE,
+      ...kinds.some((kind) => kind in wider) && { all: { short: "a" } },
+    },
     async run(client, flags) {
       flags.expect(0);
       for (const kind of kinds) {
@@ -93,7 +97,7 @@ async function diskUsage(client: ApiClient, flags: Flags): Promise<void> {
   printRows(flags, rows, { ...counts, SIZE: "Size", RECLAIMABLE: "Reclaimable" });
 }
 
-function connector(action: string, flags: string): Command {
+function connector(action: string, flags: FlagTable): Command {
   return {
     summary: `${
       action === "connect" ? "Add a container to" : "Take a container out of"
@@ -119,14 +123,20 @@ export const IMAGE_COMMANDS: Commands = {
     summary: "List images.",
     usage: "[NAME]",
     examples: ["alpine"],
-    flags: "all,a quiet,q filter,f= format= json",
+    flags: {
+      all: { short: "a" },
+      quiet: { short: "q" },
+      filter: { short: "f", hasValue: true },
+      format: VALUE,
+      json: SWITCH,
+    },
     run: images,
   },
   pull: {
     summary: "Download an image.",
     usage: "IMAGE",
     examples: ["alpine"],
-    flags: "platform= quiet,q",
+    flags: { platform: VALUE, quiet: { short: "q" } },
     async run(client, flags) {
       const [name] = flags.expect(1);
       const messages = client.transfer("pull", name!, {
@@ -154,7 +164,7 @@ export const IMAGE_COMMANDS: Commands = {
     summary: "Remove images.",
     usage: "IMAGE...",
     examples: ["app"],
-    flags: "force,f",
+    flags: { force: { short: "f" } },
     run: (client, flags) =>
       forEach(
         flags,
@@ -169,7 +179,7 @@ export const IMAGE_COMMANDS: Commands = {
     summary: "Make an image of a tar archive; - is the input.",
     usage: "FILE [NAME]",
     examples: ["rootfs.tar base"],
-    flags: "change,c= message,m=",
+    flags: { change: { short: "c", hasValue: true }, message: { short: "m", hasValue: true } },
     async run(client, flags) {
       const [file, repo] = flags.expect(1, 2),
         query = {
@@ -187,7 +197,7 @@ export const IMAGE_COMMANDS: Commands = {
     summary: "Write images as an archive.",
     usage: "IMAGE...",
     examples: ["app -o app.tar"],
-    flags: "output,o=",
+    flags: { output: { short: "o", hasValue: true } },
     run: async (client, flags) =>
       writeArchive(
         flags,
@@ -199,7 +209,7 @@ export const IMAGE_COMMANDS: Commands = {
   load: {
     summary: "Read an archive of docker save, or an OCI archive.",
     examples: ["-i app.tar"],
-    flags: "input,i=",
+    flags: { input: { short: "i", hasValue: true } },
     run: async (client, flags) =>
       printProgress(
         client.messages("POST", "/images/load", {
@@ -211,7 +221,11 @@ export const IMAGE_COMMANDS: Commands = {
     summary: "Make an image of a container.",
     usage: "CONTAINER [NAME]",
     examples: ["web app"],
-    flags: "change,c= message,m= author,a=",
+    flags: {
+      change: { short: "c", hasValue: true },
+      message: { short: "m", hasValue: true },
+      author: { short: "a", hasValue: true },
+    },
     async run(client, flags) {
       const [container, repo] = flags.expect(1, 2),
         query = {
@@ -231,7 +245,12 @@ export const IMAGE_COMMANDS: Commands = {
 };
 
 export const SYSTEM_COMMANDS: Commands = {
-  df: { summary: "Show disk usage.", examples: [""], flags: "format= json", run: diskUsage },
+  df: {
+    summary: "Show disk usage.",
+    examples: [""],
+    flags: { format: VALUE, json: SWITCH },
+    run: diskUsage,
+  },
   prune: IMAGE_COMMANDS.prune!,
 };
 
@@ -240,7 +259,16 @@ export const NETWORK_COMMANDS: Commands = {
     summary: "Create a network.",
     usage: "NAME",
     examples: ["backend"],
-    flags: "driver,d= subnet= gateway= ip-range= internal ipv6 label= opt,o=",
+    flags: {
+      driver: { short: "d", hasValue: true },
+      subnet: VALUE,
+      gateway: VALUE,
+      "ip-range": VALUE,
+      internal: SWITCH,
+      ipv6: SWITCH,
+      label: VALUE,
+      opt: { short: "o", hasValue: true },
+    },
     async run(client, flags) {
       const pool = {
         Subnet: flags.text("subnet"),
@@ -262,7 +290,12 @@ export const NETWORK_COMMANDS: Commands = {
   ls: {
     summary: "List networks.",
     examples: [""],
-    flags: "quiet,q filter,f= format= json",
+    flags: {
+      quiet: { short: "q" },
+      filter: { short: "f", hasValue: true },
+      format: VALUE,
+      json: SWITCH,
+    },
     async run(client, flags) {
       const all = await client.call<Described[]>("GET", "/networks", {
         query: { filters: filtersOf(flags) },
@@ -276,8 +309,8 @@ export const NETWORK_COMMANDS: Commands = {
     },
   },
   inspect: inspector("backend", (name) => `/networks/${name}`),
-  connect: connector("connect", "alias= ip="),
-  disconnect: connector("disconnect", "force,f"),
+  connect: connector("connect", { alias: VALUE, ip: VALUE }),
+  disconnect: connector("disconnect", { force: { short: "f" } }),
   rm: {
     summary: "Remove networks.",
     usage: "NETWORK...",
@@ -292,7 +325,11 @@ export const VOLUME_COMMANDS: Commands = {
     summary: "Create a volume.",
     usage: "[NAME]",
     examples: ["uploads"],
-    flags: "driver,d= label= opt,o=",
+    flags: {
+      driver: { short: "d", hasValue: true },
+      label: VALUE,
+      opt: { short: "o", hasValue: true },
+    },
     async run(client, flags) {
       const json = {
         Name: flags.expect(0, 1)[0],
@@ -306,7 +343,12 @@ export const VOLUME_COMMANDS: Commands = {
   ls: {
     summary: "List volumes.",
     examples: [""],
-    flags: "quiet,q filter,f= format= json",
+    flags: {
+      quiet: { short: "q" },
+      filter: { short: "f", hasValue: true },
+      format: VALUE,
+      json: SWITCH,
+    },
     async run(client, flags) {
       const { Volumes } = await client.call<Described>("GET", "/volumes", {
         query: { filters: filtersOf(flags) },
@@ -319,7 +361,7 @@ export const VOLUME_COMMANDS: Commands = {
     summary: "Remove volumes.",
     usage: "VOLUME...",
     examples: ["uploads"],
-    flags: "force,f",
+    flags: { force: { short: "f" } },
     run: (client, flags) =>
       forEach(
         flags,

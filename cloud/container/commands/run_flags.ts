@@ -1,44 +1,146 @@
 /** Docker's flags of `run` and `create`, as a request of the Engine API. */
 import { resolve } from "node:path";
 import { decodeText } from "../../../_internal/text_file.ts";
-import { FlagError, type Flags, parseSize } from "../_flags.ts";
+import {
+  type Flag,
+  FlagError,
+  type Flags,
+  type FlagTable,
+  parseSize,
+  REFUSED,
+  SWITCH,
+  VALUE,
+} from "../_flags.ts";
 import { unsupported } from "../container_error.ts";
 import type { MountRequest, PortBinding } from "../engine/config.ts";
 import { parseDuration, portKeys, splitPair } from "../images/dockerfile.ts";
 import { recordOf } from "./command.ts";
 
-/** The flags that are a field of `HostConfig` as they are, by the method that reads them. */
-const HOST_FLAGS = {
-  list: `volumes-from:VolumesFrom add-host:ExtraHosts dns:Dns dns-search:DnsSearch
-    dns-option,dns-opt:DnsOptions cap-add:CapAdd cap-drop:CapDrop group-add:GroupAdd link:Links
-    device-cgroup-rule:DeviceCgroupRules`,
-  size: `memory-swap:MemorySwap memory-reservation:MemoryReservation shm-size:ShmSize
-    kernel-memory:KernelMemory io-maxbandwidth:IOMaximumBandwidth`,
-  number: `cpu-shares,c:CpuShares cpu-period:CpuPeriod cpu-quota:CpuQuota pids-limit:PidsLimit
-    memory-swappiness:MemorySwappiness oom-score-adj:OomScoreAdj blkio-weight:BlkioWeight
-    cpu-count:CpuCount cpu-percent:CpuPercent io-maxiops:IOMaximumIOps`,
-  text: `cpuset-cpus:CpusetCpus cpuset-mems:CpusetMems pid:PidMode ipc:IpcMode uts:UTSMode
-    cgroupns:CgroupnsMode runtime:Runtime isolation:Isolation volume-driver:VolumeDriver`,
+interface HostFlag extends Flag {
+  /** The field of `HostConfig` that gets the value as it is. */
+  readonly field: string;
+  /** The method of {@linkcode Flags} that reads it. */
+  readonly kind: "list" | "size" | "number" | "text";
+}
+
+const HOST_FLAGS: Readonly<Record<string, HostFlag>> = {
+  "volumes-from": { field: "VolumesFrom", kind: "list" },
+  "add-host": { field: "ExtraHosts", kind: "list" },
+  dns: { field: "Dns", kind: "list" },
+  "dns-search": { field: "DnsSearch", kind: "list" },
+  "dns-option": { field: "DnsOptions", kind: "list", alias: "dns-opt" },
+  "cap-add": { field: "CapAdd", kind: "list" },
+  "cap-drop": { field: "CapDrop", kind: "list" },
+  "group-add": { field: "GroupAdd", kind: "list" },
+  link: { field: "Links", kind: "list" },
+  "device-cgroup-rule": { field: "DeviceCgroupRules", kind: "list" },
+  "memory-swap": { field: "MemorySwap", kind: "size" },
+  "memory-reservation": { field: "MemoryReservation", kind: "size" },
+  "shm-size": { field: "ShmSize", kind: "size" },
+  "kernel-memory": { field: "KernelMemory", kind: "size" },
+  "io-maxbandwidth": { field: "IOMaximumBandwidth", kind: "size" },
+  "cpu-shares": { field: "CpuShares", kind: "number", short: "c" },
+  "cpu-period": { field: "CpuPeriod", kind: "number" },
+  "cpu-quota": { field: "CpuQuota", kind: "number" },
+  "pids-limit": { field: "PidsLimit", kind: "number" },
+  "memory-swappiness": { field: "MemorySwappiness", kind: "number" },
+  "oom-score-adj": { field: "OomScoreAdj", kind: "number" },
+  "blkio-weight": { field: "BlkioWeight", kind: "number" },
+  "cpu-count": { field: "CpuCount", kind: "number" },
+  "cpu-percent": { field: "CpuPercent", kind: "number" },
+  "io-maxiops": { field: "IOMaximumIOps", kind: "number" },
+  "cpuset-cpus": { field: "CpusetCpus", kind: "text" },
+  "cpuset-mems": { field: "CpusetMems", kind: "text" },
+  pid: { field: "PidMode", kind: "text" },
+  ipc: { field: "IpcMode", kind: "text" },
+  uts: { field: "UTSMode", kind: "text" },
+  cgroupns: { field: "CgroupnsMode", kind: "text" },
+  runtime: { field: "Runtime", kind: "text" },
+  isolation: { field: "Isolation", kind: "text" },
+  "volume-driver": { field: "VolumeDriver", kind: "text" },
 };
 
-export const CREATE_FLAGS =
-  `rootfs= cmd= name= rm interactive,i tty,t env,e= env-file= workdir,w= user,u= hostname,h= domainname=
-  entrypoint= label,l= label-file= annotation= volume,v= mount= tmpfs= read-only publish,p= publish-all,P expose=
-  network,net= network-alias= ip= link-local-ip= mac-address= memory,m= cpus= ulimit= sysctl= security-opt=
-  privileged device= userns= init restart= stop-signal= stop-timeout= health-cmd= health-interval=
-  health-timeout= health-retries= health-start-period= health-start-interval= no-healthcheck log-driver= log-opt=
-  gpus= platform= pull= quiet,q disable-content-trust ${
-    Object.values(HOST_FLAGS).join(" ").replace(/:\w+/g, "=")
-  }
-  !attach !blkio-weight-device !cgroup-parent !cidfile !cpu-rt-period !cpu-rt-runtime !detach-keys !device-read-bps
-  !device-read-iops !device-write-bps !device-write-iops !ip6 !oom-kill-disable !sig-proxy !storage-opt !use-api-socket`;
+const HOST_FLAG_TABLE: FlagTable = Object.fromEntries(
+  Object.entries(HOST_FLAGS).map(([name, flag]) => [name, { ...flag, hasValue: true }]),
+);
+
+export const CREATE_FLAGS: FlagTable = {
+  rootfs: VALUE,
+  cmd: VALUE,
+  name: VALUE,
+  rm: SWITCH,
+  interactive: { short: "i" },
+  tty: { short: "t" },
+  env: { short: "e", hasValue: true },
+  "env-file": VALUE,
+  workdir: { short: "w", hasValue: true },
+  user: { short: "u", hasValue: true },
+  hostname: { short: "h", hasValue: true },
+  domainname: VALUE,
+  entrypoint: VALUE,
+  label: { short: "l", hasValue: true },
+  "label-file": VALUE,
+  annotation: VALUE,
+  volume: { short: "v", hasValue: true },
+  mount: VALUE,
+  tmpfs: VALUE,
+  "read-only": SWITCH,
+  publish: { short: "p", hasValue: true },
+  "publish-all": { short: "P" },
+  expose: VALUE,
+  network: { alias: "net", hasValue: true },
+  "network-alias": VALUE,
+  ip: VALUE,
+  "link-local-ip": VALUE,
+  "mac-address": VALUE,
+  memory: { short: "m", hasValue: true },
+  cpus: VALUE,
+  ulimit: VALUE,
+  sysctl: VALUE,
+  "security-opt": VALUE,
+  privileged: SWITCH,
+  device: VALUE,
+  userns: VALUE,
+  init: SWITCH,
+  restart: VALUE,
+  "stop-signal": VALUE,
+  "stop-timeout": VALUE,
+  "health-cmd": VALUE,
+  "health-interval": VALUE,
+  "health-timeout": VALUE,
+  "health-retries": VALUE,
+  "health-start-period": VALUE,
+  "health-start-interval": VALUE,
+  "no-healthcheck": SWITCH,
+  "log-driver": VALUE,
+  "log-opt": VALUE,
+  gpus: VALUE,
+  platform: VALUE,
+  pull: VALUE,
+  quiet: { short: "q" },
+  "disable-content-trust": SWITCH,
+  ...HOST_FLAG_TABLE,
+  attach: REFUSED,
+  "blkio-weight-device": REFUSED,
+  "cgroup-parent": REFUSED,
+  cidfile: REFUSED,
+  "cpu-rt-period": REFUSED,
+  "cpu-rt-runtime": REFUSED,
+  "detach-keys": REFUSED,
+  "device-read-bps": REFUSED,
+  "device-read-iops": REFUSED,
+  "device-write-bps": REFUSED,
+  "device-write-iops": REFUSED,
+  ip6: REFUSED,
+  "oom-kill-disable": REFUSED,
+  "sig-proxy": REFUSED,
+  "storage-opt": REFUSED,
+  "use-api-socket": REFUSED,
+};
 
 function plainFieldsOf(flags: Flags): object {
   return Object.fromEntries(
-    Object.entries(HOST_FLAGS).flatMap(([kind, table]) =>
-      [...table.matchAll(/([\w-]+)\S*:(\w+)/g)]
-        .map(([, flag, field]) => [field, flags[kind as keyof typeof HOST_FLAGS](flag!)])
-    ),
+    Object.entries(HOST_FLAGS).map(([name, { field, kind }]) => [field, flags[kind](name)]),
   );
 }
 

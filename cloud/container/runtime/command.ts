@@ -1,7 +1,7 @@
 /** runc's command line. It is started through `seal.ts`. */
 import { messageOf } from "../../../_internal/message_of.ts";
 import { systemClock } from "../../../_internal/time.ts";
-import { FlagError, Flags } from "../_flags.ts";
+import { FlagError, Flags, type FlagTable, SWITCH, VALUE } from "../_flags.ts";
 import { signalNumber } from "../_signals.ts";
 import { ContainerError, unsupported } from "../container_error.ts";
 import { sendDescriptor } from "../linux/channel.ts";
@@ -30,8 +30,12 @@ An OCI runtime with runc's command line. --install writes an executable for podm
 
 ${RUNTIME_COMMANDS}`;
 
-const ATTACH = "console-socket= pid-file= preserve-fds=";
-const CREATE = `${ATTACH} bundle,b= no-new-keyring`;
+const ATTACH: FlagTable = { "console-socket": VALUE, "pid-file": VALUE, "preserve-fds": VALUE };
+const CREATE: FlagTable = {
+  ...ATTACH,
+  bundle: { short: "b", hasValue: true },
+  "no-new-keyring": SWITCH,
+};
 const FORWARDED = ["SIGHUP", "SIGINT", "SIGQUIT", "SIGTERM", "SIGUSR1", "SIGUSR2"] as const;
 
 function readJson<Value>(path: string): Value {
@@ -248,52 +252,93 @@ function pause(root: string, flags: Flags, isPaused: boolean): void {
   container.cgroup.freeze(isPaused);
 }
 
-type Command = [
-  flags: string,
-  run: (root: string, flags: Flags) => void | Promise<number>,
-  wordsWithFlags?: number,
-];
+function spec(_root: string, flags: Flags): void {
+  const owner = flags.has("rootless") ? { uid: raw("geteuid"), gid: raw("getegid") } : undefined;
+  const text = JSON.stringify(exampleSpec(isCgroupV2(), owner), null, "\t");
+  const path = `${flags.text("bundle") ?? "."}/config.json`;
+  Deno.writeTextFileSync(path, `${text}\n`, { createNew: true });
+}
+
+function printState(root: string, flags: Flags): void {
+  console.log(JSON.stringify(load(root, flags.expect(1)[0]!).state(), null, 2));
+}
+
+function kill(root: string, flags: Flags): void {
+  const [id, signal = "TERM"] = flags.expect(1, 2);
+  load(root, id!).kill(signalNumber(signal), flags.has("all"));
+}
+
+function remove(root: string, flags: Flags): void | Promise<number> {
+  const [id] = flags.expect(1);
+  if (!flags.has("force") || OciContainer.find(root, id!)) {
+    return load(root, id!).delete(flags.has("force"));
+  }
+  if (exists(`${root}/${id}`)) removeTree(`${root}/${id}`);
+}
+
+interface Command {
+  flags?: FlagTable;
+  /** Whether the flags end at the first word. */
+  takesCommand?: boolean;
+  run(root: string, flags: Flags): void | Promise<number>;
+}
+
+const GLOBAL_FLAGS: FlagTable = {
+  root: VALUE,
+  log: VALUE,
+  "log-format": VALUE,
+  debug: SWITCH,
+  "systemd-cgroup": SWITCH,
+  version: { short: "v" },
+};
 
 const COMMANDS: Readonly<Record<string, Command>> = {
-  spec: ["bundle,b= rootless", (_, flags) => {
-    const owner = flags.has("rootless") ? { uid: raw("geteuid"), gid: raw("getegid") } : undefined;
-    const text = JSON.stringify(exampleSpec(isCgroupV2(), owner), null, "\t");
-    Deno.writeTextFileSync(`${flags.text("bundle") ?? "."}/config.json`, `${text}\n`, {
-      createNew: true,
-    });
-  }],
-  create: [CREATE, (root, flags) => create(root, flags, false)],
-  run: [`${CREATE} detach,d keep`, (root, flags) => create(root, flags, true)],
-  start: ["", (root, flags) => load(root, flags.expect(1)[0]!).start()],
-  exec: [
-    `${ATTACH} detach,d tty,t cwd= env,e= user,u= additional-gids,g= process,p= apparmor= no-new-privs cap,c=`,
-    exec,
-    1,
-  ],
-  state: [
-    "",
-    (root, flags) => console.log(JSON.stringify(load(root, flags.expect(1)[0]!).state(), null, 2)),
-  ],
-  list: ["format,f= quiet,q", list],
-  ps: ["format,f=", ps, 1],
-  kill: ["all,a", (root, flags) => {
-    const [id, signal = "TERM"] = flags.expect(1, 2);
-    load(root, id!).kill(signalNumber(signal), flags.has("all"));
-  }],
-  pause: ["", (root, flags) => pause(root, flags, true)],
-  resume: ["", (root, flags) => pause(root, flags, false)],
-  update: [
-    `resources,r= memory= memory-swap= memory-reservation= cpu-share= cpu-quota= cpu-period=
-    cpuset-cpus= cpuset-mems= pids-limit=`,
-    update,
-  ],
-  delete: ["force,f", (root, flags) => {
-    const [id] = flags.expect(1);
-    if (!flags.has("force") || OciContainer.find(root, id!)) {
-      return load(root, id!).delete(flags.has("force"));
-    }
-    if (exists(`${root}/${id}`)) removeTree(`${root}/${id}`);
-  }],
+  spec: { flags: { bundle: { short: "b", hasValue: true }, rootless: SWITCH }, run: spec },
+  create: { flags: CREATE, run: (root, flags) => create(root, flags, false) },
+  run: {
+    flags: { ...CREATE, detach: { short: "d" }, keep: SWITCH },
+    run: (root, flags) => create(root, flags, true),
+  },
+  start: { run: (root, flags) => load(root, flags.expect(1)[0]!).start() },
+  exec: {
+    flags: {
+      ...ATTACH,
+      detach: { short: "d" },
+      tty: { short: "t" },
+      cwd: VALUE,
+      env: { short: "e", hasValue: true },
+      user: { short: "u", hasValue: true },
+      "additional-gids": { short: "g", hasValue: true },
+      process: { short: "p", hasValue: true },
+      apparmor: VALUE,
+      "no-new-privs": SWITCH,
+      cap: { short: "c", hasValue: true },
+    },
+    takesCommand: true,
+    run: exec,
+  },
+  state: { run: printState },
+  list: { flags: { format: { short: "f", hasValue: true }, quiet: { short: "q" } }, run: list },
+  ps: { flags: { format: { short: "f", hasValue: true } }, takesCommand: true, run: ps },
+  kill: { flags: { all: { short: "a" } }, run: kill },
+  pause: { run: (root, flags) => pause(root, flags, true) },
+  resume: { run: (root, flags) => pause(root, flags, false) },
+  update: {
+    flags: {
+      resources: { short: "r", hasValue: true },
+      memory: VALUE,
+      "memory-swap": VALUE,
+      "memory-reservation": VALUE,
+      "cpu-share": VALUE,
+      "cpu-quota": VALUE,
+      "cpu-period": VALUE,
+      "cpuset-cpus": VALUE,
+      "cpuset-mems": VALUE,
+      "pids-limit": VALUE,
+    },
+    run: update,
+  },
+  delete: { flags: { force: { short: "f" } }, run: remove },
 };
 
 function report(flags: Flags | undefined, level: string, message: string): void {
@@ -312,7 +357,7 @@ function report(flags: Flags | undefined, level: string, message: string): void 
 export async function main(args: readonly string[]): Promise<number> {
   let global: Flags | undefined;
   try {
-    global = new Flags(args, "root= log= log-format= debug systemd-cgroup version,v", 1);
+    global = new Flags(args, GLOBAL_FLAGS, 1);
     if (global.has("systemd-cgroup")) throw unsupported("systemd's cgroup driver");
     if (global.has("version")) {
       console.log("groundwork's OCI runtime\nspec: 1.0.2");
@@ -321,7 +366,8 @@ export async function main(args: readonly string[]): Promise<number> {
     const [name = "", ...rest] = global.words;
     if (name === "checkpoint" || name === "restore") throw unsupported("checkpoints");
     const command = Object.hasOwn(COMMANDS, name) ? COMMANDS[name] : undefined;
-    const flags = command && new Flags(rest, command[0], command[2]);
+    const flags = command &&
+      new Flags(rest, command.flags ?? {}, command.takesCommand ? 1 : Infinity);
     if (global.has("help") || flags?.has("help")) {
       console.log(USAGE);
       return 0;
@@ -331,7 +377,7 @@ export async function main(args: readonly string[]): Promise<number> {
     const root = global.text("root") ??
       `${!isRoot && Deno.env.get("XDG_RUNTIME_DIR") || "/run"}/groundwork-runtime`;
     if (global.has("debug")) report(global, "debug", `${global.words.join(" ")} in ${root}`);
-    return await command[1](resolvePath(root), flags!) ?? 0;
+    return await command.run(resolvePath(root), flags!) ?? 0;
   } catch (error) {
     report(global, "error", messageOf(error));
     return global?.words[0] === "exec" ? 255 : 1;
