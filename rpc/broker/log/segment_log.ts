@@ -16,6 +16,7 @@
  */
 import type { Inventory } from "../../../_internal/disk/inventory.ts";
 import { turnIfDue } from "../../../_internal/event_loop.ts";
+import { invariant } from "../../../_internal/invariant.ts";
 import { partitionPoint } from "../../../_internal/partition_point.ts";
 import { type Clock, immediate, type Timer } from "../../../_internal/time.ts";
 import { diskError, encodeJson, type Files, readJson } from "./_files.ts";
@@ -209,6 +210,8 @@ export class SegmentLog implements WritableLog {
     if (this.#failure) throw this.#failure;
     const vanished = this.#context.inventory?.vanished();
     if (vanished !== undefined) throw this.#fail(new Error(vanished));
+    invariant(offset >= this.endOffset, "no offset is used twice");
+
     let segment = this.#segments.at(-1);
     const maxBytes = this.segmentBytes ?? this.#context.segmentBytes;
     if (!segment || !segment.isEmpty && segment.sizeBytes + batch.length > maxBytes) {
