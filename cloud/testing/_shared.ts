@@ -1,6 +1,6 @@
 /** Services that several processes use. An environment variable tells those where they are. */
 import { renamed } from "../stack/renamed.ts";
-import { type Descriptor, refuseCommands, send } from "./control.ts";
+import { type Descriptor, send } from "./control.ts";
 import { Handle } from "./_handle.ts";
 import { startService } from "./start.ts";
 import { TestServiceError } from "./test_service_error.ts";
@@ -8,6 +8,9 @@ import type { Wanted } from "./_wanted.ts";
 
 // Importing `node:process` would open the standard streams, which takes 5 ms.
 const { process } = globalThis;
+
+/** A URL, so that a run in which all goes well loads no listener. */
+const FAILED_RESTART = new URL("./_failed_restart.ts", import.meta.url);
 
 const VARIABLE = "GROUNDWORK_TEST_SERVICES";
 
@@ -85,7 +88,8 @@ export async function startShared(wanted: readonly Wanted[]): Promise<SharedServ
       stops[index] = () => handle.stop();
       return true;
     } catch (error) {
-      stops[index] = refuseCommands(servers[key]!, error);
+      const { refuseCommands } = await import(FAILED_RESTART.href);
+      stops[index] = await refuseCommands(servers[key]!, error);
       return false;
     }
   };

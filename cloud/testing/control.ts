@@ -2,8 +2,7 @@
  * The protocol by which tests control a server's thread: a TCP connection for each request, with one
  * line of JSON each way. Unlike a message port, it also reaches the thread from a runner's workers.
  */
-import { connect, createServer } from "node:net";
-import { messageOf } from "../../_internal/message_of.ts";
+import { connect } from "node:net";
 import { TestServiceError, type TestServiceErrorCode } from "./test_service_error.ts";
 
 export const HOSTNAME = "127.0.0.1";
@@ -65,16 +64,4 @@ export async function send(target: Descriptor, command: Command): Promise<Descri
       .write(`${JSON.stringify(request)}\n`);
   });
   return unwrap(JSON.parse(line));
-}
-
-/** Takes a stopped server's control port, and answers each request with the error of its failed restart. */
-export function refuseCommands({ controlPort }: Descriptor, cause: unknown): () => Promise<void> {
-  const code = cause instanceof TestServiceError ? cause.code : "failed";
-  const response: Response = { error: { code, message: messageOf(cause) } };
-  const server = createServer((socket) => {
-    socket.on("error", () => {}).once("data", () => socket.end(`${JSON.stringify(response)}\n`));
-  });
-  server.on("error", () => console.error(cause));
-  server.listen(controlPort, HOSTNAME).unref();
-  return () => new Promise((resolve) => server.close(() => resolve()));
 }
