@@ -3,7 +3,7 @@ import { assertEquals, assertStringIncludes } from "@std/assert";
 import { readFileSync } from "node:fs";
 import { join } from "@std/path";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
-import { type Client, idsOf, open, startCluster } from "./_test_client.ts";
+import { type Client, open, startCluster } from "./_test_client.ts";
 
 const POINTS = [
   { v: [1, 0, 0], kind: "a", text: "red" },
