@@ -20,6 +20,15 @@ Deno.test("`parseYaml()` reads every style of collection and scalar", () => {
     [`- 'it''s\n  here'\n- "\\u00e9\\t\\\n  x"`, ["it's here", "é\tx"]],
     ["- |\n  a\n  \tb: # c\n\n- |+\n  a\n\n- |2-\n    a\n", ["a\n\tb: # c\n", "a\n\n", "  a"]],
     ["a: >\n  b\n  c\n\n  d\n    e\n  f\n", { a: "b c\nd\n  e\nf\n" }],
+    ["&k !!str 1: a\nb: *k", { 1: "a", b: "1" }],
+    ["? a\n? b\n: c", { a: null, b: "c" }],
+    ["[? a, ! 1, !!int '2', -0x10, 1e999]", [{ a: null }, "1", 2, -16, "1e999"]],
+    ["{ '<<': 1, a: , b:}", { "<<": 1, a: null, b: null }],
+    ["a: |\n  b", { a: "b" }],
+    ["a: |\n   ", { a: "" }],
+    ["a: >\n\n  b\nc: |\nd: 1", { a: "\nb\n", c: "", d: 1 }],
+    ["a: [\n\tb]\n\t", { a: ["b"] }],
+    ["a: --- b\n---c: '\\n'", { "a": "--- b", "---c": "\\n" }],
     ["[~, True, no, 0x1f, 010, 1_000, -1.5e1, 1.2.3, !!str 1, '1']", [
       null,
       true,
@@ -38,6 +47,7 @@ Deno.test("`parseYaml()` reads every style of collection and scalar", () => {
     }, { x: 1, y: 3, z: 2 }]],
   ];
   for (const [text, value] of cases) assertEquals(parseYaml(text).map(plain), [value], text);
+  assertEquals(parseYaml("|\na\n---\nb\n---\nc").map(plain), ["a\n", "b", "c"]);
   assertEquals(parseYaml("%YAML 1.2\n---\na\n...\n--- b").map(plain), ["a", "b"]);
 });
 
@@ -69,6 +79,18 @@ Deno.test("`parseYaml()` says what is wrong, and where", () => {
       1,
       /merges make it too large/,
     ],
+    ["'a'\nb", 2, /does not belong/],
+    ["a: 'b' c", 1, /expected the end of the line/],
+    ["a: &x &y b", 1, /only one anchor/],
+    ["a: & b", 1, /needs a name/],
+    ["[a,, b]", 1, /a value before the comma/],
+    ["a: 1\nb: [c,\n", 2, /not closed by \]/],
+    ["? [a]\n: b", 1, /a key must be a single value/],
+    ["a: @b", 1, /cannot begin with @/],
+    ["a: - b", 1, /cannot begin with -/],
+    ["a: b\n \u00a0c", 2, /no-break space/],
+    ["a: | b", 1, /begins on the next line/],
+    ['a: "\\U00110000"', 1, /needs 8 hexadecimal digits/],
     ["<<: 1", 1, /needs a mapping/],
     ["a\n... b", 2, /only a comment/],
     ["[".repeat(100_000), 1, /too deeply/],

@@ -105,17 +105,29 @@ export function readLeadingOptions<Table extends Options>(
   args: readonly string[],
 ): Given<Table> | "help" | "version" {
   const aliases = aliasesOf({ options });
-  const takesValue = (arg: string): boolean => {
-    const name = arg.startsWith("--") ? arg.slice(2) : aliases[arg.at(-1)!];
-    return !/^-[^-].*=/.test(arg) &&
-      optionsOf({ options }).some((option) => option.name === name && option.kind !== "flags");
-  };
+  const takesValue = (name: string | undefined): boolean =>
+    optionsOf({ options }).some((option) => option.name === name && option.kind !== "flags");
 
+  const leading: string[] = [];
   let count = 0;
   while (/^-./.test(args[count] ?? "") && args[count] !== "--") {
-    count += takesValue(args[count]!) ? 2 : 1;
+    const arg = args[count++]!;
+    const isLong = arg.startsWith("--");
+    // Among short options, all that follows the first one with a value is that value: `-TeA=1`.
+    const valueAt = isLong
+      ? 0
+      : arg.split("").findIndex((letter) => takesValue(aliases[letter])) + 1;
+    if (valueAt > 0 && valueAt < arg.length) {
+      leading.push(arg.slice(0, valueAt), arg.slice(valueAt).replace(/^=/, ""));
+      continue;
+    }
+
+    leading.push(arg);
+    const needsNext = isLong ? takesValue(arg.slice(2)) : valueAt > 0;
+    if (needsNext && count < args.length) leading.push(args[count++]!);
   }
-  const given = readCommand({ options }, args.slice(0, count));
+
+  const given = readCommand({ options }, leading);
   const words = args.slice(args[count] === "--" ? count + 1 : count);
   return typeof given === "string" ? given : { ...given, words, args } as Given<Table>;
 }

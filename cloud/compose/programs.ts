@@ -46,9 +46,11 @@ function readVariables(pairs: readonly string[]): Record<string, string> {
   return defined(Object.fromEntries(entries)) as Record<string, string>;
 }
 
+/** A reader that has left shows as the error of a write. */
+function ignoreError(): void {}
+
 function writerTo(stream: NodeJS.WriteStream): (bytes: Uint8Array) => Promise<void> {
-  // A reader that has left shows as the error of a write.
-  stream.on("error", () => {});
+  stream.off("error", ignoreError).on("error", ignoreError);
   return (bytes) =>
     new Promise((resolve, reject) =>
       stream.write(Buffer.from(bytes), (error) => error ? reject(error) : resolve())
