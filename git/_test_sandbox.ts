@@ -19,11 +19,27 @@ interface Entry {
 /** The entries by path, each folder before what it holds. */
 export type Snapshot = ReadonlyMap<string, Entry>;
 
+/** A change of a file, a folder, a link, a file's mode or an entry of an index. */
+export interface Change {
+  kind: Entry["kind"] | "mode" | "index";
+  /** Relative to the root. An index entry is under the path of its index. */
+  path: string;
+  /** Missing if it is new. */
+  before?: string;
+  /** Missing if it is gone. */
+  after?: string;
+  /** A file that had this content before. */
+  sameAs?: string | undefined;
+}
+
 const IN_GIT_DIRECTORY = /\.git\//;
 const NAMED_BY_CONTENT = /\/objects\/pack\/pack-/;
-/** Files with compressed data, stat data or samples, and those that only one of the programs keeps. */
+/**
+ * Files with compressed data, stat data or samples, those that only one of the programs keeps, and
+ * those that a case names `*.scratch` because they are long.
+ */
 const NOT_COMPARED =
-  /\.(pack|idx|rev|bundle|zip|tgz|gz)$|\.git\/(.*\/)?(objects\/(?!info\/alternates)|hooks\/.*sample|description|info\/exclude|sharedindex|AUTO_MERGE|reftable\/|rebase-apply\/|rebase-merge\/(?!done|git-rebase-todo$|onto|head-name|orig-head|autostash)|COMMIT_EDITMSG|fast_import_crash|subtree-cache|thisimage)/;
+  /\.(pack|idx|rev|bundle|zip|tgz|gz|scratch)$|\.git\/(.*\/)?(objects\/(?!info\/alternates)|hooks\/.*sample|description|info\/exclude|sharedindex|AUTO_MERGE|reftable\/|rebase-apply\/|rebase-merge\/(?!done|git-rebase-todo$|onto|head-name|orig-head|autostash)|COMMIT_EDITMSG|fast_import_crash|subtree-cache|thisimage)/;
 
 function isSame(one: Entry, other: Entry | undefined): boolean {
   return one.kind === other?.kind && one.content === other.content &&
@@ -46,8 +62,13 @@ export class Sandbox {
     Deno.mkdirSync(this.#spares);
   }
 
-  /** Reads the folder again, and describes each change since the last time in a line. */
-  scan(): string[] {
+  /** Replaces the path of the folder, and the random names of Git's temporary files. */
+  mask(text: string): string {
+    return text.replaceAll(this.root, "ROOT").replace(/(?<=\.merge_file_)\w{6}/g, "XXXXXX");
+  }
+
+  /** Reads the folder again, and returns the changes since the last time. */
+  scan(): Change[] {
     const before = this.#current;
     const after = new Map<string, Entry>();
     const visit = (prefix: string): void => {
@@ -59,16 +80,26 @@ export class Sandbox {
     };
     visit("");
     this.#current = after;
-    const [old, now]: [DiskState, DiskState] = [new Map(), new Map()];
-    for (const [path, entry] of before) if (after.get(path) !== entry) describe(path, entry, old);
-    for (const [path, entry] of after) if (before.get(path) !== entry) describe(path, entry, now);
-    return [...new Set([...old.keys(), ...now.keys()])].sort().flatMap((key) => {
-      const [was, is] = [old.get(key), now.get(key)];
-      if (was === is) return [];
-      if (is === undefined) return [`${key} is gone`];
-      const grew = was !== undefined && is.startsWith(was);
-      return [`${key} ${grew ? "+=" : "="} ${grew ? is.slice(was.length) : is}`];
-    });
+    return this.#changes(before, after);
+  }
+
+  #changes(before: Snapshot, after: Snapshot): Change[] {
+    const changes = new Map<string, Change>();
+    for (
+      const [side, one, other] of [["before", before, after], ["after", after, before]] as const
+    ) {
+      for (const [file, entry] of one) {
+        if (other.get(file) === entry || NOT_COMPARED.test(file)) continue;
+        for (const [kind, path, value] of factsOf(file, entry)) {
+          const key = `${path}\0${kind}`;
+          changes.set(key, { ...changes.get(key), kind, path, [side]: this.mask(value) });
+        }
+      }
+    }
+
+    return [...changes.keys()].sort().map((key) => changes.get(key)!)
+      .filter((change) => change.before !== change.after)
+      .map((change) => ({ ...change, sameAs: originalOf(change, before) }));
   }
 
   #read(path: string, kind: Entry["kind"]): Entry {
@@ -120,12 +151,26 @@ export class Sandbox {
   }
 }
 
-function describe(path: string, { kind, content, info }: Entry, state: DiskState): void {
-  if (NOT_COMPARED.test(path)) return;
-  if (kind === "folder") {
-    if (!IN_GIT_DIRECTORY.test(path)) state.set(`${path}/`, "folder");
-  } else if (kind === "link") state.set(path, `link to ${content}`);
-  else if (content.startsWith("DIRC\0\0\0\x04")) state.set(path, "version 4");
-  else if (content.startsWith("DIRC")) readIndex(content, path, state);
-  else state.set(path, ((info?.mode ?? 0) & 0o100 ? "executable\n" : "") + content);
+/** Lists what is compared of an entry. */
+function factsOf(path: string, { kind, content, info }: Entry): [Change["kind"], string, string][] {
+  if (kind === "folder") return IN_GIT_DIRECTORY.test(path) ? [] : [[kind, `${path}/`, ""]];
+  if (kind === "link") return [[kind, path, content]];
+  if (content.startsWith("DIRC\0\0\0\x04")) return [["index", path, "version 4"]];
+  if (content.startsWith("DIRC")) {
+    const entries: DiskState = new Map();
+    readIndex(content, path, entries);
+    return Array.from(entries, ([name, value]) => ["index", name, value]);
+  }
+
+  const isExecutable = ((info?.mode ?? 0) & 0o100) !== 0;
+  return isExecutable
+    ? [[kind, path, content], ["mode", path, "executable"]]
+    : [[kind, path, content]];
+}
+
+/** Finds a file that had the content of a changed one, if that has several lines. */
+function originalOf({ kind, after }: Change, before: Snapshot): string | undefined {
+  if (kind !== "file" || after === undefined || after.split("\n", 4).length < 4) return undefined;
+  return [...before].filter(([path, { content }]) => content === after && !NOT_COMPARED.test(path))
+    .map(([path]) => path).sort().at(-1);
 }

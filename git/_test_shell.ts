@@ -1,9 +1,10 @@
 /**
- * As much of a POSIX shell and its file tools as the recorded scripts need, inside this process. It
+ * As much of a POSIX shell and its file tools as the recorded cases need, inside this process. It
  * also runs their hooks, editors and filters, for which the real Git starts the real shell.
  *
- * There are quotes, `$NAME`, `"$@"`, `$(…)`, assignments, `;`, `&&`, `||`, `|`, `<`, `>`, `>>`, `>&2`
- * and `2>&1`. Definitions of functions are skipped. Expansions are never split into words, and `sed` and `grep` take JavaScript's expressions.
+ * There are quotes, `$NAME`, `"$@"`, `$(…)`, assignments, `;`, `&&`, `||`, `|`, `<`, `>`, `>>`, `>&2`,
+ * `2>&1` and `\` at the end of a line. Definitions of functions are skipped. Expansions are never split
+ * into words, and `sed` and `grep` take JavaScript's expressions.
  *
  * @module
  */
@@ -28,9 +29,11 @@ interface Streams {
 }
 
 const TOKEN =
-  /#.*|^\w+\(\) \{(?:\n(?:.*\n)*?|.*)\}$|&&|\|\||2>&1|>&2|2>|>>|[;|<>\n]|(?:\$\([^)]*\)|'[^']*'|"(?:\\.|[^"\\])*"|\\.|[^\s;|&<>'"\\])+/gm;
+  /#.*|\\\n|^\w+\(\) \{(?:\n(?:.*\n)*?|.*)\}$|&&|\|\||2>&1|>&2|2>|>>|[;|<>\n]|(?:\$\([^)]*\)|'[^']*'|"(?:\\.|[^"\\])*"|\\.|[^\s;|&<>'"\\])+/gm;
 const PIECE = /'([^']*)'|"((?:\\.|[^"\\])*)"|((?:\$\([^)]*\)|\\.|[^'"\\])+)/gs;
 const EXPANSION = /\\([$"'\\`!; ])|\$\(([^)]*)\)|\$([?*@#\d]|\w+)|\$\{(\w+)\}/g;
+/** Programs, and the tools that change files without writing to them. */
+const WRITER = /\/|^(chmod|ln|mkdir|mv|rm)$/;
 const ESCAPES: Record<string, string> = { n: "\n", t: "\t", r: "\r", f: "\f", "\\": "\\" };
 
 /** Each write gets a later time in the past, so that no stat data in an index is racy or the same. */
@@ -75,6 +78,8 @@ function sed(script: string, text: string): string {
 export class Shell {
   cwd: string;
   env: Record<string, string>;
+  /** Whether a redirection, a tool or a program may have changed a file. */
+  hasWritten = false;
   #args: ByteString[];
   #code = 0;
   #exited = false;
@@ -91,7 +96,7 @@ export class Shell {
     let pipeline: string[][] = [[]];
     let operator = ";";
     for (const token of [...script.match(TOKEN) ?? [], ";"]) {
-      if (/^#|^\w+\(\) /.test(token)) continue;
+      if (/^#|^\\\n|^\w+\(\) /.test(token)) continue;
       if (token === "|") pipeline.push([]);
       else if (![";", "\n", "&&", "||"].includes(token)) pipeline.at(-1)!.push(token);
       else {
@@ -146,6 +151,7 @@ export class Shell {
       streams.out(out);
       return code;
     }
+    this.hasWritten ||= WRITER.test(name);
     if (name === "/bin/sh") {
       return yield* new Shell(this.cwd, env, args.slice(2)).run(args[1]!, streams);
     }
@@ -206,6 +212,7 @@ export class Shell {
   /** Unlike a real shell, this makes the folders above the file. */
   #write(name: ByteString, text: ByteString, append = false): void {
     if (name === "/dev/null") return;
+    this.hasWritten = true;
     const path = this.#path(name);
     if (name.includes("/")) Deno.mkdirSync(path.replace(/\/[^/]*$/, ""), { recursive: true });
     Deno.writeFileSync(path, fromByteString(text), { append });
@@ -234,6 +241,9 @@ export class Shell {
       case "cd":
         return void (this.cwd = Deno.realPathSync(this.#path(first)));
       case "export":
+        for (const [variable, value] of args.map((word) => word.split(/=(.*)/s))) {
+          if (value !== undefined) this.env[variable!] = decodeText(value);
+        }
         return;
       case "unset":
         return args.forEach((one) => delete this.env[one]);

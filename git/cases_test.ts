@@ -1,0 +1,46 @@
+/**
+ * Replays `testdata/cases`, which are recorded from the `git` in `PATH`. `_test_player.ts` explains
+ * their steps, and `_test_answer.ts` their answers.
+ */
+import { recordedCases } from "../_internal/testing/recorded_cases.ts";
+import { setting } from "../_internal/testing/settings.ts";
+import { decodeText, fromByteString, toByteString } from "./_bytes.ts";
+import { CASES, Player } from "./_test_player.ts";
+import { executeInShell, type GitCall } from "./_test_shell.ts";
+import { runCommand } from "./commands/main.ts";
+import type { Outcome } from "./verbs/_nested.ts";
+
+/** About a fifth of the steps, for a run that repeats the tests on another runtime. */
+const BRIEF_FILES = /^(fixtures|add|cloning|diff|merging|status)$/;
+
+function ourGit({ args, cwd, env, input }: GitCall): Promise<Outcome> {
+  return runCommand(args, { cwd, env, input: fromByteString(input), execute: executeInShell });
+}
+
+async function realGit({ args, cwd, env, input }: GitCall): Promise<Outcome> {
+  const child = new Deno.Command("git", {
+    args: args.map(decodeText),
+    cwd,
+    clearEnv: true,
+    env: { PATH: Deno.env.get("PATH")!, ...env },
+    stdin: "piped",
+    stdout: "piped",
+    stderr: "piped",
+  }).spawn();
+  // Git may end without reading its input.
+  const fed = new Blob([new Uint8Array(fromByteString(input))]).stream().pipeTo(child.stdin)
+    .catch(() => {});
+  const { code, stdout, stderr } = await child.output();
+  await fed;
+  return { code, out: toByteString(stdout), err: toByteString(stderr) };
+}
+
+let ours: Player | undefined;
+let incumbent: Player | undefined;
+
+recordedCases("The commands print, exit and change files as Git does", {
+  folder: CASES,
+  ...setting("GROUNDWORK_BRIEF") && { files: BRIEF_FILES },
+  startOurs: () => Promise.resolve((ours ??= new Player(ourGit)).start()),
+  startIncumbent: () => Promise.resolve((incumbent ??= new Player(realGit)).start()),
+});
