@@ -19,7 +19,10 @@ const DETAILS = [
   "Sort Key",
   "Group Key",
   "Index Cond",
+  "Hash Cond",
+  "Merge Cond",
   "Key",
+  "Join Filter",
   "Filter",
   "Sort Method",
 ] as const;

@@ -3,8 +3,8 @@ import type { Compiler } from "./compiler.ts";
 import type { Of } from "../syntax/ast.ts";
 import { type Cost, costOf } from "../planner/costs.ts";
 import { type Expr, junction } from "../plan/expr.ts";
-import { expressionsOf, isCorrelated, keyExprs, pathConditions, type Plan } from "../plan/plan.ts";
-import { printExpr } from "../plan/print.ts";
+import { expressionsOf, isCorrelated, outputsOf, pathConditions, type Plan } from "../plan/plan.ts";
+import { printExpr, printQualified } from "../plan/print.ts";
 
 /** A node of `EXPLAIN (FORMAT JSON)`. Rows are those of one loop. */
 export interface PlanNode {
@@ -20,8 +20,13 @@ export interface PlanNode {
   /** With VERBOSE, the names of the columns of the result. Only the root has them. */
   Output?: string[];
   "Index Cond"?: string;
+  /** The equalities by which a join finds its pairs of rows. */
+  "Hash Cond"?: string;
+  "Merge Cond"?: string;
+  /** Its other conditions. */
+  "Join Filter"?: string;
   Filter?: string;
-  /** The keys of a node other than a sort or a grouping. */
+  /** The keys of a hash table that a subquery probes. */
   Key?: string;
   "Sort Key"?: string[];
   "Group Key"?: string[];
@@ -74,6 +79,18 @@ function subqueriesIn(expr: Expr): Of<Expr, "subquery">[] {
   return [...expr.kind === "subquery" ? [expr] : [], ...expr.args.flatMap(subqueriesIn)];
 }
 
+/** How a join finds the matches of a row: those whose keys equal its probes, and that meet the conditions. */
+type Lookup = Pick<Of<Plan, "mergeJoin">, "keys" | "probes" | "conditions">;
+
+/** The lookup of a join's second input, if that is stored rather than run again for each row. */
+function lookupOf(plan: Plan): Lookup | undefined {
+  if (plan.kind === "hash") return { keys: plan.keys, probes: plan.probes, conditions: [] };
+  if (plan.kind === "project") return lookupOf(plan.inputs[0]!);
+  if (plan.kind !== "filter") return undefined;
+  const below = lookupOf(plan.inputs[0]!);
+  return below && { ...below, conditions: [...below.conditions, ...plan.conditions] };
+}
+
 /** PostgreSQL's guess for a value of varying length. */
 const VARYING_WIDTH = 32;
 
@@ -96,23 +113,29 @@ export class PlanDescriber {
     readonly withTimes = false,
   ) {}
 
-  /** Filters and projections are shown as part of the node below them. */
-  describe(plan: Plan): PlanNode {
-    const inputs = plan.inputs.map((input) => this.describe(input));
-    const { Plans = [], ...node } = plan.kind === "project" || plan.kind === "filter"
-      ? inputs[0]!
-      : {
-        ...this.#common(plan),
-        ...this.#specific(plan, inputs),
-        Plans: inputs.map((input, i): PlanNode => ({
-          ...input,
-          "Parent Relationship": plan.kind === "union" ? "Member" : i === 0 ? "Outer" : "Inner",
-        })),
-      };
-    if ("conditions" in plan && plan.conditions.length > 0) {
-      node.Filter = [node.Filter ?? [], this.#print(junction("and", plan.conditions))].flat().join(
-        " AND ",
-      );
+  /**
+   * Filters and projections are shown as part of the node below them. `isShownByJoin` is set for the nodes
+   * whose keys and conditions the join above them shows.
+   */
+  describe(plan: Plan, isShownByJoin = false): PlanNode {
+    const isFolded = plan.kind === "project" || plan.kind === "filter";
+    const hasLookup = plan.kind === "join" && lookupOf(plan.inputs[1]!) !== undefined;
+    const inputs = plan.inputs.map((input, i) =>
+      this.describe(input, isFolded ? isShownByJoin : hasLookup && i === 1)
+    );
+    const { Plans = [], ...node } = isFolded ? inputs[0]! : {
+      ...this.#common(plan),
+      ...!isShownByJoin && this.#keys(plan),
+      ...this.#specific(plan, inputs),
+      ...this.#joinConditions(plan),
+      Plans: inputs.map((input, i): PlanNode => ({
+        ...input,
+        "Parent Relationship": plan.kind === "union" ? "Member" : i === 0 ? "Outer" : "Inner",
+      })),
+    };
+    if (plan.kind === "filter" && plan.conditions.length > 0 && !isShownByJoin) {
+      const text = this.#printConditions(plan.conditions, node["Join Type"] ? [] : outputsOf(plan));
+      node.Filter = node.Filter === undefined ? text : `${node.Filter} AND ${text}`;
     }
     Plans.push(...expressionsOf(plan).flatMap(subqueriesIn).flatMap((one) => this.#subplan(one)));
     return {
@@ -127,6 +150,12 @@ export class PlanDescriber {
     return printExpr(expr, this.compiler.backend);
   }
 
+  /** Columns other than the node's `own` are printed with the name of their relation. */
+  #printConditions(conditions: Expr[], own: number[]): string {
+    const isQualified = (slot: number) => !own.includes(slot);
+    return printQualified(junction("and", conditions), this.compiler.backend, isQualified);
+  }
+
   #subplan(expr: Expr): PlanNode[] {
     const plan = this.compiler.subqueries.get(expr)?.plan;
     if (!plan || this.#described.has(expr)) return [];
@@ -138,20 +167,45 @@ export class PlanDescriber {
   }
 
   #common(plan: Plan): PlanNode {
-    const keys = plan.kind === "sort" ? keyExprs(plan.keys) : "keys" in plan ? plan.keys : [];
-    const texts = keys.map((key) => this.#print(key));
     return {
       "Node Type": NODE_TYPES[plan.kind],
       "Parallel Aware": false,
       ..."type" in plan && { "Join Type": JOIN_TYPES[plan.type] },
       ..."table" in plan && { "Relation Name": plan.table.name, Alias: plan.table.name },
-      ...keys.length === 0
-        ? {}
-        : plan.kind === "sort"
-        ? { "Sort Key": texts.map((text, i) => plan.keys[i]!.descending ? `${text} DESC` : text) }
-        : plan.kind === "aggregate" || plan.kind === "distinct"
-        ? { "Group Key": texts }
-        : { Key: texts.join(", ") },
+    };
+  }
+
+  #keys(plan: Plan): Partial<PlanNode> | undefined {
+    if (!("keys" in plan) || plan.keys.length === 0) return undefined;
+    const print = (key: Expr) => this.#print(key);
+    switch (plan.kind) {
+      case "sort":
+        return {
+          "Sort Key": plan.keys.map((key) => print(key.expr) + (key.descending ? " DESC" : "")),
+        };
+      case "aggregate":
+      case "distinct":
+        return { "Group Key": plan.keys.map(print) };
+      case "hash":
+        return { Key: plan.keys.map(print).join(", ") };
+    }
+  }
+
+  #joinConditions(plan: Plan): Partial<PlanNode> | undefined {
+    const match = plan.kind === "join"
+      ? lookupOf(plan.inputs[1]!)
+      : plan.kind === "mergeJoin" || plan.kind === "fullJoin"
+      ? plan
+      : undefined;
+    if (match === undefined) return undefined;
+
+    const { keys, probes, conditions } = match;
+    const print = (expr: Expr) => printQualified(expr, this.compiler.backend);
+    const equalities = keys.map((key, i) => `(${print(probes[i]!)} = ${print(key)})`);
+    const all = equalities.length > 1 ? `(${equalities.join(" AND ")})` : equalities[0];
+    return {
+      ...all && { [plan.kind === "mergeJoin" ? "Merge Cond" : "Hash Cond"]: all },
+      ...conditions.length > 0 && { "Join Filter": this.#printConditions(conditions, []) },
     };
   }
 
@@ -164,7 +218,7 @@ export class PlanDescriber {
     return conditions && {
       "Node Type": "Index Scan",
       "Index Name": [...new Set(names)].join(", "),
-      ...conditions[0] && { "Index Cond": this.#print(junction("and", conditions)) },
+      ...conditions[0] && { "Index Cond": this.#printConditions(conditions, scan.slots) },
     };
   }
 

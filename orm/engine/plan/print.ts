@@ -161,6 +161,28 @@ export function printExpr(expr: Expr, backend: CatalogContext, pretty = false): 
   return layOut(new ExprPrinter(backend, pretty).expr(withoutImplicitCasts(expr)));
 }
 
+/** Prints the columns of the slots that `isQualified` chooses with the name of their relation. */
+class QualifyingPrinter extends ExprPrinter {
+  constructor(backend: CatalogContext, readonly isQualified: (slot: number) => boolean) {
+    super(backend, false);
+  }
+
+  override expr(expr: Expr): string {
+    const text = super.expr(expr);
+    if (expr.kind !== "slot" || expr.boundTo || !expr.relation) return text;
+    return this.isQualified(expr.slot) ? `${quoteIdentifier(expr.relation)}.${text}` : text;
+  }
+}
+
+/** Prints an expression over several relations, as EXPLAIN does. */
+export function printQualified(
+  expr: Expr,
+  backend: CatalogContext,
+  isQualified: (slot: number) => boolean = () => true,
+): string {
+  return layOut(new QualifyingPrinter(backend, isQualified).expr(withoutImplicitCasts(expr)));
+}
+
 /** An operator, which may have a schema. */
 export function operatorText(operator: string): string {
   return operator.includes(".") ? `OPERATOR(${operator})` : operator;

@@ -31,7 +31,8 @@ function shapeOf(node: PlanNode): string {
     node["Sort Method"] ?? node.Strategy ?? node["Node Type"];
   const join = node["Join Type"]?.replace("Inner", "") ?? "";
   // An index's own conditions are tested again, which says nothing new.
-  const filter = node.Filter === undefined || node.Filter === node["Index Cond"] ? "" : "?";
+  const hasFilter = node.Filter !== undefined && node.Filter !== node["Index Cond"];
+  const filter = hasFilter || node["Join Filter"] !== undefined ? "?" : "";
   const inputs = node.Plans ? `(${node.Plans.map(shapeOf).join(", ")})` : "";
   return `${join} ${name}${filter}${inputs}`.trim();
 }

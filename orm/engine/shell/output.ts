@@ -66,15 +66,17 @@ function planLines(node: PlanNode): string[] {
   const subject = [
     node["Relation Name"],
     node["Index Name"] && `using ${node["Index Name"]}`,
-    node.Key ?? (node["Sort Key"] ?? node["Group Key"])?.join(", "),
+    node["Hash Cond"] ?? node["Merge Cond"] ?? node.Key ??
+      (node["Sort Key"] ?? node["Group Key"])?.join(", "),
   ].filter(Boolean).join(" ");
   const lines = [
     subject ? `${kind}: ${subject}` : kind,
     ...indent((node.Plans ?? []).flatMap(planLines)),
   ];
-  return node.Filter === undefined
+  const filter = [node["Join Filter"], node.Filter].filter(Boolean).join(" AND ");
+  return filter === ""
     ? lines
-    : [`Filter: ${node.Filter.replace(/^\(([^()]*)\)$/, "$1")}`, ...indent(lines)];
+    : [`Filter: ${filter.replace(/^\(([^()]*)\)$/, "$1")}`, ...indent(lines)];
 }
 
 function rowsScanned(node: PlanNode): number {
