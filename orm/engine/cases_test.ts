@@ -29,6 +29,7 @@ function versionOf(file: string): number {
 function variantsOf(file: string): string[] {
   // What a version has added, the one before must refuse.
   if (file.startsWith("additions.")) return [String(versionOf(file) - 1)];
+  if (file === "changed_functions") return ["16", "17", LATEST];
 
   const latest = file === "feed_decoderbufs" ? [] : [LATEST];
   if (setting("GROUNDWORK_RECORD")) return latest;

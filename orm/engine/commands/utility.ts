@@ -336,7 +336,7 @@ function* dispatch(
     case "close":
       if (statement.name === undefined) backend.cursors.clear();
       else if (backend.cursors.require(statement.name)) backend.cursors.delete(statement.name);
-      return "CLOSE CURSOR";
+      return statement.name === undefined ? "CLOSE CURSOR ALL" : "CLOSE CURSOR";
     case "do":
       yield* runBlock(backend, statement.body);
       return "DO";

@@ -1,5 +1,5 @@
 /**
- * Calls every built-in type, cast, operator and function on seeded inputs, on the engine and on a PostgreSQL 15,
+ * Calls every built-in type, cast, operator and function on seeded inputs, on the engine and on a PostgreSQL,
  * and prints each call whose result or error differs:
  *
  * ```sh
@@ -69,12 +69,12 @@ function textForms(): string[] {
   );
 }
 
-function casts(): string[] {
+function casts(version: number): string[] {
   return SAMPLED_TYPES
     .flatMap((source) =>
       SAMPLED_TYPES.flatMap((target) => builtins().findCast(source, target) ?? [])
     )
-    .filter(({ since }) => !since)
+    .filter(({ since = 0 }) => since <= version)
     .flatMap(({ source, target }) =>
       validLiterals(source).map((value) => `SELECT ${value}::"${target.name}"`)
     );
@@ -125,10 +125,10 @@ function* callsOf(definition: SqlFunction, rounds: number, pick: Pick): Iterable
   }
 }
 
-/** Whether version 15 has a function, and its result depends on neither chance nor the clock. */
-function isComparable({ name, args, volatility, extension, since }: SqlFunction): boolean {
+/** Whether a function can be called here, and its result depends on neither chance nor the clock. */
+function isComparable({ name, args, volatility, extension }: SqlFunction): boolean {
   const readsClock = args.length === 0 || (name === "age" && args.length === 1);
-  return !since && !readsClock && volatility !== "volatile" &&
+  return !readsClock && volatility !== "volatile" &&
     !OTHER_EXTENSIONS.includes(extension!) && !UNCALLABLE.test(name);
 }
 
@@ -153,10 +153,19 @@ async function outcomesOf({ url }: Target, style: string, queries: string[]): Pr
   return rows.map(({ outcome }) => outcome);
 }
 
+async function versionOf({ url }: Target): Promise<number> {
+  await using connection = await PostgresConnection.connect(url);
+  const { rows } = await connection.query<{ version: number }>(
+    "SELECT current_setting('server_version_num')::int / 10000 AS version",
+  );
+  return rows[0]!.version;
+}
+
 /** Prints the differences, and returns their number. */
 async function compare(url: string, seed: number, rounds: number): Promise<number> {
   await using postgres = await openDatabase(url);
-  await using engine = await openEngine(import.meta.dirname!);
+  const version = await versionOf(postgres);
+  await using engine = await openEngine(import.meta.dirname!, version);
   for (const target of [postgres, engine]) {
     await using connection = await PostgresConnection.connect(target.url);
     await connection.script(SETUP);
@@ -166,9 +175,10 @@ async function compare(url: string, seed: number, rounds: number): Promise<numbe
   const pick: Pick = (choices) => choices[below(choices.length)]!;
   const { operators, functions } = builtins();
   const calls = [...operators.values(), ...functions.values()].flat().filter(isComparable)
+    .filter(({ since = 0 }) => since <= version)
     .flatMap((definition) => [...callsOf(definition, rounds, pick)]);
   const matches = Array.from({ length: 50 * rounds }, () => regexpMatch(pick));
-  const all = [...new Set([...textForms(), ...casts(), ...calls, ...matches])];
+  const all = [...new Set([...textForms(), ...casts(version), ...calls, ...matches])];
 
   let differences = 0;
   for (const style of [USUAL_STYLE, ...OTHER_STYLES]) {
@@ -187,7 +197,7 @@ async function compare(url: string, seed: number, rounds: number): Promise<numbe
 
 if (import.meta.main) {
   const [url, seed = "1", rounds = "16"] = Deno.args;
-  if (url === undefined) throw new Error("Give the URL of a PostgreSQL 15");
+  if (url === undefined) throw new Error("Give the URL of a PostgreSQL");
   const differences = await compare(url, Number(seed), Number(rounds));
   console.log(`${differences} calls differ`);
   Deno.exitCode = differences === 0 ? 0 : 1;

@@ -31,6 +31,9 @@ function checkResult(
   fields: readonly t.Field[] | undefined,
   result: t.Type,
 ): void {
+  // Any row is a record. Its fields are checked when it is returned.
+  if (fields?.length === 1 && isRow(fields[0]!.type) && result.oid === t.record.oid) return;
+
   const wanted = fields &&
     (isWholeResult(fields, result) ? [{ type: result }] : result.fields ?? fields);
   if (

@@ -101,6 +101,7 @@ function timestampField(unit: string, value: Timestamp, zone?: TimeZone): FieldV
 
 function intervalField(unit: string, value: Interval, context: t.CallContext): FieldValue {
   const { months, days, micros } = value;
+  if (unit === "week" && context.version < 18) return undefined;
   if (infinitySign(value)) {
     const grows = /^(?:hour|day|year|decade|century|millennium|epoch)$/.test(unit);
     return grows ? infinitySign(value) * Infinity : null;
@@ -110,7 +111,7 @@ function intervalField(unit: string, value: Interval, context: t.CallContext): F
     return new Decimal(exact.add(spanOf(value), exact.multiply(months / 12 | 0, 5.25 * DAY)), 6);
   }
   const quarter = (months % 12 / 3 | 0) + (months < 0 && context.version >= 18 ? -1 : 1);
-  const cyclic = { day: days, month: months % 12 | 0, quarter }[unit];
+  const cyclic = { day: days, week: days / 7 | 0, month: months % 12 | 0, quarter }[unit];
   return cyclic ??
     (unit in UNIT_MONTHS ? months / UNIT_MONTHS[unit]! | 0 : timeField(unit, micros));
 }
@@ -193,19 +194,25 @@ export function defineDateTimeFields(library: Library): void {
       return field instanceof Decimal ? field.toNumber() : field;
     }, traits);
   }
-  const truncate = (word: string, value: Timestamp, zone?: TimeZone) =>
-    isInfinite(value)
-      ? value
-      : truncateTimestamp(truncationUnit(word, zone ? t.timestamptz : t.timestamp), value, zone)!;
-  library.scalar("date_trunc(text, timestamp) -> timestamp", truncate);
+
+  // Before version 18, an infinite value is returned whatever the unit and the zone.
+  const truncate = (context: t.CallContext, word: string, value: Timestamp, zone?: TimeZone) => {
+    if (isInfinite(value) && context.version < 18) return value;
+    const unit = truncationUnit(word, zone ? t.timestamptz : t.timestamp);
+    return isInfinite(value) ? value : truncateTimestamp(unit, value, zone)!;
+  };
+  library.contextual("date_trunc(text, timestamp) -> timestamp", truncate, {});
   library.contextual(
     "date_trunc(text, timestamptz [, text]) -> timestamptz",
-    (context, word, value, zone) =>
-      truncate(
+    (context, word, value, name) => {
+      const isNamed = name !== undefined && (!isInfinite(value) || context.version >= 18);
+      return truncate(
+        context,
         word,
         value,
-        zone === undefined || isInfinite(value) ? sessionZone(context) : requireZone(zone, context),
-      ),
+        isNamed ? requireZone(name, context) : sessionZone(context),
+      );
+    },
   );
   library.scalar(
     "date_trunc(text, interval) -> interval",

@@ -92,15 +92,24 @@ const UNARY: Record<string, (x: number) => number> = {
   atanh: (x) => Math.atanh(within(x, -1)),
 };
 
-function widthBucket(operand: number, first: number, last: number, count: number): number {
+function widthBucket(
+  context: CallContext,
+  operand: number,
+  first: number,
+  last: number,
+  count: number,
+): number {
   checkBuckets([operand, first, last], count, first === last);
-  if (first > last) return widthBucket(-operand, -first, -last, count);
+  if (first > last) return widthBucket(context, -operand, -first, -last, count);
   if (operand < first) return 0;
   if (operand >= last) return checkInt4(count + 1);
-  const bucket = count * (operand - first) / (last - first);
-  return Math.floor(
-    Number.isFinite(bucket) ? bucket : count * ((operand / 2 - first / 2) / (last / 2 - first / 2)),
-  ) + 1;
+
+  const place = count * (operand - first) / (last - first);
+  const bucket = 1 + Math.floor(
+    Number.isFinite(place) ? place : count * ((operand / 2 - first / 2) / (last / 2 - first / 2)),
+  );
+  // Rounding may carry a value past the last bucket, which version 16 has corrected.
+  return context.version >= 16 ? Math.min(bucket, count) : bucket;
 }
 
 /** The state of SplitMix64 in the sessions that have called `setseed`. */
@@ -148,7 +157,7 @@ export function defineFloatFunctions(library: Library): void {
   library.scalar("atan2(float8, float8) -> float8", Math.atan2);
   library.scalar("atan2d(float8, float8) -> float8", (y, x) => toDegrees(Math.atan2(y, x)));
   library.scalar("pi() -> float8", () => Math.PI);
-  library.scalar("width_bucket(float8, float8, float8, int4) -> int4", widthBucket);
+  library.contextual("width_bucket(float8, float8, float8, int4) -> int4", widthBucket, {});
   library.contextual("random() -> float8", random, VOLATILE);
   library.contextual("setseed(float8) -> void", setSeed, VOLATILE);
   library.cast("int2 int4 float4 -> float8", "implicit");

@@ -9,6 +9,7 @@ import {
 } from "../types/duration.ts";
 import { divisionByZero, outOfRange, raise } from "../types/errors.ts";
 import * as exact from "../types/exact.ts";
+import type { CallContext } from "../types/type.ts";
 import type { Library } from "./library.ts";
 
 export function addIntervals(a: Interval, b: Interval): Interval {
@@ -71,10 +72,15 @@ export function defineIntervalFunctions(library: Library): void {
   library.scalar("interval + interval -> interval", addIntervals);
   library.scalar("interval - interval -> interval", subtractIntervals);
   library.scalar("- interval -> interval", negateInterval);
-  library.scalar("interval * float8 -> interval", multiplyInterval);
-  library.scalar(
+  const multiply = ({ version }: CallContext, value: Interval, factor: number) =>
+    version >= 17 && !Number.isFinite(factor)
+      ? infiniteInterval(Number(spanOf(value)) * factor)
+      : multiplyInterval(value, factor);
+  library.contextual("interval * float8 -> interval", multiply, {});
+  library.contextual(
     "float8 * interval -> interval",
-    (factor, value) => multiplyInterval(value, factor),
+    (context, factor, value) => multiply(context, value, factor),
+    {},
   );
   library.scalar("interval / float8 -> interval", divideInterval);
   const justify = (name: string, change: (value: Interval) => Interval) =>

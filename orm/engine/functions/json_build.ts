@@ -132,6 +132,14 @@ export function arrayAggregate(
   );
 }
 
+function nullKey(flavor: JsonFlavor, at: number, version: number): SqlError {
+  if (flavor === BINARY) return invalidParameter(`argument ${at + 1}: key must not be null`);
+  if (version >= 16) return new SqlError("22004", "null value not allowed for object key");
+  return invalidParameter(`argument ${at + 1} cannot be null`, {
+    hint: "Object keys should be text.",
+  });
+}
+
 function buildObject(flavor: JsonFlavor, site: CallSite, values: t.Value[]): string {
   if (values.length % 2 !== 0) {
     throw invalidParameter("argument list must have even number of elements", {
@@ -141,11 +149,8 @@ function buildObject(flavor: JsonFlavor, site: CallSite, values: t.Value[]): str
   }
   const members: string[] = [];
   for (let at = 0; at < values.length; at += 2) {
-    if (values[at] !== null) members.push(member(site, at, values[at]!, values[at + 1]!));
-    else if (flavor === BINARY) throw invalidParameter(`argument ${at + 1}: key must not be null`);
-    else {throw invalidParameter(`argument ${at + 1} cannot be null`, {
-        hint: "Object keys should be text.",
-      });}
+    if (values[at] === null) throw nullKey(flavor, at, site.context.version);
+    members.push(member(site, at, values[at]!, values[at + 1]!));
   }
   return `{${joinText(members, ", ")}}`;
 }

@@ -85,6 +85,7 @@ export function defineJsonbFunctions(library: Library): void {
     const narrow = library.registry.findCast(t.numeric, target)?.convert ?? ((value) => value);
     const convert = (value: Jsonb, context: t.CallContext) => {
       const kind = kindOf(value).replace("number", "numeric");
+      if (kind === "null" && context.version >= 18) return null;
       return kind === (target === t.bool ? "boolean" : "numeric")
         ? narrow(value, context)
         : raise(invalidParameter(`cannot cast jsonb ${kind} to type ${target.sqlName}`));

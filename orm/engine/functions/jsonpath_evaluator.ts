@@ -119,8 +119,8 @@ export class PathEvaluator {
       case "literal":
         return node.value;
       case "variable":
-        if (this.variables === undefined) return JSON_NULL;
-        return this.variables.get(node.name) ??
+        if (this.variables === undefined && this.context.version < 17) return JSON_NULL;
+        return this.variables?.get(node.name) ??
           raise(new SqlError("42704", `could not find jsonpath variable "${node.name}"`));
       case "arithmetic": {
         const [left, right] = [this.#operands(node.left, scope), this.#operands(node.right, scope)]

@@ -148,6 +148,16 @@ export class Environment {
     );
   }
 
+  /** Whether a target is an array, or a field of that type. */
+  isArrayVariable(target: ColumnTarget): boolean {
+    const [index, path] = this.#locate(target);
+    const type = path.reduce<t.Type | undefined>(
+      (row, part) => row?.fields?.find(({ name }) => name === part)?.type,
+      this.variables[index]!.type,
+    );
+    return type?.element !== undefined && type.base === undefined;
+  }
+
   /** Assigns a row to one row variable, or its values to a list of variables. */
   assignRow(targets: ColumnTarget[], fields: readonly t.Field[], row: Row = []): void {
     const at = (i: number): Typed => [row[i] ?? null, fields[i]?.type ?? t.text];

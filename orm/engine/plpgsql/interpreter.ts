@@ -298,16 +298,20 @@ export class Interpreter {
     const texts = given?.rows[0]?.map((value, i) =>
       value === null ? "<NULL>" : given.fields![i]!.type.format(value, backend)
     );
-    const settings: Record<string, string | undefined> = {};
+    const settings: Record<string, string | undefined> = {
+      message: format?.replace(/%%?/g, (mark) => mark === "%" ? texts?.shift() ?? "" : "%"),
+      errcode: condition,
+    };
     for (const [name, value] of options) {
-      settings[name] = (yield* env.evaluateAs(value, t.text)) ?? undefined;
+      const text = yield* env.evaluateAs(value, t.text);
+      if (text === null) throw new SqlError("22004", "RAISE statement option cannot be null");
+      if (settings[name] !== undefined) {
+        throw new SqlError("42601", `RAISE option already specified: ${name.toUpperCase()}`);
+      }
+      settings[name] = text;
     }
-    const {
-      message = format?.replace(/%%?/g, (mark) => mark === "%" ? texts?.shift() ?? "" : "%"),
-      errcode = condition,
-      datatype: dataType,
-      ...rest
-    } = settings;
+
+    const { message, errcode, datatype: dataType, ...rest } = settings;
     const code = errcode
       ? conditionCode(errcode)
       : level === "exception"

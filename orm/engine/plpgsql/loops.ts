@@ -28,12 +28,11 @@ function* overCursor(env: Environment, iteration: Of<Iteration, "cursor">): Pass
 
 function* overArray(env: Environment, iteration: Of<Iteration, "array">): Passes {
   const { targets, slice } = iteration, [array, type] = yield* env.evaluate(iteration.array);
+  if (array === null) throw new SqlError("22004", "FOREACH expression must not be null");
   if (!(array instanceof t.SqlArray)) {
-    throw new SqlError(
-      array === null ? "22004" : "42804",
-      "FOREACH expression must yield an array",
-    );
+    throw new SqlError("42804", `FOREACH expression must yield an array, not type ${type.sqlName}`);
   }
+
   const { values, lengths, lowerBounds } = array;
   if (!(slice >= 0 && slice <= lengths.length)) {
     throw new SqlError(
@@ -41,6 +40,14 @@ function* overArray(env: Environment, iteration: Of<Iteration, "array">): Passes
       `slice dimension (${slice}) is out of the valid range 0..${lengths.length}`,
     );
   }
+  const takesArray = env.isArrayVariable(targets[0]!) && targets.length === 1;
+  if (slice > 0 && !takesArray) {
+    throw new SqlError("42804", "FOREACH ... SLICE loop variable must be of an array type");
+  }
+  if (slice === 0 && takesArray) {
+    throw new SqlError("42804", "FOREACH loop variable must not be of an array type");
+  }
+
   const shape = lengths.slice(lengths.length - slice), size = shape.reduce((a, b) => a * b, 1);
   for (let at = 0; at < values.length; at += size) {
     const value = slice === 0

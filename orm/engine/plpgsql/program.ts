@@ -41,7 +41,14 @@ function checkReturn(
     const word = step.kind === "returnNext" ? "NEXT" : "QUERY";
     throw new SqlError("42804", `cannot use RETURN ${word} in a non-SETOF function`);
   }
-  if (step.kind === "returnQuery" || !step.value) return;
+  if (step.kind === "returnQuery") return;
+  if (!step.value) {
+    const returnsNothing = routine.kind === "procedure" || routine.returnsSet ||
+      routine.returns === t.voidType.oid || routine.returns === t.eventTrigger.oid;
+    if (hasOutputs || (step.kind === "return" && returnsNothing)) return;
+    throw new SqlError("42601", 'missing expression at or near ";"');
+  }
+
   if (step.kind === "returnNext") {
     if (!hasOutputs) return;
     throw new SqlError(

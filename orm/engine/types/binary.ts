@@ -189,12 +189,12 @@ export function binaryForm<T extends Value>(
 
 /** The binary form that is a version number and the text form. */
 export function versionedText<T extends Value>(
-  parse: (text: string) => T,
+  parse: (text: string, context: CallContext) => T,
   format: (value: T) => string,
 ): BinaryForm<T> {
   return binaryForm((reader, context) => {
     const version = reader.int(1);
     if (version !== 1) throw invalidBinary(`unsupported version number ${version}`);
-    return parse(receiveText(reader.bytes(), context));
+    return parse(receiveText(reader.bytes(), context), context);
   }, (writer, value, context) => writer.int(1, 1).bytes(sendText(format(value), context)));
 }

@@ -5,7 +5,7 @@ import { binaryForm } from "./binary.ts";
 import { identity } from "./identity.ts";
 import { Scanner } from "./scanner.ts";
 import { compareText, pieceOf, text } from "./text.ts";
-import type { Type } from "./type.ts";
+import type { CallContext, Type } from "./type.ts";
 
 /** Shorter keys come first. */
 export type Hstore = ReadonlyMap<string, string | null>;
@@ -20,40 +20,43 @@ export function hstoreOf(pairs: Iterable<Pair>): Hstore {
   return new Map(sized.map(({ pair }) => pair));
 }
 
-function unexpected(scanner: Scanner): SqlError {
+function unexpected(scanner: Scanner, version: number): SqlError {
   const position = Buffer.byteLength(scanner.text.slice(0, scanner.at));
-  const message = `Syntax error near "${scanner.next()}" at position ${position}`;
-  return new SqlError(
-    "XX000",
-    message.includes('""') && scanner.done ? "Unexpected end of string" : message,
-  );
+  const place = scanner.done ? undefined : `near "${scanner.next()}" at position ${position}`;
+  if (version < 16) {
+    return new SqlError("XX000", place ? `Syntax error ${place}` : "Unexpected end of string");
+  }
+  const problem = place ? `, ${place}` : ": unexpected end of string";
+  return new SqlError("42601", `syntax error in hstore${problem}`);
 }
 
 /** Reads a quoted word, or a bare one up to `end` or a blank. A bare NULL is `null`. */
-function scanWord(scanner: Scanner, end: "=" | ","): string | null {
+function scanWord(scanner: Scanner, end: "=" | ",", version: number): string | null {
   const isQuoted = scanner.skipSpace().accept('"');
   if (!isQuoted && (scanner.done || (end === "=" && scanner.peek() === "="))) {
-    throw unexpected(scanner);
+    throw unexpected(scanner, version);
   }
   const plain = isQuoted ? /[^"\\]*/y : end === "=" ? /[^ \t\n\r\f=\\]*/y : /[^ \t\n\r\f,\\]*/y;
   let word = !isQuoted && scanner.accept(",") ? "," : "";
   while (true) {
     word += scanner.match(plain)![0];
     if (!scanner.accept("\\")) break;
-    if (scanner.done) throw unexpected(scanner);
+    if (scanner.done) throw unexpected(scanner, version);
     word += scanner.next();
   }
-  if (isQuoted && !scanner.accept('"')) throw unexpected(scanner);
+  if (isQuoted && !scanner.accept('"')) throw unexpected(scanner, version);
   return end === "," && !isQuoted && /^null$/i.test(word) ? null : pieceOf(scanner.text, word);
 }
 
-function parseHstore(input: string): Hstore {
+function parseHstore(input: string, { version }: CallContext): Hstore {
   const pairs: Pair[] = [];
   for (const scanner = new Scanner(input); !scanner.skipSpace().done;) {
-    const key = scanWord(scanner, "=")!;
-    if (!scanner.skipSpace().accept("=") || !scanner.accept(">")) throw unexpected(scanner);
-    pairs.push([key, scanWord(scanner, ",")]);
-    if (!scanner.skipSpace().done && !scanner.accept(",")) throw unexpected(scanner);
+    const key = scanWord(scanner, "=", version)!;
+    if (!scanner.skipSpace().accept("=") || !scanner.accept(">")) {
+      throw unexpected(scanner, version);
+    }
+    pairs.push([key, scanWord(scanner, ",", version)]);
+    if (!scanner.skipSpace().done && !scanner.accept(",")) throw unexpected(scanner, version);
   }
   return hstoreOf(pairs);
 }

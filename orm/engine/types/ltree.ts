@@ -1,16 +1,27 @@
 /** The types of the extension `ltree` (PostgreSQL 15, appendix F.23), each held as its canonical text. */
 import { SqlError } from "../sql_error.ts";
+import { LATEST_VERSION } from "../versions.ts";
 import { versionedText } from "./binary.ts";
 import { tooDeep } from "./errors.ts";
 import { identity } from "./identity.ts";
 import { Scanner } from "./scanner.ts";
 import { characterCount, compareText } from "./text.ts";
-import type { Type } from "./type.ts";
+import type { CallContext, Type } from "./type.ts";
 
 const MAX_LEVELS = 65_535;
-const MAX_LABEL_CHARACTERS = 255;
 const MAX_NESTING = 1_000;
-const LABEL = /[\p{Alphabetic}\p{Nd}_]+/uy;
+
+/** Reads the labels of a version of PostgreSQL: 16 has added hyphens, and allows longer ones. */
+class LabelScanner extends Scanner {
+  readonly label: RegExp;
+  readonly maxLabelCharacters: number;
+
+  constructor(input: string, version: number) {
+    super(input);
+    this.label = version >= 16 ? /[\p{Alphabetic}\p{Nd}_-]+/uy : /[\p{Alphabetic}\p{Nd}_]+/uy;
+    this.maxLabelCharacters = version >= 16 ? 1_000 : 255;
+  }
+}
 
 /** A label with the modifiers `%` (words), `@` (any case) and `*` (prefix). */
 export interface LabelPattern {
@@ -47,22 +58,28 @@ function syntaxError(scanner: Scanner, type: string): SqlError {
   return new SqlError("42601", `${type} syntax error at character ${position}`);
 }
 
-function scanLabel(scanner: Scanner, type: string): string {
-  const label = scanner.match(LABEL)?.[0];
-  if (label === undefined) throw syntaxError(scanner, type);
-  if (characterCount(label) <= MAX_LABEL_CHARACTERS) return label;
+function scanLabel(scanner: LabelScanner, type: string): string {
+  const label = scanner.match(scanner.label)?.[0];
+  if (label === undefined) {
+    if (type === "ltxtquery") throw new SqlError("42601", "operand syntax error");
+    throw syntaxError(scanner, type);
+  }
+  if (characterCount(label) <= scanner.maxLabelCharacters) return label;
   throw new SqlError("42622", "label string is too long");
 }
 
-function scanPattern(scanner: Scanner, type: string): LabelPattern {
+function scanPattern(scanner: LabelScanner, type: string): LabelPattern {
   const label = scanLabel(scanner, type);
   const given = scanner.match(/[%@*]*/y)![0];
   return { label, flags: [..."%@*"].filter((flag) => given.includes(flag)).join("") };
 }
 
 /** Reads items that dots separate, up to the end. */
-function scanLevels<T>(input: string, type: string, scan: (scanner: Scanner) => T): T[] {
-  const scanner = new Scanner(input);
+function scanLevels<T>(
+  scanner: LabelScanner,
+  type: string,
+  scan: (scanner: LabelScanner) => T,
+): T[] {
   const levels = [scan(scanner)];
   while (scanner.accept(".")) levels.push(scan(scanner));
   if (!scanner.done) throw syntaxError(scanner, type);
@@ -70,12 +87,13 @@ function scanLevels<T>(input: string, type: string, scan: (scanner: Scanner) => 
   return levels;
 }
 
-function parsePath(input: string): string {
-  if (input !== "") scanLevels(input, "ltree", (scanner) => scanLabel(scanner, "ltree"));
+function parsePath(input: string, { version }: CallContext): string {
+  if (input === "") return input;
+  scanLevels(new LabelScanner(input, version), "ltree", (scanner) => scanLabel(scanner, "ltree"));
   return input;
 }
 
-function scanLevel(scanner: Scanner): Level {
+function scanLevel(scanner: LabelScanner): Level {
   const isAny = scanner.accept("*"), isNegated = !isAny && scanner.accept("!");
   const variants: LabelPattern[] = [];
   if (!isAny) {
@@ -104,8 +122,8 @@ function scanLevel(scanner: Scanner): Level {
   return { variants, isNegated, least, most, isCounted: true };
 }
 
-export function parseLquery(input: string): Level[] {
-  return scanLevels(input, "lquery", scanLevel);
+export function parseLquery(input: string, version = LATEST_VERSION): Level[] {
+  return scanLevels(new LabelScanner(input, version), "lquery", scanLevel);
 }
 
 function formatLevel({ variants, isNegated, least, most, isCounted }: Level): string {
@@ -117,9 +135,9 @@ function formatLevel({ variants, isNegated, least, most, isCounted }: Level): st
   return `${isNegated ? "!" : ""}${head}${isImplied ? "" : bounds}`;
 }
 
-export function parseLtxtquery(input: string): LabelQuery {
-  const scanner = new Scanner(input);
-  const fail = (what = "") => new SqlError("42601", `${what}syntax error`);
+export function parseLtxtquery(input: string, version = LATEST_VERSION): LabelQuery {
+  const scanner = new LabelScanner(input, version);
+  const fail = () => new SqlError("42601", "syntax error");
   const operand = (depth: number): LabelQuery => {
     if (depth > MAX_NESTING) throw tooDeep();
     if (scanner.skipSpace().accept("!")) return { operator: "!", operands: [operand(depth + 1)] };
@@ -128,7 +146,6 @@ export function parseLtxtquery(input: string): LabelQuery {
       if (!scanner.accept(")")) throw fail();
       return inner;
     }
-    if (!scanner.match(/(?=[\p{Alphabetic}\p{Nd}_])/uy)) throw fail("operand ");
     return scanPattern(scanner, "ltxtquery");
   };
   const chain = (operator: "&" | "|", depth: number): LabelQuery => {
@@ -156,24 +173,29 @@ function formatLabelQuery(query: LabelQuery, isOutermost = true): string {
   return isOutermost ? text : `( ${text} )`;
 }
 
-function canonicalType(name: string, oid: number, parse: (input: string) => string): Type<string> {
+function canonicalType(name: string, oid: number, parse: Type<string>["parse"]): Type<string> {
   const format = (value: string) => value;
   const id = identity(name, [oid, oid + 1], "U", -1);
   return { ...id, extension: "ltree", parse, format, ...versionedText(parse, format) };
 }
 
+/** Compares label by label. A dot is below every character of a label but the hyphen. */
+function comparePaths(a: string, b: string): number {
+  if (!a.includes("-") && !b.includes("-")) return compareText(a, b);
+  return compareText(a.replaceAll(".", " "), b.replaceAll(".", " "));
+}
+
 export const ltree: Type<string> = {
   ...canonicalType("ltree", 16218, parsePath),
-  // A dot is below every character of a label, so this is the order label by label.
-  compare: compareText,
+  compare: comparePaths,
 };
 export const lquery: Type<string> = canonicalType(
   "lquery",
   16220,
-  (input) => parseLquery(input).map(formatLevel).join("."),
+  (input, { version }) => parseLquery(input, version).map(formatLevel).join("."),
 );
 export const ltxtquery: Type<string> = canonicalType(
   "ltxtquery",
   16222,
-  (input) => formatLabelQuery(parseLtxtquery(input)),
+  (input, { version }) => formatLabelQuery(parseLtxtquery(input, version)),
 );
