@@ -10,14 +10,14 @@ import { aclTexts } from "./acl_text.ts";
 import { descriptionRows, memberOid, named } from "./catalog_rows.ts";
 import type { SystemContext } from "./context.ts";
 import { located } from "./pg_views.ts";
-import { nodeTree, type SystemTable } from "./system_table.ts";
+import { nodeTree, type SystemColumns, type SystemTable } from "./system_table.ts";
 
 const UTF8_ENCODING = 6;
 export const DEFAULT_TABLESPACE = 1663;
 export const TABLESPACES = { pg_default: DEFAULT_TABLESPACE, pg_global: 1664 };
 const HIDDEN_PASSWORD = "********";
 
-function roleTable(prefix: string, columns: string, restricted = false): SystemTable {
+function roleTable(prefix: string, columns: SystemColumns, restricted = false): SystemTable {
   return {
     prefix,
     columns,
@@ -61,8 +61,17 @@ function roleTable(prefix: string, columns: string, restricted = false): SystemT
   };
 }
 
-const USER_COLUMNS =
-  "usename:name usesysid:oid usecreatedb,usesuper,userepl,usebypassrls:bool passwd valuntil:timestamptz useconfig:text[]";
+const USER_COLUMNS: SystemColumns = {
+  usename: "name",
+  usesysid: "oid",
+  usecreatedb: "bool",
+  usesuper: "bool",
+  userepl: "bool",
+  usebypassrls: "bool",
+  passwd: "text",
+  valuntil: "timestamptz",
+  useconfig: "text[]",
+};
 
 function policyText(
   backend: SystemContext,
@@ -92,20 +101,45 @@ export const ACCESS_CATALOGS: Record<string, SystemTable> = {
     oid: 1260,
     ...roleTable(
       "rol",
-      `oid:oid name:name super,inherit,createrole,createdb,canlogin,replication,bypassrls:bool
-        connlimit:int4 password validuntil:timestamptz`,
+      {
+        oid: "oid",
+        name: "name",
+        super: "bool",
+        inherit: "bool",
+        createrole: "bool",
+        createdb: "bool",
+        canlogin: "bool",
+        replication: "bool",
+        bypassrls: "bool",
+        connlimit: "int4",
+        password: "text",
+        validuntil: "timestamptz",
+      },
       true,
     ),
   },
   pg_roles: roleTable(
     "rol",
-    `name:name super,inherit,createrole,createdb,canlogin,replication:bool connlimit:int4
-      password validuntil:timestamptz bypassrls:bool config:text[] oid:oid`,
+    {
+      name: "name",
+      super: "bool",
+      inherit: "bool",
+      createrole: "bool",
+      createdb: "bool",
+      canlogin: "bool",
+      replication: "bool",
+      connlimit: "int4",
+      password: "text",
+      validuntil: "timestamptz",
+      bypassrls: "bool",
+      config: "text[]",
+      oid: "oid",
+    },
   ),
   pg_user: roleTable("", USER_COLUMNS),
   pg_shadow: roleTable("", USER_COLUMNS, true),
   pg_group: {
-    columns: "groname:name grosysid:oid grolist:oid[]",
+    columns: { groname: "name", grosysid: "oid", grolist: "oid[]" },
     rows: ({ names: { shared: { roles } } }) =>
       roles.filter(({ login }) => !login).map(({ name, oid }) => ({
         groname: name,
@@ -117,7 +151,7 @@ export const ACCESS_CATALOGS: Record<string, SystemTable> = {
   },
   pg_auth_members: {
     oid: 1261,
-    columns: "roleid,member,grantor:oid admin_option:bool",
+    columns: { roleid: "oid", member: "oid", grantor: "oid", admin_option: "bool" },
     rows: ({ names }) =>
       names.shared.roles.flatMap(({ oid, memberOf, inherit: byDefault }) =>
         memberOf.map(({ role, grantor, admin, inherit = byDefault, set = true }, i) => ({
@@ -134,7 +168,7 @@ export const ACCESS_CATALOGS: Record<string, SystemTable> = {
   pg_db_role_setting: {
     oid: 2964,
     prefix: "set",
-    columns: "database,role:oid config:text[]",
+    columns: { database: "oid", role: "oid", config: "text[]" },
     rows: ({ catalog, names }) =>
       catalog.objects.filter(isShared).flatMap(({ kind, oid, settings }) =>
         Object.entries(settings).map(([key, values]) => ({
@@ -148,9 +182,24 @@ export const ACCESS_CATALOGS: Record<string, SystemTable> = {
   },
   pg_database: {
     oid: 1262,
-    columns: `oid:oid datname:name datdba:oid encoding:int4 datlocprovider:char datistemplate,
-      datallowconn:bool datconnlimit:int4 datfrozenxid,datminmxid:xid dattablespace:oid
-      datcollate,datctype,daticulocale,datcollversion datacl:text[]`,
+    columns: {
+      oid: "oid",
+      datname: "name",
+      datdba: "oid",
+      encoding: "int4",
+      datlocprovider: "char",
+      datistemplate: "bool",
+      datallowconn: "bool",
+      datconnlimit: "int4",
+      datfrozenxid: "xid",
+      datminmxid: "xid",
+      dattablespace: "oid",
+      datcollate: "text",
+      datctype: "text",
+      daticulocale: "text",
+      datcollversion: "text",
+      datacl: "text[]",
+    },
     rows: (backend) =>
       backend.names.shared.databases.map((one) => ({
         oid: one.oid,
@@ -168,20 +217,20 @@ export const ACCESS_CATALOGS: Record<string, SystemTable> = {
   pg_tablespace: {
     oid: 1213,
     prefix: "spc",
-    columns: "oid:oid name:name owner:oid acl,options:text[]",
+    columns: { oid: "oid", name: "name", owner: "oid", acl: "text[]", options: "text[]" },
     rows: () =>
       Object.entries(TABLESPACES).map(([name, oid]) => ({ oid, name, owner: BOOTSTRAP_ROLE })),
   },
   pg_shdescription: {
     oid: 2396,
-    columns: "objoid,classoid:oid description",
+    columns: { objoid: "oid", classoid: "oid", description: "text" },
     rows: ({ catalog }) =>
       catalog.objects.filter(isShared).flatMap((one) => descriptionRows(catalog, one)),
   },
   pg_default_acl: {
     oid: 826,
     prefix: "defacl",
-    columns: "oid,role,namespace:oid objtype:char acl:text[]",
+    columns: { oid: "oid", role: "oid", namespace: "oid", objtype: "char", acl: "text[]" },
     rows: (backend) =>
       backend.catalog.ofKind("default privileges").map((one) => ({
         ...named(backend, one),
@@ -192,7 +241,16 @@ export const ACCESS_CATALOGS: Record<string, SystemTable> = {
   pg_policy: {
     oid: 3256,
     prefix: "pol",
-    columns: "oid:oid name:name relid:oid cmd:char permissive:bool roles:oid[] qual,withcheck",
+    columns: {
+      oid: "oid",
+      name: "name",
+      relid: "oid",
+      cmd: "char",
+      permissive: "bool",
+      roles: "oid[]",
+      qual: "text",
+      withcheck: "text",
+    },
     rows: (backend) =>
       backend.catalog.ofKind("policy").map((one) => ({
         ...named(backend, one),
@@ -205,7 +263,16 @@ export const ACCESS_CATALOGS: Record<string, SystemTable> = {
       })),
   },
   pg_policies: {
-    columns: "schemaname,tablename,policyname:name permissive roles:name[] cmd,qual,with_check",
+    columns: {
+      schemaname: "name",
+      tablename: "name",
+      policyname: "name",
+      permissive: "text",
+      roles: "name[]",
+      cmd: "text",
+      qual: "text",
+      with_check: "text",
+    },
     rows: (backend) =>
       backend.catalog.ofKind("policy").map((one) => ({
         ...located(backend, backend.catalog.get(one.parent), "table"),

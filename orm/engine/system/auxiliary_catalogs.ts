@@ -112,8 +112,17 @@ export const AUXILIARY_CATALOGS: Record<string, SystemTable> = {
   pg_statistic_ext: {
     oid: 3381,
     prefix: "stx",
-    columns:
-      "oid,relid:oid name:name namespace,owner:oid stattarget:int4 keys:int2vector kind:char[] exprs",
+    columns: {
+      oid: "oid",
+      relid: "oid",
+      name: "name",
+      namespace: "oid",
+      owner: "oid",
+      stattarget: "int4",
+      keys: "int2vector",
+      kind: "char[]",
+      exprs: "text",
+    },
     rows: (backend) =>
       backend.catalog.ofKind("statistics object").map((one) => ({
         ...named(backend, one),
@@ -131,7 +140,17 @@ export const AUXILIARY_CATALOGS: Record<string, SystemTable> = {
   pg_publication: {
     oid: 6104,
     prefix: "pub",
-    columns: "oid:oid name:name owner:oid alltables,insert,update,delete,truncate,viaroot:bool",
+    columns: {
+      oid: "oid",
+      name: "name",
+      owner: "oid",
+      alltables: "bool",
+      insert: "bool",
+      update: "bool",
+      delete: "bool",
+      truncate: "bool",
+      viaroot: "bool",
+    },
     rows: (backend) =>
       backend.catalog.ofKind("publication").map((one) => ({
         ...named(backend, one),
@@ -144,7 +163,7 @@ export const AUXILIARY_CATALOGS: Record<string, SystemTable> = {
   pg_publication_namespace: {
     oid: 6237,
     prefix: "pn",
-    columns: "oid,pubid,nspid:oid",
+    columns: { oid: "oid", pubid: "oid", nspid: "oid" },
     rows: (backend) =>
       membersOf(backend, "schema").map(({ oid, parent, target }) => ({
         oid,
@@ -154,7 +173,7 @@ export const AUXILIARY_CATALOGS: Record<string, SystemTable> = {
   },
   pg_publication_rel: {
     oid: 6106,
-    columns: "oid,prpubid,prrelid:oid prqual prattrs:int2vector",
+    columns: { oid: "oid", prpubid: "oid", prrelid: "oid", prqual: "text", prattrs: "int2vector" },
     rows: (backend) =>
       membersOf(backend, "table").map(({ oid, parent, target, targetColumns, where }) => ({
         oid,
@@ -165,7 +184,13 @@ export const AUXILIARY_CATALOGS: Record<string, SystemTable> = {
       })),
   },
   pg_publication_tables: {
-    columns: "pubname,schemaname,tablename:name attnames:name[] rowfilter",
+    columns: {
+      pubname: "name",
+      schemaname: "name",
+      tablename: "name",
+      attnames: "name[]",
+      rowfilter: "text",
+    },
     rows: (backend) =>
       backend.catalog.ofKind("publication").flatMap((one) =>
         publishedTables(backend, one).map((how) => ({
@@ -179,7 +204,15 @@ export const AUXILIARY_CATALOGS: Record<string, SystemTable> = {
   pg_event_trigger: {
     oid: 3466,
     prefix: "evt",
-    columns: "oid:oid name,event:name owner,foid:oid enabled:char tags:text[]",
+    columns: {
+      oid: "oid",
+      name: "name",
+      event: "name",
+      owner: "oid",
+      foid: "oid",
+      enabled: "char",
+      tags: "text[]",
+    },
     rows: (backend) =>
       backend.catalog.ofKind("event trigger").map((one) => ({
         ...named(backend, one),

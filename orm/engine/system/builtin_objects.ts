@@ -38,7 +38,7 @@ import { addSnapshotFunctions } from "./snapshot_functions.ts";
 import { addStatementFunctions } from "./statement_functions.ts";
 import { addStatisticsFunctions } from "./statistics_functions.ts";
 import { STATISTICS_VIEWS } from "./statistics_views.ts";
-import type { SystemTable } from "./system_table.ts";
+import type { SystemColumnType, SystemTable } from "./system_table.ts";
 import { addTableFunctions } from "./table_functions.ts";
 import { CONFIGURATION_MAP, TEXT_SEARCH_CATALOGS } from "./text_search_catalogs.ts";
 import { columnsInVersion, LATER_VIEWS, versionAdding } from "./later_catalogs.ts";
@@ -78,16 +78,15 @@ export const systemFunctions: () => Registry = lazy(() => {
   return library.registry;
 });
 
-function columnsOf({ columns = "", prefix = "" }: SystemTable): Table["columns"] {
-  return columns.trim().split(/(?<!,\s*)\s+/).flatMap((group) => {
-    const [names, written = "text"] = group.split(":");
-    const { oid, arrayOid } = systemTypes().byName.get(written.replace("[]", ""))!;
-    return names!.split(/,\s*/).map((name) => ({
-      name: name === "oid" ? name : prefix + name,
-      type: written.endsWith("]") ? arrayOid : oid,
-      typmod: -1,
-    }));
-  });
+function columnOf(name: string, type: SystemColumnType): Table["columns"][number] {
+  const { oid, arrayOid } = systemTypes().byName.get(type.replace("[]", ""))!;
+  return { name, type: type.endsWith("[]") ? arrayOid : oid, typmod: -1 };
+}
+
+function columnsOf({ columns = {}, prefix = "" }: SystemTable): Table["columns"] {
+  return Object.entries(columns).map(([name, type]) =>
+    columnOf(name === "oid" ? name : prefix + name, type)
+  );
 }
 
 const objectsByVersion: BuiltinObjects<SystemTable>[] = [];
@@ -139,7 +138,7 @@ function objectsOf(version: number): BuiltinObjects<SystemTable> {
       const columns = lazy(() => {
         const plain = table.columns === undefined
           ? recordedColumns(name, version)
-          : columnsInVersion(name, columnsOf(table), version, (columns) => columnsOf({ columns }));
+          : columnsInVersion(name, columnsOf(table), version, columnOf);
         return isStandard ? plain.map(withDomain) : plain;
       });
       if (table.since && table.since > version) later.set(name, table.since);

@@ -589,7 +589,13 @@ export function builtinRoutineRow(backend: CatalogContext, routine: BuiltinRouti
 /** The privileges that extensions gave their members, which dumps leave out. */
 export const INITIAL_PRIVILEGES: SystemTable = {
   oid: 3394,
-  columns: "objoid,classoid:oid objsubid:int4 privtype:char initprivs:text[]",
+  columns: {
+    objoid: "oid",
+    classoid: "oid",
+    objsubid: "int4",
+    privtype: "char",
+    initprivs: "text[]",
+  },
   rows: (backend) =>
     backend.catalog.objects.filter((one) => one.installed?.acl).map((one) => {
       const [classoid, objoid] = addressOf(backend.catalog, one);

@@ -1,6 +1,6 @@
-import type { SystemTable } from "./system_table.ts";
+import type { SystemColumns, SystemTable } from "./system_table.ts";
 
-function catalog(oid: number, prefix: string, columns: string): SystemTable {
+function catalog(oid: number, prefix: string, columns: SystemColumns): SystemTable {
   return { oid, prefix, columns };
 }
 
@@ -9,24 +9,78 @@ export const EMPTY_CATALOGS: Record<string, SystemTable> = {
   pg_conversion: catalog(
     2607,
     "con",
-    "oid:oid name:name namespace,owner:oid forencoding,toencoding:int4 proc:regproc default:bool",
+    {
+      oid: "oid",
+      name: "name",
+      namespace: "oid",
+      owner: "oid",
+      forencoding: "int4",
+      toencoding: "int4",
+      proc: "regproc",
+      default: "bool",
+    },
   ),
 
-  pg_seclabel: catalog(3596, "", "objoid,classoid:oid objsubid:int4 provider,label"),
+  pg_seclabel: catalog(3596, "", {
+    objoid: "oid",
+    classoid: "oid",
+    objsubid: "int4",
+    provider: "text",
+    label: "text",
+  }),
 
   pg_subscription: catalog(
     6100,
     "sub",
-    `oid,dbid:oid skiplsn:pg_lsn name:name owner:oid enabled,binary,stream:bool twophasestate:char
-    disableonerr:bool conninfo slotname:name synccommit publications:text[]`,
+    {
+      oid: "oid",
+      dbid: "oid",
+      skiplsn: "pg_lsn",
+      name: "name",
+      owner: "oid",
+      enabled: "bool",
+      binary: "bool",
+      stream: "bool",
+      twophasestate: "char",
+      disableonerr: "bool",
+      conninfo: "text",
+      slotname: "name",
+      synccommit: "text",
+      publications: "text[]",
+    },
   ),
 
-  pg_transform: catalog(3576, "trf", "oid,type,lang:oid fromsql,tosql:regproc"),
+  pg_transform: catalog(3576, "trf", {
+    oid: "oid",
+    type: "oid",
+    lang: "oid",
+    fromsql: "regproc",
+    tosql: "regproc",
+  }),
 
-  pg_shseclabel: catalog(3592, "", "objoid,classoid:oid provider,label"),
-  pg_parameter_acl: catalog(6243, "par", "oid:oid name acl:text[]"),
+  pg_shseclabel: catalog(3592, "", {
+    objoid: "oid",
+    classoid: "oid",
+    provider: "text",
+    label: "text",
+  }),
+  pg_parameter_acl: catalog(6243, "par", { oid: "oid", name: "text", acl: "text[]" }),
   pg_seclabels: {
-    columns: "objoid,classoid:oid objsubid:int4 objtype objnamespace:oid objname,provider,label",
+    columns: {
+      objoid: "oid",
+      classoid: "oid",
+      objsubid: "int4",
+      objtype: "text",
+      objnamespace: "oid",
+      objname: "text",
+      provider: "text",
+      label: "text",
+    },
   },
-  pg_subscription_rel: catalog(6102, "sr", "subid,relid:oid substate:char sublsn:pg_lsn"),
+  pg_subscription_rel: catalog(6102, "sr", {
+    subid: "oid",
+    relid: "oid",
+    substate: "char",
+    sublsn: "pg_lsn",
+  }),
 };

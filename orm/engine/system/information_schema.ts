@@ -34,7 +34,13 @@ import { builtinRoutines } from "./builtin_entries.ts";
 import { definer } from "./catalog_functions.ts";
 import { allOfKind } from "./catalog_rows.ts";
 import type { SystemContext } from "./context.ts";
-import { type Finder, type SystemRow, type SystemTable, withName } from "./system_table.ts";
+import {
+  type Finder,
+  type SystemColumns,
+  type SystemRow,
+  type SystemTable,
+  withName,
+} from "./system_table.ts";
 import { notNullsOf } from "../catalog/not_null.ts";
 
 const CONSTRAINT_TYPES: Record<string, string> = {
@@ -56,20 +62,31 @@ export function yesOrNo(value: unknown): string {
 }
 
 /** The three columns that identify an object. */
-export function path(noun: string): string {
-  return `${noun}_catalog,${noun}_schema,${noun}_name:name`;
+export function path(noun: string): SystemColumns {
+  return { [`${noun}_catalog`]: "name", [`${noun}_schema`]: "name", [`${noun}_name`]: "name" };
 }
 
 /** The columns that describe a type, in the order that most views have. */
-export const TYPE_COLUMNS = `data_type:varchar character_maximum_length,character_octet_length:int4
-  ${path("character_set")} ${
-  path("collation")
-} numeric_precision,numeric_precision_radix,numeric_scale,
-  datetime_precision:int4 interval_type:varchar interval_precision:int4`;
+export const TYPE_COLUMNS: SystemColumns = {
+  data_type: "varchar",
+  character_maximum_length: "int4",
+  character_octet_length: "int4",
+  ...path("character_set"),
+  ...path("collation"),
+  numeric_precision: "int4",
+  numeric_precision_radix: "int4",
+  numeric_scale: "int4",
+  datetime_precision: "int4",
+  interval_type: "varchar",
+  interval_precision: "int4",
+};
 /** The columns that follow those, which mostly concern features that PostgreSQL lacks. */
-export const UDT_COLUMNS = `${path("udt")} ${
-  path("scope")
-} maximum_cardinality:int4 dtd_identifier:name`;
+export const UDT_COLUMNS: SystemColumns = {
+  ...path("udt"),
+  ...path("scope"),
+  maximum_cardinality: "int4",
+  dtd_identifier: "name",
+};
 
 export function identify(
   { catalog, database }: SystemContext,
@@ -133,14 +150,16 @@ function grantsView(noun: "table" | "routine", ofColumns = false): SystemTable {
       ).map((row) => ({ ...row, column_name: name }))
     );
   return {
-    columns: [
-      "grantor,grantee:name",
-      noun === "routine" ? path("specific") : [],
-      path(noun),
-      ofColumns ? "column_name:name" : [],
-      "privilege_type,is_grantable:varchar",
-      noun === "table" && !ofColumns ? "with_hierarchy:varchar" : [],
-    ].flat().join(" "),
+    columns: {
+      grantor: "name",
+      grantee: "name",
+      ...noun === "routine" && path("specific"),
+      ...path(noun),
+      ...ofColumns && { column_name: "name" },
+      privilege_type: "varchar",
+      is_grantable: "varchar",
+      ...noun === "table" && !ofColumns && { with_hierarchy: "varchar" },
+    },
     rows: (backend) =>
       (noun === "table" ? tablesAndViews(backend) : backend.catalog.objects.filter(isRoutine))
         .flatMap((one) =>
@@ -340,15 +359,15 @@ const withReferrers: Finder = (catalog, name) =>
 
 /** A view with any number of rows for each constraint of a table. */
 export function constraintView(
-  columns: string,
+  columns: SystemColumns,
   rows: (one: Constraint, table: Table, backend: SystemContext) => SystemRow[],
 ): SystemTable {
   return {
-    columns: `${path("constraint")} ${columns}`,
+    columns: { ...path("constraint"), ...columns },
     keys: {
       constraint_name: (catalog, name) =>
         catalog.named(name as string).map(({ parent }) => catalog.find(parent)),
-      ...columns.includes(path("table")) && { table_name: withReferrers },
+      ..."table_name" in columns && { table_name: withReferrers },
     },
     rowsOf: (backend, table) =>
       table.kind !== "table"
@@ -383,7 +402,7 @@ function constraintColumnUsage(): SystemTable {
       column_name: table.columns[column]!.name,
     }));
   return {
-    columns: `${path("table")} column_name:name ${path("constraint")}`,
+    columns: { ...path("table"), column_name: "name", ...path("constraint") },
     keys: {
       table_name: withReferrers,
       // Names of NOT NULL constraints are not indexed.
@@ -495,14 +514,14 @@ export const INFORMATION_VIEWS: Record<string, SystemTable> = {
   routine_privileges: grantsView("routine"),
   role_routine_grants: grantsView("routine"),
   enabled_roles: {
-    columns: "role_name:name",
+    columns: { role_name: "name" },
     rows: ({ names: { shared, rights } }) =>
       shared.roles.filter(({ oid }) => rights.hasPrivilegesOf(oid)).map(({ name }) => ({
         role_name: name,
       })),
   },
   domains: {
-    columns: `${path("domain")} ${TYPE_COLUMNS} domain_default:varchar ${UDT_COLUMNS}`,
+    columns: { ...path("domain"), ...TYPE_COLUMNS, domain_default: "varchar", ...UDT_COLUMNS },
     rows: (backend) =>
       backend.catalog.ofKind("domain").map((one) => ({
         ...typeFacts(backend, one.oid, one.value.typmod),
@@ -511,12 +530,21 @@ export const INFORMATION_VIEWS: Record<string, SystemTable> = {
       })),
   },
   parameters: {
-    columns: `${path("specific")} ordinal_position:int4 parameter_mode,is_result,as_locator:varchar
-      parameter_name:name ${TYPE_COLUMNS} ${UDT_COLUMNS} parameter_default:varchar`,
+    columns: {
+      ...path("specific"),
+      ordinal_position: "int4",
+      parameter_mode: "varchar",
+      is_result: "varchar",
+      as_locator: "varchar",
+      parameter_name: "name",
+      ...TYPE_COLUMNS,
+      ...UDT_COLUMNS,
+      parameter_default: "varchar",
+    },
     ...ofAllRoutines(parameterRows),
   },
   view_table_usage: {
-    columns: `${path("view")} ${path("table")}`,
+    columns: { ...path("view"), ...path("table") },
     rows: (backend) =>
       backend.catalog.ofKind("view").flatMap((view) =>
         tablesAndViews(backend).filter(({ oid }) => view.query!.uses.some(([used]) => used === oid))
@@ -527,9 +555,13 @@ export const INFORMATION_VIEWS: Record<string, SystemTable> = {
       ),
   },
   schemata: {
-    columns: `catalog_name,schema_name,schema_owner:name ${
-      path("default_character_set")
-    } sql_path:varchar`,
+    columns: {
+      catalog_name: "name",
+      schema_name: "name",
+      schema_owner: "name",
+      ...path("default_character_set"),
+      sql_path: "varchar",
+    },
     rows: (backend) =>
       accessible(backend, allOfKind(backend, "schema")).map((
         schema,
@@ -540,10 +572,16 @@ export const INFORMATION_VIEWS: Record<string, SystemTable> = {
       })),
   },
   tables: {
-    columns: `${
-      path("table")
-    } table_type:varchar self_referencing_column_name:name reference_generation:varchar
-      ${path("user_defined_type")} is_insertable_into,is_typed,commit_action:varchar`,
+    columns: {
+      ...path("table"),
+      table_type: "varchar",
+      self_referencing_column_name: "name",
+      reference_generation: "varchar",
+      ...path("user_defined_type"),
+      is_insertable_into: "varchar",
+      is_typed: "varchar",
+      commit_action: "varchar",
+    },
     keys: { table_name: withName },
     rowsOf: (backend, object) =>
       tablesAndViews(backend, [object]).map((table) => tableRow(backend, table)),
@@ -552,8 +590,16 @@ export const INFORMATION_VIEWS: Record<string, SystemTable> = {
       backend.catalog.builtins.all.filter(isTable).map((table) => tableRow(backend, table)),
   },
   views: {
-    columns: `${path("table")} view_definition,check_option,is_updatable,is_insertable_into,
-      is_trigger_updatable,is_trigger_deletable,is_trigger_insertable_into:varchar`,
+    columns: {
+      ...path("table"),
+      view_definition: "varchar",
+      check_option: "varchar",
+      is_updatable: "varchar",
+      is_insertable_into: "varchar",
+      is_trigger_updatable: "varchar",
+      is_trigger_deletable: "varchar",
+      is_trigger_insertable_into: "varchar",
+    },
     rows: (backend) =>
       backend.catalog.ofKind("view").map((view) => ({
         ...identify(backend, "table", view),
@@ -567,28 +613,51 @@ export const INFORMATION_VIEWS: Record<string, SystemTable> = {
       })),
   },
   columns: {
-    columns: [
-      path("table"),
-      `column_name:name ordinal_position:int4 column_default,is_nullable,data_type:varchar
-      character_maximum_length,character_octet_length,numeric_precision,numeric_precision_radix,numeric_scale,
-      datetime_precision:int4 interval_type:varchar interval_precision:int4`,
-      path("character_set"),
-      path("collation"),
-      path("domain"),
-      UDT_COLUMNS,
-      `is_self_referencing,is_identity,identity_generation,identity_start,identity_increment,
-      identity_maximum,identity_minimum,identity_cycle,is_generated,generation_expression,
-      is_updatable:varchar`,
-    ].join(" "),
+    columns: {
+      ...path("table"),
+      column_name: "name",
+      ordinal_position: "int4",
+      column_default: "varchar",
+      is_nullable: "varchar",
+      data_type: "varchar",
+      character_maximum_length: "int4",
+      character_octet_length: "int4",
+      numeric_precision: "int4",
+      numeric_precision_radix: "int4",
+      numeric_scale: "int4",
+      datetime_precision: "int4",
+      interval_type: "varchar",
+      interval_precision: "int4",
+      ...path("character_set"),
+      ...path("collation"),
+      ...path("domain"),
+      ...UDT_COLUMNS,
+      is_self_referencing: "varchar",
+      is_identity: "varchar",
+      identity_generation: "varchar",
+      identity_start: "varchar",
+      identity_increment: "varchar",
+      identity_maximum: "varchar",
+      identity_minimum: "varchar",
+      identity_cycle: "varchar",
+      is_generated: "varchar",
+      generation_expression: "varchar",
+      is_updatable: "varchar",
+    },
     keys: { table_name: withName },
     listsBuiltins: true,
     hasBuiltinsLast: true,
     rowsOf: listedColumns,
   },
   table_constraints: constraintView(
-    `${
-      path("table")
-    } constraint_type,is_deferrable,initially_deferred,enforced,nulls_distinct:varchar`,
+    {
+      ...path("table"),
+      constraint_type: "varchar",
+      is_deferrable: "varchar",
+      initially_deferred: "varchar",
+      enforced: "varchar",
+      nulls_distinct: "varchar",
+    },
     (one, _, { catalog }) => [{
       constraint_type: CONSTRAINT_TYPES[one.type],
       is_deferrable: yesOrNo(one.deferrable),
@@ -600,7 +669,7 @@ export const INFORMATION_VIEWS: Record<string, SystemTable> = {
     }],
   ),
   check_constraints: constraintView(
-    "check_clause:varchar",
+    { check_clause: "varchar" },
     (one, _, backend) => {
       if (one.type !== "check") return [];
       const text = checkExpression(backend, one);
@@ -608,7 +677,12 @@ export const INFORMATION_VIEWS: Record<string, SystemTable> = {
     },
   ),
   key_column_usage: constraintView(
-    `${path("table")} column_name:name ordinal_position,position_in_unique_constraint:int4`,
+    {
+      ...path("table"),
+      column_name: "name",
+      ordinal_position: "int4",
+      position_in_unique_constraint: "int4",
+    },
     (one, table, { catalog }) =>
       one.type === "check" ? [] : one.columns.map((column, i) => ({
         column_name: table.columns[column]!.name,
@@ -622,7 +696,12 @@ export const INFORMATION_VIEWS: Record<string, SystemTable> = {
   ),
   constraint_column_usage: constraintColumnUsage(),
   referential_constraints: constraintView(
-    `${path("unique_constraint")} match_option,update_rule,delete_rule:varchar`,
+    {
+      ...path("unique_constraint"),
+      match_option: "varchar",
+      update_rule: "varchar",
+      delete_rule: "varchar",
+    },
     (one, _, backend) => {
       if (one.type !== "foreign") return [];
       const { constraint } = indexAccess(backend, backend.catalog.get<Index>(one.index));
@@ -635,8 +714,18 @@ export const INFORMATION_VIEWS: Record<string, SystemTable> = {
     },
   ),
   sequences: {
-    columns: `${path("sequence")} data_type:varchar numeric_precision,numeric_precision_radix,
-      numeric_scale:int4 start_value,minimum_value,maximum_value,increment,cycle_option:varchar`,
+    columns: {
+      ...path("sequence"),
+      data_type: "varchar",
+      numeric_precision: "int4",
+      numeric_precision_radix: "int4",
+      numeric_scale: "int4",
+      start_value: "varchar",
+      minimum_value: "varchar",
+      maximum_value: "varchar",
+      increment: "varchar",
+      cycle_option: "varchar",
+    },
     rows: (backend) =>
       backend.catalog.ofKind("sequence").filter(({ parent, column }) =>
         !parent || !backend.catalog.get(parent).columns[column!]!.identity
@@ -653,36 +742,75 @@ export const INFORMATION_VIEWS: Record<string, SystemTable> = {
       )),
   },
   routines: {
-    columns: `${path("specific")} ${path("routine")} routine_type:varchar ${path("module")} ${
-      path("udt")
-    }
-      ${TYPE_COLUMNS} ${path("type_udt")} ${
-      path("scope")
-    } maximum_cardinality:int4 dtd_identifier:name
-      routine_body,routine_definition,external_name,external_language,parameter_style,is_deterministic,
-      sql_data_access,is_null_call,sql_path,schema_level_routine:varchar max_dynamic_result_sets:int4
-      is_user_defined_cast,is_implicitly_invocable,security_type:varchar ${path("to_sql_specific")}
-      as_locator:varchar created,last_altered:timestamptz new_savepoint_level,is_udt_dependent:varchar
-      result_cast_from_data_type,result_cast_as_locator:varchar
-      result_cast_char_max_length,result_cast_char_octet_length:int4 ${path("result_cast_char_set")}
-      ${
-      path("result_cast_collation")
-    } result_cast_numeric_precision,result_cast_numeric_precision_radix,
-      result_cast_numeric_scale,result_cast_datetime_precision:int4 result_cast_interval_type:varchar
-      result_cast_interval_precision:int4 ${path("result_cast_type_udt")} ${
-      path("result_cast_scope")
-    }
-      result_cast_maximum_cardinality:int4 result_cast_dtd_identifier:name`,
+    columns: {
+      ...path("specific"),
+      ...path("routine"),
+      routine_type: "varchar",
+      ...path("module"),
+      ...path("udt"),
+      ...TYPE_COLUMNS,
+      ...path("type_udt"),
+      ...path("scope"),
+      maximum_cardinality: "int4",
+      dtd_identifier: "name",
+      routine_body: "varchar",
+      routine_definition: "varchar",
+      external_name: "varchar",
+      external_language: "varchar",
+      parameter_style: "varchar",
+      is_deterministic: "varchar",
+      sql_data_access: "varchar",
+      is_null_call: "varchar",
+      sql_path: "varchar",
+      schema_level_routine: "varchar",
+      max_dynamic_result_sets: "int4",
+      is_user_defined_cast: "varchar",
+      is_implicitly_invocable: "varchar",
+      security_type: "varchar",
+      ...path("to_sql_specific"),
+      as_locator: "varchar",
+      created: "timestamptz",
+      last_altered: "timestamptz",
+      new_savepoint_level: "varchar",
+      is_udt_dependent: "varchar",
+      result_cast_from_data_type: "varchar",
+      result_cast_as_locator: "varchar",
+      result_cast_char_max_length: "int4",
+      result_cast_char_octet_length: "int4",
+      ...path("result_cast_char_set"),
+      ...path("result_cast_collation"),
+      result_cast_numeric_precision: "int4",
+      result_cast_numeric_precision_radix: "int4",
+      result_cast_numeric_scale: "int4",
+      result_cast_datetime_precision: "int4",
+      result_cast_interval_type: "varchar",
+      result_cast_interval_precision: "int4",
+      ...path("result_cast_type_udt"),
+      ...path("result_cast_scope"),
+      result_cast_maximum_cardinality: "int4",
+      result_cast_dtd_identifier: "name",
+    },
     keys: { routine_name: withName },
     ...ofAllRoutines((backend, one) => [routineRow(backend, one)]),
   },
   triggers: {
-    columns: `${
-      path("trigger")
-    } event_manipulation:varchar event_object_catalog,event_object_schema,event_object_table:name
-      action_order:int4 action_condition,action_statement,action_orientation,action_timing:varchar
-      action_reference_old_table,action_reference_new_table,action_reference_old_row,
-      action_reference_new_row:name created:timestamptz`,
+    columns: {
+      ...path("trigger"),
+      event_manipulation: "varchar",
+      event_object_catalog: "name",
+      event_object_schema: "name",
+      event_object_table: "name",
+      action_order: "int4",
+      action_condition: "varchar",
+      action_statement: "varchar",
+      action_orientation: "varchar",
+      action_timing: "varchar",
+      action_reference_old_table: "name",
+      action_reference_new_table: "name",
+      action_reference_old_row: "name",
+      action_reference_new_row: "name",
+      created: "timestamptz",
+    },
     rows: (backend) =>
       backend.catalog.ofKind("trigger").flatMap((one) =>
         LISTED_EVENTS.filter((event) => one.events.includes(event)).map((event) => ({

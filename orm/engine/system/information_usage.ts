@@ -69,22 +69,25 @@ function membershipRows({ names: { shared, rights } }: SystemContext): SystemRow
 
 export const USAGE_VIEWS: Record<string, SystemTable> = {
   applicable_roles: {
-    columns: "grantee,role_name:name is_grantable:varchar",
+    columns: { grantee: "name", role_name: "name", is_grantable: "varchar" },
     rows: membershipRows,
   },
   administrable_role_authorizations: {
-    columns: "grantee,role_name:name is_grantable:varchar",
+    columns: { grantee: "name", role_name: "name", is_grantable: "varchar" },
     rows: (backend) => membershipRows(backend).filter((row) => row.is_grantable === "YES"),
   },
-  collations: { columns: `${path("collation")} pad_attribute:varchar`, rows: collationRows },
+  collations: { columns: { ...path("collation"), pad_attribute: "varchar" }, rows: collationRows },
   collation_character_set_applicability: {
-    columns: `${path("collation")} ${path("character_set")}`,
+    columns: { ...path("collation"), ...path("character_set") },
     rows: collationRows,
   },
   character_sets: {
-    columns: `${path("character_set")} character_repertoire,form_of_use:name ${
-      path("default_collate")
-    }`,
+    columns: {
+      ...path("character_set"),
+      character_repertoire: "name",
+      form_of_use: "name",
+      ...path("default_collate"),
+    },
     rows: (backend) => [{
       ...identify(backend, "default_collate", undefined, backend.setting("lc_collate")),
       character_set_name: "UTF8",
@@ -93,11 +96,19 @@ export const USAGE_VIEWS: Record<string, SystemTable> = {
     }],
   },
   user_defined_types: {
-    columns: `${
-      path("user_defined_type")
-    } user_defined_type_category,is_instantiable,is_final,ordering_form,
-      ordering_category:varchar ${path("ordering_routine")} reference_type:varchar ${TYPE_COLUMNS}
-      source_dtd_identifier,ref_dtd_identifier:name`,
+    columns: {
+      ...path("user_defined_type"),
+      user_defined_type_category: "varchar",
+      is_instantiable: "varchar",
+      is_final: "varchar",
+      ordering_form: "varchar",
+      ordering_category: "varchar",
+      ...path("ordering_routine"),
+      reference_type: "varchar",
+      ...TYPE_COLUMNS,
+      source_dtd_identifier: "name",
+      ref_dtd_identifier: "name",
+    },
     rows: (backend) =>
       backend.catalog.ofKind("composite").map((type) => ({
         ...identify(backend, "user_defined_type", type),
@@ -106,30 +117,47 @@ export const USAGE_VIEWS: Record<string, SystemTable> = {
       })),
   },
   information_schema_catalog_name: {
-    columns: "catalog_name:name",
+    columns: { catalog_name: "name" },
     rows: ({ database }) => [{ catalog_name: database.config.database }],
   },
   element_types: {
-    columns: `${path("object")} object_type:varchar collection_type_identifier:name ${TYPE_COLUMNS}
-      domain_default:varchar ${UDT_COLUMNS}`,
+    columns: {
+      ...path("object"),
+      object_type: "varchar",
+      collection_type_identifier: "name",
+      ...TYPE_COLUMNS,
+      domain_default: "varchar",
+      ...UDT_COLUMNS,
+    },
     rows: (backend) =>
       [...tablesAndViews(backend), ...backend.catalog.ofKind("composite")].flatMap((table) =>
         elementRows(backend, table)
       ),
   },
   attributes: {
-    columns: `${
-      path("udt")
-    } attribute_name:name ordinal_position:int4 attribute_default,is_nullable:varchar
-      ${TYPE_COLUMNS} ${path("attribute_udt")} ${
-      path("scope")
-    } maximum_cardinality:int4 dtd_identifier:name
-      is_derived_reference_attribute:varchar`,
+    columns: {
+      ...path("udt"),
+      attribute_name: "name",
+      ordinal_position: "int4",
+      attribute_default: "varchar",
+      is_nullable: "varchar",
+      ...TYPE_COLUMNS,
+      ...path("attribute_udt"),
+      ...path("scope"),
+      maximum_cardinality: "int4",
+      dtd_identifier: "name",
+      is_derived_reference_attribute: "varchar",
+    },
     rows: (backend) =>
       backend.catalog.ofKind("composite").flatMap((type) => attributeRows(backend, type)),
   },
   domain_constraints: {
-    columns: `${path("constraint")} ${path("domain")} is_deferrable,initially_deferred:varchar`,
+    columns: {
+      ...path("constraint"),
+      ...path("domain"),
+      is_deferrable: "varchar",
+      initially_deferred: "varchar",
+    },
     rows: (backend) =>
       backend.catalog.ofKind("domain").flatMap((domain) =>
         [
@@ -155,10 +183,10 @@ export const USAGE_VIEWS: Record<string, SystemTable> = {
           ),
         ],
     ),
-    columns: `${path("table")} ${path("constraint")}`,
+    columns: { ...path("table"), ...path("constraint") },
   },
   view_column_usage: {
-    columns: `${path("view")} ${path("table")} column_name:name`,
+    columns: { ...path("view"), ...path("table"), column_name: "name" },
     rows: (backend) =>
       backend.catalog.ofKind("view").flatMap((view) =>
         [...new Map(view.query!.uses.map((use) => [use.join(), use])).values()].flatMap(
@@ -177,7 +205,11 @@ export const USAGE_VIEWS: Record<string, SystemTable> = {
       ),
   },
   foreign_tables: {
-    columns: `${path("foreign_table")} foreign_server_catalog,foreign_server_name:name`,
+    columns: {
+      ...path("foreign_table"),
+      foreign_server_catalog: "name",
+      foreign_server_name: "name",
+    },
     rows: (backend) =>
       tablesAndViews(backend).filter(({ foreign }) => foreign).map((table) => ({
         ...identify(backend, "foreign_table", table),

@@ -24,7 +24,7 @@ const descriptors = new WeakMap<Transaction, (Descriptor | undefined)[]>();
 export const LARGE_OBJECT_CATALOGS: Record<string, SystemTable> = {
   pg_largeobject: {
     oid: PAGES.id,
-    columns: "loid:oid pageno:int4 data:bytea",
+    columns: { loid: "oid", pageno: "int4", data: "bytea" },
     rows({ names, transaction }) {
       names.rights.requireSuperuser("read pg_largeobject");
       return collect(transaction.visible(PAGES)).map(({ values: [loid, pageno, data] }) => ({
@@ -37,7 +37,7 @@ export const LARGE_OBJECT_CATALOGS: Record<string, SystemTable> = {
   pg_largeobject_metadata: {
     oid: OWNERS.id,
     prefix: "lom",
-    columns: "oid,owner:oid acl:text[]",
+    columns: { oid: "oid", owner: "oid", acl: "text[]" },
     rows: (backend) =>
       collect(backend.transaction.visible(OWNERS)).map(({ values: [oid, owner] }) => ({
         oid,

@@ -1,10 +1,10 @@
 // How PostgreSQL 16, 17 and 18 have changed the catalogs of 15.
-import type { SystemTable } from "./system_table.ts";
+import type { SystemColumnType, SystemTable } from "./system_table.ts";
 
 /** New columns of one type. They go to the end, unless they are first or follow a named column. */
 interface Addition {
   readonly add: readonly string[];
-  readonly type: string;
+  readonly type: SystemColumnType;
   readonly after?: string;
   readonly isFirst?: true;
 }
@@ -169,19 +169,19 @@ function positionOf({ after, isFirst }: Addition, columns: readonly { name: stri
   return columns.findIndex(({ name }) => name === after) + 1;
 }
 
-/** The columns of a relation in a version, from those that it had at first. `parse` reads `a,b:type`. */
+/** The columns of a relation in a version, from those that it had at first. */
 export function columnsInVersion<Column extends { name: string }>(
   relation: string,
   original: readonly Column[],
   version: number,
-  parse: (group: string) => readonly Column[],
+  columnOf: (name: string, type: SystemColumnType) => Column,
 ): Column[] {
   let columns = [...original];
   for (const { change } of changesOf(relation).filter(({ since }) => since <= version)) {
     if ("remove" in change) {
       columns = columns.filter(({ name }) => name !== change.remove);
     } else {
-      const added = parse(`${change.add.join(",")}:${change.type}`);
+      const added = change.add.map((name) => columnOf(name, change.type));
       columns.splice(positionOf(change, columns), 0, ...added);
     }
   }
@@ -192,16 +192,42 @@ export function columnsInVersion<Column extends { name: string }>(
 export const LATER_VIEWS: Record<string, SystemTable> = {
   pg_stat_io: {
     since: 16,
-    columns: `backend_type,object,context reads:int8 read_time:float8 writes:int8 write_time:float8
-      writebacks:int8 writeback_time:float8 extends:int8 extend_time:float8
-      op_bytes,hits,evictions,reuses,fsyncs:int8 fsync_time:float8 stats_reset:timestamptz`,
+    columns: {
+      backend_type: "text",
+      object: "text",
+      context: "text",
+      reads: "int8",
+      read_time: "float8",
+      writes: "int8",
+      write_time: "float8",
+      writebacks: "int8",
+      writeback_time: "float8",
+      extends: "int8",
+      extend_time: "float8",
+      op_bytes: "int8",
+      hits: "int8",
+      evictions: "int8",
+      reuses: "int8",
+      fsyncs: "int8",
+      fsync_time: "float8",
+      stats_reset: "timestamptz",
+    },
   },
   pg_stat_checkpointer: {
     since: 17,
-    columns: `num_timed,num_requested,restartpoints_timed,restartpoints_req,restartpoints_done:int8
-      write_time,sync_time:float8 buffers_written:int8 stats_reset:timestamptz`,
+    columns: {
+      num_timed: "int8",
+      num_requested: "int8",
+      restartpoints_timed: "int8",
+      restartpoints_req: "int8",
+      restartpoints_done: "int8",
+      write_time: "float8",
+      sync_time: "float8",
+      buffers_written: "int8",
+      stats_reset: "timestamptz",
+    },
     rows:
       () => [{ num_timed: 0, num_requested: 0, write_time: 0, sync_time: 0, buffers_written: 0 }],
   },
-  pg_wait_events: { since: 17, columns: "type,name,description" },
+  pg_wait_events: { since: 17, columns: { type: "text", name: "text", description: "text" } },
 };

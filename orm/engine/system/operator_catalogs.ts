@@ -95,10 +95,30 @@ export const OPERATOR_CATALOGS: Record<string, SystemTable> = {
   pg_aggregate: {
     oid: 2600,
     prefix: "agg",
-    columns:
-      `fnoid:regproc kind:char numdirectargs:int2 transfn,finalfn,combinefn,serialfn,deserialfn,
-      mtransfn,minvtransfn,mfinalfn finalextra,mfinalextra:bool finalmodify,mfinalmodify:char
-      sortop,transtype:oid transspace:int4 mtranstype:oid mtransspace:int4 initval,minitval`,
+    columns: {
+      fnoid: "regproc",
+      kind: "char",
+      numdirectargs: "int2",
+      transfn: "text",
+      finalfn: "text",
+      combinefn: "text",
+      serialfn: "text",
+      deserialfn: "text",
+      mtransfn: "text",
+      minvtransfn: "text",
+      mfinalfn: "text",
+      finalextra: "bool",
+      mfinalextra: "bool",
+      finalmodify: "char",
+      mfinalmodify: "char",
+      sortop: "oid",
+      transtype: "oid",
+      transspace: "int4",
+      mtranstype: "oid",
+      mtransspace: "int4",
+      initval: "text",
+      minitval: "text",
+    },
     cachedBy: "definitions",
     builtinRows: (backend) => [
       ...recorded("aggregates", backend.version),
@@ -110,8 +130,23 @@ export const OPERATOR_CATALOGS: Record<string, SystemTable> = {
   pg_operator: {
     oid: 2617,
     prefix: "opr",
-    columns: `oid:oid name:name namespace,owner:oid kind:char canmerge,canhash:bool
-      left,right,result,com,negate:oid code:regproc rest,join`,
+    columns: {
+      oid: "oid",
+      name: "name",
+      namespace: "oid",
+      owner: "oid",
+      kind: "char",
+      canmerge: "bool",
+      canhash: "bool",
+      left: "oid",
+      right: "oid",
+      result: "oid",
+      com: "oid",
+      negate: "oid",
+      code: "regproc",
+      rest: "text",
+      join: "text",
+    },
     keys: { oid: withOid, oprname: withName },
     builtinRows: (backend) =>
       builtinEntries(backend).flatMap((one) =>
@@ -122,7 +157,14 @@ export const OPERATOR_CATALOGS: Record<string, SystemTable> = {
   pg_cast: {
     oid: 2605,
     prefix: "cast",
-    columns: "oid,source,target,func:oid context,method:char",
+    columns: {
+      oid: "oid",
+      source: "oid",
+      target: "oid",
+      func: "oid",
+      context: "char",
+      method: "char",
+    },
     keys: { castsource: amongBuiltins },
     builtinRows: (backend) =>
       builtinEntries(backend).flatMap((one) =>

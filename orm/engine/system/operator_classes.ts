@@ -76,7 +76,17 @@ function memberRows({ catalog }: CatalogContext, wanted: "operator" | "function"
 export const OPERATOR_CLASSES: SystemTable = {
   oid: 2616,
   prefix: "opc",
-  columns: "oid,method:oid name:name namespace,owner,family,intype:oid default:bool keytype:oid",
+  columns: {
+    oid: "oid",
+    method: "oid",
+    name: "name",
+    namespace: "oid",
+    owner: "oid",
+    family: "oid",
+    intype: "oid",
+    default: "bool",
+    keytype: "oid",
+  },
   cachedBy: "definitions",
   hasFixedBuiltins: true,
   builtinRows: ({ version }) =>
@@ -88,8 +98,17 @@ export const CLASS_CATALOGS: Record<string, SystemTable> = {
   pg_amop: {
     oid: MEMBER_CATALOGS.operator,
     prefix: "amop",
-    columns:
-      "oid,family,lefttype,righttype:oid strategy:int2 purpose:char opr,method,sortfamily:oid",
+    columns: {
+      oid: "oid",
+      family: "oid",
+      lefttype: "oid",
+      righttype: "oid",
+      strategy: "int2",
+      purpose: "char",
+      opr: "oid",
+      method: "oid",
+      sortfamily: "oid",
+    },
     keys: { amopfamily: amongBuiltins, amopopr: amongBuiltins },
     hasFixedBuiltins: true,
     builtinRows: ({ version }) => [...recorded("familyOperators", version)],
@@ -99,7 +118,15 @@ export const CLASS_CATALOGS: Record<string, SystemTable> = {
     oid: MEMBER_CATALOGS.function,
     prefix: "amproc",
     // The last column's name is the prefix alone.
-    columns: "oid,family,lefttype,righttype:oid num:int2 :regproc",
+    // The name of the last is the bare prefix.
+    columns: {
+      oid: "oid",
+      family: "oid",
+      lefttype: "oid",
+      righttype: "oid",
+      num: "int2",
+      "": "regproc",
+    },
     keys: { amprocfamily: amongBuiltins },
     hasFixedBuiltins: true,
     builtinRows: ({ version }) =>
@@ -109,7 +136,7 @@ export const CLASS_CATALOGS: Record<string, SystemTable> = {
   pg_opfamily: {
     oid: 2753,
     prefix: "opf",
-    columns: "oid,method:oid name:name namespace,owner:oid",
+    columns: { oid: "oid", method: "oid", name: "name", namespace: "oid", owner: "oid" },
     builtinRows: ({ version }) =>
       recorded("families", version).map((row) => ({ ...row, ...BUILT_IN })),
     rows: (backend) =>

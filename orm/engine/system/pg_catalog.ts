@@ -48,7 +48,7 @@ export const CATALOGS: Record<string, SystemTable> = {
   pg_namespace: {
     oid: 2615,
     prefix: "nsp",
-    columns: "oid:oid name:name owner:oid acl:text[]",
+    columns: { oid: "oid", name: "name", owner: "oid", acl: "text[]" },
     cachedBy: "definitions",
     rows: (backend) =>
       rows.allOfKind(backend, "schema").map((schema) => rows.named(backend, schema)),
@@ -56,10 +56,41 @@ export const CATALOGS: Record<string, SystemTable> = {
   pg_class: {
     oid: 1259,
     prefix: "rel",
-    columns: `oid:oid name:name namespace,type,oftype,owner,am,filenode,tablespace:oid pages:int4
-      tuples:float4 allvisible:int4 toastrelid:oid hasindex,isshared:bool persistence,kind:char
-      natts,checks:int2 hasrules,hastriggers,hassubclass,rowsecurity,forcerowsecurity,ispopulated:bool
-      replident:char ispartition:bool rewrite:oid frozenxid,minmxid:xid acl,options:text[] partbound`,
+    columns: {
+      oid: "oid",
+      name: "name",
+      namespace: "oid",
+      type: "oid",
+      oftype: "oid",
+      owner: "oid",
+      am: "oid",
+      filenode: "oid",
+      tablespace: "oid",
+      pages: "int4",
+      tuples: "float4",
+      allvisible: "int4",
+      toastrelid: "oid",
+      hasindex: "bool",
+      isshared: "bool",
+      persistence: "char",
+      kind: "char",
+      natts: "int2",
+      checks: "int2",
+      hasrules: "bool",
+      hastriggers: "bool",
+      hassubclass: "bool",
+      rowsecurity: "bool",
+      forcerowsecurity: "bool",
+      ispopulated: "bool",
+      replident: "char",
+      ispartition: "bool",
+      rewrite: "oid",
+      frozenxid: "xid",
+      minmxid: "xid",
+      acl: "text[]",
+      options: "text[]",
+      partbound: "text",
+    },
     keys: {
       oid: (catalog, oid) => [catalog.find(Number(oid)) ?? rows.toastOwner(catalog, oid)],
       relname: (catalog, name) => [
@@ -83,9 +114,34 @@ export const CATALOGS: Record<string, SystemTable> = {
   pg_attribute: {
     oid: 1249,
     prefix: "att",
-    columns: `relid:oid name:name typid:oid stattarget:int4 len,num:int2 ndims,cacheoff,typmod:int4
-      byval:bool align,storage,compression:char notnull,hasdef,hasmissing:bool identity,generated:char
-      isdropped,islocal:bool inhcount:int4 collation:oid acl,options,fdwoptions,missingval:text[]`,
+    columns: {
+      relid: "oid",
+      name: "name",
+      typid: "oid",
+      stattarget: "int4",
+      len: "int2",
+      num: "int2",
+      ndims: "int4",
+      cacheoff: "int4",
+      typmod: "int4",
+      byval: "bool",
+      align: "char",
+      storage: "char",
+      compression: "char",
+      notnull: "bool",
+      hasdef: "bool",
+      hasmissing: "bool",
+      identity: "char",
+      generated: "char",
+      isdropped: "bool",
+      islocal: "bool",
+      inhcount: "int4",
+      collation: "oid",
+      acl: "text[]",
+      options: "text[]",
+      fdwoptions: "text[]",
+      missingval: "text[]",
+    },
     keys: { attrelid: withOid },
     listsBuiltins: true,
     rowsOf: (backend, one) =>
@@ -96,7 +152,7 @@ export const CATALOGS: Record<string, SystemTable> = {
   pg_attrdef: {
     oid: rows.PG_ATTRDEF,
     prefix: "ad",
-    columns: "oid,relid:oid num:int2 bin",
+    columns: { oid: "oid", relid: "oid", num: "int2", bin: "text" },
     keys: { adrelid: withOid },
     rowsOf: (backend, table) =>
       !isTable(table) ? [] : table.columns.map((_, i) => ({
@@ -109,10 +165,40 @@ export const CATALOGS: Record<string, SystemTable> = {
   pg_type: {
     oid: 1247,
     prefix: "typ",
-    columns: `oid:oid name:name namespace,owner:oid len:int2 byval:bool type,category:char
-      ispreferred,isdefined:bool delim:char relid:oid subscript:regproc elem,array:oid
-      input,output,receive,send,modin,modout,analyze:regproc align,storage:char notnull:bool
-      basetype:oid typmod,ndims:int4 collation:oid defaultbin,default acl:text[]`,
+    columns: {
+      oid: "oid",
+      name: "name",
+      namespace: "oid",
+      owner: "oid",
+      len: "int2",
+      byval: "bool",
+      type: "char",
+      category: "char",
+      ispreferred: "bool",
+      isdefined: "bool",
+      delim: "char",
+      relid: "oid",
+      subscript: "regproc",
+      elem: "oid",
+      array: "oid",
+      input: "regproc",
+      output: "regproc",
+      receive: "regproc",
+      send: "regproc",
+      modin: "regproc",
+      modout: "regproc",
+      analyze: "regproc",
+      align: "char",
+      storage: "char",
+      notnull: "bool",
+      basetype: "oid",
+      typmod: "int4",
+      ndims: "int4",
+      collation: "oid",
+      defaultbin: "text",
+      default: "text",
+      acl: "text[]",
+    },
     keys: {
       oid: (catalog, oid) => [catalog.typeOwner(Number(oid))],
       typname: (
@@ -129,7 +215,7 @@ export const CATALOGS: Record<string, SystemTable> = {
   pg_enum: {
     oid: 3501,
     prefix: "enum",
-    columns: "oid,typid:oid sortorder:float4 label:name",
+    columns: { oid: "oid", typid: "oid", sortorder: "float4", label: "name" },
     rowsOf: (_, one) =>
       one.kind !== "enum" ? [] : labelPlaces(one).map(({ serial, order }, i) => ({
         oid: rows.memberOid(one.oid, serial),
@@ -141,9 +227,34 @@ export const CATALOGS: Record<string, SystemTable> = {
   pg_constraint: {
     oid: 2606,
     prefix: "con",
-    columns: `oid:oid name:name namespace:oid type:char deferrable,deferred,validated:bool
-      relid,typid,indid,parentid,frelid:oid fupdtype,fdeltype,fmatchtype:char islocal:bool inhcount:int4
-      noinherit:bool key,fkey:int2[] pfeqop,ppeqop,ffeqop:oid[] fdelsetcols:int2[] exclop:oid[] bin`,
+    columns: {
+      oid: "oid",
+      name: "name",
+      namespace: "oid",
+      type: "char",
+      deferrable: "bool",
+      deferred: "bool",
+      validated: "bool",
+      relid: "oid",
+      typid: "oid",
+      indid: "oid",
+      parentid: "oid",
+      frelid: "oid",
+      fupdtype: "char",
+      fdeltype: "char",
+      fmatchtype: "char",
+      islocal: "bool",
+      inhcount: "int4",
+      noinherit: "bool",
+      key: "int2[]",
+      fkey: "int2[]",
+      pfeqop: "oid[]",
+      ppeqop: "oid[]",
+      ffeqop: "oid[]",
+      fdelsetcols: "int2[]",
+      exclop: "oid[]",
+      bin: "text",
+    },
     keys: {
       oid: (catalog, oid) => {
         const found = catalog.find(Number(oid)) ?? rows.memberOwner(catalog, Number(oid));
@@ -177,16 +288,36 @@ export const CATALOGS: Record<string, SystemTable> = {
   pg_index: {
     oid: 2610,
     prefix: "ind",
-    columns: `exrelid,relid:oid natts,nkeyatts:int2 isunique,nullsnotdistinct,isprimary,isexclusion,
-      immediate,isclustered,isvalid,checkxmin,isready,islive,isreplident:bool key:int2vector
-      collation,class:oidvector option:int2vector exprs,pred`,
+    columns: {
+      exrelid: "oid",
+      relid: "oid",
+      natts: "int2",
+      nkeyatts: "int2",
+      isunique: "bool",
+      nullsnotdistinct: "bool",
+      isprimary: "bool",
+      isexclusion: "bool",
+      immediate: "bool",
+      isclustered: "bool",
+      isvalid: "bool",
+      checkxmin: "bool",
+      isready: "bool",
+      islive: "bool",
+      isreplident: "bool",
+      key: "int2vector",
+      collation: "oidvector",
+      class: "oidvector",
+      option: "int2vector",
+      exprs: "text",
+      pred: "text",
+    },
     keys: { indexrelid: withOid, indrelid: partsOf(withOid, "index") },
     rowsOf: (backend, one) => one.kind === "index" ? [rows.indexRow(backend, one)] : [],
   },
   pg_inherits: {
     oid: 2611,
     prefix: "inh",
-    columns: "relid,parent:oid seqno:int4 detachpending:bool",
+    columns: { relid: "oid", parent: "oid", seqno: "int4", detachpending: "bool" },
     cachedBy: "definitions",
     rows: inheritsRows,
   },
@@ -194,18 +325,54 @@ export const CATALOGS: Record<string, SystemTable> = {
   pg_sequence: {
     oid: 2224,
     prefix: "seq",
-    columns: "relid,typid:oid start,increment,max,min,cache:int8 cycle:bool",
+    columns: {
+      relid: "oid",
+      typid: "oid",
+      start: "int8",
+      increment: "int8",
+      max: "int8",
+      min: "int8",
+      cache: "int8",
+      cycle: "bool",
+    },
     cachedBy: "definitions",
     rows: ({ catalog }) => catalog.ofKind("sequence").map(sequenceRow),
   },
   pg_proc: {
     oid: 1255,
     prefix: "pro",
-    columns:
-      `oid:oid name:name namespace,owner,lang:oid cost,rows:float4 variadic:oid support:regproc
-      kind:char secdef,leakproof,isstrict,retset:bool volatile,parallel:char nargs,nargdefaults:int2
-      rettype:oid argtypes:oidvector allargtypes:oid[] argmodes:char[] argnames:text[] argdefaults
-      trftypes:oid[] src,bin,sqlbody config,acl:text[]`,
+    columns: {
+      oid: "oid",
+      name: "name",
+      namespace: "oid",
+      owner: "oid",
+      lang: "oid",
+      cost: "float4",
+      rows: "float4",
+      variadic: "oid",
+      support: "regproc",
+      kind: "char",
+      secdef: "bool",
+      leakproof: "bool",
+      isstrict: "bool",
+      retset: "bool",
+      volatile: "char",
+      parallel: "char",
+      nargs: "int2",
+      nargdefaults: "int2",
+      rettype: "oid",
+      argtypes: "oidvector",
+      allargtypes: "oid[]",
+      argmodes: "char[]",
+      argnames: "text[]",
+      argdefaults: "text",
+      trftypes: "oid[]",
+      src: "text",
+      bin: "text",
+      sqlbody: "text",
+      config: "text[]",
+      acl: "text[]",
+    },
     keys: { oid: withOid, proname: withName },
     builtinRows: (backend) =>
       builtinRoutines(backend).map((one) => rows.builtinRoutineRow(backend, one)),
@@ -214,14 +381,30 @@ export const CATALOGS: Record<string, SystemTable> = {
   pg_partitioned_table: {
     oid: 3350,
     prefix: "part",
-    columns:
-      "relid:oid strat:char natts:int2 defid:oid attrs:int2vector class,collation:oidvector exprs",
+    columns: {
+      relid: "oid",
+      strat: "char",
+      natts: "int2",
+      defid: "oid",
+      attrs: "int2vector",
+      class: "oidvector",
+      collation: "oidvector",
+      exprs: "text",
+    },
     rows: partitionedRows,
   },
   pg_range: {
     oid: 3541,
     prefix: "rng",
-    columns: "typid,subtype,multitypid,collation,subopc:oid canonical,subdiff:regproc",
+    columns: {
+      typid: "oid",
+      subtype: "oid",
+      multitypid: "oid",
+      collation: "oid",
+      subopc: "oid",
+      canonical: "regproc",
+      subdiff: "regproc",
+    },
     cachedBy: "definitions",
     rows: (backend) =>
       [
@@ -248,9 +431,27 @@ export const CATALOGS: Record<string, SystemTable> = {
   pg_trigger: {
     oid: 2620,
     prefix: "tg",
-    columns: `oid,relid,parentid:oid name:name foid:oid type:int2 enabled:char isinternal:bool
-      constrrelid,constrindid,constraint:oid deferrable,initdeferred:bool nargs:int2 attr:int2vector
-      args:bytea qual oldtable,newtable:name`,
+    columns: {
+      oid: "oid",
+      relid: "oid",
+      parentid: "oid",
+      name: "name",
+      foid: "oid",
+      type: "int2",
+      enabled: "char",
+      isinternal: "bool",
+      constrrelid: "oid",
+      constrindid: "oid",
+      constraint: "oid",
+      deferrable: "bool",
+      initdeferred: "bool",
+      nargs: "int2",
+      attr: "int2vector",
+      args: "bytea",
+      qual: "text",
+      oldtable: "name",
+      newtable: "name",
+    },
     keys: {
       tgrelid: (catalog, oid) => [
         ...catalog.children(Number(oid), "trigger"),
@@ -265,22 +466,37 @@ export const CATALOGS: Record<string, SystemTable> = {
   },
   pg_rewrite: {
     oid: rows.PG_REWRITE,
-    columns:
-      "oid:oid rulename:name ev_class:oid ev_type,ev_enabled:char is_instead:bool ev_qual,ev_action",
+    columns: {
+      oid: "oid",
+      rulename: "name",
+      ev_class: "oid",
+      ev_type: "char",
+      ev_enabled: "char",
+      is_instead: "bool",
+      ev_qual: "text",
+      ev_action: "text",
+    },
     cachedBy: "definitions",
     rows: (backend) => backend.catalog.objects.flatMap((one) => rows.ruleRows(backend, one)),
   },
   pg_depend: {
     oid: 2608,
-    columns:
-      "classid,objid:oid objsubid:int4 refclassid,refobjid:oid refobjsubid:int4 deptype:char",
+    columns: {
+      classid: "oid",
+      objid: "oid",
+      objsubid: "int4",
+      refclassid: "oid",
+      refobjid: "oid",
+      refobjsubid: "int4",
+      deptype: "char",
+    },
     keys: { refobjid: dependingOn },
     rowsOf: (backend, one) => dependencyRows(backend, one).concat(classDependencies(backend, one)),
     builtinRows: memberRows,
   },
   pg_description: {
     oid: 2609,
-    columns: "objoid,classoid:oid objsubid:int4 description",
+    columns: { objoid: "oid", classoid: "oid", objsubid: "int4", description: "text" },
     keys: {
       objoid: (
         catalog,
@@ -299,8 +515,16 @@ export const CATALOGS: Record<string, SystemTable> = {
   pg_extension: {
     oid: 3079,
     prefix: "ext",
-    columns:
-      "oid:oid name:name owner,namespace:oid relocatable:bool version config:oid[] condition:text[]",
+    columns: {
+      oid: "oid",
+      name: "name",
+      owner: "oid",
+      namespace: "oid",
+      relocatable: "bool",
+      version: "text",
+      config: "oid[]",
+      condition: "text[]",
+    },
     rows: (backend) =>
       rows.allOfKind(backend, "extension").map((one) => ({
         ...rows.named(backend, one),
@@ -313,7 +537,7 @@ export const CATALOGS: Record<string, SystemTable> = {
   pg_am: {
     oid: 2601,
     prefix: "am",
-    columns: "oid:oid name:name handler:regproc type:char",
+    columns: { oid: "oid", name: "name", handler: "regproc", type: "char" },
     rows: (backend) => [
       { oid: rows.HEAP_METHOD, name: "heap", type: "t" },
       ...[...INDEX_METHODS].filter(([name]) => hasIndexMethod(backend, name)).map((
@@ -324,8 +548,17 @@ export const CATALOGS: Record<string, SystemTable> = {
   pg_language: {
     oid: 2612,
     prefix: "lan",
-    columns:
-      "oid:oid name:name owner:oid ispl,pltrusted:bool plcallfoid,inline,validator:oid acl:text[]",
+    columns: {
+      oid: "oid",
+      name: "name",
+      owner: "oid",
+      ispl: "bool",
+      pltrusted: "bool",
+      plcallfoid: "oid",
+      inline: "oid",
+      validator: "oid",
+      acl: "text[]",
+    },
     rows: () =>
       Object.entries(rows.LANGUAGES).map(([name, oid]) => ({
         oid,
@@ -338,8 +571,19 @@ export const CATALOGS: Record<string, SystemTable> = {
   pg_collation: {
     oid: 3456,
     prefix: "coll",
-    columns:
-      "oid:oid name:name namespace,owner:oid provider:char isdeterministic:bool encoding:int4 collate,ctype,iculocale,version",
+    columns: {
+      oid: "oid",
+      name: "name",
+      namespace: "oid",
+      owner: "oid",
+      provider: "char",
+      isdeterministic: "bool",
+      encoding: "int4",
+      collate: "text",
+      ctype: "text",
+      iculocale: "text",
+      version: "text",
+    },
     cachedBy: "definitions",
     rows: (backend) =>
       Object.entries(rows.collations(backend)).map(([name, oid]) => {

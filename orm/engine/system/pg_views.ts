@@ -132,8 +132,16 @@ function tableRows(backend: SystemContext, table: CatalogObject): SystemRow[] {
 
 export const SYSTEM_VIEWS: Record<string, SystemTable> = {
   pg_tables: {
-    columns:
-      "schemaname,tablename,tableowner,tablespace:name hasindexes,hasrules,hastriggers,rowsecurity:bool",
+    columns: {
+      schemaname: "name",
+      tablename: "name",
+      tableowner: "name",
+      tablespace: "name",
+      hasindexes: "bool",
+      hasrules: "bool",
+      hastriggers: "bool",
+      rowsecurity: "bool",
+    },
     keys: { tablename: withName },
     rowsOf: tableRows,
     hasBuiltinsLast: true,
@@ -142,7 +150,7 @@ export const SYSTEM_VIEWS: Record<string, SystemTable> = {
     hasFixedBuiltins: true,
   },
   pg_views: {
-    columns: "schemaname,viewname,viewowner:name definition",
+    columns: { schemaname: "name", viewname: "name", viewowner: "name", definition: "text" },
     rows: (backend) =>
       backend.catalog.ofKind("view").map((view) => ({
         ...located(backend, view, "view"),
@@ -150,7 +158,7 @@ export const SYSTEM_VIEWS: Record<string, SystemTable> = {
       })),
   },
   pg_rules: {
-    columns: "schemaname,tablename,rulename:name definition",
+    columns: { schemaname: "name", tablename: "name", rulename: "name", definition: "text" },
     rows: (backend) =>
       backend.catalog.ofKind("rule").map((rule) => ({
         ...located(backend, backend.catalog.get(rule.parent), "table"),
@@ -159,8 +167,15 @@ export const SYSTEM_VIEWS: Record<string, SystemTable> = {
       })),
   },
   pg_matviews: {
-    columns:
-      "schemaname,matviewname,matviewowner,tablespace:name hasindexes,ispopulated:bool definition",
+    columns: {
+      schemaname: "name",
+      matviewname: "name",
+      matviewowner: "name",
+      tablespace: "name",
+      hasindexes: "bool",
+      ispopulated: "bool",
+      definition: "text",
+    },
     rows: (backend) =>
       backend.catalog.ofKind("materialized view").map((view) => ({
         ...located(backend, view, "matview"),
@@ -170,7 +185,13 @@ export const SYSTEM_VIEWS: Record<string, SystemTable> = {
       })),
   },
   pg_indexes: {
-    columns: "schemaname,tablename,indexname,tablespace:name indexdef",
+    columns: {
+      schemaname: "name",
+      tablename: "name",
+      indexname: "name",
+      tablespace: "name",
+      indexdef: "text",
+    },
     keys: { indexname: withName, tablename: partsOf(withName, "index") },
     rowsOf: (backend, index) =>
       index.kind !== "index" ? [] : [{
@@ -180,11 +201,11 @@ export const SYSTEM_VIEWS: Record<string, SystemTable> = {
       }],
   },
   pg_timezone_names: {
-    columns: "name,abbrev utc_offset:interval is_dst:bool",
+    columns: { name: "text", abbrev: "text", utc_offset: "interval", is_dst: "bool" },
     rows: (backend) => zoneNames().flatMap((name) => zoneRow(backend, name, findZone(name))),
   },
   pg_timezone_abbrevs: {
-    columns: "abbrev utc_offset:interval is_dst:bool",
+    columns: { abbrev: "text", utc_offset: "interval", is_dst: "bool" },
     rows: (backend) =>
       zoneAbbreviations().flatMap((name) => zoneRow(backend, name, findInputZone(name, backend)))
         .map((
@@ -194,8 +215,17 @@ export const SYSTEM_VIEWS: Record<string, SystemTable> = {
         )),
   },
   pg_available_extension_versions: {
-    columns:
-      "name:name version installed,superuser,trusted,relocatable:bool schema:name requires:name[] comment",
+    columns: {
+      name: "name",
+      version: "text",
+      installed: "bool",
+      superuser: "bool",
+      trusted: "bool",
+      relocatable: "bool",
+      schema: "name",
+      requires: "name[]",
+      comment: "text",
+    },
     rows: (backend) =>
       [...availableExtensions(backend)].map(([name, { version, comment, requires, schema }]) => ({
         name,
@@ -210,7 +240,7 @@ export const SYSTEM_VIEWS: Record<string, SystemTable> = {
       })),
   },
   pg_available_extensions: {
-    columns: "name:name default_version,installed_version,comment",
+    columns: { name: "name", default_version: "text", installed_version: "text", comment: "text" },
     rows: (backend) =>
       [...availableExtensions(backend)].map(([name, { version, comment }]) => ({
         name,
@@ -222,8 +252,19 @@ export const SYSTEM_VIEWS: Record<string, SystemTable> = {
       })),
   },
   pg_sequences: {
-    columns: `schemaname,sequencename,sequenceowner:name data_type:regtype
-      start_value,min_value,max_value,increment_by:int8 cycle:bool cache_size,last_value:int8`,
+    columns: {
+      schemaname: "name",
+      sequencename: "name",
+      sequenceowner: "name",
+      data_type: "regtype",
+      start_value: "int8",
+      min_value: "int8",
+      max_value: "int8",
+      increment_by: "int8",
+      cycle: "bool",
+      cache_size: "int8",
+      last_value: "int8",
+    },
     rows: (backend) =>
       backend.catalog.ofKind("sequence").map((one) => {
         const { start, min, max, increment, cycle, cache } = sequenceRow(one);
@@ -244,9 +285,25 @@ export const SYSTEM_VIEWS: Record<string, SystemTable> = {
       }),
   },
   pg_settings: {
-    columns:
-      `name,setting,unit,category,short_desc,extra_desc,context,vartype,source,min_val,max_val
-      enumvals:text[] boot_val,reset_val,sourcefile sourceline:int4 pending_restart:bool`,
+    columns: {
+      name: "text",
+      setting: "text",
+      unit: "text",
+      category: "text",
+      short_desc: "text",
+      extra_desc: "text",
+      context: "text",
+      vartype: "text",
+      source: "text",
+      min_val: "text",
+      max_val: "text",
+      enumvals: "text[]",
+      boot_val: "text",
+      reset_val: "text",
+      sourcefile: "text",
+      sourceline: "int4",
+      pending_restart: "bool",
+    },
     rows: ({ settings, version }) =>
       [
         ...settingNames().map((name) => settingRow(settings, name)),
@@ -256,8 +313,15 @@ export const SYSTEM_VIEWS: Record<string, SystemTable> = {
         .map((row) => ({ category: "", short_desc: "", ...row })),
   },
   pg_prepared_statements: {
-    columns: `name,statement prepare_time:timestamptz parameter_types:regtype[] from_sql:bool
-      generic_plans,custom_plans:int8`,
+    columns: {
+      name: "text",
+      statement: "text",
+      prepare_time: "timestamptz",
+      parameter_types: "regtype[]",
+      from_sql: "bool",
+      generic_plans: "int8",
+      custom_plans: "int8",
+    },
     rows: ({ prepared }) =>
       [...prepared].filter(([name]) => name).map(([name, one]) => ({
         name,
@@ -270,7 +334,13 @@ export const SYSTEM_VIEWS: Record<string, SystemTable> = {
       })),
   },
   pg_prepared_xacts: {
-    columns: "transaction:xid gid prepared:timestamptz owner,database:name",
+    columns: {
+      transaction: "xid",
+      gid: "text",
+      prepared: "timestamptz",
+      owner: "name",
+      database: "name",
+    },
     rows: ({ database, names }) =>
       [...database.preparedTransactions].map(([gid, { id, owner, preparedMicros }]) => ({
         transaction: id,
@@ -281,7 +351,14 @@ export const SYSTEM_VIEWS: Record<string, SystemTable> = {
       })),
   },
   pg_cursors: {
-    columns: "name,statement is_holdable,is_binary,is_scrollable:bool creation_time:timestamptz",
+    columns: {
+      name: "text",
+      statement: "text",
+      is_holdable: "bool",
+      is_binary: "bool",
+      is_scrollable: "bool",
+      creation_time: "timestamptz",
+    },
     rows: ({ cursors }) =>
       [...cursors].map(([name, { traits, createdMicros }]) => ({
         name,
@@ -293,9 +370,24 @@ export const SYSTEM_VIEWS: Record<string, SystemTable> = {
       })),
   },
   pg_locks: {
-    columns:
-      `locktype database,relation:oid page:int4 tuple:int2 virtualxid transactionid:xid classid,objid:oid
-      objsubid:int2 virtualtransaction pid:int4 mode granted,fastpath:bool waitstart:timestamptz`,
+    columns: {
+      locktype: "text",
+      database: "oid",
+      relation: "oid",
+      page: "int4",
+      tuple: "int2",
+      virtualxid: "text",
+      transactionid: "xid",
+      classid: "oid",
+      objid: "oid",
+      objsubid: "int2",
+      virtualtransaction: "text",
+      pid: "int4",
+      mode: "text",
+      granted: "bool",
+      fastpath: "bool",
+      waitstart: "timestamptz",
+    },
     rows: ({ database, names }) =>
       [...database.cluster.databases].flatMap(([name, { locks }]) =>
         [...locks.entries()].flatMap(lockRows).map((row) => ({
@@ -305,10 +397,30 @@ export const SYSTEM_VIEWS: Record<string, SystemTable> = {
       ),
   },
   pg_stat_activity: {
-    columns: `datid:oid datname:name pid,leader_pid:int4 usesysid:oid usename:name application_name
-      client_addr:inet client_hostname client_port:int4 backend_start,xact_start,query_start,
-      state_change:timestamptz wait_event_type,wait_event,state backend_xid,backend_xmin:xid query_id:int8
-      query,backend_type`,
+    columns: {
+      datid: "oid",
+      datname: "name",
+      pid: "int4",
+      leader_pid: "int4",
+      usesysid: "oid",
+      usename: "name",
+      application_name: "text",
+      client_addr: "inet",
+      client_hostname: "text",
+      client_port: "int4",
+      backend_start: "timestamptz",
+      xact_start: "timestamptz",
+      query_start: "timestamptz",
+      state_change: "timestamptz",
+      wait_event_type: "text",
+      wait_event: "text",
+      state: "text",
+      backend_xid: "xid",
+      backend_xmin: "xid",
+      query_id: "int8",
+      query: "text",
+      backend_type: "text",
+    },
     rows: (backend) =>
       backend.database.cluster.backends().map((one) => activityRow(backend.names, one)),
   },

@@ -85,18 +85,50 @@ function senderRow(backend: SystemContext, one: SystemContext): SystemRow {
 
 export const REPLICATION_VIEWS: Record<string, SystemTable> = {
   pg_stat_replication: {
-    columns: `pid:int4 usesysid:oid usename:name application_name client_addr:inet client_hostname
-      client_port:int4 backend_start:timestamptz backend_xmin:xid state sent_lsn,write_lsn,flush_lsn,
-      replay_lsn:pg_lsn write_lag,flush_lag,replay_lag:interval sync_priority:int4 sync_state
-      reply_time:timestamptz`,
+    columns: {
+      pid: "int4",
+      usesysid: "oid",
+      usename: "name",
+      application_name: "text",
+      client_addr: "inet",
+      client_hostname: "text",
+      client_port: "int4",
+      backend_start: "timestamptz",
+      backend_xmin: "xid",
+      state: "text",
+      sent_lsn: "pg_lsn",
+      write_lsn: "pg_lsn",
+      flush_lsn: "pg_lsn",
+      replay_lsn: "pg_lsn",
+      write_lag: "interval",
+      flush_lag: "interval",
+      replay_lag: "interval",
+      sync_priority: "int4",
+      sync_state: "text",
+      reply_time: "timestamptz",
+    },
     rows: (backend) =>
       backend.database.cluster.backends().filter(({ sender }) => sender)
         .map((one) => senderRow(backend, one)),
   },
   pg_replication_slots: {
-    columns: `slot_name,plugin:name slot_type datoid:oid database:name temporary,active:bool
-      active_pid:int4 xmin,catalog_xmin:xid restart_lsn,confirmed_flush_lsn:pg_lsn wal_status
-      safe_wal_size:int8 two_phase:bool`,
+    columns: {
+      slot_name: "name",
+      plugin: "name",
+      slot_type: "text",
+      datoid: "oid",
+      database: "name",
+      temporary: "bool",
+      active: "bool",
+      active_pid: "int4",
+      xmin: "xid",
+      catalog_xmin: "xid",
+      restart_lsn: "pg_lsn",
+      confirmed_flush_lsn: "pg_lsn",
+      wal_status: "text",
+      safe_wal_size: "int8",
+      two_phase: "bool",
+    },
     rows: (backend) => allSlots(backend).map((found) => slotRow(backend, found)),
   },
 };

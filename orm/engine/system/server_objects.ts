@@ -71,19 +71,36 @@ export const SERVER_CATALOGS: Record<string, SystemTable> = {
   pg_foreign_data_wrapper: {
     oid: 2328,
     prefix: "fdw",
-    columns: "oid:oid name:name owner,handler,validator:oid acl:text[] options:text[]",
+    columns: {
+      oid: "oid",
+      name: "name",
+      owner: "oid",
+      handler: "oid",
+      validator: "oid",
+      acl: "text[]",
+      options: "text[]",
+    },
     rows: (backend) => servers(backend, "foreign-data wrapper"),
   },
   pg_foreign_server: {
     oid: 1417,
     prefix: "srv",
-    columns: "oid:oid name:name owner,fdw:oid type,version acl:text[] options:text[]",
+    columns: {
+      oid: "oid",
+      name: "name",
+      owner: "oid",
+      fdw: "oid",
+      type: "text",
+      version: "text",
+      acl: "text[]",
+      options: "text[]",
+    },
     rows: (backend) => servers(backend, "server"),
   },
   pg_foreign_table: {
     oid: 3118,
     prefix: "ft",
-    columns: "relid,server:oid options:text[]",
+    columns: { relid: "oid", server: "oid", options: "text[]" },
     rows: (backend) =>
       foreignTables(backend).map(({ oid, server, options, declared }) => ({
         relid: oid,
@@ -94,7 +111,7 @@ export const SERVER_CATALOGS: Record<string, SystemTable> = {
   pg_user_mapping: {
     oid: 1418,
     prefix: "um",
-    columns: "oid,user,server:oid options:text[]",
+    columns: { oid: "oid", user: "oid", server: "oid", options: "text[]" },
     restricted: true,
     rows: ({ catalog }) =>
       catalog.ofKind("user mapping").map(({ oid, owner, server, options }) => ({
@@ -105,7 +122,14 @@ export const SERVER_CATALOGS: Record<string, SystemTable> = {
       })),
   },
   pg_user_mappings: {
-    columns: "umid,srvid:oid srvname:name umuser:oid usename:name umoptions:text[]",
+    columns: {
+      umid: "oid",
+      srvid: "oid",
+      srvname: "name",
+      umuser: "oid",
+      usename: "name",
+      umoptions: "text[]",
+    },
     rows: (backend) =>
       userMappings(backend).map(({ mapping, server, user, showsOptions }) => ({
         umid: mapping.oid,
@@ -117,7 +141,16 @@ export const SERVER_CATALOGS: Record<string, SystemTable> = {
       })),
   },
   pg_stat_ssl: {
-    columns: "pid:int4 ssl:bool version,cipher bits:int4 client_dn client_serial:numeric issuer_dn",
+    columns: {
+      pid: "int4",
+      ssl: "bool",
+      version: "text",
+      cipher: "text",
+      bits: "int4",
+      client_dn: "text",
+      client_serial: "numeric",
+      issuer_dn: "text",
+    },
     rows: ({ database }) =>
       database.cluster.backends().map(({ pid, client: { link } }) => ({
         pid,

@@ -7,7 +7,7 @@ import type { Value } from "../types/mod.ts";
 import type { SystemContext } from "./context.ts";
 import { located } from "./pg_views.ts";
 import { REPLICATION_VIEWS } from "./replication.ts";
-import type { SystemRow, SystemTable } from "./system_table.ts";
+import type { SystemColumns, SystemRow, SystemTable } from "./system_table.ts";
 
 /** The most values that `pg_stats` lists for a column. */
 const STATISTICS_TARGET = 100;
@@ -112,8 +112,14 @@ export function databaseRows({ names, database: { cluster } }: SystemContext): S
   }));
 }
 
-const TABLE = "relid:oid schemaname,relname:name";
-const INDEX = "relid,indexrelid:oid schemaname,relname,indexrelname:name";
+const TABLE: SystemColumns = { relid: "oid", schemaname: "name", relname: "name" };
+const INDEX: SystemColumns = {
+  relid: "oid",
+  indexrelid: "oid",
+  schemaname: "name",
+  relname: "name",
+  indexrelname: "name",
+};
 
 /** The system's own relations are not stored, so `all` has the same rows as `user`. */
 function variants(pattern: string, table: SystemTable): Record<string, SystemTable> {
@@ -126,49 +132,125 @@ function variants(pattern: string, table: SystemTable): Record<string, SystemTab
 
 export const STATISTICS_VIEWS: Record<string, SystemTable> = {
   ...variants("pg_stat_*_tables", {
-    columns: `${TABLE} seq_scan,seq_tup_read,idx_scan,idx_tup_fetch,n_tup_ins,n_tup_upd,n_tup_del,
-      n_tup_hot_upd,n_live_tup,n_dead_tup,n_mod_since_analyze,n_ins_since_vacuum:int8 last_vacuum,
-      last_autovacuum,last_analyze,last_autoanalyze:timestamptz vacuum_count,autovacuum_count,
-      analyze_count,autoanalyze_count:int8`,
+    columns: {
+      ...TABLE,
+      seq_scan: "int8",
+      seq_tup_read: "int8",
+      idx_scan: "int8",
+      idx_tup_fetch: "int8",
+      n_tup_ins: "int8",
+      n_tup_upd: "int8",
+      n_tup_del: "int8",
+      n_tup_hot_upd: "int8",
+      n_live_tup: "int8",
+      n_dead_tup: "int8",
+      n_mod_since_analyze: "int8",
+      n_ins_since_vacuum: "int8",
+      last_vacuum: "timestamptz",
+      last_autovacuum: "timestamptz",
+      last_analyze: "timestamptz",
+      last_autoanalyze: "timestamptz",
+      vacuum_count: "int8",
+      autovacuum_count: "int8",
+      analyze_count: "int8",
+      autoanalyze_count: "int8",
+    },
     rows: tableRows,
   }),
   ...variants("pg_stat_*_indexes", {
-    columns: `${INDEX} idx_scan,idx_tup_read,idx_tup_fetch:int8`,
+    columns: { ...INDEX, idx_scan: "int8", idx_tup_read: "int8", idx_tup_fetch: "int8" },
     rows: indexRows,
   }),
   ...variants("pg_statio_*_tables", {
-    columns: `${TABLE} heap_blks_read,heap_blks_hit,idx_blks_read,idx_blks_hit,toast_blks_read,
-      toast_blks_hit,tidx_blks_read,tidx_blks_hit:int8`,
+    columns: {
+      ...TABLE,
+      heap_blks_read: "int8",
+      heap_blks_hit: "int8",
+      idx_blks_read: "int8",
+      idx_blks_hit: "int8",
+      toast_blks_read: "int8",
+      toast_blks_hit: "int8",
+      tidx_blks_read: "int8",
+      tidx_blks_hit: "int8",
+    },
     rows: tableRows,
   }),
   ...variants("pg_statio_*_indexes", {
-    columns: `${INDEX} idx_blks_read,idx_blks_hit:int8`,
+    columns: { ...INDEX, idx_blks_read: "int8", idx_blks_hit: "int8" },
     rows: indexRows,
   }),
   pg_stat_database: {
-    columns: `datid:oid datname:name numbackends:int4 xact_commit,xact_rollback,blks_read,blks_hit,
-      tup_returned,tup_fetched,tup_inserted,tup_updated,tup_deleted,conflicts,temp_files,temp_bytes,
-      deadlocks,checksum_failures:int8 checksum_last_failure:timestamptz blk_read_time,blk_write_time,
-      session_time,active_time,idle_in_transaction_time:float8 sessions,sessions_abandoned,
-      sessions_fatal,sessions_killed:int8 stats_reset:timestamptz`,
+    columns: {
+      datid: "oid",
+      datname: "name",
+      numbackends: "int4",
+      xact_commit: "int8",
+      xact_rollback: "int8",
+      blks_read: "int8",
+      blks_hit: "int8",
+      tup_returned: "int8",
+      tup_fetched: "int8",
+      tup_inserted: "int8",
+      tup_updated: "int8",
+      tup_deleted: "int8",
+      conflicts: "int8",
+      temp_files: "int8",
+      temp_bytes: "int8",
+      deadlocks: "int8",
+      checksum_failures: "int8",
+      checksum_last_failure: "timestamptz",
+      blk_read_time: "float8",
+      blk_write_time: "float8",
+      session_time: "float8",
+      active_time: "float8",
+      idle_in_transaction_time: "float8",
+      sessions: "int8",
+      sessions_abandoned: "int8",
+      sessions_fatal: "int8",
+      sessions_killed: "int8",
+      stats_reset: "timestamptz",
+    },
     rows: databaseRows,
   },
   pg_stat_database_conflicts: {
-    columns: `datid:oid datname:name confl_tablespace,confl_lock,confl_snapshot,confl_bufferpin,
-      confl_deadlock:int8`,
+    columns: {
+      datid: "oid",
+      datname: "name",
+      confl_tablespace: "int8",
+      confl_lock: "int8",
+      confl_snapshot: "int8",
+      confl_bufferpin: "int8",
+      confl_deadlock: "int8",
+    },
     rows: ({ names }) =>
       names.shared.databases.map(({ oid, name }) => ({ datid: oid, datname: name })),
   },
   pg_stat_archiver: {
-    columns: `archived_count:int8 last_archived_wal last_archived_time:timestamptz failed_count:int8
-      last_failed_wal last_failed_time,stats_reset:timestamptz`,
+    columns: {
+      archived_count: "int8",
+      last_archived_wal: "text",
+      last_archived_time: "timestamptz",
+      failed_count: "int8",
+      last_failed_wal: "text",
+      last_failed_time: "timestamptz",
+      stats_reset: "timestamptz",
+    },
     rows: () => [{ archived_count: 0, failed_count: 0 }],
   },
   pg_stat_bgwriter: {
-    columns:
-      `checkpoints_timed,checkpoints_req:int8 checkpoint_write_time,checkpoint_sync_time:float8
-      buffers_checkpoint,buffers_clean,maxwritten_clean,buffers_backend,buffers_backend_fsync,
-      buffers_alloc:int8 stats_reset:timestamptz`,
+    columns: {
+      checkpoints_timed: "int8",
+      checkpoints_req: "int8",
+      checkpoint_write_time: "float8",
+      checkpoint_sync_time: "float8",
+      buffers_checkpoint: "int8",
+      buffers_clean: "int8",
+      maxwritten_clean: "int8",
+      buffers_backend: "int8",
+      buffers_backend_fsync: "int8",
+      buffers_alloc: "int8",
+      stats_reset: "timestamptz",
+    },
     // The engine has neither a background writer nor shared buffers, so none of this has happened.
     rows: ({ database }) => [{
       checkpoints_timed: 0,
@@ -185,7 +267,7 @@ export const STATISTICS_VIEWS: Record<string, SystemTable> = {
     }],
   },
   pg_stat_gssapi: {
-    columns: "pid:int4 gss_authenticated:bool principal encrypted:bool",
+    columns: { pid: "int4", gss_authenticated: "bool", principal: "text", encrypted: "bool" },
     rows: ({ database }) =>
       database.cluster.backends().map(({ pid }) => ({
         pid,
@@ -194,33 +276,100 @@ export const STATISTICS_VIEWS: Record<string, SystemTable> = {
       })),
   },
   pg_stat_subscription: {
-    columns: `subid:oid subname:name pid:int4 relid:oid received_lsn:pg_lsn last_msg_send_time,
-      last_msg_receipt_time:timestamptz latest_end_lsn:pg_lsn latest_end_time:timestamptz`,
+    columns: {
+      subid: "oid",
+      subname: "name",
+      pid: "int4",
+      relid: "oid",
+      received_lsn: "pg_lsn",
+      last_msg_send_time: "timestamptz",
+      last_msg_receipt_time: "timestamptz",
+      latest_end_lsn: "pg_lsn",
+      latest_end_time: "timestamptz",
+    },
   },
   pg_stats: {
-    columns:
-      `schemaname,tablename,attname:name inherited:bool null_frac:float4 avg_width:int4 n_distinct:float4
-      most_common_vals:text[] most_common_freqs:float4[] histogram_bounds:text[] correlation:float4
-      most_common_elems:text[] most_common_elem_freqs,elem_count_histogram:float4[]`,
+    columns: {
+      schemaname: "name",
+      tablename: "name",
+      attname: "name",
+      inherited: "bool",
+      null_frac: "float4",
+      avg_width: "int4",
+      n_distinct: "float4",
+      most_common_vals: "text[]",
+      most_common_freqs: "float4[]",
+      histogram_bounds: "text[]",
+      correlation: "float4",
+      most_common_elems: "text[]",
+      most_common_elem_freqs: "float4[]",
+      elem_count_histogram: "float4[]",
+    },
     rows: columnRows,
   },
   pg_stat_user_functions: {
-    columns: "funcid:oid schemaname,funcname:name calls:int8 total_time,self_time:float8",
+    columns: {
+      funcid: "oid",
+      schemaname: "name",
+      funcname: "name",
+      calls: "int8",
+      total_time: "float8",
+      self_time: "float8",
+    },
   },
   pg_stat_progress_vacuum: {
-    columns: `pid:int4 datid:oid datname:name relid:oid phase heap_blks_total,heap_blks_scanned,
-      heap_blks_vacuumed,index_vacuum_count,max_dead_tuples,num_dead_tuples:int8`,
+    columns: {
+      pid: "int4",
+      datid: "oid",
+      datname: "name",
+      relid: "oid",
+      phase: "text",
+      heap_blks_total: "int8",
+      heap_blks_scanned: "int8",
+      heap_blks_vacuumed: "int8",
+      index_vacuum_count: "int8",
+      max_dead_tuples: "int8",
+      num_dead_tuples: "int8",
+    },
   },
   pg_stat_progress_create_index: {
-    columns:
-      `pid:int4 datid:oid datname:name relid,index_relid:oid command,phase lockers_total,lockers_done,
-      current_locker_pid,blocks_total,blocks_done,tuples_total,tuples_done,partitions_total,partitions_done:int8`,
+    columns: {
+      pid: "int4",
+      datid: "oid",
+      datname: "name",
+      relid: "oid",
+      index_relid: "oid",
+      command: "text",
+      phase: "text",
+      lockers_total: "int8",
+      lockers_done: "int8",
+      current_locker_pid: "int8",
+      blocks_total: "int8",
+      blocks_done: "int8",
+      tuples_total: "int8",
+      tuples_done: "int8",
+      partitions_total: "int8",
+      partitions_done: "int8",
+    },
   },
   pg_stat_wal_receiver: {
-    columns:
-      `pid:int4 status receive_start_lsn:pg_lsn receive_start_tli:int4 written_lsn,flushed_lsn:pg_lsn
-      received_tli:int4 last_msg_send_time,last_msg_receipt_time:timestamptz latest_end_lsn:pg_lsn
-      latest_end_time:timestamptz slot_name,sender_host sender_port:int4 conninfo`,
+    columns: {
+      pid: "int4",
+      status: "text",
+      receive_start_lsn: "pg_lsn",
+      receive_start_tli: "int4",
+      written_lsn: "pg_lsn",
+      flushed_lsn: "pg_lsn",
+      received_tli: "int4",
+      last_msg_send_time: "timestamptz",
+      last_msg_receipt_time: "timestamptz",
+      latest_end_lsn: "pg_lsn",
+      latest_end_time: "timestamptz",
+      slot_name: "text",
+      sender_host: "text",
+      sender_port: "int4",
+      conninfo: "text",
+    },
   },
   ...REPLICATION_VIEWS,
 };

@@ -21,6 +21,36 @@ export function partsOf(finder: Finder, kind: CatalogObject["kind"]): Finder {
     finder(catalog, value).flatMap((one) => one ? catalog.children(one.oid, kind) : []);
 }
 
+type ScalarType =
+  | "bool"
+  | "bytea"
+  | "char"
+  | "float4"
+  | "float8"
+  | "inet"
+  | "int2"
+  | "int2vector"
+  | "int4"
+  | "int8"
+  | "interval"
+  | "name"
+  | "numeric"
+  | "oid"
+  | "oidvector"
+  | "pg_lsn"
+  | "regproc"
+  | "regtype"
+  | "text"
+  | "timestamptz"
+  | "varchar"
+  | "xid";
+
+/** The name of a built-in type, or of an array of one. */
+export type SystemColumnType = ScalarType | `${ScalarType}[]`;
+
+/** The columns of a relation in their order, by name without the table's prefix. */
+export type SystemColumns = Readonly<Record<string, SystemColumnType>>;
+
 /** A relation whose rows are computed from the catalog when it is read. */
 export interface SystemTable {
   /** PostgreSQL's fixed OID of a catalog. Views have none. */
@@ -28,11 +58,10 @@ export interface SystemTable {
   /** The prefix of all column names except `oid`. */
   prefix?: string;
   /**
-   * `name:type` separated by blanks, where `a,b:type` is two columns and the type defaults to text. In a
-   * catalog, a missing Boolean, number or "char" is false, zero or empty; anything else missing is NULL.
-   * Without it, the columns are as recorded from PostgreSQL.
+   * In a catalog, a missing Boolean, number or "char" is false, zero or empty; anything else missing is NULL.
+   * Without this, the columns are as recorded from PostgreSQL.
    */
-  columns?: string;
+  columns?: SystemColumns;
   /** The first version of PostgreSQL that has it, if that is later than 15. */
   since?: number;
   /** Whether only superusers may read it. */

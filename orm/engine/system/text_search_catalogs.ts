@@ -15,14 +15,21 @@ export const TEXT_SEARCH_CATALOGS: Record<string, SystemTable> = {
   pg_ts_config: {
     oid: 3602,
     prefix: "cfg",
-    columns: "oid:oid name:name namespace,owner,parser:oid",
+    columns: { oid: "oid", name: "name", namespace: "oid", owner: "oid", parser: "oid" },
     rows: (backend) =>
       configurations(backend).map((one) => ({ ...named(backend, one), parser: DEFAULT_PARSER })),
   },
   pg_ts_dict: {
     oid: 3600,
     prefix: "dict",
-    columns: "oid:oid name:name namespace,owner,template:oid initoption",
+    columns: {
+      oid: "oid",
+      name: "name",
+      namespace: "oid",
+      owner: "oid",
+      template: "oid",
+      initoption: "text",
+    },
     rows: (backend) =>
       allObjects(backend).filter((one) => one.kind === "text search dictionary").map((one) => ({
         ...named(backend, one),
@@ -34,13 +41,22 @@ export const TEXT_SEARCH_CATALOGS: Record<string, SystemTable> = {
   pg_ts_parser: {
     oid: 3601,
     prefix: "prs",
-    columns: "oid:oid name:name namespace:oid start,token,end,headline,lextype:regproc",
+    columns: {
+      oid: "oid",
+      name: "name",
+      namespace: "oid",
+      start: "regproc",
+      token: "regproc",
+      end: "regproc",
+      headline: "regproc",
+      lextype: "regproc",
+    },
     rows: () => [{ oid: DEFAULT_PARSER, name: "default", namespace: PG_CATALOG }],
   },
   pg_ts_template: {
     oid: 3764,
     prefix: "tmpl",
-    columns: "oid:oid name:name namespace:oid init,lexize:regproc",
+    columns: { oid: "oid", name: "name", namespace: "oid", init: "regproc", lexize: "regproc" },
     rows: ({ catalog }) =>
       Object.entries(SEARCH_TEMPLATES).flatMap(([name, oid]) => {
         const namespace = name === "unaccent" ? catalog.extension(name)?.schema : PG_CATALOG;
@@ -52,7 +68,7 @@ export const TEXT_SEARCH_CATALOGS: Record<string, SystemTable> = {
 export const CONFIGURATION_MAP: SystemTable = {
   oid: 3603,
   prefix: "map",
-  columns: "cfg:oid tokentype,seqno:int4 dict:oid",
+  columns: { cfg: "oid", tokentype: "int4", seqno: "int4", dict: "oid" },
   rows: (backend) =>
     configurations(backend).flatMap(({ oid, mappings }) =>
       Object.entries(mappings).flatMap(([type, dictionaries]) =>
