@@ -181,6 +181,8 @@ export interface OptionPolicy {
   error?(message: string, fault: OptionFault): Error;
   /** Names that other libraries use, each with its name here. */
   readonly aliases?: Readonly<Record<string, string>>;
+  /** Options of other libraries that have no plain counterpart, each with a sentence on what to write. */
+  readonly advice?: Readonly<Record<string, string>>;
   /** Options that must have a value. */
   readonly required?: readonly string[];
   /** Options that may be left out but not be `undefined` or `null`, as an unset variable would be. */
@@ -206,7 +208,9 @@ function refusal(owner: string, reason: string, fault: OptionFault, policy: Opti
   return fault === "range" ? new RangeError(message) : new TypeError(message);
 }
 
-function unknownName(name: string, known: string[], { aliases = {} }: OptionPolicy): string {
+function unknownName(name: string, known: string[], policy: OptionPolicy): string {
+  const { aliases = {}, advice = {} } = policy;
+  if (Object.hasOwn(advice, name)) return `unknown option "${name}". ${advice[name]}`;
   const meant = [Object.hasOwn(aliases, name) ? aliases[name]! : "", `${name}Ms`, `${name}Bytes`]
     .find((candidate) => known.includes(candidate));
   const hint = meant === undefined ? didYouMean(name, known) : ` Did you mean "${meant}"?`;

@@ -35,7 +35,12 @@ function layer(middleware: Middleware, inner: Chain): Chain {
 async function runInner(context: Context, inner: Chain): Promise<Response> {
   const result = inner(context);
   const response = result instanceof Promise ? await result : result;
-  return context.accept(checkResponse(response));
+  return context.accept(responseOf(context, response));
+}
+
+/** The result of a handler, which may have set `c.res` instead of returning it. */
+export function responseOf(context: Context, result: Response): Response {
+  return result === undefined && context.hasRes ? context.res : checkResponse(result);
 }
 
 async function settleLater(context: Context, result: Promise<Response | void>): Promise<Response> {

@@ -28,6 +28,11 @@ export function linkToMount(request: Request, inner: Context): void {
   innerContexts.set(mount.outer, inner);
 }
 
+/** Whether another application's middleware runs around this context. */
+export function isMounted(context: Context): boolean {
+  return mounts.has(context);
+}
+
 /** The path that mounting has removed from a request; empty if there is none. */
 export function mountPrefixOf(request: Request): string {
   return mounts.get(request)?.prefix ?? "";

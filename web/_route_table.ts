@@ -13,11 +13,36 @@ export interface Endpoint {
   readonly handler: RouteHandler;
 }
 
+/** The requests that a middleware runs for. */
+export interface Scope {
+  readonly pattern: string;
+  /** `"*"` for all. */
+  readonly method: string;
+}
+
+/** A route whose last function takes `next`. It is middleware, but may be all that answers for a path. */
+export interface PassingRoute extends Scope {
+  readonly matches: ReturnType<typeof pathMatcher>;
+  /** The middleware that was in force, with the route's own at the end. */
+  readonly middleware: readonly Middleware[];
+}
+
+/** Whether a scope includes a method; that of `GET` includes `HEAD`. */
+export function includesMethod({ method }: Scope, asked: string): boolean {
+  return method === "*" || method === asked || (method === "GET" && asked === "HEAD");
+}
+
+/** Whether a request is one for a passing route. */
+export function isInScope(route: PassingRoute, method: string, path: string): boolean {
+  return includesMethod(route, method) && route.matches(path) !== undefined;
+}
+
 /** The part of an application that groups register with. */
 export interface RouteTable {
   readonly router: Router<Endpoint>;
   /** The groups, for requests below them that match no route. */
   readonly groups: { readonly prefix: string; readonly middleware: () => Middleware[] }[];
+  readonly passing: PassingRoute[];
   onError?: (error: unknown, context: Context) => Response | Promise<Response>;
   /** Whether `route()` has copied the routes, so that a later change would be lost. */
   isJoined?: boolean;
@@ -26,8 +51,8 @@ export interface RouteTable {
 /** The table of each application and group. */
 export const tables: WeakMap<object, RouteTable> = new WeakMap();
 
-/** The pattern and the middleware behind each wrapper that runs for some paths only. */
-export const scopes: WeakMap<Middleware, { pattern: string; inner: Middleware }> = new WeakMap();
+/** The scope and the middleware behind each wrapper that runs for some paths only. */
+export const scopes: WeakMap<Middleware, Scope & { inner: Middleware }> = new WeakMap();
 
 /** The joined applications with an error handler that a request has entered, the innermost first. */
 export const entered: WeakMap<Context, readonly RouteTable[]> = new WeakMap();

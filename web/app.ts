@@ -8,13 +8,14 @@ import { callSafely } from "../_internal/call_safely.ts";
 import { systemClock } from "../_internal/time.ts";
 import { LIST, ROUTER_RULES } from "./_options.ts";
 import { checkOptions, numeric, type OptionRules, pickOptions } from "../_internal/options.ts";
-import { type Chain, checkResponse, compose } from "./_compose.ts";
+import { type Chain, checkResponse, compose, responseOf } from "./_compose.ts";
 import { isStreaming } from "./_headers.ts";
-import { linkToMount } from "./_mount.ts";
+import { isMounted, linkToMount } from "./_mount.ts";
 import {
   checkNotJoined,
   type Endpoint,
   entered,
+  isInScope,
   pathMatcher,
   type RouteTable,
   withPath,
@@ -32,6 +33,8 @@ import { Signer } from "./cookies.ts";
 import { type Log, logEntry } from "../_internal/log.ts";
 import { RouteGroup } from "./route_group.ts";
 import { asLazyRequest } from "./server/_http1_request.ts";
+import { refuseMembers } from "./_refuse_members.ts";
+import { finishUpgrade } from "./websocket/_deno_upgrade.ts";
 import { inflated } from "./_inflate.ts";
 import { toBodyError } from "./_body_error.ts";
 import { MalformedPathError, type RouteMatch, Router, type RouterOptions } from "./router.ts";
@@ -46,7 +49,14 @@ const RULES: OptionRules<AppOptions> = {
   cookieKeys: "array",
   trustedProxies: LIST,
 };
-const POLICY = { guards: ["cookieKeys", "trustedProxies"] };
+const POLICY = {
+  guards: ["cookieKeys", "trustedProxies"],
+  advice: {
+    strict: 'For strict: false, write trailingSlash: "ignore".',
+    router: "Leave it out: one router takes every pattern.",
+    getPath: "To route by host, make an App for each, and choose among them in a fetch handler.",
+  },
+};
 
 /** Makes the response for a failure that nothing below an {@linkcode App} handled. */
 export type ErrorHandler<Variables extends object> = (
@@ -149,7 +159,7 @@ export class App<Variables extends object = Record<string, unknown>, Base extend
   constructor(options: AppOptions = {}) {
     options = checkOptions("App", options, RULES, POLICY);
     const router = new Router<Endpoint>(pickOptions(options, ROUTER_RULES));
-    const table: RouteTable = { router, groups: [] };
+    const table: RouteTable = { router, groups: [], passing: [] };
     super(table, "", undefined);
     this.#router = router;
     this.#table = table;
@@ -256,6 +266,8 @@ export class App<Variables extends object = Record<string, unknown>, Base extend
         cause = thrown;
       }
     }
+    const carried = responseInError(cause);
+    if (carried !== undefined) return carried;
     const known = toHttpError(cause, context);
     if (known === undefined || known.status >= 500) this.reportError(cause, context);
     return (known ?? new HttpError(500)).toResponse();
@@ -322,16 +334,21 @@ export class App<Variables extends object = Record<string, unknown>, Base extend
         neighbour = match.route.value;
       }
     }
+    const passing = this.#table.passing.findLast((entry) => isInScope(entry, request.method, path));
     // A route for every path says nothing of this one: `POST /typo` beside `GET /*` is not there.
     if ((allowed.length === 0 || (isOnlyCaught && !isOptions)) && !isWholeServer) {
-      return this.#run(this.#fallbackFor(path), context);
+      const chain = passing === undefined
+        ? this.#fallbackFor(path)
+        : compose(passing.middleware, (c) => this.#notFoundHandler(c));
+      return this.#run(chain, context);
     }
     if (!allowed.includes("OPTIONS")) allowed.push("OPTIONS");
     const allow = allowed.join(", ");
     const handler: RouteHandler = isOptions
       ? (c) => c.body(null, 204, { allow })
       : refuse(405, "Method Not Allowed", { allow });
-    return this.#run(compose(neighbour?.middleware ?? this.chainOfMiddleware(), handler), context);
+    const middleware = (passing ?? neighbour)?.middleware ?? this.chainOfMiddleware();
+    return this.#run(compose(middleware, handler), context);
   }
 
   /** The chain for a path without a route, with the middleware of the group that it is below. */
@@ -366,8 +383,9 @@ export class App<Variables extends object = Record<string, unknown>, Base extend
   }
 
   #finish(result: Response, context: Context): Response | Promise<Response> {
-    const response = context.accept(checkResponse(result));
+    const response = context.accept(responseOf(context, result));
     context.clearDeadline();
+    if (response.status === 101 && !isMounted(context)) return finishUpgrade(context.req, response);
     return context.method === "HEAD" && response.body !== null ? headOf(response) : response;
   }
 
@@ -381,6 +399,17 @@ export class App<Variables extends object = Record<string, unknown>, Base extend
       return new HttpError(500).toResponse();
     }
   }
+}
+
+refuseMembers("app", App.prototype, { fire: "write serve({ port }, app)" });
+
+/** The response of an error like Hono's own `HTTPException`, which middleware written for Hono throws. */
+function responseInError(error: unknown): Response | undefined {
+  if (!(error instanceof Error) || error instanceof HttpError) return undefined;
+  const response = "getResponse" in error && typeof error.getResponse === "function"
+    ? error.getResponse()
+    : undefined;
+  return response instanceof Response ? response : undefined;
 }
 
 /** A pattern that takes every path. */

@@ -149,7 +149,7 @@ Deno.test("`Middleware` that misbehaves is a 500 that names the mistake", async 
     "Cannot call next() twice in one middleware",
     "A handler must return a Response, not string",
     "A handler must return a Response, not null",
-    "Cannot read c.res: there is no response until next() has resolved",
+    "Cannot read c.res: there is no response until next() has resolved; set headers with c.header()",
   ]);
 });
 

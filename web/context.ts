@@ -1,4 +1,5 @@
 import { callerClock, type Timer } from "../_internal/time.ts";
+import type { AppRequest } from "./app_request.ts";
 import { bodyFromSource, type StreamSource } from "./body_writer.ts";
 import {
   checkCookieOptions,
@@ -11,7 +12,9 @@ import type { ConnectionInfo } from "./handler.ts";
 import { contentDisposition } from "./content_disposition.ts";
 import { ownResponse } from "./_decoded_response.ts";
 import { markReported } from "./_logged_errors.ts";
-import { asLazyRequest } from "./server/_http1_request.ts";
+import { asLazyRequest, markReplacement } from "./server/_http1_request.ts";
+import { refuseMembers } from "./_refuse_members.ts";
+import { linkRequest, middlewareParams } from "./_request_members.ts";
 import { addValue, isSharedField, markStreaming } from "./_headers.ts";
 import { encodeLocation, pathOf, plainQueryValue, queryOf } from "./_path.ts";
 import {
@@ -25,6 +28,14 @@ import { serveFile, type ServeFileOptions } from "./static/serve_file.ts";
 
 /** Headers of a response, as a plain record: the cheapest form. */
 export type HeaderRecord = Readonly<Record<string, string>>;
+
+/** The status of a response, or its status and headers. Without one, that of `c.status()` or 200. */
+export type StatusOrInit<Status extends number = number> =
+  | Status
+  | (Omit<ResponseInit, "status"> & { readonly status?: Status });
+
+/** Headers of a response, where an array gives a header several times. */
+export type ResponseHeaders = Readonly<Record<string, string | readonly string[]>>;
 
 /** The application as a {@linkcode Context} needs it. */
 export interface ContextHost {
@@ -162,6 +173,8 @@ export class Context<
   #url: URL | undefined = undefined;
   #cookies: Map<string, string> | undefined = undefined;
   #deadline: Deadline | undefined = undefined;
+  #status = 200;
+  #failure: { readonly error: unknown } | undefined = undefined;
 
   /** The connection that the request came over. */
   readonly info: ConnectionInfo;
@@ -189,14 +202,15 @@ export class Context<
     this.pattern = pattern;
   }
 
-  /** The request, with `json()`, `text()`, `formData()` and `headers` as the platform has them. */
-  get req(): Request {
-    return this.#request;
+  /** The platform's `Request`, which also has Hono's `param()`, `query()`, `header()` and the like. */
+  get req(): AppRequest<PathParameters> {
+    return linkRequest(this.#request, this);
   }
 
   /** Middleware replaces the request here, e.g. to put a limit on its body. */
   set req(request: Request) {
     const { method } = request;
+    if (method === "GET") markReplacement(request, this.#request);
     this.#request = method === "GET" || method === "HEAD" ? request : asLazyRequest(request);
     this.#search = undefined;
     this.#url = undefined;
@@ -220,11 +234,42 @@ export class Context<
    */
   get res(): Response {
     if (this.#response !== undefined) return this.#response;
-    throw new TypeError("Cannot read c.res: there is no response until next() has resolved");
+    throw new TypeError(
+      "Cannot read c.res: there is no response until next() has resolved; set headers with c.header()",
+    );
   }
 
-  set res(response: Response) {
-    this.accept(response);
+  set res(response: Response | undefined) {
+    if (response === undefined) this.#response = this.#copied = undefined;
+    else this.accept(response);
+  }
+
+  /** The same as {@linkcode Context.hasRes}, under Hono's name. */
+  get finalized(): boolean {
+    return this.hasRes;
+  }
+
+  /**
+   * The error that the response stands for, as in an error handler.
+   *
+   * @throws {TypeError} If there is none. Unlike in Hono, `next()` rejects with an error, so code that
+   * looks for it here would never see one.
+   */
+  get error(): unknown {
+    if (this.#failure !== undefined) return this.#failure.error;
+    throw new TypeError(
+      "Cannot read c.error: next() rejects when a handler throws; write try { await next(); } catch (error) { … }",
+    );
+  }
+
+  /** A copy of all variables, by name. */
+  get var(): Readonly<Variables> {
+    return { ...this.#variables } as Variables;
+  }
+
+  /** Sets the status for the helpers that are given none, such as `c.json(value)`. */
+  status(status: number): void {
+    bound(this).#status = status;
   }
 
   /** Whether there is a response to read. */
@@ -236,7 +281,9 @@ export class Context<
   param<Name extends keyof PathParameters & string>(name: Name): PathParameters[Name] {
     const value = this.params[name];
     // The record inherits from Object, whose members are not parameters; none of them is a string.
-    return typeof value === "string" ? value : undefined as PathParameters[Name];
+    if (typeof value === "string") return value;
+    const own = middlewareParams.get(this)?.[name];
+    return (typeof own === "string" ? own : undefined) as PathParameters[Name];
   }
 
   /** The first value of a query parameter, decoded, or `undefined`, or the default given. */
@@ -313,19 +360,20 @@ export class Context<
 
   /** A variable that earlier middleware set. */
   get<Name extends keyof Variables>(name: Name): Variables[Name] {
-    return this.#variables?.[name] as Variables[Name];
+    return bound(this).#variables?.[name] as Variables[Name];
   }
 
   /** Sets a variable for what runs after, and for what awaits `next()`. */
   set<Name extends keyof Variables>(name: Name, value: Variables[Name]): void {
     // No prototype: a variable named "constructor" is unset until it is set.
-    this.#variables ??= Object.create(null) as Partial<Variables>;
-    this.#variables[name] = value;
+    const variables = bound(this).#variables ??= Object.create(null) as Partial<Variables>;
+    variables[name] = value;
   }
 
   /**
    * Sets a header of the response: of the one there is, or of the one to come, an error's included.
-   * One that is there is replaced (`"set"`), joined (`"append"`) or kept (`"default"`).
+   * One that is there is replaced (`"set"`), joined (`"append"` or `{ append: true }`) or kept
+   * (`"default"`). The value `undefined` removes it.
    *
    * The later change wins: what a handler puts into its response beats what was set before, and a
    * middleware that sets a header after `next()` beats the handler. Fields that several layers share
@@ -335,7 +383,16 @@ export class Context<
    * @throws {TypeError} If the name or the value is not allowed in a header, at the latest when the
    * answer is made.
    */
-  header(name: string, value: string, mode: HeaderMode = "set"): void {
+  header(
+    name: string,
+    value: string | undefined,
+    mode: HeaderMode | { append?: boolean } = "set",
+  ): void {
+    bound(this);
+    if (value === undefined) return this.#removeHeader(name);
+    if (typeof mode === "object") mode = mode.append ? "append" : "set";
+    if (mode === "set" && this.#staged !== undefined && !isSharedField(name)) this.#unstage(name);
+
     const header = { name, value, mode };
     (this.#staged ??= []).push(header);
     const response = this.#response;
@@ -344,12 +401,36 @@ export class Context<
     if (this.#response !== response) this.#copied = response;
   }
 
+  #removeHeader(name: string): void {
+    this.#unstage(name);
+    const response = this.#response;
+    if (response === undefined) return;
+    this.#response = withHeaders(response, [], setLate, name);
+    if (this.#response !== response) this.#copied = response;
+  }
+
+  /** Forgets the values that were set for a header. */
+  #unstage(name: string): void {
+    const isSame = (header: StagedHeader) =>
+      header.name.length === name.length && header.name.toLowerCase() === name.toLowerCase();
+    if (this.#staged?.some(isSame)) this.#staged = this.#staged.filter((header) => !isSame(header));
+  }
+
   /** A response without a body. */
-  body(body: null, status?: number, headers?: HeaderRecord): PlainResponse;
+  body(body: null, status?: StatusOrInit, headers?: ResponseHeaders): PlainResponse;
   /** A response with any body. */
-  body(body: BodyInit | null, status?: number, headers?: HeaderRecord): Response;
-  body(body: BodyInit | null, status = 200, headers?: HeaderRecord): Response {
-    return this.#answer(body, status, undefined, headers);
+  body(body: BodyInit | null, status?: StatusOrInit, headers?: ResponseHeaders): Response;
+  body(
+    body: BodyInit | null,
+    status?: StatusOrInit,
+    headers?: ResponseHeaders,
+  ): Response {
+    return bound(this).#answer(body, status, undefined, headers);
+  }
+
+  /** The same as {@linkcode Context.body}, under Hono's name. */
+  newResponse(body: BodyInit | null, status?: StatusOrInit, headers?: ResponseHeaders): Response {
+    return bound(this).body(body, status, headers);
   }
 
   /**
@@ -361,14 +442,27 @@ export class Context<
   }
 
   /** A response of plain text. */
-  text(text: string, status = 200, headers?: HeaderRecord): PlainResponse {
+  text(
+    text: string,
+    status?: StatusOrInit,
+    headers?: ResponseHeaders,
+  ): PlainResponse {
+    // This much needs no context, so it also works for `({ text }) => text("…")`.
+    status ??= this === undefined ? 200 : this.#status;
     if (status === 200 && headers === undefined) return new Response(text);
-    return this.#answer(text, status, TEXT, headers);
+    return bound(this).#answer(text, status, TEXT, headers);
   }
 
   /** A response of HTML. The text is sent as it is: escaping is the template's work. */
-  html(html: string, status = 200, headers?: HeaderRecord): PlainResponse {
-    return this.#answer(html, status, HTML, headers);
+  html(
+    html: string,
+    status?: StatusOrInit,
+    headers?: ResponseHeaders,
+  ): PlainResponse {
+    if ((html as unknown) instanceof Promise) {
+      throw new TypeError("Cannot answer with a promise of HTML: write c.html(await …)");
+    }
+    return bound(this).#answer(html, status, HTML, headers);
   }
 
   /**
@@ -376,22 +470,30 @@ export class Context<
    *
    * @throws {TypeError} If the value has no JSON form (`undefined`, a function, a cycle, a BigInt).
    */
-  json<Value>(value: Value, status?: undefined, headers?: HeaderRecord): StatusResponse<Value, 200>;
+  json<Value>(
+    value: Value,
+    status?: undefined,
+    headers?: ResponseHeaders,
+  ): StatusResponse<Value, 200>;
   /** A response of JSON with a status, by which a {@linkcode client} tells it from the others. */
   json<Value, Status extends number = number>(
     value: Value,
-    status?: Status,
-    headers?: HeaderRecord,
+    status?: StatusOrInit<Status>,
+    headers?: ResponseHeaders,
   ): StatusResponse<Value, Status>;
-  json<Value>(value: Value, status = 200, headers?: HeaderRecord): JsonResponse<Value> {
+  json<Value>(
+    value: Value,
+    status?: StatusOrInit,
+    headers?: ResponseHeaders,
+  ): JsonResponse<Value> {
     const text = JSON.stringify(value);
     if (text === undefined) throw new TypeError("Cannot answer with JSON: the value has none");
-    return this.#answer(text, status, JSON_TYPE, headers) as JsonResponse<Value>;
+    return bound(this).#answer(text, status, JSON_TYPE, headers) as JsonResponse<Value>;
   }
 
   /** The application's response for what is not there: see {@linkcode App.notFound}. */
   async notFound(): Promise<PlainResponse> {
-    return await this.#host.notFoundResponse?.(this) ?? this.text("Not Found", 404);
+    return await bound(this).#host.notFoundResponse?.(this) ?? this.text("Not Found", 404);
   }
 
   /**
@@ -400,11 +502,13 @@ export class Context<
    *
    * @throws {RangeError} If the status is not 301, 302, 303, 307 or 308.
    */
-  redirect(location: string, status: 301 | 302 | 303 | 307 | 308 = 302): Response {
+  redirect(location: string | URL, status: 301 | 302 | 303 | 307 | 308 = 302): Response {
     if (![301, 302, 303, 307, 308].includes(status)) {
       throw new RangeError(`Cannot redirect with status ${status}`);
     }
-    return this.#answer(null, status, undefined, { location: encodeLocation(location) });
+    return bound(this).#answer(null, status, undefined, {
+      location: encodeLocation(String(location)),
+    });
   }
 
   /**
@@ -412,7 +516,7 @@ export class Context<
    * writes. The source is first asked when the client reads, waits where the client is slow, and is
    * stopped when it is gone. A failure breaks the connection and goes to the log.
    */
-  stream(source: StreamSource, status = 200, headers?: HeaderRecord): Response {
+  stream(source: StreamSource, status: number = this.#status, headers?: HeaderRecord): Response {
     const body = bodyFromSource(source, this.#request.signal, this.#reporter());
     return this.#answer(markStreaming(body), status, undefined, headers);
   }
@@ -502,6 +606,7 @@ export class Context<
     // The response that an outer layer may have had is void, but not what the layers had set.
     this.#response = this.#copied = undefined;
     this.#staged = this.#staged?.filter(fitsError);
+    this.#failure = { error };
     return this.#host.errorResponse(error, this);
   }
 
@@ -538,10 +643,12 @@ export class Context<
   /** Sets headers one by one: a response that is made with several costs ten times as much. */
   #answer(
     body: BodyInit | null,
-    status: number,
+    given: StatusOrInit | undefined,
     contentType: ContentType | undefined,
-    extra: HeaderRecord | undefined,
+    extra: ResponseHeaders | undefined,
   ): Response {
+    const status = given ?? this.#status;
+    if (typeof status === "object") return this.#answerWith(body, status, contentType, extra);
     let response: Response;
     const chosenType = contentType === undefined ? undefined : this.#chosen("content-type");
     if (chosenType !== undefined) {
@@ -552,13 +659,60 @@ export class Context<
       response = new Response(body, { status });
       if (contentType !== undefined) response.headers.set("content-type", contentType.type);
     }
-    if (extra !== undefined) {
-      const { headers } = response;
-      for (const name of Object.keys(extra)) headers.set(name, extra[name]!);
-    }
+    if (extra !== undefined) this.#setAll(response.headers, extra);
     return response;
   }
+
+  #answerWith(
+    body: BodyInit | null,
+    init: ResponseInit,
+    contentType: ContentType | undefined,
+    extra: ResponseHeaders | undefined,
+  ): Response {
+    const { status = this.#status, statusText = "" } = init;
+    const headers = new Headers(init.headers);
+    // A response that is given as the options describes its own body, not this one.
+    if (contentType !== undefined && (init instanceof Response || !headers.has("content-type"))) {
+      headers.set("content-type", this.#chosen("content-type") ?? contentType.type);
+      if (init instanceof Response) headers.delete("content-length");
+    }
+    if (extra !== undefined) this.#setAll(headers, extra);
+    return new Response(body, { status, statusText, headers });
+  }
+
+  #setAll(headers: Headers, values: ResponseHeaders): void {
+    for (const name of Object.keys(values)) {
+      const value = values[name]!;
+      if (!Array.isArray(value)) {
+        headers.set(name, value as string);
+        continue;
+      }
+      if (value.length === 0) this.#unstage(name);
+      headers.delete(name);
+      for (const item of value) headers.append(name, item);
+    }
+  }
 }
+
+/** Returns the context that a method was called on. Unlike Hono's, the methods cannot be taken off it. */
+function bound<Self>(context: Self): Self {
+  if (context !== undefined) return context;
+  throw new TypeError(
+    "Cannot call a method that was taken off its context: write (c) => c.json(…), not ({ json }) => json(…)",
+  );
+}
+
+const NO_RENDERER = "write c.html(templates.render(name, data)) with a TemplateSet";
+
+refuseMembers("c", Context.prototype, {
+  env: "read settings with Deno.env.get() or process.env, and the connection from c.info",
+  executionCtx: "a promise runs on after the response without waitUntil(); catch its errors",
+  event: "write c.req",
+  render: NO_RENDERER,
+  setRenderer: NO_RENDERER,
+  setLayout: NO_RENDERER,
+  getLayout: NO_RENDERER,
+});
 
 /** A point in time that aborts a signal; one that replaces another aborts the other's signal too. */
 class Deadline {

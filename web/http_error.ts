@@ -4,6 +4,8 @@ import { checkOptions, type OptionRules, truthy } from "../_internal/options.ts"
 
 const RULES: OptionRules<HttpErrorOptions> = { cause: "any", headers: HEADERS, expose: truthy };
 
+const INIT_RULES: OptionRules<HttpErrorInit> = { ...RULES, message: "string", res: "object" };
+
 /** Options of an {@linkcode HttpError}. */
 export interface HttpErrorOptions extends ErrorOptions {
   /** Headers of the response, e.g. `Retry-After`. */
@@ -14,6 +16,14 @@ export interface HttpErrorOptions extends ErrorOptions {
    * @default {true for 4xx, false for 5xx}
    */
   expose?: boolean;
+}
+
+/** The second argument of an {@linkcode HttpError} as Hono's `HTTPException` takes it. */
+export interface HttpErrorInit extends HttpErrorOptions {
+  /** The message. Unless `expose` says otherwise, the client sees it with any status. */
+  message?: string;
+  /** A response whose body and headers are sent, with the error's status. */
+  res?: Response;
 }
 
 /**
@@ -46,30 +56,51 @@ export class HttpError extends Error {
   readonly headers: HeadersInit | undefined;
   /** Whether the client sees the message. */
   readonly expose: boolean;
+  readonly #response: Response | undefined;
 
   /**
    * Makes an error with a status from 400 to 599; the message defaults to the status's usual text.
    *
    * @throws {RangeError} If the status is not an integer from 400 to 599.
    */
-  constructor(status: number, message?: string, options: HttpErrorOptions = {}) {
+  constructor(status: number, message?: string | HttpErrorInit, options: HttpErrorOptions = {}) {
     if (!Number.isInteger(status) || status < 400 || status > 599) {
-      throw new RangeError(`Cannot make an HTTP error: ${status} is not a status from 400 to 599`);
+      throw new RangeError(
+        `Cannot make an HTTP error: ${status} is not a status from 400 to 599; for another, throw a Response`,
+      );
     }
-    options = checkOptions("HttpError", options, RULES);
-    super(message ?? statusText(status), options);
+    const init: HttpErrorInit = isInit(message)
+      ? { expose: true, ...checkOptions("HttpError", message, INIT_RULES) }
+      : checkOptions("HttpError", options, RULES);
+    super((isInit(message) ? init.message : message) ?? statusText(status), init);
     this.status = status;
-    this.headers = options.headers;
-    this.expose = options.expose ?? status < 500;
+    this.headers = init.headers;
+    this.expose = init.expose ?? status < 500;
+    this.#response = init.res;
   }
 
-  /** The response as plain text. */
+  /** The response: plain text, unless the error was given one. */
   toResponse(): Response {
+    const given = this.#response;
+    if (given !== undefined) {
+      return new Response(given.body, { status: this.status, headers: given.headers });
+    }
+
     const headers = new Headers(this.headers);
     if (!headers.has("content-type")) headers.set("content-type", "text/plain;charset=UTF-8");
     const text = this.expose ? this.message : statusText(this.status);
     return new Response(text, { status: this.status, headers });
   }
+
+  /** The same as {@linkcode HttpError.toResponse}, under Hono's name. */
+  getResponse(): Response {
+    return this.toResponse();
+  }
+}
+
+/** An `Error` in the place of the message is a message. */
+function isInit(message: string | HttpErrorInit | undefined): message is HttpErrorInit {
+  return typeof message === "object" && message !== null && !(message instanceof Error);
 }
 
 /** The usual text of a status, e.g. `Not Found`. */

@@ -16,6 +16,7 @@
  */
 export * from "./handler.ts";
 export * from "./app.ts";
+export type * from "./app_request.ts";
 export * from "./context.ts";
 export { BodyWriter, type StreamSource } from "./body_writer.ts";
 export { type ByteStream, fromNodeSocket, streamPair } from "../_internal/net/byte_stream.ts";

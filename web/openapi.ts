@@ -21,7 +21,7 @@ import { messageOf } from "../_internal/message_of.ts";
 import { checkOptions } from "../_internal/options.ts";
 import type { StandardSchema } from "../_internal/standard_schema.ts";
 import { parsePattern, type PatternSegment } from "./_pattern.ts";
-import { type Endpoint, pathMatcher, scopes, tables } from "./_route_table.ts";
+import { type Endpoint, includesMethod, pathMatcher, scopes, tables } from "./_route_table.ts";
 import type { Middleware } from "./context.ts";
 import { statusText } from "./http_error.ts";
 import type { RouteDescription, Validator } from "./middleware/mod.ts";
@@ -116,6 +116,7 @@ function resolve(schema: Json, components: Json): Json {
 /** The logins that a route is behind, as OpenAPI's alternatives. */
 function securityOf(
   { middleware }: Endpoint,
+  method: string,
   path: string,
   { logins = [] }: OpenApiOptions,
   schemes: Json,
@@ -124,6 +125,7 @@ function securityOf(
   const required: Json = {};
   for (const entry of middleware) {
     const scope = scopes.get(entry);
+    if (scope !== undefined && !includesMethod(scope, method)) continue;
     if (scope !== undefined && pathMatcher(scope.pattern)(path) === undefined) continue;
     const guard: Middleware & { "~scheme"?: string } = scope?.inner ?? entry;
     const login = logins.find((one) => one.middleware === guard);
@@ -207,7 +209,7 @@ export function openApi(
         const operation = operationOf(route, form, options, components.schemas);
         // Each form of a pattern with optional parameters is an operation, and names are unique.
         if (index > 0) delete operation.operationId;
-        const security = securityOf(value, path, options, components.securitySchemes);
+        const security = securityOf(value, method, path, options, components.securitySchemes);
         if (Object.keys(security.at(-1)!).length > 0) operation.security = security;
         (paths[path] ??= {})[method.toLowerCase()] ??= operation;
       } catch (cause) {

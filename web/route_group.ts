@@ -4,17 +4,22 @@ import { markMounted } from "./_mount.ts";
 import {
   checkNotJoined,
   entered,
+  includesMethod,
   pathMatcher,
   type RouteTable,
+  type Scope,
   scopes,
   tables,
   withPath,
 } from "./_route_table.ts";
+import { refuseMembers } from "./_refuse_members.ts";
+import { middlewareParams } from "./_request_members.ts";
 import { markReadsRest, readsRest, restOf, restOfPath, withRest } from "./_wildcard_path.ts";
-import type { Context, Middleware, RouteHandler } from "./context.ts";
+import type { Context, Middleware, Next, RouteHandler } from "./context.ts";
 import type { ConnectionInfo } from "./handler.ts";
 import type { JoinedPathParams } from "./path_params.ts";
 import type { Joinable, JoinedRoutes, RouteMethod } from "./route_types.ts";
+import type { Params } from "./router.ts";
 import type { WebSocketConnection } from "./websocket/websocket_connection.ts";
 import { WebSocketAcceptor, type WebSocketServerOptions } from "./websocket/_accept.ts";
 
@@ -24,7 +29,8 @@ type Registered = Middleware | readonly Middleware[] | RouteHandler;
  * Routes that share a prefix and middleware; see {@linkcode App.group}.
  *
  * Middleware runs for the routes that are registered after it, first registered outermost, and a
- * group's inside its parent's.
+ * group's inside its parent's. A route whose last function takes `next` is middleware for that method
+ * and pattern, as in `app.post("/api/*", bearerAuth(…))`.
  */
 export class RouteGroup<
   Prefix extends string = "",
@@ -81,17 +87,23 @@ export class RouteGroup<
   }
 
   /**
-   * Registers a route for one method of any name, or for several.
+   * Registers a route for one method of any name, or for several, with any middleware before the handler.
    *
    * @throws {RoutePatternError} If the pattern is malformed or conflicts with an earlier one.
    */
   on<Pattern extends string>(
     methods: string | readonly string[],
-    pattern: Pattern,
-    handler: RouteHandler<JoinedPathParams<Prefix, Pattern>, Variables>,
+    patterns: Pattern | readonly Pattern[],
+    ...handlers: [
+      ...Middleware<Variables>[],
+      RouteHandler<JoinedPathParams<Prefix, Pattern>, Variables>,
+    ]
   ): this {
-    for (const method of typeof methods === "string" ? [methods] : methods) {
-      this.#add(method, pattern, [handler]);
+    for (const method of [methods].flat()) {
+      const name = method.toUpperCase();
+      for (const pattern of [patterns].flat() as string[]) {
+        this.#add(name === "ALL" ? "*" : name, pattern, handlers);
+      }
     }
     return this;
   }
@@ -115,7 +127,12 @@ export class RouteGroup<
     }
     const acceptor = new WebSocketAcceptor(options);
     return this.on("GET", pattern, (c) => {
-      const report = (error: unknown) => void c.errorResponse(error);
+      const around = entered.get(c) ?? [];
+      const report = (error: unknown) => {
+        // The request has left the joined applications by now.
+        entered.set(c, around);
+        void c.errorResponse(error);
+      };
       return acceptor.accept(c.req, c.info, (socket) => handler(socket, c), report);
     });
   }
@@ -138,7 +155,10 @@ export class RouteGroup<
       throw new TypeError("Cannot use a middleware that is not a function");
     }
     if (typeof first !== "string") this.#middleware.push(first, ...rest);
-    else this.#middleware.push(...rest.map((entry) => onlyFor(join(this.#prefix, first), entry)));
+    else {
+      const scope = { method: "*", pattern: join(this.#prefix, first) };
+      this.#middleware.push(...rest.map((entry) => onlyFor(scope, entry)));
+    }
     return this;
   }
 
@@ -214,16 +234,29 @@ export class RouteGroup<
     const move = (middleware: Middleware): Middleware => {
       const scope = scopes.get(middleware);
       if (scope === undefined) return middleware;
-      return getOrInsert(moved, middleware, () => onlyFor(join(base, scope.pattern), scope.inner));
+      return getOrInsert(
+        moved,
+        middleware,
+        () => onlyFor({ ...scope, pattern: join(base, scope.pattern) }, scope.inner),
+      );
     };
     const around = (inner: readonly Middleware[]) => [...outer, ...inner.map(move)];
     for (const { method, pattern, value } of table.router.routes) {
       this.#register(method, join(base, pattern), around(value.middleware), value.handler);
     }
+    for (const { method, pattern, middleware } of table.passing) {
+      this.#registerPassing({ method, pattern: join(base, pattern) }, around(middleware));
+    }
     const root = { prefix: "", middleware: () => (child as object as this).chainOfMiddleware() };
     for (const group of [root, ...table.groups]) {
       const middleware = around(group.middleware());
       this.#table.groups.push({ prefix: base + group.prefix, middleware: () => middleware });
+    }
+
+    // Without routes of its own, a child's middleware can only be meant for those that follow.
+    if (table.router.routes.length === 0) {
+      const scope = { method: "*", pattern: `${base}/*` };
+      this.use(...root.middleware().map((entry) => onlyFor(scope, move(entry))));
     }
     return this as ReturnType<typeof this.route<Inner, Child>>;
   }
@@ -245,7 +278,7 @@ export class RouteGroup<
    * assertEquals(await (await app.request("/blog/posts/7")).text(), "Post 7");
    * ```
    *
-   * @throws {TypeError} If the prefix does not start with a slash, or ends with one.
+   * @throws {TypeError} If the prefix does not start with a slash, or ends with one and is not `/`.
    */
   mount(
     prefix: string,
@@ -253,7 +286,13 @@ export class RouteGroup<
       | ((request: Request, info: ConnectionInfo) => Response | Promise<Response>)
       | { fetch(request: Request, info: ConnectionInfo): Response | Promise<Response> },
   ): this {
-    checkPrefix(prefix);
+    if (prefix === "/") prefix = "";
+    else checkPrefix(prefix);
+    if (arguments[2] !== undefined) {
+      throw new TypeError(
+        `Cannot mount with options: write app.all("${prefix}/*", (c) => handler(c.req, …)) to choose the arguments`,
+      );
+    }
     const handler = markReadsRest((context: Context): Response | Promise<Response> => {
       const { req, path, info } = context;
       const rest = restOf(context) ?? "";
@@ -261,7 +300,7 @@ export class RouteGroup<
       markMounted(request, context, path.slice(0, path.length - rest.length));
       return typeof mounted === "function" ? mounted(request, info) : mounted.fetch(request, info);
     });
-    this.#add("*", prefix, [handler]);
+    if (prefix !== "") this.#add("*", prefix, [handler]);
     return this.#add("*", `${prefix}/*`, [handler]);
   }
 
@@ -273,16 +312,26 @@ export class RouteGroup<
 
   #add(method: string, pattern: string, handlers: readonly Registered[]): this {
     if (typeof pattern !== "string") {
-      throw new TypeError(`Cannot add a route for ${method}: its pattern must be text`);
+      throw new TypeError(
+        `Cannot add a route for ${method}: its pattern must be text; give each route its own, as in ("/path", handler)`,
+      );
     }
     const full = join(this.#prefix, pattern);
     const own = (handlers.slice(0, -1).flat() as Middleware[])
-      .map((entry) => readsRest(entry) ? onlyFor(full, entry) : entry);
+      .map((entry) => readsRest(entry) ? onlyFor({ method: "*", pattern: full }, entry) : entry);
     const middleware = [...this.chainOfMiddleware(), ...own];
     const handler = handlers.at(-1) as RouteHandler;
     if (typeof handler !== "function") {
       throw new TypeError(`Cannot add the route ${method} "${pattern}": it has no handler`);
     }
+    if (handler.length >= 2 && !readsRest(handler)) {
+      // As a route it would lose against more specific ones, which it may be meant to guard.
+      const scope = { method, pattern: full };
+      this.use(...(handlers.flat() as Middleware[]).map((entry) => onlyFor(scope, entry)));
+      this.#registerPassing(scope, this.chainOfMiddleware());
+      return this;
+    }
+
     const last = readsRest(handler) ? withRestOfRoute(handler) : handler;
     this.#register(method, full, middleware, last);
     return this;
@@ -293,32 +342,68 @@ export class RouteGroup<
     const chain = compose(middleware, handler);
     this.#table.router.add(method, full, { chain, middleware, handler });
   }
+
+  #registerPassing(scope: Scope, middleware: Middleware[]): void {
+    checkNotJoined(this.#table, `add the route ${scope.method} "${scope.pattern}"`);
+    this.#table.passing.push({ ...scope, matches: pathMatcher(scope.pattern), middleware });
+  }
 }
+
+refuseMembers("app", RouteGroup.prototype, {
+  basePath: 'write const api = app.group("/api"), add the routes to api, and serve app',
+  query: 'write app.on("QUERY", pattern, handler)',
+});
 
 function join(prefix: string, pattern: string): string {
   if (pattern === "*") return `${prefix}/*`;
-  return pattern === "/" && prefix !== "" ? prefix : prefix + pattern;
+  if (prefix === "") return pattern.startsWith("/") ? pattern : `/${pattern}`;
+  return pattern === "/" ? prefix : prefix + pattern;
 }
 
-function onlyFor(pattern: string, inner: Middleware): Middleware {
-  const matcher = pathMatcher(pattern);
+function onlyFor(scope: Scope, inner: Middleware): Middleware {
+  const matcher = pathMatcher(scope.pattern);
   const needsRest = readsRest(inner);
+  const hasParams = scope.pattern.includes(":");
   const wrapper: Middleware = (context, next) => {
-    const match = matcher(context.path);
+    const match = includesMethod(scope, context.method) ? matcher(context.path) : undefined;
     if (match === undefined) return next();
-    if (!needsRest) return inner(context, next);
+    if (!needsRest) {
+      return hasParams ? withParams(context, match.params, inner, next) : inner(context, next);
+    }
     const rest = restOfPath(context.path, match.route.pattern, match.params);
     return withRest(context, rest, () => inner(context, next));
   };
-  scopes.set(wrapper, { pattern, inner });
+  scopes.set(wrapper, { ...scope, inner });
   return wrapper;
+}
+
+/** Runs a middleware with the parameters of its own pattern, which the layers below it do not see. */
+async function withParams(
+  context: Context,
+  params: Params,
+  middleware: Middleware,
+  next: Next,
+): Promise<Response | void> {
+  middlewareParams.set(context, params);
+  try {
+    return await middleware(context, () => {
+      middlewareParams.delete(context);
+      return next().finally(() => middlewareParams.set(context, params));
+    });
+  } finally {
+    middlewareParams.delete(context);
+  }
 }
 
 /** Makes errors from here on go to the error handler of a joined application. */
 function entering(table: RouteTable): Middleware {
-  return (context, next) => {
-    entered.set(context, [table, ...entered.get(context) ?? []]);
-    return next();
+  return async (context, next) => {
+    const outer = entered.get(context) ?? [];
+    entered.set(context, [table, ...outer]);
+    const response = await next();
+    // What the parent's middleware throws on the way out is not the child's to handle.
+    entered.set(context, outer);
+    return response;
   };
 }
 

@@ -146,7 +146,7 @@ export class Router<T> {
       const earlier = this.#shapes.get(shape);
       if (earlier === undefined) continue;
       throw new RoutePatternError(
-        `Cannot add the route ${method} "${pattern}": it matches the same paths as "${earlier}"`,
+        `Cannot add the route ${method} "${pattern}": it matches the same paths as "${earlier}"; keep one of them`,
         pattern,
         earlier,
       );

@@ -10,7 +10,18 @@ const RULES: OptionRules<BasicAuthOptions> = {
   verify: "function",
   realm: "string",
 };
-const POLICY = { guards: ["users", "verify"] };
+const USERS = "Write users: { [name]: password }.";
+const POLICY = {
+  guards: ["users", "verify"],
+  aliases: { verifyUser: "verify" },
+  advice: {
+    username: USERS,
+    password: USERS,
+    hashFunction: "Leave it out: passwords are compared in constant time.",
+    invalidUserMessage: "Make the response in app.onError(), which gets an HttpError.",
+    onAuthSuccess: 'Read c.get("username") in the next middleware or the handler.',
+  },
+};
 
 /** Options of {@linkcode basicAuth}: one of `users` and `verify` must be there. */
 export interface BasicAuthOptions {

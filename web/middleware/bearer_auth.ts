@@ -9,7 +9,23 @@ const RULES: OptionRules<BearerAuthOptions> = {
   verify: "function",
   realm: "string",
 };
-const POLICY = { guards: ["token", "verify"] };
+const OWN_HEADER = "It reads Authorization: Bearer only; check c.req.header(name) in a middleware.";
+const OWN_RESPONSE = "Make the response in app.onError(), which gets an HttpError.";
+const POLICY = {
+  guards: ["token", "verify"],
+  aliases: { verifyToken: "verify" },
+  advice: {
+    prefix: OWN_HEADER,
+    headerName: OWN_HEADER,
+    hashFunction: "Leave it out: tokens are compared in constant time.",
+    noAuthenticationHeader: OWN_RESPONSE,
+    noAuthenticationHeaderMessage: OWN_RESPONSE,
+    invalidAuthenticationHeader: OWN_RESPONSE,
+    invalidAuthenticationHeaderMessage: OWN_RESPONSE,
+    invalidToken: OWN_RESPONSE,
+    invalidTokenMessage: OWN_RESPONSE,
+  },
+};
 
 /** Options of {@linkcode bearerAuth}: one of `token` and `verify` must be there. */
 export interface BearerAuthOptions {

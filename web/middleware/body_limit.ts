@@ -4,7 +4,12 @@ import type { Middleware } from "../context.ts";
 import { HttpError } from "../http_error.ts";
 
 const RULES: OptionRules<BodyLimitOptions> = { maxBytes: whole(0) };
-const POLICY = { aliases: { maxSize: "maxBytes" } };
+const POLICY = {
+  aliases: { maxSize: "maxBytes" },
+  advice: {
+    onError: "Make the response in app.onError(), which gets an HttpError with status 413.",
+  },
+};
 
 /** Options of {@linkcode bodyLimit}. */
 export interface BodyLimitOptions {

@@ -1,8 +1,23 @@
 import { withSlashesDecoded } from "../_route_table.ts";
 import type { Context, Middleware, Next } from "../context.ts";
+import { HttpError } from "../http_error.ts";
 import { Router } from "../router.ts";
 
-function checkAll(owner: string, middleware: readonly Middleware[]): void {
+/** A test of a request. In the place of a middleware, `true` admits the request and `false` refuses it. */
+export type RequestCondition = (context: Context) => boolean | Promise<boolean>;
+
+/** Runs a middleware, or a condition in its place. */
+async function runEntry(
+  entry: Middleware | RequestCondition,
+  c: Context,
+  next: Next,
+): Promise<Response | void> {
+  const result = await entry(c, next);
+  if (result === false) throw new HttpError(403);
+  return result === true ? await next() : result;
+}
+
+function checkAll(owner: string, middleware: readonly unknown[]): void {
   if (middleware.length > 0 && middleware.every((entry) => typeof entry === "function")) return;
   throw new TypeError(`Cannot use ${owner}: it needs middleware, and each has to be a function`);
 }
@@ -28,14 +43,14 @@ function checkAll(owner: string, middleware: readonly Middleware[]): void {
  *
  * @throws {TypeError} If there is no middleware.
  */
-export function some(...middleware: Middleware[]): Middleware {
+export function some(...middleware: (Middleware | RequestCondition)[]): Middleware {
   checkAll("some()", middleware);
   return async (c, next) => {
     let refusal: { response: Response | undefined; error: unknown } | undefined;
     for (const entry of middleware) {
       let isIn = false;
       try {
-        const response = await entry(c, () => {
+        const response = await runEntry(entry, c, () => {
           isIn = true;
           return next();
         });
@@ -57,14 +72,12 @@ export function some(...middleware: Middleware[]): Middleware {
  *
  * @throws {TypeError} If there is no middleware.
  */
-export function every(...middleware: Middleware[]): Middleware {
+export function every(...middleware: (Middleware | RequestCondition)[]): Middleware {
   checkAll("every()", middleware);
   const run = (c: Context, index: number, next: Next): Promise<Response> => {
     if (index === middleware.length) return next();
     const inner = () => run(c, index + 1, next);
-    return Promise.try(() => middleware[index]!(c, inner)).then((response) =>
-      c.accept(response ?? c.res)
-    );
+    return runEntry(middleware[index]!, c, inner).then((response) => c.accept(response ?? c.res));
   };
   return (c, next) => run(c, 0, next);
 }
@@ -89,17 +102,27 @@ export function every(...middleware: Middleware[]): Middleware {
  * @throws {RoutePatternError} If a pattern is malformed.
  */
 export function except(
-  condition: string | readonly string[] | ((context: Context) => boolean | Promise<boolean>),
+  condition: string | RequestCondition | readonly (string | RequestCondition)[],
   ...middleware: Middleware[]
 ): Middleware {
   checkAll("except()", middleware);
   const inner = every(...middleware);
-  if (typeof condition === "function") {
-    return async (c, next) => await condition(c) === true ? await next() : await inner(c, next);
-  }
   const router = new Router<true>({ trailingSlash: "ignore" });
-  for (const pattern of [condition].flat()) router.add("*", pattern, true);
+  const tests: RequestCondition[] = [];
+  for (const entry of [condition].flat()) {
+    if (typeof entry === "function") tests.push(entry);
+    else router.add("*", entry === "*" ? "/*" : entry, true);
+  }
+
+  const hasPatterns = router.routes.length > 0;
   const isExempt = (path: string) => router.match("*", path) !== undefined;
-  return (c, next) =>
-    isExempt(c.path) && isExempt(withSlashesDecoded(c.path)) ? next() : inner(c, next);
+  return async (c, next) => {
+    if (hasPatterns && isExempt(c.path) && isExempt(withSlashesDecoded(c.path))) {
+      return await next();
+    }
+    for (const test of tests) {
+      if (await test(c) === true) return await next();
+    }
+    return await inner(c, next);
+  };
 }

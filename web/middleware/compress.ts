@@ -26,6 +26,13 @@ const RULES: OptionRules<CompressOptions> = {
   thresholdBytes: numeric("nonNegative"),
 };
 
+const POLICY = {
+  advice: {
+    encoding: 'Write encodings: ["gzip"].',
+    contentTypeFilter: "Text types are compressed; leave out paths with except().",
+  },
+};
+
 /** A content coding that {@linkcode compress} makes. */
 export type CompressEncoding = "br" | "gzip" | "deflate";
 
@@ -78,7 +85,7 @@ const COMPRESSIBLE =
  * ```
  */
 export function compress(options: CompressOptions = {}): Middleware {
-  options = checkOptions("compress()", options, RULES);
+  options = checkOptions("compress()", options, RULES, POLICY);
   const encodings = options.encodings ?? ["br", "gzip", "deflate"];
   for (const name of encodings) checkValue("compress()", "encodings", name, ENCODING);
   const thresholdBytes = options.thresholdBytes ?? 1024;

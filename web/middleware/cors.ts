@@ -17,13 +17,16 @@ const RULES: OptionRules<CorsOptions> = {
   maxAgeSeconds: numeric("number"),
   credentials: truthy,
 };
-const POLICY = { guards: ["origin"], aliases: { maxAge: "maxAgeSeconds" } };
+const POLICY = {
+  guards: ["origin"],
+  aliases: { maxAge: "maxAgeSeconds", allowMethods: "methods" },
+};
 
 /** Options of {@linkcode cors}. */
 export interface CorsOptions {
   /**
-   * The origins that may read the responses: `"*"`, one, several, or a function that returns `true`
-   * for one that may. Origins are compared as text, scheme and port included.
+   * The origins that may read the responses: `"*"`, one, several, or a function that returns `true`,
+   * that same origin or `"*"` for one that may. Origins are compared as text, scheme and port included.
    *
    * @default {"*"}
    */
@@ -33,7 +36,7 @@ export interface CorsOptions {
     | ((
       origin: string,
       context: Context,
-    ) => boolean | Promise<boolean>);
+    ) => boolean | string | null | undefined | Promise<boolean | string | null | undefined>);
   /**
    * The methods a preflight allows.
    *
@@ -90,10 +93,13 @@ export function cors(options: CorsOptions = {}): Middleware {
   return async (c, next) => {
     const asked = c.req.headers.get("origin");
     if (origin !== "*") c.header("vary", "Origin", "append");
-    const mayRead = asked !== null && await isAllowed(asked, c) === true;
+    const verdict = asked === null ? false : await isAllowed(asked, c);
+    // Without `Vary`, a cache may give a page the response to a request that had no origin.
+    const isForAll = origin === "*" || verdict === "*";
+    const mayRead = isForAll || verdict === true || (verdict === asked && asked !== null);
     if (mayRead) {
-      c.header("access-control-allow-origin", origin === "*" ? "*" : asked);
-      if (options.credentials) c.header("access-control-allow-credentials", "true");
+      c.header("access-control-allow-origin", isForAll ? "*" : asked!);
+      if (options.credentials && !isForAll) c.header("access-control-allow-credentials", "true");
       if (options.exposeHeaders?.length) {
         c.header("access-control-expose-headers", options.exposeHeaders.join(", "));
       }
@@ -123,7 +129,7 @@ function preflight(c: Context, options: CorsOptions, methods: string, mayRead: b
 
 function originTest(
   origin: NonNullable<CorsOptions["origin"]>,
-): (origin: string, context: Context) => boolean | Promise<boolean> {
+): (origin: string, context: Context) => unknown {
   if (typeof origin === "function") return origin;
   if (origin === "*") return () => true;
   const allowed = new Set(typeof origin === "string" ? [origin] : origin);

@@ -29,7 +29,8 @@ Deno.test("`cors()` lets every origin read by default", async () => {
   const response = await app.request("/", { headers: { origin: ORIGIN } });
   assertEquals(response.headers.get("access-control-allow-origin"), "*");
   assertEquals(response.headers.has("vary"), false);
-  assertEquals((await app.request("/")).headers.has("access-control-allow-origin"), false);
+  // Without `Vary`, a cache may give this response to a request that has an origin.
+  assertEquals((await app.request("/")).headers.get("access-control-allow-origin"), "*");
 });
 
 Deno.test("`cors()` answers a preflight without the handlers below", async () => {

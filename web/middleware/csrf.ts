@@ -4,7 +4,13 @@ import type { Middleware } from "../context.ts";
 import { HttpError } from "../http_error.ts";
 
 const RULES: OptionRules<CsrfOptions> = { trustedOrigins: LIST };
-const POLICY = { guards: ["trustedOrigins"] };
+const POLICY = {
+  guards: ["trustedOrigins"],
+  advice: {
+    origin: 'Write trustedOrigins: ["https://a.example"].',
+    secFetchSite: "List the other sites in trustedOrigins, or skip the check with except().",
+  },
+};
 
 /** Options of {@linkcode csrf}. */
 export interface CsrfOptions {

@@ -5,6 +5,12 @@ import { peekBody } from "../_peek_body.ts";
 import type { Middleware } from "../context.ts";
 
 const RULES: OptionRules<EtagOptions> = { weak: truthy, maxBytes: numeric("nonNegative") };
+const POLICY = {
+  advice: {
+    retainedHeaders: "Leave it out: a 304 keeps all headers but those that describe the body.",
+    generateDigest: "Set the ETag header in the handler: it is used as it is.",
+  },
+};
 
 /** Options of {@linkcode etag}. */
 export interface EtagOptions {
@@ -43,7 +49,7 @@ export interface EtagOptions {
  * ```
  */
 export function etag(options: EtagOptions = {}): Middleware {
-  options = checkOptions("etag()", options, RULES);
+  options = checkOptions("etag()", options, RULES, POLICY);
   const maxBytes = options.maxBytes ?? 1024 * 1024;
   return async (c, next) => {
     let response = await next();

@@ -5,7 +5,7 @@ import type { Middleware } from "../context.ts";
 import { HttpError } from "../http_error.ts";
 
 const RULES: OptionRules<IpRulesOptions> = { allow: LIST, deny: LIST };
-const POLICY = { guards: ["allow", "deny"] };
+const POLICY = { guards: ["allow", "deny"], aliases: { allowList: "allow", denyList: "deny" } };
 
 /** Options of {@linkcode ipRules}: addresses, ranges in CIDR form, `loopback`, `linklocal`, `private`. */
 export interface IpRulesOptions {
@@ -32,6 +32,9 @@ export interface IpRulesOptions {
  * @throws {TypeError} If there is no rule, or an entry is not an address.
  */
 export function ipRules(options: IpRulesOptions): Middleware {
+  if (typeof options === "function") {
+    throw new TypeError("Cannot use ipRules() with a function: write ipRules({ allow, deny })");
+  }
   options = checkOptions("ipRules()", options, RULES, POLICY);
   if (options.allow === undefined && options.deny === undefined) {
     throw new TypeError("Cannot use ipRules(): there is neither allow nor deny");

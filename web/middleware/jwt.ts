@@ -120,7 +120,18 @@ const VERIFY_RULES: OptionRules<VerifyJwtOptions> = {
   now: "function",
 };
 const AUTH_RULES: OptionRules<JwtAuthOptions> = { ...VERIFY_RULES, token: "function" };
-const VERIFY_POLICY = { guards: ["algorithm", "key", "issuer", "audience", "token"] };
+const VERIFY_POLICY = {
+  guards: ["algorithm", "key", "issuer", "audience", "token"],
+  aliases: { secret: "key", alg: "algorithm" },
+  advice: {
+    cookie: "Write token: (c) => c.cookie(name).",
+    headerName: "Write token: (c) => c.req.header(name).",
+    verification: "Give issuer and audience beside the key.",
+    realm: "Leave it out, or set WWW-Authenticate in app.onError().",
+    allow_anon: "Write some(jwtAuth(…), (c) => c.req.header('authorization') === undefined).",
+    jwks_uri: "Write key: remoteKeySet(url).",
+  },
+};
 const KEY_SET_RULES: OptionRules<RemoteKeySetOptions> = {
   ttlMs: numeric("nonNegative"),
   fetch: "function",
@@ -330,7 +341,7 @@ export interface JwtAuthOptions extends VerifyJwtOptions {
 }
 
 /**
- * Requires a valid token, and sets the variable `jwt` to its claims. Other requests get 401.
+ * Requires a valid token, and sets the variable `jwt` (also named `jwtPayload`) to its claims. Other requests get 401.
  *
  * @example
  * ```ts
@@ -356,9 +367,12 @@ export function jwtAuth(options: JwtAuthOptions): Middleware {
     throw new TypeError("Cannot use jwtAuth() without an algorithm and a key");
   }
   checkKey(options);
-  const refuse = (error?: string): HttpError => {
+  const refuse = (error?: string, cause?: JwtError): HttpError => {
     const challenge = `Bearer realm="Restricted"${error === undefined ? "" : `, error="${error}"`}`;
-    return new HttpError(401, "Unauthorized", { headers: { "www-authenticate": challenge } });
+    return new HttpError(401, "Unauthorized", {
+      headers: { "www-authenticate": challenge },
+      cause,
+    });
   };
   const { token: customToken, ...verifyOptions } = options;
   const takeToken = customToken ??
@@ -368,9 +382,11 @@ export function jwtAuth(options: JwtAuthOptions): Middleware {
     const token = await takeToken(c);
     if (token === undefined) throw refuse();
     try {
-      c.set("jwt", await verifyJwt(token, verifyOptions));
+      const claims = await verifyJwt(token, verifyOptions);
+      c.set("jwt", claims);
+      c.set("jwtPayload", claims);
     } catch (error) {
-      throw error instanceof JwtError ? refuse("invalid_token") : error;
+      throw error instanceof JwtError ? refuse("invalid_token", error) : error;
     }
     return await next();
   };

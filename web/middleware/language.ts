@@ -7,6 +7,10 @@ const RULES: OptionRules<LanguageOptions> = {
   query: "string",
   cookie: "string",
 };
+const POLICY = {
+  aliases: { supportedLanguages: "supported", lookupQueryString: "query", lookupCookie: "cookie" },
+  advice: { fallbackLanguage: 'Put it first in "supported".' },
+};
 
 /** Options of {@linkcode language}. */
 export interface LanguageOptions {
@@ -41,7 +45,7 @@ const MAX_ENTRIES = 32;
  * @throws {TypeError} If no language is supported.
  */
 export function language(options: LanguageOptions): Middleware {
-  options = checkOptions("language()", options, RULES);
+  options = checkOptions("language()", options, RULES, POLICY);
   const { supported, query, cookie } = options;
   if (!Array.isArray(supported) || supported.length === 0) {
     throw new TypeError("Cannot use language(): no language is supported");

@@ -104,7 +104,8 @@ function formatAddress(address: Deno.Addr): string {
  * assertMatch(lines[0]!, /^\[[\d :-]{19}\] 127\.0\.0\.1:0 - GET \/missing - 404 - \d+ms$/);
  * ```
  */
-export function logger(options: LoggerOptions = {}): Middleware {
+export function logger(options: LoggerOptions | ((line: string) => void) = {}): Middleware {
+  if (typeof options === "function") options = { write: options };
   options = checkOptions("logger()", options, RULES);
   const { write, log } = options;
   return async (c, next) => {

@@ -1,4 +1,5 @@
 import { checkOptions, either, oneOf, type OptionRules } from "../../_internal/options.ts";
+import { peekBody } from "../_peek_body.ts";
 import { asLazyRequest } from "../server/_http1_request.ts";
 import type { ConnectionInfo, Handler } from "../handler.ts";
 
@@ -21,10 +22,17 @@ export interface MethodOverrideOptions {
 
 const METHODS: ReadonlySet<string> = new Set(["PUT", "PATCH", "DELETE"]);
 
+/** How much of a form with files is searched for the field: the rest stays a stream. */
+const MAX_PEEKED_BYTES = 65_536;
+const BOUNDARY = /^multipart\/form-data\s*;.*\bboundary="?(?<boundary>[^";]+)/i;
+const SHORT_FIELD =
+  /^\r\ncontent-disposition: form-data; name="(?<name>[^"]*)"\r\n\r\n(?<value>\w+)\r\n$/i;
+
 /**
  * Lets HTML forms, which know `GET` and `POST` only, send other methods: a `POST` with a field
  * `_method=DELETE` becomes a `DELETE`. It stands around the application, as the method decides which
- * route answers. Only `POST` is changed, into `PUT`, `PATCH` or `DELETE`.
+ * route answers. Only `POST` is changed, into `PUT`, `PATCH` or `DELETE`. In a form with files, put the
+ * field before them.
  *
  * @example
  * ```ts
@@ -42,7 +50,12 @@ const METHODS: ReadonlySet<string> = new Set(["PUT", "PATCH", "DELETE"]);
  * ```
  */
 export function methodOverride(handler: Handler, options: MethodOverrideOptions = {}): Handler {
-  options = checkOptions("methodOverride()", options, RULES);
+  if (typeof handler !== "function") {
+    throw new TypeError(
+      "Cannot use methodOverride() as a middleware: write serve(options, methodOverride(app.fetch))",
+    );
+  }
+  options = checkOptions("methodOverride()", options, RULES, { aliases: { form: "field" } });
   const { field = "_method", header } = options;
   return async (request: Request, info: ConnectionInfo): Promise<Response> => {
     if (request.method !== "POST") return await handler(request, info);
@@ -56,12 +69,33 @@ export function methodOverride(handler: Handler, options: MethodOverrideOptions 
       method = new URLSearchParams(text).get(field);
       body = text;
     }
+    const boundary = BOUNDARY.exec(type)?.groups?.boundary;
+    if (method === null && field !== false && boundary !== undefined && request.body !== null) {
+      const peeked = await peekBody(request.body, MAX_PEEKED_BYTES);
+      method = fieldOfParts(peeked.bytes, boundary, field);
+      request = withMethod(request, "POST", peeked.body);
+    }
     const wanted = method?.toUpperCase();
     if (wanted === undefined || !METHODS.has(wanted)) {
       return await handler(request, info);
     }
-    const { url, headers, signal } = request;
-    const init = { method: wanted, headers, signal, body: body ?? request.body, duplex: "half" };
-    return await handler(new Request(url, init as RequestInit), info);
+    return await handler(withMethod(request, wanted, body ?? request.body), info);
   };
+}
+
+function withMethod(
+  { url, headers, signal }: Request,
+  method: string,
+  body: BodyInit | null,
+): Request {
+  return new Request(url, { method, headers, signal, body, duplex: "half" } as RequestInit);
+}
+
+/** Finds a field in the start of a multipart body. A file cannot imitate it, as no file holds the boundary. */
+function fieldOfParts(bytes: Uint8Array, boundary: string, field: string): string | null {
+  for (const part of new TextDecoder().decode(bytes).split(`--${boundary}`)) {
+    const groups = SHORT_FIELD.exec(part)?.groups;
+    if (groups?.name === field) return groups.value!;
+  }
+  return null;
 }

@@ -1,17 +1,21 @@
 import { unawaited } from "../_callbacks.ts";
 import { checkOptions, type OptionRules, truthy } from "../../_internal/options.ts";
-import type { Middleware } from "../context.ts";
+import type { Context, Middleware } from "../context.ts";
 
 const RULES: OptionRules<RequestIdOptions> = {
   header: "string",
   acceptIncoming: truthy,
   generate: "function",
 };
+const POLICY = {
+  aliases: { headerName: "header", generator: "generate" },
+  advice: { limitLength: "The limit is 128; acceptIncoming: false takes no client's id." },
+};
 
 /** Options of {@linkcode requestId}. */
 export interface RequestIdOptions {
   /**
-   * The header that carries the id, both ways.
+   * The header that carries the id, both ways; empty for none.
    *
    * @default {"x-request-id"}
    */
@@ -28,7 +32,7 @@ export interface RequestIdOptions {
    *
    * @default {crypto.randomUUID}
    */
-  generate?: () => string;
+  generate?: (context: Context) => string;
 }
 
 const ID = /^[A-Za-z0-9._-]{1,128}$/;
@@ -51,14 +55,16 @@ const ID = /^[A-Za-z0-9._-]{1,128}$/;
  * ```
  */
 export function requestId(options: RequestIdOptions = {}): Middleware {
-  options = checkOptions("requestId()", options, RULES);
+  options = checkOptions("requestId()", options, RULES, POLICY);
   const header = options.header ?? "x-request-id";
   const generate = options.generate ?? (() => crypto.randomUUID());
   return (c, next) => {
-    const incoming = options.acceptIncoming === false ? null : c.req.headers.get(header);
-    const id = incoming !== null && ID.test(incoming) ? incoming : unawaited(generate());
+    const incoming = options.acceptIncoming === false || header === ""
+      ? null
+      : c.req.headers.get(header);
+    const id = incoming !== null && ID.test(incoming) ? incoming : unawaited(generate(c));
     c.set("requestId", id);
-    c.header(header, id);
+    if (header !== "") c.header(header, id);
     return next();
   };
 }

@@ -43,13 +43,14 @@ export const DEFAULT_SECURE_HEADERS: Readonly<Record<string, string>> = Object.f
  * assertEquals(headers.has("strict-transport-security"), false);
  * ```
  *
- * @throws {TypeError} If a name or a value is not allowed in a header.
+ * @throws {TypeError} If a name or a value is not allowed in a header, or a name is in camel case.
  */
 export function secureHeaders(headers: Readonly<Record<string, string | false>> = {}): Middleware {
   checkValue("secureHeaders()", "headers", headers, "object");
   const merged: Record<string, string | false> = { ...DEFAULT_SECURE_HEADERS };
   for (const [name, value] of Object.entries(headers)) {
     if (value === undefined) continue;
+    checkName(name);
     merged[name.toLowerCase()] = checkValue("secureHeaders()", name, value, VALUE);
   }
   const entries: [string, string][] = [];
@@ -61,4 +62,14 @@ export function secureHeaders(headers: Readonly<Record<string, string | false>> 
     for (const [name, value] of entries) c.header(name, value, "default");
     return next();
   };
+}
+
+/** Hono's options, such as `xFrameOptions`, would be sent as headers that no browser knows. */
+function checkName(name: string): void {
+  if (!/^[a-z]+(?:[A-Z][a-z]*)+$/.test(name)) return;
+  const header = name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
+  const advice = name === "removePoweredBy"
+    ? "leave it out, since no X-Powered-By is sent"
+    : `write "${header}" with the header's text, or false`;
+  throw new TypeError(`Cannot use secureHeaders() with "${name}": ${advice}`);
 }

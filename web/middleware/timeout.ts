@@ -38,9 +38,18 @@ export interface TimeoutOptions {
  * assertEquals((await app.request("/")).status, 503);
  * ```
  *
+ * @param options The options, or the time alone as in Hono, which then answers with 504.
  * @throws {RangeError} If the time is not positive, or too long for a timer (about 24 days).
  */
-export function timeout(options: TimeoutOptions): Middleware {
+export function timeout(options: TimeoutOptions | number): Middleware {
+  if (typeof options === "number") {
+    if (arguments[1] !== undefined) {
+      throw new TypeError(
+        "Cannot use timeout() with an error: write timeout({ timeoutMs, status })",
+      );
+    }
+    options = { timeoutMs: options, status: 504 };
+  }
   options = checkOptions("timeout()", options, RULES);
   const { timeoutMs, status = 503 } = options;
   if (!(timeoutMs > 0 && timeoutMs <= 0x7fffffff)) {

@@ -46,6 +46,12 @@ export class Timing {
  * ```
  */
 export function timing(): Middleware {
+  if (Object.keys(arguments[0] ?? {}).length > 0) {
+    throw new TypeError(
+      "Cannot use timing() with options: write except(condition, timing()) to turn it off, " +
+        'and c.header("timing-allow-origin", origin) for other origins',
+    );
+  }
   return async (c, next) => {
     const startMs = callerClock.monotonic();
     const measured = new Timing();

@@ -34,6 +34,8 @@ export class LazyRequest {
   /** The body, once it was read as a whole. */
   #content: Promise<Uint8Array<ArrayBuffer>> | undefined;
   #bytes: Uint8Array<ArrayBuffer> | undefined;
+  /** The form, if it was read from the stream, which keeps no bytes. */
+  #form: Promise<FormData> | undefined;
 
   constructor(source: RequestSource) {
     this.#source = source;
@@ -54,6 +56,12 @@ export class LazyRequest {
     if (fields === undefined) return [...request.headers];
     for (const field of fields) field[0] = field[0].toLowerCase();
     return fields;
+  }
+
+  /** The request that this one was made from, if it stands for another server's. */
+  static given(request: Request): Request | undefined {
+    const source = #source in request ? request.#source : undefined;
+    return source instanceof GivenRequest ? source.request : undefined;
   }
 
   static real(request: LazyRequest): Request {
@@ -106,6 +114,9 @@ export class LazyRequest {
 
   #read(): Promise<Uint8Array<ArrayBuffer>> {
     if (this.#content === undefined) {
+      if (this.#form !== undefined && this.bodyUsed) {
+        throw new TypeError("Cannot read a body after formData(): call text() or bytes() first");
+      }
       const reading = this.#real === undefined ? this.#source.readBody() : this.#real.bytes();
       this.#content = reading.then((bytes) => this.#bytes = bytes);
     }
@@ -135,8 +146,10 @@ export class LazyRequest {
 
   async formData(): Promise<FormData> {
     const { headers } = this;
-    const body = this.#content === undefined ? this.body : new Blob([await this.#content]).stream();
-    return await readForm({ headers, body });
+    if (this.#content === undefined) {
+      return await (this.#form ??= readForm({ headers, body: this.body }));
+    }
+    return await readForm({ headers, body: new Blob([await this.#content]).stream() });
   }
 
   async json(): Promise<unknown> {
@@ -185,6 +198,10 @@ class GivenRequest implements RequestSource {
     this.#url = url;
   }
 
+  get request(): Request {
+    return this.#request;
+  }
+
   get method(): string {
     return this.#request.method;
   }
@@ -229,4 +246,19 @@ export function asLazyRequest(request: Request): Request {
 /** The same request under another URL: its body is read from the first one. */
 export function withUrl(request: Request, url: string): Request {
   return new LazyRequest(new GivenRequest(request, url)) as unknown as Request;
+}
+
+/** For each request that middleware put in another's place, the one that the server made. */
+const origins = new WeakMap<Request, Request>();
+
+/** Records that a request takes the place of another. */
+export function markReplacement(request: Request, replaced: Request): void {
+  const origin = originOf(replaced);
+  if (origin !== request) origins.set(request, origin);
+}
+
+/** The request as its server made it, before a path was changed or middleware replaced it. */
+export function originOf(request: Request): Request {
+  const given = LazyRequest.given(request);
+  return origins.get(request) ?? (given === undefined ? request : originOf(given));
 }

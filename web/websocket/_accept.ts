@@ -12,6 +12,7 @@ import type { ConnectionInfo, UpgradedConnection } from "../handler.ts";
 import { HttpError } from "../http_error.ts";
 import type { WebSocketConnection } from "./websocket_connection.ts";
 import { listOf, trimBlanks } from "../_headers.ts";
+import { acceptInDeno, canUpgradeInDeno } from "./_deno_upgrade.ts";
 import { Endpoint, type Terms } from "./_endpoint.ts";
 import {
   acceptOffer,
@@ -78,9 +79,6 @@ export class WebSocketAcceptor {
     const field = (name: string) => request.headers.get(name) ?? "";
     const refusal = this.#refusalOf(request, field);
     if (refusal !== undefined) return refusal.toResponse();
-    if (info.upgrade === undefined) {
-      throw new TypeError("Cannot accept a WebSocket: this server has no upgrade(), use serve()");
-    }
     const offered = field("sec-websocket-protocol").split(",").map(trimBlanks);
     const terms: Terms = {
       isServer: true,
@@ -90,6 +88,11 @@ export class WebSocketAcceptor {
       limits: this.#limits,
       onError: this.#options.onError ?? onError,
     };
+    if (info.upgrade === undefined) {
+      this.#checkForDeno();
+      return acceptInDeno(request, info, terms, onOpen);
+    }
+
     const headers = new Headers({ upgrade: "websocket" });
     headers.set("sec-websocket-accept", acceptValue(field("sec-websocket-key")));
     if (terms.protocol !== "") headers.set("sec-websocket-protocol", terms.protocol);
@@ -97,6 +100,18 @@ export class WebSocketAcceptor {
       headers.set("sec-websocket-extensions", formatExtension(terms.compression));
     }
     return info.upgrade(headers, (connection) => run(connection, terms, onOpen, info.closing));
+  }
+
+  /** Throws unless the WebSockets of `Deno.serve` can keep to the options. */
+  #checkForDeno(): void {
+    if (!canUpgradeInDeno()) {
+      throw new TypeError("Cannot accept a WebSocket: this server has no upgrade(), use serve()");
+    }
+    if ((this.#options.limits?.maxFragments ?? Infinity) !== Infinity) {
+      throw new TypeError(
+        "Cannot limit a WebSocket's fragments under Deno.serve: leave out maxFragments, or use serve()",
+      );
+    }
   }
 
   #refusalOf(request: Request, field: (name: string) => string): HttpError | undefined {

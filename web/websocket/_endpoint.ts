@@ -210,21 +210,14 @@ export class Endpoint implements WebSocketConnection {
   // Ending.
 
   close(code: number = CloseCode.Normal, reason = ""): Promise<WebSocketClosed> {
-    if (!isSendable(code)) throw new RangeError(`Cannot close a WebSocket with the code ${code}`);
-    if (Buffer.byteLength(reason) > MAX_CONTROL_BYTES - 2) {
-      throw new RangeError("Cannot close a WebSocket with a reason of over 123 bytes");
-    }
+    checkClose(code, reason);
     this.#sendClose(code, reason);
     return this.closed;
   }
 
-  /** The application failed. A stream that broke because the peer left is not its fault. */
+  /** The application failed. */
   fail(error: unknown): void {
-    if (!this.isOpen && error instanceof WebSocketError && error.code === "closed") return;
-    this.#sendClose(CloseCode.InternalError, "");
-    const { onError } = this.#terms;
-    if (onError !== undefined) callSafely(() => onError(error), reportCallback("onError"));
-    else console.error("A WebSocket's handler failed:", error);
+    reportFailure(this, this.#terms, error, () => this.#sendClose(CloseCode.InternalError, ""));
   }
 
   terminate(): void {
@@ -255,6 +248,27 @@ export class Endpoint implements WebSocketConnection {
     this.#pong?.resolve();
     this.#closed.resolve({ ...this.#ending, wasClean: this.#wasClean });
   }
+}
+
+/** Throws unless a close frame may carry the code and the reason. */
+export function checkClose(code: number, reason: string): void {
+  if (!isSendable(code)) throw new RangeError(`Cannot close a WebSocket with the code ${code}`);
+  if (Buffer.byteLength(reason) > MAX_CONTROL_BYTES - 2) {
+    throw new RangeError("Cannot close a WebSocket with a reason of over 123 bytes");
+  }
+}
+
+/** Closes and reports when the application fails. A stream that broke because the peer left is not its fault. */
+export function reportFailure(
+  socket: WebSocketConnection,
+  { onError }: Terms,
+  error: unknown,
+  close: () => void,
+): void {
+  if (!socket.isOpen && error instanceof WebSocketError && error.code === "closed") return;
+  close();
+  if (onError !== undefined) callSafely(() => onError(error), reportCallback("onError"));
+  else console.error("A WebSocket's handler failed:", error);
 }
 
 function readClose(payload: Uint8Array): WebSocketClosed {

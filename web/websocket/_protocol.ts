@@ -29,6 +29,7 @@ export const enum CloseCode {
   NoStatus = 1005,
   Abnormal = 1006,
   InvalidData = 1007,
+  PolicyViolation = 1008,
   TooBig = 1009,
   InternalError = 1011,
 }

@@ -12,7 +12,7 @@ export { DEFAULT_WEBSOCKET_LIMITS, type WebSocketLimits } from "./_limits.ts";
 export { WebSocketError, type WebSocketMessage } from "./_protocol.ts";
 
 /**
- * Accepts a WebSocket over HTTP/1.1 (RFC 6455) or HTTP/2 (RFC 8441). The handler returns the response
+ * Accepts a WebSocket over HTTP/1.1 (RFC 6455) or HTTP/2 (RFC 8441), also under `Deno.serve`. The handler returns the response
  * that this returns, and `onOpen` gets the socket, which stays open until either end closes it. A
  * request that is not a valid handshake gets 426 or 400, one from a foreign origin 403.
  *
