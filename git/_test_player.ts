@@ -10,6 +10,7 @@
  * @module
  */
 import { readFileSync } from "node:fs";
+import process from "node:process";
 import { parseCaseFile } from "../_internal/testing/case_file.ts";
 import { temporaryFolder } from "../_internal/testing/folders.ts";
 import type { Session } from "../_internal/testing/recorded_cases.ts";
@@ -83,7 +84,7 @@ export class Player {
 
   constructor(git: (call: GitCall) => Promise<Outcome>) {
     const folder = temporaryFolder();
-    globalThis.addEventListener("unload", () => folder[Symbol.dispose]());
+    process.once("exit", () => folder[Symbol.dispose]());
     this.#git = git;
     this.#sandbox = new Sandbox(folder.path);
 
