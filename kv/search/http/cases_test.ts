@@ -7,14 +7,15 @@ import { emptyOpenSearch, sessionOf } from "./_test_cases.ts";
 import { Client, open, startCluster } from "./_test_client.ts";
 
 const CLUSTER = "a cluster";
+/** These need features of both products, which only a server without a version has. */
+const WITHOUT_VERSION = ["unrecorded", "vectors"];
 
 recordedCases("The search API", {
   folder: new URL("testdata/", import.meta.url),
   variants: (file, title) => file === "api" && title !== "on one server" ? [CLUSTER] : [],
 
   async startOurs({ file, variant }) {
-    // Only a server without a version has the vectors of both products.
-    const options = file === "vectors" ? {} : { version: 3 };
+    const options = WITHOUT_VERSION.includes(file) ? {} : { version: 3 };
     if (variant === CLUSTER) {
       const cluster = await startCluster(3, options);
       return sessionOf(cluster.clients[1]!, cluster);

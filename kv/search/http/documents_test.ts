@@ -89,16 +89,16 @@ Deno.test("_bulk reports each item, and writes nothing of a malformed request", 
 });
 
 Deno.test("_bulk streams a body that is larger than the memory for requests", async () => {
-  await using api = await open({ limits: { maxPendingBytes: 6e6, maxBodyBytes: 1e7 } });
+  await using api = await open({ limits: { maxPendingBytes: 5e6, maxBodyBytes: 6e6 } });
   await api.ok("PUT /big", { mappings: { dynamic: false } });
   const lines = (count) => `{"index":{}}\n{"text":"${"x".repeat(1e5)}"}\n`.repeat(count);
   const send = (text) =>
     api.send("POST /big/_bulk", gzipSync(text), { "content-encoding": "gzip" });
-  assertEquals(statuses((await send(lines(90))).body), Array(90).fill(201));
-  const { status, body } = await send(lines(110));
+  assertEquals(statuses((await send(lines(55))).body), Array(55).fill(201));
+  const { status, body } = await send(lines(65));
   assertEquals(status, 413);
-  assertStringIncludes(body.error.reason, "the first 84 actions were carried out");
-  assertMatch(await api.error("POST /big/_search", " ".repeat(7e6)), /^429.*maxPendingBytes/);
+  assertStringIncludes(body.error.reason, "the first 42 actions were carried out");
+  assertMatch(await api.error("POST /big/_search", " ".repeat(5.5e6)), /^429.*maxPendingBytes/);
   assertEquals(
     (await api.send("POST /big/_bulk", "plain", { "content-encoding": "gzip" })).status,
     400,

@@ -3,7 +3,7 @@ import { stub } from "@std/testing/mock";
 import { heapGuard } from "../../../../_internal/memory.ts";
 import { temporaryFolder } from "../../../../_internal/testing/folders.ts";
 import { IS_SOAK } from "../../../../_internal/testing/settings.ts";
-import { sleep } from "../../../../_internal/time.ts";
+import { sleep, systemClock } from "../../../../_internal/time.ts";
 import { parseExact, stringifyExact } from "../../_exact_json.ts";
 import { DEFAULT_SEARCH_LIMITS } from "../../options.ts";
 import { SearchIndex } from "../../search_index.ts";
@@ -14,7 +14,7 @@ import { SearchPlan } from "../_search_plan.ts";
 import { readSettings } from "../_settings.ts";
 import { ShardSearch } from "../_shard_search.ts";
 import { Generator, makeDocuments, MAPPINGS } from "../_test_random.ts";
-import { SearchThreads } from "./search_threads.ts";
+import { SearchThreads, type ThreadReply, type ThreadRequest } from "./search_threads.ts";
 
 const SEARCHES = IS_SOAK ? 8 : 1;
 
@@ -82,4 +82,58 @@ Deno.test("a thread finds what the server's own does, through writes, deletes an
   }
   threads.close();
   assertEquals(await inThread({}), undefined);
+});
+
+Deno.test("a thread lets go of an index that it has not searched for a while, and then ends (Deno)", async () => {
+  const posted: ThreadRequest[] = [];
+  let reply: object | undefined = { total: 1 };
+  let isEnded = false;
+  const worker = {
+    onmessage(_event: { data: ThreadReply }) {},
+    postMessage(request: ThreadRequest) {
+      posted.push(request);
+      const json = reply && new TextEncoder().encode(JSON.stringify(reply));
+      if (request.search) {
+        worker.onmessage({ data: { id: request.search.id, ...json && { json } } });
+      }
+    },
+    terminate: () => isEnded = true,
+  };
+  let sweep = () => {};
+  const timer = { cancel() {}, unref: () => timer };
+  await using index = await SearchIndex.open();
+  using snapshot = index.snapshot();
+  using _worker = stub(globalThis, "Worker" as never, function () {
+    return worker;
+  } as never);
+  using _clock = stub(systemClock, "after", (_, callback) => {
+    sweep = callback;
+    return timer as never;
+  });
+
+  let isIdle = false;
+  const threads = new SearchThreads(1, () => isIdle = true);
+  worker.onmessage({ data: { id: 0 } });
+  const entry = { tuning: {} } as Entry;
+  const search = (): Promise<unknown> => threads.search(entry, snapshot, { index: "i" } as never);
+  const sent = () =>
+    posted.splice(0).map(({ state, search }) => !search ? "forget" : state ? "state" : "search");
+
+  assertEquals(await search(), { total: 1 });
+  sweep();
+  await search();
+  sweep();
+  assertEquals([sent(), isIdle], [["state", "search"], false]);
+
+  // The server's own thread takes over what a thread has no room for, or cannot open.
+  reply = { status: 429, error: {} };
+  assertEquals(await search(), undefined);
+  reply = undefined;
+  assertEquals([await search(), sent()], [undefined, ["search", "search", "forget"]]);
+
+  reply = {};
+  await search();
+  sweep();
+  sweep();
+  assertEquals([sent(), isIdle, isEnded], [["state", "forget"], true, true]);
 });
