@@ -97,7 +97,9 @@ Deno.test("where nothing runs, only a command that creates something leaves a fo
   assertEquals(existsSync(".groundwork"), false);
 
   assertEquals((await compose("create")).code, 0);
-  assertEquals(existsSync(join(stackOf("shop"), "stack.lock")), true);
+  // Only a stack in the background writes a log.
+  const has = (name) => existsSync(join(stackOf("shop"), name));
+  assertEquals([has("stack.lock"), has("stack.log")], [true, false]);
   assertEquals((await compose("ps --all --format {{.State}}")).stdout, "created");
 });
 

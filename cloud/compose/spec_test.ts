@@ -119,3 +119,12 @@ Deno.test("`readPlan()` says why it cannot start a service as it is written", as
   const { env } = await redisWith("env_file: [{ path: none.env, required: false }]");
   assertEquals(env, {});
 });
+
+Deno.test("a script that cannot be followed is refused only if it mentions the server", async () => {
+  const planWith = (program) =>
+    planOf(`a: { image: redis }\n  b: { image: redis, command: [sh, -c, "if (; ${program}"] }`);
+  for (const program of ["redis-server", "docker-entrypoint.sh"]) {
+    await assertRejects(() => planWith(program), ComposeError, "cannot tell how this starts");
+  }
+  assertEquals((await planWith("other")).skipped.length, 1);
+});

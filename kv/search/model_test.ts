@@ -179,3 +179,43 @@ Deno.test("pages by cursor neither repeat nor lose a hit, in any order and acros
     assertEquals(paged, whole.hits, JSON.stringify(sort));
   }
 });
+
+Deno.test("filters, least scores and limits on counting act as they would on a list of all matches", async () => {
+  const random = randomFrom(SEED + 4);
+  const model = new Map();
+  await using index = await SearchIndex.open(undefined, { fields: FIELDS });
+  await build(random, index, model, 200);
+  const sometimes = (value) => random.below(3) === 0 ? value : undefined;
+
+  for (let i = 0; i < (IS_SOAK ? 5_000 : 160); i++) {
+    // Segments without deletes have shortcuts of their own.
+    if (i === 80) await index.merge({ maxSegments: 2 });
+    const query = random.pick([makeQuery(random), "w1", "w1 w2", { type: "all" }]);
+    const inOrder = { query, sort: [{ field: "_doc" }], limit: 1_000, documents: "none" };
+    const all = (await index.search(inOrder)).hits;
+    const request = JSON.parse(JSON.stringify({
+      query,
+      limit: random.pick([0, 1, 5]),
+      sort: sometimes([{ field: "_doc", descending: random.below(2) === 0 }]),
+      countUpTo: random.pick([0, 3, Math.max(0, all.length - 1), all.length, 1_000]),
+      minScore: sometimes(all[random.below(all.length)]?.score),
+      stopAfter: sometimes(1 + random.below(20)),
+      postFilter: sometimes({ type: "range", field: "size", gte: 0, lt: 50 }),
+      facets: sometimes({ all: { type: "filter", query: { type: "all" } } }),
+    }));
+    const { limit, sort, countUpTo, minScore = 0, stopAfter, postFilter, facets } = request;
+    const message = `seed ${SEED}: ${JSON.stringify(request)}`;
+
+    const scored = all.filter(({ score }) => score >= minScore);
+    const passing = scored.filter(({ id }) => !postFilter || matches(postFilter, model.get(id)));
+    const counted = passing.slice(0, stopAfter);
+    const byOrder = sort?.[0].descending ? counted.toReversed() : counted;
+    const ranked = sort ? byOrder : counted.toSorted((a, b) => b.score - a.score);
+
+    const result = await index.search(request);
+    assertEquals(pairs(result), pairs({ hits: ranked.slice(0, limit) }), message);
+    if (result.isTotalExact) assertEquals(result.total, counted.length, message);
+    else assert(countUpTo < result.total && result.total <= counted.length, message);
+    if (facets && !stopAfter) assertEquals(result.facets.all.count, scored.length, message);
+  }
+});

@@ -100,3 +100,23 @@ Deno.test("a callback that rejects is refused, and leaves the process alive", as
   await assertRejects(() => index.search({ rerank: { window: 1, score: fail } }), SearchError);
   await new Promise((resolve) => setTimeout(resolve));
 });
+
+Deno.test("every mode of a sort is exact for longs beyond 2^53, in a list and in nested objects", async () => {
+  const fields = { n: "long", parts: { type: "nested", fields: { n: "long" } } } as const;
+  await using index = await SearchIndex.open(undefined, { fields });
+  const base = 2n ** 60n;
+  const values = [9n, 1n, 3n, 7n, 40n, 0n].map((offset) => `${base + offset}`);
+  await index.put("1", { n: values, parts: values.map((n) => ({ n })) });
+
+  const expected = { min: 0n, max: 40n, median: 5n, avg: 10n, sum: 5n * base + 60n };
+  for (const [mode, offset] of Object.entries(expected)) {
+    for (const place of [{ field: "n" }, { field: "parts.n", nested: {} }]) {
+      for (const descending of [false, true]) {
+        const { hits } = await index.search({
+          sort: [{ ...place, mode: mode as "min", descending }],
+        });
+        assertEquals(hits[0]!.cursor[0], `${base + offset}`, `${mode} of ${place.field}`);
+      }
+    }
+  }
+});
