@@ -126,5 +126,5 @@ Deno.test("a script that cannot be followed is refused only if it mentions the s
   for (const program of ["redis-server", "docker-entrypoint.sh"]) {
     await assertRejects(() => planWith(program), ComposeError, "cannot tell how this starts");
   }
-  assertEquals((await planWith("other")).skipped.length, 1);
+  assertEquals((await planWith("other")).servers.map(({ name }) => name), ["a"]);
 });
