@@ -47,6 +47,17 @@ export interface Arguments<Text extends string, Flag extends string, List extend
   lists: Record<List, string[]>;
 }
 
+/** Splits short options at the first that takes a value, which is all the rest: `-qeA=1` is `-q -e=A=1`. */
+function splitCluster(arg: string, valued: ReadonlySet<string>): string[] {
+  const letters = /^-[A-Za-z]+/.exec(arg)?.[0] ?? "";
+  const at = [...letters].findIndex((letter) => valued.has(`-${letter}`));
+  if (at < 0) return [arg];
+
+  const value = arg.slice(at + 1);
+  const option = `-${arg[at]}${value === "" || value.startsWith("=") ? "" : "="}${value}`;
+  return at === 1 ? [option] : [arg.slice(0, at), option];
+}
+
 /**
  * `--log -`, `--password -x` and `--prefix ""` as one word each: `parseArgs()` takes what is empty or
  * begins with a dash for an option, or an operand, of its own.
@@ -58,8 +69,8 @@ function joinDashes(args: readonly string[], valued: ReadonlySet<string>): strin
     if (arg === "--") return [...joined, ...args.slice(index)];
     const isValue: boolean = isOption && /^$|^-(?!-)/.test(arg);
     if (isValue) joined[joined.length - 1] += `=${arg}`;
-    else joined.push(arg);
-    isOption = !isValue && valued.has(arg);
+    else joined.push(...splitCluster(arg, valued));
+    isOption = !isValue && valued.has(joined.at(-1)!);
   }
   return joined;
 }

@@ -119,3 +119,15 @@ Deno.test("`readArguments()` takes an empty word after an option as its value", 
   assertEquals([read.text.prefix, read.words], ["", ["db"]]);
   assertThrows(() => readArguments(["--name", ""], names), Error, "--name needs a value");
 });
+
+Deno.test("`readArguments()` takes a value that is joined to its short option", () => {
+  const names = { ...NAMES, aliases: { n: "note", e: "peer", q: "quiet" } };
+  const { text, flags, lists, words } = readArguments(
+    ["-qnx.yaml", "-eA=1", "-e=B=2", "-e10", "-eq", "-e", "-nx", "--", "-eC"],
+    names,
+  );
+  assertEquals([text.note, flags.quiet, words], ["x.yaml", true, ["-eC"]]);
+  assertEquals(lists.peer, ["A=1", "B=2", "10", "q", "-nx"]);
+  assertEquals(readArguments(["-qn", "-"], names).text.note, "-");
+  assertThrows(() => readArguments(["-zeA"], names), UsageError, "Unknown option");
+});
