@@ -334,33 +334,45 @@ export class App<Variables extends object = Record<string, unknown>, Base extend
         neighbour = match.route.value;
       }
     }
-    const passing = this.#table.passing.findLast((entry) => isInScope(entry, request.method, path));
     // A route for every path says nothing of this one: `POST /typo` beside `GET /*` is not there.
     if ((allowed.length === 0 || (isOnlyCaught && !isOptions)) && !isWholeServer) {
-      const chain = passing === undefined
-        ? this.#fallbackFor(path)
-        : compose(passing.middleware, (c) => this.#notFoundHandler(c));
-      return this.#run(chain, context);
+      return this.#run(this.#fallbackFor(request.method, path), context);
     }
     if (!allowed.includes("OPTIONS")) allowed.push("OPTIONS");
     const allow = allowed.join(", ");
     const handler: RouteHandler = isOptions
       ? (c) => c.body(null, 204, { allow })
       : refuse(405, "Method Not Allowed", { allow });
-    const middleware = (passing ?? neighbour)?.middleware ?? this.chainOfMiddleware();
-    return this.#run(compose(middleware, handler), context);
+    const middleware = neighbour?.middleware ?? this.chainOfMiddleware();
+    return this.#run(
+      compose(this.#withPassing(middleware, request.method, path), handler),
+      context,
+    );
   }
 
   /** The chain for a path without a route, with the middleware of the group that it is below. */
-  #fallbackFor(path: string): Chain {
+  #fallbackFor(method: string, path: string): Chain {
     let group: RouteTable["groups"][number] | undefined;
     for (const candidate of this.#table.groups) {
       const isCloser = candidate.prefix.length > (group?.prefix.length ?? 0);
       if (isCloser && pathMatcher(`${candidate.prefix}/*`)(path) !== undefined) group = candidate;
     }
     const handler: RouteHandler = (c) => this.#notFoundHandler(c);
-    if (group !== undefined) return compose(group.middleware(), handler);
-    return this.#fallback ??= compose(this.chainOfMiddleware(), handler);
+    if (group === undefined && this.#table.passing.length === 0) {
+      return this.#fallback ??= compose(this.chainOfMiddleware(), handler);
+    }
+    const middleware = group?.middleware() ?? this.chainOfMiddleware();
+    return compose(this.#withPassing(middleware, method, path), handler);
+  }
+
+  /** Adds to some middleware that of the passing routes for a request, where it is not there yet. */
+  #withPassing(middleware: readonly Middleware[], method: string, path: string): Middleware[] {
+    const all = [...middleware];
+    for (const route of this.#table.passing) {
+      if (!isInScope(route, method, path)) continue;
+      all.push(...route.middleware.filter((entry) => !all.includes(entry)));
+    }
+    return all;
   }
 
   #run(chain: Chain, context: Context): Response | Promise<Response> {

@@ -10,6 +10,7 @@ export interface ParseBodyOptions {
 
 /** The fields of a form by name. */
 export interface ParsedBody {
+  /** The value of a field. */
   [name: string]: string | File | (string | File)[] | ParsedBody;
 }
 

@@ -16,6 +16,7 @@ import {
   logger,
   methodOverride,
   type Middleware,
+  type Next,
   requestId,
   type RouteHandler,
   secureHeaders,
@@ -157,6 +158,25 @@ Deno.test("A route that ends with a middleware guards the routes after it", asyn
     assertEquals(await statusOf(app, "/api/other", { method: "POST", headers }), 404);
     assertEquals(await statusOf(app, "/api/notes"), 200);
     assertEquals(await textOf(app, "/alone"), "alone");
+  }
+});
+
+Deno.test("A route that ends with a middleware runs once, and later middleware too", async () => {
+  const count: Middleware = (c, next) => {
+    c.header("x-runs", "1", "append");
+    return next();
+  };
+  const direct: App = untyped(new App()).get("*", count);
+  const joined = new App().route("/", untyped(new App()).get("*", count));
+  const below = new App().route(
+    "/a",
+    untyped(new App()).use((_c: Context, next: Next) => next()).get("*", count),
+  );
+  for (const app of [direct, joined]) app.use((c) => c.text("late"));
+
+  for (const [app, text] of [[direct, "late"], [joined, "late"], [below, "Not Found"]] as const) {
+    const response = await app.request("/a/b");
+    assertEquals([response.headers.get("x-runs"), await response.text()], ["1", text]);
   }
 });
 

@@ -230,9 +230,11 @@ export class RouteGroup<
     const base = this.#prefix + (prefix === "/" ? "" : prefix);
     const outer = this.chainOfMiddleware();
     if (table.onError !== undefined) outer.push(entering(table));
+    const hasRoutes = table.router.routes.length > 0;
     const moved = new Map<Middleware, Middleware>();
     const move = (middleware: Middleware): Middleware => {
-      const scope = scopes.get(middleware);
+      const scope = scopes.get(middleware) ??
+        (hasRoutes ? undefined : { method: "*", pattern: "/*", inner: middleware });
       if (scope === undefined) return middleware;
       return getOrInsert(
         moved,
@@ -244,20 +246,17 @@ export class RouteGroup<
     for (const { method, pattern, value } of table.router.routes) {
       this.#register(method, join(base, pattern), around(value.middleware), value.handler);
     }
-    for (const { method, pattern, middleware } of table.passing) {
-      this.#registerPassing({ method, pattern: join(base, pattern) }, around(middleware));
-    }
     const root = { prefix: "", middleware: () => (child as object as this).chainOfMiddleware() };
     for (const group of [root, ...table.groups]) {
       const middleware = around(group.middleware());
       this.#table.groups.push({ prefix: base + group.prefix, middleware: () => middleware });
     }
+    for (const { method, pattern, middleware } of table.passing) {
+      this.#registerPassing({ method, pattern: join(base, pattern) }, around(middleware));
+    }
 
     // Without routes of its own, a child's middleware can only be meant for those that follow.
-    if (table.router.routes.length === 0) {
-      const scope = { method: "*", pattern: `${base}/*` };
-      this.use(...root.middleware().map((entry) => onlyFor(scope, move(entry))));
-    }
+    if (!hasRoutes) this.use(...root.middleware().map(move));
     return this as ReturnType<typeof this.route<Inner, Child>>;
   }
 
