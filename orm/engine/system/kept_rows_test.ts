@@ -62,6 +62,7 @@ const STATEMENTS = [
 const { all, definitions } = systemObjects(15);
 const RELATIONS = all.filter(({ oid }) => definitions.get(oid)?.rowsOf)
   .map(({ name, schema }) => `${schema === 11 ? "pg_catalog" : "information_schema"}.${name}`);
+const SYSTEM_SCHEMAS = "('pg_catalog', 'information_schema')";
 /** The built-in rows of these are many, and are not kept by object. */
 const FILTERS: Record<string, string> = {
   "pg_catalog.pg_class": "oid > 16383",
@@ -69,7 +70,10 @@ const FILTERS: Record<string, string> = {
   "pg_catalog.pg_type": "oid > 16383",
   "pg_catalog.pg_proc": "oid > 16383",
   "pg_catalog.pg_operator": "oid > 16383",
-  "information_schema.tables": "table_schema NOT IN ('pg_catalog', 'information_schema')",
+  "information_schema.tables": `table_schema NOT IN ${SYSTEM_SCHEMAS}`,
+  "information_schema.columns": `table_schema NOT IN ${SYSTEM_SCHEMAS}`,
+  "information_schema.routines": `specific_schema NOT IN ${SYSTEM_SCHEMAS}`,
+  "information_schema.parameters": `specific_schema NOT IN ${SYSTEM_SCHEMAS}`,
 };
 
 function rowsOf(session: EngineSession): Promise<unknown[]> {

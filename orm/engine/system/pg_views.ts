@@ -11,7 +11,8 @@ import { int8Value } from "../state/sequences.ts";
 import { listedSettingRows } from "../state/listed_settings.ts";
 import { settingNames, settingRow } from "../state/settings.ts";
 import { type Lock, ROW_LOCKS, TABLE_LOCKS } from "../storage/locks.ts";
-import { UNIX_EPOCH } from "../types/calendar.ts";
+import { modulo, UNIX_EPOCH } from "../types/calendar.ts";
+import { memoize } from "../types/memoize.ts";
 import { inet } from "../types/network.ts";
 import {
   currentTimestamp,
@@ -102,13 +103,20 @@ export function activityRow({ rights, shared }: Names, one: SystemContext): Syst
   };
 }
 
+const QUARTER_HOUR_SECONDS = 900;
 const HALF_YEAR_SECONDS = 183 * 86_400;
 const SUMMER_ABBREVIATION =
   /^(?:[^B]+DT|.+[DS]ST|BST|[CEM]ES[TZ]|MSD|(?:ALM|AZO|BR|CL|EG|FJ|FN|KG|MU|PK|PY|ULA|UY|UZ|WG|YEK)ST)$/;
 
-function zoneRow(backend: SystemContext, name: string, zone: TimeZone | undefined): SystemRow[] {
+/** Zones change their offsets only at full quarters of an hour. */
+function latestQuarterHour(backend: SystemContext): number {
+  const now = instantOf(currentTimestamp(backend));
+  return now - modulo(now, QUARTER_HOUR_SECONDS);
+}
+
+function zoneRow(now: number, name: string, zone: TimeZone | undefined): SystemRow[] {
   if (!zone) return [];
-  const now = instantOf(currentTimestamp(backend)), offset = zone.offsetAt(now);
+  const offset = zone.offsetAt(now);
   const seasons = [-1, -0.5, 0.5, 1].map((part) => zone.offsetAt(now + part * HALF_YEAR_SECONDS));
   return [{
     name,
@@ -117,6 +125,12 @@ function zoneRow(backend: SystemContext, name: string, zone: TimeZone | undefine
     is_dst: offset > Math.min(...seasons),
   }];
 }
+
+/** Asking the platform about all zones takes 0.4 s, and some tools list them at each connection. */
+const zoneRowsAt = memoize(
+  (now: number) => zoneNames().flatMap((name) => zoneRow(now, name, findZone(name))),
+  1,
+);
 
 function tableRows(backend: SystemContext, table: CatalogObject): SystemRow[] {
   if (table.kind !== "table" || table.foreign) return [];
@@ -202,12 +216,14 @@ export const SYSTEM_VIEWS: Record<string, SystemTable> = {
   },
   pg_timezone_names: {
     columns: { name: "text", abbrev: "text", utc_offset: "interval", is_dst: "bool" },
-    rows: (backend) => zoneNames().flatMap((name) => zoneRow(backend, name, findZone(name))),
+    rows: (backend) => zoneRowsAt(latestQuarterHour(backend)),
   },
   pg_timezone_abbrevs: {
     columns: { abbrev: "text", utc_offset: "interval", is_dst: "bool" },
     rows: (backend) =>
-      zoneAbbreviations().flatMap((name) => zoneRow(backend, name, findInputZone(name, backend)))
+      zoneAbbreviations().flatMap((name) =>
+        zoneRow(latestQuarterHour(backend), name, findInputZone(name, backend))
+      )
         .map((
           row,
         ) => (
