@@ -21,6 +21,7 @@ import {
   writeFile,
 } from "./_files.ts";
 import { commonDirectory, NO_ENVIRONMENT, readGitFile } from "./_git_directory.ts";
+import { isPermitted } from "./_process.ts";
 import { isExecutable } from "./_program.ts";
 import { editConfig, updateConfigFile } from "./config.ts";
 import { loadConfig, localValue } from "./config_files.ts";
@@ -162,13 +163,14 @@ function keepsExecutableBit(gitDir: ByteString): boolean {
 }
 
 function hasSymbolicLinks(gitDir: ByteString): boolean {
+  // Deno makes links only with access to all files. Its lack says nothing of the file system.
+  if (!isPermitted({ name: "read" }) || !isPermitted({ name: "write" })) return true;
   const link = temporaryName(`${gitDir}/probe_`);
   try {
     Deno.symlinkSync("HEAD", nativePath(link), { type: "file" });
     return removeFile(link);
-  } catch (error) {
-    // A missing permission of this process says nothing of the file system.
-    return (error as Error).name === "NotCapable";
+  } catch {
+    return false;
   }
 }
 
@@ -220,11 +222,14 @@ function shareFiles(path: ByteString, shared: ByteString): void {
   for (const { name } of listDirectory(path)) shareFiles(`${path}/${name}`, shared);
 }
 
-function sharedValue(shared: ByteString): ByteString {
+/** The stored form of a value of `--shared`. Throws `GitError` ("invalid"). */
+export function sharedValue(shared: ByteString): ByteString {
   switch (shared) {
     case "":
     case "group":
     case "true":
+    case "yes":
+    case "on":
     case "1":
       return "1";
     case "all":
@@ -234,6 +239,8 @@ function sharedValue(shared: ByteString): ByteString {
       return "2";
     case "umask":
     case "false":
+    case "no":
+    case "off":
     case "0":
       return "0";
     default: {

@@ -140,3 +140,13 @@ export function ownCommand(): string[] | undefined {
   if (!isDeno()) return [runtimePath(), nodeUrl().fileURLToPath(program)];
   return [Deno.execPath(), "run", "-A", "--no-check", "--no-config", "--quiet", program];
 }
+
+/** Whether Deno allows something without asking the user. Other runtimes have no such permissions. */
+export function isPermitted(descriptor: Deno.PermissionDescriptor): boolean {
+  return !isDeno() || Deno.permissions.querySync(descriptor).state === "granted";
+}
+
+/** The id of the user, or `undefined` where the system has none or the program may not ask. */
+export function userId(): number | undefined {
+  return isPermitted({ name: "sys", kind: "uid" }) ? Deno.uid() ?? undefined : undefined;
+}

@@ -5,7 +5,7 @@
  */
 import { type ByteString, decodeText, encodeText, shellQuote } from "./_bytes.ts";
 import { nativePath, stat, temporaryFile } from "./_files.ts";
-import { currentProcess } from "./_process.ts";
+import { currentProcess, isPermitted } from "./_process.ts";
 
 /** The POSIX shell: on Windows the one that comes with Git. */
 export function shellPath(): string {
@@ -28,9 +28,40 @@ export function isExecutable(path: ByteString): boolean {
 /** Changes to an environment; `undefined` removes a variable. */
 export type Variables = Readonly<Record<string, string | undefined>>;
 
+/** The variables that are worth asking for one by one, where a program may not read them all. */
+const COMMON_VARIABLES = [
+  "HOME",
+  "USERPROFILE",
+  "XDG_CONFIG_HOME",
+  "PATH",
+  "EMAIL",
+  "GIT_AUTHOR_NAME",
+  "GIT_AUTHOR_EMAIL",
+  "GIT_AUTHOR_DATE",
+  "GIT_COMMITTER_NAME",
+  "GIT_COMMITTER_EMAIL",
+  "GIT_COMMITTER_DATE",
+  "GIT_CONFIG_GLOBAL",
+  "GIT_CONFIG_SYSTEM",
+  "GIT_CONFIG_NOSYSTEM",
+];
+
+/** As much of the environment as Deno's permissions allow to read without a prompt. */
+function readableEnvironment(): Record<string, string> {
+  const { env, real } = currentProcess();
+  if (!real || isPermitted({ name: "env" })) return env.toObject();
+
+  const readable: Record<string, string> = {};
+  for (const variable of COMMON_VARIABLES) {
+    const value = isPermitted({ name: "env", variable }) ? env.get(variable) : undefined;
+    if (value !== undefined) readable[variable] = value;
+  }
+  return readable;
+}
+
 /** The current environment with changes. */
 export function environmentWith(changes: Variables = {}): Record<string, string> {
-  const env = currentProcess().env.toObject();
+  const env = readableEnvironment();
   for (const [name, value] of Object.entries(changes)) {
     if (value === undefined) delete env[name];
     else env[name] = value;

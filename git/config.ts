@@ -69,7 +69,7 @@ export function parseConfig(
   let at = text.startsWith("\xef\xbb\xbf") ? 3 : 0;
   let line = 1;
   let section = "";
-  let haveSection = false;
+
   const fail = (): GitError => new GitError("invalid", `bad config line ${line} in ${describe}`);
   const peek = (): number => {
     if (text.charCodeAt(at) === 13 && text.charCodeAt(at + 1) === 10) at++;
@@ -133,7 +133,7 @@ export function parseConfig(
       }
       if (section === "") throw fail();
       section += ".";
-      haveSection = true;
+
       tokens.push({
         kind: "section",
         key: section,
@@ -201,7 +201,7 @@ export function parseConfig(
         value += ch;
       }
     }
-    if (!haveSection) throw fail();
+
     tokens.push({ kind: "entry", key: section + name, value, start, end: at, line: entryLine });
   }
 }

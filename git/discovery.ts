@@ -6,6 +6,7 @@
 import type { ByteString } from "./_bytes.ts";
 import { directoryName, isAbsolute, lstat, normalisePath, realPath, stat } from "./_files.ts";
 import { commonDirectory, isGitDirectory, NO_ENVIRONMENT, readGitFile } from "./_git_directory.ts";
+import { userId } from "./_process.ts";
 import { type ConfigEntry, expandHome } from "./config.ts";
 import { loadConfig } from "./config_files.ts";
 import { GitError } from "./errors.ts";
@@ -100,13 +101,8 @@ export function ensureSafe(
   gitDir: ByteString,
   environment: Environment,
 ): void {
-  let uid: number | null;
-  try {
-    uid = Deno.uid();
-  } catch {
-    return;
-  }
-  if (uid === null) return;
+  const uid = userId();
+  if (uid === undefined) return;
   const forced = environment.get("GIT_TEST_ASSUME_DIFFERENT_OWNER");
   const paths = workTree === gitDir ? [gitDir] : [workTree, gitDir];
   const foreign = paths.some((path) => {

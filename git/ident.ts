@@ -5,6 +5,7 @@
  */
 import { type ByteString, encodeText } from "./_bytes.ts";
 import { readTextIfAny } from "./_files.ts";
+import { isPermitted, userId } from "./_process.ts";
 import type { Config } from "./config.ts";
 import { currentTime, localZone, parseDate } from "./date.ts";
 import { GitError } from "./errors.ts";
@@ -25,10 +26,7 @@ export function cleanIdent(text: ByteString): ByteString {
 }
 
 function account(environment: Environment): { name: ByteString; user: ByteString } {
-  let uid = 0;
-  try {
-    uid = Deno.uid() ?? 0;
-  } catch { /* Not permitted: the environment has to do. */ }
+  const uid = userId();
   let text: string | undefined;
   try {
     text = readTextIfAny("/etc/passwd");
@@ -92,10 +90,9 @@ export function identity(
     }
     if (email === undefined) {
       const { user } = account(environment);
-      let host = "localhost";
-      try {
-        host = encodeText(Deno.hostname());
-      } catch { /* Not permitted. */ }
+      const host = isPermitted({ name: "sys", kind: "hostname" })
+        ? encodeText(Deno.hostname())
+        : "localhost";
       email = `${user}@${host.includes(".") ? host : `${host}.(none)`}`;
       if (options.strict !== false && email.endsWith(".(none)")) {
         throw new GitError(

@@ -188,7 +188,14 @@ export class GitIndex {
    * Adds or replaces an entry. A merged entry removes the conflict stages of its path. Throws
    * `GitError` ("unsafe") for a path that must not be written.
    */
-  add(entry: IndexEntry, options: { keepDirectoryConflicts?: boolean } = {}): void {
+  add(
+    entry: IndexEntry,
+    options: {
+      keepDirectoryConflicts?: boolean;
+      /** An entry of a higher stage leaves the one of stage 0 in place. */
+      keepMerged?: boolean;
+    } = {},
+  ): void {
     ensureSafePath(entry.path, entry.mode);
     this.changed = true;
     this.invalidate(entry.path);
@@ -209,7 +216,7 @@ export class GitIndex {
         this.recordResolveUndo(entry.path);
         this.#entries.splice(first + 1, end - first - 1);
       }
-    } else {
+    } else if (!options.keepMerged) {
       const merged = this.search(entry.path, 0);
       if (merged >= 0) this.#entries.splice(merged, 1);
     }

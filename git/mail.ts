@@ -110,10 +110,12 @@ function bodyLines(
     if (depth >= MAX_PART_DEPTH) {
       throw new GitError("limit", "the parts of the mail are nested too deeply");
     }
-    return `\n${body}`.split(`\n--${boundary}`).slice(1).filter((part) => !part.startsWith("--"))
-      .flatMap((part) =>
-        bodyLines(...splitHeaders(`${part.slice(part.indexOf("\n") + 1)}\n`), options, depth + 1)
-      );
+    // The closing boundary counts as an empty line.
+    return `\n${body}`.split(`\n--${boundary}`).slice(1).flatMap((part) =>
+      part.startsWith("--")
+        ? [{ line: "\n", charset }]
+        : bodyLines(...splitHeaders(`${part.slice(part.indexOf("\n") + 1)}\n`), options, depth + 1)
+    );
   }
   const transfer = headers.get("content-transfer-encoding") ?? "";
   let text = /base64/i.test(transfer)
@@ -181,7 +183,7 @@ export function parseMail(mail: ByteString, options: MailParsing): MailedPatch {
       return "";
     },
   ).replace(/^\n+/, "");
-  if (options.messageId && headers.has("message-id")) {
+  if (options.messageId && start >= 0 && headers.has("message-id")) {
     body += `Message-Id: ${headers.get("message-id")}\n`;
   }
   const header = (name: string) => decodeWords(headers.get(name) ?? "", options);

@@ -207,12 +207,13 @@ export function formatMessage(id: ObjectId, commit: Commit, context: PrettyConte
   }
   if (mail) out += mailSubject(commit, context);
   else out += "\n";
-  const start = out.length;
+  let bodyStart = out.length;
   if (mail) {
     const inBody = context.mail?.from;
-    if (
-      inBody !== undefined && (inBody.name !== author.name || inBody.email !== author.email)
-    ) out += `From: ${author.name} <${author.email}>\n\n`;
+    if (inBody !== undefined && (inBody.name !== author.name || inBody.email !== author.email)) {
+      out += `From: ${author.name} <${author.email}>\n\n`;
+      bodyStart = out.length;
+    }
     let body = bodyOf(commit.message);
     if (style === "mboxrd") body = body.replace(/^(>*From )/gm, ">$1");
     out += body.split("\n").map((line) => `${line.replace(/[\t\r ]+$/, "")}\n`).join("");
@@ -223,7 +224,7 @@ export function formatMessage(id: ObjectId, commit: Commit, context: PrettyConte
     }
   } else out += indented(commit.message, context.expandTabs ?? (style === "raw" ? 0 : 8));
   out = `${out.replace(/[\t\r\n ]+$/, "")}\n`;
-  if (mail && out.length <= start) out += "\n";
+  if (mail && out.length <= bodyStart) out += "\n";
   return out;
 }
 

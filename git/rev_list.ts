@@ -301,8 +301,34 @@ export interface ObjectFilter {
   only?: string;
 }
 
+/** The filters that a `combine:` filter joins, or the filter itself. */
+export function filterParts(spec: ByteString): ByteString[] {
+  if (!spec.startsWith("combine:")) return [spec];
+  const unescaped = (part: ByteString) =>
+    part.replace(/%([0-9a-f]{2})/gi, (_, hex) => String.fromCharCode(parseInt(hex, 16)));
+  // Joining is associative, so a nested `combine:` only adds more parts.
+  return unescaped(spec).replaceAll("combine:", "").split("+");
+}
+
+/** The filter that keeps what each of several keeps. */
+function combineFilters(parts: readonly (ObjectFilter | undefined)[]): ObjectFilter | undefined {
+  const all: ObjectFilter = {};
+  for (const part of parts) {
+    if (part === undefined) return undefined;
+    for (const key of ["blobLimit", "treeDepth"] as const) {
+      if (part[key] !== undefined) all[key] = Math.min(part[key], all[key] ?? Infinity);
+    }
+    // No object is of two kinds.
+    if (part.only !== undefined) {
+      all.only = (all.only ?? part.only) === part.only ? part.only : "none";
+    }
+  }
+  return all;
+}
+
 /** Parses `--filter=`; `undefined` when it is not known. */
 export function parseFilter(spec: ByteString): ObjectFilter | undefined {
+  if (spec.startsWith("combine:")) return combineFilters(filterParts(spec).map(parseFilter));
   if (spec === "blob:none") return { blobLimit: 0 };
   const limit = /^blob:limit=(\d+)([kmg]?)$/i.exec(spec);
   if (limit !== null) {

@@ -307,6 +307,10 @@ export interface SwitchOptions {
   sparse?: boolean;
   /** Discards staged changes and conflicts, but not changes that are only in the worktree. */
   discardIndex?: boolean;
+  /** With `force`, also restores the files that are marked as unchanged (`--assume-unchanged`). */
+  discardAssumed?: boolean | undefined;
+  /** Refuses to pass over a changed file even where the worktree is not updated. */
+  checkWorktree?: boolean;
   /** Default: submodules stay as they are. */
   submodules?: SubmoduleMover | undefined;
   /** Called with how many files are written. */
@@ -358,9 +362,9 @@ function planSwitch(
     const unmerged = entry === undefined && index.hasPath(path);
     if (entry !== undefined && sameFile(entry, next) && !entry.intentToAdd) {
       const rewrites = update &&
-        (submodules && isGitlinkMode(entry.mode)
-          ? discards
-          : force && comparer.state(entry) !== "clean");
+        (submodules && isGitlinkMode(entry.mode) ? discards : force &&
+          comparer.state(options.discardAssumed ? { ...entry, assumeValid: false } : entry) !==
+            "clean");
       if (rewrites) plan.write.push(entry);
       else plan.keep.push(entry);
       continue;
@@ -374,7 +378,7 @@ function planSwitch(
       continue;
     }
     const staged = !discards && !sameFile(old, unmerged ? next : entry);
-    const edited = update && !force && entry !== undefined &&
+    const edited = (update || options.checkWorktree) && !force && entry !== undefined &&
       (isGitlinkMode(entry.mode)
         ? submodules?.canMove(path, entry.id, next?.id) === false
         : hasLocalEdits(repository, comparer, entry));
@@ -466,9 +470,12 @@ export function switchTree(
       if (!lstat(repository.worktreePath(path))) removeWorktreeFile(repository, path);
     }
   }
-  for (const [done, { path, mode, id }] of writes.entries()) {
+  for (const [done, file] of writes.entries()) {
     options.signal?.throwIfAborted();
-    keep.push(checkoutFile(repository, path, mode, id));
+    const entry = checkoutFile(repository, file.path, file.mode, file.id);
+    const known = index.get(file.path);
+    if (file === known) entry.assumeValid = known.assumeValid;
+    keep.push(entry);
     options.progress?.(done + 1, writes.length);
   }
   for (const { path, mode, id } of writes) if (isGitlinkMode(mode)) submodules?.move(path, id);

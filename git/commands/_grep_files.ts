@@ -55,15 +55,15 @@ export function* indexFiles(
   scope: Scope,
 ): Generator<Candidate> {
   let last = "";
-  for (const { path, mode, id, stage, skipWorktree } of index.entries) {
-    if (path === last || (scope.cached && stage !== 0)) continue;
+  for (const { path, mode, id, stage, skipWorktree, assumeValid } of index.entries) {
+    if (path === last || (scope.cached ? stage !== 0 : skipWorktree)) continue;
     last = path;
     if (isGitlinkMode(mode)) yield* submoduleFiles(repository, path, undefined, base, scope);
     else if (scope.includes(base + path)) {
       const full = repository.worktreePath(path);
       yield {
         path: base + path,
-        read: scope.cached || skipWorktree
+        read: scope.cached || assumeValid
           ? () => readBlob(repository.objects, id)
           : () => lstat(full)?.isFile ? readFileIfAny(full) : undefined,
       };

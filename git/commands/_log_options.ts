@@ -47,6 +47,7 @@ export interface LogSettings {
   /** The arguments of `-L`. */
   lineRanges: ByteString[];
   walkReflogs: boolean;
+  reflogGreps: ByteString[];
   /** Only the given commits, newest first or as they were given. */
   noWalk: false | "sorted" | "unsorted";
   simplifyMerges: boolean;
@@ -138,6 +139,7 @@ const LOG_OPTIONS = optionTable<LogSettings>({
   "--author": (s, { value }) => s.authors.push(value()),
   "--committer": (s, { value }) => s.committers.push(value()),
   "--grep": (s, { value }) => s.greps.push(value()),
+  "--grep-reflog": (s, { value }) => s.reflogGreps.push(value()),
   "--invert-grep": (s) => s.invertGrep = true,
   "--all-match": (s) => s.allMatch = true,
   "-i --regexp-ignore-case": (s) => s.ignoreCase = true,
@@ -219,8 +221,10 @@ const LOG_OPTIONS = optionTable<LogSettings>({
   "--no-show-signature": (s) => s.showSignature = false,
   "--full-diff": (s) => s.fullDiff = true,
   "--dense --use-bitmap-index --progress --always": () => {},
-  "--sparse --in-commit-order --remove-empty --missing --exclude-promisor-objects --unpacked --indexed-objects":
-    (_, { cli, name }) => cli.warn(`${name} is not supported by this Git and is ignored`),
+  "--sparse --in-commit-order --remove-empty --missing --exclude-promisor-objects --unpacked": (
+    _,
+    { cli, name },
+  ) => cli.warn(`${name} is not supported by this Git and is ignored`),
 });
 
 /** Takes the options of `log`; what it does not know is left in `rest`. */
@@ -251,6 +255,7 @@ export function parseLogOptions(cli: Cli, args: ByteString[]): LogSettings {
     fullDiff: false,
     lineRanges: [],
     walkReflogs: false,
+    reflogGreps: [],
     noWalk: false,
     simplifyMerges: false,
     simplifyByDecoration: false,
@@ -296,6 +301,9 @@ export function parseLogOptions(cli: Cli, args: ByteString[]): LogSettings {
   const together = (a: string, b: string): never =>
     die(`options '${a}' and '${b}' cannot be used together`);
   if (s.parents && s.children) together("--parents", "--children");
+  if (s.reflogGreps.length > 0 && !s.walkReflogs) {
+    die("the option '--grep-reflog' requires '--walk-reflogs'");
+  }
   if (s.reverse && s.walkReflogs) together("--reverse", "--walk-reflogs");
   if (s.graph && s.reverse) together("--reverse", "--graph");
   if (s.graph && s.walkReflogs) together("--walk-reflogs", "--graph");
@@ -480,4 +488,10 @@ export function commitFilter(
     if (byMessage !== undefined && byMessage(commit.message) === settings.invertGrep) return false;
     return true;
   };
+}
+
+/** The test of `--grep-reflog` for the message of a reflog's entry. */
+export function reflogFilter(settings: LogSettings): (message: ByteString) => boolean {
+  if (settings.reflogGreps.length === 0) return () => true;
+  return matcher(settings.reflogGreps, { ...settings, allMatch: false });
 }

@@ -39,6 +39,7 @@ export const VALUE_OPTIONS: ReadonlySet<string> = new Set([
   "--author",
   "--committer",
   "--grep",
+  "--grep-reflog",
   "--format",
   "--date",
   "--inter-hunk-context",

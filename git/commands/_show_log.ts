@@ -16,7 +16,7 @@ import { die } from "../verbs/context.ts";
 import { readMailmap } from "../mailmap.ts";
 import type { Cli } from "./_cli.ts";
 import { parseDiffOptions } from "./_diff_arguments.ts";
-import { commitFilter, type LogSettings, parseLogOptions } from "./_log_options.ts";
+import { commitFilter, type LogSettings, parseLogOptions, reflogFilter } from "./_log_options.ts";
 import { LogTree } from "./_log_tree.ts";
 import { dateMode, VALUE_OPTIONS } from "./_revision_arguments.ts";
 import { excludedCommits, leftSide, startingCommits, walkHistory } from "./_walk.ts";
@@ -208,6 +208,8 @@ function showReflogs(
   tree: LogTree,
 ): void {
   let count = 0;
+  const keepsEntry = reflogFilter(settings);
+  const keepsCommit = commitFilter(settings);
   let { skip } = settings;
   for (const { name } of revs.include) {
     const plain = name.replace(/@\{.*\}$/, "") || "HEAD";
@@ -223,6 +225,8 @@ function showReflogs(
       if (settings.maxCount >= 0 && count >= settings.maxCount) return;
       const entry = entries[i]!;
       if (cli.repo.objects.describe(entry.newId)?.type !== "commit") continue;
+      if (!keepsEntry(entry.message)) continue;
+      if (keepsCommit?.(readCommit(cli.repo.objects, entry.newId)) === false) continue;
       if (skip > 0) {
         skip--;
         continue;

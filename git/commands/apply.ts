@@ -31,6 +31,7 @@ import type { DiffPair } from "../diff/tree_diff.ts";
 import { fixWhitespace } from "../diff/whitespace.ts";
 import { GitError } from "../errors.ts";
 import { type GitIndex, makeEntry, statDataOf } from "../index_file.ts";
+import type { LockFile } from "../lock_file.ts";
 import { hashObject, type ObjectId } from "../objects/hash_algorithm.ts";
 import { readBlob } from "../objects/object_store.ts";
 import { canonicalMode, isGitlinkMode } from "../objects/objects.ts";
@@ -47,12 +48,6 @@ import { removeWorktreeFile, switchTree } from "../worktree.ts";
 import { smudgeContent } from "../worktree_content.ts";
 import { Cli } from "./_cli.ts";
 import { type Options, parseOptions } from "./_options.ts";
-
-/** Which files a patch may touch, in the order given. */
-interface Limits {
-  rules: { include: boolean; pattern: ByteString }[];
-  hasInclude: boolean;
-}
 
 interface Result {
   patch: FilePatch;
@@ -73,6 +68,11 @@ class Apply {
   index: GitIndex | undefined;
   /** The state of a path after the earlier patches of the same input. */
   readonly made = new Map<ByteString, { data: Uint8Array; mode: number } | undefined>();
+
+  /** The paths that a patch of the current input removes, so that another may take their names. */
+  readonly leaving = new Set<ByteString>();
+  /** Held from the first change of the index until the last input is done. */
+  lock: LockFile | undefined;
 
   constructor(cli: Cli, o: Options) {
     this.cli = cli;
@@ -98,9 +98,9 @@ class Apply {
   }
 
   /** Content and mode before the patch. */
-  read(path: ByteString, name: ByteString): { data: Uint8Array; mode: number } {
+  read(path: ByteString, name: ByteString, asItWas = false): { data: Uint8Array; mode: number } {
     const { cli } = this;
-    if (this.made.has(path)) {
+    if (this.made.has(path) && !asItWas) {
       const known = this.made.get(path);
       if (known === undefined) throw new Exit(1, `error: ${name}: has been renamed/deleted\n`);
       return known;
@@ -137,7 +137,9 @@ class Apply {
 
   exists(path: ByteString): "index" | "worktree" | undefined {
     if (this.made.has(path)) return this.made.get(path) === undefined ? undefined : "index";
-    if (this.index?.get(path) !== undefined) return "index";
+    if (this.leaving.has(path)) return undefined;
+    const entry = this.index?.get(path);
+    if (entry !== undefined && !(entry.intentToAdd && this.cached)) return "index";
     if (this.cached) return undefined;
     const info = lstat(this.#file(path));
     return info !== undefined && !info.isDirectory ? "worktree" : undefined;
@@ -223,7 +225,7 @@ class Apply {
     }
     const before = oldPath === undefined
       ? { data: new Uint8Array(0), mode: patch.newMode ?? 0o100644 }
-      : this.read(oldPath, oldPath);
+      : this.read(oldPath, oldPath, patch.isRename || patch.isCopy);
     if (oldPath !== undefined && patch.oldMode !== undefined && before.mode !== patch.oldMode) {
       if ((before.mode & 0o170000) !== (patch.oldMode & 0o170000)) {
         throw new Exit(1, `error: ${oldPath}: wrong type\n`);
@@ -377,16 +379,14 @@ class Apply {
 function formatHunk(hunk: PatchHunk): ByteString {
   const range = (start: number, count: number): string =>
     count === 1 ? `${start}` : `${start},${count}`;
-  let out = `@@ -${range(hunk.oldStart, hunk.oldCount)} +${
-    range(hunk.newStart, hunk.newCount)
-  } @@\n`;
+  let out = `@@ -${range(hunk.oldStart, hunk.oldCount)} +${range(hunk.newStart, hunk.newCount)} @@${
+    hunk.section ?? ""
+  }\n`;
+  const lastOld = hunk.lines.findLastIndex((line) => line[0] !== "+");
+  const lastNew = hunk.lines.findLastIndex((line) => line[0] !== "-");
   hunk.lines.forEach((line, i) => {
     out += `${line}\n`;
-    const last = hunk.lines.slice(i + 1).every((other) => other[0] !== line[0] && other[0] !== " ");
-    if (
-      last && ((hunk.oldNoEnd && line[0] !== "+") || (hunk.newNoEnd && line[0] !== "-")) &&
-      i >= hunk.lines.length - 2
-    ) {
+    if ((hunk.oldNoEnd && i === lastOld) || (hunk.newNoEnd && i === lastNew)) {
       out += "\\ No newline at end of file\n";
     }
   });
@@ -561,71 +561,101 @@ function applyInputs(
       `error: unrecognized whitespace option '${mode}'\n`,
     );
   }
-  const limits: Limits = { rules: [], hasInclude: false };
-  for (const [key, value] of o.order) {
-    if ((key === "include" || key === "exclude") && typeof value === "string") {
-      limits.rules.push({ include: key === "include", pattern: value });
-      limits.hasInclude ||= key === "include";
-    }
-  }
-  const strip = o.text("p") === undefined ? undefined : Number(o.text("p"));
-  const patches: FilePatch[] = [];
-  const reportOnly =
-    (o.flag("stat") || o.flag("numstat") || o.flag("summary") || o.flag("check")) &&
-    !o.flag("apply");
-  for (const { name, text } of inputs) {
-    let parsed: FilePatch[];
-    try {
-      parsed = parsePatches(o.flag("recount") ? recountHunks(text) : text, { strip });
-    } catch (error) {
-      if (!(error instanceof GitError)) throw error;
-      throw new Exit(128, `error: ${error.message}\n`);
-    }
-    if (parsed.length === 0 && !o.flag("allow-empty")) {
-      throw new Exit(128, 'error: No valid patches in input (allow with "--allow-empty")\n');
-    }
-    if (!reportOnly || o.flag("check")) {
-      warnWhitespace(cli, name, text, mode);
-    }
-    const fromTop = /^diff --git /m.test(text);
-    for (const patch of o.flag("reverse") ? parsed.reverse() : parsed) {
-      const turned = o.flag("reverse") ? reversePatch(patch) : patch;
-      const path = turned.newName ?? turned.oldName!;
-      // In a subdirectory, Git's own patches name paths from the top, and others from there.
-      if (!fromTop) {
-        turned.oldName &&= prefix + turned.oldName;
-        turned.newName &&= prefix + turned.newName;
-      } else if (!path.startsWith(prefix)) continue;
-      const rule = limits.rules.find((one) => wildmatch(one.pattern, path, { pathname: false }));
-      if (rule === undefined ? limits.hasInclude : !rule.include) continue;
-      patches.push(turned);
-    }
-  }
-  if (mode === "fix" || mode === "strip") {
-    for (const patch of patches) {
-      const rule = whitespaceRule(cli, patch.newName ?? patch.oldName!);
-      // A file that already has CRLF keeps it in its new lines.
-      rule.crAtEol ||= patch.hunks.some(({ lines }) =>
-        lines.some((line) => !line.startsWith("+") && line.endsWith("\r"))
-      );
-      patch.hunks = patch.hunks.map((hunk) => ({
-        ...hunk,
-        lines: hunk.lines.map((line) =>
-          line.startsWith("+") ? `+${fixWhitespace(line.slice(1), rule)}` : line
-        ),
-      }));
-      // Without context lines, nothing tells whether a hunk is at the end of its file.
-      const last = patch.hunks.at(-1);
-      if (last !== undefined && rule.blankAtEof && !o.flag("unidiff-zero")) {
-        patch.hunks = patch.hunks.with(-1, withoutBlankEnd(last));
-      }
-    }
-  }
+
+  const reports = o.lastOf("stat", "numstat", "summary", "check") !== undefined;
+  const writes = !reports || o.flag("apply");
+  const checks = writes || o.flag("check");
+  const state = new Apply(cli, o);
   let code = 0;
-  if (!reportOnly || o.flag("check")) {
-    code = applyPatches(cli, o, patches, o.flag("check") && !o.flag("apply"));
+  try {
+    // Each input is applied as a whole or not at all, and stays applied when a later one fails.
+    for (const { name, text } of inputs) {
+      const patches = readPatches(o, text, prefix);
+      if (checks) {
+        patches.forEach(refuseGarbage);
+        warnWhitespace(cli, name, text, mode);
+      }
+      if (mode === "fix" || mode === "strip") fixAddedLines(cli, o, patches);
+
+      const outcome = checks ? applyPatches(state, patches, !writes) : "applied";
+      if (outcome === "failed") return 1;
+      if (outcome === "conflicts") code = 1;
+      else report(cli, o, patches);
+    }
+    if (state.lock !== undefined) cli.repo.writeIndex(state.index!, state.lock);
+    return code;
+  } finally {
+    state.lock?.rollback();
   }
-  if (code > 1) return code;
+}
+
+/** The patches of one input that the options choose, with the paths that they apply to. */
+function readPatches(o: Options, text: ByteString, prefix: ByteString): FilePatch[] {
+  const strip = o.text("p") === undefined ? undefined : Number(o.text("p"));
+  let parsed: FilePatch[];
+  try {
+    parsed = parsePatches(o.flag("recount") ? recountHunks(text) : text, { strip });
+  } catch (error) {
+    if (!(error instanceof GitError)) throw error;
+    throw new Exit(128, `error: ${error.message}\n`);
+  }
+  if (parsed.length === 0 && !o.flag("allow-empty")) {
+    throw new Exit(128, 'error: No valid patches in input (allow with "--allow-empty")\n');
+  }
+
+  const rules = o.order.filter(([key, value]) =>
+    (key === "include" || key === "exclude") && typeof value === "string"
+  );
+  const isChosen = (path: ByteString): boolean => {
+    const rule = rules.find(([, pattern]) => wildmatch(String(pattern), path, { pathname: false }));
+    return rule === undefined ? !rules.some(([key]) => key === "include") : rule[0] === "include";
+  };
+  // In a subdirectory, Git's own patches name paths from the top, and others from there.
+  const fromTop = /^diff --git /m.test(text);
+  return (o.flag("reverse") ? parsed.reverse().map(reversePatch) : parsed).filter((patch) => {
+    const path = patch.newName ?? patch.oldName!;
+    if (fromTop) return path.startsWith(prefix) && isChosen(path);
+    patch.oldName &&= prefix + patch.oldName;
+    patch.newName &&= prefix + patch.newName;
+    return isChosen(path);
+  });
+}
+
+/** Fails for a header that says something about a file, and is followed by no change. */
+function refuseGarbage(patch: FilePatch): void {
+  const { oldMode, newMode } = patch;
+  const changesMode = oldMode !== undefined && newMode !== undefined && oldMode !== newMode;
+  const changesName = patch.isNew || patch.isDelete || patch.isRename || patch.isCopy;
+  const changesContent = patch.hunks.length > 0 || patch.binary !== undefined;
+  const isBare = oldMode === undefined && newMode === undefined && patch.oldId === "";
+  if (changesMode || changesName || changesContent || isBare) return;
+  throw new Exit(128, `error: patch with only garbage at line ${patch.line}\n`);
+}
+
+/** `--whitespace=fix` */
+function fixAddedLines(cli: Cli, o: Options, patches: readonly FilePatch[]): void {
+  for (const patch of patches) {
+    const rule = whitespaceRule(cli, patch.newName ?? patch.oldName!);
+    // A file that already has CRLF keeps it in its new lines.
+    rule.crAtEol ||= patch.hunks.some(({ lines }) =>
+      lines.some((line) => !line.startsWith("+") && line.endsWith("\r"))
+    );
+    patch.hunks = patch.hunks.map((hunk) => ({
+      ...hunk,
+      lines: hunk.lines.map((line) =>
+        line.startsWith("+") ? `+${fixWhitespace(line.slice(1), rule)}` : line
+      ),
+    }));
+    // Without context lines, nothing tells whether a hunk is at the end of its file.
+    const last = patch.hunks.at(-1);
+    if (last !== undefined && rule.blankAtEof && !o.flag("unidiff-zero")) {
+      patch.hunks = patch.hunks.with(-1, withoutBlankEnd(last));
+    }
+  }
+}
+
+/** `--stat`, `--numstat` and `--summary` */
+function report(cli: Cli, o: Options, patches: readonly FilePatch[]): void {
   const format = new DiffOutput().format(cli);
   const stats = statsOf(cli, patches);
   if (o.flag("stat")) cli.out(statText(stats, format.quote));
@@ -637,16 +667,20 @@ function applyInputs(
     cli.out(formatNumStat(named, { ...format, nul: o.flag("z") }));
   }
   if (o.flag("summary")) cli.out(formatSummary(stats.map((one) => one.pair), format));
-  return code;
 }
 
 function applyPatches(
-  cli: Cli,
-  o: Options,
+  state: Apply,
   patches: readonly FilePatch[],
   checkOnly: boolean,
-): number {
-  const state = new Apply(cli, o);
+): "applied" | "conflicts" | "failed" {
+  const { cli, o } = state;
+  state.made.clear();
+  state.leaving.clear();
+  for (const { oldName, isDelete, isRename } of patches) {
+    if (oldName !== undefined && (isDelete || isRename)) state.leaving.add(state.path(oldName));
+  }
+
   const results: Result[] = [];
   let failed = false;
   const talk = o.count("verbose") > 0 || o.flag("reject");
@@ -683,80 +717,74 @@ function applyPatches(
       failed = true;
     }
   }
-  if (failed && !o.flag("reject")) return 1;
-  if (checkOnly) return failed ? 1 : 0;
+  if (failed && (checkOnly || !o.flag("reject"))) return "failed";
+  if (checkOnly) return "applied";
   if (!state.cached) state.refuseFilesInTheWay();
   const { index } = state;
-  const lock = index === undefined ? undefined : cli.repo.lockIndex();
-  let code = failed ? 1 : 0;
-  try {
-    // Removals come first, to free their names.
-    for (const { patch } of results) {
-      if (patch.oldName === undefined || !(patch.isDelete || patch.isRename)) continue;
-      const path = state.path(patch.oldName);
-      index?.remove(path);
-      if (!state.cached) {
-        const repository = cli.findRepository();
-        if (repository?.paths.workTree !== undefined) removeWorktreeFile(repository, path);
-        else Deno.removeSync(nativePath(`${cli.startDirectory}/${path}`));
-      }
+  if (index !== undefined) state.lock ??= cli.repo.lockIndex();
+  // Removals come first, to free their names.
+  for (const { patch } of results) {
+    if (patch.oldName === undefined || !(patch.isDelete || patch.isRename)) continue;
+    const path = state.path(patch.oldName);
+    index?.remove(path);
+    if (!state.cached) {
+      const repository = cli.findRepository();
+      if (repository?.paths.workTree !== undefined) removeWorktreeFile(repository, path);
+      else Deno.removeSync(nativePath(`${cli.startDirectory}/${path}`));
     }
-    for (const result of results) {
-      const { patch, data, mode } = result;
-      if (patch.newName === undefined || data === undefined) {
-        if (talk) cli.err(`Applied patch ${patch.oldName} cleanly.\n`);
-        continue;
-      }
-      const path = state.path(patch.newName);
-      if (!state.cached) state.write(path, data, mode);
-      if (index !== undefined) {
-        if (result.stages !== undefined) {
-          index.remove(path);
-          result.stages.forEach((id, i) => {
-            if (id !== undefined) {
-              index.add(makeEntry(path, mode, id, i + 1), { keepDirectoryConflicts: true });
-            }
-          });
-          code = 1;
-        } else {
-          const id = isGitlinkMode(mode)
-            ? /^Subproject commit ([0-9a-f]{40,64})/.exec(toByteString(data))?.[1] ??
-              die(`corrupt patch for submodule ${path}`)
-            : cli.repo.objects.write("blob", data);
-          const info = state.cached ? undefined : lstat(cli.repo.worktreePath(path));
-          index.add({
-            ...makeEntry(path, mode, id),
-            ...(info === undefined ? {} : { stat: statDataOf(info) }),
-          });
-        }
-      }
-      if (index === undefined && patch.isNew && o.flag("intent-to-add")) {
-        cli.findRepository()?.updateIndex((own) => own.add(intendedEntry(cli, path, mode)));
-      }
-      if (result.rejected.length > 0) {
-        code = 1;
-        const count = result.rejected.length;
-        cli.err(`Applying patch ${path} with ${count} reject${count === 1 ? "" : "s"}...\n`);
-        patch.hunks.forEach((hunk, i) =>
-          cli.err(
-            result.rejected.includes(hunk)
-              ? `Rejected hunk #${i + 1}.\n`
-              : `Hunk #${i + 1} applied cleanly.\n`,
-          )
-        );
-        const head = `diff a/${path} b/${path}\t(rejected hunks)\n`;
-        const file = cli.findRepository()?.worktreePath(path) ?? `${cli.startDirectory}/${path}`;
-        writeFile(`${file}.rej`, head + result.rejected.map(formatHunk).join(""));
-      } else if (talk) cli.err(`Applied patch ${path} cleanly.\n`);
-    }
-    for (const result of results) {
-      if (result.stages !== undefined) cli.err(`U ${state.path(result.patch.newName!)}\n`);
-    }
-    if (index !== undefined && lock !== undefined) cli.repo.writeIndex(index, lock);
-  } finally {
-    lock?.rollback();
   }
-  return code;
+  for (const result of results) {
+    const { patch, data, mode } = result;
+    if (patch.newName === undefined || data === undefined) {
+      if (talk) cli.err(`Applied patch ${patch.oldName} cleanly.\n`);
+      continue;
+    }
+    const path = state.path(patch.newName);
+    if (!state.cached) state.write(path, data, mode);
+    if (index !== undefined) {
+      if (result.stages !== undefined) {
+        index.remove(path);
+        result.stages.forEach((id, i) => {
+          if (id !== undefined) {
+            index.add(makeEntry(path, mode, id, i + 1), { keepDirectoryConflicts: true });
+          }
+        });
+      } else {
+        const id = isGitlinkMode(mode)
+          ? /^Subproject commit ([0-9a-f]{40,64})/.exec(toByteString(data))?.[1] ??
+            die(`corrupt patch for submodule ${path}`)
+          : cli.repo.objects.write("blob", data);
+        const info = state.cached ? undefined : lstat(cli.repo.worktreePath(path));
+        index.add({
+          ...makeEntry(path, mode, id),
+          ...(info === undefined ? {} : { stat: statDataOf(info) }),
+        });
+      }
+    }
+    if (index === undefined && patch.isNew && o.flag("intent-to-add")) {
+      cli.findRepository()?.updateIndex((own) => own.add(intendedEntry(cli, path, mode)));
+    }
+    if (result.rejected.length > 0) {
+      failed = true;
+      const count = result.rejected.length;
+      cli.err(`Applying patch ${path} with ${count} reject${count === 1 ? "" : "s"}...\n`);
+      patch.hunks.forEach((hunk, i) =>
+        cli.err(
+          result.rejected.includes(hunk)
+            ? `Rejected hunk #${i + 1}.\n`
+            : `Hunk #${i + 1} applied cleanly.\n`,
+        )
+      );
+      const head = `diff a/${path} b/${path}\t(rejected hunks)\n`;
+      const file = cli.findRepository()?.worktreePath(path) ?? `${cli.startDirectory}/${path}`;
+      writeFile(`${file}.rej`, head + result.rejected.map(formatHunk).join(""));
+    } else if (talk) cli.err(`Applied patch ${path} cleanly.\n`);
+  }
+  for (const result of results) {
+    if (result.stages !== undefined) cli.err(`U ${state.path(result.patch.newName!)}\n`);
+  }
+  if (failed) return "failed";
+  return results.some(({ stages }) => stages !== undefined) ? "conflicts" : "applied";
 }
 
 /** The tree that a patch makes of another; `undefined` when it does not apply. */

@@ -69,6 +69,9 @@ export function run(cli: Cli, args: ByteString[]): number | Promise<number> {
   if (!FORMATS.includes(format) && !custom.includes(format)) {
     die(`Unknown archive format '${format}'`);
   }
+  if (format === "tar" && level !== undefined) {
+    die(`Argument not supported for format 'tar': -${level}`);
+  }
   const { repo } = cli;
   const store = repo.objects;
   const id = cli.tryRevision(treeish);

@@ -7,6 +7,7 @@ import type { ByteString } from "../_bytes.ts";
 import { Bisect, FOUND } from "../verbs/bisect.ts";
 import { Exit } from "../verbs/context.ts";
 import type { Cli } from "./_cli.ts";
+import { subcommandError } from "./_options.ts";
 
 const USAGE =
   "git bisect [help|start|bad|good|new|old|terms|skip|next|reset|visualize|view|replay|log|run]";
@@ -70,7 +71,6 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
       if (["good", "bad", "old", "new", good, bad].includes(word)) {
         return done(await run.state(word, rest));
       }
-      cli.out(`usage: ${USAGE}\n`);
-      return 1;
+      throw subcommandError(word, USAGE);
   }
 }

@@ -63,7 +63,7 @@ export function run(cli: Cli, args: ByteString[], command: string): number {
   let start: ObjectId | undefined;
   const stop: ObjectId[] = [];
   for (const rev of revs) {
-    const parsed = parseRevs(cli, [rev]);
+    const parsed = parseRevs(cli, [rev], { onlyRevisions: true });
     for (const { id } of parsed.include) start = peelTo(repo.objects, id, "commit");
     for (const id of parsed.exclude) stop.push(peelTo(repo.objects, id, "commit")!);
   }

@@ -17,6 +17,7 @@ import { parseFilter, type RevListOptions, walkCommits, walkObjects } from "../r
 import { formatBundleHeader, parseBundleHeader, readBundleHeader } from "../transport/bundle.ts";
 import { PackReceiver } from "../transport/pack_receiver.ts";
 import { thinBases } from "../transport/thin_bases.ts";
+import { missingPrerequisites, requirePrerequisites } from "../verbs/_connect.ts";
 import { parseRevs } from "../verbs/_revisions.ts";
 import { die, Exit } from "../verbs/context.ts";
 import type { Cli } from "./_cli.ts";
@@ -68,12 +69,10 @@ function create(cli: Cli, args: ByteString[]): number {
     else if (name === "--max-age") walk.since = Number(value());
     else if (name === "--min-age") walk.until = Number(value());
     else if (name === "--filter") filterText = value();
-    else if (
-      name === "--date-order" || name === "--topo-order"
-    ) { /* The order of a pack is its own. */ } else {throw new Exit(
-        128,
-        `error: unrecognized argument: ${word}\n`,
-      );}
+    else if (name !== "--date-order" && name !== "--topo-order") {
+      // Those two are accepted, since the order of a pack is its own.
+      throw new Exit(1, `error: unrecognized argument: ${word}\n`);
+    }
   }
   const commits: ObjectId[] = [];
   const others: { id: ObjectId; name: ByteString }[] = [];
@@ -193,29 +192,6 @@ function open(cli: Cli, file: ByteString): OpenBundle {
   }
 }
 
-/** Prerequisites that are missing or that no ref reaches. */
-function missing(cli: Cli, header: OpenBundle["header"]): { id: ObjectId; comment: ByteString }[] {
-  const { repo } = cli;
-  const absent = header.prerequisites.filter(({ id }) => !repo.objects.has(id));
-  if (absent.length > 0 || header.prerequisites.length === 0) return absent;
-  const tips = repo.refs.list().filter((ref) => !ref.broken).map((ref) =>
-    peelTo(repo.objects, ref.id, "commit")
-  ).filter((id): id is string => id !== undefined);
-  const head = repo.head();
-  if (head !== undefined) tips.push(head);
-  const wanted = new Set(header.prerequisites.map(({ id }) => id));
-  for (const { id } of walkCommits(repo.objects, { include: tips })) {
-    wanted.delete(id);
-    if (wanted.size === 0) break;
-  }
-  return header.prerequisites.filter(({ id }) => wanted.has(id));
-}
-
-function complain(cli: Cli, list: readonly { id: ObjectId; comment: ByteString }[]): void {
-  cli.err("error: Repository lacks these prerequisite commits:\n");
-  for (const { id, comment } of list) cli.err(`error: ${id} ${comment}\n`);
-}
-
 function listed(
   cli: Cli,
   refs: readonly { id: ObjectId; name: ByteString }[],
@@ -234,11 +210,8 @@ function verify(cli: Cli, args: ByteString[]): number {
     throw new Exit(1, "error: need a repository to verify a bundle\n");
   }
   const { header } = open(cli, file);
-  const absent = missing(cli, header);
-  if (absent.length > 0) {
-    if (!o.flag("quiet")) complain(cli, absent);
-    return 1;
-  }
+  if (o.flag("quiet") && missingPrerequisites(cli.repo, header).length > 0) return 1;
+  requirePrerequisites(cli, header);
   if (!o.flag("quiet")) {
     const { refs, prerequisites } = header;
     cli.out(
@@ -294,11 +267,7 @@ function take(
   names: readonly ByteString[],
 ): number {
   const { repo } = cli;
-  const absent = missing(cli, header);
-  if (absent.length > 0) {
-    complain(cli, absent);
-    return 1;
-  }
+  requirePrerequisites(cli, header);
   using receiver = new PackReceiver(repo.objects.directory, repo.algorithm, {
     store: repo.objects,
     fsync: repo.fsync,

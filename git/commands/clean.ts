@@ -52,10 +52,15 @@ export function run(cli: Cli, args: ByteString[]): number {
     pathspec: spec,
     emptyDirectories: o.flag("d"),
   });
-  const chosen = o.flag("X")
-    ? found.ignored
-    : sparingIgnored(found.untracked, () =>
-      listUntracked(repo, index, { collapse: false, ignored: true, rules, pathspec: spec }));
+  const chosen = o.flag("X") ? found.ignored : sparingIgnored(
+    found.untracked,
+    () => listUntracked(repo, index, { collapse: false, ignored: true, rules, pathspec: spec }),
+    (path) =>
+      listDirectory(repo.worktreePath(path.slice(0, -1))).filter(({ isDirectory }) => isDirectory)
+        .map(({ name }) => path + name)
+        .filter((folder) => !rules.isIgnored(folder, true) && (spec?.matches(folder, true) ?? true))
+        .map((folder) => `${folder}/`),
+  );
   const quoteHigh = cli.config.bool("core.quotepath", true);
   const run: CleanRun = {
     cli,
@@ -88,6 +93,7 @@ interface CleanRun {
 function sparingIgnored(
   untracked: ByteString[],
   list: () => { untracked: ByteString[]; ignored: ByteString[] },
+  foldersIn: (path: ByteString) => ByteString[],
 ): ByteString[] {
   if (!untracked.some((path) => path.endsWith("/"))) return untracked;
   const { untracked: files, ignored } = list();
@@ -106,7 +112,9 @@ function sparingIgnored(
       }
       return file;
     });
-    return [...new Set(inside)];
+    // Folders without files are in neither list.
+    const folders = [...kept].filter((one) => one.startsWith(path)).flatMap(foldersIn);
+    return [...new Set([...inside, ...folders.filter((one) => !kept.has(one))])].sort();
   });
 }
 

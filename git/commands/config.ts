@@ -323,6 +323,18 @@ function originOf(cli: Cli, o: Options, entry: ConfigEntry): ByteString {
   return out;
 }
 
+/** The expression of `--get-regexp`, whose section and name match in lower case as keys do. */
+function keyPattern(text: ByteString): PosixRegex {
+  const at = Math.max(0, text.lastIndexOf("."));
+  const source = text.slice(0, at).replace(/^[^.[\\]*/, (head) => head.toLowerCase()) +
+    text.slice(at).toLowerCase();
+  try {
+    return new PosixRegex(source, { extended: true });
+  } catch {
+    throw new Exit(6, `error: invalid key pattern: ${text}\n`);
+  }
+}
+
 function valueTest(o: Options, pattern: ByteString | undefined): (value: ByteString) => boolean {
   if (pattern === undefined) return () => true;
   if (o.flag("fixed-value")) return (value) => value === pattern;
@@ -336,13 +348,13 @@ function valueTest(o: Options, pattern: ByteString | undefined): (value: ByteStr
   return (value) => expression.test(value) !== negate;
 }
 
-function checkedKey(text: ByteString): ByteString {
+function checkedKey(text: ByteString, incompleteCode = 2): ByteString {
   try {
     return canonicalKey(text);
   } catch (error) {
     if (error instanceof GitError) {
       throw new Exit(
-        error.message.startsWith("key does not") ? 2 : 1,
+        error.message.startsWith("key does not") ? incompleteCode : 1,
         `error: ${error.message}\n`,
       );
     }
@@ -377,7 +389,7 @@ export function run(cli: Cli, args: ByteString[]): number {
       return 0;
     case "get":
     case "get-all": {
-      const name = checkedKey(rest[0]!);
+      const name = checkedKey(rest[0]!, 1);
       const test = valueTest(o, rest[1]);
       const found = load().entries.filter((entry) => entry.key === name && test(entry.value ?? ""));
       if (found.length === 0) {
@@ -394,14 +406,7 @@ export function run(cli: Cli, args: ByteString[]): number {
       return 0;
     }
     case "get-regexp": {
-      const at = rest[0]!.lastIndexOf(".");
-      const pattern = new PosixRegex(
-        at < 0
-          ? rest[0]!.toLowerCase()
-          : rest[0]!.slice(0, at).replace(/^[^.[\\]*/, (head) => head.toLowerCase()) +
-            rest[0]!.slice(at).toLowerCase(),
-        { extended: true },
-      );
+      const pattern = keyPattern(rest[0]!);
       const test = valueTest(o, rest[1]);
       const found = load().entries.filter((entry) =>
         pattern.test(entry.key) && test(entry.value ?? "")

@@ -22,7 +22,10 @@ import type { Cli } from "./_cli.ts";
 import { parseDiffOptions } from "./_diff_arguments.ts";
 import { diffResult, showUnmerged, unmergedPairs } from "./_diff_result.ts";
 import { combinedDiff } from "./_log_tree.ts";
+import { usageError } from "./_options.ts";
 import { VALUE_OPTIONS } from "./_revision_arguments.ts";
+
+const USAGE = "git diff [<options>] [<commit>] [--] [<path>...]";
 
 /** `git diff` */
 export function run(cli: Cli, args: ByteString[]): number {
@@ -39,20 +42,16 @@ export function run(cli: Cli, args: ByteString[]): number {
   d.applyConfig(cli);
   let mergeBase = false;
   let base = 0;
+  let showsIntended = false;
   const unknown = rest.filter((option) => {
     if (option === "--merge-base") return !(mergeBase = true);
+    if (option === "--ita-visible-in-index") return !(showsIntended = true);
     const stage = option === "--base" ? 1 : option === "--ours" ? 2 : option === "--theirs" ? 3 : 0;
     if (stage > 0) base = stage;
     return stage === 0 && option !== "-q" && option !== "-0";
   });
-  if (unknown.length > 0) {
-    throw new Exit(
-      129,
-      `error: invalid option: ${
-        unknown[0]
-      }\nusage: git diff [<options>] [<commit>] [--] [<path>...]\n`,
-    );
-  }
+  if (unknown.length > 0) throw usageError(`error: invalid option: ${unknown[0]}`, USAGE);
+  if (revs.symmetric !== undefined && revs.include.length > 2) throw usageError("", USAGE);
   if (!d.given) d.patch = true;
   const { repo } = cli;
   const store = repo.objects;
@@ -79,6 +78,10 @@ export function run(cli: Cli, args: ByteString[]): number {
       : peelTo(store, revs.names[1].id, "commit")!;
     trees[0] = commitLinks(store, mergeBases(store, a, [b])[0] ?? die("no merge base found")).tree;
   }
+  const comparesBlobs = blobs.length + revs.paths.length === 2 && trees.length === 0;
+  if (blobs.length > 2) die(`more than two blobs given: '${blobs[2]!.name}'`);
+  if (blobs.length > 0 && !comparesBlobs) throw usageError("", USAGE);
+
   let pairs: DiffPair[];
   const unchanged: DiffPair[] = [];
   if (blobs.length === 2) {
@@ -121,6 +124,8 @@ export function run(cli: Cli, args: ByteString[]): number {
     }
   } else {
     const index = repo.readIndex();
+    // The index is not written back, so this only shows such entries as the empty files that they name.
+    for (const entry of showsIntended ? index.entries : []) entry.intentToAdd = false;
     if (trees.length === 1 || d.cached) {
       const head = trees[0] ??
         (repo.head() === undefined ? undefined : commitLinks(store, repo.head()!).tree);

@@ -5,20 +5,23 @@
  */
 import type { ByteString } from "../_bytes.ts";
 import { diffIndexWorktree } from "../status.ts";
-import { makePathspec } from "../verbs/_revisions.ts";
+import { makePathspec, parseRevs } from "../verbs/_revisions.ts";
 import type { Cli } from "./_cli.ts";
 import { parseDiffOptions } from "./_diff_arguments.ts";
 import { diffResult, showUnmerged, unmergedPairs } from "./_diff_result.ts";
+import { usageError } from "./_options.ts";
+import { VALUE_OPTIONS } from "./_revision_arguments.ts";
 
 /** `git diff-files` */
 export function run(cli: Cli, args: ByteString[]): number {
   cli.needWorkTree();
-  const dashes = args.indexOf("--");
-  const options = (dashes < 0 ? args : args.slice(0, dashes)).filter((one) => one.startsWith("-"));
-  const paths = [
-    ...(dashes < 0 ? args : args.slice(0, dashes)).filter((one) => !one.startsWith("-")),
-    ...(dashes < 0 ? [] : args.slice(dashes + 1)),
-  ];
+  const { names, paths, rest: options } = parseRevs(cli, args, { takesValue: VALUE_OPTIONS });
+  if (names.length > 0) {
+    throw usageError(
+      "",
+      "git diff-files [-q] [-0 | -1 | -2 | -3 | -c | --cc] [<common-diff-options>] [<path>...]",
+    );
+  }
   const { diff: d, rest } = parseDiffOptions(cli, options);
   const base = rest.includes("-1") || rest.includes("--base")
     ? 1

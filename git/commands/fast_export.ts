@@ -155,7 +155,7 @@ export function run(cli: Cli, args: ByteString[]): number {
   exportCommits(stream, walked, shown, sourceOf, { diff, spec, noData });
   // Tags, and refs at commits that were written under another name.
   const signedMode = o.text("signed-tags") ?? "abort";
-  exportTags(stream, tags, signedMode);
+  exportTags(stream, tags, signedMode, spec);
   const written = new Set(walked.map(({ id }) => id));
   for (const { name, commit } of [...extraRefs].reverse()) {
     if (!written.has(commit) && !marks.has(commit)) continue;
@@ -182,16 +182,35 @@ function exportTags(
   stream: Stream,
   tags: { name: ByteString; id: ObjectId }[],
   signedMode: string,
+  pathspec: Pathspec | undefined,
 ): void {
   const { cli, o, store, marks, original, assign, mark, renamed, tick } = stream;
   for (const { name, id } of [...tags].reverse()) {
     const tag = readTag(store, id);
     let target = tag.object;
-    if (store.describe(target)?.type === "tag") target = peelTo(store, target, "commit") ?? target;
-    if (!marks.has(target) && store.describe(target)?.type !== "blob") {
+    const deletion = `reset ${renamed(name)}\nfrom ${store.algorithm.zero}\n\n`;
+    if (peelTo(store, id, "commit") === undefined && peelTo(store, id, "tree") !== undefined) {
+      cli.warn(
+        `Omitting tag ${id},\nsince tags of trees (or tags of tags of trees, etc.) are not supported.`,
+      );
+      continue;
+    }
+    if (!marks.has(target) && tag.type !== "blob") {
       const mode = o.text("tag-of-filtered-object") ?? "abort";
       if (mode === "drop") continue;
-      die(`tag ${id} tags unexported object; use --tag-of-filtered-object=<mode> to handle it`);
+      if (mode !== "rewrite") {
+        die(`tag ${id} tags unexported object; use --tag-of-filtered-object=<mode> to handle it`);
+      }
+      if (tag.type === "tag") {
+        die("Error: Cannot export nested tags unless --mark-tags is specified.");
+      }
+
+      const [nearest] = walkCommits(store, { include: [target], pathspec });
+      if (nearest === undefined) {
+        cli.out(deletion);
+        continue;
+      }
+      target = nearest.id;
     }
     let message = tag.message;
     const signature = message.indexOf("-----BEGIN PGP SIGNATURE-----");
@@ -204,6 +223,7 @@ function exportTags(
       if (signedMode.endsWith("strip")) message = message.slice(0, signature);
     }
     const data = fromByteString(message);
+    if (tag.type === "tag") cli.out(deletion);
     cli.out(`tag ${renamed(name).replace(/^refs\/tags\//, "")}\n`);
     if (o.flag("mark-tags")) cli.out(`mark :${assign(id)}\n`);
     cli.out(`from ${mark(target)}\n`);
@@ -347,7 +367,13 @@ function collectRefs(
     }
     if (!full.startsWith("refs/") && commit !== undefined) full = name;
     if (store.describe(id)?.type === "tag") {
-      if (!tags.some((tag) => tag.name === full)) tags.push({ name: full, id });
+      // A tag of a tag is written after the inner one, under the same name.
+      const isNew = !tags.some((tag) => tag.name === full);
+      for (
+        let at = id;
+        isNew && store.describe(at)?.type === "tag";
+        at = readTag(store, at).object
+      ) tags.push({ name: full, id: at });
       if (commit !== undefined && !sourceOf.has(commit)) {
         sourceOf.set(commit, full);
         queue.push(commit);

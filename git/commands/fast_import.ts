@@ -36,6 +36,8 @@ interface Node {
 interface Branch {
   tip: ObjectId | undefined;
   root: Node;
+  /** Whether a reset to the zero id asked for its ref to go. */
+  isDeleted?: boolean;
 }
 
 const MAX_LINE = 1 << 20;
@@ -220,7 +222,7 @@ class Importer {
       when = `${parsed.time} ${parsed.zone}`;
     }
     const who = text.slice(0, end + 1);
-    return `${who.startsWith("<") ? ` ${who}`.trimStart() : who} ${when}`;
+    return `${who.startsWith("<") ? ` ${who}` : who} ${when}`;
   }
 
   branch(name: ByteString): Branch {
@@ -538,7 +540,8 @@ class Importer {
     if (from === undefined) this.#load(branch, undefined);
     else if (/^0+$/.test(from)) {
       this.#load(branch, undefined);
-      this.branches.set(name, branch);
+      branch.isDeleted = true;
+      this.tags.delete(name.replace(/^refs\/tags\//, ""));
     } else {
       const text = from.replace(/\^0$/, "");
       const id = text.startsWith(":") ? this.#object(text) : this.#commitish(text);
@@ -617,10 +620,10 @@ class Importer {
     const { refs, algorithm } = cli.repo;
     this.#store.flush();
     let failed = false;
-    for (const [name, { tip }] of this.branches) {
+    for (const [name, { tip, isDeleted }] of this.branches) {
       const before = refs.id(name);
       if (tip === undefined) {
-        if (before !== undefined && this.force) refs.update({ name, newId: algorithm.zero });
+        if (before !== undefined && isDeleted) refs.update({ name, newId: algorithm.zero });
         continue;
       }
       if (before === tip) continue;

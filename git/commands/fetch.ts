@@ -13,7 +13,7 @@ const USAGE =
   "git fetch [<options>] [<repository> [<refspec>...]]\n   or: git fetch [<options>] <group>\n   or: git fetch --multiple [<options>] [(<repository> | <group>)...]\n   or: git fetch --all [<options>]";
 
 const SPECS =
-  "v,verbose+ q,quiet all set-upstream a,append atomic upload-pack= f,force m,multiple t,tags n .j,jobs= prefetch p,prune P,prune-tags recurse-submodules? submodule-prefix= dry-run ^porcelain write-fetch-head k,keep u,update-head-ok progress depth= shallow-since= shallow-exclude* deepen= unshallow refetch update-shallow refmap* o,server-option* &4,ipv4 &6,ipv6 negotiation-tip* negotiate-only filter= auto-maintenance auto-gc show-forced-updates write-commit-graph stdin";
+  "v,verbose+ q,quiet all set-upstream a,append atomic upload-pack= f,force m,multiple t,tags n .j,jobs= prefetch p,prune P,prune-tags recurse-submodules? submodule-prefix= recurse-submodules-default= dry-run ^porcelain write-fetch-head k,keep u,update-head-ok progress depth= shallow-since= shallow-exclude* deepen= unshallow refetch update-shallow refmap* o,server-option* &4,ipv4 &6,ipv6 negotiation-tip* negotiate-only filter= auto-maintenance auto-gc show-forced-updates write-commit-graph stdin";
 
 /** `git fetch` */
 export async function run(cli: Cli, args: ByteString[]): Promise<number> {
@@ -63,6 +63,7 @@ export function fetchOptions(o: Options): FetchOptions {
     writeFetchHead: o.toggle("write-fetch-head"),
     filter: o.negated("filter") ? false : o.text("filter"),
     recurseSubmodules: o.optional("recurse-submodules"),
+    recurseSubmodulesDefault: o.text("recurse-submodules-default"),
     submodulePrefix: o.text("submodule-prefix"),
     autoMaintenance: o.toggle("auto-maintenance") ?? o.toggle("auto-gc"),
   };

@@ -10,6 +10,7 @@ import { removeRedundant } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo, readCommit, readTag } from "../objects/object_store.ts";
 import { type Commit, formatTag, parseSignature } from "../objects/objects.ts";
+import type { RefUpdate } from "../refs/ref_store.ts";
 import { prettyRef } from "../refspec.ts";
 import { walkCommits } from "../rev_list.ts";
 import { expandRef, findInTree } from "../revision.ts";
@@ -43,6 +44,8 @@ class Rewriter {
   readonly #env: Record<string, string>;
   /** The replacements of each commit: none, one, or the parents of a skipped merge. */
   readonly map = new Map<ObjectId, ObjectId[]>();
+  /** The committer of the last commit that was rewritten. */
+  lastCommitter: ByteString | undefined;
 
   constructor(cli: Cli, o: Options, directory: ByteString) {
     this.#cli = cli;
@@ -123,6 +126,7 @@ class Rewriter {
     const commit = readCommit(cli.repo.objects, id);
     this.#env.GIT_COMMIT = id;
     const people = this.#people(commit);
+
     const tree = await this.#tree(commit.tree);
     let mapped = [...new Set(commit.parents.flatMap((parent) => this.map.get(parent) ?? parent))];
     if (o.given("subdirectory-filter")) mapped = removeRedundant(cli.repo.objects, mapped);
@@ -133,6 +137,7 @@ class Rewriter {
     const message = this.filter("msg-filter", commit.message);
     const dropped = o.lastOf("prune-empty", "subdirectory-filter") && parents.length < 2 &&
       tree === cli.treeOf(parents[0]);
+    if (!(dropped && o.given("subdirectory-filter"))) this.lastCommitter = people.committer;
     const result = dropped
       ? parents
       : o.given("commit-filter")
@@ -176,6 +181,37 @@ function rewriteTags(cli: Cli, rewriter: Rewriter): void {
   }
 }
 
+/** Moves a ref to its rewritten commit, and keeps the old one below `backups`. */
+function rewriteRef(
+  cli: Cli,
+  o: Options,
+  rewriter: Rewriter,
+  name: ByteString,
+  backups: ByteString,
+): void {
+  const { refs, objects, algorithm: { zero } } = cli.repo;
+  const oldId = refs.id(name)!;
+  const commit = peelTo(objects, oldId, "commit") ?? oldId;
+  const [newId = zero] = rewriter.map.get(commit) ?? [commit];
+  if (newId === commit) return;
+
+  const updates: RefUpdate[] = [{
+    name: backups + name,
+    newId: commit,
+    message: "filter-branch: backup",
+  }];
+  if (commit === oldId || newId === zero) {
+    updates.push({ name, oldId, newId, message: "filter-branch: rewrite" });
+  } else if (!o.given("tag-name-filter")) {
+    cli.err(
+      "WARNING: You said to rewrite tagged commits, but not the corresponding tag.\n" +
+        "WARNING: Perhaps use '--tag-name-filter cat' to rewrite the tag.\n",
+    );
+  }
+  refs.transaction(updates);
+  cli.out(`Ref '${name}' was ${newId === zero ? "deleted" : "rewritten"}\n`);
+}
+
 /** `git filter-branch` */
 export async function run(cli: Cli, args: ByteString[]): Promise<number> {
   const o = parseOptions(
@@ -212,19 +248,11 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
       reverse: true,
     })
   ) await rewriter.rewrite(id);
+  // In Git's script, the variables of the last commit are still set when the reflogs are written.
+  const { lastCommitter } = rewriter;
+  if (lastCommitter !== undefined) refs.options.who = () => lastCommitter;
   const before = cli.treeOf(repo.head());
-  for (const name of names) {
-    const oldId = refs.id(name)!;
-    const [newId = zero] = rewriter.map.get(oldId) ?? [oldId];
-    if (newId === oldId) continue;
-    refs.transaction([{ name: backups + name, newId: oldId }, {
-      name,
-      oldId,
-      newId,
-      message: "filter-branch: rewrite",
-    }]);
-    cli.out(`Ref '${name}' was ${newId === zero ? "deleted" : "rewritten"}\n`);
-  }
+  for (const name of names) rewriteRef(cli, o, rewriter, name, backups);
   if (o.given("tag-name-filter")) rewriteTags(cli, rewriter);
   if (!repo.bare) {
     repo.updateIndex((index) => switchTree(repo, index, before, cli.treeOf(repo.head())));

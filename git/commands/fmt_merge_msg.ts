@@ -5,7 +5,13 @@
  */
 import { currentBranch } from "../revision.ts";
 import type { ByteString } from "../_bytes.ts";
-import { fetchedHeads, logLength, mergeLog, mergeTitle } from "../verbs/merging/_merge_message.ts";
+import {
+  fetchedHeads,
+  logLength,
+  mergeLog,
+  mergeTitle,
+  tagMessages,
+} from "../verbs/merging/_merge_message.ts";
 import type { Cli } from "./_cli.ts";
 import { parseOptions } from "./_options.ts";
 
@@ -21,7 +27,7 @@ export function run(cli: Cli, args: ByteString[]): number {
   if (heads.length === 0) return 0;
   const title = mergeTitle(cli, heads, o.text("into-name") ?? currentBranch(cli.repo));
   cli.out(
-    (o.given("message") ? `${o.text("message")}\n` : title) +
+    (o.given("message") ? `${o.text("message")}\n` : title) + tagMessages(cli, heads) +
       mergeLog(cli, heads, logLength(cli, o.optional("log"))),
   );
   return 0;

@@ -66,6 +66,8 @@ export function run(cli: Cli, args: ByteString[]): number {
   sortRows(cli, rows, keys.length > 0 ? [...keys].reverse() : ["refname"], o.flag("ignore-case"));
   if (count !== undefined && Number(count) > 0) rows = rows.slice(0, Number(count));
   const format = o.text("format") ?? "%(objectname) %(objecttype)\t%(refname)";
+  const [unclosed] = /%\([^)]*$/.exec(format.replaceAll("%%", "")) ?? [];
+  if (unclosed !== undefined) throw usageError(`error: malformed format string ${unclosed}`, usage);
   if (quoting[0] !== undefined && quoting[0] !== "perl" && /%\(\*?raw\)/.test(format)) {
     die(`--format=${format} cannot be used with --python, --shell, --tcl`);
   }

@@ -10,13 +10,15 @@ import { parseBool } from "../config.ts";
 import { formatDate } from "../date.ts";
 import { patchId } from "../diff/patch_id.ts";
 import { diffTrees } from "../diff/tree_diff.ts";
-import { commitLinks } from "../merge_base.ts";
+import { unlessFailing } from "../errors.ts";
+import { commitLinks, isAncestor, mergeBases } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo, readCommit } from "../objects/object_store.ts";
 import { type Commit, parseSignature, type Signature } from "../objects/objects.ts";
 import { foldWords, subjectOf } from "../pretty.ts";
 import { walkCommits } from "../rev_list.ts";
 import type { DiffOutput } from "../verbs/_diff_output.ts";
+import { outputOf } from "../verbs/_nested.ts";
 import { makePathspec, parseRevs } from "../verbs/_revisions.ts";
 import { die, Exit } from "../verbs/context.ts";
 import type { Cli } from "./_cli.ts";
@@ -63,6 +65,8 @@ interface PatchOptions {
   noStat: boolean;
   quiet: boolean;
   description: ByteString;
+  /** The commit that the series applies to, or `auto`. */
+  base: ByteString | undefined;
 }
 
 const PATCH_OPTIONS = optionTable<PatchOptions>({
@@ -111,7 +115,9 @@ const PATCH_OPTIONS = optionTable<PatchOptions>({
   "-p --no-stat": (o) => o.noStat = true,
   "-q --quiet": (o) => o.quiet = true,
   "--progress": () => {},
-  "--base --cover-from-description": (_, { cli, name, value }) =>
+  "--base": (o, { value }) => o.base = value(),
+  "--no-base": (o) => o.base = undefined,
+  "--cover-from-description": (_, { cli, name, value }) =>
     cli.warn(`${name}=${value()} is not supported by this Git and is ignored`),
 });
 
@@ -158,6 +164,7 @@ function parsePatchOptions(cli: Cli, args: readonly ByteString[]): [PatchOptions
     noStat: false,
     quiet: false,
     description: "",
+    base: undefined,
   };
   const coverSetting = config.entry("format.coverletter");
   if (coverSetting?.value === "auto") o.coverAuto = true;
@@ -205,7 +212,7 @@ function addresses(label: string, list: readonly ByteString[]): ByteString {
 }
 
 /** `git format-patch` */
-export function run(cli: Cli, args: ByteString[]): number {
+export async function run(cli: Cli, args: ByteString[]): Promise<number> {
   const [o, rest] = parsePatchOptions(cli, args);
   const revs = parseRevs(cli, rest, { takesValue: VALUE_OPTIONS });
   const { diff, rest: logArguments } = parseDiffOptions(cli, revs.rest);
@@ -243,6 +250,9 @@ export function run(cli: Cli, args: ByteString[]): number {
 
   const total = commits.length;
   if (total === 0) return 0;
+  let baseInfo = o.base === undefined
+    ? ""
+    : await describeBase(cli, o.base, commits.map(({ id }) => id));
   if (!diff.given || (!diff.anyOutput && !diff.noPatch)) {
     diff.patch = diff.given = true;
     if (!o.noStat) diff.stat = diff.summary = true;
@@ -310,6 +320,11 @@ export function run(cli: Cli, args: ByteString[]): number {
     if (!o.quiet) cli.out(`${shownName}\n`);
     return true;
   };
+  // It goes into the first mail only.
+  const showBase = (): void => {
+    cli.out(baseInfo);
+    baseInfo = "";
+  };
   const signature = (): void => {
     if (o.signature !== "") cli.out(`-- \n${o.signature.replace(/\n?$/, "\n")}\n`);
   };
@@ -323,6 +338,7 @@ export function run(cli: Cli, args: ByteString[]): number {
       o.numberedFiles ? "0" : fileName(mail.nr, "cover-letter"),
       () => {
         coverLetter(cli, { mail, head, ordered, diff, pathspec, o });
+        showBase();
         signature();
         return true;
       },
@@ -345,6 +361,7 @@ export function run(cli: Cli, args: ByteString[]): number {
     write(fileName(mail.nr, subjectOf(readCommit(store, commit.id).message)), () => {
       const shown = tree.show(commit);
       if (!shown) return false;
+      showBase();
       if (mail.mimeBoundary !== undefined) {
         cli.out(`\n--${MIME_BOUNDARY_LEADER}${mail.mimeBoundary}--\n\n\n`);
       } else signature();
@@ -408,4 +425,38 @@ function coverLetter(
   const stats = diff.onlyStats();
   stats.stat = stats.summary = true;
   cli.out(`${stats.show(cli, stats.process(cli, pairs), false)}\n`);
+}
+
+/** The lines of `--base`: the commit, and the patches between it and the series. */
+async function describeBase(cli: Cli, name: ByteString, series: ObjectId[]): Promise<ByteString> {
+  const store = cli.repo.objects;
+  const base = name === "auto"
+    ? upstreamBase(cli, series)
+    : cli.tryCommit(name) ?? die(`unknown commit ${name}`);
+  if (!series.every((id) => isAncestor(store, base, id))) {
+    die("base commit should be the ancestor of revision list");
+  }
+  if (series.includes(base)) die("base commit shouldn't be in revision list");
+
+  let text = `\nbase-commit: ${base}\n`;
+  const walk = walkCommits(store, {
+    include: series,
+    exclude: [base],
+    maxParents: 1,
+    order: "topo",
+    reverse: true,
+  });
+  for (const { id } of [...walk].filter(({ id }) => !series.includes(id))) {
+    const input = await outputOf(cli, ["diff-tree", "-p", "--full-index", "--root", id]);
+    const [patch] = (await outputOf(cli, ["patch-id", "--stable"], { input })).split(" ");
+    text += `prerequisite-patch-id: ${patch || cli.repo.algorithm.zero}\n`;
+  }
+  return text;
+}
+
+function upstreamBase(cli: Cli, series: ObjectId[]): ObjectId {
+  const upstream = unlessFailing(() => cli.tryCommit("@{upstream}")) ??
+    die("failed to get upstream; set one, or name the base with --base=<commit>");
+  const bases = mergeBases(cli.repo.objects, upstream, series);
+  return bases.length === 1 ? bases[0]! : die("could not find exact merge base");
 }

@@ -9,26 +9,30 @@
  * @module
  */
 import { readU32 } from "../../_internal/bytes/big_endian.ts";
-import { type ByteString, fromHex, toByteString, toHex } from "../_bytes.ts";
+import { type ByteString, fromByteString, fromHex, toByteString, toHex } from "../_bytes.ts";
 import {
   isDirectory,
   listDirectory,
   makeDirectories,
   readFileIfAny,
-  readTextIfAny,
   stat,
   writeFileAtomically,
 } from "../_files.ts";
-import { currentProcess } from "../_process.ts";
-import { expandHome } from "../config.ts";
 import { GitError, unlessFailing } from "../errors.ts";
 import type { CacheTree } from "../index_file.ts";
 import { shallowCommits } from "../merge_base.ts";
 import { decodeLoose, type Pack } from "../objects/file_object_store.ts";
-import { type FsckSeverity, ObjectChecker, type ObjectCheckerOptions } from "../objects/fsck.ts";
-import { hashObject, type ObjectId, type ObjectType } from "../objects/hash_algorithm.ts";
+import { ObjectChecker } from "../objects/fsck.ts";
+import { checkerSettings } from "../objects/fsck_settings.ts";
+import {
+  type HashAlgorithm,
+  hashObject,
+  type ObjectId,
+  type ObjectType,
+} from "../objects/hash_algorithm.ts";
 import { indexPack } from "../objects/index_pack.ts";
 import {
+  type Commit,
   isGitlinkMode,
   isObjectType,
   parseCommit,
@@ -40,7 +44,6 @@ import { reverseIndex } from "../objects/pack_index.ts";
 import type { FileRefStore } from "../refs/ref_store.ts";
 import { openRefStore } from "../refs/reftable_store.ts";
 import { promisorRemotes } from "../verbs/_promisor.ts";
-import { die } from "../verbs/context.ts";
 import { listWorktrees } from "../worktree_list.ts";
 import type { Cli } from "./_cli.ts";
 import { parseOptions } from "./_options.ts";
@@ -153,25 +156,23 @@ class ObjectTable {
   }
 }
 
-/** The settings `fsck.<problem>` and `fsck.skipList`. */
-function checkerOptions(cli: Cli, strict: boolean): ObjectCheckerOptions {
-  const severities = new Map<string, FsckSeverity>();
-  const skip = new Set<ObjectId>();
-  for (const { key, value } of cli.config.entries) {
-    if (!key.startsWith("fsck.") || value === undefined) continue;
-    const name = key.slice(5);
-    if (name === "skiplist") {
-      const text = readTextIfAny(expandHome(value, currentProcess().env.get("HOME")));
-      if (text === undefined) die(`could not open object name list: ${value}`);
-      for (const line of text.split("\n")) {
-        const id = line.replace(/#.*/, "").trim();
-        if (id !== "") skip.add(id);
-      }
-    } else if (value === "error" || value === "warn" || value === "ignore") {
-      severities.set(name, value);
-    } else die(`Unknown fsck message type: '${value}'`);
+/**
+ * The tree and the parents of a commit. Git's parser does not look at a last `parent` line when too
+ * little follows for an id, and leaves it to the checker.
+ */
+function parseCommitLinks(
+  data: Uint8Array,
+  algorithm: HashAlgorithm,
+): Pick<Commit, "tree" | "parents"> {
+  try {
+    return parseCommit(data, algorithm);
+  } catch (error) {
+    const [links = ""] = /^tree .*\n(?:parent [0-9a-f]{40,}\n)*/.exec(toByteString(data)) ?? [];
+    if (links === "" || data.length - links.length > "parent ".length + algorithm.hexSize) {
+      throw error;
+    }
+    return parseCommit(fromByteString(`${links}\n`), algorithm);
   }
-  return { strict, severities, skip };
 }
 
 /** One run. */
@@ -187,15 +188,17 @@ class Fsck {
   #isPromised = false;
   /** Lines about packed objects wait for their place in the pack's order. */
   #waiting: { number: number; lines: ByteString[] } | undefined;
+  readonly #skipsPacks: boolean;
   failed = 0;
 
-  constructor(cli: Cli, flag: (name: string) => boolean) {
+  constructor(cli: Cli, flag: (name: string) => boolean, skipsPacks: boolean) {
+    this.#skipsPacks = skipsPacks;
     this.#cli = cli;
     this.#flag = flag;
     this.#table = new ObjectTable(cli.repo.algorithm.rawSize);
     this.#checker = new ObjectChecker(
       cli.repo.algorithm,
-      checkerOptions(cli, flag("strict")),
+      { ...checkerSettings(cli.repo, "fsck"), strict: flag("strict") },
     );
     this.#names = flag("name-objects") ? new Map() : undefined;
     this.#promises = promisorRemotes(cli).length > 0;
@@ -270,7 +273,7 @@ class Fsck {
     let isRoot = false;
     try {
       if (type === "commit") {
-        const commit = parseCommit(data, algorithm);
+        const commit = parseCommitLinks(data, algorithm);
         const parents = shallowCommits(this.#cli.repo.objects).has(id) ? [] : commit.parents;
         isRoot = parents.length === 0;
         if (!this.#use(fromHex(commit.tree), 0, 2)) {
@@ -550,10 +553,15 @@ class Fsck {
     else if (!this.#isPromisedObject(id)) this.#error(`${id}: object missing`, ERROR_OBJECT);
   }
 
+  #isUnreadPacked(id: ObjectId): boolean {
+    return this.#skipsPacks && this.#cli.repo.objects.packed(id) !== undefined;
+  }
+
   #addRef(name: ByteString, id: ObjectId): void {
     const number = this.#root(id);
     if (number < 0) {
-      if (this.#isPromisedObject(id)) this.#roots++;
+      // Without `--full`, packed objects are not read, and are taken to be there.
+      if (this.#isPromisedObject(id) || this.#isUnreadPacked(id)) this.#roots++;
       else this.#error(`${name}: invalid sha1 pointer ${id}`, ERROR_REACHABLE);
       return;
     }
@@ -640,6 +648,7 @@ class Fsck {
       if (tree.count >= 0) {
         const number = this.#root(tree.id);
         if (number < 0) {
+          if (this.#isUnreadPacked(tree.id)) return;
           this.#error(`${tree.id}: invalid sha1 pointer in cache-tree`, ERROR_REFS);
           return;
         }
@@ -876,7 +885,7 @@ export function run(cli: Cli, args: ByteString[]): number {
   );
   const { repo } = cli;
   const { objects } = repo;
-  const fsck = new Fsck(cli, (name) => o.flag(name));
+  const fsck = new Fsck(cli, (name) => o.flag(name), o.negated("full"));
   const isFound = o.flag("lost-found");
   if (o.flag("connectivity-only")) fsck.trustObjects();
   else {

@@ -12,7 +12,7 @@ import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo, readBlob } from "../objects/object_store.ts";
 import { quotePath, relativeToPrefix } from "../quote.ts";
 import { listUntracked } from "../status.ts";
-import { makePathspec } from "../verbs/_revisions.ts";
+import { makePathspec, refuseFileName } from "../verbs/_revisions.ts";
 import { die, Exit } from "../verbs/context.ts";
 import { hasWildcard } from "../wildmatch.ts";
 import { attributesOf } from "../worktree_content.ts";
@@ -349,6 +349,7 @@ export function run(cli: Cli, args: ByteString[]): number {
         if (dashes >= 0) die(`unable to resolve revision: ${name}`);
         break;
       }
+      if (dashes < 0) refuseFileName(cli, name);
       trees.push({ id, name, commit: true });
     }
   }

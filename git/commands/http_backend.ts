@@ -15,6 +15,9 @@ import type { Cli } from "./_cli.ts";
 
 /** `git http-backend` */
 export async function run(cli: Cli): Promise<number> {
+  if (cli.env.get("GIT_NAMESPACE")) {
+    die("GIT_NAMESPACE is not supported by http-backend in this Git");
+  }
   const variable = (name: string) => decodeText(cli.env.get(name) ?? "");
   const method = variable("REQUEST_METHOD") || die("No REQUEST_METHOD from server");
   const path = variable("PATH_INFO");

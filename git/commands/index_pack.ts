@@ -55,11 +55,15 @@ export function run(cli: Cli, args: ByteString[]): number {
   const finishLinks = (): void => links?.finish((id) => repository?.objects.describe(id));
   if (o.flag("fix-thin") && !o.flag("stdin")) die("the option '--fix-thin' requires '--stdin'");
   const name = o.rest[0];
+  const maxSize = Number(o.text("max-input-size")) || Infinity;
+  const checkSize = (size = 0): void => {
+    if (size > maxSize) die(`pack exceeds maximum allowed size (${maxSize} bytes)`);
+  };
   if (o.flag("stdin") && name === undefined) {
     if (repository === undefined) die("--stdin requires a git repository");
     const keep = o.values.get("keep");
     const collides = collisionCheck(repository.objects);
-    const limit = o.text("max-input-size");
+
     using receiver = new PackReceiver(repository.objects.directory, algorithm, {
       strict,
       fsync: repository.fsync,
@@ -68,7 +72,7 @@ export function run(cli: Cli, args: ByteString[]): number {
         links?.add(id, type, data);
       },
       accept: finishLinks,
-      ...(limit === undefined || Number(limit) === 0 ? {} : { maxSize: Number(limit) }),
+      maxSize,
       ...(o.flag("fix-thin") ? { store: repository.objects } : {}),
       ...(keep === undefined || keep === false
         ? {}
@@ -84,9 +88,10 @@ export function run(cli: Cli, args: ByteString[]): number {
   let data: Uint8Array | undefined;
   if (o.flag("stdin")) {
     data = cli.readStdin();
+    checkSize(data.length);
     if (o.flag("fix-thin") && repository !== undefined) data = completed(repository, data);
     writeFileAtomically(path, data, { mode: 0o444 });
-  }
+  } else checkSize(stat(path)?.size);
   const source = data === undefined ? new WindowedFile(path) : new MemorySource(data);
   const collides = repository === undefined || o.flag("verify")
     ? undefined

@@ -13,7 +13,7 @@ import { canonicalKey } from "../config.ts";
 import { GitError } from "../errors.ts";
 import type { Capture, Outcome } from "../verbs/_nested.ts";
 import { checkSettings, exportSettings } from "../verbs/_settings.ts";
-import { Exit, type GlobalOptions, isBrokenPipe, printError } from "../verbs/context.ts";
+import { die, Exit, type GlobalOptions, isBrokenPipe, printError } from "../verbs/context.ts";
 import type { SwitchError } from "../worktree.ts";
 import { Cli } from "./_cli.ts";
 import { Pager, pagerCommand } from "./_pager.ts";
@@ -33,8 +33,14 @@ export function commandNames(): string[] {
 }
 
 /** Runs the command line; returns the exit code. `onError` sees what made a command fail. */
-export async function main(
+export function main(args: ByteString[], onError?: (error: unknown) => void): Promise<number> {
+  return runLine(args, [], onError);
+}
+
+/** `aliases` are those whose expansion led to this line. */
+async function runLine(
   args: ByteString[],
+  aliases: readonly ByteString[],
   onError?: (error: unknown) => void,
 ): Promise<number> {
   let cli: Cli | undefined;
@@ -150,7 +156,7 @@ export async function main(
       cli.flush();
       return 1;
     }
-    const code = await dispatch(cli, name, args.slice(i + 1), 0);
+    const code = await dispatch(cli, name, args.slice(i + 1), aliases);
     cli.flush();
     return code;
   } catch (error) {
@@ -258,7 +264,7 @@ async function dispatch(
   cli: Cli,
   name: ByteString,
   args: ByteString[],
-  depth: number,
+  aliases: readonly ByteString[] = [],
 ): Promise<number> {
   if (name === "version") {
     cli.out("git version 2.39.5\n");
@@ -272,7 +278,7 @@ async function dispatch(
   if (name === "help") {
     const topic = args.find((one) => !one.startsWith("-"));
     if (topic !== undefined) {
-      if (Object.hasOwn(COMMANDS, topic)) return await dispatch(cli, topic, ["-h"], 0);
+      if (Object.hasOwn(COMMANDS, topic)) return await dispatch(cli, topic, ["-h"]);
       cli.err(`No manual entry for git${topic}\n`);
       return 1;
     }
@@ -306,7 +312,11 @@ async function dispatch(
   const external = currentProcess().env.get("GIT_EXEC_PATH");
   const alias = cli.config.entry(`alias.${name.toLowerCase()}`)?.value ??
     cli.config.entry(`alias.${name}.command`)?.value;
-  if (alias !== undefined && depth < 10) {
+  if (alias !== undefined) {
+    if (aliases.at(-1) === name) die(`recursive alias: ${name}`);
+    if (aliases.includes(name)) {
+      die(`alias loop detected: expansion of '${aliases[0]}' does not terminate`);
+    }
     if (alias.startsWith("!")) {
       cli.flush();
       return runChild(shellCommand(alias.slice(1), ...args), {
@@ -319,12 +329,12 @@ async function dispatch(
       throw new Exit(1, `expansion of alias '${name}' failed; '' is not a git command\n`);
     }
     // Options in front of the aliased command are taken as if typed.
-    if (words[0]?.startsWith("-")) return await main([...words, ...args]);
+    if (words[0]?.startsWith("-")) return await runLine([...words, ...args], [...aliases, name]);
     // The lookup may have moved to the top of the worktree; the command starts where it was typed.
     currentProcess().chdir(nativePath(cli.startDirectory));
     const inner = new Cli(cli.global, runCommand);
     try {
-      return await dispatch(inner, words[0]!, [...words.slice(1), ...args], depth + 1);
+      return await dispatch(inner, words[0]!, [...words.slice(1), ...args], [...aliases, name]);
     } finally {
       inner.flush();
       inner.close();

@@ -21,15 +21,16 @@ export function run(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(
     cli,
     args,
-    ".write-tree trivial-merge messages z !name-only !allow-unrelated-histories !stdin",
+    "write-tree trivial-merge messages z !name-only !allow-unrelated-histories !stdin",
     usage,
   );
-  if (o.flag("trivial-merge")) {
-    if (o.order.some(([key]) => key !== "trivial-merge")) {
-      die("--trivial-merge is incompatible with all other options");
-    }
-    throw usageError("", usage);
+  if (o.flag("trivial-merge") && o.order.some(([key]) => key !== "trivial-merge")) {
+    die("--trivial-merge is incompatible with all other options");
   }
+  if (o.rest.length === 3 && !o.given("write-tree")) {
+    die("--trivial-merge, the form with three arguments, is not supported by this Git");
+  }
+  if (o.flag("trivial-merge")) throw usageError("", usage);
   if (o.flag("stdin")) {
     for (const line of cli.stdinLines()) {
       const names = line.split(" ");

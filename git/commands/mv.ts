@@ -4,13 +4,23 @@
  * @module
  */
 import type { ByteString } from "../_bytes.ts";
-import { exists, isDirectory, lstat, nativePath } from "../_files.ts";
+import {
+  directoryName,
+  exists,
+  isDirectory,
+  lstat,
+  makeDirectories,
+  nativePath,
+} from "../_files.ts";
+import type { GitIndex, IndexEntry } from "../index_file.ts";
 import { reason } from "../lock_file.ts";
 import { isGitlinkMode } from "../objects/objects.ts";
 import { ensureSafePath } from "../safe_path.ts";
+import { WorktreeComparer } from "../status.ts";
 import { recordSubmoduleMove, refuseUnstagedSubmodules } from "../submodules.ts";
 import { reportOutsideSparse, sparseLimit } from "../verbs/_stage.ts";
 import { die } from "../verbs/context.ts";
+import { checkoutFile, linkAbove, removeWorktreeFile } from "../worktree.ts";
 import type { Cli } from "./_cli.ts";
 import { parseOptions, usageError } from "./_options.ts";
 
@@ -31,11 +41,12 @@ export function run(cli: Cli, args: ByteString[]): number {
   const targetText = o.rest.at(-1)!;
   const target = cli.pathArgument(targetText);
   const inside = sparseLimit(cli, index, o.flag("sparse"));
+  const inCone = sparseLimit(cli, index, false);
   const entriesAt = (path: ByteString) =>
     index.stages(path).concat(index.entries.slice(...index.range(`${path}/`)));
   const isLeftOut = (path: ByteString) =>
     entriesAt(path).length > 0 &&
-    entriesAt(path).every((entry) => entry.skipWorktree && !inside(entry.path));
+    entriesAt(path).every((entry) => entry.skipWorktree && !inCone(entry.path));
   const into = target === "" || lstat(repo.worktreePath(target))?.isDirectory ||
     (index.hasDirectory(target) && isLeftOut(target));
   if (!into && sources.length > 1) die(`destination '${target}' is not a directory`);
@@ -44,7 +55,7 @@ export function run(cli: Cli, args: ByteString[]): number {
   }
   const isTargetLeftOut = into
     ? !exists(repo.worktreePath(target))
-    : cli.config.bool("core.sparsecheckoutcone", false) && !inside(target);
+    : cli.config.bool("core.sparsecheckoutcone", false) && !inCone(target);
   // Everything is checked before anything moves.
   const moves = new Map<ByteString, ByteString>();
   const outside: ByteString[] = [];
@@ -58,6 +69,15 @@ export function run(cli: Cli, args: ByteString[]): number {
     const info = lstat(repo.worktreePath(source));
     const [start, end] = index.range(`${source}/`);
     const directory = info?.isDirectory === true && index.get(source) === undefined;
+    if (
+      info === undefined && o.flag("sparse") && isLeftOut(source) && (into || index.hasPath(source))
+    ) {
+      const isTaken = entriesAt(to).length > 0 || exists(repo.worktreePath(to));
+      if (moves.has(to)) bad("multiple sources for the same target");
+      else if (isTaken && !(o.flag("force") && index.hasPath(source))) bad("destination exists");
+      else moves.set(to, source);
+      continue;
+    }
     if (info === undefined) {
       if (isLeftOut(source) && (index.hasPath(source) || exists(repo.worktreePath(target)))) {
         outside.push(...entriesAt(source).map(({ path }) => path));
@@ -106,6 +126,10 @@ export function run(cli: Cli, args: ByteString[]): number {
       }
       if (o.flag("verbose")) cli.warn(`overwriting '${to}'`);
     }
+    if (o.flag("sparse") && isTargetLeftOut && index.hasPath(to) && !o.flag("force")) {
+      bad("destination exists in the index");
+      continue;
+    }
     // As in Git, a sparse checkout limits neither a submodule nor a forced overwrite.
     const beyond = entriesAt(source)
       .filter(({ mode }) => isTargetLeftOut || !(overwrites || isGitlinkMode(mode)))
@@ -118,6 +142,14 @@ export function run(cli: Cli, args: ByteString[]): number {
   for (const [to, source] of moves) {
     if (o.flag("verbose") || o.flag("dry-run")) cli.out(`Renaming ${source} to ${to}\n`);
     if (o.flag("dry-run")) continue;
+    const hasSubmodule = entriesAt(source).some(({ mode }) => isGitlinkMode(mode));
+    if (o.flag("sparse") && (isLeftOut(source) || (isTargetLeftOut && !hasSubmodule))) {
+      for (const entry of entriesAt(source)) {
+        const path = to + entry.path.slice(source.length);
+        moveAcrossCone(cli, index, entry, path, inCone(path));
+      }
+      continue;
+    }
     try {
       Deno.renameSync(nativePath(repo.worktreePath(source)), nativePath(repo.worktreePath(to)));
     } catch (error) {
@@ -134,4 +166,35 @@ export function run(cli: Cli, args: ByteString[]): number {
 
   repo.writeIndex(index, lock);
   return 0;
+}
+
+/** Moves an entry into, out of or outside the sparse checkout, and writes or removes its file to suit. */
+function moveAcrossCone(
+  cli: Cli,
+  index: GitIndex,
+  entry: IndexEntry,
+  path: ByteString,
+  isWanted: boolean,
+): void {
+  const { repo } = cli;
+  const isPresent = lstat(repo.worktreePath(entry.path)) !== undefined;
+  const isEdited = isPresent && new WorktreeComparer(repo, index).hasChanges(entry);
+  ensureSafePath(path, entry.mode);
+  index.remove(entry.path);
+
+  if (isPresent && (isWanted || isEdited)) {
+    const link = linkAbove(repo, path);
+    if (link !== undefined) die(`'${path}' is beyond a symbolic link`);
+    makeDirectories(directoryName(repo.worktreePath(path)));
+    Deno.renameSync(nativePath(repo.worktreePath(entry.path)), nativePath(repo.worktreePath(path)));
+    index.add({ ...entry, path, skipWorktree: false });
+    if (!isWanted) {
+      cli.advise(
+        "updateSparsePath",
+        `'${path}' is outside the sparse checkout, and stays because it has changes.`,
+      );
+    }
+  } else if (isWanted) index.add(checkoutFile(repo, path, entry.mode, entry.id, { force: false }));
+  else index.add({ ...entry, path, skipWorktree: true });
+  if (isPresent) removeWorktreeFile(repo, entry.path, cli.prefix);
 }

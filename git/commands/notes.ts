@@ -5,19 +5,28 @@
  */
 import { type ByteString, fromByteString, toByteString } from "../_bytes.ts";
 import { nativePath, readFileIfAny, writeFile } from "../_files.ts";
-import { findNote, listNotes, writeNotes } from "../notes.ts";
-import type { FileObjectStore } from "../objects/file_object_store.ts";
+import { findNote, listNotes } from "../notes.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo, readBlob } from "../objects/object_store.ts";
-import { formatCommit } from "../objects/objects.ts";
-import type { Repository } from "../repository.ts";
+import { commitNotes } from "../verbs/_commit_notes.ts";
 import { die, Exit } from "../verbs/context.ts";
 import type { Cli } from "./_cli.ts";
 import { defaultNotesRef } from "./_log_tree.ts";
-import { type Options, parseOptions } from "./_options.ts";
+import { type Options, parseOptions, usageError } from "./_options.ts";
 
 const USAGE =
   "git notes [--ref <notes-ref>] [list | add | copy | append | edit | show | remove | prune | get-ref]";
+
+const MAX_ARGUMENTS = new Map([
+  ["list", 1],
+  ["show", 1],
+  ["add", 1],
+  ["append", 1],
+  ["edit", 1],
+  ["copy", 2],
+  ["prune", 0],
+  ["get-ref", 0],
+]);
 
 /** The text that `-m`, `-F`, `-c` and `-C` give, paragraphs apart; `undefined` without any. */
 function messageOf(cli: Cli, o: Options): ByteString | undefined {
@@ -62,7 +71,10 @@ export function run(cli: Cli, args: ByteString[]): number {
   const object = (name: ByteString | undefined): ObjectId =>
     cli.tryRevision(name ?? "HEAD") ?? die(`failed to resolve '${name ?? "HEAD"}' as a valid ref.`);
   const save = (notes: ReadonlyMap<ObjectId, ObjectId>, message: ByteString): void => {
-    saveNotes(ref, command, store, notes, tip, cli, message, repo);
+    if (!ref.startsWith("refs/notes/")) {
+      die(`refusing to ${command} notes in ${ref} (outside of refs/notes/)`);
+    }
+    commitNotes(cli, ref, tip, notes, message);
   };
   const edited = (target: ObjectId, text: ByteString): ByteString => {
     const path = `${repo.paths.gitDir}/NOTES_EDITMSG`;
@@ -81,8 +93,7 @@ export function run(cli: Cli, args: ByteString[]): number {
     const notes = new Map(listNotes(store, tree));
     if (text === "" && !allowEmpty) {
       cli.err(`Removing note for object ${target}\n`);
-      notes.delete(target);
-      save(notes, `Notes removed by 'git notes ${word}'`);
+      if (notes.delete(target)) save(notes, `Notes removed by 'git notes ${word}'`);
       return;
     }
     notes.set(target, store.write("blob", fromByteString(text)));
@@ -91,6 +102,12 @@ export function run(cli: Cli, args: ByteString[]): number {
   const specs =
     "m,message* F,file* c,reedit-message* C,reuse-message* f,force allow-empty stdin ignore-missing n,dry-run v,verbose";
   const o = parseOptions(cli, rest, specs, USAGE);
+  if (o.rest.length > (MAX_ARGUMENTS.get(command) ?? Infinity)) {
+    throw usageError("error: too many arguments", USAGE);
+  }
+  if (command === "copy" && !o.flag("stdin") && o.rest.length === 0) {
+    throw usageError("error: too few arguments", USAGE);
+  }
   switch (command) {
     case "list": {
       if (o.rest.length === 0) {
@@ -166,6 +183,7 @@ export function run(cli: Cli, args: ByteString[]): number {
       const notes = new Map(listNotes(store, tree));
       const names = o.flag("stdin") ? [...cli.stdinLines()] : o.rest.length > 0 ? o.rest : ["HEAD"];
       let missing = false;
+      const count = notes.size;
       for (const name of names) {
         const id = object(name);
         if (notes.delete(id)) cli.err(`Removing note for object ${name}\n`);
@@ -175,7 +193,7 @@ export function run(cli: Cli, args: ByteString[]): number {
         }
       }
       if (missing && !o.flag("ignore-missing")) return 1;
-      save(notes, "Notes removed by 'git notes remove'");
+      if (notes.size < count) save(notes, "Notes removed by 'git notes remove'");
       return 0;
     }
     case "prune": {
@@ -193,36 +211,4 @@ export function run(cli: Cli, args: ByteString[]): number {
     default:
       throw new Exit(129, `error: unknown subcommand: \`${command}'\nusage: ${USAGE}\n`);
   }
-}
-
-function saveNotes(
-  ref: string,
-  command: string,
-  store: FileObjectStore,
-  notes: ReadonlyMap<string, string>,
-  tip: string | undefined,
-  cli: Cli,
-  message: string,
-  repo: Repository,
-) {
-  if (!ref.startsWith("refs/notes/")) {
-    die(`refusing to ${command} notes in ${ref} (outside of refs/notes/)`);
-  }
-  const commit = store.write(
-    "commit",
-    formatCommit({
-      tree: writeNotes(store, notes),
-      parents: tip === undefined ? [] : [peelTo(store, tip, "commit")!],
-      author: cli.ident("author"),
-      committer: cli.ident("committer"),
-      extra: [],
-      message: `${message}\n`,
-    }),
-  );
-  repo.refs.update({
-    name: ref,
-    newId: commit,
-    oldId: tip ?? repo.algorithm.zero,
-    message: `notes: ${message}`,
-  });
 }

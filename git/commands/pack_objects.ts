@@ -104,7 +104,7 @@ export function run(cli: Cli, args: ByteString[]): number {
         names.push(line);
       }
     }
-    const revs = parseRevs(cli, names);
+    const revs = parseRevs(cli, names, { onlyRevisions: true });
     for (
       const object of walkObjects(repo.objects, { include: revs.include, exclude: revs.exclude })
     ) list.push({ id: object.id, path: object.path });

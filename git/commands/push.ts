@@ -21,7 +21,8 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
   return await pushRefs(cli, o.rest, pushRequest(o));
 }
 
-function pushRequest(o: Options): PushRequest {
+/** The options that `push` and `send-pack` share. */
+export function pushRequest(o: Options): PushRequest {
   return {
     all: o.toggle("all"),
     atomic: o.toggle("atomic"),

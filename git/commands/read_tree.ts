@@ -40,17 +40,33 @@ function same(x: Side | undefined, y: Side | undefined): boolean {
 
 /** The result of a trivial merge: a side, `undefined` for a path that goes, `null` for a conflict. */
 function threeWay(
-  base: Side | undefined,
+  bases: readonly (Side | undefined)[],
   ours: Side | undefined,
   theirs: Side | undefined,
   aggressive: boolean,
 ): Side | undefined | null {
-  if (same(ours, theirs) && (ours !== undefined || aggressive)) return ours;
-  if (same(base, theirs) && base !== undefined && (ours !== undefined || aggressive)) return ours;
-  if (same(base, ours) && base !== undefined && (theirs !== undefined || aggressive)) return theirs;
-  if (base === undefined && ours === undefined) return theirs;
-  if (base === undefined && theirs === undefined && ours !== undefined) return ours;
-  return null;
+  if (same(ours, theirs)) {
+    return ours !== undefined || aggressive || bases.includes(undefined) ? ours : null;
+  }
+
+  const [keptByUs, keptByThem] = [ours, theirs].map((side) =>
+    bases.some((base) => same(base, side))
+  );
+  if (theirs !== undefined && keptByUs && !keptByThem) return theirs;
+  if (ours !== undefined && keptByThem && !keptByUs) return ours;
+  const isDeleted = (ours === undefined && keptByThem) || (theirs === undefined && keptByUs);
+  return aggressive && isDeleted ? undefined : null;
+}
+
+/** The base that a conflict records: the first that has the file, and none if each side matches one. */
+function conflictBase(
+  bases: readonly (Side | undefined)[],
+  ours: Side | undefined,
+  theirs: Side | undefined,
+): Side | undefined {
+  const isCrissCross = !same(ours, theirs) &&
+    [ours, theirs].every((side) => bases.some((base) => same(base, side)));
+  return isCrissCross ? undefined : bases.find((base) => base !== undefined);
 }
 
 /** Refuses to write over files that nobody tracks. */
@@ -83,7 +99,7 @@ function bindTree(repo: Repository, index: GitIndex, tree: ObjectId, prefix: Byt
 }
 
 function mergeThree(repo: Repository, o: Options, index: GitIndex, trees: ObjectId[]): Changes {
-  const sides = trees.slice(-3).map((tree) => flattenTree(repo, tree));
+  const sides = trees.map((tree) => flattenTree(repo, tree));
   const comparer = new WorktreeComparer(repo, index);
   const changes: Changes = { writes: [], removes: [] };
   const entries: IndexEntry[] = [];
@@ -93,8 +109,9 @@ function mergeThree(repo: Repository, o: Options, index: GitIndex, trees: Object
         .sort(),
     )
   ) {
-    const [base, ours, theirs] = sides.map((side) => side.get(path));
-    const pick = threeWay(base, ours, theirs, o.flag("aggressive"));
+    const bases = sides.map((side) => side.get(path));
+    const [ours, theirs] = bases.splice(-2);
+    const pick = threeWay(bases, ours, theirs, o.flag("aggressive"));
     const known = index.get(path);
     if (pick && known && same(known, pick)) {
       entries.push(known);
@@ -113,9 +130,11 @@ function mergeThree(repo: Repository, o: Options, index: GitIndex, trees: Object
     } else if (pick === undefined) {
       if (known) changes.removes.push(path);
     } else if (o.flag("trivial")) throw new Exit(128, "error: Merge requires file-level merging\n");
-    else {[base, ours, theirs].forEach((side, i) =>
-        side && entries.push(makeEntry(path, side.mode, side.id, i + 1))
-      );}
+    else {
+      for (const [i, side] of [conflictBase(bases, ours, theirs), ours, theirs].entries()) {
+        if (side) entries.push(makeEntry(path, side.mode, side.id, i + 1));
+      }
+    }
   }
   index.replaceAll(entries);
   return changes;
@@ -143,6 +162,8 @@ function readTrees(cli: Cli, o: Options, index: GitIndex, trees: ObjectId[]): vo
     const discardIndex = trees.length === 1 || !exists(repo.indexPath);
     switchTree(repo, index, trees.at(-2), trees.at(-1), {
       force: o.flag("reset"),
+      discardAssumed: true,
+      checkWorktree: !o.flag("i") && !repo.bare,
       discardIndex,
       updateWorktree,
       dry,

@@ -39,10 +39,7 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
         repository,
         "git-receive-pack",
         askedVersion(cli) === 1 ? 1 : 0,
-        {
-          push: pushOffers(repository.config),
-          ...(options.hideRef === undefined ? {} : { hideRef: options.hideRef }),
-        },
+        { ...options, push: pushOffers(repository.config) },
       ),
     );
     cli.flush();

@@ -53,10 +53,15 @@ function prune(
       );
     }
   }
-  if (o.flag("dry-run") || kept.length === entries.length) return;
-  refs.writeLog(name, kept);
+  if (o.flag("dry-run")) return;
+
+  const changes = o.flag("rewrite") || kept.length < entries.length ||
+    kept.some(({ message }) => message === "");
+  if (changes) refs.writeLog(name, kept, { alwaysTab: true });
   if (o.flag("updateref") && kept.length > 0 && refs.read(name)?.kind === "id") {
-    refs.update({ name, newId: kept.at(-1)!.newId, skipReflog: true });
+    using lock = refs.lockRef(name);
+    lock.prepare({ kind: "id", id: kept.at(-1)!.newId });
+    lock.commit();
   }
 }
 
@@ -64,8 +69,8 @@ function deleteEntries(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(
     cli,
     args,
-    "rewrite updateref n,dry-run verbose",
-    "git reflog delete [--rewrite] [--updateref] [--dry-run | -n] [--verbose] <ref>@{<specifier>}...",
+    "rewrite updateref dry-run verbose",
+    "git reflog delete [--rewrite] [--updateref] [--dry-run] [--verbose] <ref>@{<specifier>}...",
   );
   if (o.rest.length === 0) return cli.error("no reflog specified to delete", 255);
   const { refs } = cli.repo;
@@ -120,9 +125,12 @@ function expire(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(
     cli,
     args,
-    "expire= expire-unreachable= rewrite updateref stale-fix n,dry-run verbose all single-worktree",
+    "expire= expire-unreachable= rewrite updateref stale-fix dry-run verbose all single-worktree",
     "git reflog expire [--expire=<time>] [--expire-unreachable=<time>] [--all | <refs>...]",
   );
+  for (const option of ["expire", "expire-unreachable"]) {
+    if (o.given(option)) expiryTime(cli, o.text(option) ?? "");
+  }
   const { repo } = cli;
   for (const short of o.flag("all") ? repo.refs.logNames() : o.rest) {
     const name = logName(cli, short);

@@ -15,7 +15,7 @@ import { FetchSession, type RemoteRef } from "../transport/fetch_pack.ts";
 import { readRemote, type Remote, remoteNames } from "../transport/remote.ts";
 import { connect, protocolVersion } from "../verbs/_connect.ts";
 import { staleRefs } from "../verbs/_fetch_run.ts";
-import { die, Exit } from "../verbs/context.ts";
+import { die, Exit, withExitCode } from "../verbs/context.ts";
 import type { Cli } from "./_cli.ts";
 import { parseOptions, usageError } from "./_options.ts";
 import { run as fetchCommand } from "./fetch.ts";
@@ -512,10 +512,15 @@ class RemoteCommand {
       ...(verbose || o.flag("verbose") ? ["-v"] : []),
     ];
     const names = o.rest.length > 0 ? o.rest : ["default"];
-    if (names.at(-1) === "default" && cli.config.all("remotes.default").length === 0) {
-      return await fetchCommand(cli, [...options, "--all"]);
+    const isAll = names.at(-1) === "default" && cli.config.all("remotes.default").length === 0;
+    try {
+      return await fetchCommand(cli, [
+        ...options,
+        ...(isAll ? ["--all"] : ["--multiple", ...names]),
+      ]);
+    } catch (error) {
+      throw withExitCode(error, 1);
     }
-    return await fetchCommand(cli, [...options, "--multiple", ...names]);
   }
 
   async show(args: ByteString[], verbose: boolean): Promise<number> {

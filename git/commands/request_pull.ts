@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { currentBranch } from "../revision.ts";
+import { currentBranch, expandRef } from "../revision.ts";
 import type { ByteString } from "../_bytes.ts";
 import { mergeBases } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
@@ -12,16 +12,41 @@ import { readRemote } from "../transport/remote.ts";
 import { nested, outputOf } from "../verbs/_nested.ts";
 import { die } from "../verbs/context.ts";
 import type { Cli } from "./_cli.ts";
-import { parseOptions, usageError } from "./_options.ts";
+import { parseOptions } from "./_options.ts";
 
 const RULE = `${"-".repeat(64)}\n`;
+
+/**
+ * Looks in the output of `ls-remote` for a ref that ends in `short` and leads to `commit`. As in Git,
+ * the id is that of the last ref with such a name, so a namesake elsewhere counts as a mismatch.
+ */
+function findPublished(
+  listing: ByteString,
+  short: ByteString,
+  commit: ObjectId,
+): { name: ByteString; id: ObjectId } | undefined {
+  let found: ByteString | undefined;
+  let lastId = commit;
+  for (const line of listing.split("\n")) {
+    const [id = "", shown = ""] = line.split("\t");
+    const name = shown.replace(/\^\{\}$/, "");
+    if (id === short) return { name: id, id };
+    if (!`/${name}`.endsWith(`/${short}`)) continue;
+    if (name === shown) lastId = id;
+    if (id === commit) found = name;
+  }
+  return found === undefined ? undefined : { name: found, id: lastId };
+}
 
 /** `git request-pull` */
 export async function run(cli: Cli, args: ByteString[]): Promise<number> {
   const usage = "git request-pull [-p] <start> <url> [<end>]";
   const o = parseOptions(cli, args, "p", usage);
   const [start, url, end = ""] = o.rest;
-  if (start === undefined || url === undefined) throw usageError("", usage);
+  if (start === undefined || url === undefined) {
+    cli.out(`usage: ${usage}\n`);
+    return 1;
+  }
   const { repo } = cli;
   const local = end.split(":")[0] || "HEAD", remote = end.split(":").at(-1)!;
   const [from, head] = [start, local].map((name) =>
@@ -31,18 +56,18 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
     die(`No commits in common between ${start} and ${local}`, 1);
   const git = (...words: ByteString[]) => outputOf(cli, words);
   const id = cli.revision(local);
-  const published = (await nested(cli, ["ls-remote", url], { capture: "stdout" })).out.split("\n")
-    .map((line) => line.split("\t")).find(([there, name]) =>
-      there === id && `/${name}`.endsWith(`/${remote || "HEAD"}`)
-    )?.[1];
-  if (published === undefined) {
-    cli.err(
-      `warn: No match for commit ${head} found at ${url}\nwarn: Are you sure you pushed '${
-        remote || "HEAD"
-      }' there?\n`,
-    );
+  const listing = (await nested(cli, ["ls-remote", url], { capture: "stdout" })).out;
+  const published = findPublished(listing, remote || "HEAD", head!);
+  const isPublished = published?.id === id;
+  if (!isPublished) {
+    const [ref] = expandRef(repo, local);
+    const full = ref === undefined ? id : repo.refs.resolve(ref.name)!.target;
+    const problem = published === undefined
+      ? `No match for commit ${head} found at ${url}`
+      : `${full} found at ${url} but points to a different object`;
+    cli.err(`warn: ${problem}\nwarn: Are you sure you pushed '${remote || "HEAD"}' there?\n`);
   }
-  const name = (published?.startsWith("refs/tags/") ? published : remote).replace(
+  const name = (published?.name.startsWith("refs/tags/") ? published.name : remote).replace(
     /^(refs\/)?(heads\/)?/,
     "",
   );
@@ -66,5 +91,5 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
     await git("shortlog", `${from}..${head}`) +
       await git("diff", "-M", "--stat", "--summary", ...o.forward("p"), base, head!),
   );
-  return published === undefined ? 1 : 0;
+  return isPublished ? 0 : 1;
 }

@@ -5,12 +5,12 @@
  */
 import type { ByteString } from "../_bytes.ts";
 import { exists } from "../_files.ts";
+import { refuseFileName } from "../verbs/_revisions.ts";
 import { reset } from "../verbs/reset.ts";
 import type { Cli } from "./_cli.ts";
 import { type Options, parseOptions, refuseTogether } from "./_options.ts";
 import { applyChosenHunks } from "./_patch_mode.ts";
 import { pathArguments } from "./_pathspec_file.ts";
-import { die } from "../verbs/context.ts";
 
 /** `git reset` */
 export function run(cli: Cli, args: ByteString[]): number {
@@ -42,10 +42,6 @@ function startsWithRevision(cli: Cli, { rest: [first], dashes }: Options): boole
   if (first === undefined || dashes >= 0) return dashes > 0;
   const isPath = exists(cli.fileArgument(first)) || /^:|[*?[]/.test(first);
   const isRevision = (isPath ? cli.tryRevision(first) : cli.revision(first)) !== undefined;
-  if (isRevision && exists(cli.fileArgument(first))) {
-    die(
-      `ambiguous argument '${first}': both revision and filename\nUse '--' to separate paths from revisions`,
-    );
-  }
+  if (isRevision) refuseFileName(cli, first);
   return isRevision;
 }

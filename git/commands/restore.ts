@@ -23,6 +23,13 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
   if (paths.length === 0 && !o.flag("patch")) die("you must specify path(s) to restore");
   const staged = o.flag("staged");
   const worktree = o.toggle("worktree") ?? !staged;
+  if (!staged && !worktree) die("neither '--staged' or '--worktree' is specified");
+  if (!worktree && o.lastOf("ours", "theirs")) {
+    die("'--ours' or '--theirs' cannot be used with --staged");
+  }
+  if (!worktree && o.lastOf("merge", "conflict")) {
+    die("'--merge' or '--conflict' cannot be used with --staged");
+  }
   const source = o.text("source") ?? (staged ? "HEAD" : undefined);
   if (source === "HEAD" && cli.repo.head() === undefined) die("could not resolve HEAD");
   return await restorePaths(cli, o, paths, {

@@ -4,27 +4,36 @@
  * @module
  */
 import type { ByteString } from "../_bytes.ts";
+import { pushRefs } from "../verbs/push.ts";
 import type { Cli } from "./_cli.ts";
-import { usageError } from "./_options.ts";
+import { parseOptions, usageError } from "./_options.ts";
+import { pushRequest } from "./push.ts";
 
-/** `git send-pack`: push without tracking refs or hooks of ours. */
+const USAGE = "git send-pack [--mirror] [--dry-run] [--force]\n" +
+  "              [--receive-pack=<git-receive-pack>]\n" +
+  "              [--verbose] [--thin] [--atomic]\n" +
+  "              [--[no-]signed | --signed=(true|false|if-asked)]\n" +
+  "              [<host>:]<directory> (--all | <ref>...)";
+
+/** `git send-pack`: a push without our hooks, and without the settings that add to one. */
 export async function run(cli: Cli, args: ByteString[]): Promise<number> {
-  const { run: pushCommand } = await import("./push.ts");
-  const known = args.filter((word) =>
-    word !== "--stdin" && word !== "--stateless-rpc" && word !== "--helper-status"
+  const o = parseOptions(
+    cli,
+    args,
+    "v,verbose+ q,quiet receive-pack= exec= ^remote= all n,dry-run mirror f,force ^signed? push-option* .progress thin atomic ^stateless-rpc stdin ^helper-status force-with-lease? force-if-includes",
+    USAGE,
   );
-  if (args.includes("--stdin")) {
-    for (const line of cli.stdinLines()) if (line !== "") known.push(line);
-  }
-  const plain = known.filter((word) => !word.startsWith("-"));
-  if (plain.length === 0) {
-    throw usageError(
-      "",
-      "git send-pack [--mirror] [--dry-run] [--force]\n              [--receive-pack=<git-receive-pack>]\n              [--verbose] [--thin] [--atomic]\n              [--[no-]signed | --signed=(true|false|if-asked)]\n              [<host>:]<directory> (--all | <ref>...)",
-    );
-  }
-  if (plain.length === 1 && !known.includes("--all") && !known.includes("--mirror")) {
-    known.push(":");
-  }
-  return await pushCommand(cli, ["--no-verify", ...known]);
+  const [url, ...refspecs] = o.rest;
+  if (o.flag("stdin")) refspecs.push(...[...cli.stdinLines()].filter((line) => line !== ""));
+  const choices = [refspecs.length > 0, o.flag("all"), o.flag("mirror")].filter(Boolean).length;
+  if (url === undefined || choices > 1) throw usageError("", USAGE);
+  if (choices === 0) refspecs.push(":");
+
+  return await pushRefs(cli, [url, ...refspecs], {
+    ...pushRequest(o),
+    plumbing: true,
+    noVerify: true,
+    followTags: false,
+    lfs: false,
+  });
 }

@@ -147,6 +147,12 @@ export function run(cli: Cli, [word, ...args]: ByteString[]): number {
     return 0;
   }
   const on = word !== "disable";
+  // As in Git, the mode changes even where the patterns are then refused.
+  configureWorktree(cli, {
+    "core.sparseCheckout": String(on),
+    "core.sparseCheckoutCone": String(on && cone),
+    ...((!on || o.given("sparse-index")) && { "index.sparse": String(o.flag("sparse-index")) }),
+  });
   if (on) {
     using lock = LockFile.takeIn(file);
     lock.write(
@@ -156,11 +162,6 @@ export function run(cli: Cli, [word, ...args]: ByteString[]): number {
     );
     lock.commit(cli.repo.fsync);
   }
-  configureWorktree(cli, {
-    "core.sparseCheckout": String(on),
-    "core.sparseCheckoutCone": String(on && cone),
-    ...((!on || o.given("sparse-index")) && { "index.sparse": String(o.flag("sparse-index")) }),
-  });
   const { repo } = cli;
   if (exists(repo.indexPath)) {
     const includes = sparseFilterOf(repo) ?? (() => true);

@@ -55,7 +55,12 @@ function push(
     );
   }
   const choose = o.lastOf("patch", "staged") && (() => choosePart(cli, o, paths));
-  pushStash(cli, paths, { ...stashOptions(o), message, choose });
+  pushStash(cli, paths, {
+    ...stashOptions(o),
+    all: o.flag("all") && o.lastOf("all", "include-untracked") === "all",
+    message,
+    choose,
+  });
   return 0;
 }
 

@@ -31,9 +31,9 @@ import { makePathspec } from "../verbs/_revisions.ts";
 import { stageFiles } from "../verbs/_stage.ts";
 import { submoduleSummary } from "../verbs/_submodule_summary.ts";
 import { cloneDirectory } from "../verbs/clone.ts";
-import { die, Exit } from "../verbs/context.ts";
+import { die, Exit, withExitCode } from "../verbs/context.ts";
 import type { Cli } from "./_cli.ts";
-import { parseOptions, refuseTogether, usageError } from "./_options.ts";
+import { type Options, parseOptions, refuseTogether, usageError } from "./_options.ts";
 import {
   cloneSubmodule,
   type Gitlink,
@@ -45,13 +45,30 @@ import {
 const USAGE =
   "git submodule [--quiet] [add | status | init | deinit | update | set-branch | set-url | summary | foreach | sync | absorbgitdirs] [<options>] [--] [<path>...]";
 
+/** In Git this command is a shell script, whose usage errors exit with 1. */
+function usage(): Exit {
+  return new Exit(1, `usage: ${USAGE}\n`);
+}
+
+/** Parses options as that script does, with each short one in a word of its own. */
+function parseWords(cli: Cli, args: ByteString[], spec: string, stopAtArgument: boolean): Options {
+  let o: Options;
+  try {
+    o = parseOptions(cli, args, spec, USAGE, { stopAtArgument });
+  } catch (error) {
+    throw error instanceof Exit && error.text !== "" ? usage() : error;
+  }
+  if (args.some((word) => /^-[a-z]./i.test(word) && !o.rest.includes(word))) throw usage();
+  return o;
+}
+
 function mapped({ module, entry }: Gitlink): Submodule {
   return module ?? die(`no submodule mapping found in .gitmodules for path '${entry.path}'`);
 }
 
 async function add(top: Superproject, [given, place, ...more]: ByteString[]): Promise<void> {
   const { cli, o, repo } = top;
-  if (given === undefined || more.length > 0) throw usageError("", USAGE);
+  if (given === undefined || more.length > 0) throw usage();
   if (!/^\.{0,2}\/|:/.test(given)) {
     die(`repo URL: '${given}' must be absolute or begin with ./|../`);
   }
@@ -86,7 +103,11 @@ async function add(top: Superproject, [given, place, ...more]: ByteString[]): Pr
       }
       cli.out(`Reactivating local git directory for submodule '${name}'\n`);
     }
-    await cloneSubmodule(top, name, path, url);
+    try {
+      await cloneSubmodule(top, name, path, url);
+    } catch (error) {
+      throw withExitCode(error, 128);
+    }
     if (
       (await top.git(path, [
         "checkout",
@@ -159,7 +180,7 @@ function deinit(top: Superproject, paths: ByteString[]): void {
 
 async function forEach(top: Superproject): Promise<void> {
   const [line = ":", ...args] = top.o.rest;
-  if (line.startsWith("-")) throw new Exit(1, `usage: ${USAGE}\n`);
+  if (line.startsWith("-")) throw usage();
   for (const { entry: { path, id }, module, shown } of top.list([])) {
     if (module === undefined) die(`No url found for submodule path '${shown}' in .gitmodules`);
     if (!isPopulated(top.repo, path)) continue;
@@ -208,19 +229,20 @@ function declare(
   value: ByteString | undefined,
 ): void {
   for (const link of top.list([path])) {
+    if (value === undefined && mapped(link).declared(key) === undefined) throw new Exit(1);
     writeSettings(".gitmodules", { [`submodule.${mapped(link).name}.${key}`]: value });
   }
 }
 
 function setBranch(top: Superproject, paths: ByteString[]): void {
-  if (paths.length !== 1 || top.o.flag("default") === top.o.given("branch")) {
-    throw usageError("", USAGE);
-  }
+  refuseTogether(top.o, "branch", "default");
+  if (!top.o.lastOf("branch", "default")) die("--branch or --default required");
+  if (paths.length !== 1) throw usageError("", USAGE);
   declare(top, paths[0]!, "branch", top.o.text("branch"));
 }
 
 function setUrl(top: Superproject, words: ByteString[]): Promise<void> {
-  if (words.length !== 2) throw usageError("", USAGE);
+  if (words.length !== 2) throw usage();
   declare(top, words[0]!, "url", words[1]);
   return sync(top, [words[0]!]);
 }
@@ -277,16 +299,15 @@ const SUBCOMMANDS = new Map<
 
 /** `git submodule` */
 export async function run(cli: Cli, args: ByteString[]): Promise<number> {
-  const leading = parseOptions(cli, args, "q,quiet cached", USAGE, { stopAtArgument: true });
+  const leading = parseWords(cli, args, "q,quiet cached", true);
   const [word = "status", ...rest] = leading.rest;
   const subcommand = SUBCOMMANDS.get(word);
-  if (subcommand === undefined) throw new Exit(1, `usage: ${USAGE}\n`);
-  const o = parseOptions(
+  if (subcommand === undefined) throw usage();
+  const o = parseWords(
     cli,
     [...leading.forward("quiet", "cached"), ...rest],
     `q,quiet ${subcommand.spec}`,
-    USAGE,
-    { stopAtArgument: word === "foreach" },
+    word === "foreach",
   );
   cli.needWorkTree();
   using top = new Superproject(cli, o, cli.repo);

@@ -18,23 +18,32 @@ import { writeIndexTree } from "../status.ts";
 import { mustRun, outputOf } from "../verbs/_nested.ts";
 import { storeCommit } from "../verbs/_signing.ts";
 import { requireClean } from "../verbs/_stash_commit.ts";
-import { die } from "../verbs/context.ts";
+import { die, Exit } from "../verbs/context.ts";
 import { resetTo } from "../verbs/reset.ts";
 import type { Cli } from "./_cli.ts";
-import { type Options, parseOptions, refuseTogether, usageError } from "./_options.ts";
+import { type Options, parseOptions, refuseTogether } from "./_options.ts";
 
 const USAGE =
   "git subtree (add | merge | pull | split | push) --prefix=<prefix> [<options>] [<repository>] [<commit>]";
+
+/** The numbers of arguments that each subcommand takes. */
+const ARGUMENT_COUNTS = new Map([
+  ["add", [1, 2]],
+  ["merge", [1]],
+  ["pull", [2]],
+  ["split", [0, 1]],
+  ["push", [2]],
+]);
 
 /** The project's commit that a message names for a directory, and whether it is that of a join. */
 function markOf(
   message: ByteString,
   directory: ByteString,
-): { split: ObjectId; joins: boolean } | undefined {
+): { split: ObjectId; mainline: ObjectId | undefined } | undefined {
   const field = (name: string) =>
     new RegExp(`^git-subtree-${name}: (.*?)/?$`, "m").exec(message)?.[1];
   return field("dir") === directory && field("split")
-    ? { split: field("split")!, joins: field("mainline") !== undefined }
+    ? { split: field("split")!, mainline: field("mainline") }
     : undefined;
 }
 
@@ -75,7 +84,7 @@ async function squash(
     return newCommit(
       cli,
       cli.treeOf(commit),
-      [mark.joins ? parents.at(-1)! : id],
+      [mark.mainline === undefined ? id : parents.at(-1)!],
       `Squashed '${directory}/' changes from ${cli.abbrev(mark.split)}..${
         cli.abbrev(commit)
       }\n\n${changes}${trailers}`,
@@ -149,43 +158,64 @@ function split(cli: Cli, o: Options, directory: ByteString, name: ByteString): O
     walkCommits(objects, { include: [tip], order: "topo", reverse: true }),
     ({ id }) => ({ id, ...readCommit(objects, id) }),
   );
-  const own = new Set(commits.map(({ message }) => markOf(message, directory)?.split));
-  const copies = new Map<ObjectId, ObjectId>();
+  const copies = earlierSplits(cli, commits, directory);
+  let latest: ObjectId | undefined;
   for (const { id, ...commit } of commits) {
-    const marked = markOf(commit.message, directory)?.split;
+    if (copies.has(id)) continue;
+    const parents = [...new Set(commit.parents.flatMap((parent) => copies.get(parent) ?? []))];
     const entry = findInTree(cli.repo, commit.tree, directory);
-    if (marked !== undefined) {
-      copies.set(
-        id,
-        objects.has(marked)
-          ? marked
-          : die(`the subtree's commit ${marked} is missing; fetch it first`),
-      );
-    } else if (
-      own.has(id) || commit.parents.length > 0 && commit.parents.every((parent) => own.has(parent))
-    ) {
-      own.add(id);
-      copies.set(id, id);
-    } else if (entry?.mode === MODE_TREE) {
-      const parents = [...new Set(commit.parents.flatMap((parent) => copies.get(parent) ?? []))];
-      const same = parents.find((parent) =>
-        cli.treeOf(parent) === entry.id &&
-        parents.every((other) => isAncestor(objects, other, parent))
-      );
-      copies.set(
-        id,
-        same ??
-          storeCommit(cli, {
-            ...commit,
-            tree: entry.id,
-            parents,
-            extra: [],
-            message: (o.text("annotate") ?? "") + commit.message,
-          }, false),
-      );
+    if (entry?.mode !== MODE_TREE) {
+      // Without the folder, a commit on top of the subtree's history is one of the subtree's own.
+      if (parents.length > 0) copies.set(id, id);
+      continue;
     }
+
+    const message = (o.text("annotate") ?? "") + commit.message;
+    latest = unchangedParent(cli, entry.id, parents) ??
+      storeCommit(cli, { ...commit, tree: entry.id, parents, extra: [], message }, false);
+    copies.set(id, latest);
   }
-  return copies.get(tip) ?? die("no new revisions were found", 1);
+  return latest ?? die("no new revisions were found", 1);
+}
+
+/** The commits whose place in the subtree's history an earlier `add`, squash or `--rejoin` recorded. */
+function earlierSplits(
+  cli: Cli,
+  commits: readonly { id: ObjectId; message: ByteString }[],
+  directory: ByteString,
+): Map<ObjectId, ObjectId> {
+  const copies = new Map<ObjectId, ObjectId>();
+  for (const { id, message } of commits) {
+    const mark = markOf(message, directory);
+    if (mark === undefined) continue;
+    if (!cli.repo.objects.has(mark.split)) {
+      die(`the subtree's commit ${mark.split} is missing; fetch it first`);
+    }
+    copies.set(mark.mainline ?? id, mark.split);
+    if (mark.mainline !== undefined) copies.set(mark.split, mark.split);
+  }
+  return copies;
+}
+
+/** The parent that can stand for a commit: it has the same tree, and the others add no history. */
+function unchangedParent(cli: Cli, tree: ObjectId, parents: ObjectId[]): ObjectId | undefined {
+  return parents.find((parent) =>
+    cli.treeOf(parent) === tree &&
+    parents.every((other) => isAncestor(cli.repo.objects, other, parent))
+  );
+}
+
+function updateBranch(cli: Cli, o: Options, branch: ByteString, commit: ObjectId): void {
+  const { refs, objects } = cli.repo;
+  const name = `refs/heads/${branch}`;
+  const before = refs.id(name);
+  if (before !== undefined && !isAncestor(objects, before, commit)) {
+    die(`branch '${branch}' is not an ancestor of commit '${commit}'.`, 1);
+  }
+  refs.update({ name, newId: commit, message: "subtree split" });
+  if (!o.flag("quiet")) {
+    cli.err(`${before === undefined ? "Created" : "Updated"} branch '${branch}'\n`);
+  }
 }
 
 /** `git subtree` */
@@ -197,9 +227,8 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
     USAGE,
   );
   const [word = "", ...words] = o.rest;
-  if (!/^(add [12]|merge 1|pull 2|split [01]|push 2)$/.test(`${word} ${words.length}`)) {
-    throw usageError("", USAGE);
-  }
+  const counts = ARGUMENT_COUNTS.get(word) ?? die(`unknown command '${word}'`, 1);
+  if (!counts.includes(words.length)) throw new Exit(1, `usage: ${USAGE}\n`);
   cli.needWorkTree();
   const directory = cli.pathArgument(
     o.text("prefix") ?? die("you must provide the --prefix option.", 1),
@@ -217,21 +246,14 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
     return 0;
   }
   refuseTogether(o, "rejoin", "squash");
+  if (word === "push") cli.out(`git push using:  ${words.join(" ")}\n`);
   const [, source, target] = /^\+?(?:(.*):)?(.*)$/.exec(words[1] ?? "")!;
   const commit = split(cli, o, directory, (word === "push" ? source : words[0]) ?? "HEAD");
   if (o.flag("rejoin")) {
     requireClean(cli, "rejoin a subtree", 1);
     join(cli, o, directory, commit, `Split '${directory}/' into commit '${commit}'`);
   }
-  if (o.given("branch")) {
-    await mustRun(cli, [
-      "fetch",
-      "-q",
-      "--no-write-fetch-head",
-      ".",
-      `${commit}:refs/heads/${o.text("branch")}`,
-    ]);
-  }
+  if (o.given("branch")) updateBranch(cli, o, o.text("branch")!, commit);
   if (word === "push") await mustRun(cli, ["push", words[0]!, `${commit}:refs/heads/${target}`]);
   else cli.out(`${commit}\n`);
   return 0;

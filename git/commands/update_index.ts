@@ -55,7 +55,7 @@ class IndexUpdate {
   readonly #cli: Cli;
   readonly #index: GitIndex;
   readonly #on = new Set<string>();
-  #mark: Partial<IndexEntry> | undefined;
+  #marks: Partial<IndexEntry> = {};
   #chmod: string | undefined;
   code = 0;
 
@@ -135,8 +135,11 @@ class IndexUpdate {
     const path = cli.pathArgument(argument);
     if (!isSafePath(path)) return cli.err(`Ignoring path ${argument}\n`);
     if (this.#on.has("--unresolve")) return unresolve(index, (one) => one === path);
-    if (this.#mark !== undefined) {
-      return index.add({ ...index.get(path) ?? die(`Unable to mark file ${path}`), ...this.#mark });
+    // Only one mark is set at a time, and `--assume-unchanged` comes first.
+    const mark = (["assumeValid", "skipWorktree"] as const).find((name) => name in this.#marks);
+    if (mark !== undefined) {
+      const entry = index.get(path) ?? die(`Unable to mark file ${path}`);
+      return index.add({ ...entry, [mark]: this.#marks[mark] });
     }
     if (this.#on.has("--force-remove")) {
       index.remove(path);
@@ -179,7 +182,7 @@ class IndexUpdate {
       const mode = parseInt(octal!, 8);
       if (!isSafePath(path, mode)) this.#cli.err(`Ignoring path ${path}\n`);
       else if (mode === 0) this.#index.remove(path);
-      else this.#index.add(makeEntry(path, mode, id!, Number(stage)));
+      else this.#index.add(makeEntry(path, mode, id!, Number(stage)), { keepMerged: true });
     }
   }
 
@@ -187,7 +190,7 @@ class IndexUpdate {
   option(name: ByteString, args: ByteString[]): void {
     const cli = this.#cli, index = this.#index;
     if (SWITCHES.includes(name)) this.#on.add(name);
-    else if (name in MARKS) this.#mark = MARKS[name];
+    else if (name in MARKS) Object.assign(this.#marks, MARKS[name]);
     else if (/^--chmod=[+-]x$/.test(name)) this.#chmod = name.slice(-2);
     else if (name === "--refresh" || name === "--really-refresh") {
       this.#refresh(name !== "--refresh");

@@ -27,7 +27,7 @@ export function run(cli: Cli, args: ByteString[]): number {
   const gitDir = served(cli.fileArgument(o.rest[0]!), o.flag("strict"));
   const repository = openServed(cli, gitDir);
   const stateless = o.flag("stateless-rpc");
-  const options = { ...uploadSettings(repository.config), stateless };
+  const options = { ...uploadSettings(repository.config, cli.env.get("GIT_NAMESPACE")), stateless };
   const version = askedVersion(cli);
   const put = (data: Uint8Array): void => {
     cli.out(data);

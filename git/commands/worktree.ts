@@ -380,10 +380,25 @@ function repair(cli: Cli, args: ByteString[]): number {
     cli.out(`repair: .git file ${text === undefined ? "broken" : "incorrect"}: ${one.path}\n`);
     write(`${one.path}/.git`, `gitdir: ${realPath(one.gitDir)}\n`);
   }
+  let code = 0;
+  const main = listWorktrees(cli.repo)[0]?.path;
   for (const name of o.rest.length > 0 ? o.rest : ["."]) {
     const path = realPath(absolutePath(cli.fileArgument(name)));
-    const text = readTextIfAny(`${path}/.git`)?.trim();
-    if (!text?.startsWith("gitdir: ")) continue;
+    if (path === main || (o.rest.length === 0 && !exists(`${path}/.git`))) continue;
+    if (!isDirectory(path)) {
+      code = cli.error(`not a valid path: ${name}`);
+      continue;
+    }
+    const isFolder = isDirectory(`${path}/.git`);
+    const text = isFolder ? undefined : readTextIfAny(`${path}/.git`)?.trim();
+    if (!text?.startsWith("gitdir: ")) {
+      code = cli.error(
+        `unable to locate repository; .git ${
+          isFolder ? "is not a file" : "file broken"
+        }: ${path}/.git`,
+      );
+      continue;
+    }
     const dir = text.slice(8);
     if (!dir.startsWith(`${realPath(commonDir)}/worktrees/`) || !isDirectory(dir)) continue;
     const old = readTextIfAny(`${dir}/gitdir`)?.trim();
@@ -391,7 +406,7 @@ function repair(cli: Cli, args: ByteString[]): number {
     cli.out(`repair: gitdir incorrect: ${dir}/gitdir\n`);
     write(`${dir}/gitdir`, `${path}/.git\n`);
   }
-  return 0;
+  return code;
 }
 
 /** `git worktree` */

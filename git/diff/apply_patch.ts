@@ -32,6 +32,8 @@ export interface PatchHunk {
   readonly oldNoEnd: boolean;
   /** The last line after has no line feed. */
   readonly newNoEnd: boolean;
+  /** The rest of its header after the second `@@`, such as the name of a function. */
+  readonly section?: ByteString;
   /** Line of the patch at which it starts. */
   readonly line: number;
 }
@@ -360,7 +362,7 @@ class PatchParser {
 
   #hunks(patch: FilePatch): void {
     for (;;) {
-      const header = /^@@ -(\d+)(?:,(\d+))? \+(\d+)(?:,(\d+))? @@/.exec(
+      const header = /^@@ -(\d+)(?:,(\d+))? \+(\d+)(?:,(\d+))? @@(.*)/.exec(
         this.#lines[this.#at] ?? "",
       );
       if (header === null) {
@@ -410,6 +412,7 @@ class PatchParser {
         lines,
         oldNoEnd,
         newNoEnd,
+        ...(header[5] ? { section: header[5] } : {}),
         line: start,
       });
     }
@@ -507,8 +510,9 @@ export class PatchConflict extends GitError {
 
 function sameLine(a: ByteString, b: ByteString, ignoreSpace: boolean): boolean {
   if (a === b) return true;
-  return ignoreSpace &&
-    trimSpaceEnd(a.replace(/\s+/g, " ")) === trimSpaceEnd(b.replace(/\s+/g, " "));
+  // A run of white space matches any other run, but not none.
+  const squeezed = (line: ByteString) => line.replace(/[\r\n]+$/, "").replace(/[ \t\r]+/g, " ");
+  return ignoreSpace && squeezed(a) === squeezed(b);
 }
 
 /** Applies the hunks of a patch to content. Throws {@linkcode PatchConflict}. */
@@ -617,12 +621,17 @@ export function applyBinary(data: Uint8Array, hunk: BinaryHunk): Uint8Array {
 export function recountHunks(text: ByteString): ByteString {
   const lines = splitLines(text);
   let before = 0, after = 0;
+  // A hunk that runs into anything but another hunk or file keeps its numbers.
+  let endsCleanly = true;
   for (let at = lines.length - 1; at >= 0; at--) {
     const line = lines[at]!;
     if (/^[ \n-]/.test(line)) before++;
     if (/^[ \n+]/.test(line)) after++;
     if (/^[ \n+\\-]/.test(line)) continue;
-    lines[at] = line.replace(/^@@ -(\d+)\S* \+(\d+)\S*/, `@@ -$1,${before} +$2,${after}`);
+    if (endsCleanly) {
+      lines[at] = line.replace(/^@@ -(\d+)\S* \+(\d+)\S*/, `@@ -$1,${before} +$2,${after}`);
+    }
+    endsCleanly = /^(@@|diff) /.test(line);
     before = after = 0;
   }
   return lines.join("");

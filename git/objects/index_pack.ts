@@ -11,7 +11,7 @@ import { nodeCrypto, zlib } from "../_builtins.ts";
 import { equalBytes, fromByteString, toHex } from "../_bytes.ts";
 import { corrupt, GitError } from "../errors.ts";
 import { applyDelta } from "./delta.ts";
-import { type FsckProblem, ObjectChecker } from "./fsck.ts";
+import { type FsckProblem, ObjectChecker, type ObjectCheckerOptions } from "./fsck.ts";
 import {
   type HashAlgorithm,
   hashObjectRaw,
@@ -38,6 +38,8 @@ export interface IndexPackOptions {
   store?: ObjectStore;
   /** Refuse objects that `fsck` would report as errors. */
   strict?: boolean;
+  /** What `strict` lets pass, or refuses beyond its defaults. */
+  checks?: ObjectCheckerOptions | undefined;
   /** Called with every object as soon as it is known, and its number in the pack. */
   inspect?: (id: ObjectId, type: ObjectType, data: Uint8Array, number: number) => void;
   /** Look for SHA-1 collisions, which takes three times as long. Default true. */
@@ -210,7 +212,7 @@ class PackIndexer {
     this.#source = source;
     this.#algorithm = algorithm;
     this.#options = options;
-    this.#checker = options.strict ? new ObjectChecker(algorithm) : undefined;
+    this.#checker = options.strict ? new ObjectChecker(algorithm, options.checks) : undefined;
     this.#pack = new PackFile(source, algorithm);
     const count = this.#count = this.#pack.count;
     this.#offsets = new Float64Array(count);

@@ -423,10 +423,13 @@ export class FileRefStore {
   }
 
   /** Replaces the entries of a reflog. */
-  writeLog(name: ByteString, entries: readonly ReflogEntry[]): void {
+  writeLog(name: ByteString, entries: readonly ReflogEntry[], options: {
+    /** Puts a tab before an empty message too, as Git does when it expires entries. */
+    alwaysTab?: boolean;
+  } = {}): void {
     this.createLog(name);
     using lock = LockFile.take(this.logPath(name), this.options.lockTimeoutMs ?? 100);
-    lock.write(formatReflog(entries));
+    lock.write(formatReflog(entries, options.alwaysTab));
     lock.commit(this.options.fsync !== false);
   }
 

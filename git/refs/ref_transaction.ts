@@ -32,6 +32,8 @@ export class RefTransaction {
   readonly #store: FileRefStore;
   readonly #updates: readonly RefUpdate[];
   #locked: Locked[] = [];
+  /** The locks of the symbolic refs whose logs the updates add to. */
+  #linkLocks: RefLock[] = [];
   #packedLock: LockFile | undefined;
   #prepared = false;
 
@@ -80,15 +82,10 @@ export class RefTransaction {
           let value: RefValue | undefined;
           try {
             value = store.read(name);
-          } catch (error) {
-            if (
-              update.newId === zero || (update.newId !== undefined && update.oldId === undefined)
-            ) break;
+          } catch {
             throw new GitError(
               "conflict",
-              `cannot lock ref '${update.name}': unable to resolve reference '${name}': ${
-                (error as Error).message
-              }`,
+              `cannot lock ref '${update.name}': unable to resolve reference '${name}': reference broken`,
             );
           }
           if (value?.kind !== "symbolic") break;
@@ -145,6 +142,7 @@ export class RefTransaction {
         }
         via.push("HEAD");
       }
+      this.#lockLinks(locked);
     }
     if (this.#locked.some((locked) => locked.remove)) {
       const path = `${store.commonDir}/packed-refs.new`;
@@ -183,6 +181,17 @@ export class RefTransaction {
     }
   }
 
+  #lockLinks({ via }: Locked): void {
+    for (const link of via) {
+      try {
+        this.#linkLocks.push(this.#store.lockRef(link));
+      } catch (error) {
+        if (!(error instanceof GitError)) throw error;
+        throw new GitError("conflict", `cannot lock ref '${link}': ${error.message}`);
+      }
+    }
+  }
+
   #lock(locked: Locked): void {
     const store = this.#store;
     const zero = store.algorithm.zero;
@@ -212,19 +221,17 @@ export class RefTransaction {
       throw cannot(`Unable to create '${path}.lock': ${reason(error)}`);
     }
     let before: ObjectId | undefined;
-    let broken = false;
+
     try {
       const value = update.noDeref ? store.read(name) : undefined;
       locked.symbolic = value?.kind === "symbolic";
       before = value?.kind === "symbolic" ? store.id(value.target) : store.resolve(name)?.id;
     } catch (error) {
       if (!(error instanceof GitError)) throw error;
-      broken = true;
-    }
-    locked.before = before;
-    if (broken && update.oldId !== undefined) {
       throw cannot(`unable to resolve reference '${name}': reference broken`);
     }
+    locked.before = before;
+
     if (update.oldId !== undefined && (before ?? zero) !== update.oldId) {
       if (update.oldId === zero) throw cannot("reference already exists");
       if (before === undefined) {
@@ -308,6 +315,7 @@ export class RefTransaction {
       locked.lock?.[Symbol.dispose]();
       locked.lock = undefined;
     }
+    for (const lock of this.#linkLocks.splice(0)) lock[Symbol.dispose]();
     this.#packedLock?.rollback();
     this.#packedLock = undefined;
   }

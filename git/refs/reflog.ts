@@ -39,11 +39,11 @@ export function parseReflog(text: ByteString, hexSize: number): ReflogEntry[] {
   return out;
 }
 
-/** Writes reflog entries as text. */
-export function formatReflog(entries: readonly ReflogEntry[]): ByteString {
+/** Writes reflog entries as text. `alwaysTab` puts a tab before an empty message too. */
+export function formatReflog(entries: readonly ReflogEntry[], alwaysTab = false): ByteString {
   return entries.map((entry) =>
     `${entry.oldId} ${entry.newId} ${entry.who}${
-      entry.message === "" ? "" : `\t${entry.message}`
+      entry.message === "" && !alwaysTab ? "" : `\t${entry.message}`
     }\n`
   ).join("");
 }

@@ -6,6 +6,7 @@
 import { type ByteString, concatBytes, toByteString } from "../_bytes.ts";
 import { GitError } from "../errors.ts";
 import { realHistory, setShallow } from "../merge_base.ts";
+import { checkerSettings } from "../objects/fsck_settings.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo } from "../objects/object_store.ts";
 import { isHex } from "../objects/objects.ts";
@@ -16,6 +17,7 @@ import { makeNegotiator, type NegotiationAlgorithm, type Negotiator } from "./ne
 import { PackReceiver, type ReceivedPack } from "./pack_receiver.ts";
 import type { PacketStream } from "./packet_stream.ts";
 import { DELIMITER, FLUSH, packet } from "./pkt_line.ts";
+import { addShallowRoots } from "./shallow_roots.ts";
 import type { Transport } from "./transport.ts";
 import { AGENT } from "./upload_pack.ts";
 
@@ -64,6 +66,7 @@ export interface FetchRequest {
   updateShallow?: boolean;
   /** Refuse malformed objects. */
   strict?: boolean;
+
   /** Packs with fewer objects become loose objects. */
   unpackLimit?: number;
   /** Ask the other side not to report progress. */
@@ -84,6 +87,8 @@ export interface FetchResult {
   readonly filtered: boolean;
   /** Whether ends of history moved. */
   readonly shallowChanged: boolean;
+  /** The ends of the other side's history, where it is shallow and no depth was asked for. */
+  readonly offeredRoots: readonly ObjectId[];
 }
 
 /** Options of {@linkcode FetchSession.open}. */
@@ -280,7 +285,8 @@ export class FetchSession {
       }
     }
     const changed = this.#applyShallow(state, deepen);
-    return { pack, filtered, shallowChanged: changed };
+    const offeredRoots = deepen ? [] : [...state.shallow, ...this.#remoteShallow];
+    return { pack, filtered, shallowChanged: changed, offeredRoots };
   }
 
   /**
@@ -548,6 +554,7 @@ export class FetchSession {
       fsync: repository.fsync,
       store: repository.objects,
       ...(request.strict === undefined ? {} : { strict: request.strict }),
+      checks: request.strict ? checkerSettings(repository, "fetch.fsck") : undefined,
       ...(state.filtered
         ? { promisor: promised }
         : { unpackLimit: request.unpackLimit ?? 0, unpackInto: repository.objects }),
@@ -590,7 +597,10 @@ export class FetchSession {
     if (!deepen) {
       // The other side is shallow itself. Only a clone, or who asks for it, takes its ends.
       offered = [...state.shallow, ...this.#remoteShallow];
-      if (!request.cloning && !request.updateShallow) offered = [];
+      if (!request.cloning) {
+        return request.updateShallow === true &&
+          addShallowRoots(repository, request.wants, offered);
+      }
     }
     for (const id of offered) if (store.has(id)) ends.add(id);
     for (const id of state.unshallow) ends.delete(id);

@@ -5,6 +5,7 @@
  * @module
  */
 import { readU32, writeU32 } from "../../_internal/bytes/big_endian.ts";
+import type { ObjectCheckerOptions } from "../objects/fsck.ts";
 import { sealPack } from "../objects/pack_writer.ts";
 import { zlib } from "../_builtins.ts";
 import { type ByteString, concatBytes, toHex } from "../_bytes.ts";
@@ -39,6 +40,8 @@ export interface PackReceiverOptions {
   store?: ObjectStore;
   /** Refuse malformed objects. */
   strict?: boolean;
+  /** What `strict` lets pass, or refuses beyond its defaults. */
+  checks?: ObjectCheckerOptions | undefined;
   /** Called with every object before the pack is put in place. */
   inspect?: IndexPackOptions["inspect"];
   /** Called when all objects are known; what it throws refuses the pack. */
@@ -151,6 +154,7 @@ export class PackReceiver {
       const indexed = yield* indexPackSteps(source, algorithm, {
         ...(options.store === undefined ? {} : { store: options.store }),
         ...(options.strict === undefined ? {} : { strict: options.strict }),
+        checks: options.checks,
         ...(options.maxObjectSize === undefined ? {} : { maxObjectSize: options.maxObjectSize }),
         ...(options.inspect === undefined ? {} : { inspect: options.inspect }),
         ...(options.progress === undefined ? {} : { progress: options.progress }),

@@ -18,15 +18,18 @@ import { GitError } from "../errors.ts";
 import { reason } from "../lock_file.ts";
 import { isAncestor, realHistory, setShallow, shallowCommits } from "../merge_base.ts";
 import { FileObjectStore } from "../objects/file_object_store.ts";
+import { checkerSettings } from "../objects/fsck_settings.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { isHex } from "../objects/objects.ts";
 import { isRefName } from "../refs/ref_name.ts";
 import type { Repository } from "../repository.ts";
 import { checkedOutAt, listWorktrees } from "../worktree_list.ts";
 import { findUnconnected } from "./connectivity.ts";
+import { namespacePrefix } from "./namespace.ts";
 import { PackReceiver } from "./pack_receiver.ts";
 import { PacketStream } from "./packet_stream.ts";
 import { FLUSH, packet, sideBand } from "./pkt_line.ts";
+import { addShallowRoots, lacksParents } from "./shallow_roots.ts";
 
 /** One ref that a push wants to change. */
 export interface PushCommand {
@@ -79,6 +82,8 @@ export interface ReceivePackOptions {
   unpackLimit?: number;
   /** Refs that may not be changed. */
   hideRef?: (name: ByteString) => boolean;
+  /** Changes the refs of this namespace (gitnamespaces). Callbacks see names without its prefix. */
+  namespace?: ByteString;
   /** Refuse objects that are malformed. Default: the setting `receive.fsckObjects`. */
   strict?: boolean;
   /** Stops the work. */
@@ -118,6 +123,11 @@ export async function* receivePack(
   const hex = algorithm.hexSize;
   const zero = algorithm.zero;
   const reader = new PacketStream(body instanceof Uint8Array ? once(body) : body);
+  const prefix = namespacePrefix(options.namespace);
+  const asSent = (command: PushCommand): PushCommand => ({
+    ...command,
+    name: command.name.slice(prefix.length),
+  });
   const commands: PushCommand[] = [];
   const shallow: ObjectId[] = [];
   let capabilities = new Set<string>();
@@ -144,7 +154,7 @@ export async function* receivePack(
     if (commands.length >= (options.maxCommands ?? MAX_COMMANDS)) {
       throw new GitError("limit", "too many ref commands");
     }
-    commands.push({ name, oldId, newId });
+    commands.push({ name: prefix + name, oldId, newId });
   }
   if (commands.length === 0) return;
   const pushOptions: ByteString[] = [];
@@ -191,6 +201,7 @@ export async function* receivePack(
         using receiver = new PackReceiver(quarantine, algorithm, {
           store: repository.objects,
           strict,
+          checks: strict ? checkerSettings(repository, "receive.fsck") : undefined,
           maxSize,
           ...(options.maxObjects === undefined ? {} : { maxObjects: options.maxObjects }),
           ...(options.maxObjectSize === undefined ? {} : { maxObjectSize: options.maxObjectSize }),
@@ -219,13 +230,11 @@ export async function* receivePack(
         } catch (late) {
           if (!(late instanceof GitError)) throw late;
         }
-        for (const command of commands) {
-          if (command.newId !== zero) refuse(command, "unpacker error");
-        }
+        for (const command of commands) refuse(command, "unpacker error");
       }
     }
     for (const command of commands) {
-      if (!results.has(command) && options.hideRef?.(command.name)) {
+      if (!results.has(command) && options.hideRef?.(asSent(command).name)) {
         refuse(
           command,
           command.newId === zero ? "deny deleting a hidden ref" : "deny updating a hidden ref",
@@ -237,10 +246,9 @@ export async function* receivePack(
     const failRest = (why: string): void => open().forEach((command) => refuse(command, why));
     if (atomic && results.size > 0) failRest("atomic push failure");
     const waiting = open();
-    const refused = waiting.length === 0 ? undefined : await options.preReceive?.(
-      waiting,
-      context,
-    );
+    const refused = waiting.length === 0
+      ? undefined
+      : await options.preReceive?.(waiting.map(asSent), context);
     if (refused !== undefined) failRest(refused);
     yield* drain();
     try {
@@ -249,8 +257,8 @@ export async function* receivePack(
       failRest(describeFailure(error));
     }
     for (const command of open()) {
-      const why = policy(repository, command, context) ??
-        await options.update?.(command, context);
+      const why = policy(repository, asSent(command), command.name, context) ??
+        await options.update?.(asSent(command), context);
       if (why !== undefined) refuse(command, why);
     }
     yield* drain();
@@ -301,6 +309,13 @@ export async function* receivePack(
         context.say(`warning: deleting a non-existent ref\n`);
       }
     }
+    if (takesShallow(repository)) {
+      addShallowRoots(
+        repository,
+        list.map(({ newId }) => newId),
+        shallow,
+      );
+    }
     if (atomic && list.length > 0) apply(list);
     else {
       // Many at a time where nothing is in the way of any; else each for itself.
@@ -320,7 +335,7 @@ export async function* receivePack(
       }
     }
     const done = open().filter((command) => !absent.has(command));
-    if (done.length > 0) await options.postReceive?.(done, context);
+    if (done.length > 0) await options.postReceive?.(done.map(asSent), context);
     yield* drain();
   } finally {
     await reader.close();
@@ -337,8 +352,8 @@ export async function* receivePack(
     ...commands.map((command) =>
       packet(
         results.get(command) === undefined
-          ? `ok ${command.name}\n`
-          : `ng ${command.name} ${results.get(command)}\n`,
+          ? `ok ${asSent(command).name}\n`
+          : `ng ${asSent(command).name} ${results.get(command)}\n`,
       )
     ),
     FLUSH,
@@ -391,7 +406,10 @@ function* checkConnected(
   using incoming = new FileObjectStore(quarantine, repository.algorithm, {
     alternates: repository.objects.directories(),
   });
-  setShallow(incoming, shallowCommits(repository.objects));
+  const offered = takesShallow(repository)
+    ? shallow.filter((id) => lacksParents(incoming, id))
+    : [];
+  setShallow(incoming, new Set([...shallowCommits(repository.objects), ...offered]));
   const known = repository.refs.list().filter((ref) =>
     !ref.broken && repository.objects.has(ref.id)
   ).map((ref) => ref.id);
@@ -415,6 +433,10 @@ function* checkConnected(
   }
 }
 
+function takesShallow({ config }: Repository): boolean {
+  return config.bool("receive.shallowupdate") ?? false;
+}
+
 function isCheckedOut(repository: Repository, name: ByteString): boolean {
   return !repository.bare && repository.headBranch() === name;
 }
@@ -425,25 +447,26 @@ function denyCurrent(repository: Repository): string {
   return value === "false" ? "ignore" : value;
 }
 
-/** Checks a push against the settings of the repository. */
+/** Checks a push against the settings of the repository. `stored` is the name with its namespace. */
 function policy(
   repository: Repository,
   command: PushCommand,
+  stored: ByteString,
   context: PushContext,
 ): string | undefined {
   const { config } = repository;
   const zero = repository.algorithm.zero;
   const { name, oldId, newId } = command;
-  if (!name.startsWith("refs/") || !isRefName(name.slice(5), { oneLevel: true })) {
+  if (!name.startsWith("refs/") || !isRefName(name.slice(5))) {
     context.say(
-      `error: refusing to ${newId === zero ? "delete" : "create"} funny ref '${name}' remotely\n`,
+      `error: refusing to create funny ref '${name}' remotely\n`,
     );
     return "funny refname";
   }
-  const isLinked = !isCheckedOut(repository, name) &&
+  const isLinked = !isCheckedOut(repository, stored) &&
     exists(`${repository.paths.commonDir}/worktrees`) &&
-    checkedOutAt(listWorktrees(repository), name) !== undefined;
-  if (newId !== zero && (isLinked || isCheckedOut(repository, name))) {
+    checkedOutAt(listWorktrees(repository), stored) !== undefined;
+  if (newId !== zero && (isLinked || isCheckedOut(repository, stored))) {
     const mode = denyCurrent(repository);
     if (mode === "warn") context.say("warning: updating the current branch\n");
     else if (mode !== "ignore" && (mode !== "updateinstead" || isLinked)) {
@@ -461,7 +484,7 @@ function policy(
       context.say(`error: denying ref deletion for ${name}\n`);
       return "deletion prohibited";
     }
-    if (isLinked || repository.headBranch() === name) {
+    if (isLinked || repository.headBranch() === stored) {
       const mode = config.entry("receive.denydeletecurrent")?.value?.toLowerCase() ?? "refuse";
       if (mode === "warn") context.say("warning: deleting the current branch\n");
       else if (mode !== "ignore" && mode !== "false") {

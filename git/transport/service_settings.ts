@@ -6,6 +6,7 @@
  */
 import type { ByteString } from "../_bytes.ts";
 import type { Config } from "../config.ts";
+import { filterParts } from "../rev_list.ts";
 import { hiddenRefs } from "./hidden_refs.ts";
 import type { ReceivePackOptions } from "./receive_pack.ts";
 import type { UploadPackOptions } from "./upload_pack.ts";
@@ -22,7 +23,7 @@ function filterKind(spec: ByteString): ByteString {
 
 function filterPolicy(config: Config): ((spec: ByteString) => string | undefined) | undefined {
   if (!config.entries.some((entry) => entry.key.startsWith("uploadpackfilter."))) return undefined;
-  return (spec) => {
+  const refusal = (spec: ByteString): string | undefined => {
     const kind = filterKind(spec);
     const allowed = config.bool(`uploadpackfilter.${kind}.allow`) ??
       config.bool("uploadpackfilter.allow") ?? true;
@@ -34,16 +35,18 @@ function filterPolicy(config: Config): ((spec: ByteString) => string | undefined
     }
     return undefined;
   };
+  return (spec) => [spec, ...filterParts(spec)].map(refusal).find((text) => text !== undefined);
 }
 
 /** The settings of the serving side of fetch. */
-export function uploadSettings(config: Config): UploadPackOptions {
-  const hideRef = hiddenRefs(config, "uploadpack");
+export function uploadSettings(config: Config, namespace: ByteString = ""): UploadPackOptions {
+  const hideRef = hiddenRefs(config, "uploadpack", namespace);
   const any = config.bool("uploadpack.allowanysha1inwant", false) ?? false;
   const reachable = any || (config.bool("uploadpack.allowreachablesha1inwant", false) ?? false);
   const refuseFilter = filterPolicy(config);
   const keepAlive = config.int("uploadpack.keepalive");
   return {
+    namespace,
     filter: config.bool("uploadpack.allowfilter", false) ?? false,
     allow: {
       tips: reachable || (config.bool("uploadpack.allowtipsha1inwant", false) ?? false),
@@ -59,10 +62,11 @@ export function uploadSettings(config: Config): UploadPackOptions {
 }
 
 /** The settings of the serving side of push that are not read where they are needed. */
-export function receiveSettings(config: Config): ReceivePackOptions {
-  const hideRef = hiddenRefs(config, "receive");
+export function receiveSettings(config: Config, namespace: ByteString = ""): ReceivePackOptions {
+  const hideRef = hiddenRefs(config, "receive", namespace);
   return {
     ...(hideRef === undefined ? {} : { hideRef }),
+    namespace,
     unpackLimit: config.int("receive.unpacklimit") ?? config.int("transfer.unpacklimit") ?? 100,
   };
 }

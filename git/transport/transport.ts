@@ -111,11 +111,9 @@ export class LocalTransport implements Transport {
     this.#version = service === "git-upload-pack" ? version : 0;
     using repository = this.#open();
     const { upload, receive } = this.#options;
-    const hide = receive?.(repository).hideRef;
-    const settings = service === "git-upload-pack" ? upload?.(repository) : {
-      push: pushOffers(repository.config),
-      ...(hide === undefined ? {} : { hideRef: hide }),
-    };
+    const settings = service === "git-upload-pack"
+      ? upload?.(repository)
+      : { ...receive?.(repository), push: pushOffers(repository.config) };
     const data = advertise(repository, service, this.#version, settings);
     return new PacketStream(bodyChunks(data));
   }
@@ -159,10 +157,12 @@ export class BundleTransport implements Transport {
   readonly stateless = true;
   readonly #path: ByteString;
   readonly #header: BundleHeader;
+  readonly #beforePack: ((header: BundleHeader) => void) | undefined;
 
-  /** Throws `GitError` when the file is not a bundle. */
-  constructor(path: ByteString) {
+  /** Throws `GitError` when the file is not a bundle. `beforePack` may throw to refuse its objects. */
+  constructor(path: ByteString, beforePack?: (header: BundleHeader) => void) {
     this.#path = path;
+    this.#beforePack = beforePack;
     this.#header = readBundleHeader(path);
   }
 
@@ -198,6 +198,7 @@ export class BundleTransport implements Transport {
         ),
       );
     }
+    this.#beforePack?.(this.#header);
     const path = this.#path;
     const start = this.#header.packOffset;
     return new PacketStream((async function* () {

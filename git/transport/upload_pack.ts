@@ -17,6 +17,7 @@ import { packChunks, packChunksAfter } from "../objects/pack_writer.ts";
 import type { FileRefStore } from "../refs/ref_store.ts";
 import { type ObjectFilter, parseFilter, walkObjects } from "../rev_list.ts";
 import { cloneObjects, listObjects } from "./_clone_cache.ts";
+import { inNamespace } from "./namespace.ts";
 import { DELIMITER, FLUSH, packet, PacketReader, type PacketSource, sideBand } from "./pkt_line.ts";
 import { thinBases } from "./thin_bases.ts";
 
@@ -32,6 +33,8 @@ export interface UploadPackSource {
 export interface UploadPackOptions {
   /** Refs that are not shown and cannot be fetched. */
   hideRef?: (name: ByteString) => boolean;
+  /** Serves only the refs of this namespace (gitnamespaces). */
+  namespace?: ByteString;
   /** Most wanted objects in one request. Default 100,000. */
   maxWants?: number;
   /** Most lines (haves, shallow ends and the like) in one request. Default 1,000,000. */
@@ -117,6 +120,7 @@ export function advertise(
   version: number,
   options: UploadPackOptions = {},
 ): Uint8Array {
+  source = inNamespace(source, options.namespace);
   const { algorithm } = source.objects;
   if (service === "git-upload-pack" && version === 2) {
     return concatBytes([
@@ -204,6 +208,19 @@ const MAX_LINES = 1_000_000;
 /** More prefixes than this are as good as none. */
 const MAX_PREFIXES = 65_536;
 
+/** The arguments of a version 2 fetch that have no value. */
+const FETCH_FLAGS = new Set([
+  "thin-pack",
+  "ofs-delta",
+  "no-progress",
+  "include-tag",
+  "wait-for-done",
+]);
+
+function unexpectedLine(line: ByteString): GitError {
+  return new GitError("protocol", `unexpected line: '${line}'`);
+}
+
 function wholeNumber(text: ByteString): number | undefined {
   return /^\d{1,15}$/.test(text) ? Number(text) : undefined;
 }
@@ -256,9 +273,7 @@ function takeLine(
       return true;
     case "filter":
       request.filter = parseFilter(argument);
-      if (options.filter === false) {
-        throw new GitError("protocol", `unexpected line: '${line}'`);
-      }
+      if (options.filter === false) throw unexpectedLine(line);
       if (request.filter === undefined) {
         throw new GitError("protocol", `invalid filter-spec '${argument}'`);
       }
@@ -345,11 +360,8 @@ function shallowBoundary(source: UploadPackSource, request: FetchRequest): Bound
       reached.add(id);
       const { parents } = commitLinks(store, id);
       const follow = parents.filter(open);
-      if (
-        own.has(id) || (parents.length > 0 && (depth >= limit || follow.length < parents.length))
-      ) {
-        shallow.push(id);
-      }
+      // At the limit even a root commit counts as an end, as in Git.
+      if (own.has(id) || depth >= limit || follow.length < parents.length) shallow.push(id);
       if (depth < limit) next.push(...follow);
     }
     level = next;
@@ -539,6 +551,7 @@ export function* serveV2(
   input: Uint8Array | PacketSource,
   options: UploadPackOptions = {},
 ): Generator<Uint8Array> {
+  source = inNamespace(source, options.namespace);
   using _real = realHistory(source.objects);
   const reader = input instanceof Uint8Array ? new PacketReader(input) : input;
   const hex = source.objects.algorithm.hexSize;
@@ -575,9 +588,8 @@ export function* serveV2(
       if (line === "symrefs") symrefs = true;
       else if (line === "peel") peel = true;
       else if (line === "unborn") unborn = true;
-      else if (line.startsWith("ref-prefix ") && prefixes.length < MAX_PREFIXES) {
-        prefixes.push(line.slice(11));
-      }
+      else if (!line.startsWith("ref-prefix ")) throw unexpectedLine(line);
+      else if (prefixes.length < MAX_PREFIXES) prefixes.push(line.slice(11));
     }
     const refs = advertisedRefs(source, options, {
       peel,
@@ -610,7 +622,9 @@ export function* serveV2(
       if (id === undefined) throw new GitError("protocol", `unknown ref ${name}`);
       takeLine(request, `want ${id}`, hex, options);
       request.wantedRefs.push({ name, id });
-    } else takeLine(request, line, hex, options);
+    } else if (!takeLine(request, line, hex, options) && !FETCH_FLAGS.has(line)) {
+      throw unexpectedLine(line);
+    }
   }
   yield* authorise(source, request, options, 2);
   const common = request.haves.filter((id) => source.objects.has(id));
@@ -681,6 +695,7 @@ export function* serveV0(
   input: Uint8Array | PacketSource,
   options: UploadPackOptions = {},
 ): Generator<Uint8Array> {
+  source = inNamespace(source, options.namespace);
   using _real = realHistory(source.objects);
   const reader = input instanceof Uint8Array ? new PacketReader(input) : input;
   const hex = source.objects.algorithm.hexSize;

@@ -188,7 +188,7 @@ export function messageTemplate(
     untrackedShown: settings.untracked !== "no",
     ignoredShown: false,
     aheadBehind: settings.aheadBehind,
-  }).text + `${comment}\n`;
+  }).text;
   if (request.verbose > 0) {
     out += cutLine(comment) +
       captured(

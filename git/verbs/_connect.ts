@@ -12,11 +12,12 @@ import type { Config } from "../config.ts";
 import { GitError } from "../errors.ts";
 import type { GitIndex } from "../index_file.ts";
 import { commitLinks } from "../merge_base.ts";
+import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { LOCAL_VARIABLES, Repository } from "../repository.ts";
 import { ensureSafe } from "../discovery.ts";
 import { diffTreeIndex } from "../status.ts";
-import { isBundle } from "../transport/bundle.ts";
-import type { FetchRequest } from "../transport/fetch_pack.ts";
+import { type BundleHeader, isBundle } from "../transport/bundle.ts";
+import { type FetchRequest, isConnected } from "../transport/fetch_pack.ts";
 import { HttpTransport } from "../transport/http_transport.ts";
 import type { PushCommand, PushContext, ReceivePackOptions } from "../transport/receive_pack.ts";
 import { parseRemoteAddress } from "../transport/remote.ts";
@@ -30,7 +31,8 @@ import {
   type Transport,
 } from "../transport/transport.ts";
 import { SwitchError, switchTree } from "../worktree.ts";
-import { type Context, die } from "./context.ts";
+import { hasPromisor } from "./_promisor.ts";
+import { type Context, die, Exit } from "./context.ts";
 import { CommandCredentials } from "./_credentials.ts";
 import { traced } from "./_packet_trace.ts";
 
@@ -90,7 +92,7 @@ export function receiveOptions(repository: Repository): ReceivePackOptions {
     GIT_QUARANTINE_PATH: decodeText(push.quarantine),
   });
   return {
-    ...receiveSettings(repository.config),
+    ...receiveSettings(repository.config, repository.environment.get("GIT_NAMESPACE")),
     preReceive: (commands, push) =>
       runServedHook(
           repository,
@@ -282,7 +284,8 @@ function connectTo(context: Context, url: ByteString, options: ConnectOptions): 
       }
       const found = findServedRepository(path);
       if (found === undefined && stat(path)?.isFile && isBundle(path)) {
-        return new BundleTransport(path);
+        const code = options.command === "clone" ? 128 : 1;
+        return new BundleTransport(path, (header) => requirePrerequisites(context, header, code));
       }
       if (found === undefined) {
         // The words name the path as it was given.
@@ -290,7 +293,7 @@ function connectTo(context: Context, url: ByteString, options: ConnectOptions): 
       }
       return new LocalTransport(path, {
         openRepository: (gitDir) => openServed(context, gitDir),
-        upload: ({ config }) => uploadSettings(config),
+        upload: ({ config }) => uploadSettings(config, context.env.get("GIT_NAMESPACE")),
         receive: receiveOptions,
       });
     }
@@ -346,4 +349,26 @@ export function remoteMessages(context: Context): { write(text: ByteString): voi
       line = "";
     },
   };
+}
+
+/** Fails with an exit code unless the repository has the history that a bundle builds on. */
+export function requirePrerequisites({ repo }: Context, header: BundleHeader, code = 1): void {
+  const missing = missingPrerequisites(repo, header);
+  if (missing.length === 0) return;
+
+  const text = "Repository lacks these prerequisite commits:";
+  const lines = missing.map((id) => `error: ${id} \n`).join("");
+  throw new Exit(
+    code,
+    `error: ${text}\n${lines}`,
+    new GitError("not_found", `${text} ${missing.join(" ")}`),
+  );
+}
+
+/** The commits that a bundle builds on and that are not here with their history. */
+export function missingPrerequisites(repository: Repository, header: BundleHeader): ObjectId[] {
+  const promised = header.filter !== undefined || hasPromisor(repository.config);
+  return header.prerequisites.map(({ id }) => id).filter((id) =>
+    !isConnected(repository, [id], { promised })
+  );
 }

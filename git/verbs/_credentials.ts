@@ -7,7 +7,7 @@ import { type ByteString, decodeText, encodeText } from "../_bytes.ts";
 import { isAbsolute, readTextIfAny } from "../_files.ts";
 import { currentProcess } from "../_process.ts";
 import { runProgram, shellCommand } from "../_program.ts";
-import type { Config } from "../config.ts";
+import { type Config, parseBool } from "../config.ts";
 import { GitError } from "../errors.ts";
 import { httpSettings } from "../transport/http_client.ts";
 import type { Credential, CredentialSource } from "../transport/http_transport.ts";
@@ -28,6 +28,11 @@ export class CommandCredentials implements CredentialSource {
   }
 
   #settings(url: URL, key: string): ByteString[] {
+    const bare = this.#config.entries.find(({ key, value }) =>
+      /^credential\.[^.]*$/.test(key) && value === undefined
+    );
+    if (bare !== undefined) throw new GitError("invalid", `missing value for '${bare.key}'`);
+
     // Matching is that of http.<url>.*; only the section differs.
     const renamed = this.#config.entries.filter((entry) => entry.key.startsWith("credential."))
       .map((entry) => ({ ...entry, key: `http.${entry.key.slice(11)}` }));
@@ -41,7 +46,7 @@ export class CommandCredentials implements CredentialSource {
 
   /** Whether the path belongs to what a credential is for (`credential.useHttpPath`). */
   usesPath(url: URL): boolean {
-    return this.#settings(url, "usehttppath").at(-1) === "true";
+    return parseBool(this.#settings(url, "usehttppath").at(-1) ?? "false") === true;
   }
 
   #describe(

@@ -441,7 +441,6 @@ export class DiffOutput {
 
   /** Settings of moved lines are looked at even where there is no colour. */
   #checkMoved(context: Context): void {
-    this.#movedOptions(context);
     const setting = context.config.get("diff.colormovedws");
     try {
       movedWhitespace(setting ?? "no");
@@ -453,6 +452,7 @@ export class DiffOutput {
       }
       throw error;
     }
+    this.#movedOptions(context);
   }
 
   #movedOptions(context: Context): MovedOptions | undefined {

@@ -41,10 +41,12 @@ import {
 } from "../transport/fetch_pack.ts";
 import type { NegotiationAlgorithm } from "../transport/negotiator.ts";
 import { anonymousUrl, type Remote } from "../transport/remote.ts";
+import { newShallowRoots } from "../transport/shallow_roots.ts";
 import { checkedOutAt, listWorktrees } from "../worktree_list.ts";
 import { connect, protocolVersion, remoteMessages } from "./_connect.ts";
 import { installTracking } from "./_create_branch.ts";
 import { mustRun } from "./_nested.ts";
+import { hasPromisor } from "./_promisor.ts";
 import { type Context, die, Exit } from "./context.ts";
 import type { FetchOptions } from "./fetch.ts";
 
@@ -86,6 +88,8 @@ export class FetchRun {
   #shownUrl = false;
   #head = "";
   #transaction: RefUpdate[] | undefined;
+  /** The ends of the remote's history. A ref that needs one of them is rejected. */
+  #offeredRoots: readonly ObjectId[] = [];
 
   constructor(context: Context, options: FetchOptions, action: ByteString, append: boolean) {
     this.context = context;
@@ -466,6 +470,16 @@ export class FetchRun {
     return refused("non-fast-forward");
   }
 
+  /** Whether an item would make this repository shallow, or more so. That is only a warning. */
+  #rejectsShallow(item: FetchItem): boolean {
+    if (newShallowRoots(this.context.repo, [item.id], this.#offeredRoots).length === 0) {
+      return false;
+    }
+    const name = item.peer?.name ?? item.name;
+    this.context.warn(`rejected ${name} because shallow roots are not allowed to be updated`);
+    return true;
+  }
+
   /** Writes refs and `FETCH_HEAD`. Returns whether anything failed. */
   #store(
     url: ByteString,
@@ -476,6 +490,7 @@ export class FetchRun {
   ): boolean {
     const { context } = this;
     const { repo } = context;
+    items = items.filter((item) => !this.#rejectsShallow(item));
     const width = this.verbosity >= 0 ? this.#summaryWidth(items) : 0;
     if (
       !connected &&
@@ -704,10 +719,7 @@ export class FetchRun {
     const messages = remoteMessages(context);
     let filter = options.filter || undefined;
     if (filter === undefined && options.filter !== false && remote.promisor) filter = remote.filter;
-    const promised = repo.config.entries.some((entry) => entry.key === "extensions.partialclone") ||
-      repo.config.entries.some((entry) =>
-        /^remote\..*\.promisor$/.test(entry.key) && entry.value !== "false"
-      );
+    const promised = hasPromisor(repo.config);
     let depth: number | undefined;
     if (options.unshallow) depth = INFINITE_DEPTH;
     else if (options.deepen !== undefined) depth = Number(options.deepen);
@@ -746,19 +758,22 @@ export class FetchRun {
       const bring = async (
         wanted: readonly FetchItem[],
         includeTags: boolean,
+        deepens: boolean,
       ): Promise<boolean> => {
         const all = wanted.map((item) => item.id);
-        if (!deepen && !options.refetch && isConnected(repo, all, { promised })) return true;
+        if (!deepens && !options.refetch && isConnected(repo, all, { promised })) return true;
         const needed = wanted.filter((item) => item.peer?.oldId !== item.id);
         const limit = context.config.int("fetch.unpacklimit") ??
           context.config.int("transfer.unpacklimit") ??
           100;
-        await session.fetch(repo, {
+        const { offeredRoots } = await session.fetch(repo, {
           wants: (needed.length > 0 ? needed : wanted).map((item) => item.id),
-          depth,
-          relative: options.deepen !== undefined,
-          since: since === undefined ? undefined : approximateDate(since),
-          not: options.shallowExclude ?? [],
+          ...deepens && {
+            depth,
+            relative: options.deepen !== undefined,
+            since: since === undefined ? undefined : approximateDate(since),
+            not: options.shallowExclude ?? [],
+          },
           filter,
           includeTags,
           remoteRefs: refs,
@@ -777,9 +792,10 @@ export class FetchRun {
         });
         messages.end();
         repo.refs.invalidate();
+        this.#offeredRoots = offeredRoots;
         return false;
       };
-      const connected = items.length === 0 || await bring(items, follow);
+      const connected = items.length === 0 || await bring(items, follow, deepen);
       if (filter !== undefined && options.filter !== undefined) {
         registerPartialClone(context, remote.name, filter);
       }
@@ -793,7 +809,7 @@ export class FetchRun {
         // Tags that came with the pack, or whose objects were here.
         const more = this.#tagsToFollow(refs, this.#transaction === undefined ? [] : items);
         if (more.length > 0) {
-          const together = await bring(more, false);
+          const together = await bring(more, false, false);
           if (this.#store(shownUrl, remote, more, promised, together)) failed = true;
         }
       }

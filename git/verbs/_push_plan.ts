@@ -74,6 +74,11 @@ function countMatches<T extends { readonly name: ByteString }>(
   return { count: weak.length, match: weak.at(-1) };
 }
 
+/** A ref directly below `refs/`, such as the stash, is neither pushed by a pattern nor pushed to. */
+function isPushable(name: ByteString): boolean {
+  return /^refs\/.*\//.test(name);
+}
+
 /** Pairs local refs with those of the remote, by refspecs. */
 export class Matcher {
   readonly refs = new Map<ByteString, PushRef>();
@@ -87,7 +92,7 @@ export class Matcher {
     this.#local = local;
     this.#zero = context.repo.algorithm.zero;
     for (const ref of remote) {
-      if (ref.id !== undefined && ref.name.startsWith("refs/")) this.#add(ref.name, ref.id);
+      if (ref.id !== undefined && isPushable(ref.name)) this.#add(ref.name, ref.id);
     }
   }
 
@@ -194,7 +199,7 @@ export class Matcher {
   patterns(refspecs: readonly Refspec[], all: boolean): void {
     const matching = refspecs.find((refspec) => refspec.matching);
     for (const local of this.#local) {
-      if (!local.name.startsWith("refs/") || isLeftOut(refspecs, local.name)) continue;
+      if (!isPushable(local.name) || isLeftOut(refspecs, local.name)) continue;
       let to: ByteString | undefined;
       let force = false;
       for (const refspec of refspecs) {

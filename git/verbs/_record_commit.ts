@@ -5,6 +5,7 @@
  */
 import type { ByteString } from "../_bytes.ts";
 import { readTextIfAny, removeFile, writeFile } from "../_files.ts";
+import { GitError } from "../errors.ts";
 import { isAncestor } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import type { Commit } from "../objects/objects.ts";
@@ -61,10 +62,20 @@ export function recordCommit(
   return id;
 }
 
-/** Remembers where `HEAD` was before a verb moves it far. */
+/** Remembers where `HEAD` was before a verb moves it far. A failure does not stop the verb. */
 export function setOrigHead(context: Context, id: ObjectId | undefined): void {
   const { refs, algorithm } = context.repo;
-  refs.update({ name: "ORIG_HEAD", newId: id ?? algorithm.zero, noDeref: true, skipReflog: true });
+  try {
+    refs.update({
+      name: "ORIG_HEAD",
+      newId: id ?? algorithm.zero,
+      noDeref: true,
+      skipReflog: true,
+    });
+  } catch (error) {
+    if (!(error instanceof GitError)) throw error;
+    context.error(`update_ref failed for ref 'ORIG_HEAD': ${error.message}`);
+  }
 }
 
 /** Lets the hook `prepare-commit-msg` change a message that no editor will show. */

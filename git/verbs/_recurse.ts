@@ -21,7 +21,7 @@ import {
   submoduleMover,
   submoduleSetting,
 } from "../submodules.ts";
-import { defaultRemoteName } from "../transport/remote.ts";
+import { defaultRemoteName, readRemote } from "../transport/remote.ts";
 import type { FetchOptions } from "./fetch.ts";
 import type { PushRequest } from "./push.ts";
 import { type Context, die } from "./context.ts";
@@ -107,13 +107,54 @@ function populatedSubmodules({ repo }: Context): Submodule[] {
   );
 }
 
+/** The options that a fetch passes on to the fetches that it starts, in Git's order, since reflogs quote them. */
+export function forwardedFetchArguments(options: FetchOptions): ByteString[] {
+  const { dryRun, prune, pruneTags, updateHeadOk, force, keep, recurseSubmodules, tags } = options;
+  const ifOn = (flags: Parameters<typeof asArguments>[0]) =>
+    asArguments(flags).filter((word) => !word.startsWith("--no-"));
+  const verbosity = Math.max(0, Math.min(options.verbose ?? 0, 2));
+  return [
+    ...ifOn({ dryRun }),
+    ...asArguments({ prune, pruneTags }),
+    ...ifOn({ updateHeadOk, force, keep, recurseSubmodules }),
+    ...asArguments({ tags }),
+    ...(options.quiet ? ["-q"] : Array<string>(verbosity).fill("-v")),
+  ];
+}
+
+/** Submodules get what the settings of the superproject and of its remote came to. */
+function submoduleFetchArguments(
+  context: Context,
+  remoteName: ByteString | undefined,
+  options: FetchOptions,
+): ByteString[] {
+  const { config, repo } = context;
+  const recurseSubmodules = recursion(
+    context,
+    options.recurseSubmodules,
+    "fetch.recursesubmodules",
+  );
+  if (options.all || options.multiple) {
+    return forwardedFetchArguments({ ...options, recurseSubmodules });
+  }
+
+  const remote = readRemote(repo, remoteName ?? defaultRemoteName(repo));
+  return forwardedFetchArguments({
+    ...options,
+    recurseSubmodules,
+    prune: options.prune ?? remote.prune ?? config.bool("fetch.prune") ?? false,
+    pruneTags: options.pruneTags ?? remote.pruneTags ?? config.bool("fetch.prunetags") ?? false,
+  });
+}
+
 /** Runs a fetch, then one in each submodule that is asked for or lacks a commit that came. */
 export async function fetchWithSubmodules(
   context: Context,
+  remoteName: ByteString | undefined,
   options: FetchOptions,
   fetch: () => Promise<number>,
 ): Promise<number> {
-  const { quiet, dryRun, prune, force, recurseSubmodules, submodulePrefix = "" } = options;
+  const { quiet, recurseSubmodules, submodulePrefix = "" } = options;
   const modules = populatedSubmodules(context);
   if (modules.length === 0) return await fetch();
   const tips = () => context.repo.refs.list().filter(({ broken }) => !broken).map(({ id }) => id);
@@ -124,7 +165,8 @@ export async function fetchWithSubmodules(
       ? undefined
       : submoduleSetting(context.repo, module, "fetchrecursesubmodules");
     const mode = own === undefined
-      ? recursion(context, recurseSubmodules, "fetch.recursesubmodules")
+      ? recursion(context, recurseSubmodules, "fetch.recursesubmodules") ??
+        parseBool(options.recurseSubmodulesDefault ?? "on-demand")
       : parseBool(own);
     if (mode === false) continue;
     using inner = openSubmodule(context.repo, module.path)!;
@@ -135,8 +177,11 @@ export async function fetchWithSubmodules(
     if (!quiet) context.err(`Fetching submodule ${shown}\n`);
     const args = [
       "fetch",
-      `--submodule-prefix=${shown}/`,
-      ...asArguments({ quiet, dryRun, prune, force, recurseSubmodules }),
+      ...submoduleFetchArguments(context, remoteName, options),
+      "--recurse-submodules-default",
+      mode === true ? "yes" : "on-demand",
+      "--submodule-prefix",
+      `${shown}/`,
     ];
     const at = { at: inner.paths.workTree };
     if (
@@ -148,17 +193,20 @@ export async function fetchWithSubmodules(
   return code;
 }
 
-/** Before a push: checks that the commits it records are on the submodules' remotes, or pushes them. */
+/**
+ * Before a push: checks that the commits it records are on the submodules' remotes, or pushes them.
+ * Returns the mode that applied.
+ */
 export async function pushSubmodules(
   context: Context,
   { recurseSubmodules, dryRun }: PushRequest,
   tips: readonly ObjectId[],
   known: readonly ObjectId[],
-): Promise<void> {
+): Promise<Recursion> {
   const mode = recursion(context, recurseSubmodules, "push.recursesubmodules");
-  if (!mode) return;
-  if (mode !== true && mode !== "check" && mode !== "on-demand") {
-    die(`bad recurse-submodules argument: ${mode}; use check, on-demand or no`);
+  if (!mode) return mode;
+  if (mode !== true && mode !== "check" && mode !== "on-demand" && mode !== "only") {
+    die(`bad recurse-submodules argument: ${mode}; use check, on-demand, only or no`);
   }
   for (const { path } of populatedSubmodules(context)) {
     using inner = openSubmodule(context.repo, path)!;
@@ -187,4 +235,5 @@ export async function pushSubmodules(
       );
     }
   }
+  return mode;
 }

@@ -4,7 +4,8 @@
  * @module
  */
 import { type ByteString, joinLines } from "../_bytes.ts";
-import { lstat, readTextIfAny } from "../_files.ts";
+import { joinPath, lstat, readTextIfAny } from "../_files.ts";
+import { isGitlinkMode } from "../objects/objects.ts";
 import { type Context, die, Exit } from "./context.ts";
 import { GitError } from "../errors.ts";
 import { mergeBases } from "../merge_base.ts";
@@ -36,7 +37,12 @@ export interface RevArguments {
 export function parseRevs(
   context: Context,
   args: readonly ByteString[],
-  options: { takesValue?: ReadonlySet<string>; stdin?: boolean; keepsBisect?: boolean } = {},
+  options: {
+    takesValue?: ReadonlySet<string>;
+    stdin?: boolean;
+    keepsBisect?: boolean;
+    onlyRevisions?: boolean;
+  } = {},
 ): RevArguments {
   const out: RevArguments = {
     include: [],
@@ -142,7 +148,10 @@ export function parseRevs(
       else if (name === "--exclude") excludes.push(value ?? args[++i] ?? "");
       else if (name === "--not") not = !not;
       else if (name === "--reflog") { for (const id of loggedCommits(repo)) add(id, "", false); }
-      else if (name === "--bisect") {
+      else if (name === "--indexed-objects") {
+        out.all = true;
+        for (const { id, path } of indexedObjects(repo)) add(id, `:0:${path}`, false);
+      } else if (name === "--bisect") {
         for (const { id, name, isGood } of bisectionRefs(context)) add(id, name, isGood);
         if (options.keepsBisect) out.rest.push(argument);
       } else if (name === "--default") {
@@ -164,7 +173,13 @@ export function parseRevs(
       }
       continue;
     }
-    if (revision(argument) || lenient) continue;
+    if (revision(argument)) {
+      if (!out.dashes && !options.onlyRevisions) {
+        refuseFileName(context, argument.replace(/^\^/, ""));
+      }
+      continue;
+    }
+    if (lenient) continue;
     if (out.dashes) die(`bad revision '${argument}'`);
     // The first argument that is not a revision begins the paths.
     takePaths(context, args.slice(i), out);
@@ -214,10 +229,7 @@ function takePaths(context: Context, args: readonly ByteString[], out: RevArgume
     if (
       !path.startsWith(":") && !hasWildcard(path) && lstat(context.fileArgument(path)) === undefined
     ) {
-      die(
-        `ambiguous argument '${path}': unknown revision or path not in the working tree.\n` +
-          "Use '--' to separate paths from revisions, like this:\n'git <command> [<revision>...] -- [<file>...]'",
-      );
+      ambiguous(path, "unknown revision or path not in the working tree.");
     }
     out.paths.push(path);
   }
@@ -269,4 +281,38 @@ function worktreeHeads({ repo }: Context): [ByteString, ObjectId][] {
     heads.push([`${id === undefined ? "main-worktree" : `worktrees/${id}`}/HEAD`, head]);
   }
   return heads;
+}
+
+function ambiguous(argument: ByteString, reason: string): never {
+  die(
+    `ambiguous argument '${argument}': ${reason}\n` +
+      "Use '--' to separate paths from revisions, like this:\n'git <command> [<revision>...] -- [<file>...]'",
+  );
+}
+
+/** Fails if a revision that no `--` follows is also the name of a file in the worktree. */
+export function refuseFileName(context: Context, name: ByteString): void {
+  const { workTree, gitDir } = context.repo.paths;
+  if (workTree === undefined || `${context.startDirectory}/`.startsWith(`${gitDir}/`)) return;
+  if (lstat(context.fileArgument(name)) !== undefined) {
+    ambiguous(name, "both revision and filename");
+  }
+}
+
+/** The blobs of the index, and the trees that it has cached. */
+function indexedObjects(repository: Repository): { id: ObjectId; path: ByteString }[] {
+  const { entries, cacheTree } = repository.readIndex();
+  const out = entries.filter(({ mode }) => !isGitlinkMode(mode)).map(({ id, path }) => ({
+    id,
+    path,
+  }));
+  const pending = cacheTree === undefined ? [] : [{ tree: cacheTree, path: "" }];
+  for (let next = pending.pop(); next !== undefined; next = pending.pop()) {
+    const { tree, path } = next;
+    if (tree.count >= 0) out.push({ id: tree.id, path });
+    for (const [name, child] of [...tree.children].reverse()) {
+      pending.push({ tree: child, path: joinPath(path, name) });
+    }
+  }
+  return out;
 }

@@ -8,6 +8,7 @@ import { decodeText, shellQuote } from "../_bytes.ts";
 import { exists } from "../_files.ts";
 import { currentProcess } from "../_process.ts";
 import { type Config, parseBool } from "../config.ts";
+import { defaultAbbreviation } from "../revision.ts";
 import { type Context, die, type GlobalOptions } from "./context.ts";
 
 const NETWORK = "clone fetch pull push ls-remote lfs";
@@ -19,15 +20,15 @@ const IGNORED: Readonly<Record<string, string>> = {
   "blame": "blame.ignoreRevsFile blame.markUnblamableLines blame.markIgnoredLines",
   "branch": "submodule.propagateBranches",
   "clone submodule": "clone.filterSubmodules submodule.alternateLocation",
-  "commit rebase notes": "notes.rewriteRef notes.mergeStrategy",
+  "notes": "notes.mergeStrategy",
   "diff": "diff.relative",
   "format-patch":
     "format.forceInBodyFrom format.coverFromDescription format.signatureFile format.encodeEmailHeaders format.useAutoBase",
-  "merge pull": "merge.branchdesc pull.octopus pull.twohead",
+  "rebase cherry-pick revert": "pull.twohead",
   "mergetool": "mergetool.hideResolved mergetool.keepTemporaries",
   "rebase": "rebase.missingCommitsCheck rebase.instructionFormat",
   [NETWORK]:
-    "core.gitProxy fetch.fsck.skipList http.cookieFile http.saveCookies http.curloptResolve http.emptyAuth http.delegation http.proxyAuthMethod http.proxySSLCert http.proxySSLCAInfo http.sslVersion http.sslCipherList http.sslCertPasswordProtected transfer.credentialsInUrl",
+    "core.gitProxy http.cookieFile http.saveCookies http.curloptResolve http.emptyAuth http.delegation http.proxyAuthMethod http.proxySSLCert http.proxySSLCAInfo http.sslVersion http.sslCipherList http.sslCertPasswordProtected transfer.credentialsInUrl",
 };
 
 /** Protections: going on without them would not be what the user wants. */
@@ -82,10 +83,21 @@ const CORE_BOOLEANS = [
   "warnambiguousrefs",
 ];
 
+/** Settings that are a boolean or one other word. */
+const CORE_BOOLEANS_OR_WORD = { autocrlf: "input", logallrefupdates: "always", safecrlf: "warn" };
+
 /** Fails for bad values of `core.*`, and reports the settings that a command is not going to follow. */
 export function checkSettings(context: Context, command: string): void {
   for (const name of CORE_BOOLEANS) context.config.bool(`core.${name}`);
+  for (const [name, word] of Object.entries(CORE_BOOLEANS_OR_WORD)) {
+    const key = `core.${name}`;
+    if (context.config.entry(key)?.value?.toLowerCase() !== word) context.config.bool(key);
+  }
   context.config.int("core.bigfilethreshold");
+  const repository = context.repositoryIfAny();
+  if (repository !== undefined && context.config.has("core.abbrev")) {
+    defaultAbbreviation(repository);
+  }
   reportUnreadSettings(context, command);
 }
 

@@ -25,7 +25,6 @@ import {
 import { checkoutFile, SwitchError, switchTree } from "../worktree.ts";
 import { addPath } from "./_add_path.ts";
 import { applyMerge, showMerge } from "./merging/_apply_merge.ts";
-import { headTree } from "./_head_tree.ts";
 import { mergeSettings } from "./merging/_merge_settings.ts";
 import { removeBranchState } from "./merging/_merge_state.ts";
 import { rerere } from "./merging/_rerere.ts";
@@ -199,7 +198,14 @@ export function applyStash(
       return "refused";
     }
     restored = staged.tree;
-    if (current === headTree(context)) setOrigHead(context, repo.head());
+    // Git resets the index at this point, which leaves these traces.
+    setOrigHead(context, repo.head());
+    const action = context.env.get("GIT_REFLOG_ACTION");
+    repo.refs.update({
+      name: "HEAD",
+      newId: repo.head(),
+      message: action === undefined ? "reset: moving to HEAD" : `${action}: updating HEAD`,
+    });
     removeBranchState(context);
   }
   const result = mergeTrees(store, baseTree, current, tree, {
@@ -216,6 +222,7 @@ export function applyStash(
   } catch (error) {
     if (!(error instanceof SwitchError)) throw error;
     context.err(switchMessage(error, "merge"));
+    if (options.index) context.err("Index was not unstashed.\n");
     return "blocked";
   }
   if (!options.quiet) showMerge(context, result);

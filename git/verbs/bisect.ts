@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { type ByteString, fromByteString, shellQuote } from "../_bytes.ts";
+import { type ByteString, fromByteString, shellQuote, toByteString } from "../_bytes.ts";
 import { nativePath, readTextIfAny, removeFile, stat } from "../_files.ts";
 import { runChild, shellPath, splitWords } from "../_program.ts";
 import { unlessFailing } from "../errors.ts";
@@ -16,7 +16,7 @@ import { walkCommits } from "../rev_list.ts";
 import { makePathspec } from "./_revisions.ts";
 import { switchBranch } from "./switch.ts";
 import { type Context, Exit } from "./context.ts";
-import { mustRun } from "./_nested.ts";
+import { outputOf } from "./_nested.ts";
 
 const STATE = [
   "BISECT_EXPECTED_REV",
@@ -129,7 +129,7 @@ export class Bisect {
     let bad: ByteString = "bad", good: ByteString = "good";
     let named = false, noCheckout = false, firstParent = false;
     const revs: ObjectId[] = [];
-    const given: ByteString[] = [];
+
     let i = 0;
     for (; i < args.length; i++) {
       const word = args[i]!;
@@ -154,12 +154,10 @@ export class Bisect {
           break;
         }
         revs.push(commit);
-        given.push(word);
       }
     }
-    const paths = args.slice(i).filter((word) => word !== "--");
-    for (const term of [bad, good]) checkTerm(term, bad, good);
-    if (bad === good) throw new Exit(1, "error: please use two different terms\n");
+    // Git keeps the `--`, and takes a single word for that.
+    const paths = i < args.length - 1 ? args.slice(i) : [];
     let begin = this.read("BISECT_START");
     if (begin !== undefined) {
       const code = await switchBranch(context, begin, { quiet: true });
@@ -188,6 +186,8 @@ export class Bisect {
         skipReflog: true,
       });
     }
+    if (bad === good) throw new Exit(1, "error: please use two different terms\n");
+    for (const term of [bad, good]) checkTerm(term, bad, good);
     if (named || revs.length > 0) this.write("BISECT_TERMS", `${bad}\n${good}\n`);
     revs.forEach((id, k) => this.mark(k === 0 ? bad : good, id, false));
     this.write(
@@ -195,7 +195,14 @@ export class Bisect {
       `git bisect start${args.map((word) => ` ${shellQuote(word)}`).join("")}\n`,
       true,
     );
-    return await this.autoNext();
+
+    let code = 1;
+    try {
+      code = await this.autoNext();
+      return code;
+    } finally {
+      if (code !== 0 && code !== FOUND) this.clean();
+    }
   }
 
   /** Says what is still missing, or goes on. */
@@ -229,7 +236,7 @@ export class Bisect {
   }
 
   #paths(): Pathspec | undefined {
-    const names = splitWords(this.read("BISECT_NAMES") ?? "");
+    const names = splitWords(this.read("BISECT_NAMES") ?? "").filter((word) => word !== "--");
     return names.length === 0 ? undefined : makePathspec(this.context, names);
   }
 
@@ -295,9 +302,10 @@ export class Bisect {
     const { weights } = bisection;
     const skipped = new Set(skip);
     const ranked = bisection.ranked.map(({ id }) => id);
-    let chosen = ranked.find((id) => !skipped.has(id));
-    const tried = ranked.filter((id) => skipped.has(id));
-    if (skipped.size === 0) chosen = bisection.best;
+    const isBestSkipped = skipped.has(ranked[0]!);
+    const tried = isBestSkipped ? ranked.filter((id) => skipped.has(id)) : [];
+    let chosen = skipped.size === 0 ? bisection.best : ranked[0];
+    if (isBestSkipped) chosen = awayFromSkipped(ranked.filter((id) => !skipped.has(id)), bad);
     if (chosen === undefined || (chosen === bad && tried.length > 0)) {
       if (tried.length === 0) chosen = bad;
       else {
@@ -320,7 +328,9 @@ export class Bisect {
     }
     if (chosen === bad) {
       context.out(`${bad} is the first ${terms.bad} commit\n`);
-      await mustRun(context, ["diff-tree", "--pretty", "--stat", "--summary", "--cc", bad]);
+      context.out(
+        await outputOf(context, ["diff-tree", "--pretty", "--stat", "--summary", "--cc", bad]),
+      );
       this.write("BISECT_LOG", `# first ${terms.bad} commit: ${this.describe(bad)}\n`, true);
       return FOUND;
     }
@@ -465,14 +475,15 @@ export class Bisect {
       context.flush();
       const code = runChild([shellPath(), "-c", line], { inherit: true });
       if (code < 0 || code >= 128) {
+        // Git exits with the negated code.
         throw new Exit(
-          code,
-          `error: bisect run failed: exit code ${code} from${line} is < 0 or >= 128\n`,
+          -code & 0xff,
+          `error: bisect run failed: exit code ${code} from '${line}' is < 0 or >= 128\n`,
         );
       }
       const terms = this.terms;
       const state = code === 125 ? "skip" : code === 0 ? terms.good : terms.bad;
-      const result = state === "skip" ? await this.skip([]) : await this.state(state, []);
+      const result = await this.#recordRun(state);
       if (result === 2) {
         throw new Exit(2, "error: bisect run cannot continue any more\n");
       }
@@ -486,6 +497,21 @@ export class Bisect {
           `error: bisect run failed: 'git bisect ${state}' exited with error code ${result}\n`,
         );
       }
+    }
+  }
+
+  /** Marks the commit that was tested, and keeps a copy of what that prints in `BISECT_RUN`. */
+  async #recordRun(state: ByteString): Promise<number> {
+    const { context } = this;
+    const { capture } = context;
+    let output = "";
+    context.capture = (data) => output += toByteString(data);
+    try {
+      return state === "skip" ? await this.skip([]) : await this.state(state, []);
+    } finally {
+      context.capture = capture;
+      this.write("BISECT_RUN", output);
+      context.out(output);
     }
   }
 }
@@ -589,4 +615,31 @@ function halfway(
     one.parents.filter((parent) => inside.has(parent)).length === 1
   );
   return [...merges, ...rest].find((one) => near(one.id))?.id;
+}
+
+const RANDOM_RANGE = 32_768;
+
+/**
+ * Chooses among the commits that are not skipped, best first, when the best of all is skipped. Its
+ * neighbours are likely to be untestable too, so the choice is pseudo-random with a bias to the front.
+ * The seed is their number, which makes it Git's choice.
+ */
+function awayFromSkipped(candidates: readonly ObjectId[], bad: ObjectId): ObjectId | undefined {
+  const count = candidates.length;
+  // The sample generator of the C standard.
+  const random = ((Math.imul(count, 1_103_515_245) + 12_345) >>> 16) % RANDOM_RANGE;
+  const uniform = Math.floor(count * random / RANDOM_RANGE);
+  const at = Math.floor(uniform * roughRoot(random) / roughRoot(RANDOM_RANGE));
+  return candidates[candidates[at] === bad ? Math.max(0, at - 1) : at];
+}
+
+/** A square root by Newton's method, to the precision that Git stops at. */
+function roughRoot(value: number): number {
+  let root = value;
+  for (let step = value; step >= 0.5;) {
+    const next = Math.fround(root + Math.fround(value / root)) / 2;
+    step = Math.abs(next - root);
+    root = next;
+  }
+  return Math.floor(root);
 }

@@ -68,15 +68,15 @@ export function deleteBranches(
       failed = context.error(`Cannot delete branch '${name}' checked out at '${where}'`);
       continue;
     }
-    if (!repo.refs.exists(full)) {
+    const value = readQuietly(context, full);
+    if (value === undefined) {
       failed = context.error(
         remote ? `remote-tracking branch '${name}' not found.` : `branch '${name}' not found.`,
       );
       continue;
     }
-    const value = readQuietly(context, full);
     const id = repo.refs.id(full);
-    if (!remote && id !== undefined && value?.kind === "id" && !force) {
+    if (!remote && id !== undefined && value.kind === "id" && !force) {
       if (peelTo(repo.objects, id, "commit") === undefined) {
         failed = context.error(`Couldn't look up commit object for '${full}'`);
         continue;
@@ -88,7 +88,10 @@ export function deleteBranches(
         continue;
       }
     }
-    repo.refs.update({ name: full, newId: repo.algorithm.zero, noDeref: true });
+    if (!deleteRef(context, full)) {
+      failed = 1;
+      continue;
+    }
     const file = `${repo.paths.commonDir}/config`;
     if (!remote && repo.config.subsections("branch").includes(name)) {
       updateConfigFile(
@@ -96,11 +99,7 @@ export function deleteBranches(
         (text) => renameSection(text, `file ${file}`, `branch.${name}`, undefined) ?? text,
       );
     }
-    const shown = value?.kind === "symbolic"
-      ? value.target
-      : id === undefined
-      ? "broken"
-      : context.abbrev(id);
+    const shown = value.kind === "symbolic" ? value.target : context.abbrev(id!);
     if (!quiet) {
       context.out(`Deleted ${remote ? "remote-tracking " : ""}branch ${name} (was ${shown}).\n`);
     }
@@ -187,4 +186,17 @@ export function renameBranch(
         ? copySection(text, `file ${file}`, `branch.${from}`, `branch.${to}`)
         : renameSection(text, `file ${file}`, `branch.${from}`, `branch.${to}`) ?? text,
   );
+}
+
+/** Deletes a branch or a tag, or says why that fails. */
+export function deleteRef(context: Context, name: ByteString): boolean {
+  const { refs, algorithm } = context.repo;
+  try {
+    refs.update({ name, newId: algorithm.zero, noDeref: true });
+    return true;
+  } catch (error) {
+    if (!(error instanceof GitError)) throw error;
+    context.error(`could not delete reference ${name}: ${error.message}`);
+    return false;
+  }
 }

@@ -274,7 +274,7 @@ class Picker {
       : commitLinks(store, parent).tree;
     const label = `${context.abbrev(id)} (${firstLineOf(picked.message)})`;
     const parentLabel = parent === undefined ? "(empty tree)" : `parent of ${label}`;
-    const shared = mergeSettings(context, settings.strategyOptions);
+    const shared = mergeSettings(context, settings.strategyOptions, settings.strategy);
     const result = settings.strategy === "ours"
       ? mergeTrees(store, current, current, current)
       : revert
@@ -541,7 +541,7 @@ export function commitsOf(
   { names, maxCount, maxParents }: PickRange,
 ): { ids: ObjectId[]; single: boolean } {
   const walks = maxCount !== undefined || maxParents !== undefined;
-  const revs = parseRevs(context, names);
+  const revs = parseRevs(context, names, { onlyRevisions: true });
   const { objects } = context.repo;
   if (revs.rest.length > 0) {
     die(`unrecognized argument: ${revs.rest[0]}`, 129);

@@ -35,9 +35,9 @@ import { installTracking } from "./_create_branch.ts";
 import { registerPartialClone } from "./_fetch_run.ts";
 import { withLazyFetch } from "./_lazy_fetch.ts";
 import { prefetchLfs } from "./_lfs.ts";
-import { asArguments, mustRun, nested } from "./_nested.ts";
+import { asArguments, mustRun, nested, succeeds } from "./_nested.ts";
 import { reportUnreadSettings } from "./_settings.ts";
-import { type Context, die, refuse } from "./context.ts";
+import { type Context, die, Exit, refuse } from "./context.ts";
 import { defaultBranchOf, templateOf } from "./init.ts";
 import { adviseDetached } from "./switch.ts";
 
@@ -240,7 +240,7 @@ export async function cloneAndCheckOut(
   const { origin, populated } = await copyRepository(context, url, directory, options);
   // From here on a failure leaves the repository in place.
   if (options.bare || options.mirror) return 0;
-  if (options.sparse) await mustRun(context, ["sparse-checkout", "set"]);
+
   if (!populated || options.noCheckout) return 0;
   return await checkOut(context, origin, options.quiet === true) ||
     await cloneSubmodules(context, options);
@@ -399,15 +399,13 @@ function storeRefs(
     message,
     skipReflog: !one.peer!.startsWith("refs/heads/") && !one.peer!.startsWith("refs/remotes/"),
   }));
-  if (single && !noTags) {
-    for (const ref of heads) {
-      if (!ref.name.startsWith("refs/tags/") || !isRefName(ref.name)) {
-        continue;
-      }
-      if (repo.objects.has(ref.id!)) updates.push({ name: ref.name, newId: ref.id, message });
-    }
-  }
   writeClonedRefs(repo, updates);
+  if (single && !noTags) {
+    const followed = heads.filter(({ name, id }) =>
+      name.startsWith("refs/tags/") && isRefName(name) && repo.objects.hasLocally(id!)
+    );
+    repo.refs.transaction(followed.map(({ name, id }) => ({ name, newId: id, message })));
+  }
   if (headTarget !== undefined && !bare) {
     const peer = wanted.find((one) => one.name === headTarget.name)?.peer;
     if (peer !== undefined) repo.refs.setSymbolic(`${top}HEAD`, peer, message);
@@ -463,7 +461,10 @@ async function cloneInto(context: Context, clone: CloneRun): Promise<boolean> {
   const not = deepenable ? options.shallowExclude ?? [] : [];
   const deepen = depth !== undefined || sinceText !== undefined || not.length > 0;
   const filter = deepenable ? options.filter : undefined;
-  const single = options.singleBranch !== undefined ? options.singleBranch === true : deepen;
+  // A local clone ignores the depth, but still takes one branch because of it.
+  const limited = options.depth !== undefined || options.shallowSince !== undefined ||
+    (options.shallowExclude ?? []).length > 0;
+  const single = options.singleBranch ?? limited;
   const noTags = options.tags === false;
   const transport = connect(context, clone.local ?? clone.fetchUrl, {
     command: "clone",
@@ -511,6 +512,9 @@ async function cloneInto(context: Context, clone: CloneRun): Promise<boolean> {
     put(`remote.${origin}.url`, clone.url);
     if (noTags) put(`remote.${origin}.tagOpt`, "--no-tags");
     addReferences(context, repository, options.reference ?? [], options.referenceIfAble ?? []);
+    if (options.sparse && !await succeeds(context, ["sparse-checkout", "set"])) {
+      throw new Exit(1, "error: failed to initialize sparse-checkout\n");
+    }
     const repo = context.reopen();
 
     const scope = { mirror, single, noTags, prefix, top, wantedBranch };
@@ -559,10 +563,7 @@ async function cloneInto(context: Context, clone: CloneRun): Promise<boolean> {
     await session.close();
     storeRefs(context, clone, scope, chosen);
     if (options.dissociate && stat(`${repo.objects.directory}/info/alternates`) !== undefined) {
-      copyObjects(repo.objects.directories()[1]!, repo.objects.directory, true);
-      for (const extra of repo.objects.directories().slice(2)) {
-        copyObjects(extra, repo.objects.directory, true);
-      }
+      await mustRun(context, ["repack", "-a", "-d", "-q"]);
       Deno.removeSync(nativePath(`${repo.objects.directory}/info/alternates`));
       repo.objects.refresh();
     }

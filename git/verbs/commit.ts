@@ -14,6 +14,7 @@ import {
   messageTemplate,
   templateUntouched,
 } from "./_commit_message.ts";
+import { copyRewrittenNotes } from "./_commit_notes.ts";
 import { printCommitSummary } from "./_commit_summary.ts";
 import { type Context, die, Exit } from "./context.ts";
 import { headTree, parentTree } from "./_head_tree.ts";
@@ -28,6 +29,7 @@ import { type Commit, parseSignature } from "../objects/objects.ts";
 import { walkCommits } from "../rev_list.ts";
 import { writeIndexTree } from "../status.ts";
 import { interpretTrailers } from "./_add_trailers.ts";
+import { mergeTagHeaders } from "./merging/_merge_message.ts";
 import { printStatus, statusInfo, type StatusReportOptions, statusSettings } from "./status.ts";
 
 /** The options of git-commit, by their long names. One that is left out follows the settings. */
@@ -372,6 +374,8 @@ function commit(context: Context, request: CommitRequest, paths: ByteString[]): 
   prepared.commit();
   context.runHook("post-commit", [], { env: request.useEditor ? {} : { GIT_EDITOR: ":" } });
   if (amend && !options.noPostRewrite) {
+    // Git has put the author of the commit into its environment by now.
+    copyRewrittenNotes(context, "amend", [[head!, id]], readCommit(repo.objects, id).author);
     context.runHook("post-rewrite", ["amend"], { input: `${head} ${id}\n` });
   }
   if (!options.quiet) {
@@ -429,7 +433,11 @@ function finalMessage(
 /** The headers of the new commit: an amended one keeps those that still hold. */
 function extraHeaders(context: Context, { amend, head }: CommitRequest): Commit["extra"] {
   const old = amend ? readCommit(context.repo.objects, head!).extra : [];
-  return [...encodingHeader(context), ...old.filter(([key]) => !/^(gpgsig|encoding$)/.test(key))];
+  return [
+    ...encodingHeader(context),
+    ...mergeTagHeaders(context),
+    ...old.filter(([key]) => !/^(gpgsig|encoding$)/.test(key)),
+  ];
 }
 
 type Position = Pick<CommitRequest, "head" | "amend" | "origin">;

@@ -70,6 +70,13 @@ export function refuse(code: GitErrorCode, message: ByteString): never {
   throw new Exit(128, `fatal: ${message}\n`, new GitError(code, message));
 }
 
+/** The same failure with another exit code, as where Git reports the failure of a child. Other errors are returned as they are. */
+export function withExitCode(error: unknown, code: number): unknown {
+  if (error instanceof GitError) return new Exit(code, `fatal: ${error.message}\n`, error);
+  if (error instanceof Exit) return new Exit(code, error.text, error.cause as GitError | undefined);
+  return error;
+}
+
 /** Whether an error says that the reader of a pipe has gone. */
 export function isBrokenPipe(error: unknown): boolean {
   return error instanceof Deno.errors.BrokenPipe || (error as { code?: string })?.code === "EPIPE";

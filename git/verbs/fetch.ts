@@ -11,7 +11,7 @@ import { defaultRemoteName, readRemote, remoteNames } from "../transport/remote.
 import { connect, type Exchange, protocolVersion } from "./_connect.ts";
 import { FetchRun, negotiationTips } from "./_fetch_run.ts";
 import { asArguments, nested } from "./_nested.ts";
-import { fetchWithSubmodules, type Recursion } from "./_recurse.ts";
+import { fetchWithSubmodules, forwardedFetchArguments, type Recursion } from "./_recurse.ts";
 import { type Context, die, Exit } from "./context.ts";
 
 /** The options of git-fetch, by their long names. One that is left out follows the settings. */
@@ -51,6 +51,8 @@ export interface FetchOptions extends Exchange {
   writeFetchHead?: boolean | undefined;
   filter?: ByteString | false | undefined;
   recurseSubmodules?: Recursion | undefined;
+  /** Applies where neither the option nor a setting says whether to recurse. */
+  recurseSubmodulesDefault?: ByteString | undefined;
   submodulePrefix?: ByteString | undefined;
   autoMaintenance?: boolean | undefined;
   /** The text for reflogs. */
@@ -79,6 +81,7 @@ export async function fetchRefs(
   if (options.negotiateOnly) return await negotiateOnly(context, names[0], options);
   const code = await fetchWithSubmodules(
     context,
+    names[0],
     options,
     () => fetchWith(context, options, names),
   );
@@ -210,15 +213,9 @@ async function fetchOne(
 
 /** The text for reflogs when `name` is one of several remotes: the command that Git runs for it. */
 function actionOfOne(options: FetchOptions, name: ByteString): ByteString {
-  const { prune, pruneTags, updateHeadOk, force, keep, tags } = options;
   return [
     "fetch --append --no-auto-gc --no-write-commit-graph",
-    ...asArguments({ prune, pruneTags }),
-    ...asArguments({ updateHeadOk, force, keep }).filter((word) => !word.startsWith("--no-")),
-    ...asArguments({ tags }),
-    ...(options.quiet
-      ? ["-q"]
-      : Array<string>(Math.max(0, Math.min(options.verbose ?? 0, 2))).fill("-v")),
+    ...forwardedFetchArguments(options),
     name,
   ].join(" ");
 }

@@ -6,6 +6,7 @@
 import type { ByteString } from "../_bytes.ts";
 import {
   absolutePath,
+  directoryName,
   isDirectory,
   makeDirectories,
   nativePath,
@@ -13,6 +14,7 @@ import {
   stat,
 } from "../_files.ts";
 import { commonDirectory, readGitFile } from "../_git_directory.ts";
+import { sharedValue } from "../_init.ts";
 import { currentProcess } from "../_process.ts";
 import { type Context, currentDirectory, die } from "./context.ts";
 import { type Config, expandHome } from "../config.ts";
@@ -63,6 +65,7 @@ export function init(
   if (refFormat !== "files" && refFormat !== "reftable") {
     die(`unknown ref storage format '${refFormat}'`);
   }
+  if (typeof options.shared === "string") sharedValue(options.shared);
   const bareRequested = options.bare || context.global.bare === true;
   if (options.separateGitDir !== undefined && bareRequested) {
     die("options '--separate-git-dir' and '--bare' cannot be used together");
@@ -123,6 +126,10 @@ export function init(
     gitDir = absolutePath(gitDirEnv);
     if (workTreeEnv !== undefined) workTree = realPath(absolutePath(workTreeEnv));
     else if (!gitDir.endsWith("/.git")) bare = guessBare(gitDirEnv);
+    const top = workTree ?? directoryName(gitDir);
+    if (!bare && !isDirectory(top)) {
+      die(`Cannot access work tree '${top}': No such file or directory`);
+    }
   } else if (gitDirEnv !== undefined && bareRequested && directory === undefined) {
     gitDir = absolutePath(gitDirEnv);
   }

@@ -6,6 +6,8 @@
 import type { ByteString } from "../_bytes.ts";
 import { exists, readTextIfAny, removeFile, writeFile } from "../_files.ts";
 import { currentProcess } from "../_process.ts";
+import { splitWords } from "../_program.ts";
+import { readTag } from "../objects/object_store.ts";
 import { type Context, die, Exit } from "./context.ts";
 import {
   type FastForward,
@@ -62,6 +64,17 @@ export interface MergeRevisionsOptions {
   fastForward?: FastForward | undefined;
 }
 const STRATEGIES = ["octopus", "ours", "recursive", "resolve", "subtree", "ort"];
+
+/** The strategy to use of some that are named. Fails for an unknown one. */
+function firstStrategy(names: readonly ByteString[]): ByteString | undefined {
+  const unknown = names.find((name) => !STRATEGIES.includes(name));
+  if (unknown === undefined) return names[0];
+  const available = STRATEGIES.toSorted().join(" ");
+  throw new Exit(
+    1,
+    `Could not find merge strategy '${unknown}'.\nAvailable strategies are: ${available}.\n`,
+  );
+}
 
 function showStat(
   context: Context,
@@ -177,16 +190,7 @@ function readRequest(
   options: MergeRevisionsOptions,
 ): MergeRequest {
   const { config } = context;
-  const unknown = (options.strategy ?? []).find((name) => !STRATEGIES.includes(name));
-  if (unknown !== undefined) {
-    throw new Exit(
-      1,
-      `Could not find merge strategy '${unknown}'.\nAvailable strategies are: ${
-        STRATEGIES.toSorted().join(" ")
-      }.\n`,
-    );
-  }
-  const [strategy] = options.strategy ?? [];
+  let strategy = firstStrategy(options.strategy ?? []);
   const { mode, given } = fastForward(context, options);
   if (options.squash && (mode === "no" || options.commit)) {
     die(
@@ -203,10 +207,13 @@ function readRequest(
   const names = revisions.length > 0 ? revisions : ["@{upstream}"];
   const named = namedHeads(context, options, names);
   const heads = names.join() === "FETCH_HEAD" ? named : independentHeads(context, named);
+  const configured = config.get(heads.length > 1 ? "pull.octopus" : "pull.twohead");
+  strategy ??= firstStrategy(splitWords(configured ?? ""));
   // An annotated tag that is not kept here is kept in the message of a merge.
   const keepsTag = !given && heads.length === 1 &&
-    heads.every(({ tagText, label, id }) =>
-      tagText !== undefined && context.tryCommit(`refs/tags/${label.slice(1, -1)}`) !== id
+    heads.every(({ tag }) =>
+      tag !== undefined &&
+      context.repo.refs.id(`refs/tags/${readTag(context.repo.objects, tag).tag}`) !== tag
     );
   const message = mergeMessage(context, options, heads, currentBranch(context.repo));
   const hasMessage = Boolean(options.message?.length || options.file);

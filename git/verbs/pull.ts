@@ -7,7 +7,7 @@ import { type ByteString, decodeText } from "../_bytes.ts";
 import { stat } from "../_files.ts";
 import { currentProcess } from "../_process.ts";
 import { requireClean } from "./_stash_commit.ts";
-import { type Context, die, Exit, refuse } from "./context.ts";
+import { type Context, die, Exit, refuse, withExitCode } from "./context.ts";
 import { prefetchLfs } from "./_lfs.ts";
 import { refuseConflicts } from "./merging/_merge_into.ts";
 import { fetchedHeads } from "./merging/_merge_message.ts";
@@ -85,6 +85,9 @@ function rebaseMode(text: ByteString, source: ByteString): RebaseMode {
   if (["true", "yes", "on", "1"].includes(word)) return "true";
   if (word === "merges" || word === "m") return "merges";
   if (word === "interactive" || word === "i") return "interactive";
+  if (source === "--rebase") {
+    throw new Exit(129, `error: invalid value for '${source}': '${text}'\n`);
+  }
   return die(`invalid value for '${source}': '${text}'`);
 }
 
@@ -177,7 +180,11 @@ export async function pull(
     ? branch && trackingRef(repo, branch)
     : `refs/remotes/${remoteName}/${refspecs[0]}`;
   const fork = rebasing && followed && before ? forkPoint(context, followed, before) : undefined;
-  if (await fetchRefs(context, names, { ...fetch, updateHeadOk: true }) !== 0) return 1;
+  try {
+    if (await fetchRefs(context, names, { ...fetch, updateHeadOk: true }) !== 0) return 1;
+  } catch (error) {
+    throw withExitCode(error, 1);
+  }
   if (fetch.dryRun) return 0;
   const current = repo.head();
   if (before !== undefined && current !== undefined && before !== current) {

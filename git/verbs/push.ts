@@ -62,6 +62,8 @@ export interface PushRequest extends Exchange {
   recurseSubmodules?: Recursion | undefined;
   receivePack?: ByteString | undefined;
   forceWithLease?: readonly (ByteString | boolean)[] | undefined;
+  /** Acts as `send-pack`, which gives no hints and leaves submodules alone. */
+  plumbing?: boolean | undefined;
   /** Whether LFS objects are uploaded. Default true. */
   lfs?: boolean | undefined;
   /** Sees what is to become of each ref, before anything is sent. */
@@ -253,6 +255,7 @@ async function pushTo(context: Context, push: PushRun): Promise<number> {
   const porcelain = options.porcelain === true;
   if (options.verbose) context.err(`Pushing to ${shownUrl}\n`);
   const failed = (): number => {
+    if (options.plumbing) return 255;
     context.err(`error: failed to push some refs to '${shownUrl}'\n`);
     return 1;
   };
@@ -286,9 +289,9 @@ async function pushTo(context: Context, push: PushRun): Promise<number> {
         }
       }
     }
-    const chosen = refs.filter((ref) => ref.matched);
+    let chosen = refs.filter((ref) => ref.matched);
     applyLeases(context, remote, chosen, push.leases, push.everywhere, push.ifIncludes);
-    judge(context, chosen, push.mirror, options.force || push.mirror);
+    judge(context, chosen, push.mirror, options.force || (push.mirror && !options.plumbing));
     if (!session.capabilities.has("delete-refs")) {
       for (const ref of chosen) if (ref.newId === zero) ref.status = "no-delete";
     }
@@ -315,13 +318,16 @@ async function pushTo(context: Context, push: PushRun): Promise<number> {
     if (options.atomic && chosen.some(rejected)) {
       for (const ref of chosen) if (ref.status === "ok") ref.status = "atomic";
     }
-    const sending = chosen.filter((ref) => ref.status === "ok");
+    let sending = chosen.filter((ref) => ref.status === "ok");
     const pushOptions = options.pushOption?.length
       ? options.pushOption
       : context.config.all("push.pushoption");
     const tips = sending.map((ref) => ref.newId).filter((id) => id !== zero);
     const known = refs.map((ref) => ref.oldId).filter((id) => repo.objects.hasLocally(id));
-    await pushSubmodules(context, options, tips, known);
+    if (!options.plumbing && await pushSubmodules(context, options, tips, known) === "only") {
+      chosen = chosen.filter((ref) => ref.status !== "ok");
+      sending = [];
+    }
     if (sending.length > 0 && !options.dryRun) {
       if (options.lfs !== false && usesOwnLfs(context.config)) {
         await pushLfs(context, remote.name, url, tips, known);
@@ -358,9 +364,9 @@ async function pushTo(context: Context, push: PushRun): Promise<number> {
     else if (!quiet && !bad && sending.length === 0) context.err("Everything up-to-date\n");
     if (bad) {
       context.failureReason = "push_rejected";
-      failed();
-      advise(context, chosen);
-      return 1;
+      const code = failed();
+      if (!options.plumbing) advise(context, chosen);
+      return code;
     }
     return 0;
   } catch (error) {

@@ -4,7 +4,7 @@
  * @module
  */
 import { type ByteString, joinLines } from "../_bytes.ts";
-import { exists, makeDirectories, readTextIfAny, writeFile } from "../_files.ts";
+import { exists, makeDirectories, readTextIfAny, removeFile, writeFile } from "../_files.ts";
 import { runChild, shellPath } from "../_program.ts";
 import { GitError } from "../errors.ts";
 import { commitLinks, mergeBases } from "../merge_base.ts";
@@ -111,7 +111,7 @@ export async function resumeRebase(
     case "edit-todo": {
       const path = `${run.dir}/git-rebase-todo`;
       editTodo(context, path, (readTextIfAny(path) ?? "") + TODO_HELP);
-      const steps = run.parse(readTextIfAny(path) ?? "");
+      const steps = run.parse((readTextIfAny(path) ?? "").replace(/^(#.*\n|\n)+/, ""));
       run.saveTodo(steps);
       run.claimRefs(steps);
       return 0;
@@ -245,9 +245,12 @@ function editSteps(
   const help = `\n# Rebase ${from}${context.abbrev(head)} onto ${
     context.abbrev(onto)
   } (${count} command${count === 1 ? "" : "s"})\n${TODO_HELP}`;
-  editTodo(context, path, steps.map((step) => run.format(step, true)).join("") + help);
+  const lines = steps.map((step) =>
+    (step.heading === undefined ? "" : `\n${step.heading}`) + run.format(step, true)
+  );
+  editTodo(context, path, lines.join("") + help);
   try {
-    return run.parse(readTextIfAny(path) ?? "");
+    return run.parse((readTextIfAny(path) ?? "").replace(/^(#.*\n|\n)+/, ""));
   } catch (error) {
     if (!(error instanceof GitError)) throw error;
     context.error(
@@ -268,6 +271,7 @@ function begin(context: Context, run: Rebase, options: RebaseOptions, plan: Plan
       !interactive && !force && !rearranges && !options.exec?.length && isUpToDate(context, plan)
     ) {
       stayPut(context, run, plan);
+      removeFile(context.gitPath("REBASE_HEAD"));
       run.removeState();
       return 0;
     }
@@ -302,7 +306,7 @@ function begin(context: Context, run: Rebase, options: RebaseOptions, plan: Plan
       if (commitLinks(context.repo.objects, step.id!).parents.join() !== base) break;
       base = step.id!;
     }
-    run.append("done", run.format(step, false));
+    run.append("done", run.stored(step));
     taken++;
   }
   run.saveTodo(steps.slice(taken));

@@ -13,7 +13,7 @@ import { diffIndexWorktree, flattenTree, writeIndexTree } from "../status.ts";
 import { makePathspec } from "./_revisions.ts";
 import { SwitchError, switchTree } from "../worktree.ts";
 import { intendedEntry } from "./_add_path.ts";
-import { type Context, die, Exit, refuse } from "./context.ts";
+import { type Context, die, Exit, refuse, withExitCode } from "./context.ts";
 import { treeArgument } from "./_head_tree.ts";
 import { finishAutostash } from "./merging/_autostash.ts";
 import { removeBranchState } from "./merging/_merge_state.ts";
@@ -31,6 +31,8 @@ interface ResetOptions {
   /** Default true. */
   refresh?: boolean;
   recurseSubmodules?: Recursion;
+  /** See `SwitchOptions`. A stash leaves it off, since it has not saved those files. */
+  discardAssumed?: boolean;
 }
 
 /** Makes some paths of an index as a tree has them; unchanged entries keep what they know. */
@@ -126,6 +128,7 @@ export function resetTo(
       try {
         switchTree(repo, index, mode === "keep" ? context.treeOf(head) : undefined, tree, {
           force: mode === "hard",
+          discardAssumed: options.discardAssumed,
           discardIndex: mode === "merge",
           submodules: moverIfAsked(context, options.recurseSubmodules, mode === "hard"),
         });
@@ -144,11 +147,15 @@ export function resetTo(
   }
   if (target !== undefined) {
     setOrigHead(context, head);
-    repo.refs.update({
-      name: "HEAD",
-      newId: target,
-      message: `${context.env.get("GIT_REFLOG_ACTION") ?? "reset"}: moving to ${name}`,
-    });
+    try {
+      repo.refs.update({
+        name: "HEAD",
+        newId: target,
+        message: `${context.env.get("GIT_REFLOG_ACTION") ?? "reset"}: moving to ${name}`,
+      });
+    } catch (error) {
+      throw withExitCode(error, 1);
+    }
     if (mode === "hard" && !options.quiet) {
       context.out(`HEAD is now at ${describeDetached(context, target)}\n`);
     }
@@ -167,7 +174,7 @@ export function reset(
 ): number {
   if (mode === "mixed" && context.repo.bare) die("mixed reset is not allowed in a bare repository");
   if (mode !== "soft") context.needWorkTree();
-  if (paths.length === 0) resetTo(context, mode, name, options);
+  if (paths.length === 0) resetTo(context, mode, name, { ...options, discardAssumed: true });
   else if (mode === "mixed") resetPaths(context, treeArgument(context, name), paths, options);
   else die(`Cannot do ${mode} reset with paths.`);
   return 0;

@@ -201,7 +201,7 @@ export function popStash(
   if (unstash(context, stash, { index, quiet }) === "applied") {
     return dropStash(context, stash, quiet);
   }
-  context.err("The stash entry is kept in case you need it again.\n");
+  context.out("The stash entry is kept in case you need it again.\n");
   return 1;
 }
 

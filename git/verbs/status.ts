@@ -103,6 +103,9 @@ export function statusSettings(
   if (
     typeof ignoredMode === "string" && !/^(traditional|no|matching)$/.test(ignoredMode)
   ) die(`Invalid ignored mode '${ignoredMode}'`);
+  if (ignoredMode === "matching" && untracked === "no") {
+    die("Unsupported combination of ignored and untracked-files arguments");
+  }
   const columns = deferred && format === "long"
     ? columnLayout(context, "status", options.column)
     : undefined;

@@ -199,7 +199,7 @@ function switchFiles(
     }
     const submodules = moverIfAsked(context, request.recurseSubmodules, request.force ?? false);
     try {
-      switchTree(repo, index, from, to, { ...request, submodules });
+      switchTree(repo, index, from, to, { ...request, submodules, discardAssumed: true });
     } catch (error) {
       if (!(error instanceof SwitchError)) throw error;
       const style = repo.head() === undefined ? undefined : request.merge;

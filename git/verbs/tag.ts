@@ -5,6 +5,7 @@
  */
 import { type ByteString, fromByteString, toByteString } from "../_bytes.ts";
 import { nativePath, readFileIfAny, writeFile } from "../_files.ts";
+import { deleteRef } from "./branch.ts";
 import { type Context, die, Exit } from "./context.ts";
 import { cleanupMessage, commentCharacter } from "./_message.ts";
 import { signText } from "./_signing.ts";
@@ -38,8 +39,8 @@ export function deleteTags(context: Context, names: ByteString[]): number {
       failed = context.error(`tag '${name}' not found.`);
       continue;
     }
-    repo.refs.update({ name: `refs/tags/${name}`, newId: repo.algorithm.zero, noDeref: true });
-    context.out(`Deleted tag '${name}' (was ${context.abbrev(id)})\n`);
+    if (!deleteRef(context, `refs/tags/${name}`)) failed = 1;
+    else context.out(`Deleted tag '${name}' (was ${context.abbrev(id)})\n`);
   }
   return failed;
 }
@@ -71,7 +72,7 @@ export function makeTag(
     die("options '-F' and '-m' cannot be used together");
   }
   let given: ByteString | undefined;
-  if (messages.length > 0) given = `${messages.join("\n\n")}\n`;
+  if (messages.length > 0) given = messages.join("\n\n");
   else if (file !== undefined) {
     given = toByteString(
       file === "-" ? context.readStdin() : readFileIfAny(context.fileArgument(file)) ??
@@ -146,7 +147,11 @@ function writeTag(
       : `Lines starting with '${comment}' will be kept; you may remove them yourself if you want to.`;
     const template =
       `\n${comment}\n${comment} Write a message for tag:\n${comment}   ${name}\n${comment} ${kept}\n`;
-    writeFile(path, given ?? (before === undefined ? template : tagBody(context, before)));
+    writeFile(
+      path,
+      given?.replace(/[^\n]$/, "$&\n") ??
+        (before === undefined ? template : tagBody(context, before)),
+    );
     try {
       context.edit(path);
     } catch (error) {
@@ -157,6 +162,8 @@ function writeTag(
   }
   message = cleanupMessage(message, cleanup, comment);
   if (given === undefined && message === "") die("no tag message?");
+  // A signature is found only at the start of a line.
+  if (signing && /[^\n]$/.test(message)) message += "\n";
   let data = formatTag({ object: id, type, tag: name, tagger, message });
   if (signing) {
     try {

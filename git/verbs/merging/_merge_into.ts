@@ -21,7 +21,7 @@ import { SwitchError, switchTree } from "../../worktree.ts";
 import { applyMerge, showMerge } from "./_apply_merge.ts";
 import { type Context, Exit, refuse } from "../context.ts";
 import { beginAutostash, finishAutostash } from "./_autostash.ts";
-import { type MergeHead, squashMessage } from "./_merge_message.ts";
+import { type MergeHead, mergeTagHeaders, squashMessage } from "./_merge_message.ts";
 import { mergeSettings } from "./_merge_settings.ts";
 import { removeMergeState } from "./_merge_state.ts";
 import { cleanupMessage, conflictNote, SCISSORS } from "../_message.ts";
@@ -142,6 +142,12 @@ function runStrategy(
     pair.new.path
   );
   if (changed.length > 0) {
+    // Git stashes the changes and puts them back, with a reset that leaves this entry.
+    context.repo.refs.update({
+      name: "HEAD",
+      newId: head,
+      message: `${request.action}: updating HEAD`,
+    });
     throw failure(
       `error: Your local changes to the following files would be overwritten by merge:\n  ${
         changed.join(" ")
@@ -162,7 +168,7 @@ function runStrategy(
     const result = mergeCommits(store, head, heads[0]!.id, {
       ours: "HEAD",
       theirs: heads[0]!.name,
-      ...mergeSettings(context, request.strategyOptions),
+      ...mergeSettings(context, request.strategyOptions, strategy),
       ...(strategy === "subtree" && { subtree: "" }),
       ...(strategy === "resolve" && { renames: false }),
     });
@@ -193,7 +199,12 @@ function finalMessage(
     );
   }
   if (context.runHook("prepare-commit-msg", [path, "merge"]) !== 0) return undefined;
-  if (edit) context.edit(path);
+  try {
+    if (edit) context.edit(path);
+  } catch (error) {
+    if (!(error instanceof Exit)) throw error;
+    return void context.err(error.text);
+  }
   if (!noVerify && context.runHook("commit-msg", [path]) !== 0) return undefined;
   const mode = (cuts || cleanup === "default") && !edit
     ? "whitespace"
@@ -283,13 +294,14 @@ function trueMerge(context: Context, head: ObjectId, request: MergeRequest): Mer
   }
   const text = finalMessage(context, request);
   if (text === undefined) {
+    writeFile(context.gitPath("MERGE_MSG"), message);
     throw new Exit(1, "Not committing merge; use 'git commit' to complete the merge.\n");
   }
   const id = storeCommit(context, {
     tree: result.tree,
     parents: nextParents(context, head),
     ...people,
-    extra: encodingHeader(context),
+    extra: [...encodingHeader(context), ...mergeTagHeaders(context)],
     message: text,
   }, request.signing);
   const how = trivial ? "In-index merge" : `Merge made by the '${strategy}' strategy.`;

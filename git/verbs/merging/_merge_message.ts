@@ -3,18 +3,21 @@
  *
  * @module
  */
-import { type ByteString, toByteString } from "../../_bytes.ts";
+import { type ByteString, joinLines, toByteString } from "../../_bytes.ts";
 import { readFileIfAny, readTextIfAny, writeFile } from "../../_files.ts";
 import type { ObjectId } from "../../objects/hash_algorithm.ts";
-import { peelTo, readCommit, readTag } from "../../objects/object_store.ts";
+import { mustRead, peelTo, readCommit, readTag } from "../../objects/object_store.ts";
 import { formatMessage, subjectOf } from "../../pretty.ts";
 import { walkCommits } from "../../rev_list.ts";
+import { expandRef } from "../../revision.ts";
+import { verifyObject } from "../_signing.ts";
 import type { MergeRevisionsOptions } from "../merge.ts";
 import { wildmatch } from "../../wildmatch.ts";
 import { type Context, die } from "../context.ts";
 
 /** Commits that a summary lists for each branch. */
 const DEFAULT_LOG_LENGTH = 20;
+const SIGNATURE = /^-----BEGIN (PGP SIGNATURE|PGP MESSAGE|SIGNED MESSAGE|SSH SIGNATURE)-----[^]*/m;
 
 /** A commit to merge. */
 export interface MergeHead {
@@ -28,8 +31,6 @@ export interface MergeHead {
   source: ByteString;
   /** The annotated tag that names it. */
   tag?: ObjectId;
-  /** That tag's text. */
-  tagText?: ByteString | undefined;
   /** Name used for lists of commits. */
   origin: ByteString;
 }
@@ -45,28 +46,26 @@ export function describeHead(context: Context, name: ByteString, id: ObjectId): 
     source: ".",
     origin,
   });
-  if (refs.id(`refs/heads/${name}`) !== undefined) return make("branch", `'${name}'`, name);
-  const tag = refs.id(`refs/tags/${name}`);
-  if (tag !== undefined) {
-    const made = make("tag", `'${name}'`, `tag '${name}'`);
-    if (objects.describe(tag)?.type === "tag") {
-      made.tag = tag;
-      made.tagText = readTag(objects, tag).message.replace(/-----BEGIN [^]*$/, "");
-    }
-    return made;
+  const [ref] = expandRef(context.repo, name);
+  const full = ref === undefined ? "" : refs.resolve(ref.name)!.target;
+  const object = context.tryRevision(name);
+  const tag = object !== undefined && objects.describe(object)?.type === "tag"
+    ? { tag: object }
+    : {};
+  if (full.startsWith("refs/heads/")) return make("branch", `'${name}'`, name);
+  if (full.startsWith("refs/tags/")) {
+    return { ...make("tag", `'${name}'`, `tag '${name}'`), ...tag };
   }
-  if (refs.id(`refs/remotes/${name}`) !== undefined) {
-    return make("remote", `'${name}'`, name);
-  }
-  const full = /^refs\/heads\/(.+)$/.exec(name);
-  if (full !== null && refs.id(name) !== undefined) return make("branch", `'${full[1]}'`, full[1]!);
+  if (full.startsWith("refs/remotes/")) return make("remote", `'${name}'`, name);
   const suffix = /^(.*?)(\^+|~(\d*))$/.exec(name);
   if (suffix !== null && refs.id(`refs/heads/${suffix[1]}`) !== undefined) {
     const early = suffix[2]!.startsWith("^") || suffix[3] === "" || /[1-9]/.test(suffix[3]!);
     const label = `'${suffix[1]}'${early ? " (early part)" : ""}`;
     return make("branch", label, label);
   }
-  return make("commit", `'${name}'`, `commit '${name}'`);
+  // What has no ref counts as a source of its own.
+  const source = `${tag.tag === undefined ? "commit" : "tag"} '${name}'`;
+  return { ...make("HEAD", source, source), source, ...tag };
 }
 
 /** The commits that the last fetch marked for merging. */
@@ -102,10 +101,7 @@ export function fetchedHeads(
         ? kind === "tag" ? `tag ${label}` : match[2]!
         : `${kind === "tag" ? "tag " : ""}${label} of ${match[3]}`,
     };
-    if (kind === "tag" && context.repo.objects.describe(id)?.type === "tag") {
-      made.tag = id;
-      made.tagText = readTag(context.repo.objects, id).message;
-    }
+    if (kind === "tag" && context.repo.objects.describe(id)?.type === "tag") made.tag = id;
     out.push(made);
   }
   return out;
@@ -153,7 +149,7 @@ export function mergeLog(context: Context, heads: readonly MergeHead[], limit: n
   const store = context.repo.objects;
   const head = context.repo.head();
   let out = "";
-  for (const { id, origin } of heads) {
+  for (const { id, origin, kind, source } of heads) {
     const subjects: ByteString[] = [];
     let count = 0;
     for (
@@ -170,6 +166,7 @@ export function mergeLog(context: Context, heads: readonly MergeHead[], limit: n
     }
     if (count === 0) continue;
     out += `\n* ${origin}:${count > limit ? ` (${count} commits)` : ""}\n`;
+    if (kind === "branch" && source === ".") out += branchDescription(context, origin);
     out += subjects.map((subject) => `  ${subject}\n`).join("");
     if (count > limit) out += "  ...\n";
   }
@@ -225,10 +222,40 @@ export function mergeMessage(
     : undefined;
   let out = body ??
     mergeTitle(context, heads, options.intoName ?? branch);
-  if (body === undefined) {
-    for (const head of heads) {
-      if (head.tagText !== undefined) out += `\n${head.tagText}`;
-    }
-  }
-  return out + mergeLog(context, heads, logLength(context, options.log));
+  const limit = logLength(context, options.log);
+  if (body === undefined || limit > 0) out += tagMessages(context, heads);
+  return out + mergeLog(context, heads, limit);
+}
+
+function branchDescription({ config }: Context, branch: ByteString): ByteString {
+  const text = config.bool("merge.branchdesc") ? config.get(`branch.${branch}.description`) : "";
+  return text ? joinLines(text.replace(/\n$/, "").split("\n").map((line) => `  : ${line}`)) : "";
+}
+
+/** The messages of the annotated tags that are merged, each with the check of its signature as a comment. */
+export function tagMessages(context: Context, heads: readonly MergeHead[]): ByteString {
+  const tagged = heads.filter(({ tag }) => tag !== undefined);
+  const commented = (text: ByteString) =>
+    joinLines(text.replace(/\n$/, "").split("\n").map((line) => line === "" ? "#" : `# ${line}`));
+  const parts = tagged.map(({ tag, origin }) => {
+    const { message } = readTag(context.repo.objects, tag!);
+    const body = message.replace(SIGNATURE, "");
+    const title = tagged.length > 1 ? commented(origin) : "";
+    const text = `\n${title}${body}${/[^\n]$/.test(body) ? "\n" : ""}`;
+    if (body === message) return text;
+    return `${text}\n${commented(message.slice(body.length) + verifyObject(context, tag!).output)}`;
+  });
+  return (tagged.length > 1 ? "\n" : "") + parts.join("");
+}
+
+/** The headers that keep the signed tags of `MERGE_HEAD` in the commit of a merge. */
+export function mergeTagHeaders(context: Context): [string, ByteString][] {
+  const { objects } = context.repo;
+  const ids = (readTextIfAny(context.gitPath("MERGE_HEAD")) ?? "").split("\n").filter((id) =>
+    id !== ""
+  );
+  return ids.filter((id) =>
+    objects.describe(id)?.type === "tag" && SIGNATURE.test(readTag(objects, id).message)
+  )
+    .map((id) => ["mergetag", toByteString(mustRead(objects, id).data).replace(/\n$/, "")]);
 }

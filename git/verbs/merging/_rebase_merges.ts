@@ -99,7 +99,8 @@ export function arrangeBranches(
     const branch: ObjectId[] = [];
     let at: ObjectId | undefined = tip;
     for (; at !== undefined && pending.delete(at); at = parentsOf(at)[0]) branch.push(at);
-    if (branch.length > 0) out.push({ verb: "reset", text: resetTarget(at) });
+    const heading = labels.get(tip) === undefined ? "" : `# Branch ${labels.get(tip)}\n`;
+    if (branch.length > 0) out.push({ verb: "reset", text: resetTarget(at), heading });
     for (const id of branch.reverse()) {
       const step = stepOf.get(id), label = labels.get(id);
       if (step !== undefined) out.push(step);

@@ -148,9 +148,8 @@ export function readPlan(context: Context, names: readonly ByteString[], options
   if (typeof mode === "string" && !/^((no-)?rebase-cousins)?$/.test(mode)) {
     die(`Unknown mode: ${mode}`);
   }
-  const autosquash = options.autosquash !== undefined
-    ? options.autosquash === true
-    : interactive && (context.config.bool("rebase.autosquash", false) ?? false);
+  const autosquash = interactive &&
+    (options.autosquash ?? context.config.bool("rebase.autosquash") ?? false);
   const force = options.forceRebase || options.noFf || options.ff === false || options.signoff ||
     options.committerDateIsAuthorDate || options.resetAuthorDate ||
     options.ignoreDate === true;

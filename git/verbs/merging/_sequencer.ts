@@ -23,6 +23,7 @@ import { formatCommit, parseSignature } from "../../objects/objects.ts";
 import { firstLineOf } from "../../pretty.ts";
 import { diffIndexWorktree, diffTreeIndex, writeIndexTree } from "../../status.ts";
 import { SwitchError, type SwitchOptions, switchTree } from "../../worktree.ts";
+import { copyRewrittenNotes } from "../_commit_notes.ts";
 import { applyMerge, showMerge } from "./_apply_merge.ts";
 import { formatAuthorScript, parseAuthorScript } from "./_author_script.ts";
 import { finishAutostash } from "./_autostash.ts";
@@ -64,6 +65,8 @@ export interface Step {
   readonly text: ByteString;
   /** `-c` or `-C`. */
   readonly flag?: "-c" | "-C" | undefined;
+  /** Set where a blank line comes first: the comment that the editor shows after it, if any. */
+  readonly heading?: ByteString | undefined;
 }
 
 const SHORT: Record<string, Verb> = {
@@ -104,6 +107,8 @@ export class Rebase {
   readonly dir: ByteString;
 
   quiet = false;
+  /** The reflog action of the last pick or of a reset after it. Git logs a merge under that. */
+  #lastAction: ByteString | undefined;
 
   constructor(context: Context) {
     this.context = context;
@@ -137,12 +142,20 @@ export class Rebase {
     for (const { name } of refs.list("refs/rewritten/")) {
       refs.update({ name, newId: algorithm.zero });
     }
-    this.#forget("REBASE_HEAD", "AUTO_MERGE");
+    this.#forget("AUTO_MERGE");
     removeTree(this.dir);
   }
 
   #forget(...names: string[]): void {
     for (const name of names) removeFile(this.context.gitPath(name));
+  }
+
+  #setRebaseHead(newId: ObjectId): void {
+    this.context.repo.refs.update({ name: "REBASE_HEAD", newId, noDeref: true, skipReflog: true });
+  }
+
+  #mergeAction(): ByteString {
+    return this.#lastAction ?? this.context.env.get("GIT_REFLOG_ACTION") ?? "rebase";
   }
 
   action(what: string): ByteString {
@@ -165,9 +178,15 @@ export class Rebase {
     const comment = this.context.config.get("core.commentchar") ?? "#";
     const out: Step[] = [];
     let number = 0;
+    let heading: ByteString | undefined;
+    const add = (step: Step): void => {
+      out.push({ ...step, heading });
+      heading = undefined;
+    };
     for (const raw of text.split("\n")) {
       number++;
       const line = trimSpace(raw);
+      if (line === "") heading = "";
       if (line === "" || line.startsWith(comment)) continue;
       const [word = "", ...others] = line.split(/[ \t]+/);
       const verb = (SHORT[word] ?? word) as Verb;
@@ -176,13 +195,13 @@ export class Rebase {
       const rest = trimSpace(line.slice(word.length));
       if (verb === "noop" || verb === "break") {
         if (rest !== "") throw invalid();
-        out.push({ verb, text: "" });
+        add({ verb, text: "" });
       } else if (verb === "exec" || verb === "label" || verb === "reset" || verb === "update-ref") {
         if (rest === "") throw invalid();
-        out.push({ verb, text: rest });
+        add({ verb, text: rest });
       } else if (verb === "merge") {
         const flag = others[0] === "-c" || others[0] === "-C" ? others[0] : undefined;
-        out.push({
+        add({
           verb,
           flag,
           id: flag === undefined ? undefined : this.#commit(others[1] ?? ""),
@@ -206,7 +225,7 @@ export class Rebase {
         if (melts({ verb }) && this.read("done") === undefined && out.every(isIdle)) {
           throw new GitError("invalid", `cannot '${verb}' without a previous commit`);
         }
-        out.push({ verb, id, flag, text: others.join(" ") });
+        add({ verb, id, flag, text: others.join(" ") });
       }
     }
     return out;
@@ -221,7 +240,12 @@ export class Rebase {
   }
 
   saveTodo(steps: readonly Step[]): void {
-    this.write("git-rebase-todo", steps.map((step) => this.format(step, false)).join(""));
+    this.write("git-rebase-todo", steps.map((step) => this.stored(step)).join(""));
+  }
+
+  /** A step as the lists on disk have it. */
+  stored(step: Step): ByteString {
+    return (step.heading === undefined ? "" : "\n") + this.format(step, false);
   }
 
   /** Moves the index and the worktree to a commit. */
@@ -314,10 +338,12 @@ export class Rebase {
   }
 
   /** Runs another verb on behalf of the author in `author-script`; returns its exit code. */
-  #delegate(what: string, verb: () => number): number {
+  #delegate(action: ByteString | undefined, verb: () => number): number {
     const { context } = this;
     const { env } = currentProcess();
-    const variables: Record<string, ByteString> = { GIT_REFLOG_ACTION: this.action(what) };
+    const variables: Record<string, ByteString> = action === undefined
+      ? {}
+      : { GIT_REFLOG_ACTION: action };
     const script = this.read("author-script");
     for (
       const [role, who] of Object.entries(
@@ -347,11 +373,11 @@ export class Rebase {
   }
 
   /** Commits the index as `git commit` does; returns whether that worked. */
-  #commitIndex(what: string, options: MakeCommitOptions): boolean {
+  #commitIndex(action: ByteString, options: MakeCommitOptions): boolean {
     // The commit that stands for "before everything" is replaced.
     const root = this.head() === this.read("squash-onto") && { amend: true, resetAuthor: true };
     const all = { noVerify: true, gpgSign: this.#signing(), ...options, ...root };
-    return this.#delegate(what, () => makeCommit(this.context, all)) === 0;
+    return this.#delegate(action, () => makeCommit(this.context, all)) === 0;
   }
 
   #strategyOptions(): ByteString[] {
@@ -375,7 +401,7 @@ export class Rebase {
   #markStop(id: ObjectId): void {
     const { repo } = this.context;
     this.write("stopped-sha", `${id}\n`);
-    repo.refs.update({ name: "REBASE_HEAD", newId: id, noDeref: true, skipReflog: true });
+    this.#setRebaseHead(id);
     if (this.read("message") === undefined) {
       this.write("message", readCommit(repo.objects, id).message);
     }
@@ -483,6 +509,7 @@ export class Rebase {
     const { context } = this;
     // A `cherry-pick --abort` of a sequence that was left behind must not undo later work.
     removeFile(context.gitPath("sequencer/abort-safety"));
+    this.#lastAction = this.action(step.verb);
     const id = step.id!, head = this.head();
     const commit = readCommit(context.repo.objects, id);
     const [parent, otherParent] = commitLinks(context.repo.objects, id).parents;
@@ -500,7 +527,7 @@ export class Rebase {
     } else if (!this.#replay(step, parent, melts(next))) return;
     if (step.verb === "reword") {
       const options = { amend: true, edit: true, allowEmpty: true, noVerify: false };
-      if (!this.#commitIndex("reword", options)) {
+      if (!this.#commitIndex(this.action("reword"), options)) {
         this.write("amend", `${this.head()}\n`);
         this.#stop(step);
       }
@@ -531,7 +558,7 @@ export class Rebase {
       ours: "HEAD",
       base: parent === undefined ? "(empty tree)" : `parent of ${label}`,
       theirs: label,
-      ...mergeSettings(context, this.#strategyOptions()),
+      ...mergeSettings(context, this.#strategyOptions(), this.read("strategy")),
     });
     this.#apply(result);
     if (melts(step)) this.#extendFixups(step);
@@ -574,8 +601,16 @@ export class Rebase {
     const edit = !meltsNext && name === "message-squash";
     if (edit || (!allowEmpty && parents.length < 2 && tree === context.treeOf(parents[0]))) {
       const file = `${this.dir}/${name}`;
-      if (!this.#commitIndex(step.verb, { amend: true, file, edit, allowEmpty })) this.#stop(step);
-    } else this.#record(tree, parents, author, `${this.read(name)}\n`, step.verb);
+      this.#setRebaseHead(step.id!);
+      if (!this.#commitIndex(this.action(step.verb), { amend: true, file, edit, allowEmpty })) {
+        this.#stop(step);
+      }
+    } else {
+      const amended = this.head();
+      this.#record(tree, parents, author, `${this.read(name)}\n`, step.verb);
+      copyRewrittenNotes(context, "amend", [[amended, this.head()]]);
+      context.runHook("post-rewrite", ["amend"], { input: `${amended} ${this.head()}\n` });
+    }
     if (!meltsNext) this.#endFixups();
   }
 
@@ -592,12 +627,7 @@ export class Rebase {
     const index = context.repo.readIndex();
     const dirty = diffIndexWorktree(context.repo, index).length > 0;
     if (code === 0 && !dirty) return;
-    if (this.read("reschedule-failed-exec") !== undefined) {
-      this.saveTodo([
-        { verb: "exec", text: command },
-        ...this.parse(this.read("git-rebase-todo") ?? ""),
-      ]);
-    }
+
     if (code === 0) {
       throw new Exit(
         1,
@@ -618,8 +648,9 @@ export class Rebase {
 
   /** The commit of a label or a revision. */
   #labelled(name: ByteString): ObjectId {
-    return this.context.repo.refs.id(this.label(name)) ??
-      (name === "onto" ? this.read("onto")! : this.#commit(name));
+    const id = this.context.repo.refs.id(this.label(name)) ?? this.context.tryCommit(name);
+    if (id === undefined) throw new GitError("invalid", `could not resolve '${name}'`);
+    return id;
   }
 
   #reset(text: ByteString): void {
@@ -629,7 +660,9 @@ export class Rebase {
       this.write("squash-onto", `${writeRootPlaceholder(this.context)}\n`);
     }
     const target = root ? this.read("squash-onto")! : this.#labelled(name);
-    this.#moveTo(target, `${this.action("reset")}: '${name}'`, { discardIndex: true });
+    const message = `${this.action("reset")}: '${name}'`;
+    this.#moveTo(target, message, { discardIndex: true });
+    this.#lastAction &&= message;
   }
 
   #merge(step: Step): void {
@@ -651,11 +684,11 @@ export class Rebase {
       this.#moveTo(step.id!, "rebase: fast-forward");
     } else {
       const title = oneline || `Merge ${others.length > 1 ? "branches" : "branch"} '${labels}'`;
-      writeFile(context.gitPath("MERGE_MSG"), original?.message ?? `${title}\n`);
+      writeFile(context.gitPath("MERGE_MSG"), original?.message ?? title);
       if (!this.#mergeAnew(names, others)) this.#stop(step);
     }
     const reword = { amend: true, edit: true, noVerify: false };
-    if (step.flag !== "-C" && !this.#commitIndex("merge", reword)) this.#stop(step);
+    if (step.flag !== "-C" && !this.#commitIndex(this.#mergeAction(), reword)) this.#stop(step);
   }
 
   /** Makes a merge commit with the message in `MERGE_MSG`; returns whether that worked. */
@@ -665,7 +698,7 @@ export class Rebase {
     const file = context.gitPath("MERGE_MSG"), strategyOption = this.#strategyOptions();
     const strategy = this.read("strategy") ?? "ort";
     if (others.length > 1 || strategyOption.length > 0 || !/^(ort|recursive)$/.test(strategy)) {
-      return this.#delegate("merge", () =>
+      return this.#delegate(undefined, () =>
         mergeRevisions(context, others, {
           strategy: [others.length > 1 && strategy !== "ours" ? "octopus" : strategy],
           strategyOption,
@@ -682,7 +715,7 @@ export class Rebase {
       this.#forget("MERGE_MSG");
       return true;
     }
-    writeFile(context.gitPath("MERGE_HEAD"), `${others[0]}\n`);
+    writeFile(context.gitPath("MERGE_HEAD"), others[0]!);
     writeFile(context.gitPath("MERGE_MODE"), "no-ff");
     this.#requireCleanIndex();
     const label = this.label(names[0]!);
@@ -693,7 +726,7 @@ export class Rebase {
     });
     this.#apply(result);
     const options = { file, cleanup: "verbatim", allowEmptyMessage: true, quiet: true };
-    return result.clean && this.#commitIndex("merge", options);
+    return result.clean && this.#commitIndex(this.#mergeAction(), options);
   }
 
   /** The refs that `update-ref` steps move at the end, each with its old and its new id. */
@@ -763,11 +796,13 @@ export class Rebase {
   /** Runs the steps that are left. */
   run(): number {
     const { context } = this;
+    let previousLine = "";
     for (;;) {
       const [step, ...rest] = this.#todo();
       if (step === undefined) return this.#finish();
       const count = (this.read("done") ?? "").split("\n").filter(Boolean).length + 1;
-      this.append("done", this.format(step, false));
+      this.append("done", this.stored(step));
+      if (step.heading !== undefined) previousLine = "\n";
       this.saveTodo(rest);
       this.write("msgnum", `${count}\n`);
       this.write("end", `${count + rest.length}\n`);
@@ -780,20 +815,34 @@ export class Rebase {
       try {
         this.#take(step, rest);
       } catch (error) {
-        if (!(error instanceof GitError)) throw error;
-        this.saveTodo([step, ...rest]);
-        if (step.id !== undefined) this.#markStop(step.id);
-        throw new Exit(
-          1,
-          `${
-            describeFailure(error, "merge")
-          }hint: Could not execute the todo command\nhint: \nhint:     ${
-            this.format(step, false)
-          }hint: \nhint: It has been rescheduled; To edit the command before continuing, please\nhint: edit the todo list first:\nhint: \nhint:     git rebase --edit-todo\nhint:     git rebase --continue\n`,
-          error,
-        );
+        if (error instanceof GitError) {
+          throw new Exit(
+            1,
+            describeFailure(error, "merge") + this.#reschedule(step, previousLine),
+            error,
+          );
+        }
+        if (
+          error instanceof Exit && step.verb === "exec" &&
+          this.read("reschedule-failed-exec") !== undefined
+        ) {
+          throw new Exit(1, error.text + this.#reschedule(step, previousLine));
+        }
+        throw error;
       }
+      previousLine = this.format(step, false);
     }
+  }
+
+  /** Puts a step that failed back on the list, and returns the hint. Like Git, it notes the line before as done once more. */
+  #reschedule(step: Step, previousLine: ByteString): ByteString {
+    const line = this.format(step, false);
+    this.write("git-rebase-todo", line + (readTextIfAny(`${this.dir}/git-rebase-todo`) ?? ""));
+    this.append("done", previousLine);
+    if (step.id !== undefined) this.#markStop(step.id);
+    return `hint: Could not execute the todo command\nhint: \nhint:     ${line}hint: \n` +
+      "hint: It has been rescheduled; To edit the command before continuing, please\n" +
+      "hint: edit the todo list first:\nhint: \nhint:     git rebase --edit-todo\nhint:     git rebase --continue\n";
   }
 
   /** Moves a ref that nobody else has moved meanwhile; reports it if somebody has. */
@@ -821,7 +870,11 @@ export class Rebase {
       refs.setSymbolic("HEAD", name, `${this.action("finish")}: returning to ${name}`);
     }
     const list = this.read("rewritten-list");
-    if (list) context.runHook("post-rewrite", ["rebase"], { input: `${list}\n` });
+    if (list) {
+      const pairs = list.split("\n").map((line) => line.split(" ") as [ObjectId, ObjectId]);
+      copyRewrittenNotes(context, "rebase", pairs);
+      context.runHook("post-rewrite", ["rebase"], { input: `${list}\n` });
+    }
     finishAutostash(context, true, AUTOSTASH);
     if (!this.quiet) {
       const terminal = context.env.get("TERM");
@@ -884,7 +937,7 @@ export class Rebase {
   }
 
   #commitOrStop(options: MakeCommitOptions): void {
-    if (!this.#commitIndex("continue", { ...options, allowEmpty: true })) {
+    if (!this.#commitIndex(this.action("continue"), { ...options, allowEmpty: true })) {
       throw new Exit(1, "error: could not commit staged changes.\n");
     }
     this.drop("amend");
@@ -928,6 +981,7 @@ export class Rebase {
     this.#discard(id, `could not move back to ${id}`);
     refs.update({ name: branch ?? "HEAD", newId: id, message });
     if (branch !== undefined) refs.setSymbolic("HEAD", branch, message);
+    this.#forget("REBASE_HEAD");
     this.removeState();
     return 0;
   }
