@@ -248,7 +248,9 @@ export function sharedValue(shared: ByteString): ByteString {
       if (Number.isNaN(mode) || (mode & 0o600) !== 0o600) {
         throw new GitError(
           "invalid",
-          `problem with core.sharedRepository filemode value (0${shared}).\nThe owner of files must always have read and write permissions.`,
+          `problem with core.sharedRepository filemode value (${
+            shared.replace(/^0*/, "0")
+          }).\nThe owner of files must always have read and write permissions.`,
         );
       }
       return `0${mode.toString(8)}`;

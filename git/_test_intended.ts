@@ -20,8 +20,6 @@ interface Case {
   replaced: boolean;
   /** Runs the real Git on its side, after the command, and returns the output. */
   askGit(...args: string[]): string;
-  /** Reads the commands that the real Git lists as done in its current rebase. */
-  rebaseDone(): string;
 }
 
 function has(state: DiskState, key: RegExp, value: RegExp): boolean {
@@ -126,9 +124,7 @@ const INTENDED: Record<string, (step: Case) => boolean> = {
     git.out.includes("Simple merge did not work") && /^(ERROR|fatal): /m.test(git.err),
   "a failed merge changes nothing": (step) =>
     step.git.code === 2 && refused(step, /Merge with strategy \w+ failed/),
-  "a refused sparse-checkout changes nothing": (step) =>
-    step.line.startsWith("sparse-checkout") && step.git.code === 128 &&
-    refused(step, /not a directory/),
+
   "a rebase that cannot start applies its autostash": ({ git, ours }) =>
     git.err.includes("could not switch to") && ours.err.includes("Applied autostash"),
   "untracked files are not overwritten": (step) =>
@@ -238,12 +234,6 @@ const INTENDED: Record<string, (step: Case) => boolean> = {
   "a skipped squash leaves no headers in the message": (step) =>
     step.line === "rebase --skip" && /^\[.*\] (parent \w{40} )+author /m.test(step.git.out) &&
     step.git.code === step.ours.code && differsOnly(step, /^\S*\/(refs\/|(ORIG_)?HEAD: )/),
-  "status lists a finished command of a rebase once": (step) => {
-    const rest = (state: DiskState) =>
-      state.get("output")?.replace(/^Last commands? done.*\n( {2}.*\n)+/m, "");
-    return step.line === "status" && differsOnly(step, /^output/) &&
-      rest(step.state) === rest(step.ourState) && /^(.+\n).+\n\1/m.test(step.rebaseDone());
-  },
 };
 
 /** Names the intended difference that a step shows, if it is one. */

@@ -243,11 +243,6 @@ export class Twins implements AsyncDisposable {
         const options = { args, cwd: `${real}/${folder}`, env: this.#env, clearEnv: true };
         return decodeText(toByteString(new Deno.Command("git", options).outputSync().stdout));
       },
-      rebaseDone: () => {
-        const gitDirectory = /ROOT(.*)/.exec(state.get(`${folder}/.git`) ?? "")?.[1] ?? "/r/.git";
-        const path = `${real}${gitDirectory}/rebase-merge/done`;
-        return info(path) === undefined ? "" : Deno.readTextFileSync(path);
-      },
     });
     if (reason !== undefined && !actual.err.includes("unexpected failure")) {
       this.intended.set(reason, (this.intended.get(reason) ?? 0) + 1);

@@ -53,6 +53,9 @@ const todo = (script: string) => `-c 'sequence.editor=sed -Ezi "${script}"' reba
 
 /** Steps, separated by `; `, after which both sides are equal. */
 const SAME: Record<string, string> = {
+  "status lists the command before a rescheduled one twice":
+    "rm -r d; !line d/x 2 x; commit -m x; rebase -r --root; status",
+  "a refused sparse-checkout still sets its mode": "sparse-checkout set a; status; checkout side",
   "a merge leaves out heads that HEAD contains": "revert HEAD; merge topic main",
   "merge.log names remote branches": "config merge.log true; merge origin/topic; pull --no-rebase",
   "the message of a squash lists merges": "merge --squash topic; commit --no-edit",
@@ -219,8 +222,7 @@ const FAULTS_OF_GIT: Record<string, string> = {
     `!line b 10 x; commit -am x; !line d/x 6 y; commit -am y; rm -r d/e; commit -m z; checkout -b y origin/feature; merge -s ours main; ${
       todo("s/pick (\\w)/squash \\1/2g")
     } origin/topic; rebase --skip`,
-  "status lists a finished command of a rebase once":
-    "rm -r d; !line d/x 2 x; commit -m x; rebase -r --root; status",
+
   "stash saves a folder in place of a file outside a sparse checkout":
     "config rebase.autoStash true; merge topic~; sparse-checkout set --no-cone /a d/; !line n/k 2 w8; rebase -r HEAD~",
   "rebase --apply obeys a sparse checkout and ends a pick":

@@ -15,15 +15,16 @@ import { commitLinks, isAncestor, mergeBases } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo, readCommit } from "../objects/object_store.ts";
 import { type Commit, parseSignature, type Signature } from "../objects/objects.ts";
+import type { Pathspec } from "../pathspec.ts";
 import { foldWords, subjectOf } from "../pretty.ts";
-import { walkCommits } from "../rev_list.ts";
+import { walkCommits, type WalkedCommit } from "../rev_list.ts";
 import type { DiffOutput } from "../verbs/_diff_output.ts";
 import { outputOf } from "../verbs/_nested.ts";
-import { makePathspec, parseRevs } from "../verbs/_revisions.ts";
+import { makePathspec, parseRevs, type RevArguments } from "../verbs/_revisions.ts";
 import { die, Exit } from "../verbs/context.ts";
 import type { Cli } from "./_cli.ts";
 import { parseDiffOptions } from "./_diff_arguments.ts";
-import { parseLogOptions } from "./_log_options.ts";
+import { type LogSettings, parseLogOptions } from "./_log_options.ts";
 import { LogTree, type MailSettings, MIME_BOUNDARY_LEADER } from "./_log_tree.ts";
 import { optionTable } from "./_option_table.ts";
 import { namesNothing, VALUE_OPTIONS } from "./_revision_arguments.ts";
@@ -224,29 +225,8 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
   if (diff.nameStatus) die("--name-status does not make sense");
   if (diff.check) die("--check does not make sense");
   const store = cli.repo.objects;
-  if (revs.names.length === 1 && !revs.names[0]!.negative && !o.root && settings.maxCount < 0) {
-    // One revision: what HEAD has that it has not.
-    revs.exclude.push(revs.names[0]!.id);
-    revs.include = [{ id: cli.revision("HEAD"), name: "HEAD" }];
-  } else if (namesNothing(revs)) {
-    revs.include.push({ id: cli.revision("HEAD"), name: "HEAD" });
-  }
   const pathspec = revs.paths.length > 0 ? makePathspec(cli, revs.paths) : undefined;
-  const exclude = revs.exclude.flatMap((id) => peelTo(store, id, "commit") ?? []);
-  const include = revs.include.flatMap(({ id }) => peelTo(store, id, "commit") ?? []);
-  let commits = [...walkCommits(store, {
-    include,
-    exclude,
-    pathspec,
-    ...settings.walk,
-    maxParents: 1,
-  })];
-  if (o.ignoreIfInUpstream) {
-    const upstream = walkCommits(store, { include: exclude, exclude: include });
-    const applied = new Set([...upstream].flatMap(({ id }) => patchId(store, id) ?? []));
-    commits = commits.filter(({ id }) => !applied.has(patchId(store, id) ?? ""));
-  }
-  if (settings.maxCount >= 0) commits = commits.slice(0, settings.maxCount);
+  const commits = chooseCommits(cli, o, revs, settings, pathspec);
 
   const total = commits.length;
   if (total === 0) return 0;
@@ -459,4 +439,38 @@ function upstreamBase(cli: Cli, series: ObjectId[]): ObjectId {
     die("failed to get upstream; set one, or name the base with --base=<commit>");
   const bases = mergeBases(cli.repo.objects, upstream, series);
   return bases.length === 1 ? bases[0]! : die("could not find exact merge base");
+}
+
+/** The commits to write, newest first. */
+function chooseCommits(
+  cli: Cli,
+  o: PatchOptions,
+  revs: RevArguments,
+  settings: LogSettings,
+  pathspec: Pathspec | undefined,
+): WalkedCommit[] {
+  const store = cli.repo.objects;
+  if (revs.names.length === 1 && !revs.names[0]!.negative && !o.root && settings.maxCount < 0) {
+    // One revision: what HEAD has that it has not.
+    revs.exclude.push(revs.names[0]!.id);
+    revs.include = [{ id: cli.revision("HEAD"), name: "HEAD" }];
+  } else if (namesNothing(revs)) {
+    revs.include.push({ id: cli.revision("HEAD"), name: "HEAD" });
+  }
+
+  const exclude = revs.exclude.flatMap((id) => peelTo(store, id, "commit") ?? []);
+  const include = revs.include.flatMap(({ id }) => peelTo(store, id, "commit") ?? []);
+  let commits = [...walkCommits(store, {
+    include,
+    exclude,
+    pathspec,
+    ...settings.walk,
+    maxParents: 1,
+  })];
+  if (o.ignoreIfInUpstream) {
+    const upstream = walkCommits(store, { include: exclude, exclude: include });
+    const applied = new Set([...upstream].flatMap(({ id }) => patchId(store, id) ?? []));
+    commits = commits.filter(({ id }) => !applied.has(patchId(store, id) ?? ""));
+  }
+  return settings.maxCount >= 0 ? commits.slice(0, settings.maxCount) : commits;
 }

@@ -76,19 +76,6 @@ export function run(cli: Cli, args: ByteString[]): number {
     }
     commitNotes(cli, ref, tip, notes, message);
   };
-  const edited = (target: ObjectId, text: ByteString): ByteString => {
-    const path = `${repo.paths.gitDir}/NOTES_EDITMSG`;
-    writeFile(
-      path,
-      `${text}\n#\n# Write/edit the notes for the following object:\n#\n# ${target}\n`,
-    );
-    cli.edit(path);
-    const result = toByteString(readFileIfAny(path) ?? new Uint8Array(0)).split("\n").filter((
-      line,
-    ) => !line.startsWith("#")).join("\n");
-    Deno.removeSync(nativePath(path));
-    return clean(result);
-  };
   const put = (target: ObjectId, text: ByteString, word: string, allowEmpty: boolean): void => {
     const notes = new Map(listNotes(store, tree));
     if (text === "" && !allowEmpty) {
@@ -145,10 +132,10 @@ export function run(cli: Cli, args: ByteString[]): number {
         }
       }
       if (command === "append") {
-        text ??= edited(id, "");
+        text ??= editNote(cli, id, "");
         text = before === "" || text === "" ? before + text : `${before}\n${text}`;
-      } else if (text === undefined) text = edited(id, before);
-      else if (o.list("reedit-message").length > 0) text = edited(id, text);
+      } else if (text === undefined) text = editNote(cli, id, before);
+      else if (o.list("reedit-message").length > 0) text = editNote(cli, id, text);
       put(id, text, command, o.flag("allow-empty"));
       return 0;
     }
@@ -211,4 +198,19 @@ export function run(cli: Cli, args: ByteString[]): number {
     default:
       throw new Exit(129, `error: unknown subcommand: \`${command}'\nusage: ${USAGE}\n`);
   }
+}
+
+/** Lets the user edit a note, and returns it without comments. */
+function editNote(cli: Cli, target: ObjectId, text: ByteString): ByteString {
+  const path = cli.gitPath("NOTES_EDITMSG");
+  writeFile(
+    path,
+    `${text}\n#\n# Write/edit the notes for the following object:\n#\n# ${target}\n`,
+  );
+  cli.edit(path);
+  const result = toByteString(readFileIfAny(path) ?? new Uint8Array(0)).split("\n").filter((
+    line,
+  ) => !line.startsWith("#")).join("\n");
+  Deno.removeSync(nativePath(path));
+  return clean(result);
 }

@@ -93,24 +93,10 @@ export function parseRevs(
         return true;
       }
     }
-    const special = /^(.+)\^(@|!|-(\d*))$/s.exec(argument);
-    if (special !== null) {
-      const id = context.tryRevision(special[1]!, { prefer: "committish" });
-      const commit = id === undefined ? undefined : peelTo(repo.objects, id, "commit");
-      if (commit !== undefined) {
-        const { parents } = readCommit(repo.objects, commit);
-        if (special[2] === "@") { for (const parent of parents) add(parent, argument, false); }
-        else if (special[2] === "!") {
-          for (const parent of parents) add(parent, argument, true);
-          add(commit, special[1]!, false);
-        } else {
-          const parent = parents[(special[3] === "" ? 1 : Number(special[3])) - 1];
-          if (parent === undefined) return false;
-          add(parent, argument, true);
-          add(commit, special[1]!, false);
-        }
-        return true;
-      }
+    const relatives = parentNotation(context, argument);
+    if (relatives !== undefined) {
+      for (const { id, name, negative } of relatives) add(id, name, negative);
+      return true;
     }
     const negative = argument.startsWith("^");
     const name = negative ? argument.slice(1) : argument;
@@ -315,4 +301,24 @@ function indexedObjects(repository: Repository): { id: ObjectId; path: ByteStrin
     }
   }
   return out;
+}
+
+/** The commits of `<commit>^@`, `<commit>^!` and `<commit>^-<n>`; `undefined` for anything else. */
+function parentNotation(context: Context, argument: ByteString): RevArguments["names"] | undefined {
+  const { name, mark, number } =
+    /^(?<name>.+)\^(?<mark>@|!|-(?<number>\d*))$/s.exec(argument)?.groups ?? {};
+  const commit = name === undefined ? undefined : context.tryCommit(name);
+  if (commit === undefined) return undefined;
+
+  const { parents } = readCommit(context.repo.objects, commit);
+  if (mark === "@") return parents.map((id) => ({ id, name: argument, negative: false }));
+
+  const index = Number(number || 1) - 1;
+  if (mark !== "!" && parents[index] === undefined) return undefined;
+  const excluded = mark === "!" ? parents : [parents[index]!];
+  return [...excluded.map((id) => ({ id, name: argument, negative: true })), {
+    id: commit,
+    name: name!,
+    negative: false,
+  }];
 }
