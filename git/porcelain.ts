@@ -200,7 +200,7 @@ export interface CommitOptions {
 export function commit(repository: Repository, options: CommitOptions): ObjectId {
   const index = repository.readIndex();
   return silently(repository, (context) => {
-    refuseUnresolved(index);
+    refuseUnresolved(context, index);
     const tree = writeIndexTree(repository, index);
     const head = repository.head();
     const parents = nextParents(context, head);

@@ -5,6 +5,7 @@
  */
 import type { ByteString } from "../_bytes.ts";
 import { parseBool } from "../config.ts";
+import { shallowCommits } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { readTag } from "../objects/object_store.ts";
 import type { Commit } from "../objects/objects.ts";
@@ -380,7 +381,7 @@ export class Decorations {
       return true;
     }
     return name === "HEAD" || name === "refs/stash" ||
-      /^refs\/(heads|remotes|tags)\//.test(name);
+      /^refs\/(heads|remotes|tags|replace)\//.test(name);
   }
 
   /** Whether a commit has a name. */
@@ -398,6 +399,12 @@ export class Decorations {
     };
     const all = repo.refs.list().filter((ref) => !ref.broken && this.#wanted(ref.name));
     for (const ref of all) {
+      if (ref.name.startsWith("refs/replace/")) {
+        const replaces = this.#cli.env.get("GIT_NO_REPLACE_OBJECTS") === undefined &&
+          repo.config.bool("core.usereplacerefs", true);
+        if (replaces) add(ref.name.slice("refs/replace/".length), "grafted", "replaced");
+        continue;
+      }
       const kind = ref.name.startsWith("refs/heads/")
         ? "branch"
         : ref.name.startsWith("refs/tags/")
@@ -417,6 +424,7 @@ export class Decorations {
     }
     const head = repo.head();
     if (head !== undefined && this.#wanted("HEAD")) add(head, "HEAD", "HEAD");
+    for (const id of shallowCommits(repo.objects)) add(id, "grafted", "grafted");
     return out;
   }
 

@@ -427,11 +427,25 @@ async function describeBase(cli: Cli, name: ByteString, series: ObjectId[]): Pro
     reverse: true,
   });
   for (const { id } of [...walk].filter(({ id }) => !series.includes(id))) {
-    const input = await outputOf(cli, ["diff-tree", "-p", "--full-index", "--root", id]);
+    const input = asHashed(
+      await outputOf(cli, ["diff-tree", "-p", "-M", "--full-index", "--root", id]),
+    );
     const [patch] = (await outputOf(cli, ["patch-id", "--stable"], { input })).split(" ");
     text += `prerequisite-patch-id: ${patch || cli.repo.algorithm.zero}\n`;
   }
   return text;
+}
+
+/** A patch as Git hashes it for `--base`: no lines about renames, and both names even without a hunk. */
+function asHashed(patch: ByteString): ByteString {
+  return patch.split(/^(?=diff --git )/m).map((file) => {
+    const text = file.replace(/^(similarity index|rename from|rename to) .*\n/gm, "");
+    const names = /^diff --git (?<from>a\/.*) (?<to>b\/.*)/.exec(text)?.groups;
+    if (names === undefined || /^(--- |Binary files )/m.test(text)) return text;
+    const from = /^new file/m.test(text) ? "/dev/null" : names.from;
+    const to = /^deleted file/m.test(text) ? "/dev/null" : names.to;
+    return `${text}--- ${from}\n+++ ${to}\n`;
+  }).join("");
 }
 
 function upstreamBase(cli: Cli, series: ObjectId[]): ObjectId {

@@ -60,7 +60,7 @@ export class CommitIndex {
     const chosen = choice.paths.length > 0
       ? choosePaths(context, index, choice.paths, partial)
       : [];
-    if (!dry && !choice.all && !partial) refuseUnresolved(index, chosen);
+    if (!dry && !choice.all && !partial) refuseUnresolved(context, index, chosen);
     const lock = repo.lockIndex();
     let temporary: LockFile | undefined;
     try {
@@ -70,7 +70,7 @@ export class CommitIndex {
         const { changed, removed } = findUnstaged(repo, index, spec, "tracked");
         for (const path of removed.filter(inside)) index.remove(path);
         for (const path of changed.filter(inside)) addPath(context, index, path);
-        if (!dry) refuseUnresolved(index);
+        if (!dry) refuseUnresolved(context, index);
       }
       let committed = index;
       if (partial) {
@@ -172,7 +172,11 @@ function onHead(context: Context, index: GitIndex, chosen: Set<ByteString>): Git
 }
 
 /** Fails when paths other than `chosen` have conflicts. */
-export function refuseUnresolved(index: GitIndex, chosen: ByteString[] = []): void {
+export function refuseUnresolved(
+  context: Context,
+  index: GitIndex,
+  chosen: ByteString[] = [],
+): void {
   if (!index.unmerged) return;
   const known = new Set(chosen);
   const open = [
@@ -183,11 +187,10 @@ export function refuseUnresolved(index: GitIndex, chosen: ByteString[] = []): vo
     ),
   ];
   if (open.length === 0) return;
+  context.out(open.map((path) => `U\t${path}\n`).join(""));
   throw new Exit(
     128,
-    `${
-      open.map((path) => `U\t${path}\n`).join("")
-    }error: Committing is not possible because you have unmerged files.\nhint: Fix them up in the work tree, and then use 'git add/rm <file>'\nhint: as appropriate to mark resolution and make a commit.\nfatal: Exiting because of an unresolved conflict.\n`,
+    `error: Committing is not possible because you have unmerged files.\nhint: Fix them up in the work tree, and then use 'git add/rm <file>'\nhint: as appropriate to mark resolution and make a commit.\nfatal: Exiting because of an unresolved conflict.\n`,
     new GitError("conflict", `'${open[0]}' is not resolved yet`),
   );
 }

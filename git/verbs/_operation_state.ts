@@ -84,7 +84,7 @@ function todoLines(context: Context, name: string): ByteString[] | undefined {
       if (name === undefined || ["exec", "x", "label", "l"].includes(verb!)) return line;
       try {
         const id = resolveRevision(context.repo, name);
-        return id === undefined ? line : [verb, context.abbrev(id), ...rest].join(" ");
+        return id === undefined ? line : `${verb} ${context.abbrev(id)} ${rest.join(" ")}`;
       } catch {
         return line;
       }

@@ -11,7 +11,7 @@ import type { ObjectId } from "../objects/hash_algorithm.ts";
 import type { Commit } from "../objects/objects.ts";
 import { type Context, die, Exit } from "./context.ts";
 import { removeBranchState } from "./merging/_merge_state.ts";
-import { recordResolutions } from "./merging/_rerere.ts";
+import { recordResolutions, rerereEnabled, writeOpenConflicts } from "./merging/_rerere.ts";
 import { type Signing, storeCommit } from "./_signing.ts";
 
 /** The header that names `i18n.commitEncoding`, where that is not UTF-8. */
@@ -56,8 +56,9 @@ export function recordCommit(
   if (options.picked) {
     for (const name of ["CHERRY_PICK_HEAD", "MERGE_MSG"]) removeFile(context.gitPath(name));
   } else {
-    recordResolutions(context);
+    const open = recordResolutions(context);
     removeBranchState(context);
+    if (rerereEnabled(context)) writeOpenConflicts(context, open);
   }
   return id;
 }

@@ -519,6 +519,7 @@ async function cloneInto(context: Context, clone: CloneRun): Promise<boolean> {
 
     const scope = { mirror, single, noTags, prefix, top, wantedBranch };
     const chosen = chooseRefs(context, clone, scope, refs);
+    if (algorithm.name !== "sha1") restateObjectFormat(repo);
     const { wanted, empty } = chosen;
     if (filter !== undefined) registerPartialClone(context, origin, filter);
     if (isLocal) {
@@ -574,6 +575,14 @@ async function cloneInto(context: Context, clone: CloneRun): Promise<boolean> {
     await transport.close();
     throw error;
   }
+}
+
+/** Moves the setting of the hash behind those of the remote, where Git writes it once it knows it. */
+function restateObjectFormat({ paths, algorithm }: Repository): void {
+  const file = `${paths.commonDir}/config`;
+  const put = (text: ByteString, value?: ByteString) =>
+    editConfig(text, `file ${file}`, "extensions.objectformat", value, { all: true }).text;
+  updateConfigFile(file, (text) => put(put(text), algorithm.name));
 }
 
 function commonOf(gitDir: ByteString): ByteString {

@@ -294,7 +294,7 @@ export function mergeRevisions(
   if (kind === "conflicts") {
     context.out("Automatic merge failed; fix conflicts and then commit the result.\n");
   }
-  if (kind === "stopped" && !request.quiet) {
+  if (kind === "stopped") {
     context.err("Automatic merge went well; stopped before committing as requested\n");
   }
   if (exists(context.gitPath("MERGE_AUTOSTASH"))) {

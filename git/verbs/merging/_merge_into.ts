@@ -278,7 +278,7 @@ function trueMerge(context: Context, head: ObjectId, request: MergeRequest): Mer
       }\n`,
     );
   }
-  if (!request.quiet) showMerge(context, result);
+  showMerge(context, result);
   const note = result.clean ? "" : conflictNote(context, result, request.cleanup);
   if (stop === "squash") {
     if (note !== "") writeFile(context.gitPath("MERGE_MSG"), note);

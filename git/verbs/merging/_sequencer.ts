@@ -602,6 +602,7 @@ export class Rebase {
     if (edit || (!allowEmpty && parents.length < 2 && tree === context.treeOf(parents[0]))) {
       const file = `${this.dir}/${name}`;
       this.#setRebaseHead(step.id!);
+      writeFile(context.gitPath("MERGE_MSG"), `${this.read(name)}\n`);
       if (!this.#commitIndex(this.action(step.verb), { amend: true, file, edit, allowEmpty })) {
         this.#stop(step);
       }
