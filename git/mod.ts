@@ -93,6 +93,7 @@ export {
 } from "./objects/object_store.ts";
 export { FileObjectStore, type FileObjectStoreOptions, Pack } from "./objects/file_object_store.ts";
 export { applyDelta, DeltaIndex } from "./objects/delta.ts";
+export type { FsckSeverity, ObjectCheckerOptions } from "./objects/fsck.ts";
 export {
   type AppendedObject,
   type IndexedPack,

@@ -52,7 +52,7 @@ const GITMODULES = 1024, GITATTRIBUTES = 2048, GITIGNORE = 4096, MAILMAP = 8192;
 /** Problems whose severity nobody set go by these; the rest by what they are found with. */
 export type FsckSeverity = "error" | "warn" | "info" | "ignore";
 
-/** Options of an {@linkcode ObjectChecker}. */
+/** Options of a check of objects. */
 export interface ObjectCheckerOptions {
   /** Warnings are errors. */
   strict?: boolean;
