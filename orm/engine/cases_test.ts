@@ -2,6 +2,8 @@
  * Replays `testdata/cases`; `_test_cases.ts` describes the steps. A file named `NAME.18` is for version 18, and
  * one without a number for 15, with the locale `C.UTF-8`.
  *
+ * The files `calls_*` have a few calls of each function; `conformance/compare_calls.ts` makes many more.
+ *
  * To record, set `GROUNDWORK_INCUMBENT` to the folders of the programs of each version, separated by colons.
  * `vectors.18` needs pgvector, `feed_text` wal2json, and `feed_decoderbufs`, which is only for 15, decoderbufs.
  */

@@ -76,11 +76,13 @@ const FILTERS: Record<string, string> = {
   "information_schema.parameters": `specific_schema NOT IN ${SYSTEM_SCHEMAS}`,
 };
 
-function rowsOf(session: EngineSession): Promise<unknown[]> {
-  const parts = RELATIONS.map((name) =>
-    `SELECT '${name}' || r::text FROM ${name} r WHERE ${FILTERS[name] ?? true}`
-  );
-  return valuesOf(session, parts.join(" UNION ALL "));
+async function rowsOf(session: EngineSession): Promise<Record<string, unknown[]>> {
+  const rows: Record<string, unknown[]> = {};
+  for (const name of RELATIONS) {
+    const sql = `SELECT r::text FROM ${name} r WHERE ${FILTERS[name] ?? true}`;
+    rows[name] = await valuesOf(session, sql);
+  }
+  return rows;
 }
 
 /** Runs a statement, and returns whether it was valid. */
