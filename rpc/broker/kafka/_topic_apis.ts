@@ -213,13 +213,14 @@ export function topicApis(context: TopicContext): Handlers<
     const { staticConfigs, dynamicConfigs } = topics;
     const own = { "broker.id": replication.self, [REPLICAS_CONFIG]: members.length };
     const implied = { ...impliedConfigs({ ...context, ...limits }), ...own };
-    return Object.entries({ ...implied, ...staticConfigs, ...dynamicConfigs }).map(
-      ([name, value]) => {
-        const source = name in dynamicConfigs ? SOURCE.dynamicBroker : SOURCE.broker;
-        const isReadOnly = name in implied && !/^(?:log|message|compression)\./.test(name);
-        return { name, value: `${value}`, isReadOnly, source };
-      },
-    );
+    const configs: Record<string, unknown> = { ...implied, ...staticConfigs, ...dynamicConfigs };
+
+    // Some clients read `default.replication.factor` and `num.partitions` by position, in Kafka's order.
+    return Object.keys(configs).sort().map((name) => {
+      const source = name in dynamicConfigs ? SOURCE.dynamicBroker : SOURCE.broker;
+      const isReadOnly = name in implied && !/^(?:log|message|compression)\./.test(name);
+      return { name, value: `${configs[name]}`, isReadOnly, source };
+    });
   };
 
   /** Kafka creates `__consumer_offsets` for its first group. Of a cluster, only the coordinator knows of groups. */

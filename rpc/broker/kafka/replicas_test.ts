@@ -4,6 +4,7 @@ import { TestCluster } from "../_test_cluster.ts";
 import type { Broker } from "../mod.ts";
 import { requester, testBroker } from "./_test_broker.ts";
 import { appendEntries, METADATA_LOG } from "./_entries.ts";
+import { BROKER_RESOURCE } from "./protocol/apis.ts";
 
 type Send = ReturnType<typeof requester>;
 
@@ -48,6 +49,20 @@ Deno.test("a broker that stands for several reports the replicas that were asked
   appendEntries(broker.store.log(METADATA_LOG), [[["topic", "old"], old]]);
   await broker.store.log(METADATA_LOG).flush();
   assertEquals(await replicaLists(send, "old"), [[id]]);
+});
+
+Deno.test("a broker describes its defaults for new topics in the order of their names", async () => {
+  await using broker = testBroker({ defaultPartitions: 2 });
+  const { send } = broker.raw();
+
+  const keys = ["default.replication.factor", "num.partitions"];
+  const { resources } = await send("DescribeConfigs", {
+    resources: [{ type: BROKER_RESOURCE, name: "", keys }],
+  });
+  assertEquals(
+    resources[0]!.configs.map(({ name, value }) => `${name}=${value}`),
+    ["default.replication.factor=1", "num.partitions=2"],
+  );
 });
 
 Deno.test("a cluster reports all of its brokers as replicas by default", async () => {
