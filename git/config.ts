@@ -69,7 +69,6 @@ export function parseConfig(
   let at = text.startsWith("\xef\xbb\xbf") ? 3 : 0;
   let line = 1;
   let section = "";
-
   const fail = (): GitError => new GitError("invalid", `bad config line ${line} in ${describe}`);
   const peek = (): number => {
     if (text.charCodeAt(at) === 13 && text.charCodeAt(at + 1) === 10) at++;
@@ -133,7 +132,6 @@ export function parseConfig(
       }
       if (section === "") throw fail();
       section += ".";
-
       tokens.push({
         kind: "section",
         key: section,

@@ -8,7 +8,12 @@ const git = await Git.init("first", { config });
 await Deno.writeTextFile("first/a.txt", "hello");
 await git.stage(["."]);
 await git.commit("Start");
+const tag = "object " + await git.resolve("HEAD") + "\\ntype commit\\ntag v1\\ntagger A <a@x> 1 +0000\\n\\n" +
+  "Signed\\n-----BEGIN PGP SIGNATURE-----\\nx\\n-----END PGP SIGNATURE-----\\n";
+await git.run(["tag", "v1", (await git.run(["mktag"], tag)).trim()]);
 const copy = await Git.clone("first", "second", { config });
+await copy.commit("Unrelated to the tag", { allowEmpty: true, amend: true });
+await copy.run(["merge", "--allow-unrelated-histories", "v1"]);
 console.log(await copy.readTextFile("HEAD", "a.txt"));
 `;
 

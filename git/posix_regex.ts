@@ -143,19 +143,22 @@ class Parser {
         [min, max] = this.#text[this.#at + 1] === "+" ? [1, Infinity] : [0, 1];
         this.#at += 2;
       } else if (this.#extended ? c === "{" : this.#looking("\\{")) {
-        [min, max] = this.#bounds();
+        const bounds = this.#bounds();
+        if (bounds === undefined) return atom;
+        [min, max] = bounds;
       } else return atom;
       atom = { kind: "repeat", body: atom, min, max };
     }
   }
 
-  #bounds(): [number, number] {
+  #bounds(): [number, number] | undefined {
     const open = this.#extended ? 1 : 2;
     const match = /^(\d*)(,?)(\d*)(\\?)\}/.exec(
       this.#text.slice(this.#at + open, this.#at + open + 16),
     );
     const closed = match !== null && (this.#extended ? match[4] === "" : match[4] === "\\");
     if (!closed || (match[1] === "" && match[2] === "")) {
+      if (this.#extended && !/^[\d,]/.test(this.#text.slice(this.#at + 1))) return undefined;
       this.#fail(closed ? "Invalid content of \\{\\}" : "Unmatched \\{");
     }
     const min = match[1] === "" ? 0 : Number(match[1]);
@@ -174,7 +177,10 @@ class Parser {
 
   #atom(first: boolean): RegexpNode {
     const c = this.#text[this.#at]!;
-
+    if (this.#extended && c === "{" && !/^\{[\d,]/.test(this.#text.slice(this.#at))) {
+      this.#at++;
+      return this.#literal(123);
+    }
     if (this.#extended && (c === "+" || c === "?" || c === "*" || c === "{")) {
       if (first && c === "*") {
         this.#at++;

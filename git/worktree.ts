@@ -307,7 +307,10 @@ export interface SwitchOptions {
   sparse?: boolean;
   /** Discards staged changes and conflicts, but not changes that are only in the worktree. */
   discardIndex?: boolean;
-  /** With `force`, also restores the files that are marked as unchanged (`--assume-unchanged`). */
+  /**
+   * With `force`, treats edits of files that are marked as unchanged (`--assume-unchanged`) as Git
+   * does: discards them where the entry stays the same, and refuses where it would change.
+   */
   discardAssumed?: boolean | undefined;
   /** Refuses to pass over a changed file even where the worktree is not updated. */
   checkWorktree?: boolean;
@@ -361,10 +364,11 @@ function planSwitch(
     const old = before.get(path), next = after.get(path), entry = current.get(path);
     const unmerged = entry === undefined && index.hasPath(path);
     if (entry !== undefined && sameFile(entry, next) && !entry.intentToAdd) {
+      const compared = options.discardAssumed ? { ...entry, assumeValid: false } : entry;
       const rewrites = update &&
-        (submodules && isGitlinkMode(entry.mode) ? discards : force &&
-          comparer.state(options.discardAssumed ? { ...entry, assumeValid: false } : entry) !==
-            "clean");
+        (submodules && isGitlinkMode(entry.mode)
+          ? discards
+          : force && comparer.state(compared) !== "clean");
       if (rewrites) plan.write.push(entry);
       else plan.keep.push(entry);
       continue;
@@ -378,7 +382,8 @@ function planSwitch(
       continue;
     }
     const staged = !discards && !sameFile(old, unmerged ? next : entry);
-    const edited = (update || options.checkWorktree) && !force && entry !== undefined &&
+    const forced = force && !(options.discardAssumed && entry?.assumeValid);
+    const edited = (update || options.checkWorktree) && !forced && entry !== undefined &&
       (isGitlinkMode(entry.mode)
         ? submodules?.canMove(path, entry.id, next?.id) === false
         : hasLocalEdits(repository, comparer, entry));

@@ -379,9 +379,8 @@ class Apply {
 function formatHunk(hunk: PatchHunk): ByteString {
   const range = (start: number, count: number): string =>
     count === 1 ? `${start}` : `${start},${count}`;
-  let out = `@@ -${range(hunk.oldStart, hunk.oldCount)} +${range(hunk.newStart, hunk.newCount)} @@${
-    hunk.section ?? ""
-  }\n`;
+  const ranges = `-${range(hunk.oldStart, hunk.oldCount)} +${range(hunk.newStart, hunk.newCount)}`;
+  let out = `@@ ${ranges} @@${hunk.section ?? ""}\n`;
   const lastOld = hunk.lines.findLastIndex((line) => line[0] !== "+");
   const lastNew = hunk.lines.findLastIndex((line) => line[0] !== "-");
   hunk.lines.forEach((line, i) => {
@@ -675,7 +674,8 @@ function applyPatches(
   checkOnly: boolean,
 ): "applied" | "conflicts" | "failed" {
   const { cli, o } = state;
-  state.made.clear();
+  // A check writes nothing, so the next input needs to see what this one would have made.
+  if (!checkOnly) state.made.clear();
   state.leaving.clear();
   for (const { oldName, isDelete, isRename } of patches) {
     if (oldName !== undefined && (isDelete || isRename)) state.leaving.add(state.path(oldName));

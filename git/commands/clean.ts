@@ -10,6 +10,7 @@ import { GitError } from "../errors.ts";
 import { IgnoreRules } from "../ignore.ts";
 import { reason } from "../lock_file.ts";
 import { quotePath, relativeToPrefix } from "../quote.ts";
+import type { Repository } from "../repository.ts";
 import { ignoreRulesOf, listUntracked } from "../status.ts";
 import { makePathspec } from "../verbs/_revisions.ts";
 import { die } from "../verbs/context.ts";
@@ -56,10 +57,9 @@ export function run(cli: Cli, args: ByteString[]): number {
     found.untracked,
     () => listUntracked(repo, index, { collapse: false, ignored: true, rules, pathspec: spec }),
     (path) =>
-      listDirectory(repo.worktreePath(path.slice(0, -1))).filter(({ isDirectory }) => isDirectory)
-        .map(({ name }) => path + name)
-        .filter((folder) => !rules.isIgnored(folder, true) && (spec?.matches(folder, true) ?? true))
-        .map((folder) => `${folder}/`),
+      emptyFoldersIn(repo, path).filter((folder) =>
+        !rules.isIgnored(folder, true) && (spec?.matches(folder, true) ?? true)
+      ).map((folder) => `${folder}/`),
   );
   const quoteHigh = cli.config.bool("core.quotepath", true);
   const run: CleanRun = {
@@ -87,6 +87,17 @@ interface CleanRun {
   readonly nested: boolean;
   readonly shown: (path: ByteString) => ByteString;
   failed: number;
+}
+
+/** The folders directly in `parent`, which ends in a slash, that hold no file at any depth. */
+function emptyFoldersIn(repo: Repository, parent: ByteString): ByteString[] {
+  const isEmpty = (folder: ByteString): boolean =>
+    listDirectory(repo.worktreePath(folder)).every(({ name, isDirectory }) =>
+      isDirectory && isEmpty(`${folder}/${name}`)
+    );
+  return listDirectory(repo.worktreePath(parent.slice(0, -1)))
+    .filter(({ name, isDirectory }) => isDirectory && isEmpty(parent + name))
+    .map(({ name }) => parent + name);
 }
 
 /** Opens up directories in which something is ignored: that stays, and so do they. */

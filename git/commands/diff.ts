@@ -27,6 +27,9 @@ import { VALUE_OPTIONS } from "./_revision_arguments.ts";
 
 const USAGE = "git diff [<options>] [<commit>] [--] [<path>...]";
 
+/** The options that compare the worktree with one stage of a conflict. */
+const STAGES = new Map([["--base", 1], ["--ours", 2], ["--theirs", 3]]);
+
 /** `git diff` */
 export function run(cli: Cli, args: ByteString[]): number {
   const noIndex = args.includes("--no-index");
@@ -43,14 +46,14 @@ export function run(cli: Cli, args: ByteString[]): number {
   let mergeBase = false;
   let base = 0;
   let showsIntended = false;
-  const unknown = rest.filter((option) => {
-    if (option === "--merge-base") return !(mergeBase = true);
-    if (option === "--ita-visible-in-index") return !(showsIntended = true);
-    const stage = option === "--base" ? 1 : option === "--ours" ? 2 : option === "--theirs" ? 3 : 0;
-    if (stage > 0) base = stage;
-    return stage === 0 && option !== "-q" && option !== "-0";
-  });
-  if (unknown.length > 0) throw usageError(`error: invalid option: ${unknown[0]}`, USAGE);
+  for (const option of rest) {
+    if (option === "--merge-base") mergeBase = true;
+    else if (option === "--ita-visible-in-index") showsIntended = true;
+    else if (STAGES.has(option)) base = STAGES.get(option)!;
+    else if (option !== "-q" && option !== "-0") {
+      throw usageError(`error: invalid option: ${option}`, USAGE);
+    }
+  }
   if (revs.symmetric !== undefined && revs.include.length > 2) throw usageError("", USAGE);
   if (!d.given) d.patch = true;
   const { repo } = cli;

@@ -4,24 +4,45 @@
  * @module
  */
 import type { ByteString } from "../_bytes.ts";
+import { exists } from "../_files.ts";
+import { unlessFailing } from "../errors.ts";
 import { diffIndexWorktree } from "../status.ts";
-import { makePathspec, parseRevs } from "../verbs/_revisions.ts";
+import { makePathspec } from "../verbs/_revisions.ts";
 import type { Cli } from "./_cli.ts";
 import { parseDiffOptions } from "./_diff_arguments.ts";
 import { diffResult, showUnmerged, unmergedPairs } from "./_diff_result.ts";
 import { usageError } from "./_options.ts";
 import { VALUE_OPTIONS } from "./_revision_arguments.ts";
 
+const USAGE =
+  "git diff-files [-q] [-0 | -1 | -2 | -3 | -c | --cc] [<common-diff-options>] [<path>...]";
+
+/** Every word but the options is a path, also that of a deleted file. Fails for a revision. */
+function splitArguments(
+  cli: Cli,
+  args: readonly ByteString[],
+): { options: ByteString[]; paths: ByteString[] } {
+  const options: ByteString[] = [];
+  const paths: ByteString[] = [];
+  for (let i = 0; i < args.length; i++) {
+    const word = args[i]!;
+    if (word === "--") return { options, paths: paths.concat(args.slice(i + 1)) };
+    if (word.startsWith("-")) {
+      options.push(word);
+      if (VALUE_OPTIONS.has(word) && i + 1 < args.length) options.push(args[++i]!);
+    } else if (
+      exists(cli.fileArgument(word)) || unlessFailing(() => cli.tryRevision(word)) === undefined
+    ) {
+      paths.push(word);
+    } else throw usageError("", USAGE);
+  }
+  return { options, paths };
+}
+
 /** `git diff-files` */
 export function run(cli: Cli, args: ByteString[]): number {
   cli.needWorkTree();
-  const { names, paths, rest: options } = parseRevs(cli, args, { takesValue: VALUE_OPTIONS });
-  if (names.length > 0) {
-    throw usageError(
-      "",
-      "git diff-files [-q] [-0 | -1 | -2 | -3 | -c | --cc] [<common-diff-options>] [<path>...]",
-    );
-  }
+  const { options, paths } = splitArguments(cli, args);
   const { diff: d, rest } = parseDiffOptions(cli, options);
   const base = rest.includes("-1") || rest.includes("--base")
     ? 1

@@ -22,7 +22,12 @@ import { quoteBody } from "../quote.ts";
 import type { Repository } from "../repository.ts";
 import { walkCommits, type WalkedCommit } from "../rev_list.ts";
 import type { DiffOutput } from "../verbs/_diff_output.ts";
-import { makePathspec, parseRevs, type RevArguments } from "../verbs/_revisions.ts";
+import {
+  makePathspec,
+  parseRevs,
+  requireFileName,
+  type RevArguments,
+} from "../verbs/_revisions.ts";
 import { die } from "../verbs/context.ts";
 import type { Cli } from "./_cli.ts";
 import { parseDiffOptions } from "./_diff_arguments.ts";
@@ -112,6 +117,11 @@ export function run(cli: Cli, args: ByteString[]): number {
       pathspec: spec,
     }),
   ];
+  if (spec !== undefined && walked.length === 0) {
+    // Git wants each path in the worktree. One that only the history has will do here.
+    const [touching] = walkCommits(store, { include, pathspec: spec });
+    if (touching === undefined) revs.paths.forEach((path) => requireFileName(cli, path));
+  }
   const everything = spec === undefined
     ? walked
     : walkCommits(store, { include, exclude, order: "topo" });
@@ -368,12 +378,11 @@ function collectRefs(
     if (!full.startsWith("refs/") && commit !== undefined) full = name;
     if (store.describe(id)?.type === "tag") {
       // A tag of a tag is written after the inner one, under the same name.
-      const isNew = !tags.some((tag) => tag.name === full);
-      for (
-        let at = id;
-        isNew && store.describe(at)?.type === "tag";
-        at = readTag(store, at).object
-      ) tags.push({ name: full, id: at });
+      if (!tags.some((tag) => tag.name === full)) {
+        for (let at = id; store.describe(at)?.type === "tag"; at = readTag(store, at).object) {
+          tags.push({ name: full, id: at });
+        }
+      }
       if (commit !== undefined && !sourceOf.has(commit)) {
         sourceOf.set(commit, full);
         queue.push(commit);

@@ -4,6 +4,7 @@
  * @module
  */
 import type { ByteString } from "../_bytes.ts";
+import { findAbbreviated } from "../refspec.ts";
 import { FetchSession } from "../transport/fetch_pack.ts";
 import { connect, protocolVersion, remoteMessages } from "../verbs/_connect.ts";
 import { die } from "../verbs/context.ts";
@@ -35,7 +36,7 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
     const wanted = o.flag("all")
       ? refs.filter((ref) => !o.given("depth") || !ref.name.startsWith("refs/tags/"))
       : [...new Set(names)].flatMap((name) => {
-        const found = refs.find((ref) => ref.name === name) ??
+        const found = refs.find((ref) => ref.name === name) ?? findAbbreviated(refs, name) ??
           (/^[0-9a-f]{40}([0-9a-f]{24})?$/.test(name) ? { name, id: name } : undefined);
         if (found === undefined) {
           cli.err(`error: no such remote ref ${name}\n`);

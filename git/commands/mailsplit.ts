@@ -17,14 +17,9 @@ export function readMailboxes(cli: Cli, names: readonly ByteString[]): ByteStrin
     listDirectory(cli.fileArgument(folder)).filter(({ name }) => name[0] !== ".").map(({ name }) =>
       `${folder}/${name}`
     ).sort(compare);
-  // A file of a Maildir holds one mail.
-  const firstMail = (file: ByteString) =>
-    splitMailbox(cli.readArgument(file), { keepCr: true, mboxrd: false })[0] ?? "";
   return (names.length === 0 ? ["-"] : names).flatMap((name) =>
-    isDirectory(cli.fileArgument(name))
-      ? [`${name}/cur`, `${name}/new`].flatMap(inside).map(firstMail)
-      : cli.readArgument(name)
-  );
+    isDirectory(cli.fileArgument(name)) ? [`${name}/cur`, `${name}/new`].flatMap(inside) : name
+  ).map((name) => cli.readArgument(name));
 }
 
 /** `git mailsplit` */
@@ -32,8 +27,7 @@ export function run(cli: Cli, args: ByteString[]): number {
   const usage =
     "git mailsplit [-d<prec>] [-f<n>] [-b] [--keep-cr] [--mboxrd] -o<directory> [(<mbox>|<Maildir>)...]";
   const o = parseOptions(cli, args, "d# f# b keep-cr mboxrd o=", usage);
-  const digits = Number(o.text("d") ?? 4);
-  if (!o.given("o") || digits < 3 || digits > 9) throw usageError("", usage);
+  if (!o.given("o")) throw usageError("", usage);
   const mails = readMailboxes(cli, o.rest).flatMap((text) =>
     splitMailbox(text, { keepCr: o.flag("keep-cr"), mboxrd: o.flag("mboxrd") })
   );
@@ -45,7 +39,7 @@ export function run(cli: Cli, args: ByteString[]): number {
   for (const mail of mails) {
     writeFile(
       cli.fileArgument(
-        `${o.text("o")}/${String(++number).padStart(digits, "0")}`,
+        `${o.text("o")}/${String(++number).padStart(Number(o.text("d") ?? 4), "0")}`,
       ),
       mail,
     );

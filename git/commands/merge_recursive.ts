@@ -25,11 +25,7 @@ export function run(cli: Cli, args: ByteString[]): number {
     args.slice(0, -3),
     (word) => word.startsWith("--") ? "options" : "bases",
   );
-  const settings = {
-    ...mergeSettings(cli, options.map((word) => word.slice(2)), "recursive"),
-    ours,
-    theirs,
-  };
+  const settings = { ...mergeSettings(cli, options.map((word) => word.slice(2))), ours, theirs };
   const tree = (name: ByteString) => treeArgument(cli, name),
     commit = (name: ByteString) => cli.revision(`${name}^{commit}`);
   const result = bases.length === 1

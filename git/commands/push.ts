@@ -10,18 +10,17 @@ import { type Options, parseOptions } from "./_options.ts";
 
 const USAGE = "git push [<options>] [<repository> [<refspec>...]]";
 
+/** The options that `push` and `send-pack` share. */
+export const PUSH_SPECS =
+  "v,verbose+ q,quiet repo= all mirror d,delete tags n,dry-run porcelain f,force force-with-lease? force-if-includes recurse-submodules? thin receive-pack= exec= u,set-upstream .progress prune no-verify follow-tags ^signed? atomic o,push-option* &4,ipv4 &6,ipv6";
+
 /** `git push` */
 export async function run(cli: Cli, args: ByteString[]): Promise<number> {
-  const o = parseOptions(
-    cli,
-    args,
-    "v,verbose+ q,quiet repo= all mirror d,delete tags n,dry-run porcelain f,force force-with-lease? force-if-includes recurse-submodules? thin receive-pack= exec= u,set-upstream .progress prune no-verify follow-tags ^signed? atomic o,push-option* &4,ipv4 &6,ipv6",
-    USAGE,
-  );
+  const o = parseOptions(cli, args, PUSH_SPECS, USAGE);
   return await pushRefs(cli, o.rest, pushRequest(o));
 }
 
-/** The options that `push` and `send-pack` share. */
+/** Reads the options of {@linkcode PUSH_SPECS}. */
 export function pushRequest(o: Options): PushRequest {
   return {
     all: o.toggle("all"),

@@ -69,8 +69,8 @@ function deleteEntries(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(
     cli,
     args,
-    "rewrite updateref dry-run verbose",
-    "git reflog delete [--rewrite] [--updateref] [--dry-run] [--verbose] <ref>@{<specifier>}...",
+    "rewrite updateref n,dry-run verbose",
+    "git reflog delete [--rewrite] [--updateref] [--dry-run | -n] [--verbose] <ref>@{<specifier>}...",
   );
   if (o.rest.length === 0) return cli.error("no reflog specified to delete", 255);
   const { refs } = cli.repo;
@@ -125,7 +125,7 @@ function expire(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(
     cli,
     args,
-    "expire= expire-unreachable= rewrite updateref stale-fix dry-run verbose all single-worktree",
+    "expire= expire-unreachable= rewrite updateref stale-fix n,dry-run verbose all single-worktree",
     "git reflog expire [--expire=<time>] [--expire-unreachable=<time>] [--all | <refs>...]",
   );
   for (const option of ["expire", "expire-unreachable"]) {

@@ -16,26 +16,24 @@ import { parseOptions } from "./_options.ts";
 
 const RULE = `${"-".repeat(64)}\n`;
 
-/**
- * Looks in the output of `ls-remote` for a ref that ends in `short` and leads to `commit`. As in Git,
- * the id is that of the last ref with such a name, so a namesake elsewhere counts as a mismatch.
- */
+/** Looks in the output of `ls-remote` for a ref that ends in `short` and leads to `commit`. */
 function findPublished(
   listing: ByteString,
   short: ByteString,
   commit: ObjectId,
 ): { name: ByteString; id: ObjectId } | undefined {
-  let found: ByteString | undefined;
-  let lastId = commit;
+  let found: { name: ByteString; id: ObjectId } | undefined;
+  // The line of a tag's commit follows the one with the id of the tag itself.
+  let refId = commit;
   for (const line of listing.split("\n")) {
     const [id = "", shown = ""] = line.split("\t");
     const name = shown.replace(/\^\{\}$/, "");
     if (id === short) return { name: id, id };
     if (!`/${name}`.endsWith(`/${short}`)) continue;
-    if (name === shown) lastId = id;
-    if (id === commit) found = name;
+    if (name === shown) refId = id;
+    if (id === commit) found = { name, id: refId };
   }
-  return found === undefined ? undefined : { name: found, id: lastId };
+  return found;
 }
 
 /** `git request-pull` */

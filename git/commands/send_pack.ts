@@ -7,7 +7,7 @@ import type { ByteString } from "../_bytes.ts";
 import { pushRefs } from "../verbs/push.ts";
 import type { Cli } from "./_cli.ts";
 import { parseOptions, usageError } from "./_options.ts";
-import { pushRequest } from "./push.ts";
+import { PUSH_SPECS, pushRequest } from "./push.ts";
 
 const USAGE = "git send-pack [--mirror] [--dry-run] [--force]\n" +
   "              [--receive-pack=<git-receive-pack>]\n" +
@@ -17,12 +17,8 @@ const USAGE = "git send-pack [--mirror] [--dry-run] [--force]\n" +
 
 /** `git send-pack`: a push without our hooks, and without the settings that add to one. */
 export async function run(cli: Cli, args: ByteString[]): Promise<number> {
-  const o = parseOptions(
-    cli,
-    args,
-    "v,verbose+ q,quiet receive-pack= exec= ^remote= all n,dry-run mirror f,force ^signed? push-option* .progress thin atomic ^stateless-rpc stdin ^helper-status force-with-lease? force-if-includes",
-    USAGE,
-  );
+  const specs = `${PUSH_SPECS} stdin ^remote= ^stateless-rpc ^helper-status`;
+  const o = parseOptions(cli, args, specs, USAGE);
   const [url, ...refspecs] = o.rest;
   if (o.flag("stdin")) refspecs.push(...[...cli.stdinLines()].filter((line) => line !== ""));
   const choices = [refspecs.length > 0, o.flag("all"), o.flag("mirror")].filter(Boolean).length;
@@ -33,7 +29,7 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
     ...pushRequest(o),
     plumbing: true,
     noVerify: true,
-    followTags: false,
+    followTags: o.flag("follow-tags"),
     lfs: false,
   });
 }

@@ -50,16 +50,13 @@ function usage(): Exit {
   return new Exit(1, `usage: ${USAGE}\n`);
 }
 
-/** Parses options as that script does, with each short one in a word of its own. */
+/** Parses options, and fails with the exit code of that script. */
 function parseWords(cli: Cli, args: ByteString[], spec: string, stopAtArgument: boolean): Options {
-  let o: Options;
   try {
-    o = parseOptions(cli, args, spec, USAGE, { stopAtArgument });
+    return parseOptions(cli, args, spec, USAGE, { stopAtArgument });
   } catch (error) {
     throw error instanceof Exit && error.text !== "" ? usage() : error;
   }
-  if (args.some((word) => /^-[a-z]./i.test(word) && !o.rest.includes(word))) throw usage();
-  return o;
 }
 
 function mapped({ module, entry }: Gitlink): Submodule {

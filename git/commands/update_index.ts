@@ -135,11 +135,9 @@ class IndexUpdate {
     const path = cli.pathArgument(argument);
     if (!isSafePath(path)) return cli.err(`Ignoring path ${argument}\n`);
     if (this.#on.has("--unresolve")) return unresolve(index, (one) => one === path);
-    // Only one mark is set at a time, and `--assume-unchanged` comes first.
-    const mark = (["assumeValid", "skipWorktree"] as const).find((name) => name in this.#marks);
-    if (mark !== undefined) {
+    if (Object.keys(this.#marks).length > 0) {
       const entry = index.get(path) ?? die(`Unable to mark file ${path}`);
-      return index.add({ ...entry, [mark]: this.#marks[mark] });
+      return index.add({ ...entry, ...this.#marks });
     }
     if (this.#on.has("--force-remove")) {
       index.remove(path);

@@ -510,8 +510,7 @@ export class PatchConflict extends GitError {
 
 function sameLine(a: ByteString, b: ByteString, ignoreSpace: boolean): boolean {
   if (a === b) return true;
-  // A run of white space matches any other run, but not none.
-  const squeezed = (line: ByteString) => line.replace(/[\r\n]+$/, "").replace(/[ \t\r]+/g, " ");
+  const squeezed = (line: ByteString) => trimSpaceEnd(line).replace(/[ \t\r]+/g, " ");
   return ignoreSpace && squeezed(a) === squeezed(b);
 }
 

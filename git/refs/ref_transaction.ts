@@ -83,6 +83,8 @@ export class RefTransaction {
           try {
             value = store.read(name);
           } catch {
+            // Overwriting or deleting a broken ref is the way to repair it.
+            if (update.newId !== undefined && update.oldId === undefined) break;
             throw new GitError(
               "conflict",
               `cannot lock ref '${update.name}': unable to resolve reference '${name}': reference broken`,
@@ -220,15 +222,17 @@ export class RefTransaction {
       if (error instanceof GitError) throw cannot(error.message);
       throw cannot(`Unable to create '${path}.lock': ${reason(error)}`);
     }
-    let before: ObjectId | undefined;
 
+    let before: ObjectId | undefined;
     try {
       const value = update.noDeref ? store.read(name) : undefined;
       locked.symbolic = value?.kind === "symbolic";
       before = value?.kind === "symbolic" ? store.id(value.target) : store.resolve(name)?.id;
     } catch (error) {
       if (!(error instanceof GitError)) throw error;
-      throw cannot(`unable to resolve reference '${name}': reference broken`);
+      if (update.oldId !== undefined) {
+        throw cannot(`unable to resolve reference '${name}': reference broken`);
+      }
     }
     locked.before = before;
 

@@ -66,7 +66,6 @@ export interface FetchRequest {
   updateShallow?: boolean;
   /** Refuse malformed objects. */
   strict?: boolean;
-
   /** Packs with fewer objects become loose objects. */
   unpackLimit?: number;
   /** Ask the other side not to report progress. */

@@ -457,10 +457,8 @@ function policy(
   const { config } = repository;
   const zero = repository.algorithm.zero;
   const { name, oldId, newId } = command;
-  if (!name.startsWith("refs/") || !isRefName(name.slice(5))) {
-    context.say(
-      `error: refusing to create funny ref '${name}' remotely\n`,
-    );
+  if (!name.startsWith("refs/") || !isRefName(name.slice(5), { oneLevel: true })) {
+    context.say(`error: refusing to create funny ref '${name}' remotely\n`);
     return "funny refname";
   }
   const isLinked = !isCheckedOut(repository, stored) &&

@@ -71,7 +71,10 @@ export function copyRewrittenNotes(
   const mode = env.get("GIT_NOTES_REWRITE_MODE") ?? config.get("notes.rewritemode") ??
     "concatenate";
   const combine = MODES.get(mode.toLowerCase());
-  if (combine === undefined) return void context.error(`Bad notes.rewriteMode value: '${mode}'`);
+  if (combine === undefined) {
+    context.error(`Bad notes.rewriteMode value: '${mode}'`);
+    return;
+  }
 
   const textOf = (note: ObjectId | undefined) =>
     note === undefined ? "" : toByteString(readBlob(objects, note));

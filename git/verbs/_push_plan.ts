@@ -74,9 +74,9 @@ function countMatches<T extends { readonly name: ByteString }>(
   return { count: weak.length, match: weak.at(-1) };
 }
 
-/** A ref directly below `refs/`, such as the stash, is neither pushed by a pattern nor pushed to. */
-function isPushable(name: ByteString): boolean {
-  return /^refs\/.*\//.test(name);
+/** A ref directly below `refs/`, such as the stash, takes part only where a refspec names it. */
+function isOneLevel(name: ByteString): boolean {
+  return !/^refs\/.*\//.test(name);
 }
 
 /** Pairs local refs with those of the remote, by refspecs. */
@@ -86,13 +86,17 @@ export class Matcher {
   readonly #context: Context;
   readonly #local: readonly LocalRef[];
   readonly #zero: ObjectId;
+  /** The remote's refs that a mirror or `--prune` must not delete, since no pattern pushes them. */
+  readonly #oneLevelIds = new Map<ByteString, ObjectId>();
 
   constructor(context: Context, local: readonly LocalRef[], remote: readonly RemoteRef[]) {
     this.#context = context;
     this.#local = local;
     this.#zero = context.repo.algorithm.zero;
     for (const ref of remote) {
-      if (ref.id !== undefined && isPushable(ref.name)) this.#add(ref.name, ref.id);
+      if (ref.id === undefined) continue;
+      if (isOneLevel(ref.name)) this.#oneLevelIds.set(ref.name, ref.id);
+      else this.#add(ref.name, ref.id);
     }
   }
 
@@ -167,8 +171,9 @@ export class Matcher {
       return;
     }
     if (to === undefined) {
-      if (target.startsWith("refs/")) to = this.#add(target, this.#zero);
-      else if (source === undefined) {
+      if (target.startsWith("refs/")) {
+        to = this.#add(target, this.#oneLevelIds.get(target) ?? this.#zero);
+      } else if (source === undefined) {
         this.errors.push(`unable to delete '${target}': remote ref does not exist`);
         return;
       } else {
@@ -199,7 +204,7 @@ export class Matcher {
   patterns(refspecs: readonly Refspec[], all: boolean): void {
     const matching = refspecs.find((refspec) => refspec.matching);
     for (const local of this.#local) {
-      if (!isPushable(local.name) || isLeftOut(refspecs, local.name)) continue;
+      if (isOneLevel(local.name) || isLeftOut(refspecs, local.name)) continue;
       let to: ByteString | undefined;
       let force = false;
       for (const refspec of refspecs) {

@@ -212,11 +212,7 @@ function takePaths(context: Context, args: readonly ByteString[], out: RevArgume
       out.rest.push(path);
       continue;
     }
-    if (
-      !path.startsWith(":") && !hasWildcard(path) && lstat(context.fileArgument(path)) === undefined
-    ) {
-      ambiguous(path, "unknown revision or path not in the working tree.");
-    }
+    requireFileName(context, path);
     out.paths.push(path);
   }
 }
@@ -274,6 +270,12 @@ function ambiguous(argument: ByteString, reason: string): never {
     `ambiguous argument '${argument}': ${reason}\n` +
       "Use '--' to separate paths from revisions, like this:\n'git <command> [<revision>...] -- [<file>...]'",
   );
+}
+
+/** Fails unless a word is a pattern, or the name of a file in the worktree. */
+export function requireFileName(context: Context, path: ByteString): void {
+  if (path.startsWith(":") || hasWildcard(path) || lstat(context.fileArgument(path))) return;
+  ambiguous(path, "unknown revision or path not in the working tree.");
 }
 
 /** Fails if a revision that no `--` follows is also the name of a file in the worktree. */

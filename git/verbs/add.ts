@@ -162,8 +162,6 @@ function addPaths(context: Context, options: AddOptions, index: GitIndex, spec: 
   const changed = options.renormalize
     ? matching().map(({ path }) => path)
     : found.changed.concat(keepsRemoved ? [] : found.removed).sort();
-  const missing = options.renormalize ? changed.find((path) => gone.has(path)) : undefined;
-  if (missing !== undefined) die(`unable to stat '${missing}': No such file or directory`);
   const paths = changed.concat(fresh).filter(inside);
   if (!options.dryRun) {
     for (const path of paths) if (gone.has(path)) index.remove(path);

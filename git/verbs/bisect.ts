@@ -102,8 +102,7 @@ export class Bisect {
     return out;
   }
 
-  mark(state: ByteString, id: ObjectId, log: boolean): void {
-    const { bad, good } = this.terms;
+  mark(state: ByteString, id: ObjectId, log: boolean, { bad, good } = this.terms): void {
     const name = state === bad
       ? `refs/bisect/${state}`
       : state === good || state === "skip"
@@ -129,7 +128,6 @@ export class Bisect {
     let bad: ByteString = "bad", good: ByteString = "good";
     let named = false, noCheckout = false, firstParent = false;
     const revs: ObjectId[] = [];
-
     let i = 0;
     for (; i < args.length; i++) {
       const word = args[i]!;
@@ -156,8 +154,9 @@ export class Bisect {
         revs.push(commit);
       }
     }
-    // Git keeps the `--`, and takes a single word for that.
-    const paths = i < args.length - 1 ? args.slice(i) : [];
+    // As in Git, the stored list keeps a `--` that paths follow.
+    const rest = args.slice(i);
+    const paths = rest.some((word) => word !== "--") ? rest : [];
     let begin = this.read("BISECT_START");
     if (begin !== undefined) {
       const code = await switchBranch(context, begin, { quiet: true });
@@ -186,10 +185,10 @@ export class Bisect {
         skipReflog: true,
       });
     }
+    revs.forEach((id, k) => this.mark(k === 0 ? bad : good, id, false, { bad, good }));
     if (bad === good) throw new Exit(1, "error: please use two different terms\n");
     for (const term of [bad, good]) checkTerm(term, bad, good);
     if (named || revs.length > 0) this.write("BISECT_TERMS", `${bad}\n${good}\n`);
-    revs.forEach((id, k) => this.mark(k === 0 ? bad : good, id, false));
     this.write(
       "BISECT_LOG",
       `git bisect start${args.map((word) => ` ${shellQuote(word)}`).join("")}\n`,

@@ -68,15 +68,15 @@ export function deleteBranches(
       failed = context.error(`Cannot delete branch '${name}' checked out at '${where}'`);
       continue;
     }
-    const value = readQuietly(context, full);
-    if (value === undefined) {
+    if (!repo.refs.exists(full)) {
       failed = context.error(
         remote ? `remote-tracking branch '${name}' not found.` : `branch '${name}' not found.`,
       );
       continue;
     }
+    const value = readQuietly(context, full);
     const id = repo.refs.id(full);
-    if (!remote && id !== undefined && value.kind === "id" && !force) {
+    if (!remote && id !== undefined && value?.kind === "id" && !force) {
       if (peelTo(repo.objects, id, "commit") === undefined) {
         failed = context.error(`Couldn't look up commit object for '${full}'`);
         continue;
@@ -99,7 +99,8 @@ export function deleteBranches(
         (text) => renameSection(text, `file ${file}`, `branch.${name}`, undefined) ?? text,
       );
     }
-    const shown = value.kind === "symbolic" ? value.target : context.abbrev(id!);
+    const shownId = id === undefined ? "broken" : context.abbrev(id);
+    const shown = value?.kind === "symbolic" ? value.target : shownId;
     if (!quiet) {
       context.out(`Deleted ${remote ? "remote-tracking " : ""}branch ${name} (was ${shown}).\n`);
     }

@@ -274,7 +274,7 @@ class Picker {
       : commitLinks(store, parent).tree;
     const label = `${context.abbrev(id)} (${firstLineOf(picked.message)})`;
     const parentLabel = parent === undefined ? "(empty tree)" : `parent of ${label}`;
-    const shared = mergeSettings(context, settings.strategyOptions, settings.strategy);
+    const shared = mergeSettings(context, settings.strategyOptions);
     const result = settings.strategy === "ours"
       ? mergeTrees(store, current, current, current)
       : revert

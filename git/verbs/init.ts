@@ -6,7 +6,6 @@
 import type { ByteString } from "../_bytes.ts";
 import {
   absolutePath,
-  directoryName,
   isDirectory,
   makeDirectories,
   nativePath,
@@ -126,10 +125,6 @@ export function init(
     gitDir = absolutePath(gitDirEnv);
     if (workTreeEnv !== undefined) workTree = realPath(absolutePath(workTreeEnv));
     else if (!gitDir.endsWith("/.git")) bare = guessBare(gitDirEnv);
-    const top = workTree ?? directoryName(gitDir);
-    if (!bare && !isDirectory(top)) {
-      die(`Cannot access work tree '${top}': No such file or directory`);
-    }
   } else if (gitDirEnv !== undefined && bareRequested && directory === undefined) {
     gitDir = absolutePath(gitDirEnv);
   }

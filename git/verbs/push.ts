@@ -62,7 +62,7 @@ export interface PushRequest extends Exchange {
   recurseSubmodules?: Recursion | undefined;
   receivePack?: ByteString | undefined;
   forceWithLease?: readonly (ByteString | boolean)[] | undefined;
-  /** Acts as `send-pack`, which gives no hints and leaves submodules alone. */
+  /** Acts as `send-pack`, which gives no hints and ignores `push.recurseSubmodules`. */
   plumbing?: boolean | undefined;
   /** Whether LFS objects are uploaded. Default true. */
   lfs?: boolean | undefined;
@@ -324,7 +324,8 @@ async function pushTo(context: Context, push: PushRun): Promise<number> {
       : context.config.all("push.pushoption");
     const tips = sending.map((ref) => ref.newId).filter((id) => id !== zero);
     const known = refs.map((ref) => ref.oldId).filter((id) => repo.objects.hasLocally(id));
-    if (!options.plumbing && await pushSubmodules(context, options, tips, known) === "only") {
+    const recurses = !options.plumbing || options.recurseSubmodules !== undefined;
+    if (recurses && await pushSubmodules(context, options, tips, known) === "only") {
       chosen = chosen.filter((ref) => ref.status !== "ok");
       sending = [];
     }

@@ -111,7 +111,7 @@ export async function resumeRebase(
     case "edit-todo": {
       const path = `${run.dir}/git-rebase-todo`;
       editTodo(context, path, (readTextIfAny(path) ?? "") + TODO_HELP);
-      const steps = run.parse((readTextIfAny(path) ?? "").replace(/^(#.*\n|\n)+/, ""));
+      const steps = readEditedSteps(run, path);
       run.saveTodo(steps);
       run.claimRefs(steps);
       return 0;
@@ -250,7 +250,7 @@ function editSteps(
   );
   editTodo(context, path, lines.join("") + help);
   try {
-    return run.parse((readTextIfAny(path) ?? "").replace(/^(#.*\n|\n)+/, ""));
+    return readEditedSteps(run, path);
   } catch (error) {
     if (!(error instanceof GitError)) throw error;
     context.error(
@@ -324,4 +324,9 @@ function linear(context: Context, from: ObjectId, to: ObjectId): boolean {
     at = parents[0]!;
   }
   return true;
+}
+
+/** Parses the list that the editor left. Blank lines at its top are not kept. */
+function readEditedSteps(run: Rebase, path: ByteString): Step[] {
+  return run.parse((readTextIfAny(path) ?? "").replace(/^(#.*\n|\n)+/, ""));
 }

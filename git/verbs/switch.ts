@@ -202,6 +202,13 @@ function switchFiles(
       switchTree(repo, index, from, to, { ...request, submodules, discardAssumed: true });
     } catch (error) {
       if (!(error instanceof SwitchError)) throw error;
+      if (request.force) {
+        throw new Exit(
+          128,
+          `error: Entry '${error.conflicts.changed[0]}' not uptodate. Cannot merge.\n`,
+          error,
+        );
+      }
       const style = repo.head() === undefined ? undefined : request.merge;
       if (style === undefined || error.conflicts.untracked.length > 0) {
         throw new Exit(style ? 128 : 1, switchMessage(error, "checkout"), error);

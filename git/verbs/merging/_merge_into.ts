@@ -168,7 +168,7 @@ function runStrategy(
     const result = mergeCommits(store, head, heads[0]!.id, {
       ours: "HEAD",
       theirs: heads[0]!.name,
-      ...mergeSettings(context, request.strategyOptions, strategy),
+      ...mergeSettings(context, request.strategyOptions),
       ...(strategy === "subtree" && { subtree: "" }),
       ...(strategy === "resolve" && { renames: false }),
     });
@@ -203,7 +203,8 @@ function finalMessage(
     if (edit) context.edit(path);
   } catch (error) {
     if (!(error instanceof Exit)) throw error;
-    return void context.err(error.text);
+    context.err(error.text);
+    return undefined;
   }
   if (!noVerify && context.runHook("commit-msg", [path]) !== 0) return undefined;
   const mode = (cuts || cleanup === "default") && !edit

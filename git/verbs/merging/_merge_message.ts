@@ -5,6 +5,7 @@
  */
 import { type ByteString, joinLines, toByteString } from "../../_bytes.ts";
 import { readFileIfAny, readTextIfAny, writeFile } from "../../_files.ts";
+import { isPermitted } from "../../_process.ts";
 import type { ObjectId } from "../../objects/hash_algorithm.ts";
 import { mustRead, peelTo, readCommit, readTag } from "../../objects/object_store.ts";
 import { formatMessage, subjectOf } from "../../pretty.ts";
@@ -243,7 +244,8 @@ export function tagMessages(context: Context, heads: readonly MergeHead[]): Byte
     const title = tagged.length > 1 ? commented(origin) : "";
     const text = `\n${title}${body}${/[^\n]$/.test(body) ? "\n" : ""}`;
     if (body === message) return text;
-    return `${text}\n${commented(message.slice(body.length) + verifyObject(context, tag!).output)}`;
+    const check = isPermitted({ name: "run" }) ? verifyObject(context, tag!).output : "";
+    return `${text}\n${commented(message.slice(body.length) + check)}`;
   });
   return (tagged.length > 1 ? "\n" : "") + parts.join("");
 }
@@ -251,11 +253,11 @@ export function tagMessages(context: Context, heads: readonly MergeHead[]): Byte
 /** The headers that keep the signed tags of `MERGE_HEAD` in the commit of a merge. */
 export function mergeTagHeaders(context: Context): [string, ByteString][] {
   const { objects } = context.repo;
-  const ids = (readTextIfAny(context.gitPath("MERGE_HEAD")) ?? "").split("\n").filter((id) =>
-    id !== ""
-  );
-  return ids.filter((id) =>
-    objects.describe(id)?.type === "tag" && SIGNATURE.test(readTag(objects, id).message)
-  )
-    .map((id) => ["mergetag", toByteString(mustRead(objects, id).data).replace(/\n$/, "")]);
+  const headers: [string, ByteString][] = [];
+  for (const id of (readTextIfAny(context.gitPath("MERGE_HEAD")) ?? "").split("\n")) {
+    if (id === "" || objects.describe(id)?.type !== "tag") continue;
+    const text = toByteString(mustRead(objects, id).data);
+    if (SIGNATURE.test(text)) headers.push(["mergetag", text.replace(/\n$/, "")]);
+  }
+  return headers;
 }

@@ -206,7 +206,6 @@ function submoduleAt(context: Context, path: ByteString): SubmoduleRepository | 
 export function mergeSettings(
   context: Context,
   strategyOptions: readonly ByteString[] = [],
-  strategy: ByteString = "ort",
 ): MergeTreesOptions {
   const { config } = context;
   const out: MergeTreesOptions = {
@@ -228,8 +227,6 @@ export function mergeSettings(
   }
   let renormalize = config.bool("merge.renormalize", false);
   for (const option of strategyOptions) {
-    // As git-merge says, `ort` ignores this option of `recursive`.
-    if (option === "no-renames" && strategy === "ort") continue;
     if (option === "renormalize") renormalize = true;
     else if (option === "no-renormalize") renormalize = false;
     else if (!applyStrategyOption(out, option)) die(`unknown strategy option: -X${option}`);

@@ -148,8 +148,8 @@ export function readPlan(context: Context, names: readonly ByteString[], options
   if (typeof mode === "string" && !/^((no-)?rebase-cousins)?$/.test(mode)) {
     die(`Unknown mode: ${mode}`);
   }
-  const autosquash = interactive &&
-    (options.autosquash ?? context.config.bool("rebase.autosquash") ?? false);
+  const autosquash = options.autosquash ??
+    (interactive && context.config.bool("rebase.autosquash") === true);
   const force = options.forceRebase || options.noFf || options.ff === false || options.signoff ||
     options.committerDateIsAuthorDate || options.resetAuthorDate ||
     options.ignoreDate === true;

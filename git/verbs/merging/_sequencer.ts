@@ -558,7 +558,7 @@ export class Rebase {
       ours: "HEAD",
       base: parent === undefined ? "(empty tree)" : `parent of ${label}`,
       theirs: label,
-      ...mergeSettings(context, this.#strategyOptions(), this.read("strategy")),
+      ...mergeSettings(context, this.#strategyOptions()),
     });
     this.#apply(result);
     if (melts(step)) this.#extendFixups(step);
@@ -628,7 +628,6 @@ export class Rebase {
     const index = context.repo.readIndex();
     const dirty = diffIndexWorktree(context.repo, index).length > 0;
     if (code === 0 && !dirty) return;
-
     if (code === 0) {
       throw new Exit(
         1,
@@ -649,7 +648,8 @@ export class Rebase {
 
   /** The commit of a label or a revision. */
   #labelled(name: ByteString): ObjectId {
-    const id = this.context.repo.refs.id(this.label(name)) ?? this.context.tryCommit(name);
+    const id = this.context.repo.refs.id(this.label(name)) ??
+      (name === "onto" ? this.read("onto") : this.context.tryCommit(name));
     if (id === undefined) throw new GitError("invalid", `could not resolve '${name}'`);
     return id;
   }
