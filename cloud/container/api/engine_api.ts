@@ -55,13 +55,13 @@ export const API_LIMITS = {
   headTimeoutMs: DAY_MS,
 };
 
-function failure(error: unknown): Response {
+function failure(error: unknown, statuses = STATUS): Response {
   const code = error instanceof ContainerError
     ? error.code
     : error instanceof TarError
     ? "invalid"
     : "failed";
-  return json({ message: messageOf(error), code }, STATUS[code] ?? 500);
+  return json({ message: messageOf(error), code }, statuses[code] ?? 500);
 }
 
 function addSystemRoutes(app: App, engine: ApiEngine, facts: EngineFacts): void {
@@ -195,9 +195,14 @@ function addNetworkRoutes(app: App, engine: ApiEngine): void {
   app.post("/networks/create", async (c) => {
     const request = await bodyOf<Partial<Network>>(c);
     checkLabels(request.Labels);
-    const { Id, Name } = networks.create(request);
-    events.emit("network", "create", Id, { name: Name });
-    return json({ Id, Warning: "" }, 201);
+    try {
+      const { Id, Name } = networks.create(request);
+      events.emit("network", "create", Id, { name: Name });
+      return json({ Id, Warning: "" }, 201);
+    } catch (error) {
+      // Docker forbids a subnet that is taken, although a port that is taken gets 500.
+      return failure(error, { ...STATUS, in_use: 403 });
+    }
   });
   app.post(
     "/networks/prune",
@@ -269,7 +274,7 @@ export type Api = [App, (request: Request, info: ConnectionInfo) => Response | P
 export function engineApi(engine: ApiEngine, facts: EngineFacts): Api {
   const leftOut = [...LEFT_OUT, ...facts.leftOut];
   const app = new App();
-  app.onError(failure);
+  app.onError((error) => failure(error));
   app.notFound((c) => {
     const { pathname } = new URL(c.req.url),
       feature = leftOut.find(([pattern]) => pattern.test(pathname))?.[1];

@@ -1,5 +1,6 @@
 /** A container's settings in the Engine API's words, and the checks of a request to create one. */
 import { posix } from "node:path";
+import { parseIp } from "../../../_internal/net/parse_ip.ts";
 import { type Owner, screenFields } from "../_fields.ts";
 import { signalNumber } from "../_signals.ts";
 import { ContainerError, unsupported } from "../container_error.ts";
@@ -120,6 +121,17 @@ const MODES: Readonly<Partial<Record<keyof HostConfig, RegExp>>> = {
   Isolation: /^default$/,
 };
 
+/** Reads `NAME:ADDRESS` or `NAME=ADDRESS`. An IPv6 address may be in brackets. */
+export function parseExtraHost(entry: string): { name: string; address: string } {
+  const { name, address } = /^(?<name>[^\s:=]+)[:=](?<address>\S+)$/.exec(entry)?.groups ?? {};
+  if (name === undefined || address === undefined) throw invalidExtraHost(entry);
+  return { name, address: address.replace(/^\[(.*)\]$/, "$1") };
+}
+
+function invalidExtraHost(entry: string): ContainerError {
+  return invalid(`Invalid extra host "${entry}": write it as NAME:ADDRESS`);
+}
+
 export function checkHostConfig(host: HostConfig): void {
   if ("DeviceRequests" in host && (host.DeviceRequests as unknown[] | undefined)?.length) {
     throw unsupported("GPUs");
@@ -160,6 +172,10 @@ export function checkHostConfig(host: HostConfig): void {
       if (HostIp?.includes(":")) throw unsupported("IPv6");
       if (HostPort) portKeys(HostPort);
     }
+  }
+  for (const entry of host.ExtraHosts ?? []) {
+    const { address } = parseExtraHost(entry);
+    if (address !== "host-gateway" && parseIp(address) === undefined) throw invalidExtraHost(entry);
   }
 }
 

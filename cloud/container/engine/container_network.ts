@@ -5,7 +5,7 @@ import { NAME_SERVER, serveNames } from "../network/name_server.ts";
 import { type Endpoint, type Networks, release } from "../network/networks.ts";
 import { connectTo, type Port, publish, type Target } from "../network/published_port.ts";
 import { namespacePath } from "../runtime/launch.ts";
-import { invalid, type PortBinding } from "./config.ts";
+import { invalid, parseExtraHost, type PortBinding } from "./config.ts";
 import type { ContainerRecord } from "./record.ts";
 
 /** Reads a link, `name[:alias]`. */
@@ -59,15 +59,10 @@ export class ContainerNetwork {
     const isHost = NetworkMode === "host",
       connected = this.#endpoints.filter(({ IPAddress }) => IPAddress);
     const names = Domainname ? `${Hostname}.${Domainname} ${Hostname}` : Hostname;
-    const extra = ExtraHosts.map((entry) => {
-      const [, name, address] = /^([^\s:=]+)[:=](\S+)$/.exec(entry) ?? [];
-      if (name === undefined) {
-        throw invalid(`Invalid extra host "${entry}": write it as NAME:ADDRESS`);
-      }
-      return `${
-        address === "host-gateway" ? connected[0]?.Gateway ?? "127.0.0.1" : address
-      }\t${name}`;
-    });
+    const gateway = connected[0]?.Gateway ?? "127.0.0.1";
+    const extra = ExtraHosts.map(parseExtraHost).map(({ name, address }) =>
+      `${address === "host-gateway" ? gateway : address}\t${name}`
+    );
     const own = (connected.length > 0 ? connected : [{ IPAddress: "127.0.1.1" }]).map((
       { IPAddress },
     ) => `${IPAddress}\t${names}`);
