@@ -50,6 +50,20 @@ Deno.test("Engine and its forks follow the clock option", async () => {
   await late;
 });
 
+Deno.test("clock_timestamp() advances within a millisecond, and never runs ahead of the clock", async () => {
+  await using db = await Engine.open(undefined, { clock: new ManualClock() });
+  await db.query("CREATE TABLE log (at timestamptz DEFAULT clock_timestamp(), id int)");
+  await db.query("INSERT INTO log (id) SELECT generate_series(1, 100)");
+  const { rows } = await db.query(`
+    SELECT count(DISTINCT at)::int AS times, max(at) < now() AS before, max(at) = max(at) FILTER (WHERE id = 100) AS last
+    FROM log`);
+  assertEquals(rows, [{ times: 100, before: true, last: true }]);
+
+  const lead =
+    "SELECT max(clock_timestamp()) - now() < '1 ms' AS small FROM generate_series(1, 5000)";
+  assertEquals((await db.query(lead)).rows, [{ small: true }]);
+});
+
 Deno.test("a repeated statement reads the clock again for its literals", async () => {
   const clock = new ManualClock();
   await using db = await Engine.open(undefined, { clock });

@@ -24,6 +24,7 @@ export function testContext(settings = DEFAULT_SETTINGS): CallContext {
     clock: systemClock,
     transactionMicros: now,
     statementMicros: now,
+    currentMicros: () => systemClock.now() * 1000,
     notice() {},
     checkInterrupt() {},
     typeByOid: () => undefined,

@@ -230,7 +230,7 @@ function fromEpoch(seconds: number): Timestamp {
 }
 
 function clockTimestamp(context: CallContext): number {
-  return Math.max(context.clock.now() * 1000, context.statementMicros) + UNIX_EPOCH;
+  return context.currentMicros() + UNIX_EPOCH;
 }
 
 function defineConstructors(library: Library): void {

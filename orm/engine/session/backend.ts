@@ -166,6 +166,18 @@ export class Backend implements SystemContext {
     return this.#transaction?.startMicros ?? this.statementMicros;
   }
 
+  /**
+   * The clock counts milliseconds, so each reading within one takes its next microsecond. The last is repeated:
+   * a statement can read faster than that, and must not push the time into the future.
+   */
+  currentMicros(): number {
+    const { database } = this;
+    const first = this.clock.now() * 1000;
+    const next = Math.min(Math.max(first, database.latestMicros + 1), first + 999);
+    database.latestMicros = Math.max(database.latestMicros, next);
+    return database.latestMicros;
+  }
+
   /** Definitions are always the latest, whatever the isolation level. */
   get names(): Names {
     const { forest, version } = this.database;
@@ -344,7 +356,7 @@ export class Backend implements SystemContext {
     if (this.durability) yield* this.wait(this.durability);
     this.replayLog.noteUnrepeatable();
     this.memory.endStatement();
-    this.transaction.startMicros = Math.max(this.clock.now() * 1000, this.statementMicros);
+    this.transaction.startMicros = this.currentMicros();
   }
 
   /** Waits for a promise, unless the statement is interrupted first. */

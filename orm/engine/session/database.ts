@@ -55,7 +55,7 @@ export class Database implements DatabaseState {
   readonly next: Cluster["next"];
   disk: Disk | undefined;
   isClosed = false;
-  /** The start of the latest statement in microseconds. No two statements share one. */
+  /** The latest time that a session has read, in microseconds. No two statements start at the same one. */
   latestMicros = 0;
   readonly locks = new LockManager();
   readonly serializable = new SerializableTransactions();

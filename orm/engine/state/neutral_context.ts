@@ -11,6 +11,7 @@ export function neutralContext(backend: CallContext): CallContext {
     clock: backend.clock,
     transactionMicros: 0,
     statementMicros: 0,
+    currentMicros: () => backend.currentMicros(),
     readsStored: true,
     currentOid,
     notice() {},

@@ -60,6 +60,8 @@ export interface CallContext {
   readonly transactionMicros: number;
   /** The start of the statement in microseconds since 1970. */
   readonly statementMicros: number;
+  /** Reads the present time in microseconds since 1970. It never goes back. */
+  currentMicros(): number;
   /**
    * Whether the text to parse is the stored form of a value. Functions can make values that no input could
    * give, such as a circle with a negative radius, and those must be read back too.
