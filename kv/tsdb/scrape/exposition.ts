@@ -241,6 +241,7 @@ export class ExpositionParser {
         else if (char === undefined) cursor.expected('"}"');
       }
       end = cursor.at;
+      this.#refuseTrailingComma(cursor);
     } else if (!hasName) cursor.expected("a metric name");
     else if (this.#isLoose && cursor.at === end) cursor.expected("a space before a value");
     const value = cursor.number("a value");
@@ -255,6 +256,13 @@ export class ExpositionParser {
     return sample;
   }
 
+  /** Checks the labels that the cursor has just passed. Prometheus allows this comma in both formats. */
+  #refuseTrailingComma(cursor: Cursor): void {
+    if (this.#rules && cursor.text.endsWith(",}", cursor.at)) {
+      cursor.fail("a comma follows the last label");
+    }
+  }
+
   /** Milliseconds in Prometheus' format, seconds in OpenMetrics. */
   #time(cursor: Cursor): number | undefined {
     cursor.skipBlanks();
@@ -266,6 +274,7 @@ export class ExpositionParser {
 
   #exemplar(cursor: Cursor): void {
     const labels = cursor.pairs();
+    this.#refuseTrailingComma(cursor);
     if (this.#rules && [...labels.flat().join("")].length > MAX_EXEMPLAR_LENGTH) {
       cursor.fail(`the labels of an exemplar exceed ${MAX_EXEMPLAR_LENGTH} characters`);
     }

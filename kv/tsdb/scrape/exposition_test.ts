@@ -51,3 +51,18 @@ Deno.test("parseExposition() names the line and the fault", () => {
     assertThrows(() => read(`ok 1\n${line}\n`), TimeSeriesError, `line 2: ${reason}`);
   }
 });
+
+Deno.test("parseExposition() refuses a comma after the last label only if it is strict", () => {
+  const parse = (line, strict) => [
+    ...parseExposition(`# TYPE a counter\n${line}\n# EOF\n`, { format: "openmetrics", strict }),
+  ];
+  for (const line of ['a_total{b="1",} 2', 'a_total 2 # {id="x",} 1']) {
+    assertEquals(parse(line, false)[1].value, 2);
+    assertThrows(
+      () => parse(line, true),
+      TimeSeriesError,
+      "line 2: a comma follows the last label",
+    );
+  }
+  assertEquals(parse('a_total{b=",}"} 2', true)[1].value, 2);
+});
