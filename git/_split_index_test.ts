@@ -1,7 +1,8 @@
 import { assertEquals, assertThrows } from "@std/assert";
-import { parseSplitLink } from "./_split_index.ts";
+import { mergeSplitEntries, parseSplitLink } from "./_split_index.ts";
 import { HAVE_GIT, ourGitHere, realGit } from "./_test_support.ts";
 import { GitError } from "./errors.ts";
+import type { IndexEntry } from "./index_file.ts";
 import { SHA1 } from "./objects/hash_algorithm.ts";
 
 const suffix = HAVE_GIT ? "" : " (ignored: git is not installed)";
@@ -50,6 +51,48 @@ Deno.test({
       await Deno.remove(cwd, { recursive: true });
     }
   },
+});
+
+/** Returns an EWAH bitmap of `size` bits; see gitformat-index(5) and Git's bitmap-format.txt. */
+function bitmap(size: number, words: bigint[]): Uint8Array {
+  const view = new DataView(new ArrayBuffer(12 + 8 * words.length));
+  view.setUint32(0, size);
+  view.setUint32(4, words.length);
+  words.forEach((word, index) => view.setBigUint64(8 + 8 * index, word));
+  return new Uint8Array(view.buffer);
+}
+
+/** Returns the word that announces a run of equal words, and the literal words after it. */
+function marker(bit: bigint, runWords: bigint, literalWords: bigint): bigint {
+  return bit | runWords << 1n | literalWords << 33n;
+}
+
+Deno.test("`parseSplitLink()` reads runs and literal words of both bitmaps", () => {
+  const data = Uint8Array.of(
+    ...new Uint8Array(20),
+    ...bitmap(100, [marker(0n, 1n, 1n), 1n | 1n << 31n | 1n << 33n | 1n << 40n]),
+    ...bitmap(67, [marker(1n, 1n, 1n), 0b100n]),
+  );
+  const link = parseSplitLink(data, SHA1, 100);
+  assertEquals([...link.deleted], [64, 95, 97]);
+  assertEquals(link.replaced, [...Array(64).keys(), 66]);
+});
+
+Deno.test("`mergeSplitEntries()` replaces, deletes and adds entries, and refuses those that do not fit", () => {
+  const entry = (path: string, id: string) => ({ path, id, stage: 0 }) as IndexEntry;
+  const base = [entry("a", "1"), entry("b", "2"), entry("c", "3"), entry("d", "4")];
+  const link = { base: SHA1.zero, deleted: new Set([0]), replaced: [1] };
+  assertEquals(
+    mergeSplitEntries(link, base, [entry("", "5"), entry("d", "6")]),
+    [entry("b", "5"), entry("c", "3"), entry("d", "6")],
+  );
+
+  const refuses = (shared: IndexEntry[], own: IndexEntry[], message: string) =>
+    assertThrows(() => mergeSplitEntries(link, shared, own), GitError, message);
+  refuses(base, [], "is missing");
+  refuses(base, [entry("b", "5")], "is missing");
+  refuses([], [entry("", "5")], "is missing");
+  refuses(base, [entry("", "5"), entry("", "6")], "has no name");
 });
 
 Deno.test("`parseSplitLink()` refuses bitmaps that are cut or too long", () => {

@@ -9,10 +9,9 @@
  *
  * @module
  */
-import { readFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import process from "node:process";
 import { parseCaseFile } from "../_internal/testing/case_file.ts";
-import { temporaryFolder } from "../_internal/testing/folders.ts";
 import type { Session } from "../_internal/testing/recorded_cases.ts";
 import { type ByteString, encodeText } from "./_bytes.ts";
 import { answerOf, type Result } from "./_test_answer.ts";
@@ -82,11 +81,13 @@ export class Player {
   /** The steps of each fixture. */
   readonly #fixtures = new Map<string, string[]>();
 
-  constructor(git: (call: GitCall) => Promise<Outcome>) {
-    const folder = temporaryFolder();
-    process.once("exit", () => folder[Symbol.dispose]());
+  /** The folder is made in `parent` if that exists, and else among the temporary files. */
+  constructor(git: (call: GitCall) => Promise<Outcome>, parent = "") {
+    const place = existsSync(parent) ? { dir: parent } : {};
+    const folder = Deno.makeTempDirSync({ prefix: "groundwork-", ...place });
+    process.once("exit", () => Deno.removeSync(folder, { recursive: true }));
     this.#git = git;
-    this.#sandbox = new Sandbox(folder.path);
+    this.#sandbox = new Sandbox(folder);
 
     const { root } = this.#sandbox;
     Deno.writeTextFileSync(`${root}/.gitconfig`, SETTINGS);

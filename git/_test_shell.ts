@@ -268,7 +268,7 @@ export class Shell {
         return joined(Array.from({ length: to - from + 1 }, line));
       }
       case "cat":
-        return content(operands);
+        return args[0] === "-" ? input + content(operands) : content(operands);
       case "head":
         return joined(linesOf(content(operands)).slice(0, -Number(args[0])));
       case "sort":

@@ -12,6 +12,8 @@ import type { Outcome } from "./verbs/_nested.ts";
 
 /** About a fifth of the steps, for a run that repeats the tests on another runtime. */
 const BRIEF_FILES = /^(fixtures|add|cloning|diff|merging|status)$/;
+/** Undoing the steps is quicker there. It may forbid programs, so the real Git cannot run hooks in it. */
+const IN_MEMORY = "/dev/shm";
 
 function ourGit({ args, cwd, env, input }: GitCall): Promise<Outcome> {
   return runCommand(args, { cwd, env, input: fromByteString(input), execute: executeInShell });
@@ -41,6 +43,6 @@ let incumbent: Player | undefined;
 recordedCases("The commands print, exit and change files as Git does", {
   folder: CASES,
   ...setting("GROUNDWORK_BRIEF") && { files: BRIEF_FILES },
-  startOurs: () => Promise.resolve((ours ??= new Player(ourGit)).start()),
+  startOurs: () => Promise.resolve((ours ??= new Player(ourGit, IN_MEMORY)).start()),
   startIncumbent: () => Promise.resolve((incumbent ??= new Player(realGit)).start()),
 });

@@ -1,4 +1,5 @@
 import { assertEquals, assertThrows } from "@std/assert";
+import { bytesWhere, POSIX_CLASSES } from "./_test_classes.ts";
 import { GitError } from "./errors.ts";
 import { PosixRegex } from "./posix_regex.ts";
 
@@ -42,6 +43,16 @@ Deno.test("`PosixRegex` finds the leftmost longest match in basic and extended s
     const found = new PosixRegex(source, { extended }).exec(text);
     assertEquals(found && text.slice(found.start, found.end), want, `${source} in ${text}`);
     assertEquals(new PosixRegex(source, { extended }).test(text), want !== undefined, source);
+  }
+});
+
+Deno.test("`PosixRegex` knows the members of each class", () => {
+  const classes = Object.entries(POSIX_CLASSES)
+    .map(([name, members]): [string, RegExp] => [`[[:${name}:]]`, members]);
+  for (const [source, members] of [...classes, ["\\w", /\w/], ["\\W", /\W/]] as const) {
+    const expression = new PosixRegex(source);
+    const matched = bytesWhere((character) => expression.test(character));
+    assertEquals(matched, bytesWhere((character) => members.test(character)), source);
   }
 });
 

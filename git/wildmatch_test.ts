@@ -1,5 +1,6 @@
 import { assert, assertEquals } from "@std/assert";
 import { randomIntegers } from "../_internal/testing/random.ts";
+import { bytesWhere, POSIX_CLASSES } from "./_test_classes.ts";
 import { wildmatch } from "./wildmatch.ts";
 
 Deno.test("`wildmatch()` knows stars, double stars, classes and escapes", () => {
@@ -29,6 +30,35 @@ Deno.test("`wildmatch()` knows stars, double stars, classes and escapes", () => 
   }
   assert(wildmatch("A*", "abc", { fold: true }));
   assert(wildmatch("*.TS", "a.ts", { fold: true }));
+});
+
+Deno.test("`wildmatch()` knows the members of each class", () => {
+  for (const [name, members] of Object.entries(POSIX_CLASSES)) {
+    const matched = bytesWhere((character) => wildmatch(`[[:${name}:]]`, character));
+    assertEquals(matched, bytesWhere((character) => members.test(character)), name);
+  }
+});
+
+Deno.test("`wildmatch()` reads escapes, ranges and broken classes in brackets", () => {
+  const cases: [pattern: string, fold: boolean, members: string][] = [
+    ["[\\]a]", false, "]a"],
+    ["[X-\\]]", false, "XYZ[\\]"],
+    ["[a-c-e]", false, "-abce"],
+    ["[[:a]", false, ":[a"],
+    ["[[:]", false, ":["],
+    ["[[:nope:]]", false, ""],
+    ["[\\", false, ""],
+    ["[a-\\", false, ""],
+    ["[B-C]", true, "BCbc"],
+    ["[b-c]", true, "BCbc"],
+    ["[Z-^]", true, "Z[\\]^z"],
+    ["[[:upper:]]", true, bytesWhere((character) => /[A-Za-z]/.test(character))],
+    ["[[:digit:]]", true, "0123456789"],
+  ];
+  for (const [pattern, fold, members] of cases) {
+    const matched = bytesWhere((character) => wildmatch(pattern, character, { fold }));
+    assertEquals(matched, members, pattern);
+  }
 });
 
 /** Matches by trying everything: slow, and plainly right. */
