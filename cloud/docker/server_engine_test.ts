@@ -11,6 +11,7 @@ import { connect } from "node:net";
 import { once } from "node:events";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { until } from "../../_internal/testing/until.ts";
+import { sleep } from "../../_internal/time.ts";
 import { RedisClient } from "../../cache/redis_client/mod.ts";
 import { PostgresConnection } from "../../orm/postgres/mod.ts";
 import { ContainerError, type Entry, pack } from "../container/api/internal.ts";
@@ -299,4 +300,30 @@ Deno.test("Ryuk removes what its filters match after its last client has left", 
 
   await once(socket.end(), "close");
   await until(async () => (await docker.names()).join() === "other");
+});
+
+Deno.test("Python's client gets the head of an exec's response before its output", async () => {
+  await using docker = await Docker.start();
+  await docker.run("cache", REDIS);
+
+  // The first round loads code, which delays the output by itself.
+  for (let round = 0; round < 4; round++) {
+    const { Id } = await docker.call<Described>("POST", "/containers/cache/exec", {
+      json: { Cmd: ["redis-cli", "PING"], AttachStdout: true },
+    });
+    let received = "";
+    const socket = connect(`${docker.folder}/docker.sock`).on("data", (bytes) => received += bytes);
+    await once(socket, "connect");
+
+    // Timers fire in order, so on a busy machine too this one comes before the server's longer one.
+    const early = sleep(40).then(() => received);
+    socket.write(
+      `POST /exec/${Id}/start HTTP/1.1\r\nHost: docker\r\nUser-Agent: docker-sdk-python/7.1.0\r\n` +
+        "Connection: Upgrade\r\nUpgrade: tcp\r\nContent-Length: 0\r\n\r\n",
+    );
+    await once(socket, "close");
+
+    assertEquals((await early).includes("PONG"), false);
+    assertMatch(received, /^HTTP\/1.1 101 .*PONG\n$/s);
+  }
 });

@@ -20,6 +20,11 @@ const RAW = "application/vnd.docker.raw-stream",
 const MAX_FINISHED_EXECS = 1_000;
 /** Some clients lose bytes that arrive in one packet with the response's head. */
 const HEAD_START_MS = 20;
+/**
+ * Python's client loses all that has arrived by the time it reads the head. Docker needs about this long to
+ * start a process; without the wait, a busy machine lost the output of one exec in four.
+ */
+const PYTHON_HEAD_START_MS = 50;
 /** Scripts read the log right after a start, which with Docker takes long enough for the first lines. */
 const FIRST_OUTPUT_MS = 200;
 
@@ -72,9 +77,13 @@ function hijack(
           connection.read(buffer).then((length) =>
             length === null ? null : buffer.slice(0, length)
           );
-        return converse(read, (bytes) => connection.write(bytes), session).finally(() =>
-          connection.close()
-        );
+        const isPython = req.headers.get("user-agent")?.startsWith("docker-sdk-python/");
+        const headStart = isPython ? sleep(PYTHON_HEAD_START_MS) : undefined;
+        const write = async (bytes: Uint8Array) => {
+          await headStart;
+          await connection.write(bytes);
+        };
+        return converse(read, write, session).finally(() => connection.close());
       },
     );
   }
