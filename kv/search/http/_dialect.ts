@@ -153,6 +153,8 @@ export class Dialect {
       const reason = `Content-Type header [${contentType}] is not supported`;
       throw new Failure(406, "illegal_argument_exception", reason);
     }
+    // Elasticsearch does not read a list of media types.
+    if (accept.includes(",")) return;
     const major = Number(COMPATIBLE.exec(accept)?.groups?.major ?? this.major);
     if (major === this.major || major === this.major - 1) return;
     const reason = `Accept version must be either version ${this.major} or ${

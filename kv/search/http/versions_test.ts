@@ -42,6 +42,12 @@ Deno.test("a version refuses the media type of a client for a later one", async 
   assertEquals(statuses, [200, 400, 200, 406]);
 });
 
+Deno.test("a version ignores a list of media types, which clients send without a body", async () => {
+  const accept = "application/vnd.elasticsearch+json; compatible-with=9,text/plain";
+  await using client = await open({ version: 8 });
+  assertEquals((await client.send("PUT /people", undefined, { accept })).status, 200);
+});
+
 Deno.test("version 7 takes mapping types in paths and bodies", async () => {
   await using client = await open({ version: 7 });
   const mappings = { article: { properties: { n: { type: "integer" } } } };
