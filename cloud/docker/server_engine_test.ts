@@ -307,7 +307,7 @@ Deno.test("Python's client gets the head of an exec's response before its output
   await docker.run("cache", REDIS);
 
   // The first round loads code, which delays the output by itself.
-  for (let round = 0; round < 4; round++) {
+  for (const agent of ["docker-sdk-python/7.1.0", "tc-python/4.15.0", "docker-sdk-python/7.2.0"]) {
     const { Id } = await docker.call<Described>("POST", "/containers/cache/exec", {
       json: { Cmd: ["redis-cli", "PING"], AttachStdout: true },
     });
@@ -318,7 +318,7 @@ Deno.test("Python's client gets the head of an exec's response before its output
     // Timers fire in order, so on a busy machine too this one comes before the server's longer one.
     const early = sleep(40).then(() => received);
     socket.write(
-      `POST /exec/${Id}/start HTTP/1.1\r\nHost: docker\r\nUser-Agent: docker-sdk-python/7.1.0\r\n` +
+      `POST /exec/${Id}/start HTTP/1.1\r\nHost: docker\r\nUser-Agent: ${agent}\r\n` +
         "Connection: Upgrade\r\nUpgrade: tcp\r\nContent-Length: 0\r\n\r\n",
     );
     await once(socket, "close");

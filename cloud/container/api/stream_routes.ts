@@ -25,6 +25,8 @@ const HEAD_START_MS = 20;
  * start a process; without the wait, a busy machine lost the output of one exec in four.
  */
 const PYTHON_HEAD_START_MS = 50;
+/** That client's user agent, and the one that Testcontainers gives it. */
+const PYTHON_AGENT = /^(?:docker-sdk-python|tc-python)\//;
 /** Scripts read the log right after a start, which with Docker takes long enough for the first lines. */
 const FIRST_OUTPUT_MS = 200;
 
@@ -77,7 +79,7 @@ function hijack(
           connection.read(buffer).then((length) =>
             length === null ? null : buffer.slice(0, length)
           );
-        const isPython = req.headers.get("user-agent")?.startsWith("docker-sdk-python/");
+        const isPython = PYTHON_AGENT.test(req.headers.get("user-agent") ?? "");
         const headStart = isPython ? sleep(PYTHON_HEAD_START_MS) : undefined;
         const write = async (bytes: Uint8Array) => {
           await headStart;
