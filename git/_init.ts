@@ -141,7 +141,7 @@ export function writeRepository(
   if (reftable) settings.push(["extensions.refstorage", "reftable"]);
   if (sha256) settings.push(["extensions.objectformat", "sha256"]);
   const shared = options.shared;
-  if (shared !== undefined) {
+  if (shared !== undefined && sharedValue(shared) !== "0") {
     settings.push(["core.sharedrepository", sharedValue(shared)]);
     settings.push(["receive.denyNonFastforwards", "true"]);
   }

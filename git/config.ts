@@ -716,7 +716,7 @@ export function renameSection(
       out += text.slice(at, indented ? line : token.start) + trimSpaceEnd(formatSectionHeader(to));
       at = token.end;
       const rest = text.slice(token.end, lineEnd(text, token.end));
-      if (trimSpace(rest) !== "" && !/^\s*[#;]/.test(rest)) {
+      if (trimSpace(rest) !== "") {
         out += "\n\t";
         at += rest.length - trimSpaceStart(rest).length;
       }
@@ -780,6 +780,7 @@ export function updateConfigFile(
       throw new GitError(
         "io",
         `could not lock config file ${shown}: ${error.message.split(": ").pop()}`,
+        { cause: error },
       );
     }
     throw error;

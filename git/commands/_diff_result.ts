@@ -64,6 +64,7 @@ export function showUnmerged(cli: Cli, d: DiffOutput, pairs: DiffPair[]): number
       rest.push(pair);
       continue;
     }
+    if (pair.status !== "U") continue;
     const info = lstat(repo.worktreePath(path));
     const commit = info?.isDirectory ? submoduleHead(repo.worktreePath(path)) : undefined;
     const data = info === undefined || info.isDirectory
@@ -80,7 +81,7 @@ export function showUnmerged(cli: Cli, d: DiffOutput, pairs: DiffPair[]): number
         idKnown: false,
         load: () => data,
       },
-      true,
+      d.combined !== "c",
       { ...format, inWorktree: true },
     ));
   }

@@ -73,6 +73,7 @@ export interface LogSettings {
   follow: boolean | undefined;
   showNotes: boolean | undefined;
   notesRefs: ByteString[];
+  /** The default notes are shown beside those of `notesRefs`. */
   defaultNotes: boolean;
   decorateRefs: ByteString[];
   decorateRefsExclude: ByteString[];
@@ -175,10 +176,10 @@ const LOG_OPTIONS = optionTable<LogSettings>({
   "--source": (s) => s.source = true,
   "--follow": (s) => s.follow = true,
   "--no-follow": (s) => s.follow = false,
-  "--notes --show-notes": (s, { inline }) => {
+  "--notes --show-notes": (s, { name, inline }) => {
     s.showNotes = true;
+    if (inline === undefined || name === "--show-notes") s.defaultNotes = true;
     if (inline !== undefined) {
-      s.defaultNotes = s.defaultNotes && s.notesRefs.length > 0;
       s.notesRefs.push(
         inline.startsWith("refs/") ? inline : `refs/notes/${inline.replace(/^notes\//, "")}`,
       );
@@ -187,7 +188,7 @@ const LOG_OPTIONS = optionTable<LogSettings>({
   "--no-notes": (s) => {
     s.showNotes = false;
     s.notesRefs = [];
-    s.defaultNotes = true;
+    s.defaultNotes = false;
   },
   "--decorate-refs": (s, { value }) => s.decorateRefs.push(value()),
   "--decorate-refs-exclude": (s, { value }) => s.decorateRefsExclude.push(value()),
@@ -279,7 +280,7 @@ export function parseLogOptions(cli: Cli, args: ByteString[]): LogSettings {
     follow: undefined,
     showNotes: undefined,
     notesRefs: [],
-    defaultNotes: true,
+    defaultNotes: false,
     decorateRefs: [],
     decorateRefsExclude: [],
     clearDecorations: false,
@@ -324,11 +325,11 @@ function setPretty(cli: Cli, s: LogSettings, text: ByteString, aliases: ByteStri
   } else {
     const style = STYLES.find((one) => one === text) ??
       STYLES.find((one) => one.startsWith(text));
-    if (style === undefined) {
-      // As with the built-in styles, the start of a name is enough, and the shortest name wins.
-      const [key] = cli.config.entries.map(({ key }) => key)
-        .filter((key) => key.startsWith(`pretty.${text.toLowerCase()}`))
-        .sort((a, b) => a.length - b.length);
+    // As with the built-in styles, the start of a name is enough, and the shortest name wins.
+    const [key] = cli.config.entries.map(({ key }) => key)
+      .filter((key) => key.startsWith(`pretty.${text.toLowerCase()}`))
+      .sort((a, b) => a.length - b.length);
+    if (style === undefined || (key !== undefined && key.length < `pretty.${style}`.length)) {
       const custom = key && cli.config.get(key);
       if (custom === undefined) die(`invalid --pretty format: ${text}`);
       if (aliases.includes(text)) {

@@ -60,6 +60,13 @@ export interface MailSettings {
   signoff?: ByteString | undefined;
 }
 
+/** The headers that place a mail in its thread. */
+export function threadHeaders({ messageId, references = [] }: MailSettings): ByteString {
+  const id = messageId === undefined ? "" : `Message-Id: <${messageId}>\n`;
+  if (references.length === 0) return id;
+  return `${id}In-Reply-To: <${references.at(-1)}>\nReferences: <${references.join(">\n\t<")}>\n`;
+}
+
 /** How {@linkcode LogTree} shows commits. */
 export interface LogTreeOptions {
   pathspec?: Pathspec | undefined;
@@ -92,7 +99,7 @@ export function notesRefs(cli: Cli, settings: LogSettings): ByteString[] {
   const add = (name: ByteString): void => {
     if (!out.includes(name)) out.push(name);
   };
-  if (settings.defaultNotes) {
+  if (settings.defaultNotes || settings.notesRefs.length === 0) {
     add(defaultNotesRef(cli));
     const display = cli.env.get("GIT_NOTES_DISPLAY_REF")?.split(":") ??
       cli.config.entries.filter((entry) => entry.key === "notes.displayref").map((entry) =>
@@ -138,6 +145,8 @@ export class LogTree {
   readonly graph: HistoryGraph | undefined;
   /** An entry has been shown before. */
   shownOne = false;
+  /** The last commit that was compared with a parent differed from it. */
+  lastDiffered = false;
   #missingNewline = false;
   #pending: { commit: WalkedCommit; reflog?: PrettyContext["reflog"] } | undefined;
   #parent: ObjectId | undefined;
@@ -210,6 +219,7 @@ export class LogTree {
     this.#pending = { commit, ...(reflog === undefined ? {} : { reflog }) };
     this.#parent = undefined;
     let shown = this.#options.diff && this.#differences(commit);
+    if (commit.parents.length < 2 || shown) this.lastDiffered = shown;
     if (!shown && this.#pending !== undefined && this.#options.always) {
       this.#parent = undefined;
       this.#header();
@@ -462,13 +472,7 @@ export class LogTree {
     this.#mailHeaders = mail?.extraHeaders ?? "";
     this.#separator = "";
     if (mail === undefined) return;
-    if (mail.messageId !== undefined) this.#out(`Message-Id: <${mail.messageId}>\n`);
-    if (mail.references !== undefined && mail.references.length > 0) {
-      this.#out(`In-Reply-To: <${mail.references.at(-1)}>\n`);
-      mail.references.forEach((one, i) =>
-        this.#out(`${i === 0 ? "References: " : "\t"}<${one}>\n`)
-      );
-    }
+    for (const line of threadHeaders(mail).match(/.*\n/g) ?? []) this.#out(line);
     if (mail.mimeBoundary === undefined) return;
     const boundary = `--${MIME_BOUNDARY_LEADER}${mail.mimeBoundary}`;
     const name = mail.fileName(id, readCommit(store, id));

@@ -33,8 +33,6 @@ export function pathArguments(cli: Cli, o: Options, given: ByteString[] = o.rest
   return text.split("\n").map((line) => line.replace(/\r$/, "")).filter((line) => line !== "")
     .map((line) => {
       if (!line.startsWith('"')) return line;
-      const quoted = unquotePath(line);
-      if (quoted === undefined || quoted.end !== line.length) die(`line is badly quoted: ${line}`);
-      return quoted.path;
+      return unquotePath(line)?.path ?? die(`line is badly quoted: ${line}`);
     });
 }

@@ -330,7 +330,9 @@ function contentAtom(
     case "tree":
       return shortId(header("tree"));
     case "parent":
-      return [...text.slice(0, headerEnd + 1).matchAll(/^parent (.*)$/gm)].map((match) => match[1])
+      return [...text.slice(0, headerEnd + 1).matchAll(/^parent (.*)$/gm)].map((match) =>
+        shortId(match[1]!)
+      )
         .join(" ");
     case "numparent":
       return type === "commit"

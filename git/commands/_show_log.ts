@@ -110,6 +110,7 @@ export function logSettings(
   }
   settings.mailmap ??= cli.config.bool("log.mailmap", true);
   diff.convertsText = true;
+  diff.pickaxeIgnoresCase = settings.ignoreCase;
   diff.applyConfig(cli);
   return { revs, settings, diff };
 }
@@ -167,6 +168,10 @@ export function showLog(
         ? { id: commit.id, parents: commitLinks(store, commit.id).parents }
         : commit,
     );
+  // `--quiet` only hides the differences here.
+  const exitCode = (): number =>
+    (diff.exitCode && !diff.quiet && tree.lastDiffered ? 1 : 0) |
+    (diff.check && diff.problems ? 2 : 0);
   let count = 0;
   let { skip } = settings;
   const list: WalkedCommit[] = [];
@@ -193,11 +198,11 @@ export function showLog(
   if (settings.graph) {
     for (const id of boundary ?? []) list.push({ id, parents: commitLinks(store, id).parents });
     showGraph(tree, list, settings, mark, (commit) => display(commit));
-    return diff.exitCode && tree.shownOne ? 1 : 0;
+    return exitCode();
   }
   for (const commit of list.reverse()) display(commit);
   for (const id of boundary ?? []) tree.show({ id, parents: commitLinks(store, id).parents });
-  return diff.check && diff.problems ? 2 : 0;
+  return exitCode();
 }
 
 /** `log -g` */

@@ -28,7 +28,7 @@ import {
 import { type FileStat, formatNumStat, formatSummary, summaryLine } from "../diff/diff_format.ts";
 import { mergeFile } from "../diff/merge_file.ts";
 import type { DiffPair } from "../diff/tree_diff.ts";
-import { fixWhitespace } from "../diff/whitespace.ts";
+import { fixWhitespace, whitespaceErrors, type WhitespaceRule } from "../diff/whitespace.ts";
 import { GitError } from "../errors.ts";
 import { type GitIndex, makeEntry, statDataOf } from "../index_file.ts";
 import type { LockFile } from "../lock_file.ts";
@@ -473,23 +473,30 @@ function withoutBlankEnd(hunk: PatchHunk): PatchHunk {
   return { ...hunk, lines: hunk.lines.slice(0, end), newCount: hunk.newCount - dropped };
 }
 
-function warnWhitespace(cli: Cli, name: ByteString, text: ByteString, mode: string): number {
+function warnWhitespace(
+  cli: Cli,
+  name: ByteString,
+  text: ByteString,
+  patches: readonly FilePatch[],
+  mode: string,
+): number {
   if (mode === "nowarn") return 0;
+  const rulesOfHunks = patches.flatMap((patch) => {
+    const rule = ruleOfPatch(cli, patch);
+    return patch.hunks.map(() => rule);
+  });
   let count = 0;
-  const lines = text.split("\n");
-  let inHunk = false;
-  lines.forEach((line, i) => {
-    if (line.startsWith("@@ ")) inHunk = true;
-    else if (line.startsWith("diff --git") || line.startsWith("--- ")) inHunk = false;
-    if (!inHunk || !line.startsWith("+")) return;
+  let hunk = 0;
+  let rule: WhitespaceRule | undefined;
+  text.split("\n").forEach((line, i) => {
+    if (line.startsWith("@@ -")) rule = rulesOfHunks[hunk++];
+    else if (line.startsWith("diff --git") || line.startsWith("--- ")) rule = undefined;
+    if (rule === undefined || !line.startsWith("+")) return;
     const body = line.slice(1);
-    const what = [
-      ...(/[ \t\r]$/.test(body) ? ["trailing whitespace"] : []),
-      ...(/^ +\t|^\t* +\t/.test(body) ? ["space before tab in indent"] : []),
-    ];
-    if (what.length === 0) return;
+    const what = whitespaceErrors(body, rule);
+    if (what === "") return;
     count++;
-    if (count <= 5) cli.err(`${name}:${i + 1}: ${what.join(", ")}.\n${body}\n`);
+    if (count <= 5) cli.err(`${name}:${i + 1}: ${what}.\n${body}\n`);
   });
   if (count === 0) return 0;
   if (count > 5) cli.warn(`squelched ${count - 5} whitespace error${count - 5 === 1 ? "" : "s"}`);
@@ -572,7 +579,7 @@ function applyInputs(
       const patches = readPatches(o, text, prefix);
       if (checks) {
         patches.forEach(refuseGarbage);
-        warnWhitespace(cli, name, text, mode);
+        warnWhitespace(cli, name, text, patches, mode);
       }
       if (mode === "fix" || mode === "strip") fixAddedLines(cli, o, patches);
 
@@ -631,14 +638,20 @@ function refuseGarbage(patch: FilePatch): void {
   throw new Exit(128, `error: patch with only garbage at line ${patch.line}\n`);
 }
 
+/** The rule of white space for the lines that a patch adds. */
+function ruleOfPatch(cli: Cli, patch: FilePatch): WhitespaceRule {
+  const rule = whitespaceRule(cli, patch.newName ?? patch.oldName!);
+  // A file that already has CRLF keeps it in its new lines.
+  rule.crAtEol ||= patch.hunks.some(({ lines }) =>
+    lines.some((line) => !line.startsWith("+") && line.endsWith("\r"))
+  );
+  return rule;
+}
+
 /** `--whitespace=fix` */
 function fixAddedLines(cli: Cli, o: Options, patches: readonly FilePatch[]): void {
   for (const patch of patches) {
-    const rule = whitespaceRule(cli, patch.newName ?? patch.oldName!);
-    // A file that already has CRLF keeps it in its new lines.
-    rule.crAtEol ||= patch.hunks.some(({ lines }) =>
-      lines.some((line) => !line.startsWith("+") && line.endsWith("\r"))
-    );
+    const rule = ruleOfPatch(cli, patch);
     patch.hunks = patch.hunks.map((hunk) => ({
       ...hunk,
       lines: hunk.lines.map((line) =>

@@ -3,8 +3,8 @@
  *
  * @module
  */
-import type { ByteString } from "../_bytes.ts";
-import { readFileIfAny, stat } from "../_files.ts";
+import { type ByteString, fromByteString } from "../_bytes.ts";
+import { lstat, readFileIfAny, readLink, stat } from "../_files.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo } from "../objects/object_store.ts";
 import { parseRevs } from "../verbs/_revisions.ts";
@@ -73,7 +73,9 @@ export function run(cli: Cli, args: ByteString[], command: string): number {
       worktree = contents === "-" ? cli.readStdin() : readFileIfAny(cli.fileArgument(contents)) ??
         die(`Cannot stat '${contents}': No such file or directory`);
     } else if (revs.length === 0 && repo.paths.workTree !== undefined) {
-      worktree = readFileIfAny(repo.worktreePath(full));
+      worktree = lstat(repo.worktreePath(full))?.isSymlink
+        ? fromByteString(readLink(repo.worktreePath(full)))
+        : readFileIfAny(repo.worktreePath(full));
       if (worktree === undefined) die(`Cannot lstat '${path}': No such file or directory`);
     }
     start ??= repo.head() ?? die("no such ref: HEAD");

@@ -200,8 +200,10 @@ function batchObjects(
   const { repo } = cli;
   const { objects } = repo;
   const expand = (id: ObjectId, type: string, size: number, rest: string): ByteString =>
-    format.replace(/%\(([^)]*)\)/g, (_, atom: string) => {
+    format.replace(/%%|%\(([^)]*)\)/g, (_, atom: string | undefined) => {
       switch (atom) {
+        case undefined:
+          return "%";
         case "objectname":
           return id;
         case "objecttype":
@@ -366,7 +368,7 @@ function followName(cli: Cli, name: ByteString, found: (id: ObjectId) => void): 
       rest = [...target.split("/").filter((piece) => piece !== ""), ...rest];
       continue;
     }
-    if (rest.length > 0) return say("notdir", name);
+    if (rest.length > 0 || trailing) return say("notdir", name);
     return found(entry.id);
   }
   say("loop", name);

@@ -8,6 +8,7 @@ import {
   directoriesAbove,
   directoryName,
   exists,
+  isDirectory,
   lstat,
   makeDirectories,
   removeFile,
@@ -80,10 +81,11 @@ function checkOutPath(
       checkoutFile(repo, path, entry.mode, entry.id, { force: o.flag("force") }).stat);
   }
   // The prefix may lead through links; the path may not.
-  for (const above of directoriesAbove(path)) {
-    if (lstat(prefix + above)?.isDirectory !== false) continue;
-    if (!o.flag("force")) die(`cannot create directory at '${prefix}${above}': File exists`);
-    removeFile(prefix + above);
+  for (const above of directoriesAbove(target)) {
+    if (lstat(above)?.isDirectory !== false) continue;
+    if (above.length <= prefix.length && isDirectory(above)) continue;
+    if (!o.flag("force")) die(`cannot create directory at '${above}': File exists`);
+    removeFile(above);
   }
   makeDirectories(isGitlinkMode(entry.mode) ? target : directoryName(target));
   if (!isGitlinkMode(entry.mode)) writeBlobTo(repo, entry, target);

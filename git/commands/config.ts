@@ -476,7 +476,7 @@ export function run(cli: Cli, args: ByteString[]): number {
         ? true
         : value === "never" || parseBool(value) === false
         ? false
-        : terminal;
+        : terminal && (cli.env.get("TERM") ?? "dumb") !== "dumb";
       if (rest[1] !== undefined) {
         cli.out(`${on}\n`);
         return 0;
@@ -579,7 +579,8 @@ function change(cli: Cli, { o, action, type, rest, file, filePath }: ConfigReque
       throw new Exit(255, `error: ${error.message}\n`);
     }
     if (error instanceof GitError && (error.code === "locked" || error.code === "io")) {
-      throw new Exit(error.code === "locked" ? 255 : 4, `error: ${error.message}\n`);
+      const isLockFailure = error.code === "locked" || error.cause instanceof GitError;
+      throw new Exit(isLockFailure ? 255 : 4, `error: ${error.message}\n`);
     }
     throw error;
   }

@@ -116,7 +116,10 @@ export function run(cli: Cli, args: ByteString[]): number {
         : [trees[0]!, trees[1]!];
     if (trees.length > 2) {
       if (d.combined === "") d.setMerges("cc");
-      cli.out(combinedDiff(cli, trees.slice(1), trees[0]!, d, pathspec, { rawFull: false }));
+      // `<merge>^!` lists the parents first.
+      const merge = Math.max(0, revs.names.findIndex(({ negative }) => !negative));
+      const parents = trees.filter((_, at) => at !== merge);
+      cli.out(combinedDiff(cli, parents, trees[merge]!, d, pathspec, { rawFull: false }));
       return 0;
     }
     pairs = diffTrees(store, a, b, { pathspec });
@@ -144,7 +147,7 @@ export function run(cli: Cli, args: ByteString[]): number {
   }
   if (
     pairs.some((pair) => pair.status === "U") && d.patch && trees.length === 0 && !d.cached &&
-    base === 0
+    base === 0 && !rest.includes("-0")
   ) {
     return showUnmerged(cli, d, pairs);
   }

@@ -38,7 +38,7 @@ export function run(cli: Cli, args: ByteString[]): number {
     );
   }
   if (settings.pretty !== "") verbose = true;
-  else if (verbose) settings.pretty = "raw";
+  else if (verbose) settings.pretty = "medium";
   if (!d.given) {
     if (d.combined === "cc" || d.combined === "c" && d.mergesImplyPatch) {
       if (d.combined === "cc") d.patch = true;

@@ -20,7 +20,7 @@ import {
   isTreeMode,
   MODE_TREE,
 } from "../objects/objects.ts";
-import { unquotePath } from "../quote.ts";
+import { quotePath, unquotePath } from "../quote.ts";
 import { isRefName } from "../refs/ref_name.ts";
 import { die, Exit } from "../verbs/context.ts";
 import type { Cli } from "./_cli.ts";
@@ -501,11 +501,11 @@ class Importer {
       }
       const { path } = this.#path(rest, true);
       const node = root === undefined ? undefined : this.#find(root, path);
-      if (node === undefined) cli.out(`missing ${path}\n`);
+      if (node === undefined) cli.out(`missing ${quotePath(path)}\n`);
       else {
         const id = isTreeMode(node.mode) ? this.#writeTree(node) : node.id!;
         const type = isTreeMode(node.mode) ? "tree" : node.mode === 0o160000 ? "commit" : "blob";
-        cli.out(`${node.mode.toString(8).padStart(6, "0")} ${type} ${id}\t${path}\n`);
+        cli.out(`${node.mode.toString(8).padStart(6, "0")} ${type} ${id}\t${quotePath(path)}\n`);
       }
       cli.flush();
       return true;

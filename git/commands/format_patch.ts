@@ -25,7 +25,7 @@ import { die, Exit } from "../verbs/context.ts";
 import type { Cli } from "./_cli.ts";
 import { parseDiffOptions } from "./_diff_arguments.ts";
 import { type LogSettings, parseLogOptions } from "./_log_options.ts";
-import { LogTree, type MailSettings, MIME_BOUNDARY_LEADER } from "./_log_tree.ts";
+import { LogTree, type MailSettings, MIME_BOUNDARY_LEADER, threadHeaders } from "./_log_tree.ts";
 import { optionTable } from "./_option_table.ts";
 import { namesNothing, VALUE_OPTIONS } from "./_revision_arguments.ts";
 
@@ -233,11 +233,11 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
   let baseInfo = o.base === undefined
     ? ""
     : await describeBase(cli, o.base, commits.map(({ id }) => id));
-  if (!diff.given || (!diff.anyOutput && !diff.noPatch)) {
+  if (!diff.noPatch) {
+    // Statistics come by default, unless another summary was chosen.
+    diff.patch = false;
+    if (!o.noStat && !diff.anyOutput) diff.stat = diff.summary = true;
     diff.patch = diff.given = true;
-    if (!o.noStat) diff.stat = diff.summary = true;
-  } else if (!diff.patch && !diff.noPatch && !diff.raw && !diff.numstat && !diff.nameOnly) {
-    diff.patch = true;
   }
   diff.output.binary = o.binary;
   diff.output.statWidth ??= MAIL_WIDTH;
@@ -314,6 +314,7 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
     const saved = mail.nr;
     mail.nr = 0 + o.startNumber - 1;
     const head = commits[0]!.id;
+    if (o.thread !== "") mail.messageId = messageId("cover", commitLinks(store, head).time);
     write(
       o.numberedFiles ? "0" : fileName(mail.nr, "cover-letter"),
       () => {
@@ -325,18 +326,14 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
     );
     mail.nr = saved;
   }
-  let threadRoot: ByteString | undefined = o.inReplyTo;
   for (const commit of ordered) {
     if (o.thread !== "") {
-      const id = messageId(commit.id, commitLinks(store, commit.id).time);
-      mail.messageId = id;
-      mail.references = threadRoot === undefined ? [] : o.thread === "deep"
-        ? [
-          ...(mail.references ?? []),
-          ...(mail.references?.includes(threadRoot) ? [] : [threadRoot]),
-        ]
-        : [threadRoot];
-      if (o.thread === "deep" || threadRoot === undefined) threadRoot = id;
+      // A shallow thread answers the cover letter, or else its first mail.
+      const { messageId: previous, references = [] } = mail;
+      const answersPrevious = o.thread === "deep" || references.length === 0 ||
+        (o.cover && commit === ordered[0]);
+      if (previous !== undefined && answersPrevious) mail.references = [...references, previous];
+      mail.messageId = messageId(commit.id, commitLinks(store, commit.id).time);
     }
     write(fileName(mail.nr, subjectOf(readCommit(store, commit.id).message)), () => {
       const shown = tree.show(commit);
@@ -376,6 +373,7 @@ function coverLetter(
     : "";
   cli.out(
     `From ${o.zeroCommit ? cli.repo.algorithm.zero : head} Mon Sep 17 00:00:00 2001\n` +
+      threadHeaders(mail) +
       `From: ${who.name} <${who.email}>\nDate: ${
         formatDate(who.time, who.zone, { type: "rfc" })
       }\nSubject: ${prefix}*** SUBJECT HERE ***\n${plain}${mail.extraHeaders}\n*** BLURB HERE ***\n\n`,

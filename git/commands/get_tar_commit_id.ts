@@ -4,12 +4,14 @@
  * @module
  */
 import { toByteString } from "../_bytes.ts";
+import { die } from "../verbs/context.ts";
 import type { Cli } from "./_cli.ts";
 
 /** `git get-tar-commit-id` */
 export function run(cli: Cli): number {
   const data = cli.readStdin();
-  if (data.length < 1024 || data[156] !== 103) return 1;
+  if (data.length < 1024) die("git get-tar-commit-id: EOF before reading tar header");
+  if (data[156] !== 103) return 1;
   const text = toByteString(data, 512, 1024);
   const match = /^(\d+) comment=([0-9a-f]{40,64})\n/.exec(text);
   if (match === null) return 1;

@@ -185,11 +185,12 @@ class Grep {
   #show(name: ByteString, lines: readonly ByteString[], hits: readonly number[]): void {
     const { cli, s } = this;
     const first = this.#last === undefined;
+    const around = s.before > 0 || s.after > 0 || s.functionContext;
     if (!first && s.breaks) cli.out("\n");
+    else if (!first && around) cli.out("--\n");
     if (s.heading && s.names !== "without") cli.out(`${name}${s.nul ? "\0" : "\n"}`);
     const isFunction = (line: ByteString): boolean => /^[A-Za-z_$]/.test(line);
     const marked = new Set(hits);
-    const around = s.before > 0 || s.after > 0 || s.functionContext;
     let previous = -1;
     const put = (i: number, sign: string): void => {
       const line = lines[i]!;
@@ -235,9 +236,7 @@ class Grep {
         while (last > at && lines[last] === "") last--;
         to = Math.max(to, last);
       }
-      if (around && from > previous + 1 && (previous >= 0 || (!first && k === 0 && !s.breaks))) {
-        cli.out("--\n");
-      } else if (around && k === 0 && !first && !s.breaks) cli.out("--\n");
+      if (around && from > previous + 1 && previous >= 0) cli.out("--\n");
       if (s.showFunction) {
         let up = from - 1;
         while (up >= 0 && !isFunction(lines[up]!)) up--;

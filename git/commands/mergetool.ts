@@ -6,6 +6,7 @@
 import { type ByteString, joinLines } from "../_bytes.ts";
 import {
   baseName,
+  lstat,
   readTextIfAny,
   temporaryFile,
   writeFile,
@@ -48,6 +49,10 @@ function chooseSide(cli: Cli, path: ByteString, ours?: IndexEntry, theirs?: Inde
     if (key === "a") return false;
   }
   const side = sides.get(key);
+  const before = key === "m" && lstat(path)?.isFile ? readTextIfAny(path) : undefined;
+  if (before !== undefined && cli.config.bool("mergetool.keepbackup", true)) {
+    writeFileAtomically(`${path}.orig`, before);
+  }
   if (side === undefined) removeWorktreeFile(cli.repo, path);
   cli.repo.updateIndex((index) =>
     side ? index.add(checkoutFile(cli.repo, path, side.mode, side.id)) : index.remove(path)

@@ -14,7 +14,7 @@ import {
   writePack,
   writePackFiles,
 } from "../objects/pack_writer.ts";
-import { walkObjects } from "../rev_list.ts";
+import { parseFilter, walkObjects } from "../rev_list.ts";
 import { parseRevs } from "../verbs/_revisions.ts";
 import { die } from "../verbs/context.ts";
 import type { Cli } from "./_cli.ts";
@@ -105,9 +105,14 @@ export function run(cli: Cli, args: ByteString[]): number {
       }
     }
     const revs = parseRevs(cli, names, { onlyRevisions: true });
-    for (
-      const object of walkObjects(repo.objects, { include: revs.include, exclude: revs.exclude })
-    ) list.push({ id: object.id, path: object.path });
+    const spec = o.text("filter");
+    const filter = spec === undefined ? undefined : parseFilter(spec);
+    const walk = walkObjects(repo.objects, {
+      include: revs.include,
+      exclude: revs.exclude,
+      filter,
+    });
+    for (const { id, path } of walk) list.push({ id, path });
     if (o.flag("thin")) boundary.push(...revs.exclude);
   } else {
     for (const line of cli.stdinLines()) {

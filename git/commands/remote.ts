@@ -516,7 +516,8 @@ class RemoteCommand {
     try {
       return await fetchCommand(cli, [
         ...options,
-        ...(isAll ? ["--all"] : ["--multiple", ...names]),
+        "--multiple",
+        ...(isAll ? ["--all"] : names),
       ]);
     } catch (error) {
       throw withExitCode(error, 1);

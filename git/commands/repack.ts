@@ -100,6 +100,11 @@ function repack(cli: Cli, o: Options): void {
       if (!others.some((pack) => pack.find(id) >= 0)) yield { id, path };
     }
     if (!o.flag("keep-unreachable")) return;
+    for (const id of cli.repo.objects.looseIds(true)) {
+      if (reachable.has(id)) continue;
+      reachable.add(id);
+      yield { id, path: "" };
+    }
     for (const pack of going) {
       for (let at = 0; at < pack.index.count; at++) {
         const id = pack.index.id(at);

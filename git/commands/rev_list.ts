@@ -80,7 +80,7 @@ export function run(cli: Cli, args: ByteString[]): number {
   if (settings.decorate === "auto") settings.decorate = "no";
   const children = settings.children ? childrenOf(cli, revs, settings, pathspec) : undefined;
   const tree = new LogTree(cli, settings, empty, {
-    verbose: verbose && settings.pretty !== "oneline",
+    verbose,
     always: true,
     diff: false,
     showRoot: false,

@@ -7,6 +7,7 @@ import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import { type ByteString, trimSpace } from "../_bytes.ts";
 import { currentProcess } from "../_process.ts";
 import { readMailmap } from "../mailmap.ts";
+import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo, readCommit } from "../objects/object_store.ts";
 import { parseSignature } from "../objects/objects.ts";
 import { expandFormat, subjectOf } from "../pretty.ts";
@@ -167,7 +168,7 @@ function collectEntries(
       else throw usageError(`error: unrecognized argument: ${word}`, usage);
     }
     const spec = revs.paths.length > 0 ? makePathspec(cli, revs.paths) : undefined;
-    let count = 0;
+    const ids: ObjectId[] = [];
     for (
       const { id } of walkCommits(repo.objects, {
         include,
@@ -176,12 +177,14 @@ function collectEntries(
         until,
         pathspec: spec,
         firstParent,
-        reverse,
         ...(noMerges ? { maxParents: 1 } : {}),
         ...(merges ? { minParents: 2 } : {}),
       })
     ) {
-      if (count++ >= limit) break;
+      if (ids.length >= limit) break;
+      ids.push(id);
+    }
+    for (const id of reverse ? ids.reverse() : ids) {
       const commit = readCommit(repo.objects, id);
       const subject = format === undefined
         ? clean(subjectOf(commit.message))
@@ -199,7 +202,7 @@ function collectEntries(
           keys.push(identity(name, mail));
         } else if (group.startsWith("trailer:")) {
           const want = group.slice(8).toLowerCase();
-          for (const line of commit.message.split("\n")) {
+          for (const line of commit.message.replace(/\n[ \t]+/g, " ").split("\n")) {
             const match = /^([A-Za-z0-9-]+): (.*)$/.exec(line);
             if (match === null || match[1]!.toLowerCase() !== want) continue;
             const person = /^(.*?) <(.*?)>/.exec(match[2]!);

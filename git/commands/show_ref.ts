@@ -37,11 +37,7 @@ export function run(cli: Cli, args: ByteString[]): number {
     if (o.flag("dereference")) {
       const peeled = peelTo(repo.objects, id, "any");
       if (peeled !== undefined && peeled !== id) {
-        cli.out(
-          hash !== undefined
-            ? `${peeled}\n`
-            : `${width > 0 ? cli.abbrev(peeled, width) : peeled} ${name}^{}\n`,
-        );
+        cli.out(`${width > 0 ? cli.abbrev(peeled, width) : peeled} ${name}^{}\n`);
       }
     }
   };

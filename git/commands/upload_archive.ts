@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { type ByteString, concatBytes, fromByteString } from "../_bytes.ts";
+import { type ByteString, concatBytes, fromByteString, joinLines } from "../_bytes.ts";
 import type { Repository } from "../repository.ts";
 import { expandRef } from "../revision.ts";
 import { FLUSH, packet, sideBand } from "../transport/pkt_line.ts";
@@ -16,8 +16,18 @@ import { served, StdinPackets } from "./_serve_pack.ts";
 
 const MAX_ARGUMENTS = 64;
 
+/** Whether clients may ask for a format: one that runs a command needs `tar.<format>.remote`. */
+function isOffered({ config }: Repository, format: ByteString): boolean {
+  if (format === "tar" || format === "zip") return true;
+  return config.bool(`tar.${format}.remote`, format === "tgz" || format === "tar.gz");
+}
+
 /** The client's arguments, as far as they reach neither files of this machine nor unpublished objects. */
-function permitted(cli: Cli, repository: Repository, words: ByteString[]): ByteString[] {
+function permitted(
+  cli: Cli,
+  repository: Repository,
+  words: ByteString[],
+): { args: ByteString[]; lists: boolean } {
   const o = parseOptions(
     cli,
     words,
@@ -27,7 +37,7 @@ function permitted(cli: Cli, repository: Repository, words: ByteString[]): ByteS
   );
   const { config } = repository;
   const format = o.text("format"), name = o.rest[0]?.split(":")[0];
-  if (config.has(`tar.${format}.command`) && !config.bool(`tar.${format}.remote`)) {
+  if (format !== undefined && !isOffered(repository, format)) {
     die(`Unknown archive format '${format}'`);
   }
   if (
@@ -35,11 +45,12 @@ function permitted(cli: Cli, repository: Repository, words: ByteString[]): ByteS
     expandRef(repository, name).length === 0
   ) die(`no such ref: ${name}`);
   if (o.rest.some((word) => word.startsWith("-"))) die("a path may not start with a dash");
-  return [
+  const args = [
     ...o.forward("format", "prefix", "list"),
     ...(o.given("level") ? [`-${o.text("level")}`] : []),
     ...o.rest,
   ];
+  return { args, lists: o.flag("list") };
 }
 
 /** `git upload-archive` */
@@ -59,13 +70,15 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
     sideBand(band, fromByteString(text)).forEach((data) => cli.out(data));
   cli.out(concatBytes([packet("ACK\n"), FLUSH]));
   try {
-    send(
-      1,
-      (await mustRun(cli, ["archive", ...permitted(cli, repository, words)], {
-        at: gitDir,
-        capture: "both",
-      })).out,
-    );
+    const { args, lists } = permitted(cli, repository, words);
+    const { out } = await mustRun(cli, ["archive", ...args], {
+      at: gitDir,
+      // The client's `-c` settings do not reach the served repository.
+      env: { GIT_CONFIG_PARAMETERS: undefined, GIT_CONFIG_COUNT: undefined },
+      capture: "both",
+    });
+    const offered = (format: ByteString) => format !== "" && isOffered(repository, format);
+    send(1, lists ? joinLines(out.split("\n").filter(offered)) : out);
   } catch (error) {
     if (!(error instanceof Exit)) throw error;
     send(3, error.text);

@@ -4,9 +4,19 @@
  * @module
  */
 import type { ByteString } from "../_bytes.ts";
-import { Exit } from "../verbs/context.ts";
+import { die, Exit } from "../verbs/context.ts";
 import type { Cli } from "./_cli.ts";
 import { usageError } from "./_options.ts";
+
+/** The editor. Having none is fatal here, and only an error where a text is edited. */
+function editor(cli: Cli): ByteString {
+  try {
+    return cli.editor();
+  } catch (error) {
+    if (!(error instanceof Exit)) throw error;
+    die("Terminal is dumb, but EDITOR unset");
+  }
+}
 
 /** `git var` */
 export function run(cli: Cli, args: ByteString[]): number {
@@ -17,10 +27,10 @@ export function run(cli: Cli, args: ByteString[]): number {
       case "GIT_COMMITTER_IDENT":
         return cli.ident("committer");
       case "GIT_EDITOR":
-        return cli.editor();
+        return editor(cli);
       case "GIT_SEQUENCE_EDITOR":
         return cli.env.get("GIT_SEQUENCE_EDITOR") ?? cli.config.get("sequence.editor") ??
-          cli.editor();
+          editor(cli);
       case "GIT_PAGER":
         return cli.env.get("GIT_PAGER") ?? cli.config.get("core.pager") ?? cli.env.get("PAGER") ??
           "pager";

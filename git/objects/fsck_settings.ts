@@ -120,5 +120,8 @@ function readSkipList(path: ByteString): ObjectId[] {
   if (text === undefined) {
     throw new GitError("not_found", `could not open object name list: ${path}`);
   }
-  return text.split("\n").map((line) => line.replace(/#.*/, "").trim()).filter((id) => id !== "");
+  const ids = text.split("\n").map((line) => line.replace(/#.*/, "").trim()).filter(Boolean);
+  const invalid = ids.find((id) => !/^(?:[0-9a-f]{40}|[0-9a-f]{64})$/i.test(id));
+  if (invalid !== undefined) throw new GitError("invalid", `invalid object name: ${invalid}`);
+  return ids.map((id) => id.toLowerCase());
 }

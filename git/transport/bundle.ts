@@ -42,6 +42,11 @@ export function parseBundleHeader(read: (at: number, length: number) => Uint8Arr
   let end = text.indexOf("\n\n");
   while (end < 0) {
     const more = read(text.length, 1 << 20);
+    if (more.length === 0 && text.endsWith("\n")) {
+      // The end of the file also ends the header.
+      end = text.length - 1;
+      break;
+    }
     if (more.length === 0 || text.length > MAX_HEADER) {
       throw new GitError("corrupt", "unrecognized header: the bundle ends early");
     }

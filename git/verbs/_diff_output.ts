@@ -84,6 +84,7 @@ export class DiffOutput {
   quiet = false;
   cached = false;
   pickaxe: { kind: "S" | "G"; text: ByteString; regex: boolean; all: boolean } | undefined;
+  pickaxeIgnoresCase = false;
   filter: string | undefined;
   relative: ByteString | undefined;
   combined: "" | "c" | "cc" = "";
@@ -365,8 +366,11 @@ export class DiffOutput {
 
   #pickaxe(context: Context, pairs: DiffPair[]): DiffPair[] {
     const { kind, text, regex, all } = this.pickaxe!;
+    const ignoreCase = this.pickaxeIgnoresCase;
+    const fold = (content: ByteString): ByteString =>
+      ignoreCase ? content.replace(/[A-Z]+/g, (letters) => letters.toLowerCase()) : content;
     const pattern = regex || kind === "G"
-      ? new PosixRegex(text, { extended: true, multiline: true })
+      ? new PosixRegex(text, { extended: true, multiline: true, ignoreCase })
       : undefined;
     const hit = (pair: DiffPair): boolean => {
       if (pair.status === "U") return false;
@@ -385,7 +389,9 @@ export class DiffOutput {
         );
       }
       const count = (content: ByteString): number =>
-        pattern === undefined ? content.split(text).length - 1 : countMatches(pattern, content);
+        pattern === undefined
+          ? fold(content).split(fold(text)).length - 1
+          : countMatches(pattern, content);
       return count(before) !== count(after);
     };
     if (all) return pairs.some(hit) ? pairs : [];

@@ -122,9 +122,11 @@ export function makeStash(
     );
   const index = repo.readIndex();
   if (index.unmerged) {
-    const paths = new Set(index.entries.filter((one) => one.stage !== 0).map((one) => one.path));
-    for (const path of paths) context.err(`${path}: needs merge\n`);
-    return undefined;
+    const stages = index.entries.filter(({ stage }) => stage !== 0);
+    const paths = new Set(stages.map(({ path }) => path));
+    for (const path of paths) context.out(`${path}: needs merge\n`);
+    for (const { path, id } of stages) context.err(`${path}: unmerged (${id})\n`);
+    throw new Exit(1, "Cannot save the current index state\n");
   }
   const indexTree = writeIndexTree(repo, index);
   const indexCommit = commit(indexTree, [head], `index on ${where}`);

@@ -28,7 +28,7 @@ export function whitespaceRule(context: Context, path: ByteString): WhitespaceRu
     return parseWhitespaceRule("-blank-at-eol,-space-before-tab,-blank-at-eof");
   }
   if (attribute === true) {
-    return parseWhitespaceRule("trailing-space,space-before-tab,indent-with-non-tab,cr-at-eol");
+    return parseWhitespaceRule("trailing-space,space-before-tab,indent-with-non-tab");
   }
   const rule = parseWhitespaceRule(
     typeof attribute === "string" ? attribute : context.config.get("core.whitespace") ?? "",

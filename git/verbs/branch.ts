@@ -177,6 +177,10 @@ export function renameBranch(
       own.setSymbolic("HEAD", newName, message);
     }
   }
+  if (copy && to === current) {
+    const id = refs.id(newName)!;
+    refs.appendLog("HEAD", id, id, message, false);
+  }
   if (from === to) return;
   const file = `${repo.paths.commonDir}/config`;
   if (!repo.config.subsections("branch").includes(from)) return;

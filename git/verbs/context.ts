@@ -554,7 +554,13 @@ export class Context {
       : args.map((one) =>
         one.startsWith(`${workTree}/.git/`) ? one.slice(workTree.length + 1) : one
       );
-    return runChild([path, ...shown], { cwd, env, input: options.input, stdout: "stderr" });
+    return runChild([path, ...shown], {
+      cwd,
+      env,
+      input: options.input,
+      // Git leaves standard output to this hook alone.
+      ...(name !== "pre-push" && { stdout: "stderr" }),
+    });
   }
 
   /** The variables by which a program at the top of the worktree finds this repository. */

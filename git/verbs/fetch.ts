@@ -163,6 +163,9 @@ async function fetchWith(
     if (rest.length === 1) die("fetch --all does not take a repository argument");
     if (rest.length > 1) die("fetch --all does not make sense with refspecs");
     const names = remoteNames(repo).filter((name) => !readRemote(repo, name).skipDefault);
+    if (names.length === 1) {
+      return await fetchOne(context, options, names[0]!, [], action, options.append === true);
+    }
     return await fetchSeveral(context, options, names, action);
   }
   if (rest.length === 0) {
@@ -232,10 +235,9 @@ async function fetchSeveral(
   if (!options.append && !options.dryRun && options.writeFetchHead !== false) {
     Deno.writeFileSync(nativePath(`${gitDir}/FETCH_HEAD`), new Uint8Array(0));
   }
-  // A caller such as `pull` names the action for all remotes, and `--all` with one is a plain fetch.
+  // A caller such as `pull` names the action for all remotes.
   const isShared = context.env.get("GIT_REFLOG_ACTION") !== undefined ||
-    !action.startsWith("fetch") ||
-    (options.all && names.length === 1);
+    !action.startsWith("fetch");
   const actionFor = (name: ByteString) => isShared ? action : actionOfOne(options, name);
   for (const name of names) {
     if (!quiet) {

@@ -205,8 +205,7 @@ function readRequest(
     if (mode === "no") die("Non-fast-forward commit does not make sense into an empty head");
   }
   const names = revisions.length > 0 ? revisions : ["@{upstream}"];
-  const named = namedHeads(context, options, names);
-  const heads = names.join() === "FETCH_HEAD" ? named : independentHeads(context, named);
+  const heads = independentHeads(context, namedHeads(context, options, names));
   const configured = config.get(heads.length > 1 ? "pull.octopus" : "pull.twohead");
   strategy ??= firstStrategy(splitWords(configured ?? ""));
   // An annotated tag that is not kept here is kept in the message of a merge.

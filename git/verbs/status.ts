@@ -184,9 +184,7 @@ export function printStatus(
   const { repo, config } = context;
   const { format, branch } = settings;
   const quoteHigh = config.bool("core.quotepath", true);
-  const relative = format === "v1" || format === "v2"
-    ? false
-    : config.bool("status.relativepaths", true);
+  const relative = format !== "v1" && config.bool("status.relativepaths", true);
   const shown = (path: ByteString): ByteString => {
     if (settings.nul) return path;
     const text = relative ? relativeToPrefix(path, context.prefix) : path;

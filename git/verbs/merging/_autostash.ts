@@ -21,6 +21,7 @@ const FILE = "MERGE_AUTOSTASH";
 export function beginAutostash(context: Context, file = FILE): void {
   const { repo } = context;
   if (!hasLocalChanges(repo)) return;
+  if (repo.readIndex().unmerged) die("Cannot autostash");
   const made = makeStash(context, "autostash") ?? die("Cannot autostash");
   // Changes that an earlier squash merge put away must not be forgotten.
   finishAutostash(context, false, file);
