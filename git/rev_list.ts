@@ -433,6 +433,8 @@ export class ObjectWalk {
         break;
       }
     }
+    // A filter for another type spares the commits that were named.
+    const named = only === undefined || only === "commit" ? undefined : new Set(commits);
     const walked: ObjectId[] = [];
     this.#path = "";
     this.type = "commit";
@@ -445,7 +447,7 @@ export class ObjectWalk {
       })
     ) {
       walked.push(id);
-      if (only !== undefined && only !== "commit") continue;
+      if (named !== undefined && !named.has(id)) continue;
       this.#id = id;
       yield;
     }

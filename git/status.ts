@@ -534,6 +534,8 @@ export interface UntrackedOptions {
   rules?: IgnoreRules;
   /** List empty directories too. */
   emptyDirectories?: boolean;
+  /** What is listed of a directory that no rule matches, but all its files. Default `directory`. */
+  allIgnored?: "directory" | "files" | "both" | undefined;
 }
 
 /** Paths that are not tracked, sorted; ignored ones separately. */
@@ -600,17 +602,19 @@ export function listUntracked(
         scan(path, isIgnored, inner);
         const whole = spec === undefined || spec.matches(path, true);
         if (isIgnored) {
-          if (collapse && whole && inner.ignored.length > 0) collect.ignored.push(`${path}/`);
+          const isOneEntry = collapse || options.allIgnored === "files";
+          if (isOneEntry && whole && inner.ignored.length > 0) collect.ignored.push(`${path}/`);
           else collect.ignored.push(...inner.ignored);
         } else if (collapse && whole) {
           // A directory in place of a tracked file is reported as the deletion of that file.
           if (mode !== undefined) continue;
           if (inner.untracked.length > 0) collect.untracked.push(`${path}/`);
-          if (inner.untracked.length > 0 || inner.ignored.length === 0) {
-            collect.ignored.push(...inner.ignored);
-          } else {collect.ignored.push(
-              ...(options.ignored && inner.ignored.length > 0 ? [`${path}/`] : inner.ignored),
-            );}
+          const isAllIgnored = inner.untracked.length === 0 && inner.ignored.length > 0;
+          const listed = options.ignored && isAllIgnored
+            ? options.allIgnored ?? "directory"
+            : "files";
+          if (listed !== "files") collect.ignored.push(`${path}/`);
+          if (listed !== "directory") collect.ignored.push(...inner.ignored);
           if (
             inner.untracked.length === 0 && inner.ignored.length === 0 && options.emptyDirectories
           ) collect.untracked.push(`${path}/`);

@@ -237,9 +237,12 @@ export class LogTree {
     }
     const end = text.endsWith("\n");
     const lines = (end ? text.slice(0, -1) : text).split("\n");
-    this.#out(
-      lines.map((line) => this.graph!.paddingLine() + line).join("\n") + (end ? "\n" : ""),
+    const { linePrefix } = this.#diff;
+    const drawn = lines.map((line) =>
+      linePrefix + this.graph!.paddingLine() +
+      (line.startsWith(linePrefix) ? line.slice(linePrefix.length) : line)
     );
+    this.#out(drawn.join("\n") + (end ? "\n" : ""));
   }
 
   #differences(commit: WalkedCommit): boolean {

@@ -29,6 +29,14 @@ export interface RefRow {
   color?: boolean;
 }
 
+/** The value of `%(push)`: with `push.default=simple`, only an upstream counts. */
+function listedPushTarget({ repo }: Cli, branch: ByteString): ByteString | undefined {
+  const target = pushTarget(repo, branch);
+  const isSimple = (repo.config.get("push.default") ?? "simple") === "simple" &&
+    !repo.config.has(`remote.${pushRemote(repo, branch)}.push`);
+  return isSimple && trackingRef(repo, branch) === undefined ? undefined : target;
+}
+
 /** The ref that a push of a branch goes to at its remote, as its refspecs say. */
 function pushRef(cli: Cli, branch: ByteString): ByteString | undefined {
   const { config } = cli.repo;
@@ -245,7 +253,7 @@ function refAtom(cli: Cli, atomText: string, row: RefRow): ByteString {
       const ref = branch === undefined
         ? undefined
         : name === "push"
-        ? pushTarget(repo, branch)
+        ? listedPushTarget(cli, branch)
         : trackingRef(repo, branch);
       if (ref === undefined || branch === undefined) return "";
       const forms = form?.split(",") ?? [];

@@ -38,6 +38,14 @@ export function boundaryOf(cli: Cli, revs: RevArguments): Set<ObjectId> {
   return new Set(out);
 }
 
+/** Makes `boundary` the parents of `shown` that are not shown: the boundary when a count ends a walk. */
+export function moveBoundary(boundary: Set<ObjectId>, shown: readonly WalkedCommit[]): void {
+  const parents = new Set(shown.flatMap(({ parents }) => parents));
+  for (const { id } of shown) parents.delete(id);
+  boundary.clear();
+  for (const id of [...parents].reverse()) boundary.add(id);
+}
+
 /** Draws commits with the history beside them. */
 export function showGraph(
   tree: LogTree,
@@ -179,6 +187,7 @@ export function showLog(
     showReflogs(cli, revs, settings, tree);
     return 0;
   }
+  const counted: WalkedCommit[] = [];
   const collect = settings.reverse || settings.graph;
   for (const commit of walk) {
     if (keep !== undefined && !keep(readCommit(store, commit.id))) continue;
@@ -190,8 +199,12 @@ export function showLog(
       skip--;
       continue;
     }
-    if (settings.maxCount >= 0 && count >= settings.maxCount) break;
+    if (settings.maxCount >= 0 && count >= settings.maxCount) {
+      if (boundary !== undefined) moveBoundary(boundary, counted);
+      break;
+    }
     count++;
+    if (boundary !== undefined) counted.push(commit);
     if (collect) list.push(commit);
     else if (!display(commit)) count--;
   }

@@ -72,7 +72,7 @@ function asMail(text: ByteString, format: string | undefined): ByteString {
       time ? `@${time} ${formatZone(-Number(west) / 60)}` : ""
     }\n\n${text.slice(header.length)}`;
   }
-  if (format === "stgit" || /^.*\n\n(From|Author|Date):/.test(text)) {
+  if (format === "stgit" || /^(?!From:? ).*\n\n(From|Author|Date):/.test(text)) {
     return `Subject: ${text.replace(/^Author:/m, "From:")}`;
   }
   if (format === undefined && !/^\s*(From |[!-9;-~]+:|$)/.test(text)) {

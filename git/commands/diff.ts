@@ -12,10 +12,13 @@ import {
   fileContent,
   makePair,
 } from "../diff/tree_diff.ts";
+import { unlessFailing } from "../errors.ts";
 import { commitLinks, mergeBases } from "../merge_base.ts";
 import { type ObjectId, SHA1 } from "../objects/hash_algorithm.ts";
 import { MemoryObjectStore, peelTo } from "../objects/object_store.ts";
-import { diffIndexWorktree, diffTreeIndex } from "../status.ts";
+import { MODE_FILE } from "../objects/objects.ts";
+import { findInTree } from "../revision.ts";
+import { diffIndexWorktree, diffTreeIndex, readWorktreeFile, worktreeMode } from "../status.ts";
 import { makePathspec, parseRevs } from "../verbs/_revisions.ts";
 import { die, Exit } from "../verbs/context.ts";
 import type { Cli } from "./_cli.ts";
@@ -90,21 +93,32 @@ export function run(cli: Cli, args: ByteString[]): number {
   if (blobs.length === 2) {
     const file = (blob: { id: ObjectId; name: ByteString }): DiffFile => {
       const path = blob.name.includes(":") ? blob.name.slice(blob.name.indexOf(":") + 1) : blob.id;
-      return { path, mode: 0o100644, id: blob.id, idKnown: true };
+      return { path, mode: blobMode(cli, blob.name), id: blob.id, idKnown: true };
     };
-    pairs = blobs[0]!.id === blobs[1]!.id
-      ? []
-      : [{ old: file(blobs[0]!), new: file(blobs[1]!), status: "M", score: 0 }];
+    const [old, next] = [file(blobs[0]!), file(blobs[1]!)];
+    pairs = old.id === next.id && old.mode === next.mode ? [] : [makePair(old, next)];
   } else if (blobs.length === 1 && revs.paths.length === 1) {
     const path = cli.pathArgument(revs.paths[0]!);
+    const info = lstat(repo.worktreePath(path));
+    const oldMode = blobMode(cli, blobs[0]!.name);
+    const trustsMode = cli.config.bool("core.filemode", true);
+    const mode = info === undefined ? oldMode : worktreeMode(info, oldMode, trustsMode);
     pairs = [{
-      old: { path, mode: 0o100644, id: blobs[0]!.id, idKnown: true },
+      old: {
+        path,
+        mode: blobs[0]!.name.includes(":") ? oldMode : mode,
+        id: blobs[0]!.id,
+        idKnown: true,
+      },
       new: {
         path,
-        mode: 0o100644,
+        mode,
         id: repo.algorithm.zero,
         idKnown: false,
-        load: () => readFileIfAny(repo.worktreePath(path)) ?? die(`unable to read ${path}`),
+        load: () =>
+          info?.isFile || info?.isSymlink
+            ? readWorktreeFile(repo, path, mode)
+            : die(`unable to read ${path}`),
       },
       status: "M",
       score: 0,
@@ -152,6 +166,20 @@ export function run(cli: Cli, args: ByteString[]): number {
     return showUnmerged(cli, d, pairs);
   }
   return diffResult(cli, d, d.process(cli, pairs, unchanged), false);
+}
+
+/** The mode of a blob that is named as `<tree>:<path>` or `:[<stage>:]<path>`; else that of a file. */
+function blobMode(cli: Cli, name: ByteString): number {
+  const parts = /^(?::(?<stage>[0-3])|(?<revision>[^:]*)):(?<path>.*)$/s.exec(name)?.groups;
+  if (parts === undefined) return MODE_FILE;
+  const { repo } = cli;
+  const path = /^\.\.?\//.test(parts.path!) ? cli.pathArgument(parts.path!) : parts.path!;
+  if (!parts.revision) {
+    return repo.readIndex().get(path, Number(parts.stage ?? 0))?.mode ?? MODE_FILE;
+  }
+  const id = unlessFailing(() => cli.tryRevision(parts.revision!));
+  const tree = id && peelTo(repo.objects, id, "tree");
+  return (tree ? findInTree(repo, tree, path)?.mode : undefined) ?? MODE_FILE;
 }
 
 /** Paths of the files below a directory, sorted; "" alone for a file. */

@@ -5,13 +5,14 @@
  */
 import { isWord } from "../posix_regex.ts";
 import type { ByteString } from "../_bytes.ts";
-import { listDirectory, lstat, readFileIfAny } from "../_files.ts";
+import { listDirectory, lstat, readFileIfAny, readTextIfAny } from "../_files.ts";
 import { looksBinary } from "../diff/diff_format.ts";
 import { unlessFailing } from "../errors.ts";
+import { IgnoreRules } from "../ignore.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo, readBlob } from "../objects/object_store.ts";
 import { quotePath, relativeToPrefix } from "../quote.ts";
-import { listUntracked } from "../status.ts";
+import { ignoreRulesOf, listUntracked } from "../status.ts";
 import { makePathspec, refuseFileName } from "../verbs/_revisions.ts";
 import { die, Exit } from "../verbs/context.ts";
 import { hasWildcard } from "../wildmatch.ts";
@@ -388,7 +389,13 @@ export function run(cli: Cli, args: ByteString[]): number {
     });
   };
   if (noIndex || repository === undefined) {
-    found = grepFiles(cli, run, paths.length > 0 ? paths : ["."], deep);
+    found = grepFiles(
+      cli,
+      run,
+      paths.length > 0 ? paths : ["."],
+      deep,
+      standard ? ignoredFiles(cli) : undefined,
+    );
     return found ? 0 : 1;
   }
   const spec = paths.length > 0
@@ -444,17 +451,35 @@ function grepAll(run: Grep, files: Iterable<Candidate>, prefix: ByteString): boo
   return found;
 }
 
+type IgnoreTest = (path: ByteString, isDirectory: boolean) => boolean;
+
+/** Tests paths by the ignore rules of the repository, or else by the `.gitignore` files from here down. */
+function ignoredFiles(cli: Cli): IgnoreTest {
+  const repository = cli.findRepository();
+  const inWorktree = repository?.paths.workTree !== undefined;
+  const rules = inWorktree
+    ? ignoreRulesOf(repository)
+    : new IgnoreRules((path) => readTextIfAny(cli.fileArgument(path)));
+  return (path, isDirectory) => {
+    const name = inWorktree
+      ? unlessFailing(() => cli.pathArgument(path))
+      : path.replace(/^\.(\/|$)/, "");
+    return !!name && rules.isIgnored(name.replace(/\/$/, ""), isDirectory);
+  };
+}
+
 function grepFiles(
   cli: Cli,
   run: Grep,
   roots: readonly ByteString[],
   deep: (path: ByteString) => boolean,
+  isIgnored: IgnoreTest | undefined,
 ): boolean {
   let found = false;
   const visit = (path: ByteString): void => {
     const native = cli.fileArgument(path);
     const info = lstat(native);
-    if (info === undefined) return;
+    if (info === undefined || isIgnored?.(path, info.isDirectory)) return;
     if (info.isDirectory) {
       const names = listDirectory(native).map((entry) => entry.name).filter((name) =>
         name !== ".git"

@@ -153,6 +153,7 @@ export function run(cli: Cli, args: ByteString[]): number {
       ignored,
       pathspec,
       rules,
+      allIgnored: "both",
       emptyDirectories: collapse && !o.negated("empty-directory"),
     });
     for (const path of ignored ? found.ignored : found.untracked) {

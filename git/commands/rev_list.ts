@@ -21,7 +21,7 @@ import { parseDiffOptions } from "./_diff_arguments.ts";
 import { commitFilter, Decorations, type LogSettings, parseLogOptions } from "./_log_options.ts";
 import { LogTree } from "./_log_tree.ts";
 import { dateMode, VALUE_OPTIONS } from "./_revision_arguments.ts";
-import { boundaryOf, showGraph } from "./_show_log.ts";
+import { boundaryOf, moveBoundary, showGraph } from "./_show_log.ts";
 import { excludedCommits, leftSide, startingCommits, walkHistory } from "./_walk.ts";
 
 /** `git rev-list` */
@@ -119,6 +119,7 @@ export function run(cli: Cli, args: ByteString[]): number {
   const plain = new LogColors(cli, false);
   const decorations = new Decorations(cli, settings);
   const all: WalkedCommit[] = [];
+  const counted: WalkedCommit[] = [];
   const collect = settings.reverse || settings.graph;
   for (const commit of walk) {
     if (keep !== undefined && !keep(readCommit(store, commit.id))) continue;
@@ -127,8 +128,12 @@ export function run(cli: Cli, args: ByteString[]): number {
         skip--;
         continue;
       }
-      if (settings.maxCount >= 0 && count >= settings.maxCount) break;
+      if (settings.maxCount >= 0 && count >= settings.maxCount) {
+        if (boundary !== undefined) moveBoundary(boundary, counted);
+        break;
+      }
       count++;
+      if (boundary !== undefined) counted.push(commit);
     }
     if (side?.has(commit.id)) left++;
     else right++;

@@ -144,11 +144,14 @@ class Printer {
       return this.put(sign + (this.length === undefined ? id : abbreviate(repo, id, this.length)));
     }
     if (this.naming === "typed") return this.put(sign + name);
-    const [ref] = expandRef(
+    const [ref, other] = expandRef(
       repo,
       interpretBranchName(repo, name.replace(/^(HEAD|@)(?=@\{[uUpP])/, "").replace(/^@$/, "HEAD")),
     );
     if (ref === undefined) return;
+    if (other !== undefined && repo.config.bool("core.warnambiguousrefs", true)) {
+      return this.#cli.err(`error: refname '${name}' is ambiguous\n`);
+    }
     const full = repo.refs.resolve(ref.name)?.target ?? ref.name;
     this.put(
       sign + (this.naming === "full" ? full : shortenRef(repo, full, this.naming === "strict")),

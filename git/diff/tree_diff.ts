@@ -159,9 +159,7 @@ export function diffTrees(
           : !spec.matches(path, isGitlinkMode((b ?? a)!.mode))
       ) return;
     }
-    const descend = recursive ||
-      (spec !== undefined && (aTree || bTree) && !spec.matches(path, true));
-    if ((aTree || bTree) && descend) {
+    if ((aTree || bTree) && recursive) {
       if (options.showTrees) out.push(makePair(file(path, a), file(path, b)));
       else if (aTree !== bTree && a !== undefined && b !== undefined) {
         // A file became a directory or the other way round: both are reported.

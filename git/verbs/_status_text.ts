@@ -83,7 +83,7 @@ export function collectStatus(
   tree: ObjectId | undefined,
   options: {
     untracked: "no" | "normal" | "all";
-    ignored: boolean;
+    ignored: boolean | "matching";
     paths?: ByteString[];
     renames: boolean;
     score?: number;
@@ -99,11 +99,11 @@ export function collectStatus(
     pair.status !== "U"
   );
   if (options.renames) {
-    staged = detectRenames(
-      repo.objects,
-      staged,
-      options.score === undefined ? {} : { minimumScore: options.score },
-    );
+    const setting = context.config.entry("status.renames") ?? context.config.entry("diff.renames");
+    staged = detectRenames(repo.objects, staged, {
+      copies: /^cop(?:y|ies)$/i.test(setting?.value ?? ""),
+      ...(options.score !== undefined && { minimumScore: options.score }),
+    });
   }
   staged.sort((a, b) => (a.new.path < b.new.path ? -1 : 1));
   if (options.ignoreSubmodules === "all") {
@@ -119,7 +119,8 @@ export function collectStatus(
   if (options.untracked !== "no" || options.ignored) {
     const found = listUntracked(repo, index, {
       collapse: options.untracked !== "all",
-      ignored: options.ignored,
+      ignored: options.ignored !== false,
+      allIgnored: options.ignored === "matching" ? "files" : undefined,
       pathspec: spec,
     });
     // A directory in place of a tracked file is told by the file's being gone.

@@ -54,7 +54,7 @@ export interface StatusSettings {
   format: "long" | "short" | "v1" | "v2";
   branch: boolean;
   untracked: "no" | "normal" | "all";
-  ignored: boolean;
+  ignored: boolean | "matching";
   renames: boolean;
   paths: ByteString[];
   ignoreSubmodules: ByteString | undefined;
@@ -113,7 +113,9 @@ export function statusSettings(
     format,
     branch,
     untracked,
-    ignored: ignoredMode !== undefined && ignoredMode !== false && ignoredMode !== "no",
+    ignored: ignoredMode === "matching"
+      ? ignoredMode
+      : ignoredMode !== undefined && ignoredMode !== false && ignoredMode !== "no",
     renames: options.noRenames !== undefined
       ? !options.noRenames
       : options.findRenames !== undefined
@@ -207,7 +209,7 @@ export function printStatus(
         ? { comment: commentCharacter(context) }
         : {}),
       untrackedShown: settings.untracked !== "no",
-      ignoredShown: settings.ignored,
+      ignoredShown: settings.ignored !== false,
       aheadBehind: settings.aheadBehind,
     });
     context.out(text);

@@ -149,7 +149,7 @@ function writeTag(
       `\n${comment}\n${comment} Write a message for tag:\n${comment}   ${name}\n${comment} ${kept}\n`;
     writeFile(
       path,
-      given?.replace(/[^\n]$/, "$&\n") ??
+      given ??
         (before === undefined ? template : tagBody(context, before)),
     );
     try {
