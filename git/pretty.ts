@@ -59,6 +59,8 @@ export interface PrettyContext {
   readMailmap?: (() => Mailmap) | undefined;
   /** The mail settings, for `email` and `mboxrd`. */
   mail?: MailOptions | undefined;
+  /** The encoding of the commit's text, which the headers of a mail name. Default UTF-8. */
+  encoding?: ByteString | undefined;
 }
 
 /** The mail settings of a {@linkcode PrettyContext}. */
@@ -185,7 +187,7 @@ export function formatMessage(id: ObjectId, commit: Commit, context: PrettyConte
   let out = "";
   if (mail) {
     const rfc = formatDate(author.time, author.zone, { type: "rfc" }, now);
-    out += mailFrom(author, context.mail?.from);
+    out += mailFrom(author, context);
     out += `Date: ${rfc}\n`;
   } else if (style === "raw") {
     out += `tree ${commit.tree}\n`;
@@ -234,13 +236,22 @@ function needsEncoding(text: ByteString): boolean {
 }
 
 /** A word of a mail header in RFC 2047's Q encoding, folded at 76 columns. */
-function encodeHeader(text: ByteString, column: number, inPhrase: boolean): ByteString {
-  const start = "=?UTF-8?q?";
+function encodeHeader(
+  text: ByteString,
+  column: number,
+  inPhrase: boolean,
+  encoding: ByteString = "UTF-8",
+): ByteString {
+  const start = `=?${encoding}?q?`;
   let out = start, width = column + start.length;
   const limit = 76;
-  for (const character of decodeText(text)) {
+  // A line never ends inside a character of UTF-8.
+  const characters = /^utf-?8$/i.test(encoding)
+    ? [...decodeText(text)].map((one) => encodeText(one))
+    : text;
+  for (const character of characters) {
     let encoded = "";
-    for (const byte of encodeText(character)) {
+    for (const byte of character) {
       const special = inPhrase
         ? !/[A-Za-z0-9!*+\-/]/.test(byte)
         : byte === " " || /[^\x21-\x7e]|[=?_]/.test(byte);
@@ -258,10 +269,10 @@ function encodeHeader(text: ByteString, column: number, inPhrase: boolean): Byte
   return `${out}?=`;
 }
 
-function mailFrom(author: Signature, from: Signature | undefined): ByteString {
-  const who = from ?? author;
+function mailFrom(author: Signature, { mail, encoding }: PrettyContext): ByteString {
+  const who = mail?.from ?? author;
   let name = who.name;
-  if (/[^\x20-\x7e]|=\?/.test(name)) name = encodeHeader(name, "From: ".length, true);
+  if (/[^\x20-\x7e]|=\?/.test(name)) name = encodeHeader(name, "From: ".length, true, encoding);
   else if (/[()<>@,;:\\".[\]]/.test(name)) name = `"${name.replace(/["\\]/g, "\\$&")}"`;
   const last = `From: ${name}`.split("\n").at(-1)!;
   const fold = last.length + who.email.length + 3 > 78 ? "\n" : "";
@@ -294,11 +305,11 @@ function mailSubject(commit: Commit, context: PrettyContext): ByteString {
     )
     : subjectOf(commit.message);
   let out = needsEncoding(subject)
-    ? label + encodeHeader(subject, label.length, false)
+    ? label + encodeHeader(subject, label.length, false, context.encoding)
     : foldWords(label, subject, 78, " ");
   out += "\n";
   if (mail?.plain !== true && needsEncodingBody(commit.message)) {
-    out += "MIME-Version: 1.0\nContent-Type: text/plain; charset=UTF-8\n" +
+    out += `MIME-Version: 1.0\nContent-Type: text/plain; charset=${context.encoding ?? "UTF-8"}\n` +
       "Content-Transfer-Encoding: 8bit\n";
   }
   return `${out}${mail?.extraHeaders ?? ""}\n`;

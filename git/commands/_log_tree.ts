@@ -551,7 +551,9 @@ export class LogTree {
     if (settings.showSignature) this.#out(verifyObject(this.#cli, id).output);
     const context = this.#context(commit, reflog);
     const encoding = outputEncoding(this.#cli, settings.encoding);
-    let message = formatMessage(id, reencodeCommit(full, encoding, style === "raw"), context);
+    const converted = reencodeCommit(full, encoding, style === "raw");
+    if (converted !== full) context.encoding = encoding;
+    let message = formatMessage(id, converted, context);
     if (this.#options.mail?.signoff !== undefined) {
       message = appendTrailer(message, `Signed-off-by: ${this.#options.mail.signoff}`);
     }
