@@ -6,9 +6,14 @@ import { Router } from "../router.ts";
 /** A test of a request. In the place of a middleware, `true` admits the request and `false` refuses it. */
 export type RequestCondition = (context: Context) => boolean | Promise<boolean>;
 
+/** A middleware or a {@linkcode RequestCondition}. Unlike their union, it gives a function's parameters their types. */
+export type MiddlewareOrCondition = (
+  ...args: Parameters<Middleware>
+) => ReturnType<Middleware> | ReturnType<RequestCondition>;
+
 /** Runs a middleware, or a condition in its place. */
 async function runEntry(
-  entry: Middleware | RequestCondition,
+  entry: MiddlewareOrCondition,
   c: Context,
   next: Next,
 ): Promise<Response | void> {
@@ -43,7 +48,7 @@ function checkAll(owner: string, middleware: readonly unknown[]): void {
  *
  * @throws {TypeError} If there is no middleware.
  */
-export function some(...middleware: (Middleware | RequestCondition)[]): Middleware {
+export function some(...middleware: MiddlewareOrCondition[]): Middleware {
   checkAll("some()", middleware);
   return async (c, next) => {
     let refusal: { response: Response | undefined; error: unknown } | undefined;
@@ -72,7 +77,7 @@ export function some(...middleware: (Middleware | RequestCondition)[]): Middlewa
  *
  * @throws {TypeError} If there is no middleware.
  */
-export function every(...middleware: (Middleware | RequestCondition)[]): Middleware {
+export function every(...middleware: MiddlewareOrCondition[]): Middleware {
   checkAll("every()", middleware);
   const run = (c: Context, index: number, next: Next): Promise<Response> => {
     if (index === middleware.length) return next();

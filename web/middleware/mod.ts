@@ -8,7 +8,13 @@
 export { basicAuth, type BasicAuthOptions } from "./basic_auth.ts";
 export { bearerAuth, type BearerAuthOptions } from "./bearer_auth.ts";
 export { bodyLimit, type BodyLimitOptions } from "./body_limit.ts";
-export { every, except, type RequestCondition, some } from "./combine.ts";
+export {
+  every,
+  except,
+  type MiddlewareOrCondition,
+  type RequestCondition,
+  some,
+} from "./combine.ts";
 export { compress, type CompressEncoding, type CompressOptions } from "./compress.ts";
 export { cors, type CorsOptions } from "./cors.ts";
 export { csrf, type CsrfOptions } from "./csrf.ts";
