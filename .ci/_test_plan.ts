@@ -68,12 +68,17 @@ export function planTests(kind: Kind, targets: readonly string[]): Batch[] {
   const [tools, modules] = [true, false].map((isTool) =>
     shared.filter((path) => path.startsWith(".ci/") === isTool)
   );
+  const ofModules = batches(modules!, BATCH_FILES[kind], false).reverse();
+  const hasCases = ({ files }: Batch) => files.some((path) => path.endsWith("/cases_test.ts"));
+
   // The longest first, or cores would be idle at the end of a run: the tests of `.ci` run whole pages of
-  // the manual, browsers run alone, and `web`, `rpc` and `raft`, at the end of the alphabet, wait longest.
+  // the manual, browsers run alone, recorded cases are many, and `web`, `rpc` and `raft`, at the end of the
+  // alphabet, wait longest.
   return [
     ...batches(tools!, BATCH_FILES[kind], false),
     ...batches(alone, 1, false),
-    ...batches(modules!, BATCH_FILES[kind], false).reverse(),
+    ...ofModules.filter(hasCases),
+    ...ofModules.filter((batch) => !hasCases(batch)),
     ...batches(examples, EXAMPLE_BATCH_FILES, true),
   ];
 }
