@@ -104,7 +104,8 @@ Deno.test(`the console works in a browser${reason}`, {
     const user = new User(page);
     await user.clicks("#control-files");
     await user.sees("#control-files", /^Start/);
-    assertEquals([await text("state-files"), stack.services[0]!.state], ["stopped", "stopped"]);
+    await user.sees("#state-files", /^stopped$/);
+    assertEquals(stack.services[0]!.state, "stopped");
     await user.sees("#pages", /Profiler\s*Times/);
     await user.clicks("#control-files");
     await user.sees("#state-files", /^running$/);

@@ -26,11 +26,17 @@ Deno.test("The stack serves profiles of all its threads, behind its password", a
   const redisUrl = new URL(services[0]!.endpoints[0]!.url);
   redisUrl.password = "secret";
   await using redis = await RedisClient.connect(redisUrl.href);
-  let response: Response | undefined;
-  void fetch(`${url}debug/pprof/profile?seconds=1`, { headers }).then((got) => response = got);
-  while (response === undefined) await redis.set("key", "value");
-  const { samples } = readProfile(await response.bytes());
-  assert(samples.some(({ labels }) => labels!.thread === "worker 1"));
+
+  // A worker joins a recording once it has loaded the inspector, which can take a busy machine that second.
+  let hasWorker = false;
+  for (let attempt = 0; attempt < 10 && !hasWorker; attempt++) {
+    let response: Response | undefined;
+    void fetch(`${url}debug/pprof/profile?seconds=1`, { headers }).then((got) => response = got);
+    while (response === undefined) await redis.set("key", "value");
+    const { samples } = readProfile(await response.bytes());
+    hasWorker = samples.some(({ labels }) => labels!.thread === "worker 1");
+  }
+  assert(hasWorker);
 });
 
 Deno.test(
