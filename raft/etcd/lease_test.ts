@@ -6,7 +6,8 @@ import { bytes, connect, enableAuth, temporaryFolder, withServer } from "../test
 import { pause } from "../testdata/processes.ts";
 import { EtcdMember } from "./member.ts";
 
-const LEASES = IS_SOAK ? 100_000 : 1100;
+/** Four batches, since a write may share its sync with the next one and so miss the gap before it. */
+const LEASES = IS_SOAK ? 100_000 : 3100;
 const HOUR_MS = 3_600_000;
 
 Deno.test(`${LEASES} leases that expire at once end in batches, with other writes between them`, async () => {
