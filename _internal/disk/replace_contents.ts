@@ -55,7 +55,7 @@ export function replaceContents(
   if (syncsFolder) files.syncDirectory(dirname(path));
 }
 
-/** Replaces a file at a path of the user's choice, which other processes may write too. */
+/** Replaces a file that other processes may write too, such as one at a path of the user's choice. */
 export function replaceSharedContents(path: string, contents: string | Uint8Array): void {
   const temporary = `${absolutePath(path)}.temp-${crypto.randomUUID().slice(0, 8)}`;
   replaceContents(path, contents, new RealFileSystem(), { temporary });

@@ -1,6 +1,8 @@
 /** The file system of a container, as far as its volumes, configs and secrets make it. */
-import { existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { Buffer } from "node:buffer";
+import { existsSync, mkdirSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { dirname, extname, isAbsolute, join, posix, relative, sep } from "node:path";
+import { replaceSharedContents } from "../../_internal/disk/replace_contents.ts";
 import type { Mount, Storage } from "../host/container_spec.ts";
 import type { Field } from "./field.ts";
 import { isFolder, isInside } from "./files.ts";
@@ -222,7 +224,9 @@ export class Mounts {
   write(target: string, content: string | Uint8Array): string {
     const path = join(this.#scratch, posix.resolve("/", target));
     mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
-    writeFileSync(path, content, { mode: 0o600 });
+    // Another command's server may be reading it.
+    const isCurrent = existsSync(path) && readFileSync(path).equals(Buffer.from(content));
+    if (!isCurrent) replaceSharedContents(path, content);
     return path;
   }
 

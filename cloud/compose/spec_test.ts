@@ -1,6 +1,7 @@
 // @ts-nocheck: tests need no type annotations
 import { assertEquals, assertObjectMatch, assertRejects } from "@std/assert";
 import { join } from "@std/path";
+import { closeSync, openSync, readdirSync, readFileSync } from "node:fs";
 import { folderWith } from "../testing/_test_folder.ts";
 import { ComposeError } from "./compose_error.ts";
 import { readStorages } from "./plan.ts";
@@ -96,6 +97,24 @@ secrets: { key: { ${origin} } }`,
     const { servers } = await planIn(folder.path, {}, { SECRET: "pw" });
     assertEquals(servers[0].settings.password, "pw", origin);
   }
+});
+
+Deno.test("a command never empties a file that the server of another command is reading", async () => {
+  using folder = folderWith({
+    "compose.yaml": `services:
+  db: { image: postgres, secrets: [key], environment: [POSTGRES_PASSWORD_FILE=/run/secrets/key] }
+secrets: { key: { environment: SECRET } }`,
+  });
+  await planIn(folder.path, {}, { SECRET: "first" });
+  const [name] = readdirSync(folder.path, { recursive: true }).filter((one) => /key$/.test(one));
+  const reader = openSync(join(folder.path, name), "r");
+  try {
+    await planIn(folder.path, {}, { SECRET: "second" });
+    assertEquals(readFileSync(reader, "utf8"), "first");
+  } finally {
+    closeSync(reader);
+  }
+  assertEquals(readFileSync(join(folder.path, name), "utf8"), "second");
 });
 
 Deno.test("`readPlan()` says why it cannot start a service as it is written", async () => {

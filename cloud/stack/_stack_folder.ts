@@ -2,7 +2,7 @@
 import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { basename, dirname, join, relative, resolve } from "node:path";
 import { makePrivateFolder } from "../../_internal/disk/private_files.ts";
-import { replaceContents } from "../../_internal/disk/replace_contents.ts";
+import { replaceSharedContents } from "../../_internal/disk/replace_contents.ts";
 
 /** The folder beside a Compose file that has one for each project's stack. */
 export const PROJECTS_FOLDER = ".groundwork";
@@ -23,9 +23,9 @@ export function makeIgnoredFolder(path: string): void {
   ignoreFolder(path);
 }
 
-/** Has git ignore all of a folder. */
+/** Has git ignore all of a folder. Several commands may do so at once, before any has its lock. */
 export function ignoreFolder(path: string): void {
-  replaceContents(join(path, IGNORE_FILE), IGNORE_ALL);
+  replaceSharedContents(join(path, IGNORE_FILE), IGNORE_ALL);
 }
 
 export function hasIgnoreFile(folder: string): boolean {

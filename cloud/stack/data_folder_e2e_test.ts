@@ -20,6 +20,37 @@ function stateOf(folder: string): string[] {
   });
 }
 
+Deno.test("commands that make the same folder at the same time all succeed", async () => {
+  using folder = temporaryFolder();
+  const [threads, rounds] = [3, 100];
+  const source = `
+    import { makeIgnoredFolder } from "${import.meta.resolve("./_stack_folder.ts")}";
+    onmessage = ({ data: { path, arrived } }) => {
+      const errors = [];
+      for (let round = 1; round <= ${rounds}; round++) {
+        Atomics.add(arrived, 0, 1);
+        while (Atomics.load(arrived, 0) < round * ${threads});
+        try {
+          makeIgnoredFolder(path + "/" + round + "/.groundwork/shop");
+        } catch (error) {
+          errors.push(error.message);
+        }
+      }
+      postMessage(errors);
+      close();
+    };`;
+  const url = `data:text/javascript,${encodeURIComponent(source)}`;
+  const arrived = new Int32Array(new SharedArrayBuffer(4));
+
+  const errors = await Promise.all(Array.from({ length: threads }, () => {
+    const worker = new Worker(url, { type: "module" });
+    worker.postMessage({ path: folder.path, arrived });
+    return new Promise((resolve) => worker.onmessage = ({ data }) => resolve(data));
+  }));
+  assertEquals(errors.flat(), []);
+  assertEquals(fs.readdirSync(join(folder.path, "1/.groundwork/shop")), [".gitignore"]);
+});
+
 Deno.test("a stack whose folder is deleted shuts down, with a failure", {
   ignore: isWindows(),
 }, async () => {
