@@ -1,9 +1,11 @@
+import { refuseMembers } from "../_internal/refuse_members.ts";
 import { callerClock } from "../_internal/time.ts";
 import { addOnUpdate, assignments, computed, nextVersion } from "./_assignments.ts";
 import { conditionOf, holdsByNothing } from "./_conditions.ts";
 import { event, type Executor } from "./_executor.ts";
 import { CheckedTemplate } from "./_foreign_values.ts";
 import { layOut, listOf, type Selection, type SelectionFields } from "./_mapper.ts";
+import { MISSING_IN_CHANGE } from "./_missing_members.ts";
 import { type Outcome, withRun } from "./_outcome.ts";
 import type { DriverValue } from "./dialect.ts";
 import type { DriverResult } from "./driver.ts";
@@ -140,6 +142,8 @@ export abstract class Change<Row> implements PromiseLike<Outcome<Row>> {
     return this.then().finally(onFinally);
   }
 }
+
+refuseMembers("change", Change.prototype, MISSING_IN_CHANGE);
 
 /** The clauses of an update or a delete. */
 export interface ChangeState {

@@ -1,4 +1,7 @@
 import { checkOptions, oneOf, truthy } from "../_internal/options.ts";
+import { refuseMembers } from "../_internal/refuse_members.ts";
+import { readColumnArguments } from "./_column_arguments.ts";
+import { MISSING_IN_COLUMN } from "./_missing_members.ts";
 import { BAD_QUERY, REFERENCE_RULES } from "./_options.ts";
 import type { ScalarKind, ValueKind } from "./dialect.ts";
 import { DatabaseError } from "./errors.ts";
@@ -145,11 +148,19 @@ export class ColumnBuilder<out T = unknown, out M extends InsertMode = InsertMod
     NonNullable<T>,
     NonNullable<T> extends number | bigint ? "default" : M extends "optional" ? "required" : M
   > {
+    // drizzle's `autoIncrement` is what an integer key does anyway.
+    checkOptions("primaryKey()", arguments[0], { autoIncrement: "any" }, BAD_QUERY);
     return this.#with({ primaryKey: true, notNull: true });
   }
 
   /** Refuses a value that another row has. */
   unique(): ColumnBuilder<T, M> {
+    if (arguments[1]?.nulls === "not distinct") {
+      throw new DatabaseError(
+        "bad_query",
+        "unique() lets NULL repeat: add a constraint with NULLS NOT DISTINCT in a migration",
+      );
+    }
     return this.#with({ unique: true });
   }
 
@@ -197,6 +208,8 @@ export class ColumnBuilder<out T = unknown, out M extends InsertMode = InsertMod
   }
 }
 
+refuseMembers("column", ColumnBuilder.prototype, MISSING_IN_COLUMN);
+
 /** Aliases of a table share these, so that what is known about a column is found out once. */
 const STORED = new WeakMap<TableName, Map<string, StoredColumn>>();
 
@@ -239,19 +252,24 @@ export class Column<out T = unknown, out N extends string = string> extends Sql<
   }
 }
 
-/** A safe integer. */
-export function integer(): ColumnBuilder<number | null, "optional"> {
-  return new ColumnBuilder({ kind: "integer" });
+/** Declares a column of a type that has no options of its own. */
+function plainColumn<T>(kind: ValueKind, given: readonly unknown[]): ColumnBuilder<T, "optional"> {
+  return new ColumnBuilder({ kind, ...readColumnArguments(kind, given).named });
+}
+
+/** A safe integer. As for the other types, the argument is its name in the database. */
+export function integer(...given: [name?: string]): ColumnBuilder<number | null, "optional"> {
+  return plainColumn("integer", given);
 }
 
 /** A 64-bit integer, read as `bigint`. */
-export function bigint(): ColumnBuilder<bigint | null, "optional"> {
-  return new ColumnBuilder({ kind: "bigint" });
+export function bigint(...given: [name?: string]): ColumnBuilder<bigint | null, "optional"> {
+  return plainColumn("bigint", given);
 }
 
 /** A double. */
-export function real(): ColumnBuilder<number | null, "optional"> {
-  return new ColumnBuilder({ kind: "real" });
+export function real(...given: [name?: string]): ColumnBuilder<number | null, "optional"> {
+  return plainColumn("real", given);
 }
 
 /**
@@ -264,20 +282,34 @@ export function real(): ColumnBuilder<number | null, "optional"> {
  * @throws {DatabaseError} With code `bad_query` unless `1 <= precision <= 1000` and
  * `0 <= scale <= precision`.
  */
-export function numeric(precision?: number, scale = 0): ColumnBuilder<string | null, "optional"> {
-  if (precision === undefined) return new ColumnBuilder({ kind: "numeric" });
+export function numeric(
+  ...given:
+    | [precision?: number, scale?: number]
+    | [name: string, options?: { precision?: number; scale?: number }]
+    | [options: { precision?: number; scale?: number }]
+): ColumnBuilder<string | null, "optional"> {
+  const isPositional = typeof given[0] === "number";
+  const { named, options: { precision, scale = 0 } } = readColumnArguments<Digits>(
+    "numeric",
+    isPositional ? [{ precision: given[0], scale: given[1] }] : given,
+    { precision: "any", scale: "any" },
+  );
+  if (precision === undefined) return new ColumnBuilder({ kind: "numeric", ...named });
+
   const fits = Number.isSafeInteger(precision) && precision >= 1 && precision <= MAX_PRECISION &&
     Number.isSafeInteger(scale) && scale >= 0 && scale <= precision;
   if (!fits) throw new DatabaseError("bad_query", "There is no such precision and scale");
-  return new ColumnBuilder({ kind: "numeric", precision, scale });
+  return new ColumnBuilder({ kind: "numeric", precision, scale, ...named });
 }
+
+type Digits = Pick<ColumnDefinition, "precision" | "scale">;
 
 /** PostgreSQL's limit. */
 const MAX_PRECISION = 1_000;
 
 /** Text without NUL. */
-export function text(): ColumnBuilder<string | null, "optional"> {
-  return new ColumnBuilder({ kind: "text" });
+export function text(...given: [name?: string]): ColumnBuilder<string | null, "optional"> {
+  return plainColumn("text", given);
 }
 
 /** One of a few texts; the table gets a check. */
@@ -288,8 +320,8 @@ export function enumeration<const V extends string>(
 }
 
 /** True or false. */
-export function boolean(): ColumnBuilder<boolean | null, "optional"> {
-  return new ColumnBuilder({ kind: "boolean" });
+export function boolean(...given: [name?: string]): ColumnBuilder<boolean | null, "optional"> {
+  return plainColumn("boolean", given);
 }
 
 /** Options of {@linkcode timestamp}. */
@@ -306,10 +338,14 @@ const TIMESTAMP_RULES = { format: oneOf("iso", "datetime", "milliseconds", "seco
 
 /** A moment, to the millisecond, in UTC. See {@linkcode instant} for one to the microsecond. */
 export function timestamp(
-  options: TimestampOptions = {},
+  ...given: [options?: TimestampOptions] | [name: string, options?: TimestampOptions]
 ): ColumnBuilder<Date | null, "optional"> {
-  const { format = "iso" } = checkOptions("timestamp()", options, TIMESTAMP_RULES, BAD_QUERY);
-  return new ColumnBuilder({ kind: format === "iso" ? "timestamp" : format });
+  const { named, options: { format = "iso" } } = readColumnArguments<TimestampOptions>(
+    "timestamp",
+    given,
+    TIMESTAMP_RULES,
+  );
+  return new ColumnBuilder({ kind: format === "iso" ? "timestamp" : format, ...named });
 }
 
 /**
@@ -317,28 +353,28 @@ export function timestamp(
  * what PostgreSQL keeps: for paging by it, and for rows that are changed only if nobody else has. It
  * takes text with a zone, a `Date`, and `Temporal.Instant`.
  */
-export function instant(): ColumnBuilder<string | null, "optional"> {
-  return new ColumnBuilder({ kind: "instant" });
+export function instant(...given: [name?: string]): ColumnBuilder<string | null, "optional"> {
+  return plainColumn("instant", given);
 }
 
 /** A day, as text: `2025-01-15`. It takes `Temporal.PlainDate`, too. */
-export function date(): ColumnBuilder<string | null, "optional"> {
-  return new ColumnBuilder({ kind: "date" });
+export function date(...given: [name?: string]): ColumnBuilder<string | null, "optional"> {
+  return plainColumn("date", given);
 }
 
 /** A time of day, as text: `10:00:00`, with up to six digits after the point. */
-export function time(): ColumnBuilder<string | null, "optional"> {
-  return new ColumnBuilder({ kind: "time" });
+export function time(...given: [name?: string]): ColumnBuilder<string | null, "optional"> {
+  return plainColumn("time", given);
 }
 
 /** A span of time, as text in ISO 8601: `P1DT2H`. It takes `Temporal.Duration`, too. */
-export function interval(): ColumnBuilder<string | null, "optional"> {
-  return new ColumnBuilder({ kind: "interval" });
+export function interval(...given: [name?: string]): ColumnBuilder<string | null, "optional"> {
+  return plainColumn("interval", given);
 }
 
 /** A UUID, as text in small letters. */
-export function uuid(): ColumnBuilder<string | null, "optional"> {
-  return new ColumnBuilder({ kind: "uuid" });
+export function uuid(...given: [name?: string]): ColumnBuilder<string | null, "optional"> {
+  return plainColumn("uuid", given);
 }
 
 /**
@@ -346,27 +382,42 @@ export function uuid(): ColumnBuilder<string | null, "optional"> {
  *
  * @throws {DatabaseError} With code `bad_query` unless it is a whole number from 1 to 10,485,760.
  */
-export function varchar(length: number): ColumnBuilder<string | null, "optional"> {
+export function varchar(
+  ...given:
+    | [length: number]
+    | [name: string, options: { length: number }]
+    | [options: { length: number }]
+): ColumnBuilder<string | null, "optional"> {
+  const { named, options: { length } } = readColumnArguments<{ length: number }>(
+    "varchar",
+    typeof given[0] === "number" ? [{ length: given[0] }] : given,
+    { length: "any" },
+  );
   if (!(Number.isSafeInteger(length) && length >= 1 && length <= MAX_LENGTH)) {
-    throw new DatabaseError("bad_query", `varchar() takes a whole number from 1 to ${MAX_LENGTH}`);
+    throw new DatabaseError(
+      "bad_query",
+      `varchar() takes a whole number from 1 to ${MAX_LENGTH}: give its length, or write text()`,
+    );
   }
-  return new ColumnBuilder({ kind: "text", length });
+  return new ColumnBuilder({ kind: "text", length, ...named });
 }
 
 /** PostgreSQL's limit. */
 const MAX_LENGTH = 10_485_760;
 
 /** Bytes. */
-export function blob(): ColumnBuilder<Uint8Array | null, "optional"> {
-  return new ColumnBuilder({ kind: "blob" });
+export function blob(...given: [name?: string]): ColumnBuilder<Uint8Array | null, "optional"> {
+  return plainColumn("blob", given);
 }
 
 /** Anything that JSON can hold, of the type that the program says. It is not checked. */
-export function json<T>(): ColumnBuilder<T | null, "optional"> {
-  return new ColumnBuilder({ kind: "json" });
+export function json<T>(...given: [name?: string]): ColumnBuilder<T | null, "optional"> {
+  return plainColumn("json", given);
 }
 
 /** A column of SQLite's whose values differ in type. Integers are `bigint`, so each is written back as it was. */
-export function dynamic(): ColumnBuilder<bigint | number | string | Uint8Array | null, "optional"> {
-  return new ColumnBuilder({ kind: "dynamic" });
+export function dynamic(
+  ...given: [name?: string]
+): ColumnBuilder<bigint | number | string | Uint8Array | null, "optional"> {
+  return plainColumn("dynamic", given);
 }

@@ -1,5 +1,6 @@
 import { getOrInsert } from "../_internal/get_or_insert.ts";
 import { checkOptions, integer, truthy } from "../_internal/options.ts";
+import { refuseMembers } from "../_internal/refuse_members.ts";
 import { conditionOf, refuseExtra } from "./_conditions.ts";
 import { event, type Executor } from "./_executor.ts";
 import { CheckedTemplate } from "./_foreign_values.ts";
@@ -13,6 +14,7 @@ import {
   type Selection,
   type SelectionFields,
 } from "./_mapper.ts";
+import { MISSING_IN_SELECT } from "./_missing_members.ts";
 import { BAD_QUERY } from "./_options.ts";
 import { Column } from "./column.ts";
 import type { Dialect, DriverValue, ValueKind } from "./dialect.ts";
@@ -756,6 +758,8 @@ export class Select<F, S extends Scope, J extends boolean> extends SqlSource {
     return new PreparedQuery(this.#executor, this.#compile());
   }
 }
+
+refuseMembers("select", Select.prototype, MISSING_IN_SELECT);
 
 // Awaiting a select does not run it, so code that mistakes it for its rows must get an error.
 for (const name of ["length", "map", "filter", "forEach", "toJSON", "0", Symbol.iterator]) {

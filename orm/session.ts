@@ -1,11 +1,13 @@
 import { type LogEntry as SharedLogEntry, logEntry } from "../_internal/log.ts";
 import { checkOptions, truthy } from "../_internal/options.ts";
+import { refuseMembers } from "../_internal/refuse_members.ts";
 import { systemClock } from "../_internal/time.ts";
 import { activeSpan } from "../_internal/trace/tracer.ts";
 import { refuseExtra } from "./_conditions.ts";
 import type { Executor, Hook, HookEvent, HookMoment } from "./_executor.ts";
 import { ForeignValues } from "./_foreign_values.ts";
 import type { SelectionFields } from "./_mapper.ts";
+import { MISSING_IN_SESSION } from "./_missing_members.ts";
 import { BAD_QUERY } from "./_options.ts";
 import { inStatementSpan, withStatementSpan } from "./_spans.ts";
 import type { Dialect, DriverValue } from "./dialect.ts";
@@ -332,6 +334,8 @@ export abstract class Session implements Executor {
     await this.run(sql`SELECT 1`);
   }
 }
+
+refuseMembers("db", Session.prototype, MISSING_IN_SESSION);
 
 function hookKey(moment: HookMoment, operation: string, { name, options }: TableInfo): string {
   return `${moment} ${operation} ${options.schema ?? ""}.${name}`;

@@ -1,4 +1,6 @@
+import { refuseMembers } from "../_internal/refuse_members.ts";
 import { readDecimals, withKey } from "./_decimal_template.ts";
+import { MISSING_IN_EXPRESSION, MISSING_IN_TAG } from "./_missing_members.ts";
 import type { Dialect, DriverValue, ValueKind } from "./dialect.ts";
 import { DatabaseError } from "./errors.ts";
 
@@ -251,6 +253,8 @@ export class Sql<T = unknown> {
   }
 }
 
+refuseMembers("expression", Sql.prototype, MISSING_IN_EXPRESSION);
+
 /**
  * The names of the tables that an expression is known to read.
  *
@@ -410,6 +414,8 @@ export function sql<T = unknown>(
   }
   return new Sql<T>(chunks);
 }
+
+refuseMembers("sql", sql, MISSING_IN_TAG);
 
 /**
  * Brings a value into the form that a driver takes.

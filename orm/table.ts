@@ -165,6 +165,22 @@ function checkTableOptions(name: string, given: TableOptions): TableOptions {
   return options;
 }
 
+/** drizzle also takes a function that returns the columns. */
+function entriesOf<C extends ColumnMap>(name: string, columns: C): [string, C[string]][] {
+  if (typeof columns !== "function") return Object.entries(columns) as [string, C[string]][];
+  throw new DatabaseError("bad_query", `The table ${name} needs an object of columns`);
+}
+
+/** drizzle has a list in place of the options. */
+function refuseList(name: string, options: TableOptions): TableOptions {
+  if (!Array.isArray(options)) return options;
+  throw new DatabaseError(
+    "bad_query",
+    `The options of the table ${name} are an object, not a list: ` +
+      "write (t) => ({ primaryKey: [t.a, t.b], indexes: [{ columns: [t.c] }], checks: { name } })",
+  );
+}
+
 function checkName(what: string, name: string): void {
   if (name === "" || name.includes("\0")) {
     throw new DatabaseError("bad_query", `A ${what}'s name must not be empty or hold NUL`);
@@ -204,7 +220,7 @@ export function table<const N extends string, C extends ColumnMap>(
   const map = new Map<string, Column>();
   const names = new Set<string>();
   const origin = { name, schema: undefined as string | undefined };
-  for (const [key, builder] of Object.entries(columns)) {
+  for (const [key, builder] of entriesOf(name, columns)) {
     if (!(builder instanceof ColumnBuilder)) {
       throw new DatabaseError(
         "bad_query",
@@ -222,7 +238,7 @@ export function table<const N extends string, C extends ColumnMap>(
   const references = Object.fromEntries(map) as {
     readonly [K in keyof C]: Column<C[K]["valueType"], N>;
   };
-  const resolved = checkTableOptions(name, options?.(references) ?? {});
+  const resolved = checkTableOptions(name, refuseList(name, options?.(references) ?? {}));
   origin.schema = resolved.schema;
   const own = [...map.values()].filter((column) => column.definition.primaryKey);
   if (own.length + (resolved.primaryKey === undefined ? 0 : 1) > 1) {
@@ -262,7 +278,7 @@ export function tableWith(conventions: TableConventions): typeof table {
   const rules = { casing: oneOf(...Object.keys(CASINGS)), schema: "string" } as const;
   const { casing, ...shared } = checkOptions("tableWith()", conventions, rules, guarding("schema"));
   return (name, columns, options) => {
-    const named = Object.entries(columns).map(([key, builder]) => [
+    const named = entriesOf(name, columns).map(([key, builder]) => [
       key,
       casing && builder instanceof ColumnBuilder
         ? builder.named(builder.definition.name ?? CASINGS[casing](key))
@@ -271,7 +287,7 @@ export function tableWith(conventions: TableConventions): typeof table {
     return table(
       name,
       Object.fromEntries(named) as typeof columns,
-      (own) => ({ ...shared, ...options?.(own) }),
+      (own) => ({ ...shared, ...refuseList(name, options?.(own) ?? {}) }),
     );
   };
 }

@@ -4,7 +4,7 @@
  */
 import { getOrInsert } from "../_internal/get_or_insert.ts";
 import { checkOptions } from "../_internal/options.ts";
-import { refuseMembers } from "./_refuse_members.ts";
+import { refuseMembers } from "../_internal/refuse_members.ts";
 import type { AppRequest, ParseBodyOptions, ParsedBody } from "./app_request.ts";
 import type { Context } from "./context.ts";
 import type { Params } from "./router.ts";

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { refuseMembers } from "../_internal/refuse_members.ts";
 import { reportCallback } from "./_callbacks.ts";
 import { callSafely } from "../_internal/call_safely.ts";
 import { systemClock } from "../_internal/time.ts";
@@ -33,7 +34,6 @@ import { Signer } from "./cookies.ts";
 import { type Log, logEntry } from "../_internal/log.ts";
 import { RouteGroup } from "./route_group.ts";
 import { asLazyRequest } from "./server/_http1_request.ts";
-import { refuseMembers } from "./_refuse_members.ts";
 import { finishUpgrade } from "./websocket/_deno_upgrade.ts";
 import { inflated } from "./_inflate.ts";
 import { toBodyError } from "./_body_error.ts";

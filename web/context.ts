@@ -1,3 +1,4 @@
+import { refuseMembers } from "../_internal/refuse_members.ts";
 import { callerClock, type Timer } from "../_internal/time.ts";
 import type { AppRequest } from "./app_request.ts";
 import { bodyFromSource, type StreamSource } from "./body_writer.ts";
@@ -13,7 +14,6 @@ import { contentDisposition } from "./content_disposition.ts";
 import { ownResponse } from "./_decoded_response.ts";
 import { markReported } from "./_logged_errors.ts";
 import { asLazyRequest, markReplacement } from "./server/_http1_request.ts";
-import { refuseMembers } from "./_refuse_members.ts";
 import { linkRequest, middlewareParams } from "./_request_members.ts";
 import { addValue, isSharedField, markStreaming } from "./_headers.ts";
 import { encodeLocation, pathOf, plainQueryValue, queryOf } from "./_path.ts";

@@ -1,5 +1,12 @@
 /** Code that was written for Hono means the same here, or fails with a message that says what to write. */
-import { assert, assertEquals, assertMatch, assertStringIncludes, assertThrows } from "@std/assert";
+import {
+  assert,
+  assertEquals,
+  assertMatch,
+  assertRejects,
+  assertStringIncludes,
+  assertThrows,
+} from "@std/assert";
 import {
   App,
   basicAuth,
@@ -25,6 +32,8 @@ import {
   some,
   timeout,
   timing,
+  validate,
+  verifyJwt,
 } from "./mod.ts";
 
 /** For code that the types refuse, and `deno run` does not. */
@@ -309,6 +318,13 @@ Deno.test("Hono's options and methods are refused with what to write", () => {
     [() => secureHeaders({ xFrameOptions: "DENY" }), '"x-frame-options"'],
     [() => untyped(timeout)(1, new HttpError(408)), "timeout({ timeoutMs, status })"],
     [() => untyped(timing)({ enabled: false }), "except(condition, timing())"],
+    [() => untyped(validate)("json", ok), "validate({ json: schema }"],
   ];
   for (const [habit, advice] of habits) assertThrows(habit, Error, advice);
+});
+
+Deno.test("a token is not signed or verified with a bare secret", async () => {
+  const advice = '{ algorithm: "HS256", key }';
+  await assertRejects(() => signJwt({}, untyped("secret")), TypeError, advice);
+  await assertRejects(() => verifyJwt("a.b.c", untyped("secret")), TypeError, advice);
 });

@@ -1,4 +1,5 @@
 import { getOrInsert } from "../_internal/get_or_insert.ts";
+import { refuseMembers } from "../_internal/refuse_members.ts";
 import { compose } from "./_compose.ts";
 import { markMounted } from "./_mount.ts";
 import {
@@ -12,7 +13,6 @@ import {
   tables,
   withPath,
 } from "./_route_table.ts";
-import { refuseMembers } from "./_refuse_members.ts";
 import { middlewareParams } from "./_request_members.ts";
 import { markReadsRest, readsRest, restOf, restOfPath, withRest } from "./_wildcard_path.ts";
 import type { Context, Middleware, Next, RouteHandler } from "./context.ts";

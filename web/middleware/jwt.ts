@@ -162,12 +162,21 @@ export async function signJwt(
   claims: JwtClaims,
   options: { algorithm: JwtAlgorithm; key: JwtKey; keyId?: string },
 ): Promise<string> {
+  refuseBareSecret("signJwt", "claims", options);
   const { algorithm, key, keyId } = checkOptions("signJwt()", options, SIGN_RULES, SIGN_POLICY);
   const header = { alg: algorithm, typ: "JWT", ...(keyId === undefined ? {} : { kid: keyId }) };
   const text = `${encodeJson(header)}.${encodeJson(claims)}`;
   const own = await importKey(key, algorithm, "sign");
   const signature = await crypto.subtle.sign(schemeOf(algorithm).sign, own, encoder.encode(text));
   return `${text}.${Buffer.from(signature).toString("base64url")}`;
+}
+
+/** Hono's `sign()` and `verify()` take the secret in place of the options. */
+function refuseBareSecret(name: string, first: string, options: unknown): void {
+  if (typeof options !== "string") return;
+  throw new TypeError(
+    `Cannot use ${name}() with a bare secret: write ${name}(${first}, { algorithm: "HS256", key })`,
+  );
 }
 
 function decodeJson(part: string): Record<string, unknown> {
@@ -189,6 +198,7 @@ function decodeJson(part: string): Record<string, unknown> {
  * @throws {TypeError} If the key does not fit the algorithm, or is missing.
  */
 export async function verifyJwt(token: string, options: VerifyJwtOptions): Promise<JwtClaims> {
+  refuseBareSecret("verifyJwt", "token", options);
   options = checkOptions("verifyJwt()", options, VERIFY_RULES, VERIFY_POLICY);
   const algorithms: readonly string[] = [options.algorithm].flat();
   const parts = token.length > MAX_TOKEN_LENGTH ? [] : token.split(".");

@@ -329,6 +329,12 @@ export function validate(
   validators: RouteDescription,
   handler: (context: Context, valid: never) => Response | Promise<Response>,
 ): RouteHandler {
+  if (typeof validators === "string") {
+    throw new TypeError(
+      "Cannot use validate() as middleware: " +
+        "write validate({ json: schema }, (c, { json }) => …) as the route's handler",
+    );
+  }
   const description = checkOptions("validate()", validators, RULES);
   const entries = Object.entries(validators)
     .filter(([name]) => name in READERS) as [keyof RequestValidators, Validator][];

@@ -1,6 +1,6 @@
 /**
- * Makes members that Hono has, and a class here lacks, throw an error that says what to write. The types
- * do not have them.
+ * Makes members that another library has, and a class here lacks, throw an error that says what to write.
+ * The types do not have them.
  */
 export function refuseMembers(
   owner: string,
