@@ -1,6 +1,6 @@
 // @ts-nocheck: this is code that the types refuse, and `deno run` does not
 /** Code that was written for drizzle means the same here, or fails with a message that says what to write. */
-import { assertEquals, assertThrows } from "@std/assert";
+import { assertEquals, assertRejects, assertStringIncludes, assertThrows } from "@std/assert";
 import * as orm from "./mod.ts";
 import { databaseTest } from "./testdata/databases.ts";
 
@@ -111,4 +111,14 @@ Deno.test("`all()` after a condition, which runs a change in drizzle, keeps the 
   await db.insert(users).values([{ name: "Ada" }, { name: "Alan" }]);
   const deleted = await db.delete(users).where(eq(users.id, 1)).returning().all();
   assertEquals(deleted, [{ id: 1, name: "Ada" }]);
+});
+
+databaseTest("an error's `cause` has the database's own code", async (db) => {
+  await db.createTable(users);
+  await db.insert(users).values({ id: 1 });
+  const { code, cause } = await assertRejects(() => db.insert(users).values({ id: 1 }).run());
+  assertEquals(code, "unique");
+  if (db.dialect.name === "sqlite") return assertEquals(cause.errcode, 1555);
+  assertEquals([cause.code, cause.constraint], ["23505", "users_pkey"]);
+  assertStringIncludes(cause.stack, "violates unique constraint");
 });

@@ -70,7 +70,7 @@ async function untilQuiet(lastCount: number, signal: AbortSignal | undefined): P
 
 /**
  * Runs typical statements, one at a time and only while no client of this thread sends any. It does so
- * once in a thread, and takes about half a second of processor time.
+ * once in a thread, and takes less than a second of processor time.
  *
  * @param options The version and the locale of the engine that is served.
  * @param signal Ends it after the statement that is running.

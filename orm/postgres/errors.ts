@@ -38,7 +38,7 @@ export interface ServerFields {
   readonly routine?: string;
 }
 
-/** The server refused something. Every field that it sent is here. */
+/** The server refused something. Every field that it sent is here, and `cause.code` is the SQLSTATE. */
 export class PostgresError extends DatabaseError {
   /** All that the server said. */
   readonly fields: ServerFields;
@@ -51,6 +51,7 @@ export class PostgresError extends DatabaseError {
       constraint: fields.constraint,
       sqlState: fields.sqlState,
       query,
+      cause: causeOf(fields),
     });
     this.fields = fields;
   }
@@ -164,6 +165,11 @@ function codeOf({ sqlState, routine }: ServerFields): DatabaseErrorCode {
   // The schema changed under a prepared statement: the transaction succeeds when it is repeated.
   if (sqlState === "0A000" && routine === "RevalidateCachedQuery") return "serialization";
   return codeOfState(sqlState);
+}
+
+/** The error as `pg` has it, which code that was written for drizzle finds under `cause`. */
+function causeOf({ sqlState, message, ...others }: ServerFields): Error {
+  return Object.assign(new Error(message), { code: sqlState }, others);
 }
 
 function messageOf({ sqlState, routine, message }: ServerFields): string {
