@@ -4,6 +4,8 @@ type Advice = Readonly<Record<string, string>>;
 
 const IMMUTABLE = "leave it out, and keep each result: query = query.where(…)";
 const COMPILE = "write compile()";
+const CHOOSE_ROWS = "choose the rows with a select: where(inArray(table.id, select))";
+const OTHER_TABLE = "name the table with from() or using(), and join it in where()";
 
 export const MISSING_IN_COLUMN: Advice = {
   defaultNow: "write .default(now())",
@@ -59,7 +61,17 @@ export const MISSING_IN_SELECT: Advice = {
   $dynamic: IMMUTABLE,
 };
 
+export const MISSING_IN_PREPARED: Advice = {
+  all: "write find(values)",
+  execute: "write find(values)",
+  get: "write first(values)",
+};
+
 export const MISSING_IN_CHANGE: Advice = {
+  limit: CHOOSE_ROWS,
+  orderBy: CHOOSE_ROWS,
+  innerJoin: OTHER_TABLE,
+  leftJoin: OTHER_TABLE,
   get: "write first()",
   onConflictDoNothing: "write onConflict({})",
   onConflictDoUpdate: "write onConflict({ columns, set })",

@@ -95,10 +95,14 @@ Deno.test("a method that is missing here says what to write", async () => {
     [() => db.select().from(users).get(), "first()"],
     [() => db.select().from(users).execute(), "find()"],
     [() => db.select().from(users).for("update"), "forUpdate()"],
+    [() => db.select().from(users).prepare("all").execute({}), "find(values)"],
+    [() => db.delete(users).limit(1), "inArray("],
+    [() => db.update(users).leftJoin(users), "from() or using()"],
     [() => db.insert(users).values({}).onConflictDoNothing(), "onConflict({})"],
     [() => db.update(users).set({ name: "a" }).get(), "first()"],
   ];
   for (const [call, advice] of cases) assertThrows(call, TypeError, advice);
+  assertThrows(() => db.select().from(users).at(0), orm.DatabaseError, "call find()");
   await db.transaction((tx) => {
     assertThrows(() => tx.rollback(), TypeError, "throw an error");
     return Promise.resolve();

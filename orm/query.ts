@@ -14,7 +14,7 @@ import {
   type Selection,
   type SelectionFields,
 } from "./_mapper.ts";
-import { MISSING_IN_SELECT } from "./_missing_members.ts";
+import { MISSING_IN_PREPARED, MISSING_IN_SELECT } from "./_missing_members.ts";
 import { BAD_QUERY } from "./_options.ts";
 import { Column } from "./column.ts";
 import type { Dialect, DriverValue, ValueKind } from "./dialect.ts";
@@ -203,6 +203,8 @@ export class PreparedQuery<Row> {
     for await (const batch of batches) yield* map(batch) as Row[];
   }
 }
+
+refuseMembers("prepared", PreparedQuery.prototype, MISSING_IN_PREPARED);
 
 function execute(
   executor: Executor,
@@ -761,8 +763,20 @@ export class Select<F, S extends Scope, J extends boolean> extends SqlSource {
 
 refuseMembers("select", Select.prototype, MISSING_IN_SELECT);
 
+const ARRAY_METHODS = [
+  "at",
+  "every",
+  "filter",
+  "flatMap",
+  "forEach",
+  "map",
+  "reduce",
+  "slice",
+  "some",
+];
+
 // Awaiting a select does not run it, so code that mistakes it for its rows must get an error.
-for (const name of ["length", "map", "filter", "forEach", "toJSON", "0", Symbol.iterator]) {
+for (const name of [...ARRAY_METHODS, "length", "toJSON", "0", Symbol.iterator]) {
   Object.defineProperty(Select.prototype, name, {
     configurable: true,
     get() {
