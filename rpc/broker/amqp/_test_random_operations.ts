@@ -11,6 +11,9 @@
  *
  * Two pairs of features are left out, since RabbitMQ 3.10 only acts on them at the queue's next
  * operation: cancelling a single active consumer, and an expired message that has the top priority.
+ *
+ * No queue's name is used twice. RabbitMQ 3.10 confirms the deletion of a quorum queue before its process
+ * has ended, and closes a connection that declares the same name meanwhile (`cluster_not_formed`).
  */
 import { assertEquals } from "@std/assert";
 import { sleep, systemClock } from "../../../_internal/time.ts";
@@ -20,6 +23,7 @@ import { deathsOf } from "./_dead_letter.ts";
 import { type FieldTable, fingerprint } from "./_fields.ts";
 import { decodeProperties } from "./_message.ts";
 import type { Fields, MethodName } from "./_methods.ts";
+import { isChannelError } from "./errors.ts";
 
 const QUEUES = ["q0", "q1", "q0.dead", "q1.dead"];
 const EXCHANGES = ["direct", "topic", "fanout", "headers"];
@@ -67,26 +71,29 @@ function describe(method: Received): string {
 }
 
 /** Runs a step, and returns what follows from it, once that has stopped changing or is `expected`. */
-async function observe(client: AmqpClient, step: Step, isQuorum: boolean, expected?: string[]) {
+async function observe(client: AmqpClient, step: Step, episode: Episode, expected?: string[]) {
+  const { isQuorum, queues } = episode;
   const seen: Received[] = [];
   const errors: string[] = [];
   try {
     const response = await step.run(client);
     seen.push(...client.skipped.splice(0), ...response ? [response as Received] : []);
   } catch (error) {
-    errors.push((error as { code: string }).code);
+    // After any other failure, opening the channel fails too, and would hide the reason.
+    if (!isChannelError(error)) throw error;
+    errors.push(error.code);
     await client.call(step.channel, "channel.open");
     if (step.channel === TRANSACTIONAL) await client.call(step.channel, "tx.select");
   }
   const end = systemClock.monotonic() + 30_000;
   let last: string[] | undefined;
   while (true) {
-    for (const queue of QUEUES) {
+    for (const queue of queues) {
       client.send(step.channel, "queue.declare", { queue, passive: true });
     }
     const counts: string[] = [];
     seen.push(...client.skipped.splice(0));
-    while (counts.length < QUEUES.length) {
+    while (counts.length < queues.length) {
       const method = await client.next();
       // RabbitMQ counts a `basic.get` of a quorum queue as a consumer.
       if (method.name !== "queue.declare-ok") seen.push(method);
@@ -119,12 +126,20 @@ class Episode {
   #singleActive: string[] = [];
 
   readonly isQuorum: boolean;
+  readonly queues: readonly string[];
+  readonly #seed: number;
   readonly #manage: Manage | undefined;
 
   constructor(seed: number, manage: Manage) {
     this.isQuorum = seed % 3 === 1;
     this.#manage = seed % 3 === 2 ? manage : undefined;
     this.#random = seeded(seed);
+    this.#seed = seed;
+    this.queues = QUEUES.map((queue) => this.#nameOf(queue));
+  }
+
+  #nameOf(queue: string): string {
+    return `${this.#seed}-${queue}`;
   }
 
   #pick<Item>(items: readonly Item[]): Item {
@@ -138,7 +153,7 @@ class Episode {
   setUp(): (client: AmqpClient) => Promise<void> {
     const durable = this.#random(2) === 0 || this.isQuorum;
     const alternate = this.#maybe(2, "fanout");
-    const queues = QUEUES.map((queue) => ({
+    const queues = this.queues.map((queue) => ({
       queue,
       durable,
       arguments: queue.endsWith("dead") ? {} : {
@@ -187,7 +202,7 @@ class Episode {
     for (let channel = 2; channel <= PROBING; channel++) {
       await client.call(channel, "channel.close");
     }
-    for (const queue of QUEUES) await client.call(1, "queue.delete", { queue });
+    for (const queue of this.queues) await client.call(1, "queue.delete", { queue });
     for (const exchange of EXCHANGES) await client.call(1, "exchange.delete", { exchange });
     for (const name of ["p0", "p1"]) await this.#manage?.(client, "DELETE", name);
     client.skipped.length = 0;
@@ -213,10 +228,12 @@ class Episode {
 
   #publish(channel: number): Step {
     const exchange = this.#pick(["", "", ...EXCHANGES]);
-    const routingKey = this.#pick(exchange === "" ? ["q0", "q0", "q1", "q1", "none"] : KEYS);
+    const routingKey = exchange === ""
+      ? this.#nameOf(this.#pick(["q0", "q0", "q1", "q1", "none"]))
+      : this.#pick(KEYS);
     const fields = { exchange, routingKey, mandatory: this.#random(2) === 0 };
     const properties = {
-      headers: { ...this.#headers(), CC: this.#maybe(10, [this.#pick(["a", "q1"])]) },
+      headers: { ...this.#headers(), CC: this.#maybe(10, [this.#pick(["a", this.#nameOf("q1")])]) },
       priority: this.#maybe(2, this.#random(5)),
       deliveryMode: 1 + this.#random(2),
       expiration: this.#maybe(12, this.#pick([this.#hasPriorities ? "800000" : "0", "900000"])),
@@ -235,7 +252,7 @@ class Episode {
     const isQueue = this.#random(3) > 0;
     const fields = {
       ...isQueue
-        ? { exchange: source, queue: this.#pick(["q0", "q1"]) }
+        ? { exchange: source, queue: this.#nameOf(this.#pick(["q0", "q1"])) }
         : { source, destination: this.#pick(EXCHANGES) },
       routingKey: this.#pick(PATTERNS),
       arguments: source === "headers"
@@ -253,7 +270,7 @@ class Episode {
       "max-length-bytes": this.#maybe(3, this.#random(100)),
     };
     const policy = this.#maybe(2, {
-      pattern: this.#pick(["^q0$", "^q.$"]),
+      pattern: this.#pick(["-q0$", "-q.$"]),
       priority: Number(name[1]),
       definition,
     });
@@ -265,10 +282,11 @@ class Episode {
     const [name, values] = this.#pick(ODD_ARGUMENTS);
     const table = { "x-queue-type": this.#maybe(2, "quorum"), [name]: this.#pick<unknown>(values) };
     const flags = { durable: this.#random(6) > 0, autoDelete: this.#random(6) === 0 };
-    const fields = { queue: "odd", ...flags, arguments: table as FieldTable };
+    const queue = this.#nameOf(`odd${this.#count++}`);
+    const fields = { queue, ...flags, arguments: table as FieldTable };
     const run = async (client: AmqpClient) => {
       await client.call(PROBING, "queue.declare", fields);
-      await client.call(PROBING, "queue.delete", { queue: "odd" });
+      await client.call(PROBING, "queue.delete", { queue });
     };
     return { channel: PROBING, title: `declare ${JSON.stringify(fields)}`, run };
   }
@@ -281,9 +299,12 @@ class Episode {
     if (roll < 35 && this.#mayCommit) return this.#publish(COMMITTING);
     if (roll < 37) return this.#method(COMMITTING, this.#pick(["tx.commit", "tx.rollback"]));
     if (roll < 42) return this.#bind();
-    if (roll < 43) return this.#method(CONFIRMING, "queue.purge", { queue: this.#pick(QUEUES) });
+    if (roll < 43) {
+      return this.#method(CONFIRMING, "queue.purge", { queue: this.#pick(this.queues) });
+    }
     const index = this.#random(SOURCES.length);
-    const [channel, queue, state] = [index + 3, SOURCES[index]!, this.#channels[index]!];
+    const queue = this.#nameOf(SOURCES[index]!);
+    const [channel, state] = [index + 3, this.#channels[index]!];
     const { consumers, unsettled, uncommitted } = state;
     if (this.isQuorum && !queue.endsWith("dead") && roll < 59) {
       return this.#method(channel, "basic.get", { queue });
@@ -291,7 +312,7 @@ class Episode {
     if (roll < 47) return this.#method(channel, "basic.qos", { prefetchCount: this.#random(4) });
     // Among several, the successor of a single active consumer is not defined.
     const isRival = (other: number) =>
-      this.#singleActive.includes(queue) ? SOURCES[other] === queue : other === index;
+      this.#singleActive.includes(queue) ? SOURCES[other] === SOURCES[index] : other === index;
     const rivals = this.#channels.flatMap((one, other) => isRival(other) ? one.consumers : []);
     if (roll < 51 && rivals.length < 2) {
       const noAck = this.#random(8) === 0;
@@ -341,7 +362,10 @@ class Episode {
   }
 }
 
-/** Compares an episode of 500 operations, and returns the number of its deliveries. */
+/**
+ * Compares an episode of 500 operations, and returns the number of its deliveries.
+ * After a failure the clients and their virtual host are in no state for another episode.
+ */
 export async function compareEpisode(
   seed: number,
   ours: AmqpClient,
@@ -352,19 +376,27 @@ export async function compareEpisode(
   const setUp = episode.setUp();
   const titles: string[] = [];
   let deliveries = 0;
-  for (const client of [ours, theirs]) await setUp(client);
-  try {
-    while (titles.length < STEPS_PER_EPISODE) {
-      const step = episode.next();
-      titles.push(`${step.channel}: ${step.title}`);
-      const { seen, lines } = await observe(ours, step, episode.isQuorum);
-      const message = `seed ${seed}, step ${titles.length}, after\n${titles.slice(-6).join("\n")}`;
-      assertEquals(lines, (await observe(theirs, step, episode.isQuorum, lines)).lines, message);
-      episode.note(seen);
-      deliveries += seen.filter(({ name }) => /deliver|get-ok/.test(name)).length;
+
+  const place = () => `seed ${seed}, step ${titles.length}, after\n${titles.slice(-6).join("\n")}`;
+  async function on<Result>(client: AmqpClient, run: (client: AmqpClient) => Promise<Result>) {
+    try {
+      return await run(client);
+    } catch (cause) {
+      const side = client === ours ? "Our broker" : "RabbitMQ";
+      throw new Error(`${side} has failed with "${cause}" at ${place()}`, { cause });
     }
-  } finally {
-    for (const client of [ours, theirs]) await episode.tearDown(client);
   }
+
+  for (const client of [ours, theirs]) await on(client, setUp);
+  while (titles.length < STEPS_PER_EPISODE) {
+    const step = episode.next();
+    titles.push(`${step.channel}: ${step.title}`);
+    const { seen, lines } = await on(ours, (client) => observe(client, step, episode));
+    const other = await on(theirs, (client) => observe(client, step, episode, lines));
+    assertEquals(lines, other.lines, place());
+    episode.note(seen);
+    deliveries += seen.filter(({ name }) => /deliver|get-ok/.test(name)).length;
+  }
+  for (const client of [ours, theirs]) await on(client, () => episode.tearDown(client));
   return deliveries;
 }

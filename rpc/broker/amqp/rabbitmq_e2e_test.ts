@@ -27,9 +27,13 @@ Deno.test({
         const request = new Request(url, { method, headers, body: JSON.stringify(body) });
         await (await (client === ours ? broker.fetch(request) : fetch(request))).text();
       };
-      while (seed < 200 && differences.length < 3) {
-        await compareEpisode(seed++, ours, theirs, manage)
-          .then((count) => deliveries += count, (error) => differences.push(error.message));
+      try {
+        while (seed < 200 && differences.length < 3) {
+          const count = await compareEpisode(seed++, ours, theirs, manage);
+          deliveries += count;
+        }
+      } catch (error) {
+        differences.push((error as Error).message);
       }
     }));
     assert(differences.length === 0, differences.join("\n"));
