@@ -431,3 +431,15 @@ Deno.test("`Timers` tells the next due time, `unseat()` ends one node's candidac
     8_080,
   ], []]);
 });
+
+Deno.test("A replica goes once its replacement serves, even if that one's node is drained too", () => {
+  const drained = (replacement: Partial<Replica>) =>
+    new Scene({ wanted: 2 }).node("a", { isDraining: true }).node("b", { isDraining: true })
+      .replica("first")
+      .replica("waits", { ...UNPLACED, serial: 2, waitsFor: "a is drained; b is drained" }, null)
+      .replica("second", { slot: 2 })
+      .replica("replacement", { slot: 2, serial: 2, node: "b", ...replacement });
+
+  assertEquals(drained({}).plan(), ["web-2: Stopping release 1 on a: its replacement is ready"]);
+  assertEquals(drained(STARTING).plan(), ["web-2: Ready on b with release 1"]);
+});

@@ -81,11 +81,15 @@ export class ReplicaSet {
     return others.some((other) => this.#pass.state.isServing(other));
   }
 
-  /** Whether a replica of the right release serves in a slot, even one that must leave a drained node. */
-  isCurrent(slot: Slot): boolean {
+  /**
+   * Whether a replica of the right release serves in a slot, even one that must leave a drained node. Of those that
+   * must leave, only the ones newer than `afterSerial` count.
+   */
+  isCurrent(slot: Slot, afterSerial = -1): boolean {
     return this.isSettled(slot) ||
       slot.others.some((other) =>
-        other.release === this.#release.number && this.#pass.state.isServing(other)
+        other.release === this.#release.number && other.serial > afterSerial &&
+        this.#pass.state.isServing(other)
       );
   }
 
@@ -169,7 +173,7 @@ export class ReplicaSet {
 
   #whyItGoes(slot: Slot, other: Replica): string | undefined {
     const hasFailed = this.#pass.state.release(other.app, other.release)?.failure !== undefined;
-    if (other.release === this.#release.number ? this.isSettled(slot) : this.isCurrent(slot)) {
+    if (this.isCurrent(slot, other.release === this.#release.number ? other.serial : -1)) {
       return hasFailed ? "its release has failed" : "its replacement is ready";
     }
     if (this.#pass.state.status.get(other.id)?.state === "exited") return "it has exited";
