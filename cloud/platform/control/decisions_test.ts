@@ -443,3 +443,22 @@ Deno.test("A replica goes once its replacement serves, even if that one's node i
   assertEquals(drained({}).plan(), ["web-2: Stopping release 1 on a: its replacement is ready"]);
   assertEquals(drained(STARTING).plan(), ["web-2: Ready on b with release 1"]);
 });
+
+Deno.test("An update that waits behind a replica's move from a drained node fails in time", () => {
+  const moving = (secondRelease: number) =>
+    new Scene({ ...UPDATE, wanted: 2 }).release(2, {}, { monitorMs: 0 })
+      .node("a", { isDraining: true }).node("b", { isDraining: true })
+      .replica("first", { release: 2 })
+      .replica(
+        "waits",
+        { ...UNPLACED, release: 2, serial: 2, waitsFor: "a is drained; b is drained" },
+        null,
+      )
+      .replica("second", { slot: 2, release: secondRelease });
+
+  assertEquals(moving(1).plan(8_999), []);
+  assertEquals(moving(1).plan(9_000), [
+    "web: Rolled back to release 1: in release 2, web-1 was not ready within 9 s: a is drained; b is drained",
+  ]);
+  assertEquals(moving(2).plan(9_000), ["web: Release 2 is current"]);
+});

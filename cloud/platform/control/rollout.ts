@@ -89,10 +89,12 @@ export function endRollout(
   }
   const isProven = app.rollout!.previous.release === 0 ||
     set.slots.some((slot) => set.isCurrent(slot));
+  // Slots change one at a time, so a replica that cannot leave a drained node holds up those that wait their turn.
+  const hasQueue = set.slots.some((slot) => !slot.keeper && !set.isCurrent(slot));
   let isDone = true;
   for (const slot of set.slots) {
     const { keeper } = slot;
-    if (set.isCurrent(slot)) continue;
+    if (hasQueue ? set.isSettled(slot) : set.isCurrent(slot)) continue;
     // A replica that merely has no room does not hold up a release that has shown that it works.
     if (keeper && !keeper.node && isProven && !slot.isClearing && !set.isCovered(slot)) continue;
     isDone = false;
