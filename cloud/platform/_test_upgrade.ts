@@ -6,6 +6,7 @@ import { makeRootfs } from "../container/_test_sandbox.ts";
 import { type Machine, SANDBOX, startCluster } from "./_test_machines.ts";
 import type { StatusReport } from "./api.ts";
 import { CLI, releasedCli } from "./cluster/_test_commands.ts";
+import { NODE_LEVEL } from "./control/state.ts";
 import { writeTree } from "./manifest/_test_projects.ts";
 
 const PROJECT = `${SANDBOX}/shop`;
@@ -31,7 +32,12 @@ volumes: { data: }`,
 };
 
 Deno.test("A rolling upgrade", async () => {
-  const machines = await startCluster(releasedCli(setting("GROUNDWORK_RELEASED")!));
+  const released = setting("GROUNDWORK_RELEASED")!;
+  const { NODE_LEVEL: releasedLevel = 1 } = await import(
+    `${released}/cloud/platform/control/state.ts`
+  );
+  // On a busy machine, a restart outlasts the default timeout, and the node's replicas would move.
+  const machines = await startCluster(releasedCli(released), "--node-timeout=300");
   const [first] = machines as [Machine];
   await makeRootfs(`${PROJECT}/root`);
   writeTree(PROJECT, FILES);
@@ -66,7 +72,7 @@ Deno.test("A rolling upgrade", async () => {
     await machine.platform("init");
     await eventually(async () => (await answers(8_001)).every((text) => text.endsWith("db-1\n")));
     assertEquals([await answers(8_001), await layout()], before, `after ${machine.name}`);
-    if (machine === first) {
+    if (machine === first && releasedLevel < NODE_LEVEL) {
       assertMatch((await first.attempt(staging)).err, /Upgrade or remove it first/);
     }
   }
