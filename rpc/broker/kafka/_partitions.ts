@@ -119,7 +119,23 @@ export class Partitions {
     const { store } = this.#replication;
     await this.#clean(store.log(METADATA_LOG), METADATA_CONFIGS).catch(onError);
     await this.#clean(store.log(COORDINATOR_LOG), COORDINATOR_CONFIGS).catch(onError);
-    for (const topic of this.#topics.all()) {
+    await this.#maintainTopics(this.#topics.all(), signal, onError);
+  }
+
+  /** Maintains only the topics that are compacted. */
+  async compact(signal: AbortSignal, onError: (error: unknown) => void): Promise<void> {
+    const compacted = this.#topics.all().filter((topic) =>
+      configOf(this.#topics.configsOf(topic), "cleanup.policy").includes("compact")
+    );
+    await this.#maintainTopics(compacted, signal, onError);
+  }
+
+  async #maintainTopics(
+    topics: readonly Topic[],
+    signal: AbortSignal,
+    onError: (error: unknown) => void,
+  ): Promise<void> {
+    for (const topic of topics) {
       for (const name of logNamesOf(topic)) {
         await turnIfDue(8);
         if (signal.aborted || !this.#topics.byId(topic.id)) break;

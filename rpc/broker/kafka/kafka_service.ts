@@ -49,7 +49,8 @@ export interface KafkaStats {
   bufferedBytes: number;
 }
 
-const MAINTENANCE_MS = 30_000;
+/** Kafka's `log.cleaner.backoff.ms`. All other maintenance runs every second time. */
+const COMPACTION_MS = 15_000;
 const VERSIONS = Object.values(APIS).map(({ key, versions: [min, max] }) => ({ key, min, max }));
 
 /** Kafka 3 has the protocol as a preview, which a config turns on. */
@@ -75,6 +76,8 @@ export class KafkaService implements AsyncDisposable {
   #advertised: Partial<BrokerAddress> = {};
   #maintaining: Promise<void> = Promise.resolve();
   #nextMaintenance: Promise<void> | undefined;
+  /** Whether the next maintenance does more than compaction. */
+  #isAllDue = false;
 
   /** Reads the topics and groups, and finishes the transactions that were cut short. */
   constructor(options: KafkaServiceOptions) {
@@ -182,7 +185,9 @@ export class KafkaService implements AsyncDisposable {
       if (group === groupOf(COORDINATOR_LOG)) coordinator.find();
     });
     signal.addEventListener("abort", stop);
-    this.#timer = clock.every(MAINTENANCE_MS, () => void this.maintain()).unref();
+    let ticks = 0;
+    const tick = () => void (++ticks % 2 === 0 ? this.maintain() : this.#queueMaintenance());
+    this.#timer = clock.every(COMPACTION_MS, tick).unref();
   }
 
   /**
@@ -267,10 +272,21 @@ export class KafkaService implements AsyncDisposable {
 
   /** Applies retention and compaction, and expires groups. It also runs every 30 seconds. */
   maintain(): Promise<void> {
+    this.#isAllDue = true;
+    return this.#queueMaintenance();
+  }
+
+  #queueMaintenance(): Promise<void> {
     return this.#nextMaintenance ??= this.#maintaining = this.#maintaining.then(async () => {
+      const isAllDue = this.#isAllDue;
+      this.#isAllDue = false;
       this.#nextMaintenance = undefined;
-      if (this.#closed.signal.aborted) return;
-      await this.#partitions.maintain(this.#closed.signal, (error) => this.#report(error));
+      const { signal } = this.#closed;
+      if (signal.aborted) return;
+
+      const onError = (error: unknown) => this.#report(error);
+      if (!isAllDue) return await this.#partitions.compact(signal, onError);
+      await this.#partitions.maintain(signal, onError);
       this.#coordinator.find()?.groups.expire();
       this.#coordinator.find()?.transactions.expire();
       await this.#topics.sweep();

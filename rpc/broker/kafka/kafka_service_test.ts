@@ -203,6 +203,28 @@ Deno.test("a topic's configs take effect or are refused by name", async () => {
   assertEquals(broker.warnings, []);
 });
 
+Deno.test("compaction runs every 15 seconds, and the retention of other topics every 30", async () => {
+  const clock = new ManualClock();
+  await using broker = testBroker({ clock });
+  const { client } = broker;
+  await client.createTopic("brief", { configs: { "retention.ms": 1000 } });
+  await client.createTopic("t", { configs: { "cleanup.policy": "compact", "segment.ms": 1000 } });
+  const producer = client.producer();
+  for (const topic of ["brief", "t"]) {
+    for (const value of ["1", "2"]) {
+      await producer.send(topic, { key: "a", value, timestamp: clock.now() });
+    }
+  }
+
+  await clock.advance(15_000);
+  await until(async () => (await values(client)).length === 1);
+  assertEquals([await values(client), await values(client, "brief")], [["2"], ["1", "2"]]);
+
+  await clock.advance(15_000);
+  await until(async () => (await client.topics(["brief"]))[0]!.partitions[0]!.startOffset === 2);
+  assertEquals(broker.warnings, []);
+});
+
 Deno.test("a topic that is created again has no records and no offsets", async () => {
   await using broker = testBroker({ autoCreateTopics: false, limits: { maxPartitions: 3 } });
   const { client } = broker;
