@@ -11,7 +11,7 @@ import {
   TinyLfuCache,
 } from "./mod.ts";
 import { RedisServer } from "./redis/mod.ts";
-import { RedisClient } from "./redis_client/mod.ts";
+import { RedisClient, RedisCluster } from "./redis_client/mod.ts";
 
 const TTL_MS = 3_600_000;
 
@@ -76,6 +76,12 @@ Deno.test("`session()` keeps sessions in Redis, with a TTL", async () => {
     const leftMs = await redis.pttl(`session:${id}`);
     assert(leftMs > 0 && leftMs <= TTL_MS);
   });
+});
+
+Deno.test("`session()` keeps sessions in a Redis cluster", async () => {
+  await using cluster = await RedisServer.startCluster({ nodes: 3 });
+  await using redis = await RedisCluster.connect(cluster.urls);
+  await checkStore(redis, async (id) => assert(await redis.pttl(`session:${id}`) > 0));
 });
 
 Deno.test("`session()` refuses a `TieredCache`, whose local copy would outlive a logout", () => {

@@ -3,7 +3,7 @@ import { checkOptions, describeValue, type OptionPolicy, type Rule } from "../_i
 import { BAD_QUERY } from "./_options.ts";
 import { DatabaseError } from "./errors.ts";
 
-/** What a type was called with. */
+/** The arguments of a type, once they are checked. */
 export interface ColumnArguments<Options> {
   /** Empty without a name. */
   readonly named: { readonly name?: string };
