@@ -177,6 +177,11 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
     if (cluster.members.some(({ lost }) => lost !== undefined) || cluster.hasRotted) {
       return undefined;
     }
+    // So is the first, in a group that has shrunk to two voters.
+    const isPair = ({ replica }: SimulatedMember) =>
+      replica?.core.status().confState.voters.length === 2;
+    if (cluster.members.some(isPair)) return undefined;
+
     return onMember((member) => {
       member.kill(false);
       cluster.hasRotted = member.disk.rot(/\.(wal|snap)$/);

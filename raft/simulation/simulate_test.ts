@@ -34,6 +34,12 @@ Deno.test("simulate() does each kind of fault alone, and knows no others", () =>
   assertThrows(() => simulate({ seed: 1, kinds: ["fire"] }), RangeError, 'no fault "fire"');
 });
 
+Deno.test("simulate() damages no log in a group of two voters, which could not recover", () => {
+  for (let seed = 0; seed < 3; seed++) {
+    assertEquals(simulate({ seed, members: 2, kinds: ["rot"] }).violation, undefined);
+  }
+});
+
 Deno.test("a single member serves no stale read after a restart", () => {
   for (let seed = 0; seed < SEEDS / 2; seed++) {
     const kinds = ["kill", "power", "blackout", "slow_disk", "full_disk"];
