@@ -203,7 +203,6 @@ function define(
     case "userMapping":
     case "createOperatorFamily":
     case "createOperatorClass":
-    case "createLanguage":
       return defineServerObject(backend, node);
     case "createRange":
       return createRange(backend, node);

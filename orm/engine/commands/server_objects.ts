@@ -151,9 +151,5 @@ export function defineServerObject(backend: CommandContext, node: ServerDefiniti
       return void createFamily(backend, node);
     case "createOperatorClass":
       return createClass(backend, node);
-    case "createLanguage":
-      // Dumps of old servers create PL/pgSQL.
-      if (node.name !== "plpgsql") throw unsupported(`language "${node.name}"`);
-      if (!node.replace) throw new SqlError("42710", `language "${node.name}" already exists`);
   }
 }

@@ -3,8 +3,8 @@
 import { NULL } from "../analyzer/coercion.ts";
 import { checkReplicaIdentity } from "../catalog/publications.ts";
 import type { Expr } from "../plan/expr.ts";
-import { evaluate, isConstant, unfoldedParts } from "../planner/folding.ts";
-import { type Action, outcomeSlots, type Plan } from "../plan/plan.ts";
+import { evaluate, isComputable, isConstant, unfoldedParts } from "../planner/folding.ts";
+import { type Action, isVolatile, outcomeSlots, type Plan } from "../plan/plan.ts";
 import { SqlError } from "../sql_error.ts";
 import type { Of } from "../syntax/ast.ts";
 import type { Code } from "./code_builder.ts";
@@ -21,6 +21,11 @@ function mergedTwice(): SqlError {
   return new SqlError("21000", "MERGE command cannot affect row a second time", {
     hint: "Ensure that not more than one source row matches any one target row.",
   });
+}
+
+/** Whether PostgreSQL computes it while it plans the statement for the values of its parameters. */
+function isComputedEarly(expr: Expr): boolean {
+  return expr.kind === "call" && isComputable(expr, "param");
 }
 
 class ModifyCompiler {
@@ -47,7 +52,19 @@ class ModifyCompiler {
       if (affected) yield ${result}; ${c.tick(8)}`;
     const loop = c.forEach(plan.inputs[0]!, each);
     return (locks ? c.js`const locker = new ${RowLocker}(x, ${plan.table});` : "") +
-      this.#withTriggers(loop);
+      this.#checkListedRows() + this.#withTriggers(loop);
+  }
+
+  /** Makes a bad value in any row of VALUES fail before the first row uses up a sequence value. */
+  #checkListedRows(): Code {
+    const { c, plan: { inputs: [input], actions } } = this;
+    if (input!.kind !== "values") return "";
+
+    const listed = input!.rows.flat();
+    const shared = actions.flatMap(({ values }) => [...values.values()]);
+    const early = listed.filter(isComputedEarly);
+    if (early.length === 0 || !(shared.some(isVolatile) || listed.some(isVolatile))) return "";
+    return c.js`for (const expr of ${early}) ${evaluate}(expr, x.params);`;
   }
 
   #withTriggers(loop: Code): Code {
@@ -108,11 +125,19 @@ class ModifyCompiler {
 
   #insert(action: Action): Code {
     const { c, plan } = this;
-    // As in PostgreSQL, a bad constant fails before a default uses up a sequence value.
-    const values = plan.table.columns.map((_, i) => action.values.get(i) ?? NULL)
-      .map((one) => isConstant(one) ? c.constant(c.kept(evaluate(one))) : c.expr(one));
-    return c
-      .js`action = "INSERT"; if (row = yield* ${this.#writer}.prepareInsert([${values.join()}], ${
+    // As in PostgreSQL, a bad constant or parameter fails before a default uses up a sequence value.
+    const early: Code[] = [];
+    const values = plan.table.columns.map((_, i) => {
+      const value = action.values.get(i) ?? NULL;
+      if (isConstant(value)) return c.constant(c.kept(evaluate(value)));
+      if (!isComputedEarly(value)) return c.expr(value);
+
+      const local = c.local();
+      early.push(`${local} = ${c.expr(value)};`);
+      return local;
+    });
+    return c.js`action = "INSERT"; ${early.join(" ")}
+    if (row = yield* ${this.#writer}.prepareInsert([${values.join()}], ${
       this.#admission(action)
     })) {
       ${this.#check(action, "row")}

@@ -268,6 +268,18 @@ function extension(p: Parser): Definition {
   return { kind: "createExtension", ...head, schema, version, cascade: cascade !== undefined };
 }
 
+/** Without a handler, CREATE LANGUAGE is an old way to install the language's extension. */
+function language(p: Parser, replace: boolean): Definition {
+  return {
+    kind: "createExtension",
+    name: identifier(p),
+    ifNotExists: replace,
+    schema: undefined,
+    version: undefined,
+    cascade: false,
+  };
+}
+
 function schemaElements(p: Parser): Definition[] {
   const elements = [];
   for (let verb; (verb = p.choose("create", "grant"));) {
@@ -346,10 +358,9 @@ export function create(p: Parser): Tagged {
     server: createForeignServer,
     "operator class": createOperatorClass,
     "operator family": createOperatorFamily,
-    language: () => ({ kind: "createLanguage", name: optionValue(p), replace }),
+    language: () => language(p, replace),
   };
   const definition = rules[kind]?.(p) ?? p.fail();
-  // Without a handler, it is an old way to install the language's extension.
   if (kind === "language") return { tag: "CREATE EXTENSION", definition };
   return {
     tag: `CREATE ${tagNoun(kind)}${

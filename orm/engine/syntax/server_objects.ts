@@ -1,4 +1,4 @@
-// Foreign-data wrappers, servers and user mappings, operator classes and families, and CREATE LANGUAGE.
+// Foreign-data wrappers, servers and user mappings, and operator classes and families.
 import { SqlError } from "../sql_error.ts";
 import type { RoleSpec } from "./access_ast.ts";
 import type { Name, Optional, TypeName } from "./ast.ts";
@@ -61,8 +61,7 @@ export type ServerDefinition =
     type: TypeName;
     members: ClassMember[];
   }
-    & Optional<{ family: Name }>
-  | { kind: "createLanguage"; name: string; replace: boolean };
+    & Optional<{ family: Name }>;
 
 /** `OPTIONS (name 'value', …)`, if it comes next. */
 export function genericOptions(p: Parser): Record<string, string> {
