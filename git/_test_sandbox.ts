@@ -142,6 +142,8 @@ export class Sandbox {
       if (kind === "folder") Deno.mkdirSync(full);
       if (spare !== undefined) Deno.linkSync(spare, full);
       if (kind !== "file") continue;
+      // Git makes its packs read-only, and only root may write to such a file.
+      if (spare !== undefined) Deno.chmodSync(full, 0o600);
       Deno.writeFileSync(full, Buffer.from(content, "latin1"));
       if (info === undefined) continue;
       Deno.chmodSync(full, info.mode! & 0o777);
