@@ -181,7 +181,8 @@ function findPostgres({ services }: Stack, wanted: string | null): Service {
   if (servers.length === 0) throw new Error("Snapshots are of PostgreSQL, and none runs.");
   if (wanted === null && servers.length === 1) return servers[0]!;
   if (wanted !== null && names.includes(wanted)) return servers[names.indexOf(wanted)]!;
-  throw new Error(`Choose a PostgreSQL server with --service: ${names.join(", ")}`);
+  // The servers of a project start side by side, so their order here varies.
+  throw new Error(`Choose a PostgreSQL server with --service: ${names.sort().join(", ")}`);
 }
 
 function statusOf(stack: Stack): RunningStatus {
