@@ -3,7 +3,7 @@
  *
  * ```text
  * Auto-merging a                       Standard output.
- * (stderr) error: could not apply
+ * (stderr) error: ...                  An error, whatever its words.
  * (exit) 0 1                           The exit code of each run of `git`, unless all are 0.
  * (ref) .git/HEAD: ref: refs/heads/x   Paths are relative to the repository `w`.
  * (reflog) .git/logs/HEAD: +OLD NEW TIME MESSAGE

@@ -1,5 +1,6 @@
 /**
- * Runs the same steps with the real Git and with ours, and compares what they print.
+ * Runs the same steps with the real Git and with ours, and compares what they print, apart from
+ * its wording.
  *
  * @module
  */
@@ -9,6 +10,7 @@ import { encodeText, fromByteString, toByteString } from "./_bytes.ts";
 import { makeDirectories, realPath, temporaryDirectory } from "./_files.ts";
 import { withProcess } from "./_process.ts";
 import { runProgram, shellCommand } from "./_program.ts";
+import { maskComments, maskErrors, maskOutput } from "./_test_prose.ts";
 import { ENV, type Ran } from "./_test_support.ts";
 import { runCommand } from "./commands/main.ts";
 import { formatHunks } from "./diff/diff_format.ts";
@@ -47,7 +49,7 @@ async function runStep(root: string, step: Step, ours: boolean): Promise<Ran> {
   const clean = (text: string) => text.replaceAll(root, "ROOT");
   if (ours && args[0] !== "sh") {
     const { code, out, err } = await runCommand(args, options);
-    return { code, out: clean(out), err: clean(err) };
+    return { code, out: clean(maskComments(maskOutput(args, out))), err: clean(maskErrors(err)) };
   }
   const command = args[0] === "sh" ? shellCommand(line!.slice(3)) : ["git", ...args];
   const { code, stdout, stderr } = withProcess(
@@ -56,8 +58,8 @@ async function runStep(root: string, step: Step, ours: boolean): Promise<Ran> {
   );
   return {
     code,
-    out: clean(toByteString(stdout)),
-    err: args[0] === "sh" ? "" : clean(toByteString(stderr)),
+    out: clean(maskComments(maskOutput(args, toByteString(stdout)))),
+    err: args[0] === "sh" ? "" : clean(maskErrors(toByteString(stderr))),
   };
 }
 

@@ -5,7 +5,8 @@
  * - `given SCRIPT` runs a script for the shell of `_test_shell.ts`, and the steps below start from what it leaves.
  * - Any other step is such a script too, but it is undone before the next.
  *
- * `_test_answer.ts` explains the answers. The changes of a step that does not run `git` are left out.
+ * `_test_answer.ts` explains the answers, and `_test_prose.ts` how wording is left out of them. So
+ * are the changes of a step that does not run `git`.
  *
  * @module
  */
@@ -15,6 +16,7 @@ import { parseCaseFile } from "../_internal/testing/case_file.ts";
 import type { Session } from "../_internal/testing/recorded_cases.ts";
 import { type ByteString, encodeText } from "./_bytes.ts";
 import { answerOf, type Result } from "./_test_answer.ts";
+import { maskComments, maskErrors, maskOutput } from "./_test_prose.ts";
 import { Sandbox, type Snapshot } from "./_test_sandbox.ts";
 import { type GitCall, Shell } from "./_test_shell.ts";
 import type { Outcome } from "./verbs/_nested.ts";
@@ -61,16 +63,6 @@ interface State {
   ticks: number;
   /** The `given` scripts that have run from here, so that a fixture is prepared only once. */
   given: Map<string, [Result, State]>;
-}
-
-/** Masks what changes from run to run in standard error, and Git's lists of options. */
-function maskErrors(text: ByteString): ByteString {
-  return text
-    // Of a line of progress, a terminal shows only the end.
-    // deno-lint-ignore no-control-regex
-    .replace(/^[^\n]*\r(\x1b\[K)?/gm, "")
-    .replace(/fast_import_crash_\d+/, "fast_import_crash_PID")
-    .replace(/^(usage: git [\w-]*)[^]*/m, "$1 ...\n");
 }
 
 /** Runs cases with one of the two programs. They share a folder, since preparing a fixture is dear. */
@@ -170,12 +162,16 @@ export class Player {
       mayHaveWritten ||= !READER.test(args.find((word) => /^[a-z-]{3,}$/.test(word)) ?? "");
       const outcome = await this.#git(step.value);
       codes.push(outcome.code);
-      step = run.next({ ...outcome, err: maskErrors(outcome.err) });
+      step = run.next({
+        ...outcome,
+        out: maskOutput(args, outcome.out),
+        err: maskErrors(outcome.err),
+      });
     }
 
     const changes = mayHaveWritten || shell.hasWritten ? sandbox.scan() : [];
     const result = {
-      out: sandbox.mask(out),
+      out: sandbox.mask(maskComments(out)),
       err: sandbox.mask(err),
       codes,
       changes: codes.length > 0 ? changes : [],

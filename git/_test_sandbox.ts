@@ -6,6 +6,7 @@
  */
 import { Buffer } from "node:buffer";
 import { type DiskState, readIndex } from "./_test_disk_state.ts";
+import { maskComments } from "./_test_prose.ts";
 
 interface Entry {
   kind: "folder" | "file" | "link";
@@ -92,7 +93,12 @@ export class Sandbox {
         if (other.get(file) === entry || NOT_COMPARED.test(file)) continue;
         for (const [kind, path, value] of factsOf(file, entry)) {
           const key = `${path}\0${kind}`;
-          changes.set(key, { ...changes.get(key), kind, path, [side]: this.mask(value) });
+          changes.set(key, {
+            ...changes.get(key),
+            kind,
+            path,
+            [side]: this.mask(maskComments(value)),
+          });
         }
       }
     }

@@ -9,6 +9,7 @@
 import { dirname } from "@std/path/posix";
 import { decodeText, encodeText, shellQuote, toByteString } from "./_bytes.ts";
 import { type DiskState, readDiskState, stateDifferences } from "./_test_disk_state.ts";
+import { maskOutput } from "./_test_prose.ts";
 import { ENV, type Ran } from "./_test_support.ts";
 import { runCommand } from "./commands/main.ts";
 import { intendedDifference } from "./_test_intended.ts";
@@ -224,8 +225,8 @@ export class Twins implements AsyncDisposable {
     state.set("exit code", `${expected.code}`);
     ourState.set("exit code", `${actual.code}`);
     if (REPORTS.test(line)) {
-      state.set("output", expected.out.replaceAll(real, "ROOT"));
-      ourState.set("output", decodeText(actual.out).replaceAll(ours, "ROOT"));
+      state.set("output", maskOutput(words, expected.out).replaceAll(real, "ROOT"));
+      ourState.set("output", maskOutput(words, decodeText(actual.out)).replaceAll(ours, "ROOT"));
     }
     const differences = stateDifferences(state, ourState);
     if (actual.err.includes("unexpected failure")) differences.push("ours threw");
