@@ -1,5 +1,6 @@
 import { availableParallelism } from "node:os";
 import { MessageChannel, type Transferable, Worker } from "node:worker_threads";
+import { turn } from "../../_internal/event_loop.ts";
 import { messageOf } from "../../_internal/message_of.ts";
 import { checkOptions, either, integer, oneOf } from "../../_internal/options.ts";
 import { parcel, unwrap } from "../../_internal/parcel.ts";
@@ -208,7 +209,8 @@ export class WorkerPool<Service extends object> implements AsyncDisposable {
     if (this.#idle.includes(thread)) this.#idle.splice(this.#idle.indexOf(thread), 1);
     thread.grace?.cancel();
     thread.port.close();
-    const exit = thread.worker.terminate().finally(() => this.#exits.delete(exit));
+    // On Deno, `terminate()` resolves at once, and the port's read is cancelled only in a later turn.
+    const exit = thread.worker.terminate().then(turn).finally(() => this.#exits.delete(exit));
     this.#exits.add(exit);
     return true;
   }

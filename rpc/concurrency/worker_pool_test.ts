@@ -2,6 +2,7 @@
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { once } from "node:events";
 import { MessageChannel } from "node:worker_threads";
+import { turn } from "../../_internal/event_loop.ts";
 import { RpcError } from "../internal.ts";
 import { SharedChannel, SharedMutex, transfer, WorkerPool, type WorkerPoolOptions } from "./mod.ts";
 import type { service } from "./testdata/pool_worker.ts";
@@ -96,4 +97,25 @@ Deno.test("workers share a mutex and a channel, and see their calls' signals", a
 
 Deno.test("`WorkerPool.start()` fails for a module that is missing", async () => {
   await assertRejects(() => WorkerPool.start("absent.js", { size: 1 }), RpcError, "Cannot start");
+});
+
+Deno.test("`WorkerPool.close()` resolves only when its ports receive no more (Deno)", async () => {
+  const ports = [];
+  const { postMessage } = MessagePort.prototype;
+  MessagePort.prototype.postMessage = function (...args) {
+    ports.push(this);
+    return postMessage.apply(this, args);
+  };
+  try {
+    await using pool = await start({ size: 1 });
+    await pool.service().add(1, 2);
+    await turn();
+  } finally {
+    MessagePort.prototype.postMessage = postMessage;
+  }
+
+  // Deno has no public sign of the pending read that its sanitizer reports.
+  const receives = Object.getOwnPropertySymbols(ports[0])
+    .find(({ description }) => description === "enabled");
+  assertEquals(ports[0][receives], false);
 });
