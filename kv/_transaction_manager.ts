@@ -12,6 +12,7 @@ import type { Clock } from "../_internal/time.ts";
 import { POLICY } from "./_arguments.ts";
 import { textOf } from "./_bytes.ts";
 import { turnIfDue } from "../_internal/event_loop.ts";
+import { Attempt, type OuterWrites } from "./_outer_writes.ts";
 import { Turns } from "./_turns.ts";
 import { TransactionConflictError } from "./errors.ts";
 import type { Database } from "./database.ts";
@@ -189,6 +190,7 @@ export class TransactionManager {
   #records = new CommitRecords();
   readonly #turns = new Turns();
   readonly #clock: Clock;
+  readonly #outerWrites: OuterWrites;
   /** The commit that is being written. */
   #own: { readonly sequence: number; readonly texts: Iterable<string> } | undefined;
   #record: CommitRecorder = (operations, sequence, ingested) => {
@@ -200,10 +202,12 @@ export class TransactionManager {
   constructor(
     db: Database,
     clock: Clock,
+    outerWrites: OuterWrites,
     setRecorder: (recorder: CommitRecorder | undefined) => void,
   ) {
     this.#clock = clock;
     this.#db = db;
+    this.#outerWrites = outerWrites;
     this.#setRecorder = setRecorder;
   }
 
@@ -218,12 +222,16 @@ export class TransactionManager {
       : checkValue("transaction()", "retries", options.retries, RETRIES, RETRIES_POLICY);
     const turn: { end: (() => void) | undefined } = { end: undefined };
     try {
-      for (let attempt = 0;; attempt++) {
-        if (attempt === ALONE_FROM) turn.end ??= await this.#turns.take(options.signal);
+      let attempt = new Attempt();
+      for (let conflicts = 0;; conflicts++) {
+        if (conflicts === ALONE_FROM) turn.end ??= await this.#turns.take(options.signal);
         try {
-          return await this.#try(options, run, turn);
+          return await this.#try(options, run, turn, attempt);
         } catch (error) {
-          if (!(error instanceof TransactionConflictError) || attempt >= retries) throw error;
+          const mayRetry = conflicts < retries && attempt.refusal === undefined;
+          if (!(error instanceof TransactionConflictError && mayRetry)) throw error;
+          // A program that counts its own retries gets them all.
+          attempt = options.retries == null ? attempt.next(error) : new Attempt();
         }
       }
     } finally {
@@ -235,19 +243,25 @@ export class TransactionManager {
     options: TransactionOptions,
     run: (transaction: Transaction) => T | Promise<T>,
     turn: { end: (() => void) | undefined },
+    attempt: Attempt,
   ): Promise<T> {
     const { signal } = options;
     signal?.throwIfAborted();
     const transaction = this.#begin(options);
     let result: T;
     try {
-      const running = turn.end ? this.#turns.within(() => run(transaction)) : run(transaction);
+      const start = () => this.#outerWrites.within(attempt, () => run(transaction));
+      const running = turn.end ? this.#turns.within(start) : start();
       result = isPromise(running) ? await running : running;
+      attempt.isRunning = false;
+      if (attempt.refusal !== undefined) throw attempt.refusal;
+
       if (this.#turns.isTaken && !turn.end && hasWrites(transaction)) {
         turn.end = await this.#turns.take(signal);
       }
       signal?.throwIfAborted();
     } catch (error) {
+      attempt.isRunning = false;
       end(transaction);
       this.#leave(transaction);
       throw error;

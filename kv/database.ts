@@ -20,6 +20,7 @@ import {
   verify,
   type VerifyReport,
 } from "./_maintenance.ts";
+import { OuterWrites } from "./_outer_writes.ts";
 import { openToRead } from "./_read_only.ts";
 import { type ManifestState, readManifest, recover, refuseOrphans } from "./_recovery.ts";
 import { destroy, repair, type RepairReport } from "./_repair.ts";
@@ -123,6 +124,12 @@ export interface DatabaseOptions {
    * Default `"thread"`.
    */
   readonly compaction?: "thread" | "worker";
+  /**
+   * Whether a transaction's function is refused a write through the database, with a
+   * `DatabaseOptionsError`. By default the write takes effect apart from the transaction, and the
+   * first one causes a warning.
+   */
+  readonly strictTransactions?: boolean;
   /** The file system. Default: the machine's. */
   readonly fileSystem?: FileSystem;
   /** The clock by which entries expire. Default: `Date.now()`, also where fake timers replace it. */
@@ -152,6 +159,7 @@ const OPEN_RULES: OptionRules<DatabaseOptions> = {
   ttl: "boolean",
   retainLogBytes: integer(0),
   compaction: oneOf("thread", "worker"),
+  strictTransactions: "boolean",
   fileSystem: "object",
   clock: "clock",
   log: "log",
@@ -291,10 +299,13 @@ export class Database implements AsyncDisposable {
   /** What tells the watchers, while there are any. */
   #watching: Disposable | undefined;
   readonly #transactions: TransactionManager;
+  readonly #outerWrites: OuterWrites;
 
-  private constructor(engine: Engine) {
+  private constructor(engine: Engine, isStrict: boolean) {
+    const { clock } = engine.options;
     this.#engine = engine;
-    this.#transactions = new TransactionManager(this, engine.options.clock, (recorder) => {
+    this.#outerWrites = new OuterWrites(isStrict);
+    this.#transactions = new TransactionManager(this, clock, this.#outerWrites, (recorder) => {
       engine.recorder = recorder;
     });
   }
@@ -320,6 +331,7 @@ export class Database implements AsyncDisposable {
         options.readOnly
           ? openToRead(path, fs, settings, (state) => comparatorOf(options, state))
           : openToWrite(path, fs, settings, options),
+        options.strictTransactions ?? false,
       );
     } catch (error) {
       throw withAdvice(error, path);
@@ -452,12 +464,12 @@ export class Database implements AsyncDisposable {
     } catch (error) {
       return Promise.reject(error);
     }
-    return this.#engine.write([operation], options?.sync ? { sync: true } : undefined);
+    return this.#write([operation], options?.sync ? { sync: true } : undefined);
   }
 
   /** Removes a key, if it is there. Errors as {@linkcode Database.write}. */
   delete(key: Uint8Array, options?: WriteOptions): Promise<void> {
-    return this.#engine.write([{ type: "delete", key }], options);
+    return this.#write([{ type: "delete", key }], options);
   }
 
   /** Removes the keys from `from` up to `to`, which stays. Errors as {@linkcode Database.write}. */
@@ -471,14 +483,14 @@ export class Database implements AsyncDisposable {
     third?: WriteOptions,
   ): Promise<void> {
     if (first instanceof Uint8Array || second instanceof Uint8Array) {
-      return this.#engine.write([rangeOperation(first, second as Uint8Array)], third);
+      return this.#write([rangeOperation(first, second as Uint8Array)], third);
     }
-    return this.#engine.write([rangeOperation(first)], second);
+    return this.#write([rangeOperation(first)], second);
   }
 
   /** A batch to fill and write. */
   batch(): Batch {
-    return new Batch((operations, options) => this.#engine.write(operations, options));
+    return new Batch((operations, options) => this.#write(operations, options));
   }
 
   /**
@@ -494,7 +506,7 @@ export class Database implements AsyncDisposable {
    * reopening decides what became of the batch.
    */
   write(operations: readonly Operation[], options?: WriteOptions): Promise<void> {
-    return this.#engine.write(operations, options);
+    return this.#write(operations, options);
   }
 
   /** Calls `listener` with each batch at the moment at which it becomes visible. */
@@ -504,6 +516,15 @@ export class Database implements AsyncDisposable {
     const own = (batch: CommittedBatch) => listener(batch);
     engine.listeners.add(own);
     return { [Symbol.dispose]: () => void engine.listeners.delete(own) };
+  }
+
+  #write(operations: readonly Operation[], options: WriteOptions | undefined): Promise<void> {
+    try {
+      this.#outerWrites.check(operations);
+    } catch (error) {
+      return Promise.reject(error);
+    }
+    return this.#engine.write(operations, options);
   }
 
   #source(): ChangeSource {
@@ -616,6 +637,7 @@ export class Database implements AsyncDisposable {
    */
   async ingest(run: SortedRun, options: LongOptions = {}): Promise<number> {
     options = checkOptions("ingest()", options, LONG_RULES, POLICY);
+    this.#outerWrites.check([]);
     const before = this.#ingests;
     const mine = before.then(() => ingest(this.#engine, run, options.signal));
     this.#ingests = mine.then(() => {}, () => {});

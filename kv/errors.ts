@@ -238,7 +238,7 @@ export class OrderError extends KvError {
   }
 }
 
-/** Options that contradict each other, or what the database was created with. */
+/** Options that contradict each other or the database's own, or a use that the options forbid. */
 export class DatabaseOptionsError extends KvError {
   /** Always `"KV_OPTIONS"`. */
   readonly code = "KV_OPTIONS";

@@ -1,6 +1,7 @@
 import { assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { randomIntegers } from "../_internal/testing/random.ts";
 import { IS_SOAK } from "../_internal/testing/settings.ts";
+import { collectWarnings } from "../_internal/testing/warnings.ts";
 import {
   Database,
   DatabaseClosedError,
@@ -15,6 +16,8 @@ const bytes = (text: string) => new TextEncoder().encode(text);
 const text = (value: Uint8Array) => new TextDecoder().decode(value);
 
 async function withDatabase(run: (db: Database) => Promise<void>): Promise<void> {
+  // The tests stand in for other writers by writing through the database inside a transaction.
+  using _warnings = collectWarnings();
   const path = await Deno.makeTempDir();
   try {
     await using db = await Database.open(path);
@@ -691,10 +694,11 @@ Deno.test("`Database.transaction()` gives nobody up when 50 tasks wait inside 5,
 });
 
 Deno.test("`Database.transaction()` that has its turn alone may run another, and takes a signal", async () => {
+  using _warnings = collectWarnings();
   await using db = await Database.open("/db", { fileSystem: new MemoryFileSystem() });
   let runs = 0;
   const inner: number[] = [];
-  const done = db.transaction(async (tx) => {
+  const done = db.transaction({ retries: 16 }, async (tx) => {
     tx.getSync(bytes("a"));
     // Somebody else's write gets in the way again and again.
     if (++runs < 6) await db.put(bytes("a"), bytes(String(runs)));
@@ -709,7 +713,7 @@ Deno.test("`Database.transaction()` that has its turn alone may run another, and
   const signal = AbortSignal.timeout(20);
   const { promise, resolve } = Promise.withResolvers<void>();
   let attempts = 0;
-  const holder = db.transaction(async (tx) => {
+  const holder = db.transaction({ retries: 16 }, async (tx) => {
     tx.getSync(bytes("c"));
     if (++attempts <= 3) await db.put(bytes("c"), bytes(String(attempts)));
     else await promise;
