@@ -60,6 +60,9 @@ export interface ConflictOptions<T extends TableBase> {
 }
 
 /** `where` has a check of its own, for which `null` must not count as absent. */
+/** The results of {@linkcode excluded}. */
+const EXCLUDED = new WeakSet<object>();
+
 const CONFLICT_RULES = {
   columns: "array",
   indexWhere: "object",
@@ -78,11 +81,13 @@ interface InsertState {
 
 /** The value that an insert would have put into a column, within `onConflict({ set })`. */
 export function excluded<T>(column: Column<T>): Sql<T> {
-  return new Sql<T>(
+  const value = new Sql<T>(
     [{ type: "identifier", names: ["excluded", column.name] }],
     column.kind,
     column.codec,
   );
+  EXCLUDED.add(value);
+  return value;
 }
 
 /** An insert of one row, of many, or of a query's rows. Immutable; it runs when it is awaited. */
@@ -356,7 +361,30 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
   }
 
   /** Runs it. */
-  protected override async execute(): Promise<ChangeResult> {
+  protected override execute(): Promise<ChangeResult> {
+    const { conflict } = this.#state;
+    return conflict?.set === undefined ? this.#insert() : this.#upsert(conflict);
+  }
+
+  /** The hooks of an update get no `excluded()`, whose value those of the insert have handled. */
+  async #upsert(conflict: ConflictOptions<TableBase>): Promise<ChangeResult> {
+    const info = this.#info;
+    const before = this.#executor.hooks("before", "update", info) ?? [];
+    const after = this.#executor.hooks("after", "update", info) ?? [];
+    if (before.length + after.length === 0) return await this.#insert();
+
+    const entries = Object.entries(conflict.set!);
+    const passed = entries.filter(([, value]) => EXCLUDED.has(value as object));
+    const own = Object.fromEntries(entries.filter((entry) => !passed.includes(entry)));
+    for (const hook of before) await hook({ ...event("update", info), values: [own] });
+
+    const set = { ...Object.fromEntries(passed), ...own } as NonNullable<typeof conflict.set>;
+    const outcome = await this.#next({ conflict: { ...conflict, set } }).#insert();
+    for (const hook of after) await hook({ ...event("update", info), values: [own], ...outcome });
+    return outcome;
+  }
+
+  async #insert(): Promise<ChangeResult> {
     const info = this.#info;
     const { fields, query } = this.#state;
     const before = this.#executor.hooks("before", "insert", info);

@@ -2,7 +2,7 @@ import { getOrInsert } from "../_internal/get_or_insert.ts";
 import { checkOptions, integer, truthy } from "../_internal/options.ts";
 import { refuseMembers } from "../_internal/refuse_members.ts";
 import { conditionOf, refuseExtra } from "./_conditions.ts";
-import { event, type Executor } from "./_executor.ts";
+import type { Executor } from "./_executor.ts";
 import { CheckedTemplate } from "./_foreign_values.ts";
 import {
   layOut,
@@ -16,6 +16,13 @@ import {
 } from "./_mapper.ts";
 import { MISSING_IN_PREPARED, MISSING_IN_SELECT } from "./_missing_members.ts";
 import { BAD_QUERY } from "./_options.ts";
+import {
+  hasSelectHooks,
+  noteSubquery,
+  runAfterSelect,
+  runBeforeSelect,
+  type SelectShape,
+} from "./_select_hooks.ts";
 import { Column } from "./column.ts";
 import type { Dialect, DriverValue, ValueKind } from "./dialect.ts";
 import type { DriverResult } from "./driver.ts";
@@ -141,6 +148,7 @@ const EMPTY: SelectState = {
 const STREAM_BATCH_ROWS = 256;
 
 interface Compiled {
+  readonly shape: SelectShape;
   readonly template: CheckedTemplate;
   readonly selection: Selection;
   /** Whether a read replica may serve it. */
@@ -178,16 +186,13 @@ export class PreparedQuery<Row> {
   }
 
   /** All rows, with the values of the named placeholders. */
-  async find(values: Readonly<Record<string, unknown>> = {}): Promise<Row[]> {
-    const result = execute(this.#executor, this.#compiled, values);
-    return this.#compiled.map((result instanceof Promise ? await result : result).rows) as Row[];
+  find(values: Readonly<Record<string, unknown>> = {}): Promise<Row[]> {
+    return read(this.#executor, this.#compiled, values) as Promise<Row[]>;
   }
 
   /** The first row, `undefined` where there is none. The query itself should say `limit(1)`. */
   async first(values: Readonly<Record<string, unknown>> = {}): Promise<Row | undefined> {
-    const result = execute(this.#executor, this.#compiled, values);
-    const { rows } = result instanceof Promise ? await result : result;
-    return this.#compiled.map(rows.length > 1 ? rows.slice(0, 1) : rows)[0] as Row | undefined;
+    return (await read(this.#executor, this.#compiled, values, 1))[0] as Row | undefined;
   }
 
   /** The rows, read in batches. */
@@ -195,12 +200,19 @@ export class PreparedQuery<Row> {
     values: Readonly<Record<string, unknown>> = {},
     options: StreamOptions = {},
   ): AsyncIterableIterator<Row> {
-    const { template, selection, map, replica } = this.#compiled;
+    const { template, selection, shape, map, replica } = this.#compiled;
+    const hasHooks = hasSelectHooks(this.#executor, shape);
+    if (hasHooks) await runBeforeSelect(this.#executor, shape);
+
     const batches = this.#executor.stream((await template.current()).bind(values), selection.wide, {
       ...withBatchRows(options),
       replica,
     });
-    for await (const batch of batches) yield* map(batch) as Row[];
+    for await (const batch of batches) {
+      const rows = map(batch);
+      if (hasHooks) await runAfterSelect(this.#executor, shape, rows);
+      yield* rows as Row[];
+    }
   }
 }
 
@@ -215,6 +227,24 @@ function execute(
   return current instanceof Promise
     ? current.then((late) => executor.execute(late.bind(values), selection.wide, replica))
     : executor.execute(current.bind(values), selection.wide, replica);
+}
+
+/** Runs a select with its hooks, and returns its rows. */
+async function read(
+  executor: Executor,
+  compiled: Compiled,
+  values: Readonly<Record<string, unknown>>,
+  maxRows = Infinity,
+): Promise<unknown[]> {
+  const { shape, map } = compiled;
+  const hasHooks = hasSelectHooks(executor, shape);
+  if (hasHooks) await runBeforeSelect(executor, shape);
+
+  const result = execute(executor, compiled, values);
+  const { rows: cells } = result instanceof Promise ? await result : result;
+  const rows = map(cells.length > maxRows ? cells.slice(0, maxRows) : cells);
+  if (hasHooks) await runAfterSelect(executor, shape, rows);
+  return rows;
 }
 
 const LATERAL = dialectText(({ name }) => {
@@ -504,6 +534,7 @@ export class Select<F, S extends Scope, J extends boolean> extends SqlSource {
       options: { primaryKey: [] },
       source: this.#toSql(true),
     };
+    noteSubquery(info, this.#state);
     return makeTable(info) as unknown as Subquery<N, ResultOf<F, S, J, string>>;
   }
 
@@ -691,6 +722,7 @@ export class Select<F, S extends Scope, J extends boolean> extends SqlSource {
     return this.#compiled = {
       template: new CheckedTemplate(this.#executor, this.#toSql(false, selection)),
       selection,
+      shape: this.#state,
       replica: !this.#state.primary,
       map: selection.mapper(dialect),
     };
@@ -704,21 +736,7 @@ export class Select<F, S extends Scope, J extends boolean> extends SqlSource {
   /** All rows. */
   async find(): Promise<ResultOf<F, S, J>[]> {
     refuseExtra("find", arguments, 0);
-    const { source } = this.#state;
-    const before = source && this.#executor.hooks("before", "select", source);
-    const after = source && this.#executor.hooks("after", "select", source);
-    if (before && source) {
-      for (const hook of before) await hook(event("select", source));
-    }
-    const compiled = this.#compile();
-    const result = execute(this.#executor, compiled, {});
-    const rows = compiled.map((result instanceof Promise ? await result : result).rows);
-    if (after && source) {
-      for (const hook of after) {
-        await hook({ ...event("select", source), rows, changes: rows.length });
-      }
-    }
-    return rows as ResultOf<F, S, J>[];
+    return await read(this.#executor, this.#compile(), {}) as ResultOf<F, S, J>[];
   }
 
   /** The first row, `undefined` where there is none. */
@@ -730,6 +748,10 @@ export class Select<F, S extends Scope, J extends boolean> extends SqlSource {
   /** How many rows there are. */
   async count(): Promise<number> {
     refuseExtra("count", arguments, 0);
+    if (hasSelectHooks(this.#executor, this.#state)) {
+      await runBeforeSelect(this.#executor, this.#state);
+    }
+
     // Where the fields cannot change the number of rows, their values need no check.
     const { fields, distinct, compounds, primary } = this.#state;
     const isPlain = fields === undefined && !distinct && compounds.length === 0 &&
