@@ -1,5 +1,6 @@
 /** Clients that wait for keys, and serving them in order of arrival. */
-import { type Clock, systemClock } from "../../_internal/time.ts";
+import { turn } from "../../_internal/event_loop.ts";
+import { type Clock, immediate, systemClock } from "../../_internal/time.ts";
 import { type Acl, explain } from "./acl/acl.ts";
 import type { Blocked, Client } from "./_client.ts";
 import type { Db } from "./_db.ts";
@@ -7,6 +8,8 @@ import { addTime } from "./_timing.ts";
 import type { Command, CommandTable } from "./_command.ts";
 import type { Running } from "./_running.ts";
 import type { Suspension } from "./_suspension.ts";
+
+const CONFIRM_MS = 2;
 
 /** The parts of the engine that blocked clients need. */
 export interface BlockingHost {
@@ -22,6 +25,14 @@ export interface BlockingHost {
   readonly dispatcher: { callAgain(client: Client, command: Command, run: () => boolean): boolean };
 }
 
+/** By the time that a timer and an immediate have run, the event loop has looked at every socket. */
+function confirmLater(blocked: Blocked): void {
+  const confirm = (): void => {
+    if (blocked.presence === "unknown") blocked.presence = "confirmed";
+  };
+  blocked.presenceTimer = systemClock.after(CONFIRM_MS, () => immediate(confirm));
+}
+
 /** The waiting clients of a server. */
 export class Blocking {
   /** Keys that changed while a client waits for them. */
@@ -31,6 +42,9 @@ export class Blocking {
   /** Clients whose waiting has ended and whose further input was not run yet. */
   #released: Client[] = [];
   #serving = false;
+  /** The number of clients that are served once they are known to be there, and those that wait for that. */
+  #confirming = 0;
+  readonly #held: Client[] = [];
 
   /** @param engine The server's state. */
   constructor(readonly engine: BlockingHost) {}
@@ -51,11 +65,13 @@ export class Blocking {
       retry,
       timedOut,
       timer: undefined,
+      presence: "unknown",
       args: [],
       usec: 0,
       command: engine.commands.get(engine.running.name)!,
     };
     this.count++;
+    confirmLater(client.blocked);
     if (timeoutMs > 0) {
       const late = (): void => {
         if (client.blocked === null) return;
@@ -78,19 +94,47 @@ export class Blocking {
     }
   }
 
+  /** Whether a client's next request must wait, since it would see an element that is owed to another. */
+  mustWait(client: Client): boolean {
+    if (this.#confirming === 0) return false;
+    client.paused = true;
+    this.#held.push(client);
+    return true;
+  }
+
+  /**
+   * A client may have left right after its request. The end of its socket shows only in a later turn
+   * of the event loop, and an element that it is given before then would be lost.
+   */
+  async #confirm(blocked: Blocked): Promise<void> {
+    blocked.presence = "confirming";
+    this.#confirming++;
+    await turn();
+
+    blocked.presence = "confirmed";
+    if (--this.#confirming === 0) this.#released.push(...this.#held.splice(0));
+    this.#serveNow(blocked);
+  }
+
+  #serveNow({ db, keys }: Blocked): void {
+    const { engine } = this;
+    for (const key of keys) this.readyKeys.push({ db, key });
+    // A script that is half done keeps its time, and its end serves these keys.
+    if (engine.suspension.isActive) return;
+    engine.now = engine.clock.now();
+    engine.finish();
+  }
+
   /** Has a waiting client try again at a time in epoch milliseconds, in place of an earlier such wish. */
   retryAt(client: Client, at: number): void {
     const { engine } = this;
     const blocked = client.blocked!;
     blocked.retryTimer?.cancel();
     if (at === Infinity) return;
-    blocked.retryTimer = engine.clock.after(Math.max(1, at - engine.now), () => {
-      for (const key of blocked.keys) this.readyKeys.push({ db: blocked.db, key });
-      // A script that is half done keeps its time, and its end serves these keys.
-      if (engine.suspension.isActive) return;
-      engine.now = engine.clock.now();
-      engine.finish();
-    });
+    blocked.retryTimer = engine.clock.after(
+      Math.max(1, at - engine.now),
+      () => this.#serveNow(blocked),
+    );
   }
 
   /** Number of keys whose absence, too, ends the waiting of a client. */
@@ -114,6 +158,7 @@ export class Blocking {
 
   #remove(client: Client, blocked: Blocked): void {
     blocked.timer?.cancel();
+    blocked.presenceTimer?.cancel();
     blocked.retryTimer?.cancel();
     for (const key of blocked.keys) {
       const waiting = blocked.db.blocked.get(key);
@@ -147,6 +192,9 @@ export class Blocking {
             // A look at an expired key would delete it; only who reads for a group waits for absence.
             const gone = !db.dict.has(key) || db.isExpired(key);
             if (gone && blocked.command.name !== "xreadgroup") continue;
+            if (blocked.presence === "unknown") void this.#confirm(blocked);
+            // Those behind it wait too, since clients are served in order of arrival.
+            if (blocked.presence === "confirming") break;
             this.#retry(client, blocked, key);
           }
         }

@@ -45,6 +45,9 @@ export interface Blocked {
   timer: Timer | undefined;
   /** The timer that tries again although no key has changed. */
   retryTimer?: Timer | undefined;
+  /** Whether its socket has been looked at since it blocked, so that it is known not to have left. */
+  presence: "unknown" | "confirming" | "confirmed";
+  presenceTimer?: Timer;
   /** Command that blocks. */
   command: Command;
   /** Its request. */

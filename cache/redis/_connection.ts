@@ -5,6 +5,7 @@ import { concat } from "@std/bytes";
 import { type Clock, microtask, systemClock } from "../../_internal/time.ts";
 import { type ByteStream, closeStream } from "../../_internal/net/byte_stream.ts";
 import { authorityOf } from "../../_internal/net/address.ts";
+import type { Blocking } from "./_blocking.ts";
 import { Client, type ClientHost, type Transport } from "./_client.ts";
 import { turn } from "../../_internal/event_loop.ts";
 import { prefetch } from "./_prefetch.ts";
@@ -42,6 +43,7 @@ export interface ConnectionHost extends ClientHost {
   readonly config: Config;
   readonly clients: ReadonlyMap<number, Client>;
   readonly dispatcher: Pick<Dispatcher, "execute">;
+  readonly blocking: Pick<Blocking, "mustWait">;
   readonly pause: Pick<Pause, "mustWait">;
   readonly suspension: Pick<Suspension, "mustWait">;
   readonly timing: Pick<Timing, "beginBatch" | "endBatch">;
@@ -189,7 +191,9 @@ export class Connection implements Transport {
           client.debugger.take(args);
           continue;
         }
-        if (engine.suspension.mustWait(client) || engine.pause.mustWait(client, args)) {
+        const mustWait = engine.suspension.mustWait(client) ||
+          engine.pause.mustWait(client, args) || engine.blocking.mustWait(client);
+        if (mustWait) {
           this.#held = args;
           return;
         }
