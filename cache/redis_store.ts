@@ -1,5 +1,6 @@
-import { stringifyWhole } from "../_internal/json_loss.ts";
+import { findJsonLoss, stringifyWhole } from "../_internal/json_loss.ts";
 import { checkOptions } from "../_internal/options.ts";
+import { warnOnce } from "../_internal/warn_once.ts";
 import type { CacheStore } from "./tiered_cache.ts";
 
 /** The part of a `RedisClient` or a `RedisCluster` that {@linkcode redisStore} uses. */
@@ -12,7 +13,17 @@ export interface RedisStoreClient {
 export interface RedisStoreOptions {
   /** Put before each key, such as `"users:"`. Default: nothing. */
   prefix?: string;
+  /** Restores values as they are read, like the second argument of `JSON.parse()`. */
+  reviver?: (key: string, value: unknown) => unknown;
+  /**
+   * Whether a value is refused if it holds a `Date`, a `URL` or another object that other processes
+   * would get as a string. By default the first one causes a warning, unless there is a `reviver`.
+   */
+  strict?: boolean;
 }
+
+/** The reply of `PTTL` for a key without a lifetime. */
+const NO_EXPIRY = -1;
 
 /**
  * Makes the second tier of a `TieredCache` that keeps its values in Redis, as JSON.
@@ -39,7 +50,22 @@ export function redisStore<K extends string | number, V>(
   client: RedisStoreClient,
   options: RedisStoreOptions = {},
 ): CacheStore<K, V> {
-  const { prefix = "" } = checkOptions("redisStore()", options, { prefix: "string" });
+  const { prefix = "", reviver, strict = false } = checkOptions("redisStore()", options, {
+    prefix: "string",
+    reviver: "function",
+    strict: "boolean",
+  });
+  const warn = warnOnce("GROUNDWORK_STORED_AS_TEXT");
+  const textOf = (value: V): string => {
+    const text = stringifyWhole("keep the value in Redis", value, { refusesText: strict });
+    const change = strict || reviver ? undefined : findJsonLoss(value, { refusesText: true });
+    if (change === undefined) return text;
+    warn(
+      `In a value for redisStore(), ${change}, which other processes get as a string. ` +
+        "Restore it with the option reviver, or refuse such values with the option strict.",
+    );
+    return text;
+  };
   const nameOf = (key: K): string => {
     if (typeof key === "string" || typeof key === "number") return prefix + key;
     throw new TypeError(`Cannot use redisStore(): a key must be a string or a number`);
@@ -47,11 +73,15 @@ export function redisStore<K extends string | number, V>(
   return {
     async get(key) {
       const text = await client.command("GET", nameOf(key));
-      return text === null ? undefined : JSON.parse(String(text));
+      return text === null ? undefined : JSON.parse(String(text), reviver);
+    },
+    async remainingMs(key) {
+      const reply = Number(await client.command("PTTL", nameOf(key)));
+      return reply === NO_EXPIRY ? Infinity : Math.max(0, reply);
     },
     has: async (key) => await client.command("EXISTS", nameOf(key)) === 1,
     set(key, value, ttlMs = Infinity) {
-      const text = stringifyWhole("keep the value in Redis", value);
+      const text = textOf(value);
       if (text === undefined || ttlMs === 0) return client.command("DEL", nameOf(key));
       const expiry = ttlMs === Infinity ? [] : ["PX", Math.ceil(ttlMs)];
       return client.command("SET", nameOf(key), text, ...expiry);

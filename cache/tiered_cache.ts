@@ -1,7 +1,9 @@
 import { checkOptions, numeric } from "../_internal/options.ts";
+import { callerClock } from "../_internal/time.ts";
 import type { Cache, Loader, LoadOptions, SetOptions } from "./cache.ts";
 import { redisStore, type RedisStoreClient } from "./redis_store.ts";
 import { Singleflight } from "./singleflight.ts";
+import { Deadlines } from "./_deadlines.ts";
 import { ENTRY_RULES } from "./_options.ts";
 
 const RULES = { ...ENTRY_RULES, ttlMs: numeric("nonNegative") };
@@ -12,6 +14,11 @@ export interface CacheStore<K, V> {
   get(key: K): V | undefined | Promise<V | undefined>;
   /** Tells whether there is a value. Only a store that can hold `null` needs it. */
   has?(key: K): boolean | Promise<boolean>;
+  /**
+   * Returns the rest of a value's lifetime in milliseconds, or `Infinity`. Without this method, only the
+   * `ttlMs` that this process has given can end a local copy early.
+   */
+  remainingMs?(key: K): number | undefined | Promise<number | undefined>;
   /** Stores a value; `ttlMs` is the lifetime that the caller gave, if any. */
   set(key: K, value: V, ttlMs?: number): unknown;
   /** Removes a value. */
@@ -36,39 +43,60 @@ export interface CacheStore<K, V> {
 export class TieredCache<K, V> {
   readonly #local: Cache<K, V>;
   readonly #store: CacheStore<K, V>;
+  readonly #deadlines: Deadlines<K>;
   /** Tells a load that its key was written meanwhile. */
   readonly #flights = new Singleflight<K, V>();
 
   /** Puts a cache in front of a store. A Redis client stands for its `redisStore()`. */
   constructor(local: Cache<K, V>, store: CacheStore<K, V> | RedisStoreClient) {
     this.#local = local;
+    this.#deadlines = new Deadlines(local);
     const isClient = !("delete" in store) && "command" in store;
     this.#store = isClient ? redisStore(store) as CacheStore<K, V> : store as CacheStore<K, V>;
   }
 
-  /** Returns the value from the first tier that has it, or loads it into both. `ttlMs` is for the store. */
+  /**
+   * Returns the value from the first tier that has it, or loads it into both. `ttlMs` is its lifetime
+   * in the store, which no local copy outlives.
+   */
   getOrLoad(key: K, loader: Loader<K, V>, options: LoadOptions = {}): Promise<V> {
     const { ttlMs, ...local } = checkOptions("getOrLoad()", options, RULES);
     const load: Loader<K, V> = (_, signal, previous) =>
       this.#flights.run(key, async (flight) => {
-        const stored = await this.#store.get(key);
-        if (stored === null ? await this.#holdsNull(key) : stored !== undefined) return stored as V;
+        const askedMs = callerClock.now();
+        const [stored, remainingMs] = await Promise.all([
+          this.#store.get(key),
+          this.#store.remainingMs?.(key),
+        ]);
+        if (stored === null ? await this.#holdsNull(key) : stored !== undefined) {
+          const isNews = remainingMs !== undefined || !this.#deadlines.has(key);
+          if (isNews && !flight.forgotten) this.#deadlines.set(key, askedMs, remainingMs ?? ttlMs);
+          return stored as V;
+        }
+
         const value = await loader(key, signal, previous);
-        if (!flight.forgotten) await this.#store.set(key, value, ttlMs);
+        if (!flight.forgotten) await this.#put(key, value, ttlMs);
         return value;
       }, signal);
+
+    this.#deadlines.enforce(key);
     return this.#local.getOrLoad(key, load, local);
   }
 
   /** Writes a value to the store and drops the local copy. */
   set(key: K, value: V, options: Pick<SetOptions, "ttlMs"> = {}): Promise<void> {
     const { ttlMs } = checkOptions("set()", options, RULES);
-    return this.#write(key, () => this.#store.set(key, value, ttlMs));
+    return this.#write(key, () => this.#put(key, value, ttlMs));
   }
 
   /** Removes a value from both tiers. */
   delete(key: K): Promise<void> {
     return this.#write(key, () => this.#store.delete(key));
+  }
+
+  #put(key: K, value: V, ttlMs: number | undefined): unknown {
+    this.#deadlines.set(key, callerClock.now(), ttlMs);
+    return this.#store.set(key, value, ttlMs);
   }
 
   /** Most clients return `null` for a missing key, so it is a value only where the store says so. */

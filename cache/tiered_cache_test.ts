@@ -1,5 +1,7 @@
 // @ts-nocheck: tests need no type annotations
 import { assertEquals, assertThrows } from "@std/assert";
+import { FakeTime } from "@std/testing/time";
+import { collectWarnings } from "../_internal/testing/warnings.ts";
 import { LruCache, redisStore, TieredCache } from "./mod.ts";
 import { RedisServer } from "./redis/mod.ts";
 import { RedisClient } from "./redis_client/mod.ts";
@@ -51,4 +53,50 @@ Deno.test("`redisStore()` refuses a value that JSON would empty", () => {
   const store = redisStore({ command: () => Promise.resolve("OK") });
 
   assertThrows(() => store.set("k", { seen: new Set([1]) }), TypeError, '"seen" is');
+});
+
+Deno.test("a local copy of `TieredCache` ends with the lifetime in the store", async () => {
+  using time = new FakeTime();
+  const shared = new LruCache({ maxEntries: 9, now: () => Date.now() });
+  const plain = {
+    get: (key) => shared.get(key),
+    set: (key, value, ttlMs) => shared.set(key, value, { ttlMs }),
+    delete: (key) => shared.delete(key),
+  };
+  const cache = over(plain);
+  const other = over({ ...plain, remainingMs: (key) => shared.remainingMs(key) });
+
+  await cache.getOrLoad("loaded", () => 1, { ttlMs: 100 });
+  await cache.set("set", 1, { ttlMs: 100 });
+  await cache.set("lasting", 1, { ttlMs: 100 });
+  await cache.set("lasting", 1);
+  const readAll = (reader) =>
+    Promise.all(["loaded", "set", "lasting"].map((key) => reader.getOrLoad(key, () => 2)));
+
+  time.tick(60);
+  assertEquals([await readAll(cache), await readAll(other)], [[1, 1, 1], [1, 1, 1]]);
+  time.tick(60);
+  assertEquals([await readAll(cache), await readAll(other)], [[2, 2, 1], [2, 2, 1]]);
+});
+
+Deno.test("`redisStore()` tells the rest of a lifetime, and does not change a `Date` in silence", async () => {
+  using warnings = collectWarnings();
+  await using server = await RedisServer.start({ port: 0 });
+  await using redis = await RedisClient.connect(server.url);
+  const row = { at: new Date(0) };
+  const store = redisStore(redis);
+
+  await store.set("short", row, 600_000);
+  await store.set("long", row);
+  const short = await store.remainingMs("short");
+  assertEquals(short > 0 && short <= 600_000, true);
+  assertEquals([await store.remainingMs("long"), await store.remainingMs("none")], [Infinity, 0]);
+  assertEquals(warnings.messages.length, 1);
+
+  const strict = redisStore(redis, { strict: true });
+  assertThrows(() => strict.set("k", row), TypeError, '"at" is an object of type Date');
+
+  const dated = redisStore(redis, { reviver: (key, text) => key === "at" ? new Date(text) : text });
+  await dated.set("k", row);
+  assertEquals([await dated.get("k"), warnings.messages.length], [row, 1]);
 });
