@@ -14,7 +14,7 @@ import { existsSync, readFileSync } from "node:fs";
 import process from "node:process";
 import { parseCaseFile } from "../_internal/testing/case_file.ts";
 import type { Session } from "../_internal/testing/recorded_cases.ts";
-import { type ByteString, encodeText } from "./_bytes.ts";
+import { encodeText } from "./_bytes.ts";
 import { answerOf, type Result } from "./_test_answer.ts";
 import { maskComments, maskErrors, maskOutput } from "./_test_prose.ts";
 import { Sandbox, type Snapshot } from "./_test_sandbox.ts";

@@ -64,7 +64,7 @@ function reduce(text: ByteString, isError: boolean): ByteString {
   let hasPhrase = false;
   for (const line of text.match(/[^\n]*\n|[^\n]+/g) ?? []) {
     const plain = line.replace(COLOR, "").trimEnd();
-    const kind = KIND.exec(plain)?.groups!["kind"];
+    const kind = KIND.exec(plain)?.groups?.["kind"];
     if (kind !== undefined) kinds.add(kind);
     if (kind === "usage") break;
 
