@@ -10,7 +10,8 @@
 import { type ByteString, fromByteString } from "./_bytes.ts";
 import { GitError } from "./errors.ts";
 import type { ObjectId } from "./objects/hash_algorithm.ts";
-import { diffLines, Lines } from "./diff/line_diff.ts";
+import { diffLines } from "./diff/line_diff.ts";
+import { Lines } from "./diff/lines.ts";
 import { commitLinks, TimeQueue } from "./merge_base.ts";
 import { flattenTree, type ObjectStore, readBlob } from "./objects/object_store.ts";
 import { detectRenames } from "./diff/rename.ts";

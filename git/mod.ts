@@ -170,13 +170,9 @@ export {
   type WalkedObject,
   walkObjects,
 } from "./rev_list.ts";
-export {
-  diffLines,
-  type HunkOptions,
-  type LineChange,
-  type LineDiffOptions,
-  Lines,
-} from "./diff/line_diff.ts";
+export type { HunkOptions } from "./diff/hunks.ts";
+export { diffLines, type LineChange, type LineDiffOptions } from "./diff/line_diff.ts";
+export { Lines } from "./diff/lines.ts";
 export { parseWhitespaceRule, type WhitespaceRule } from "./diff/whitespace.ts";
 export { mergeFile, type MergeFileOptions, type MergeFileResult } from "./diff/merge_file.ts";
 export {
@@ -208,12 +204,8 @@ export {
   type FileStat,
   formatPatch,
 } from "./diff/diff_format.ts";
-export type {
-  DiffColors,
-  MovedOptions,
-  WhitespaceHighlight,
-  WordDiffStyle,
-} from "./diff/patch_painter.ts";
+export type { DiffColors, WhitespaceHighlight, WordDiffStyle } from "./diff/patch_painter.ts";
+export type { MovedOptions } from "./diff/_moved_lines.ts";
 export { findNote, listNotes, writeNotes } from "./notes.ts";
 export {
   CommitGraph,
@@ -252,14 +244,12 @@ export {
   type HttpTransportOptions,
 } from "./transport/http_transport.ts";
 export { PosixRegex, type PosixRegexOptions, type RegexMatch } from "./posix_regex.ts";
+export { applyHunks, type ApplyOptions, PatchConflict } from "./diff/apply_hunks.ts";
 export {
-  applyHunks,
-  type ApplyOptions,
   type BinaryHunk,
   type FilePatch,
   type ParseOptions,
   parsePatches,
-  PatchConflict,
   type PatchHunk,
 } from "./diff/apply_patch.ts";
 export { type ArchiveEntry, type ArchiveOptions, writeTar, writeZip } from "./archive.ts";

@@ -6,7 +6,7 @@
 import { type ByteString, decodeText } from "../_bytes.ts";
 import { blame, type BlameEntry, type BlameResult } from "../blame.ts";
 import { currentTime, formatDate, parseDateMode } from "../date.ts";
-import type { Lines } from "../diff/line_diff.ts";
+import type { Lines } from "../diff/lines.ts";
 import { readMailmap } from "../mailmap.ts";
 import { commitLinks } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";

@@ -108,6 +108,10 @@ const DIFF_OPTIONS = optionTable<DiffOutput>({
   "--ignore-blank-lines": (d) => d.output.ignoreBlankLines = true,
   "--minimal": (d) => d.output.minimal = true,
   "--patience": (d) => d.output.algorithm = "patience",
+  "--anchored": (d, { value }) => {
+    d.output.algorithm = "patience";
+    d.output.anchors = [...d.output.anchors ?? [], value()];
+  },
   "--histogram": (d) => d.output.algorithm = "histogram",
   "--diff-algorithm": (d, { value }) => {
     const text = value();

@@ -4,7 +4,9 @@
  * @module
  */
 import { type ByteString, compareByteStrings, splitLines, toByteString } from "../_bytes.ts";
-import { defaultHeading, diffLines, Lines } from "../diff/line_diff.ts";
+import { defaultHeading } from "../diff/hunks.ts";
+import { diffLines } from "../diff/line_diff.ts";
+import { Lines } from "../diff/lines.ts";
 import { detectRenames } from "../diff/rename.ts";
 import { diffTrees } from "../diff/tree_diff.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";

@@ -15,12 +15,11 @@ import {
   writeAll,
   writeFile,
 } from "../_files.ts";
+import { applyHunks, PatchConflict } from "../diff/apply_hunks.ts";
 import {
   applyBinary,
-  applyHunks,
   type FilePatch,
   parsePatches,
-  PatchConflict,
   type PatchHunk,
   recountHunks,
   reversePatch,

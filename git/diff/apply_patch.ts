@@ -1,17 +1,10 @@
 /**
- * Patches as Git writes them (gitformat-diff): parsing, and applying the hunks of one file.
+ * Patches in the formats of git-diff(1): parsing and reversing them, and their binary changes.
  *
  * @module
  */
 import { zlib } from "../_builtins.ts";
-import {
-  type ByteString,
-  concatBytes,
-  fromByteString,
-  splitLines,
-  toByteString,
-  trimSpaceEnd,
-} from "../_bytes.ts";
+import { type ByteString, concatBytes, splitLines, trimSpaceEnd } from "../_bytes.ts";
 import { GitError } from "../errors.ts";
 import { applyDelta } from "../objects/delta.ts";
 import { unquotePath } from "../quote.ts";
@@ -85,17 +78,22 @@ for (let i = 0; i < BASE85.length; i++) DECODE85[BASE85.charCodeAt(i)] = i;
 
 const MAX_BINARY = 1 << 30;
 
-function decode85(text: ByteString, length: number): Uint8Array {
+/** An error in the line with the index `at`. */
+function malformed(at: number, problem: string): GitError {
+  return new GitError("invalid", `cannot read line ${at + 1} of the patch: ${problem}`);
+}
+
+function decode85(text: ByteString, length: number, line: number): Uint8Array {
   const out = new Uint8Array(length);
   let at = 0;
   for (let i = 0; at < length; i += 5) {
     let value = 0;
     for (let k = 0; k < 5; k++) {
       const digit = DECODE85[text.charCodeAt(i + k)] ?? -1;
-      if (digit < 0) throw new GitError("invalid", "corrupt binary patch");
+      if (digit < 0) throw malformed(line, "it is not in base 85");
       value = value * 85 + digit;
     }
-    if (value > 0xffffffff) throw new GitError("invalid", "corrupt binary patch");
+    if (value > 0xffffffff) throw malformed(line, "it is not in base 85");
     for (let k = 0; k < 4 && at < length; k++) {
       out[at++] = Math.floor(value / 2 ** (24 - 8 * k)) & 255;
     }
@@ -187,10 +185,7 @@ class PatchParser {
         continue;
       }
       if (/^@@ -\d+/.test(line)) {
-        throw new GitError(
-          "invalid",
-          `patch fragment without header at line ${this.#at + 1}: ${line}`,
-        );
+        throw malformed(this.#at, "this hunk has no `---` and `+++` lines above it");
       }
       this.#at++;
     }
@@ -216,6 +211,10 @@ class PatchParser {
     };
   }
 
+  #nameless(patch: FilePatch): GitError {
+    return malformed(patch.line - 1, `no file name is left with -p${this.#strip}`);
+  }
+
   #plain(): FilePatch {
     const patch = this.#empty();
     const before = this.#lines[this.#at]!.slice(4), after = this.#lines[this.#at + 1]!.slice(4);
@@ -237,7 +236,7 @@ class PatchParser {
       patch.oldName = patch.newName = name;
     }
     if (patch.oldName === undefined && patch.newName === undefined) {
-      throw new GitError("invalid", `unable to find filename in patch at line ${patch.line}`);
+      throw this.#nameless(patch);
     }
     this.#hunks(patch);
     return patch;
@@ -249,7 +248,7 @@ class PatchParser {
     this.#at++;
     const mode = (text: string): number => {
       if (!/^[0-7]+\s*$/.test(text)) {
-        throw new GitError("invalid", `invalid mode on line ${this.#at + 1}: ${text}`);
+        throw malformed(this.#at, `'${text}' is not a file mode`);
       }
       return parseInt(text, 8);
     };
@@ -311,12 +310,7 @@ class PatchParser {
     if (patch.isNew) patch.oldName = undefined;
     if (patch.isDelete) patch.newName = undefined;
     if (patch.oldName === undefined && patch.newName === undefined) {
-      throw new GitError(
-        "invalid",
-        `git diff header lacks filename information when removing ${this.#strip} leading pathname component${
-          this.#strip === 1 ? "" : "s"
-        } (line ${this.#at + 1})`,
-      );
+      throw this.#nameless(patch);
     }
     if (patch.binary === undefined) this.#hunks(patch);
     return patch;
@@ -327,7 +321,7 @@ class PatchParser {
     if (match === null) return undefined;
     this.#at++;
     const size = Number(match[2]);
-    if (size > MAX_BINARY) throw new GitError("limit", "binary patch is too large");
+    if (size > MAX_BINARY) throw new GitError("limit", "a binary patch may hold 1 GiB at most");
     const parts: Uint8Array[] = [];
     for (; this.#at < this.#lines.length; this.#at++) {
       const line = this.#lines[this.#at]!;
@@ -335,19 +329,19 @@ class PatchParser {
       const c = line.charCodeAt(0);
       const length = c >= 65 && c <= 90 ? c - 64 : c >= 97 && c <= 122 ? c - 96 + 26 : 0;
       if (length === 0 || (line.length - 1) % 5 !== 0 || (line.length - 1) / 5 * 4 < length) {
-        throw new GitError("invalid", `corrupt binary patch at line ${this.#at + 1}: ${line}`);
+        throw malformed(this.#at, "its first letter does not give its length");
       }
-      parts.push(decode85(line.slice(1), length));
+      parts.push(decode85(line.slice(1), length, this.#at));
     }
     this.#at++;
     let data: Uint8Array;
     try {
       data = zlib().inflateSync(concatBytes(parts), { maxOutputLength: size + 1 });
     } catch {
-      throw new GitError("invalid", `corrupt binary patch at line ${this.#at}`);
+      throw malformed(this.#at - 1, "the binary data above it cannot be decompressed");
     }
     if (data.length !== size) {
-      throw new GitError("invalid", `corrupt binary patch at line ${this.#at}`);
+      throw malformed(this.#at - 1, `the binary data above it does not have ${size} bytes`);
     }
     return { kind: match[1] as "literal" | "delta", data };
   }
@@ -355,7 +349,7 @@ class PatchParser {
   #binary(patch: FilePatch): void {
     const forward = this.#binaryHunk();
     if (forward === undefined) {
-      throw new GitError("invalid", `unrecognized binary patch at line ${this.#at + 1}`);
+      throw malformed(this.#at, "expected `literal SIZE` or `delta SIZE`");
     }
     patch.binary = { forward, reverse: this.#binaryHunk() };
   }
@@ -367,7 +361,7 @@ class PatchParser {
       );
       if (header === null) {
         if (!this.#lines[this.#at]?.startsWith("@@ -")) return;
-        throw new GitError("invalid", `corrupt patch at line ${this.#at + 1}`);
+        throw malformed(this.#at, "expected `@@ -LINE,COUNT +LINE,COUNT @@`");
       }
       const start = this.#at + 1;
       const oldCount = Number(header[2] ?? 1), newCount = Number(header[4] ?? 1);
@@ -378,7 +372,7 @@ class PatchParser {
       while (oldLeft > 0 || newLeft > 0) {
         const line = this.#lines[this.#at];
         if (line === undefined) {
-          throw new GitError("invalid", `corrupt patch at line ${this.#at + 1}`);
+          throw malformed(this.#at, "the patch ends in the middle of a hunk");
         }
         const sign = line === "" ? " " : line[0];
         if (sign === " ") {
@@ -392,10 +386,10 @@ class PatchParser {
           newLeft--;
           lines.push(line);
         } else if (sign !== "\\") {
-          throw new GitError("invalid", `corrupt patch at line ${this.#at + 1}`);
+          throw malformed(this.#at, "a line of a hunk must start with a space, `+` or `-`");
         }
         if (oldLeft < 0 || newLeft < 0) {
-          throw new GitError("invalid", `corrupt patch at line ${this.#at + 1}`);
+          throw malformed(this.#at, "the hunk has more lines than its header says");
         }
         this.#at++;
         if (this.#lines[this.#at]?.startsWith("\\ ")) {
@@ -475,140 +469,6 @@ function reorder(lines: readonly ByteString[]): ByteString[] {
     }
   }
   return [...out, ...added];
-}
-
-/** Options of {@linkcode applyHunks}. */
-export interface ApplyOptions {
-  /** Fewest lines of context that must match (`-C`). Default all. */
-  context?: number;
-  /** White space does not count in context. */
-  ignoreSpace?: boolean;
-  /** Hunks without context may sit anywhere (`--unidiff-zero`). */
-  unidiffZero?: boolean;
-  /** A hunk from the start or end of a file applies only there, as in `git apply`. Default false. */
-  anchored?: boolean;
-  /** Leave out hunks that do not apply, and name them here (`--reject`). */
-  rejected?: PatchHunk[];
-  /** Called where a hunk was found off its place. */
-  offset?: (hunk: PatchHunk, found: number, by: number) => void;
-}
-
-/** A hunk that does not apply: the line at which it should have. Its code is "conflict". */
-export class PatchConflict extends GitError {
-  /** Where the hunk should have applied. */
-  readonly line: number;
-  /** The hunk. */
-  readonly hunk: PatchHunk;
-
-  /** Names the hunk. */
-  constructor(line: number, hunk: PatchHunk) {
-    super("conflict", `patch failed at line ${line}`);
-    this.line = line;
-    this.hunk = hunk;
-  }
-}
-
-function sameLine(a: ByteString, b: ByteString, ignoreSpace: boolean): boolean {
-  if (a === b) return true;
-  const squeezed = (line: ByteString) => trimSpaceEnd(line).replace(/[ \t\r]+/g, " ");
-  return ignoreSpace && squeezed(a) === squeezed(b);
-}
-
-/** Applies the hunks of a patch to content. Throws {@linkcode PatchConflict}. */
-export function applyHunks(
-  data: Uint8Array,
-  hunks: readonly PatchHunk[],
-  options: ApplyOptions = {},
-): Uint8Array {
-  const text = toByteString(data);
-  // Lines keep their line feeds, so that a missing one at the end is told apart.
-  let lines = text === "" ? [] : text.split(/(?<=\n)/);
-  let shift = 0;
-  for (const hunk of hunks) {
-    const before: ByteString[] = [], after: ByteString[] = [];
-    const types: string[] = [];
-    for (const line of hunk.lines) {
-      const body = `${line.slice(1)}\n`;
-      if (line[0] !== "+") before.push(body);
-      if (line[0] !== "-") after.push(body);
-      types.push(line[0]!);
-    }
-    if (hunk.oldNoEnd && before.length > 0) before[before.length - 1] = before.at(-1)!.slice(0, -1);
-    if (hunk.newNoEnd && after.length > 0) after[after.length - 1] = after.at(-1)!.slice(0, -1);
-    let leading = 0, trailing = 0;
-    while (leading < types.length && types[leading] === " ") leading++;
-    while (trailing < types.length - leading && types[types.length - 1 - trailing] === " ") {
-      trailing++;
-    }
-    let matchStart = !options.unidiffZero && (hunk.oldStart <= 1);
-    let matchEnd = !options.unidiffZero && trailing === 0;
-    let cutFront = 0, cutBack = 0;
-    let found = -1;
-    const wanted = Math.max(0, (hunk.oldCount === 0 ? hunk.oldStart : hunk.oldStart - 1) + shift);
-    for (;;) {
-      const pattern = before.slice(cutFront, before.length - cutBack);
-      const fits = (at: number): boolean => {
-        if (at < 0 || at + pattern.length > lines.length) return false;
-        if (matchStart && at !== 0) return false;
-        if (matchEnd && at + pattern.length !== lines.length) return false;
-        for (let i = 0; i < pattern.length; i++) {
-          if (!sameLine(pattern[i]!, lines[at + i]!, options.ignoreSpace ?? false)) return false;
-        }
-        return true;
-      };
-      const start = Math.min(wanted + cutFront, lines.length);
-      for (let away = 0; away <= lines.length + 1; away++) {
-        if (fits(start + away)) found = start + away;
-        else if (away > 0 && fits(start - away)) found = start - away;
-        if (found >= 0) break;
-      }
-      if (found >= 0) break;
-      const least = options.context ?? Infinity;
-      if (
-        leading <= least && trailing <= least && (options.anchored || !(matchStart || matchEnd))
-      ) break;
-      // Anchors are let go first, then context from the longer side.
-      if (matchStart || matchEnd) {
-        matchStart = matchEnd = false;
-        continue;
-      }
-
-      if (leading >= trailing && leading > 0) {
-        cutFront++;
-        leading--;
-      } else {
-        cutBack++;
-        trailing--;
-      }
-    }
-    if (found < 0) {
-      if (options.rejected !== undefined) {
-        options.rejected.push(hunk);
-        continue;
-      }
-      throw new PatchConflict(hunk.oldStart, hunk);
-    }
-    const place = found - cutFront;
-    const replacement = after.slice(cutFront, after.length - cutBack);
-    const length = before.length - cutFront - cutBack;
-    // Context keeps the spelling of the file.
-    if (options.ignoreSpace) {
-      let a = 0, b = 0;
-      for (const type of types) {
-        if (type === " " && a >= cutFront && a < before.length - cutBack) {
-          replacement[b - cutFront] = lines[found + a - cutFront]!;
-        }
-        if (type !== "+") a++;
-        if (type !== "-") b++;
-      }
-    }
-    lines = [...lines.slice(0, found), ...replacement, ...lines.slice(found + length)];
-    const by = place - wanted;
-    const off = place - (hunk.newCount === 0 ? hunk.newStart : Math.max(0, hunk.newStart - 1));
-    if (off !== 0) options.offset?.(hunk, place + 1, off);
-    shift += after.length - before.length + by;
-  }
-  return fromByteString(lines.join(""));
 }
 
 /** Applies a binary change. Throws `GitError` ("corrupt"). */

@@ -1,6 +1,7 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import { fromByteString, toByteString } from "../_bytes.ts";
-import { applyHunks, parsePatches, PatchConflict, reversePatch } from "./apply_patch.ts";
+import { applyHunks, PatchConflict } from "./apply_hunks.ts";
+import { parsePatches, reversePatch } from "./apply_patch.ts";
 import { writeTar, writeZip } from "../archive.ts";
 import { formatBundleHeader, parseBundleHeader } from "../transport/bundle.ts";
 import { GitError } from "../errors.ts";

@@ -1,35 +1,26 @@
 /**
- * Diff output: patches, statistics, raw and name lists, in Git's exact form.
+ * Diff output: patches, statistics, raw and name lists, in the formats of git-diff(1).
  *
  * @module
  */
 import { zlib } from "../_builtins.ts";
-import { type ByteString, ByteWriter, decodeText, equalBytes, toByteString } from "../_bytes.ts";
+import { type ByteString, ByteWriter, equalBytes, toByteString } from "../_bytes.ts";
 import { hashBigFile } from "../objects/big_file.ts";
+import { DeltaIndex } from "../objects/delta.ts";
 import { hashObject, type ObjectId } from "../objects/hash_algorithm.ts";
 import type { ObjectStore } from "../objects/object_store.ts";
 import { bigFileThreshold } from "../objects/object_stream.ts";
 import { isFileMode, isGitlinkMode, isLinkMode } from "../objects/objects.ts";
 import { PosixRegex } from "../posix_regex.ts";
-import { displayWidth } from "../pretty.ts";
 import { quotePath } from "../quote.ts";
-import {
-  type Hunk,
-  hunkHeader,
-  hunkHeading,
-  type HunkOptions,
-  hunkRanges,
-  type LineChange,
-  LineDiff,
-  type LineDiffOptions,
-  Lines,
-  makeHunks,
-} from "./line_diff.ts";
-import { patchDelta } from "./patch_delta.ts";
+import type { MovedOptions } from "./_moved_lines.ts";
+import { directoryShares, renameText, statTable } from "./_stat_layout.ts";
+import { headingsAbove, type Hunk, type HunkOptions, hunkRanges, makeHunks } from "./hunks.ts";
+import { compareLines, type LineChange, type LineDiffOptions } from "./line_diff.ts";
+import { Lines } from "./lines.ts";
 import {
   type DiffColors,
   markWords,
-  type MovedOptions,
   PatchPainter,
   type WhitespaceHighlight,
   type WordDiffStyle,
@@ -132,7 +123,12 @@ export function looksBinary(data: Uint8Array): boolean {
   return data.subarray(0, 8000).indexOf(0) >= 0;
 }
 
-function isBinaryFile(file: DiffFile, data: Uint8Array, options: DiffFormatOptions): boolean {
+/** Whether a file is binary, by its attributes or else by its content. */
+export function isBinaryFile(
+  file: DiffFile,
+  data: Uint8Array,
+  options: DiffFormatOptions,
+): boolean {
   if (file.mode === 0 || isGitlinkMode(file.mode)) return false;
   const driver = isFileMode(file.mode) ? options.driver?.(file.path) : undefined;
   return driver?.binary ?? looksBinary(data);
@@ -151,7 +147,8 @@ function sizeOf(store: ObjectStore, file: DiffFile): number {
   return bigContent(store, file)?.size ?? fileContent(store, file).length;
 }
 
-function octal(mode: number): string {
+/** A mode as patches show it. */
+export function octal(mode: number): string {
   return mode.toString(8).padStart(6, "0");
 }
 
@@ -361,7 +358,7 @@ export class PatchWriter {
     }
   }
 
-  #paintHunks({ a, b, hunks }: ComparedTexts): void {
+  #paintHunks({ a, b, hunks, headingAt }: ComparedTexts): void {
     const painter = this.#painter;
     const put = (kind: "old" | "new" | "context", lines: Lines, i: number): void => {
       const text = lines.text(i);
@@ -374,7 +371,7 @@ export class PatchWriter {
     for (const hunk of hunks) {
       painter.hunk(
         hunkRanges(hunk),
-        hunkHeading(hunk),
+        headingAt(hunk.oldStart),
         hunk.oldStart + (hunk.oldCount > 0 ? 1 : 0),
         hunk.newStart + (hunk.newCount > 0 ? 1 : 0),
       );
@@ -389,7 +386,7 @@ export class PatchWriter {
   }
 
   #words(
-    { a, b, hunks }: ComparedTexts,
+    { a, b, hunks, headingAt }: ComparedTexts,
     style: WordDiffStyle,
     regex: ByteString | undefined,
   ): void {
@@ -423,7 +420,7 @@ export class PatchWriter {
     };
     for (const hunk of hunks) {
       flush();
-      painter.hunk(hunkRanges(hunk), hunkHeading(hunk), 0, 0);
+      painter.hunk(hunkRanges(hunk), headingAt(hunk.oldStart), 0, 0);
       let j = hunk.newStart;
       for (const change of hunk.changes) {
         for (; j < change.newStart; j++) context(j);
@@ -482,6 +479,7 @@ interface ComparedTexts {
   a: Lines;
   b: Lines;
   hunks: Hunk[];
+  headingAt: (line: number) => ByteString;
 }
 
 function compareTexts(
@@ -489,22 +487,19 @@ function compareTexts(
   after: Uint8Array,
   options: Partial<DiffFormatOptions>,
 ): ComparedTexts {
-  const diff = new LineDiff(before, after, {
-    ...options,
-    trimTail: options.context === 0 && !options.functionContext,
-  });
-  const { old: a, new: b } = diff;
-  const changes = diff.changes();
+  const a = new Lines(before), b = new Lines(after);
+  const changes = compareLines(a, b, options);
   if (options.ignoreLines !== undefined && options.ignoreLines.length > 0) {
     ignoreMatching(a, b, changes, options.ignoreLines);
   }
-  return { a, b, hunks: makeHunks(a, b, changes, options) };
+  const hunks = makeHunks(a, b, changes, options);
+  return { a, b, hunks, headingAt: headingsAbove(a, options.heading) };
 }
 
 /** Writes hunks without colours. */
 function writeHunks(
   out: ByteWriter,
-  { a, b, hunks }: ComparedTexts,
+  { a, b, hunks, headingAt }: ComparedTexts,
   options: Partial<DiffFormatOptions>,
 ): void {
   const [plus, minus, space] = (options.indicators ?? ["+", "-", " "]).map((mark) =>
@@ -521,7 +516,7 @@ function writeHunks(
     if (to === lines.count && from < to && data[data.length - 1] !== 10) out.text(`\n${NO_END}\n`);
   };
   for (const hunk of hunks) {
-    out.text(hunkHeader(hunk));
+    out.text(`${hunkRanges(hunk)}${headingAt(hunk.oldStart)}\n`);
     let j = hunk.newStart;
     for (const change of hunk.changes) {
       put(space!, b, j, change.newStart);
@@ -578,7 +573,9 @@ function binaryPatch(before: Uint8Array, after: Uint8Array, level: number): Byte
 function binaryHunk(from: Uint8Array, to: Uint8Array, level: number): ByteString {
   let literal = new Uint8Array(zlib().deflateSync(to, { level }));
   let out = `literal ${to.length}\n`;
-  const delta = from.length > 0 && to.length > 0 ? patchDelta(from, to, literal.length) : undefined;
+  const delta = from.length > 0 && to.length > 0
+    ? new DeltaIndex(from).make(to, literal.length)
+    : undefined;
   if (delta !== undefined) {
     const packed = new Uint8Array(zlib().deflateSync(delta, { level }));
     if (packed.length < literal.length) {
@@ -664,18 +661,7 @@ export function diffStats(
       added = new Lines(after).count;
       deleted = new Lines(before).count;
     } else {
-      const a = new Lines(before), b = new Lines(after);
-      const changes = new LineDiff(a, b, options).changes();
-      if (options.ignoreLines !== undefined && options.ignoreLines.length > 0) {
-        ignoreMatching(a, b, changes, options.ignoreLines);
-      }
-      for (
-        const hunk of makeHunks(a, b, changes, {
-          ...options,
-          heading: () => undefined,
-          context: options.context ?? 3,
-        })
-      ) {
+      for (const hunk of compareTexts(before, after, options).hunks) {
         for (const change of hunk.changes) {
           added += change.newCount;
           deleted += change.oldCount;
@@ -689,37 +675,6 @@ export function diffStats(
     out.push({ pair, added, deleted, binary: false, unmerged: false });
   }
   return out;
-}
-
-/** `a => b` with common directories in braces. */
-export function renameText(
-  a: ByteString,
-  b: ByteString,
-  quote: (path: ByteString) => ByteString,
-): ByteString {
-  if (quote(a) !== a || quote(b) !== b) return `${quote(a)} => ${quote(b)}`;
-  let head = 0;
-  for (let i = 0; i < a.length && i < b.length && a[i] === b[i]; i++) {
-    if (a[i] === "/") head = i + 1;
-  }
-  let tail = 0;
-  // The slash that ends the common head may begin the common tail.
-  const room = head > 0 ? head - 1 : 0;
-  for (
-    let i = 1;
-    i <= a.length - room && i <= b.length - room && a[a.length - i] === b[b.length - i];
-    i++
-  ) {
-    if (a[a.length - i] === "/") tail = i;
-  }
-  let middleA = a.slice(head, Math.max(head, a.length - tail)),
-    middleB = b.slice(head, Math.max(head, b.length - tail));
-  if (a.length - tail < head) middleA = "";
-  if (b.length - tail < head) middleB = "";
-  if (head === 0 && tail === 0) return `${a} => ${b}`;
-  return `${a.slice(0, head)}{${middleA} => ${middleB}}${
-    tail === 0 ? "" : a.slice(a.length - tail)
-  }`;
 }
 
 function shownPath(path: ByteString, options: DiffFormatOptions): ByteString {
@@ -752,107 +707,10 @@ function compactNote(pair: DiffPair): string {
 
 /** `--stat` */
 export function formatStat(stats: FileStat[], options: DiffFormatOptions): ByteString {
-  if (stats.length === 0) return "";
-  const width = options.statWidth ?? 80;
-  const shown = stats.slice(
-    0,
-    options.statCount && options.statCount > 0 ? options.statCount : stats.length,
-  );
-  let maxName = 0, maxChange = 0, binaryWidth = 0, numberWidth = 0;
-  const names = shown.map((stat) => statName(stat, options));
-  shown.forEach((stat, i) => {
-    maxName = Math.max(maxName, displayWidth(decodeText(names[i]!)));
-    if (stat.unmerged) {
-      binaryWidth = Math.max(binaryWidth, 8);
-      return;
-    }
-    if (stat.binary) {
-      binaryWidth = Math.max(
-        binaryWidth,
-        stat.added + stat.deleted === 0
-          ? 3
-          : 14 + String(stat.added).length + String(stat.deleted).length,
-      );
-      numberWidth = 3;
-      return;
-    }
-    maxChange = Math.max(maxChange, stat.added + stat.deleted);
-  });
-  numberWidth = Math.max(numberWidth, String(maxChange).length);
-  let totalWidth = Math.max(width, 16 + 6 + numberWidth);
-  let graphWidth = maxChange + 4 > binaryWidth ? maxChange : binaryWidth - 4;
-  if (options.statGraphWidth && options.statGraphWidth < graphWidth) {
-    graphWidth = options.statGraphWidth;
-  }
-  let nameWidth =
-    options.statNameWidth && options.statNameWidth > 0 && options.statNameWidth < maxName
-      ? options.statNameWidth
-      : maxName;
-  if (nameWidth + numberWidth + 6 + graphWidth > totalWidth) {
-    if (graphWidth > Math.floor(totalWidth * 3 / 8) - numberWidth - 6) {
-      graphWidth = Math.floor(totalWidth * 3 / 8) - numberWidth - 6;
-      if (graphWidth < 6) graphWidth = 6;
-    }
-    if (options.statGraphWidth && graphWidth > options.statGraphWidth) {
-      graphWidth = options.statGraphWidth;
-    }
-    if (nameWidth > totalWidth - numberWidth - 6 - graphWidth) {
-      nameWidth = totalWidth - numberWidth - 6 - graphWidth;
-    } else graphWidth = totalWidth - numberWidth - 6 - nameWidth;
-  }
-  totalWidth = 0;
-  let out = "";
-  shown.forEach((stat, i) => {
-    let name = names[i]!;
-    let prefix = "";
-    let long = displayWidth(decodeText(name));
-    if (nameWidth < long) {
-      prefix = "...";
-      let length = nameWidth - 3;
-      if (length < 0) length = 0;
-      while (long > length && name !== "") {
-        name = name.slice(1);
-        while (name !== "" && (name.charCodeAt(0) & 0xc0) === 0x80) name = name.slice(1);
-        long = displayWidth(decodeText(name));
-      }
-      const slash = name.indexOf("/");
-      if (slash >= 0) name = name.slice(slash);
-    }
-    const pad = " ".repeat(Math.max(0, nameWidth - prefix.length - displayWidth(decodeText(name))));
-    const start = ` ${prefix}${name}${pad} |`;
-    if (stat.unmerged) {
-      out += `${start} Unmerged\n`;
-      return;
-    }
-    if (stat.binary) {
-      out += `${start} ${"Bin".padStart(numberWidth)}${
-        stat.added + stat.deleted === 0 ? "" : ` ${stat.deleted} -> ${stat.added} bytes`
-      }\n`;
-      return;
-    }
-    let add = stat.added, del = stat.deleted;
-    if (graphWidth <= maxChange) {
-      const scale = (n: number): number =>
-        n === 0 ? 0 : 1 + Math.floor(n * (graphWidth - 1) / maxChange);
-      let total = scale(add + del);
-      if (total < 2 && add > 0 && del > 0) total = 2;
-      if (add < del) {
-        add = scale(add);
-        del = total - add;
-      } else {
-        del = scale(del);
-        add = total - del;
-      }
-    }
-    const count = stat.added + stat.deleted;
-    const bar = (color: string | undefined, text: string): string =>
-      text === "" || !color ? text : `${color}${text}${options.colors!.reset}`;
-    out += `${start} ${String(count).padStart(numberWidth)}${count > 0 ? " " : ""}${
-      bar(options.colors?.new, "+".repeat(add))
-    }${bar(options.colors?.old, "-".repeat(del))}\n`;
-  });
-  if (shown.length < stats.length) out += " ...\n";
-  return out + formatShortStat(stats);
+  const shown = stats.slice(0, options.statCount || stats.length);
+  const rows = shown.map((stat) => ({ ...stat, name: statName(stat, options) }));
+  const more = shown.length < stats.length ? " ...\n" : "";
+  return statTable(rows, options) + more + formatShortStat(stats);
 }
 
 /** The line that sums statistics up. */
@@ -895,6 +753,9 @@ export function formatNumStat(stats: FileStat[], options: DiffFormatOptions): By
   return out;
 }
 
+/** What `--dirstat=lines` counts as a line of a binary file, according to git-diff(1). */
+const BYTES_PER_BINARY_LINE = 64;
+
 /** `--dirstat`: the share of each directory in all changes. */
 export function formatDirstat(
   store: ObjectStore,
@@ -903,70 +764,22 @@ export function formatDirstat(
   how: DirstatOptions,
   options: DiffFormatOptions,
 ): ByteString {
-  const files: { name: ByteString; changed: number }[] = [];
-  if (how.mode === "lines") {
-    for (const { pair, added, deleted, binary } of stats) {
-      const changed = binary ? Math.ceil((added + deleted) / 64) : added + deleted;
-      files.push({ name: pair.new.path, changed });
-    }
-  } else {
-    for (const pair of pairs) {
-      if (pair.status === "U") continue;
-      let changed: number;
-      if (pair.old.idKnown && pair.new.idKnown && pair.old.id === pair.new.id) changed = 0;
-      else if (how.mode === "files") changed = 1;
-      else {
-        const before = fileContent(store, pair.old), after = fileContent(store, pair.new);
-        const both = pair.old.mode !== 0 && pair.new.mode !== 0;
-        const { copied, added } = both
-          ? changedBytes(before, after)
-          : { copied: 0, added: after.length };
-        // The amounts added and removed.
-        changed = before.length - copied + added || 1;
-      }
-      files.push({ name: shownPath(pair.new.path, options), changed });
-    }
-  }
-  const total = files.reduce((sum, file) => sum + file.changed, 0);
-  if (total === 0) return "";
-  files.sort((a, b) => (a.name < b.name ? -1 : a.name > b.name ? 1 : 0));
-  let out = "";
-  let at = 0;
-  interface Frame {
-    base: ByteString;
-    sum: number;
-    sources: number;
-  }
-  // One frame for each directory that is open; paths are at most as deep as they are long.
-  const frames: Frame[] = [{ base: "", sum: 0, sources: 0 }];
-  for (;;) {
-    const frame = frames.at(-1)!;
-    const file = files[at];
-    if (file !== undefined && file.name.startsWith(frame.base)) {
-      const slash = file.name.indexOf("/", frame.base.length);
-      if (slash >= 0) frames.push({ base: file.name.slice(0, slash + 1), sum: 0, sources: 0 });
-      else {
-        frame.sum += file.changed;
-        frame.sources += 2;
-        at++;
-      }
-      continue;
-    }
-    frames.pop();
-    const parent = frames.at(-1);
-    if (parent === undefined) return out;
-    let { sum } = frame;
-    // A directory whose changes all come from one directory below it says nothing new.
-    if (frame.sources !== 1 && sum > 0) {
-      const permille = Math.floor(sum * 1000 / total);
-      if (permille >= how.permille) {
-        out += `${String(Math.floor(permille / 10)).padStart(4)}.${permille % 10}% ${frame.base}\n`;
-        if (!how.cumulative) sum = 0;
-      }
-    }
-    parent.sum += sum;
-    parent.sources++;
-  }
+  const weigh = (pair: DiffPair): number => {
+    if (pair.old.idKnown && pair.new.idKnown && pair.old.id === pair.new.id) return 0;
+    if (how.mode === "files") return 1;
+    const before = fileContent(store, pair.old), after = fileContent(store, pair.new);
+    const { copied, added } = changedBytes(before, after);
+    // A file whose lines only changed places still counts.
+    return Math.max(1, before.length - copied + added);
+  };
+
+  const files = how.mode === "lines"
+    ? stats.map(({ pair, added, deleted, binary }) => ({
+      path: shownPath(pair.new.path, options),
+      weight: binary ? Math.ceil((added + deleted) / BYTES_PER_BINARY_LINE) : added + deleted,
+    }))
+    : pairs.map((pair) => ({ path: shownPath(pair.new.path, options), weight: weigh(pair) }));
+  return directoryShares(files, how);
 }
 
 /** `--summary` */

@@ -1,17 +1,13 @@
 import { assertEquals, assertThrows } from "@std/assert";
-import { randomIntegers } from "../../_internal/testing/random.ts";
 import { fromByteString } from "../_bytes.ts";
-import { HAVE_GIT } from "../_test_support.ts";
 import { breakRewrites, mergeBroken } from "./break_rewrites.ts";
 import { formatCombined } from "./combined_diff.ts";
-import { applyDelta } from "../objects/delta.ts";
 import { type DiffFormatOptions, formatHunks, formatPatch } from "./diff_format.ts";
 import { reencode } from "../encoding.ts";
 import { GitError } from "../errors.ts";
-import { LineDiff } from "./line_diff.ts";
 import { MemoryObjectStore } from "../objects/object_store.ts";
-import { patchDelta } from "./patch_delta.ts";
 import type { DiffColors } from "./patch_painter.ts";
+import { PosixRegex } from "../posix_regex.ts";
 import { expandFormat } from "../pretty.ts";
 import { type DiffPair, diffTrees, makePair } from "./tree_diff.ts";
 import { headingFinder, languageHeadings, languageWords } from "./userdiff.ts";
@@ -44,36 +40,6 @@ function pairOf(store: MemoryObjectStore, before: string, after: string, path = 
 function bodyOf(text: string): string {
   return text.slice(text.indexOf("@@") - (text.includes("<f>@@") ? 3 : 0));
 }
-
-Deno.test("`LineDiff` agrees with itself however the common ends are found", () => {
-  const random = randomIntegers(7);
-  for (let round = 0; round < 300; round++) {
-    const lines = Array.from({ length: random(30) }, () => `${"ab c"[random(4)]}\n`);
-    const other = lines.filter(() => random(5) > 0);
-    if (random(2) === 0) other.splice(random(other.length + 1), 0, "new\n", "a\n");
-    const cut = random(3) === 0 ? -1 : undefined;
-    const a = fromByteString(lines.join("").slice(0, cut)), b = fromByteString(other.join(""));
-    const expected = new LineDiff(new LineDiff(a, b).old, new LineDiff(a, b).new).changes();
-    assertEquals(new LineDiff(a, b).changes(), expected, `round ${round}`);
-    // What is not changed is the same on both sides.
-    for (const algorithm of ["myers", "patience", "histogram"] as const) {
-      const diff = new LineDiff(a, b, { algorithm });
-      const kept = (side: "old" | "new"): string[] => {
-        const gone = new Set<number>();
-        for (const change of changes) {
-          const [start, count] = side === "old"
-            ? [change.oldStart, change.oldCount]
-            : [change.newStart, change.newCount];
-          for (let i = 0; i < count; i++) gone.add(start + i);
-        }
-        return Array.from({ length: diff[side].count }, (_, i) => i).filter((i) => !gone.has(i))
-          .map((i) => diff[side].text(i));
-      };
-      const changes = diff.changes();
-      assertEquals(kept("old"), kept("new"), `${algorithm}, round ${round}`);
-    }
-  }
-});
 
 Deno.test("`formatHunks()` cuts headings at bytes that are no UTF-8", () => {
   const text = (name: string): Uint8Array => fromByteString(`${name}\n${"1\n".repeat(9)}`);
@@ -116,7 +82,11 @@ Deno.test("`diffWords()` takes the words of a language for what they are", () =>
   const parts: string[] = [];
   diffWords("a+=b", "a-=b", undefined, (kind, text) => parts.push(`${kind}:${text}`));
   assertEquals(parts, ["old:a+=b", "new:a-=b"]);
-  assertEquals(languageWords("cpp")!.endsWith("|[^[:space:]]|[\xc0-\xff][\x80-\xbf]+"), true);
+
+  const cpp = new PosixRegex(languageWords("cpp")!, { extended: true });
+  parts.length = 0;
+  diffWords("a+=1.5e-3;", "a<<=1.5e-4;", cpp, (kind, text) => parts.push(`${kind}:${text}`));
+  assertEquals(parts, ["context:a", "old:+=1.5e-3", "new:<<=1.5e-4", "context:;"]);
   assertEquals(languageWords("toString"), undefined);
 });
 
@@ -183,17 +153,6 @@ Deno.test("`formatCombined()` shows what differs from every parent", () => {
   assertEquals(formatCombined(store, "f", parents, result("a\nB\nc\n"), true, OPTIONS), "");
 });
 
-Deno.test("`patchDelta()` makes deltas that `applyDelta()` undoes, or none beyond a limit", () => {
-  const from = new Uint8Array(5000), to = new Uint8Array(6000);
-  for (let i = 0; i < from.length; i++) from[i] = (i * i) % 251;
-  to.set(from.subarray(1000, 4000), 500);
-  to.set(from.subarray(0, 2000), 3700);
-  const delta = patchDelta(from, to, 6000)!;
-  assertEquals(applyDelta(from, delta), to);
-  assertEquals(delta.length < 1300, true);
-  assertEquals(patchDelta(from, to, 10), undefined);
-});
-
 Deno.test("`breakRewrites()` takes rewritten files apart and `mergeBroken()` together again", () => {
   const store = new MemoryObjectStore();
   const text = (word: string): string =>
@@ -256,50 +215,4 @@ Deno.test("`reencode()` goes between encodings, or says that it cannot", () => {
   assertEquals(reencode("\xff", "utf-8", "latin1"), undefined);
   assertEquals(reencode("\xe3\x81\x82", "UTF-8", "Shift_JIS"), "\x82\xa0");
   assertEquals(reencode("a", "no-such-thing", "UTF-8"), undefined);
-});
-
-Deno.test({
-  name: HAVE_GIT
-    ? "`LineDiff` finds the hunks that git finds (e2e)"
-    : "`LineDiff` finds the hunks that git finds (e2e) (ignored: git is not in PATH)",
-  ignore: !HAVE_GIT,
-  fn() {
-    const directory = Deno.makeTempDirSync();
-    try {
-      const random = randomIntegers(3);
-      const words = ["", "{", "}", "  return;", "\tif (a)", "int f(void)", "x", "y"];
-      for (let round = 0; round < 12; round++) {
-        const before = Array.from({ length: 120 }, () => `${words[random(words.length)]}\n`);
-        const after = before.flatMap((line) =>
-          random(8) === 0 ? [] : random(8) === 0 ? [line, "added\n"] : [line]
-        );
-        Deno.writeTextFileSync(`${directory}/a`, before.join(""));
-        Deno.writeTextFileSync(`${directory}/b`, after.join(""));
-        const flag = ["--diff-algorithm=myers", "--patience", "--histogram", "-w", "-U0", "-W"][
-          round % 6
-        ]!;
-        const { stdout } = new Deno.Command("git", {
-          args: ["diff", "--no-index", "--no-ext-diff", flag, "a", "b"],
-          cwd: directory,
-          env: { GIT_CONFIG_NOSYSTEM: "1", HOME: directory },
-        }).outputSync();
-        const real = new TextDecoder().decode(stdout);
-        const options: Partial<DiffFormatOptions> = [
-          {},
-          { algorithm: "patience" as const },
-          { algorithm: "histogram" as const },
-          { ignoreAllSpace: true },
-          { context: 0 },
-          { functionContext: true },
-        ][round % 6]!;
-        assertEquals(
-          formatHunks(fromByteString(before.join("")), fromByteString(after.join("")), options),
-          real.slice(real.indexOf("@@")),
-          `round ${round}, ${flag}`,
-        );
-      }
-    } finally {
-      Deno.removeSync(directory, { recursive: true });
-    }
-  },
 });

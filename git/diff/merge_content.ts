@@ -7,10 +7,7 @@
 import type { ByteString } from "../_bytes.ts";
 import { looksBinary } from "./diff_format.ts";
 import type { LineDiffOptions } from "./line_diff.ts";
-import { mergeFile } from "./merge_file.ts";
-
-/** Length of conflict markers unless an attribute says otherwise. */
-export const DEFAULT_MARKER_SIZE = 7;
+import { DEFAULT_MARKER_SIZE, mergeFile } from "./merge_file.ts";
 
 /** The input of a merge driver. */
 export interface MergeDriverInput {

@@ -1,14 +1,15 @@
 /**
- * Three-way merge of a file's lines, with Git's conflict markers.
+ * Three-way merge of a file's lines, after Khanna, Kunal and Pierce, "A Formal Investigation of
+ * Diff3" (2007). The markers are those of git-merge(1), "How conflicts are presented".
  *
- * Both sides are compared with the base; changes that do not touch are taken, those that overlap
- * conflict unless they are equal. A conflict is then narrowed to the lines that really differ, and
- * conflicts at most three lines apart are joined.
+ * Both sides are compared with the base. The lines that neither side changed divide the three
+ * texts into chunks, and a chunk that both sides changed, each in its own way, is a conflict.
  *
  * @module
  */
-import { type ByteString, concatBytes, equalBytes, fromByteString } from "../_bytes.ts";
-import { type LineChange, LineDiff, type LineDiffOptions, Lines } from "./line_diff.ts";
+import { type ByteString, ByteWriter, toByteString } from "../_bytes.ts";
+import { compareLines, type LineChange, type LineDiffOptions } from "./line_diff.ts";
+import { bytesOfLines, Lines } from "./lines.ts";
 
 /** Options of {@linkcode mergeFile}. */
 export interface MergeFileOptions extends LineDiffOptions {
@@ -20,7 +21,12 @@ export interface MergeFileOptions extends LineDiffOptions {
   favor?: "ours" | "theirs" | "union" | undefined;
   /** Marker length. Default 7. */
   markerSize?: number;
-  /** How far conflicts are narrowed. Default `zealous`. */
+  /**
+   * How far conflicts are narrowed. With `minimal`, even the same change on both sides conflicts;
+   * with `eager` it does not. `zealous`, the default, also takes the lines that both sides share
+   * out of a conflict, if they are at its ends or more than three in a row. `zealous-alnum` leaves
+   * such a row in if it has no letter or digit.
+   */
   level?: "minimal" | "eager" | "zealous" | "zealous-alnum";
 }
 
@@ -32,26 +38,26 @@ export interface MergeFileResult {
   conflicts: number;
 }
 
-interface Region {
-  /** 0 conflict, 1 ours, 2 theirs, 3 both, 4 nothing to do. */
-  mode: number;
-  i0: number;
-  n0: number;
-  i1: number;
-  n1: number;
-  i2: number;
-  n2: number;
+type Version = "base" | "ours" | "theirs";
+type Texts = Readonly<Record<Version, Lines>>;
+
+/** Lines from `start` up to `end`. */
+interface Range {
+  readonly start: number;
+  readonly end: number;
 }
 
-function append(regions: Region[], region: Region): void {
-  const last = regions.at(-1);
-  if (last !== undefined && (region.i1 <= last.i1 + last.n1 || region.i2 <= last.i2 + last.n2)) {
-    if (region.mode !== last.mode) last.mode = 0;
-    last.n0 = region.i0 + region.n0 - last.i0;
-    last.n1 = region.i1 + region.n1 - last.i1;
-    last.n2 = region.i2 + region.n2 - last.i2;
-  } else regions.push(region);
+/** Corresponding lines of the three texts, and whose lines the result gets. */
+interface Chunk extends Readonly<Record<Version, Range>> {
+  readonly winner: "ours" | "theirs" | "conflict";
 }
+
+/** Length of conflict markers unless an option or an attribute says otherwise. */
+export const DEFAULT_MARKER_SIZE = 7;
+/** Two conflicts this close are shown as one, which takes no more lines than the markers would. */
+const MAX_LINES_INSIDE = 3;
+const LINE_FEED = 10;
+const CARRIAGE_RETURN = 13;
 
 /** Merges `ours` and `theirs`, which both come from `base`. */
 export function mergeFile(
@@ -60,260 +66,191 @@ export function mergeFile(
   theirs: Uint8Array,
   options: MergeFileOptions = {},
 ): MergeFileResult {
-  const style = options.style ?? "merge";
-  let level = options.level ?? "zealous";
-  if (style !== "merge" && level !== "minimal") level = "eager";
-  const l0 = new Lines(base), l1 = new Lines(ours), l2 = new Lines(theirs);
-  // The merge compares without the indentation heuristic, as Git's does.
-  const diffOptions: LineDiffOptions = {
-    ...options,
-    indentHeuristic: options.indentHeuristic ?? false,
-  };
-  const a = new LineDiff(l0, l1, diffOptions).changes();
-  const b = new LineDiff(l0, l2, diffOptions).changes();
-  if (a.length === 0) return { data: theirs, conflicts: 0 };
-  if (b.length === 0) return { data: ours, conflicts: 0 };
-  const same = (i: number, j: number, n: number): boolean => {
-    for (let k = 0; k < n; k++) if (!sameLine(l1, i + k, l2, j + k)) return false;
-    return true;
-  };
-  const regions: Region[] = [];
-  let x = 0, y = 0;
-  const oldEnd = (change: LineChange): number => change.oldStart + change.oldCount;
-  while (x < a.length && y < b.length) {
-    const p = a[x]!, q = b[y]!;
-    if (oldEnd(p) < q.oldStart) {
-      append(regions, {
-        mode: 1,
-        i0: p.oldStart,
-        n0: p.oldCount,
-        i1: p.newStart,
-        n1: p.newCount,
-        i2: q.newStart - q.oldStart + p.oldStart,
-        n2: p.oldCount,
-      });
-      x++;
-      continue;
-    }
-    if (oldEnd(q) < p.oldStart) {
-      append(regions, {
-        mode: 2,
-        i0: q.oldStart,
-        n0: q.oldCount,
-        i1: p.newStart - p.oldStart + q.oldStart,
-        n1: q.oldCount,
-        i2: q.newStart,
-        n2: q.newCount,
-      });
-      y++;
-      continue;
-    }
-    if (
-      level === "minimal" || p.oldStart !== q.oldStart || p.oldCount !== q.oldCount ||
-      p.newCount !== q.newCount ||
-      !same(p.newStart, q.newStart, p.newCount)
-    ) {
-      const early = p.oldStart - q.oldStart;
-      const late = early + p.oldCount - q.oldCount;
-      const i0 = p.oldStart - Math.max(early, 0);
-      const i1 = p.newStart - Math.max(early, 0);
-      const i2 = q.newStart + Math.min(early, 0);
-      append(regions, {
-        mode: 0,
-        i0,
-        n0: oldEnd(p) - i0 + Math.max(-late, 0),
-        i1,
-        n1: p.newStart + p.newCount - i1 + Math.max(-late, 0),
-        i2,
-        n2: q.newStart + q.newCount - i2 + Math.max(late, 0),
-      });
-    }
-    const endA = oldEnd(p), endB = oldEnd(q);
-    if (endA >= endB) y++;
-    if (endB >= endA) x++;
-  }
-  for (; x < a.length; x++) {
-    const p = a[x]!;
-    append(regions, {
-      mode: 1,
-      i0: p.oldStart,
-      n0: p.oldCount,
-      i1: p.newStart,
-      n1: p.newCount,
-      i2: p.oldStart + l2.count - l0.count,
-      n2: p.oldCount,
-    });
-  }
-  for (; y < b.length; y++) {
-    const q = b[y]!;
-    append(regions, {
-      mode: 2,
-      i0: q.oldStart,
-      n0: q.oldCount,
-      i1: q.oldStart + l1.count - l0.count,
-      n1: q.oldCount,
-      i2: q.newStart,
-      n2: q.newCount,
-    });
-  }
-  let narrowed = regions;
-  if (style === "zdiff3") {
-    for (const region of regions) {
-      if (region.mode !== 0) continue;
-      while (region.n1 > 0 && region.n2 > 0 && sameLine(l1, region.i1, l2, region.i2)) {
-        region.i1++;
-        region.i2++;
-        region.n1--;
-        region.n2--;
-      }
-      while (
-        region.n1 > 0 && region.n2 > 0 &&
-        sameLine(l1, region.i1 + region.n1 - 1, l2, region.i2 + region.n2 - 1)
-      ) {
-        region.n1--;
-        region.n2--;
-      }
-    }
-  } else if (level === "zealous" || level === "zealous-alnum") {
-    narrowed = simplify(refine(regions, l1, l2, diffOptions), l1, level === "zealous-alnum");
-  }
-  return fill(narrowed, l0, l1, l2, options, style);
-}
+  const texts = { base: new Lines(base), ours: new Lines(ours), theirs: new Lines(theirs) };
+  // Indentation differs between the sides, and could put the same change at two places.
+  const rules = { ...options, indentHeuristic: false };
+  const { style = "merge", level = "zealous" } = options;
 
-function sameLine(a: Lines, i: number, b: Lines, j: number): boolean {
-  return equalBytes(
-    a.data.subarray(a.starts[i]!, a.starts[i + 1]!),
-    b.data.subarray(b.starts[j]!, b.starts[j + 1]!),
-  );
-}
+  const ourChanges = compareLines(texts.base, texts.ours, rules);
+  const theirChanges = compareLines(texts.base, texts.theirs, rules);
+  if (ourChanges.length === 0 && theirChanges.length > 0) return { data: theirs, conflicts: 0 };
 
-function refine(regions: Region[], l1: Lines, l2: Lines, options: LineDiffOptions): Region[] {
-  const out: Region[] = [];
-  for (const region of regions) {
-    if (region.mode !== 0 || region.n1 === 0 || region.n2 === 0) {
-      out.push(region);
-      continue;
-    }
-    const changes = new LineDiff(
-      l1.data.subarray(l1.starts[region.i1]!, l1.starts[region.i1 + region.n1]!),
-      l2.data.subarray(l2.starts[region.i2]!, l2.starts[region.i2 + region.n2]!),
-      options,
-    ).changes();
-    if (changes.length === 0) {
-      out.push({ ...region, mode: 4 });
-      continue;
-    }
-    for (const change of changes) {
-      out.push({
-        mode: 0,
-        i0: 0,
-        n0: 0,
-        i1: region.i1 + change.oldStart,
-        n1: change.oldCount,
-        i2: region.i2 + change.newStart,
-        n2: change.newCount,
-      });
-    }
-  }
-  return out;
-}
-
-function simplify(regions: Region[], l1: Lines, needAlnum: boolean): Region[] {
-  const out: Region[] = [];
-  for (const region of regions) {
-    const last = out.at(-1);
-    if (last !== undefined && last.mode === 0 && region.mode === 0) {
-      const begin = last.i1 + last.n1, end = region.i1;
-      let join = end - begin <= 3;
-      if (!join && needAlnum) {
-        join = true;
-        for (let i = begin; i < end && join; i++) if (/[A-Za-z0-9]/.test(l1.text(i))) join = false;
-      }
-      if (join) {
-        last.n1 = region.i1 + region.n1 - last.i1;
-        last.n2 = region.i2 + region.n2 - last.i2;
-        continue;
-      }
-    }
-    out.push(region);
-  }
-  return out;
-}
-
-/** 1 when a line ends in CR LF, 0 in LF, -1 when that cannot be told. */
-function endsInCrLf(lines: Lines, i: number): number {
-  const cr = (k: number): number => {
-    const end = lines.starts[k + 1]!;
-    return end - lines.starts[k]! > 1 && lines.data[end - 2] === 13 ? 1 : 0;
-  };
-  if (i < lines.count - 1) return cr(i);
-  if (lines.count === 0) return -1;
-  const end = lines.starts[i + 1]!;
-  if (end > lines.starts[i]! && lines.data[end - 1] === 10) return cr(i);
-  return i === 0 ? -1 : cr(i - 1);
-}
-
-function fill(
-  regions: Region[],
-  l0: Lines,
-  l1: Lines,
-  l2: Lines,
-  options: MergeFileOptions,
-  style: "merge" | "diff3" | "zdiff3",
-): MergeFileResult {
-  const parts: Uint8Array[] = [];
-  const size = options.markerSize !== undefined && options.markerSize > 0 ? options.markerSize : 7;
-  const copy = (lines: Lines, from: number, count: number, newline = false, cr = false): void => {
-    if (count <= 0) return;
-    const end = lines.starts[from + count]!;
-    parts.push(lines.data.subarray(lines.starts[from]!, end));
-    if (newline && (end === 0 || lines.data[end - 1] !== 10)) {
-      parts.push(fromByteString(cr ? "\r\n" : "\n"));
-    }
-  };
-  const marker = (c: string, label: ByteString | undefined, cr: boolean): void => {
-    parts.push(
-      fromByteString(
-        `${c.repeat(size)}${label === undefined || label === "" ? "" : ` ${label}`}${
-          cr ? "\r" : ""
-        }\n`,
-      ),
+  let chunks = changedChunks(ourChanges, theirChanges);
+  if (level !== "minimal") {
+    const narrows = level !== "eager" && style !== "diff3";
+    chunks = chunks.flatMap((chunk) =>
+      chunk.winner === "conflict" ? examineConflict(chunk, texts, rules, narrows) : chunk
     );
-  };
-  const favored = options.favor === "ours"
-    ? 1
-    : options.favor === "theirs"
-    ? 2
-    : options.favor === "union"
-    ? 3
-    : 0;
-  let conflicts = 0;
-  let at = 0;
-  for (const region of regions) {
-    if (region.mode === 0 && favored !== 0) region.mode = favored;
-    let cr = endsInCrLf(l1, region.i1 > 0 ? region.i1 - 1 : 0);
-    if (cr !== 0) cr = endsInCrLf(l2, region.i2 > 0 ? region.i2 - 1 : 0);
-    if (cr !== 0) cr = endsInCrLf(l0, 0);
-    const needsCr = cr > 0;
-    if (region.mode === 0) {
-      conflicts++;
-      copy(l1, at, region.i1 - at);
-      marker("<", options.labels?.ours, needsCr);
-      copy(l1, region.i1, region.n1, true, needsCr);
-      if (style !== "merge") {
-        marker("|", options.labels?.base, needsCr);
-        copy(l0, region.i0, region.n0, true, needsCr);
-      }
-      marker("=", undefined, needsCr);
-      copy(l2, region.i2, region.n2, true, needsCr);
-      marker(">", options.labels?.theirs, needsCr);
-    } else if (region.mode & 3) {
-      copy(l1, at, region.i1 - at);
-      if (region.mode & 1) copy(l1, region.i1, region.n1, (region.mode & 2) !== 0, needsCr);
-      if (region.mode & 2) copy(l2, region.i2, region.n2);
-    } else continue;
-    at = region.i1 + region.n1;
+    if (narrows && style === "merge") chunks = joinConflicts(chunks, texts.ours, level);
   }
-  copy(l1, at, l1.count - at);
-  return { data: concatBytes(parts), conflicts };
+
+  const conflicts = options.favor ? 0 : chunks.filter(({ winner }) => winner === "conflict").length;
+  return { data: render(chunks, texts, options), conflicts };
+}
+
+/** One side's changes, read from the top. */
+class ChangeCursor {
+  readonly #changes: readonly LineChange[];
+  /** How many changes have been taken. */
+  taken = 0;
+  /** What they add to a line number of the base to give that of the side. */
+  shift = 0;
+
+  constructor(changes: readonly LineChange[]) {
+    this.#changes = changes;
+  }
+
+  /** The line of the base at which the next change starts. */
+  get nextStart(): number {
+    return this.#changes[this.taken]?.oldStart ?? Infinity;
+  }
+
+  /** Takes the next change, and returns the line of the base at which it ends. */
+  take(): number {
+    const { oldStart, oldCount, newCount } = this.#changes[this.taken++]!;
+    this.shift += newCount - oldCount;
+    return oldStart + oldCount;
+  }
+}
+
+/** Gathers changes into chunks. Changes that overlap or touch are in the same chunk. */
+function changedChunks(ourChanges: LineChange[], theirChanges: LineChange[]): Chunk[] {
+  const ours = new ChangeCursor(ourChanges);
+  const theirs = new ChangeCursor(theirChanges);
+  const earlier = () => ours.nextStart <= theirs.nextStart ? ours : theirs;
+  const chunks: Chunk[] = [];
+
+  while (earlier().nextStart !== Infinity) {
+    const start = earlier().nextStart;
+    const ourStart = start + ours.shift;
+    const theirStart = start + theirs.shift;
+    const takenBefore = { ours: ours.taken, theirs: theirs.taken };
+
+    let end = start;
+    while (earlier().nextStart <= end) end = Math.max(end, earlier().take());
+
+    let winner: Chunk["winner"] = "conflict";
+    if (theirs.taken === takenBefore.theirs) winner = "ours";
+    else if (ours.taken === takenBefore.ours) winner = "theirs";
+    chunks.push({
+      winner,
+      base: { start, end },
+      ours: { start: ourStart, end: end + ours.shift },
+      theirs: { start: theirStart, end: end + theirs.shift },
+    });
+  }
+  return chunks;
+}
+
+function bytesOf(lines: Lines, { start, end }: Range): Uint8Array {
+  return bytesOfLines(lines, start, end);
+}
+
+/** Compares the two sides of a conflict, and returns what remains of it. */
+function examineConflict(
+  chunk: Chunk,
+  texts: Texts,
+  options: MergeFileOptions,
+  narrows: boolean,
+): Chunk[] {
+  const differences = compareLines(
+    new Lines(bytesOf(texts.ours, chunk.ours)),
+    new Lines(bytesOf(texts.theirs, chunk.theirs)),
+    options,
+  );
+  if (differences.length === 0) return [{ ...chunk, winner: "ours" }];
+  if (!narrows) return [chunk];
+
+  const range = (origin: Range, start: number, count: number) => ({
+    start: origin.start + start,
+    end: origin.start + start + count,
+  });
+  const parts = differences.map(({ oldStart, oldCount, newStart, newCount }) => ({
+    ...chunk,
+    ours: range(chunk.ours, oldStart, oldCount),
+    theirs: range(chunk.theirs, newStart, newCount),
+  }));
+  // The base's lines cannot be divided among the parts, so a style that shows them keeps one.
+  return options.style === "zdiff3" ? [spanning(parts[0]!, parts.at(-1)!)] : parts;
+}
+
+function spanning(first: Chunk, last: Chunk): Chunk {
+  const range = (version: Version) => ({ start: first[version].start, end: last[version].end });
+  return { winner: "conflict", base: range("base"), ours: range("ours"), theirs: range("theirs") };
+}
+
+/** Joins conflicts that have too little between them to be worth showing apart. */
+function joinConflicts(chunks: Chunk[], ours: Lines, level: MergeFileOptions["level"]): Chunk[] {
+  const isSlight = (start: number, end: number) =>
+    end - start <= MAX_LINES_INSIDE ||
+    (level === "zealous-alnum" && !/[A-Za-z0-9]/.test(toByteString(bytesOf(ours, { start, end }))));
+
+  const joined: Chunk[] = [];
+  for (const chunk of chunks) {
+    const previous = joined.at(-1);
+    const joins = previous?.winner === "conflict" && chunk.winner === "conflict" &&
+      isSlight(previous.ours.end, chunk.ours.start);
+    joined.push(joins ? spanning(joined.pop()!, chunk) : chunk);
+  }
+  return joined;
+}
+
+/** Writes our text, with the chunks that we do not win replaced. */
+function render(chunks: readonly Chunk[], texts: Texts, options: MergeFileOptions): Uint8Array {
+  const out = new ByteWriter();
+  let line = 0;
+
+  for (const chunk of chunks) {
+    const winner = chunk.winner === "conflict" ? options.favor : chunk.winner;
+    if (winner === "ours") continue;
+
+    out.append(bytesOfLines(texts.ours, line, chunk.ours.start));
+    if (winner === "theirs") out.append(bytesOf(texts.theirs, chunk.theirs));
+    else writeBothSides(out, chunk, texts, options);
+    line = chunk.ours.end;
+  }
+
+  out.append(bytesOfLines(texts.ours, line, texts.ours.count));
+  return out.view();
+}
+
+function writeBothSides(out: ByteWriter, chunk: Chunk, texts: Texts, options: MergeFileOptions) {
+  const { labels, style = "merge", markerSize = DEFAULT_MARKER_SIZE } = options;
+  const lineEnd = lineEndAt(chunk, texts);
+  const wholeLines = (version: Version): void => {
+    const data = bytesOf(texts[version], chunk[version]);
+    out.append(data);
+    if (data.length > 0 && data.at(-1) !== LINE_FEED) out.text(lineEnd);
+  };
+  const marker = (sign: string, label?: ByteString): void => {
+    out.text(sign.repeat(markerSize > 0 ? markerSize : DEFAULT_MARKER_SIZE));
+    out.text(label === undefined ? lineEnd : ` ${label}${lineEnd}`);
+  };
+
+  if (options.favor === "union") {
+    wholeLines("ours");
+    out.append(bytesOf(texts.theirs, chunk.theirs));
+    return;
+  }
+
+  marker("<", labels?.ours);
+  wholeLines("ours");
+  if (style !== "merge") {
+    marker("|", labels?.base);
+    wholeLines("base");
+  }
+  marker("=");
+  wholeLines("theirs");
+  marker(">", labels?.theirs);
+}
+
+/** CRLF if each text that has a whole line ends its lines so where the chunk starts. */
+function lineEndAt(chunk: Chunk, texts: Texts): string {
+  const votes: boolean[] = [];
+  for (const version of ["base", "ours", "theirs"] as const) {
+    const { data, starts, count } = texts[version];
+    const end = starts[Math.min(count, Math.max(1, chunk[version].start))]!;
+    if (data[end - 1] === LINE_FEED) votes.push(data[end - 2] === CARRIAGE_RETURN);
+  }
+  return votes.length > 0 && !votes.includes(false) ? "\r\n" : "\n";
 }

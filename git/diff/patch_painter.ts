@@ -6,7 +6,12 @@
  */
 import type { ByteString } from "../_bytes.ts";
 import { COLOR_RESET } from "../color.ts";
-import { comparableLine, type LineDiffOptions } from "./line_diff.ts";
+import {
+  findMovedLines,
+  type MovedOptions,
+  type MovedStyle,
+  type PatchPiece,
+} from "./_moved_lines.ts";
 import { type BlankAtEnd, paintWhitespace, type WhitespaceRule } from "./whitespace.ts";
 
 /** Escape sequences of the parts of a diff. */
@@ -33,16 +38,6 @@ export interface DiffColors {
   newMoved?: readonly string[];
 }
 
-/** How lines that moved are shown. */
-export interface MovedOptions {
-  /** `plain` shows every one; `blocks` and `zebra` only blocks that say something. */
-  mode: "plain" | "blocks" | "zebra" | "dimmed-zebra";
-  /** The rule for comparing lines. */
-  whitespace: LineDiffOptions;
-  /** Blocks whose indentation changed as a whole count too. */
-  indentation: boolean;
-}
-
 /** In which lines whitespace errors are shown. */
 export interface WhitespaceHighlight {
   /** Removed ones. */
@@ -66,29 +61,11 @@ export interface PainterOptions {
 }
 
 /** Output that is held back until the whole patch is known. */
-interface Waiting {
-  kind: "new" | "old" | "other";
-  text: ByteString;
-  rule: WhitespaceRule | undefined;
-  blankAtEnd: boolean;
-  moved: boolean;
-  alternate: boolean;
-  dimmed: boolean;
-  id: number;
-  indent: number;
-  indentEnd: number;
+interface Waiting extends PatchPiece {
+  readonly rule?: WhitespaceRule | undefined;
+  readonly blankAtEnd?: boolean;
 }
 
-/** A line that took part in a move, linked with the next line and with its equals. */
-interface MovedLine {
-  readonly line: Waiting;
-  nextLine: MovedLine | undefined;
-  nextMatch: MovedLine | undefined;
-}
-
-/** Blocks with fewer letters and digits than this are not worth showing. */
-const MIN_ALNUM = 20;
-const BLANK = Number.MIN_SAFE_INTEGER;
 const NO_COLORS: DiffColors = {
   meta: "",
   frag: "",
@@ -133,7 +110,7 @@ export class PatchPainter {
   raw(text: ByteString): void {
     if (text === "") return;
     if (this.#moved === undefined) this.#write(text);
-    else this.#waiting.push(waiting("other", text));
+    else this.#waiting.push({ kind: "other", text });
   }
 
   /** Lines of a header. */
@@ -212,20 +189,18 @@ export class PatchPainter {
   }
 
   #changed(kind: "old" | "new", text: ByteString, blankAtEnd: boolean): void {
-    const one = waiting(kind, text);
-    one.rule = this.#rule;
-    one.blankAtEnd = blankAtEnd;
+    const one = { kind, text, rule: this.#rule, blankAtEnd };
     if (this.#moved === undefined) this.#write(this.#paint(one));
     else this.#waiting.push(one);
   }
 
-  #paint(one: Waiting): ByteString {
+  #paint(one: Waiting, style?: MovedStyle): ByteString {
     if (one.kind === "other") return one.text;
     const { colors } = this;
     const isNew = one.kind === "new";
     const moved = isNew ? colors.newMoved : colors.oldMoved;
-    const color = one.moved && moved !== undefined
-      ? moved[(one.alternate ? 1 : 0) + (one.dimmed ? 2 : 0)]!
+    const color = style !== undefined && moved !== undefined
+      ? moved[(style.alternate ? 1 : 0) + (style.dimmed ? 2 : 0)]!
       : colors[one.kind];
     this.#rule = one.rule;
     return `${
@@ -235,7 +210,7 @@ export class PatchPainter {
         colors.reset,
         this.#indicators[isNew ? 0 : 1],
         this.#highlight[one.kind],
-        one.blankAtEnd,
+        one.blankAtEnd === true,
       )
     }\n`;
   }
@@ -259,178 +234,17 @@ export class PatchPainter {
 
   /** Writes what waited for lines that moved to be found. */
   finish(): void {
-    const { mode } = this.#moved ?? {};
-    if (mode === undefined) return;
-    const all = this.#waiting;
-    markMoved(all, this.#moved!);
-    if (mode === "dimmed-zebra") dim(all);
-    for (const one of all) this.#write(this.#paint(one));
-    all.length = 0;
+    if (this.#moved === undefined) return;
+    const pieces = this.#waiting.splice(0);
+    const styles = findMovedLines(pieces, this.#moved);
+    for (const [i, piece] of pieces.entries()) this.#write(this.#paint(piece, styles.get(i)));
   }
 }
 
 /** A marked line; a carriage return at its end stays outside the colour. */
-function marked(color: string, mark: string, text: ByteString, reset: string): ByteString {
+export function marked(color: string, mark: string, text: ByteString, reset: string): ByteString {
   const cut = text.endsWith("\r") ? text.length - 1 : text.length;
   return color + mark + text.slice(0, cut) + reset + text.slice(cut);
-}
-
-function waiting(kind: Waiting["kind"], text: ByteString): Waiting {
-  return {
-    kind,
-    text,
-    rule: undefined,
-    blankAtEnd: false,
-    moved: false,
-    alternate: false,
-    dimmed: false,
-    id: -1,
-    indent: 0,
-    indentEnd: 0,
-  };
-}
-
-/** Measures the indentation of a line. */
-function measure(one: Waiting): void {
-  const { text } = one;
-  const tab = one.rule?.tabWidth ?? 8;
-  let at = /^[\f\v\r]*/.exec(text)![0].length;
-  let width = 0;
-  for (;; at++) {
-    if (text[at] === " ") width++;
-    else if (text[at] === "\t") width += tab - (width % tab);
-    else break;
-  }
-  if (/[^\t\n\r ]/.test(text.slice(at))) {
-    one.indent = width;
-    one.indentEnd = at;
-  } else {
-    one.indent = BLANK;
-    one.indentEnd = text.length;
-  }
-}
-
-/** A run of lines elsewhere that the lines at hand may have come from. */
-interface Candidate {
-  at: MovedLine;
-  /** By how much the indentation differs. */
-  shift: number;
-}
-
-function markMoved(all: Waiting[], options: MovedOptions): void {
-  const ids = new Map<ByteString, number>();
-  const added: (MovedLine | undefined)[] = [], removed: (MovedLine | undefined)[] = [];
-  let previous: MovedLine | undefined;
-  for (const line of all) {
-    if (line.kind === "other") {
-      previous = undefined;
-      continue;
-    }
-    if (options.indentation) measure(line);
-    const key = comparableLine(line.text.slice(line.indentEnd), options.whitespace);
-    let id = ids.get(key);
-    if (id === undefined) ids.set(key, id = ids.size);
-    line.id = id;
-    const lists = line.kind === "new" ? added : removed;
-    const entry: MovedLine = { line, nextLine: undefined, nextMatch: lists[id] };
-    if (previous !== undefined && previous.line.kind === line.kind) previous.nextLine = entry;
-    previous = entry;
-    lists[id] = entry;
-  }
-  const plain = options.mode === "plain";
-  /** Whether the block of `length` lines before `n` counts; takes the marks off when it does not. */
-  const settle = (n: number, length: number): boolean => {
-    if (plain) return length > 0;
-    let count = 0;
-    for (let i = n - length; i < n; i++) {
-      count += (all[i]!.text.match(/[A-Za-z0-9]/g) ?? []).length;
-      if (count >= MIN_ALNUM) return true;
-    }
-    for (let i = n - length; i < n; i++) all[i]!.moved = all[i]!.alternate = false;
-    return false;
-  };
-  let candidates: Candidate[] = [];
-  let length = 0;
-  let flipped = false;
-  let kind: Waiting["kind"] = "other";
-  for (let n = 0; n < all.length; n++) {
-    const line = all[n]!;
-    let match = line.kind === "new"
-      ? removed[line.id]
-      : line.kind === "old"
-      ? added[line.id]
-      : undefined;
-    if (line.kind === "other") flipped = false;
-    if (candidates.length > 0 && (match === undefined || line.kind !== kind)) {
-      if (!settle(n, length) && length > 1) {
-        // Another block may start at the second line of this one.
-        match = undefined;
-        n -= length;
-      }
-      candidates = [];
-      length = 0;
-      flipped = false;
-    }
-    if (match === undefined) {
-      kind = "other";
-      continue;
-    }
-    if (plain) {
-      line.moved = true;
-      continue;
-    }
-    candidates = candidates.filter((one) => advance(one, line, options.indentation));
-    if (candidates.length === 0) {
-      const contiguous = settle(n, length);
-      if (!contiguous && length > 1) n -= length;
-      else {
-        for (let at: MovedLine | undefined = match; at !== undefined; at = at.nextMatch) {
-          const a = line.indent, b = at.line.indent;
-          candidates.push({ at, shift: a === BLANK && b === BLANK ? BLANK : a - b });
-        }
-      }
-      flipped = contiguous && candidates.length > 0 && kind === line.kind && !flipped;
-      kind = candidates.length > 0 ? line.kind : "other";
-      length = 0;
-    }
-    if (candidates.length > 0) {
-      length++;
-      line.moved = true;
-      if (flipped && options.mode !== "blocks") line.alternate = true;
-    }
-  }
-  settle(all.length, length);
-}
-
-/** Whether the line after a candidate is like the line at hand; if so it becomes the candidate. */
-function advance(one: Candidate, line: Waiting, indentation: boolean): boolean {
-  const next = one.at.nextLine;
-  if (next === undefined || next.line.id !== line.id) return false;
-  if (indentation && next.line.indent !== BLANK) {
-    const shift = line.indent - next.line.indent;
-    if (one.shift === BLANK) one.shift = shift;
-    if (one.shift !== shift) return false;
-  }
-  one.at = next;
-  return true;
-}
-
-/** Dims all of a block but its borders to other blocks. */
-function dim(all: Waiting[]): void {
-  const neighbour = (one: Waiting | undefined): Waiting | undefined =>
-    one === undefined || one.kind === "other" ? undefined : one;
-  for (let n = 0; n < all.length; n++) {
-    const line = all[n]!;
-    if (line.kind === "other" || !line.moved) continue;
-    const near = [neighbour(all[n - 1]), neighbour(all[n + 1])];
-    const inside = near.every((one) =>
-      one !== undefined && one.moved === line.moved && one.alternate === line.alternate
-    );
-    const border = near.some((one) =>
-      one !== undefined && one.moved && one.alternate !== line.alternate
-    );
-    line.dimmed = inside || !border;
-  }
 }
 
 /** How words are marked. */

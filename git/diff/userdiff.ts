@@ -1,325 +1,234 @@
 /**
- * Git's built-in language patterns: which lines head a section of a file (they follow the `@@` of a
- * hunk), and what a word is. The expressions are Git's own, since output depends on them
- * to the byte; NOTICE credits them.
+ * The built-in diff drivers, under the names that gitattributes(5) lists: which lines head a section
+ * of a file (they follow the `@@` of a hunk), and what a word is.
+ *
+ * A language is described by the keywords that declare something in it, and by its operators.
  *
  * @module
  */
-import type { ByteString } from "../_bytes.ts";
+import { type ByteString, trimSpace, trimSpaceEnd } from "../_bytes.ts";
 import { PosixRegex } from "../posix_regex.ts";
 
-/** Facts about a language. */
+type HeadingFinder = (line: ByteString) => ByteString | undefined;
+
 interface Language {
-  /** Expressions for headings, in order; one with `!` in front says that a line is none. */
-  headings: readonly string[];
-  /** Case of letters in headings does not count. */
-  ignoreCase?: boolean;
-  /** Alternatives for words. */
-  words: readonly string[];
+  /** A line is a heading if it starts with one of these words, after any `modifiers`. */
+  readonly declarations?: readonly string[];
+  readonly modifiers?: readonly string[];
+  /** Whether keywords may be written in either case. */
+  readonly ignoreCase?: boolean;
+  /** Recognizes the headings that have no keyword in front. */
+  readonly heading?: RegExp | ((line: ByteString) => boolean);
+  /** Extended regular expressions for words, besides numbers and plain names. */
+  readonly tokens?: readonly string[];
+  /** The operators of more than one character. */
+  readonly operators?: readonly string[];
 }
 
-const NAME = "[a-zA-Z_][a-zA-Z0-9_]*";
-const NUMBER_F = "[-+0-9.e]+[fFlL]?";
-const HEX = "0[xXbB]?[0-9a-fA-F]+";
-const ASSIGNING = "[-+*/<>%&^|=!]=";
+/** Only this much of a line is looked at, which bounds the backtracking of the patterns below. */
+const MAX_EXAMINED_BYTES = 200;
 
-const LANGUAGES: Record<string, Language> = {
+/** A run of letters and digits, in any script if it is in UTF-8. */
+const NAME = "[[:alnum:]_\x80-\xff]+";
+/** A number with a fraction or a signed exponent. Other numbers pass as names. */
+const NUMBER = "[0-9][0-9_]*(\\.[0-9][[:alnum:]_]*|(\\.[0-9_]+)?[eE][+-][0-9][[:alnum:]_]*)";
+const HYPHENATED_NAME = `${NAME}(-${NAME})+`;
+
+const COMPARISONS = ["==", "!=", "<=", ">="];
+const ASSIGNMENTS = ["+=", "-=", "*=", "/=", "%=", "&=", "|=", "^=", "<<=", ">>="];
+const COMMON_OPERATORS = [...COMPARISONS, ...ASSIGNMENTS, "&&", "||", "<<", ">>"];
+const C_OPERATORS = [...COMMON_OPERATORS, "++", "--", "->", "::", "..."];
+const VISIBILITIES = ["public", "protected", "private", "internal"];
+const CLASS_MODIFIERS = [...VISIBILITIES, "static", "abstract", "final", "sealed"];
+
+/** Words that may stand in front of a call, where a method's declaration has its type. */
+const STATEMENT = /^\s*(?:assert|await|case|do|else|goto|new|return|throw|using|yield)\b/;
+
+/** Whether a line has a type, a name and an opening parenthesis, and is not a statement. */
+function isMethod(line: ByteString): boolean {
+  const parenthesis = line.indexOf("(");
+  if (parenthesis < 0 || line.endsWith(";") || STATEMENT.test(line)) return false;
+  const front = line.slice(0, parenthesis).trim();
+  return /^[A-Za-z_<][\w\s<>[\].,?]*$/.test(front) && /[\w>\]?]\s+\w+(?:<.*>)?$/.test(front);
+}
+
+/** Whether a line starts a definition in C, where those begin at the margin and labels may too. */
+function isAtMargin(line: ByteString): boolean {
+  return /^(?:[A-Za-z_]|::)/.test(line) && !/^[\w ]+:(?!:)/.test(line);
+}
+
+const LANGUAGES: Readonly<Record<string, Language>> = {
   ada: {
+    declarations: ["procedure", "function", "package", "task", "protected", "entry"],
+    modifiers: ["not", "overriding", "private"],
     ignoreCase: true,
-    headings: [
-      "!^(.*[ \t])?(is[ \t]+new|renames|is[ \t]+separate)([ \t].*)?$",
-      "!^[ \t]*with[ \t].*$",
-      "^[ \t]*((procedure|function)[ \t]+.*)$",
-      "^[ \t]*((package|protected|task)[ \t]+.*)$",
-    ],
-    words: [
-      "[a-zA-Z][a-zA-Z0-9_]*",
-      "[-+]?[0-9][0-9#_.aAbBcCdDeEfF]*([eE][+-]?[0-9_]+)?",
-      "=>|\\.\\.|\\*\\*|:=|/=|>=|<=|<<|>>|<>",
-    ],
+    operators: [":=", "/=", "<=", ">=", "=>", "**", "..", "<>", "<<", ">>"],
   },
   bash: {
-    headings: [
-      `^[ \t]*((${NAME}[ \t]*\\([ \t]*\\)|(function[ \t]+${NAME}(([ \t]*\\([ \t]*\\))|([ \t]+))))` +
-      "[ \t]*(\\{|\\(\\(?|\\[\\[))",
-    ],
-    words: ["[^ \t]+"],
+    declarations: ["function"],
+    heading: /^\s*[\w:.-]+\s*\(\s*\)/,
+    tokens: [`\\$${NAME}`, `--?${NAME}(-${NAME})*`],
+    operators: ["&&", "||", "<<", ">>", "==", "!=", "=~", "+=", ";;", "[[", "]]"],
   },
-  bibtex: {
-    headings: ["(@[a-zA-Z]{1,}[ \t]*\\{{0,1}[ \t]*[^ \t\"@',\\#}{~%]*).*$"],
-    words: ['[={}"]', '[^={}" \t]+'],
-  },
-  cpp: {
-    headings: [
-      "!^[ \t]*[A-Za-z_][A-Za-z_0-9]*:[[:space:]]*($|/[/*])",
-      "^((::[[:space:]]*)?[A-Za-z_].*)$",
-    ],
-    words: [
-      NAME,
-      "[0-9][0-9.]*([Ee][-+]?[0-9]+)?[fFlLuU]*",
-      "0[xXbB][0-9a-fA-F]+[lLuU]*",
-      "\\.[0-9][0-9]*([Ee][-+]?[0-9]+)?[fFlL]?",
-      ASSIGNING,
-      "--|\\+\\+|<<=?|>>=?|&&|\\|\\||::|->\\*?|\\.\\*|<=>",
-    ],
-  },
+  bibtex: { heading: /^\s*@\w+\s*[{(]/, tokens: [`[@\\]${NAME}`, HYPHENATED_NAME] },
+  cpp: { heading: isAtMargin, operators: [...C_OPERATORS, "<=>", "->*", ".*", "##"] },
   csharp: {
-    headings: [
-      "!^[ \t]*(do|while|for|if|else|instanceof|new|return|switch|case|throw|catch|using)",
-      "^[ \t]*(((static|public|internal|private|protected|new|virtual|sealed|override|unsafe|async)" +
-      "[ \t]+)*[][<>@.~_[:alnum:]]+[ \t]+[<>@._[:alnum:]]+[ \t]*\\(.*\\))[ \t]*$",
-      "^[ \t]*(((static|public|internal|private|protected|new|virtual|sealed|override|unsafe)" +
-      "[ \t]+)*[][<>@.~_[:alnum:]]+[ \t]+[@._[:alnum:]]+)[ \t]*$",
-      "^[ \t]*(((static|public|internal|private|protected|new|unsafe|sealed|abstract|partial)" +
-      "[ \t]+)*(class|enum|interface|struct|record)[ \t]+.*)$",
-      "^[ \t]*(namespace[ \t]+.*)$",
-    ],
-    words: [
-      NAME,
-      NUMBER_F,
-      `${HEX}[lL]?`,
-      ASSIGNING,
-      "--|\\+\\+|<<=?|>>=?|&&|\\|\\||::|->",
-    ],
+    declarations: ["namespace", "class", "struct", "interface", "enum", "record"],
+    modifiers: [...CLASS_MODIFIERS, "partial", "readonly", "unsafe", "ref", "file"],
+    heading: isMethod,
+    operators: [...C_OPERATORS, "=>", "??", "??=", "?."],
   },
   css: {
-    ignoreCase: true,
-    headings: ["![:;][[:space:]]*$", "^[:[@.#]?[_a-z0-9].*$"],
-    words: ["-?[_a-zA-Z][-_a-zA-Z0-9]*", "-?[0-9]+", "\\#[0-9a-fA-F]+"],
+    heading: /^[\w.#:@*[][^;]*$/,
+    tokens: [`-*${NAME}(-+${NAME})*%?`, `${NUMBER}%`],
   },
   dts: {
-    headings: ["!;", "!=", "^[ \t]*((/[ \t]*\\{|&?[a-zA-Z_]).*)"],
-    words: ["[a-zA-Z0-9,._+?#-]+", "[-+*/%&^|!~]", ">>|<<|&&|\\|\\|"],
+    heading: /^\s*[\w/&][^=;]*\{$/,
+    tokens: [`#?${NAME}([,-]${NAME})*`],
+    operators: ["<<", ">>", "&&", "||"],
   },
   elixir: {
-    headings: ["^[ \t]*((def(macro|module|impl|protocol|p)?|test)[ \t].*)$"],
-    words: [
-      "[@:]?[a-zA-Z0-9@_?!]+",
-      "[-+]?0[xob][0-9a-fA-F]+",
-      "[-+]?[0-9][0-9_.]*([eE][-+]?[0-9_]+)?",
-      ":?(\\+\\+|--|\\.\\.|~~~|<>|\\^\\^\\^|<?\\|>|<<<?|>?>>|<<?~|~>?>|<~>|<=|>=|===?|!==?|=~|" +
-      "&&&?|\\|\\|\\|?|=>|<-|\\\\\\\\|->)",
-      ":?%[A-Za-z0-9_.]\\{\\}?",
-    ],
+    declarations: ["def", "defp", "defmodule", "defmacro", "defmacrop", "defprotocol", "defimpl"],
+    heading: /^\s*(?:test|describe) "/,
+    tokens: [`[:@]?${NAME}[?!]?`],
+    operators: [...COMPARISONS, "===", "!==", "&&", "||", "|>", "<>", "++", "--", "->", "<-", "=>"],
   },
   fortran: {
+    declarations: ["program", "module", "submodule", "subroutine", "function"],
+    modifiers: ["pure", "impure", "elemental", "recursive"],
     ignoreCase: true,
-    headings: [
-      "!^([C*]|[ \t]*!)",
-      "!^[ \t]*MODULE[ \t]+PROCEDURE[ \t]",
-      "^[ \t]*((END[ \t]+)?(PROGRAM|MODULE|BLOCK[ \t]+DATA|([^!'\" \t]+[ \t]+)*" +
-      "(SUBROUTINE|FUNCTION))[ \t]+[A-Z].*)$",
-    ],
-    words: [
-      "[a-zA-Z][a-zA-Z0-9_]*",
-      "\\.([Ee][Qq]|[Nn][Ee]|[Gg][TtEe]|[Ll][TtEe]|[Tt][Rr][Uu][Ee]|[Ff][Aa][Ll][Ss][Ee]|" +
-      "[Aa][Nn][Dd]|[Oo][Rr]|[Nn]?[Ee][Qq][Vv]|[Nn][Oo][Tt])\\.",
-      "[-+]?[0-9.]+([AaIiDdEeFfLlTtXx][Ss]?[-+]?[0-9.]*)?(_[a-zA-Z0-9][a-zA-Z0-9_]*)?",
-      "//|\\*\\*|::|[/<>=]=",
-    ],
+    heading: /^\s*(?:integer|real|double|complex|logical|character|type)\b[^!]*\sfunction\s/i,
+    tokens: ["\\.[[:alpha:]]+\\."],
+    operators: ["==", "/=", "<=", ">=", "**", "//", "::", "=>"],
   },
-  fountain: {
-    ignoreCase: true,
-    headings: ["^((\\.[^.]|(int|ext|est|int\\.?/ext|i/e)[. ]).*)$"],
-    words: ["[^ \t-]+"],
-  },
+  fountain: { heading: /^(?:\.\w|(?:INT|EXT|EST|I\/E)[ ./])/i, tokens: [`${NAME}'${NAME}`] },
   golang: {
-    headings: [
-      "^[ \t]*(func[ \t]*.*(\\{[ \t]*)?)",
-      "^[ \t]*(type[ \t].*(struct|interface)[ \t]*(\\{[ \t]*)?)",
-    ],
-    words: [
-      NAME,
-      "[-+0-9.eE]+i?",
-      "0[xX]?[0-9a-fA-F]+i?",
-      "[-+*/<>%&^|=!:]=",
-      "--|\\+\\+|<<=?|>>=?|&\\^=?|&&|\\|\\||<-|\\.{3}",
-    ],
+    declarations: ["func", "type"],
+    operators: [...COMMON_OPERATORS, "++", "--", ":=", "<-", "&^", "&^=", "..."],
   },
-  html: {
-    headings: ["^[ \t]*(<[Hh][1-6]([ \t].*)?>.*)$"],
-    words: ["[^<>= \t]+"],
-  },
+  html: { heading: /^\s*<h[1-6][\s>]/i, tokens: [HYPHENATED_NAME, `&#?${NAME};`] },
   java: {
-    headings: [
-      "!^[ \t]*(catch|do|for|if|instanceof|new|return|switch|throw|while)",
-      "^[ \t]*(([a-z]+[ \t]+)*(class|enum|interface)[ \t]+[A-Za-z][A-Za-z0-9_$]*[ \t]+.*)$",
-      "^[ \t]*(([A-Za-z_<>&][][?&<>.,A-Za-z_0-9]*[ \t]+)+[A-Za-z_][A-Za-z_0-9]*[ \t]*\\([^;]*)$",
-    ],
-    words: [
-      NAME,
-      NUMBER_F,
-      `${HEX}[lL]?`,
-      ASSIGNING,
-      "--|\\+\\+|<<=?|>>>?=?|&&|\\|\\|",
-    ],
+    declarations: ["class", "interface", "enum", "record"],
+    modifiers: [...CLASS_MODIFIERS, "non-sealed", "strictfp"],
+    heading: isMethod,
+    operators: [...C_OPERATORS, ">>>", ">>>="],
   },
   kotlin: {
-    headings: ["^[ \t]*(([a-z]+[ \t]+)*(fun|class|interface)[ \t]+.*)$"],
-    words: [
-      NAME,
-      "0[xXbB][0-9a-fA-F_]+[lLuU]*",
-      "[0-9][0-9_]*([.][0-9_]*)?([Ee][-+]?[0-9]+)?[fFlLuU]*",
-      "[.][0-9][0-9_]*([Ee][-+]?[0-9]+)?[fFlLuU]?",
-      "[-+*/<>%&^|=!]==?",
-      "--|\\+\\+|<<=|>>=|&&|\\|\\||->|\\.\\*|!!|[?:.][.:]",
+    declarations: ["fun", "class", "interface", "object"],
+    modifiers: [
+      ...CLASS_MODIFIERS,
+      ...["open", "override", "data", "enum", "inner", "value", "annotation", "companion"],
+      ...["suspend", "inline", "infix", "operator", "tailrec", "external", "expect", "actual"],
     ],
+    operators: [...C_OPERATORS, "===", "!==", "?.", "?:", "!!", ".."],
   },
-  markdown: {
-    headings: ["^ {0,3}#{1,6}[ \t].*"],
-    words: ["[^<>= \t]+"],
-  },
+  markdown: { heading: /^ ? ? ?#+\s/, tokens: [`${NAME}(['-]${NAME})+`] },
   matlab: {
-    headings: ["^[[:space:]]*((classdef|function)[[:space:]].*)$|^(%%%?|##)[[:space:]].*$"],
-    words: [NAME, "[-+0-9.e]+", "[=~<>]=", "\\.[*/\\^']", "\\|\\||&&"],
+    declarations: ["function", "classdef"],
+    heading: /^(?:%%+|##)\s/,
+    operators: [...COMPARISONS, "~=", "&&", "||", ".*", "./", ".\\", ".^", ".'"],
   },
   objc: {
-    headings: [
-      "!^[ \t]*(do|for|if|else|return|switch|while)",
-      "^[ \t]*([-+][ \t]*\\([ \t]*[A-Za-z_][A-Za-z_0-9* \t]*\\)[ \t]*[A-Za-z_].*)$",
-      "^[ \t]*(([A-Za-z_][A-Za-z_0-9]*[ \t]+)+[A-Za-z_][A-Za-z_0-9]*[ \t]*\\([^;]*)$",
-      "^(@(implementation|interface|protocol)[ \t].*)$",
-    ],
-    words: [
-      NAME,
-      NUMBER_F,
-      `${HEX}[lL]?`,
-      ASSIGNING,
-      "--|\\+\\+|<<=?|>>=?|&&|\\|\\||::|->",
-    ],
+    declarations: ["@interface", "@implementation", "@protocol"],
+    heading: (line) => /^[+-]\s*\(/.test(line) || isAtMargin(line),
+    tokens: [`@${NAME}`],
+    operators: C_OPERATORS,
   },
   pascal: {
-    headings: [
-      "^(((class[ \t]+)?(procedure|function)|constructor|destructor|interface|implementation|" +
-      "initialization|finalization)[ \t]*.*)$",
-      "^(.*=[ \t]*(class|record).*)$",
-    ],
-    words: [NAME, "[-+0-9.e]+", HEX, "<>|<=|>=|:=|\\.\\."],
+    declarations: ["program", "unit", "procedure", "function", "constructor", "destructor"],
+    modifiers: ["class"],
+    ignoreCase: true,
+    heading: /^(?:interface|implementation)$|^\s*\w+\s*=\s*(?:packed )?(?:class|record)\b/i,
+    operators: [":=", "<>", "<=", ">=", ".."],
   },
   perl: {
-    headings: [
-      "^package .*",
-      "^sub [[:alnum:]_':]+[ \t]*(\\([^)]*\\)[ \t]*)?(:[^;#]*)?(\\{[ \t]*)?(#.*)?$",
-      "^(BEGIN|END|INIT|CHECK|UNITCHECK|AUTOLOAD|DESTROY)[ \t]*(\\{[ \t]*)?(#.*)?$",
-      "^=head[0-9] .*",
-    ],
-    words: [
-      "[[:alpha:]_'][[:alnum:]_']*",
-      "0[xb]?[0-9a-fA-F_]*",
-      "[0-9a-fA-F_]+(\\.[0-9a-fA-F_]+)?([eE][-+]?[0-9_]+)?",
-      "=>|-[rwxoRWXOezsfdlpSugkbctTBMAC>]|~~|::",
-      "&&=|\\|\\|=|//=|\\*\\*=",
-      "&&|\\|\\||//|\\+\\+|--|\\*\\*|\\.\\.\\.?",
-      "[-+*/%.^&<>=!|]=",
-      "=~|!~",
-      "<<|<>|<=>|>>",
-    ],
+    declarations: ["sub", "package"],
+    heading: /^(?:=head\d|(?:BEGIN|END)\b)/,
+    tokens: [`[$@%]${NAME}`],
+    operators: [...C_OPERATORS, "=>", "=~", "!~", "<=>", "**", "//", "//=", "||=", ".=", ".."],
   },
   php: {
-    headings: [
-      "^[\t ]*(((public|protected|private|static|abstract|final)[\t ]+)*function.*)$",
-      "^[\t ]*((((final|abstract)[\t ]+)?class|enum|interface|trait).*)$",
-    ],
-    words: [
-      NAME,
-      "[-+0-9.e]+",
-      HEX,
-      "[-+*/<>%&^|=!.]=",
-      "--|\\+\\+|<<=?|>>=?|===|&&|\\|\\||::|->",
-    ],
+    declarations: ["function", "class", "interface", "trait", "enum"],
+    modifiers: [...CLASS_MODIFIERS, "readonly"],
+    ignoreCase: true,
+    tokens: [`\\$${NAME}`],
+    operators: [...C_OPERATORS, "===", "!==", "<=>", "=>", "??", "??=", "?->", ".=", "**"],
   },
   python: {
-    headings: ["^[ \t]*((class|(async[ \t]+)?def)[ \t].*)$"],
-    words: [
-      NAME,
-      "[-+0-9.e]+[jJlL]?",
-      "0[xX]?[0-9a-fA-F]+[lL]?",
-      ASSIGNING,
-      "//=?|<<=?|>>=?|\\*\\*=?",
-    ],
+    declarations: ["def", "class"],
+    modifiers: ["async"],
+    operators: [...COMMON_OPERATORS, "**", "**=", "//", "//=", "->", ":="],
   },
   ruby: {
-    headings: ["^[ \t]*((class|module|def)[ \t].*)$"],
-    words: [
-      `(@|@@|\\$)?${NAME}`,
-      "[-+0-9.e]+",
-      HEX,
-      "\\?(\\\\C-)?(\\\\M-)?.",
-      `//=?|${ASSIGNING}`,
-      "<<=?|>>=?|===|\\.{1,3}|::|[!=]~",
-    ],
+    declarations: ["def", "class", "module"],
+    modifiers: VISIBILITIES,
+    tokens: [`[$@]*${NAME}[?!]?`],
+    operators: [...COMMON_OPERATORS, "===", "<=>", "=~", "!~", "=>", "::", "..", "...", "||="],
   },
   rust: {
-    headings: [
-      "^[\t ]*((pub(\\([^\\)]+\\))?[\t ]+)?" +
-      '((async|const|unsafe|extern([\t ]+"[^"]+"))[\t ]+)?' +
-      "(struct|enum|union|mod|trait|fn|impl|macro_rules!)[< \t]+[^;]*)$",
-    ],
-    words: [
-      NAME,
-      "[0-9][0-9_a-fA-Fiosuxz]*(\\.([0-9]*[eE][+-]?)?[0-9_fF]*)?",
-      "[-+*\\/<>%&^|=!:]=",
-      "<<=?|>>=?|&&|\\|\\||->|=>|\\.{2}=|\\.{3}|::",
-    ],
+    declarations: ["fn", "struct", "enum", "union", "trait", "impl", "mod", "macro_rules!"],
+    modifiers: ["pub", "pub\\([^)]*\\)", "const", "async", "unsafe", "extern", '"[^"]*"'],
+    operators: [...COMMON_OPERATORS, "->", "=>", "::", "..", "..="],
   },
   scheme: {
-    headings: [
-      "^[\t ]*(\\(((define|def(struct|syntax|class|method|rules|record|proto|alias)?)[-*/ \t]|" +
-      "(library|module|struct|class)[*+ \t]).*)$",
-    ],
-    words: ["\\|([^\\\\]*)\\|", "([^][)(}{[ \t])+"],
+    heading: /^\s*\((?:def\S*|library|module|struct|class)\s/,
+    tokens: ["[[:alnum:]!$%&*+./:<=>?@^_~#\x80-\xff-]+"],
   },
   tex: {
-    headings: ["^(\\\\((sub)*section|chapter|part)\\*{0,1}\\{.*)$"],
-    words: ["\\\\[a-zA-Z@]+", "\\\\.", "[a-zA-Z0-9\x80-\xff]+"],
+    heading: /^\s*\\(?:part|chapter|section|subsection|subsubsection)\b/,
+    tokens: ["\\\\([[:alpha:]@]+|[[:punct:]])"],
   },
 };
 
-/** Any other visible character is a word too, several bytes of it or not. */
-const OTHER_WORDS = "[^[:space:]]|[\xc0-\xff][\x80-\xbf]+";
-/** Longest heading, in bytes. */
-const MAX_HEADING = 80;
+function languageNamed(name: string): Language | undefined {
+  return Object.hasOwn(LANGUAGES, name) ? LANGUAGES[name] : undefined;
+}
 
 /** Returns the extended regular expression for a word in a language; `undefined` when unknown. */
 export function languageWords(name: string): ByteString | undefined {
-  const language = Object.hasOwn(LANGUAGES, name) ? LANGUAGES[name]! : undefined;
-  return language === undefined ? undefined : [...language.words, OTHER_WORDS].join("|");
+  const language = languageNamed(name);
+  if (language === undefined) return undefined;
+
+  const { tokens = [], operators = [] } = language;
+  const literals = operators.map((operator) => operator.replace(/[$*+.?[\\^|]/g, "\\$&"));
+  return [NAME, NUMBER, ...tokens, ...literals, "[[:punct:]]"].join("|");
 }
 
 /** Finds headings in the lines of a language; `undefined` for one that is not known. */
-export function languageHeadings(
-  name: string,
-): ((line: ByteString) => ByteString | undefined) | undefined {
-  if (!Object.hasOwn(LANGUAGES, name)) return undefined;
-  const { headings, ignoreCase } = LANGUAGES[name]!;
-  return headingFinder(headings.join("\n"), { ignoreCase: ignoreCase ?? false, extended: true });
+export function languageHeadings(name: string): HeadingFinder | undefined {
+  const language = languageNamed(name);
+  if (language === undefined) return undefined;
+
+  const { declarations, modifiers = [], heading, ignoreCase } = language;
+  const declaration = declarations && new RegExp(
+    `^\\s*(?:(?:${modifiers.join("|") || "(?!)"})\\s+)*(?:${declarations.join("|")})[\\s<]`,
+    ignoreCase ? "i" : "",
+  );
+
+  return (line) => {
+    const text = trimSpaceEnd(line.slice(0, MAX_EXAMINED_BYTES));
+    const isHeading = declaration?.test(text) ||
+      (heading instanceof RegExp ? heading.test(text) : heading?.(text));
+    return isHeading ? trimSpace(text) : undefined;
+  };
 }
 
 /**
- * Finds headings by expressions, one on each line, tried in order; one with `!` in front says that
- * a line is not a heading. The first group of an expression captures the heading. Throws
- * `GitError` when an expression is not valid, or when the last one only excludes.
+ * Finds headings by the expressions of `diff.<driver>.xfuncname`, one on each line. The first that
+ * matches decides: with `!` in front it says that the line is not a heading, and otherwise its first
+ * group, or all that it matches, is the heading. Throws `GitError` when an expression is not valid.
  */
-export function headingFinder(
-  source: ByteString,
-  options: { ignoreCase?: boolean; extended?: boolean },
-): (line: ByteString) => ByteString | undefined {
-  const rules = source.split("\n").map((text) => ({
-    excludes: text.startsWith("!"),
-    expression: new PosixRegex(text.replace(/^!/, ""), {
-      ...options,
-      multiline: true,
-    }),
-  }));
+export function headingFinder(source: ByteString, options: { extended?: boolean }): HeadingFinder {
+  const patterns = source.split("\n");
+  const expressions = patterns.map((pattern) => new PosixRegex(pattern.replace(/^!/, ""), options));
+
   return (line) => {
-    const text = line.endsWith("\n") ? line.slice(0, -1) : line;
-    for (const { excludes, expression } of rules) {
-      const match = expression.exec(text);
-      if (match === undefined) continue;
-      if (excludes) return undefined;
-      const { start, end } = expression.group(text, match, 1) ?? match;
-      return text.slice(start, end).slice(0, MAX_HEADING).replace(/[\t\n\r ]+$/, "");
-    }
-    return undefined;
+    const text = line.replace(/\r?\n$/, "");
+    const index = expressions.findIndex((expression) => expression.test(text));
+    if (index < 0 || patterns[index]!.startsWith("!")) return undefined;
+
+    const match = expressions[index]!.exec(text)!;
+    const { start, end } = expressions[index]!.group(text, match, 1) ?? match;
+    return trimSpaceEnd(text.slice(start, end));
   };
 }

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { ByteString } from "../_bytes.ts";
+import { type ByteString, trimSpaceEnd } from "../_bytes.ts";
 
 /** Which whitespace is an error. */
 export interface WhitespaceRule {
@@ -52,13 +52,18 @@ export function parseWhitespaceRule(text: ByteString): WhitespaceRule {
   return rule;
 }
 
-/** The whitespace errors of a line, by rule name. */
-interface WhitespaceFindings {
-  blankAtEol: boolean;
-  spaceBeforeTab: boolean;
-  indentWithNonTab: boolean;
-  tabInIndent: boolean;
-}
+/** The errors that a line can have, and their names in the output of `--check`. */
+const ERROR_NAMES = {
+  blankAtEol: "trailing whitespace",
+  spaceBeforeTab: "space before tab in indent",
+  indentWithNonTab: "indent with spaces",
+  tabInIndent: "tab in indent",
+};
+
+type WhitespaceError = keyof typeof ERROR_NAMES;
+
+/** A part of a line: its text, white space that is in order, or white space that breaks a rule. */
+type Segment = readonly [text: ByteString, kind: "text" | "layout" | WhitespaceError];
 
 /** Colours for {@linkcode paintWhitespace}. */
 export interface WhitespaceColors {
@@ -70,58 +75,38 @@ export interface WhitespaceColors {
   reset: string;
 }
 
-export function isSpace(c: number): boolean {
+function isSpace(c: number): boolean {
   return c === 32 || c === 9 || c === 10 || c === 13;
 }
 
-/** Goes through a line (without its line feed); calls back with its parts, wrong and other ones. */
-function examine(
-  line: ByteString,
-  rule: WhitespaceRule,
-  part?: (text: ByteString, kind: "plain" | "line" | "wrong") => void,
-): WhitespaceFindings {
-  const found: WhitespaceFindings = {
-    blankAtEol: false,
-    spaceBeforeTab: false,
-    indentWithNonTab: false,
-    tabInIndent: false,
-  };
-  let end = line.length;
-  const carriageReturn = rule.crAtEol && line.endsWith("\r");
-  if (carriageReturn) end--;
-  let trailing = end;
-  if (rule.blankAtEol) {
-    while (trailing > 0 && isSpace(line.charCodeAt(trailing - 1))) {
-      trailing--;
-    }
-  }
-  found.blankAtEol = trailing < end;
-  let written = 0;
-  let i = 0;
-  for (; i < trailing; i++) {
-    const c = line.charCodeAt(i);
-    if (c === 32) continue;
-    if (c !== 9) break;
-    if (rule.spaceBeforeTab && written < i) {
-      found.spaceBeforeTab = true;
-      part?.(line.slice(written, i), "wrong");
-      part?.("\t", "plain");
-    } else if (rule.tabInIndent) {
-      found.tabInIndent = true;
-      part?.(line.slice(written, i), "plain");
-      part?.("\t", "wrong");
-    } else part?.(line.slice(written, i + 1), "plain");
-    written = i + 1;
-  }
-  if (rule.indentWithNonTab && i - written >= rule.tabWidth) {
-    found.indentWithNonTab = true;
-    part?.(line.slice(written, i), "wrong");
-    written = i;
-  }
-  if (trailing > written) part?.(line.slice(written, trailing), "line");
-  if (trailing < end) part?.(line.slice(trailing, end), "wrong");
-  if (carriageReturn) part?.("\r", "plain");
-  return found;
+/** Divides a line (without its line feed) into segments. */
+function segmentsOf(line: ByteString, rule: WhitespaceRule): Segment[] {
+  const ending = rule.crAtEol && line.endsWith("\r") ? "\r" : "";
+  const content = line.slice(0, line.length - ending.length);
+  const visible = rule.blankAtEol ? trimSpaceEnd(content) : content;
+  const indentation = /^[ \t]*/.exec(visible)![0];
+
+  const runsOfSpaces = indentation.split("\t");
+  const lastRun = runsOfSpaces.pop()!;
+  const segments = runsOfSpaces.flatMap((spaces): Segment[] => {
+    const hidesSpaces = rule.spaceBeforeTab && spaces !== "";
+    return [
+      [spaces, hidesSpaces ? "spaceBeforeTab" : "layout"],
+      ["\t", rule.tabInIndent && !hidesSpaces ? "tabInIndent" : "layout"],
+    ];
+  });
+
+  const text = visible.slice(indentation.length);
+  if (rule.indentWithNonTab && lastRun.length >= rule.tabWidth) {
+    segments.push([lastRun, "indentWithNonTab"], [text, "text"]);
+  } else segments.push([lastRun + text, "text"]);
+
+  segments.push([content.slice(visible.length), "blankAtEol"], [ending, "layout"]);
+  return segments.filter(([part]) => part !== "");
+}
+
+function kindsIn(line: ByteString, rule: WhitespaceRule): Set<string> {
+  return new Set(segmentsOf(line, rule).map(([, kind]) => kind));
 }
 
 /** A line (without its line feed) with what is wrong in it in a colour of its own. */
@@ -130,32 +115,27 @@ export function paintWhitespace(
   rule: WhitespaceRule,
   colors: WhitespaceColors,
 ): ByteString {
-  let out = "";
-  examine(line, rule, (text, kind) => {
-    out += kind === "plain"
+  return segmentsOf(line, rule).map(([text, kind]) =>
+    kind === "layout"
       ? text
-      : (kind === "line" ? colors.line : colors.whitespace) + text + colors.reset;
-  });
-  return out;
+      : (kind === "text" ? colors.line : colors.whitespace) + text + colors.reset
+  ).join("");
 }
 
 /** Lists the whitespace errors of a line (without its line feed), separated by commas; or "". */
 export function whitespaceErrors(line: ByteString, rule: WhitespaceRule): ByteString {
-  const found = examine(line, rule);
-  const words: string[] = [];
-  if (found.blankAtEol) words.push("trailing whitespace");
-  if (found.spaceBeforeTab) words.push("space before tab in indent");
-  if (found.indentWithNonTab) words.push("indent with spaces");
-  if (found.tabInIndent) words.push("tab in indent");
-  return words.join(", ");
+  const found = kindsIn(line, rule);
+  return Object.entries(ERROR_NAMES).flatMap(([error, name]) => found.has(error) ? name : []).join(
+    ", ",
+  );
 }
 
 /** Corrects the whitespace errors of a line (without its line feed). */
 export function fixWhitespace(line: ByteString, rule: WhitespaceRule): ByteString {
-  const found = examine(line, rule);
+  const found = kindsIn(line, rule);
   const carriageReturn = rule.crAtEol && line.endsWith("\r") ? "\r" : "";
   let end = line.length - carriageReturn.length;
-  while (found.blankAtEol && end > 0 && isSpace(line.charCodeAt(end - 1))) end--;
+  while (found.has("blankAtEol") && end > 0 && isSpace(line.charCodeAt(end - 1))) end--;
 
   const text = line.slice(0, end);
   const indent = /^[ \t]*/.exec(text)![0];
@@ -166,10 +146,10 @@ export function fixWhitespace(line: ByteString, rule: WhitespaceRule): ByteStrin
   const tabs = runs.reduce((sum, run) => sum + stops(run) + 1, 0);
 
   let fixed = indent;
-  if (found.indentWithNonTab) {
+  if (found.has("indentWithNonTab")) {
     fixed = "\t".repeat(tabs + stops(last)) + " ".repeat(last.length % rule.tabWidth);
-  } else if (found.spaceBeforeTab) fixed = "\t".repeat(tabs) + last;
-  else if (found.tabInIndent) fixed = " ".repeat(tabs * rule.tabWidth) + last;
+  } else if (found.has("spaceBeforeTab")) fixed = "\t".repeat(tabs) + last;
+  else if (found.has("tabInIndent")) fixed = " ".repeat(tabs * rule.tabWidth) + last;
   return fixed + text.slice(indent.length) + carriageReturn;
 }
 

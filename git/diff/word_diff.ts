@@ -4,7 +4,7 @@
  * @module
  */
 import { type ByteString, fromByteString } from "../_bytes.ts";
-import { LineDiff } from "./line_diff.ts";
+import { diffLines } from "./line_diff.ts";
 import type { PosixRegex } from "../posix_regex.ts";
 
 /** Where the words of a text are, and the words one on each line. */
@@ -64,10 +64,9 @@ export function diffWords(
     return;
   }
   const a = findWords(before, expression), b = findWords(after, expression);
-  const changes = new LineDiff(fromByteString(a.lines), fromByteString(b.lines), {
+  const changes = diffLines(fromByteString(a.lines), fromByteString(b.lines), {
     indentHeuristic: false,
-    trimTail: true,
-  }).changes();
+  });
   let at = 0;
   for (const { oldStart, oldCount, newStart, newCount } of changes) {
     // Without words on a side the change is behind the word before it.

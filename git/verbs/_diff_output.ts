@@ -12,6 +12,7 @@ import { type Context, die, Exit } from "./context.ts";
 import { countExternal, diffDrivers } from "./_diff_drivers.ts";
 import { submoduleDiff } from "./_submodule_summary.ts";
 import { checkWhitespace, whitespaceRule } from "./_whitespace.ts";
+import type { MovedOptions } from "../diff/_moved_lines.ts";
 import { type BreakOptions, breakRewrites, mergeBroken } from "../diff/break_rewrites.ts";
 import {
   type DiffFormatOptions,
@@ -28,12 +29,7 @@ import {
   PatchWriter,
 } from "../diff/diff_format.ts";
 import type { LineDiffOptions } from "../diff/line_diff.ts";
-import type {
-  DiffColors,
-  MovedOptions,
-  WhitespaceHighlight,
-  WordDiffStyle,
-} from "../diff/patch_painter.ts";
+import type { DiffColors, WhitespaceHighlight, WordDiffStyle } from "../diff/patch_painter.ts";
 import { detectRenames } from "../diff/rename.ts";
 import { type DiffPair, fileContent, MAX_SCORE } from "../diff/tree_diff.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";

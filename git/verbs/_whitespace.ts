@@ -5,7 +5,8 @@
  */
 import type { ByteString } from "../_bytes.ts";
 import { type DiffFormatOptions, looksBinary } from "../diff/diff_format.ts";
-import { LineDiff } from "../diff/line_diff.ts";
+import { compareLines } from "../diff/line_diff.ts";
+import { Lines } from "../diff/lines.ts";
 import { MemoryObjectStore } from "../objects/object_store.ts";
 import { type DiffPair, fileContent } from "../diff/tree_diff.ts";
 import {
@@ -65,10 +66,10 @@ export function checkWhitespace(
     const size = repository === undefined
       ? DEFAULT_MARKER
       : Number(attributesOf(repository).get(path).get("conflict-marker-size")) || DEFAULT_MARKER;
-    const diff = new LineDiff(before, after, { indentHeuristic: false });
-    for (const change of diff.changes()) {
+    const lines = new Lines(after);
+    for (const change of compareLines(new Lines(before), lines, { indentHeuristic: false })) {
       for (let i = change.newStart; i < change.newStart + change.newCount; i++) {
-        const line = diff.new.text(i).replace(/\n$/, "");
+        const line = lines.text(i).replace(/\n$/, "");
         if (isMarker(line, size)) out += `${path}:${i + 1}: leftover conflict marker\n`;
         const found = whitespaceErrors(line, rule);
         if (found === "") continue;

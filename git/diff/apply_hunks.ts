@@ -1,0 +1,171 @@
+/**
+ * Applies the hunks of a patch to a file, by the rules of git-apply(1).
+ *
+ * Each hunk is looked for in the file as it was, nearest to where it is expected. The file is
+ * rewritten once, when all hunks have their place.
+ *
+ * @module
+ */
+import { type ByteString, fromByteString, splitLines, toByteString } from "../_bytes.ts";
+import { GitError } from "../errors.ts";
+import type { PatchHunk } from "./apply_patch.ts";
+import { comparableLine } from "./line_diff.ts";
+
+/** Options of {@linkcode applyHunks}. */
+export interface ApplyOptions {
+  /** Fewest lines of context that must match (`-C`). Default all. */
+  context?: number;
+  /** White space does not count in context. */
+  ignoreSpace?: boolean;
+  /** Hunks without context may sit anywhere (`--unidiff-zero`). */
+  unidiffZero?: boolean;
+  /** A hunk from the start or end of a file applies only there, as in `git apply`. Default false. */
+  anchored?: boolean;
+  /** Leave out hunks that do not apply, and name them here (`--reject`). */
+  rejected?: PatchHunk[];
+  /** Called where a hunk was found off its place. */
+  offset?: (hunk: PatchHunk, found: number, by: number) => void;
+}
+
+/** A hunk that does not apply: the line at which it should have. Its code is "conflict". */
+export class PatchConflict extends GitError {
+  /** Where the hunk should have applied. */
+  readonly line: number;
+  /** The hunk. */
+  readonly hunk: PatchHunk;
+
+  /** Names the hunk. */
+  constructor(line: number, hunk: PatchHunk) {
+    super("conflict", `the hunk for line ${line} does not match the file`);
+    this.line = line;
+    this.hunk = hunk;
+  }
+}
+
+/** A line of a hunk, with its line feed if it has one. */
+interface HunkLine {
+  readonly sign: string;
+  readonly text: ByteString;
+}
+
+/** A way to apply a hunk: all of its lines, or those that remain with less context. */
+interface Attempt {
+  readonly lines: readonly HunkLine[];
+  /** How many lines of context were dropped from its top. */
+  readonly dropped: number;
+  readonly atStart: boolean;
+  readonly atEnd: boolean;
+}
+
+/** Applies the hunks of a patch to content. Throws {@linkcode PatchConflict}. */
+export function applyHunks(
+  data: Uint8Array,
+  hunks: readonly PatchHunk[],
+  options: ApplyOptions = {},
+): Uint8Array {
+  const file = new PatchedFile(splitLines(toByteString(data)), options.ignoreSpace === true);
+  // Where one hunk is found off its place, the next is likely off by as much.
+  let drift = 0;
+  let growth = 0;
+
+  for (const hunk of hunks) {
+    const stated = hunk.oldCount === 0 ? hunk.oldStart : hunk.oldStart - 1;
+    const top = file.place(attemptsFor(hunk, options), stated + drift);
+    if (top === undefined) {
+      if (options.rejected === undefined) throw new PatchConflict(hunk.oldStart, hunk);
+      options.rejected.push(hunk);
+      continue;
+    }
+
+    drift = top - stated;
+    if (drift !== 0) options.offset?.(hunk, top + growth + 1, drift);
+    growth += hunk.newCount - hunk.oldCount;
+  }
+  return fromByteString(file.text());
+}
+
+/** The ways to apply a hunk, the strictest first. */
+function* attemptsFor(hunk: PatchHunk, options: ApplyOptions): Generator<Attempt> {
+  const lastOld = hunk.oldNoEnd ? hunk.lines.findLastIndex((line) => line[0] !== "+") : -1;
+  const lastNew = hunk.newNoEnd ? hunk.lines.findLastIndex((line) => line[0] !== "-") : -1;
+  const lines = hunk.lines.map((line, i) => ({
+    sign: line[0]!,
+    text: line.slice(1) + (i === lastOld || i === lastNew ? "" : "\n"),
+  }));
+  const isChange = ({ sign }: HunkLine) => sign !== " ";
+  const leading = Math.max(0, lines.findIndex(isChange));
+  const trailing = lines.length - 1 - lines.findLastIndex(isChange);
+
+  // Only the edge of the file can have cut a hunk's context short.
+  const isAnchored = options.anchored === true && !options.unidiffZero;
+  const atStart = isAnchored && hunk.oldStart <= 1;
+  yield { lines, dropped: 0, atStart, atEnd: isAnchored && trailing === 0 };
+
+  const most = Math.max(leading, trailing);
+  const least = Math.max(0, options.context ?? most);
+  for (let context = most; least < most && context >= least; context--) {
+    const dropped = Math.max(0, leading - context);
+    const end = lines.length - Math.max(0, trailing - context);
+    yield { lines: lines.slice(dropped, end), dropped, atStart: false, atEnd: false };
+  }
+}
+
+/** The lines of a file, and what the hunks so far do to them. */
+class PatchedFile {
+  readonly #lines: readonly ByteString[];
+  readonly #keyOf: (line: ByteString) => ByteString;
+  /** The lines as they are compared; `undefined` for those that are removed. */
+  readonly #keys: (ByteString | undefined)[];
+  /** The added text, by the line that it comes before. */
+  readonly #added = new Map<number, ByteString>();
+
+  constructor(lines: readonly ByteString[], ignoreSpace: boolean) {
+    this.#lines = lines;
+    this.#keyOf = (line) => comparableLine(line, { ignoreSpaceChange: ignoreSpace });
+    this.#keys = lines.map(this.#keyOf);
+  }
+
+  /** Applies the first attempt that fits, and returns the line at which the whole hunk starts. */
+  place(attempts: Iterable<Attempt>, expected: number): number | undefined {
+    for (const attempt of attempts) {
+      const start = this.#find(attempt, expected + attempt.dropped);
+      if (start === undefined) continue;
+
+      let at = start;
+      for (const { sign, text } of attempt.lines) {
+        if (sign === "+") this.#added.set(at, (this.#added.get(at) ?? "") + text);
+        else if (sign === "-") this.#keys[at++] = undefined;
+        else at++;
+      }
+      return start - attempt.dropped;
+    }
+    return undefined;
+  }
+
+  text(): ByteString {
+    const parts = this.#lines.map((line, i) =>
+      (this.#added.get(i) ?? "") + (this.#keys[i] === undefined ? "" : line)
+    );
+    return parts.join("") + (this.#added.get(this.#lines.length) ?? "");
+  }
+
+  #find({ lines, atStart, atEnd }: Attempt, expected: number): number | undefined {
+    const wanted = lines.filter(({ sign }) => sign !== "+").map(({ text }) => this.#keyOf(text));
+    const last = this.#keys.length - wanted.length;
+    const lowest = atEnd ? Math.max(0, last) : 0;
+    const highest = atStart ? Math.min(0, last) : last;
+    // Lines between which another hunk has added text are no longer next to each other.
+    const fits = (start: number) =>
+      start >= lowest && start <= highest &&
+      wanted.every((key, i) =>
+        key === this.#keys[start + i] && (i === 0 || !this.#added.has(start + i))
+      );
+
+    const nearest = Math.max(lowest, Math.min(highest, expected));
+    for (let distance = 0; distance <= highest - lowest; distance++) {
+      if (fits(nearest + distance)) return nearest + distance;
+      if (fits(nearest - distance)) return nearest - distance;
+    }
+    return undefined;
+  }
+}
