@@ -68,13 +68,18 @@ export const NO_ENVIRONMENT: Environment = { get: () => undefined };
 export function readGitFile(path: ByteString): ByteString | undefined {
   const info = stat(path);
   if (info === undefined || !info.isFile) return undefined;
-  if (info.size > 1 << 20) throw new GitError("invalid", `too large to be a .git file: '${path}'`);
+  if (info.size > 1 << 20) {
+    throw new GitError(
+      "invalid",
+      `'${path}' should only name a repository, but it exceeds the size limit`,
+    );
+  }
   const text = readTextIfAny(path);
   if (text === undefined || !text.startsWith("gitdir: ")) {
-    throw new GitError("invalid", `invalid gitfile format: ${path}`);
+    throw new GitError("invalid", `'${path}' must begin with 'gitdir: '`);
   }
   const target = text.slice(8).replace(/[\r\n]+$/, "");
-  if (target === "") throw new GitError("invalid", `no path in gitfile: ${path}`);
+  if (target === "") throw new GitError("invalid", `'${path}' names no folder after 'gitdir: '`);
   const full = isAbsolute(target) ? target : joinPath(directoryName(path), target);
   if (!isGitDirectory(full)) throw new GitError("not_found", `not a git repository: ${full}`);
   return realPath(full);

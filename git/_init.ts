@@ -102,12 +102,15 @@ export function writeRepository(
   });
   const known = localValue(config, "extensions.objectformat") ?? "sha1";
   if (existed && options.algorithm !== undefined && options.algorithm.name !== known) {
-    throw new GitError("invalid", "attempt to reinitialize repository with different hash");
+    throw new GitError("invalid", "Cannot change the hash algorithm of an existing repository");
   }
   if (!existed) {
     const branch = options.initialBranch ?? config.get("init.defaultbranch") ?? "master";
     if (!isRefName(`refs/heads/${branch}`)) {
-      throw new GitError("invalid", `invalid initial branch name: '${branch}'`);
+      throw new GitError(
+        "invalid",
+        `Cannot begin with the branch '${branch}': the name is not allowed`,
+      );
     }
     // Beside reftables, the file is only there so that older programs see a repository.
     writeFile(`${gitDir}/HEAD`, `ref: refs/heads/${reftable ? ".invalid" : branch}\n`);
@@ -190,7 +193,7 @@ function writeDefaultTemplate(gitDir: ByteString): void {
   const files: [string, string][] = [
     [
       "description",
-      "Unnamed repository; edit this file 'description' to name the repository.\n",
+      "No description yet. Replace this line to give the repository one.\n",
     ],
     [
       "info/exclude",
@@ -248,9 +251,8 @@ export function sharedValue(shared: ByteString): ByteString {
       if (Number.isNaN(mode) || (mode & 0o600) !== 0o600) {
         throw new GitError(
           "invalid",
-          `problem with core.sharedRepository filemode value (${
-            shared.replace(/^0*/, "0")
-          }).\nThe owner of files must always have read and write permissions.`,
+          `Cannot use core.sharedRepository=${shared.replace(/^0*/, "0")}: the mode must let ` +
+            "the owner read and write",
         );
       }
       return `0${mode.toString(8)}`;

@@ -72,7 +72,7 @@ export function parseSplitLink(
   limit: number,
 ): SplitLink {
   const raw = algorithm.rawSize;
-  if (data.length < raw) throw corrupt("corrupt link extension (too short)");
+  if (data.length < raw) throw corrupt("The index's link to its shared part is cut short");
   const base = toHex(data, 0, raw);
   if (data.length === raw) return { base, deleted: new Set(), replaced: [] };
   const deleted = readBitmap(data, raw, limit);

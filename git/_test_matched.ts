@@ -38,7 +38,6 @@ export const MATCHED: Readonly<Record<string, readonly RegExp[]>> = {
     /not possible because you have unmerged files/,
     /Aborting commit due to empty commit message/,
     /^\S+: needs merge$/,
-    /No remote repository specified\./,
     /Could not read from remote repository/,
     /Please tell me who you are\./,
     /[Cc]annot pull with rebase: You have unstaged changes/,
@@ -59,6 +58,11 @@ export const MATCHED: Readonly<Record<string, readonly RegExp[]>> = {
     /unable to unlink old '.*'/,
     /^ {2}(Fetch|Push ) URL: .*/,
   ],
+  "b4 and the kernel's tracker of pull requests": [
+    /changes since commit \w+:/,
+    /^for you to fetch changes up to \w+:/,
+  ],
+  "git send-email, and scripts that fill in a cover letter": [/.*\*{3} (SUBJECT|BLURB) HERE \*{3}/],
   "Lerna": [/--atomic/],
   "scripts that read the headings of `status`": [
     /^(On branch|HEAD detached (at|from)) \S+$/,
@@ -79,6 +83,7 @@ export const MATCHED: Readonly<Record<string, readonly RegExp[]>> = {
     /^Successfully rebased/,
     /^Saved working directory/,
     /^No stash entries found/,
+    /^Bisecting:( \d+ revisions? left)?/,
     /^\w+ is the first \w+ commit/,
     /^Submodule path '.*': checked out .*/,
     /^(Entering|Fetching( submodule)?) \S+$/,

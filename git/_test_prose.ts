@@ -46,6 +46,7 @@ const COLOR = /\x1b\[[\d;]*m/g;
 const COMMENTS = /(?:^[#;](?:[ \t].*)?\n)+/gm;
 /** The comments of `packed-refs`, a bundle and the log of `bisect`, which are formats. */
 const STORED_COMMENT = /^# (pack-refs |v\d git |[\w ]+: \[|status: )/m;
+const BISECT_STATUS = /^# (status:|only skipped) .*/gm;
 
 function matches(patterns: readonly RegExp[], line: ByteString): boolean {
   return patterns.some((pattern) => pattern.test(line));
@@ -89,7 +90,7 @@ function reduce(text: ByteString, isError: boolean): ByteString {
 /** Masks the explanations in the comments of a message's template or a rebase's list. */
 export function maskComments(text: ByteString): ByteString {
   return text.replace(COMMENTS, (block) => {
-    if (STORED_COMMENT.test(block)) return block;
+    if (STORED_COMMENT.test(block)) return block.replace(BISECT_STATUS, `# ${MARK}`);
     const lines = block.replace(/^. ?/gm, "").split("\n");
     if (!lines.some((line) => matches(PROSE, line))) return block;
 
@@ -104,6 +105,7 @@ export function maskComments(text: ByteString): ByteString {
 function maskQuestions(text: ByteString): ByteString {
   return text
     .replace(/(\(\d+\/\d+\)) [^[\n]*(\[[^\]\n]*\]\?) /g, "$1 $2\n")
+    .replace(/(?<= (new|stale)) \(.*\)$/gm, "")
     .replace(/(?<=^|> )[A-Z][a-z ]+(>>?) /gm, "$1\n")
     .replace(/^[A-Za-z][^\n?]*(\? (\[.*?all: )?|\): )(?=@@|---|[A-Z]|$)/gm, "A question\n");
 }

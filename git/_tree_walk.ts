@@ -112,7 +112,7 @@ export class TreeWalk {
   }
 
   #named(id: ObjectId): void {
-    if (!hexInto(id, this.#name)) throw new GitError("invalid", `not an object name: ${id}`);
+    if (!hexInto(id, this.#name)) throw new GitError("invalid", `'${id}' is not an object ID`);
   }
 
   /** Whether an object is left out or was come to. */
@@ -349,11 +349,14 @@ export class TreeWalk {
       let i = 0;
       while (i < this.#rawSize && id[at + i] === this.#emptyTree[i]) i++;
       if (i === this.#rawSize) return NOTHING;
-      throw new GitError("not_found", `unable to read ${toHex(id, at, at + this.#rawSize)}`);
+      throw new GitError(
+        "not_found",
+        `Cannot pack ${toHex(id, at, at + this.#rawSize)}: the object is missing or damaged`,
+      );
     }
     if (object.type !== "tree") {
       const name = toHex(id, at, at + this.#rawSize);
-      throw new GitError("invalid", `object ${name} is a ${object.type}, not a tree`);
+      throw new GitError("invalid", `Expected a tree, but ${name} is a ${object.type}`);
     }
     return object.data;
   }
@@ -387,7 +390,7 @@ function modeAt(data: Uint8Array, at: number): number {
     if (!(digit >= 0 && digit < 8)) break;
     mode = mode * 8 + digit;
   }
-  throw corrupt("malformed mode in tree entry");
+  throw corrupt("A tree has an entry whose mode is not an octal number");
 }
 
 /** Where the NUL behind the name at `start` is. */
@@ -395,8 +398,8 @@ function nameEnd(data: Uint8Array, start: number, rawSize: number): number {
   const last = data.length - rawSize;
   let at = start;
   while (at < last && data[at] !== 0) at++;
-  if (at >= last) throw corrupt("too-short tree file");
-  if (at === start) throw corrupt("empty filename in tree entry");
+  if (at >= last) throw corrupt("A tree ends in the middle of an entry");
+  if (at === start) throw corrupt("A tree has an entry without a name");
   return at;
 }
 

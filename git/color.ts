@@ -70,12 +70,12 @@ export function colorSequence(text: string): string {
     if (code !== undefined) {
       if (foreground === undefined) foreground = code;
       else if (background === undefined) background = code;
-      else throw new GitError("invalid", `invalid color value: ${text}`);
+      else throw new GitError("invalid", `'${text}' is not a color`);
       continue;
     }
     const off = /^no-?/.exec(word);
     const attribute = ATTRIBUTES[off === null ? word : word.slice(off[0].length)];
-    if (attribute === undefined) throw new GitError("invalid", `invalid color value: ${text}`);
+    if (attribute === undefined) throw new GitError("invalid", `'${text}' is not a color`);
     attributes.add(attribute[off === null ? 0 : 1]);
   }
   const codes = [

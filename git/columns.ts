@@ -31,7 +31,7 @@ export function parseColumnLayout(text: ByteString, layout: ColumnLayout): Colum
       fillSet = true;
     } else if (word === "dense") out.dense = true;
     else if (word === "nodense") out.dense = false;
-    else throw new GitError("invalid", `unsupported option '${word}'`);
+    else throw new GitError("invalid", `'${word}' is not a setting for columns`);
   }
   if (fillSet && !whenSet) out.when = "always";
   return out;

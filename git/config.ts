@@ -69,7 +69,7 @@ export function parseConfig(
   let at = text.startsWith("\xef\xbb\xbf") ? 3 : 0;
   let line = 1;
   let section = "";
-  const fail = (): GitError => new GitError("invalid", `bad config line ${line} in ${describe}`);
+  const fail = (): GitError => new ConfigSyntaxError(line, describe);
   const peek = (): number => {
     if (text.charCodeAt(at) === 13 && text.charCodeAt(at + 1) === 10) at++;
     return at < text.length ? text.charCodeAt(at) : -1;
@@ -214,21 +214,31 @@ function isKeyChar(c: number): boolean {
   return isAlpha(c) || (c >= 48 && c <= 57) || c === 45;
 }
 
+/** A file of settings cannot be parsed. */
+export class ConfigSyntaxError extends GitError {
+  /** `source` names the file. */
+  constructor(line: number, source: ByteString) {
+    super("invalid", `Syntax error on line ${line} of ${source}`);
+  }
+}
+
 /** Lower-cases section and name of a key. Throws `GitError` ("usage") when it cannot be one. */
 export function canonicalKey(key: ByteString): ByteString {
   const lastDot = key.lastIndexOf(".");
-  if (lastDot <= 0) throw new GitError("usage", `key does not contain a section: ${key}`);
+  if (lastDot <= 0) {
+    throw new GitError("usage", `The key '${key}' needs a section, as in user.name`);
+  }
   if (lastDot === key.length - 1) {
-    throw new GitError("usage", `key does not contain variable name: ${key}`);
+    throw new GitError("usage", `The key '${key}' needs a name after its last dot`);
   }
   const firstDot = key.indexOf(".");
   const section = key.slice(0, firstDot).toLowerCase();
   const name = key.slice(lastDot + 1).toLowerCase();
   const middle = firstDot === lastDot ? "" : key.slice(firstDot, lastDot);
   if (!/^[a-z0-9-]+$/.test(section) || !/^[a-z][a-z0-9-]*$/.test(name)) {
-    throw new GitError("usage", `invalid key: ${key}`);
+    throw new GitError("usage", `The key '${key}' has a character that is not allowed`);
   }
-  if (middle.includes("\n")) throw new GitError("usage", `invalid key (newline): ${key}`);
+  if (middle.includes("\n")) throw new GitError("usage", `The key '${key}' contains a line break`);
   return `${section}${middle}.${name}`;
 }
 
@@ -252,7 +262,7 @@ export interface IncludeContext {
 export function expandHome(path: ByteString, home: ByteString | undefined): ByteString {
   if (path === "~" || path.startsWith("~/")) {
     if (home === undefined) {
-      throw new GitError("invalid", `failed to expand user dir in: '${path}'`);
+      throw new GitError("invalid", `Cannot find the home folder that '${path}' refers to`);
     }
     return home + path.slice(1);
   }
@@ -329,7 +339,7 @@ export function readConfigText(
     if (source.refuseRemoteUrl && isRemoteUrlKey(token.key)) {
       throw new GitError(
         "invalid",
-        "remote URLs cannot be configured in file directly or indirectly included by includeIf.hasconfig:remote.*.url",
+        "A file that is included because of a remote's URL may not set such a URL itself",
       );
     }
     const { scope, originType, origin } = source;
@@ -345,13 +355,13 @@ export function readConfigText(
     }
     if (!include) continue;
     if (token.value === undefined) {
-      throw new GitError("invalid", `missing value for '${token.key}'`);
+      throw new GitError("invalid", `The setting '${token.key}' needs a value`);
     }
     let path = expandHome(token.value, context.home);
     let shown = path;
     if (!isAbsolute(path)) {
       if (source.originType !== "file") {
-        throw new GitError("invalid", "relative config includes must come from files");
+        throw new GitError("invalid", "Only a file can include another by a relative path");
       }
       shown = source.origin.includes("/")
         ? `${source.origin.slice(0, source.origin.lastIndexOf("/") + 1)}${path}`
@@ -361,7 +371,8 @@ export function readConfigText(
     if (depth >= MAX_INCLUDE_DEPTH) {
       throw new GitError(
         "limit",
-        `exceeded maximum include depth (${MAX_INCLUDE_DEPTH}) while including\n\t${shown}\nfrom\n\t${source.origin}\nThis might be due to circular includes.`,
+        `Cannot include ${shown} from ${source.origin}: includes are nested more than ` +
+          `${MAX_INCLUDE_DEPTH} deep, perhaps in a circle`,
       );
     }
     const included = readTextIfAny(path);
@@ -425,7 +436,9 @@ export class Config {
   get(key: ByteString): ByteString | undefined {
     const entry = this.#index().get(key);
     if (entry === undefined) return undefined;
-    if (entry.value === undefined) throw new GitError("invalid", `missing value for '${key}'`);
+    if (entry.value === undefined) {
+      throw new GitError("invalid", `The setting '${key}' needs a value`);
+    }
     return entry.value;
   }
 
@@ -443,7 +456,10 @@ export class Config {
     if (entry === undefined) return fallback;
     const value = parseBool(entry.value);
     if (value === undefined) {
-      throw new GitError("invalid", `bad boolean config value '${entry.value}' for '${key}'`);
+      throw new GitError(
+        "invalid",
+        `The setting '${key}' must be true or false, not '${entry.value}'`,
+      );
     }
     return value;
   }
@@ -460,7 +476,8 @@ export class Config {
       const from = entry.originType === "file" ? ` in file ${entry.origin}` : "";
       throw new GitError(
         "invalid",
-        `bad numeric config value '${entry.value}' for '${key}'${from}: invalid unit`,
+        `The setting '${key}'${from} must be a whole number with an optional k, m or g, not ` +
+          `'${entry.value}'`,
       );
     }
     return value;
@@ -680,7 +697,7 @@ function refuseLongLines(text: ByteString, describe: string): void {
       const name = describe.startsWith("file ") ? describe.slice(5) : describe;
       throw new GitError(
         "limit",
-        `refusing to work with overly long line in '${name}' on line ${line}`,
+        `Line ${line} of '${name}' exceeds the length limit`,
       );
     }
     at = end;
@@ -774,12 +791,12 @@ export function updateConfigFile(
     lock = LockFile.take(real);
   } catch (error) {
     if (error instanceof GitError && error.code === "locked") {
-      throw new GitError("locked", `could not lock config file ${shown}: File exists`);
+      throw new GitError("locked", `Cannot change ${shown}: another process holds its lock`);
     }
     if (error instanceof GitError && error.code === "io") {
       throw new GitError(
         "io",
-        `could not lock config file ${shown}: ${error.message.split(": ").pop()}`,
+        `Cannot change ${shown}. ${error.message}`,
         { cause: error },
       );
     }

@@ -109,7 +109,7 @@ function pushOverride(
   if (key === "include.path" && context.includes && value !== undefined) {
     const path = expandHome(value, context.home);
     if (!isAbsolute(path)) {
-      throw new GitError("invalid", "relative config includes must come from files");
+      throw new GitError("invalid", "Only a file can include another by a relative path");
     }
     const text = readTextIfAny(path);
     if (text !== undefined) {
@@ -133,25 +133,31 @@ export function environmentOverrides(
   const countText = environment.get("GIT_CONFIG_COUNT");
   if (countText !== undefined && countText !== "") {
     if (!/^\s*\d+$/.test(countText)) {
-      throw new GitError("invalid", "bogus count in GIT_CONFIG_COUNT");
+      throw new GitError("invalid", "GIT_CONFIG_COUNT must be a number");
     }
     const count = Number(countText);
-    if (count > 0x7fffffff) throw new GitError("invalid", "too many entries in GIT_CONFIG_COUNT");
+    if (count > 0x7fffffff) throw new GitError("invalid", "GIT_CONFIG_COUNT is too large");
     for (let i = 0; i < count; i++) {
       const key = environment.get(`GIT_CONFIG_KEY_${i}`);
       const value = environment.get(`GIT_CONFIG_VALUE_${i}`);
       if (key === undefined) {
-        throw new GitError("invalid", `missing config key GIT_CONFIG_KEY_${i}`);
+        throw new GitError(
+          "invalid",
+          `GIT_CONFIG_KEY_${i} is not set, but GIT_CONFIG_COUNT includes it`,
+        );
       }
       if (value === undefined) {
-        throw new GitError("invalid", `missing config value GIT_CONFIG_VALUE_${i}`);
+        throw new GitError(
+          "invalid",
+          `GIT_CONFIG_VALUE_${i} is not set, but GIT_CONFIG_COUNT includes it`,
+        );
       }
       out.push([overrideKey(key), value]);
     }
   }
   if (parameters !== undefined) {
     let at = 0;
-    const bogus = (): GitError => new GitError("invalid", "bogus format in GIT_CONFIG_PARAMETERS");
+    const bogus = (): GitError => new GitError("invalid", "GIT_CONFIG_PARAMETERS is malformed");
     const word = (): string => {
       if (parameters[at] !== "'") throw bogus();
       let text = "";
@@ -192,12 +198,12 @@ export function environmentOverrides(
 
 function overrideKey(key: ByteString): ByteString {
   const trimmed = trimSpace(key);
-  if (trimmed === "") throw new GitError("invalid", "empty config key");
+  if (trimmed === "") throw new GitError("invalid", "A setting has no key");
   const last = trimmed.lastIndexOf(".");
   const first = trimmed.indexOf(".");
-  if (last <= 0) throw new GitError("invalid", `bogus config parameter: ${trimmed}`);
+  if (last <= 0) throw new GitError("invalid", `Cannot read a setting from '${trimmed}'`);
   if (!/^[A-Za-z0-9-]+(\..*)?\.[A-Za-z][A-Za-z0-9-]*$/s.test(trimmed)) {
-    throw new GitError("invalid", `invalid key: ${trimmed}`);
+    throw new GitError("invalid", `The key '${trimmed}' has a character that is not allowed`);
   }
   return trimmed.slice(0, first).toLowerCase() + trimmed.slice(first, last) +
     trimmed.slice(last).toLowerCase();

@@ -405,7 +405,12 @@ export function parseDateMode(text: ByteString): DateMode {
     normal: "default",
   };
   const type = names[base];
-  if (type === undefined) throw new GitError("usage", `unknown date format ${text}`);
+  if (type === undefined) {
+    throw new GitError(
+      "usage",
+      `'${text}' is not a date format; try iso, rfc, short, relative or format:PATTERN`,
+    );
+  }
   return local ? { type, local: true } : { type };
 }
 

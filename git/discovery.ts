@@ -90,7 +90,8 @@ function ensureBareAllowed(path: ByteString, environment: Environment): void {
   if (value === "explicit") {
     throw new GitError(
       "unsafe",
-      `cannot use bare repository '${path}' (safe.bareRepository is 'explicit')`,
+      `With safe.bareRepository=explicit, the bare repository '${path}' must be named by ` +
+        "--git-dir",
     );
   }
 }
@@ -122,7 +123,8 @@ export function ensureSafe(
     throw new GitError(
       "unsafe",
       `detected dubious ownership in repository at '${workTree}'\n` +
-        `To add an exception for this directory, call:\n\n\tgit config --global --add safe.directory ${workTree}`,
+        "It belongs to another user, whose hooks and settings could run programs as you.\n" +
+        `If you trust it: git config --global --add safe.directory ${workTree}`,
     );
   }
 }

@@ -93,7 +93,7 @@ export async function pushBranches(
   const refspecs = Array.from(new Set(branches), (branch) => {
     const name = `refs/heads/${encodeText(branch)}`;
     if (repository.refs.id(name) === undefined) {
-      throw new GitError("not_found", `no branch named '${branch}'`);
+      throw new GitError("not_found", `There is no branch '${branch}'`);
     }
     return parseRefspec(`${name}:${name}`, "push");
   });

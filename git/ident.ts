@@ -16,6 +16,19 @@ export interface Environment {
   get(name: string): ByteString | undefined;
 }
 
+/** The name or the address of the user is not known. */
+export class UnknownIdentityError extends GitError {
+  /** `problem` says what is missing. */
+  constructor(problem: ByteString) {
+    super(
+      "invalid",
+      `${problem}\nPlease tell me who you are. Every commit records a name and an address:\n` +
+        '  git config --global user.name "Ada Lovelace"\n' +
+        "  git config --global user.email ada@example.com",
+    );
+  }
+}
+
 /** Drops what may not be in a name or address: angle brackets, line feeds, crud at the ends. */
 export function cleanIdent(text: ByteString): ByteString {
   // deno-lint-ignore no-control-regex
@@ -70,22 +83,18 @@ export function identity(
   const configOnly = config.bool("user.useconfigonly", false);
   name ??= config.get(`${role}.name`) ?? config.get("user.name");
   email ??= config.get(`${role}.email`) ?? config.get("user.email") ?? environment.get("EMAIL");
-  const hint =
-    '\n*** Please tell me who you are.\n\nRun\n\n  git config --global user.email "you@example.com"\n  git config --global user.name "Your Name"\n\nto set your account\'s default identity.\nOmit --global to set the identity only in this repository.\n\n';
   if (name === undefined) {
     if (options.strict !== false && configOnly) {
-      throw new GitError(
-        "invalid",
-        `${hint}fatal: no name was given and auto-detection is disabled`,
+      throw new UnknownIdentityError(
+        "user.name is not set, and user.useConfigOnly forbids guessing it",
       );
     }
     name = account(environment).name;
   }
   if (email === undefined || email === "") {
     if (options.strict !== false && configOnly && email === undefined) {
-      throw new GitError(
-        "invalid",
-        `${hint}fatal: no email was given and auto-detection is disabled`,
+      throw new UnknownIdentityError(
+        "user.email is not set, and user.useConfigOnly forbids guessing it",
       );
     }
     if (email === undefined) {
@@ -95,9 +104,8 @@ export function identity(
         : "localhost";
       email = `${user}@${host.includes(".") ? host : `${host}.(none)`}`;
       if (options.strict !== false && email.endsWith(".(none)")) {
-        throw new GitError(
-          "invalid",
-          `${hint}fatal: unable to auto-detect email address (got '${email}')`,
+        throw new UnknownIdentityError(
+          `user.email is not set, and the guess '${email}' is not a full address`,
         );
       }
     }
@@ -106,19 +114,16 @@ export function identity(
   const cleanEmail = cleanIdent(email);
   if (options.strict !== false && cleanName === "") {
     if (name === "") {
-      throw new GitError(
-        "invalid",
-        `${hint}fatal: empty ident name (for <${cleanEmail}>) not allowed`,
-      );
+      throw new UnknownIdentityError(`The name for <${cleanEmail}> is empty`);
     }
-    throw new GitError("invalid", `name consists only of disallowed characters: ${name}`);
+    throw new GitError("invalid", `The name '${name}' has only punctuation and spaces`);
   }
   const dateText = options.date ?? environment.get(`${prefix}_DATE`);
   const now = options.now ?? currentTime(environment);
   let date = `${now} ${localZone(now)}`;
   if (dateText !== undefined && dateText !== "") {
     const parsed = parseDate(dateText, now);
-    if (parsed === undefined) throw new GitError("invalid", `invalid date format: ${dateText}`);
+    if (parsed === undefined) throw new GitError("invalid", `Cannot read '${dateText}' as a date`);
     date = `${parsed.time} ${parsed.zone}`;
   }
   return `${cleanName} <${cleanEmail}> ${date}`;

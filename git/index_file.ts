@@ -349,18 +349,20 @@ export function parseIndex(
 ): GitIndex {
   const raw = algorithm.rawSize;
   const end = data.length - raw;
-  if (end < 12) throw corrupt("index file smaller than expected");
-  if (readU32(data, 0) !== 0x44495243) throw corrupt("bad index signature");
+  if (end < 12) throw corrupt("The index is cut short");
+  if (readU32(data, 0) !== 0x44495243) throw corrupt("The index does not begin with 'DIRC'");
   const index = new GitIndex(algorithm);
   index.version = readU32(data, 4);
-  if (index.version < 2 || index.version > 4) throw corrupt(`bad index version ${index.version}`);
+  if (index.version < 2 || index.version > 4) {
+    throw corrupt(`The index has the unknown version ${index.version}`);
+  }
   const count = readU32(data, 8);
   let zeroed = true;
   for (let i = end; i < data.length; i++) if (data[i] !== 0) zeroed = false;
   if (!zeroed) {
     const hasher = algorithm.create(end);
     hasher.update(data.subarray(0, end));
-    if (toHex(hasher.digest()) !== toHex(data, end)) throw corrupt("bad index file sha1 signature");
+    if (toHex(hasher.digest()) !== toHex(data, end)) throw corrupt("The index fails its checksum");
   }
   if (count > end / (42 + raw)) throw corrupt("index announces too many entries");
   const entries: IndexEntry[] = new Array(count);
@@ -390,18 +392,22 @@ export function parseIndex(
       if (index.version < 3) throw corrupt("extended flags in an index of version 2");
       extended = (data[at]! << 8) | data[at + 1]!;
       at += 2;
-      if (extended & 0x9fff) throw corrupt(`unknown index entry format 0x${extended.toString(16)}`);
+      if (extended & 0x9fff) {
+        throw corrupt(`An entry of the index has the unknown flags 0x${extended.toString(16)}`);
+      }
     }
     let path: string;
     if (index.version === 4) {
       let byte = data[at++]!;
       let strip = byte & 0x7f;
       while (byte & 0x80) {
-        if (at >= end || strip > 0xffffff) throw corrupt("malformed name field in the index");
+        if (at >= end || strip > 0xffffff) {
+          throw corrupt("An entry of the index has a malformed path");
+        }
         byte = data[at++]!;
         strip = (strip + 1) * 128 + (byte & 0x7f);
       }
-      if (strip > previous.length) throw corrupt("malformed name field in the index");
+      if (strip > previous.length) throw corrupt("An entry of the index has a malformed path");
       const nul = data.indexOf(0, at);
       if (nul < 0 || nul >= end) throw corrupt("index entry is truncated");
       path = previous.slice(0, previous.length - strip) + toByteString(data, at, nul);
@@ -426,8 +432,8 @@ export function parseIndex(
     if (i > 0 && path !== "" && compareEntries(entries[i - 1]!, entries[i]!) >= 0) {
       throw corrupt(
         entries[i - 1]!.path === path
-          ? `multiple stage entries for merged file '${path}'`
-          : "unordered stage entries in index",
+          ? `The index has '${path}' both as resolved and in conflict`
+          : "The entries of the index are out of order",
       );
     }
   }
@@ -447,7 +453,7 @@ export function parseIndex(
     else if (name === "link" && shared !== undefined) {
       link = parseSplitLink(body, algorithm, MAX_SHARED_ENTRIES);
     } else if (name !== "sdir" && !/^[A-Z]/.test(name)) {
-      throw corrupt(`index uses ${name} extension, which we do not understand`);
+      throw corrupt(`The index needs the unknown extension ${name}`);
     }
   }
   let whole = entries;

@@ -55,18 +55,17 @@ export class LockFile {
           }
           throw new GitError(
             "locked",
-            `Unable to create '${path}.lock': File exists.\n\n` +
-              "Another git process seems to be running in this repository, e.g.\n" +
-              "an editor opened by 'git commit'. Please make sure all processes\n" +
-              "are terminated then try again. If it still fails, a git process\n" +
-              "may have crashed in this repository earlier:\nremove the file manually to continue.",
+            `Cannot lock '${path}': '${path}.lock' exists\n` +
+              "Another git process seems to be running in this repository.\n" +
+              "Wait for it to end. If there is none, a crash has left the lock, and you can " +
+              "delete it.",
           );
         }
         if (error instanceof Deno.errors.PermissionDenied) {
-          throw new GitError("io", `Unable to create '${path}.lock': Permission denied`);
+          throw new GitError("io", `Cannot create '${path}.lock': Permission denied`);
         }
         if (isMissing(error)) {
-          throw new GitError("io", `Unable to create '${path}.lock': ${reason(error)}`);
+          throw new GitError("io", `Cannot create '${path}.lock': ${reason(error)}`);
         }
         throw error;
       }

@@ -77,7 +77,7 @@ export class MemoryRefStore {
     if (oldId !== undefined && oldId !== before) {
       throw new GitError(
         "conflict",
-        `cannot lock ref '${at}': is at ${before} but expected ${oldId}`,
+        `cannot lock ref '${at}': it points to ${before}, not to ${oldId}`,
       );
     }
     if (newId === this.#zero) {
@@ -86,7 +86,7 @@ export class MemoryRefStore {
     }
     for (const other of this.#refs.keys()) {
       if (other.startsWith(`${at}/`) || at.startsWith(`${other}/`)) {
-        throw new GitError("conflict", `'${other}' exists; cannot create '${at}'`);
+        throw new GitError("conflict", `'${other}' is in the way of '${at}'`);
       }
     }
     this.#refs.set(at, { id: newId });
@@ -104,7 +104,7 @@ export class MemoryRefStore {
 
   #check(name: ByteString): void {
     if (name !== "HEAD" && !(name.startsWith("refs/") && isRefName(name))) {
-      throw new GitError("invalid", `'${name}' is not a valid ref name`);
+      throw new GitError("invalid", `'${name}' is not allowed as the name of a ref`);
     }
   }
 }

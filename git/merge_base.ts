@@ -49,14 +49,14 @@ export function parseCommitLinks(data: Uint8Array, algorithm: HashAlgorithm): Co
   };
   const word = (from: number): number => from + 4 <= data.length ? readU32(data, from) : 0;
   const tree = word(0) === TREE && data[4] === 32 ? id(5) : undefined;
-  if (tree === undefined) throw corrupt("bogus commit object");
+  if (tree === undefined) throw corrupt("The commit does not begin with its tree");
   const parents: ObjectId[] = [];
   let at = 6 + hex;
   while (
     word(at) === PARE && data[at + 4] === 0x6e && data[at + 5] === 0x74 && data[at + 6] === 32
   ) {
     const parent = id(at + 7);
-    if (parent === undefined) throw corrupt("bad parents in commit");
+    if (parent === undefined) throw corrupt("The commit has a malformed parent line");
     parents.push(parent);
     at += 8 + hex;
   }

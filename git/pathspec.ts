@@ -127,7 +127,7 @@ function parseItem(
   if (spec === "" && !settings.literal) {
     throw new GitError(
       "invalid",
-      "empty string is not a valid pathspec. please use . instead if you meant to match all paths",
+      "A path may not be empty; write '.' for everything",
     );
   }
   let fromTop = false;
@@ -136,7 +136,7 @@ function parseItem(
   if (!settings.literal && spec.startsWith(":(")) {
     const end = spec.indexOf(")");
     if (end < 0) {
-      throw new GitError("invalid", `Missing ')' at the end of pathspec magic in '${spec}'`);
+      throw new GitError("invalid", `The pathspec '${spec}' lacks a ')'`);
     }
     for (const word of spec.slice(2, end).split(",")) {
       if (word === "" || word.startsWith("prefix:")) continue;
@@ -147,10 +147,13 @@ function parseItem(
       else if (word === "exclude") exclude = true;
       else if (word.startsWith("attr:")) {
         if (hasAttributes !== undefined) {
-          throw new GitError("invalid", "Only one 'attr:' specification is allowed.");
+          throw new GitError("invalid", "A pathspec may have 'attr:' only once");
         }
         hasAttributes = attributeTest(word.slice("attr:".length), settings);
-      } else throw new GitError("invalid", `Invalid pathspec magic '${word}' in '${spec}'`);
+      } else {throw new GitError(
+          "invalid",
+          `The pathspec '${spec}' has the unknown keyword '${word}'`,
+        );}
     }
     text = spec.slice(end + 1);
   } else if (!settings.literal && spec.startsWith(":")) {
@@ -164,13 +167,13 @@ function parseItem(
       if (c === "/") fromTop = true;
       else if (c === "!" || c === "^") exclude = true;
       else if (/[^A-Za-z0-9.*?[\\_-]/.test(c) && "#%&,;<=>@`~\"'$".includes(c)) {
-        throw new GitError("invalid", `Unimplemented pathspec magic '${c}' in '${spec}'`);
+        throw new GitError("invalid", `The pathspec '${spec}' has the unknown prefix '${c}'`);
       } else break;
     }
     text = spec.slice(i);
   }
   if (literal && glob && !settings.glob) {
-    throw new GitError("invalid", `${spec}: 'literal' and 'glob' are incompatible`);
+    throw new GitError("invalid", `The pathspec '${spec}' cannot be both literal and a glob`);
   }
   if (noglob && !glob) literal = true;
   let path: ByteString;
@@ -178,10 +181,10 @@ function parseItem(
     const clean = normalisePath(text);
     if (clean === top) path = "";
     else if (clean.startsWith(`${top}/`)) path = clean.slice(top.length + 1);
-    else throw new GitError("invalid", `${spec}: '${text}' is outside repository at '${top}'`);
+    else throw new GitError("invalid", `The path '${text}' is outside the working tree '${top}'`);
   } else path = normalisePath(fromTop ? text : prefix + text);
   if (path === ".." || path.startsWith("../")) {
-    throw new GitError("invalid", `${spec}: '${text}' is outside repository at '${top}'`);
+    throw new GitError("invalid", `The path '${text}' is outside the working tree '${top}'`);
   }
   if (text.endsWith("/") && path !== "") path += "/";
   const wildcard = literal ? -1 : path.search(/[*?[\\]/);
@@ -205,7 +208,7 @@ function attributeTest(
   if (attributes === undefined) {
     throw new GitError("invalid", "attribute pathspecs are not supported here");
   }
-  if (text === "") throw new GitError("invalid", "attr spec must not be empty");
+  if (text === "") throw new GitError("invalid", "'attr:' in a pathspec needs an attribute");
 
   const wanted = text.split(" ").filter((word) => word !== "").map((word) => {
     const parts = /^(?<sign>[-!]?)(?<name>[\w.][\w.-]*)(?:=(?<value>[\w-]*))?$/.exec(word)?.groups;

@@ -63,7 +63,7 @@ const CHANGES: Readonly<Record<string, FileChange>> = {
 function worktreeOf(repository: Repository): ByteString {
   const { workTree } = repository.paths;
   if (workTree === undefined) {
-    throw new GitError("usage", "this operation must be run in a work tree");
+    throw new GitError("usage", "This needs a working tree, and there is none here");
   }
   return workTree;
 }
@@ -147,7 +147,7 @@ export function stage(
     const { changed, removed, untracked } = findUnstaged(repository, index, spec, "untracked");
     const missing = spec.unmatched()[0];
     if (missing !== undefined && !paths.includes(".")) {
-      throw new GitError("not_found", `pathspec '${missing}' did not match any files`);
+      throw new GitError("not_found", `'${missing}' did not match any file`);
     }
     options.signal?.throwIfAborted();
     for (const path of removed) index.remove(path);

@@ -833,7 +833,7 @@ export function parseTrailerFormat(text: ByteString): TrailerFormat | string {
     const flag = (): boolean => value === undefined || /^(true|yes|on|1)$/i.test(value);
     switch (name) {
       case "key":
-        if (value === undefined) return "expected %(trailers:key=<value>)";
+        if (value === undefined) return "The option 'key' of %(trailers) needs a value";
         out.keys.push(value.replace(/:$/, "").toLowerCase());
         break;
       case "separator":
@@ -855,7 +855,7 @@ export function parseTrailerFormat(text: ByteString): TrailerFormat | string {
         out.valueOnly = flag();
         break;
       default:
-        return `unknown %(trailers) argument: ${option}`;
+        return `%(trailers) has no option '${option}'`;
     }
   }
   return out;

@@ -40,7 +40,8 @@ export const TAG_REFSPEC: Refspec = {
 
 /** Parses a refspec for fetch or push. Throws `GitError` ("invalid"). */
 export function parseRefspec(text: ByteString, use: "fetch" | "push"): Refspec {
-  const bad = (): GitError => new GitError("invalid", `invalid refspec '${text}'`);
+  const bad = (): GitError =>
+    new GitError("invalid", `'${text}' is not a refspec; the form is [+]SOURCE[:DESTINATION]`);
   let rest = text;
   let force = false, negative = false;
   if (rest.startsWith("+")) {

@@ -83,18 +83,21 @@ export class Repository {
     const formatText = localValue(this.config, "core.repositoryformatversion");
     const format = formatText === undefined ? 0 : Number(formatText);
     if (format > 1) {
-      throw new GitError("unsafe", `Expected git repo version <= 1, found ${format}`);
+      throw new GitError(
+        "unsafe",
+        `The repository has format version ${format}, and only 0 and 1 are known`,
+      );
     }
     const name = localValue(this.config, "extensions.objectformat");
     if (name !== undefined && format === 0) {
       throw new GitError(
         "unsafe",
-        "repo version is 0, but v1-only extension found:\n\n\tobjectformat",
+        "extensions.objectFormat needs core.repositoryFormatVersion=1",
       );
     }
     const algorithm = name === undefined ? SHA1 : hashAlgorithm(name);
     if (algorithm === undefined) {
-      throw new GitError("unsafe", `invalid value for 'extensions.objectformat': '${name}'`);
+      throw new GitError("unsafe", `extensions.objectFormat must be sha1 or sha256, not '${name}'`);
     }
     this.algorithm = algorithm;
     if (format === 1) {
@@ -116,9 +119,8 @@ export class Repository {
       if (unknown.length > 0) {
         throw new GitError(
           "unsafe",
-          `unknown repository extension${unknown.length > 1 ? "s" : ""} found:\n\n${
-            unknown.map((entry) => `\t${entry.key.slice(11)}`).join("\n")
-          }`,
+          `The repository needs the unknown extension${unknown.length > 1 ? "s" : ""} ` +
+            `below:\n${unknown.map((entry) => `\t${entry.key.slice(11)}`).join("\n")}`,
         );
       }
     }

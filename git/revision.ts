@@ -21,7 +21,7 @@ export class AmbiguousIdError extends GitError {
   readonly candidates: readonly ObjectId[];
   /** Reports a prefix. */
   constructor(prefix: string, candidates: readonly ObjectId[]) {
-    super("conflict", `short object ID ${prefix} is ambiguous`);
+    super("conflict", `Several objects begin with ${prefix}; give more digits`);
     this.candidates = candidates;
   }
 }
@@ -199,9 +199,8 @@ function reflogAt(
     if (refs.length === 0) return undefined;
     throw new GitError(
       "not_found",
-      `log for '${
-        base === "" ? refs[0]!.name.replace(/^refs\/heads\//, "") : base
-      }' only has 0 entries`,
+      `The reflog of '${base === "" ? refs[0]!.name.replace(/^refs\/heads\//, "") : base}' ` +
+        "is empty",
     );
   }
   const log = repository.refs.readLog(chosen.name) ?? [];
@@ -212,9 +211,8 @@ function reflogAt(
     if (n === log.length && log.length > 0 && !/^0+$/.test(log[0]!.oldId)) return log[0]!.oldId;
     throw new GitError(
       "not_found",
-      `log for '${
-        base === "" ? chosen.name.replace(/^refs\/heads\//, "") : base
-      }' only has ${log.length} entries`,
+      `The reflog of '${base === "" ? chosen.name.replace(/^refs\/heads\//, "") : base}' ` +
+        `ends after ${log.length} entries`,
     );
   }
   const time = approximateDate(spec, currentTime(repository.environment));
@@ -228,16 +226,20 @@ function reflogAt(
     if (at > time) continue;
     const next = log[i + 1];
     if (next !== undefined && next.oldId !== entry.newId && !/^0+$/.test(next.oldId)) {
-      warn?.(`log for ref ${chosen.name} has gap after ${dateOf(entry.who)}`);
+      warn?.(`The reflog of ${chosen.name} lacks entries after ${dateOf(entry.who)}`);
     } else if (next === undefined && at !== time && entry.newId !== chosen.id) {
-      warn?.(`log for ref ${chosen.name} unexpectedly ended on ${dateOf(entry.who)}`);
+      warn?.(
+        `The reflog of ${chosen.name} stops at ${dateOf(entry.who)}, before the ref's last ` +
+          "change",
+      );
       return chosen.id;
     }
     return entry.newId;
   }
   if (log.length === 0) return chosen.id;
   warn?.(
-    `log for '${base === "" ? chosen.name : base}' only goes back to ${dateOf(log[0]!.who)}`,
+    `The reflog of '${base === "" ? chosen.name : base}' begins at ${dateOf(log[0]!.who)}, ` +
+      "so its oldest entry is used",
   );
   return /^0+$/.test(log[0]!.oldId) ? log[0]!.newId : log[0]!.oldId;
 }
@@ -261,11 +263,11 @@ function basic(
     if (/^(u|upstream|push)$/i.test(spec)) {
       const full = interpretBranchName(repository, base === "" ? "HEAD" : base);
       const branch = full === "HEAD" ? currentBranch(repository) : full;
-      if (branch === undefined) throw new GitError("invalid", "HEAD does not point to a branch");
+      if (branch === undefined) throw new GitError("invalid", "HEAD is detached; name a branch");
       if (
         base !== "" && full !== "HEAD" && repository.refs.id(`refs/heads/${branch}`) === undefined
       ) {
-        throw new GitError("invalid", `no such branch: '${branch}'`);
+        throw new GitError("invalid", `There is no branch '${branch}'`);
       }
       const ref = spec.toLowerCase() === "push"
         ? pushTarget(repository, branch)
@@ -277,12 +279,11 @@ function basic(
         ) {
           throw new GitError(
             "invalid",
-            `upstream branch '${
-              repository.config.get(`branch.${branch}.merge`)
-            }' not stored as a remote-tracking branch`,
+            "No fetch refspec stores the upstream " +
+              `'${repository.config.get(`branch.${branch}.merge`)}' locally`,
           );
         }
-        throw new GitError("invalid", `no upstream configured for branch '${branch}'`);
+        throw new GitError("invalid", `The branch '${branch}' has no upstream`);
       }
       return repository.refs.id(ref);
     }
@@ -296,7 +297,7 @@ function basic(
       refs.length > 1 && options.warn !== undefined &&
       repository.config.bool("core.warnambiguousrefs", true)
     ) {
-      options.warn(`refname '${name}' is ambiguous.`);
+      options.warn(`Several refs are named '${name}'`);
     }
     return refs[0]!.id;
   }
@@ -423,7 +424,9 @@ export function relativeTo(path: ByteString, prefix: ByteString): ByteString {
   for (const part of (prefix + path).split("/")) {
     if (part === "" || part === ".") continue;
     if (part === "..") {
-      if (parts.length === 0) throw new GitError("invalid", `'${path}' is outside repository`);
+      if (parts.length === 0) {
+        throw new GitError("invalid", `The path '${path}' is outside the working tree`);
+      }
       parts.pop();
     } else parts.push(part);
   }
@@ -520,7 +523,7 @@ export function defaultAbbreviation(repository: Repository): number {
     }
     const n = repository.config.int("core.abbrev") ?? 7;
     if (n < 4 || n > repository.algorithm.hexSize) {
-      throw new GitError("invalid", `abbrev length out of range: ${n}`);
+      throw new GitError("invalid", `Cannot abbreviate IDs to ${n} digits`);
     }
     return n;
   }

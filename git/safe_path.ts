@@ -75,5 +75,7 @@ export function isSafePath(path: ByteString, mode = 0): boolean {
 
 /** Throws `GitError` ("unsafe") for a path that must not be written. */
 export function ensureSafePath(path: ByteString, mode?: number): void {
-  if (!isSafePath(path, mode)) throw new GitError("unsafe", `invalid path '${path}'`);
+  if (!isSafePath(path, mode)) {
+    throw new GitError("unsafe", `A repository may not contain the path '${path}'`);
+  }
 }

@@ -82,7 +82,9 @@ export function readWorktreeFile(
     return storeLfsObject(repository.paths.commonDir, readPieces(full));
   }
   const data = readFileIfAny(full);
-  if (data === undefined) throw new Deno.errors.NotFound(`unable to read ${path}`);
+  if (data === undefined) {
+    throw new Deno.errors.NotFound(`Cannot pack ${path}: the object is missing or damaged`);
+  }
   return cleanWorktreeContent(repository, path, data, options);
 }
 

@@ -81,7 +81,7 @@ export function readSubmodules(repository: Repository): Map<ByteString, Submodul
         path,
         declared: (key) => values.get(`submodule.${name}.${key}`),
       });
-    } else repository.onWarning?.(`ignoring suspicious submodule name: ${name}`);
+    } else repository.onWarning?.(`Skipping the submodule '${name}', whose name is unsafe`);
   }
   return modules;
 }
@@ -114,7 +114,7 @@ export function submoduleWorktree(repository: Repository, path: ByteString): Byt
   if (link !== undefined) {
     throw new GitError(
       "unsafe",
-      `expected '${link}' in submodule path '${path}' not to be a symbolic link`,
+      `The path of the submodule '${path}' leads through the symbolic link '${link}'`,
     );
   }
   return repository.worktreePath(path);
@@ -129,7 +129,7 @@ export function submoduleGitDir({ paths }: Repository, name: ByteString): ByteSt
   if (outer !== undefined) {
     throw new GitError(
       "unsafe",
-      `submodule git dir '${root}/${name}' is inside git dir '${root}/${outer}'`,
+      `Cannot keep a submodule's repository at '${root}/${name}', within that of '${outer}'`,
     );
   }
   return `${root}/${name}`;
@@ -242,7 +242,7 @@ export function refuseUnstagedSubmodules(repository: Repository, index: GitIndex
   if (entry !== undefined && new WorktreeComparer(repository, index).hasChanges(entry)) {
     throw new GitError(
       "conflict",
-      "please stage your changes to .gitmodules or stash them to proceed",
+      ".gitmodules has unstaged changes; stage or stash them first",
     );
   }
 }
@@ -261,7 +261,7 @@ export function removeSubmodule(repository: Repository, index: GitIndex, path: B
   const workTree = submoduleWorktree(repository, path);
   if (module !== undefined) absorbSubmodule(repository, module);
   if (isDirectory(`${workTree}/.git`)) {
-    throw new GitError("not_found", `could not lookup name for submodule '${path}'`);
+    throw new GitError("not_found", `The submodule '${path}' is not listed in .gitmodules`);
   }
   removeTree(workTree);
   if (module === undefined || !exists(repository.worktreePath(".gitmodules"))) return;

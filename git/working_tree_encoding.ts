@@ -41,7 +41,7 @@ function markOf(data: Uint8Array, bytes: 2 | 4): "big" | "little" | undefined {
 }
 
 function failed(path: ByteString, from: string, to: string): GitError {
-  return new GitError("encoding", `failed to encode '${path}' from ${from} to ${to}`);
+  return new GitError("encoding", `Cannot convert '${path}' from ${from} to ${to}`);
 }
 
 /**
@@ -60,13 +60,15 @@ export function decodeFile(path: ByteString, data: Uint8Array, encoding: string)
   if (wide.marked && mark === undefined && !/-bom$/i.test(encoding)) {
     throw new GitError(
       "encoding",
-      `BOM is required in '${path}' if encoded as ${encoding}\nhint: Please use ${family}BE or ${family}LE as working-tree-encoding.`,
+      `'${path}' lacks the byte order mark that ${encoding} needs\n` +
+        `hint: For a file without one, set working-tree-encoding to ${family}LE or ${family}BE.`,
     );
   }
   if (!wide.marked && mark !== undefined) {
     throw new GitError(
       "encoding",
-      `BOM is prohibited in '${path}' if encoded as ${encoding}\nhint: Please use ${family} as working-tree-encoding.`,
+      `'${path}' has a byte order mark, which ${encoding} does not allow\n` +
+        `hint: For a file with one, set working-tree-encoding to ${family}.`,
     );
   }
   const bigEndian = wide.bigEndian ?? mark === "big";

@@ -96,17 +96,17 @@ export function stageFile(
 ): void {
   ensureSafePath(path);
   if (linkAbove(repository, path) !== undefined) {
-    throw new GitError("unsafe", `'${path}' is beyond a symbolic link`);
+    throw new GitError("unsafe", `The path '${path}' leads through a symbolic link`);
   }
   const full = repository.worktreePath(path);
   const info = lstat(full);
   if (info === undefined) {
-    throw new GitError("not_found", `unable to stat '${path}': No such file or directory`);
+    throw new GitError("not_found", `Cannot read '${path}': the file is missing`);
   }
   if (info.isDirectory) {
     const head = submoduleHead(full);
     if (head === undefined) {
-      throw new GitError("invalid", `'${path}/' does not have a commit checked out`);
+      throw new GitError("invalid", `Cannot add the repository '${path}': it has no commit`);
     }
     index.add({ ...makeEntry(path, MODE_GITLINK, head), stat: statDataOf(info) });
     return;
@@ -235,16 +235,16 @@ export function applySparsity(
     Object.assign(entry, checkoutFile(repository, entry.path, entry.mode, entry.id));
   }
   for (
-    const [paths, what] of [[dirty, "are not up to date and were left"], [
+    const [paths, what] of [[dirty, "have changes, so they stay"], [
       present,
-      "were already present and thus not updated",
+      "exist already, so they are not written",
     ]] as const
   ) {
     if (paths.length === 0) continue;
     repository.onWarning?.(
-      `The following paths ${what} despite sparse patterns:\n\t${
-        paths.join("\n\t")
-      }\n\nAfter fixing the above paths, you may want to run \`git sparse-checkout reapply\`.`,
+      `These paths ${what}, against the sparse patterns:\n` +
+        `\t${paths.join("\n\t")}\n` +
+        "When you have dealt with them, run: git sparse-checkout reapply",
     );
   }
 }
@@ -284,7 +284,7 @@ export class SwitchError extends GitError {
   readonly conflicts: SwitchConflicts;
   /** Reports what is in the way. */
   constructor(conflicts: SwitchConflicts) {
-    super("conflict", "your local changes would be overwritten");
+    super("conflict", "Uncommitted changes are in the way");
     this.conflicts = conflicts;
   }
 }

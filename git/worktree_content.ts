@@ -184,9 +184,14 @@ function checkRoundTrip(
   const strict = setting && parseBool(setting.value);
   if (strict === false || !(crlf ? hasLoneLf(data) : hasCrLf(data))) return;
   const [from, to] = crlf ? ["LF", "CRLF"] : ["CRLF", "LF"];
-  if (strict) throw new GitError("encoding", `${from} would be replaced by ${to} in ${path}`);
+  if (strict) {
+    throw new GitError(
+      "encoding",
+      `Cannot stage ${path}: a checkout would turn its ${from} into ${to}; see core.safecrlf`,
+    );
+  }
   repository.onWarning?.(
-    `in the working copy of '${path}', ${from} will be replaced by ${to} the next time Git touches it`,
+    `A checkout will turn the ${from} in '${path}' into ${to}`,
   );
 }
 
@@ -233,7 +238,7 @@ function conversion(repository: Repository, path: ByteString): Conversion {
   const encoding = attributes.get("working-tree-encoding");
   if (encoding === true) {
     // words-ignore: git's own message
-    throw new GitError("encoding", "true/false are no valid working-tree-encodings");
+    throw new GitError("encoding", "working-tree-encoding needs the name of an encoding");
   }
   return {
     text: kind,
@@ -342,9 +347,9 @@ function applyFilter(
     : undefined;
   if (out !== undefined) return out;
   if (config.bool(`filter.${filter}.required`, false)) {
-    throw new GitError("invalid", `${path}: ${direction} filter '${filter}' failed`);
+    throw new GitError("invalid", `The ${direction} filter '${filter}' failed for ${path}`);
   }
-  if (command || process) repository.onWarning?.(`external filter '${command || process}' failed`);
+  if (command || process) repository.onWarning?.(`The filter '${command || process}' failed`);
   return data;
 }
 

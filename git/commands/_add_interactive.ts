@@ -78,7 +78,7 @@ function choose(cli: Cli, prompt: string, rows: readonly Row[]): ByteString[] {
     const answer = cli.ask(`${table(rows, chosen)}${prompt}>> `);
     if (!answer) break;
     cli.err(select(answer, rows.map(({ path }) => path), chosen));
-    if (answer === "*" || prompt === "Review diff") break;
+    if (answer === "*" || prompt === "Show the staged changes of") break;
   }
   return Array.from(chosen, (at) => `:(top,literal)${rows[at]!.path}`);
 }
@@ -110,11 +110,15 @@ function perform(cli: Cli, command: string, pathspec: Pathspec, add: Add): void 
       "reverted",
     );
   } else if (command === "patch") {
-    onChosen("Patch update", unstaged, (paths) => applyChosenHunks(cli, "stage", undefined, paths));
+    onChosen(
+      "Choose hunks of",
+      unstaged,
+      (paths) => applyChosenHunks(cli, "stage", undefined, paths),
+    );
   } else if (command === "help") {
     cli.out(joinLines(Object.entries(MENU).map(([name, text]) => `${name.padEnd(13)} - ${text}`)));
   } else if (command === "diff") {
-    onChosen("Review diff", staged, (paths) => {
+    onChosen("Show the staged changes of", staged, (paths) => {
       const pairs = diffTreeIndex(cli.repo, headTree(cli), cli.repo.readIndex(), {
         cached: true,
         pathspec: makePathspec(cli, paths),
@@ -122,7 +126,7 @@ function perform(cli: Cli, command: string, pathspec: Pathspec, add: Add): void 
       cli.out(parseDiffOptions(cli, ["-p"]).diff.show(cli, pairs, false));
     });
   } else {onChosen(
-      "Add untracked",
+      "Start tracking",
       findUnstaged(cli.repo, cli.repo.readIndex(), pathspec, "untracked").untracked.map((path) => ({
         path,
       })),
@@ -138,7 +142,7 @@ export function addInteractively(cli: Cli, paths: readonly ByteString[], add: Ad
   const menu = names.map((name, i) =>
     `  ${i + 1}: [${name[0]}]${name.slice(1)}${i % 4 === 3 ? "\n" : "\t"}`
   ).join("");
-  for (let answer = "status";; answer = cli.ask(`*** Commands ***\n${menu}What now> `) ?? "quit") {
+  for (let answer = "status";; answer = cli.ask(`Commands:\n${menu}Command> `) ?? "quit") {
     const command = names[positionsOf(answer, names)[0] ?? -1];
     if (command === "quit") break;
     if (command === undefined) cli.err(`Huh (${answer})?\n`);

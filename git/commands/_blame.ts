@@ -60,7 +60,7 @@ function parseRanges(lines: Lines, ranges: ByteString[]): [number, number][] {
     for (let i = from; i < lines.count; i++) {
       if (pattern.test(lines.text(i).replace(/\n$/, ""))) return i;
     }
-    throw new Exit(128, `fatal: -L parameter '${text}' starting at line ${from + 1}: No match\n`);
+    throw new Exit(128, `fatal: Cannot find '${text}' of -L from line ${from + 1} on\n`);
   };
   for (const range of ranges) {
     const match = /^(\/(?:[^\\/]|\\.)*\/|\^\/(?:[^\\/]|\\.)*\/|\d*)(?:,(.*))?$/s.exec(range);
@@ -75,9 +75,8 @@ function parseRanges(lines: Lines, ranges: ByteString[]): [number, number][] {
         if (from >= lines.count) {
           throw new Exit(
             128,
-            `fatal: -L parameter '${range.replace(/^\^?:/, "")}' starting at line ${
-              anchor + 1
-            }: no match\n`,
+            `fatal: Cannot find '${range.replace(/^\^?:/, "")}' of -L from line ` +
+              `${anchor + 1} on\n`,
           );
         }
         let to = from + 1;
@@ -86,7 +85,7 @@ function parseRanges(lines: Lines, ranges: ByteString[]): [number, number][] {
         anchor = to;
         continue;
       }
-      throw new Exit(129, "usage: git blame [<options>] [<rev-opts>] [<rev>] [--] <file>\n");
+      throw new Exit(129, "usage: git blame [options] [REVISION] [--] FILE\n");
     }
     const startText = match[1]!;
     let from = 0;
@@ -94,32 +93,39 @@ function parseRanges(lines: Lines, ranges: ByteString[]): [number, number][] {
     else if (startText.startsWith("^/")) from = find(startText.slice(2, -1), 0);
     else if (startText !== "") {
       from = Number(startText) - 1;
-      if (from < 0) throw new Exit(128, `fatal: -L invalid line number: ${startText}\n`);
+      if (from < 0) {
+        throw new Exit(128, `fatal: Lines of -L count from 1, so ${startText} is not allowed\n`);
+      }
     }
     let to = lines.count;
     const endText = match[2];
     if (endText !== undefined && /^[+-]/.test(endText) && !/^[+-]\d+$/.test(endText)) {
-      throw new Exit(129, "usage: git blame [<options>] [<rev-opts>] [<rev>] [--] <file>\n");
+      throw new Exit(129, "usage: git blame [options] [REVISION] [--] FILE\n");
     }
     if (endText !== undefined && /^0+$/.test(endText)) {
-      throw new Exit(128, `fatal: -L invalid line number: ${endText}\n`);
+      throw new Exit(128, `fatal: Lines of -L count from 1, so ${endText} is not allowed\n`);
     }
     if (endText !== undefined && endText !== "") {
       if (endText.startsWith("+")) {
-        if (Number(endText.slice(1)) === 0) throw new Exit(128, "fatal: -L invalid empty range\n");
+        if (Number(endText.slice(1)) === 0) {
+          throw new Exit(128, "fatal: The range of -L contains no line\n");
+        }
         to = from + Number(endText.slice(1));
       } else if (endText.startsWith("-")) {
-        if (Number(endText.slice(1)) === 0) throw new Exit(128, "fatal: -L invalid empty range\n");
+        if (Number(endText.slice(1)) === 0) {
+          throw new Exit(128, "fatal: The range of -L contains no line\n");
+        }
         [from, to] = [Math.max(0, from + 1 - Number(endText.slice(1))), from + 1];
       } else if (endText.startsWith("/")) to = find(endText.slice(1, -1), from + 1) + 1;
       else if (/^\d+$/.test(endText)) to = Number(endText);
-      else throw new Exit(129, "usage: git blame [<options>] [<rev-opts>] [<rev>] [--] <file>\n");
+      else throw new Exit(129, "usage: git blame [options] [REVISION] [--] FILE\n");
     }
     if (from >= to && to > 0 && endText !== undefined) [from, to] = [to - 1, from + 1];
     if (from >= lines.count && !(startText === "" && lines.count === 0)) {
       throw new Exit(
         128,
-        `fatal: file has only ${lines.count} line${lines.count === 1 ? "" : "s"}\n`,
+        `fatal: The range of -L begins after the file's ${lines.count} ` +
+          `line${lines.count === 1 ? "" : "s"}\n`,
       );
     }
     out.push([from, Math.min(to, lines.count)]);

@@ -46,7 +46,7 @@ function chooseCommand(cli: Cli): keyof typeof MENU {
   for (;;) {
     cli.out("*** Commands ***\n");
     listNumbered(cli, names);
-    const response = cli.ask("What now> ") ?? "quit";
+    const response = cli.ask("Command> ") ?? "quit";
     if (response === "?") return "help";
     const positions = positionsOf(response.toLowerCase(), names);
     if (positions.length === 1) return names[positions[0]!]!;
@@ -59,7 +59,7 @@ type Shown = (path: ByteString) => ByteString;
 function filterByPattern(cli: Cli, paths: ByteString[], shown: Shown): ByteString[] {
   for (let changed = true; paths.length > 0;) {
     if (changed) list(cli, paths.map(shown));
-    const response = askLine(cli, "Input ignore patterns>> ");
+    const response = askLine(cli, "Patterns of files to keep>> ");
     if (response === "") break;
     const rules = new IgnoreRules(() => undefined, cli.config.bool("core.ignorecase", false), "");
     for (const pattern of response.split(/ +/)) rules.addPattern(pattern);
@@ -67,7 +67,7 @@ function filterByPattern(cli: Cli, paths: ByteString[], shown: Shown): ByteStrin
       !rules.isIgnored(relativeToPrefix(path, cli.prefix).replace(/\/$/, ""), path.endsWith("/"))
     );
     changed = left.length < paths.length;
-    if (!changed) cli.out(`WARNING: Cannot find items matched by: ${response}\n`);
+    if (!changed) cli.out(`Nothing matches ${response}\n`);
     paths = left;
   }
   return paths;
@@ -77,7 +77,7 @@ function selectByNumbers(cli: Cli, paths: ByteString[], shown: Shown): ByteStrin
   const names = paths.map(shown), chosen = new Set<number>();
   for (;;) {
     listNumbered(cli, names, chosen);
-    const response = cli.ask("Select items to delete>> ");
+    const response = cli.ask("Files to delete>> ");
     if (response === undefined) return [];
     if (response === "") return paths.filter((_, i) => chosen.has(i));
     cli.out(
@@ -91,14 +91,14 @@ function selectByNumbers(cli: Cli, paths: ByteString[], shown: Shown): ByteStrin
 /** Lets the user narrow down what is removed; returns the paths that were confirmed. */
 export function confirmRemoval(cli: Cli, paths: ByteString[], shown: Shown): ByteString[] {
   while (paths.length > 0) {
-    cli.out(`Would remove the following item${paths.length === 1 ? "" : "s"}:\n`);
+    cli.out(`About to delete the item${paths.length === 1 ? "" : "s"} below:\n`);
     list(cli, paths.map(shown));
     switch (chooseCommand(cli)) {
       case "clean":
         return paths;
       case "ask each":
         return paths.filter((path) =>
-          /^y(es?)?$/i.test(askLine(cli, `Remove ${shown(path)} [y/N]? `))
+          /^y(es?)?$/i.test(askLine(cli, `Delete ${shown(path)} [y/N]? `))
         );
       case "quit":
         cli.out("Bye.\n");
@@ -114,7 +114,7 @@ export function confirmRemoval(cli: Cli, paths: ByteString[], shown: Shown): Byt
           joinLines(Object.entries(MENU).map(([name, text]) => `${name.padEnd(20)}- ${text}`)),
         );
     }
-    if (paths.length === 0) cli.out("No more files to clean, exiting.\n");
+    if (paths.length === 0) cli.out("Nothing is left to delete.\n");
   }
   return [];
 }

@@ -23,7 +23,7 @@ export class Cli extends Context {
     for (const line of this.stdinLines(nul ? "\0" : "\n")) {
       yield nul || !line.startsWith('"')
         ? line
-        : unquotePath(line)?.path ?? die("line is badly quoted");
+        : unquotePath(line)?.path ?? die("A line of the input has malformed quotes");
     }
   }
 

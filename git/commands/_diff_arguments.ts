@@ -123,7 +123,7 @@ const DIFF_OPTIONS = optionTable<DiffOutput>({
   "--output": (_, { cli, value }) => cli.redirect(cli.fileArgument(value())),
   "--remerge-diff": (d) => d.mergesImplyPatch = d.setMerges("remerge"),
   "-U --unified": (d, { inline }) => {
-    if (inline && !/^[-+]?\d+$/.test(inline)) usage("--unified expects a numerical value");
+    if (inline && !/^[-+]?\d+$/.test(inline)) usage("The value of --unified must be a number");
     if (inline !== undefined) d.output.context = Number(inline);
     d.patch = true;
     d.given = true;
@@ -190,7 +190,9 @@ const DIFF_OPTIONS = optionTable<DiffOutput>({
   "--diff-filter": (d, { value }) => {
     d.filter = value();
     const unknown = /[^ACDMRTUXB*]/i.exec(d.filter)?.[0];
-    if (unknown) usage(`unknown change class '${unknown}' in --diff-filter=${d.filter}`);
+    if (unknown) {
+      usage(`--diff-filter=${d.filter} contains '${unknown}', which stands for no kind of change`);
+    }
   },
   "--relative": (d, { cli, inline }) =>
     d.relative = inline === undefined
@@ -220,7 +222,7 @@ const DIFF_OPTIONS = optionTable<DiffOutput>({
   },
   "--diff-merges": (d, { cli, value }) => {
     const word = value();
-    if (!d.setMerges(word, cli)) die(`invalid value for '--diff-merges': '${word}'`);
+    if (!d.setMerges(word, cli)) die(`There is no mode '${word}' for --diff-merges`);
   },
   "--no-diff-merges": (d) => d.setMerges("off"),
   "--check": (d) => {
@@ -231,7 +233,7 @@ const DIFF_OPTIONS = optionTable<DiffOutput>({
   "--textconv --no-textconv": (d, { name }) => d.textconv = name === "--textconv",
   "--color-moved": (d, { inline }) =>
     d.moved = inline === undefined ? "default" : movedMode(inline) ??
-      usage(`${MOVED_HELP}\nerror: bad --color-moved argument: ${inline}`),
+      usage(`Cannot use --color-moved=${inline}: ${MOVED_HELP}`),
   "--no-color-moved": (d) => d.moved = "no",
   "--color-moved-ws": (d, { value }) => {
     d.movedWhitespace = value();
@@ -241,14 +243,17 @@ const DIFF_OPTIONS = optionTable<DiffOutput>({
   "--ws-error-highlight": (d, { value }) => {
     d.highlight = value();
     highlighted(d.highlight) ??
-      usage(`unknown value after ws-error-highlight=${d.highlight}`);
+      usage(
+        "--ws-error-highlight takes old, new, context, all, default or none, not " +
+          `'${d.highlight}'`,
+      );
   },
   "--output-indicator-new --output-indicator-old --output-indicator-context": (
     d,
     { name, value },
   ) => {
     const mark = value();
-    if (mark.length !== 1) usage(`${name} expects a character, got '${mark}'`);
+    if (mark.length !== 1) usage(`The value of ${name} must be one character, not '${mark}'`);
     const marks: [string, string, string] = d.output.indicators ?? ["+", "-", " "];
     marks[name.endsWith("new") ? 0 : name.endsWith("old") ? 1 : 2] = mark;
     d.output.indicators = marks;
@@ -256,7 +261,7 @@ const DIFF_OPTIONS = optionTable<DiffOutput>({
   "--submodule": (d, { inline }) => {
     const text = inline ?? "log";
     if (text !== "log" && text !== "short" && text !== "diff") {
-      usage(`failed to parse --submodule option parameter: '${text}'`);
+      usage(`--submodule takes short, log or diff, not '${text}'`);
     }
     d.submodule = text;
   },
@@ -266,7 +271,7 @@ const DIFF_OPTIONS = optionTable<DiffOutput>({
   "--ignore-submodules": (d, { inline }) => d.ignoreSubmodules = inline ?? "all",
   "--color": (d, { inline }) => {
     if (inline !== undefined && !/^(always|never|auto)$/.test(inline)) {
-      throw new Exit(129, 'error: option `color\' expects "always", "auto", or "never"\n');
+      throw new Exit(129, "error: --color takes always, never or auto\n");
     }
     d.color = inline === undefined ? "always" : inline as "always";
   },
@@ -275,7 +280,7 @@ const DIFF_OPTIONS = optionTable<DiffOutput>({
     if (inline === undefined || inline === "plain") d.wordDiff = "plain";
     else if (inline === "color" || inline === "porcelain" || inline === "none") {
       d.wordDiff = inline;
-    } else usage(`bad --word-diff argument: ${inline}`);
+    } else usage(`--word-diff takes plain, color, porcelain or none, not '${inline}'`);
     if (d.wordDiff === "color") d.color = "always";
   },
   "--color-words": (d, { inline }) => {
@@ -294,7 +299,7 @@ const DIFF_OPTIONS = optionTable<DiffOutput>({
     if (name === "--cumulative") d.dirstat.cumulative = true;
     if (name === "--dirstat-by-file") d.dirstat.mode = "files";
     const problem = dirstatParameters(d.dirstat, inline ?? "");
-    if (problem !== "") die(`Failed to parse --dirstat/-X option parameter:\n${problem}`);
+    if (problem !== "") die(`Cannot use this value of --dirstat:\n${problem}`);
   },
 });
 
@@ -303,7 +308,7 @@ function score(text: string, option = "break-rewrites"): number {
   const percentText = /^(\d+(?:\.\d+)?)%$/.exec(text);
   if (percentText !== null) return Math.floor(Number(percentText[1]) * MAX_SCORE / 100);
   if (/^\d*\.\d+$/.test(text)) return Math.floor(Number(text) * MAX_SCORE);
-  if (!/^\d+$/.test(text)) usage(`invalid argument to ${option}`);
+  if (!/^\d+$/.test(text)) usage(`Cannot use this value of ${option}`);
   return Math.min(MAX_SCORE, Math.floor(Number(`0.${text}`) * MAX_SCORE));
 }
 
@@ -316,8 +321,7 @@ function breakOptions(text: string): BreakOptions {
   };
 }
 
-const MOVED_HELP = "color moved setting must be one of 'no', 'default', 'blocks', 'zebra', " +
-  "'dimmed-zebra', 'plain'";
+const MOVED_HELP = "the modes are plain, blocks, zebra, dimmed-zebra, default and no";
 
 function dirstatDefaults(cli: Cli): DirstatOptions {
   const out: DirstatOptions = { mode: "changes", cumulative: false, permille: 30 };
@@ -325,7 +329,7 @@ function dirstatDefaults(cli: Cli): DirstatOptions {
   if (configured !== undefined) {
     const problem = dirstatParameters(out, configured);
     if (problem !== "") {
-      cli.warn(`Found errors in 'diff.dirstat' config variable:\n${problem.replace(/\n$/, "")}`);
+      cli.warn(`Ignoring parts of diff.dirstat:\n${problem.replace(/\n$/, "")}`);
     }
   }
   return out;
@@ -340,9 +344,9 @@ function dirstatParameters(into: DirstatOptions, text: ByteString): ByteString {
     else if (word === "cumulative") into.cumulative = true;
     else if (/^\d/.test(word)) {
       const match = /^(\d+)(?:\.(\d)\d*)?$/.exec(word);
-      if (match === null) problem += `  Failed to parse dirstat cut-off percentage '${word}'\n`;
+      if (match === null) problem += `  '${word}' is not a percentage\n`;
       else into.permille = Number(match[1]) * 10 + Number(match[2] ?? 0);
-    } else problem += `  Unknown dirstat parameter '${word}'\n`;
+    } else problem += `  '${word}' is not a way of counting\n`;
   }
   return problem;
 }
@@ -355,7 +359,7 @@ export function parseDiffOptions(
   const diff = new DiffOutput();
   const rest = DIFF_OPTIONS(cli, diff, args);
   if ([diff.nameOnly, diff.nameStatus, diff.check].filter(Boolean).length > 1) {
-    die("options '--name-only', '--name-status', '--check', and '-s' cannot be used together");
+    die("Choose only one of -s, --check, --name-only and --name-status");
   }
   diff.normalise();
   return { diff, rest };

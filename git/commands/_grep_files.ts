@@ -43,7 +43,7 @@ function* submoduleFiles(
   if (inner === undefined) return;
   const below = `${base}${path}/`;
   if (id === undefined) return yield* indexFiles(inner, inner.readIndex(), below, scope);
-  const tree = peelTo(inner.objects, id, "tree") ?? die(`unable to read tree (${id})`);
+  const tree = peelTo(inner.objects, id, "tree") ?? die(`Cannot read the tree ${id}`);
   yield* treeFiles(inner, tree, below, scope);
 }
 

@@ -38,7 +38,7 @@ const ROWS: Readonly<Record<string, Row>> = {
     "[<options>] <refname>",
   ],
   "checkout": ["Switch branches, or restore files.", "-b topic"],
-  "checkout-index": ["Copy files from the index to the working tree.", "--all --force"],
+  "checkout-index": ["Write staged files out to disk.", "--all --force"],
   "cherry": ["Find the commits that upstream lacks.", "main"],
   "cherry-pick": ["Apply the changes of existing commits.", "feature"],
   "clean": ["Remove untracked files.", "--dry-run -d"],
@@ -65,12 +65,12 @@ const ROWS: Readonly<Record<string, Row>> = {
   "diff-index": [
     "Compare a tree with the working tree or the index.",
     "--cached HEAD",
-    "[<options>] <tree-ish> [<path>...]",
+    "[options] TREE [PATH...]",
   ],
   "diff-tree": [
     "Compare two trees.",
     "-r HEAD~1 HEAD",
-    "[<options>] <tree-ish> [<tree-ish>] [<path>...]",
+    "[options] TREE [TREE] [PATH...]",
   ],
   "difftool": ["Open changes in a diff tool.", "-y --extcmd=cmp HEAD"],
   "env--helper": [
@@ -92,7 +92,7 @@ const ROWS: Readonly<Record<string, Row>> = {
   "format-patch": [
     "Write commits as patches for mail.",
     "-1",
-    "[<options>] [<since> | <revision-range>]",
+    "[options] [UPSTREAM | RANGE]",
   ],
   "fsck": ["Verify the objects and their links.", "--strict"],
   "gc": ["Pack the repository and remove what it does not need.", ""],
@@ -113,7 +113,7 @@ const ROWS: Readonly<Record<string, Row>> = {
     "--trailer 'Fixes: 12' README.md",
   ],
   "lfs": ["Keep large files outside the repository.", "track '*.psd'"],
-  "log": ["Print the history.", "--oneline -10", "[<options>] [<revision-range>] [[--] <path>...]"],
+  "log": ["Print the history.", "--oneline -10", "[options] [REVISION...] [-- PATH...]"],
   "ls-files": ["Print the files of the index and the working tree.", "--stage"],
   "ls-remote": ["Print the refs of another repository.", "origin"],
   "ls-tree": ["Print the entries of a tree.", "-r HEAD"],
@@ -153,7 +153,7 @@ const ROWS: Readonly<Record<string, Row>> = {
   "pull": ["Fetch, and then merge or rebase.", "--rebase origin main"],
   "push": ["Update the refs of another repository.", "origin main"],
   "range-diff": ["Compare two versions of a branch.", "main...feature"],
-  "read-tree": ["Read a tree into the index.", "HEAD"],
+  "read-tree": ["Load a tree as the staged state.", "HEAD"],
   "rebase": ["Apply commits again on another base.", "feature"],
   "receive-pack": ["Receive what a client pushes.", "--advertise-refs ."],
   "reflog": [
@@ -171,7 +171,7 @@ const ROWS: Readonly<Record<string, Row>> = {
   "request-pull": ["Summarise changes for someone to pull.", "HEAD~1 origin main"],
   "rerere": ["Reuse the recorded resolutions of conflicts.", "status"],
   "reset": ["Move the current branch, or unstage files.", "--soft HEAD~1"],
-  "restore": ["Restore files in the working tree or the index.", "--staged README.md"],
+  "restore": ["Undo changes to files, staged or not.", "--staged README.md"],
   "rev-list": [
     "Print the ids of commits, newest first.",
     "--count HEAD",
@@ -188,7 +188,7 @@ const ROWS: Readonly<Record<string, Row>> = {
   "shortlog": [
     "Summarise the history by author.",
     "-sn HEAD",
-    "[<options>] [<revision-range>] [[--] <path>...]",
+    "[options] [REVISION...] [-- PATH...]",
   ],
   "show": ["Print commits, tags, trees and blobs.", "HEAD:README.md", "[<options>] [<object>...]"],
   "show-branch": ["Print branches with their commits.", "main feature"],
@@ -201,7 +201,7 @@ const ROWS: Readonly<Record<string, Row>> = {
     "push -m 'Half done'",
     "[push | pop | apply | list | show | drop | clear | branch] [<args>]",
   ],
-  "status": ["Print the state of the working tree.", "--short"],
+  "status": ["List staged, changed and untracked files.", "--short"],
   "stripspace": ["Remove needless white space from standard input.", "--strip-comments"],
   "submodule": ["Add, update and inspect submodules.", "update --init"],
   "subtree": ["Merge and split the history of a folder.", "split --prefix=src"],

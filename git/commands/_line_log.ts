@@ -44,10 +44,12 @@ function parseLineRange(cli: Cli, commit: ObjectId, text: ByteString): LineRange
   const place = String.raw`(/(?:[^/\\]|\\.)*/|[+-]?\d*)`;
   const [, name, first = "", last = "", file] =
     new RegExp(String.raw`^\^?(?::((?:[^:\\]|\\.)+)|${place}(?:,${place})?):(.+)$`).exec(text) ??
-      die(`-L argument not 'start,end:file' or ':funcname:file': ${text}`);
+      die(`-L takes START,END:FILE or :FUNCTION:FILE, not '${text}'`);
   const path = cli.pathArgument(file!);
   const lines = splitLines(
-    toByteString(contentAt(cli, commit, path) ?? die(`There is no path ${path} in the commit`)),
+    toByteString(
+      contentAt(cli, commit, path) ?? die(`Cannot follow ${path}: the commit has no such file`),
+    ),
   );
   const search = (
     source: ByteString,
@@ -56,7 +58,7 @@ function parseLineRange(cli: Cli, commit: ObjectId, text: ByteString): LineRange
   ): number => {
     const pattern = compilePattern(source, "basic", false);
     const at = lines.findIndex((line, i) => i >= from && counts(line) && pattern.test(line));
-    return at >= 0 ? at : die(`-L parameter '${source}' starting at line ${from + 1}: no match`);
+    return at >= 0 ? at : die(`Cannot find '${source}' of -L from line ${from + 1} on`);
   };
   if (name !== undefined) {
     const heading = diffDrivers(cli, { external: false })(path)?.heading ?? defaultHeading;
@@ -65,7 +67,7 @@ function parseLineRange(cli: Cli, commit: ObjectId, text: ByteString): LineRange
     return { path, start, end: next < 0 ? lines.length : next };
   }
   const from = first[0] === "/" ? search(first.slice(1, -1), 0) : Number(first || 1) - 1;
-  if (!(from in lines)) die(`file ${path} has only ${lines.length} lines`);
+  if (!(from in lines)) die(`The range of -L begins after the ${lines.length} lines of ${path}`);
   const to = last[0] === "/"
     ? search(last.slice(1, -1), from + 1)
     : /^[+-]/.test(last)

@@ -155,9 +155,10 @@ const LOG_OPTIONS = optionTable<LogSettings>({
   "--do-walk": (s) => s.noWalk = false,
   "--decorate": (s, { inline = "short" }) => {
     if (inline === "short" || inline === "full" || inline === "auto") s.decorate = inline;
-    else {s.decorate = (parseBool(inline) ?? die(`invalid --decorate option: ${inline}`))
-        ? "short"
-        : "no";}
+    else {s.decorate =
+        (parseBool(inline) ?? die(`--decorate takes short, full, auto or no, not '${inline}'`))
+          ? "short"
+          : "no";}
   },
   "--no-decorate": (s) => s.decorate = "no",
   "--header": (s) => s.header = true,
@@ -300,11 +301,10 @@ export function parseLogOptions(cli: Cli, args: ByteString[]): LogSettings {
     ),
   );
   s.walk.keepMerges = s.parents || s.graph || s.children;
-  const together = (a: string, b: string): never =>
-    die(`options '${a}' and '${b}' cannot be used together`);
+  const together = (a: string, b: string): never => die(`Cannot combine ${a} with ${b}`);
   if (s.parents && s.children) together("--parents", "--children");
   if (s.reflogGreps.length > 0 && !s.walkReflogs) {
-    die("the option '--grep-reflog' requires '--walk-reflogs'");
+    die("--grep-reflog works only with --walk-reflogs");
   }
   if (s.reverse && s.walkReflogs) together("--reverse", "--walk-reflogs");
   if (s.graph && s.reverse) together("--reverse", "--graph");
@@ -331,9 +331,11 @@ function setPretty(cli: Cli, s: LogSettings, text: ByteString, aliases: ByteStri
       .sort((a, b) => a.length - b.length);
     if (style === undefined || (key !== undefined && key.length < `pretty.${style}`.length)) {
       const custom = key && cli.config.get(key);
-      if (custom === undefined) die(`invalid --pretty format: ${text}`);
+      if (custom === undefined) {
+        die(`There is no format named '${text}'; a format of your own needs a '%' or 'format:'`);
+      }
       if (aliases.includes(text)) {
-        die(`invalid --pretty format: '${aliases[0]}' references an alias which points to itself`);
+        die(`The format '${aliases[0]}' is defined in terms of itself`);
       }
       return setPretty(cli, s, custom, [...aliases, text]);
     }
@@ -342,7 +344,7 @@ function setPretty(cli: Cli, s: LogSettings, text: ByteString, aliases: ByteStri
 }
 
 function integer(text: ByteString): number {
-  if (!/^-?\d+$/.test(text)) die(`'${text}': not an integer`);
+  if (!/^-?\d+$/.test(text)) die(`Expected a whole number, not '${text}'`);
   return Number(text);
 }
 

@@ -25,7 +25,7 @@ export function select(
   let complaints = "";
   for (const word of response.split(/[\s,]+/).filter(Boolean)) {
     const positions = positionsOf(word.replace(/^-/, ""), names);
-    if (positions.length === 0) complaints += `Huh (${word})?\n`;
+    if (positions.length === 0) complaints += `There is no choice '${word}'.\n`;
     for (const at of positions) chosen[word[0] === "-" ? "delete" : "add"](at);
   }
   return complaints;

@@ -11,7 +11,7 @@ import { type Options, parseOptions } from "./_options.ts";
 
 /** The usage of `git merge`. */
 export const MERGE_USAGE =
-  "git merge [<options>] [<commit>...]\n   or: git merge --abort\n   or: git merge --continue";
+  "git merge [options] [COMMIT...]\n       git merge (--continue | --abort | --quit)";
 /** Its options. */
 export const MERGE_SPEC =
   "n stat summary log? squash commit e,edit cleanup= ff !ff-only rerere-autoupdate verify-signatures s,strategy* X,strategy-option* m,fetched-message,message* F,file= into-name= v,verbose+ q,quiet !abort !quit !continue allow-unrelated-histories .progress S,gpg-sign? autostash overwrite-ignore signoff no-verify";

@@ -44,7 +44,7 @@ export function optionTable<T>(
           cli,
           name,
           inline,
-          value: () => inline ?? args.shift() ?? die(`option '${name}' requires a value`),
+          value: () => inline ?? args.shift() ?? die(`The option ${name} needs a value`),
         });
       }
     }

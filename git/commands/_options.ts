@@ -134,7 +134,7 @@ export interface ParseSettings {
 /** Fails when more than one of some options is on. */
 export function refuseTogether(o: Options, ...names: string[]): void {
   const [first, second] = names.filter((name) => o.flag(name)).map(optionName);
-  if (second !== undefined) die(`options '${first}' and '${second}' cannot be used together`);
+  if (second !== undefined) die(`Cannot combine ${first} with ${second}`);
 }
 
 /** Fails with a usage error when more than one of a command's modes is chosen. */
@@ -142,7 +142,7 @@ export function refuseSeveralModes(o: Options, ...names: string[]): void {
   const given = o.order.map(([key]) => key).filter((key) => names.includes(key) && o.flag(key));
   const [first, second] = new Set(given);
   if (second === undefined) return;
-  throw new Exit(129, `error: option \`${second}' is incompatible with ${optionName(first!)}\n`);
+  throw new Exit(129, `error: Cannot combine ${optionName(first!)} with '${second}'\n`);
 }
 
 /** An option's name with its dashes. */
@@ -205,7 +205,7 @@ export function parseOptions(
     } else if (spec.kind === "number") {
       const n = typeof value === "string" ? parseInt64(value) : undefined;
       if (n === undefined) {
-        throw new Exit(129, `error: ${shown} expects a numerical value\n`);
+        throw new Exit(129, `error: The value of ${shown} must be a number\n`);
       }
       out.values.set(spec.key, String(n));
     } else out.values.set(spec.key, value);
@@ -240,27 +240,35 @@ export function parseOptions(
       const inline = equals < 0 ? undefined : argument.slice(equals + 1);
       const found = findLong(specs, name);
       if (found === "ambiguous") {
-        throw new Exit(129, `error: ambiguous option: ${name}\nusage: ${usage}\n`);
+        throw new Exit(
+          129,
+          `error: Several options begin with '${name}'; write more of the name\n` +
+            `usage: ${usage}\n`,
+        );
       }
       if (found === undefined) {
         if (settings.keepUnknown) {
           out.rest.push(argument);
           continue;
         }
-        throw unknown(`error: unknown option \`${argument.slice(2)}'`);
+        throw unknown(`error: Unknown option --${argument.slice(2)}`);
       }
       const { spec, negated } = found;
       if (negated) {
-        if (inline !== undefined) throw new Exit(129, `error: option \`${name}' takes no value\n`);
+        if (inline !== undefined) {
+          throw new Exit(129, `error: The option '${name}' has no value; leave out the '='\n`);
+        }
         set(spec, false, `option \`${name}'`);
       } else if (spec.kind === "flag" || spec.kind === "count") {
-        if (inline !== undefined) throw new Exit(129, `error: option \`${name}' takes no value\n`);
+        if (inline !== undefined) {
+          throw new Exit(129, `error: The option '${name}' has no value; leave out the '='\n`);
+        }
         set(spec, true, `option \`${name}'`);
       } else if (inline !== undefined) set(spec, inline, `option \`${name}'`);
       else if (spec.kind === "optional") set(spec, true, `option \`${name}'`);
       else if (i + 1 < args.length) set(spec, args[++i]!, `option \`${name}'`);
       else if (spec.kind === "last") set(spec, true, `option \`${name}'`);
-      else throw new Exit(129, `error: option \`${name}' requires a value\n`);
+      else throw new Exit(129, `error: The option '${name}' needs a value\n`);
       continue;
     }
     if (settings.numberKey !== undefined && /^-\d+$/.test(argument)) {
@@ -280,7 +288,7 @@ export function parseOptions(
           cli.out(help("-h"));
           throw new Exit(129);
         }
-        throw unknown(`error: unknown switch \`${letter}'`);
+        throw unknown(`error: Unknown option -${letter}`);
       }
       if (spec.kind === "flag" || spec.kind === "count") {
         set(spec, true, `switch \`${letter}'`);
@@ -290,7 +298,7 @@ export function parseOptions(
       if (tail !== "") set(spec, tail, `switch \`${letter}'`);
       else if (spec.kind === "optional") set(spec, true, `switch \`${letter}'`);
       else if (i + 1 < args.length) set(spec, args[++i]!, `switch \`${letter}'`);
-      else throw new Exit(129, `error: switch \`${letter}' requires a value\n`);
+      else throw new Exit(129, `error: The option -${letter} needs a value\n`);
       break;
     }
   }
@@ -328,7 +336,12 @@ function findLong(
     /^(1|true|yes|on)$/i.test(
       currentProcess().env.get("GIT_TEST_DISALLOW_ABBREVIATED_OPTIONS") ?? "",
     )
-  ) throw new Exit(128, `fatal: disallowed abbreviated or ambiguous option '${name}'\n`);
+  ) {
+    throw new Exit(
+      128,
+      `fatal: Write the option '${name}' in full: abbreviations are turned off\n`,
+    );
+  }
   if (keys.size > 1) return "ambiguous";
   return found[0];
 }
@@ -337,7 +350,7 @@ function findLong(
 export function subcommandError(word: ByteString | undefined, usage: string): Exit {
   if (word === "-h") return usageError("", usage);
   return usageError(
-    word === undefined ? "error: need a subcommand" : `error: unknown subcommand: \`${word}'`,
+    word === undefined ? "error: Name a subcommand" : `error: There is no subcommand '${word}'`,
     usage,
   );
 }

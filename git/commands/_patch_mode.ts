@@ -119,7 +119,9 @@ function editPart(cli: Cli, mode: Mode, header: ByteString, part: PatchPart): vo
     }
   } while (
     /^y/i.test(
-      cli.ask('Your edited hunk does not apply. Edit again (saying "no" discards!) [y/n]? ') ?? "",
+      cli.ask(
+        "The edited hunk no longer fits the file. Edit it again, or else lose the edit [y/n]? ",
+      ) ?? "",
     )
   );
   removeFile(file);
@@ -134,19 +136,19 @@ function jump(cli: Cli, parts: readonly PatchPart[], at: number, answer: ByteStr
         formatPart(part).split("\n")[0]
       }`
     );
-    text ||= cli.ask(`${joinLines(list)}go to which hunk? `) ?? "";
+    text ||= cli.ask(`${joinLines(list)}Number of the hunk? `) ?? "";
     if (parts[Number(text) - 1] !== undefined) return Number(text) - 1;
-    cli.err(`Sorry, only ${parts.length} hunks available.\n`);
+    cli.err(`Choose a number from 1 to ${parts.length}.\n`);
     return at;
   }
   try {
-    const pattern = new PosixRegex(text || (cli.ask("search for regex? ") ?? ""), {
+    const pattern = new PosixRegex(text || (cli.ask("Pattern to look for? ") ?? ""), {
       extended: true,
       multiline: true,
     });
     const found = [...parts.slice(at), ...parts].find((part) => pattern.test(formatPart(part)));
     if (found !== undefined) return parts.indexOf(found);
-    cli.err("No hunk matches the given pattern\n");
+    cli.err("The pattern occurs in no hunk.\n");
   } catch (error) {
     if (!(error instanceof GitError)) throw error;
     cli.error(error.message);
@@ -187,7 +189,7 @@ function askAboutFile(cli: Cli, mode: Mode, { header, parts }: SelectablePatch):
     else if (key === "g" || key === "/") at = jump(cli, parts, at, answer);
     else if (key === "s") {
       parts.splice(at, 1, ...pieces);
-      cli.out(`Split into ${pieces.length} hunks.\n`);
+      cli.out(`The hunk is now ${pieces.length} hunks.\n`);
     } else if (key === "a" || key === "d") {
       for (const later of parts.slice(at)) later.chosen ??= key === "a";
       at = 0;
@@ -229,7 +231,11 @@ export function* chooseHunks(
   const files = diff.show(cli, diff.process(cli, merged), false).split(/(?<=\n)(?=diff --git )/)
     .map(selectablePatch).filter(({ parts }) => parts.length > 0);
   if (files.length === 0) {
-    cli.err(merged.length === 0 ? "No changes.\n" : "Only binary files changed.\n");
+    cli.err(
+      merged.length === 0
+        ? "There is nothing to choose from.\n"
+        : "There is nothing to choose from, since binary files have no hunks.\n",
+    );
   }
   for (const file of files) {
     const goesOn = askAboutFile(cli, mode, file);
@@ -251,9 +257,9 @@ export function applyChosenHunks(
   for (const patch of chooseHunks(cli, target, revision, paths)) {
     const places = modeOf(target, revision).applies;
     if (target === "both" && !applies(cli, patch, places[0]!)) {
-      cli.err("The selected hunks do not apply to the index!\n");
-      if (!/^y/i.test(cli.ask("Apply them to the worktree anyway? ") ?? "")) {
-        cli.err("Nothing was applied.\n");
+      cli.err("These hunks fit the working tree, but not the staged files.\n");
+      if (!/^y/i.test(cli.ask("Change only the working tree? ") ?? "")) {
+        cli.err("No file was changed.\n");
         continue;
       }
       places.shift();

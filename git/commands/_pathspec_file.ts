@@ -15,24 +15,24 @@ export function pathArguments(cli: Cli, o: Options, given: ByteString[] = o.rest
   const file = o.text("pathspec-from-file");
   if (file === undefined) {
     if (o.flag("pathspec-file-nul")) {
-      die("the option '--pathspec-file-nul' requires '--pathspec-from-file'");
+      die("--pathspec-file-nul works only with --pathspec-from-file");
     }
     return given;
   }
   if (o.flag("patch") || o.flag("interactive")) {
-    die("options '--pathspec-from-file' and '--interactive/--patch' cannot be used together");
+    die("Cannot combine --pathspec-from-file with --patch or --interactive");
   }
   if (given.length > 0) {
-    die("'--pathspec-from-file' and pathspec arguments cannot be used together");
+    die("Give paths either as arguments or with --pathspec-from-file");
   }
   const text = toByteString(
     file === "-" ? cli.readStdin() : readFileIfAny(cli.fileArgument(file)) ??
-      die(`could not open '${file}' for reading: No such file or directory`),
+      die(`Cannot read '${file}': the file is missing`),
   );
   if (o.flag("pathspec-file-nul")) return text.split("\0").filter((path) => path !== "");
   return text.split("\n").map((line) => line.replace(/\r$/, "")).filter((line) => line !== "")
     .map((line) => {
       if (!line.startsWith('"')) return line;
-      return unquotePath(line)?.path ?? die(`line is badly quoted: ${line}`);
+      return unquotePath(line)?.path ?? die(`A line has malformed quotes: ${line}`);
     });
 }

@@ -20,7 +20,7 @@ export function configuredPatternType({ config }: Cli): PatternType {
   if (type === "default") return config.bool("grep.extendedregexp") ? "extended" : "basic";
   return ["basic", "extended", "fixed", "perl"].includes(type)
     ? type as PatternType
-    : die(`bad grep.patterntype argument: ${type}`);
+    : die(`grep.patternType must be basic, extended, fixed, perl or default, not '${type}'`);
 }
 
 const PERL_ONLY: Readonly<Record<string, string>> = {
@@ -80,6 +80,6 @@ export function compilePattern(
     });
   } catch (error) {
     if (!(error instanceof GitError || error instanceof SyntaxError)) throw error;
-    die(`command line, '${source}': ${error.message}`);
+    die(`Cannot use the pattern '${source}': ${error.message}`);
   }
 }

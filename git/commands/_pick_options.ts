@@ -16,10 +16,8 @@ import type { Cli } from "./_cli.ts";
 import { parseOptions, signingOption, usageError } from "./_options.ts";
 
 function usage(action: PickAction): ByteString {
-  const pick = action === "cherry-pick";
-  return `git ${action} [--edit] [-n] [-m <parent-number>] [-s]${
-    pick ? " [-x] [--ff]" : ""
-  } [-S[<keyid>]] <commit>...\n   or: git ${action} (--continue | --skip | --abort | --quit)`;
+  return `git ${action} [options] COMMIT...\n` +
+    `       git ${action} (--continue | --skip | --abort | --quit)`;
 }
 
 /** `git cherry-pick` and `git revert` */
@@ -43,12 +41,17 @@ export function pickCommits(cli: Cli, args: ByteString[], action: PickAction): n
   if (
     cleanup !== undefined &&
     !["default", "verbatim", "whitespace", "strip", "scissors"].includes(cleanup)
-  ) die(`Invalid cleanup mode ${cleanup}`);
+  ) {
+    die(
+      "The cleanup mode must be strip, whitespace, verbatim, scissors or default, not " +
+        `'${cleanup}'`,
+    );
+  }
   const mainline = o.text("mainline");
   if (mainline !== undefined && !(Number(mainline) > 0)) {
     throw new Exit(
       129,
-      `error: option \`mainline' expects a number greater than zero\n`,
+      "error: --mainline takes the number of a parent, counted from 1\n",
     );
   }
   const keepRedundant = o.flag("keep-redundant-commits");
@@ -71,7 +74,7 @@ export function pickCommits(cli: Cli, args: ByteString[], action: PickAction): n
   };
   const actions = (["quit", "continue", "abort", "skip"] as const).filter((name) => o.flag(name));
   if (actions.length > 1) {
-    die(`options '--${actions[0]}' and '--${actions[1]}' cannot be used together`);
+    die(`Cannot combine --${actions[0]} with --${actions[1]}`);
   }
   if (actions.length === 1) {
     for (
@@ -88,7 +91,7 @@ export function pickCommits(cli: Cli, args: ByteString[], action: PickAction): n
     ) {
       if (o.given(name)) {
         const shown = name.length === 1 ? `-${name}` : `--${name}`;
-        die(`${action}: ${shown} cannot be used with --${actions[0]}`);
+        die(`Cannot combine ${shown} with --${actions[0]}`);
       }
     }
     if (o.rest.length > 0) throw usageError("", usage(action));
@@ -97,7 +100,7 @@ export function pickCommits(cli: Cli, args: ByteString[], action: PickAction): n
   if (o.flag("ff")) {
     for (const name of ["signoff", "no-commit", "x", "edit"]) {
       if (o.flag(name)) {
-        die(`${action}: --ff cannot be used with ${name.length === 1 ? "-x" : `--${name}`}`);
+        die(`Cannot combine --ff with ${name.length === 1 ? "-x" : `--${name}`}`);
       }
     }
   }

@@ -92,7 +92,7 @@ export function expandRefFormat(
     }
     const end = format[i + 1] === "(" ? format.indexOf(")", i) : -1;
     if (end < 0) {
-      if (format[i + 1] === "(") die(`malformed format string ${format.slice(i)}`);
+      if (format[i + 1] === "(") die(`The format lacks a ')' after ${format.slice(i)}`);
       top().text += format[i++];
       continue;
     }
@@ -108,7 +108,7 @@ export function expandRefFormat(
       });
     } else if (atom === "then") {
       const frame = top();
-      if (frame.kind !== "if") die("format: %(then) atom used without a %(if) atom");
+      if (frame.kind !== "if") die("The format has %(then) outside %(if)");
       frame.met = frame.wanted === undefined
         ? trimSpace(frame.text) !== ""
         : (frame.text === frame.wanted) !== frame.not;
@@ -119,8 +119,8 @@ export function expandRefFormat(
       if (frame.kind !== "then") {
         die(
           frame.kind === "if"
-            ? "format: %(else) atom used without a %(then) atom"
-            : "format: %(else) atom used without an %(if) atom",
+            ? "The format has %(else) before %(then)"
+            : "The format has %(else) outside %(if)",
         );
       }
       frame.value = frame.met ? frame.text : "";
@@ -130,8 +130,8 @@ export function expandRefFormat(
       stack.push({ text: "", kind: "align", width: atom.slice(6) });
     } else if (atom === "end") {
       const frame = stack.pop()!;
-      if (frame.kind === "top") die("format: %(end) atom used without corresponding atom");
-      if (frame.kind === "if") die("format: %(if) atom used without a %(then) atom");
+      if (frame.kind === "top") die("The format has an %(end) that closes nothing");
+      if (frame.kind === "if") die("The format has an %(if) that lacks its %(then)");
       let text = frame.kind === "then"
         ? (frame.met ? frame.text : "")
         : frame.kind === "else"
@@ -143,7 +143,7 @@ export function expandRefFormat(
           if (/^(width=)?\d+$/.test(part)) width = Number(part.replace("width=", ""));
           else if (/^(position=)?(left|middle|right)$/.test(part)) {
             position = part.replace("position=", "");
-          } else die(`unrecognized %(align) argument: ${part}`);
+          } else die(`%(align) has no option '${part}'`);
         }
         const gap = Math.max(0, width - text.length);
         text = position === "right"
@@ -153,13 +153,13 @@ export function expandRefFormat(
           : text + " ".repeat(gap);
         if (stack.length === 1) text = quote(text);
       }
-      if (stack.length === 0) die("format: %(end) atom used without corresponding atom");
+      if (stack.length === 0) die("The format has an %(end) that closes nothing");
       top().text += text;
     } else {top().text += stack.length > 1
         ? refAtom(cli, atom, row)
         : quote(refAtom(cli, atom, row));}
   }
-  if (stack.length > 1) die("format: %(end) atom missing");
+  if (stack.length > 1) die("The format lacks an %(end)");
   // A colour that is still on at the end of the line is put out.
   const last = [...format.matchAll(/%\(color:([^)]*)\)/g)].at(-1)?.[1];
   return row.color === true && last !== undefined && last !== "reset"
@@ -173,7 +173,7 @@ function refNameForm(cli: Cli, name: ByteString, form: string | undefined): Byte
     return shortenRef(cli.repo, name, cli.config.bool("core.warnambiguousrefs", true));
   }
   const strip = /^(?:l?strip|rstrip)=(-?\d+)$/.exec(form);
-  if (strip === null) die(`unrecognized %(refname) argument: ${form}`);
+  if (strip === null) die(`%(refname) has no option '${form}'`);
   const parts = name.split("/");
   let n = Number(strip[1]);
   if (form.startsWith("r")) {
@@ -199,10 +199,10 @@ function refAtom(cli: Cli, atomText: string, row: RefRow): ByteString {
     const tag = readTag(objects, id);
     id = tag.object;
     const actual = objects.describe(id)?.type;
-    if (actual === undefined) die(`missing object ${id} for ${row.name}`);
+    if (actual === undefined) die(`${row.name} points to ${id}, which is missing`);
     if (actual !== tag.type) {
-      cli.err(`error: object ${id} is a ${actual}, not a ${tag.type}\n`);
-      die(`parse_object_buffer failed on ${id} for ${row.name}`);
+      cli.err(`error: A tag calls ${id} a ${tag.type}, but it is a ${actual}\n`);
+      die(`${row.name} points to ${id}, which is malformed`);
     }
   }
   const colon = atom.indexOf(":");
@@ -210,7 +210,7 @@ function refAtom(cli: Cli, atomText: string, row: RefRow): ByteString {
   const form = colon < 0 ? undefined : atom.slice(colon + 1);
   const object = (): { type: string; data: Uint8Array } => {
     const found = objects.read(id);
-    if (found === undefined) die(`missing object ${id} for ${row.name}`);
+    if (found === undefined) die(`${row.name} points to ${id}, which is missing`);
     return found;
   };
   switch (name) {
@@ -223,15 +223,15 @@ function refAtom(cli: Cli, atomText: string, row: RefRow): ByteString {
       if (form === "short") return cli.abbrev(id);
       if (/^short=\d+$/.test(form)) {
         if (Number(form.slice(6)) === 0) {
-          die(`positive value expected '${form.slice(6)}' in %(${atomText})`);
+          die(`'${form.slice(6)}' in %(${atomText}) must be a number above zero`);
         }
         return cli.abbrev(id, Number(form.slice(6)));
       }
-      return die(`unrecognized %(objectname) argument: ${form}`);
+      return die(`%(objectname) has no option '${form}'`);
     case "objecttype":
-      return objects.describe(id)?.type ?? die(`missing object ${id} for ${row.name}`);
+      return objects.describe(id)?.type ?? die(`${row.name} points to ${id}, which is missing`);
     case "objectsize":
-      if (form && form !== "disk") die(`unrecognized %(objectsize) argument: ${form}`);
+      if (form && form !== "disk") die(`%(objectsize) has no option '${form}'`);
       return String(
         form === "disk" ? objects.locate(id)?.diskSize ?? 0 : objects.describe(id)?.size ?? 0,
       );
@@ -327,7 +327,7 @@ function contentAtom(
   const shortId = (one: ByteString): ByteString => {
     if (form === undefined || one === "") return one;
     const width = /^short(?:=(\d+))?$/.exec(form);
-    if (width === null) die(`unrecognized %(${name}) argument: ${form}`);
+    if (width === null) die(`%(${name}) has no option '${form}'`);
     return cli.abbrev(one, width[1] === undefined ? undefined : Number(width[1]));
   };
   const person = /^(author|committer|tagger)(name|email|date)?$/.exec(name);
@@ -385,16 +385,16 @@ function contentAtom(
       if (form === "trailers" || form.startsWith("trailers:")) {
         return trailersOf(id, message, form, form.slice(9));
       }
-      return die(`unrecognized %(contents) argument: ${form}`);
+      return die(`%(contents) has no option '${form}'`);
     case "trailers":
       return trailersOf(id, message, atom, form ?? "");
     case "raw":
       return form === "size" ? String(data.length) : text;
     case "color":
-      if (form === undefined) die("expected format: %(color:<color>)");
+      if (form === undefined) die("%(color) needs a color, as in %(color:red)");
       return row.color === true ? colorSequence(form) : "";
     default:
-      return die(`unknown field name: ${atomText}`);
+      return die(`There is no field %(${atomText})`);
   }
 }
 
@@ -499,14 +499,14 @@ export function filterRows(cli: Cli, rows: RefRow[], o: ReturnType<typeof parseO
   const { objects } = cli.repo;
   const commitOf = (name: ByteString, key: string): ObjectId => {
     const id = cli.tryRevision(name);
-    if (id === undefined) throw new Exit(129, `error: malformed object name ${name}\n`);
+    if (id === undefined) throw new Exit(129, `error: Cannot find an object named '${name}'\n`);
     const commit = objects.has(id) ? peelTo(objects, id, "commit") : undefined;
     if (commit !== undefined) return commit;
     throw new Exit(
       129,
       key.endsWith("merged")
-        ? `error: option \`${key}' must point to a commit\n`
-        : `error: no such commit ${name}\n`,
+        ? `error: The value of --${key} must be a commit\n`
+        : `error: Cannot find a commit named '${name}'\n`,
     );
   };
   let out = rows;
@@ -516,7 +516,7 @@ export function filterRows(cli: Cli, rows: RefRow[], o: ReturnType<typeof parseO
     const name = value === true ? "HEAD" : value as string;
     if (key === "points-at") {
       const id = cli.tryRevision(name);
-      if (id === undefined) throw new Exit(129, `error: malformed object name '${name}'\n`);
+      if (id === undefined) throw new Exit(129, `error: Cannot find an object named '${name}'\n`);
       pointed.push(id);
       continue;
     }

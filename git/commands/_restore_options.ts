@@ -16,7 +16,7 @@ export function conflictOption(cli: Cli, o: Options): ReturnType<typeof conflict
   const style = o.text("conflict") ?? conflictStyle(cli);
   return style === "merge" || style === "diff3" || style === "zdiff3"
     ? style
-    : die(`unknown style '${style}' given for 'merge.conflictstyle'`);
+    : die(`The conflict style must be merge, diff3 or zdiff3, not '${style}'`);
 }
 
 /** Restores paths, by the options that `checkout` and `restore` share; returns the exit code. */

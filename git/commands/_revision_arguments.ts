@@ -72,7 +72,7 @@ export function expiryTime(cli: Cli, text: ByteString): number {
   if (text === "now" || text === "all") return Infinity;
   if (text === "never" || text === "false") return -Infinity;
   if (parseDate(text) === undefined && !isApproximateDate(text)) {
-    die(`'${text}' is not a valid timestamp`);
+    die(`Cannot read '${text}' as a time`);
   }
   return timeArgument(cli, text);
 }

@@ -8,7 +8,7 @@ import { die } from "../verbs/context.ts";
 import type { Cli } from "./_cli.ts";
 import { optionName, parseOptions, usageError } from "./_options.ts";
 
-const USAGE = "git rev-parse --parseopt [<options>] -- [<args>...]";
+const USAGE = "git rev-parse --parseopt [options] -- [ARGUMENT...]";
 
 /** The column at which the help of an option starts. */
 const HELP_COLUMN = 26;
@@ -25,7 +25,7 @@ function parseLine(text: ByteString): Line {
   const match = /^(?=\S)([^*=?!\s]*)([*=?!]*)(\S*)\s(.*)$/s.exec(text);
   if (match === null) return { names: [], flags: "", hint: "", help: trimSpaceStart(text) };
   const [, names = "", flags = "", hint = "", help = ""] = match;
-  if (names === "") die("missing opt-spec before option flags");
+  if (names === "") die("A line of the specification has flags but no option name");
   return { names: names.split(","), flags, hint, help: trimSpaceStart(help) };
 }
 
@@ -69,8 +69,8 @@ export function parseScriptOptions(cli: Cli, args: readonly ByteString[]): numbe
   if (o.dashes !== 0) throw usageError("", USAGE);
   const input = [...cli.stdinLines()];
   const end = input.indexOf("--");
-  if (end < 0) die("premature end of input");
-  if (end === 0) die("no usage string given before the `--' separator");
+  if (end < 0) die("The specification lacks the line '--' after its usage");
+  if (end === 0) die("The specification must begin with a usage line");
   const lines = input.slice(end + 1).filter(Boolean).map(parseLine);
   const options = new Map(
     lines.filter(({ names }) => names.length > 0).map((line) => [line.names.at(-1), line]),

@@ -23,7 +23,7 @@ export function askedVersion(cli: Cli): number {
 
 export function served(path: ByteString, strict: boolean): ByteString {
   return findServedRepository(path, { strict }) ??
-    die(`'${path}' does not appear to be a git repository`);
+    die(`Cannot find a repository at '${path}'`);
 }
 
 /** Packets from standard input, read as they are asked for. */
@@ -37,7 +37,9 @@ export class StdinPackets implements PacketSource {
       got += n;
     }
     if (got === 0 && length > 0) return undefined;
-    if (got < length) throw new GitError("protocol", "the remote end hung up unexpectedly");
+    if (got < length) {
+      throw new GitError("protocol", "The other side closed the connection too early");
+    }
     return out;
   }
 
@@ -46,13 +48,16 @@ export class StdinPackets implements PacketSource {
     if (head === undefined) return undefined;
     const text = toByteString(head);
     if (!/^[0-9a-fA-F]{4}$/.test(text)) {
-      throw new GitError("protocol", `protocol error: bad line length character: ${text}`);
+      throw new GitError(
+        "protocol",
+        `A packet must begin with four hexadecimal digits, not '${text}'`,
+      );
     }
     const length = parseInt(text, 16);
     if (length < 4) return length === 0 ? "flush" : length === 1 ? "delimiter" : "end";
     const body = length === 4 ? new Uint8Array(0) : this.#read(length - 4);
     if (body === undefined) {
-      throw new GitError("protocol", "the remote end hung up unexpectedly");
+      throw new GitError("protocol", "The other side closed the connection too early");
     }
     return toByteString(body).replace(/\n$/, "");
   }

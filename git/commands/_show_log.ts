@@ -79,12 +79,12 @@ export function logSettings(
 ): { revs: RevArguments; settings: LogSettings; diff: DiffOutput } {
   const configuredMerges = cli.config.get("log.diffmerges");
   if (configuredMerges !== undefined && !new DiffOutput().setMerges(configuredMerges, cli)) {
-    die(`unable to parse 'log.diffmerges' from command-line config\n`);
+    die("Cannot use the value of log.diffMerges\n");
   }
   const revs = parseRevs(cli, args, { takesValue: VALUE_OPTIONS, stdin: true });
   const { diff, rest } = parseDiffOptions(cli, revs.rest);
   const settings = parseLogOptions(cli, rest);
-  if (settings.rest.length > 0) die(`unrecognized argument: ${settings.rest[0]}`);
+  if (settings.rest.length > 0) die(`Unknown argument ${settings.rest[0]}`);
   if (diff.abbrev !== undefined) {
     if (diff.abbrev > 0) settings.abbrevLength = diff.abbrev;
     if (diff.abbrev === 0) settings.abbrevCommit = false;

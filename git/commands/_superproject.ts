@@ -134,7 +134,7 @@ function declaredStrategy(module: Submodule): ByteString | undefined {
   if (strategy === undefined || strategy === "none" || Object.hasOwn(STRATEGIES, strategy)) {
     return strategy;
   }
-  die(`invalid value for 'submodule.${module.name}.update'`);
+  die(`submodule.${module.name}.update in .gitmodules must be checkout, rebase, merge or none`);
 }
 
 /** Copies the URLs of submodules into the settings. */
@@ -142,7 +142,7 @@ export function initSubmodules(top: Superproject, paths: ByteString[]): void {
   const onlyActive = paths.length === 0 && top.repo.config.has("submodule.active");
   for (const { module, shown } of top.list(paths)) {
     if (onlyActive && !(module && isActiveSubmodule(top.repo, module))) continue;
-    const noUrl = `No url found for submodule path '${shown}' in .gitmodules`;
+    const noUrl = `Cannot find the URL of the submodule '${shown}'; add it to .gitmodules`;
     if (module === undefined) die(noUrl);
     const key = `submodule.${module.name}`;
     const strategy = declaredStrategy(module);
@@ -150,7 +150,7 @@ export function initSubmodules(top: Superproject, paths: ByteString[]): void {
     if (!top.repo.config.has(`${key}.url`)) {
       const url = resolveSubmoduleUrl(top.repo, module.declared("url") ?? die(noUrl));
       top.configure({ [`${key}.url`]: url });
-      top.say(`Submodule '${module.name}' (${url}) registered for path '${shown}'`, "err");
+      top.say(`Registered the submodule '${module.name}' at '${shown}', from ${url}`, "err");
     }
     if (strategy !== undefined && !top.repo.config.has(`${key}.update`)) {
       top.configure({ [`${key}.update`]: strategy });
@@ -168,7 +168,7 @@ export async function cloneSubmodule(
 ): Promise<void> {
   const workTree = submoduleWorktree(repo, path), gitDir = submoduleGitDir(repo, name);
   if (listDirectory(workTree).length > 0) {
-    die(`destination path '${workTree}' already exists and is not an empty directory.`, 1);
+    die(`Cannot clone into '${workTree}': it already exists and is not empty`, 1);
   }
   if (isGitDirectory(gitDir)) removeFile(`${gitDir}/index`);
   else {
@@ -196,7 +196,7 @@ export async function cloneSubmodule(
       workTree,
     ];
     if (!await succeeds(cli, args, { at: repo.paths.workTree, env: NOT_FROM_USER })) {
-      die(`clone of '${url}' into submodule path '${workTree}' failed`, 1);
+      die(`Cannot clone the submodule '${workTree}' from '${url}'`, 1);
     }
   }
   connectSubmodule(workTree, gitDir);
@@ -218,17 +218,19 @@ async function obtainCommit(
     if (branch === ".") {
       branch = currentBranch(top.repo) ??
         die(
-          `Submodule (${module!.name}) follows the branch of the superproject, which is not on any`,
+          `Cannot update the submodule '${module!.name}': it follows this repository's ` +
+            "branch, but HEAD is detached",
         );
     }
-    if (!await fetch()) die(`Unable to fetch in submodule path '${shown}'`);
+    if (!await fetch()) die(`Cannot fetch the submodule '${shown}'`);
     const ref = `refs/remotes/${remote}/${branch}`;
-    return inner.refs.id(ref) ?? die(`Unable to find ${ref} revision in submodule path '${shown}'`);
+    return inner.refs.id(ref) ?? die(`The submodule '${shown}' has no ${ref}`);
   }
   if (!inner.objects.has(id)) await fetch();
   if (!inner.objects.has(id) && !await fetch(remote, id)) {
     die(
-      `Fetched in submodule path '${shown}', but it did not contain ${id}. Direct fetching of that commit failed.`,
+      `The remote of the submodule '${shown}' does not provide ${id}; check that the commit ` +
+        "was pushed",
     );
   }
   return id;
@@ -249,13 +251,16 @@ async function moveSubmodule(
     const command = `${strategy.slice(1)} ${id}`;
     top.cli.flush();
     if (runChild(shellCommand(command), { cwd, env: OTHER_REPOSITORY, inherit: true }) !== 0) {
-      die(`Execution of '${command}' failed in submodule path '${shown}'`);
+      die(`Cannot update the submodule '${shown}': '${command}' failed`);
     }
     top.say(`Submodule path '${shown}': '${command}'`);
     return true;
   }
   if (!Object.hasOwn(STRATEGIES, strategy)) {
-    die(`Invalid update mode '${strategy}' configured for submodule path '${path}'`);
+    die(
+      `The submodule '${path}' has the unknown update mode '${strategy}'; use checkout, ` +
+        "rebase, merge or none",
+    );
   }
   const { verb, done } = STRATEGIES[fresh ? "checkout" : strategy]!;
   const options = verb === "checkout"
@@ -263,7 +268,7 @@ async function moveSubmodule(
     : top.o.forward("quiet");
   const moved = (await top.git(path, [verb, ...options, id])).code === 0;
   if (moved) top.say(`Submodule path '${shown}': ${done} '${id}'`);
-  else top.cli.err(`fatal: Unable to ${verb} '${id}' in submodule path '${shown}'\n`);
+  else top.cli.err(`fatal: Cannot ${verb} ${id} in the submodule '${shown}'\n`);
   if (!moved && verb !== "checkout") throw new Exit(128);
   return moved;
 }
@@ -279,12 +284,13 @@ export async function updateSubmodules(top: Superproject, paths: ByteString[]): 
       (module &&
         (top.repo.config.get(`submodule.${module.name}.update`) ?? declaredStrategy(module))) ??
       "checkout";
-    if (stage > 0) cli.err(`Skipping unmerged submodule ${shown}\n`);
-    else if (strategy === "none") cli.err(`Skipping submodule '${shown}'\n`);
+    if (stage > 0) cli.err(`Leaving out the submodule ${shown}, which has a conflict\n`);
+    else if (strategy === "none") cli.err(`Leaving out the submodule '${shown}'\n`);
     else if (module === undefined || !isActiveSubmodule(top.repo, module)) {
       if (paths.length > 0) {
         top.say(
-          `Submodule path '${shown}' not initialized\nMaybe you want to use 'update --init'?`,
+          `Leaving out the submodule '${shown}', which is not set up; pass --init to include ` +
+            "it",
           "err",
         );
       }
@@ -294,7 +300,8 @@ export async function updateSubmodules(top: Superproject, paths: ByteString[]): 
         const url = top.repo.config.get(`submodule.${module.name}.url`) ??
           resolveSubmoduleUrl(
             top.repo,
-            module.declared("url") ?? die(`cannot clone submodule '${module.name}' without a URL`),
+            module.declared("url") ??
+              die(`Cannot clone the submodule '${module.name}': it has no URL`),
           );
         await cloneSubmodule(
           top,

@@ -23,7 +23,7 @@ export function switchRequest(
   refuseTogether(o, "force", "merge");
   if (o.given("track")) {
     create ??= /\/(.+)/.exec(start?.replace(/^(refs\/)?(remotes\/)?/, "") ?? "")?.[1] ??
-      die("missing branch name; try -b");
+      die("Cannot derive a name for the new branch; give one with -b");
   }
   if (create !== undefined && (o.flag("detach") || o.given("orphan"))) {
     die("a new branch cannot be used with '--detach' or '--orphan'");
@@ -51,7 +51,7 @@ export function trackOption(o: Options, fallback: Track): Track {
     if (value === false) track = "never";
     else if (value === true || value === "direct") track = "explicit";
     else if (value === "inherit") track = "inherit";
-    else throw new Exit(129, `error: option \`--track' expects "direct" or "inherit"\n`);
+    else throw new Exit(129, "error: --track takes direct or inherit\n");
   }
   return track;
 }

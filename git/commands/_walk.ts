@@ -90,10 +90,10 @@ export function walkHistory(
   if (settings.ancestryPath !== undefined) {
     const bottoms = settings.ancestryPath.map((name) =>
       peelTo(store, cli.revision(name), "commit") ??
-        die(`could not get commit for --ancestry-path argument ${name}`)
+        die(`Cannot find the commit '${name}' of --ancestry-path`)
     );
     if (bottoms.length === 0 && exclude.length === 0) {
-      die("--ancestry-path given but there are no bottom commits");
+      die("--ancestry-path needs a range with a start, such as A..B");
     }
     commits = onPath(cli, commits, bottoms, exclude);
   }

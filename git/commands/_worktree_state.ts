@@ -39,14 +39,15 @@ export function refuseSubmodules(cli: Cli, worktree: WorktreeInfo): void {
     repository.readIndex().entries.some(({ mode, path }) =>
       isGitlinkMode(mode) && isPopulated(repository, path)
     );
-  if (found) die("working trees containing submodules cannot be moved or removed");
+  if (found) die("Cannot move or remove a worktree that has submodules");
 }
 
 /** Fails if the directory at a worktree's path is no longer that worktree. */
 export function refuseReplaced({ path, gitDir }: WorktreeInfo, verb: "move" | "remove"): void {
-  const fail = (why: string) => die(`validation failed, cannot ${verb} working tree: ${why}`);
+  const fail = (why: string) => die(`Cannot ${verb} the worktree: ${why}`);
   const dotGit = `${path}/.git`;
-  if (lstat(dotGit) === undefined) fail(`'${dotGit}' does not exist`);
-  const target = readGitFile(dotGit) ?? fail(`'${dotGit}' is not a .git file, error code 2`);
-  if (target !== realPath(gitDir)) fail(`'${path}' does not point back to '${gitDir}'`);
+  if (lstat(dotGit) === undefined) fail(`'${dotGit}' is missing`);
+  const target = readGitFile(dotGit) ??
+    fail(`'${dotGit}' should be a file that names the repository`);
+  if (target !== realPath(gitDir)) fail(`'${path}' belongs to another worktree than '${gitDir}'`);
 }

@@ -25,27 +25,29 @@ function editPatch(cli: Cli, paths: ByteString[]): number {
   const pairs = diffIndexWorktree(cli.repo, cli.repo.readIndex(), makePathspec(cli, paths));
   writeFile(file, parseDiffOptions(cli, ["-U7", "--no-color"]).diff.show(cli, pairs, false));
   cli.edit(file);
-  const patch = readTextIfAny(file) || die("Empty patch. Aborted.");
-  if (applyText(cli, patch, ["--cached", "--recount"]) !== 0) die(`Could not apply '${file}'`);
+  const patch = readTextIfAny(file) || die("Nothing was staged, because the edited patch is empty");
+  if (applyText(cli, patch, ["--cached", "--recount"]) !== 0) {
+    die(`Cannot stage the edited patch '${file}': it does not fit the index`);
+  }
   removeFile(file);
   return 0;
 }
 
 /** `git add` */
 export function run(cli: Cli, args: ByteString[]): number {
-  const o = parseOptions(cli, args, SPEC, "git add [<options>] [--] <pathspec>...");
+  const o = parseOptions(cli, args, SPEC, "git add [options] [--] PATH...");
   cli.needWorkTree();
-  if (o.flag("all") && o.flag("update")) die("options '-A' and '-u' cannot be used together");
+  if (o.flag("all") && o.flag("update")) die("Cannot combine -A with -u");
   if (!o.flag("dry-run") && o.flag("ignore-missing")) {
-    die("the option '--ignore-missing' requires '--dry-run'");
+    die("--ignore-missing works only with --dry-run");
   }
   if (!/^[+-]x$/.test(o.text("chmod") ?? "+x")) {
-    die(`--chmod param '${o.text("chmod")}' must be either -x or +x`);
+    die(`--chmod takes +x or -x, not '${o.text("chmod")}'`);
   }
   const paths = pathArguments(cli, o);
   if (o.flag("patch") || o.flag("interactive")) {
     if (o.flag("dry-run")) {
-      die("options '--dry-run' and '--interactive/--patch' cannot be used together");
+      die("Cannot combine --dry-run with --patch or --interactive");
     }
     return o.flag("patch")
       ? applyChosenHunks(cli, "stage", undefined, paths)

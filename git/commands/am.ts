@@ -48,7 +48,7 @@ import { applyText, patchedTree } from "./apply.ts";
 import { readMailboxes } from "./mailsplit.ts";
 
 const USAGE =
-  "git am [<options>] [(<mbox> | <Maildir>)...]\n   or: git am [<options>] (--continue | --skip | --abort)";
+  "git am [options] [MAILBOX...]\n       git am (--continue | --skip | --abort | --quit)";
 const SPEC =
   "i,interactive 3,3way q,quiet s,signoff u,utf8 k,keep keep-non-patch m,message-id keep-cr c,scissors quoted-cr= whitespace= ignore-space-change ignore-whitespace directory= exclude* include* C= p= patch-format= reject resolvemsg= r,resolved,continue skip abort quit show-current-patch? allow-empty committer-date-is-author-date ignore-date rerere-autoupdate S,gpg-sign? empty=";
 const APPLY_OPTIONS = [
@@ -76,7 +76,7 @@ function asMail(text: ByteString, format: string | undefined): ByteString {
     return `Subject: ${text.replace(/^Author:/m, "From:")}`;
   }
   if (format === undefined && !/^\s*(From |[!-9;-~]+:|$)/.test(text)) {
-    throw new Exit(128, "Patch format detection failed.\n");
+    throw new Exit(128, "Cannot tell what kind of patch this is; name it with --patch-format\n");
   }
   return text;
 }
@@ -84,10 +84,12 @@ function asMail(text: ByteString, format: string | undefined): ByteString {
 function readMails(cli: Cli, o: Options): ByteString[] {
   const format = o.text("patch-format");
   if (!/^(mbox|mboxrd|stgit|stgit-series|hg)$/.test(format ?? "mbox")) {
-    throw usageError(`error: invalid value for '--patch-format': '${format}'`, USAGE);
+    throw usageError(`error: There is no patch format '${format}'`, USAGE);
   }
   let texts = readMailboxes(cli, o.rest);
-  if (o.rest.length > 0 && texts[0] === "") throw new Exit(128, "Patch format detection failed.\n");
+  if (o.rest.length > 0 && texts[0] === "") {
+    throw new Exit(128, "Cannot tell what kind of patch this is; name it with --patch-format\n");
+  }
   if (format === "stgit-series" || texts[0]?.startsWith("# This series applies on GIT commit")) {
     texts = readMailboxes(
       cli,
@@ -174,13 +176,15 @@ class Session {
 
   #stop(reason: ByteString): never {
     const empty = this.read("patch") === ""
-      ? 'To record the empty patch as an empty commit, run "git am --allow-empty".\n'
+      ? "To commit it without changes:  git am --allow-empty\n"
       : "";
     this.#cli.out(
       joinLines([
         reason,
         this.#o.text("resolvemsg") ??
-          `When you have resolved this problem, run "git am --continue".\nIf you prefer to skip this patch, run "git am --skip" instead.\n${empty}To restore the original branch and stop patching, run "git am --abort".`,
+          "To go on after you fix this:   git am --continue\n" +
+            "To leave this patch out:       git am --skip\n" +
+            `${empty}To undo all of the patches:    git am --abort`,
       ]),
     );
     throw new Exit(128);
@@ -202,7 +206,7 @@ class Session {
     this.#write("patch", patch);
     this.#write("msg", body);
     this.#write("final-commit", on("sign") ? addSignoff(cli, message) : message);
-    if (name === "" && patch === "") this.#stop("Patch is empty.");
+    if (name === "" && patch === "") this.#stop("The mail contains no patch.");
     this.#write(
       "author-script",
       formatAuthorScript(
@@ -228,23 +232,24 @@ class Session {
         : cli.tryRevision(oldId, { prefer: "blob" });
       if (id === undefined || !repo.objects.has(id)) {
         return !cli.error(
-          `sha1 information is lacking or useless (${oldName}).\nerror: could not build fake ancestor`,
+          `Cannot merge ${oldName}: the version that the patch was made for is unknown here`,
         );
       }
       files.set(oldName, { mode: oldMode, id });
     }
     const base = writeFilesTree(repo, files);
-    this.#say("Using index info to reconstruct a base tree...");
+    this.#say("Looking up the files that the patch was made for");
     for (const pair of diffTrees(repo.objects, ours, base)) {
       if (pair.status !== "D") this.#say(`${pair.status}\t${pair.new.path}`);
     }
     const theirs = patchedTree(cli, base, patch, args);
     if (theirs === undefined) {
       return !cli.error(
-        "Did you hand edit your patch?\nIt does not apply to blobs recorded in its index.",
+        "The patch does not fit the versions that its own 'index' lines name; it may have " +
+          "been edited",
       );
     }
-    this.#say("Falling back to patching base and 3-way merge...");
+    this.#say("Merging the patch, since it does not fit as it is");
     const result = mergeTrees(repo.objects, base, ours, theirs, {
       ...mergeSettings(cli),
       directoryRenames: false,
@@ -256,17 +261,17 @@ class Session {
     for (const { text } of result.messages) this.#say(text);
     if (result.clean) return true;
     rerere(cli, this.#o.toggle("rerere-autoupdate"));
-    return !cli.error("Failed to merge in the changes.");
+    return !cli.error("The patch conflicts with this branch");
   }
 
   #confirm(): boolean {
     const cli = this.#cli, rule = "-".repeat(26);
     while (this.#o.flag("interactive")) {
       const [key] = (cli.ask(
-        `Commit Body is:\n${rule}\n${
-          this.read("final-commit")
-        }${rule}\nApply? [y]es/[n]o/[e]dit/[v]iew patch/[a]ccept all: `,
-      ) ?? die("unable to read from stdin; aborting")).toLowerCase();
+        "The commit will have this message:\n" +
+          `${rule}\n${this.read("final-commit")}${rule}\n` +
+          "Apply it? (y: yes, n: no, e: edit, v: view, a: all): ",
+      ) ?? die("The input ended before the question was answered")).toLowerCase();
       if (key === "y" || key === "n") return key === "y";
       if (key === "a") this.#o.values.delete("interactive");
       if (key === "e") cli.edit(`${this.#directory}/final-commit`);
@@ -279,9 +284,9 @@ class Session {
     const cli = this.#cli, o = this.#o;
     const patch = this.read("patch");
     if (patch === "" && o.text("empty") === "drop") return this.#say(`Skipping: ${this.#subject}`);
-    if (patch === "" && o.text("empty") !== "keep") this.#stop("Patch is empty.");
+    if (patch === "" && o.text("empty") !== "keep") this.#stop("The mail contains no patch.");
     if (cli.runHook("applypatch-msg", [`${this.#directory}/final-commit`]) !== 0) throw new Exit(1);
-    this.#say(`${patch === "" ? "Creating an empty commit" : "Applying"}: ${this.#subject}`);
+    this.#say(`${patch === "" ? "Committing without changes" : "Applying"}: ${this.#subject}`);
     const args = [...splitWords(this.read("apply-opt")), ...o.forward("reject")];
     const threeWay = o.toggle("3way") ?? this.#word("threeway") === "t";
     if (
@@ -294,10 +299,10 @@ class Session {
         ) !== 0
     ) {
       if (!threeWay || !this.#threeWay(patch, args)) {
-        cli.advise("amWorkDir", "Use 'git am --show-current-patch=diff' to see the failed patch");
-        this.#stop(`Patch failed at ${this.number} ${this.#subject}`);
+        cli.advise("amWorkDir", "To look at the patch: git am --show-current-patch=diff");
+        this.#stop(`Stopped at patch ${this.number}: ${this.#subject}`);
       }
-      if (this.#staged().length === 0) return this.#say("No changes -- Patch already applied.");
+      if (this.#staged().length === 0) return this.#say("The branch already has these changes.");
     }
     this.#commit();
   }
@@ -306,7 +311,7 @@ class Session {
     const cli = this.#cli, o = this.#o, { repo } = cli;
     if (cli.runHook("pre-applypatch") !== 0) throw new Exit(1);
     const head = repo.head();
-    if (head === undefined) cli.err("applying to an empty history\n");
+    if (head === undefined) cli.err("The branch has no commits, so the patch makes its first\n");
     const now = currentTime(cli.env);
     const by = {
       ...parseSignature(parseAuthorScript(cli, this.read("author-script"))),
@@ -338,7 +343,7 @@ class Session {
     const staged = this.#staged();
     if (staged.length > 0) {
       this.#write("dirtyindex", "t\n");
-      die(`Dirty index: cannot apply patches (dirty: ${staged.join(" ")})`);
+      die(`Cannot apply patches over staged changes; commit or stash ${staged.join(" ")}`);
     }
     removeFile(`${this.#directory}/dirtyindex`);
     for (; Number(this.number) <= Number(this.#word("last")); this.#advance()) {
@@ -349,20 +354,22 @@ class Session {
 
   continue(): void {
     if (this.read("author-script") === "") {
-      die(`cannot resume: ${this.#directory}/author-script does not exist.`);
+      die(`Cannot go on: ${this.#directory}/author-script is missing`);
     }
     this.#say(`Applying: ${this.#subject}`);
     if (this.#staged().length === 0) {
       if (!this.#o.flag("allow-empty") || this.read("patch") !== "") {
         this.#stop(
-          "No changes - did you forget to use 'git add'?\nIf there is nothing left to stage, chances are that something else\nalready introduced the same changes; you might want to skip this patch.",
+          "Nothing is staged. Stage your fix with 'git add', or skip the patch if the branch " +
+            "already has it.",
         );
       }
-      this.#say("No changes - recorded it as an empty commit.");
+      this.#say("Nothing is staged, so the commit is empty.");
     }
     if (this.#cli.repo.readIndex().unmerged) {
       this.#stop(
-        "You still have unmerged paths in your index.\nYou should 'git add' each file with resolved conflicts to mark them as such.\nYou might run `git rm` on a file to accept \"deleted by them\" for it.",
+        "Some files still have conflicts. Resolve each, and then run 'git add' or 'git rm' " +
+          "on it.",
       );
     }
     if (this.#confirm()) this.#commit();
@@ -389,7 +396,7 @@ class Session {
     const { refs, algorithm } = this.#cli.repo;
     if (this.#word("abort-safety") !== (refs.id("HEAD") ?? "")) {
       this.#cli.warn(
-        "You seem to have moved HEAD since the last 'am' failure.\nNot rewinding to ORIG_HEAD",
+        "Leaving HEAD where it is, because it has moved since 'git am' stopped",
       );
     } else if (this.read("dirtyindex") === "") {
       this.#returnTo(refs.id("ORIG_HEAD"));
@@ -412,7 +419,7 @@ export function run(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(cli, args, SPEC, USAGE);
   cli.needWorkTree();
   if (!/^(stop|drop|keep)$/.test(o.text("empty") ?? "stop")) {
-    return cli.error(`invalid value for '--empty': '${o.text("empty")}'`, 129);
+    return cli.error(`--empty takes stop, drop or keep, not '${o.text("empty")}'`, 129);
   }
   const actions = [
     "continue",
@@ -425,7 +432,7 @@ export function run(cli: Cli, args: ByteString[]): number {
   refuseTogether(o, ...actions);
   const part = o.text("show-current-patch");
   if (part !== undefined && part !== "raw" && part !== "diff") {
-    return cli.error(`invalid value for '--show-current-patch': '${part}'`, 129);
+    return cli.error(`--show-current-patch takes diff or raw, not '${part}'`, 129);
   }
   if (new Set(o.forward("show-current-patch").map((word) => word.endsWith("=diff"))).size > 1) {
     die("--show-current-patch is either raw or diff");
@@ -435,15 +442,15 @@ export function run(cli: Cli, args: ByteString[]): number {
   if (session.read("last") === "") {
     if (exists(cli.gitPath("rebase-apply"))) {
       if (action !== "abort" && action !== "quit") {
-        die('Stray .git/rebase-apply directory found.\nUse "git am --abort" to remove it.');
+        die(".git/rebase-apply is left from an earlier run; clear it with 'git am --abort'");
       }
       session.quit();
       return 0;
     }
-    if (action !== undefined) die("Resolve operation not in progress, we are not resuming.");
+    if (action !== undefined) die("No 'git am' is in progress");
     session.start(readMails(cli, o));
   } else if (o.rest.length > 0 || (action === undefined && !currentProcess().isTerminal("stdin"))) {
-    die("previous rebase directory .git/rebase-apply still exists but mbox given.");
+    die("An earlier 'git am' is unfinished; end it with --continue, --skip or --abort first");
   }
   if (action === "show-current-patch") {
     cli.out(session.read(o.text(action) === "diff" ? "patch" : session.number));

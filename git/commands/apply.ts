@@ -101,12 +101,16 @@ class Apply {
     const { cli } = this;
     if (this.made.has(path) && !asItWas) {
       const known = this.made.get(path);
-      if (known === undefined) throw new Exit(1, `error: ${name}: has been renamed/deleted\n`);
+      if (known === undefined) {
+        throw new Exit(1, `error: Cannot patch ${name}: an earlier patch renamed or deleted it\n`);
+      }
       return known;
     }
     const entry = this.index?.get(path);
     if (this.useIndex) {
-      if (entry === undefined) throw new Exit(1, `error: ${name}: does not exist in index\n`);
+      if (entry === undefined) {
+        throw new Exit(1, `error: Cannot patch ${name}: it is not tracked\n`);
+      }
       if (isGitlinkMode(entry.mode)) {
         return { data: fromByteString(`Subproject commit ${entry.id}\n`), mode: entry.mode };
       }
@@ -116,7 +120,7 @@ class Apply {
           // A file that is only missing is brought back from the index.
           this.write(path, readBlob(cli.repo.objects, entry.id), entry.mode);
         } else if (state !== "clean") {
-          throw new Exit(1, `error: ${name}: does not match index\n`);
+          throw new Exit(1, `error: Cannot patch ${name}: it has unstaged changes\n`);
         }
       }
       return { data: readBlob(cli.repo.objects, entry.id), mode: entry.mode };
@@ -124,7 +128,7 @@ class Apply {
     const file = this.#file(path);
     const info = lstat(file);
     if (info === undefined || info.isDirectory) {
-      throw new Exit(1, `error: ${name}: No such file or directory\n`);
+      throw new Exit(1, `error: Cannot patch ${name}: the file is missing\n`);
     }
     const mode = info.isSymlink ? 0o120000 : canonicalMode(0o100000 | (info.mode ?? 0o644));
     const repository = cli.findRepository();
@@ -178,7 +182,7 @@ class Apply {
       if (above !== undefined) {
         throw new Exit(
           128,
-          `error: unable to write file '${path}': '${above}' is not a directory\n`,
+          `error: Cannot write '${path}': '${above}' is a file, where a folder is needed\n`,
         );
       }
     }
@@ -189,7 +193,10 @@ class Apply {
     for (let slash = path.indexOf("/"); slash >= 0; slash = path.indexOf("/", slash + 1)) {
       const above = path.slice(0, slash);
       if (this.made.get(above)?.mode === 0o120000 || lstat(this.#file(above))?.isSymlink) {
-        throw new Exit(1, `error: affected file '${path}' is beyond a symbolic link\n`);
+        throw new Exit(
+          1,
+          `error: Cannot patch '${path}': its path leads through a symbolic link\n`,
+        );
       }
     }
   }
@@ -205,7 +212,10 @@ class Apply {
       try {
         ensureSafePath(path);
       } catch {
-        throw new Exit(128, `error: invalid path '${path}'\n`);
+        throw new Exit(
+          128,
+          `error: Cannot patch '${path}': a repository may not contain this path\n`,
+        );
       }
       this.#refuseLinks(path);
     }
@@ -216,9 +226,8 @@ class Apply {
       if (!ok && !(this.threeway && patch.isNew)) {
         throw new Exit(
           1,
-          `error: ${newPath}: already exists in ${
-            there === "index" ? "index" : "working directory"
-          }\n`,
+          `error: Cannot create ${newPath}: the ` +
+            `${there === "index" ? "index" : "working tree"} already has it\n`,
         );
       }
     }
@@ -227,10 +236,14 @@ class Apply {
       : this.read(oldPath, oldPath, patch.isRename || patch.isCopy);
     if (oldPath !== undefined && patch.oldMode !== undefined && before.mode !== patch.oldMode) {
       if ((before.mode & 0o170000) !== (patch.oldMode & 0o170000)) {
-        throw new Exit(1, `error: ${oldPath}: wrong type\n`);
+        throw new Exit(
+          1,
+          `error: Cannot patch ${oldPath}: the patch is for another kind of file\n`,
+        );
       }
       cli.warn(
-        `${oldPath} has type ${before.mode.toString(8)}, expected ${patch.oldMode.toString(8)}`,
+        `The mode of ${oldPath} is ${before.mode.toString(8)}, but the patch was made for ` +
+          `${patch.oldMode.toString(8)}`,
       );
     }
     const mode = patch.newMode ?? (oldPath === undefined ? 0o100644 : before.mode);
@@ -253,9 +266,8 @@ class Apply {
             if (o.count("verbose") > 0 || o.flag("reject")) {
               const number = patch.hunks.indexOf(hunk) + 1;
               cli.err(
-                `Hunk #${number} succeeded at ${found} (offset ${by} line${
-                  Math.abs(by) === 1 ? "" : "s"
-                }).\n`,
+                `Applied hunk ${number} at line ${found}, ${by} ` +
+                  `line${Math.abs(by) === 1 ? "" : "s"} from its stated place\n`,
               );
             }
           },
@@ -264,12 +276,16 @@ class Apply {
         if (!(error instanceof PatchConflict)) throw error;
         throw new Exit(
           1,
-          `error: patch failed: ${name}:${error.line}\nerror: ${name}: patch does not apply\n`,
+          `error: ${name}:${error.line}: patch does not apply, because the file has other ` +
+            "lines there\n",
         );
       }
     }
     if (patch.isDelete && data.length > 0 && rejected.length === 0) {
-      throw new Exit(1, `error: removal patch leaves file contents\n`);
+      throw new Exit(
+        1,
+        "error: The patch deletes a file, but does not account for all of its lines\n",
+      );
     }
     return { patch, data: newPath === undefined ? undefined : data, mode, rejected };
   }
@@ -280,7 +296,8 @@ class Apply {
     if (patch.oldId === "" || patch.newId === "" || patch.oldId.length < 40) {
       throw new Exit(
         1,
-        `error: cannot apply binary patch to '${name}' without full index line\nerror: ${name}: patch does not apply\n`,
+        `error: ${name}: patch does not apply, because it is binary and lacks full IDs; make ` +
+          "it with --binary\n",
       );
     }
     const zero = /^0+$/;
@@ -290,9 +307,8 @@ class Apply {
     if (algorithm !== undefined && !zero.test(patch.oldId) && idOf(before) !== patch.oldId) {
       throw new Exit(
         1,
-        `error: the patch applies to '${name}' (${
-          idOf(before)
-        }), which does not match the current contents.\nerror: ${name}: patch does not apply\n`,
+        `error: ${name}: patch does not apply, because it was made for other content than ` +
+          `${idOf(before)}\n`,
       );
     }
     if (zero.test(patch.newId)) return new Uint8Array(0);
@@ -300,16 +316,16 @@ class Apply {
     if (patch.binary === "unknown" || patch.binary === undefined) {
       throw new Exit(
         1,
-        `error: cannot apply binary patch to '${name}' without full index line\nerror: ${name}: patch does not apply\n`,
+        `error: ${name}: patch does not apply, because it is binary and lacks full IDs; make ` +
+          "it with --binary\n",
       );
     }
     const data = applyBinary(before, patch.binary.forward);
     if (algorithm !== undefined && idOf(data) !== patch.newId) {
       throw new Exit(
         1,
-        `error: binary patch to '${name}' creates incorrect result (expecting ${patch.newId}, got ${
-          idOf(data)
-        })\nerror: ${name}: patch does not apply\n`,
+        `error: ${name}: patch does not apply, because it produces ${idOf(data)} instead of ` +
+          `${patch.newId}\n`,
       );
     }
     return data;
@@ -337,7 +353,8 @@ class Apply {
       const found = patch.oldId === "" ? [] : repo.objects.withPrefix(patch.oldId, 2);
       if (found.length !== 1) {
         cli.err(
-          "error: repository lacks the necessary blob to perform 3-way merge.\nFalling back to direct application...\n",
+          "error: Cannot merge: the version that the patch was made for is missing here\n" +
+            "Trying the patch without a merge\n",
         );
         return undefined;
       }
@@ -349,7 +366,7 @@ class Apply {
       theirs = applyHunks(base, patch.hunks);
     } catch (error) {
       if (!(error instanceof PatchConflict)) throw error;
-      cli.err("Falling back to direct application...\n");
+      cli.err("Trying the patch without a merge\n");
       return undefined;
     }
     const result = mergeFile(base, ours, theirs, {
@@ -357,10 +374,10 @@ class Apply {
       style: conflictStyle(cli),
     });
     if (result.conflicts === 0) {
-      cli.err(`Applied patch to '${path}' cleanly.\n`);
+      cli.err(`Merged the patch into '${path}'\n`);
       return { patch, data: result.data, mode, rejected: [] };
     }
-    cli.err(`Applied patch to '${path}' with conflicts.\n`);
+    cli.err(`Merged the patch into '${path}', which now has conflicts\n`);
     return {
       patch,
       data: result.data,
@@ -498,20 +515,23 @@ function warnWhitespace(
     if (count <= 5) cli.err(`${name}:${i + 1}: ${what}.\n${body}\n`);
   });
   if (count === 0) return 0;
-  if (count > 5) cli.warn(`squelched ${count - 5} whitespace error${count - 5 === 1 ? "" : "s"}`);
+  if (count > 5) {
+    cli.warn(`Not showing ${count - 5} more whitespace error${count - 5 === 1 ? "" : "s"}`);
+  }
+  const lines = `${count} line${count === 1 ? "" : "s"}`;
   if (mode.startsWith("error")) {
     throw new Exit(
       128,
-      `error: ${count} line${count === 1 ? " adds" : "s add"} whitespace errors.\n`,
+      `error: Nothing was applied, because of whitespace errors in ${lines}\n`,
     );
   }
   if (mode !== "fix" && mode !== "strip") {
-    cli.warn(`${count} line${count === 1 ? " adds" : "s add"} whitespace errors.`);
+    cli.warn(`The patch has whitespace errors in ${lines}`);
   }
   return count;
 }
 
-const USAGE = "git apply [<options>] [<patch>...]";
+const USAGE = "git apply [options] [PATCH...]";
 const SPEC =
   "exclude* include* p= ^no-add stat numstat summary check index N,intent-to-add cached &unsafe-paths apply 3,3way ^build-fake-ancestor= z C= whitespace= ignore-space-change ignore-whitespace R,reverse unidiff-zero reject allow-overlap v,verbose+ q,quiet ^inaccurate-eof recount directory= allow-empty";
 
@@ -550,20 +570,20 @@ function applyInputs(
 ): number {
   const repository = cli.findRepository();
   if (o.flag("reject") && o.flag("3way")) {
-    die("options '--reject' and '--3way' cannot be used together");
+    die("Cannot combine --reject with --3way");
   }
   if ((o.flag("index") || o.flag("cached") || o.flag("3way")) && repository === undefined) {
     die(
-      `'${
-        o.flag("cached") ? "--cached" : o.flag("index") ? "--index" : "--3way"
-      }' outside a repository`,
+      `Cannot use ${o.flag("cached") ? "--cached" : o.flag("index") ? "--index" : "--3way"} ` +
+        "here: it needs a repository",
     );
   }
   const mode = o.text("whitespace") ?? cli.config.get("apply.whitespace") ?? "warn";
   if (!["warn", "nowarn", "error", "error-all", "fix", "strip"].includes(mode)) {
     throw new Exit(
       o.given("whitespace") ? 129 : 128,
-      `error: unrecognized whitespace option '${mode}'\n`,
+      `error: Unknown action '${mode}' for --whitespace; use nowarn, warn, fix, error or ` +
+        "error-all\n",
     );
   }
 
@@ -605,7 +625,7 @@ function readPatches(o: Options, text: ByteString, prefix: ByteString): FilePatc
     throw new Exit(128, `error: ${error.message}\n`);
   }
   if (parsed.length === 0 && !o.flag("allow-empty")) {
-    throw new Exit(128, 'error: No valid patches in input (allow with "--allow-empty")\n');
+    throw new Exit(128, "error: The input contains no patch; pass --allow-empty to accept that\n");
   }
 
   const rules = o.order.filter(([key, value]) =>
@@ -634,7 +654,7 @@ function refuseGarbage(patch: FilePatch): void {
   const changesContent = patch.hunks.length > 0 || patch.binary !== undefined;
   const isBare = oldMode === undefined && newMode === undefined && patch.oldId === "";
   if (changesMode || changesName || changesContent || isBare) return;
-  throw new Exit(128, `error: patch with only garbage at line ${patch.line}\n`);
+  throw new Exit(128, `error: The patch at line ${patch.line} has a header but no changes\n`);
 }
 
 /** The rule of white space for the lines that a patch adds. */
@@ -701,19 +721,20 @@ function applyPatches(
     if (talk) {
       cli.err(
         patch.isRename && patch.oldName !== patch.newName
-          ? `Checking patch ${patch.oldName} => ${patch.newName}...\n`
-          : `Checking patch ${name}...\n`,
+          ? `Testing the patch that renames ${patch.oldName} to ${patch.newName}\n`
+          : `Testing the patch for ${name}\n`,
       );
     }
     try {
       const result = state.attempt(patch);
       for (const hunk of result.rejected) {
         cli.err(
-          `error: while searching for:\n${
-            hunk.lines.filter((line) => line[0] !== "+").map((line) => `${line.slice(1)}\n`).join(
-              "",
-            )
-          }\nerror: patch failed: ${patch.oldName ?? name}:${hunk.oldStart}\n`,
+          `error: Cannot find these lines at ${patch.oldName ?? name}:${hunk.oldStart}:\n` +
+            `${
+              hunk.lines.filter((line) => line[0] !== "+").map((line) => `${line.slice(1)}\n`).join(
+                "",
+              )
+            }\n`,
         );
       }
       results.push(result);
@@ -748,7 +769,7 @@ function applyPatches(
   for (const result of results) {
     const { patch, data, mode } = result;
     if (patch.newName === undefined || data === undefined) {
-      if (talk) cli.err(`Applied patch ${patch.oldName} cleanly.\n`);
+      if (talk) cli.err(`Patched ${patch.oldName}\n`);
       continue;
     }
     const path = state.path(patch.newName);
@@ -764,7 +785,7 @@ function applyPatches(
       } else {
         const id = isGitlinkMode(mode)
           ? /^Subproject commit ([0-9a-f]{40,64})/.exec(toByteString(data))?.[1] ??
-            die(`corrupt patch for submodule ${path}`)
+            die(`Cannot patch the submodule ${path}: the patch names no commit`)
           : cli.repo.objects.write("blob", data);
         const info = state.cached ? undefined : lstat(cli.repo.worktreePath(path));
         index.add({
@@ -779,18 +800,16 @@ function applyPatches(
     if (result.rejected.length > 0) {
       failed = true;
       const count = result.rejected.length;
-      cli.err(`Applying patch ${path} with ${count} reject${count === 1 ? "" : "s"}...\n`);
+      cli.err(`Patching ${path}, except for ${count} hunk${count === 1 ? "" : "s"}\n`);
       patch.hunks.forEach((hunk, i) =>
         cli.err(
-          result.rejected.includes(hunk)
-            ? `Rejected hunk #${i + 1}.\n`
-            : `Hunk #${i + 1} applied cleanly.\n`,
+          result.rejected.includes(hunk) ? `Left out hunk ${i + 1}\n` : `Applied hunk ${i + 1}\n`,
         )
       );
       const head = `diff a/${path} b/${path}\t(rejected hunks)\n`;
       const file = cli.findRepository()?.worktreePath(path) ?? `${cli.startDirectory}/${path}`;
       writeFile(`${file}.rej`, head + result.rejected.map(formatHunk).join(""));
-    } else if (talk) cli.err(`Applied patch ${path} cleanly.\n`);
+    } else if (talk) cli.err(`Patched ${path}\n`);
   }
   for (const result of results) {
     if (result.stages !== undefined) cli.err(`U ${state.path(result.patch.newName!)}\n`);

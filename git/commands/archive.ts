@@ -37,7 +37,7 @@ const FORMATS = ["tar", "tgz", "tar.gz", "zip"];
 /** `git archive` */
 export function run(cli: Cli, args: ByteString[]): number | Promise<number> {
   const usage =
-    "git archive [<options>] <tree-ish> [<path>...]\n   or: git archive --list\n   or: git archive --remote <repo> [--exec <cmd>] [<options>] <tree-ish> [<path>...]\n   or: git archive --remote <repo> [--exec <cmd>] --list";
+    "git archive [options] TREE [PATH...]\n       git archive [--remote REPOSITORY] --list";
   const o = parseOptions(
     cli,
     args.filter((word) => !/^-\d$/.test(word)),
@@ -67,18 +67,18 @@ export function run(cli: Cli, args: ByteString[]): number | Promise<number> {
   }
   format ??= "tar";
   if (!FORMATS.includes(format) && !custom.includes(format)) {
-    die(`Unknown archive format '${format}'`);
+    die(`There is no format '${format}'; 'git archive --list' shows the formats`);
   }
   if (format === "tar" && level !== undefined) {
-    die(`Argument not supported for format 'tar': -${level}`);
+    die(`Cannot use -${level}: a plain tar archive is not compressed`);
   }
   const { repo } = cli;
   const store = repo.objects;
   const id = cli.tryRevision(treeish);
-  if (id === undefined) die(`not a valid object name: ${treeish}`);
+  if (id === undefined) die(`Cannot find an object named '${treeish}'`);
   const commit = peelTo(store, id, "commit");
   let tree = peelTo(store, id, "tree");
-  if (tree === undefined) die("not a tree object");
+  if (tree === undefined) die("Only a tree, or a commit or tag that leads to one, can be archived");
   const time = commit === undefined ? currentTime() : commitLinks(store, commit).time;
   if (cli.prefix !== "") {
     // Started in a subdirectory: only that is archived.
@@ -87,7 +87,7 @@ export function run(cli: Cli, args: ByteString[]): number | Promise<number> {
         one.name === part
       );
       if (entry === undefined || !isTreeMode(entry.mode)) {
-        die("current working directory is untracked");
+        die("Cannot archive this folder: it is not in the tree");
       }
       tree = entry.id;
     }
@@ -168,7 +168,7 @@ export function run(cli: Cli, args: ByteString[]): number | Promise<number> {
   for (const path of paths) {
     const one = makePathspec(cli, [path]);
     if (![...seenPaths].some((known) => one.matches(known))) {
-      die(`pathspec '${path}' did not match any files`);
+      die(`'${path}' did not match any file`);
     }
   }
   entries.push(...addedFiles(cli, o));
@@ -200,7 +200,7 @@ function writeArchive(
       shellCommand(level === undefined ? command : `${command} -${level}`),
       { input, stdout: "capture" },
     );
-    return code === 0 ? cli.out(stdout) : die(`'${command}' filter reported error`);
+    return code === 0 ? cli.out(stdout) : die(`Cannot write the archive: '${command}' failed`);
   }
   const packed = zlib().gzipSync(input, { level: level ?? -1 });
   // No name and no time, so that the same tree gives the same bytes.
@@ -224,7 +224,7 @@ function* addedFiles(cli: Cli, o: Options): Generator<ArchiveEntry> {
     if (key !== "add-virtual-file") continue;
     const { path, end } = unquotePath(text) ??
       { path: text.split(":")[0]!, end: text.indexOf(":") };
-    if (text[end] !== ":") die(`missing colon: '${text}'`);
+    if (text[end] !== ":") die(`--add-virtual-file takes PATH:CONTENT, not '${text}'`);
     yield { path, mode: MODE_FILE, data: fromByteString(text.slice(end + 1)) };
   }
 }
@@ -233,7 +233,9 @@ function* addedFiles(cli: Cli, o: Options): Generator<ArchiveEntry> {
 async function fetchArchive(cli: Cli, o: Options, level: number | undefined): Promise<number> {
   const remote = o.text("remote")!, output = o.text("output");
   const address = parseRemoteAddress(cli.config.get(`remote.${remote}.url`) ?? remote);
-  if (address.kind !== "file" && address.kind !== "ssh") die("operation not supported by protocol");
+  if (address.kind !== "file" && address.kind !== "ssh") {
+    die("This kind of remote cannot send archives");
+  }
   const words = [
     ...FORMATS.filter((name) => output?.endsWith(`.${name}`)).map((name) => `--format=${name}`),
     ...o.forward("format", "prefix", "list"),
@@ -258,11 +260,11 @@ async function fetchArchive(cli: Cli, o: Options, level: number | undefined): Pr
       ).stdout,
   );
   if (reader.line() !== "ACK" || reader.line() !== "flush") {
-    die("git archive: the remote end refused");
+    die("The remote refused to send the archive");
   }
   if (output !== undefined) cli.redirect(cli.fileArgument(output));
   for (let data = reader.next(); data !== "flush"; data = reader.next()) {
-    if (!(data instanceof Uint8Array)) die("the remote end hung up unexpectedly");
+    if (!(data instanceof Uint8Array)) die("The other side closed the connection too early");
     if (data[0] === 1) cli.out(data.subarray(1));
     else cli.err(`remote: ${toByteString(data, 1)}`);
     if (data[0] === 3) return 1;

@@ -9,8 +9,12 @@ import { Exit } from "../verbs/context.ts";
 import type { Cli } from "./_cli.ts";
 import { subcommandError } from "./_options.ts";
 
-const USAGE =
-  "git bisect [help|start|bad|good|new|old|terms|skip|next|reset|visualize|view|replay|log|run]";
+const USAGE = "git bisect start [BAD [GOOD...]] [-- PATH...]\n" +
+  "       git bisect (bad | new | good | old | skip) [COMMIT...]\n" +
+  "       git bisect run COMMAND...\n" +
+  "       git bisect reset [COMMIT]\n" +
+  "       git bisect replay FILE\n" +
+  "       git bisect (log | next | terms | view)";
 
 /** `git bisect` */
 export async function run(cli: Cli, args: ByteString[]): Promise<number> {
@@ -35,28 +39,31 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
       return await run.reset(rest[0]);
     case "log": {
       const text = run.read("BISECT_LOG");
-      if (text === undefined) throw new Exit(1, "error: We are not bisecting.\n");
+      if (text === undefined) throw new Exit(1, "error: No bisection is in progress\n");
       cli.out(`${text}\n`);
       return 0;
     }
     case "replay":
-      if (rest[0] === undefined) throw new Exit(1, "error: no logfile given\n");
+      if (rest[0] === undefined) throw new Exit(1, "error: Name the log file to replay\n");
       return done(await run.replay(rest[0]));
     case "run":
       return await run.run(rest);
     case "terms": {
-      if (run.read("BISECT_TERMS") === undefined) throw new Exit(1, "error: no terms defined\n");
+      if (run.read("BISECT_TERMS") === undefined) {
+        throw new Exit(1, "error: There are no terms until a bisection has started\n");
+      }
       const option = rest[0];
       if (option === undefined) {
         cli.out(
-          `Your current terms are ${good} for the old state\nand ${bad} for the new state.\n`,
+          `Commits before the change are called ${good}, and those with it ${bad}.\n`,
         );
       } else if (option === "--term-good" || option === "--term-old") cli.out(`${good}\n`);
       else if (option === "--term-bad" || option === "--term-new") cli.out(`${bad}\n`);
       else {
         throw new Exit(
           1,
-          `error: invalid argument ${option} for 'git bisect terms'.\nSupported options are: --term-good|--term-old and --term-bad|--term-new.\n`,
+          `error: Unknown option ${option}; use --term-good, --term-old, --term-bad or ` +
+            "--term-new\n",
         );
       }
       return 0;

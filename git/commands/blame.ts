@@ -34,7 +34,7 @@ export function run(cli: Cli, args: ByteString[], command: string): number {
     if (after !== undefined) after.push(one);
     else if (one === "--") after = [];
     else if (values.has(one)) {
-      const value = args[++i] ?? die(`option '${one}' requires a value`);
+      const value = args[++i] ?? die(`The option ${one} needs a value`);
       if (one === "-L") ranges.push(value);
       else if (one === "--contents") contents = value;
       else options.push(`${one}=${value}`);
@@ -56,7 +56,7 @@ export function run(cli: Cli, args: ByteString[], command: string): number {
     revs.push(...plain);
   }
   if (path === undefined) {
-    throw new Exit(129, "usage: git blame [<options>] [<rev-opts>] [<rev>] [--] <file>\n");
+    throw new Exit(129, "usage: git blame [options] [REVISION] [--] FILE\n");
   }
   const full = cli.pathArgument(path);
   const { repo } = cli;
@@ -71,17 +71,17 @@ export function run(cli: Cli, args: ByteString[], command: string): number {
   if (start === undefined || contents !== undefined) {
     if (contents !== undefined) {
       worktree = contents === "-" ? cli.readStdin() : readFileIfAny(cli.fileArgument(contents)) ??
-        die(`Cannot stat '${contents}': No such file or directory`);
+        die(`Cannot read '${contents}': the file is missing`);
     } else if (revs.length === 0 && repo.paths.workTree !== undefined) {
       worktree = lstat(repo.worktreePath(full))?.isSymlink
         ? fromByteString(readLink(repo.worktreePath(full)))
         : readFileIfAny(repo.worktreePath(full));
-      if (worktree === undefined) die(`Cannot lstat '${path}': No such file or directory`);
+      if (worktree === undefined) die(`Cannot read '${path}': the file is missing`);
     }
-    start ??= repo.head() ?? die("no such ref: HEAD");
+    start ??= repo.head() ?? die("HEAD points to no commit");
   }
   if (options.includes("--exclude-promisor-objects")) {
-    throw new Exit(129, "usage: git blame [<options>] [<rev-opts>] [<rev>] [--] <file>\n");
+    throw new Exit(129, "usage: git blame [options] [REVISION] [--] FILE\n");
   }
   for (const option of options.filter((one) => /^(--reverse|--ignore-rev|-S|--since)/.test(one))) {
     cli.warn(`option '${option.split("=")[0]}' is not implemented, and is ignored`);

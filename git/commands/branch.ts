@@ -33,8 +33,11 @@ import { type Options, parseOptions, usageError } from "./_options.ts";
 import { expandRefFormat, FILTER_SPEC, filterRows, type RefRow, sortRows } from "./_ref_format.ts";
 import { trackOption } from "./_switch_options.ts";
 
-const USAGE =
-  "git branch [<options>] [-r | -a] [--merged] [--no-merged]\n   or: git branch [<options>] [-f] [--recurse-submodules] <branch-name> [<start-point>]\n   or: git branch [<options>] [-l] [<pattern>...]\n   or: git branch [<options>] [-r] (-d | -D) <branch-name>...\n   or: git branch [<options>] (-m | -M) [<old-branch>] <new-branch>\n   or: git branch [<options>] (-c | -C) [<old-branch>] <new-branch>\n   or: git branch [<options>] [-r | -a] [--points-at]\n   or: git branch [<options>] [-r | -a] [--format]";
+const USAGE = "git branch [options] [--list PATTERN...]\n" +
+  "       git branch [options] NAME [START]\n" +
+  "       git branch (-m | -M | -c | -C) [OLD] NEW\n" +
+  "       git branch (-d | -D) [-r] NAME...\n" +
+  "       git branch (-u UPSTREAM | --unset-upstream | --edit-description) [NAME]";
 
 function editDescription(cli: Cli, name: ByteString): void {
   const { repo } = cli;
@@ -44,7 +47,7 @@ function editDescription(cli: Cli, name: ByteString): void {
   const text = (before ?? "").replace(/\n?$/, "\n");
   writeFile(
     path,
-    `${text}# Please edit the description for the branch\n#   ${name}\n# Lines starting with '#' will be stripped.\n`,
+    `${text}# Describe the branch ${name} above.\n# Comments like this one are left out.\n`,
   );
   cli.edit(path);
   const after = cleanupMessage(
@@ -96,7 +99,7 @@ function listBranches(cli: Cli, o: Options): void {
   const columns = columnLayout(cli, "branch", o.every("column"));
   const verbose = o.count("verbose");
   if (verbose > 0) {
-    if (columns.asked) die("options '--column' and '--verbose' cannot be used together");
+    if (columns.asked) die("Cannot combine --column with --verbose");
     columns.active = false;
   }
   let rows: RefRow[] = repo.refs.list().filter((ref) =>
@@ -258,8 +261,8 @@ export function run(cli: Cli, args: ByteString[]): number {
   const list = o.flag("list") || filtering || (other === 0 && o.rest.length === 0);
   if (other + (list ? 1 : 0) > 1) throw usageError("", USAGE);
   if (deleting) {
-    if (o.rest.length === 0) die("branch name required");
-    if (o.flag("all")) die("cannot use -a with -d");
+    if (o.rest.length === 0) die("Name a branch");
+    if (o.flag("all")) die("Cannot combine -d with -a; use -r for remote-tracking branches");
     return deleteBranches(cli, o.rest, {
       force: o.flag("D") || o.flag("force"),
       remote: o.flag("remotes"),
@@ -275,55 +278,53 @@ export function run(cli: Cli, args: ByteString[]): number {
     return 0;
   }
   if (o.flag("edit-description")) {
-    if (o.rest.length > 1) die("cannot edit description of more than one branch");
+    if (o.rest.length > 1) die("--edit-description takes one branch at most");
     const name = o.rest[0] === undefined
-      ? current ?? die("Cannot give description to detached HEAD")
+      ? current ?? die("HEAD is detached; name the branch to describe")
       : expand(o.rest[0]);
     if (!repo.refs.exists(`refs/heads/${name}`)) {
       return cli.error(
         o.rest.length === 0 || name === current
-          ? `No commit on branch '${name}' yet.`
-          : `No branch named '${name}'.`,
+          ? `The branch '${name}' needs a commit first`
+          : `There is no branch '${name}'`,
       );
     }
     editDescription(cli, name);
     return 0;
   }
   if (moving || copying) {
-    if (o.rest.length === 0) die("branch name required");
+    if (o.rest.length === 0) die("Name a branch");
     if (o.rest.length > 2) {
       die(
         copying
-          ? "too many branches for a copy operation"
-          : "too many arguments for a rename operation",
+          ? "Copying takes two names at most: the old and the new"
+          : "Renaming takes two names at most: the old and the new",
       );
     }
     const from = o.rest.length === 2 ? expand(o.rest[0]!) : current ??
-      die(`cannot ${copying ? "copy" : "rename"} the current branch while not on any.`);
+      die(`HEAD is detached; name the branch to ${copying ? "copy" : "rename"}`);
     const force = o.flag("M") || o.flag("C") || o.flag("force");
     renameBranch(cli, from, expand(o.rest.at(-1)!), copying, force);
     return 0;
   }
-  const named = (verb: string): ByteString => {
-    if (o.rest.length > 1) die(`too many arguments to ${verb} upstream`);
+  const named = (): ByteString => {
+    if (o.rest.length > 1) die("Name one branch at most");
     return o.rest[0] === undefined || expand(o.rest[0]) === "HEAD"
       ? current ??
         die(
           o.given("set-upstream-to")
-            ? `could not set upstream of HEAD to ${
-              o.text("set-upstream-to")
-            } when it does not point to any branch.`
-            : "could not unset upstream of HEAD when it does not point to any branch.",
+            ? `HEAD is detached; name the branch that is to follow ${o.text("set-upstream-to")}`
+            : "HEAD is detached; name the branch whose upstream is to be removed",
         )
       : expand(o.rest[0]);
   };
   if (o.given("set-upstream-to")) {
-    const name = named("set new");
+    const name = named();
     if (!repo.refs.exists(`refs/heads/${name}`)) {
       die(
         o.rest.length === 0 || name === current
-          ? `No commit on branch '${name}' yet.`
-          : `branch '${name}' does not exist`,
+          ? `The branch '${name}' needs a commit first`
+          : `There is no branch '${name}'`,
       );
     }
     const { ref } = branchStart(cli, o.text("set-upstream-to")!, "override");
@@ -331,9 +332,9 @@ export function run(cli: Cli, args: ByteString[]): number {
     return 0;
   }
   if (o.flag("unset-upstream")) {
-    const name = named("unset");
+    const name = named();
     if (!repo.config.has(`branch.${name}.merge`)) {
-      die(`Branch '${name}' has no upstream information`);
+      die(`The branch '${name}' has no upstream`);
     }
     const file = `${repo.paths.commonDir}/config`;
     updateConfigFile(file, (text) => {
@@ -345,7 +346,7 @@ export function run(cli: Cli, args: ByteString[]): number {
   }
   if (o.flag("all") || o.flag("remotes")) {
     die(
-      "The -a, and -r, options to 'git branch' do not take a branch name.\nDid you mean to use: -a|-r --list <pattern>?",
+      "-a and -r only list branches; add --list to filter them by a pattern",
     );
   }
   if (o.rest.length > 2) throw usageError("", USAGE);

@@ -41,7 +41,7 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
     }`,
     { createNew: true },
   );
-  cli.err(`Created new report at '${name}'.\n`);
+  cli.err(`Wrote the report to '${name}'\n`);
   cli.edit(path);
   return 0;
 }

@@ -24,8 +24,9 @@ import type { Cli } from "./_cli.ts";
 import { parseOptions, subcommandError, usageError } from "./_options.ts";
 import { timeArgument } from "./_revision_arguments.ts";
 
-const USAGE =
-  "git bundle create [-q | --quiet | --progress | --all-progress] [--all-progress-implied]\n                    [--version=<version>] <file> <git-rev-list-args>\n   or: git bundle verify [-q | --quiet] <file>\n   or: git bundle list-heads <file> [<refname>...]\n   or: git bundle unbundle [--progress] <file> [<refname>...]";
+const USAGE = "git bundle create [options] FILE REVISION...\n" +
+  "       git bundle verify [-q] FILE\n" +
+  "       git bundle (list-heads | unbundle) FILE [REF...]";
 
 /** The full name of the ref that a name means. */
 function fullRef(cli: Cli, name: ByteString): ByteString | undefined {
@@ -71,13 +72,15 @@ function create(cli: Cli, args: ByteString[]): number {
     else if (name === "--filter") filterText = value();
     else if (name !== "--date-order" && name !== "--topo-order") {
       // Those two are accepted, since the order of a pack is its own.
-      throw new Exit(1, `error: unrecognized argument: ${word}\n`);
+      throw new Exit(1, `error: Unknown argument ${word}\n`);
     }
   }
   const commits: ObjectId[] = [];
   const others: { id: ObjectId; name: ByteString }[] = [];
   const filter = filterText === undefined ? undefined : parseFilter(filterText);
-  if (filterText !== undefined && filter === undefined) die(`invalid filter-spec '${filterText}'`);
+  if (filterText !== undefined && filter === undefined) {
+    die(`Unknown object filter '${filterText}'`);
+  }
   for (const one of revs.include) {
     const commit = peelTo(store, one.id, "commit");
     if (commit === undefined) others.push(one);
@@ -108,7 +111,7 @@ function create(cli: Cli, args: ByteString[]): number {
       if (commit !== undefined && !shown.has(commit)) continue;
     }
     if (type === "commit" && !shown.has(id)) {
-      cli.warn(`ref '${name}' is excluded by the rev-list options`);
+      cli.warn(`Leaving out '${name}', whose commit is outside the given range`);
       continue;
     }
     if (own !== id && peelTo(store, own!, "commit") !== id) continue;
@@ -116,13 +119,15 @@ function create(cli: Cli, args: ByteString[]): number {
     refs.push({ id: own!, name: full });
     objects.push({ id: own! });
   }
-  if (refs.length === 0) die("Refusing to create empty bundle.");
+  if (refs.length === 0) die("The bundle would be empty; name a ref with commits in the range");
   const version = o.text("version") === undefined
     ? (repo.algorithm.name === "sha1" && filter === undefined ? 2 : 3)
     : Number(o.text("version"));
-  if (version !== 2 && version !== 3) die(`unsupported bundle version ${o.text("version")}`);
+  if (version !== 2 && version !== 3) {
+    die(`A bundle's version must be 2 or 3, not ${o.text("version")}`);
+  }
   if (version === 2 && (repo.algorithm.name !== "sha1" || filter !== undefined)) {
-    die(`cannot write bundle version 2 with algorithm ${repo.algorithm.name}`);
+    die(`A bundle of a ${repo.algorithm.name} repository needs version 3`);
   }
   const header = formatBundleHeader({
     version,
@@ -177,18 +182,13 @@ interface OpenBundle {
 function open(cli: Cli, file: ByteString): OpenBundle {
   const path = file === "-" ? "/dev/stdin" : cli.fileArgument(file);
   if (file !== "-" && stat(path) === undefined) {
-    throw new Exit(1, `error: could not open '${file}'\n`);
+    throw new Exit(1, `error: Cannot read '${file}'\n`);
   }
   try {
     return { header: readBundleHeader(path), path };
   } catch (error) {
     if (!(error instanceof GitError)) throw error;
-    throw new Exit(
-      1,
-      error.code === "invalid" && error.message.startsWith("does not look")
-        ? `error: '${file}' does not look like a v2 or v3 bundle file\n`
-        : `error: ${error.message}\n`,
-    );
+    throw new Exit(1, `error: Cannot read '${file}'. ${error.message}\n`);
   }
 }
 
@@ -207,7 +207,7 @@ function verify(cli: Cli, args: ByteString[]): number {
   const [file] = o.rest;
   if (file === undefined) throw usageError("", USAGE);
   if (cli.findRepository() === undefined) {
-    throw new Exit(1, "error: need a repository to verify a bundle\n");
+    throw new Exit(1, "error: Run this in the repository that is to receive the bundle\n");
   }
   const { header } = open(cli, file);
   if (o.flag("quiet") && missingPrerequisites(cli.repo, header).length > 0) return 1;
@@ -215,24 +215,22 @@ function verify(cli: Cli, args: ByteString[]): number {
   if (!o.flag("quiet")) {
     const { refs, prerequisites } = header;
     cli.out(
-      refs.length === 1
-        ? "The bundle contains this ref:\n"
-        : `The bundle contains these ${refs.length} refs:\n`,
+      refs.length === 1 ? "It provides one ref:\n" : `It provides ${refs.length} refs:\n`,
     );
     listed(cli, refs, []);
-    if (prerequisites.length === 0) cli.out("The bundle records a complete history.\n");
+    if (prerequisites.length === 0) cli.out("It needs no earlier commits.\n");
     else {
       cli.out(
         prerequisites.length === 1
-          ? "The bundle requires this ref:\n"
-          : `The bundle requires these ${prerequisites.length} refs:\n`,
+          ? "It needs one commit:\n"
+          : `It needs ${prerequisites.length} commits:\n`,
       );
       for (const { id, comment } of prerequisites) cli.out(`${id} ${comment}\n`);
     }
-    cli.out(`The bundle uses this hash algorithm: ${header.algorithm.name}\n`);
-    if (header.filter !== undefined) cli.out(`The bundle uses this filter: ${header.filter}\n`);
+    cli.out(`Its objects are named by ${header.algorithm.name}.\n`);
+    if (header.filter !== undefined) cli.out(`Its objects are filtered by ${header.filter}.\n`);
   }
-  cli.err(`${file} is okay\n`);
+  cli.err(`The bundle ${file} can be used here\n`);
   return 0;
 }
 

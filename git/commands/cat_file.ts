@@ -5,6 +5,7 @@
  */
 import { type ByteString, toByteString } from "../_bytes.ts";
 import { GitError } from "../errors.ts";
+import { UnknownTypeError } from "../objects/file_object_store.ts";
 import type { FileObjectStore } from "../objects/file_object_store.ts";
 import type { ObjectId, ObjectType } from "../objects/hash_algorithm.ts";
 import { peelTo, readTree } from "../objects/object_store.ts";
@@ -38,8 +39,9 @@ function treeLine(entry: TreeEntry): string {
   return `${entry.mode.toString(8).padStart(6, "0")} ${type} ${entry.id}`;
 }
 
-const CAT_FILE_USAGE =
-  "git cat-file <type> <object>\n   or: git cat-file (-e | -p) <object>\n   or: git cat-file (-t | -s) [--allow-unknown-type] <object>\n   or: git cat-file (--batch | --batch-check | --batch-command) [--batch-all-objects]\n                [--buffer] [--follow-symlinks] [--unordered]\n                [--textconv | --filters] [-z]\n   or: git cat-file (--textconv | --filters)\n                [<rev>:<path|tree-ish> | --path=<path|tree-ish> <rev>]";
+const CAT_FILE_USAGE = "git cat-file (-p | -t | -s | -e | TYPE) OBJECT\n" +
+  "       git cat-file (--textconv | --filters) (REVISION:PATH | --path=PATH BLOB)\n" +
+  "       git cat-file (--batch | --batch-check | --batch-command) [options]";
 
 /** `git cat-file` */
 export function run(cli: Cli, args: ByteString[]): number | Promise<number> {
@@ -57,16 +59,16 @@ export function run(cli: Cli, args: ByteString[]): number | Promise<number> {
   };
   if (modes.length > 1) {
     const shown = (name: string): string => name.length === 1 ? `-${name}` : `--${name}`;
-    throw new Exit(129, `error: ${shown(modes[1]!)} is incompatible with ${shown(modes[0]!)}\n`);
+    throw new Exit(129, `error: Cannot combine ${shown(modes[1]!)} with ${shown(modes[0]!)}\n`);
   }
-  if (batches.length > 1) bad("only one batch option may be specified");
+  if (batches.length > 1) bad("Choose only one of --batch, --batch-check and --batch-command");
   const batch = batches[0];
   const mode = modes[0];
   const conversion = mode === "textconv" || mode === "filters";
   if (batch !== undefined) {
-    if (mode !== undefined && !conversion) bad(`'-${mode}' is incompatible with batch mode`);
-    if (o.rest.length > 0) bad("batch modes take no arguments");
-    if (o.given("path")) bad("'--path=<path|tree-ish>' is incompatible with batch mode");
+    if (mode !== undefined && !conversion) bad(`Cannot use -${mode} in a batch`);
+    if (o.rest.length > 0) bad("A batch reads its objects from standard input, not from arguments");
+    if (o.given("path")) bad("Cannot use --path in a batch");
     return batchObjects(cli, o.values.get(batch), batch, {
       all: o.flag("batch-all-objects"),
       nul: o.flag("z"),
@@ -75,42 +77,44 @@ export function run(cli: Cli, args: ByteString[]): number | Promise<number> {
       filters: mode === "filters",
     });
   }
-  if (o.flag("follow-symlinks")) bad("'--follow-symlinks' requires a batch mode");
-  if (o.flag("buffer")) bad("'--buffer' requires a batch mode");
-  if (o.flag("batch-all-objects")) bad("'--batch-all-objects' requires a batch mode");
-  if (o.flag("z")) bad("'-z' requires a batch mode");
+  if (o.flag("follow-symlinks")) bad("--follow-symlinks works only in a batch");
+  if (o.flag("buffer")) bad("--buffer works only in a batch");
+  if (o.flag("batch-all-objects")) bad("--batch-all-objects works only in a batch");
+  if (o.flag("z")) bad("-z works only in a batch");
   if (o.given("path") && !conversion) {
-    bad("'--path=<path|tree-ish>' needs '--filters' or '--textconv'");
+    bad("--path works only with --textconv or --filters");
   }
   let want: ByteString | undefined;
   let name: ByteString;
   if (mode === undefined) {
     if (o.rest.length === 0) throw usageError("", CAT_FILE_USAGE);
     if (o.rest.length !== 2) {
-      bad("only two arguments allowed in <type> <object> mode, not " + o.rest.length);
+      bad("Expected a type and an object, but the number of arguments is " + o.rest.length);
     }
     [want, name] = o.rest as [string, string];
   } else {
     if (o.rest.length === 0) {
-      bad(conversion ? `<rev> required with '--${mode}'` : `<object> required with '-${mode}'`);
+      bad(conversion ? `Name the object for --${mode}` : `Name the object for -${mode}`);
     }
-    if (o.rest.length > 1) bad("too many arguments");
+    if (o.rest.length > 1) bad("There are more arguments than this command takes");
     name = o.rest[0]!;
   }
   const { repo } = cli;
   const { objects } = repo;
   const unknown = o.flag("allow-unknown-type");
   if (unknown && mode !== "t" && mode !== "s") {
-    die("git cat-file --allow-unknown-type: use with -s or -t");
+    die("--allow-unknown-type works only with -t or -s");
   }
-  if (want !== undefined && !isObjectType(want)) die(`invalid object type "${want}"`);
+  if (want !== undefined && !isObjectType(want)) {
+    die(`The type must be blob, tree, commit or tag, not '${want}'`);
+  }
   const id = cli.tryRevision(
     name,
     want === "commit" || want === "tree" || want === "blob" || want === "tag"
       ? { prefer: want === "commit" ? "committish" : want === "tree" ? "treeish" : want }
       : {},
   );
-  if (id === undefined) die(`Not a valid object name ${name}`);
+  if (id === undefined) die(`Cannot find an object named '${name}'`);
   if (mode === "e") return objects.has(id) ? 0 : 1;
   if (mode === "t" || mode === "s") {
     const stand = unknown ? repo.refs.id(`refs/replace/${id}`) ?? id : id;
@@ -122,7 +126,7 @@ export function run(cli: Cli, args: ByteString[]): number | Promise<number> {
       }
     }
     const info = orReport(cli, () => objects.describe(id));
-    if (info === undefined) die("git cat-file: could not get object info");
+    if (info === undefined) die("Cannot read the object's type and size");
     cli.out(mode === "t" ? `${info.type}\n` : `${info.size}\n`);
     return 0;
   }
@@ -132,7 +136,11 @@ export function run(cli: Cli, args: ByteString[]): number | Promise<number> {
   }
   const object = orReport(cli, () => objects.read(id));
   if (object === undefined) {
-    die(mode === "p" ? `Not a valid object name ${name}` : `git cat-file ${name}: bad file`);
+    die(
+      mode === "p"
+        ? `Cannot find an object named '${name}'`
+        : `Cannot read ${name} as an object of that type`,
+    );
   }
   if (mode === "p") {
     prettyPrint(cli, id, object.type, object.data);
@@ -141,7 +149,7 @@ export function run(cli: Cli, args: ByteString[]): number | Promise<number> {
   if (conversion) {
     const path = o.text("path") ?? name.slice(name.indexOf(":") + 1);
     if (!name.includes(":") && !o.given("path")) {
-      die(`<object>:<path> required, only <object> '${name}' given`);
+      die(`'${name}' has no path; write REVISION:PATH, or pass --path`);
     }
     if (mode === "filters" && object.type === "blob") {
       cli.out(smudge(cli, path, object.data));
@@ -150,9 +158,9 @@ export function run(cli: Cli, args: ByteString[]): number | Promise<number> {
     cli.out(object.data);
     return 0;
   }
-  if (!isObjectType(want!)) die(`invalid object type "${want}"`);
+  if (!isObjectType(want!)) die(`The type must be blob, tree, commit or tag, not '${want}'`);
   const peeled = object.type === want ? id : peelTo(objects, id, want);
-  if (peeled === undefined) die(`git cat-file ${name}: bad file`);
+  if (peeled === undefined) die(`Cannot read ${name} as an object of that type`);
   cli.out(objects.read(peeled)!.data);
   return 0;
 }
@@ -217,7 +225,7 @@ function batchObjects(
         case "rest":
           return rest;
         default:
-          die(`unknown format element: ${atom}`);
+          die(`There is no field '${atom}'`);
       }
     });
   const withContents = kind === "batch";
@@ -232,7 +240,7 @@ function batchObjects(
       return;
     }
     let data = objects.read(id)?.data;
-    if (data === undefined) die(`object ${id} disappeared`);
+    if (data === undefined) die(`Object ${id} was removed while it was being read`);
     if (settings.filters && info.type === "blob" && rest !== "") data = smudge(cli, rest, data);
     cli.out(`${expand(id, info.type, data.length, rest)}\n`);
     cli.out(data);
@@ -280,21 +288,21 @@ function batchObjects(
       if (!settings.buffer) cli.flush();
       continue;
     }
-    if (line === "") die("empty command in input");
-    if (/^\s/.test(line)) die(`whitespace before command: '${line}'`);
+    if (line === "") die("The input has an empty line where a command belongs");
+    if (/^\s/.test(line)) die(`A command may not be indented: '${line}'`);
     const space = line.indexOf(" ");
     const word = space < 0 ? line : line.slice(0, space);
     const argument = space < 0 ? "" : line.slice(space + 1);
     if (word === "flush") {
-      if (!settings.buffer) die("flush is only for --buffer mode");
-      if (space >= 0) die(`flush takes no arguments`);
+      if (!settings.buffer) die("The command 'flush' needs --buffer");
+      if (space >= 0) die("Nothing may follow 'flush' on its line");
       for (const action of queue) action();
       queue.length = 0;
       cli.flush();
       continue;
     }
-    if (word !== "contents" && word !== "info") die(`unknown command: '${line}'`);
-    if (argument === "") die(`${word} requires arguments`);
+    if (word !== "contents" && word !== "info") die(`There is no command '${line}'`);
+    if (argument === "") die(`The command '${word}' needs an object`);
     if (settings.buffer) queue.push(() => single(argument, word === "contents"));
     else {
       single(argument, word === "contents");
@@ -380,7 +388,7 @@ function orReport<Result>(cli: Cli, read: () => Result): Result | undefined {
     return read();
   } catch (error) {
     if (!(error instanceof GitError)) throw error;
-    if (error.message.includes("unknown type")) die("invalid object type");
+    if (error instanceof UnknownTypeError) die(error.message);
     cli.err(`error: ${error.message}\n`);
     return undefined;
   }

@@ -11,7 +11,7 @@ import { parseOptions, usageError } from "./_options.ts";
 
 /** `git check-attr` */
 export function run(cli: Cli, args: ByteString[]): number {
-  const usage = "git check-attr [-a | --all | <attr>...] [--] <pathname>...";
+  const usage = "git check-attr [options] (--all | ATTRIBUTE...) [--] PATH...";
   const o = parseOptions(cli, args, "a,all cached stdin z ^source=", usage);
   const { repo } = cli;
   // Where the worktree lacks a `.gitattributes`, the one of the index that was read counts.
@@ -27,13 +27,15 @@ export function run(cli: Cli, args: ByteString[]): number {
     ? o.rest
     : o.rest.slice(0, 1);
   if (o.flag("all") ? o.dashes > 0 : names.length === 0) {
-    throw usageError("error: Specify either attributes or --all", usage);
+    throw usageError("error: Name the attributes to check, or pass --all", usage);
   }
   if (o.flag("stdin") === o.rest.length > names.length) {
-    throw usageError("error: Specify either files or --stdin", usage);
+    throw usageError("error: Give paths either as arguments or with --stdin", usage);
   }
   const invalid = names.find((name) => !/^[\w.][\w.-]*$/.test(name));
-  if (invalid !== undefined) return cli.error(`${invalid}: not a valid attribute name`, 255);
+  if (invalid !== undefined) {
+    return cli.error(`'${invalid}' is not allowed as the name of an attribute`, 255);
+  }
   const paths = o.flag("stdin") ? cli.stdinPaths(o.flag("z")) : o.rest.slice(names.length);
   for (const path of paths) {
     const found = attributes.get(cli.pathArgument(path));

@@ -18,16 +18,16 @@ export function run(cli: Cli, args: ByteString[]): number {
     cli,
     args,
     "q,quiet v,verbose stdin z n,non-matching no-index",
-    "git check-ignore [<options>] <pathname>...",
+    "git check-ignore [options] (--stdin | PATH...)",
   );
   cli.needWorkTree();
-  if (o.flag("stdin") && o.rest.length > 0) die("cannot specify pathnames with --stdin");
-  if (!o.flag("stdin") && o.flag("z")) die("-z only makes sense with --stdin");
-  if (!o.flag("stdin") && o.rest.length === 0) die("no path specified");
-  if (o.flag("quiet") && o.rest.length > 1) die("--quiet is only valid with a single pathname");
-  if (o.flag("quiet") && o.flag("verbose")) die("cannot have both --quiet and --verbose");
+  if (o.flag("stdin") && o.rest.length > 0) die("Give paths either as arguments or with --stdin");
+  if (!o.flag("stdin") && o.flag("z")) die("-z works only with --stdin");
+  if (!o.flag("stdin") && o.rest.length === 0) die("Name a path to check");
+  if (o.flag("quiet") && o.rest.length > 1) die("--quiet answers for one path only");
+  if (o.flag("quiet") && o.flag("verbose")) die("Cannot combine --quiet with --verbose");
   if (o.flag("non-matching") && !o.flag("verbose")) {
-    die("--non-matching is only valid with --verbose");
+    die("--non-matching works only with --verbose");
   }
   const { repo } = cli;
   const rules = ignoreRulesOf(repo);

@@ -11,13 +11,13 @@ import { parseOptions } from "./_options.ts";
 
 /** `git check-mailmap` */
 export function run(cli: Cli, args: ByteString[]): number {
-  const usage = "git check-mailmap [<options>] <contact>...";
+  const usage = "git check-mailmap [--stdin] [CONTACT...]";
   const o = parseOptions(cli, args, "stdin", usage);
-  if (o.rest.length === 0 && !o.flag("stdin")) die("no contacts specified");
+  if (o.rest.length === 0 && !o.flag("stdin")) die("Name a contact, or pass --stdin");
   const map = readMailmap(cli.repo);
   const one = (contact: ByteString): void => {
     const match = /^(.*?)\s*<([^>]*)>\s*$/.exec(contact);
-    if (match === null) die(`unable to parse contact: ${contact}`);
+    if (match === null) die(`A contact has the form 'Name <address>', unlike '${contact}'`);
     const { name, email } = map.lookup(match[1]!, match[2]!);
     cli.out(`${name === "" ? "" : `${name} `}<${email}>\n`);
   };

@@ -33,7 +33,10 @@ export function run(cli: Cli, args: ByteString[]): number {
     else break;
   }
   if (i !== args.length - 1 || args[i]!.startsWith("-")) {
-    throw usageError("", "git check-ref-format [--normalize] [<options>] <refname>");
+    throw usageError(
+      "",
+      "git check-ref-format [options] REF\n       git check-ref-format --branch NAME",
+    );
   }
   const name = normalize ? args[i]!.replace(/\/+/g, "/").replace(/^\//, "") : args[i]!;
   if (!isRefName(name, { oneLevel, pattern })) return 1;

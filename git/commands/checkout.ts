@@ -19,12 +19,11 @@ const CHECKOUT_SPEC =
 
 /** `git checkout` */
 export async function run(cli: Cli, args: ByteString[]): Promise<number> {
-  const usage =
-    "git checkout [<options>] <branch>\n   or: git checkout [<options>] [<branch>] -- <file>...";
+  const usage = "git checkout [options] BRANCH\n       git checkout [options] [COMMIT] -- PATH...";
   const o = parseOptions(cli, args, CHECKOUT_SPEC, usage);
   cli.needWorkTree();
   refuseTogether(o, "b", "B");
-  if (o.dashes > 1) die(`only one reference expected, ${o.dashes} given.`);
+  if (o.dashes > 1) die(`Only one commit may come before '--', not ${o.dashes}`);
   const request = {
     ...switchRequest(cli, o, o.rest[0], o.text("b") ?? o.text("B")),
     reset: o.given("B"),
@@ -33,7 +32,7 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
   const revision = revisionArgument(cli, o, request);
   const paths = pathArguments(cli, o, o.rest.slice(revision === undefined ? 0 : 1));
   if (paths.length === 0 && !o.flag("patch")) {
-    if (o.lastOf("ours", "theirs")) die("'--ours/--theirs' cannot be used with switching branches");
+    if (o.lastOf("ours", "theirs")) die("--ours and --theirs work only with paths");
     // Only `-b` leaves the files alone when there is no starting point.
     const stays = o.given("b") || cli.repo.head() === undefined;
     return switchBranch(cli, revision ?? (stays ? undefined : "HEAD"), request);
@@ -42,11 +41,11 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
   if (branch !== undefined) {
     die(
       revision === undefined && paths.length === 1
-        ? `'${paths[0]}' is not a commit and a branch '${branch}' cannot be created from it`
-        : `Cannot update paths and switch to branch '${branch}' at the same time.`,
+        ? `Cannot start the branch '${branch}' at '${paths[0]}': there is no such commit`
+        : `Cannot combine paths with the new branch '${branch}'; switch first`,
     );
   }
-  if (request.detach) die(`git checkout: --detach does not take a path argument '${paths[0]}'`);
+  if (request.detach) die(`Cannot detach at '${paths[0]}': it is a path, not a commit`);
   return await restorePaths(cli, o, paths, {
     source: revision === "-" ? "@{-1}" : revision,
     staged: revision !== undefined,
@@ -67,7 +66,7 @@ function revisionArgument(cli: Cli, o: Options, request: SwitchRequest): ByteStr
     mergeBaseOrRevision(cli, first === "-" ? "@{-1}" : first) !== undefined
   ) {
     if (isFile && o.rest.length > 1) {
-      die(`ambiguous argument '${first}': both revision and filename`);
+      die(`'${first}' names a commit and a file; put '--' after a commit, or before a file`);
     }
     return first;
   }
@@ -75,11 +74,14 @@ function revisionArgument(cli: Cli, o: Options, request: SwitchRequest): ByteStr
     ? guessStart(cli, first, request)
     : undefined;
   if (guess === undefined) {
-    return o.dashes < 0 ? undefined : refuse("not_found", `invalid reference: ${first}`);
+    return o.dashes < 0
+      ? undefined
+      : refuse("not_found", `Cannot find a branch or commit named '${first}'`);
   }
   if (isFile) {
     die(
-      `'${first}' could be both a local file and a tracking branch.\nPlease use -- (and optionally --no-guess) to disambiguate`,
+      `'${first}' names a file and a remote's branch; put '--' after a branch, or before a ` +
+        "file",
     );
   }
   request.create = first;

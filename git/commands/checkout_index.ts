@@ -63,7 +63,8 @@ function checkOutPath(
   if (entry.skipWorktree && !o.flag("ignore-skip-worktree-bits")) {
     return o.flag("all")
       ? undefined
-      : `git checkout-index: ${path} has skip-worktree enabled; use '--ignore-skip-worktree-bits' to checkout`;
+      : `git checkout-index: ${path} is outside the sparse checkout; pass ` +
+        "--ignore-skip-worktree-bits";
   }
   if (o.flag("temp") || stages.length > 1) return void writeTemporary(cli, o, path, entries);
   ensureSafePath(path, entry.mode);
@@ -84,7 +85,7 @@ function checkOutPath(
   for (const above of directoriesAbove(target)) {
     if (lstat(above)?.isDirectory !== false) continue;
     if (above.length <= prefix.length && isDirectory(above)) continue;
-    if (!o.flag("force")) die(`cannot create directory at '${above}': File exists`);
+    if (!o.flag("force")) die(`Cannot create the folder '${above}': a file is in the way`);
     removeFile(above);
   }
   makeDirectories(isGitlinkMode(entry.mode) ? target : directoryName(target));
@@ -98,15 +99,15 @@ export function run(cli: Cli, args: ByteString[]): number {
     cli,
     args,
     "a,all f,force q,quiet n,no-create u,index z stdin temp prefix= stage= ignore-skip-worktree-bits",
-    "git checkout-index [<options>] [--] [<file>...]",
+    "git checkout-index [options] [--] [PATH...]",
   );
   cli.needWorkTree();
   if (o.rest.length > 0 && o.lastOf("all", "stdin")) {
     die(
-      `git checkout-index: don't mix '--${o.flag("all") ? "all" : "stdin"}' and explicit filenames`,
+      `Cannot combine --${o.flag("all") ? "all" : "stdin"} with paths`,
     );
   }
-  if (o.flag("all") && o.flag("stdin")) die("git checkout-index: don't mix '--all' and '--stdin'");
+  if (o.flag("all") && o.flag("stdin")) die("Cannot combine --all with --stdin");
   const index = cli.repo.readIndex();
   const stages = o.text("stage") === "all" ? [1, 2, 3] : [Number(o.text("stage") ?? 0)];
   const paths = o.flag("all")

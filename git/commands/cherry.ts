@@ -27,10 +27,11 @@ export function run(cli: Cli, args: ByteString[]): number {
     cli,
     args,
     "v,verbose abbrev?",
-    "git cherry [-v] [<upstream> [<head> [<limit>]]]",
+    "git cherry [-v] [UPSTREAM [BRANCH [SINCE]]]",
   );
   const { objects } = cli.repo;
-  const commit = (name: ByteString) => cli.tryCommit(name) ?? die(`unknown commit ${name}`);
+  const commit = (name: ByteString) =>
+    cli.tryCommit(name) ?? die(`Cannot find a commit named '${name}'`);
   const upstream = commit(o.rest[0] ?? "@{upstream}"), head = commit(o.rest[1] ?? "HEAD");
   const applied = new Set(commitsOnly(cli, upstream, head).map((id) => patchId(objects, id)));
   for (const id of commitsOnly(cli, head, upstream, ...o.rest.slice(2).map(commit))) {

@@ -24,7 +24,7 @@ export function run(cli: Cli, args: ByteString[]): number {
     cli,
     args,
     "q,quiet n,dry-run f,force+ i,interactive d e,exclude* x X",
-    "git clean [-d] [-f] [-i] [-n] [-q] [-e <pattern>] [-x | -X] [--] [<pathspec>...]",
+    "git clean [options] [--] [PATH...]",
   );
 
   cli.needWorkTree();
@@ -33,9 +33,9 @@ export function run(cli: Cli, args: ByteString[]): number {
     o.count("force") === 0 && !o.flag("dry-run") && !o.flag("interactive") &&
     cli.config.bool("clean.requireforce", true)
   ) {
-    die("clean.requireForce defaults to true and neither -i, -n, nor -f given; refusing to clean");
+    die("Nothing was deleted; pass -f to delete, -n to preview or -i to choose");
   }
-  if (o.flag("x") && o.flag("X")) die("options '-x' and '-X' cannot be used together");
+  if (o.flag("x") && o.flag("X")) die("Cannot combine -x with -X");
   const index = repo.readIndex();
   // With -x only what -e names is kept: the repository's own rules say nothing.
   const rules = o.flag("x")
@@ -141,7 +141,7 @@ function removeOne(run: CleanRun, path: ByteString, directory: boolean): boolean
     );
     return true;
   } catch (error) {
-    run.cli.err(`warning: failed to remove ${run.shown(path)}: ${reason(error)}\n`);
+    run.cli.err(`warning: Cannot delete ${run.shown(path)}: ${reason(error)}\n`);
     run.failed = 1;
     return false;
   }
@@ -183,7 +183,7 @@ function removeDirectory(run: CleanRun, path: ByteString, inner = false): boolea
       else gone = false;
     }
   } catch (error) {
-    run.cli.err(`warning: failed to remove ${run.shown(path)}: ${reason(error)}\n`);
+    run.cli.err(`warning: Cannot delete ${run.shown(path)}: ${reason(error)}\n`);
     run.failed = 1;
     gone = false;
   }

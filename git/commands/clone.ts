@@ -8,7 +8,7 @@ import { cloneAndCheckOut, type CloneRequest, leaveRepository } from "../verbs/c
 import type { Cli } from "./_cli.ts";
 import { type Options, parseOptions, usageError } from "./_options.ts";
 
-const USAGE = "git clone [<options>] [--] <repo> [<dir>]";
+const USAGE = "git clone [options] [--] REPOSITORY [FOLDER]";
 
 /** `git clone` */
 export async function run(cli: Cli, args: ByteString[]): Promise<number> {
@@ -18,9 +18,9 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
     ".v,verbose+ q,quiet progress reject-shallow n,no-checkout bare mirror l,local no-hardlinks s,shared recursive,recurse-submodules? .j,jobs= template= reference* reference-if-able* dissociate o,origin= b,branch= u,upload-pack= depth= shallow-since= shallow-exclude* single-branch tags shallow-submodules separate-git-dir= c,config* server-option* &4,ipv4 &6,ipv6 filter= also-filter-submodules remote-submodules sparse &bundle-uri=",
     USAGE,
   );
-  if (o.rest.length > 2) throw usageError("fatal: Too many arguments.", USAGE);
+  if (o.rest.length > 2) throw usageError("fatal: Expected only a repository and a folder", USAGE);
   if (o.rest.length === 0) {
-    throw usageError("fatal: You must specify a repository to clone.", USAGE);
+    throw usageError("fatal: Name the repository to clone", USAGE);
   }
   const workTree = cli.env.get("GIT_WORK_TREE");
   leaveRepository();

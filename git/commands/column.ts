@@ -16,7 +16,7 @@ export function run(cli: Cli, args: ByteString[]): number {
     cli,
     args,
     "command= mode,column? width# indent= nl= padding#",
-    "git column [<options>]",
+    "git column [options]",
   );
   const { layout, active } = columnLayout(cli, o.text("command") ?? "ui", o.every("column"));
   const lines = [...cli.stdinLines()];

@@ -13,8 +13,7 @@ import { pathArguments } from "./_pathspec_file.ts";
 import { run as addCommand } from "./add.ts";
 import { statusReportOptions } from "./status.ts";
 
-const USAGE =
-  "git commit [-a | --interactive | --patch] [-s] [-v] [-u<mode>] [--amend]\n           [--dry-run] [(-c | -C | --squash) <commit> | --fixup [(amend|reword):]<commit>)]\n           [-F <file> | -m <msg>] [--reset-author] [--allow-empty]\n           [--allow-empty-message] [--no-verify] [-e] [--author=<author>]\n           [--date=<date>] [--cleanup=<mode>] [--[no-]status]\n           [-i | -o] [--pathspec-from-file=<file> [--pathspec-file-nul]]\n           [(--trailer <token>[(=|:)<value>])...] [-S[<keyid>]]\n           [--] [<pathspec>...]";
+const USAGE = "git commit [options] [--] [PATH...]";
 
 /** `git commit` */
 export function run(cli: Cli, args: ByteString[]): number {

@@ -15,8 +15,7 @@ import { die } from "../verbs/context.ts";
 import type { Cli } from "./_cli.ts";
 import { parseOptions, subcommandError } from "./_options.ts";
 
-const GRAPH_USAGE =
-  "git commit-graph verify [--object-dir <dir>] [--shallow] [--[no-]progress]\n   or: git commit-graph write [--object-dir <dir>] [--append] [--split[=<strategy>]] [--reachable | --stdin-packs | --stdin-commits] [--changed-paths] [--[no-]max-new-filters <n>] [--[no-]progress]";
+const GRAPH_USAGE = "git commit-graph write [options]\n       git commit-graph verify [options]";
 
 /** `git commit-graph` */
 export function run(cli: Cli, args: ByteString[]): number {
@@ -29,7 +28,7 @@ export function run(cli: Cli, args: ByteString[]): number {
     GRAPH_USAGE,
   );
   if (["reachable", "stdin-commits", "stdin-packs"].filter((name) => o.flag(name)).length > 1) {
-    die("use at most one of --reachable, --stdin-commits, or --stdin-packs");
+    die("Choose only one source of commits: --reachable, --stdin-packs or --stdin-commits");
   }
   const { repo } = cli;
   const store = repo.objects;
@@ -47,7 +46,7 @@ export function run(cli: Cli, args: ByteString[]): number {
         if (
           commit.tree !== known.tree || commit.parents.join() !== known.parents.join() ||
           parseSignature(commit.committer).time !== known.time
-        ) failed = cli.error(`commit-graph entry for ${id} does not match the commit`);
+        ) failed = cli.error(`The commit graph disagrees with commit ${id}; write the graph again`);
       }
       graph.close();
       return failed;
@@ -65,7 +64,7 @@ export function run(cli: Cli, args: ByteString[]): number {
   };
   if (o.flag("stdin-commits")) {
     for (const line of cli.stdinLines()) {
-      if (!store.has(line)) die(`unexpected non-hex object ID: ${line}`);
+      if (!store.has(line)) die(`Expected a full object ID on each line, but read '${line}'`);
       start(line);
     }
   } else if (o.flag("reachable")) {

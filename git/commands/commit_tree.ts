@@ -14,21 +14,20 @@ import { parseOptions, signingOption, usageError } from "./_options.ts";
 
 /** `git commit-tree` */
 export function run(cli: Cli, args: ByteString[]): number {
-  const usage =
-    "git commit-tree <tree> [(-p <parent>)...]\n   or: git commit-tree [(-p <parent>)...] [-S[<keyid>]] [(-m <message>)...]\n                       [(-F <file>)...] <tree>";
+  const usage = "git commit-tree [options] TREE";
   const o = parseOptions(cli, args, "!p* !m* !F* S,gpg-sign?", usage);
   if (args.length === 0) throw usageError("", usage);
-  if (o.rest.length !== 1) die("must give exactly one tree");
+  if (o.rest.length !== 1) die("Name one tree");
   const { repo } = cli;
   const treeId = cli.tryRevision(o.rest[0]!, { prefer: "treeish" });
-  if (treeId === undefined) die(`not a valid object name ${o.rest[0]}`);
-  if (repo.objects.describe(treeId)?.type !== "tree") die(`${treeId} is not a valid 'tree' object`);
+  if (treeId === undefined) die(`Cannot find an object named '${o.rest[0]}'`);
+  if (repo.objects.describe(treeId)?.type !== "tree") die(`${treeId} is not a tree`);
   const parents: ObjectId[] = [];
   for (const name of o.list("p")) {
     const id = cli.tryRevision(name, { prefer: "committish" });
-    if (id === undefined) die(`not a valid object name ${name}`);
-    if (repo.objects.describe(id)?.type !== "commit") die(`${id} is not a valid 'commit' object`);
-    if (parents.includes(id)) cli.err(`error: duplicate parent ${id} ignored\n`);
+    if (id === undefined) die(`Cannot find an object named '${name}'`);
+    if (repo.objects.describe(id)?.type !== "commit") die(`${id} is not a commit`);
+    if (parents.includes(id)) cli.err(`error: The parent ${id} is given twice, and is used once\n`);
     else parents.push(id);
   }
   let message = "";
@@ -40,7 +39,7 @@ export function run(cli: Cli, args: ByteString[]): number {
     if (key === "m") message += value;
     else {message += toByteString(
         value === "-" ? cli.readStdin() : readFileIfAny(cli.fileArgument(value as string)) ??
-          die(`git commit-tree: failed to open '${value}': No such file or directory`),
+          die(`Cannot read '${value}': the file is missing`),
       );}
     if (!message.endsWith("\n")) message += "\n";
   }

@@ -12,6 +12,7 @@ import {
   type Config,
   Config as ConfigClass,
   type ConfigEntry,
+  ConfigSyntaxError,
   editConfig,
   expandHome,
   parseBool,
@@ -46,7 +47,7 @@ const PATTERN_ARGUMENTS: Record<string, number> = {
 
 /** The action, the type of values and the file, by the command line. */
 function readRequest(cli: Cli, args: ByteString[]) {
-  const usage = "git config [<options>]";
+  const usage = "git config [options] [KEY [VALUE [PATTERN]]]";
   const o = parseOptions(
     cli,
     args,
@@ -57,7 +58,7 @@ function readRequest(cli: Cli, args: ByteString[]) {
   const scopes = ["global", "system", "local", "worktree", "file", "blob"].filter((name) =>
     o.given(name)
   );
-  if (scopes.length > 1) throw usageError("error: only one config file at a time", usage);
+  if (scopes.length > 1) throw usageError("error: Choose only one source of settings", usage);
   const actions = [
     "get",
     "get-all",
@@ -74,15 +75,17 @@ function readRequest(cli: Cli, args: ByteString[]) {
     "get-color",
     "get-colorbool",
   ].filter((name) => o.flag(name));
-  if (actions.length > 1) throw usageError("error: only one action at a time", usage);
+  if (actions.length > 1) throw usageError("error: Choose only one action", usage);
   let type: string | undefined;
   for (const [name, value] of o.order) {
     if (name === "type" && value === false) type = undefined;
     else if (name === "type" || (TYPES.includes(name) && name !== "color")) {
       const wanted = name === "type" ? String(value) : name;
-      if (!TYPES.includes(wanted)) die(`unrecognized --type argument, ${wanted}`);
+      if (!TYPES.includes(wanted)) {
+        die(`There is no type '${wanted}'; use bool, int, bool-or-int, path, expiry-date or color`);
+      }
       if (type !== undefined && type !== wanted) {
-        throw usageError("error: only one type at a time", usage);
+        throw usageError("error: Choose only one type", usage);
       }
       type = wanted;
     }
@@ -116,54 +119,52 @@ function readRequest(cli: Cli, args: ByteString[]) {
   const [least, most] = arity[action]!;
   if (rest.length < least || rest.length > most) {
     throw usageError(
-      `error: wrong number of arguments, should be ${
-        least === most ? least : `from ${least} to ${most}`
-      }`,
+      "error: The number of arguments for this action must be " +
+        `${least === most ? least : `from ${least} to ${most}`}`,
       usage,
     );
   }
   if (o.flag("name-only") && action !== "list" && action !== "get-regexp") {
-    throw usageError("error: --name-only is only applicable to --list or --get-regexp", usage);
+    throw usageError("error: --name-only works only with --list or --get-regexp", usage);
   }
   if (o.given("default") && action !== "get") {
-    throw usageError("error: --default is only applicable to --get", usage);
+    throw usageError("error: --default works only with --get", usage);
   }
   if (o.flag("show-origin") && !/^(get|get-all|get-regexp|list)$/.test(action)) {
     throw usageError(
-      "error: --show-origin is only applicable to --get, --get-all, --get-regexp, and --list",
+      "error: --show-origin works only with --list and the actions that get values",
       usage,
     );
   }
   if (type !== undefined && action.startsWith("get-color")) {
-    throw usageError("error: --get-color and variable type are incoherent", usage);
+    throw usageError("error: Cannot combine --get-color with a type", usage);
   }
   if (o.flag("fixed-value") && rest.length !== PATTERN_ARGUMENTS[action]) {
-    throw usageError("error: --fixed-value only applies with 'value-pattern'", usage);
+    throw usageError("error: --fixed-value needs a value to compare with", usage);
   }
   const paths = configPaths(cli.env);
   const home = cli.env.get("HOME");
   let file: ByteString | undefined;
   if (o.flag("global")) {
-    if (paths.global.length === 0) die("$HOME not set");
+    if (paths.global.length === 0) die("Cannot find the user's settings: set HOME");
     file = paths.global.length > 1 && stat(paths.global[1]!) === undefined &&
         stat(paths.global[0]!) !== undefined
       ? paths.global[0]
       : paths.global.at(-1);
   } else if (o.flag("system")) file = cli.env.get("GIT_CONFIG_SYSTEM") ?? "/etc/gitconfig";
   else if (o.flag("local")) {
-    if (cli.findRepository() === undefined) die("--local can only be used inside a git repository");
+    if (cli.findRepository() === undefined) die("Cannot use --local here: it needs a repository");
     file = shownPath(cli);
   } else if (o.flag("worktree")) {
     if (cli.findRepository() === undefined) {
-      die("--worktree can only be used inside a git repository");
+      die("Cannot use --worktree here: it needs a repository");
     }
     if (
       !cli.config.bool("extensions.worktreeconfig", false) && listWorktrees(cli.repo).length > 1
     ) {
       die(
-        "--worktree cannot be used with multiple working trees unless the config\n" +
-          'extension worktreeConfig is enabled. Please read "CONFIGURATION FILE"\n' +
-          'section in "git help worktree" for details',
+        "The worktrees share their settings; turn on extensions.worktreeConfig to use " +
+          "--worktree",
       );
     }
     file = cli.config.bool("extensions.worktreeconfig", false)
@@ -227,7 +228,7 @@ function loadSource(
       }, entries);
     }
     if (!any && action === "list") {
-      die(`unable to read config file '${file}': No such file or directory`);
+      die(`Cannot read '${file}': the file is missing`);
     }
   }
   return new ConfigClass(entries);
@@ -252,22 +253,24 @@ function typedValue(
     : "";
   const missing = (): never => {
     const from = entry?.originType === "file"
-      ? `fatal: bad config variable '${key}' in file '${
-        relativeOrigin(cli, entry.origin)
-      }' at line ${entry.line}\n`
+      ? `fatal: Correct '${key}' on line ${entry.line} of ` +
+        `'${relativeOrigin(cli, entry.origin)}'\n`
       : "";
-    throw new Exit(128, `error: missing value for '${key}'\n${from}`);
+    throw new Exit(128, `error: The setting '${key}' needs a value\n${from}`);
   };
   switch (type) {
     case "bool": {
       const bool = parseBool(value);
-      if (bool === undefined) die(`bad boolean config value '${value}' for '${key}'`);
+      if (bool === undefined) die(`The setting '${key}' must be true or false, not '${value}'`);
       return String(bool);
     }
     case "int": {
       const n = value === undefined ? undefined : parseInt64(value);
       if (n === undefined) {
-        die(`bad numeric config value '${value ?? ""}' for '${key}'${where}: invalid unit`);
+        die(
+          `The setting '${key}'${where} must be a whole number with an optional k, m or g, not ` +
+            `'${value ?? ""}'`,
+        );
       }
       return String(n);
     }
@@ -276,7 +279,10 @@ function typedValue(
       if (n !== undefined) return String(n);
       const bool = parseBool(value);
       if (bool === undefined) {
-        die(`bad numeric config value '${value}' for '${key}'${where}: invalid unit`);
+        die(
+          `The setting '${key}'${where} must be a whole number with an optional k, m or g, not ` +
+            `'${value}'`,
+        );
       }
       return String(bool);
     }
@@ -293,11 +299,10 @@ function typedValue(
       if (!isApproximateDate(value!)) {
         throw new Exit(
           128,
-          `error: '${value}' for '${key}' is not a valid timestamp\n` +
+          `error: The setting '${key}' must be a time, not '${value}'\n` +
             (entry?.originType === "file"
-              ? `fatal: bad config variable '${key}' in file '${
-                relativeOrigin(cli, entry.origin)
-              }' at line ${entry.line}\n`
+              ? `fatal: Correct '${key}' on line ${entry.line} of ` +
+                `'${relativeOrigin(cli, entry.origin)}'\n`
               : ""),
         );
       }
@@ -331,7 +336,7 @@ function keyPattern(text: ByteString): PosixRegex {
   try {
     return new PosixRegex(source, { extended: true });
   } catch {
-    throw new Exit(6, `error: invalid key pattern: ${text}\n`);
+    throw new Exit(6, `error: '${text}' is not a regular expression\n`);
   }
 }
 
@@ -343,7 +348,7 @@ function valueTest(o: Options, pattern: ByteString | undefined): (value: ByteStr
   try {
     expression = new PosixRegex(negate ? pattern.slice(1) : pattern, { extended: true });
   } catch {
-    throw new Exit(6, `error: invalid pattern: ${pattern}\n`);
+    throw new Exit(6, `error: '${pattern}' is not a regular expression\n`);
   }
   return (value) => expression.test(value) !== negate;
 }
@@ -353,10 +358,8 @@ function checkedKey(text: ByteString, incompleteCode = 2): ByteString {
     return canonicalKey(text);
   } catch (error) {
     if (error instanceof GitError) {
-      throw new Exit(
-        error.message.startsWith("key does not") ? incompleteCode : 1,
-        `error: ${error.message}\n`,
-      );
+      const isIncomplete = text.lastIndexOf(".") <= 0 || text.endsWith(".");
+      throw new Exit(isIncomplete ? incompleteCode : 1, `error: ${error.message}\n`);
     }
     throw error;
   }
@@ -455,7 +458,7 @@ export function run(cli: Cli, args: ByteString[]): number {
         if (!(error instanceof GitError) || entry?.value !== undefined) throw error;
         throw new Exit(
           128,
-          `error: ${error.message}\nfatal: unable to parse default color value\n`,
+          `error: ${error.message}\nfatal: Cannot use the default color\n`,
         );
       }
       return 0;
@@ -470,7 +473,7 @@ export function run(cli: Cli, args: ByteString[]): number {
         ? currentProcess().isTerminal("stdout")
         : parseBool(rest[1]);
       if (terminal === undefined) {
-        die(`bad boolean config value '${rest[1]}' for 'command line'`);
+        die(`Expected true or false, not '${rest[1]}'`);
       }
       const on = value === "always"
         ? true
@@ -490,13 +493,21 @@ export function run(cli: Cli, args: ByteString[]): number {
 function change(cli: Cli, { o, action, type, rest, file, filePath }: ConfigRequest): number {
   const editing = action === "edit";
   if (file === undefined && !o.given("blob") && cli.findRepository() === undefined) {
-    die("not in a git directory");
+    die("There is no repository here; pass --global or --file");
   }
   if (file === "-") {
-    die(editing ? "editing stdin is not supported" : "writing to stdin is not supported");
+    die(
+      editing
+        ? "Cannot edit settings that come from standard input"
+        : "Cannot change settings that come from standard input",
+    );
   }
   if (o.given("blob")) {
-    die(editing ? "editing blobs is not supported" : "writing config blobs is not supported");
+    die(
+      editing
+        ? "Cannot edit settings that come from a blob"
+        : "Cannot change settings that come from a blob",
+    );
   }
   const target = filePath ?? shownPath(cli);
   const describe = `file ${file ?? target}`;
@@ -507,7 +518,9 @@ function change(cli: Cli, { o, action, type, rest, file, filePath }: ConfigReque
       Deno.writeFileSync(
         nativePath(target),
         fromByteString(
-          `# This is Git's per-user configuration file.\n[user]\n# Please adapt and uncomment the following lines:\n#\tname = ${name}\n#\temail = ${mail}\n`,
+          "# Your settings for all repositories.\n" +
+            "[user]\n# To set who you are, correct these lines and remove their '#':\n" +
+            `#\tname = ${name}\n#\temail = ${mail}\n`,
         ),
         { createNew: true },
       );
@@ -520,7 +533,7 @@ function change(cli: Cli, { o, action, type, rest, file, filePath }: ConfigReque
     updateConfigFile(target, (text) => {
       if (action === "rename-section" || action === "remove-section") {
         if (action === "rename-section" && !/^[A-Za-z0-9-]+(\..*)?$/s.test(rest[1]!)) {
-          throw new Exit(255, `error: invalid section name: ${rest[1]}\n`);
+          throw new Exit(255, `error: '${rest[1]}' is not allowed as the name of a section\n`);
         }
         const out = renameSection(
           text,
@@ -528,7 +541,7 @@ function change(cli: Cli, { o, action, type, rest, file, filePath }: ConfigReque
           rest[0]!,
           action === "rename-section" ? rest[1]! : undefined,
         );
-        if (out === undefined) die(`no such section: ${rest[0]}`);
+        if (out === undefined) die(`There is no section '${rest[0]}'`);
         return out;
       }
       const name = rest[0]!;
@@ -538,7 +551,10 @@ function change(cli: Cli, { o, action, type, rest, file, filePath }: ConfigReque
           colorSequence(rest[1]!);
         } catch (error) {
           if (!(error instanceof GitError)) throw error;
-          throw new Exit(128, `error: ${error.message}\nfatal: cannot parse color '${rest[1]}'\n`);
+          throw new Exit(
+            128,
+            `error: ${error.message}\nfatal: Cannot use the color '${rest[1]}'\n`,
+          );
         }
       }
       const value = action!.startsWith("unset")
@@ -558,9 +574,11 @@ function change(cli: Cli, { o, action, type, rest, file, filePath }: ConfigReque
       });
       if (result.result === "several") {
         code = 5;
-        if (action!.startsWith("unset")) cli.err(`warning: ${name} has multiple values\n`);
-        else {cli.err(
-            `warning: ${name} has multiple values\nerror: cannot overwrite multiple values with a single value\n       Use a regexp, --add or --replace-all to change ${name}.\n`,
+        if (action!.startsWith("unset")) {
+          cli.err(`warning: The key ${name} is set more than once\n`);
+        } else {cli.err(
+            `warning: The key ${name} is set more than once\n` +
+              "error: Choose a value with a pattern, or pass --add or --replace-all\n",
           );}
         return undefined;
       }
@@ -571,10 +589,7 @@ function change(cli: Cli, { o, action, type, rest, file, filePath }: ConfigReque
       return result.text;
     });
   } catch (error) {
-    if (
-      error instanceof GitError && error.code === "invalid" &&
-      error.message.startsWith("bad config line")
-    ) throw new Exit(3, `error: ${error.message}\n`);
+    if (error instanceof ConfigSyntaxError) throw new Exit(3, `error: ${error.message}\n`);
     if (error instanceof GitError && error.code === "limit") {
       throw new Exit(255, `error: ${error.message}\n`);
     }

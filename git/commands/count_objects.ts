@@ -14,7 +14,7 @@ export function run(cli: Cli, args: ByteString[]): number {
     cli,
     args,
     "v,verbose &H,human-readable",
-    "git count-objects [-v] [-H | --human-readable]",
+    "git count-objects [options]",
   );
   const { objects } = cli.repo;
   let count = 0, size = 0, packable = 0;

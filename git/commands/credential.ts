@@ -22,7 +22,7 @@ export function readAttributes(cli: Cli): Attributes {
     const line = decodeText(raw.replace(/\r$/, ""));
     if (line === "" || ++lines > MAX_LINES) break;
     const equals = line.indexOf("=");
-    if (equals < 0) die(`invalid credential line: ${encodeText(line)}`);
+    if (equals < 0) die(`Expected KEY=VALUE, but read '${encodeText(line)}'`);
     const key = line.slice(0, equals), value = line.slice(equals + 1);
     if (key === "url") readUrl(out, value);
     else out.set(key, value);
@@ -32,7 +32,7 @@ export function readAttributes(cli: Cli): Attributes {
 
 export function readUrl(out: Attributes, text: string): void {
   const match = /^([^:/?#]+):\/\/(?:([^:@/]*)(?::([^@/]*))?@)?([^/]*)(?:\/(.*))?$/s.exec(text);
-  if (match === null) die(`credential url cannot be parsed: ${encodeText(text)}`);
+  if (match === null) die(`'${encodeText(text)}' is not a URL`);
 
   for (const key of ["protocol", "host", "path", "username", "password"]) out.delete(key);
   const [, protocol, username, password, host, path] = match;
@@ -42,18 +42,20 @@ export function readUrl(out: Attributes, text: string): void {
   if (password !== undefined) out.set("password", percentDecoded(password));
   if (path !== undefined && path !== "") out.set("path", percentDecoded(path).replace(/\/+$/, ""));
   if ([...out.values()].some((value) => /[\n\0]/.test(value))) {
-    die("credential url contains a newline");
+    die("A credential's URL may not contain a line break");
   }
 }
 
 function urlOf(attributes: Attributes): URL {
   const protocol = attributes.get("protocol"), host = attributes.get("host");
   if (protocol === undefined || protocol === "") {
-    die("refusing to work with credential missing protocol field");
+    die("The credential needs a 'protocol'");
   }
-  if (host === undefined) die("refusing to work with credential missing host field");
+  if (host === undefined) die("The credential needs a 'host'");
   // A URL would drop them without a word, and so name another host.
-  if (/[\t\r]/.test(protocol + host)) die("credential value for host contains a control character");
+  if (/[\t\r]/.test(protocol + host)) {
+    die("A credential's host may not contain a control character");
+  }
   try {
     return new URL(
       `${protocol}://${host}/${encodeURI(attributes.get("path") ?? "")}`,
@@ -65,7 +67,7 @@ function urlOf(attributes: Attributes): URL {
 
 /** `git credential (fill|approve|reject)` */
 export async function run(cli: Cli, args: ByteString[]): Promise<number> {
-  const usage = "git credential (fill|approve|reject)";
+  const usage = "git credential (fill | approve | reject) < DESCRIPTION";
   const o = parseOptions(cli, args, "", usage);
   const action = o.rest[0];
   if (o.rest.length !== 1 || !/^(fill|approve|reject)$/.test(action!)) throw usageError("", usage);
@@ -79,9 +81,13 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
       : await source.fill(url, username);
     if (found === undefined) {
       die(
-        `could not read ${username === undefined ? "Username" : "Password"} for '${
-          encodeText(`${url.protocol}//${username === undefined ? "" : `${username}@`}${url.host}`)
-        }': terminal prompts disabled`,
+        `No helper has the ${username === undefined ? "Username" : "Password"} for ` +
+          `'${
+            encodeText(
+              `${url.protocol}//${username === undefined ? "" : `${username}@`}${url.host}`,
+            )
+          }', ` +
+          "and asking on the terminal is turned off",
       );
     }
     const http = /^https?:$/.test(url.protocol);

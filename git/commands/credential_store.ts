@@ -21,7 +21,7 @@ function escapePart(text: string): string {
 
 /** `git credential-store (get|store|erase)` */
 export function run(cli: Cli, args: ByteString[]): number {
-  const usage = "git credential-store [<options>] <action>";
+  const usage = "git credential-store [--file FILE] (get | store | erase)";
   const o = parseOptions(cli, args, "file=", usage);
   const action = o.rest[0];
   if (o.rest.length !== 1) throw usageError("", usage);
@@ -34,7 +34,7 @@ export function run(cli: Cli, args: ByteString[]): number {
     ...(home === undefined ? [] : [`${home}/.git-credentials`]),
     ...(xdg === undefined ? [] : [`${xdg}/git/credentials`]),
   ];
-  if (files.length === 0) die("unable to set up default path; use --file");
+  if (files.length === 0) die("Cannot find the file of credentials: set HOME, or pass --file");
   const parse = (line: string): Attributes | undefined => {
     const known: Attributes = new Map();
     if (!/^[^:/?#]+:\/\/[^:@/]*:[^@/]*@/.test(line)) return undefined;

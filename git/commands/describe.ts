@@ -47,8 +47,7 @@ export function describeText(cli: Cli, args: ByteString[]): ByteString {
 
 /** `git describe` */
 export async function run(cli: Cli, args: ByteString[]): Promise<number> {
-  const usage =
-    "git describe [--all] [--tags] [--contains] [--abbrev=<n>] [<commit-ish>...]\n   or: git describe [--all] [--tags] [--contains] [--abbrev=<n>] --dirty[=<mark>]\n   or: git describe <blob>";
+  const usage = "git describe [options] [COMMIT... | BLOB]";
   const o = parseOptions(
     cli,
     args,
@@ -66,7 +65,7 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
   const dirtyMark = o.given("dirty") && !o.negated("dirty")
     ? o.text("dirty") ?? "-dirty"
     : undefined;
-  if (long && abbrev === 0) die("options '--long' and '--abbrev=0' cannot be used together");
+  if (long && abbrev === 0) die("Cannot combine --long with --abbrev=0");
   if (o.flag("contains")) {
     const out = ["--peel-tag", "--name-only", "--no-undefined"];
     if (o.flag("always")) out.push("--always");
@@ -117,9 +116,11 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
     }
   }
   if (o.rest.length > 0 && dirtyMark !== undefined) {
-    die("option '--dirty' and commit-ishes cannot be used together");
+    die("Cannot combine --dirty with a commit: it describes the working tree");
   }
-  if (names.size === 0 && !o.flag("always")) die("No names found, cannot describe anything.");
+  if (names.size === 0 && !o.flag("always")) {
+    die("Cannot describe a commit: there are no tags to name it after");
+  }
   let dirty = "";
   if (dirtyMark !== undefined || o.given("broken")) {
     const head = repo.head();
@@ -139,17 +140,17 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
     const own = readTag(store, name.tag).tag;
     const inner = all ? `tags/${own}` : own;
     if (inner !== name.path) {
-      cli.warn(`tag '${name.path}' is externally known as '${own}'`);
+      cli.warn(`The ref '${name.path}' holds a tag that calls itself '${own}'`);
       return name.path;
     }
     return inner;
   };
   for (const argument of o.rest.length > 0 ? o.rest : ["HEAD"]) {
     const id = cli.tryRevision(argument);
-    if (id === undefined) die(`Not a valid object name ${argument}`);
+    if (id === undefined) die(`Cannot find an object named '${argument}'`);
     const blob = store.describe(id)?.type === "blob" ? firstPlaceOf(cli, id) : undefined;
     const start = blob?.commit ?? peelTo(store, id, "commit") ??
-      die(`${argument} is neither a commit nor blob`);
+      die(`Cannot describe ${argument}: only commits and blobs have descriptions`);
     const suffix = blob === undefined ? dirty : `:${blob.path}`;
     const exact = names.get(start);
     if (exact !== undefined && (exact.rank >= wanted)) {
@@ -158,7 +159,7 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
       cli.out(`${text}${suffix}\n`);
       continue;
     }
-    if (most === 0) die(`no tag exactly matches '${start}'`);
+    if (most === 0) die(`Commit ${start} has no tag of its own`);
     const found = search(cli, start, names, wanted, most, o.flag("first-parent"));
     if (found.best === undefined) {
       if (o.flag("always")) {
@@ -171,8 +172,9 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
       }
       die(
         found.unannotated
-          ? `No annotated tags can describe '${start}'.\nHowever, there were unannotated tags: try --tags.`
-          : `No tags can describe '${start}'.\nTry --always, or create some tags.`,
+          ? `Only lightweight tags lead to ${start}; pass --tags to use them`
+          : `Commit ${start} has no tag among its ancestors; pass --always to print its ID ` +
+            "instead",
       );
     }
     const tail = abbrev === 0 ? "" : `-${found.best.depth}-g${shortId(start)}`;
@@ -190,7 +192,7 @@ function firstPlaceOf(cli: Cli, blob: ObjectId): { commit: ObjectId; path: ByteS
     const pair = diffTrees(store, before, tree).find((pair) => pair.new.id === blob);
     if (pair !== undefined) return { commit: id, path: pair.new.path };
   }
-  return die(`blob '${blob}' not reachable from HEAD`);
+  return die(`No commit in the history of HEAD contains the blob '${blob}'`);
 }
 
 function search(

@@ -28,7 +28,7 @@ import { combinedDiff } from "./_log_tree.ts";
 import { usageError } from "./_options.ts";
 import { VALUE_OPTIONS } from "./_revision_arguments.ts";
 
-const USAGE = "git diff [<options>] [<commit>] [--] [<path>...]";
+const USAGE = "git diff [options] [COMMIT [COMMIT]] [-- PATH...]";
 
 /** The options that compare the worktree with one stage of a conflict. */
 const STAGES = new Map([["--base", 1], ["--ours", 2], ["--theirs", 3]]);
@@ -54,7 +54,7 @@ export function run(cli: Cli, args: ByteString[]): number {
     else if (option === "--ita-visible-in-index") showsIntended = true;
     else if (STAGES.has(option)) base = STAGES.get(option)!;
     else if (option !== "-q" && option !== "-0") {
-      throw usageError(`error: invalid option: ${option}`, USAGE);
+      throw usageError(`error: Unknown option ${option}`, USAGE);
     }
   }
   if (revs.symmetric !== undefined && revs.include.length > 2) throw usageError("", USAGE);
@@ -67,11 +67,13 @@ export function run(cli: Cli, args: ByteString[]): number {
   const take = (id: ObjectId, name: ByteString): void => {
     const type = store.describe(peelTo(store, id, "any") ?? id)?.type;
     if (type === "blob") blobs.push({ id, name });
-    else trees.push(peelTo(store, id, "tree") ?? die(`unable to read tree ${id}`));
+    else trees.push(peelTo(store, id, "tree") ?? die(`Cannot read the tree ${id}`));
   };
   if (revs.symmetric !== undefined) {
     const bases = mergeBases(store, revs.symmetric[0], [revs.symmetric[1]]);
-    if (bases.length === 0) die(`${revs.symmetric.join("...")}: no merge base`);
+    if (bases.length === 0) {
+      die(`The two sides of ${revs.symmetric.join("...")} have no common ancestor`);
+    }
     take(bases[0]!, "");
     take(revs.symmetric[1], "");
   } else {
@@ -82,10 +84,12 @@ export function run(cli: Cli, args: ByteString[]): number {
     const b = revs.names[1] === undefined
       ? cli.revision("HEAD")
       : peelTo(store, revs.names[1].id, "commit")!;
-    trees[0] = commitLinks(store, mergeBases(store, a, [b])[0] ?? die("no merge base found")).tree;
+    trees[0] =
+      commitLinks(store, mergeBases(store, a, [b])[0] ?? die("The commits have no common ancestor"))
+        .tree;
   }
   const comparesBlobs = blobs.length + revs.paths.length === 2 && trees.length === 0;
-  if (blobs.length > 2) die(`more than two blobs given: '${blobs[2]!.name}'`);
+  if (blobs.length > 2) die(`Only two blobs can be compared, and '${blobs[2]!.name}' is a third`);
   if (blobs.length > 0 && !comparesBlobs) throw usageError("", USAGE);
 
   let pairs: DiffPair[];
@@ -118,7 +122,7 @@ export function run(cli: Cli, args: ByteString[]): number {
         load: () =>
           info?.isFile || info?.isSymlink
             ? readWorktreeFile(repo, path, mode)
-            : die(`unable to read ${path}`),
+            : die(`Cannot pack ${path}: the object is missing or damaged`),
       },
       status: "M",
       score: 0,
@@ -200,7 +204,7 @@ function diffNoIndex(cli: Cli, args: ByteString[]): number {
   const { diff: d, rest } = parseDiffOptions(cli, args);
   const paths = rest.filter((one) => one !== "--" && (!one.startsWith("-") || one === "-"));
   if (paths.length !== 2) {
-    throw new Exit(129, "usage: git diff --no-index [<options>] <path> <path>\n");
+    throw new Exit(129, "usage: git diff --no-index [options] OLD NEW\n");
   }
   const repository = cli.findRepository();
   const store = repository?.objects ?? new MemoryObjectStore(SHA1);
@@ -225,7 +229,7 @@ function diffNoIndex(cli: Cli, args: ByteString[]): number {
       };
     }
     const info = lstat(full(path));
-    if (info === undefined) throw new Exit(1, `error: Could not access '${path}'\n`);
+    if (info === undefined) throw new Exit(1, `error: Cannot read '${path}'\n`);
     const link = info.isSymlink;
     return {
       path: shown,

@@ -14,8 +14,7 @@ import { diffResult, showUnmerged, unmergedPairs } from "./_diff_result.ts";
 import { usageError } from "./_options.ts";
 import { VALUE_OPTIONS } from "./_revision_arguments.ts";
 
-const USAGE =
-  "git diff-files [-q] [-0 | -1 | -2 | -3 | -c | --cc] [<common-diff-options>] [<path>...]";
+const USAGE = "git diff-files [options] [PATH...]";
 
 /** Every word but the options is a path, also that of a deleted file. Fails for a revision. */
 function splitArguments(

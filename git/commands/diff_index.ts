@@ -23,19 +23,19 @@ export function run(cli: Cli, args: ByteString[]): number {
   if (revs.names.length !== 1) {
     throw new Exit(
       129,
-      "usage: git diff-index [-m] [--cached] [--merge-base] [<common-diff-options>] <tree-ish> [<path>...]\n",
+      "usage: git diff-index [options] TREE [PATH...]\n",
     );
   }
   if (!d.given) d.raw = true;
   const { repo } = cli;
   let tree = peelTo(repo.objects, revs.names[0]!.id, "tree") ??
-    die(`bad tree object ${revs.names[0]!.name}`);
+    die(`'${revs.names[0]!.name}' does not lead to a tree`);
   if (mergeBase) {
     tree = commitLinks(
       repo.objects,
       mergeBases(repo.objects, peelTo(repo.objects, revs.names[0]!.id, "commit")!, [
         cli.revision("HEAD"),
-      ])[0] ?? die("no merge base found"),
+      ])[0] ?? die("The commits have no common ancestor"),
     ).tree;
   }
   if (!d.cached) cli.needWorkTree();

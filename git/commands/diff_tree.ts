@@ -34,7 +34,7 @@ export function run(cli: Cli, args: ByteString[]): number {
   if (settings.rest.length > 0) {
     throw new Exit(
       129,
-      "usage: git diff-tree [--stdin] [-m] [-c | --cc] [-s] [-v] [--pretty] [<common-diff-options>] <tree-ish> [<tree-ish>] [<path>...]\n",
+      "usage: git diff-tree [options] TREE [TREE] [PATH...]\n",
     );
   }
   if (settings.pretty !== "") verbose = true;
@@ -81,19 +81,19 @@ export function run(cli: Cli, args: ByteString[]): number {
     const commit = peelTo(store, names[0]!.id, "commit");
     if (commit === undefined) {
       const { id } = names[0]!;
-      cli.error(`object ${id} is a ${store.describe(id)?.type}, not a commit`);
+      cli.error(`Expected a commit, but ${id} is a ${store.describe(id)?.type}`);
     } else commitOne(commit);
   } else if (names.length === 2) {
     const [a, b] = names[1]!.negative && !names[0]!.negative
       ? [names[1]!, names[0]!]
       : [names[0]!, names[1]!];
-    const treeA = peelTo(store, a.id, "tree") ?? die(`not a tree: ${a.name}`),
-      treeB = peelTo(store, b.id, "tree") ?? die(`not a tree: ${b.name}`);
+    const treeA = peelTo(store, a.id, "tree") ?? die(`'${a.name}' does not lead to a tree`),
+      treeB = peelTo(store, b.id, "tree") ?? die(`'${b.name}' does not lead to a tree`);
     compareTrees(treeA, treeB);
   } else if (!stdin) {
     throw new Exit(
       129,
-      "usage: git diff-tree [--stdin] [-m] [-c | --cc] [-s] [-v] [--pretty] [<common-diff-options>] <tree-ish> [<tree-ish>] [<path>...]\n",
+      "usage: git diff-tree [options] TREE [TREE] [PATH...]\n",
     );
   }
   if (stdin) {

@@ -27,7 +27,7 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
     cli,
     args,
     "g,gui d,dir-diff y,no-prompt t,tool= trust-exit-code x,extcmd=",
-    "git difftool [<options>] [<commit> [<commit>]] [--] [<path>...]",
+    "git difftool [options] [COMMIT [COMMIT]] [-- PATH...]",
     { keepUnknown: true, keepDashes: true },
   );
   const { repo, config } = cli;
@@ -75,14 +75,14 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
     if (
       o.flag("dir-diff") ||
       (asks &&
-        (cli.ask(`\nViewing (${i + 1}/${changes.length}): '${path}'\nLaunch '${name}' [Y/n]? `) ??
+        (cli.ask(`\nFile ${i + 1} of ${changes.length}: '${path}'\nOpen it in ${name} [Y/n]? `) ??
             "n") === "n")
     ) continue;
     const code = runTool(cli, line, files);
     if (
       code >= 126 ||
       (code !== 0 && (o.toggle("trust-exit-code") ?? config.bool("difftool.trustexitcode")))
-    ) die(`external diff died, stopping at ${path}`);
+    ) die(`Stopping, because the diff program failed for ${path}`);
   }
   return o.flag("dir-diff") && changes.length > 0
     ? runTool(cli, line, { LOCAL: left, REMOTE: right, BASE: "", MERGED: "" })

@@ -15,28 +15,28 @@ export function run(cli: Cli, args: ByteString[]): number {
     cli,
     args,
     "type= default= exit-code",
-    "git env--helper --type=[bool|ulong] <options> <env-var>",
+    "git env--helper --type=(bool | ulong) [options] VARIABLE",
   );
   const name = o.rest[0];
   const type = o.text("type");
   if (name === undefined || (type !== "bool" && type !== "ulong")) {
-    throw usageError("", "git env--helper --type=[bool|ulong] <options> <env-var>");
+    throw usageError("", "git env--helper --type=(bool | ulong) [options] VARIABLE");
   }
   const fallback = o.text("default");
   const check = (text: ByteString): number => {
     if (type === "bool") {
       const value = parseBool(text);
-      if (value === undefined) die(`bad boolean environment value '${text}' for '${name}'`);
+      if (value === undefined) die(`The variable ${name} must be true or false, not '${text}'`);
       return value ? 1 : 0;
     }
     const value = parseInt64(text);
-    if (value === undefined) die(`failed to parse ulong number '${text}'`);
+    if (value === undefined) die(`Expected a whole number, not '${text}'`);
     return value;
   };
   if (fallback !== undefined && type === "bool" && parseBool(fallback) === undefined) {
     throw new Exit(
       129,
-      `error: option \`--default' expects a boolean value with \`--type=bool\`, not \`${fallback}\`\n`,
+      `error: With --type=bool, --default must be true or false, not '${fallback}'\n`,
     );
   }
   const text = cli.env.get(name);

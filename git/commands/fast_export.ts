@@ -42,7 +42,7 @@ function quoted(path: ByteString): ByteString {
 
 /** `git fast-export` */
 export function run(cli: Cli, args: ByteString[]): number {
-  const usage = "git fast-export [<rev-list-opts>]";
+  const usage = "git fast-export [options] [REVISION...]";
   const mine: ByteString[] = [];
   const rest: ByteString[] = [];
   const own =
@@ -78,7 +78,7 @@ export function run(cli: Cli, args: ByteString[]): number {
   if (known !== undefined) {
     const text = readTextIfAny(cli.fileArgument(known));
     if (text === undefined && o.text("import-marks") !== undefined) {
-      die(`cannot read '${known}': No such file or directory`);
+      die(`Cannot read '${known}': the file is missing`);
     }
     for (const line of (text ?? "").split("\n")) {
       const match = /^:(\d+) ([0-9a-f]+)$/.exec(line);
@@ -92,7 +92,7 @@ export function run(cli: Cli, args: ByteString[]): number {
   const unknown = revs.rest.filter((word) =>
     !["--date-order", "--topo-order", "--reverse", "--first-parent"].includes(word)
   );
-  if (unknown.length > 0) die(`unrecognized argument: ${unknown[0]}`);
+  if (unknown.length > 0) die(`Unknown argument ${unknown[0]}`);
   if (revs.names.length === 0 && revs.paths.length === 0) {
     cli.out(`usage: ${usage}\n`);
     return 129;
@@ -201,7 +201,7 @@ function exportTags(
     const deletion = `reset ${renamed(name)}\nfrom ${store.algorithm.zero}\n\n`;
     if (peelTo(store, id, "commit") === undefined && peelTo(store, id, "tree") !== undefined) {
       cli.warn(
-        `Omitting tag ${id},\nsince tags of trees (or tags of tags of trees, etc.) are not supported.`,
+        `Leaving out the tag ${id}, which leads to a tree`,
       );
       continue;
     }
@@ -209,10 +209,13 @@ function exportTags(
       const mode = o.text("tag-of-filtered-object") ?? "abort";
       if (mode === "drop") continue;
       if (mode !== "rewrite") {
-        die(`tag ${id} tags unexported object; use --tag-of-filtered-object=<mode> to handle it`);
+        die(
+          `The tag ${id} points outside the export; choose drop or rewrite with ` +
+            "--tag-of-filtered-object",
+        );
       }
       if (tag.type === "tag") {
-        die("Error: Cannot export nested tags unless --mark-tags is specified.");
+        die("A tag points to another tag; pass --mark-tags to export it");
       }
 
       const [nearest] = walkCommits(store, { include: [target], pathspec });
@@ -226,10 +229,10 @@ function exportTags(
     const signature = message.indexOf("-----BEGIN PGP SIGNATURE-----");
     if (signature >= 0) {
       if (signedMode === "abort") {
-        die(`encountered signed tag ${id}; use --signed-tags=<mode> to handle it`);
+        die(`The tag ${id} is signed; choose verbatim or strip with --signed-tags`);
       }
-      if (signedMode === "warn") cli.warn(`exporting signed tag ${id}`);
-      if (signedMode === "warn-strip") cli.warn(`stripping signature from tag ${id}`);
+      if (signedMode === "warn") cli.warn(`Keeping the signature of the tag ${id}`);
+      if (signedMode === "warn-strip") cli.warn(`Leaving out the signature of the tag ${id}`);
       if (signedMode.endsWith("strip")) message = message.slice(0, signature);
     }
     const data = fromByteString(message);
@@ -305,7 +308,7 @@ function exportCommits(
     const encoding = commit.extra.find(([key]) => key === "encoding")?.[1];
     if (encoding !== undefined && (o.text("reencode") ?? "abort") === "abort") {
       die(
-        `encountered commit-specific encoding ${encoding} in commit ${id}; use --reencode=[yes|no] to handle it`,
+        `Commit ${id} is encoded in ${encoding}; choose yes or no with --reencode`,
       );
     }
     if (encoding !== undefined) cli.out(`encoding ${encoding}\n`);
@@ -390,7 +393,7 @@ function collectRefs(
       continue;
     }
     if (commit === undefined) {
-      cli.warn(`${name}: Unexpected object of type ${store.describe(id)?.type}, skipping.`);
+      cli.warn(`Leaving out ${name}, which is a ${store.describe(id)?.type}`);
       continue;
     }
     refsOf.push({ name: full, id, commit });

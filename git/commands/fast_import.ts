@@ -80,7 +80,7 @@ class Input {
         return line;
       }
       const size = this.#buffer.length - this.#at;
-      if (size > MAX_LINE) throw new GitError("limit", "command line is too long");
+      if (size > MAX_LINE) throw new GitError("limit", "A command exceeds the length limit");
       if (!this.#fill()) {
         if (size === 0) return undefined;
         const line = toByteString(this.#buffer, this.#at);
@@ -101,7 +101,10 @@ class Input {
     let got = 0;
     while (got < length) {
       if (this.#at === this.#buffer.length && !this.#fill()) {
-        throw new GitError("corrupt", `EOF in data (${length - got} bytes remaining)`);
+        throw new GitError(
+          "corrupt",
+          `The stream ends ${length - got} bytes before the end of its data`,
+        );
       }
       const part = this.#buffer.subarray(this.#at, this.#at + length - got);
       out.set(part, got);
@@ -147,25 +150,25 @@ class Importer {
 
   data(line = this.input.line()): Uint8Array {
     if (line === undefined || !line.startsWith("data ")) {
-      die(`expected 'data n' command, found: ${line ?? ""}`);
+      die(`Expected a 'data' command, but read '${line ?? ""}'`);
     }
     const rest = line.slice(5);
     if (rest.startsWith("<<")) {
       const end = rest.slice(2);
-      if (end === "") die("missing delimiter in data command");
+      if (end === "") die("'data <<' needs a delimiter");
       const lines: ByteString[] = [];
       for (;;) {
         const next = this.input.line();
-        if (next === undefined) die(`EOF in data (terminator '${end}' not found)`);
+        if (next === undefined) die(`The stream ends before the delimiter '${end}'`);
         if (next === end) break;
         lines.push(`${next}\n`);
       }
       this.input.skipLineFeed();
       return fromByteString(lines.join(""));
     }
-    if (!/^\d+$/.test(rest)) die(`invalid data length: ${rest}`);
+    if (!/^\d+$/.test(rest)) die(`'data' needs a length, not '${rest}'`);
     const size = Number(rest);
-    if (size > 0x7fffffff) die(`data is too large to use in this context`);
+    if (size > 0x7fffffff) die("The data exceeds the size limit");
     const data = this.input.bytes(size);
     this.input.skipLineFeed();
     return data;
@@ -181,7 +184,7 @@ class Importer {
   #mark(): number | undefined {
     const text = this.#optionalLine("mark :");
     if (text === undefined) return undefined;
-    if (!/^\d+$/.test(text)) die(`invalid mark: ${text}`);
+    if (!/^\d+$/.test(text)) die(`'${text}' is not a mark; write a colon and a number`);
     return Number(text);
   }
 
@@ -191,10 +194,11 @@ class Importer {
 
   #object(text: ByteString): ObjectId {
     if (text.startsWith(":")) {
-      return this.marks.get(Number(text.slice(1))) ?? die(`mark ${text} not declared`);
+      return this.marks.get(Number(text.slice(1))) ??
+        die(`The stream has not defined the mark ${text}`);
     }
     if (/^[0-9a-f]{40}([0-9a-f]{24})?$/.test(text)) return text;
-    return die(`invalid dataref: ${text}`);
+    return die(`'${text}' is neither a mark nor an object ID`);
   }
 
   #commitish(text: ByteString): ObjectId {
@@ -203,22 +207,26 @@ class Importer {
     if (branch?.tip !== undefined) return branch.tip;
     const known = this.cli.tryRevision(text);
     const commit = known === undefined ? undefined : peelTo(this.#store, known, "commit");
-    return commit ?? die(`invalid ref name or SHA1 expression: ${text}`);
+    return commit ?? die(`'${text}' names no branch, mark or commit`);
   }
 
   #ident(text: ByteString): ByteString {
     const end = text.lastIndexOf("> ");
-    if (end < 0) die(`missing > in ident string: ${text}`);
+    if (end < 0) die(`An identity needs an address between '<' and '>': ${text}`);
     const date = text.slice(end + 2);
     let when: ByteString;
     if (this.dateFormat.startsWith("raw")) {
-      if (!/^\d+ [+-]\d{4}$/.test(date)) die(`invalid raw date "${date}" in ident: ${text}`);
+      if (!/^\d+ [+-]\d{4}$/.test(date)) {
+        die(`'${date}' is not seconds and a zone, in the identity ${text}`);
+      }
       when = date;
     } else if (this.dateFormat === "now") {
       when = /> (\d+ [+-]\d+)$/.exec(this.cli.ident("committer", { strict: false }))![1]!;
     } else {
       const parsed = parseDate(date);
-      if (parsed === undefined) die(`invalid rfc2822 date "${date}" in ident: ${text}`);
+      if (parsed === undefined) {
+        die(`'${date}' is not a date as in an email, in the identity ${text}`);
+      }
       when = `${parsed.time} ${parsed.zone}`;
     }
     const who = text.slice(0, end + 1);
@@ -229,7 +237,7 @@ class Importer {
     let branch = this.branches.get(name);
     if (branch === undefined) {
       if (!isRefName(name, { oneLevel: true })) {
-        die(`branch name doesn't conform to GIT standards: ${name}`);
+        die(`'${name}' is not allowed as the name of a branch`);
       }
       branch = { tip: undefined, root: { mode: MODE_TREE, id: undefined, children: new Map() } };
       this.branches.set(name, branch);
@@ -280,7 +288,7 @@ class Importer {
         part === "" || part === "." || part === ".." || part.toLowerCase() === ".git"
       )
     ) {
-      die(`invalid path '${path}'`);
+      die(`A repository may not contain the path '${path}'`);
     }
     let at = root;
     for (const part of parts.slice(0, -1)) {
@@ -367,7 +375,7 @@ class Importer {
     }
     if (line.startsWith("M ")) {
       const match = /^M (\d+) ([^ ]+) (.*)$/s.exec(line);
-      if (match === null) die(`corrupt mode: ${line}`);
+      if (match === null) die(`Unknown file mode in '${line}'`);
       const modes: Record<string, number> = {
         "644": 0o100644,
         "755": 0o100755,
@@ -375,7 +383,7 @@ class Importer {
       };
       const mode = modes[match[1]!] ?? parseInt(match[1]!, 8);
       if (![0o100644, 0o100755, 0o120000, 0o160000, MODE_TREE].includes(mode)) {
-        die(`corrupt mode: ${line}`);
+        die(`Unknown file mode in '${line}'`);
       }
       const { path } = this.#path(match[3]!, true);
       const id = match[2] === "inline"
@@ -385,7 +393,7 @@ class Importer {
       if (
         !isGitlinkMode(mode) && id !== this.#store.algorithm.emptyTree &&
         this.#store.describe(id)?.type !== type
-      ) die(`${title} not found: ${line}`);
+      ) die(`${title} is missing for '${line}'`);
       if (isTreeMode(mode)) {
         if (id === this.cli.repo.algorithm.emptyTree) this.#remove(root, path);
         else this.#put(root, path, { mode, id, children: undefined });
@@ -400,7 +408,7 @@ class Importer {
       const from = this.#path(line.slice(2), false);
       const to = this.#path(from.rest, true).path;
       const node = this.#find(root, from.path);
-      if (node === undefined) die(`path ${from.path} not in branch`);
+      if (node === undefined) die(`The branch has no file ${from.path}`);
       const copy = this.#copy(node);
       if (line.startsWith("R ")) this.#remove(root, from.path);
       this.#put(root, to, copy);
@@ -429,7 +437,7 @@ class Importer {
     const authorText = this.#optionalLine("author ");
     if (authorText !== undefined) author = this.#ident(authorText);
     const committerText = this.#optionalLine("committer ");
-    if (committerText === undefined) die("expected committer but didn't get one");
+    if (committerText === undefined) die("A commit needs a 'committer' line");
     const committer = this.#ident(committerText);
     const encoding = this.#optionalLine("encoding ");
     const message = toByteString(this.data());
@@ -486,7 +494,7 @@ class Importer {
     }
     if (line.startsWith("get-mark :")) {
       const id = this.marks.get(Number(line.slice(10)));
-      cli.out(`${id ?? die("unknown mark")}\n`);
+      cli.out(`${id ?? die("The stream has not defined this mark")}\n`);
       cli.flush();
       return true;
     }
@@ -516,16 +524,17 @@ class Importer {
   tag(name: ByteString): void {
     const mark = this.#mark();
     const from = this.#optionalLine("from ");
-    if (from === undefined) die(`expected 'from' command, got '${this.input.line() ?? ""}'`);
+    if (from === undefined) die(`Expected a 'from' line, but read '${this.input.line() ?? ""}'`);
     const object = from.startsWith(":")
       ? this.#object(from)
       : this.branches.get(from)?.tip ?? this.cli.tryRevision(from) ??
-        die(`invalid ref name or SHA1 expression: ${from}`);
+        die(`'${from}' names no branch, mark or commit`);
     this.#optionalLine("original-oid ");
     const taggerText = this.#optionalLine("tagger ");
     const tagger = taggerText === undefined ? undefined : this.#ident(taggerText);
     const message = toByteString(this.data());
-    const type = this.#store.describe(object)?.type ?? die(`not a valid object: ${object}`);
+    const type = this.#store.describe(object)?.type ??
+      die(`Cannot find an object named '${object}'`);
     const id = this.#store.write(
       "tag",
       formatTag({ object, type, tag: name, tagger: tagger ?? "", message }),
@@ -557,7 +566,10 @@ class Importer {
     else if (text === "force") this.force = true;
     else if (text.startsWith("date-format=")) this.dateFormat = text.slice(12);
     else if (/^(ex|im)port-marks/.test(text) && !this.allowsFiles) {
-      die(`feature '${text.split("=")[0]}' forbidden in input without --allow-unsafe-features`);
+      die(
+        `The stream asks for '${text.split("=")[0]}', which touches files; pass ` +
+          "--allow-unsafe-features if you trust it",
+      );
     } else if (text.startsWith("export-marks=")) this.exportMarks = text.slice(13);
     else if (text.startsWith("import-marks=") || text.startsWith("import-marks-if-exists=")) {
       this.isReadingMarks = true;
@@ -566,20 +578,20 @@ class Importer {
     } else if (
       !["cat-blob", "ls", "get-mark", "notes", "relative-marks", "no-relative-marks"].includes(text)
     ) {
-      die(`This version of fast-import does not support feature ${text}.`);
+      die(`The stream asks for the unknown feature '${text}'`);
     }
   }
 
   readMarks(file: ByteString, must: boolean): void {
     const text = readTextIfAny(this.cli.fileArgument(file));
     if (text === undefined) {
-      if (must) die(`cannot read '${file}': No such file or directory`);
+      if (must) die(`Cannot read '${file}': the file is missing`);
       return;
     }
     for (const line of text.split("\n")) {
       if (line === "") continue;
       const match = /^:(\d+) ([0-9a-f]{40}(?:[0-9a-f]{24})?)$/.exec(line);
-      if (match === null) die(`corrupt mark line: ${line}`);
+      if (match === null) die(`The file of marks has a malformed line: ${line}`);
       this.marks.set(Number(match[1]), match[2]!);
     }
   }
@@ -605,13 +617,13 @@ class Importer {
       else if (line.startsWith("alias")) {
         const mark = this.#mark();
         const to = this.#optionalLine("to ");
-        this.#setMark(mark, this.#commitish(to ?? die("Expected 'to' command")));
+        this.#setMark(mark, this.#commitish(to ?? die("An alias needs a 'to' line")));
       } else if (line === "done") {
         this.done = true;
         break;
-      } else if (!this.#query(line)) die(`Unsupported command: ${line}`);
+      } else if (!this.#query(line)) die(`There is no command '${line}'`);
     }
-    if (this.needsDone && !this.done) die("stream ends early");
+    if (this.needsDone && !this.done) die("The stream ends without 'done'");
   }
 
   /** Writes refs and marks. Returns whether a branch was refused. */
@@ -631,7 +643,10 @@ class Importer {
         const forward = this.#store.describe(before)?.type === "commit" &&
           this.#store.describe(tip)?.type === "commit" && isAncestor(this.#store, before, tip);
         if (!forward) {
-          cli.warn(`Not updating ${name} (new tip ${tip} does not contain ${before})`);
+          cli.warn(
+            `Leaving ${name} at ${before}, which is not an ancestor of ${tip}; pass --force to ` +
+              "move it",
+          );
           failed = true;
           continue;
         }
@@ -663,7 +678,7 @@ export function run(cli: Cli, args: ByteString[]): number {
     cli,
     args,
     "force .quiet .stats date-format= done export-marks= import-marks= import-marks-if-exists= relative-marks ^cat-blob-fd= ^export-pack-edges= .max-pack-size= .big-file-threshold= .depth= .active-branches= allow-unsafe-features ^rewrite-submodules-from* ^rewrite-submodules-to*",
-    "git fast-import [--date-format=<f>] [--max-pack-size=<n>] [--big-file-threshold=<n>] [--depth=<n>] [--active-branches=<n>] [--export-marks=<marks.file>]",
+    "git fast-import [options] < STREAM",
   );
   const run = new Importer(cli);
   run.force = o.flag("force");

@@ -9,8 +9,8 @@ import { type FetchOptions, fetchRefs } from "../verbs/fetch.ts";
 import type { Cli } from "./_cli.ts";
 import { type Options, parseOptions } from "./_options.ts";
 
-const USAGE =
-  "git fetch [<options>] [<repository> [<refspec>...]]\n   or: git fetch [<options>] <group>\n   or: git fetch --multiple [<options>] [(<repository> | <group>)...]\n   or: git fetch --all [<options>]";
+const USAGE = "git fetch [options] [REMOTE [REFSPEC...]]\n" +
+  "       git fetch [options] (GROUP | --all | --multiple REMOTE...)";
 
 const SPECS =
   "v,verbose+ q,quiet all set-upstream a,append atomic upload-pack= f,force m,multiple t,tags n .j,jobs= prefetch p,prune P,prune-tags recurse-submodules? submodule-prefix= recurse-submodules-default= dry-run ^porcelain write-fetch-head k,keep u,update-head-ok progress depth= shallow-since= shallow-exclude* deepen= unshallow refetch update-shallow refmap* o,server-option* &4,ipv4 &6,ipv6 negotiation-tip* negotiate-only filter= auto-maintenance auto-gc show-forced-updates write-commit-graph stdin";

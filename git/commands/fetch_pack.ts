@@ -13,8 +13,7 @@ import { parseOptions, usageError } from "./_options.ts";
 
 /** `git fetch-pack` */
 export async function run(cli: Cli, args: ByteString[]): Promise<number> {
-  const usage =
-    "git fetch-pack [--all] [--stdin] [--quiet | -q] [--keep | -k] [--thin] [--include-tag] [--upload-pack=<git-upload-pack>] [--depth=<n>] [--no-progress] [--diag-url] [-v] [<host>:]<directory> [<refs>...]";
+  const usage = "git fetch-pack [options] REPOSITORY [REF...]";
   const o = parseOptions(
     cli,
     args,
@@ -39,7 +38,7 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
         const found = refs.find((ref) => ref.name === name) ?? findAbbreviated(refs, name) ??
           (/^[0-9a-f]{40}([0-9a-f]{24})?$/.test(name) ? { name, id: name } : undefined);
         if (found === undefined) {
-          cli.err(`error: no such remote ref ${name}\n`);
+          cli.err(`error: The remote has no ref named ${name}\n`);
           code = 1;
           return [];
         }
@@ -47,7 +46,7 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
       });
     if (wanted.length === 0) {
       await session.close();
-      if (names.length === 0) die("no matching remote head");
+      if (names.length === 0) die("The remote has none of these refs");
       return 1;
     }
     const result = await session.fetch(repo, {

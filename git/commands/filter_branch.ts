@@ -204,12 +204,11 @@ function rewriteRef(
     updates.push({ name, oldId, newId, message: "filter-branch: rewrite" });
   } else if (!o.given("tag-name-filter")) {
     cli.err(
-      "WARNING: You said to rewrite tagged commits, but not the corresponding tag.\n" +
-        "WARNING: Perhaps use '--tag-name-filter cat' to rewrite the tag.\n",
+      "Tags still point to the old commits. To move them too, pass --tag-name-filter cat.\n",
     );
   }
   refs.transaction(updates);
-  cli.out(`Ref '${name}' was ${newId === zero ? "deleted" : "rewritten"}\n`);
+  cli.out(`The ref '${name}' is ${newId === zero ? "deleted" : "rewritten"}\n`);
 }
 
 /** `git filter-branch` */
@@ -225,7 +224,7 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
   if (!repo.bare) requireClean(cli, "rewrite branches", 1);
   const backups = `${normalisePath(o.text("original") ?? "refs/original")}/`;
   if (refs.list(backups).length > 0 && !o.flag("force")) {
-    die(`A previous backup already exists in ${backups}\nForce overwriting the backup with -f`, 1);
+    die(`${backups} holds the backup of an earlier run; pass -f to replace it`, 1);
   }
   refs.transaction(refs.list(backups).map(({ name }) => ({ name, newId: zero })));
   const revs = parseRevs(cli, o.rest.length === 0 ? ["HEAD"] : o.rest);
@@ -237,7 +236,7 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
       refs.resolve(name)!.target
     ),
   );
-  if (names.size === 0) die("You must specify a ref to rewrite.", 1);
+  if (names.size === 0) die("Name a branch to rewrite", 1);
   using directory = temporaryDirectory();
   const rewriter = new Rewriter(cli, o, directory.path);
   for (

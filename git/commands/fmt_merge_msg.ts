@@ -21,7 +21,7 @@ export function run(cli: Cli, args: ByteString[]): number {
     cli,
     args,
     "summary,log? m,message= F,file= into-name=",
-    "git fmt-merge-msg [-m <message>] [--log[=<n>] | --no-log] [--file <file>]",
+    "git fmt-merge-msg [options] < FETCH_HEAD",
   );
   const heads = fetchedHeads(cli, cli.readArgument(o.text("file") ?? "-"));
   if (heads.length === 0) return 0;

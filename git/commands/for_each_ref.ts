@@ -13,14 +13,16 @@ import { expandRefFormat, FILTER_SPEC, filterRows, type RefRow, sortRows } from 
 
 /** `git for-each-ref` */
 export function run(cli: Cli, args: ByteString[]): number {
-  const usage = "git for-each-ref [<options>] [<pattern>]";
+  const usage = "git for-each-ref [options] [PATTERN...]";
   const o = parseOptions(cli, args, `s,shell p,perl python tcl ${FILTER_SPEC}`, usage);
   const { repo } = cli;
   const quoting = ["shell", "perl", "python", "tcl"].filter((name) => o.flag(name));
-  if (quoting.length > 1) throw usageError("error: more than one quoting style?", usage);
+  if (quoting.length > 1) {
+    throw usageError("error: Choose only one of --shell, --perl, --python and --tcl", usage);
+  }
   const count = o.text("count");
   if (count !== undefined && !(Number(count) >= 0)) {
-    throw usageError(`error: invalid --count argument: \`${count}'`, usage);
+    throw usageError(`error: --count must be zero or more, not ${count}`, usage);
   }
   const quote = (text: ByteString): ByteString => {
     switch (quoting[0]) {
@@ -52,10 +54,9 @@ export function run(cli: Cli, args: ByteString[]): number {
     ) continue;
     if (ref.broken) {
       cli.warn(
-        /^0+$/.test(ref.id) && ref.symbolic === undefined
-          ? `ignoring broken ref ${ref.name}`
-          : `ignoring ${ref.symbolic === undefined ? "broken" : "dangling symref"} ref ${ref.name}`
-            .replace("dangling symref ref", "dangling symref"),
+        ref.symbolic === undefined
+          ? `Skipping ${ref.name}, which is damaged`
+          : `Skipping ${ref.name}, which points to a missing ref`,
       );
       continue;
     }
@@ -67,9 +68,11 @@ export function run(cli: Cli, args: ByteString[]): number {
   if (count !== undefined && Number(count) > 0) rows = rows.slice(0, Number(count));
   const format = o.text("format") ?? "%(objectname) %(objecttype)\t%(refname)";
   const [unclosed] = /%\([^)]*$/.exec(format.replaceAll("%%", "")) ?? [];
-  if (unclosed !== undefined) throw usageError(`error: malformed format string ${unclosed}`, usage);
+  if (unclosed !== undefined) {
+    throw usageError(`error: The format lacks a ')' after ${unclosed}`, usage);
+  }
   if (quoting[0] !== undefined && quoting[0] !== "perl" && /%\(\*?raw\)/.test(format)) {
-    die(`--format=${format} cannot be used with --python, --shell, --tcl`);
+    die(`Cannot quote the raw bytes of --format=${format} for a shell, Python or Tcl`);
   }
   const color = o.order.findLast(([key]) => key === "color")?.[1];
   const colored = color === true || color === "always" ||

@@ -16,11 +16,15 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
     cli,
     args,
     "config=",
-    "git for-each-repo --config=<config> [--] <arguments>",
+    "git for-each-repo --config=KEY [--] COMMAND...",
     { stopAtArgument: true },
   );
   for (
-    const path of cli.config.all(canonicalKey(o.text("config") ?? die("missing --config=<config>")))
+    const path of cli.config.all(
+      canonicalKey(
+        o.text("config") ?? die("Name the setting that lists the repositories with --config"),
+      ),
+    )
   ) await mustRun(cli, o.rest, { at: expandHome(path, cli.env.get("HOME")) });
   return 0;
 }

@@ -176,7 +176,7 @@ function parsePatchOptions(cli: Cli, args: readonly ByteString[]): [PatchOptions
   const self = (): Signature => parseSignature(cli.ident("committer"));
   const rest = PATCH_OPTIONS(cli, o, args);
   if (o.stdout && o.directory !== undefined) {
-    die("options '--stdout' and '--output-directory' cannot be used together");
+    die("Cannot combine --stdout with --output-directory");
   }
   o.directory ??= config.get("format.outputdirectory");
   o.headers = o.headers.replace(/^(to|cc): (.*)\n/gim, (_, name: string, address) => {
@@ -219,11 +219,11 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
   const { diff, rest: logArguments } = parseDiffOptions(cli, revs.rest);
   const settings = parseLogOptions(cli, logArguments);
   if (settings.rest.length > 0) {
-    throw new Exit(128, `fatal: unrecognized argument: ${settings.rest[0]}\n`);
+    throw new Exit(128, `fatal: Unknown argument ${settings.rest[0]}\n`);
   }
-  if (diff.nameOnly) die("--name-only does not make sense");
-  if (diff.nameStatus) die("--name-status does not make sense");
-  if (diff.check) die("--check does not make sense");
+  if (diff.nameOnly) die("Cannot use --name-only: a mail needs the whole patch");
+  if (diff.nameStatus) die("Cannot use --name-status: a mail needs the whole patch");
+  if (diff.check) die("Cannot use --check: a mail needs the whole patch");
   const store = cli.repo.objects;
   const pathspec = revs.paths.length > 0 ? makePathspec(cli, revs.paths) : undefined;
   const commits = chooseCommits(cli, o, revs, settings, pathspec);
@@ -251,7 +251,7 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
     Object.assign(settings, { showNotes, notesRefs, defaultNotes });
   }
   if (o.keepSubject && o.numbered === true) {
-    throw new Exit(128, "fatal: options '-n' and '-k' cannot be used together\n");
+    throw new Exit(128, "fatal: Cannot combine -n with -k\n");
   }
   const fileName = (nr: number, subject: ByteString): ByteString => {
     const version = o.reroll === "" ? "" : `${sanitised(`v${o.reroll}`)}-`;
@@ -410,11 +410,11 @@ async function describeBase(cli: Cli, name: ByteString, series: ObjectId[]): Pro
   const store = cli.repo.objects;
   const base = name === "auto"
     ? upstreamBase(cli, series)
-    : cli.tryCommit(name) ?? die(`unknown commit ${name}`);
+    : cli.tryCommit(name) ?? die(`Cannot find a commit named '${name}'`);
   if (!series.every((id) => isAncestor(store, base, id))) {
-    die("base commit should be the ancestor of revision list");
+    die("The commits to send do not descend from the base");
   }
-  if (series.includes(base)) die("base commit shouldn't be in revision list");
+  if (series.includes(base)) die("The base must be older than all commits to send");
 
   let text = `\nbase-commit: ${base}\n`;
   const walk = walkCommits(store, {
@@ -448,9 +448,12 @@ function asHashed(patch: ByteString): ByteString {
 
 function upstreamBase(cli: Cli, series: ObjectId[]): ObjectId {
   const upstream = unlessFailing(() => cli.tryCommit("@{upstream}")) ??
-    die("failed to get upstream; set one, or name the base with --base=<commit>");
+    die("The branch has no upstream; name the base with --base=COMMIT");
   const bases = mergeBases(cli.repo.objects, upstream, series);
-  return bases.length === 1 ? bases[0]! : die("could not find exact merge base");
+  return bases.length === 1 ? bases[0]! : die(
+    "The branch and its upstream have no single common ancestor; name the base with " +
+      "--base=COMMIT",
+  );
 }
 
 /** The commits to write, newest first. */

@@ -247,7 +247,10 @@ class Fsck {
     if (known === 0) table.setType(number, type);
     else if (known !== type && type !== 0) {
       this.#hasMismatch = true;
-      this.#err(`error: object ${table.id(number)} is a ${TYPES[known]}, not a ${TYPES[type]}`);
+      this.#err(
+        `error: Object ${table.id(number)} is used as a ${TYPES[type]}, but it is a ` +
+          `${TYPES[known]}`,
+      );
       return false;
     }
     table.mark(number, this.#isPromised ? USED | PROMISED : USED);
@@ -264,7 +267,7 @@ class Fsck {
     const known = table.type(number);
     if (known !== 0 && known !== code) {
       this.#hasMismatch = true;
-      this.#err(`error: object ${id} is a ${TYPES[known]}, not a ${type}`);
+      this.#err(`error: Object ${id} is used as a ${type}, but it is a ${TYPES[known]}`);
       return false;
     }
     table.setType(number, code);
@@ -277,18 +280,18 @@ class Fsck {
         const parents = shallowCommits(this.#cli.repo.objects).has(id) ? [] : commit.parents;
         isRoot = parents.length === 0;
         if (!this.#use(fromHex(commit.tree), 0, 2)) {
-          this.#err(`error: bad tree pointer ${commit.tree} in commit ${id}`);
+          this.#err(`error: Commit ${id} names ${commit.tree} as its tree, which is not one`);
           return false;
         }
         for (const parent of parents) {
           if (this.#use(fromHex(parent), 0, 1)) continue;
-          this.#err(`error: bad parent ${parent} in commit ${id}`);
+          this.#err(`error: Commit ${id} names ${parent} as a parent, which is not a commit`);
           return false;
         }
       } else if (type === "tag") {
         const tag = parseTag(data, algorithm);
         if (!this.#use(fromHex(tag.object), 0, TYPES.indexOf(tag.type))) {
-          this.#err(`error: bad tag pointer to ${tag.object} in ${id}`);
+          this.#err(`error: Tag ${id} gives the wrong type for ${tag.object}`);
           return false;
         }
         tagName = tag.tag;
@@ -309,7 +312,7 @@ class Fsck {
         this.#err(`error: ${treeDamage(data, algorithm.rawSize)}`);
       }
     }
-    if (isBroken) this.#objectError(type, id, "broken links");
+    if (isBroken) this.#objectError(type, id, "it refers to objects that cannot be used");
     let isBad = false;
     for (const { id: name, severity, message } of this.#checker.check(id, type, data)) {
       if (name === "badTree") this.#err(`error: ${treeDamage(data, algorithm.rawSize)}`);
@@ -339,7 +342,9 @@ class Fsck {
         const path = `${shown}/${first}/${name}`;
         const id = first + name;
         if (id.length !== algorithm.hexSize || !/^[0-9a-f]+$/.test(id)) {
-          if (!name.startsWith("tmp_obj_")) this.#err(`bad sha1 file: ${path}`);
+          if (!name.startsWith("tmp_obj_")) {
+            this.#err(`Found a file that is not named like an object: ${path}`);
+          }
           continue;
         }
         const packed = readFileIfAny(`${directory}/${first}/${name}`);
@@ -351,9 +356,9 @@ class Fsck {
   #readLooseObject(id: ObjectId, path: ByteString, packed: Uint8Array): void {
     const { algorithm } = this.#cli.repo;
     if (packed.length === 0) {
-      this.#err(`error: object file ${path} is empty`);
-      this.#err(`error: unable to mmap ${path}: No such file or directory`);
-      this.#error(`${id}: object corrupt or missing: ${path}`, ERROR_OBJECT);
+      this.#err(`error: The file ${path} has no content`);
+      this.#err(`error: Cannot read ${path}: the file is missing`);
+      this.#error(`Cannot read object ${id} from ${path}`, ERROR_OBJECT);
       return;
     }
     let object: { type: ByteString; data: Uint8Array };
@@ -361,21 +366,22 @@ class Fsck {
       object = decodeAnyLoose(packed, id);
     } catch (error) {
       if (!(error instanceof GitError)) throw error;
-      for (const line of looseDamage(error, id, path)) this.#err(`error: ${line}`);
-      this.#error(`${id}: object corrupt or missing: ${path}`, ERROR_OBJECT);
+      const cause = error.cause instanceof Error ? ` (${error.cause.message})` : "";
+      this.#err(`error: ${error.message}${cause}`);
+      this.#error(`Cannot read object ${id} from ${path}`, ERROR_OBJECT);
       return;
     }
     const { type, data } = object;
     const actual = hashObject(algorithm, type, data);
     if (actual !== id) {
-      this.#error(`${actual}: hash-path mismatch, found at: ${path}`, ERROR_OBJECT);
+      this.#error(`The file ${path} holds another object, ${actual}`, ERROR_OBJECT);
     }
     if (!isObjectType(type)) {
-      this.#error(`${actual}: object is of unknown type '${type}': ${path}`, ERROR_OBJECT);
+      this.#error(`Object ${actual} in ${path} has the unknown type '${type}'`, ERROR_OBJECT);
       return;
     }
     if (actual === id && !this.#take(id, type, data)) {
-      this.#error(`${id}: object could not be parsed: ${path}`, ERROR_OBJECT);
+      this.#error(`Object ${id} in ${path} is malformed`, ERROR_OBJECT);
     }
   }
 
@@ -386,7 +392,7 @@ class Fsck {
     const take = (id: ObjectId, type: ObjectType, data: Uint8Array, number: number): void => {
       const place = this.#waiting = { number, lines: [] };
       if (!this.#take(id, type, data)) {
-        this.#error(`${id}: object corrupt or missing`, ERROR_PACK | ERROR_OBJECT);
+        this.#error(`Object ${id} is missing or damaged`, ERROR_PACK | ERROR_OBJECT);
       }
       this.#waiting = undefined;
       if (place.lines.length > 0) told.push(place);
@@ -436,11 +442,11 @@ class Fsck {
     const name = `${shown}.pack`;
     try {
       if (!pack.index.verify()) {
-        this.#error(`Packfile index for ${name} hash mismatch`, ERROR_PACK);
+        this.#error(`The index of ${name} fails its checksum`, ERROR_PACK);
       }
     } catch (error) {
       if (!(error instanceof GitError)) throw error;
-      return this.#error(`packfile ${name} index not opened`, ERROR_PACK);
+      return this.#error(`Cannot read the index of ${name}`, ERROR_PACK);
     }
     const { index } = pack;
     let file: Pack["file"];
@@ -448,7 +454,7 @@ class Fsck {
       file = pack.file;
     } catch (error) {
       if (!(error instanceof GitError) && !(error instanceof Deno.errors.NotFound)) throw error;
-      return this.#error(`packfile ${name} cannot be accessed`, ERROR_PACK);
+      return this.#error(`Cannot read the pack ${name}`, ERROR_PACK);
     }
     const end = file.size - raw;
     const hasher = algorithm.create(1 << 20);
@@ -457,10 +463,10 @@ class Fsck {
     }
     const trailer = toHex(file.source.read(end, raw));
     if (toHex(hasher.digest()) !== trailer) {
-      this.#error(`${name} pack checksum mismatch`, ERROR_PACK);
+      this.#error(`The pack ${name} fails its checksum`, ERROR_PACK);
     }
     if (toHex(index.packChecksum()) !== trailer) {
-      this.#error(`${name} pack checksum does not match its index`, ERROR_PACK);
+      this.#error(`The index of ${name} was made for another pack`, ERROR_PACK);
     }
     const offsets = index.offsets();
     reverseIndex(offsets).forEach((at, number) => {
@@ -471,12 +477,12 @@ class Fsck {
           return offset >= 0 ? offset : objects.read(base);
         });
         if (hashObject(algorithm, object.type, object.data) !== id) {
-          this.#error(`packed ${id} from ${name} is corrupt`, ERROR_PACK);
+          this.#error(`Object ${id} in ${name} is damaged`, ERROR_PACK);
         } else take(id, object.type, object.data, number);
       } catch (error) {
         if (!(error instanceof GitError)) throw error;
         this.#err(`error: ${error.message}`);
-        this.#error(`cannot unpack ${id} from ${name} at offset ${offsets[at]}`, ERROR_PACK);
+        this.#error(`Cannot decompress object ${id} at byte ${offsets[at]} of ${name}`, ERROR_PACK);
       }
     });
   }
@@ -548,9 +554,9 @@ class Fsck {
   addNamed(text: ByteString): void {
     const id = this.#cli.tryRevision(text);
     if (id === undefined) {
-      this.#error(`invalid parameter: expected sha1, got '${text}'`, ERROR_OBJECT);
+      this.#error(`Cannot find an object named '${text}'`, ERROR_OBJECT);
     } else if (this.#root(id) >= 0) this.#name(id, text);
-    else if (!this.#isPromisedObject(id)) this.#error(`${id}: object missing`, ERROR_OBJECT);
+    else if (!this.#isPromisedObject(id)) this.#error(`Object ${id} is missing`, ERROR_OBJECT);
   }
 
   #isUnreadPacked(id: ObjectId): boolean {
@@ -562,11 +568,11 @@ class Fsck {
     if (number < 0) {
       // Without `--full`, packed objects are not read, and are taken to be there.
       if (this.#isPromisedObject(id) || this.#isUnreadPacked(id)) this.#roots++;
-      else this.#error(`${name}: invalid sha1 pointer ${id}`, ERROR_REACHABLE);
+      else this.#error(`${name} points to ${id}, which is missing`, ERROR_REACHABLE);
       return;
     }
     if (name.startsWith("refs/heads/") && this.#typeName(number) !== "commit") {
-      this.#error(`${name}: not a commit`, ERROR_REFS);
+      this.#error(`The branch ${name} points to something other than a commit`, ERROR_REFS);
     }
     this.#roots++;
     this.#name(id, name);
@@ -577,7 +583,7 @@ class Fsck {
     if (this.#root(id) >= 0) {
       if (time > 0) this.#name(id, `${name}@{${time}}`);
     } else if (!this.#isPromisedObject(id)) {
-      this.#error(`${name}: invalid reflog entry ${id}`, ERROR_REACHABLE);
+      this.#error(`The reflog of ${name} names ${id}, which is missing`, ERROR_REACHABLE);
     }
   }
 
@@ -604,7 +610,7 @@ class Fsck {
         }
       }
     }
-    if (this.#roots === 0) this.#err("notice: No default references");
+    if (this.#roots === 0) this.#err("notice: The repository has no refs to start from");
   }
 
   #addHead(name: ByteString, refs: FileRefStore): void {
@@ -613,7 +619,7 @@ class Fsck {
     const { zero } = this.#cli.repo.algorithm;
     if (value.kind === "symbolic") {
       if (!value.target.startsWith("refs/heads/")) {
-        this.#error(`${name} points to something strange (${value.target})`, ERROR_REFS);
+        this.#error(`${name} points to ${value.target}, which is not a branch`, ERROR_REFS);
         const id = refs.id("HEAD");
         if (id !== undefined && id !== zero) this.#addRef(name, id);
         return;
@@ -621,11 +627,12 @@ class Fsck {
       const id = refs.id("HEAD");
       if (id !== undefined) return this.#addRef(name, id);
       return this.#err(
-        `notice: ${name} points to an unborn branch (${value.target.slice("refs/heads/".length)})`,
+        `notice: ${name} is on the branch ${value.target.slice("refs/heads/".length)}, which ` +
+          "has no commits",
       );
     }
     if (value.id === zero) {
-      return this.#error(`${name}: detached HEAD points at nothing`, ERROR_REFS);
+      return this.#error(`${name} is detached, but holds no commit`, ERROR_REFS);
     }
     this.#addRef(name, value.id);
   }
@@ -649,12 +656,12 @@ class Fsck {
         const number = this.#root(tree.id);
         if (number < 0) {
           if (this.#isUnreadPacked(tree.id)) return;
-          this.#error(`${tree.id}: invalid sha1 pointer in cache-tree`, ERROR_REFS);
+          this.#error(`The index caches the tree ${tree.id}, which is missing`, ERROR_REFS);
           return;
         }
         this.#name(tree.id, ":");
         const type = this.#typeName(number);
-        if (type !== "tree") this.#objectError(type, tree.id, "non-tree in cache-tree");
+        if (type !== "tree") this.#objectError(type, tree.id, "the index caches it as a tree");
       }
       for (const child of tree.children.values()) visit(child);
     };
@@ -664,7 +671,10 @@ class Fsck {
         if ((mode & 0o170000) !== 0o100000) return;
         const id = undo.ids[i]!;
         if (this.#root(id) >= 0) this.#name(id, `:(${i}):${path}`);
-        else this.#error(`${id}: invalid sha1 pointer in resolve-undo`, ERROR_REFS);
+        else {this.#error(
+            `The index remembers ${id} from a conflict, but the object is missing`,
+            ERROR_REFS,
+          );}
       });
     }
   }
@@ -675,7 +685,7 @@ class Fsck {
     const number = table.add(fromHex(id));
     if (table.type(number) === 0) table.setType(number, type);
     else if (type !== 0 && table.type(number) !== type) {
-      this.#objectError(this.#typeName(from), table.id(from), "wrong object type in link");
+      this.#objectError(this.#typeName(from), table.id(from), "it is referred to as another type");
     }
     if (table.has(number, REACHABLE)) return;
     table.mark(number, REACHABLE);
@@ -702,12 +712,16 @@ class Fsck {
     try {
       if (table.type(number) === 0) {
         const type = objects.describe(id)?.type;
-        if (type === undefined) throw new GitError("corrupt", `unable to read ${id}`);
+        if (type === undefined) {
+          throw new GitError("corrupt", `Cannot pack ${id}: the object is missing or damaged`);
+        }
         table.setType(number, TYPES.indexOf(type));
         if (type === "blob") return;
       }
       const object = objects.read(id);
-      if (object === undefined) throw new GitError("corrupt", `unable to read ${id}`);
+      if (object === undefined) {
+        throw new GitError("corrupt", `Cannot pack ${id}: the object is missing or damaged`);
+      }
       if (object.type === "commit") {
         const commit = parseCommit(object.data, algorithm);
         if (name !== undefined) this.#name(commit.tree, `${name}:`);
@@ -824,17 +838,17 @@ function parentName(name: ByteString, index: number): ByteString {
 function treeDamage(data: Uint8Array, rawSize: number): string {
   for (let at = 0; at < data.length;) {
     if (data.length - at < rawSize + 3 || data[data.length - rawSize - 1] !== 0) {
-      return "too-short tree object";
+      return "A tree ends in the middle of an entry";
     }
     const space = data.indexOf(0x20, at);
     const mode = space < 0 ? "" : toByteString(data, at, space);
-    if (!/^[0-7]+$/.test(mode)) return "malformed mode in tree entry";
-    if (data[space + 1] === 0) return "empty filename in tree entry";
+    if (!/^[0-7]+$/.test(mode)) return "A tree has an entry whose mode is not an octal number";
+    if (data[space + 1] === 0) return "A tree has an entry without a name";
     const nul = data.indexOf(0, space);
-    if (nul < 0 || nul + 1 + rawSize > data.length) return "too-short tree file";
+    if (nul < 0 || nul + 1 + rawSize > data.length) return "A tree ends in the middle of an entry";
     at = nul + 1 + rawSize;
   }
-  return "too-short tree file";
+  return "A tree ends in the middle of an entry";
 }
 
 /** Reads a loose object, of a type that nobody knows too. */
@@ -842,24 +856,10 @@ function decodeAnyLoose(packed: Uint8Array, id: ObjectId): { type: ByteString; d
   try {
     return decodeLoose(packed, id);
   } catch (error) {
-    if (!(error instanceof GitError) || !error.message.includes("too long")) throw error;
+    // The name of an unknown type may be too long for the usual header.
+    if (!(error instanceof GitError)) throw error;
     return decodeLoose(packed, id, true);
   }
-}
-
-/** Describes the problems of a loose object, in Git's words. */
-function looseDamage(error: GitError, id: ObjectId, path: ByteString): ByteString[] {
-  const cause = error.cause instanceof Error ? error.cause.message : "";
-  const inflate = /^inflate: (.*)$/.exec(cause)?.[1];
-  const reason = inflate === undefined ? [] : [`inflate: data stream error (${inflate})`];
-  if (error.message.startsWith("unable to unpack") && error.message.endsWith("header")) {
-    return [...reason, `unable to unpack header of ${path}`];
-  }
-  if (error.message.includes("header")) return [`unable to parse header of ${path}`];
-  if (error.message.startsWith("garbage")) {
-    return [error.message, `unable to unpack contents of ${path}`];
-  }
-  return [...reason, `corrupt loose object '${id}'`, `unable to unpack contents of ${path}`];
 }
 
 /** How Git names a directory: from where it works, if that is above. */
@@ -881,7 +881,7 @@ export function run(cli: Cli, args: ByteString[]): number {
     cli,
     args,
     ".v,verbose unreachable dangling tags root cache reflogs full connectivity-only strict lost-found .progress name-objects",
-    "git fsck [--tags] [--root] [--unreachable] [--cache] [--no-reflogs]\n                [--[no-]full] [--strict] [--verbose] [--lost-found]\n                [--[no-]dangling] [--[no-]progress] [--connectivity-only]\n                [--[no-]name-objects] [<object>...]",
+    "git fsck [options] [OBJECT...]",
   );
   const { repo } = cli;
   const { objects } = repo;

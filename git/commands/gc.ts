@@ -45,7 +45,7 @@ function takeTurn(path: ByteString, isForced: boolean): void {
     file = Deno.openSync(nativePath(lock), { write: true, createNew: true });
   } catch (error) {
     if (!(error instanceof Deno.errors.AlreadyExists)) throw error;
-    throw new Exit(128, `fatal: gc is already running (remove ${lock} if it is not)\n`);
+    throw new Exit(128, `fatal: Another gc holds ${lock}; remove that file if none is running\n`);
   }
   try {
     const match = /^(\d+) (\S+)$/.exec((readTextIfAny(path) ?? "").replace(/\0?\n?$/, ""));
@@ -55,7 +55,8 @@ function takeTurn(path: ByteString, isForced: boolean): void {
       if (where !== host || isAlive(Number(pid))) {
         throw new Exit(
           128,
-          `fatal: gc is already running on machine '${where}' pid ${pid} (use --force if not)\n`,
+          `fatal: Process ${pid} on '${where}' is running a gc; pass --force if it has ` +
+            "ended\n",
         );
       }
     }
@@ -81,7 +82,7 @@ function isAlive(pid: number): boolean {
 
 /** `git gc` */
 export async function run(cli: Cli, args: ByteString[]): Promise<number> {
-  const usage = "git gc [<options>]";
+  const usage = "git gc [options]";
   const o = parseOptions(
     cli,
     args,
@@ -95,7 +96,7 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
     if (!needsWork(cli)) return 0;
     if (!quiet) {
       cli.err(
-        'Auto packing the repository for optimum performance.\nSee "git help gc" for manual housekeeping.\n',
+        "Packing the repository's objects. Set gc.auto to 0 to turn this off.\n",
       );
     }
     if (cli.runHook("pre-auto-gc") !== 0) return 0;

@@ -10,7 +10,7 @@ import type { Cli } from "./_cli.ts";
 /** `git get-tar-commit-id` */
 export function run(cli: Cli): number {
   const data = cli.readStdin();
-  if (data.length < 1024) die("git get-tar-commit-id: EOF before reading tar header");
+  if (data.length < 1024) die("The input is too short to be a tar archive");
   if (data[156] !== 103) return 1;
   const text = toByteString(data, 512, 1024);
   const match = /^(\d+) comment=([0-9a-f]{40,64})\n/.exec(text);

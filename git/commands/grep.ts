@@ -27,7 +27,7 @@ import {
   type PatternType,
 } from "./_pattern.ts";
 
-const USAGE = "git grep [<options>] [-e] <pattern> [<rev>...] [[--] <path>...]";
+const USAGE = "git grep [options] PATTERN [REVISION...] [-- PATH...]";
 
 /** The test for a line: a pattern, or a combination of several. */
 type Test =
@@ -327,7 +327,7 @@ export function run(cli: Cli, args: ByteString[]): number {
   let { dashes } = o, noIndex = o.flag("no-index");
   if (!tokens.some((token) => "pattern" in token)) {
     const first = rest.shift();
-    if (first === undefined) throw new Exit(128, "fatal: no pattern given\n");
+    if (first === undefined) throw new Exit(128, "fatal: Give a pattern to search for\n");
     if (dashes > 0) dashes--;
     for (const line of first.split("\n")) tokens.push({ pattern: line });
   }
@@ -346,25 +346,26 @@ export function run(cli: Cli, args: ByteString[]): number {
       const name = rest[at]!;
       const id = unlessFailing(() => cli.tryRevision(name));
       if (id === undefined) {
-        if (dashes >= 0) die(`unable to resolve revision: ${name}`);
+        if (dashes >= 0) die(`Cannot find a revision named '${name}'`);
         break;
       }
       if (dashes < 0) refuseFileName(cli, name);
       trees.push({ id, name, commit: true });
     }
   }
-  if (trees.length > 0 && cached) die("both --cached and trees are given");
-  if (trees.length > 0 && untracked) die("--untracked not supported with --cached or trees");
+  if (trees.length > 0 && cached) die("Cannot combine --cached with a revision");
+  if (trees.length > 0 && untracked) die("Cannot combine --untracked with --cached or a revision");
   const recurse = !noIndex &&
     (o.toggle("recurse-submodules") ?? cli.config.bool("submodule.recurse", false));
-  if (recurse && untracked) die("--untracked not supported with --recurse-submodules");
+  if (recurse && untracked) die("Cannot combine --untracked with --recurse-submodules");
   const paths = rest.slice(at);
   if (dashes < 0 && repository !== undefined && trees.length === 0 || dashes < 0) {
     for (const path of paths) {
       if (path.startsWith(":") || /[*?[]/.test(path)) continue;
       if (lstat(cli.fileArgument(path)) === undefined) {
         die(
-          `ambiguous argument '${path}': unknown revision or path not in the working tree.\nUse '--' to separate paths from revisions, like this:\n'git <command> [<revision>...] -- [<file>...]'`,
+          `'${path}' is an unknown revision, and no file has that name\n` +
+            "If it is a path, put '--' before it.",
         );
       }
     }
@@ -416,7 +417,7 @@ export function run(cli: Cli, args: ByteString[]): number {
         continue;
       }
       const tree = peelTo(repository.objects, id, "tree");
-      if (tree === undefined) die(`unable to grep from object of type ${type}`);
+      if (tree === undefined) die(`Cannot search a ${type}`);
       found = grepAll(run, treeFiles(repository, tree, "", scope), `${name}:`) || found;
       if (found && s.quiet) return 0;
     }
@@ -508,33 +509,33 @@ function parseTests(
   const atom = (depth: number): Test => {
     if (depth > 200) die("expression is nested too deeply");
     const token = tokens[at++];
-    if (token === undefined) die("not a pattern expression");
+    if (token === undefined) die("Expected a pattern here; give it with -e");
     if ("pattern" in token) {
       const pattern = compilePattern(token.pattern, s.type, s.ignoreCase);
       patterns.push(pattern);
       return { kind: "pattern", pattern, index: patterns.length - 1 };
     }
     if (token.operator === "not") {
-      if (at >= tokens.length) die("--not not followed by pattern expression");
+      if (at >= tokens.length) die("--not needs a pattern after it");
       return { kind: "not", inner: atom(depth + 1) };
     }
     if (token.operator === "(") {
       const inner = or(depth + 1);
-      if (peek() !== ")") die("unmatched parenthesis");
+      if (peek() !== ")") die("The parentheses among the patterns are unbalanced");
       at++;
       return inner;
     }
     return die(
       token.operator === ")"
-        ? "unmatched parenthesis"
-        : `--${token.operator} not followed by pattern expression`,
+        ? "The parentheses among the patterns are unbalanced"
+        : `--${token.operator} needs a pattern after it`,
     );
   };
   const and = (depth: number): Test => {
     let left = atom(depth);
     while (peek() === "and") {
       at++;
-      if (at >= tokens.length) die("--and not followed by pattern expression");
+      if (at >= tokens.length) die("--and needs a pattern after it");
       left = { kind: "and", left, right: atom(depth) };
     }
     return left;
@@ -548,6 +549,6 @@ function parseTests(
     return left;
   };
   const test = or(0);
-  if (at < tokens.length) die("incomplete pattern expression: unmatched parenthesis");
+  if (at < tokens.length) die("The parentheses among the patterns are unbalanced");
   return test;
 }

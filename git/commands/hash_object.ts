@@ -18,8 +18,7 @@ const BIG_FILE = 16 * 1024 * 1024;
 
 /** `git hash-object` */
 export async function run(cli: Cli, args: ByteString[]): Promise<number> {
-  const usage =
-    "git hash-object [-t <type>] [-w] [--path=<file> | --no-filters]\n                       [--stdin [--literally]] [--] <file>...";
+  const usage = "git hash-object [options] (--stdin | --stdin-paths | FILE...)";
   const o = parseOptions(cli, args, "t= w stdin+ stdin-paths no-filters literally path=", usage);
   const type = o.text("t") ?? "blob";
   const write = o.flag("w");
@@ -28,16 +27,20 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
     throw usageError(`error: ${text}`, usage);
   };
   if (o.flag("stdin-paths")) {
-    if (o.flag("stdin")) conflict("Can't use --stdin-paths with --stdin");
-    if (o.rest.length > 0) conflict("Can't specify files with --stdin-paths");
-    if (o.given("path")) conflict("Can't use --stdin-paths with --path");
+    if (o.flag("stdin")) conflict("Cannot combine --stdin-paths with --stdin");
+    if (o.rest.length > 0) conflict("Cannot combine --stdin-paths with files");
+    if (o.given("path")) conflict("Cannot combine --stdin-paths with --path");
   } else {
-    if (o.count("stdin") > 1) conflict("Multiple --stdin arguments are not supported");
-    if (o.given("path") && o.flag("no-filters")) conflict("Can't use --path with --no-filters");
+    if (o.count("stdin") > 1) conflict("Standard input can be read only once");
+    if (o.given("path") && o.flag("no-filters")) {
+      conflict("Cannot combine --path with --no-filters");
+    }
   }
   const algorithm = repository?.algorithm ?? SHA1;
   const one = (data: Uint8Array, path: ByteString | undefined): void => {
-    if (!o.flag("literally") && !isObjectType(type)) die(`invalid object type "${type}"`);
+    if (!o.flag("literally") && !isObjectType(type)) {
+      die(`The type must be blob, tree, commit or tag, not '${type}'`);
+    }
     if (
       path !== undefined && !o.flag("no-filters") && repository !== undefined && type === "blob"
     ) {
@@ -84,8 +87,8 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
     if (data === undefined) {
       die(
         isDirectory(cli.fileArgument(name))
-          ? `could not open '${name}' for reading: Is a directory`
-          : `could not open '${name}' for reading: No such file or directory`,
+          ? `Cannot read '${name}': it is a folder`
+          : `Cannot read '${name}': the file is missing`,
       );
     }
     const path = o.text("path") ?? name;

@@ -9,7 +9,7 @@ import { parseOptions, subcommandError, usageError } from "./_options.ts";
 
 /** `git hook` */
 export function run(cli: Cli, [word, ...args]: ByteString[]): number {
-  const usage = "git hook run [--ignore-missing] <hook-name> [-- <hook-args>]";
+  const usage = "git hook run [--ignore-missing] HOOK [-- ARGUMENT...]";
   if (word !== "run") throw subcommandError(word, usage);
   const o = parseOptions(cli, args, "ignore-missing", usage);
   const [name, ...rest] = o.rest;
@@ -17,5 +17,5 @@ export function run(cli: Cli, [word, ...args]: ByteString[]): number {
     name === undefined || (rest.length > 0 && o.dashes < 0 && !args.includes("--end-of-options"))
   ) throw usageError("", usage);
   if (cli.hookPath(name) !== undefined) return cli.runHook(name, rest);
-  return o.flag("ignore-missing") ? 0 : cli.error(`cannot find a hook named ${name}`);
+  return o.flag("ignore-missing") ? 0 : cli.error(`The repository has no hook '${name}'`);
 }

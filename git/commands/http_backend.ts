@@ -19,10 +19,10 @@ export async function run(cli: Cli): Promise<number> {
     die("GIT_NAMESPACE is not supported by http-backend in this Git");
   }
   const variable = (name: string) => decodeText(cli.env.get(name) ?? "");
-  const method = variable("REQUEST_METHOD") || die("No REQUEST_METHOD from server");
+  const method = variable("REQUEST_METHOD") || die("The web server must set REQUEST_METHOD");
   const path = variable("PATH_INFO");
   const root = variable("GIT_PROJECT_ROOT") || variable("PATH_TRANSLATED").slice(0, -path.length) ||
-    die("No GIT_PROJECT_ROOT or PATH_TRANSLATED from server");
+    die("The web server must set GIT_PROJECT_ROOT or PATH_TRANSLATED");
   const host = createGitHost({
     root,
     authorize({ repository: name, write }) {

@@ -38,8 +38,7 @@ function completed(repository: Repository, data: Uint8Array): Uint8Array {
 /** `git index-pack` */
 export function run(cli: Cli, args: ByteString[]): number {
   cli.findRepository()?.objects.setReplacements(undefined);
-  const usage =
-    "git index-pack [-v] [-o <index-file>] [--keep | --keep=<msg>] [--[no-]rev-index] [--verify] [--strict] (<pack-file> | --stdin [--fix-thin] [<pack-file>])";
+  const usage = "git index-pack [options] (PACK | --stdin [PACK])";
   const o = parseOptions(
     cli,
     args,
@@ -53,14 +52,16 @@ export function run(cli: Cli, args: ByteString[]): number {
     ? new LinkChecker(algorithm)
     : undefined;
   const finishLinks = (): void => links?.finish((id) => repository?.objects.describe(id));
-  if (o.flag("fix-thin") && !o.flag("stdin")) die("the option '--fix-thin' requires '--stdin'");
+  if (o.flag("fix-thin") && !o.flag("stdin")) die("--fix-thin works only with --stdin");
   const name = o.rest[0];
   const maxSize = Number(o.text("max-input-size")) || Infinity;
   const checkSize = (size = 0): void => {
-    if (size > maxSize) die(`pack exceeds maximum allowed size (${maxSize} bytes)`);
+    if (size > maxSize) die(`The pack is larger than the limit of ${maxSize} bytes`);
   };
   if (o.flag("stdin") && name === undefined) {
-    if (repository === undefined) die("--stdin requires a git repository");
+    if (repository === undefined) {
+      die("Cannot use --stdin here: it needs a repository, or a name for the pack");
+    }
     const keep = o.values.get("keep");
     const collides = collisionCheck(repository.objects);
 
@@ -115,12 +116,12 @@ export function run(cli: Cli, args: ByteString[]): number {
     const target = o.text("o") === undefined
       ? (path.endsWith(".pack")
         ? path.replace(/\.pack$/, ".idx")
-        : die(`packfile name '${name}' does not end with '.pack'`))
+        : die(`The name of a pack must end in '.pack', unlike '${name}'`))
       : cli.fileArgument(o.text("o")!);
     if (o.flag("verify")) {
       const existing = readFileIfAny(target);
       if (existing === undefined || !equalBytes(existing, bytes)) {
-        die(`pack index of ${name} does not match`);
+        die(`The index of ${name} was made for another pack`);
       }
       return 0;
     }
@@ -161,10 +162,10 @@ function collisionCheck(
       known = store.read(id);
     } catch (error) {
       if (!(error instanceof GitError)) throw error;
-      die(`cannot read existing object info ${id}`);
+      die(`Cannot compare ${id} with the stored object, which is damaged`);
     }
     if (known === undefined || known.type !== type || !equalBytes(known.data, data)) {
-      die(`SHA1 COLLISION FOUND WITH ${id} !`);
+      die(`The pack has an object with the ID ${id}, but with other content than the stored one`);
     }
   };
 }

@@ -10,8 +10,7 @@ import { type Options, parseOptions, usageError } from "./_options.ts";
 
 /** `git init` */
 export function run(cli: Cli, args: ByteString[]): number {
-  const usage =
-    "git init [-q | --quiet] [--bare] [--template=<template-directory>]\n         [--separate-git-dir <git-dir>] [--object-format=<format>]\n         [-b <branch-name> | --initial-branch=<branch-name>]\n         [--shared[=<permissions>]] [<directory>]";
+  const usage = "git init [options] [FOLDER]";
   const o = parseOptions(
     cli,
     args,

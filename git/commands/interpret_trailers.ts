@@ -17,8 +17,7 @@ import { parseOptions, usageError } from "./_options.ts";
 
 /** `git interpret-trailers` */
 export function run(cli: Cli, args: ByteString[]): number {
-  const usage =
-    "git interpret-trailers [--in-place] [--trim-empty] [(--trailer <token>[(=|:)<value>])...] [--parse] [<file>...]";
+  const usage = "git interpret-trailers [options] [FILE...]";
   const o = parseOptions(
     cli,
     args,
@@ -35,15 +34,15 @@ export function run(cli: Cli, args: ByteString[]): number {
     } else if (["where", "if-exists", "if-missing"].includes(name)) {
       const key = name.replace("-", "") as keyof Policy;
       if (text !== undefined && !CHOICES[key].includes(text.toLowerCase())) {
-        throw usageError(`error: invalid value for --${name}`, usage);
+        throw usageError(`error: Cannot use this value of --${name}`, usage);
       }
       policy[key] = text;
     }
   }
   if (additions.length > 0 && (o.flag("only-input") || o.flag("parse"))) {
-    throw usageError("fatal: --trailer with --only-input does not make sense", usage);
+    throw usageError("fatal: Cannot combine --trailer with --only-input", usage);
   }
-  if (o.rest.length === 0 && o.flag("in-place")) die("no input file given for in-place editing");
+  if (o.rest.length === 0 && o.flag("in-place")) die("--in-place needs a file");
   for (const name of o.rest.length === 0 ? ["-"] : o.rest) {
     const text = interpretTrailers(cli, cli.readArgument(name), additions, {
       onlyTrailers: o.flag("only-trailers") || o.flag("parse"),

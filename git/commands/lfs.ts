@@ -109,7 +109,7 @@ function showStatus(cli: Cli): void {
     );
   }
   section("Objects to be committed", diffTreeIndex(repo, head, index, { cached: true }));
-  section("Objects not staged for commit", diffIndexWorktree(repo, index));
+  section("Changed, but not staged", diffIndexWorktree(repo, index));
 }
 
 /** Deletes the local copies of old versions that the remote has. */

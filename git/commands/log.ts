@@ -13,7 +13,7 @@ import { logSettings, needsDiff, showLog } from "./_show_log.ts";
 
 /** The commits that `--merge` looks at. */
 function mergeRange(cli: Cli): ByteString {
-  const other = cli.tryRevision("MERGE_HEAD") ?? die("--merge without MERGE_HEAD?");
+  const other = cli.tryRevision("MERGE_HEAD") ?? die("Cannot use --merge: no merge is in progress");
   return `HEAD...${other}`;
 }
 
@@ -32,12 +32,12 @@ export function run(cli: Cli, args: ByteString[]): number {
   const at = args.slice(0, dashes).indexOf("--merge");
   const { revs, settings, diff } = logSettings(cli, at < 0 ? args : args.with(at, mergeRange(cli)));
   if (at >= 0) revs.paths = conflictedPaths(cli, revs.paths);
-  if (settings.follow && revs.paths.length !== 1) die("--follow requires exactly one pathspec");
+  if (settings.follow && revs.paths.length !== 1) die("--follow works with one path only");
   if (namesNothing(revs)) {
     const head = cli.repo.head();
     if (head === undefined) {
       const branch = cli.repo.headBranch()?.replace(/^refs\/heads\//, "");
-      die(`your current branch '${branch}' does not have any commits yet`);
+      die(`The branch '${branch}' does not have any commits yet`);
     }
     revs.include.push({ id: head, name: "HEAD" });
   }

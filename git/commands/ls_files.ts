@@ -75,7 +75,7 @@ function printer(cli: Cli, o: Options): (tag: string, entry: IndexEntry) => void
     if (o.flag("deduplicate") && !tagged && !staged && last === entry.path) return;
     last = entry.path;
     const atom = (name: string) =>
-      Object.hasOwn(atoms, name) ? atoms[name]!(entry) : die(`bad ls-files format: %(${name})`);
+      Object.hasOwn(atoms, name) ? atoms[name]!(entry) : die(`There is no field %(${name})`);
     if (tagged) cli.out(`${o.flag("v") && entry.assumeValid ? tag.toLowerCase() : tag} `);
     if (staged && entry.mode !== 0) {
       cli.out(`${atom("objectmode")} ${atom("objectname")} ${entry.stage}\t`);
@@ -127,13 +127,14 @@ export function run(cli: Cli, args: ByteString[]): number {
     cli,
     args,
     "z t v f deduplicate c,cached d,deleted m,modified o,others i,ignored s,stage k,killed directory eol empty-directory u,unmerged resolve-undo x,exclude* X,exclude-from* exclude-per-directory= exclude-standard full-name recurse-submodules error-unmatch with-tree= abbrev? debug sparse format=",
-    "git ls-files [<options>] [<file>...]",
+    "git ls-files [options] [PATH...]",
   );
   const fixesFormat = ["stage", "others", "killed", "t", "resolve-undo", "deduplicate", "eol"];
   if (o.given("format") && fixesFormat.some((name) => o.flag(name))) {
     throw usageError(
-      "fatal: --format cannot be used with -s, -o, -k, -t, --resolve-undo, --deduplicate, --eol",
-      "git ls-files [<options>] [<file>...]",
+      "fatal: Cannot combine --format with another layout: -s, -t, -o, -k, --eol, " +
+        "--deduplicate or --resolve-undo",
+      "git ls-files [options] [PATH...]",
     );
   }
   const { repo } = cli;
@@ -144,7 +145,7 @@ export function run(cli: Cli, args: ByteString[]): number {
   const rules = excludeRules(cli, o, index);
   const print = printer(cli, o);
   if (o.flag("ignored") && !o.lastOf("others", "cached")) {
-    die("ls-files -i must be used with either -o or -c");
+    die("-i needs -c for tracked files or -o for untracked ones");
   }
   if (o.lastOf("others", "killed")) {
     const collapse = o.flag("directory"), ignored = o.flag("ignored");
@@ -192,6 +193,8 @@ export function run(cli: Cli, args: ByteString[]): number {
       mode !== 0 && pathspec.matches(path) && print("U", makeEntry(path, mode, ids[i]!, i + 1))
     );
   }
-  if (o.flag("error-unmatch")) refuseUnmatched(pathspec, "Did you forget to 'git add'?\n");
+  if (o.flag("error-unmatch")) {
+    refuseUnmatched(pathspec, "Only tracked files count here; 'git add' starts tracking a file.\n");
+  }
   return 0;
 }

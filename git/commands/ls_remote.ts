@@ -16,8 +16,7 @@ import { parseOptions } from "./_options.ts";
 
 /** `git ls-remote` */
 export async function run(cli: Cli, args: ByteString[]): Promise<number> {
-  const usage =
-    "git ls-remote [--heads] [--tags] [--refs] [--upload-pack=<exec>]\n              [-q | --quiet] [--exit-code] [--get-url] [--sort=<key>]\n              [--symref] [<repository> [<refs>...]]";
+  const usage = "git ls-remote [options] [REMOTE [PATTERN...]]";
   const o = parseOptions(
     cli,
     args,
@@ -34,12 +33,12 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
     name ??= defaultRemoteName(repository);
     const remote = readRemote(repository, name);
     if (given === undefined && !remote.configured) {
-      die("No remote configured to list refs from.");
+      die("There is no default remote; name one, or give a URL");
     }
     urls = remote.urls;
     program = remote.uploadPack;
   } else {
-    if (name === undefined) die("No remote configured to list refs from.");
+    if (name === undefined) die("There is no default remote; name one, or give a URL");
     urls = [rewriteUrl(cli.config, name) ?? name];
   }
   const url = urls[0]!;
@@ -103,7 +102,7 @@ function sortRefs(
   const key = keyText.replace(/^-/, "");
   const version = /^(?:version|v):refname$/.exec(key) !== null;
   if (!version && key !== "refname" && key !== "objectname") {
-    throw new Exit(128, `fatal: missing object for sort key '${key}'\n`);
+    throw new Exit(128, `fatal: Cannot sort by '${key}': it needs objects that were not fetched\n`);
   }
   const compare = (
     a: { id: ObjectId; name: ByteString },

@@ -14,8 +14,7 @@ import { parseOptions, refuseSeveralModes, usageError } from "./_options.ts";
 
 /** `git ls-tree` */
 export function run(cli: Cli, args: ByteString[]): number {
-  const usage =
-    "git ls-tree [-d] [-r] [-t] [-l] [-z]\n                   [--name-only] [--name-status] [--object-only] [--full-name] [--full-tree] [--abbrev[=<n>]] [--format=<format>] <tree-ish> [<path>...]";
+  const usage = "git ls-tree [options] TREE [PATH...]";
   const o = parseOptions(
     cli,
     args,
@@ -26,9 +25,9 @@ export function run(cli: Cli, args: ByteString[]): number {
   if (o.rest.length === 0) throw usageError("", usage);
   const { repo } = cli;
   const id = cli.tryRevision(o.rest[0]!, { prefer: "treeish" });
-  if (id === undefined) die(`Not a valid object name ${o.rest[0]}`);
+  if (id === undefined) die(`Cannot find an object named '${o.rest[0]}'`);
   const tree = peelTo(repo.objects, id, "tree");
-  if (tree === undefined) die("not a tree object");
+  if (tree === undefined) die("Only a tree, or a commit or tag that leads to one, can be archived");
   const prefix = o.flag("full-tree") ? "" : cli.prefix;
   const shownPrefix = o.flag("full-name") || o.flag("full-tree") ? "" : prefix;
   const paths = o.rest.slice(1).map((path) => {
@@ -88,7 +87,7 @@ export function run(cli: Cli, args: ByteString[]): number {
             case "path":
               return name;
             default:
-              die(`bad ls-tree format: ${whole}`);
+              die(`There is no field ${whole}`);
           }
         },
       );

@@ -11,7 +11,7 @@ import { parseOptions, usageError } from "./_options.ts";
 
 /** `git mailinfo` */
 export function run(cli: Cli, args: ByteString[]): number {
-  const usage = "git mailinfo [<options>] <msg> <patch> < mail >info";
+  const usage = "git mailinfo [options] MESSAGE_FILE PATCH_FILE < MAIL";
   const o = parseOptions(cli, args, "k b m,message-id u n encoding= scissors quoted-cr=", usage);
   if (o.rest.length !== 2) throw usageError("", usage);
   const { config } = cli;

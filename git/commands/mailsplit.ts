@@ -24,8 +24,7 @@ export function readMailboxes(cli: Cli, names: readonly ByteString[]): ByteStrin
 
 /** `git mailsplit` */
 export function run(cli: Cli, args: ByteString[]): number {
-  const usage =
-    "git mailsplit [-d<prec>] [-f<n>] [-b] [--keep-cr] [--mboxrd] -o<directory> [(<mbox>|<Maildir>)...]";
+  const usage = "git mailsplit [options] -oFOLDER [MAILBOX...]";
   const o = parseOptions(cli, args, "d# f# b keep-cr mboxrd o=", usage);
   if (!o.given("o")) throw usageError("", usage);
   const mails = readMailboxes(cli, o.rest).flatMap((text) =>
@@ -34,7 +33,7 @@ export function run(cli: Cli, args: ByteString[]): number {
   if (
     !o.flag("b") && !o.rest.some((name) => isDirectory(cli.fileArgument(name))) &&
     !mails.every(isFromLine)
-  ) throw new Exit(1, "corrupt mailbox\n");
+  ) throw new Exit(1, "The input is not a mailbox: it must begin with a 'From ' line\n");
   let number = Number(o.text("f") ?? 0);
   for (const mail of mails) {
     writeFile(

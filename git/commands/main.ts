@@ -19,13 +19,17 @@ import { Cli } from "./_cli.ts";
 import { Pager, pagerCommand } from "./_pager.ts";
 import { ABSENT_COMMANDS, COMMANDS } from "./_table.ts";
 
-const HELP = `usage: git [--version] [--help] [-C <path>] [-c <name>=<value>]
-           [--exec-path[=<path>]] [--html-path] [--man-path] [--info-path]
-           [-p | --paginate | -P | --no-pager] [--no-replace-objects] [--bare]
-           [--git-dir=<path>] [--work-tree=<path>] [--namespace=<name>]
-           [--super-prefix=<path>] [--config-env=<name>=<envvar>]
-           <command> [<args>]
-`;
+const HELP = "usage: git [options] COMMAND [ARGUMENT...]\n\n" +
+  "    -C FOLDER                  Run in this folder\n" +
+  "    -c KEY=VALUE               Override a setting\n" +
+  "    --config-env KEY=VARIABLE  Override a setting from the environment\n" +
+  "    --git-dir FOLDER           Use this repository\n" +
+  "    --work-tree FOLDER         Use this working tree\n" +
+  "    --bare                     Use no working tree\n" +
+  "    --namespace NAME           Serve only the refs of this namespace\n" +
+  "    --no-replace-objects       Ignore replacements\n" +
+  "    -p, -P                     Use a pager, or none\n" +
+  "    -v, --version              Print the version\n";
 
 /** Names of all commands. */
 export function commandNames(): string[] {
@@ -54,7 +58,7 @@ async function runLine(
         if (argument.startsWith(`${name}=`)) return argument.slice(name.length + 1);
         const next = args[++i];
         if (next === undefined) {
-          throw new Exit(129, `no directory given for '${name}' option\n${HELP}`);
+          throw new Exit(129, `The option ${name} needs a value\n${HELP}`);
         }
         return next;
       };
@@ -62,7 +66,7 @@ async function runLine(
       if (argument === "-C") {
         const directory = args[++i];
         if (directory === undefined) {
-          throw new Exit(129, `no directory given for '-C' option\n${HELP}`);
+          throw new Exit(129, `The option -C needs a folder\n${HELP}`);
         }
         if (directory !== "") {
           try {
@@ -70,35 +74,33 @@ async function runLine(
           } catch {
             throw new Exit(
               128,
-              `fatal: cannot change to '${directory}': No such file or directory\n`,
+              `fatal: Cannot enter the folder '${directory}'\n`,
             );
           }
         }
       } else if (argument === "-c") {
         const text = args[++i];
-        if (text === undefined) throw new Exit(129, `-c expects a configuration string\n${HELP}`);
+        if (text === undefined) throw new Exit(129, `The option -c needs KEY=VALUE\n${HELP}`);
         global.overrides.push(parseOverride(text));
       } else if (is("--config-env")) {
         if (argument === "--config-env" && i + 1 >= args.length) {
-          throw new Exit(129, `no config key given for --config-env\n${HELP}`);
+          throw new Exit(129, `The option --config-env needs KEY=VARIABLE\n${HELP}`);
         }
         const text = value("--config-env");
         const at = text.lastIndexOf("=");
-        if (at < 0) throw new Exit(128, `fatal: invalid config format: ${text}\n`);
+        if (at < 0) throw new Exit(128, `fatal: --config-env takes KEY=VARIABLE, not '${text}'\n`);
         const variable = text.slice(at + 1);
         if (variable === "") {
           throw new Exit(
             128,
-            `fatal: missing environment variable name for configuration '${text.slice(0, at)}'\n`,
+            `fatal: --config-env names no variable for '${text.slice(0, at)}'\n`,
           );
         }
         const content = currentProcess().env.get(variable);
         if (content === undefined) {
           throw new Exit(
             128,
-            `fatal: missing environment variable '${variable}' for configuration '${
-              text.slice(0, at)
-            }'\n`,
+            `fatal: Cannot set '${text.slice(0, at)}': the variable ${variable} is not set\n`,
           );
         }
         global.overrides.push([overrideKey(text.slice(0, at)), encodeText(content)]);
@@ -146,7 +148,7 @@ async function runLine(
       } else if (argument === "--list-cmds=builtins" || argument.startsWith("--list-cmds=")) {
         print(`${commandNames().join("\n")}\n`);
         return 0;
-      } else throw new Exit(129, `unknown option: ${argument}\n${HELP}`);
+      } else throw new Exit(129, `Unknown option ${argument}\n${HELP}`);
     }
     exportSettings(global.overrides.splice(0));
     cli = new Cli(global, runCommand);
@@ -172,10 +174,10 @@ function print(text: string): void {
 }
 
 const GROUPS: [title: string, names: string][] = [
-  ["start a working area", "clone init"],
-  ["work on the current change", "add mv restore rm"],
-  ["examine the history and state", "bisect diff grep log show status"],
-  ["grow, mark and tweak your common history", "branch commit merge rebase reset switch tag"],
+  ["Get a repository", "clone init"],
+  ["Prepare a commit", "add mv restore rm"],
+  ["Look around", "bisect diff grep log show status"],
+  ["Make and rearrange commits", "branch commit merge rebase reset switch tag"],
   ["collaborate", "fetch pull push remote"],
 ];
 
@@ -204,14 +206,18 @@ function parseOverride(text: ByteString): [ByteString, ByteString | undefined] {
 
 function overrideKey(key: ByteString): ByteString {
   if (key === "") {
-    throw new Exit(128, "error: empty config key\nfatal: unable to parse command-line config\n");
+    throw new Exit(
+      128,
+      "error: A setting has no key\nfatal: Cannot use the settings among the arguments\n",
+    );
   }
   try {
     return canonicalKey(key.trim());
   } catch (error) {
     throw new Exit(
       128,
-      `error: ${(error as Error).message}\nfatal: unable to parse command-line config\n`,
+      `error: ${(error as Error).message}\n` +
+        "fatal: Cannot use the settings among the arguments\n",
     );
   }
 }
@@ -270,7 +276,7 @@ async function dispatch(
     cli.out("git version 2.39.5\n");
     if (args.includes("--build-options")) {
       cli.out(
-        "cpu: x86_64\nno commit associated with this build\nsizeof-long: 8\nsizeof-size_t: 8\nshell-path: /bin/sh\n",
+        "cpu: x86_64\nsizeof-long: 8\nsizeof-size_t: 8\nshell-path: /bin/sh\n",
       );
     }
     return 0;
@@ -279,7 +285,7 @@ async function dispatch(
     const topic = args.find((one) => !one.startsWith("-"));
     if (topic !== undefined) {
       if (Object.hasOwn(COMMANDS, topic)) return await dispatch(cli, topic, ["-h"]);
-      cli.err(`No manual entry for git${topic}\n`);
+      cli.err(`There is no command '${topic}'; 'git help -a' lists them all.\n`);
       return 1;
     }
     cli.out(helpText(args.includes("-a") || args.includes("--all")));
@@ -313,9 +319,9 @@ async function dispatch(
   const alias = cli.config.entry(`alias.${name.toLowerCase()}`)?.value ??
     cli.config.entry(`alias.${name}.command`)?.value;
   if (alias !== undefined) {
-    if (aliases.at(-1) === name) die(`recursive alias: ${name}`);
+    if (aliases.at(-1) === name) die(`The alias '${name}' stands for itself`);
     if (aliases.includes(name)) {
-      die(`alias loop detected: expansion of '${aliases[0]}' does not terminate`);
+      die(`The alias '${aliases[0]}' leads into a circle of aliases`);
     }
     if (alias.startsWith("!")) {
       cli.flush();
@@ -326,7 +332,7 @@ async function dispatch(
     }
     const words = splitWords(alias);
     if (words.length === 0) {
-      throw new Exit(1, `expansion of alias '${name}' failed; '' is not a git command\n`);
+      throw new Exit(1, `The alias '${name}' is empty\n`);
     }
     // Options in front of the aliased command are taken as if typed.
     if (words[0]?.startsWith("-")) return await runLine([...words, ...args], [...aliases, name]);
@@ -354,12 +360,12 @@ async function dispatch(
   if (Object.hasOwn(ABSENT_COMMANDS, name)) {
     throw new Exit(
       1,
-      `git: '${name}' is not available in this Git; use ${ABSENT_COMMANDS[name]}.\n`,
+      `The command '${name}' is not available in this Git; use ${ABSENT_COMMANDS[name]}.\n`,
     );
   }
   const similar = closestName(name, commandNames());
-  const hint = similar === undefined ? "" : `\nThe most similar command is\n\t${similar}\n`;
-  throw new Exit(1, `git: '${name}' is not a git command. See 'git --help'.\n${hint}`);
+  const hint = similar === undefined ? "" : `Did you mean '${similar}'?\n`;
+  throw new Exit(1, `There is no command '${name}'; 'git help -a' lists them all.\n${hint}`);
 }
 
 /** Runs a command line inside this process, and collects the streams that `capture` names. */

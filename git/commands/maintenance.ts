@@ -14,7 +14,7 @@ import { run as repack } from "./repack.ts";
 
 /** `git maintenance run` */
 export async function run(cli: Cli, args: ByteString[]): Promise<number> {
-  const usage = "git maintenance <subcommand> [<options>]";
+  const usage = "git maintenance SUBCOMMAND [options]";
   const [word, ...rest] = args;
   if (word !== "run") throw subcommandError(word, usage);
   const o = parseOptions(cli, rest, "auto &schedule= quiet task*", usage);
@@ -32,7 +32,7 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
       if (cli.config.bool("core.commitgraph", true)) {
         await commitGraph(cli, ["write", "--reachable"]);
       }
-    } else throw new Exit(129, `error: '${task}' is not a valid task\n`);
+    } else throw new Exit(129, `error: There is no task '${task}'\n`);
   }
   return 0;
 }

@@ -15,7 +15,7 @@ export function run(cli: Cli, args: ByteString[]): number {
   const action = o.lastOf("abort", "quit", "continue");
   cli.needWorkTree();
   if (action !== undefined && args.length > 1) {
-    throw usageError(`fatal: --${action} expects no arguments`, MERGE_USAGE);
+    throw usageError(`fatal: Cannot combine --${action} with other arguments`, MERGE_USAGE);
   }
   if (action !== undefined) return endMerge(cli, action);
   return mergeRevisions(cli, o.rest, mergeOptions(o));

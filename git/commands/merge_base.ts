@@ -14,8 +14,8 @@ import { parseOptions, refuseTogether, usageError } from "./_options.ts";
 
 function commitArgument(cli: Cli, name: ByteString): ObjectId {
   const id = cli.tryRevision(name, { prefer: "committish" });
-  if (id === undefined) die(`Not a valid object name ${name}`);
-  return peelTo(cli.repo.objects, id, "commit") ?? die(`Not a valid commit name ${name}`);
+  if (id === undefined) die(`Cannot find an object named '${name}'`);
+  return peelTo(cli.repo.objects, id, "commit") ?? die(`Cannot find a commit named '${name}'`);
 }
 
 /** `git merge-base` */
@@ -24,7 +24,7 @@ export function run(cli: Cli, args: ByteString[]): number {
     cli,
     args,
     "a,all octopus independent is-ancestor fork-point",
-    "git merge-base [-a | --all] <commit> <commit>...",
+    "git merge-base [options] COMMIT COMMIT...",
   );
   if (o.flag("all")) refuseTogether(o, "is-ancestor", "independent", "all");
   const store = cli.repo.objects;
@@ -35,12 +35,12 @@ export function run(cli: Cli, args: ByteString[]): number {
     return fork === undefined ? 1 : 0;
   }
   if (o.flag("is-ancestor")) {
-    if (ids.length < 2) throw usageError("", "git merge-base --is-ancestor <commit> <commit>");
-    if (ids.length !== 2) die("--is-ancestor takes exactly two commits");
+    if (ids.length < 2) throw usageError("", "git merge-base --is-ancestor ANCESTOR DESCENDANT");
+    if (ids.length !== 2) die("Give --is-ancestor two commits: the ancestor and the descendant");
     return isAncestor(store, ids[0]!, ids[1]!) ? 0 : 1;
   }
   if (ids.length === 0 || (ids.length < 2 && !o.flag("independent") && !o.flag("octopus"))) {
-    throw usageError("", "git merge-base [-a | --all] <commit> <commit>...");
+    throw usageError("", "git merge-base [options] COMMIT COMMIT...");
   }
   const found = o.flag("independent")
     ? removeRedundant(store, ids)

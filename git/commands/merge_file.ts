@@ -16,23 +16,23 @@ export function run(cli: Cli, args: ByteString[]): number {
     cli,
     args,
     "p,stdout diff3 zdiff3 ours theirs union marker-size= .q,quiet L*",
-    "git merge-file [<options>] [-L <name1> [-L <orig> [-L <name2>]]] <file1> <orig-file> <file2>",
+    "git merge-file [options] OURS BASE THEIRS",
   );
-  if (o.list("L").length > 3) return cli.error("too many labels on the command line", 129);
+  if (o.list("L").length > 3) return cli.error("-L can be given three times at most", 129);
   if (o.rest.length !== 3) {
     throw usageError(
       "",
-      "git merge-file [<options>] [-L <name1> [-L <orig> [-L <name2>]]] <file1> <orig-file> <file2>",
+      "git merge-file [options] OURS BASE THEIRS",
     );
   }
   const [ours, base, theirs] = o.rest.map((path) => {
     const data = readFileIfAny(cli.fileArgument(path));
     if (data !== undefined) return data;
-    throw new Exit(255, `error: Could not stat ${path}: No such file or directory\n`);
+    throw new Exit(255, `error: Cannot read ${path}: the file is missing\n`);
   }) as [Uint8Array, Uint8Array, Uint8Array];
   for (const data of [ours, base, theirs]) {
     if (data.subarray(0, 8000).includes(0)) {
-      throw new Exit(255, `error: Cannot merge binary files: ${o.rest[0]}\n`);
+      throw new Exit(255, `error: Cannot merge ${o.rest[0]} line by line: it is binary\n`);
     }
   }
   const labels = o.list("L");

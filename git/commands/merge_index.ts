@@ -13,14 +13,14 @@ import { parseOptions, usageError } from "./_options.ts";
 
 /** `git merge-index` */
 export async function run(cli: Cli, args: ByteString[]): Promise<number> {
-  const usage = "git merge-index [-o] [-q] <merge-program> (-a | [--] [<filename>...])";
+  const usage = "git merge-index [-o] [-q] PROGRAM (-a | [--] PATH...)";
   const o = parseOptions(cli, args, "o q a", usage);
   const [program, ...paths] = o.rest;
   if (program === undefined) throw usageError("", usage);
   const index = cli.repo.readIndex();
   let failures = 0;
   for (const path of o.flag("a") ? unmergedPaths(index) : paths) {
-    if (!index.hasPath(path)) die(`git merge-index: ${path} not in the cache`);
+    if (!index.hasPath(path)) die(`Cannot merge ${path}: it is not tracked`);
     if (index.get(path) !== undefined) continue;
     const sides = [1, 2, 3].map((stage) => index.get(path, stage));
     const words = [
@@ -34,5 +34,5 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
     if (!merged) failures++;
     if (!merged && !o.flag("o")) break;
   }
-  return failures === 0 || o.flag("q") ? failures : die("merge program failed");
+  return failures === 0 || o.flag("q") ? failures : die("The program could not merge every file");
 }

@@ -19,7 +19,7 @@ export function run(cli: Cli, args: ByteString[]): number {
   if (args.length !== 7) {
     throw usageError(
       "",
-      "git merge-one-file <orig blob> <our blob> <their blob> <path> <orig mode> <our mode> <their mode>",
+      "git merge-one-file BASE OURS THEIRS PATH BASE_MODE OUR_MODE THEIR_MODE",
     );
   }
   cli.needWorkTree();
@@ -28,14 +28,16 @@ export function run(cli: Cli, args: ByteString[]): number {
     writeFilesTree(repo, args[i] ? [[path, { id: args[i], mode: parseInt(args[i + 4]!, 8) }]] : [])
   );
   if (args[1] === "" && args[0] === "" && exists(path)) {
-    return cli.error(`untracked ${path} is overwritten by the merge.`);
+    return cli.error(`Cannot write ${path}: an untracked file is in the way`);
   }
   const result = mergeTrees(repo.objects, base, ours!, theirs!, { style: conflictStyle(cli) });
   const merged = findInTree(repo, result.tree, path);
   if (args[1] && args[2] && args[1] !== args[2]) cli.out(`Auto-merging ${path}\n`);
   if (!args[0] && !args[1]) cli.out(`Adding ${path}\n`);
   const entry = merged && checkoutFile(repo, path, merged.mode, merged.id);
-  if (!result.clean) throw new Exit(1, `ERROR: content conflict in ${path}\n`);
+  if (!result.clean) {
+    throw new Exit(1, `ERROR: Cannot merge ${path}: both sides changed the same lines\n`);
+  }
   if (entry === undefined && args[1]) removeWorktreeFile(repo, path);
   repo.updateIndex((index) => entry ? index.add(entry) : index.remove(path));
   return 0;

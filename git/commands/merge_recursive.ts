@@ -15,7 +15,7 @@ import { usageError } from "./_options.ts";
 /** `git merge-recursive` */
 export function run(cli: Cli, args: ByteString[]): number {
   if (args.at(-3) !== "--") {
-    throw usageError("", "git merge-recursive <base>... -- <head> <remote>");
+    throw usageError("", "git merge-recursive BASE... -- OURS THEIRS");
   }
   cli.needWorkTree();
   refuseConflicts(cli, "Merging");

@@ -17,7 +17,7 @@ import { type Options, parseOptions, usageError } from "./_options.ts";
 
 /** `git merge-tree --write-tree` */
 export function run(cli: Cli, args: ByteString[]): number {
-  const usage = "git merge-tree [--write-tree] [<options>] <branch1> <branch2>";
+  const usage = "git merge-tree [options] OURS THEIRS";
   const o = parseOptions(
     cli,
     args,
@@ -25,7 +25,7 @@ export function run(cli: Cli, args: ByteString[]): number {
     usage,
   );
   if (o.flag("trivial-merge") && o.order.some(([key]) => key !== "trivial-merge")) {
-    die("--trivial-merge is incompatible with all other options");
+    die("--trivial-merge takes no other option");
   }
   if (o.rest.length === 3 && !o.given("write-tree")) {
     die("--trivial-merge, the form with three arguments, is not supported by this Git");
@@ -34,7 +34,7 @@ export function run(cli: Cli, args: ByteString[]): number {
   if (o.flag("stdin")) {
     for (const line of cli.stdinLines()) {
       const names = line.split(" ");
-      if (names.length !== 2) die(`malformed input line: '${line}'.`);
+      if (names.length !== 2) die(`Expected two commits on each line, but read '${line}'`);
       mergeOne(cli, o, names[0]!, names[1]!.trimEnd());
     }
     return 0;
@@ -49,11 +49,14 @@ function mergeOne(cli: Cli, o: Options, a: ByteString, b: ByteString): number {
   const [ours, theirs] = [a, b].map((name) => {
     const id = cli.tryRevision(name, { prefer: "committish" });
     return (id === undefined ? undefined : peelTo(objects, id, "commit")) ??
-      die(`merge-tree: ${name} - not something we can merge`, 1);
+      die(`Cannot merge '${name}': there is no such commit`, 1);
   }) as [ObjectId, ObjectId];
   const bases = mergeBases(objects, ours, [theirs]);
   if (bases.length === 0 && !o.flag("allow-unrelated-histories")) {
-    die("refusing to merge unrelated histories");
+    die(
+      "Cannot merge: these are unrelated histories; pass --allow-unrelated-histories to join " +
+        "them",
+    );
   }
   const result = mergeCommits(
     objects,

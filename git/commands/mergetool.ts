@@ -42,9 +42,10 @@ function chooseSide(cli: Cli, path: ByteString, ours?: IndexEntry, theirs?: Inde
   let key = "";
   while (!sides.has(key)) {
     key = (cli.ask(
-      `Use ${
-        ours && theirs ? "(l)ocal or (r)emote" : "(m)odified or (d)eleted file"
-      }, or (a)bort? `,
+      `Keep the ${
+        ours && theirs ? "(l)ocal or the (r)emote side" : "(m)odified file, (d)elete it"
+      }, ` +
+        "or (a)bort? ",
     ) ?? "a").slice(0, 1).toLowerCase();
     if (key === "a") return false;
   }
@@ -64,15 +65,15 @@ function resolve(cli: Cli, o: Options, index: GitIndex, path: ByteString): boole
   const { repo, config } = cli;
   const [base, ours, theirs] = [1, 2, 3].map((stage) => index.get(path, stage));
   cli.out(
-    `\n${ours && theirs ? "Normal" : "Deleted"} merge conflict for '${path}':\n  {local}: ${
-      describeSide(ours, base)
-    }\n  {remote}: ${describeSide(theirs, base)}\n`,
+    `\n${ours && theirs ? "Both sides changed" : "One side deleted"} '${path}':\n` +
+      `  {local}: ${describeSide(ours, base)}\n` +
+      `  {remote}: ${describeSide(theirs, base)}\n`,
   );
   if (!isContentConflict(index, path)) return chooseSide(cli, path, ours, theirs);
   const { name, line } = chooseTool(cli, o, "merge");
   if (
     (o.given("no-prompt") ? !o.flag("no-prompt") : config.bool("mergetool.prompt")) &&
-    cli.ask(`Hit return to start merge resolution tool (${name}): `) === undefined
+    cli.ask(`Press Enter to open ${name}: `) === undefined
   ) return false;
   using copies = new DisposableStack();
   const copy = (label: string, side?: IndexEntry) =>
@@ -92,10 +93,12 @@ function resolve(cli: Cli, o: Options, index: GitIndex, path: ByteString): boole
   const resolved = config.bool(`mergetool.${name}.trustexitcode`)
     ? code === 0
     : readTextIfAny(path) !== before ||
-      /^y/i.test(cli.ask(`${path} seems unchanged.\nWas the merge successful [y/n]? `) ?? "");
+      /^y/i.test(
+        cli.ask(`The tool did not change ${path}.\nIs the conflict resolved [y/n]? `) ?? "",
+      );
   if (!resolved) {
     writeFile(path, before);
-    cli.err(`merge of ${path} failed\n`);
+    cli.err(`The conflict in ${path} is not resolved\n`);
     return false;
   }
   if (config.bool("mergetool.keepbackup", true)) writeFileAtomically(`${path}.orig`, before);
@@ -114,14 +117,16 @@ export function run(cli: Cli, args: ByteString[]): number {
   cli.needWorkTree();
   const index = cli.repo.readIndex(), spec = makePathspec(cli, o.rest);
   const paths = unmergedPaths(index).filter((path) => spec.matches(path));
-  cli.out(paths.length === 0 ? "No files need merging\n" : `Merging:\n${joinLines(paths)}`);
+  cli.out(
+    paths.length === 0 ? "No file has a conflict.\n" : `The files to resolve:\n${joinLines(paths)}`,
+  );
   let code = 0;
   for (const path of paths) {
     if (resolve(cli, o, index, path)) continue;
     code = 1;
     if (
       path !== paths.at(-1) &&
-      !/^y/i.test(cli.ask("Continue merging other unresolved paths [y/n]? ") ?? "")
+      !/^y/i.test(cli.ask("Go on with the other files [y/n]? ") ?? "")
     ) break;
   }
   return code;

@@ -12,22 +12,22 @@ import { parseOptions } from "./_options.ts";
 
 /** `git mktag` */
 export function run(cli: Cli, args: ByteString[]): number {
-  const o = parseOptions(cli, args, "strict", "git mktag");
+  const o = parseOptions(cli, args, "strict", "git mktag < TAG");
   const data = cli.readStdin();
   for (const { id, severity, message } of checkObject("tag", data, cli.repo.algorithm)) {
-    const text = `tag input does not pass fsck: ${id}: ${message}`;
+    const text = `The tag fails the check ${id}: ${message}`;
     if (severity === "error" || !o.negated("strict")) {
       cli.error(text);
-      die("tag on stdin did not pass our strict fsck check");
+      die("Cannot create a malformed tag");
     }
     cli.warn(text);
   }
 
   const tag = parseTag(data, cli.repo.algorithm);
   const info = cli.repo.objects.describe(tag.object);
-  if (info === undefined) die("could not read tagged object '" + tag.object + "'");
+  if (info === undefined) die("Cannot find the tag's object '" + tag.object + "'");
   if (info.type !== tag.type) {
-    die(`object '${tag.object}' tagged as '${tag.type}', but is a '${info.type}' type`);
+    die(`The tag calls ${tag.object} a ${tag.type}, but it is a ${info.type}`);
   }
   cli.out(`${cli.repo.objects.write("tag", data)}\n`);
   return 0;

@@ -12,7 +12,7 @@ import { parseOptions } from "./_options.ts";
 
 /** `git mktree` */
 export function run(cli: Cli, args: ByteString[]): number {
-  const o = parseOptions(cli, args, "z missing batch", "git mktree [-z] [--missing] [--batch]");
+  const o = parseOptions(cli, args, "z missing batch", "git mktree [options] < ENTRIES");
   const { repo } = cli;
   let entries: TreeEntry[] = [];
   const finish = (): void => {
@@ -28,30 +28,30 @@ export function run(cli: Cli, args: ByteString[]): number {
         got = false;
         continue;
       }
-      die("input format error: (blank line only valid in batch mode)");
+      die("The input has an empty line; pass --batch to make several trees");
     }
     const match = /^([0-7]+) (\w+) ([0-9a-f]+)\t(.*)$/s.exec(line);
-    if (match === null) die(`input format error: ${line}`);
+    if (match === null) die(`Expected 'MODE TYPE ID', a tab and a name, but read '${line}'`);
     const mode = parseInt(match[1]!, 8);
     let name = match[4]!;
     if (!o.flag("z") && name.startsWith('"')) {
-      name = unquotePath(name)?.path ?? die("invalid quoting");
+      name = unquotePath(name)?.path ?? die("A name has malformed quotes");
     }
-    if (name.includes("/")) die(`path ${name} contains slash`);
+    if (name.includes("/")) die(`The name of an entry may not have a slash: ${name}`);
     const type = isTreeMode(mode) ? "tree" : (mode & 0o170000) === 0o160000 ? "commit" : "blob";
     if (type !== match[2]) {
-      die(`entry '${name}' object type (${match[2]}) doesn't match mode type (${type})`);
+      die(`'${name}' is given as a ${match[2]}, but its mode is that of a ${type}`);
     }
     if (type !== "commit") {
       // A partial clone must not fetch what may be missing.
       const isAbsent = o.flag("missing") && !repo.objects.has(match[3]!);
       const actual = isAbsent ? undefined : repo.objects.describe(match[3]!)?.type;
       if (actual === undefined && !o.flag("missing")) {
-        die(`entry '${name}' object ${match[3]} is unavailable`);
+        die(`'${name}' points to ${match[3]}, which is missing; pass --missing to allow that`);
       }
       if (actual !== undefined && actual !== type) {
         die(
-          `entry '${name}' object ${match[3]} is a ${actual} but specified type was (${match[2]})`,
+          `'${name}' is given as a ${match[2]}, but ${match[3]} is a ${actual}`,
         );
       }
     }

@@ -15,8 +15,7 @@ import {
 import type { Cli } from "./_cli.ts";
 import { parseOptions, subcommandError } from "./_options.ts";
 
-const MIDX_USAGE =
-  "git multi-pack-index [<options>] write [--preferred-pack=<pack>]\n   or: git multi-pack-index [<options>] verify\n   or: git multi-pack-index [<options>] expire";
+const MIDX_USAGE = "git multi-pack-index [options] (write | verify | expire)";
 
 /** `git multi-pack-index` */
 export function run(cli: Cli, args: ByteString[]): number {
@@ -37,7 +36,7 @@ export function run(cli: Cli, args: ByteString[]): number {
         const wanted = new Set([...cli.stdinLines()].map((line) => line.replace(/\.idx$/, "")));
         packs = packs.filter((pack) => wanted.has(pack.name.replace(/\.pack$/, "")));
       }
-      if (packs.length === 0) return cli.error("no pack files to index.");
+      if (packs.length === 0) return cli.error("The repository has no packs");
       const preferred = o.text("preferred-pack")?.replace(/\.(idx|pack)$/, "");
       const named = packs.map((pack) => ({
         pack,
@@ -78,11 +77,11 @@ export function run(cli: Cli, args: ByteString[]): number {
           const { pack, offset } = index.at(i);
           const file = byName.get(index.packs[pack]!);
           if (file === undefined) {
-            failed = cli.error(`failed to load pack in position ${pack}`);
+            failed = cli.error(`Cannot open pack number ${pack} of the multi-pack-index`);
             break;
           }
           if (file.find(index.id(i)) !== offset) {
-            failed = cli.error(`incorrect object offset for oid[${i}] = ${index.id(i)}`);
+            failed = cli.error(`The multi-pack-index has the wrong offset for ${index.id(i)}`);
           }
         }
         index.close();

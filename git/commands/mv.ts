@@ -30,10 +30,10 @@ export function run(cli: Cli, args: ByteString[]): number {
     cli,
     args,
     "v,verbose n,dry-run f,force k sparse",
-    "git mv [<options>] <source>... <destination>",
+    "git mv [options] SOURCE... DESTINATION",
   );
   cli.needWorkTree();
-  if (o.rest.length < 2) throw usageError("", "git mv [<options>] <source>... <destination>");
+  if (o.rest.length < 2) throw usageError("", "git mv [options] SOURCE... DESTINATION");
   const { repo } = cli;
   using lock = repo.lockIndex();
   const index = repo.readIndex();
@@ -49,9 +49,11 @@ export function run(cli: Cli, args: ByteString[]): number {
     entriesAt(path).every((entry) => entry.skipWorktree && !inCone(entry.path));
   const into = target === "" || lstat(repo.worktreePath(target))?.isDirectory ||
     (index.hasDirectory(target) && isLeftOut(target));
-  if (!into && sources.length > 1) die(`destination '${target}' is not a directory`);
+  if (!into && sources.length > 1) {
+    die(`Cannot move several paths to '${target}': it must be a folder`);
+  }
   if (!into && targetText.endsWith("/") && !isDirectory(repo.worktreePath(sources[0]!))) {
-    die(`destination directory does not exist, source=${sources[0]}, destination=${target}/`);
+    die(`Cannot move '${sources[0]}' into '${target}/': the folder is missing`);
   }
   const isTargetLeftOut = into
     ? !exists(repo.worktreePath(target))
@@ -64,7 +66,7 @@ export function run(cli: Cli, args: ByteString[]): number {
       ? `${target === "" ? "" : `${target}/`}${source.slice(source.lastIndexOf("/") + 1)}`
       : target;
     const bad = (text: string): void => {
-      if (!o.flag("k")) die(`${text}, source=${source}, destination=${to}`);
+      if (!o.flag("k")) die(`Cannot move '${source}' to '${to}': ${text}`);
     };
     const info = lstat(repo.worktreePath(source));
     const [start, end] = index.range(`${source}/`);
@@ -73,28 +75,29 @@ export function run(cli: Cli, args: ByteString[]): number {
       info === undefined && o.flag("sparse") && isLeftOut(source) && (into || index.hasPath(source))
     ) {
       const isTaken = entriesAt(to).length > 0 || exists(repo.worktreePath(to));
-      if (moves.has(to)) bad("multiple sources for the same target");
-      else if (isTaken && !(o.flag("force") && index.hasPath(source))) bad("destination exists");
-      else moves.set(to, source);
+      if (moves.has(to)) bad("another path is moved there too");
+      else if (isTaken && !(o.flag("force") && index.hasPath(source))) {
+        bad("something is already there");
+      } else moves.set(to, source);
       continue;
     }
     if (info === undefined) {
       if (isLeftOut(source) && (index.hasPath(source) || exists(repo.worktreePath(target)))) {
         outside.push(...entriesAt(source).map(({ path }) => path));
-      } else bad("bad source");
+      } else bad("there is nothing to move");
       continue;
     }
     if (to === source || to.startsWith(`${source}/`)) {
-      bad("can not move directory into itself");
+      bad("a folder cannot contain itself");
       continue;
     }
     if (directory ? start === end : index.get(source) === undefined) {
       bad(
         directory
-          ? "source directory is empty"
+          ? "the folder has no tracked files"
           : index.hasPath(source)
           ? "conflicted"
-          : "not under version control",
+          : "it is not tracked",
       );
       continue;
     }
@@ -105,7 +108,7 @@ export function run(cli: Cli, args: ByteString[]): number {
         !skipWorktree && !lstat(repo.worktreePath(path))
       )
     ) {
-      bad("bad source");
+      bad("there is nothing to move");
       continue;
     }
     if (entriesAt(source).some(({ stage }) => stage > 0)) {
@@ -117,17 +120,17 @@ export function run(cli: Cli, args: ByteString[]): number {
     const overwrites = !sameFile && exists(repo.worktreePath(to));
     if (overwrites || (!sameFile && moves.has(to))) {
       if (moves.has(to)) {
-        bad("multiple sources for the same target");
+        bad("another path is moved there too");
         continue;
       }
       if (!o.flag("force") || info.isDirectory || lstat(repo.worktreePath(to))!.isDirectory) {
-        bad(directory ? "destination already exists" : "destination exists");
+        bad(directory ? "something is already there" : "something is already there");
         continue;
       }
       if (o.flag("verbose")) cli.warn(`overwriting '${to}'`);
     }
     if (o.flag("sparse") && isTargetLeftOut && index.hasPath(to) && !o.flag("force")) {
-      bad("destination exists in the index");
+      bad("a tracked file has that name");
       continue;
     }
     // As in Git, a sparse checkout limits neither a submodule nor a forced overwrite.
@@ -154,7 +157,7 @@ export function run(cli: Cli, args: ByteString[]): number {
       Deno.renameSync(nativePath(repo.worktreePath(source)), nativePath(repo.worktreePath(to)));
     } catch (error) {
       if (o.flag("k")) continue;
-      die(`renaming '${source}' failed: ${reason(error)}`);
+      die(`Cannot move '${source}': ${reason(error)}`);
     }
     for (const entry of entriesAt(source)) {
       const path = to + entry.path.slice(source.length);
@@ -184,7 +187,7 @@ function moveAcrossCone(
 
   if (isPresent && (isWanted || isEdited)) {
     const link = linkAbove(repo, path);
-    if (link !== undefined) die(`'${path}' is beyond a symbolic link`);
+    if (link !== undefined) die(`The path '${path}' leads through a symbolic link`);
     makeDirectories(directoryName(repo.worktreePath(path)));
     Deno.renameSync(nativePath(repo.worktreePath(entry.path)), nativePath(repo.worktreePath(path)));
     index.add({ ...entry, path, skipWorktree: false });

@@ -39,8 +39,7 @@ function betterName(old: RevName, next: RevName): boolean {
 
 /** `git name-rev` */
 export function run(cli: Cli, args: ByteString[]): number {
-  const usage =
-    "git name-rev [<options>] <commit>...\n   or: git name-rev [<options>] --all\n   or: git name-rev [<options>] --annotate-stdin";
+  const usage = "git name-rev [options] (COMMIT... | --all | --annotate-stdin)";
   const o = parseOptions(
     cli,
     args,
@@ -52,14 +51,14 @@ export function run(cli: Cli, args: ByteString[]): number {
   const onlyTags = o.flag("tags"), nameOnly = o.flag("name-only");
   const stdin = o.flag("annotate-stdin") || o.flag("stdin");
   if (Number(o.flag("all")) + Number(stdin) + Number(o.rest.length > 0) > 1) {
-    throw usageError("error: Specify either a list, or --all, not both!", usage);
+    throw usageError("error: Choose only one of commits, --all and --annotate-stdin", usage);
   }
   const wanted: { id: ObjectId; name: ByteString }[] = [];
   let cutoff = o.flag("all") || stdin ? -Infinity : Infinity;
   for (const name of o.rest) {
     const id = cli.tryRevision(name);
     if (id === undefined) {
-      cli.err(`Could not get sha1 for ${name}. Skipping.\n`);
+      cli.err(`Skipping '${name}', which names no object\n`);
       continue;
     }
     const commit = peelTo(store, id, "commit");
@@ -148,7 +147,7 @@ export function run(cli: Cli, args: ByteString[]): number {
     if (found !== undefined) cli.out(`${found}\n`);
     else if (!o.given("undefined") || o.flag("undefined")) cli.out("undefined\n");
     else if (o.flag("always")) cli.out(`${cli.abbrev(id)}\n`);
-    else die(`cannot describe '${id}'`);
+    else die(`No ref leads to ${id}`);
   }
   return 0;
 }

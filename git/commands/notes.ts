@@ -15,7 +15,9 @@ import { defaultNotesRef } from "./_log_tree.ts";
 import { type Options, parseOptions, usageError } from "./_options.ts";
 
 const USAGE =
-  "git notes [--ref <notes-ref>] [list | add | copy | append | edit | show | remove | prune | get-ref]";
+  "git notes [--ref REF] (add | append | edit | show | remove | list) [options] [OBJECT]\n" +
+  "       git notes [--ref REF] copy FROM TO\n" +
+  "       git notes [--ref REF] (prune | get-ref)";
 
 const MAX_ARGUMENTS = new Map([
   ["list", 1],
@@ -36,10 +38,10 @@ function messageOf(cli: Cli, o: Options): ByteString | undefined {
     if (key === "message") parts.push(clean(value));
     else if (key === "file") {
       const data = value === "-" ? cli.readStdin() : readFileIfAny(cli.fileArgument(value)) ??
-        die(`could not open or read '${value}'`);
+        die(`Cannot read '${value}'`);
       parts.push(clean(toByteString(data)));
     } else if (key === "reuse-message" || key === "reedit-message") {
-      const id = cli.tryRevision(value) ?? die(`failed to resolve '${value}' as a valid ref.`);
+      const id = cli.tryRevision(value) ?? die(`Cannot find an object named '${value}'`);
       parts.push(toByteString(readBlob(cli.repo.objects, id)));
     }
   }
@@ -69,17 +71,17 @@ export function run(cli: Cli, args: ByteString[]): number {
   const tip = repo.refs.id(ref);
   const tree = tip === undefined ? undefined : peelTo(store, tip, "tree");
   const object = (name: ByteString | undefined): ObjectId =>
-    cli.tryRevision(name ?? "HEAD") ?? die(`failed to resolve '${name ?? "HEAD"}' as a valid ref.`);
+    cli.tryRevision(name ?? "HEAD") ?? die(`Cannot find an object named '${name ?? "HEAD"}'`);
   const save = (notes: ReadonlyMap<ObjectId, ObjectId>, message: ByteString): void => {
     if (!ref.startsWith("refs/notes/")) {
-      die(`refusing to ${command} notes in ${ref} (outside of refs/notes/)`);
+      die(`Cannot ${command} notes in ${ref}: notes belong below refs/notes/`);
     }
     commitNotes(cli, ref, tip, notes, message);
   };
   const put = (target: ObjectId, text: ByteString, word: string, allowEmpty: boolean): void => {
     const notes = new Map(listNotes(store, tree));
     if (text === "" && !allowEmpty) {
-      cli.err(`Removing note for object ${target}\n`);
+      cli.err(`Deleting the note of ${target}\n`);
       if (notes.delete(target)) save(notes, `Notes removed by 'git notes ${word}'`);
       return;
     }
@@ -90,10 +92,10 @@ export function run(cli: Cli, args: ByteString[]): number {
     "m,message* F,file* c,reedit-message* C,reuse-message* f,force allow-empty stdin ignore-missing n,dry-run v,verbose";
   const o = parseOptions(cli, rest, specs, USAGE);
   if (o.rest.length > (MAX_ARGUMENTS.get(command) ?? Infinity)) {
-    throw usageError("error: too many arguments", USAGE);
+    throw usageError("error: There are more arguments than this subcommand takes", USAGE);
   }
   if (command === "copy" && !o.flag("stdin") && o.rest.length === 0) {
-    throw usageError("error: too few arguments", USAGE);
+    throw usageError("error: An argument is missing", USAGE);
   }
   switch (command) {
     case "list": {
@@ -103,14 +105,14 @@ export function run(cli: Cli, args: ByteString[]): number {
       }
       const id = object(o.rest[0]);
       const note = findNote(store, tree, id);
-      if (note === undefined) return cli.error(`no note found for object ${id}.`);
+      if (note === undefined) return cli.error(`There is no note for ${id}`);
       cli.out(`${note}\n`);
       return 0;
     }
     case "show": {
       const id = object(o.rest[0]);
       const note = findNote(store, tree, id);
-      if (note === undefined) return cli.error(`no note found for object ${id}.`);
+      if (note === undefined) return cli.error(`There is no note for ${id}`);
       cli.out(readBlob(store, note));
       return 0;
     }
@@ -127,7 +129,7 @@ export function run(cli: Cli, args: ByteString[]): number {
       if (command === "add" && note !== undefined && !o.flag("force")) {
         if (text !== undefined) {
           return cli.error(
-            `Cannot add notes. Found existing notes for object ${id}. Use '-f' to overwrite existing notes`,
+            `There is already a note for ${id}; pass -f to replace it`,
           );
         }
       }
@@ -147,16 +149,18 @@ export function run(cli: Cli, args: ByteString[]): number {
       let code = 0;
       let copied = false;
       for (const pair of pairs) {
-        if (o.flag("stdin") && pair.length < 2) die(`malformed input line: '${pair[0]}'.`);
+        if (o.flag("stdin") && pair.length < 2) {
+          die(`Expected two commits on each line, but read '${pair[0]}'`);
+        }
         const from = object(pair[0]), to = object(pair[1]);
         const note = notes.get(from);
         if (note === undefined) {
           if (!o.flag("stdin")) {
-            code = cli.error(`missing notes on source object ${from}. Cannot copy.`);
+            code = cli.error(`There is no note to copy from ${from}`);
           }
         } else if (notes.has(to) && !o.flag("force")) {
           code = cli.error(
-            `Cannot copy notes. Found existing notes for object ${to}. Use '-f' to overwrite existing notes`,
+            `There is already a note for ${to}; pass -f to replace it`,
           );
         } else {
           notes.set(to, note);
@@ -173,9 +177,9 @@ export function run(cli: Cli, args: ByteString[]): number {
       const count = notes.size;
       for (const name of names) {
         const id = object(name);
-        if (notes.delete(id)) cli.err(`Removing note for object ${name}\n`);
+        if (notes.delete(id)) cli.err(`Deleting the note of ${name}\n`);
         else {
-          cli.err(`Object ${name} has no note\n`);
+          cli.err(`There is no note for ${name}\n`);
           missing = true;
         }
       }
@@ -196,7 +200,7 @@ export function run(cli: Cli, args: ByteString[]): number {
       return 0;
     }
     default:
-      throw new Exit(129, `error: unknown subcommand: \`${command}'\nusage: ${USAGE}\n`);
+      throw new Exit(129, `error: There is no subcommand '${command}'\nusage: ${USAGE}\n`);
   }
 }
 
@@ -205,7 +209,7 @@ function editNote(cli: Cli, target: ObjectId, text: ByteString): ByteString {
   const path = cli.gitPath("NOTES_EDITMSG");
   writeFile(
     path,
-    `${text}\n#\n# Write/edit the notes for the following object:\n#\n# ${target}\n`,
+    `${text}\n#\n# The text above becomes the note for this object:\n#\n# ${target}\n`,
   );
   cli.edit(path);
   const result = toByteString(readFileIfAny(path) ?? new Uint8Array(0)).split("\n").filter((

@@ -26,7 +26,7 @@ function objectsOfPacks(cli: Cli, lines: readonly ByteString[]): ObjectId[] {
   const names = lines.filter((line) => line !== "").sort();
   for (const line of names) {
     const name = line.replace(/^\^/, "");
-    if (!packs.has(name)) die(`could not find pack '${name}'`);
+    if (!packs.has(name)) die(`There is no pack '${name}'`);
   }
   const left = new Set<ObjectId>();
   const each = (name: ByteString, visit: (id: ObjectId) => void): void => {
@@ -71,21 +71,25 @@ export function run(cli: Cli, args: ByteString[]): number {
     cli,
     args,
     ".q,quiet progress all-progress .all-progress-implied .no-reuse-delta .no-reuse-object window= depth= .window-memory= delta-base-offset .threads= revs unpacked all ^reflog ^indexed-objects stdout &include-tag thin .shallow local incremental honor-pack-keep .keep-true-parents compression= index-version= filter= &missing= .sparse non-empty max-pack-size= .use-bitmap-index &write-bitmap-index .name-hash-version= stdin-packs ^cruft",
-    "git pack-objects --stdout [<options>] [< <ref-list> | < <object-list>]\n   or: git pack-objects [<options>] <base-name> [< <ref-list> | < <object-list>]",
+    "git pack-objects [options] (--stdout | PREFIX) < OBJECTS",
   );
   const { repo } = cli;
   if (o.flag("stdout") === (o.rest.length === 1)) {
     throw usageError(
       "",
-      "git pack-objects --stdout [<options>] [< <ref-list> | < <object-list>]\n   or: git pack-objects [<options>] <base-name> [< <ref-list> | < <object-list>]",
+      "git pack-objects [options] (--stdout | PREFIX) < OBJECTS",
     );
   }
-  if (o.flag("thin") && !o.flag("stdout")) die("--thin cannot be used to build an indexable pack");
+  if (o.flag("thin") && !o.flag("stdout")) {
+    die("--thin works only with --stdout, since a stored pack must be complete");
+  }
   let list: { id: ObjectId; path: ByteString }[] = [];
   const boundary: ObjectId[] = [];
   if (o.flag("stdin-packs")) {
-    if (o.given("filter")) die("cannot use --filter with --stdin-packs");
-    if (o.flag("revs") || o.flag("all")) die("cannot use internal rev list with --stdin-packs");
+    if (o.given("filter")) die("Cannot combine --filter with --stdin-packs");
+    if (o.flag("revs") || o.flag("all")) {
+      die("Cannot combine --stdin-packs with options that select revisions");
+    }
     for (const id of objectsOfPacks(cli, [...cli.stdinLines()])) list.push({ id, path: "" });
     if (o.flag("unpacked")) {
       for (const id of repo.objects.looseIds()) {
@@ -100,7 +104,7 @@ export function run(cli: Cli, args: ByteString[]): number {
         if (
           !line.startsWith("-") && !line.includes("..") &&
           cli.tryRevision(line.replace(/^\^/, "")) === undefined
-        ) die(`bad revision '${line}'`);
+        ) die(`Cannot find a revision named '${line}'`);
         names.push(line);
       }
     }
@@ -122,7 +126,7 @@ export function run(cli: Cli, args: ByteString[]): number {
       }
       const id = line.slice(0, repo.algorithm.hexSize);
       if (!/^[0-9a-f]+$/.test(id) || id.length !== repo.algorithm.hexSize) {
-        die(`expected object ID, got garbage:\n ${line}\n`);
+        die(`Each line must begin with a full object ID, unlike '${line}'\n`);
       }
       list.push({ id, path: line.slice(repo.algorithm.hexSize + 1) });
     }
@@ -173,9 +177,11 @@ export function run(cli: Cli, args: ByteString[]): number {
 /** A limit as written, at least a mebibyte; 0 is none. */
 function packSizeLimit(cli: Cli, text: ByteString): number {
   const size = parseInt64(text);
-  if (size === undefined) die(`bad numeric config value '${text}' for 'pack.packsizelimit'`);
+  if (size === undefined) die(`pack.packSizeLimit must be a size, not '${text}'`);
   if (size <= 0) return Infinity;
   const least = 1024 * 1024;
-  if (size < least) cli.err("warning: minimum pack size limit is 1 MiB\n");
+  if (size < least) {
+    cli.err("warning: Raising the limit on a pack's size to 1 MiB, the smallest allowed\n");
+  }
   return Math.max(size, least);
 }

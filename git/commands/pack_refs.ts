@@ -9,7 +9,7 @@ import { parseOptions } from "./_options.ts";
 
 /** `git pack-refs` */
 export function run(cli: Cli, args: ByteString[]): number {
-  const o = parseOptions(cli, args, "all prune", "git pack-refs [--all] [--no-prune]");
+  const o = parseOptions(cli, args, "all prune", "git pack-refs [options]");
   cli.repo.refs.pack({ all: o.flag("all"), prune: !o.negated("prune") });
   return 0;
 }

@@ -32,7 +32,7 @@ export function run(cli: Cli, args: ByteString[]): number {
     cli,
     args,
     "stable unstable verbatim",
-    "git patch-id [--stable | --unstable | --verbatim]",
+    "git patch-id [options] < PATCH",
   ).lastOf("stable", "unstable", "verbatim") ??
     (cli.config.bool("patchid.verbatim")
       ? "verbatim"

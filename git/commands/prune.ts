@@ -22,7 +22,7 @@ function limitOf(cli: Cli, text: ByteString): number {
 /** `git prune`: removes loose objects that nothing leads to. */
 export function run(cli: Cli, args: ByteString[]): number {
   cli.findRepository()?.objects.setReplacements(undefined);
-  const usage = "git prune [-n] [-v] [--progress] [--expire <time>] [--] [<head>...]";
+  const usage = "git prune [options] [--] [COMMIT_TO_KEEP...]";
   const o = parseOptions(
     cli,
     args,
@@ -31,13 +31,11 @@ export function run(cli: Cli, args: ByteString[]): number {
   );
   const { repo } = cli;
   if (repo.config.bool("extensions.preciousobjects", false)) {
-    die("cannot prune in a precious-objects repo");
+    die("Cannot delete objects: extensions.preciousObjects is set");
   }
   const limit = o.text("expire") === undefined ? Infinity : limitOf(cli, o.text("expire")!);
   const used = objectsInUse(repo);
-  const extra = o.rest.map((name) =>
-    cli.tryRevision(name) ?? die(`unrecognized argument: ${name}`)
-  );
+  const extra = o.rest.map((name) => cli.tryRevision(name) ?? die(`Unknown argument ${name}`));
   for (const object of walkObjects(repo.objects, { include: extra.map((id) => ({ id })) })) {
     used.add(object.id);
   }
@@ -56,7 +54,7 @@ export function run(cli: Cli, args: ByteString[]): number {
       const path = `${root}/${name}/${file.name}`;
       if (file.name.startsWith("tmp_obj_")) {
         if (old(path)) {
-          cli.out(o.flag("dry-run") ? `Removing stale temporary file ${path}\n` : "");
+          cli.out(o.flag("dry-run") ? `Deleting the leftover file ${path}\n` : "");
           if (!o.flag("dry-run")) removeFile(path);
         }
         continue;

@@ -14,7 +14,7 @@ export function run(cli: Cli, args: ByteString[]): number {
     cli,
     args,
     "n,dry-run .q,quiet",
-    "git prune-packed [-n | --dry-run] [-q | --quiet]",
+    "git prune-packed [options]",
   );
   const { objects } = cli.repo;
   for (const id of [...objects.looseIds(true)]) {

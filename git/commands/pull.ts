@@ -13,7 +13,7 @@ import { fetchOptions } from "./fetch.ts";
 
 /** `git pull` */
 export async function run(cli: Cli, args: ByteString[]): Promise<number> {
-  const usage = "git pull [<options>] [<repository> [<refspec>...]]";
+  const usage = "git pull [options] [REMOTE [REFSPEC...]]";
   const o = parseOptions(
     cli,
     args,

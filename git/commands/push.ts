@@ -8,7 +8,7 @@ import { pushRefs, type PushRequest } from "../verbs/push.ts";
 import type { Cli } from "./_cli.ts";
 import { type Options, parseOptions } from "./_options.ts";
 
-const USAGE = "git push [<options>] [<repository> [<refspec>...]]";
+const USAGE = "git push [options] [REMOTE [REFSPEC...]]";
 
 /** The options that `push` and `send-pack` share. */
 export const PUSH_SPECS =

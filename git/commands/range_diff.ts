@@ -18,8 +18,8 @@ import { parseDiffOptions } from "./_diff_arguments.ts";
 import { parseOptions, refuseTogether, usageError } from "./_options.ts";
 import { excludedCommits, startingCommits } from "./_walk.ts";
 
-const USAGE =
-  "git range-diff [<options>] (<old-range> <new-range> | <old-tip>...<new-tip> | <base> <old-tip> <new-tip>)";
+const USAGE = "git range-diff [options] OLD_RANGE NEW_RANGE\n" +
+  "       git range-diff [options] (OLD...NEW | BASE OLD NEW)";
 
 interface Patch {
   id: ObjectId;
@@ -49,7 +49,9 @@ function fileSection(cli: Cli, diff: DiffOutput, pair: DiffPair): ByteString {
 function readSeries(cli: Cli, range: ByteString, pathspec: Pathspec): Patch[] {
   const { objects } = cli.repo;
   const revs = parseRevs(cli, [range, "--"]);
-  if (revs.exclude.length === 0) throw usageError(`fatal: not a commit range: '${range}'`, USAGE);
+  if (revs.exclude.length === 0) {
+    throw usageError(`fatal: Expected a range such as A..B, not '${range}'`, USAGE);
+  }
   const { diff } = parseDiffOptions(cli, ["-p", "-M", "--no-color", "--no-prefix"]);
   return Array.from(
     walkCommits(objects, {
@@ -119,7 +121,7 @@ export function run(cli: Cli, args: ByteString[]): number {
     ? [tips.toReversed().join(".."), tips.join("..")]
     : [];
   const [before, after] = ranges.map((range) => readSeries(cli, range, pathspec));
-  if (!before || !after) throw usageError("fatal: need two commit ranges", USAGE);
+  if (!before || !after) throw usageError("fatal: Name the two ranges to compare", USAGE);
   pairUp(before, after, Number(o.text("creation-factor") ?? 60) / 100);
   const width = String(Math.max(before.length, after.length) + 1).length;
   const side = (patch?: Patch) =>

@@ -91,7 +91,7 @@ function bindTree(repo: Repository, index: GitIndex, tree: ObjectId, prefix: Byt
   );
   for (const { path, mode, id } of writes) {
     if (index.hasPath(path)) {
-      throw new Exit(128, `error: Entry '${path}' overlaps with '${path}'.  Cannot bind.\n`);
+      throw new Exit(128, `error: Cannot add '${path}': the index already has that path\n`);
     }
     index.add(makeEntry(path, mode, id));
   }
@@ -119,7 +119,10 @@ function mergeThree(repo: Repository, o: Options, index: GitIndex, trees: Object
     }
     // The index may differ from our side only where it has the result already.
     if (known && !same(known, ours)) {
-      throw new Exit(128, `error: Entry '${path}' would be overwritten by merge. Cannot merge.\n`);
+      throw new Exit(
+        128,
+        `error: Cannot read the tree: it would replace the staged changes of '${path}'\n`,
+      );
     }
     if (known && !o.flag("i") && comparer.hasChanges(known)) {
       throw new SwitchError({ changed: [path], untracked: [], removed: [] });
@@ -129,8 +132,9 @@ function mergeThree(repo: Repository, o: Options, index: GitIndex, trees: Object
       changes.writes.push({ path, ...pick });
     } else if (pick === undefined) {
       if (known) changes.removes.push(path);
-    } else if (o.flag("trivial")) throw new Exit(128, "error: Merge requires file-level merging\n");
-    else {
+    } else if (o.flag("trivial")) {
+      throw new Exit(128, "error: Cannot merge trivially: both sides changed a file\n");
+    } else {
       for (const [i, side] of [conflictBase(bases, ours, theirs), ours, theirs].entries()) {
         if (side) entries.push(makeEntry(path, side.mode, side.id, i + 1));
       }
@@ -182,8 +186,7 @@ function readTrees(cli: Cli, o: Options, index: GitIndex, trees: ObjectId[]): vo
 
 /** `git read-tree` */
 export function run(cli: Cli, args: ByteString[]): number {
-  const usage =
-    "git read-tree [(-m [--trivial] [--aggressive] | --reset | --prefix=<prefix>)\n                      [-u | -i]] [--index-output=<file>] [--no-sparse-checkout]\n                      (--empty | <tree-ish1> [<tree-ish2> [<tree-ish3>]])";
+  const usage = "git read-tree [options] (--empty | TREE [TREE [TREE]])";
   const o = parseOptions(
     cli,
     args,
@@ -193,13 +196,13 @@ export function run(cli: Cli, args: ByteString[]): number {
   const { repo } = cli;
   const trees = o.rest.map((name) => {
     const id = cli.tryRevision(name, { prefer: "treeish" }) ??
-      die(`Not a valid object name ${name}`);
-    return peelTo(repo.objects, id, "tree") ?? die(`failed to unpack tree object ${name}`);
+      die(`Cannot find an object named '${name}'`);
+    return peelTo(repo.objects, id, "tree") ?? die(`'${name}' does not lead to a tree`);
   });
   const merges = o.lastOf("m", "reset", "prefix") !== undefined;
-  if (o.flag("u") && !merges) die("-u is meaningless without -m, --reset, or --prefix");
-  if (o.flag("empty") && trees.length > 0) die("passing trees as arguments contradicts --empty");
-  if (merges && trees.length === 0) die("you must specify at least one tree to merge");
+  if (o.flag("u") && !merges) die("-u works only with -m, --reset or --prefix");
+  if (o.flag("empty") && trees.length > 0) die("Cannot combine --empty with a tree");
+  if (merges && trees.length === 0) die("Name a tree to merge");
   if (o.flag("u")) cli.needWorkTree();
   for (const tree of trees) {
     for (const [path, { mode }] of flattenTree(repo, tree)) ensureSafePath(path, mode);
@@ -207,7 +210,7 @@ export function run(cli: Cli, args: ByteString[]): number {
   using lock = LockFile.take(o.text("index-output") ?? repo.indexPath);
   const index = repo.readIndex();
   if (merges && !o.flag("reset") && index.unmerged) {
-    die("You need to resolve your current index first");
+    die("The index has conflicts; resolve them first");
   }
   try {
     readTrees(cli, o, index, trees);

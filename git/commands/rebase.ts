@@ -18,8 +18,8 @@ import {
   usageError,
 } from "./_options.ts";
 
-const USAGE =
-  "git rebase [-i] [options] [--exec <cmd>] [--onto <newbase> | --keep-base] [<upstream> [<branch>]]\n   or: git rebase [-i] [options] [--exec <cmd>] [--onto <newbase>] --root [<branch>]\n   or: git rebase --continue | --abort | --skip | --edit-todo";
+const USAGE = "git rebase [options] [--onto BASE] [(UPSTREAM | --root) [BRANCH]]\n" +
+  "       git rebase (--continue | --skip | --abort | --quit | --edit-todo)";
 
 const STEPS = ["continue", "skip", "abort", "quit", "edit-todo", "show-current-patch"] as const;
 
@@ -38,11 +38,11 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
   if (o.flag("keep-base")) refuseTogether(o, "keep-base", "onto", "root");
   const empty = o.text("empty");
   if (empty !== undefined && !/^(drop|keep|ask)$/i.test(empty)) {
-    die(`unrecognized empty type '${empty}'; valid values are "drop", "keep", and "ask".`);
+    die(`--empty takes drop, keep or ask, not '${empty}'`);
   }
   for (const command of o.list("exec")) {
-    if (command.includes("\n")) return cli.error("exec commands cannot contain newlines");
-    if (/^[ \t\r\f\v]*$/.test(command)) return cli.error("empty exec command");
+    if (command.includes("\n")) return cli.error("The command of --exec must fit on one line");
+    if (/^[ \t\r\f\v]*$/.test(command)) return cli.error("--exec needs a command");
   }
 
   return await rebase(cli, o.rest, rebaseOptions(o));

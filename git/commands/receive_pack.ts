@@ -23,14 +23,14 @@ async function* stdinChunks(): AsyncGenerator<Uint8Array> {
 
 /** `git receive-pack` */
 export async function run(cli: Cli, args: ByteString[]): Promise<number> {
-  const usage = "git receive-pack <git-dir>";
+  const usage = "git receive-pack [options] REPOSITORY";
   const o = parseOptions(
     cli,
     args,
     ".q,quiet stateless-rpc http-backend-info-refs,advertise-refs .skip-connectivity-check ^reject-thin-pack-for-testing",
     usage,
   );
-  if (o.rest.length !== 1) throw usageError("fatal: You must specify a directory.", usage);
+  if (o.rest.length !== 1) throw usageError("fatal: Name the repository's folder", usage);
   using repository = openServed(cli, served(cli.fileArgument(o.rest[0]!), false));
   const options = receiveOptions(repository);
   if (o.flag("advertise-refs") || !o.flag("stateless-rpc")) {

@@ -70,15 +70,15 @@ function deleteEntries(cli: Cli, args: ByteString[]): number {
     cli,
     args,
     "rewrite updateref n,dry-run verbose",
-    "git reflog delete [--rewrite] [--updateref] [--dry-run | -n] [--verbose] <ref>@{<specifier>}...",
+    "git reflog delete [options] REF@{N}...",
   );
-  if (o.rest.length === 0) return cli.error("no reflog specified to delete", 255);
+  if (o.rest.length === 0) return cli.error("Name the entry to delete, as REF@{N}", 255);
   const { refs } = cli.repo;
   for (const spec of o.rest) {
     const [, short, which = ""] = /^(.*)@\{(.*)\}$/.exec(spec) ?? [];
-    if (short === undefined) return cli.error(`not a reflog: ${spec}`, 255);
+    if (short === undefined) return cli.error(`'${spec}' names no entry; write REF@{N}`, 255);
     const name = logName(cli, short);
-    if (name === undefined) return cli.error(`no reflog for '${spec}'`, 255);
+    if (name === undefined) return cli.error(`Cannot find the reflog of '${spec}'`, 255);
     const entries = refs.readLog(name)!;
     const count = /^\d+$/.test(which)
       ? entries.length - Number(which)
@@ -126,7 +126,7 @@ function expire(cli: Cli, args: ByteString[]): number {
     cli,
     args,
     "expire= expire-unreachable= rewrite updateref stale-fix n,dry-run verbose all single-worktree",
-    "git reflog expire [--expire=<time>] [--expire-unreachable=<time>] [--all | <refs>...]",
+    "git reflog expire [options] (--all | REF...)",
   );
   for (const option of ["expire", "expire-unreachable"]) {
     if (o.given(option)) expiryTime(cli, o.text(option) ?? "");
@@ -134,7 +134,7 @@ function expire(cli: Cli, args: ByteString[]): number {
   const { repo } = cli;
   for (const short of o.flag("all") ? repo.refs.logNames() : o.rest) {
     const name = logName(cli, short);
-    if (name === undefined) return cli.error(`${short} points nowhere!`, 255);
+    if (name === undefined) return cli.error(`There is no ref '${short}'`, 255);
     expireLog(cli, o, repo.refs, name);
   }
   if (!o.flag("all") || o.flag("single-worktree")) return 0;
@@ -149,7 +149,7 @@ function expire(cli: Cli, args: ByteString[]): number {
 /** `git reflog` */
 export function run(cli: Cli, args: ByteString[]): number {
   const [word, ...rest] = args;
-  if (word === "exists" && rest.length === 0) throw usageError("", "git reflog exists <ref>");
+  if (word === "exists" && rest.length === 0) throw usageError("", "git reflog exists REF");
   if (word === "exists") return cli.repo.refs.hasLog(rest.at(-1) ?? "") ? 0 : 1;
   if (word === "delete") return deleteEntries(cli, rest);
   if (word === "expire") return expire(cli, rest);

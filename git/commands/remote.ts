@@ -20,8 +20,14 @@ import type { Cli } from "./_cli.ts";
 import { parseOptions, usageError } from "./_options.ts";
 import { run as fetchCommand } from "./fetch.ts";
 
-const USAGE =
-  "git remote [-v | --verbose]\n   or: git remote add [-t <branch>] [-m <master>] [-f] [--tags | --no-tags] [--mirror=<fetch|push>] <name> <url>\n   or: git remote rename [--[no-]progress] <old> <new>\n   or: git remote remove <name>\n   or: git remote set-head <name> (-a | --auto | -d | --delete | <branch>)\n   or: git remote [-v | --verbose] show [-n] <name>\n   or: git remote prune [-n | --dry-run] <name>\n   or: git remote [-v | --verbose] update [-p | --prune] [(<group> | <remote>)...]\n   or: git remote set-branches [--add] <name> <branch>...\n   or: git remote get-url [--push] [--all] <name>\n   or: git remote set-url [--push] <name> <newurl> [<oldurl>]\n   or: git remote set-url --add <name> <newurl>\n   or: git remote set-url --delete <name> <url>";
+const USAGE = "git remote [-v]\n" +
+  "       git remote add [options] NAME URL\n" +
+  "       git remote rename OLD NEW\n" +
+  "       git remote (remove | show | prune | get-url) [options] NAME\n" +
+  "       git remote set-url [--push] [--add | --delete] NAME URL [OLD_URL]\n" +
+  "       git remote set-head NAME (BRANCH | --auto | --delete)\n" +
+  "       git remote set-branches [--add] NAME BRANCH...\n" +
+  "       git remote update [--prune] [NAME...]";
 
 interface RemoteState {
   remote: Remote;
@@ -52,14 +58,14 @@ class RemoteCommand {
 
   known(name: ByteString): Remote {
     const remote = readRemote(this.cli.repo, name);
-    if (!remote.configured) throw new Exit(2, `error: No such remote: '${name}'\n`);
+    if (!remote.configured) throw new Exit(2, `error: There is no remote '${name}'\n`);
     return remote;
   }
 
   /** The same, in the words of the commands that change addresses. */
   knownForUrl(name: ByteString): Remote {
     const remote = readRemote(this.cli.repo, name);
-    if (!remote.configured) throw new Exit(2, `error: No such remote '${name}'\n`);
+    if (!remote.configured) throw new Exit(2, `error: There is no remote '${name}'\n`);
     return remote;
   }
 
@@ -88,24 +94,27 @@ class RemoteCommand {
     const word = o.text("mirror");
     const mirrored = o.given("mirror") && !o.negated("mirror");
     if (word !== undefined && word !== "fetch" && word !== "push") {
-      throw new Exit(129, `error: unknown --mirror argument: ${word}\n`);
+      throw new Exit(129, `error: --mirror takes fetch or push, not '${word}'\n`);
     }
     if (mirrored && word === undefined) {
       cli.warn(
-        "--mirror is dangerous and deprecated; please\n\t use --mirror=fetch or --mirror=push instead",
+        "A plain --mirror overwrites refs in both directions; choose --mirror=fetch or " +
+          "--mirror=push",
       );
     }
     const mirrorFetch = mirrored && word !== "push", mirrorPush = mirrored && word !== "fetch";
     if (mirrored && o.text("master") !== undefined) {
-      die("specifying a master branch makes no sense with --mirror");
+      die("Cannot combine -m with --mirror");
     }
     if (mirrored && !mirrorFetch && o.list("track").length > 0) {
-      die("specifying branches to track makes sense only with fetch mirrors");
+      die("Cannot combine -t with a mirror for pushing");
     }
     if (readRemote(cli.repo, name).configured) {
-      throw new Exit(3, `error: remote ${name} already exists.\n`);
+      throw new Exit(3, `error: The remote '${name}' already exists\n`);
     }
-    if (!isRefName(`refs/remotes/${name}/test`)) die(`'${name}' is not a valid remote name`);
+    if (!isRefName(`refs/remotes/${name}/test`)) {
+      die(`'${name}' is not allowed as the name of a remote`);
+    }
     this.put(`remote.${name}.url`, url);
     if (!mirrored || mirrorFetch) {
       const branches = o.list("track").length > 0 ? o.list("track") : ["*"];
@@ -127,7 +136,7 @@ class RemoteCommand {
       cli.out(`Updating ${name}\n`);
       cli.flush();
       if (await fetchCommand(cli, [name]) !== 0) {
-        cli.err(`error: Could not fetch ${name}\n`);
+        cli.err(`error: Cannot fetch from ${name}\n`);
         return 1;
       }
     }
@@ -189,8 +198,8 @@ class RemoteCommand {
     if (left.length > 0) {
       cli.err(
         left.length === 1
-          ? "Note: A branch outside the refs/remotes/ hierarchy was not removed;\nto delete it, use:\n"
-          : "Note: Some branches outside the refs/remotes/ hierarchy were not removed;\nto delete them, use:\n",
+          ? "Keeping a branch that is not below refs/remotes/. This deletes it:\n"
+          : "Keeping the branches that are not below refs/remotes/. This deletes them:\n",
       );
       for (const branch of left) cli.err(`  git branch -d ${branch}\n`);
     }
@@ -213,9 +222,11 @@ class RemoteCommand {
     const remote = this.known(from);
     const raw = repo.config.all(`remote.${from}.fetch`);
     if (readRemote(repo, to).configured && from !== to) {
-      throw new Exit(3, `error: remote ${to} already exists.\n`);
+      throw new Exit(3, `error: The remote '${to}' already exists\n`);
     }
-    if (!isRefName(`refs/remotes/${to}/test`)) die(`'${to}' is not a valid remote name`);
+    if (!isRefName(`refs/remotes/${to}/test`)) {
+      die(`'${to}' is not allowed as the name of a remote`);
+    }
     const old = raw.length === 0 && remote.urls.length > 0 &&
       !repo.config.subsections("remote").includes(from);
     if (old) {
@@ -242,7 +253,7 @@ class RemoteCommand {
         const at = spec.indexOf(context);
         if (at < 0) {
           cli.warn(
-            `Not updating non-default fetch refspec\n\t${spec}\n\tPlease update the configuration manually if necessary.`,
+            `Keeping this custom refspec, which you may have to adapt:\n\t${spec}`,
           );
         } else changed = true;
         this.put(
@@ -291,7 +302,7 @@ class RemoteCommand {
   setBranches(args: ByteString[]): number {
     const o = parseOptions(this.cli, args, "add", USAGE);
     const [name, ...branches] = o.rest;
-    if (name === undefined) throw usageError("error: no remote specified", USAGE);
+    if (name === undefined) throw usageError("error: Name a remote", USAGE);
     const remote = this.knownForUrl(name);
     if (!o.flag("add")) this.put(`remote.${name}.fetch`, undefined);
     for (const branch of branches) {
@@ -319,7 +330,7 @@ class RemoteCommand {
   setUrl(args: ByteString[]): number {
     const { cli } = this;
     const o = parseOptions(cli, args, "push add delete", USAGE);
-    if (o.flag("add") && o.flag("delete")) die("--add --delete doesn't make sense");
+    if (o.flag("add") && o.flag("delete")) die("Cannot combine --add with --delete");
     const [name, url, oldText] = o.rest;
     const changes = o.flag("add") || o.flag("delete");
     if (
@@ -336,8 +347,8 @@ class RemoteCommand {
     if (old === undefined) {
       const all = cli.config.all(key);
       if (all.length > 1) {
-        cli.warn(`${key} has multiple values`);
-        die(`could not set '${key}' to '${url}'`);
+        cli.warn(`The key ${key} is set more than once`);
+        die(`Cannot replace ${key} by '${url}'; name the URL to replace`);
       }
       this.put(key, url);
       return 0;
@@ -346,17 +357,17 @@ class RemoteCommand {
     try {
       pattern = new PosixRegex(old, { extended: true });
     } catch {
-      die(`Invalid old URL pattern: ${old}`);
+      die(`'${old}' is not a regular expression`);
     }
     const urls = cli.config.all(key);
     const matches = urls.filter((one) => pattern.test(one));
-    if (!o.flag("delete") && matches.length === 0) die(`No such URL found: ${old}`);
+    if (!o.flag("delete") && matches.length === 0) die(`No URL of the remote matches '${old}'`);
     if (o.flag("delete") && matches.length === urls.length && !o.flag("push")) {
-      die("Will not delete all non-push URLs");
+      die("Cannot delete every URL: the remote needs one to fetch from");
     }
     if (!o.flag("delete") && matches.length > 1) {
-      cli.warn(`${key} has multiple values`);
-      die(`could not set '${key}' to '${url}'`);
+      cli.warn(`The key ${key} is set more than once`);
+      die(`Cannot replace ${key} by '${url}'; name the URL to replace`);
     }
     const edit = { all: true, matches: (one: ByteString) => pattern.test(one) };
     const value = o.flag("delete") ? undefined : url;
@@ -449,12 +460,13 @@ class RemoteCommand {
     if (!auto && !remove && o.rest.length === 2) target = branch;
     else if (auto && !remove && o.rest.length === 1) {
       const state = await this.query(name, true);
-      if (state.heads.length === 0) return cli.error("Cannot determine remote HEAD");
+      if (state.heads.length === 0) {
+        return cli.error("Cannot tell which branch is the remote's default; name it");
+      }
       if (state.heads.length > 1) {
         cli.err(
-          `error: Multiple remote HEAD branches. Please choose one explicitly with:\n${
-            state.heads.map((head) => `  git remote set-head ${name} ${head}\n`).join("")
-          }`,
+          "error: Several branches could be the remote's default. Run one of these:\n" +
+            `${state.heads.map((head) => `  git remote set-head ${name} ${head}\n`).join("")}`,
         );
         return 1;
       }
@@ -464,9 +476,9 @@ class RemoteCommand {
       return 0;
     } else throw usageError("", USAGE);
     const full = `refs/remotes/${name}/${target}`;
-    if (!refs.exists(full)) return cli.error(`Not a valid ref: ${full}`);
+    if (!refs.exists(full)) return cli.error(`There is no ref '${full}'; fetch it first`);
     refs.setSymbolic(ref, full, "remote set-head");
-    if (auto) cli.out(`${name}/HEAD set to ${target}\n`);
+    if (auto) cli.out(`The default branch of ${name} is now ${target}\n`);
     return 0;
   }
 
@@ -541,7 +553,7 @@ class RemoteCommand {
       else if (state.heads.length === 1) cli.out(`  HEAD branch: ${state.heads[0]}\n`);
       else {
         cli.out(
-          "  HEAD branch (remote HEAD is ambiguous, may be one of the following):\n" +
+          "  HEAD branch: one of these\n" +
             state.heads.map((head) => `    ${head}\n`).join(""),
         );
       }
@@ -550,7 +562,9 @@ class RemoteCommand {
         .sort();
       if (all.length > 0) {
         cli.out(
-          `  Remote branch${all.length === 1 ? "" : "es"}:${ask ? "" : " (status not queried)"}\n`,
+          `  Remote branch${all.length === 1 ? "" : "es"}:${
+            ask ? "" : " (the remote was not asked)"
+          }\n`,
         );
       }
       const wide = Math.max(0, ...all.map((branch) => branch.length));
@@ -560,16 +574,16 @@ class RemoteCommand {
           continue;
         }
         const word = state.fresh.includes(branch)
-          ? ` new (next fetch will store in remotes/${remote.name})`
+          ? ` new (not yet fetched into remotes/${remote.name})`
           : state.tracked.includes(branch)
           ? " tracked"
           : state.skipped.includes(branch)
           ? " skipped"
-          : " stale (use 'git remote prune' to remove)";
+          : " stale (gone from the remote)";
         cli.out(`    ${branch.padEnd(wide)}${word}\n`);
       }
       this.#showPull(name);
-      if (remote.mirror) cli.out("  Local refs will be mirrored by 'git push'\n");
+      if (remote.mirror) cli.out("  A push mirrors all refs.\n");
       this.#showPush(state, ask);
     }
     return 0;
@@ -595,15 +609,15 @@ class RemoteCommand {
     if (rows.length === 0) return;
     cli.out(
       rows.length === 1
-        ? "  Local branch configured for 'git pull':\n"
-        : "  Local branches configured for 'git pull':\n",
+        ? "  The branch that pulls from here:\n"
+        : "  The branches that pull from here:\n",
     );
     const wide = Math.max(...rows.map((row) => row.branch.length));
     const anyRebase = rows.some((row) => row.rebase !== "");
     for (const { branch, merges, rebase } of rows) {
       if (rebase !== "") {
         if (merges.length > 1) {
-          cli.err(`error: invalid branch.${branch}.merge; cannot rebase onto > 1 branch\n`);
+          cli.err(`error: The branch ${branch} is set to rebase, but has several upstreams\n`);
           continue;
         }
         const how = /^(?:i|interactive)$/.test(rebase)
@@ -707,9 +721,8 @@ class RemoteCommand {
         : 0
     );
     cli.out(
-      `  Local ref${rows.length === 1 ? "" : "s"} configured for 'git push'${
-        ask ? "" : " (status not queried)"
-      }:\n`,
+      `  A push sends the ref${rows.length === 1 ? "" : "s"} ` +
+        `below${ask ? "" : " (the remote was not asked)"}:\n`,
     );
     const wide = Math.max(...rows.map((row) => row.source.length));
     const wider = Math.max(...rows.map((row) => row.target.length));
@@ -778,8 +791,8 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
       return await command.update(rest, verbose);
     default:
       if (word.startsWith("-")) {
-        throw usageError(`error: unknown option \`${word.replace(/^-+/, "")}'`, USAGE);
+        throw usageError(`error: Unknown option --${word.replace(/^-+/, "")}`, USAGE);
       }
-      throw new Exit(129, `error: unknown subcommand: \`${word}'\nusage: ${USAGE}\n`);
+      throw new Exit(129, `error: There is no subcommand '${word}'\nusage: ${USAGE}\n`);
   }
 }

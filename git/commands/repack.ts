@@ -59,10 +59,10 @@ export function run(cli: Cli, args: ByteString[]): number {
     cli,
     args,
     "a A d f F n q,quiet l,local &b,write-bitmap-index window= .window-memory= depth= .threads= k,keep-unreachable keep-pack* pack-kept-objects unpack-unreachable= ^cruft",
-    "git repack [<options>]",
+    "git repack [options]",
   );
   if (o.flag("d") && cli.config.bool("extensions.preciousobjects", false)) {
-    die("cannot delete packs in a precious-objects repo");
+    die("Cannot delete objects: extensions.preciousObjects is set");
   }
 
   repack(cli, o);
@@ -116,7 +116,7 @@ function repack(cli: Cli, o: Options): void {
   }
   const list = [...wanted()];
   if (list.length === 0 && !all) {
-    if (!o.flag("quiet")) cli.err("Nothing new to pack.\n");
+    if (!o.flag("quiet")) cli.err("All objects are packed already.\n");
     if (o.flag("d")) prunePacked(cli, ["-q"]);
     return;
   }

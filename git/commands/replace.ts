@@ -12,8 +12,10 @@ import { wildmatch } from "../wildmatch.ts";
 import type { Cli } from "./_cli.ts";
 import { parseOptions, usageError } from "./_options.ts";
 
-const USAGE =
-  "git replace [-f] <object> <replacement>\n   or: git replace [-f] --graft <commit> [<parent>...]\n   or: git replace -d <object>...\n   or: git replace [--format=<format>] [-l [<pattern>]]";
+const USAGE = "git replace [-f] OBJECT REPLACEMENT\n" +
+  "       git replace [-f] --graft COMMIT [PARENT...]\n" +
+  "       git replace -d OBJECT...\n" +
+  "       git replace [--format=FORMAT] [-l PATTERN]";
 const PREFIX = "refs/replace/";
 
 /** `git replace` */
@@ -26,8 +28,8 @@ export function run(cli: Cli, args: ByteString[]): number {
     const id = cli.tryRevision(name);
     if (id !== undefined) return id;
     const problem = o.flag("graft")
-      ? `not a valid object name: '${name}'`
-      : `failed to resolve '${name}' as a valid ref`;
+      ? `Cannot find an object named '${name}'`
+      : `Cannot find an object named '${name}'`;
     throw new Exit(255, `error: ${problem}\n`);
   };
   const type = (id: ObjectId): string => objects.describe(id)?.type ?? "bad";
@@ -35,15 +37,14 @@ export function run(cli: Cli, args: ByteString[]): number {
     const name = PREFIX + id;
     if (type(id) !== type(replacement) && !o.flag("force")) {
       return cli.error(
-        `Objects must be of the same type.\n'${id}' points to a replaced object of type '${
-          type(id)
-        }'\nwhile '${replacement}' points to a replacement object of type '${type(replacement)}'.`,
+        `Cannot replace the ${type(id)} ${id} with the ${type(replacement)} ${replacement}; ` +
+          "pass -f to allow another type",
         255,
       );
     }
     const before = refs.id(name);
     if (before !== undefined && !o.flag("force")) {
-      return cli.error(`replace ref '${name}' already exists`, 255);
+      return cli.error(`The replacement '${name}' already exists; pass -f to change it`, 255);
     }
     refs.update({ name, newId: replacement, oldId: before ?? repo.algorithm.zero });
     return 0;
@@ -53,32 +54,33 @@ export function run(cli: Cli, args: ByteString[]): number {
     for (const raw of o.rest) {
       const id = cli.tryRevision(raw);
       if (id === undefined) {
-        failed = cli.error(`failed to resolve '${raw}' as a valid ref`);
+        failed = cli.error(`Cannot find an object named '${raw}'`);
         continue;
       }
       if (refs.id(PREFIX + id) === undefined) {
-        failed = cli.error(`replace ref '${id}' not found`);
+        failed = cli.error(`Object ${id} has no replacement`);
         continue;
       }
       refs.update({ name: PREFIX + id, newId: repo.algorithm.zero });
-      cli.out(`Deleted replace ref '${id}'\n`);
+      cli.out(`Removed the replacement of ${id}\n`);
     }
     return failed;
   }
   if (o.flag("graft")) {
     if (o.rest.length === 0) throw usageError("", USAGE);
     const [name, ...parents] = o.rest as [ByteString, ...ByteString[]];
-    const id = peelTo(objects, resolve(name), "commit") ?? die(`could not parse ${name}`);
+    const id = peelTo(objects, resolve(name), "commit") ??
+      die(`Cannot find a commit named '${name}'`);
     const replacement = objects.write(
       "commit",
       formatCommit({
         ...readCommit(objects, id),
         parents: parents.map((one) =>
-          peelTo(objects, resolve(one), "commit") ?? die(`could not parse ${one} as a commit`)
+          peelTo(objects, resolve(one), "commit") ?? die(`Cannot find a commit named '${one}'`)
         ),
       }),
     );
-    if (replacement === id) return cli.error(`new commit is the same as the old one: '${id}'`, 255);
+    if (replacement === id) return cli.error(`Commit ${id} already has these parents`, 255);
     return put(id, replacement);
   }
   if (o.flag("list") || o.rest.length === 0) {
@@ -92,13 +94,13 @@ export function run(cli: Cli, args: ByteString[]): number {
       else if (format === "long") cli.out(`${id} (${type(id)}) -> ${ref.id} (${type(ref.id)})\n`);
       else {
         return cli.error(
-          `invalid replace format '${format}'\nvalid formats are 'short', 'medium' and 'long'`,
+          `--format takes short, medium or long, not '${format}'`,
           255,
         );
       }
     }
     return 0;
   }
-  if (o.rest.length !== 2) throw usageError("bad number of arguments", USAGE);
+  if (o.rest.length !== 2) throw usageError("Expected an object and its replacement", USAGE);
   return put(resolve(o.rest[0]!), resolve(o.rest[1]!));
 }

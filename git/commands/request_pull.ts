@@ -38,7 +38,7 @@ function findPublished(
 
 /** `git request-pull` */
 export async function run(cli: Cli, args: ByteString[]): Promise<number> {
-  const usage = "git request-pull [-p] <start> <url> [<end>]";
+  const usage = "git request-pull [-p] START URL [END]";
   const o = parseOptions(cli, args, "p", usage);
   const [start, url, end = ""] = o.rest;
   if (start === undefined || url === undefined) {
@@ -48,10 +48,10 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
   const { repo } = cli;
   const local = end.split(":")[0] || "HEAD", remote = end.split(":").at(-1)!;
   const [from, head] = [start, local].map((name) =>
-    cli.tryCommit(name) ?? die(`Not a valid revision: ${name}`, 1)
+    cli.tryCommit(name) ?? die(`Cannot find a commit named '${name}'`, 1)
   );
   const base = mergeBases(repo.objects, from!, [head!])[0] ??
-    die(`No commits in common between ${start} and ${local}`, 1);
+    die(`${start} and ${local} have no common ancestor`, 1);
   const git = (...words: ByteString[]) => outputOf(cli, words);
   const id = cli.revision(local);
   const listing = (await nested(cli, ["ls-remote", url], { capture: "stdout" })).out;
@@ -61,9 +61,11 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
     const [ref] = expandRef(repo, local);
     const full = ref === undefined ? id : repo.refs.resolve(ref.name)!.target;
     const problem = published === undefined
-      ? `No match for commit ${head} found at ${url}`
-      : `${full} found at ${url} but points to a different object`;
-    cli.err(`warn: ${problem}\nwarn: Are you sure you pushed '${remote || "HEAD"}' there?\n`);
+      ? `No ref at ${url} points to ${head}`
+      : `At ${url}, ${full} points to another object`;
+    cli.err(
+      `warn: ${problem}\nwarn: Push '${remote || "HEAD"}' there before you send this request\n`,
+    );
   }
   const name = (published?.name.startsWith("refs/tags/") ? published.name : remote).replace(
     /^(refs\/)?(heads\/)?/,
@@ -71,11 +73,10 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
   );
   const commit = (id: ObjectId) => git("show", "-s", "--format=%H:%n%n  %s (%ci)%n", id);
   cli.out(
-    `The following changes since commit ${await commit(
-      base,
-    )}are available in the Git repository at:\n\n  ${
-      readRemote(repo, url).urls[0]
-    } ${name}\n\nfor you to fetch changes up to ${await commit(head!)}${RULE}`,
+    `Please pull the changes since commit ${await commit(base)}` +
+      "They are published at this address,\n\n" +
+      `  ${readRemote(repo, url).urls[0]} ${name}\n\n` +
+      `for you to fetch changes up to ${await commit(head!)}${RULE}`,
   );
   if (id !== head) {
     cli.out(`${readTag(repo.objects, id).message.replace(/^-----BEGIN [^]*/m, "")}\n${RULE}`);
@@ -83,7 +84,7 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
   const branch = local === "HEAD" ? currentBranch(repo) : local;
   const description = cli.config.get(`branch.${branch}.description`);
   if (description !== undefined) {
-    cli.out(`(from the branch description for ${branch} local branch)\n\n${description}\n${RULE}`);
+    cli.out(`About the branch ${branch}:\n\n${description}\n${RULE}`);
   }
   cli.out(
     await git("shortlog", `${from}..${head}`) +

@@ -28,7 +28,8 @@ import type { Cli } from "./_cli.ts";
 import { parseOptions, usageError } from "./_options.ts";
 import { expiryTime } from "./_revision_arguments.ts";
 
-const USAGE = "git rerere [clear | forget <pathspec>... | diff | status | remaining | gc]";
+const USAGE =
+  "git rerere [status | remaining | diff | clear | gc]\n       git rerere forget PATH...";
 
 function collectGarbage(cli: Cli): void {
   const cutoff = (key: string, days: string): number => {
@@ -61,12 +62,12 @@ function forget(cli: Cli, spec: Pathspec): void {
       ? undefined
       : findResolution(cli, conflict)?.variant;
     if (typeof conflict === "string" || variant === undefined) {
-      cli.error(`no remembered resolution for '${path}'`);
+      cli.error(`There is no recorded resolution of '${path}'`);
       continue;
     }
     removeFile(imagePath(cli, variant, "postimage"));
     writeFile(imagePath(cli, variant, "preimage"), conflict.text);
-    cli.err(`Updated preimage for '${path}'\nForgot resolution for '${path}'\n`);
+    cli.err(`Forgot how you resolved '${path}'\n`);
     open.set(path, variant);
   }
   writeOpenConflicts(cli, open);
@@ -96,7 +97,9 @@ export function run(cli: Cli, args: ByteString[]): number {
   } else {
     for (const [path, variant] of open) {
       const [before, after] = [imagePath(cli, variant, "preimage"), cli.repo.worktreePath(path)]
-        .map((file) => readFileIfAny(file) ?? die(`unable to generate diff for '${path}'`));
+        .map((file) =>
+          readFileIfAny(file) ?? die(`Cannot compare '${path}' with its recorded conflict`)
+        );
       cli.out(
         `--- a/${path}\n+++ b/${path}\n${
           formatHunks(before!, after!, { heading: () => undefined })

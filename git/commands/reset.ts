@@ -18,7 +18,7 @@ export function run(cli: Cli, args: ByteString[]): number {
     cli,
     args,
     "q,quiet refresh mixed soft hard merge keep p,patch N,intent-to-add recurse-submodules? pathspec-from-file= pathspec-file-nul",
-    "git reset [--mixed | --soft | --hard | --merge | --keep] [-q] [<commit>]\n   or: git reset [-q] [<tree-ish>] [--] <pathspec>...",
+    "git reset [options] [COMMIT]\n       git reset [options] [TREE] [--] PATH...",
   );
   const mode = o.lastOf("soft", "hard", "merge", "keep", "mixed") ?? "mixed";
 

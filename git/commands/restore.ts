@@ -16,22 +16,22 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
     cli,
     args,
     "s,source= S,staged W,worktree ignore-unmerged overlay q,quiet .progress m,merge conflict= 2,ours 3,theirs p,patch recurse-submodules? pathspec-from-file= pathspec-file-nul ignore-skip-worktree-bits",
-    "git restore [<options>] [--source=<branch>] <file>...",
+    "git restore [options] [--] PATH...",
   );
   cli.needWorkTree();
   const paths = pathArguments(cli, o);
-  if (paths.length === 0 && !o.flag("patch")) die("you must specify path(s) to restore");
+  if (paths.length === 0 && !o.flag("patch")) die("Name the paths to restore");
   const staged = o.flag("staged");
   const worktree = o.toggle("worktree") ?? !staged;
-  if (!staged && !worktree) die("neither '--staged' or '--worktree' is specified");
+  if (!staged && !worktree) die("There is nothing to restore into; pass --staged or --worktree");
   if (!worktree && o.lastOf("ours", "theirs")) {
-    die("'--ours' or '--theirs' cannot be used with --staged");
+    die("Cannot combine --staged with --ours or --theirs");
   }
   if (!worktree && o.lastOf("merge", "conflict")) {
-    die("'--merge' or '--conflict' cannot be used with --staged");
+    die("Cannot combine --staged with --merge or --conflict");
   }
   const source = o.text("source") ?? (staged ? "HEAD" : undefined);
-  if (source === "HEAD" && cli.repo.head() === undefined) die("could not resolve HEAD");
+  if (source === "HEAD" && cli.repo.head() === undefined) die("HEAD points to no commit");
   return await restorePaths(cli, o, paths, {
     source,
     staged,

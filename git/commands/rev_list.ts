@@ -37,7 +37,7 @@ export function run(cli: Cli, args: ByteString[]): number {
     if (option === "--quiet" || option === "-q") settings.quiet = true;
     return match === null && option !== "--no-abbrev" && option !== "--quiet" && option !== "-q";
   });
-  const usage = "git rev-list [<options>] <commit>... [--] [<path>...]";
+  const usage = "git rev-list [options] REVISION... [-- PATH...]";
   if (unknown.length > 0) throw new Exit(129, `usage: ${usage}\n`);
   if (
     revs.include.length === 0 && revs.exclude.length === 0 && !revs.all &&
@@ -196,7 +196,7 @@ function listObjects(
 ) {
   const filter = settings.filter === undefined
     ? undefined
-    : parseFilter(settings.filter) ?? die(`invalid filter-spec '${settings.filter}'`);
+    : parseFilter(settings.filter) ?? die(`Unknown object filter '${settings.filter}'`);
   let count = 0;
   let disk = 0;
   let commitsLeft = settings.maxCount;

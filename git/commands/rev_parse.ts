@@ -150,7 +150,7 @@ class Printer {
     );
     if (ref === undefined) return;
     if (other !== undefined && repo.config.bool("core.warnambiguousrefs", true)) {
-      return this.#cli.err(`error: refname '${name}' is ambiguous\n`);
+      return this.#cli.err(`error: Several refs are named '${name}'\n`);
     }
     const full = repo.refs.resolve(ref.name)?.target ?? ref.name;
     this.put(
@@ -173,7 +173,7 @@ class Printer {
 }
 
 function oneOf<T extends string>(option: string, value: ByteString, ...choices: T[]): T {
-  return choices.includes(value as T) ? value as T : die(`unknown mode for ${option}: ${value}`);
+  return choices.includes(value as T) ? value as T : die(`${option} has no mode '${value}'`);
 }
 
 const WITH_VALUE = /^(--(git-path|default|prefix|glob|exclude|resolve-git-dir)|-n)$/;
@@ -218,8 +218,8 @@ const OPTIONS = optionTable<Printer>({
   "--path-format": (p, { inline }) =>
     p.pathFormat = inline === "absolute" || inline === "relative" ? inline : die(
       inline
-        ? `unknown argument to --path-format: ${inline}`
-        : "--path-format requires an argument",
+        ? `--path-format takes absolute or relative, not '${inline}'`
+        : "--path-format needs a value: absolute or relative",
     ),
   "--git-path": (p, { cli, value }) => p.path(gitPath(cli, value(), nearGitDir(cli))),
   "--git-dir": (p, { cli }) => p.path(shownGitDir(cli)),
@@ -243,7 +243,10 @@ const OPTIONS = optionTable<Printer>({
   "--shared-index-path": () => {},
   "--resolve-git-dir": (p, { value }) => {
     const path = value();
-    p.put(readGitFile(path) ?? (isGitDirectory(path) ? path : die(`not a gitdir '${path}'`)));
+    p.put(
+      readGitFile(path) ??
+        (isGitDirectory(path) ? path : die(`Cannot find a repository at '${path}'`)),
+    );
   },
 });
 
@@ -295,7 +298,7 @@ export function run(cli: Cli, [...args]: ByteString[]): number {
   if (args[0] === "--parseopt") return parseScriptOptions(cli, args.slice(1));
   if (args[0] !== "--local-env-vars" && args[0] !== "--resolve-git-dir") void cli.repo;
   const p = new Printer(cli);
-  const notSingle = () => p.quiet ? 1 : die("Needed a single revision");
+  const notSingle = () => p.quiet ? 1 : die("The arguments do not name exactly one object");
   let options = true;
   for (let word = args.shift(); word !== undefined; word = args.shift()) {
     if (options && word === "--end-of-options") {
@@ -312,7 +315,7 @@ export function run(cli: Cli, [...args]: ByteString[]): number {
       revisions?.forEach((revision) => p.revision(revision));
       if (revisions !== undefined) continue;
       if (word !== "--" && p.verify) return notSingle();
-      if (word !== "--" && args.includes("--")) die(`bad revision '${word}'`);
+      if (word !== "--" && args.includes("--")) die(`Cannot find a revision named '${word}'`);
       p.word(word === "--" ? word : p.prefix + word);
       if (
         word !== "--" && !p.hidden.has("others") && !hasWildcard(word) &&

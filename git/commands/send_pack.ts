@@ -9,11 +9,7 @@ import type { Cli } from "./_cli.ts";
 import { parseOptions, usageError } from "./_options.ts";
 import { PUSH_SPECS, pushRequest } from "./push.ts";
 
-const USAGE = "git send-pack [--mirror] [--dry-run] [--force]\n" +
-  "              [--receive-pack=<git-receive-pack>]\n" +
-  "              [--verbose] [--thin] [--atomic]\n" +
-  "              [--[no-]signed | --signed=(true|false|if-asked)]\n" +
-  "              [<host>:]<directory> (--all | <ref>...)";
+const USAGE = "git send-pack [options] REPOSITORY (--all | REF...)";
 
 /** `git send-pack`: a push without our hooks, and without the settings that add to one. */
 export async function run(cli: Cli, args: ByteString[]): Promise<number> {

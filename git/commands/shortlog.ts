@@ -37,7 +37,7 @@ function wrap(text: ByteString, first: number, rest: number, width: number): Byt
 /** `git shortlog` */
 export function run(cli: Cli, args: ByteString[]): number {
   const usage =
-    "git shortlog [<options>] [<revision-range>] [[--] <path>...]\n   or: git log --pretty=short | git shortlog [<options>]";
+    "git shortlog [options] [REVISION...] [-- PATH...]\n       git shortlog [options] < LOG";
   const { repo } = cli;
   let summary = false, numbered = false, email = false;
   let wrapping: [number, number, number] | undefined;
@@ -98,7 +98,12 @@ export function run(cli: Cli, args: ByteString[]): number {
     ]),
   });
   const unknown = groups.find((group) => !/^(author$|committer$|trailer:|format:)|%/i.test(group));
-  if (unknown !== undefined) return cli.error(`unknown group type: ${unknown}`, 129);
+  if (unknown !== undefined) {
+    return cli.error(
+      `--group takes author, committer, trailer:KEY or format:FORMAT, not '${unknown}'`,
+      129,
+    );
+  }
   collectEntries(revs, groups, cli, put, identity, clean, repo, usage, format);
   const rows = [...order].sort(([a], [b]) => a < b ? -1 : a > b ? 1 : 0);
   if (numbered) rows.sort((a, b) => b[1].length - a[1].length);
@@ -165,7 +170,7 @@ function collectEntries(
       else if (name === "--merges") merges = true;
       else if (name === "--first-parent") firstParent = true;
       else if (name === "--reverse") reverse = true;
-      else throw usageError(`error: unrecognized argument: ${word}`, usage);
+      else throw usageError(`error: Unknown argument ${word}`, usage);
     }
     const spec = revs.paths.length > 0 ? makePathspec(cli, revs.paths) : undefined;
     const ids: ObjectId[] = [];

@@ -25,7 +25,7 @@ export function run(cli: Cli, args: ByteString[]): number {
     diff.setMerges("cc");
     diff.mergeGiven = false;
   }
-  if (settings.graph) die("options '--no-walk' and '--graph' cannot be used together");
+  if (settings.graph) die("Cannot combine --no-walk with --graph");
   if (!diff.given && !diff.quiet) diff.patch = diff.given = true;
   const store = cli.repo.objects;
   const names = namesNothing(revs)
@@ -49,7 +49,7 @@ export function run(cli: Cli, args: ByteString[]): number {
     let id = start;
     for (;;) {
       const object = store.read(id);
-      if (object === undefined) die(`bad object ${name}`);
+      if (object === undefined) die(`Cannot find an object named '${name}'`);
       if (object.type === "blob") cli.out(object.data);
       else if (object.type === "tree") {
         if (between || tree.shownOne) cli.out("\n");

@@ -36,7 +36,7 @@ function chooseBranches(cli: Cli, o: Options): Branch[] {
   if (o.flag("current")) names.push(currentBranch(cli.repo) ?? "HEAD");
   return Array.from(
     new Set(names),
-    (name) => ({ name, id: cli.tryCommit(name) ?? die(`bad sha1 reference ${name}`) }),
+    (name) => ({ name, id: cli.tryCommit(name) ?? die(`Cannot find an object named '${name}'`) }),
   );
 }
 
@@ -77,7 +77,7 @@ export function run(cli: Cli, args: ByteString[]): number {
   const { objects } = cli.repo;
   const branches = chooseBranches(cli, o), tips = branches.map(({ id }) => id);
   refuseTogether(o, "merge-base", "independent", "list");
-  if (tips.length === 0) cli.err("No revs to be shown.\n");
+  if (tips.length === 0) cli.err("There are no branches to compare.\n");
   if (o.lastOf("merge-base", "independent")) {
     const found = (o.flag("independent") ? removeRedundant : octopusBases)(objects, tips);
     cli.out(joinLines(found));

@@ -16,13 +16,13 @@ export function run(cli: Cli, args: ByteString[]): number {
     cli,
     args,
     "tags heads verify head d,dereference s,hash? abbrev? q,quiet ^exclude-existing?",
-    "git show-ref [-q | --quiet] [--verify] [--head] [-d | --dereference]\n                    [-s | --hash[=<n>]] [--abbrev[=<n>]] [--tags]\n                    [--heads] [--] [<pattern>...]",
+    "git show-ref [options] [--] [PATTERN...]",
   );
   const { repo } = cli;
   let found = false;
   const show = (name: ByteString, id: ObjectId): void => {
     found = true;
-    if (!repo.objects.has(id)) die(`git show-ref: bad ref ${name} (${id})`);
+    if (!repo.objects.has(id)) die(`${name} points to ${id}, which is missing`);
     if (o.flag("quiet")) return;
     const hash = o.values.get("hash"), abbrev = o.values.get("abbrev");
     const width = typeof hash === "string"
@@ -42,12 +42,12 @@ export function run(cli: Cli, args: ByteString[]): number {
     }
   };
   if (o.flag("verify")) {
-    if (o.rest.length === 0) die("--verify requires a reference");
+    if (o.rest.length === 0) die("Name the ref to verify");
     for (const name of o.rest) {
       const id = name.startsWith("refs/") || name === "HEAD" ? repo.refs.id(name) : undefined;
       if (id === undefined) {
         if (o.flag("quiet")) return 1;
-        die(`'${name}' - not a valid ref`);
+        die(`There is no ref with the full name '${name}'`);
       }
       show(name, id);
     }

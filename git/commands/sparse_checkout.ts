@@ -19,7 +19,8 @@ import { isGitlinkMode } from "../objects/objects.ts";
 import { Pathspec } from "../pathspec.ts";
 import { listUntracked } from "../status.ts";
 
-const USAGE = "git sparse-checkout (init | list | set | add | reapply | disable) [<options>]";
+const USAGE = "git sparse-checkout (set | add) [options] PATH...\n" +
+  "       git sparse-checkout (init | reapply | list | disable) [options]";
 const TOP_FILES = "/*\n!/*/\n";
 
 /** The directories that patterns include whole; `undefined` when they are not those of a cone. */
@@ -69,26 +70,28 @@ function newPatterns(cli: Cli, o: Options, cone: boolean, old: ByteString): Byte
   const words = o.flag("stdin") ? [...cone ? cli.stdinPaths(false) : cli.stdinLines()] : o.rest;
   if (!cone) {
     if (cli.prefix !== "" && words.length > 0) {
-      die("please run from the toplevel directory in non-cone mode");
+      die("Patterns are relative to the top of the working tree; run this there");
     }
     return joinLines([...parseIgnore(old, "", "").map(({ text }) => text), ...words]) || TOP_FILES;
   }
   const index = cli.repo.readIndex();
   for (const word of o.flag("skip-checks") || o.flag("stdin") ? [] : words) {
-    if (word.startsWith("/")) die("specify directories rather than patterns (no leading slash)");
+    if (word.startsWith("/")) die("Cone mode takes folders; leave out the slash at the start");
     if (/^!|[*?[\]]/.test(word)) {
       die(
-        "specify directories rather than patterns.  If your directory really has such a name, pass --skip-checks",
+        "Cone mode takes folders, and this looks like a pattern; pass --skip-checks if it is " +
+          "a folder",
       );
     }
     if (index.hasPath(cli.prefix + word)) {
       die(
-        `'${cli.prefix}${word}' is not a directory; to treat it as a directory anyway, rerun with --skip-checks`,
+        `Cone mode takes folders, and '${cli.prefix}${word}' is a file; pass --skip-checks ` +
+          "to add it all the same",
       );
     }
   }
   const kept = coneDirectories(old) ??
-    die("existing sparse-checkout patterns do not use cone mode");
+    die("Cannot add a folder: the present patterns are not those of cone mode");
   return conePatterns([
     ...kept,
     ...words.map((word) => cli.pathArgument(trimSpace(word).replace(/^\/+/, ""))),
@@ -115,7 +118,8 @@ function removeLeftOutDirectories(cli: Cli, index: GitIndex, includes: SparseFil
     if (listUntracked(repo, index, { collapse: false, pathspec }).untracked.length === 0) {
       removeTree(full);
     } else {cli.warn(
-        `directory '${path}/' contains untracked files, but is not in the sparse-checkout cone`,
+        `Keeping the folder '${path}/' outside the sparse checkout, because it has untracked ` +
+          "files",
       );}
   }
 }
@@ -131,14 +135,18 @@ export function run(cli: Cli, [word, ...args]: ByteString[]): number {
   const old = readTextIfAny(file);
   const active = cli.config.bool("core.sparsecheckout", false);
   const cone = o.toggle("cone") ?? (!active || cli.config.bool("core.sparsecheckoutcone", false));
-  if (!active && word === "list") die("this worktree is not sparse");
-  if (!active && word === "add") die("no sparse-checkout to add to");
+  if (!active && word === "list") {
+    die("The checkout is not sparse; begin with 'git sparse-checkout set'");
+  }
+  if (!active && word === "add") {
+    die("The checkout is not sparse; begin with 'git sparse-checkout set'");
+  }
   if (!active && word === "reapply") {
-    die("must be in a sparse-checkout to reapply sparsity patterns");
+    die("The checkout is not sparse; begin with 'git sparse-checkout set'");
   }
   if (word === "list") {
     if (old === undefined) {
-      cli.warn("this worktree is not sparse (sparse-checkout file may not exist)");
+      cli.warn("The checkout has no sparse patterns");
     }
     const directories = cone
       ? coneDirectories(old ?? "")?.map((path) => quotePath(path))

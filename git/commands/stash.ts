@@ -35,8 +35,13 @@ import type { DiffPair } from "../diff/tree_diff.ts";
 import { isGitlinkMode } from "../objects/objects.ts";
 import { checkoutFile, removeWorktreeFile } from "../worktree.ts";
 
-const USAGE =
-  "git stash list [<log-options>]\n   or: git stash show [-u | --include-untracked | --only-untracked] [<diff-options>] [<stash>]\n   or: git stash drop [-q | --quiet] [<stash>]\n   or: git stash pop [--index] [-q | --quiet] [<stash>]\n   or: git stash apply [--index] [-q | --quiet] [<stash>]\n   or: git stash branch <branchname> [<stash>]\n   or: git stash [push [-p | --patch] [-S | --staged] [-k | --[no-]keep-index] [-q | --quiet]\n          [-u | --include-untracked] [-a | --all] [(-m | --message) <message>]\n          [--pathspec-from-file=<file> [--pathspec-file-nul]]\n          [--] [<pathspec>...]]\n   or: git stash save [-p | --patch] [-S | --staged] [-k | --[no-]keep-index] [-q | --quiet]\n          [-u | --include-untracked] [-a | --all] [<message>]\n   or: git stash clear\n   or: git stash create [<message>]\n   or: git stash store [(-m | --message) <message>] [-q | --quiet] <commit>";
+const USAGE = "git stash [push] [options] [-- PATH...]\n" +
+  "       git stash (pop | apply) [--index] [STASH]\n" +
+  "       git stash (show | drop) [options] [STASH]\n" +
+  "       git stash branch NAME [STASH]\n" +
+  "       git stash (list | clear)\n" +
+  "       git stash (save | create) [MESSAGE]\n" +
+  "       git stash store [-m MESSAGE] COMMIT";
 
 function push(
   cli: Cli,
@@ -46,12 +51,12 @@ function push(
 ): number {
   const untracked = o.flag("include-untracked") || o.flag("all");
   if (untracked && o.flag("patch")) {
-    throw new Exit(1, "Can't use --patch and --include-untracked or --all at the same time\n");
+    throw new Exit(1, "Cannot combine --patch with --include-untracked or --all\n");
   }
   if (untracked && o.flag("staged")) {
     throw new Exit(
       1,
-      "error: options '--staged' and '--include-untracked' cannot be used together\n",
+      "error: Cannot combine --staged with --include-untracked\n",
     );
   }
   const choose = o.lastOf("patch", "staged") && (() => choosePart(cli, o, paths));
@@ -115,7 +120,11 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
       return await show(cli, rest);
     case "clear":
       if (rest.length > 0) {
-        throw new Exit(1, "error: git stash clear with arguments is unimplemented\n");
+        throw new Exit(
+          1,
+          "error: 'git stash clear' takes no arguments; remove one entry with 'git stash " +
+            "drop'\n",
+        );
       }
       if (repo.refs.exists(STASH_REF)) {
         repo.refs.update({ name: STASH_REF, newId: repo.algorithm.zero });
@@ -135,7 +144,7 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
     }
     case "branch": {
       const [branch, ...names] = rest;
-      if (branch === undefined) throw new Exit(1, "No branch name specified\n");
+      if (branch === undefined) throw new Exit(1, "Name the branch to create\n");
       const stash = oneStash(cli, names);
       const base = readCommit(repo.objects, stash.id).parents[0]!;
       if (!await succeeds(cli, ["checkout", "-b", branch, base])) return 1;
@@ -151,12 +160,12 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
     case "store": {
       const o = parseOptions(cli, rest, "m,message= q,quiet", USAGE);
       if (o.rest.length !== 1) {
-        throw new Exit(1, '"git stash store" requires one <commit> argument\n');
+        throw new Exit(1, "Name one commit to store\n");
       }
       const id = cli.tryRevision(o.rest[0]!);
       const commit = id === undefined ? undefined : peelTo(repo.objects, id, "commit");
       if (commit === undefined) {
-        if (!o.flag("quiet")) cli.err(`Cannot update ${STASH_REF} with ${o.rest[0]}\n`);
+        if (!o.flag("quiet")) cli.err(`Cannot store ${o.rest[0]} in ${STASH_REF}\n`);
         return 1;
       }
       storeStash(cli, commit, o.text("message") ?? 'Created via "git stash store".');
@@ -178,16 +187,16 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
       if (word !== undefined && !word.startsWith("-")) {
         throw new Exit(
           128,
-          `fatal: subcommand wasn't specified; 'push' can't be assumed due to unexpected token '${word}'\n`,
+          `fatal: There is no subcommand '${word}'; to stash a path, write 'git stash push ` +
+            "PATH'\n",
         );
       }
       const o = parseOptions(cli, args, pushSpec, USAGE);
       if (o.rest.length > 0 && o.dashes !== 0 && !o.flag("patch")) {
         throw new Exit(
           128,
-          `fatal: subcommand wasn't specified; 'push' can't be assumed due to unexpected token '${
-            o.rest[0]
-          }'\n`,
+          `fatal: There is no subcommand '${o.rest[0]}'; to stash a path, write 'git stash ` +
+            "push PATH'\n",
         );
       }
       return push(cli, o, o.text("message"), pathArguments(cli, o));
@@ -213,7 +222,12 @@ function choosePart(
     ? [...chooseHunks(cli, "stash", "HEAD", paths)].join("")
     : format(staged);
   if (patch === "") {
-    throw new Exit(1, o.flag("patch") ? "No changes selected\n" : "No staged changes\n");
+    throw new Exit(
+      1,
+      o.flag("patch")
+        ? "Nothing was stashed, because no hunk was chosen\n"
+        : "Nothing was stashed, because nothing is staged\n",
+    );
   }
   return {
     remove() {
@@ -231,7 +245,7 @@ function choosePart(
       }
       return true;
     },
-    tree: patchedTree(cli, base, patch) ?? die("Cannot save the current worktree state"),
+    tree: patchedTree(cli, base, patch) ?? die("Cannot stash the changes of the working tree"),
   };
 }
 
@@ -248,7 +262,7 @@ function oneStash(cli: Cli, names: readonly ByteString[]): NamedStash {
   if (names.length > 1) {
     throw new Exit(
       1,
-      `Too many revisions specified:${names.map((name) => ` '${name}'`).join("")}\n`,
+      `Name only one stash, not${names.map((name) => ` '${name}'`).join("")}\n`,
     );
   }
   return findStash(cli, names[0]);

@@ -14,7 +14,7 @@ export function run(cli: Cli, args: ByteString[]): number {
     cli,
     args,
     "v,verbose+ s,short b,branch show-stash ahead-behind !porcelain? long z,null u,untracked-files? ignored? ignore-submodules? column? no-renames M,find-renames?",
-    "git status [<options>] [--] <pathspec>...",
+    "git status [options] [--] [PATH...]",
   );
   showStatus(cli, o.rest, statusReportOptions(o));
   return 0;

@@ -14,7 +14,7 @@ export function run(cli: Cli, args: ByteString[]): number {
     cli,
     args,
     "s,strip-comments c,comment-lines",
-    "git stripspace [-s | --strip-comments]\n   or: git stripspace [-c | --comment-lines]",
+    "git stripspace [-s | -c] < TEXT",
   );
   refuseSeveralModes(o, "strip-comments", "comment-lines");
   const text = toByteString(cli.readStdin());

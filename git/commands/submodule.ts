@@ -42,8 +42,11 @@ import {
   updateSubmodules,
 } from "./_superproject.ts";
 
-const USAGE =
-  "git submodule [--quiet] [add | status | init | deinit | update | set-branch | set-url | summary | foreach | sync | absorbgitdirs] [<options>] [--] [<path>...]";
+const USAGE = "git submodule [--quiet] add [options] URL [PATH]\n" +
+  "       git submodule [--quiet] (status | init | update | deinit | sync) [options] " +
+  "[PATH...]\n       git submodule [--quiet] (summary | absorbgitdirs) [options] [PATH...]\n" +
+  "       git submodule [--quiet] (set-branch | set-url) [options] PATH [URL]\n" +
+  "       git submodule [--quiet] foreach [--recursive] COMMAND";
 
 /** In Git this command is a shell script, whose usage errors exit with 1. */
 function usage(): Exit {
@@ -60,45 +63,48 @@ function parseWords(cli: Cli, args: ByteString[], spec: string, stopAtArgument: 
 }
 
 function mapped({ module, entry }: Gitlink): Submodule {
-  return module ?? die(`no submodule mapping found in .gitmodules for path '${entry.path}'`);
+  return module ?? die(`The submodule '${entry.path}' is not listed in .gitmodules`);
 }
 
 async function add(top: Superproject, [given, place, ...more]: ByteString[]): Promise<void> {
   const { cli, o, repo } = top;
   if (given === undefined || more.length > 0) throw usage();
   if (!/^\.{0,2}\/|:/.test(given)) {
-    die(`repo URL: '${given}' must be absolute or begin with ./|../`);
+    die(`A relative URL must begin with ./ or ../, unlike '${given}'`);
   }
   if (given.startsWith(".") && cli.prefix !== "") {
-    die("Relative path can only be used from the toplevel of the working tree");
+    die("Run this at the top of the working tree, or give an absolute URL");
   }
   const url = resolveSubmoduleUrl(repo, given);
   const path = cli.pathArgument(place ?? cloneDirectory(given, false));
   const name = o.text("name") ?? path, branch = o.text("branch");
   const index = repo.readIndex();
-  if (!isSubmoduleName(name)) die(`'${name}' is not a valid submodule name`);
+  if (!isSubmoduleName(name)) die(`'${name}' is not allowed as the name of a submodule`);
   if (index.hasPath(".gitmodules") && !exists(".gitmodules")) {
-    die("please make sure that the .gitmodules file is in the working tree");
+    die(".gitmodules is tracked, but missing from the working tree; restore it first");
   }
   if (
     index.hasDirectory(path) ||
     (index.hasPath(path) && !(o.flag("force") && index.get(path)?.mode === MODE_GITLINK))
-  ) die(`'${path}' already exists in the index`);
+  ) die(`Cannot add '${path}': the path is already tracked`);
   if (!o.flag("force")) {
     await mustRun(cli, ["add", "--dry-run", "--ignore-missing", "--", path], { capture: "both" });
   }
   if (isPopulated(repo, path)) {
-    if (submoduleHead(path) === undefined) die(`'${path}' does not have a commit checked out`);
-    cli.out(`Adding existing repo at '${path}' to the index\n`);
+    if (submoduleHead(path) === undefined) {
+      die(`Cannot add the repository '${path}': it has no commit`);
+    }
+    cli.out(`Using the repository that is already at '${path}'\n`);
   } else {
-    if (exists(path)) die(`'${path}' already exists and is not a valid git repo`);
+    if (exists(path)) die(`Cannot add '${path}': something other than a repository is there`);
     if (exists(submoduleGitDir(repo, name))) {
       if (!o.flag("force")) {
         die(
-          `A git directory for '${name}' is found locally. Reuse it with '--force', or choose another name with '--name'.`,
+          `A repository is left from an earlier submodule '${name}'; pass --force to use it, ` +
+            "or --name for a new one",
         );
       }
-      cli.out(`Reactivating local git directory for submodule '${name}'\n`);
+      cli.out(`Using the repository that is left from the submodule '${name}'\n`);
     }
     try {
       await cloneSubmodule(top, name, path, url);
@@ -111,7 +117,7 @@ async function add(top: Superproject, [given, place, ...more]: ByteString[]): Pr
         "-qf",
         ...(branch ? ["-B", branch, `origin/${branch}`] : []),
       ])).code !== 0
-    ) die(`unable to checkout submodule '${path}'`);
+    ) die(`Cannot check out the submodule '${path}'`);
   }
   const key = `submodule.${name}`;
   const covered = repo.config.has("submodule.active") && isActiveSubmodule(repo, { name, path });
@@ -151,7 +157,7 @@ async function showStatus(top: Superproject, paths: ByteString[]): Promise<void>
 function deinit(top: Superproject, paths: ByteString[]): void {
   const { o, repo } = top;
   if (o.flag("all") === paths.length > 0) {
-    die("Use '--all' if you really want to deinitialize all submodules");
+    die("Name the submodules to remove, or pass --all");
   }
   for (const { module, shown } of top.list(paths)) {
     if (module === undefined) continue;
@@ -160,18 +166,18 @@ function deinit(top: Superproject, paths: ByteString[]): void {
     if (isDirectory(workTree)) {
       if (!o.flag("force") && submoduleHasChanges(repo, repo.readIndex(), path)) {
         die(
-          `Submodule work tree '${shown}' contains local modifications; use '-f' to discard them`,
+          `The submodule '${shown}' has uncommitted changes; pass -f to lose them`,
         );
       }
       absorbSubmodule(repo, module);
       removeTree(workTree);
       if (exists(gitDir)) writeSettings(`${gitDir}/config`, { "core.worktree": undefined });
-      top.say(`Cleared directory '${shown}'`);
+      top.say(`Emptied the folder '${shown}'`);
     }
     makeDirectories(workTree);
     if (!repo.config.subsections("submodule").includes(name)) continue;
     removeSubmoduleSection(top.configFile, name);
-    top.say(`Submodule '${name}' (${module.declared("url")}) unregistered for path '${shown}'`);
+    top.say(`Unregistered the submodule '${name}' at '${shown}', from ${module.declared("url")}`);
   }
 }
 
@@ -179,7 +185,9 @@ async function forEach(top: Superproject): Promise<void> {
   const [line = ":", ...args] = top.o.rest;
   if (line.startsWith("-")) throw usage();
   for (const { entry: { path, id }, module, shown } of top.list([])) {
-    if (module === undefined) die(`No url found for submodule path '${shown}' in .gitmodules`);
+    if (module === undefined) {
+      die(`Cannot find the URL of the submodule '${shown}'; add it to .gitmodules`);
+    }
     if (!isPopulated(top.repo, path)) continue;
     top.say(`Entering '${shown}'`);
     top.cli.flush();
@@ -198,7 +206,7 @@ async function forEach(top: Superproject): Promise<void> {
       env: { ...OTHER_REPOSITORY, GIT_PROTOCOL_FROM_USER: "0" },
       inherit: true,
     });
-    if (code !== 0) die(`run_command returned non-zero status for ${shown}\n.`);
+    if (code !== 0) die(`Stopping, because the command failed in ${shown}`);
     await top.recurse(path, forEach);
   }
 }
@@ -207,7 +215,7 @@ async function sync(top: Superproject, paths: ByteString[]): Promise<void> {
   for (const { module, shown } of top.list(paths)) {
     if (module === undefined || !isActiveSubmodule(top.repo, module)) continue;
     const url = module.declared("url") ?? "";
-    top.say(`Synchronizing submodule url for '${shown}'`);
+    top.say(`Copying the URL of '${shown}' from .gitmodules`);
     top.configure({ [`submodule.${module.name}.url`]: resolveSubmoduleUrl(top.repo, url) });
     using inner = openSubmodule(top.repo, module.path);
     if (inner === undefined) continue;
@@ -233,7 +241,7 @@ function declare(
 
 function setBranch(top: Superproject, paths: ByteString[]): void {
   refuseTogether(top.o, "branch", "default");
-  if (!top.o.lastOf("branch", "default")) die("--branch or --default required");
+  if (!top.o.lastOf("branch", "default")) die("Pass either --branch or --default");
   if (paths.length !== 1) throw usageError("", USAGE);
   declare(top, paths[0]!, "branch", top.o.text("branch"));
 }
@@ -264,9 +272,8 @@ function absorb(top: Superproject, paths: ByteString[]): void {
     const { name, path } = mapped(link);
     if (absorbSubmodule(top.repo, mapped(link))) {
       top.say(
-        `Migrating git directory of '${path}' from\n'${top.repo.worktreePath(path)}/.git' to\n'${
-          submoduleGitDir(top.repo, name)
-        }'`,
+        `Moving the repository of '${path}' from '${top.repo.worktreePath(path)}/.git' to ` +
+          `'${submoduleGitDir(top.repo, name)}'`,
         "err",
       );
     }

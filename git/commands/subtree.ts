@@ -24,7 +24,8 @@ import type { Cli } from "./_cli.ts";
 import { type Options, parseOptions, refuseTogether } from "./_options.ts";
 
 const USAGE =
-  "git subtree (add | merge | pull | split | push) --prefix=<prefix> [<options>] [<repository>] [<commit>]";
+  "git subtree (add | merge | pull | split | push) --prefix=FOLDER [options] [REPOSITORY] " +
+  "[COMMIT]";
 
 /** The numbers of arguments that each subcommand takes. */
 const ARGUMENT_COUNTS = new Map([
@@ -90,7 +91,7 @@ async function squash(
       }\n\n${changes}${trailers}`,
     );
   }
-  die(`can't squash-merge: '${directory}' was never added.`, 1);
+  die(`Cannot squash into '${directory}': add it with 'git subtree add' first`, 1);
 }
 
 function join(
@@ -147,7 +148,7 @@ async function bringIn(
       ? `Merge commit '${commit}' as '${directory}'`
       : `Add '${directory}/' from commit '${commit}'`,
   );
-  if (!o.flag("quiet")) cli.err(`Added dir '${directory}'\n`);
+  if (!o.flag("quiet")) cli.err(`Added the subtree '${directory}'\n`);
 }
 
 /** The history of a directory as a project of its own; the same commits every time. */
@@ -175,7 +176,7 @@ function split(cli: Cli, o: Options, directory: ByteString, name: ByteString): O
       storeCommit(cli, { ...commit, tree: entry.id, parents, extra: [], message }, false);
     copies.set(id, latest);
   }
-  return latest ?? die("no new revisions were found", 1);
+  return latest ?? die("No commit touches this folder", 1);
 }
 
 /** The commits whose place in the subtree's history an earlier `add`, squash or `--rejoin` recorded. */
@@ -210,7 +211,7 @@ function updateBranch(cli: Cli, o: Options, branch: ByteString, commit: ObjectId
   const name = `refs/heads/${branch}`;
   const before = refs.id(name);
   if (before !== undefined && !isAncestor(objects, before, commit)) {
-    die(`branch '${branch}' is not an ancestor of commit '${commit}'.`, 1);
+    die(`Cannot move the branch '${branch}' to ${commit}: that would lose commits`, 1);
   }
   refs.update({ name, newId: commit, message: "subtree split" });
   if (!o.flag("quiet")) {
@@ -227,17 +228,17 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
     USAGE,
   );
   const [word = "", ...words] = o.rest;
-  const counts = ARGUMENT_COUNTS.get(word) ?? die(`unknown command '${word}'`, 1);
+  const counts = ARGUMENT_COUNTS.get(word) ?? die(`There is no command '${word}'`, 1);
   if (!counts.includes(words.length)) throw new Exit(1, `usage: ${USAGE}\n`);
   cli.needWorkTree();
   const directory = cli.pathArgument(
-    o.text("prefix") ?? die("you must provide the --prefix option.", 1),
+    o.text("prefix") ?? die("Name the folder with --prefix", 1),
   );
   if (exists(directory) === (word === "add")) {
     die(
       word === "add"
-        ? `prefix '${directory}' already exists.`
-        : `'${directory}' does not exist; use 'git subtree add'`,
+        ? `Cannot add a subtree at '${directory}': the folder exists`
+        : `There is no folder '${directory}'; create it with 'git subtree add'`,
       1,
     );
   }
@@ -246,7 +247,7 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
     return 0;
   }
   refuseTogether(o, "rejoin", "squash");
-  if (word === "push") cli.out(`git push using:  ${words.join(" ")}\n`);
+  if (word === "push") cli.out(`Pushing the subtree to ${words.join(" ")}\n`);
   const [, source, target] = /^\+?(?:(.*):)?(.*)$/.exec(words[1] ?? "")!;
   const commit = split(cli, o, directory, (word === "push" ? source : words[0]) ?? "HEAD");
   if (o.flag("rejoin")) {

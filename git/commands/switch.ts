@@ -18,24 +18,26 @@ export function run(cli: Cli, args: ByteString[]): number {
     cli,
     args,
     "c,create= C,force-create= guess f,discard-changes,force q,quiet d,detach t,track? m,merge conflict= orphan= .progress overwrite-ignore ignore-other-worktrees recurse-submodules?",
-    "git switch [<options>] [<branch>]",
+    "git switch [options] [BRANCH | START]",
   );
   cli.needWorkTree();
-  if (o.rest.length > 1) die("only one reference expected");
+  if (o.rest.length > 1) die("Name only one branch or commit");
   let [name] = o.rest;
   const request = {
     ...switchRequest(cli, o, name, o.text("create") ?? o.text("force-create")),
     reset: o.given("force-create"),
     empty: o.given("orphan"),
   };
-  if (request.empty && name !== undefined) die("'--orphan' cannot take <start-point>");
+  if (request.empty && name !== undefined) {
+    die("A branch made by --orphan has no start; leave out the commit");
+  }
   if (request.create === undefined && !request.empty && !request.detach) {
-    if (name === undefined) die("missing branch or commit argument");
+    if (name === undefined) die("Name the branch to switch to");
     name = interpretBranchName(cli.repo, name === "-" ? "@{-1}" : name);
     if (cli.repo.refs.id(`refs/heads/${name}`) === undefined) {
       if (cli.tryRevision(name) !== undefined) return expectedBranch(cli, name);
       const start = (name === o.rest[0] ? guessStart(cli, name, request) : undefined) ??
-        refuse("not_found", `invalid reference: ${name}`);
+        refuse("not_found", `Cannot find a branch or commit named '${name}'`);
       [request.create, name] = [name, start];
     }
   }
@@ -43,7 +45,7 @@ export function run(cli: Cli, args: ByteString[]): number {
   const sequence = todo && (todo.startsWith("revert") ? "revert" : "cherry-pick");
   for (const [file, doing, command] of UNFINISHED) {
     if (exists(cli.gitPath(file)) || command === sequence) {
-      die(`cannot switch branch ${doing}\nConsider "git ${command} --quit" or "git worktree add".`);
+      die(`Cannot switch ${doing}; finish that, or drop it with 'git ${command} --quit'`);
     }
   }
   return switchBranch(cli, name, request);
@@ -51,7 +53,7 @@ export function run(cli: Cli, args: ByteString[]): number {
 
 const UNFINISHED = [
   ["MERGE_HEAD", "while merging", "merge"],
-  ["rebase-apply", "in the middle of an am session", "am"],
+  ["rebase-apply", "while applying patches", "am"],
   ["rebase-merge", "while rebasing", "rebase"],
   ["CHERRY_PICK_HEAD", "while cherry-picking", "cherry-pick"],
   ["REVERT_HEAD", "while reverting", "revert"],
@@ -64,10 +66,10 @@ function expectedBranch(cli: Cli, name: ByteString): number {
     : refs.id(`refs/remotes/${name}`)
     ? "remote branch"
     : "commit";
-  cli.err(`fatal: a branch is expected, got ${kind} '${name}'\n`);
+  cli.err(`fatal: Cannot switch to the ${kind} '${name}': it is not a local branch\n`);
   cli.advise(
     "suggestDetachingHead",
-    "If you want to detach HEAD at the commit, try again with the --detach option.",
+    "To look at it without a branch, pass --detach.",
   );
   return 128;
 }

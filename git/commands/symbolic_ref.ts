@@ -16,10 +16,10 @@ export function run(cli: Cli, args: ByteString[]): number {
     cli,
     args,
     "q,quiet d,delete short recurse m=",
-    "git symbolic-ref [-m <reason>] <name> <ref>\n   or: git symbolic-ref [-q] [--short] [--no-recurse] <name>\n   or: git symbolic-ref --delete [-q] <name>",
+    "git symbolic-ref [options] NAME [TARGET]\n       git symbolic-ref --delete NAME",
   );
   const { refs } = cli.repo;
-  if (o.given("m") && o.text("m") === "") die("Refusing to perform update with empty message");
+  if (o.given("m") && o.text("m") === "") die("The message of -m may not be empty");
   const [name, target] = o.rest;
   if (name === undefined) throw usageError("", "git symbolic-ref");
   const read = (): ByteString | undefined => {
@@ -30,9 +30,9 @@ export function run(cli: Cli, args: ByteString[]): number {
     const now = read();
     if (now === undefined) {
       if (o.flag("quiet")) return 1;
-      die(`Cannot delete ${name}, not a symbolic ref`);
+      die(`Cannot delete ${name} with this command: it holds an object ID`);
     }
-    if (name === "HEAD") die("deleting 'HEAD' is not allowed");
+    if (name === "HEAD") die("Cannot delete HEAD: a repository needs it");
     refs.update({ name, newId: cli.repo.algorithm.zero, noDeref: true });
     return 0;
   }
@@ -44,16 +44,16 @@ export function run(cli: Cli, args: ByteString[]): number {
       : refs.resolve(name)?.target ?? read();
     if (now === undefined) {
       if (o.flag("quiet")) return 1;
-      die(`ref ${name} is not a symbolic ref`);
+      die(`${name} does not point to another ref`);
     }
     cli.out(`${o.flag("short") ? shortenRef(cli.repo, now, false) : now}\n`);
     return 0;
   }
   if (name === "HEAD" && !target.startsWith("refs/")) {
-    die("Refusing to point HEAD outside of refs/");
+    die("HEAD must point to a name that begins with refs/");
   }
   if (!isRefName(target, { oneLevel: true })) {
-    die(`Refusing to set '${name}' to invalid ref '${target}'`);
+    die(`Cannot point '${name}' to '${target}': the name is not allowed`);
   }
   refs.setSymbolic(name, target, o.text("m") ?? "");
   return 0;

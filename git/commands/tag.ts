@@ -14,8 +14,9 @@ import { printColumns } from "./_columns.ts";
 import { type Options, parseOptions, usageError } from "./_options.ts";
 import { expandRefFormat, FILTER_SPEC, filterRows, type RefRow, sortRows } from "./_ref_format.ts";
 
-const USAGE =
-  "git tag [-a | -s | -u <key-id>] [-f] [-m <msg> | -F <file>] [-e]\n        <tagname> [<commit> | <object>]\n   or: git tag -d <tagname>...\n   or: git tag [-n[<num>]] -l [--contains <commit>] [--no-contains <commit>]\n        [--points-at <object>] [--column[=<options>] | --no-column]\n        [--create-reflog] [--sort=<key>] [--format=<format>]\n        [--merged <commit>] [--no-merged <commit>] [<pattern>...]\n   or: git tag -v [--format=<format>] <tagname>...";
+const USAGE = "git tag [options] NAME [OBJECT]\n" +
+  "       git tag [options] [--list PATTERN...]\n" +
+  "       git tag (-d | -v) NAME...";
 
 /** Options that belong to the list only, in the order in which they are complained about. */
 const LIST_ONLY = ["n", "contains", "no-contains", "points-at", "merged", "no-merged"];
@@ -32,7 +33,7 @@ export function run(cli: Cli, args: ByteString[]): number {
   if (modes.length > 1) {
     throw new Exit(
       129,
-      `error: option \`${modes[1]}' is incompatible with --${modes[0]}\n`,
+      `error: Cannot combine --${modes[0]} with --${modes[1]}\n`,
     );
   }
   let mode: string | undefined = modes[0];
@@ -42,10 +43,10 @@ export function run(cli: Cli, args: ByteString[]): number {
     mode !== undefined && o.lastOf("sign", "local-user", "annotate", "message", "file", "force")
   ) throw usageError("", USAGE);
   if (mode === "list") return listTags(cli, o);
-  if (listing.length > 0) die(`the '--${listing[0]}' option is only allowed in list mode`);
+  if (listing.length > 0) die(`--${listing[0]} works only when tags are listed`);
   if (mode === "delete") return deleteTags(cli, o.rest);
   if (mode === "verify") return verifyTags(cli, o.rest, o.text("format"));
-  if (o.rest.length > 2) die("too many arguments");
+  if (o.rest.length > 2) die("There are more arguments than this command takes");
   return makeTag(cli, o.rest[0]!, o.rest[1] ?? "HEAD", tagOptions(o));
 }
 
@@ -54,7 +55,7 @@ function verifyTags(cli: Cli, names: ByteString[], format: ByteString | undefine
   for (const name of names) {
     const id = cli.repo.refs.id(`refs/tags/${name}`);
     if (id === undefined) {
-      failed = cli.error(`tag '${name}' not found.`);
+      failed = cli.error(`There is no tag '${name}'`);
       continue;
     }
     if (!reportSignature(cli, "tag", id, name, { show: format === undefined, raw: false })) {
@@ -73,7 +74,7 @@ function listTags(cli: Cli, o: Options): number {
   const columns = columnLayout(cli, "tag", o.every("column"));
   const lines = o.given("n") && !o.negated("n") ? o.values.get("n") : undefined;
   if (lines !== undefined && o.given("column") && !o.negated("column")) {
-    die("options '--column' and '-n' cannot be used together");
+    die("Cannot combine --column with -n");
   }
   let rows: RefRow[] = repo.refs.list("refs/tags/").filter((ref) => !ref.broken).map((ref) => ({
     name: ref.name,
@@ -91,7 +92,7 @@ function listTags(cli: Cli, o: Options): number {
   sortRows(cli, rows, keys.length > 0 ? [...keys].reverse() : ["refname"], fold);
   const count = lines === true ? 1 : lines === undefined ? undefined : Number(lines);
   if (count !== undefined && !(count >= 0)) {
-    throw new Exit(129, "error: switch `n' expects a numerical value\n");
+    throw new Exit(129, "error: The value of -n must be a number\n");
   }
   const format = o.text("format") ??
     (count === undefined || count === 0

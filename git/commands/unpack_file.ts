@@ -11,7 +11,7 @@ import { usageError } from "./_options.ts";
 
 /** `git unpack-file` */
 export function run(cli: Cli, args: ByteString[]): number {
-  if (args.length !== 1 || args[0] === "-h") throw usageError("", "git unpack-file <blob>");
+  if (args.length !== 1 || args[0] === "-h") throw usageError("", "git unpack-file BLOB");
   const name = temporaryName(".merge_file_");
   writeFile(name, readBlob(cli.repo.objects, cli.revision(args[0]!)));
   cli.out(`${name}\n`);

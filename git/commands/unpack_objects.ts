@@ -18,7 +18,7 @@ export function run(cli: Cli, args: ByteString[]): number {
     cli,
     args,
     "n .q &r strict? ^max-input-size=",
-    "git unpack-objects [-n] [-q] [-r] [--strict]",
+    "git unpack-objects [options] < PACK",
   );
   const { repo } = cli;
   const links = o.given("strict") ? new LinkChecker(repo.algorithm) : undefined;

@@ -95,18 +95,20 @@ class IndexUpdate {
     const clash = !known && !this.#on.has("--replace") && this.#index.directoryConflict(path);
     if (!clash && (known || this.#on.has("--add"))) return;
     if (clash && this.#on.has("--add")) {
-      this.#cli.error(`'${path}' appears as both a file and as a directory`);
+      this.#cli.error(`The index cannot have '${path}' as a file and as a folder`);
     }
-    this.#cli.error(`${path}: cannot add to the index - missing --add option?`);
+    this.#cli.error(`${path} is not tracked; pass --add to track it`);
     die(fatal);
   }
 
   #fromWorktree(path: ByteString): void {
     const { repo } = this.#cli;
     const index = this.#index, on = this.#on;
-    const fatal = `Unable to process path ${path}`;
+    const fatal = `Cannot update the entry of ${path}`;
     const failure = (text: ByteString) => new Exit(128, `error: ${text}\nfatal: ${fatal}\n`);
-    if (linkAbove(repo, path) !== undefined) throw failure(`'${path}' is beyond a symbolic link`);
+    if (linkAbove(repo, path) !== undefined) {
+      throw failure(`The path '${path}' leads through a symbolic link`);
+    }
     const info = lstat(repo.worktreePath(path)), known = index.get(path);
     if (known?.skipWorktree) {
       if (on.has("--remove") && !on.has("--ignore-skip-worktree-entries")) index.remove(path);
@@ -115,8 +117,8 @@ class IndexUpdate {
       (info.isDirectory && submoduleHead(repo.worktreePath(path)) === undefined)
     ) {
       if (info && known?.mode === MODE_GITLINK) return;
-      if (info && !known) throw failure(`${path}: is a directory - add individual files instead`);
-      if (!on.has("--remove")) throw failure(`${path}: does not exist and --remove not passed`);
+      if (info && !known) throw failure(`${path} is a folder; name the files in it`);
+      if (!on.has("--remove")) throw failure(`${path} is missing; pass --remove to drop its entry`);
       index.remove(path);
     } else {
       this.#checkAddition(path, fatal);
@@ -133,10 +135,12 @@ class IndexUpdate {
     const cli = this.#cli, index = this.#index;
     cli.needWorkTree();
     const path = cli.pathArgument(argument);
-    if (!isSafePath(path)) return cli.err(`Ignoring path ${argument}\n`);
+    if (!isSafePath(path)) {
+      return cli.err(`Skipping ${argument}, which a repository may not contain\n`);
+    }
     if (this.#on.has("--unresolve")) return unresolve(index, (one) => one === path);
     if (Object.keys(this.#marks).length > 0) {
-      const entry = index.get(path) ?? die(`Unable to mark file ${path}`);
+      const entry = index.get(path) ?? die(`Cannot flag ${path}: it is not tracked`);
       return index.add({ ...entry, ...this.#marks });
     }
     if (this.#on.has("--force-remove")) {
@@ -148,7 +152,7 @@ class IndexUpdate {
     if (this.#chmod === undefined) return;
     const entry = index.get(path);
     if (entry === undefined || !isFileMode(entry.mode)) {
-      die(`git update-index: cannot chmod ${this.#chmod} '${path}'`);
+      die(`Cannot apply ${this.#chmod} to '${path}': it is not a tracked, regular file`);
     }
     index.add({ ...entry, mode: this.#chmod === "+x" ? MODE_EXECUTABLE : MODE_FILE });
     this.#say(`chmod ${this.#chmod} '${path}'`);
@@ -159,9 +163,9 @@ class IndexUpdate {
     const words = args.splice(0, joined ? 1 : 3);
     const [mode = "", id = "", path = ""] = joined?.slice(1) ?? words;
     if (!isObjectId(this.#cli.repo.algorithm, id)) {
-      throw new Exit(129, "error: option 'cacheinfo' expects <mode>,<sha1>,<path>\n");
+      throw new Exit(129, "error: --cacheinfo takes MODE,ID,PATH\n");
     }
-    const fatal = `git update-index: --cacheinfo cannot add ${path}`;
+    const fatal = `Cannot make an entry for ${path}`;
     if (!isSafePath(path, parseInt(mode, 8))) die(fatal);
     this.#checkAddition(path, fatal);
     this.#index.add(makeEntry(path, canonicalMode(parseInt(mode, 8)), id));
@@ -173,13 +177,14 @@ class IndexUpdate {
     for (const line of this.#cli.stdinLines(nul ? "\0" : "\n")) {
       const [, octal, id, stage = 0, name = ""] =
         /^([0-7]+) (?:\w+ )?([0-9a-f]{40,64})(?: ([0-3]))?\t(.*)$/s.exec(line) ??
-          die(`malformed index info ${line}`);
+          die(`Expected a mode, an ID, a tab and a path, but read '${line}'`);
       const path = nul || name[0] !== '"'
         ? name
-        : unquotePath(name)?.path ?? die("git update-index: bad quoting of path name");
+        : unquotePath(name)?.path ?? die("A path has malformed quotes");
       const mode = parseInt(octal!, 8);
-      if (!isSafePath(path, mode)) this.#cli.err(`Ignoring path ${path}\n`);
-      else if (mode === 0) this.#index.remove(path);
+      if (!isSafePath(path, mode)) {
+        this.#cli.err(`Skipping ${path}, which a repository may not contain\n`);
+      } else if (mode === 0) this.#index.remove(path);
       else this.#index.add(makeEntry(path, mode, id!, Number(stage)), { keepMerged: true });
     }
   }
@@ -208,15 +213,17 @@ class IndexUpdate {
     } else if (/^--(index-version|clear-resolve-undo|force-write-index)(=|$)/.test(name)) {
       if (name.startsWith("--index-version")) {
         const version = Number(name.split("=")[1] ?? args.shift());
-        if (![2, 3, 4].includes(version)) die(`index-version ${version} not in range: 2..4`);
+        if (![2, 3, 4].includes(version)) {
+          die(`The index's version must be 2, 3 or 4, not ${version}`);
+        }
         index.version = version;
       }
       if (name === "--clear-resolve-undo") index.resolveUndo.clear();
       index.changed = true;
     } else if (!CACHES.test(name)) {
       throw usageError(
-        `error: unknown option \`${name.replace(/^-+/, "")}'`,
-        "git update-index [<options>] [--] [<file>...]",
+        `error: Unknown option --${name.replace(/^-+/, "")}`,
+        "git update-index [options] [--] [PATH...]",
       );
     }
   }

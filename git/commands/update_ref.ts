@@ -16,12 +16,13 @@ import { parseOptions, usageError } from "./_options.ts";
 
 /** `git update-ref` */
 export function run(cli: Cli, args: ByteString[]): number {
-  const usage =
-    "git update-ref [<options>] -d <refname> [<old-val>]\n   or: git update-ref [<options>]    <refname> <new-val> [<old-val>]\n   or: git update-ref [<options>] --stdin [-z]";
+  const usage = "git update-ref [options] REF NEW [EXPECTED]\n" +
+    "       git update-ref [options] -d REF [EXPECTED]\n" +
+    "       git update-ref [options] --stdin";
   const o = parseOptions(cli, args, "m= d no-deref z stdin create-reflog", usage);
   const { repo } = cli;
   const message = o.text("m");
-  if (message === "") die("Refusing to perform update with empty message.");
+  if (message === "") die("The message of -m may not be empty");
   const noDeref = o.flag("no-deref");
   const zero = repo.algorithm.zero;
   if (o.flag("stdin")) {
@@ -37,12 +38,12 @@ export function run(cli: Cli, args: ByteString[]): number {
   let oldId: ObjectId | undefined;
   if (oldText !== undefined) {
     oldId = oldText === "" ? zero : cli.tryRevision(oldText);
-    if (oldId === undefined) die(`${oldText}: not a valid SHA1`);
+    if (oldId === undefined) die(`Cannot find an object named '${oldText}'`);
   }
   let newId: ObjectId = zero;
   if (!o.flag("d")) {
     const found = cli.tryRevision(second!);
-    if (found === undefined) die(`${second}: not a valid SHA1`);
+    if (found === undefined) die(`Cannot find an object named '${second}'`);
     newId = found;
   }
   const update: RefUpdate = {
@@ -58,7 +59,7 @@ export function run(cli: Cli, args: ByteString[]): number {
   } catch (error) {
     if (!(error instanceof GitError)) throw error;
     if (o.flag("d")) return cli.error(error.message);
-    die(`update_ref failed for ref '${name}': ${error.message}`);
+    die(`Cannot update '${name}': ${error.message}`);
   }
   return 0;
 }
@@ -99,7 +100,9 @@ function updateRefStdin(
   const run = (command: string, parts: ByteString[]): void => {
     const need = (n: number, optional: number): void => {
       if (parts[0] === undefined || parts[0] === "") die(`${command}: missing <ref>`);
-      if (!isRefName(parts[0], { oneLevel: true })) die(`invalid ref format: ${parts[0]}`);
+      if (!isRefName(parts[0], { oneLevel: true })) {
+        die(`'${parts[0]}' is not allowed as the name of a ref`);
+      }
       if (parts.length < n) {
         die(
           `${command} ${parts[0]}: missing <${
@@ -108,23 +111,28 @@ function updateRefStdin(
         );
       }
       if (parts.length > n + optional) {
-        die(`${command} ${parts[0]}: extra input:  ${parts.slice(n + optional).join(" ")}`);
+        die(
+          `'${command} ${parts[0]}' has more arguments than it takes: ` +
+            `${parts.slice(n + optional).join(" ")}`,
+        );
       }
     };
     const push = (update: RefUpdate): void => {
       updates.push({ ...update, noDeref, message, createReflog });
       noDeref = noDerefDefault;
     };
-    if (state === "started" && command === "start") die("cannot restart ongoing transaction");
+    if (state === "started" && command === "start") die("A transaction has already started");
     if (state === "prepared" && command !== "commit" && command !== "abort") {
-      die("prepared transactions can only be closed");
+      die("Only 'commit' or 'abort' may follow 'prepare'");
     }
-    if (state === "closed" && command !== "start") die("transaction is closed");
+    if (state === "closed" && command !== "start") {
+      die("The transaction has ended; begin another with 'start'");
+    }
     switch (command) {
       case "update": {
         need(2, 1);
         if (nul && parts[1] === "") {
-          cli.warn(`update ${parts[0]}: missing <newvalue>, treating as zero`);
+          cli.warn(`Deleting ${parts[0]}, because its 'update' has no new value`);
         }
         const newId = id(parts[1]!, `update ${parts[0]}`, "newvalue");
         push({
@@ -138,9 +146,9 @@ function updateRefStdin(
       }
       case "create": {
         need(2, 0);
-        if (nul && parts[1] === "") die(`create ${parts[0]}: missing <newvalue>`);
+        if (nul && parts[1] === "") die(`Cannot create ${parts[0]} without a value`);
         const newId = id(parts[1]!, `create ${parts[0]}`, "newvalue");
-        if (newId === zero) die(`create ${parts[0]}: zero <newvalue>`);
+        if (newId === zero) die(`Cannot create ${parts[0]} with an ID of all zeros`);
         push({ name: parts[0]!, newId, oldId: zero });
         return;
       }
@@ -149,7 +157,7 @@ function updateRefStdin(
         const oldId = parts[1] === undefined || (nul && parts[1] === "")
           ? undefined
           : id(parts[1], `delete ${parts[0]}`, "oldvalue");
-        if (oldId === zero) die(`delete ${parts[0]}: zero <oldvalue>`);
+        if (oldId === zero) die(`Cannot delete ${parts[0]} while expecting it to be absent`);
         push({ name: parts[0]!, newId: zero, ...(oldId === undefined ? {} : { oldId }) });
         return;
       }
@@ -161,7 +169,7 @@ function updateRefStdin(
         });
         return;
       case "option":
-        if (parts[0] !== "no-deref") die(`option unknown: ${parts[0]}`);
+        if (parts[0] !== "no-deref") die(`There is no option '${parts[0]}'`);
         noDeref = true;
         return;
       case "start":
@@ -230,18 +238,20 @@ function readCommands(
       const line = words[at++]!;
       const space = line.indexOf(" ");
       const command = space < 0 ? line : line.slice(0, space);
-      if (line === "") die("empty command in input");
-      if (/^\s/.test(line)) die(`whitespace before command: ${line}`);
-      if (!(command in arity)) die(`unknown command: ${line}`);
+      if (line === "") die("The input has an empty line where a command belongs");
+      if (/^\s/.test(line)) die(`A command may not be indented: '${line}'`);
+      if (!(command in arity)) die(`There is no command '${line}'`);
       const parts = space < 0 ? [] : [line.slice(space + 1)];
       while (parts.length < arity[command]! && parts.length > 0 && parts[0] !== "") {
         if (at >= words.length) {
           die(
-            `${command} ${parts[0]}: unexpected end of input when reading <${
-              parts.length === 1 && (command === "update" || command === "create")
-                ? "newvalue"
-                : "oldvalue"
-            }>`,
+            "The input ends before the " +
+              `${
+                parts.length === 1 && (command === "update" || command === "create")
+                  ? "newvalue"
+                  : "oldvalue"
+              } ` +
+              `of '${command} ${parts[0]}'`,
           );
         }
         parts.push(words[at++]!);
@@ -250,11 +260,11 @@ function readCommands(
     }
   } else {
     for (const line of lines) {
-      if (line === "") die("empty command in input");
-      if (/^\s/.test(line)) die(`whitespace before command: ${line}`);
+      if (line === "") die("The input has an empty line where a command belongs");
+      if (/^\s/.test(line)) die(`A command may not be indented: '${line}'`);
       const space = line.indexOf(" ");
       const command = space < 0 ? line : line.slice(0, space);
-      if (!(command in arity)) die(`unknown command: ${line}`);
+      if (!(command in arity)) die(`There is no command '${line}'`);
       run(command, space < 0 ? [] : splitQuoted(line.slice(space + 1)));
     }
   }
@@ -268,11 +278,11 @@ function splitQuoted(text: string) {
     if (text[i] === '"') {
       const closed = /^"(?:[^"\\]|\\(?:[abtnvfr"\\]|[0-3][0-7]{2}))*"/.test(text.slice(i));
       const parsed = closed ? unquotePath(text.slice(i)) : undefined;
-      if (parsed === undefined) die(`badly quoted argument: ${text.slice(i)}`);
+      if (parsed === undefined) die(`An argument has malformed quotes: ${text.slice(i)}`);
       out.push(parsed.path);
       i += parsed.end;
       if (i < text.length && text[i] !== " ") {
-        die(`unexpected character after quoted argument: ${text}`);
+        die(`A space must follow the closing quote: ${text}`);
       }
       i++;
     } else {

@@ -32,18 +32,18 @@ function permitted(
     cli,
     words,
     "format= prefix= l,list .v,verbose",
-    "git archive --remote=<repo> [<options>] <tree-ish> [<path>...]",
+    "git archive --remote=REPOSITORY [options] TREE [PATH...]",
     { numberKey: "level" },
   );
   const { config } = repository;
   const format = o.text("format"), name = o.rest[0]?.split(":")[0];
   if (format !== undefined && !isOffered(repository, format)) {
-    die(`Unknown archive format '${format}'`);
+    die(`There is no format '${format}'; 'git archive --list' shows the formats`);
   }
   if (
     name !== undefined && !config.bool("uploadarchive.allowunreachable") &&
     expandRef(repository, name).length === 0
-  ) die(`no such ref: ${name}`);
+  ) die(`There is no ref '${name}'`);
   if (o.rest.some((word) => word.startsWith("-"))) die("a path may not start with a dash");
   const args = [
     ...o.forward("format", "prefix", "list"),
@@ -56,7 +56,7 @@ function permitted(
 /** `git upload-archive` */
 export async function run(cli: Cli, args: ByteString[]): Promise<number> {
   if (args.length !== 1 || args[0] === "-h") {
-    throw usageError("", "git upload-archive <repository>");
+    throw usageError("", "git upload-archive REPOSITORY");
   }
   const gitDir = served(cli.fileArgument(args[0]!), false);
   using repository = openServed(cli, gitDir);
@@ -64,7 +64,7 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
   for (let line = source.line(); line !== "flush"; line = source.line()) {
     if (
       !line?.startsWith("argument ") || words.push(line.slice("argument ".length)) > MAX_ARGUMENTS
-    ) die("'argument' token or flush expected");
+    ) die("The request may contain only 'argument' lines");
   }
   const send = (band: number, text: ByteString) =>
     sideBand(band, fromByteString(text)).forEach((data) => cli.out(data));

@@ -15,8 +15,7 @@ import { askedVersion, served, StdinPackets } from "./_serve_pack.ts";
 
 /** `git upload-pack` */
 export function run(cli: Cli, args: ByteString[]): number {
-  const usage =
-    "git-upload-pack [--[no-]strict] [--timeout=<n>] [--stateless-rpc]\n                [--advertise-refs] <directory>";
+  const usage = "git upload-pack [options] REPOSITORY";
   const o = parseOptions(
     cli,
     args,

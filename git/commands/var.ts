@@ -14,7 +14,7 @@ function editor(cli: Cli): ByteString {
     return cli.editor();
   } catch (error) {
     if (!(error instanceof Exit)) throw error;
-    die("Terminal is dumb, but EDITOR unset");
+    die("There is no editor for this terminal; set GIT_EDITOR or core.editor");
   }
 }
 
@@ -63,7 +63,7 @@ export function run(cli: Cli, args: ByteString[]): number {
     return 0;
   }
   const value = args.length === 1 ? show(args[0]!) : undefined;
-  if (value === undefined) throw usageError("", "git var (-l | <variable>)");
+  if (value === undefined) throw usageError("", "git var (VARIABLE | -l)");
   cli.out(`${value}\n`);
   return 0;
 }

@@ -11,7 +11,7 @@ import { parseOptions, usageError } from "./_options.ts";
 
 /** `git verify-commit` */
 export function run(cli: Cli, args: ByteString[]): number {
-  const usage = "git verify-commit [-v | --verbose] [--raw] <commit>...";
+  const usage = "git verify-commit [options] COMMIT...";
   const o = parseOptions(cli, args, "v,verbose raw", usage);
   if (o.rest.length === 0) throw usageError("", usage);
   let failed = 0;
@@ -19,7 +19,7 @@ export function run(cli: Cli, args: ByteString[]): number {
     const found = cli.tryRevision(name);
     const id = found === undefined ? undefined : peelTo(cli.repo.objects, found, "commit");
     if (id === undefined) {
-      failed = cli.error(`commit '${name}' not found.`);
+      failed = cli.error(`Cannot find a commit named '${name}'`);
       continue;
     }
     if (

@@ -18,7 +18,7 @@ export function run(cli: Cli, args: ByteString[]): number {
     cli,
     args,
     "v,verbose s,stat-only &object-format=",
-    "git verify-pack [-v | --verbose] [-s | --stat-only] [--] <pack>.idx...",
+    "git verify-pack [options] [--] PACK...",
   );
   const algorithm = cli.findRepository()?.algorithm ?? SHA1;
   let failed = 0;

@@ -11,7 +11,7 @@ import { expandRefFormat } from "./_ref_format.ts";
 
 /** `git verify-tag` */
 export function run(cli: Cli, args: ByteString[]): number {
-  const usage = "git verify-tag [-v | --verbose] [--format=<format>] [--raw] <tag>...";
+  const usage = "git verify-tag [options] TAG...";
   const o = parseOptions(cli, args, "v,verbose raw format=", usage);
   if (o.rest.length === 0) throw usageError("", usage);
   const format = o.text("format");
@@ -19,7 +19,7 @@ export function run(cli: Cli, args: ByteString[]): number {
   for (const name of o.rest) {
     const id = cli.tryRevision(name);
     if (id === undefined) {
-      failed = cli.error(`tag '${name}' not found.`);
+      failed = cli.error(`There is no tag '${name}'`);
       continue;
     }
     const shown = { show: o.flag("verbose") && format === undefined, raw: o.flag("raw") };

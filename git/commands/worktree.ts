@@ -45,8 +45,11 @@ import { trackOption } from "./_switch_options.ts";
 import { hasChanges, refuseReplaced, refuseSubmodules } from "./_worktree_state.ts";
 import { GitError } from "../errors.ts";
 
-const USAGE =
-  "git worktree add [-f] [--detach] [--checkout] [--lock [--reason <string>]]\n                 [-b <new-branch>] <path> [<commit-ish>]\n   or: git worktree list [-v | --porcelain [-z]]\n   or: git worktree lock [--reason <string>] <worktree>\n   or: git worktree move <worktree> <new-path>\n   or: git worktree prune [-n] [-v] [--expire <expire>]\n   or: git worktree remove [-f] <worktree>\n   or: git worktree repair [<path>...]\n   or: git worktree unlock <worktree>";
+const USAGE = "git worktree add [options] PATH [COMMIT]\n" +
+  "       git worktree (remove | lock | unlock) [options] WORKTREE\n" +
+  "       git worktree move WORKTREE PATH\n" +
+  "       git worktree (list | prune) [options]\n" +
+  "       git worktree repair [PATH...]";
 
 function write(path: ByteString, text: ByteString): void {
   writeFile(path, text);
@@ -111,12 +114,13 @@ function claimPath(cli: Cli, path: ByteString, shown: ByteString, force: number)
   if (known === undefined) return;
   if (known.locked !== undefined && force < 2) {
     die(
-      `'${shown}' is a missing but locked worktree;\nuse 'add -f -f' to override, or 'unlock' and 'prune' or 'remove' to clear`,
+      `A locked worktree is still registered at '${shown}'; unlock and prune it, or pass -f ` +
+        "twice",
     );
   }
   if (force < 1) {
     die(
-      `'${shown}' is a missing but already registered worktree;\nuse 'add -f' to override, or 'prune' or 'remove' to clear`,
+      `A worktree is still registered at '${shown}'; run 'git worktree prune', or pass -f`,
     );
   }
   removeTree(known.gitDir);
@@ -158,24 +162,26 @@ async function add(cli: Cli, args: ByteString[]): Promise<number> {
   );
   const { repo } = cli;
   refuseTogether(o, "b", "B", "detach");
-  if (o.given("reason") && !o.flag("lock")) die("the option '--reason' requires '--lock'");
+  if (o.given("reason") && !o.flag("lock")) die("--reason works only with --lock");
   if (o.rest.length < 1 || o.rest.length > 2) throw usageError("", USAGE);
   const path = absolutePath(cli.fileArgument(o.rest[0]!));
   const quiet = o.flag("quiet");
   const { start, branch, creates } = chooseStart(cli, o, path);
   const full = `refs/heads/${branch}`;
   const commit = cli.tryCommit(branch && !creates ? full : start) ??
-    die(`invalid reference: ${start}`, creates ? 255 : 128);
+    die(`Cannot find a branch or commit named '${start}'`, creates ? 255 : 128);
 
   const before = o.given("B") ? repo.refs.id(full) : undefined;
   const plan = before
-    ? `resetting branch '${branch}'; was at ${cli.abbrev(before)}`
+    ? `moving the branch '${branch}' from ${cli.abbrev(before)}`
     : branch === undefined
     ? `detached HEAD ${cli.abbrev(commit)}`
     : `${creates ? "new branch" : "checking out"} '${branch}'`;
-  if (!quiet) cli.err(`Preparing worktree (${plan})\n`);
+  if (!quiet) cli.err(`Adding a worktree (${plan})\n`);
   const taken = branch && (!creates || before) && checkedOutAt(listWorktrees(repo), full);
-  if (taken && !o.flag("force")) die(`'${branch}' is already checked out at '${taken.path}'`);
+  if (taken && !o.flag("force")) {
+    die(`The branch '${branch}' is in use by the worktree '${taken.path}'`);
+  }
   try {
     if (creates) {
       createBranch(cli, branch!, start, {
@@ -223,9 +229,9 @@ async function add(cli: Cli, args: ByteString[]): Promise<number> {
 
 function list(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(cli, args, "porcelain z v,verbose expire=", USAGE);
-  if (o.flag("z") && !o.flag("porcelain")) die("the option '-z' requires '--porcelain'");
+  if (o.flag("z") && !o.flag("porcelain")) die("-z works only with --porcelain");
   if (o.flag("verbose") && o.flag("porcelain")) {
-    die("options '--verbose' and '--porcelain' cannot be used together");
+    die("Cannot combine --verbose with --porcelain");
   }
   const zero = cli.repo.algorithm.zero;
   const end = o.flag("z") ? "\0" : "\n";
@@ -273,7 +279,7 @@ function prune(cli: Cli, args: ByteString[]): number {
   for (const { name } of listDirectory(root)) {
     const why = prunable(cli, o, name);
     if (why === undefined) continue;
-    if (o.flag("dry-run") || o.flag("verbose")) cli.err(`Removing worktrees/${name}: ${why}\n`);
+    if (o.flag("dry-run") || o.flag("verbose")) cli.err(`Forgetting worktrees/${name}: ${why}\n`);
     if (!o.flag("dry-run")) Deno.removeSync(nativePath(`${root}/${name}`), { recursive: true });
   }
   removeIfEmpty(root);
@@ -288,12 +294,12 @@ function removeIfEmpty(path: ByteString): void {
 
 function linked(cli: Cli, name: ByteString, verb: string): WorktreeInfo & { id: ByteString } {
   const found = findWorktree(cli, name);
-  if (found === undefined) die(`'${name}' is not a working tree`);
+  if (found === undefined) die(`There is no worktree '${name}'`);
   if (found.id === undefined) {
     die(
       verb === "lock" || verb === "unlock"
-        ? "The main working tree cannot be locked or unlocked"
-        : `'${name}' is a main working tree`,
+        ? "Only an added worktree has a lock, not the main one"
+        : `'${name}' is the main worktree, which must stay where it is`,
     );
   }
   return { ...found, id: found.id };
@@ -307,15 +313,15 @@ function remove(cli: Cli, args: ByteString[]): number {
   if (one.locked !== undefined && force < 2) {
     die(
       one.locked === ""
-        ? "cannot remove a locked working tree;\nuse 'remove -f -f' to override or unlock first"
-        : `cannot remove a locked working tree, lock reason: ${one.locked}\nuse 'remove -f -f' to override or unlock first`,
+        ? "The worktree is locked; unlock it, or pass -f twice to remove it"
+        : `The worktree is locked (${one.locked}); unlock it, or pass -f twice to remove it`,
     );
   }
   if (lstat(one.path) !== undefined) {
     refuseReplaced(one, "remove");
     if (force === 0) refuseSubmodules(cli, one);
     if (force === 0 && hasChanges(cli, one)) {
-      die(`'${o.rest[0]}' contains modified or untracked files, use --force to delete it`);
+      die(`'${o.rest[0]}' contains modified or untracked files; pass --force to lose them`);
     }
     Deno.removeSync(nativePath(one.path), { recursive: true });
   }
@@ -331,8 +337,8 @@ function lockTree(cli: Cli, args: ByteString[]): number {
   if (one.locked !== undefined) {
     die(
       one.locked === ""
-        ? `'${o.rest[0]}' is already locked`
-        : `'${o.rest[0]}' is already locked, reason: ${one.locked}`,
+        ? `The worktree '${o.rest[0]}' has a lock already`
+        : `The worktree '${o.rest[0]}' has a lock already (${one.locked})`,
     );
   }
   const reason = o.text("reason");
@@ -355,13 +361,15 @@ function move(cli: Cli, args: ByteString[]): number {
   const one = linked(cli, o.rest[0]!, "move");
   let target = absolutePath(cli.fileArgument(o.rest[1]!));
   if (isDirectory(target)) target = `${target}/${one.path.slice(one.path.lastIndexOf("/") + 1)}`;
-  if (lstat(target) !== undefined) die(`target '${target}' already exists`);
+  if (lstat(target) !== undefined) {
+    die(`Cannot move the worktree to '${target}': something is already there`);
+  }
   refuseSubmodules(cli, one);
   if (one.locked !== undefined && o.count("force") < 2) {
     die(
       one.locked === ""
-        ? "cannot move a locked working tree;\nuse 'move -f -f' to override or unlock first"
-        : `cannot move a locked working tree, lock reason: ${one.locked}\nuse 'move -f -f' to override or unlock first`,
+        ? "The worktree is locked; unlock it, or pass -f twice to move it"
+        : `The worktree is locked (${one.locked}); unlock it, or pass -f twice to move it`,
     );
   }
   refuseReplaced(one, "move");
@@ -377,7 +385,10 @@ function repair(cli: Cli, args: ByteString[]): number {
     if (one.id === undefined || !isDirectory(one.path)) continue;
     const text = readTextIfAny(`${one.path}/.git`)?.trim();
     if (text === `gitdir: ${realPath(one.gitDir)}`) continue;
-    cli.out(`repair: .git file ${text === undefined ? "broken" : "incorrect"}: ${one.path}\n`);
+    cli.out(
+      `Rewrote the .git file of ${one.path}, which was ` +
+        `${text === undefined ? "missing" : "wrong"}\n`,
+    );
     write(`${one.path}/.git`, `gitdir: ${realPath(one.gitDir)}\n`);
   }
   let code = 0;
@@ -386,16 +397,14 @@ function repair(cli: Cli, args: ByteString[]): number {
     const path = realPath(absolutePath(cli.fileArgument(name)));
     if (path === main || (o.rest.length === 0 && !exists(`${path}/.git`))) continue;
     if (!isDirectory(path)) {
-      code = cli.error(`not a valid path: ${name}`);
+      code = cli.error(`Cannot find the folder '${name}'`);
       continue;
     }
     const isFolder = isDirectory(`${path}/.git`);
     const text = isFolder ? undefined : readTextIfAny(`${path}/.git`)?.trim();
     if (!text?.startsWith("gitdir: ")) {
       code = cli.error(
-        `unable to locate repository; .git ${
-          isFolder ? "is not a file" : "file broken"
-        }: ${path}/.git`,
+        `Cannot repair '${path}': its .git ${isFolder ? "is not a file" : "names no repository"}`,
       );
       continue;
     }
@@ -403,7 +412,7 @@ function repair(cli: Cli, args: ByteString[]): number {
     if (!dir.startsWith(`${realPath(commonDir)}/worktrees/`) || !isDirectory(dir)) continue;
     const old = readTextIfAny(`${dir}/gitdir`)?.trim();
     if (old === `${path}/.git`) continue;
-    cli.out(`repair: gitdir incorrect: ${dir}/gitdir\n`);
+    cli.out(`Corrected the path in ${dir}/gitdir\n`);
     write(`${dir}/gitdir`, `${path}/.git\n`);
   }
   return code;

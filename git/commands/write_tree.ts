@@ -16,7 +16,7 @@ export function run(cli: Cli, args: ByteString[]): number {
     cli,
     args,
     "missing-ok prefix=",
-    "git write-tree [--missing-ok] [--prefix=<prefix>/]",
+    "git write-tree [options]",
   );
   const { repo } = cli;
   const index = repo.readIndex();
@@ -24,7 +24,7 @@ export function run(cli: Cli, args: ByteString[]): number {
     const lines = index.entries.filter((entry) => entry.stage > 0).map((entry) =>
       `${entry.path}: unmerged (${entry.id})\n`
     ).join("");
-    throw new Exit(128, `${lines}fatal: git-write-tree: error building trees\n`);
+    throw new Exit(128, `${lines}fatal: Cannot write a tree while the index has conflicts\n`);
   }
   if (!o.flag("missing-ok")) {
     for (const entry of index.entries) {
@@ -33,9 +33,8 @@ export function run(cli: Cli, args: ByteString[]): number {
       ) {
         throw new Exit(
           128,
-          `error: invalid object ${
-            entry.mode.toString(8)
-          } ${entry.id} for '${entry.path}'\nfatal: git-write-tree: error building trees\n`,
+          `error: '${entry.path}' points to ${entry.id}, which is missing\n` +
+            "fatal: Cannot write the tree; pass --missing-ok to allow that\n",
         );
       }
     }
@@ -44,7 +43,7 @@ export function run(cli: Cli, args: ByteString[]): number {
   const prefix = o.text("prefix");
   if (prefix !== undefined) {
     const inner = findInTree(repo, id, prefix.replace(/\/$/, ""));
-    if (inner === undefined) die(`git-write-tree: prefix ${prefix} not found`);
+    if (inner === undefined) die(`The index has no folder '${prefix}'`);
     cli.out(`${inner.id}\n`);
     return 0;
   }

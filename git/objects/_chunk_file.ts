@@ -154,7 +154,7 @@ export function formatChunkFile(
 /** Throws unless the checksum at the end is that of the file. */
 export function verifyChecksum(source: ByteSource, algorithm: HashAlgorithm, what: string): void {
   const end = source.size - algorithm.rawSize;
-  if (end < 0) throw corrupt(`${what}: file is too small`);
+  if (end < 0) throw corrupt(`${what}: the file is cut short`);
   const hasher = algorithm.create(end);
   for (let at = 0; at < end;) {
     const part = source.read(at, Math.min(65_536, end - at));

@@ -89,7 +89,11 @@ export function sha1Detecting(header: Uint8Array, data: Uint8Array): Uint8Array 
 }
 
 function attack(digest: Uint8Array): GitError {
-  return new GitError("unsafe", `SHA-1 appears to be part of a collision attack: ${toHex(digest)}`);
+  return new GitError(
+    "unsafe",
+    `Refusing the data with the SHA-1 ${toHex(digest)}: it was crafted to collide with other ` +
+      "data",
+  );
 }
 
 /** Takes a block into the state; returns whether it is the last of one message of a colliding pair. */

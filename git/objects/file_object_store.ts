@@ -91,7 +91,7 @@ export class Pack {
       );
       if (file.count !== this.index.count || toHex(trailer) !== toHex(this.index.packChecksum())) {
         file.close();
-        throw corrupt(`pack ${this.name} does not match its index`);
+        throw corrupt(`The index of the pack ${this.name} was made for another pack`);
       }
       this.#file = file;
     }
@@ -405,7 +405,7 @@ export class FileObjectStore implements ObjectStore {
       if (next === undefined) return at;
       at = next;
     }
-    throw corrupt(`replace depth too high for object ${id}`);
+    throw corrupt(`The replacements of ${id} are nested too deeply`);
   }
 
   /** The object, or `undefined`. */
@@ -463,7 +463,7 @@ export class FileObjectStore implements ObjectStore {
     }
     const loose = this.readLoose(id);
     if (loose === undefined) return undefined;
-    if (!isObjectType(loose.type)) throw corrupt(`object ${id} has an unknown type`);
+    if (!isObjectType(loose.type)) throw new UnknownTypeError(id);
     return { type: loose.type, data: loose.data };
   }
 
@@ -514,7 +514,7 @@ export class FileObjectStore implements ObjectStore {
       const start = readStartIfAny(path, 4096);
       if (start === undefined) continue;
       const { type, size, at } = looseHead(start, id);
-      if (!isObjectType(type)) throw corrupt(`object ${id} has an unknown type`);
+      if (!isObjectType(type)) throw new UnknownTypeError(id);
       return { path, type, size, at };
     }
     return undefined;
@@ -815,7 +815,7 @@ function permissionError(error: unknown, directory: ByteString): unknown {
   if (error instanceof Deno.errors.PermissionDenied) {
     return new GitError(
       "io",
-      `insufficient permission for adding an object to repository database ${directory}`,
+      `Cannot store an object: you may not write to ${directory}`,
     );
   }
   return error;
@@ -837,16 +837,24 @@ function looseHead(
       if (!anyType && parsed.at > MAX_HEADER_SIZE) throw longHeader(id);
       return parsed;
     }
-    throw new GitError("corrupt", `unable to unpack ${id} header`, { cause: error });
+    throw new GitError("corrupt", `Cannot decompress the start of object ${id}`, { cause: error });
   }
   const parsed = parseLooseHeader(head);
   if (!anyType && !head.subarray(0, MAX_HEADER_SIZE).includes(0)) throw longHeader(id);
-  if (parsed === undefined) throw corrupt(`unable to parse ${id} header`);
+  if (parsed === undefined) throw corrupt(`The type and size of object ${id} are malformed`);
   return parsed;
 }
 
+/** A loose object is neither a blob, a tree, a commit nor a tag. */
+export class UnknownTypeError extends GitError {
+  /** Makes the error for an object. */
+  constructor(id: ObjectId) {
+    super("corrupt", `Object ${id} has an unknown type`);
+  }
+}
+
 function longHeader(id: ObjectId): GitError {
-  return corrupt(`header for ${id} too long, exceeds ${MAX_HEADER_SIZE} bytes`);
+  return corrupt(`The type and size of object ${id} take more than ${MAX_HEADER_SIZE} bytes`);
 }
 
 /** Inflates a loose object file. */
@@ -864,8 +872,8 @@ export function decodeLoose(
   try {
     end = inflateInto(packed, 0, packed.length, whole);
   } catch (error) {
-    throw new GitError("corrupt", `unable to unpack ${id} contents`, { cause: error });
+    throw new GitError("corrupt", `Cannot decompress all of object ${id}`, { cause: error });
   }
-  if (end !== packed.length) throw corrupt(`garbage at end of loose object '${id}'`);
+  if (end !== packed.length) throw corrupt(`The file of object ${id} has bytes after its end`);
   return { type: head.type, data: whole.subarray(head.at) };
 }

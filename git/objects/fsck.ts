@@ -32,16 +32,16 @@ export interface FsckProblem {
 
 /** How `fsck` words what a tree has in it, in the order it says so. */
 const TREE_PROBLEMS: readonly (readonly [string, FsckProblem["severity"], string])[] = [
-  ["nullSha1", "warn", "contains entries pointing to null sha1"],
-  ["fullPathname", "warn", "contains full pathnames"],
-  ["emptyName", "warn", "contains empty pathname"],
+  ["nullSha1", "warn", "an entry has an ID of all zeros"],
+  ["fullPathname", "warn", "an entry's name has a slash"],
+  ["emptyName", "warn", "an entry has no name"],
   ["hasDot", "warn", "contains '.'"],
   ["hasDotdot", "warn", "contains '..'"],
-  ["hasDotgit", "warn", "contains '.git'"],
-  ["zeroPaddedFilemode", "warn", "contains zero-padded file modes"],
-  ["badFilemode", "info", "contains bad file modes"],
-  ["duplicateEntries", "error", "contains duplicate file entries"],
-  ["treeNotSorted", "error", "not properly sorted"],
+  ["hasDotgit", "warn", "an entry is named '.git'"],
+  ["zeroPaddedFilemode", "warn", "an entry's mode begins with a zero"],
+  ["badFilemode", "info", "an entry has an unknown mode"],
+  ["duplicateEntries", "error", "two entries have the same name"],
+  ["treeNotSorted", "error", "the entries are out of order"],
 ];
 
 // The bits of the problems above, and beyond them what a name can be.
@@ -175,18 +175,24 @@ export class ObjectChecker {
         flags |= what & (HAS_DOT | HAS_DOTDOT | HAS_DOTGIT);
         if (what & GITMODULES) {
           if (kind !== 0o120000) this.#modules.add(toHex(data, idAt, at));
-          else extra.push(problem("gitmodulesSymlink", "error", ".gitmodules is a symbolic link"));
+          else {extra.push(
+              problem("gitmodulesSymlink", "error", ".gitmodules must be a file, not a link"),
+            );}
         }
         if (what & GITATTRIBUTES) {
           if (kind !== 0o120000) this.#attributes.add(toHex(data, idAt, at));
-          else extra.push(problem("gitattributesSymlink", "info", ".gitattributes is a symlink"));
+          else {extra.push(
+              problem("gitattributesSymlink", "info", ".gitattributes must be a file, not a link"),
+            );}
         }
         if (kind === 0o120000) {
           if (what & GITIGNORE) {
-            extra.push(problem("gitignoreSymlink", "info", ".gitignore is a symlink"));
+            extra.push(
+              problem("gitignoreSymlink", "info", ".gitignore must be a file, not a link"),
+            );
           }
           if (what & MAILMAP) {
-            extra.push(problem("mailmapSymlink", "info", ".mailmap is a symlink"));
+            extra.push(problem("mailmapSymlink", "info", ".mailmap must be a file, not a link"));
           }
         }
       }
@@ -234,7 +240,7 @@ export class ObjectChecker {
         else if (kind === 0o100000 || kind === 0o120000) visit(idAt, "blob");
       }
     }
-    if (isBad) extra.push(problem("badTree", "error", "cannot be parsed as a tree"));
+    if (isBad) extra.push(problem("badTree", "error", "the entries are malformed"));
     if (flags === 0) return extra;
     TREE_PROBLEMS.forEach(([id, severity, message], bit) => {
       if (flags & (1 << bit)) extra.push(problem(id, severity, message));
@@ -291,9 +297,9 @@ export class ObjectChecker {
         const object = read(id);
         let found: FsckProblem[];
         if (object === undefined) {
-          found = [problem(`${word}Missing`, "error", `unable to read ${name} blob`)];
+          found = [problem(`${word}Missing`, "error", `the content of ${name} is missing`)];
         } else if (object.type !== "blob") {
-          found = [problem(`${word}Blob`, "error", `non-blob found at ${name}`)];
+          found = [problem(`${word}Blob`, "error", `${name} must be a file`)];
         } else found = this.#blob(id, object.data);
         const type = object?.type ?? "blob";
         for (const one of this.#judge(id, type, found)) yield { id, type, problem: one };
@@ -337,17 +343,17 @@ function checkIdent(line: ByteString, out: FsckProblem[]): void {
       problem(
         "missingNameBeforeEmail",
         "error",
-        "invalid author/committer line - missing space before email",
+        "an identity needs a space between the name and the address",
       ),
     );
   }
   const close = line.indexOf(">");
   if (close >= 0 && (open < 0 || close < open)) {
-    return void out.push(problem("badName", "error", "invalid author/committer line - bad name"));
+    return void out.push(problem("badName", "error", "the name in an identity contains '>'"));
   }
   if (open < 0) {
     return void out.push(
-      problem("missingEmail", "error", "invalid author/committer line - missing email"),
+      problem("missingEmail", "error", "an identity has no address"),
     );
   }
   if (line[open - 1] !== " ") {
@@ -355,14 +361,20 @@ function checkIdent(line: ByteString, out: FsckProblem[]): void {
       problem(
         "missingSpaceBeforeEmail",
         "error",
-        "invalid author/committer line - missing space before email",
+        "an identity needs a space between the name and the address",
       ),
     );
   }
   const rest = line.slice(open + 1);
   const end = rest.search(/[<>]/);
   if (end < 0 || rest[end] !== ">") {
-    return void out.push(problem("badEmail", "error", "invalid author/committer line - bad email"));
+    return void out.push(
+      problem(
+        "badEmail",
+        "error",
+        "the address in an identity is not enclosed in one pair of '<' and '>'",
+      ),
+    );
   }
   const tail = rest.slice(end + 1);
   if (!tail.startsWith(" ")) {
@@ -370,35 +382,37 @@ function checkIdent(line: ByteString, out: FsckProblem[]): void {
       problem(
         "missingSpaceBeforeDate",
         "error",
-        "invalid author/committer line - missing space before date",
+        "an identity needs a space between the address and the time",
       ),
     );
   }
   const date = tail.slice(1);
   if (/^0\d/.test(date)) {
     return void out.push(
-      problem("zeroPaddedDate", "error", "invalid author/committer line - zero-padded date"),
+      problem("zeroPaddedDate", "error", "the time in an identity begins with a zero"),
     );
   }
   const digits = /^\d+/.exec(date);
   if (digits === null) {
-    return void out.push(problem("badDate", "error", "invalid author/committer line - bad date"));
+    return void out.push(problem("badDate", "error", "the time in an identity is not a number"));
   }
   if (digits[0].length > 18) {
     return void out.push(
       problem(
         "badDateOverflow",
         "error",
-        "invalid author/committer line - date causes integer overflow",
+        "the time in an identity is too large",
       ),
     );
   }
   const zone = date.slice(digits[0].length);
   if (!zone.startsWith(" ")) {
-    return void out.push(problem("badDate", "error", "invalid author/committer line - bad date"));
+    return void out.push(problem("badDate", "error", "the time in an identity is not a number"));
   }
   if (!/^ [+-]\d{4}$/.test(zone)) {
-    out.push(problem("badTimezone", "error", "invalid author/committer line - bad time zone"));
+    out.push(
+      problem("badTimezone", "error", "the zone in an identity is not a sign and four digits"),
+    );
   }
 }
 
@@ -406,9 +420,9 @@ function headerProblems(text: ByteString): FsckProblem | undefined {
   const end = text.indexOf("\n\n");
   const headers = end < 0 ? text : text.slice(0, end + 1);
   const nul = headers.indexOf("\0");
-  if (nul >= 0) return problem("nulInHeader", "error", `unterminated header: NUL at offset ${nul}`);
+  if (nul >= 0) return problem("nulInHeader", "error", `the header has a NUL at byte ${nul}`);
   if (end < 0 && !text.endsWith("\n")) {
-    return problem("unterminatedHeader", "error", "unterminated header");
+    return problem("unterminatedHeader", "error", "the header's last line has no end");
   }
   return undefined;
 }
@@ -421,15 +435,18 @@ function checkCommit(data: Uint8Array, algorithm: HashAlgorithm): FsckProblem[] 
   const hex = new RegExp(`^[0-9a-f]{${algorithm.hexSize}}$`);
   const { headers, body } = parseHeaders(text);
   if (headers[0]?.[0] !== "tree") {
-    return [problem("missingTree", "error", "invalid format - expected 'tree' line")];
+    return [problem("missingTree", "error", "the 'tree' header is missing")];
   }
   if (!hex.test(headers[0][1])) {
-    out.push(problem("badTreeSha1", "error", "invalid 'tree' line format - bad sha1"));
+    out.push(problem("badTreeSha1", "error", "the 'tree' header does not hold an object ID"));
   }
   let i = 1;
   for (; headers[i]?.[0] === "parent"; i++) {
     if (!hex.test(headers[i]![1])) {
-      return [...out, problem("badParentSha1", "error", "invalid 'parent' line format - bad sha1")];
+      return [
+        ...out,
+        problem("badParentSha1", "error", "a 'parent' header does not hold an object ID"),
+      ];
     }
   }
   let authors = 0;
@@ -439,20 +456,20 @@ function checkCommit(data: Uint8Array, algorithm: HashAlgorithm): FsckProblem[] 
     if (out.length > before) return out;
   }
   if (authors === 0) {
-    return [...out, problem("missingAuthor", "error", "invalid format - expected 'author' line")];
+    return [...out, problem("missingAuthor", "error", "the 'author' header is missing")];
   }
   if (authors > 1) {
-    out.push(problem("multipleAuthors", "error", "invalid format - multiple 'author' lines"));
+    out.push(problem("multipleAuthors", "error", "there is more than one 'author' header"));
   }
   if (headers[i]?.[0] !== "committer") {
     return [
       ...out,
-      problem("missingCommitter", "error", "invalid format - expected 'committer' line"),
+      problem("missingCommitter", "error", "the 'committer' header is missing"),
     ];
   }
   checkIdent(headers[i]![1], out);
   if (text.slice(body).includes("\0")) {
-    out.push(problem("nulInCommit", "warn", "NUL byte in the commit object body"));
+    out.push(problem("nulInCommit", "warn", "the message contains a NUL"));
   }
   return out;
 }
@@ -465,28 +482,30 @@ function checkTag(data: Uint8Array, algorithm: HashAlgorithm): FsckProblem[] {
   const { headers } = parseHeaders(text);
   const [object, type, tag, tagger] = headers;
   if (object?.[0] !== "object") {
-    return [problem("missingObject", "error", "invalid format - expected 'object' line")];
+    return [problem("missingObject", "error", "the 'object' header is missing")];
   }
   if (!hex.test(object[1])) {
-    return [problem("badObjectSha1", "error", "invalid 'object' line format - bad sha1")];
+    return [problem("badObjectSha1", "error", "the 'object' header does not hold an object ID")];
   }
   if (type?.[0] !== "type") {
-    return [problem("missingTypeEntry", "error", "invalid format - expected 'type' line")];
+    return [problem("missingTypeEntry", "error", "the 'type' header is missing")];
   }
-  if (!isObjectType(type[1])) return [problem("badType", "error", "invalid 'type' value")];
+  if (!isObjectType(type[1])) {
+    return [problem("badType", "error", "the 'type' header names no kind of object")];
+  }
   if (tag?.[0] !== "tag") {
-    return [problem("missingTagEntry", "error", "invalid format - expected 'tag' line")];
+    return [problem("missingTagEntry", "error", "the 'tag' header is missing")];
   }
   const out: FsckProblem[] = [];
   if (!isRefName(`refs/tags/${tag[1]}`)) {
-    out.push(problem("badTagName", "info", `invalid 'tag' name: ${tag[1]}`));
+    out.push(problem("badTagName", "info", `'${tag[1]}' is not allowed as the name of a tag`));
   }
   if (tagger?.[0] !== "tagger") {
-    out.push(problem("missingTaggerEntry", "info", "invalid format - expected 'tagger' line"));
+    out.push(problem("missingTaggerEntry", "info", "the 'tagger' header is missing"));
   } else checkIdent(tagger[1], out);
   if (headers.length > 4 && tagger?.[0] === "tagger") {
     out.push(
-      problem("extraHeaderEntry", "ignore", "invalid format - extra header(s) after 'tagger'"),
+      problem("extraHeaderEntry", "ignore", "'tagger' must be the last header"),
     );
   }
   return out;
@@ -499,14 +518,18 @@ const MAX_ATTRIBUTES_LINE = 2048;
 
 function checkAttributes(data: Uint8Array): FsckProblem[] {
   if (data.length > MAX_ATTRIBUTES) {
-    return [problem("gitattributesLarge", "error", ".gitattributes too large to parse")];
+    return [problem("gitattributesLarge", "error", ".gitattributes exceeds the size limit")];
   }
   for (let at = 0; at < data.length;) {
     const newline = data.indexOf(10, at);
     const end = newline < 0 ? data.length : newline;
     if (end - at >= MAX_ATTRIBUTES_LINE) {
       return [
-        problem("gitattributesLineLength", "error", ".gitattributes has too long lines to parse"),
+        problem(
+          "gitattributesLineLength",
+          "error",
+          "a line of .gitattributes exceeds the length limit",
+        ),
       ];
     }
     at = end + 1;
@@ -543,7 +566,7 @@ function checkSubmodules(data: Uint8Array): FsckProblem[] {
     tokens = parseConfig(toByteString(data), ".gitmodules");
   } catch (error) {
     if (!(error instanceof GitError)) throw error;
-    return [problem("gitmodulesParse", "info", "could not parse gitmodules blob")];
+    return [problem("gitmodulesParse", "info", ".gitmodules has a syntax error")];
   }
   for (const { kind, key, value } of tokens) {
     const match = /^submodule\.(.*)\.([^.]*)$/s.exec(key);
@@ -593,9 +616,9 @@ export class LinkChecker {
   finish(describe: (id: ObjectId) => { type: ObjectType } | undefined): void {
     for (const [id, wanted] of this.#wanted) {
       const found = this.#received.get(id) ?? describe(id)?.type;
-      if (found === undefined) throw corrupt(`did not receive expected object ${id}`);
+      if (found === undefined) throw corrupt(`The pack refers to ${id}, which is missing`);
       if (found !== wanted) {
-        throw corrupt(`object ${id}: expected type ${wanted}, found ${found}`);
+        throw corrupt(`Object ${id} is used as a ${wanted}, but it is a ${found}`);
       }
     }
   }

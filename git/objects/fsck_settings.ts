@@ -107,10 +107,13 @@ export function checkerSettings(
     if (name === "skiplist") {
       for (const id of readSkipList(expandHome(value, environment.get("HOME")))) skip.add(id);
     } else if (!PROBLEMS.has(name)) {
-      if (section === "fsck") throw new GitError("invalid", `Unhandled message id: ${name}`);
+      if (section === "fsck") throw new GitError("invalid", `There is no check named '${name}'`);
     } else if (value === "error" || value === "warn" || value === "ignore") {
       severities.set(name, value);
-    } else throw new GitError("invalid", `Unknown fsck message type: '${value}'`);
+    } else {throw new GitError(
+        "invalid",
+        `A check's severity must be error, warn or ignore, not '${value}'`,
+      );}
   }
   return { severities, skip };
 }
@@ -118,10 +121,15 @@ export function checkerSettings(
 function readSkipList(path: ByteString): ObjectId[] {
   const text = readTextIfAny(path);
   if (text === undefined) {
-    throw new GitError("not_found", `could not open object name list: ${path}`);
+    throw new GitError("not_found", `Cannot read the list of objects to skip, ${path}`);
   }
   const ids = text.split("\n").map((line) => line.replace(/#.*/, "").trim()).filter(Boolean);
   const invalid = ids.find((id) => !/^(?:[0-9a-f]{40}|[0-9a-f]{64})$/i.test(id));
-  if (invalid !== undefined) throw new GitError("invalid", `invalid object name: ${invalid}`);
+  if (invalid !== undefined) {
+    throw new GitError(
+      "invalid",
+      `The list of objects to skip has '${invalid}', which is not a full object ID`,
+    );
+  }
   return ids.map((id) => id.toLowerCase());
 }

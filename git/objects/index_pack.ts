@@ -246,7 +246,7 @@ class PackIndexer {
       const left = this.#count - this.#done;
       throw new GitError(
         this.#options.store === undefined ? "corrupt" : "not_found",
-        `pack has ${left} unresolved delta${left === 1 ? "" : "s"}`,
+        `The pack lacks the base of ${left} delta${left === 1 ? "" : "s"}`,
       );
     }
     if (this.#checker !== undefined) this.#checkSettings(this.#checker);
@@ -335,7 +335,7 @@ class PackIndexer {
       this.#finish(i, this.#types[base]!, made);
       this.#recent.add(i, made);
     }
-    if (at !== end) throw corrupt("pack has junk at the end");
+    if (at !== end) throw corrupt("The pack has bytes after its checksum");
   }
 
   /** Hashes a blob piece by piece; returns where its entry ends. */

@@ -104,7 +104,9 @@ export class MemoryObjectStore implements ObjectStore {
 /** Reads an object that must be there. Throws `GitError` ("not_found"). */
 export function mustRead(store: ObjectStore, id: ObjectId): GitObject {
   const object = store.read(id);
-  if (object === undefined) throw new GitError("not_found", `unable to read ${id}`);
+  if (object === undefined) {
+    throw new GitError("not_found", `Cannot pack ${id}: the object is missing or damaged`);
+  }
   return object;
 }
 
@@ -112,7 +114,7 @@ export function mustRead(store: ObjectStore, id: ObjectId): GitObject {
 export function readTyped(store: ObjectStore, id: ObjectId, type: ObjectType): Uint8Array {
   const object = mustRead(store, id);
   if (object.type !== type) {
-    throw new GitError("invalid", `object ${id} is a ${object.type}, not a ${type}`);
+    throw new GitError("invalid", `Expected a ${type}, but ${id} is a ${object.type}`);
   }
   return object.data;
 }

@@ -103,7 +103,9 @@ export function* verified(
     hasher.update(piece);
     yield piece;
   }
-  if (toHex(hasher.digest()) !== id) throw corrupt(`hash mismatch ${id}`);
+  if (toHex(hasher.digest()) !== id) {
+    throw corrupt(`The content of object ${id} does not have that ID`);
+  }
 }
 
 /**

@@ -81,16 +81,16 @@ export function parseTree(data: Uint8Array, algorithm: HashAlgorithm): TreeEntry
     for (; data[at] !== 0x20; at++) {
       const digit = data[at]! - 48;
       if (!(digit >= 0 && digit < 8) || at - start > 6) {
-        throw corrupt("malformed mode in tree entry");
+        throw corrupt("A tree has an entry whose mode is not an octal number");
       }
       mode = mode * 8 + digit;
     }
-    if (at === start) throw corrupt("malformed mode in tree entry");
+    if (at === start) throw corrupt("A tree has an entry whose mode is not an octal number");
     const nameStart = ++at;
     at = data.indexOf(0, at);
-    if (at < 0) throw corrupt("too-short tree file");
-    if (at === nameStart) throw corrupt("empty filename in tree entry");
-    if (at + 1 + raw > data.length) throw corrupt("too-short tree file");
+    if (at < 0) throw corrupt("A tree ends in the middle of an entry");
+    if (at === nameStart) throw corrupt("A tree has an entry without a name");
+    if (at + 1 + raw > data.length) throw corrupt("A tree ends in the middle of an entry");
     entries.push({
       mode,
       name: toByteString(data, nameStart, at),
@@ -206,12 +206,14 @@ export function parseCommit(data: Uint8Array, algorithm: HashAlgorithm): Commit 
   const { headers, body } = parseHeaders(text);
   const first = headers[0];
   if (first?.[0] !== "tree" || !isHex(first[1], algorithm.hexSize)) {
-    throw corrupt("bogus commit object");
+    throw corrupt("The commit does not begin with its tree");
   }
   const parents: string[] = [];
   let i = 1;
   for (; i < headers.length && headers[i]![0] === "parent"; i++) {
-    if (!isHex(headers[i]![1], algorithm.hexSize)) throw corrupt("bad parents in commit");
+    if (!isHex(headers[i]![1], algorithm.hexSize)) {
+      throw corrupt("The commit has a malformed parent line");
+    }
     parents.push(headers[i]![1]);
   }
   let author = "", committer = "";

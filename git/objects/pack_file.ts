@@ -292,16 +292,16 @@ export class PackFile {
         if (at >= data.length) throw corrupt("pack entry is truncated");
         byte = data[at++]!;
         distance = (distance + 1) * 128 + (byte & 0x7f);
-        if (distance > this.size) throw corrupt("delta base offset is out of bound");
+        if (distance > this.size) throw corrupt("A delta's base lies outside the pack");
       }
       baseOffset = offset - distance;
-      if (distance === 0 || baseOffset < 12) throw corrupt("delta base offset is out of bound");
+      if (distance === 0 || baseOffset < 12) throw corrupt("A delta's base lies outside the pack");
     } else if (type === REF_DELTA) {
       if (at + raw > data.length) throw corrupt("pack entry is truncated");
       baseId = toHex(data, at, at + raw);
       at += raw;
     } else if (type === 0 || type === 5) {
-      throw corrupt(`unknown object type ${type} at offset ${offset}`);
+      throw corrupt(`The entry at byte ${offset} of the pack has the unknown type ${type}`);
     }
     return { type, size, dataAt: offset + at, baseOffset, baseId };
   }

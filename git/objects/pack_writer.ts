@@ -339,7 +339,12 @@ class PackPlan {
 
   #describe(store: ObjectStore, i: number): void {
     const info = store.describe(this.ids[i]!);
-    if (info === undefined) throw new GitError("not_found", `unable to read ${this.ids[i]}`);
+    if (info === undefined) {
+      throw new GitError(
+        "not_found",
+        `Cannot pack ${this.ids[i]}: the object is missing or damaged`,
+      );
+    }
     this.types[i] = packTypeNumber(info.type);
     this.sizes[i] = info.size;
   }
@@ -423,7 +428,12 @@ function* findDeltas(
   );
   const read = (number: number): Uint8Array => {
     const object = store.read(ids[number]!);
-    if (object === undefined) throw new GitError("not_found", `unable to read ${ids[number]}`);
+    if (object === undefined) {
+      throw new GitError(
+        "not_found",
+        `Cannot pack ${ids[number]}: the object is missing or damaged`,
+      );
+    }
     return object.data;
   };
   const recent: WindowSlot[] = [];
@@ -622,7 +632,9 @@ function* packChunksWithEntries(
   let written = 0, deltas = 0, reused = 0, reusedDeltas = 0;
   const read = (i: number): Uint8Array => {
     const object = store.read(ids[i]!);
-    if (object === undefined) throw new GitError("not_found", `unable to read ${ids[i]}`);
+    if (object === undefined) {
+      throw new GitError("not_found", `Cannot pack ${ids[i]}: the object is missing or damaged`);
+    }
     return object.data;
   };
   /** The compressed bytes of a stored entry; `undefined` when they are damaged. */
@@ -668,7 +680,9 @@ function* packChunksWithEntries(
     let type = types[i]!;
     if (body === undefined) {
       const object = store.read(ids[i]!);
-      if (object === undefined) throw new GitError("not_found", `unable to read ${ids[i]}`);
+      if (object === undefined) {
+        throw new GitError("not_found", `Cannot pack ${ids[i]}: the object is missing or damaged`);
+      }
       type = packTypeNumber(object.type);
       size = object.data.length;
       body = deflateSync(object.data, { level });

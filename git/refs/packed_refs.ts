@@ -29,7 +29,7 @@ export function parsePackedRefs(
   while (at < text.length) {
     const end = text.indexOf("\n", at);
     if (end < 0) {
-      throw new GitError("corrupt", `unterminated line in ${path}: ${text.slice(at)}`);
+      throw new GitError("corrupt", `The last line of ${path} is cut short: ${text.slice(at)}`);
     }
     const line = text.slice(at, end);
     at = end + 1;
@@ -37,7 +37,7 @@ export function parsePackedRefs(
     if (line.startsWith("^")) {
       const id = line.slice(1);
       if (last === undefined || !isHex(id, hexSize)) {
-        throw new GitError("corrupt", `unexpected line in ${path}: ${line}`);
+        throw new GitError("corrupt", `${path} has a malformed line: ${line}`);
       }
       last.peeled = id;
       continue;
@@ -45,7 +45,7 @@ export function parsePackedRefs(
     const id = line.slice(0, hexSize);
     const name = line.slice(hexSize + 1);
     if (!isHex(id, hexSize) || line[hexSize] !== " " || name === "") {
-      throw new GitError("corrupt", `unexpected line in ${path}: ${line}`);
+      throw new GitError("corrupt", `${path} has a malformed line: ${line}`);
     }
     last = { id };
     map.set(name, last);
@@ -79,7 +79,7 @@ export function writePackedRefs(path: ByteString, text: ByteString, fsync: boole
   try {
     file = Deno.openSync(nativePath(`${path}.new`), { write: true, createNew: true });
   } catch (error) {
-    throw new GitError("locked", `unable to create file ${path}.new: ${reason(error)}`);
+    throw new GitError("locked", `Cannot create ${path}.new: ${reason(error)}`);
   }
   try {
     writeAll(file, fromByteString(text));

@@ -215,7 +215,7 @@ export class FileRefStore {
       !isHex(id.toLowerCase(), this.algorithm.hexSize) ||
       !(Number.isNaN(after) || after === 32 || (after >= 9 && after <= 13))
     ) {
-      throw new GitError("corrupt", `reference broken: ${name}`);
+      throw new GitError("corrupt", `The ref '${name}' is damaged`);
     }
     return { kind: "id", id: id.toLowerCase() };
   }
@@ -236,12 +236,12 @@ export class FileRefStore {
       }
       if (value.kind === "id") return { name, target, id: value.id, symbolic };
       if (!isRefName(value.target, { oneLevel: true })) {
-        throw new GitError("corrupt", `reference broken: ${target}`);
+        throw new GitError("corrupt", `The ref '${target}' is damaged`);
       }
       target = value.target;
       symbolic = true;
     }
-    throw new GitError("corrupt", `too many levels of symbolic refs: ${name}`);
+    throw new GitError("corrupt", `The symbolic refs behind '${name}' are nested too deeply`);
   }
 
   /** The id of a ref, or `undefined` when missing, unborn or broken. */
@@ -402,11 +402,14 @@ export class FileRefStore {
         return;
       } catch (error) {
         if (attempt > 1) {
-          throw new GitError("io", `unable to append to '${path}': ${reason(error)}`);
+          throw new GitError("io", `Cannot add to the reflog '${path}': ${reason(error)}`);
         }
         if (stat(path)?.isDirectory) {
           if (!removeEmptyDirectories(path)) {
-            throw new GitError("io", `there are still logs under '${path}'`);
+            throw new GitError(
+              "io",
+              `Cannot create the reflog '${path}': a folder of other reflogs is in the way`,
+            );
           }
           continue;
         }
@@ -415,7 +418,7 @@ export class FileRefStore {
         } catch (inner) {
           throw new GitError(
             "io",
-            `unable to create directory for '${this.logPath(name)}': ${reason(inner)}`,
+            `Cannot create the folder of '${this.logPath(name)}': ${reason(inner)}`,
           );
         }
       }
@@ -464,7 +467,7 @@ export class FileRefStore {
   setSymbolic(name: ByteString, target: ByteString, message?: ByteString): void {
     for (const one of [name, target]) {
       if (!isRefName(one, { oneLevel: true }) && !isSafeRefName(one)) {
-        throw new GitError("invalid", `'${one}' is not a valid ref name`);
+        throw new GitError("invalid", `'${one}' is not allowed as the name of a ref`);
       }
     }
     const before = this.id(name);
@@ -473,7 +476,7 @@ export class FileRefStore {
     if (lstat(path)?.isDirectory && !removeEmptyDirectories(path)) {
       throw new GitError(
         "conflict",
-        `cannot lock ref '${name}': there is a non-empty directory '${path}' blocking reference '${name}'`,
+        `cannot lock ref '${name}': the folder '${path}' is in the way, and has files`,
       );
     }
     using lock = this.lockRef(name);
@@ -517,21 +520,20 @@ export class FileRefStore {
     options: { copy?: boolean } = {},
   ): void {
     const value = this.read(from);
-    if (value === undefined) throw new GitError("not_found", `refname ${from} not found`);
+    if (value === undefined) throw new GitError("not_found", `There is no ref '${from}'`);
     if (value.kind === "symbolic") {
       throw new GitError(
         "invalid",
-        `refname ${from} is a symbolic ref, ${
-          options.copy ? "copying" : "renaming"
-        } it is not supported`,
+        `${from} points to another ref, so ${options.copy ? "copying" : "renaming"} it is ` +
+          "impossible",
       );
     }
     if (lstat(this.logPath(from))?.isSymlink) {
-      throw new GitError("invalid", `reflog for ${from} is a symlink`);
+      throw new GitError("invalid", `Cannot move the reflog of ${from}: it is a symbolic link`);
     }
     const blocked = this.conflict(to, new Set(options.copy ? [] : [from]));
     if (blocked !== undefined) {
-      throw new GitError("conflict", `'${blocked}' exists; cannot create '${to}'`);
+      throw new GitError("conflict", `'${blocked}' is in the way of '${to}'`);
     }
     const { id } = value;
     const zero = "0".repeat(id.length);

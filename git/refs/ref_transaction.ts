@@ -61,9 +61,9 @@ export class RefTransaction {
         update.newId !== undefined && update.newId !== zero
           ? !isRefName(update.name, { oneLevel: true })
           : !isRefName(update.name, { oneLevel: true }) && !isSafeRefName(update.name)
-      ) throw new GitError("invalid", `refusing to update ref with bad name '${update.name}'`);
+      ) throw new GitError("invalid", `'${update.name}' is not allowed as the name of a ref`);
       if (names.has(update.name)) {
-        throw new GitError("conflict", `multiple updates for ref '${update.name}' not allowed`);
+        throw new GitError("conflict", `A transaction may change '${update.name}' only once`);
       }
       names.add(update.name);
     }
@@ -87,14 +87,14 @@ export class RefTransaction {
             if (update.newId !== undefined && update.oldId === undefined) break;
             throw new GitError(
               "conflict",
-              `cannot lock ref '${update.name}': unable to resolve reference '${name}': reference broken`,
+              `cannot lock ref '${update.name}': '${name}' is damaged`,
             );
           }
           if (value?.kind !== "symbolic") break;
           if (!isRefName(value.target, { oneLevel: true })) {
             throw new GitError(
               "conflict",
-              `cannot lock ref '${update.name}': unable to resolve reference '${update.name}': reference broken`,
+              `cannot lock ref '${update.name}': '${update.name}' is damaged`,
             );
           }
           via.push(name);
@@ -102,7 +102,7 @@ export class RefTransaction {
           if (depth + 1 === MAX_SYMREF_DEPTH) {
             throw new GitError(
               "conflict",
-              `cannot lock ref '${update.name}': unable to resolve reference '${update.name}': too many levels of symbolic refs`,
+              `cannot lock ref '${update.name}': its symbolic refs are nested too deeply`,
             );
           }
         }
@@ -111,10 +111,9 @@ export class RefTransaction {
         throw new GitError(
           "conflict",
           name === update.name
-            ? `multiple updates for '${name}' (including one via symref '${
-              seen.get(name)!.original
-            }') are not allowed`
-            : `multiple updates for '${name}' (including one via symref '${update.name}') are not allowed`,
+            ? `A transaction may change '${name}' only once, and '${seen.get(name)!.original}' ` +
+              "points to it"
+            : `A transaction may change '${name}' only once, and '${update.name}' points to it`,
         );
       }
       const remove = update.newId === zero;
@@ -139,7 +138,7 @@ export class RefTransaction {
         if (names.has("HEAD")) {
           throw new GitError(
             "conflict",
-            `multiple updates for 'HEAD' (including one via its referent '${name}') are not allowed`,
+            `A transaction may change HEAD only once, and it points to '${name}'`,
           );
         }
         via.push("HEAD");
@@ -149,7 +148,7 @@ export class RefTransaction {
     if (this.#locked.some((locked) => locked.remove)) {
       const path = `${store.commonDir}/packed-refs.new`;
       if (lstat(path) !== undefined) {
-        throw new GitError("locked", `unable to create file ${path}: File exists`);
+        throw new GitError("locked", `Cannot create ${path}: it already exists`);
       }
     }
     if (this.#locked.some((locked) => locked.remove && store.isPacked(locked.name))) {
@@ -177,8 +176,8 @@ export class RefTransaction {
 
       const other = missing === above ? below : above;
       const problem = store.exists(other)
-        ? `'${other}' exists; cannot create '${missing}'`
-        : `cannot process '${missing}' and '${other}' at the same time`;
+        ? `'${other}' is in the way of '${missing}'`
+        : `'${missing}' and '${other}' cannot both be refs`;
       throw new GitError("conflict", `cannot lock ref '${missing}': ${problem}`);
     }
   }
@@ -205,11 +204,11 @@ export class RefTransaction {
     const creating = locked.write && !store.exists(name);
     if (creating) {
       const inTheWay = store.conflict(name);
-      if (inTheWay !== undefined) throw cannot(`'${inTheWay}' exists; cannot create '${name}'`);
+      if (inTheWay !== undefined) throw cannot(`'${inTheWay}' is in the way of '${name}'`);
       for (const other of this.#locked) {
         if (other === locked) continue;
         if (other.name.startsWith(`${name}/`) || name.startsWith(`${other.name}/`)) {
-          throw cannot(`cannot process '${other.name}' and '${name}' at the same time`);
+          throw cannot(`'${other.name}' and '${name}' cannot both be refs`);
         }
       }
     }
@@ -217,10 +216,10 @@ export class RefTransaction {
       locked.lock = store.lockRef(name);
     } catch (error) {
       if (update.oldId !== undefined && update.oldId !== zero && !store.exists(name)) {
-        throw cannot(`unable to resolve reference '${name}'`);
+        throw cannot(`'${name}' does not exist`);
       }
       if (error instanceof GitError) throw cannot(error.message);
-      throw cannot(`Unable to create '${path}.lock': ${reason(error)}`);
+      throw cannot(`Cannot create '${path}.lock': ${reason(error)}`);
     }
 
     let before: ObjectId | undefined;
@@ -231,28 +230,28 @@ export class RefTransaction {
     } catch (error) {
       if (!(error instanceof GitError)) throw error;
       if (update.oldId !== undefined) {
-        throw cannot(`unable to resolve reference '${name}': reference broken`);
+        throw cannot(`'${name}' is damaged`);
       }
     }
     locked.before = before;
 
     if (update.oldId !== undefined && (before ?? zero) !== update.oldId) {
-      if (update.oldId === zero) throw cannot("reference already exists");
+      if (update.oldId === zero) throw cannot("it exists, but should not");
       if (before === undefined) {
         throw cannot(
           store.exists(name)
-            ? `reference is missing but expected ${update.oldId}`
-            : `unable to resolve reference '${name}'`,
+            ? `it should point to ${update.oldId}, but does not exist`
+            : `'${name}' does not exist`,
         );
       }
-      throw cannot(`is at ${before} but expected ${update.oldId}`);
+      throw cannot(`it points to ${before}, not to ${update.oldId}`);
     }
     if (locked.write) {
       const id = update.newId!;
       if (store.options.hasObject !== undefined && !store.options.hasObject(id)) {
         throw new GitError(
           "invalid",
-          `cannot update ref '${original}': trying to write ref '${name}' with nonexistent object ${id}`,
+          `Cannot point '${original}' to ${id}: the object is missing`,
         );
       }
       if (
@@ -262,11 +261,11 @@ export class RefTransaction {
       ) {
         throw new GitError(
           "invalid",
-          `cannot update ref '${original}': trying to write non-commit object ${id} to branch '${name}'`,
+          `Cannot point '${original}' to ${id}: a branch must point to a commit`,
         );
       }
       if (lstat(path)?.isDirectory && !removeEmptyDirectories(path)) {
-        throw cannot(`there is a non-empty directory '${path}' blocking reference '${name}'`);
+        throw cannot(`the folder '${path}' is in the way, and has files`);
       }
       locked.lock.prepare({ kind: "id", id });
     } else locked.lock.prepare(undefined);

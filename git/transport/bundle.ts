@@ -37,7 +37,7 @@ export function parseBundleHeader(read: (at: number, length: number) => Uint8Arr
   let text = toByteString(read(0, 65536));
   const version = /^# v([23]) git bundle\n/.exec(text)?.[1];
   if (version === undefined) {
-    throw new GitError("invalid", "does not look like a v2 or v3 bundle file");
+    throw new GitError("invalid", "The file is not a bundle");
   }
   let end = text.indexOf("\n\n");
   while (end < 0) {
@@ -48,7 +48,7 @@ export function parseBundleHeader(read: (at: number, length: number) => Uint8Arr
       break;
     }
     if (more.length === 0 || text.length > MAX_HEADER) {
-      throw new GitError("corrupt", "unrecognized header: the bundle ends early");
+      throw new GitError("corrupt", "The bundle ends within its header");
     }
     text += toByteString(more);
     end = text.indexOf("\n\n");
@@ -62,11 +62,17 @@ export function parseBundleHeader(read: (at: number, length: number) => Uint8Arr
       if (line.startsWith("@object-format=")) {
         const found = hashAlgorithm(line.slice(15));
         if (found === undefined) {
-          throw new GitError("invalid", `unrecognized bundle hash algorithm: ${line.slice(15)}`);
+          throw new GitError(
+            "invalid",
+            `The bundle uses the unknown hash algorithm '${line.slice(15)}'`,
+          );
         }
         algorithm = found;
       } else if (line.startsWith("@filter=")) filter = line.slice(8);
-      else throw new GitError("invalid", `unknown capability '${line.slice(1)}'`);
+      else {throw new GitError(
+          "invalid",
+          `The bundle needs the unknown capability '${line.slice(1)}'`,
+        );}
       continue;
     }
     const needed = line.startsWith("-");
@@ -77,7 +83,7 @@ export function parseBundleHeader(read: (at: number, length: number) => Uint8Arr
       !isHex(id, algorithm.hexSize) || (after !== "" && after[0] !== " ") ||
       (!needed && after.length < 2)
     ) {
-      throw new GitError("corrupt", `unrecognized header: ${line}`);
+      throw new GitError("corrupt", `The bundle's header has a malformed line: ${line}`);
     }
     if (needed) prerequisites.push({ id, comment: after.slice(1) });
     else refs.push({ id, name: after.slice(1) });

@@ -185,7 +185,7 @@ export class FetchSession {
     if ((options.serverOptions?.length ?? 0) > 0) {
       throw new GitError(
         "protocol",
-        "see protocol.version in 'git help config' for more details\nfatal: server options require protocol version 2 or later",
+        "Cannot send server options: they need protocol.version=2 on both sides",
       );
     }
     const parsed = await readAdvertisement(stream, line, capabilities, options.maxRefs);
@@ -207,7 +207,7 @@ export class FetchSession {
     if (this.capabilities.has("server-option")) {
       for (const option of this.#serverOptions) out.push(packet(`server-option=${option}`));
     } else if (this.#serverOptions.length > 0) {
-      throw new GitError("protocol", "server doesn't support 'server-option'");
+      throw new GitError("protocol", "Cannot send server options: the server does not accept them");
     }
     out.push(DELIMITER);
     return out;
@@ -243,28 +243,40 @@ export class FetchSession {
     if (this.objectFormat !== repository.algorithm.name) {
       throw new GitError(
         "protocol",
-        `mismatched algorithms: client ${repository.algorithm.name}; server ${this.objectFormat}`,
+        `This repository uses ${repository.algorithm.name}, but the remote uses ` +
+          `${this.objectFormat}`,
       );
     }
     const deepen = (request.depth ?? 0) > 0 || request.since !== undefined ||
       (request.not?.length ?? 0) > 0;
     if (deepen && !this.supports("shallow")) {
-      throw new GitError("protocol", "Server does not support shallow clients");
+      throw new GitError("protocol", "The server cannot send a shallow history");
     }
     if (this.version !== 2) {
       if (request.since !== undefined && !this.supports("deepen-since")) {
-        throw new GitError("protocol", "Server does not support --shallow-since");
+        throw new GitError(
+          "protocol",
+          "The server cannot cut a history by date, as --shallow-since asks",
+        );
       }
       if ((request.not?.length ?? 0) > 0 && !this.supports("deepen-not")) {
-        throw new GitError("protocol", "Server does not support --shallow-exclude");
+        throw new GitError(
+          "protocol",
+          "The server cannot cut a history at a ref, as --shallow-exclude asks",
+        );
       }
       if (request.relative && !this.supports("deepen-relative")) {
-        throw new GitError("protocol", "Server does not support --deepen");
+        throw new GitError(
+          "protocol",
+          "The server cannot extend a shallow history, as --deepen asks",
+        );
       }
     }
     const filtered = request.filter !== undefined && this.supports("filter");
     if (request.filter !== undefined && !filtered) {
-      request.remoteMessage?.("warning: filtering not recognized by server, ignoring\n");
+      request.remoteMessage?.(
+        "warning: Fetching all objects, because the server offers no filters\n",
+      );
     }
     const negotiator = this.#startNegotiation(repository, request);
     const own = readShallow(repository.paths.commonDir);
@@ -280,7 +292,7 @@ export class FetchSession {
     const pack = this.version === 2 ? await this.#fetchV2(state) : await this.#fetchV0(state);
     for (const id of request.wants) {
       if (!repository.objects.hasLocally(id)) {
-        throw new GitError("protocol", `remote did not send all necessary objects: ${id}`);
+        throw new GitError("protocol", `The remote's history is incomplete: ${id} is missing`);
       }
     }
     const changed = this.#applyShallow(state, deepen);
@@ -294,7 +306,7 @@ export class FetchSession {
    */
   async negotiate(repository: Repository, request: FetchRequest): Promise<ObjectId[]> {
     if (this.version !== 2 || !this.supports("wait-for-done")) {
-      throw new GitError("protocol", "server does not support wait-for-done");
+      throw new GitError("protocol", "Cannot only negotiate: the server lacks 'wait-for-done'");
     }
     const negotiator = this.#startNegotiation(repository, request);
     const common = new Set<ObjectId>();
@@ -317,7 +329,11 @@ export class FetchSession {
       );
       const section = await stream.line();
       if (section !== "acknowledgments") {
-        throw new GitError("protocol", `expected 'acknowledgments', received '${String(section)}'`);
+        throw new GitError(
+          "protocol",
+          "Expected the section 'acknowledgments' from the server, but read " +
+            `'${String(section)}'`,
+        );
       }
       for (
         let line = await stream.line();
@@ -327,12 +343,18 @@ export class FetchSession {
         if (line.startsWith("ACK ")) {
           const id = line.slice(4);
           if (!isHex(id, repository.algorithm.hexSize)) {
-            throw new GitError("protocol", `unexpected acknowledgment line: '${line}'`);
+            throw new GitError(
+              "protocol",
+              `Expected an acknowledgment from the server, but read '${line}'`,
+            );
           }
           negotiator.acknowledge(id);
           common.add(id);
         } else if (line !== "NAK" && line !== "ready") {
-          throw new GitError("protocol", `unexpected acknowledgment line: '${line}'`);
+          throw new GitError(
+            "protocol",
+            `Expected an acknowledgment from the server, but read '${line}'`,
+          );
         }
       }
     }
@@ -407,7 +429,7 @@ export class FetchSession {
       );
       let section = await stream.line();
       if (section === undefined) {
-        throw new GitError("protocol", "the remote end hung up unexpectedly");
+        throw new GitError("protocol", "The other side closed the connection too early");
       }
       if (section === "acknowledgments") {
         let ready = false;
@@ -427,7 +449,10 @@ export class FetchSession {
             seenAck = true;
             vain = 0;
           } else if (line !== "NAK") {
-            throw new GitError("protocol", `unexpected acknowledgment line: '${line}'`);
+            throw new GitError(
+              "protocol",
+              `Expected an acknowledgment from the server, but read '${line}'`,
+            );
           }
         }
         if (!ready) continue;
@@ -436,7 +461,10 @@ export class FetchSession {
       while (section !== "packfile") {
         if (section === "shallow-info") await readShallowInfo(stream, state);
         else {
-          throw new GitError("protocol", `expected 'packfile', received '${String(section)}'`);
+          throw new GitError(
+            "protocol",
+            `Expected the section 'packfile' from the server, but read '${String(section)}'`,
+          );
         }
         section = await stream.line();
       }
@@ -507,7 +535,10 @@ export class FetchSession {
         if (line === "NAK") break;
         const match = /^ACK ([0-9a-f]+)(?: (common|ready|continue))?$/.exec(line);
         if (match === null) {
-          throw new GitError("protocol", `git fetch-pack: expected ACK/NAK, got '${line}'`);
+          throw new GitError(
+            "protocol",
+            `Expected an acknowledgment from the server, but read '${line}'`,
+          );
         }
         const id = match[1]!;
         if (match[2] === undefined) {
@@ -532,7 +563,10 @@ export class FetchSession {
       for (let line = await reader.line(); line !== undefined; line = await reader.line()) {
         if (line === "NAK" || /^ACK [0-9a-f]+$/.test(line)) break;
         if (!line.startsWith("ACK ")) {
-          throw new GitError("protocol", `git fetch-pack: expected ACK/NAK, got '${line}'`);
+          throw new GitError(
+            "protocol",
+            `Expected an acknowledgment from the server, but read '${line}'`,
+          );
         }
       }
     }
@@ -564,20 +598,23 @@ export class FetchSession {
       for (;;) {
         const next = await stream.next();
         if (next === undefined) {
-          throw new GitError("protocol", "the remote end hung up unexpectedly\nfatal: early EOF");
+          throw new GitError(
+            "protocol",
+            "The remote closed the connection before the pack was complete",
+          );
         }
         if (!(next instanceof Uint8Array)) break;
         const band = next[0];
         if (band === 1) receiver.write(next.subarray(1));
         else if (band === 2) request.remoteMessage?.(toByteString(next, 1));
         else if (band === 3) {
-          throw new GitError("protocol", `remote error: ${toByteString(next, 1).trimEnd()}`);
+          throw new GitError("protocol", `The remote reports: ${toByteString(next, 1).trimEnd()}`);
         } else {
           const text = toByteString(next);
           if (text.startsWith("ERR ")) {
-            throw new GitError("protocol", `remote error: ${text.slice(4).trimEnd()}`);
+            throw new GitError("protocol", `The remote reports: ${text.slice(4).trimEnd()}`);
           }
-          throw new GitError("protocol", `bad band #${band}`);
+          throw new GitError("protocol", `The server wrote to the unknown side band ${band}`);
         }
       }
     } else for await (const chunk of stream.rest()) receiver.write(chunk);
@@ -671,7 +708,7 @@ async function readRefs(stream: PacketStream, maxRefs: number): Promise<RemoteRe
     const id = words[0]!;
     const name = words[1] ?? "";
     if (id !== "unborn" && !isId(id)) {
-      throw new GitError("protocol", `invalid ls-refs response: ${line}`);
+      throw new GitError("protocol", `The server's list of refs has a malformed line: ${line}`);
     }
     let symbolic: ByteString | undefined, peeled: ObjectId | undefined;
     for (const word of words.slice(2)) {
@@ -679,7 +716,7 @@ async function readRefs(stream: PacketStream, maxRefs: number): Promise<RemoteRe
       else if (word.startsWith("peeled:")) peeled = word.slice(7);
     }
     if (peeled !== undefined && !isId(peeled)) {
-      throw new GitError("protocol", `invalid ls-refs response: ${line}`);
+      throw new GitError("protocol", `The server's list of refs has a malformed line: ${line}`);
     }
     out.push({ name, id: id === "unborn" ? undefined : id, peeled, symbolic });
   }
@@ -704,7 +741,10 @@ function takeShallow(line: ByteString, state: FetchState): void {
   if (line.startsWith("shallow ") && isHex(line.slice(8), hex)) state.shallow.push(line.slice(8));
   else if (line.startsWith("unshallow ") && isHex(line.slice(10), hex)) {
     state.unshallow.push(line.slice(10));
-  } else throw new GitError("protocol", `git fetch-pack: expected shallow list, got '${line}'`);
+  } else {throw new GitError(
+      "protocol",
+      `Expected the server's shallow commits, but read '${line}'`,
+    );}
 }
 
 async function readShallowInfo(stream: PacketStream, state: FetchState): Promise<void> {
@@ -752,7 +792,10 @@ export async function readAdvertisement(
     const space = text.indexOf(" ");
     const id = text.slice(0, space), name = text.slice(space + 1);
     if (!isId(id) || name === "") {
-      throw new GitError("protocol", `protocol error: unexpected '${text}'`);
+      throw new GitError(
+        "protocol",
+        `The server sent '${text}', which the protocol does not allow here`,
+      );
     }
     if (name === "capabilities^{}") continue;
     if (name.endsWith("^{}")) {

@@ -61,7 +61,8 @@ interface Pace {
 function tooSlow({ bytesPerSecond, seconds }: Pace): GitError {
   return new GitError(
     "io",
-    `Operation too slow. Less than ${bytesPerSecond} bytes/sec transferred the last ${seconds} seconds`,
+    `Giving up, because the transfer stayed below ${bytesPerSecond} bytes a second for ` +
+      `${seconds} seconds`,
   );
 }
 
@@ -127,7 +128,7 @@ export class HttpTransport implements Transport {
     try {
       parsed = new URL(decodeText(url));
     } catch {
-      throw new GitError("invalid", `unable to access '${url}': URL rejected: Malformed input`);
+      throw new GitError("invalid", `unable to access '${url}': the URL is malformed`);
     }
     if (parsed.username !== "") {
       this.#username = decodeURIComponent(parsed.username);
@@ -238,7 +239,8 @@ export class HttpTransport implements Transport {
       const found = await this.#options.credentials?.fill(this.#base, this.#username);
       if (found === undefined) {
         throw unauthenticated(
-          `could not read Username for '${this.#base.origin}': terminal prompts disabled`,
+          `The server '${this.#base.origin}' needs a login, and asking on the terminal is ` +
+            "turned off",
         );
       }
       this.#credential = found;
@@ -271,7 +273,7 @@ export class HttpTransport implements Transport {
       if (follow === "false" || hops >= MAX_REDIRECTS) {
         throw new GitError(
           "refused",
-          `unable to access '${this.#shown}': Maximum (${MAX_REDIRECTS}) redirects followed`,
+          `unable to access '${this.#shown}': it redirects more than ${MAX_REDIRECTS} times`,
         );
       }
       const next = new URL(location, url);
@@ -290,9 +292,8 @@ export class HttpTransport implements Transport {
       if (!next.pathname.endsWith(suffix) || next.searchParams.get("service") !== service) {
         throw new GitError(
           "protocol",
-          `unable to update url base from redirection:\n  asked for: ${
-            encodeText(url.href)
-          }\n   redirect: ${encodeText(next.href)}`,
+          `Cannot follow the redirect from ${encodeText(url.href)} to ` +
+            `${encodeText(next.href)}: it does not lead to a repository`,
         );
       }
       const base = new URL(next.href);
@@ -307,17 +308,18 @@ export class HttpTransport implements Transport {
         this.#username = undefined;
       }
       this.#base = base;
-      this.#options.warn?.(`redirecting to ${this.#shown}`);
+      this.#options.warn?.(`The repository has moved to ${this.#shown}`);
       url = next;
     }
     if (!response.ok) {
       await response.body?.cancel();
       if (response.status === 404 || response.status === 410) {
-        throw new GitError("not_found", `repository '${this.#shown}' not found`);
+        throw new GitError("not_found", `The server has no repository at '${this.#shown}'`);
       }
       throw new GitError(
         "refused",
-        `unable to access '${this.#shown}': The requested URL returned error: ${response.status}`,
+        `unable to access '${this.#shown}': the server answered with status ` +
+          `${response.status}`,
       );
     }
     const type = response.headers.get("content-type");
@@ -325,7 +327,7 @@ export class HttpTransport implements Transport {
       await response.body?.cancel();
       throw new GitError(
         "protocol",
-        `${this.#shown}info/refs not valid: is this a git repository?`,
+        `The server at ${this.#shown} does not answer like a Git host; check the URL`,
       );
     }
     const stream = this.#stream(response);
@@ -375,7 +377,7 @@ export class HttpTransport implements Transport {
       await response.body?.cancel();
       throw new GitError(
         "refused",
-        `RPC failed; HTTP ${response.status} curl 22 The requested URL returned error: ${response.status}`,
+        `The server answered the request with status ${response.status}`,
       );
     }
     const type = response.headers.get("content-type");
@@ -383,7 +385,8 @@ export class HttpTransport implements Transport {
       await response.body?.cancel();
       throw new GitError(
         "protocol",
-        `RPC failed; unexpected content type '${encodeText(type ?? "")}' (agent ${AGENT})`,
+        `The server answered with the content type '${encodeText(type ?? "")}', which is not ` +
+          `Git's (agent ${AGENT})`,
       );
     }
     return this.#stream(response);

@@ -13,7 +13,7 @@ export function namespacePrefix(namespace: ByteString = ""): ByteString {
   const levels = namespace.split("/").filter((level) => level !== "");
   const prefix = levels.map((level) => `refs/namespaces/${level}/`).join("");
   if (prefix !== "" && !isRefName(prefix.slice(0, -1))) {
-    throw new GitError("invalid", `bad git namespace path "${namespace}"`);
+    throw new GitError("invalid", `'${namespace}' is not allowed as a namespace`);
   }
   return prefix;
 }

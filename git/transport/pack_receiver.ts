@@ -120,15 +120,17 @@ export class PackReceiver {
     }
     this.#size += data.length;
     if (this.#size > (this.#options.maxSize ?? Infinity)) {
-      throw new GitError("limit", "pack exceeds maximum allowed size");
+      throw new GitError("limit", "The pack is larger than the limit");
     }
     writeAll(this.#file!, data);
   }
 
   #checkHead(): void {
-    if (readU32(this.#head, 0) !== 0x5041434b) throw corrupt("bad pack header");
+    if (readU32(this.#head, 0) !== 0x5041434b) throw corrupt("The data does not begin like a pack");
     const version = readU32(this.#head, 4);
-    if (version !== 2 && version !== 3) throw corrupt(`pack version ${version} unsupported`);
+    if (version !== 2 && version !== 3) {
+      throw corrupt(`The pack has the unknown version ${version}`);
+    }
     if (readU32(this.#head, 8) > (this.#options.maxObjects ?? Infinity)) {
       throw new GitError("limit", "pack has too many objects");
     }
@@ -146,7 +148,7 @@ export class PackReceiver {
     const algorithm = this.#algorithm;
     const options = this.#options;
     const raw = algorithm.rawSize;
-    if (this.#size < 12 + raw) throw corrupt("early EOF");
+    if (this.#size < 12 + raw) throw corrupt("The pack is cut short");
     const count = readU32(this.#head, 8);
     const unpack = options.unpackInto !== undefined && count < (options.unpackLimit ?? 0);
     const source = new WindowedFile(this.#path);

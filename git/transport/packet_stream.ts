@@ -57,20 +57,23 @@ export class PacketStream {
   async #read(): Promise<Packet | undefined> {
     if (!await this.#fill(4)) {
       if (this.#buffer.length === 0) return undefined;
-      throw new GitError("protocol", "the remote end hung up unexpectedly");
+      throw new GitError("protocol", "The other side closed the connection too early");
     }
     const text = toByteString(this.#buffer, 0, 4);
     if (!/^[0-9a-fA-F]{4}$/.test(text)) {
-      throw new GitError("protocol", `protocol error: bad line length character: ${text}`);
+      throw new GitError(
+        "protocol",
+        `A packet must begin with four hexadecimal digits, not '${text}'`,
+      );
     }
     const length = parseInt(text, 16);
     if (length < 4) {
       this.#buffer = this.#buffer.subarray(4);
-      if (length === 3) throw new GitError("protocol", "protocol error: bad line length 3");
+      if (length === 3) throw new GitError("protocol", "A packet cannot have the length 3");
       return length === 0 ? "flush" : length === 1 ? "delimiter" : "end";
     }
     if (!await this.#fill(length)) {
-      throw new GitError("protocol", "the remote end hung up unexpectedly");
+      throw new GitError("protocol", "The other side closed the connection too early");
     }
     const payload = this.#buffer.subarray(4, length);
     this.#buffer = this.#buffer.subarray(length);
@@ -83,7 +86,7 @@ export class PacketStream {
     if (!(next instanceof Uint8Array)) return next;
     const text = toByteString(next).replace(/\n$/, "");
     if (text.startsWith("ERR ")) {
-      throw new GitError("protocol", `remote error: ${text.slice(4)}`);
+      throw new GitError("protocol", `The remote reports: ${text.slice(4)}`);
     }
     return text;
   }

@@ -61,7 +61,9 @@ export class PacketReader implements PacketSource {
       throw new GitError("protocol", "packet is truncated");
     }
     const text = toByteString(this.#data, this.position, this.position + 4);
-    if (!/^[0-9a-fA-F]{4}$/.test(text)) throw new GitError("protocol", "bad line length character");
+    if (!/^[0-9a-fA-F]{4}$/.test(text)) {
+      throw new GitError("protocol", "A packet must begin with four hexadecimal digits");
+    }
     const length = parseInt(text, 16);
     this.position += 4;
     if (length === 0) return "flush";

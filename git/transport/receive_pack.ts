@@ -306,7 +306,7 @@ export async function* receivePack(
     for (const command of list) {
       if (command.newId === zero && !repository.refs.exists(command.name)) {
         absent.add(command);
-        context.say(`warning: deleting a non-existent ref\n`);
+        context.say("warning: The ref to delete does not exist\n");
       }
     }
     if (takesShallow(repository)) {
@@ -458,7 +458,7 @@ function policy(
   const zero = repository.algorithm.zero;
   const { name, oldId, newId } = command;
   if (!name.startsWith("refs/") || !isRefName(name.slice(5), { oneLevel: true })) {
-    context.say(`error: refusing to create funny ref '${name}' remotely\n`);
+    context.say(`error: '${name}' is not allowed as the name of a ref\n`);
     return "funny refname";
   }
   const isLinked = !isCheckedOut(repository, stored) &&
@@ -466,12 +466,13 @@ function policy(
     checkedOutAt(listWorktrees(repository), stored) !== undefined;
   if (newId !== zero && (isLinked || isCheckedOut(repository, stored))) {
     const mode = denyCurrent(repository);
-    if (mode === "warn") context.say("warning: updating the current branch\n");
-    else if (mode !== "ignore" && (mode !== "updateinstead" || isLinked)) {
+    if (mode === "warn") {
+      context.say("warning: This push moves the branch that is checked out here\n");
+    } else if (mode !== "ignore" && (mode !== "updateinstead" || isLinked)) {
       context.say(
-        `error: refusing to update checked out branch: ${name}\n` +
-          "error: its index and work tree would no longer match HEAD;\n" +
-          "error: set 'receive.denyCurrentBranch' to 'ignore', 'warn' or 'updateInstead' to allow it.\n",
+        `error: Cannot push to ${name}: it is checked out here, and its files would be left ` +
+          "behind\n" +
+          "error: Push to another branch, or set receive.denyCurrentBranch on this side\n",
       );
       return "branch is currently checked out";
     }
@@ -479,17 +480,17 @@ function policy(
   if (newId !== zero && !repository.objects.has(newId)) return "bad pack";
   if (oldId !== zero && newId === zero && name.startsWith("refs/heads/")) {
     if (config.bool("receive.denydeletes", false)) {
-      context.say(`error: denying ref deletion for ${name}\n`);
+      context.say(`error: Cannot delete ${name}: receive.denyDeletes is set\n`);
       return "deletion prohibited";
     }
     if (isLinked || repository.headBranch() === stored) {
       const mode = config.entry("receive.denydeletecurrent")?.value?.toLowerCase() ?? "refuse";
-      if (mode === "warn") context.say("warning: deleting the current branch\n");
-      else if (mode !== "ignore" && mode !== "false") {
+      if (mode === "warn") {
+        context.say("warning: This push deletes the branch that HEAD points to\n");
+      } else if (mode !== "ignore" && mode !== "false") {
         context.say(
-          "error: by default, deleting the current branch is denied, because the next\n" +
-            "error: clone would check nothing out; see 'receive.denyDeleteCurrent'.\n" +
-            `error: refusing to delete the current branch: ${name}\n`,
+          `error: Cannot delete ${name}: HEAD points to it, so clones would have no files\n` +
+            "error: Point HEAD elsewhere, or set receive.denyDeleteCurrent on this side\n",
         );
         return "deletion of the current branch prohibited";
       }
@@ -500,7 +501,9 @@ function policy(
     name.startsWith("refs/heads/") &&
     !(repository.objects.has(oldId) && isAncestor(repository.objects, oldId, newId))
   ) {
-    context.say(`error: denying non-fast-forward ${name} (you should pull first)\n`);
+    context.say(
+      `error: Cannot rewrite the history of ${name}: receive.denyNonFastForwards is set\n`,
+    );
     return "non-fast-forward";
   }
   return undefined;

@@ -199,7 +199,7 @@ function percentDecode(text: ByteString): ByteString {
  */
 export function parseRemoteAddress(url: ByteString): RemoteAddress {
   if (url.startsWith("-")) {
-    throw new GitError("unsafe", `strange pathname '${url}' blocked`);
+    throw new GitError("unsafe", `Refusing the path '${url}', which could be taken for an option`);
   }
   if (/[\n\0]/.test(url)) throw new GitError("unsafe", "newline in the address of a repository");
   if (isAbsolute(url)) return { kind: "file", path: url, explicit: false };
@@ -213,7 +213,7 @@ export function parseRemoteAddress(url: ByteString): RemoteAddress {
       if (path === "") {
         throw new GitError(
           "invalid",
-          `no path specified; see 'git help pull' for valid url syntax`,
+          "The URL names a host, but no repository",
         );
       }
       return { kind: "file", path, explicit: true };
@@ -223,7 +223,7 @@ export function parseRemoteAddress(url: ByteString): RemoteAddress {
       if (slash < 0) {
         throw new GitError(
           "invalid",
-          "no path specified; see 'git help pull' for valid url syntax",
+          "The URL names a host, but no repository",
         );
       }
       const authority = percentDecode(rest.slice(0, slash));
@@ -236,7 +236,7 @@ export function parseRemoteAddress(url: ByteString): RemoteAddress {
       const host = authority.slice(0, at + 1) + bare;
       checkHost(host, path);
       if (scheme === "git" && /[\n\0]/.test(host + path)) {
-        throw new GitError("unsafe", "newline is forbidden in git:// hosts and repo paths");
+        throw new GitError("unsafe", "A git:// URL may not contain a line break");
       }
       const port = parts[2] === undefined || parts[2] === "" ? undefined : parts[2];
       return scheme === "git"
@@ -245,7 +245,7 @@ export function parseRemoteAddress(url: ByteString): RemoteAddress {
     }
     throw new GitError(
       "invalid",
-      `git: 'remote-${scheme}' is not a git command. See 'git --help'.`,
+      `There is no transport for URLs of the kind '${scheme}'`,
     );
   }
   const colon = url.startsWith("[") ? url.indexOf("]:") + 1 : url.indexOf(":");
@@ -254,7 +254,7 @@ export function parseRemoteAddress(url: ByteString): RemoteAddress {
     if (url[colon + 1] === ":") {
       throw new GitError(
         "invalid",
-        `git: 'remote-${url.slice(0, colon)}' is not a git command. See 'git --help'.`,
+        `There is no transport for URLs of the kind '${url.slice(0, colon)}'`,
       );
     }
     let host = url.slice(0, colon);
@@ -274,13 +274,13 @@ export function parseRemoteAddress(url: ByteString): RemoteAddress {
 
 function checkHost(host: ByteString, path: ByteString): void {
   if (host.startsWith("-")) {
-    throw new GitError("unsafe", `strange hostname '${host}' blocked`);
+    throw new GitError("unsafe", `Refusing the host '${host}', which could be taken for an option`);
   }
   if (path.startsWith("-")) {
-    throw new GitError("unsafe", `strange pathname '${path}' blocked`);
+    throw new GitError("unsafe", `Refusing the path '${path}', which could be taken for an option`);
   }
   if (path === "") {
-    throw new GitError("invalid", "no path specified; see 'git help pull' for valid url syntax");
+    throw new GitError("invalid", "The URL names a host, but no repository");
   }
 }
 

@@ -150,15 +150,15 @@ export class PushSession {
     if (format !== algorithm.name) {
       throw new GitError(
         "protocol",
-        "the receiving end does not support this repository's hash algorithm",
+        "Cannot push: the remote uses another hash algorithm",
       );
     }
     if (options.atomic && !capabilities.has("atomic")) {
-      throw new GitError("protocol", "the receiving end does not support --atomic push");
+      throw new GitError("protocol", "Cannot push with --atomic: the remote does not offer it");
     }
     const pushOptions = options.pushOptions ?? [];
     if (pushOptions.length > 0 && !capabilities.has("push-options")) {
-      throw new GitError("protocol", "the receiving end does not support push options");
+      throw new GitError("protocol", "Cannot send push options: the remote does not accept them");
     }
     const words = [
       "report-status",
@@ -260,8 +260,8 @@ async function* demultiplex(
     if (next[0] === 1) yield next.subarray(1);
     else if (next[0] === 2) say?.(toByteString(next, 1));
     else if (next[0] === 3) {
-      throw new GitError("protocol", `remote error: ${toByteString(next, 1).trimEnd()}`);
-    } else throw new GitError("protocol", `bad band #${next[0]}`);
+      throw new GitError("protocol", `The remote reports: ${toByteString(next, 1).trimEnd()}`);
+    } else throw new GitError("protocol", `The server wrote to the unknown side band ${next[0]}`);
   }
 }
 
@@ -272,8 +272,8 @@ async function readReport(reader: PacketStream): Promise<PushReport> {
     throw new GitError(
       "protocol",
       first === undefined
-        ? "the remote end hung up unexpectedly"
-        : `unable to parse remote unpack status: ${decodeText(String(first))}`,
+        ? "The other side closed the connection too early"
+        : `Expected the remote's 'unpack' line, but read '${decodeText(String(first))}'`,
     );
   }
   for (

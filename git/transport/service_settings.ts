@@ -27,11 +27,11 @@ function filterPolicy(config: Config): ((spec: ByteString) => string | undefined
     const kind = filterKind(spec);
     const allowed = config.bool(`uploadpackfilter.${kind}.allow`) ??
       config.bool("uploadpackfilter.allow") ?? true;
-    if (!allowed) return `filter '${kind}' not supported`;
+    if (!allowed) return `This server does not offer the filter '${kind}'`;
     const depth = /^tree:(\d+)$/.exec(spec);
     const limit = config.int("uploadpackfilter.tree.maxdepth");
     if (depth !== null && limit !== undefined && Number(depth[1]) > limit) {
-      return `tree filter allows max depth ${limit}, but got ${depth[1]}`;
+      return `This server filters trees to a depth of ${limit} at most, not ${depth[1]}`;
     }
     return undefined;
   };

@@ -45,8 +45,8 @@ export async function* bodyChunks(body: RequestBody): AsyncGenerator<Uint8Array>
 }
 
 /** The words with which a connection that never began is reported. */
-export const NO_ACCESS = "Could not read from remote repository.\n\n" +
-  "Please make sure you have the correct access rights\nand the repository exists.";
+export const NO_ACCESS = "Could not read from remote repository.\n" +
+  "Check its address, and that you are allowed to read it.";
 
 /** Finds the repository a path means, as a server does: with `/.git`, `.git` or nothing added. */
 export function findServedRepository(
@@ -94,7 +94,7 @@ export class LocalTransport implements Transport {
     if (gitDir === undefined) {
       throw new GitError(
         "not_found",
-        `'${path}' does not appear to be a git repository\nfatal: ${NO_ACCESS}`,
+        `Cannot find a repository at '${path}'\nfatal: ${NO_ACCESS}`,
       );
     }
     this.gitDir = gitDir;
@@ -290,7 +290,7 @@ export class ProcessTransport extends StreamTransport {
       if (!(error instanceof Deno.errors.NotFound)) throw error;
       throw new GitError(
         "io",
-        `cannot run ${argv[0]}: No such file or directory\nfatal: unable to fork`,
+        `Cannot start ${argv[0]}: the program is missing`,
       );
     }
     const writer = child.stdin.getWriter();
@@ -338,9 +338,7 @@ export class DaemonTransport extends StreamTransport {
     } catch (error) {
       throw new GitError(
         "io",
-        `unable to connect to ${this.#host}:\n${this.#host}: ${
-          encodeText((error as Error).message)
-        }`,
+        `Cannot connect to ${this.#host}: ${encodeText((error as Error).message)}`,
       );
     }
     const write = async (data: Uint8Array): Promise<void> => {

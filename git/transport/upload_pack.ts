@@ -218,7 +218,7 @@ const FETCH_FLAGS = new Set([
 ]);
 
 function unexpectedLine(line: ByteString): GitError {
-  return new GitError("protocol", `unexpected line: '${line}'`);
+  return new GitError("protocol", `The request has a line that does not belong there: '${line}'`);
 }
 
 function wholeNumber(text: ByteString): number | undefined {
@@ -252,12 +252,12 @@ function takeLine(
       request.haves.push(id);
       return true;
     case "shallow":
-      if (!isHex(id, hex)) throw new GitError("protocol", `invalid shallow line: ${line}`);
+      if (!isHex(id, hex)) throw new GitError("protocol", `Expected an object ID in '${line}'`);
       request.shallow.push(id);
       return true;
     case "deepen":
       request.depth = wholeNumber(argument) ?? 0;
-      if (!(request.depth > 0)) throw new GitError("protocol", `invalid deepen: ${line}`);
+      if (!(request.depth > 0)) throw new GitError("protocol", `Expected a depth in '${line}'`);
       return true;
     case "deepen-relative":
       request.relative = true;
@@ -265,7 +265,7 @@ function takeLine(
     case "deepen-since":
       request.deepenSince = wholeNumber(argument);
       if (request.deepenSince === undefined) {
-        throw new GitError("protocol", `invalid deepen-since: ${line}`);
+        throw new GitError("protocol", `Expected a time in '${line}'`);
       }
       return true;
     case "deepen-not":
@@ -275,7 +275,7 @@ function takeLine(
       request.filter = parseFilter(argument);
       if (options.filter === false) throw unexpectedLine(line);
       if (request.filter === undefined) {
-        throw new GitError("protocol", `invalid filter-spec '${argument}'`);
+        throw new GitError("protocol", `Unknown object filter '${argument}'`);
       }
       {
         const refused = options.refuseFilter?.(argument);
@@ -312,7 +312,7 @@ function shallowBoundary(source: UploadPackSource, request: FetchRequest): Bound
     const id = source.refs.id(name) ?? source.refs.id(`refs/heads/${name}`) ??
       source.refs.id(`refs/tags/${name}`);
     if (id === undefined) {
-      throw new GitError("protocol", `git upload-pack: ambiguous deepen-not: ${name}`);
+      throw new GitError("protocol", `'deepen-not' must name exactly one ref, unlike '${name}'`);
     }
     const tip = peelTo(store, id, "commit");
     const stack = tip === undefined ? [] : [tip];
@@ -350,7 +350,7 @@ function shallowBoundary(source: UploadPackSource, request: FetchRequest): Bound
   if (request.deepenSince !== undefined || excluded.size > 0) {
     level = level.filter(open);
     if (level.length === 0) {
-      throw new GitError("protocol", "no commits selected for shallow requests");
+      throw new GitError("protocol", "The limits of the shallow request leave no commit");
     }
   }
   for (let depth = 1; level.length > 0; depth++) {
@@ -569,9 +569,8 @@ export function* serveV2(
       if (line.slice(14) !== source.objects.algorithm.name) {
         throw new GitError(
           "protocol",
-          `mismatched object format: server ${source.objects.algorithm.name}; client ${
-            line.slice(14)
-          }`,
+          `This repository uses ${source.objects.algorithm.name}, but the client uses ` +
+            `${line.slice(14)}`,
         );
       }
     }
@@ -613,13 +612,13 @@ export function* serveV2(
     yield FLUSH;
     return;
   }
-  if (command !== "fetch") throw new GitError("protocol", `unknown command '${command}'`);
+  if (command !== "fetch") throw new GitError("protocol", `There is no command '${command}'`);
   const request = emptyRequest();
   for (let line = argument(); line !== undefined; line = argument()) {
     if (options.refInWant && line.startsWith("want-ref ")) {
       const name = line.slice(9);
       const id = options.hideRef?.(name) ? undefined : source.refs.id(name);
-      if (id === undefined) throw new GitError("protocol", `unknown ref ${name}`);
+      if (id === undefined) throw new GitError("protocol", `There is no ref '${name}'`);
       takeLine(request, `want ${id}`, hex, options);
       request.wantedRefs.push({ name, id });
     } else if (!takeLine(request, line, hex, options) && !FETCH_FLAGS.has(line)) {

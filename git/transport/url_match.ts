@@ -50,13 +50,14 @@ function normalisePort(port: string, scheme: string): string {
     (scheme === "https" && digits === "443")
   ) return "";
   if (!/^\d{1,5}$/.test(digits) || Number(digits) < 1 || Number(digits) > 65535) {
-    throw new GitError("invalid", "invalid port number");
+    throw new GitError("invalid", "The URL's port must be a number from 1 to 65535");
   }
   return digits;
 }
 
 function normalisePathAndQuery(text: ByteString): ByteString {
-  const bad = (): GitError => new GitError("invalid", "invalid %XX escape sequence");
+  const bad = (): GitError =>
+    new GitError("invalid", "A '%' in the URL needs two hexadecimal digits");
   const query = /[?#]/.exec(text)?.index ?? text.length;
   const segments: string[] = [];
   const given = text.slice(text.startsWith("/") ? 1 : 0, query).split("/");
@@ -67,7 +68,9 @@ function normalisePathAndQuery(text: ByteString): ByteString {
     if (segment === ".") {
       if (last && segments.length > 0) segments.push("");
     } else if (segment === "..") {
-      if (segments.length === 0) throw new GitError("invalid", "invalid '..' path segment");
+      if (segments.length === 0) {
+        throw new GitError("invalid", "A '..' in the URL leads above its root");
+      }
       segments.pop();
       if (last && segments.length > 0) segments.push("");
     } else segments.push(segment);
@@ -80,7 +83,7 @@ function normalisePathAndQuery(text: ByteString): ByteString {
 export function splitUrl(url: ByteString, globs: boolean): NormalUrl {
   const match = /^([A-Za-z][A-Za-z0-9+.-]*):\/\/([^/?#]*)(.*)$/s.exec(url);
   if (match === null) {
-    throw new GitError("invalid", "invalid URL scheme name or missing '://' suffix");
+    throw new GitError("invalid", "The URL must begin with a scheme and '://'");
   }
   const scheme = match[1]!.toLowerCase();
   let authority = match[2]!;
@@ -88,7 +91,9 @@ export function splitUrl(url: ByteString, globs: boolean): NormalUrl {
   const at = authority.indexOf("@");
   if (at >= 0) {
     const escaped = normaliseEscapes(authority.slice(0, at));
-    if (escaped === undefined) throw new GitError("invalid", "invalid %XX escape sequence");
+    if (escaped === undefined) {
+      throw new GitError("invalid", "A '%' in the URL needs two hexadecimal digits");
+    }
     // Only the name counts, never the password.
     user = escaped.split(":", 1)[0]!;
     authority = authority.slice(at + 1);
@@ -97,14 +102,14 @@ export function splitUrl(url: ByteString, globs: boolean): NormalUrl {
   const host = authority.slice(0, colon).toLowerCase();
   if (host === "") {
     if (scheme !== "file") {
-      throw new GitError("invalid", "missing host and scheme is not 'file:'");
+      throw new GitError("invalid", "The URL needs a host");
     }
     if (colon + 1 < authority.length) {
-      throw new GitError("invalid", "a 'file:' URL may not have a port number");
+      throw new GitError("invalid", "A file's URL cannot have a port");
     }
   }
   if (!(globs ? /^[a-z0-9.\-_[:\]*]*$/ : /^[a-z0-9.\-_[:\]]*$/).test(host)) {
-    throw new GitError("invalid", "invalid characters in host name");
+    throw new GitError("invalid", "The URL's host has a character that is not allowed");
   }
   const port = normalisePort(authority.slice(colon + 1), scheme);
   return { scheme, user, host, port, path: normalisePathAndQuery(match[3]!) };

@@ -19,7 +19,7 @@ export function addPath(context: Context, index: GitIndex, path: ByteString): vo
     if (!(error instanceof GitError)) throw error;
     if (error.code === "not_found" || error.code === "encoding") die(error.message);
     if (error.code === "invalid") {
-      throw new Exit(128, `error: ${error.message}\nfatal: adding files failed\n`);
+      throw new Exit(128, `error: ${error.message}\nfatal: Nothing was staged\n`);
     }
     throw error;
   }
@@ -41,8 +41,10 @@ export function refuseIndirectPath(
   shown: ByteString,
 ): void {
   if (linkAbove(context.repo, path) !== undefined) {
-    die(`pathspec '${shown}' is beyond a symbolic link`);
+    die(`The path '${shown}' leads through a symbolic link`);
   }
   const submodule = directoriesAbove(path).find((above) => index.get(above)?.mode === MODE_GITLINK);
-  if (submodule !== undefined) die(`Pathspec '${shown}' is in submodule '${submodule}'`);
+  if (submodule !== undefined) {
+    die(`The path '${shown}' belongs to the submodule '${submodule}'; run the command there`);
+  }
 }

@@ -120,7 +120,7 @@ export function interpretTrailers(
   for (const { text, ...policy } of options.onlyInput ? [] : [...automatic, ...additions]) {
     const trailer = parseTrailer(text, `=${separators}`) ??
       { token: trimSpace(text), value: "", text };
-    if (trailer.token === "") context.error(`empty trailer token in trailer '${trimSpace(text)}'`);
+    if (trailer.token === "") context.error(`The trailer '${trimSpace(text)}' has no key`);
     else insert(config, list, trailer, policy);
   }
   const block = joinLines(list.flatMap(({ token, value }) => {

@@ -190,7 +190,9 @@ export function refuseUnresolved(
   context.out(open.map((path) => `U\t${path}\n`).join(""));
   throw new Exit(
     128,
-    `error: Committing is not possible because you have unmerged files.\nhint: Fix them up in the work tree, and then use 'git add/rm <file>'\nhint: as appropriate to mark resolution and make a commit.\nfatal: Exiting because of an unresolved conflict.\n`,
+    "error: A commit is not possible because you have unmerged files\n" +
+      "hint: Resolve each conflict, and then run 'git add' or 'git rm' on the file.\n" +
+      "fatal: Nothing was committed\n",
     new GitError("conflict", `'${open[0]}' is not resolved yet`),
   );
 }
@@ -200,5 +202,5 @@ export type CommitOrigin = "commit" | "merge" | "cherry-pick" | "rebase";
 
 /** Fails where only a part cannot be committed. */
 export function refusePartial(origin: CommitOrigin): void {
-  if (origin !== "commit") die(`cannot do a partial commit during a ${origin}.`);
+  if (origin !== "commit") die(`Cannot commit only some paths: a ${origin} is in progress`);
 }

@@ -58,7 +58,8 @@ function scissors(comment: string): ByteString {
 function cutLine(comment: string): ByteString {
   return `${
     scissors(comment)
-  }${comment} Do not modify or remove the line above.\n${comment} Everything below it will be ignored.\n`;
+  }${comment} The message ends at the line above, so leave that line as ` +
+    "it is.\n";
 }
 
 /** Takes the message from wherever the options say. */
@@ -69,7 +70,7 @@ export function composeMessage(context: Context, request: CommitRequest): Compos
   const messageOf = (name: ByteString): ByteString => {
     const id = context.tryRevision(name);
     const target = id === undefined ? undefined : peelTo(repo.objects, id, "commit");
-    if (target === undefined) die(`could not lookup commit ${name}`);
+    if (target === undefined) die(`Cannot find a commit named '${name}'`);
     return readCommit(repo.objects, target).message.replace(/^\n+/, "");
   };
   const given = (options.message ?? []).map((one) => one.endsWith("\n") ? one : `${one}\n`).join(
@@ -90,7 +91,7 @@ export function composeMessage(context: Context, request: CommitRequest): Compos
   } else if (file !== undefined) {
     text += toByteString(
       file === "-" ? context.readStdin() : readFileIfAny(context.fileArgument(file)) ??
-        die(`could not read log file '${file}': No such file or directory`),
+        die(`Cannot read '${file}': the file is missing`),
     );
     source = ["message"];
   } else if (reuse !== undefined) {
@@ -112,7 +113,7 @@ export function composeMessage(context: Context, request: CommitRequest): Compos
   } else if (request.template !== undefined) {
     text += toByteString(
       readFileIfAny(request.template) ??
-        die(`could not read '${request.template}': No such file or directory`),
+        die(`Cannot read '${request.template}': the file is missing`),
     );
     source = ["template"];
     clean = false;
@@ -150,28 +151,18 @@ export function messageTemplate(
     const ref = origin === "merge" ? "MERGE_HEAD" : "CHERRY_PICK_HEAD";
     out += `${
       remark(
-        `\nIt looks like you may be committing a ${what}.\nIf this is not correct, please run\n\tgit update-ref -d ${ref}\nand try again.\n`,
+        `\nThis commit concludes a ${what}.\n` +
+          `For an ordinary commit, quit and run: git update-ref -d ${ref}\n`,
       )
     }\n`;
   }
   out += "\n";
-  const please = "Please enter the commit message for your changes. Lines starting\n";
-  const lenient = options.allowEmptyMessage === true;
-  if (cleanup === "strip") {
-    out += remark(
-      `${please}with '${comment}' will be ignored${
-        lenient ? "." : ", and an empty message aborts the commit."
-      }\n`,
-    );
-  } else if (cleanup === "scissors") {
-    if (origin === "commit" && !hasScissors) out += cutLine(comment);
-  } else {
-    out += remark(
-      `${please}with '${comment}' will be kept; you may remove them yourself if you want to.\n${
-        lenient ? "" : "An empty message aborts the commit.\n"
-      }`,
-    );
-  }
+  const cancel = options.allowEmptyMessage ? "" : "To cancel, leave the message empty.\n";
+  const help = (fate: string) =>
+    remark(`Describe the change above. Lines that begin with '${comment}' ${fate}.\n${cancel}`);
+  if (cleanup === "strip") out += help("are left out");
+  else if (cleanup !== "scissors") out += help("stay in the message");
+  else if (origin === "commit" && !hasScissors) out += cutLine(comment);
   const a = parseSignature(details.author), c = parseSignature(details.committer);
   const who: string[] = [];
   if (a.name !== c.name || a.email !== c.email) who.push(`Author:    ${a.name} <${a.email}>`);

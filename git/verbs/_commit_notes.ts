@@ -72,7 +72,9 @@ export function copyRewrittenNotes(
     "concatenate";
   const combine = MODES.get(mode.toLowerCase());
   if (combine === undefined) {
-    context.error(`Bad notes.rewriteMode value: '${mode}'`);
+    context.error(
+      `notes.rewriteMode must be concatenate, overwrite, cat_sort_uniq or ignore, not '${mode}'`,
+    );
     return;
   }
 

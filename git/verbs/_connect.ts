@@ -197,7 +197,7 @@ export function sshCommand(
   if (variant === "ssh" && version > 0) args.push("-o", "SendEnv=GIT_PROTOCOL");
   if (variant === "tortoiseplink") args.push("-batch");
   if (port !== undefined) {
-    if (variant === "simple") die("ssh variant 'simple' does not support setting port");
+    if (variant === "simple") die("Cannot pass a port to this SSH program; set ssh.variant");
     args.push(variant === "ssh" ? "-p" : "-P", port);
   }
   return [...words, ...args, host, `${program} ${shellQuote(path)}`];
@@ -232,12 +232,12 @@ function allowed(context: Context, config: Config, scheme: string): void {
     // Paths are for users only: what a repository names, such as its submodules, may not use them.
     const policy = (config.get(key) ?? (scheme === "file" ? "user" : "always")).toLowerCase();
     if (!["always", "never", "user"].includes(policy)) {
-      die(`unknown value for config '${key}': ${config.get(key)}`);
+      die(`The setting '${key}' must be always, never or user, not '${config.get(key)}'`);
     }
     yes = policy === "always" ||
       (policy === "user" && context.env.get("GIT_PROTOCOL_FROM_USER") !== "0");
   }
-  if (!yes) die(`transport '${scheme}' not allowed`);
+  if (!yes) die(`The settings forbid the transport '${scheme}'; see protocol.allow`);
 }
 
 /** The connection to an address. Throws `GitError` or `Exit`. */
@@ -326,7 +326,7 @@ export function protocolVersion(context: Context, config: Config = context.confi
     (context.env.get("GIT_TEST_PROTOCOL_VERSION") || undefined);
   if (text === undefined) return 2;
   if (text !== "0" && text !== "1" && text !== "2") {
-    die(`unknown value for config 'protocol.version': ${text}`);
+    die(`protocol.version must be 0, 1 or 2, not '${text}'`);
   }
   return Number(text);
 }
@@ -356,7 +356,7 @@ export function requirePrerequisites({ repo }: Context, header: BundleHeader, co
   const missing = missingPrerequisites(repo, header);
   if (missing.length === 0) return;
 
-  const text = "Repository lacks these prerequisite commits:";
+  const text = "The bundle builds on commits that are missing here:";
   const lines = missing.map((id) => `error: ${id} \n`).join("");
   throw new Exit(
     code,

@@ -78,33 +78,28 @@ export function branchStart(
   if (id === undefined) {
     if (explicit) {
       const hint = context.config.bool("advice.setupstreamfailure", true)
-        ? "hint: \nhint: If you are planning on basing your work on an upstream\n" +
-          "hint: branch that already exists at the remote, you may need to\n" +
-          'hint: run "git fetch" to retrieve it.\nhint: \n' +
-          "hint: If you are planning to push out a new local branch that\n" +
-          "hint: will track its remote counterpart, you may want to use\n" +
-          'hint: "git push -u" to set the upstream config as you push.\n' +
-          'hint: Disable this message with "git config advice.setUpstreamFailure false"\n'
+        ? "hint: If the remote has the branch, fetch it first. If not, 'git push -u' creates " +
+          "it.\nhint: Set advice.setUpstreamFailure to false to hide this hint.\n"
         : "";
       throw new Exit(
         128,
-        `fatal: the requested upstream branch '${start}' does not exist\n${hint}`,
+        `fatal: There is no branch '${start}' to use as the upstream\n${hint}`,
       );
     }
-    die(`not a valid object name: '${start}'`);
+    die(`Cannot find an object named '${start}'`);
   }
   const found = refOf(context, start);
-  if (found.length > 1) die(`ambiguous object name: '${start}'`);
+  if (found.length > 1) die(`Several refs are named '${start}'; write the name in full`);
   let ref = found[0];
-  const notBranch = (): never =>
-    die(`cannot set up tracking information; starting point '${start}' is not a branch`);
+  const notBranch = (): never => die(`Cannot track '${start}': only a branch can be an upstream`);
   if (ref === undefined) {
     if (explicit) notBranch();
   } else if (!ref.startsWith("refs/heads/") && trackedBy(context, ref).length === 0) {
     if (explicit) notBranch();
     ref = undefined;
   }
-  const commit = peelTo(repo.objects, id, "commit") ?? die(`not a valid branch point: '${start}'`);
+  const commit = peelTo(repo.objects, id, "commit") ??
+    die(`Cannot start a branch at '${start}': it is not a commit`);
   return { commit, ref };
 }
 
@@ -144,11 +139,11 @@ export function installTracking(
     (mode === "remote" && remote !== undefined);
   if (rebase && merges.length > 1) {
     die(
-      "cannot inherit upstream tracking configuration of multiple refs when rebasing is requested",
+      "Cannot inherit several upstreams for a branch that rebases",
     );
   }
   if (remote === undefined && merges.includes(`refs/heads/${branch}`)) {
-    context.warn(`not setting branch '${branch}' as its own upstream`);
+    context.warn(`The branch '${branch}' cannot track itself, so it gets no upstream`);
     return;
   }
   const file = `${paths.commonDir}/config`;
@@ -172,9 +167,9 @@ export function installTracking(
     );
     throw new Exit(
       1,
-      `error: ${error.message}\nerror: unable to write upstream branch configuration\nhint: \n` +
-        "hint: After fixing the error cause you may try to fix up\n" +
-        `hint: the remote tracking information by invoking:\n${shown.join("")}`,
+      `error: ${error.message}\nerror: The branch's upstream was not recorded\n` +
+        "hint: Once the settings can be written, run:\n" +
+        `${shown.join("")}`,
     );
   }
   context.reopen();
@@ -205,12 +200,12 @@ export function setupBranchTracking(
     const origin = ref.replace(/^refs\/heads\//, "");
     const remote = config.get(`branch.${origin}.remote`);
     if (remote === undefined) {
-      context.warn(`asked to inherit tracking from '${origin}', but no remote is set`);
+      context.warn(`There is no upstream to inherit: '${origin}' has no remote`);
       return;
     }
     const merges = config.all(`branch.${origin}.merge`);
     if (merges.length === 0 || merges[0] === "") {
-      context.warn(`asked to inherit tracking from '${origin}', but no merge configuration is set`);
+      context.warn(`There is no upstream to inherit: '${origin}' follows no branch`);
       return;
     }
     installTracking(context, branch, remote === "." ? undefined : remote, merges, quiet);
@@ -222,16 +217,13 @@ export function setupBranchTracking(
   }
   if (found.length > 1) {
     const advice = config.bool("advice.ambiguousfetchrefspec", true)
-      ? "hint: There are multiple remotes whose fetch refspecs map to the remote\n" +
-        `hint: tracking ref '${ref}':\n${found.map((one) => `hint:   ${one.remote}\n`).join("")}` +
-        "hint: \nhint: This is typically a configuration error.\nhint: \n" +
-        "hint: To support setting up tracking branches, ensure that\n" +
-        "hint: different remotes' fetch refspecs map into different\n" +
-        "hint: tracking namespaces.\n"
+      ? `hint: These remotes all fetch into '${ref}':\n` +
+        `${found.map((one) => `hint:   ${one.remote}\n`).join("")}hint: Give each remote a ` +
+        "destination of its own in remote.NAME.fetch.\n"
       : "";
     throw new Exit(
       128,
-      `fatal: not tracking: ambiguous information for ref '${ref}'\n${advice}`,
+      `fatal: Cannot tell which remote '${ref}' belongs to\n${advice}`,
     );
   }
   const only = found[0];
@@ -253,10 +245,10 @@ export function createBranch(
   }
   const exists = repo.refs.exists(full);
   if (exists && !options.clobberHead) {
-    if (!options.force) die(`a branch named '${name}' already exists`);
+    if (!options.force) die(`The branch '${name}' already exists`);
     const where = branchCheckedOut(context, full);
     if (where !== undefined) {
-      die(`cannot force update the branch '${name}' checked out at '${where}'`);
+      die(`Cannot move the branch '${name}': it is in use by the worktree '${where}'`);
     }
   }
   const { commit, ref } = branchStart(context, start, options.track);
@@ -279,10 +271,12 @@ export function rebaseSetting(config: Config): string {
   if (value !== undefined && ["never", "local", "remote", "always"].includes(value)) return value;
   throw new Exit(
     128,
-    `error: ${
-      value === undefined
-        ? "missing value for 'branch.autosetuprebase'"
-        : "malformed value for branch.autosetuprebase"
-    }\nfatal: bad config variable 'branch.autosetuprebase' in file '.git/config'\n`,
+    "error: " +
+      `${
+        value === undefined
+          ? "The setting branch.autoSetupRebase needs a value"
+          : "Cannot use the value of branch.autoSetupRebase"
+      }\n` +
+      "fatal: Set branch.autoSetupRebase to never, local, remote or always\n",
   );
 }

@@ -31,7 +31,9 @@ export class CommandCredentials implements CredentialSource {
     const bare = this.#config.entries.find(({ key, value }) =>
       /^credential\.[^.]*$/.test(key) && value === undefined
     );
-    if (bare !== undefined) throw new GitError("invalid", `missing value for '${bare.key}'`);
+    if (bare !== undefined) {
+      throw new GitError("invalid", `The setting '${bare.key}' needs a value`);
+    }
 
     // Matching is that of http.<url>.*; only the section differs.
     const renamed = this.#config.entries.filter((entry) => entry.key.startsWith("credential."))
@@ -62,10 +64,10 @@ export class CommandCredentials implements CredentialSource {
       ...(credential.password === undefined ? [] : [`password=${credential.password}`]),
     ];
     if (lines.some((line) => line.includes("\r"))) {
-      throw new GitError("unsafe", "credential value contains a carriage return");
+      throw new GitError("unsafe", "A credential may not contain a carriage return");
     }
     if (lines.some((line) => /[\n\0]/.test(line))) {
-      throw new GitError("unsafe", "credential value contains a newline");
+      throw new GitError("unsafe", "A credential may not contain a line break");
     }
     return encodeText(lines.map((line) => `${line}\n`).join(""));
   }

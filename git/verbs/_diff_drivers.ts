@@ -52,7 +52,7 @@ export function diffDrivers(
         : languageHeadings(name);
     } catch (error) {
       if (!(error instanceof GitError)) throw error;
-      die(`Invalid regexp to look for hunk header: ${extended ?? basic}`);
+      die(`The diff driver's pattern for function headings is malformed: ${extended ?? basic}`);
     }
     const binary = config.entry(`${key}.binary`);
     const textconv = config.get(`${key}.textconv`), command = config.get(`${key}.command`);
@@ -114,7 +114,7 @@ function convert(
 ): Uint8Array {
   using copy = temporaryFile(data, baseName(file.path));
   const { success, stdout } = run(context, command, [copy.path]);
-  if (!success) die("unable to read files to diff");
+  if (!success) die("Cannot compare the files: their textconv program failed");
   return stdout;
 }
 
@@ -141,7 +141,7 @@ function runExternal(
     GIT_DIFF_PATH_COUNTER: String(++counter),
     GIT_DIFF_PATH_TOTAL: String(Math.max(counter, total)),
   });
-  if (!success) die(`external diff died, stopping at ${pair.old.path}`);
+  if (!success) die(`Stopping, because the diff program failed for ${pair.old.path}`);
   return stdout;
 }
 

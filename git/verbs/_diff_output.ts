@@ -278,7 +278,7 @@ export class DiffOutput {
       } else this.findRenames = config.bool("diff.renames", true);
     }
     if (this.output.context === undefined) this.output.context = config.int("diff.context", 3);
-    if (config.int("diff.context", 3) < 0) die("bad config variable 'diff.context'");
+    if (config.int("diff.context", 3) < 0) die("diff.context must be zero or more");
     if (this.output.interHunk === undefined) {
       this.output.interHunk = config.int("diff.interhunkcontext", 0);
     }
@@ -289,7 +289,7 @@ export class DiffOutput {
       else if (
         algorithm !== undefined && !/^(myers|default|patience|histogram|minimal)$/i.test(algorithm)
       ) {
-        die("bad config variable 'diff.algorithm'");
+        die("diff.algorithm must be myers, minimal, patience or histogram");
       }
     }
     if (this.output.indentHeuristic === undefined) {
@@ -449,7 +449,7 @@ export class DiffOutput {
     } catch (error) {
       if (error instanceof Exit) {
         die(
-          `unable to parse 'diff.colormovedws' from command-line config\n${error.text}`.trimEnd(),
+          `Cannot use the value of diff.colorMovedWS\n${error.text}`.trimEnd(),
         );
       }
       throw error;
@@ -460,7 +460,7 @@ export class DiffOutput {
   #movedOptions(context: Context): MovedOptions | undefined {
     const configured = context.config.entry("diff.colormoved");
     const setting = configured === undefined ? "no" : movedMode(configured.value ?? "true") ??
-      die(`unable to parse 'diff.colormoved' from command-line config`);
+      die("Cannot use the value of diff.colorMoved");
     const chosen = this.moved ?? setting;
     if (chosen === "no") return undefined;
     const fallback = setting === "no" || setting === "default" ? "zebra" : setting;
@@ -477,7 +477,7 @@ export class DiffOutput {
         const expression = new PosixRegex(pattern, { extended: true, multiline: true });
         return (line: ByteString): boolean => expression.test(line);
       } catch {
-        throw new Exit(129, `error: invalid regex given to -I: '${pattern}'\n`);
+        throw new Exit(129, `error: '${pattern}' of -I is not a regular expression\n`);
       }
     });
   }
@@ -625,14 +625,13 @@ export function movedWhitespace(
     else if (word === "allow-indentation-change") indentation = true;
     else {
       usage(
-        `unknown color-moved-ws mode '${word}', possible values are 'ignore-space-change', ` +
-          "'ignore-space-at-eol', 'ignore-all-space', 'allow-indentation-change'",
+        `There is no mode '${word}' for the whitespace of moved lines`,
       );
     }
   }
   if (indentation && Object.keys(whitespace).length > 0) {
     usage(
-      "color-moved-ws: allow-indentation-change cannot be combined with other whitespace modes",
+      "For moved lines, allow-indentation-change must be the only whitespace mode",
     );
   }
   return { whitespace, indentation };

@@ -147,7 +147,7 @@ export class FetchRun {
         found = findAbbreviated(refs, name);
         if (found?.id === undefined) {
           if (missingOk || this.options.missingOk) return [];
-          die(`couldn't find remote ref ${name}`);
+          die(`The remote has no ref named ${name}`);
         }
       }
       const to = refspec.destination;
@@ -163,7 +163,9 @@ export class FetchRun {
     return out.filter((item) => {
       if (item.peer === undefined) return true;
       if (item.peer.name.startsWith("refs/") && isRefName(item.peer.name)) return true;
-      this.context.err(`error: * Ignoring funny ref '${item.peer.name}' locally\n`);
+      this.context.err(
+        `error: Skipping '${item.peer.name}', which is not allowed as the name of a local ref\n`,
+      );
       return false;
     });
   }
@@ -226,7 +228,7 @@ export class FetchRun {
       }
     } else {
       if (refmap !== undefined) {
-        die("--refmap option is only meaningful with command-line refspec(s)");
+        die("Cannot use --refmap without a refspec among the arguments");
       }
       const branch = currentBranch(context.repo);
       const merges = branch === undefined ? [] : context.config.all(`branch.${branch}.merge`);
@@ -260,7 +262,7 @@ export class FetchRun {
         }
       } else if (!this.options.prefetch) {
         const head = refs.find((ref) => ref.name === "HEAD");
-        if (head?.id === undefined) die("couldn't find remote ref HEAD");
+        if (head?.id === undefined) die("The remote has no HEAD; name the branch to fetch");
         items.push({ name: "HEAD", id: head.id, peer: undefined, status: "merge" });
       }
     }
@@ -285,11 +287,14 @@ export class FetchRun {
       }
       if (first.name === item.name) return false;
       if (first.status !== "ignore" && item.status !== "ignore") {
-        die(`Cannot fetch both ${first.name} and ${item.name} to ${item.peer.name}`);
+        die(`The refspecs map two refs to ${item.peer.name}: ${first.name} and ${item.name}`);
       }
       if (first.status !== "ignore") {
-        this.context.warn(`${item.peer.name} usually tracks ${item.name}, not ${first.name}`);
-      } else die(`${item.peer.name} tracks both ${first.name} and ${item.name}`);
+        this.context.warn(
+          `Storing ${first.name} in ${item.peer.name}, which the settings reserve for ` +
+            `${item.name}`,
+        );
+      } else die(`The settings map two refs to ${item.peer.name}: ${first.name} and ${item.name}`);
       return false;
     });
   }
@@ -385,7 +390,7 @@ export class FetchRun {
       this.context.err(`error: ${error.message}\n`);
       return {
         failed: true,
-        conflict: /exists; cannot create|non-empty directory/.test(error.message),
+        conflict: this.context.repo.refs.conflict(name) !== undefined,
       };
     }
   }
@@ -401,7 +406,7 @@ export class FetchRun {
     const peer = item.peer!;
     const to = prettyRef(peer.name);
     const force = options.force || peer.force;
-    if (!repo.objects.has(item.id)) die(`object ${item.id} not found`);
+    if (!repo.objects.has(item.id)) die(`Object ${item.id} is missing after the fetch`);
     const old = peer.oldId;
     const refused = (why: ByteString): LocalUpdate => ({
       text: this.#line("!", "[rejected]", why, what, to, width),
@@ -476,7 +481,9 @@ export class FetchRun {
       return false;
     }
     const name = item.peer?.name ?? item.name;
-    this.context.warn(`rejected ${name} because shallow roots are not allowed to be updated`);
+    this.context.warn(
+      `Skipping ${name}, whose history is shallow; pass --update-shallow to accept it`,
+    );
     return true;
   }
 
@@ -496,7 +503,7 @@ export class FetchRun {
       !connected &&
       !isConnected(repo, items.map((item) => item.id), { promised })
     ) {
-      const error = new GitError("protocol", `${url} did not send all necessary objects`);
+      const error = new GitError("protocol", `The history from ${url} is incomplete`);
       this.errors.push(error);
       context.error(`${error.message}\n`);
       return true;
@@ -554,7 +561,8 @@ export class FetchRun {
     }
     if (conflict) {
       context.err(
-        `error: some local refs could not be updated; try running\n 'git remote prune ${remote.name}' to remove any old, conflicting branches\n`,
+        "error: Cannot store some refs, because others are in the way of their names\n" +
+          `Remove outdated ones with 'git remote prune ${remote.name}', and fetch again.\n`,
       );
     }
     return failed;
@@ -593,7 +601,7 @@ export class FetchRun {
           repo.refs.transaction(updates);
         } catch (error) {
           if (!(error instanceof GitError)) throw error;
-          context.err(`error: could not delete references: ${error.message}\n`);
+          context.err(`error: Cannot prune: ${error.message}\n`);
           failed = true;
         }
       }
@@ -624,7 +632,7 @@ export class FetchRun {
       let text = refspecTexts[i]!;
       if (text === "tag") {
         const name = refspecTexts[++i];
-        if (name === undefined) die("You need to specify a tag name.");
+        if (name === undefined) die("The word 'tag' must be followed by the name of a tag");
         text = `refs/tags/${name}:refs/tags/${name}`;
       }
       refspecs.push(parseRefspec(text, "fetch"));
@@ -741,7 +749,10 @@ export class FetchRun {
         for (const item of items) {
           const at = item.peer && checkedOutAt(worktrees, item.peer.name);
           if (at) {
-            die(`refusing to fetch into branch '${item.peer!.name}' checked out at '${at.path}'`);
+            die(
+              `Cannot fetch into '${item.peer!.name}': the working tree '${at.path}' is on ` +
+                "that branch",
+            );
           }
         }
       }
@@ -841,31 +852,32 @@ export class FetchRun {
     const branch = currentBranch(context.repo);
     const sources = items.filter((item) => item.peer === undefined);
     if (sources.length > 1) {
-      context.warn("multiple branches detected, incompatible with --set-upstream");
+      context.warn("Ignoring --set-upstream, because more than one branch was fetched");
       return;
     }
     const source = sources[0];
     if (source === undefined) {
       context.warn(
-        "no source branch found;\nyou need to specify exactly one branch with the --set-upstream option",
+        "Ignoring --set-upstream, because no branch was named; name one",
       );
       return;
     }
     if (branch === undefined) {
       context.warn(
-        `could not set upstream of HEAD to '${
-          source.name.replace(/^refs\/heads\//, "")
-        }' from '${remote.name}' when it does not point to any branch.`,
+        `Cannot make '${source.name.replace(/^refs\/heads\//, "")}' of '${remote.name}' the ` +
+          "upstream: HEAD is detached",
       );
       return;
     }
     if (source.name === "HEAD" || source.name.startsWith("refs/heads/")) {
       installTracking(context, branch, remote.name, [source.name], true);
     } else if (source.name.startsWith("refs/remotes/")) {
-      context.warn("not setting upstream for a remote remote-tracking branch");
+      context.warn(
+        "Ignoring --set-upstream, because the source is itself a remote-tracking branch",
+      );
     } else if (source.name.startsWith("refs/tags/")) {
-      context.warn("not setting upstream for a remote tag");
-    } else context.warn("unknown branch type");
+      context.warn("Ignoring --set-upstream, because the source is a tag");
+    } else context.warn("Ignoring --set-upstream, because the source is not a branch");
   }
 }
 
@@ -904,7 +916,7 @@ function refuseUnadvertised(
   if (hidden !== undefined) {
     throw new Exit(
       1,
-      `error: Server does not allow request for unadvertised object ${hidden.id}\n`,
+      `error: Cannot fetch ${hidden.id}: this server only sends what its refs point to\n`,
     );
   }
 }
@@ -983,8 +995,8 @@ export function negotiationTips(context: Context, options: FetchOptions): Object
   return texts.flatMap((text) => {
     if (!/[*?[]/.test(text)) {
       const id = context.tryRevision(text);
-      if (id === undefined) die(`${text} is not a valid object`);
-      if (!repo.objects.has(id)) die(`the object ${id} does not exist`);
+      if (id === undefined) die(`Cannot find an object named '${text}'`);
+      if (!repo.objects.has(id)) die(`Object ${id} is missing from this repository`);
       return [id];
     }
     const prefix = text.startsWith("refs/") ? text : `refs/${text}`;
@@ -993,7 +1005,7 @@ export function negotiationTips(context: Context, options: FetchOptions): Object
     );
     const found = repo.refs.list().filter((ref) => !ref.broken && pattern.test(ref.name));
     if (found.length === 0) {
-      context.warn(`ignoring --negotiation-tip=${text} because it does not match any refs`);
+      context.warn(`No ref matches --negotiation-tip=${text}, so it has no effect`);
     }
     return found.map((ref) => ref.id);
   });
@@ -1005,5 +1017,7 @@ export function negotiationAlgorithm(context: Context): NegotiationAlgorithm {
     (context.config.bool("feature.experimental", false) ? "skipping" : "default");
   if (text === "default" || text === "consecutive") return "consecutive";
   if (text === "skipping" || text === "noop") return text;
-  return die(`unknown fetch negotiation algorithm '${text}'`);
+  return die(
+    `fetch.negotiationAlgorithm must be consecutive, skipping, noop or default, not '${text}'`,
+  );
 }

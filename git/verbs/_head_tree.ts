@@ -27,8 +27,9 @@ export function parentTree(context: Context): ObjectId | undefined {
 /** The tree that an argument names; `HEAD` of an unborn branch is the empty tree. */
 export function treeArgument(context: Context, name: ByteString): ObjectId {
   if (name === "HEAD") return context.treeOf(context.repo.head());
-  const id = mergeBaseOrRevision(context, name) ?? refuse("not_found", `could not resolve ${name}`);
-  return peelTo(context.repo.objects, id, "tree") ?? die(`reference is not a tree: ${name}`);
+  const id = mergeBaseOrRevision(context, name) ??
+    refuse("not_found", `Cannot find an object named '${name}'`);
+  return peelTo(context.repo.objects, id, "tree") ?? die(`'${name}' does not lead to a tree`);
 }
 
 /** The object that a name means, where `A...B` is the one merge base of both. */

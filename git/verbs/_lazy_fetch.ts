@@ -69,7 +69,10 @@ async function fetchObjects(context: Context, ids: readonly ObjectId[]): Promise
     if (outcome.code === 0) return void context.repo.objects.refresh();
     err += outcome.err;
   }
-  throw new Exit(128, `${err}fatal: could not fetch ${ids[0]} from promisor remote\n`);
+  throw new Exit(
+    128,
+    `${err}fatal: This partial clone lacks ${ids[0]}, and no remote provided it\n`,
+  );
 }
 
 /**

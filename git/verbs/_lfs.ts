@@ -78,7 +78,7 @@ export function lfsRemote(
   if (address.kind === "file") {
     return commonDirectory(
       findServedRepository(absolutePath(address.path)) ??
-        die(`'${url}' does not appear to be a git repository`),
+        die(`Cannot find a repository at '${url}'`),
     );
   }
   const location = address.kind === "http"

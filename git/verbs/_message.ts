@@ -18,7 +18,8 @@ export function commentCharacter(context: Context, message: ByteString = ""): st
     if (free === undefined) {
       throw new Exit(
         128,
-        "fatal: unable to select a comment character that is not used\nin the current commit message\n",
+        "fatal: The message uses every character that could mark comments; set " +
+          "core.commentChar\n",
       );
     }
     return free;
@@ -26,7 +27,8 @@ export function commentCharacter(context: Context, message: ByteString = ""): st
   if (value.length !== 1) {
     throw new Exit(
       128,
-      "error: core.commentChar should only be one ASCII character\nfatal: unable to use the value of core.commentChar\n",
+      "error: core.commentChar must be 'auto' or a single ASCII character\n" +
+        "fatal: Cannot tell which lines are comments\n",
     );
   }
   return value;
@@ -73,8 +75,9 @@ export function addSignoff(context: Context, message: ByteString): ByteString {
 }
 
 /** The line below which a message is cut off, with its explanation. */
-export const SCISSORS =
-  "# ------------------------ >8 ------------------------\n# Do not modify or remove the line above.\n# Everything below it will be ignored.\n#\n";
+export const SCISSORS = "# ------------------------ >8 ------------------------\n" +
+  "# The message ends at the line above, so leave that line as it is.\n" +
+  "#\n";
 
 /** The comment that lists the conflicts of a merge below its message. */
 export function conflictNote(

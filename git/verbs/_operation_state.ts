@@ -95,25 +95,25 @@ function rebaseSteps(context: Context, hints: boolean): ByteString {
   let out = "";
   const done = todoLines(context, "done") ?? [];
   const todo = todoLines(context, "git-rebase-todo");
-  if (todo === undefined) out += "git-rebase-todo is missing.\n";
-  if (done.length === 0) out += "No commands done.\n";
+  if (todo === undefined) out += "The rebase has lost its list of steps.\n";
+  if (done.length === 0) out += "No step has run yet.\n";
   else {
     out += done.length === 1
-      ? "Last command done (1 command done):\n"
-      : `Last commands done (${done.length} commands done):\n`;
+      ? "The step so far:\n"
+      : `The latest of ${done.length} steps so far:\n`;
     for (const line of done.slice(-SHOWN_STEPS)) out += `   ${line}\n`;
     if (done.length > SHOWN_STEPS && hints) {
       const { gitDir, workTree } = context.repo.paths;
       const shown = gitDir === `${workTree}/.git` ? ".git" : gitDir;
-      out += `  (see more in file ${shown}/rebase-merge/done)\n`;
+      out += `  (all of them are in ${shown}/rebase-merge/done)\n`;
     }
   }
-  if (todo === undefined || todo.length === 0) return `${out}No commands remaining.\n`;
+  if (todo === undefined || todo.length === 0) return `${out}No step is left.\n`;
   out += todo.length === 1
-    ? "Next command to do (1 remaining command):\n"
-    : `Next commands to do (${todo.length} remaining commands):\n`;
+    ? "The step that is left:\n"
+    : `The next of ${todo.length} steps that are left:\n`;
   for (const line of todo.slice(0, SHOWN_STEPS)) out += `   ${line}\n`;
-  return hints ? `${out}  (use "git rebase --edit-todo" to view and edit)\n` : out;
+  return hints ? `${out}  (to change the steps: git rebase --edit-todo)\n` : out;
 }
 
 /** The settings that affect the description of an operation in progress. */
@@ -142,32 +142,30 @@ function splitting(context: Context, settings: StateSettings): boolean {
 function rebaseText(context: Context, rebase: RebaseState, settings: StateSettings): ByteString {
   const { hints } = settings;
   const steps = rebase.interactive ? rebaseSteps(context, hints) : "";
-  const on = rebase.branch === undefined
-    ? undefined
-    : `rebasing branch '${rebase.branch}' on '${rebase.onto}'.\n`;
-  const rebasing = `You are currently ${on ?? "rebasing.\n"}`;
+  const what = rebase.branch === undefined
+    ? "rebase"
+    : `rebase of '${rebase.branch}' onto '${rebase.onto}'`;
+  const rebasing = `The ${what} is unfinished.\n`;
   if (settings.unmerged) {
     return steps + rebasing +
       (hints
-        ? '  (fix conflicts and then run "git rebase --continue")\n  (use "git rebase --skip" to skip this patch)\n  (use "git rebase --abort" to check out the original branch)\n'
+        ? "  (after you resolve the conflicts: git rebase --continue)\n" +
+          "  (to leave this commit out: git rebase --skip)\n" +
+          "  (to undo the whole rebase: git rebase --abort)\n"
         : "");
   }
   if (!rebase.interactive || stat(`${context.repo.paths.gitDir}/MERGE_MSG`) !== undefined) {
     return steps + rebasing +
-      (hints ? '  (all conflicts fixed: run "git rebase --continue")\n' : "");
+      (hints ? "  (no conflict is left; to go on: git rebase --continue)\n" : "");
   }
   if (splitting(context, settings)) {
-    return `${steps}You are currently splitting a commit ${
-      on === undefined ? "during a rebase.\n" : `while ${on}`
-    }${hints ? '  (Once your working directory is clean, run "git rebase --continue")\n' : ""}`;
+    return `${steps}The ${what} has paused, and a commit is being split.\n` +
+      (hints ? "  (after you commit all the parts: git rebase --continue)\n" : "");
   }
-  return `${steps}You are currently editing a commit ${
-    on === undefined ? "during a rebase.\n" : `while ${on}`
-  }${
-    hints && !settings.amend
-      ? '  (use "git commit --amend" to amend the current commit)\n  (use "git rebase --continue" once you are satisfied with your changes)\n'
-      : ""
-  }`;
+  return `${steps}The ${what} has paused, so that you can edit a commit.\n` +
+    (hints && !settings.amend
+      ? "  (to change the commit: git commit --amend)\n  (to go on: git rebase --continue)\n"
+      : "");
 }
 
 function pickText(
@@ -181,15 +179,16 @@ function pickText(
   const inSequence = todo !== undefined && todo.startsWith("revert") === (command === "revert");
   const id = inSequence ? undefined : stateFile(context, head);
   let out = id === undefined
-    ? `${title} currently in progress.\n`
-    : `You are currently ${gerund} commit ${context.abbrev(id)}.\n`;
+    ? `${title} is unfinished.\n`
+    : `Stopped while ${gerund} ${context.abbrev(id)}.\n`;
   if (!settings.hints) return out;
   out += settings.unmerged
-    ? `  (fix conflicts and run "git ${command} --continue")\n`
+    ? `  (after you resolve the conflicts: git ${command} --continue)\n`
     : id === undefined
-    ? `  (run "git ${command} --continue" to continue)\n`
-    : `  (all conflicts fixed: run "git ${command} --continue")\n`;
-  return `${out}  (use "git ${command} --skip" to skip this patch)\n  (use "git ${command} --abort" to cancel the ${command} operation)\n`;
+    ? `  (to go on: git ${command} --continue)\n`
+    : `  (no conflict is left; to go on: git ${command} --continue)\n`;
+  return `${out}  (to leave this commit out: git ${command} --skip)\n` +
+    `  (to undo the whole ${command}: git ${command} --abort)\n`;
 }
 
 /** The lines of `status` about what is under way, each part with an empty line behind it. */
@@ -204,14 +203,14 @@ export function operationText(context: Context, settings: StateSettings): ByteSt
     if (rebase?.interactive) parts.push(rebaseSteps(context, hints));
     parts.push(
       settings.unmerged
-        ? `You have unmerged paths.\n${
-          hints
-            ? '  (fix conflicts and run "git commit")\n  (use "git merge --abort" to abort the merge)\n'
-            : ""
-        }`
-        : `All conflicts fixed but you are still merging.\n${
-          hints ? '  (use "git commit" to conclude merge)\n' : ""
-        }`,
+        ? "A merge has stopped with conflicts.\n" +
+          `${
+            hints
+              ? "  (after you resolve them: git commit)\n" +
+                "  (to undo the merge: git merge --abort)\n"
+              : ""
+          }`
+        : `A merge is ready to be committed.\n${hints ? "  (to finish it: git commit)\n" : ""}`,
     );
   } else if (rebase !== undefined) parts.push(rebaseText(context, rebase, settings));
   else if (stateFile(context, "CHERRY_PICK_HEAD") !== undefined || /^(pick|p) /.test(todo)) {
@@ -230,9 +229,9 @@ export function operationText(context: Context, settings: StateSettings): ByteSt
   if (stat(`${gitDir}/BISECT_LOG`) !== undefined) {
     const branch = branchIn(context, "BISECT_START");
     parts.push(
-      `You are currently bisecting${
-        branch === undefined ? "" : `, started from branch '${branch}'`
-      }.\n${hints ? '  (use "git bisect reset" to get back to the original branch)\n' : ""}`,
+      "A bisection is in " +
+        `progress${branch === undefined ? "" : `; it began on '${branch}'`}.\n` +
+        `${hints ? "  (to end it: git bisect reset)\n" : ""}`,
     );
   }
   return parts.map((part) => `${part}\n`).join("");
@@ -244,8 +243,8 @@ export function sparseText({ repo, config }: Context): ByteString {
     ? repo.readIndex()
     : { entries: [] };
   if (entries.length === 0) return "";
-  if (config.bool("index.sparse", false)) return "You are in a sparse checkout.\n\n";
+  if (config.bool("index.sparse", false)) return "This checkout is sparse.\n\n";
   const absent = entries.filter(({ skipWorktree }) => skipWorktree).length;
   const percent = 100 - Math.floor(100 * absent / entries.length);
-  return `You are in a sparse checkout with ${percent}% of tracked files present.\n\n`;
+  return `This checkout is sparse: it has ${percent}% of the files.\n\n`;
 }

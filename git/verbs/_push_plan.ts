@@ -120,7 +120,7 @@ export class Matcher {
 
   #assign(to: PushRef, source: ByteString | undefined, id: ObjectId, force: boolean): boolean {
     if (to.matched) {
-      this.errors.push(`dst ref ${to.name} receives from more than one src`);
+      this.errors.push(`Cannot push two refs to ${to.name}`);
       return false;
     }
     to.matched = true;
@@ -137,14 +137,16 @@ export class Matcher {
     if (refspec.source !== "") {
       const { count, match } = countMatches(refspec.source, this.#local);
       if (count > 1) {
-        this.errors.push(`src refspec ${refspec.source} matches more than one`);
+        this.errors.push(
+          `Cannot push ${refspec.source}: several local refs have that name; write it in full`,
+        );
         return;
       }
       source = match;
       if (source === undefined) {
         const id = unlessFailing(() => context.tryRevision(refspec.source));
         if (id === undefined) {
-          this.errors.push(`src refspec ${refspec.source} does not match any`);
+          this.errors.push(`Cannot push ${refspec.source}: there is no such local ref`);
           return;
         }
         source = { name: refspec.source, id };
@@ -160,30 +162,34 @@ export class Matcher {
         return;
       }
       if (full === undefined || (source!.name === "HEAD" && !full.startsWith("refs/heads/"))) {
-        throw new Exit(128, `fatal: ${source!.name} cannot be resolved to branch\n`);
+        throw new Exit(
+          128,
+          `fatal: Cannot push ${source!.name} without a destination: it is not a branch\n`,
+        );
       }
       target = full;
     }
     const { count, match } = countMatches(target, [...this.refs.values()]);
     let to = match;
     if (count > 1) {
-      this.errors.push(`dst refspec ${target} matches more than one`);
+      this.errors.push(
+        `Cannot push to ${target}: several remote refs have that name; write it in full`,
+      );
       return;
     }
     if (to === undefined) {
       if (target.startsWith("refs/")) {
         to = this.#add(target, this.#oneLevelIds.get(target) ?? this.#zero);
       } else if (source === undefined) {
-        this.errors.push(`unable to delete '${target}': remote ref does not exist`);
+        this.errors.push(`Cannot delete '${target}': the remote has no such ref`);
         return;
       } else {
         const full = this.#guess(source, target);
         if (full === undefined) {
           this.errors.push(
-            `The destination you provided is not a full refname (i.e.,\nstarting with "refs/"). We tried to guess what you meant by:\n\n` +
-              `- Looking for a ref that matches '${target}' on the remote side.\n` +
-              `- Checking if the <src> being pushed ('${source.name}')\n  is a ref in "refs/{heads,tags}/". If so we add a corresponding\n  refs/{heads,tags}/ prefix on the remote side.\n\n` +
-              "Neither worked, so we gave up. You must fully qualify the ref.",
+            `Cannot tell whether '${target}' is to be a branch or a tag: the remote lacks ` +
+              `it, and '${source.name}' is neither\n` +
+              `Write the destination in full, as in refs/heads/${target}.`,
           );
           return;
         }
@@ -352,14 +358,16 @@ export function defaultRefspecs(context: Context, remote: Remote, fetchName: Byt
   const triangular = remote.name !== fetchName;
   const detached = (): never =>
     die(
-      `You are not currently on a branch.\nTo push the history leading to the current (detached HEAD)\nstate now, use\n\n    git push ${remote.name} HEAD:<name-of-remote-branch>\n`,
+      "Cannot tell where to push: HEAD is detached\n" +
+        `Name the remote's branch: git push ${remote.name} HEAD:BRANCH\n`,
     );
   const upstream = (): { refspecs: ByteString[]; setUpstream: boolean } => {
     const merges = config.all(`branch.${branch}.merge`);
     const from = config.entry(`branch.${branch}.remote`)?.value;
     if (triangular) {
       die(
-        `You are pushing to remote '${remote.name}', which is not the upstream of\nyour current branch '${branch}', without telling me what to push\nto update which remote branch.`,
+        `Cannot tell where to push: the upstream of '${branch}' is not on '${remote.name}'; ` +
+          "add a refspec",
       );
     }
     if (merges.length === 0 || from === undefined) {
@@ -367,16 +375,21 @@ export function defaultRefspecs(context: Context, remote: Remote, fetchName: Byt
         return { refspecs: [`refs/heads/${branch}`], setUpstream: true };
       }
       die(
-        `The current branch ${branch} has no upstream branch.\nTo push the current branch and set the remote as upstream, use\n\n    git push --set-upstream ${remote.name} ${branch}\n\nTo have this happen automatically for branches without a tracking\nupstream, see 'push.autoSetupRemote' in 'git help config'.\n`,
+        `The current branch ${branch} has no upstream branch\n` +
+          `Push it and record one: git push -u ${remote.name} ${branch}\n` +
+          "With push.autoSetupRemote=true, the first push of a branch does that by itself.\n",
       );
     }
     if (merges.length > 1) {
-      die(`The current branch ${branch} has multiple upstream branches, refusing to push.`);
+      die(`Cannot tell where to push: ${branch} has several upstreams; add a refspec`);
     }
     if (mode !== "upstream" && mode !== "tracking" && merges[0] !== `refs/heads/${branch}`) {
       const short = merges[0]!.replace(/^refs\/heads\//, "");
       die(
-        `The upstream branch of your current branch does not match\nthe name of your current branch.  To push to the upstream branch\non the remote, use\n\n    git push ${remote.name} HEAD:${short}\n\nTo push to the branch of the same name on the remote, use\n\n    git push ${remote.name} HEAD\n\nTo choose either option permanently, see push.default in 'git help config'.\n`,
+        `Cannot tell where to push: this branch follows '${short}', which is another name\n` +
+          `To update that branch:      git push ${remote.name} HEAD:${short}\n` +
+          `To use this branch's name:  git push ${remote.name} HEAD\n` +
+          "The setting push.default makes this choice for every push.\n",
       );
     }
     return { refspecs: [`refs/heads/${branch}:${merges[0]}`], setUpstream: false };
@@ -386,7 +399,7 @@ export function defaultRefspecs(context: Context, remote: Remote, fetchName: Byt
       return { refspecs: [":"], setUpstream: false };
     case "nothing":
       return die(
-        'You didn\'t specify any refspecs to push, and push.default is "nothing".',
+        "Name what to push: with push.default=nothing there is no default",
       );
     case "current":
       if (branch === undefined) detached();
@@ -406,7 +419,8 @@ export function defaultRefspecs(context: Context, remote: Remote, fetchName: Byt
     default:
       throw new Exit(
         128,
-        `error: malformed value for push.default: ${mode}\nerror: must be one of nothing, matching, simple, upstream or current\nfatal: bad config variable 'push.default'\n`,
+        `error: Unknown push.default '${mode}'\n` +
+          "fatal: Set push.default to simple, current, upstream, matching or nothing\n",
       );
   }
 }

@@ -95,7 +95,7 @@ export function advise(context: Context, refs: readonly PushRef[]): void {
       context.config.bool("advice.pushupdaterejected", true)
     ) context.err(text.split("\n").map((line) => `hint: ${line}`.trimEnd() + "\n").join(""));
   };
-  const note = "See the 'Note about fast-forwards' in 'git push --help' for details.";
+  const note = "To discard the remote's commits instead, pass --force-with-lease.";
   const behind = refs.filter((ref) => ref.status === "non-fast-forward");
   const own = head === undefined
     ? undefined
@@ -103,32 +103,34 @@ export function advise(context: Context, refs: readonly PushRef[]): void {
   if (own !== undefined) {
     hint(
       "pushNonFFCurrent",
-      `Updates were rejected because the tip of your current branch is behind\nits remote counterpart. Integrate the remote changes (e.g.\n'git pull ...') before pushing again.\n${note}`,
+      `The remote's branch has commits that yours lacks. Pull, and push again.\n${note}`,
     );
   } else if (behind.length > 0) {
     hint(
       "pushNonFFMatching",
-      `Updates were rejected because a pushed branch tip is behind its remote\ncounterpart. Check out this branch and integrate the remote changes\n(e.g. 'git pull ...') before pushing again.\n${note}`,
+      "A branch that you pushed lacks commits of the remote. Switch to it, pull, and push " +
+        `again.\n${note}`,
     );
   } else if (refs.some((ref) => ref.status === "already-exists")) {
     hint(
       "pushAlreadyExists",
-      "Updates were rejected because the tag already exists in the remote.",
+      "The remote has another tag of that name. Choose a new name, or pass --force.",
     );
   } else if (refs.some((ref) => ref.status === "fetch-first")) {
     hint(
       "pushFetchFirst",
-      `Updates were rejected because the remote contains work that you do\nnot have locally. This is usually caused by another repository pushing\nto the same ref. You may want to first integrate the remote changes\n(e.g., 'git pull ...') before pushing again.\n${note}`,
+      `The remote has commits that you have not fetched. Pull, and push again.\n${note}`,
     );
   } else if (refs.some((ref) => ref.status === "needs-force")) {
     hint(
       "pushNeedsForce",
-      "You cannot update a remote ref that points at a non-commit object,\nor update a remote ref to make it point at a non-commit object,\nwithout using the '--force' option.",
+      "The old or the new value of the ref is not a commit, so this push needs --force.",
     );
   } else if (refs.some((ref) => ref.status === "remote-updated")) {
     hint(
       "pushRefNeedsUpdate",
-      `Updates were rejected because the tip of the remote-tracking\nbranch has been updated since the last checkout. You may want\nto integrate those changes locally (e.g., 'git pull ...')\nbefore forcing an update.`,
+      "You have fetched commits that this branch never contained, and the push would discard " +
+        "them.\nMerge them or rebase onto them first.",
     );
   }
 }

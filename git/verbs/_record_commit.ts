@@ -26,7 +26,7 @@ export function nextParents(context: Context, head: ObjectId | undefined): Objec
   const merged = (readTextIfAny(context.gitPath("MERGE_HEAD")) ?? "").split("\n").filter(Boolean)
     .map((
       line,
-    ) => context.tryCommit(line) ?? die(`Corrupt MERGE_HEAD file (${line})`));
+    ) => context.tryCommit(line) ?? die(`MERGE_HEAD has a line that is not a commit: ${line}`));
   const parents = [...new Set([head, ...merged])];
   if (readTextIfAny(context.gitPath("MERGE_MODE")) === "no-ff") return parents;
   return parents.filter((one) =>
@@ -75,7 +75,7 @@ export function setOrigHead(context: Context, id: ObjectId | undefined): void {
     });
   } catch (error) {
     if (!(error instanceof GitError)) throw error;
-    context.error(`update_ref failed for ref 'ORIG_HEAD': ${error.message}`);
+    context.error(`Cannot update ORIG_HEAD: ${error.message}`);
   }
 }
 
@@ -86,7 +86,7 @@ export function prepareMessage(context: Context, message: ByteString): ByteStrin
   writeFile(path, message);
   const env = { GIT_EDITOR: ":" };
   if (context.runHook("prepare-commit-msg", [path, "message"], { env }) !== 0) {
-    throw new Exit(1, "error: 'prepare-commit-msg' hook failed\n");
+    throw new Exit(1, "error: The hook prepare-commit-msg stopped the commit\n");
   }
   return readTextIfAny(path) ?? message;
 }

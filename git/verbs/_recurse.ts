@@ -95,7 +95,7 @@ export function refuseRebasedSubmodules(
         isGitlinkMode(pair.new.mode)
       )
     ) {
-      die("cannot rebase with locally recorded submodule modifications");
+      die("Cannot rebase: your commits change submodules; pass --no-recurse-submodules");
     }
   }
 }
@@ -206,7 +206,7 @@ export async function pushSubmodules(
   const mode = recursion(context, recurseSubmodules, "push.recursesubmodules");
   if (!mode) return mode;
   if (mode !== true && mode !== "check" && mode !== "on-demand" && mode !== "only") {
-    die(`bad recurse-submodules argument: ${mode}; use check, on-demand, only or no`);
+    die(`--recurse-submodules takes check, on-demand, only or no, not '${mode}'`);
   }
   for (const { path } of populatedSubmodules(context)) {
     using inner = openSubmodule(context.repo, path)!;
@@ -219,7 +219,7 @@ export async function pushSubmodules(
         commits.every((id) => remote.some((ref) => isAncestor(inner.objects, id, ref.id)));
     };
     if (mode !== "check" && !isPushed()) {
-      context.err(`Pushing submodule '${path}'\n`);
+      context.err(`Pushing the submodule '${path}' first\n`);
       await mustRun(
         context,
         ["push", "--recurse-submodules=on-demand", ...asArguments({ dryRun })],

@@ -107,7 +107,7 @@ export function parseRevs(
       (name.includes(":") && repo.objects.describe(id) !== undefined);
     if (id === undefined || !exists(id)) {
       if (!lenient && id !== undefined && name.length === repo.algorithm.hexSize) {
-        die(`bad object ${name}`);
+        die(`Cannot find an object named '${name}'`);
       }
       return false;
     }
@@ -141,7 +141,7 @@ export function parseRevs(
         for (const { id, name, isGood } of bisectionRefs(context)) add(id, name, isGood);
         if (options.keepsBisect) out.rest.push(argument);
       } else if (name === "--default") {
-        fallback = value ?? args[++i] ?? die("bad --default argument");
+        fallback = value ?? args[++i] ?? die("The value of --default names no revision");
       } else if (name === "--ignore-missing") out.all = true;
       else if (name === "--stdin" && options.stdin) {
         let paths = false;
@@ -150,7 +150,7 @@ export function parseRevs(
           if (line === "--") paths = true;
           else if (paths) out.paths.push(line);
           else if (line === "--not") not = !not;
-          else if (!revision(line) && !lenient) die(`bad revision '${line}'`);
+          else if (!revision(line) && !lenient) die(`Cannot find a revision named '${line}'`);
         }
       } else if (argument === "--end-of-options") continue;
       else {
@@ -166,14 +166,14 @@ export function parseRevs(
       continue;
     }
     if (lenient) continue;
-    if (out.dashes) die(`bad revision '${argument}'`);
+    if (out.dashes) die(`Cannot find a revision named '${argument}'`);
     // The first argument that is not a revision begins the paths.
     takePaths(context, args.slice(i), out);
     break;
   }
 
   if (fallback !== undefined && out.names.length === 0 && !out.all && !revision(fallback)) {
-    die(`bad revision '${fallback}'`);
+    die(`Cannot find a revision named '${fallback}'`);
   }
   return out;
 }
@@ -230,7 +230,7 @@ export function makePathspec(
 ): Pathspec {
   const truthy = (name: string): boolean => /^(1|true|yes|on)$/i.test(context.env.get(name) ?? "");
   if (truthy("GIT_GLOB_PATHSPECS") && truthy("GIT_NOGLOB_PATHSPECS") && paths.length > 0) {
-    die("global 'glob' and 'noglob' pathspec settings are incompatible");
+    die("Cannot combine --glob-pathspecs with --noglob-pathspecs");
   }
   return new Pathspec(paths, context.prefix, context.repo.paths.workTree ?? "", {
     literal: truthy("GIT_LITERAL_PATHSPECS"),
@@ -244,7 +244,7 @@ export function makePathspec(
 /** Fails when a pathspec has matched nothing. */
 export function refuseUnmatched(spec: Pathspec, advice = ""): void {
   const messages = spec.unmatched().map((path) =>
-    `pathspec '${path}' did not match any file(s) known to git`
+    `'${path}' did not match any file that is tracked`
   );
   if (messages.length === 0) return;
   throw new Exit(
@@ -267,15 +267,14 @@ function worktreeHeads({ repo }: Context): [ByteString, ObjectId][] {
 
 function ambiguous(argument: ByteString, reason: string): never {
   die(
-    `ambiguous argument '${argument}': ${reason}\n` +
-      "Use '--' to separate paths from revisions, like this:\n'git <command> [<revision>...] -- [<file>...]'",
+    `'${argument}' ${reason}\nPut revisions before '--', and paths after it.`,
   );
 }
 
 /** Fails unless a word is a pattern, or the name of a file in the worktree. */
 export function requireFileName(context: Context, path: ByteString): void {
   if (path.startsWith(":") || hasWildcard(path) || lstat(context.fileArgument(path))) return;
-  ambiguous(path, "unknown revision or path not in the working tree.");
+  ambiguous(path, "is an unknown revision, and no file has that name");
 }
 
 /** Fails if a revision that no `--` follows is also the name of a file in the worktree. */
@@ -283,7 +282,7 @@ export function refuseFileName(context: Context, name: ByteString): void {
   const { workTree, gitDir } = context.repo.paths;
   if (workTree === undefined || `${context.startDirectory}/`.startsWith(`${gitDir}/`)) return;
   if (lstat(context.fileArgument(name)) !== undefined) {
-    ambiguous(name, "both revision and filename");
+    ambiguous(name, "names a revision and a file");
   }
 }
 

@@ -54,7 +54,7 @@ function runSigner(
 function signWithSsh(context: Context, text: ByteString, key: ByteString | undefined): ByteString {
   if (key === undefined) {
     const command = context.config.get("gpg.ssh.defaultkeycommand") ??
-      die("either user.signingkey or gpg.ssh.defaultKeyCommand needs to be configured");
+      die("There is no key to sign with; set user.signingKey or gpg.ssh.defaultKeyCommand");
     key = toByteString(runProgram(splitWords(command), { stdout: "capture" }).stdout).split(
       "\n",
     )[0]!;
@@ -72,7 +72,7 @@ function signWithSsh(context: Context, text: ByteString, key: ByteString | undef
   ]);
   const signature = readTextIfAny(`${payload.path}.sig`);
   if (!ok || signature === undefined) {
-    throw new Exit(128, `error: ${err}\nfatal: failed to sign the data\n`);
+    throw new Exit(128, `error: ${err}\nfatal: Cannot make the signature\n`);
   }
   return signature;
 }
@@ -84,7 +84,9 @@ export function signText(
   key: ByteString | undefined,
 ): ByteString {
   const format = context.config.get("gpg.format") ?? "openpgp";
-  if (!Object.hasOwn(FORMATS, format)) die(`invalid value for 'gpg.format': '${format}'`);
+  if (!Object.hasOwn(FORMATS, format)) {
+    die(`gpg.format must be openpgp, x509 or ssh, not '${format}'`);
+  }
   key ||= context.config.get("user.signingkey");
   if (format === "ssh") return signWithSsh(context, text, key);
   const { name, email } = parseSignature(context.ident("committer"));
@@ -94,7 +96,7 @@ export function signText(
     key ?? `${name} <${email}>`,
   ], text);
   if (!ok || !/^\[GNUPG:\] SIG_CREATED /m.test(err)) {
-    throw new Exit(128, `error: gpg failed to sign the data\n${err}`);
+    throw new Exit(128, `error: The signing program failed\n${err}`);
   }
   return out;
 }
@@ -192,7 +194,8 @@ function verifyWithSsh(
   );
   if (!allowed) {
     context.error(
-      "gpg.ssh.allowedSignersFile needs to be configured and exist for ssh signature verification",
+      "Cannot check an SSH signature: set gpg.ssh.allowedSignersFile to a file of trusted " +
+        "keys",
     );
     return {};
   }
@@ -271,7 +274,9 @@ export function verifyObject(context: Context, id: ObjectId): Verification {
       : verifyWithGpg(context, format, payload, file.path),
   );
   const minimum = context.config.get("gpg.mintrustlevel")?.toLowerCase() ?? "undefined";
-  if (!TRUST_LEVELS.includes(minimum)) die(`invalid value for 'gpg.mintrustlevel': '${minimum}'`);
+  if (!TRUST_LEVELS.includes(minimum)) {
+    die(`There is no trust level '${minimum}' for gpg.minTrustLevel`);
+  }
   const level = TRUST_LEVELS.indexOf(check.trust);
   check.valid &&= level >= TRUST_LEVELS.indexOf(minimum);
   if (check.result === "G" && level < TRUST_LEVELS.indexOf("marginal")) check.result = "U";
@@ -295,12 +300,12 @@ export function reportSignature(
 ): boolean {
   const actual = context.repo.objects.describe(id)?.type ?? "unknown";
   if (actual !== type) {
-    context.error(`${name}: cannot verify a non-${type} object of type ${actual}.`);
+    context.error(`Expected a ${type}, but ${name} is a ${actual}`);
     return false;
   }
   const check = verifyObject(context, id);
   if (options.show) context.out(check.payload);
-  if (check.result === "N" && type === "tag") context.error("no signature found");
+  if (check.result === "N" && type === "tag") context.error("The object is not signed");
   context.err(options.raw ? check.status : check.output);
   return check.valid;
 }

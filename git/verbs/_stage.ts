@@ -92,13 +92,12 @@ export function sparseLimit(context: Context, index: GitIndex, sparse = false): 
 export function reportOutsideSparse(context: Context, paths: readonly ByteString[]): number {
   if (paths.length === 0) return 0;
   context.err(
-    `The following paths and/or pathspecs matched paths that exist\noutside of your sparse-checkout definition, so will not be\nupdated in the index:\n${
-      joinLines(paths)
-    }`,
+    `Leaving out these paths, which are outside the sparse checkout:\n${joinLines(paths)}`,
   );
   context.advise(
     "updateSparsePath",
-    'If you intend to update such entries, try one of the following:\n* Use the --sparse option.\n* Disable or modify the sparsity rules.\nDisable this message with "git config advice.updateSparsePath false"',
+    "Pass --sparse to include them, or widen the checkout with 'git sparse-checkout add'.\n" +
+      "Set advice.updateSparsePath to false to hide this hint.",
   );
   return 1;
 }

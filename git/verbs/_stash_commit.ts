@@ -104,7 +104,7 @@ export function makeStash(
 ): MadeStash | undefined {
   const { repo } = context;
   const store = repo.objects;
-  const head = repo.head() ?? die("You do not have the initial commit yet");
+  const head = repo.head() ?? die("Cannot stash before the first commit");
   const untracked = options.untracked ?? [];
   if (untracked.length === 0 && !hasLocalChanges(repo, options.spec)) return undefined;
   const branch = repo.headBranch();
@@ -126,7 +126,7 @@ export function makeStash(
     const paths = new Set(stages.map(({ path }) => path));
     for (const path of paths) context.out(`${path}: needs merge\n`);
     for (const { path, id } of stages) context.err(`${path}: unmerged (${id})\n`);
-    throw new Exit(1, "Cannot save the current index state\n");
+    throw new Exit(1, "Cannot stash while the index has conflicts\n");
   }
   const indexTree = writeIndexTree(repo, index);
   const indexCommit = commit(indexTree, [head], `index on ${where}`);
@@ -184,7 +184,7 @@ export function applyStash(
   if (index.unmerged) {
     const paths = new Set(index.entries.filter((one) => one.stage !== 0).map((one) => one.path));
     for (const path of paths) context.out(`${path}: needs merge\n`);
-    context.err("error: could not write index\n");
+    context.err("error: Cannot update the index\n");
     return "refused";
   }
   const current = writeIndexTree(repo, index);
@@ -196,7 +196,9 @@ export function applyStash(
       renames: false,
     });
     if (!staged.clean) {
-      context.err("error: conflicts in index. Try without --index.\n");
+      context.err(
+        "error: The staged part of the stash conflicts with the index; leave out --index\n",
+      );
       return "refused";
     }
     restored = staged.tree;
@@ -224,14 +226,14 @@ export function applyStash(
   } catch (error) {
     if (!(error instanceof SwitchError)) throw error;
     context.err(switchMessage(error, "merge"));
-    if (options.index) context.err("Index was not unstashed.\n");
+    if (options.index) context.err("The stash's staged changes were not staged again.\n");
     return "blocked";
   }
   if (!options.quiet) showMerge(context, result);
   if (!result.clean) {
     repo.writeIndex(index, lock);
     rerere(context);
-    if (options.index) context.err("Index was not unstashed.\n");
+    if (options.index) context.err("The stash's staged changes were not staged again.\n");
     return "conflicts";
   }
   if (restored !== undefined) {
@@ -258,15 +260,13 @@ export function requireClean(context: Context, action: string, code: number): vo
   const index = repo.readIndex();
   const unstaged = hasUnstagedChanges(repo, index), staged = hasStagedChanges(repo, index);
   if (!unstaged && !staged) return;
-  const message = `cannot ${action}: ${
-    unstaged ? "You have unstaged changes." : "Your index contains uncommitted changes."
+  const message = `Cannot ${action}: ${
+    unstaged ? "You have unstaged changes." : "You have staged changes."
   }`;
-  const more = unstaged && staged
-    ? "error: additionally, your index contains uncommitted changes.\n"
-    : "";
+  const more = unstaged && staged ? "error: You have staged changes too\n" : "";
   throw new Exit(
     code,
-    `error: ${message}\n${more}error: ${code === 1 ? "P" : "p"}lease commit or stash them.\n`,
+    `error: ${message}\n${more}error: Make a commit or a stash of them first\n`,
     new GitError("conflict", message),
   );
 }

@@ -193,33 +193,30 @@ export function trackingText(
   const short = shortenRef(repo, upstream, false);
   const theirs = repo.refs.id(upstream);
   if (theirs === undefined) {
-    return `Your branch is based on '${short}', but the upstream is gone.\n${
-      advice ? '  (use "git branch --unset-upstream" to fixup)\n' : ""
-    }`;
+    return `The upstream '${short}' no longer exists.\n` +
+      `${advice ? "  (to forget it: git branch --unset-upstream)\n" : ""}`;
   }
   const own = repo.refs.id(`refs/heads/${branch}`);
   if (own === undefined) return "";
   if (own === theirs) return `Your branch is up to date with '${short}'.\n`;
   if (!full) {
-    return `Your branch and '${short}' refer to different commits.\n${
-      advice ? '  (use "git status --ahead-behind" for details)\n' : ""
-    }`;
+    return `This branch differs from '${short}'.\n` +
+      `${advice ? "  (to count the commits: git status --ahead-behind)\n" : ""}`;
   }
   const [ahead, behind] = aheadBehind(context, own, theirs);
   const commits = (n: number): string => `${n} commit${n === 1 ? "" : "s"}`;
   if (behind === 0) {
     return `Your branch is ahead of '${short}' by ${commits(ahead)}.\n${
-      advice ? '  (use "git push" to publish your local commits)\n' : ""
+      advice ? "  (to send them: git push)\n" : ""
     }`;
   }
   if (ahead === 0) {
-    return `Your branch is behind '${short}' by ${commits(behind)}, and can be fast-forwarded.\n${
-      advice ? '  (use "git pull" to update your local branch)\n' : ""
-    }`;
+    return `Your branch is behind '${short}' by ${commits(behind)}.\n` +
+      `${advice ? "  (to catch up: git pull)\n" : ""}`;
   }
-  return `Your branch and '${short}' have diverged,\nand have ${ahead} and ${behind} different commits each, respectively.\n${
-    advice ? '  (use "git pull" to merge the remote branch into yours)\n' : ""
-  }`;
+  return `Your branch and '${short}' have diverged.\n` +
+    `Commits only here: ${ahead}. Commits only there: ${behind}.\n` +
+    `${advice ? "  (to combine them: git pull)\n" : ""}`;
 }
 
 /** Whether the status detects renames. */
@@ -285,10 +282,10 @@ export function longStatus(
     out += "Changes to be committed:\n";
     if (hints && !concluding(context)) {
       const restore = initial
-        ? '  (use "git rm --cached <file>..." to unstage)\n'
+        ? "  (to unstage: git rm --cached PATH)\n"
         : options.amend
-        ? '  (use "git restore --source=HEAD^1 --staged <file>..." to unstage)\n'
-        : '  (use "git restore --staged <file>..." to unstage)\n';
+        ? "  (to unstage: git restore --staged --source=HEAD^1 PATH)\n"
+        : "  (to unstage: git restore --staged PATH)\n";
       out += restore;
     }
     for (const pair of info.staged) {
@@ -303,14 +300,14 @@ export function longStatus(
     out += "Unmerged paths:\n";
     if (hints) {
       if (!initial && !concluding(context)) {
-        out += '  (use "git restore --staged <file>..." to unstage)\n';
+        out += "  (to unstage: git restore --staged PATH)\n";
       }
       const both = info.unmerged.some(({ stages }) => stages === 1),
         deleted = info.unmerged.some(({ stages }) => stages === 3 || stages === 5),
         other = info.unmerged.some(({ stages }) => stages % 2 === 0 || stages === 7);
-      if (!deleted && !both) out += '  (use "git add <file>..." to mark resolution)\n';
-      else if (!other && !deleted && both) out += '  (use "git rm <file>..." to mark resolution)\n';
-      else out += '  (use "git add/rm <file>..." as appropriate to mark resolution)\n';
+      if (!deleted && !both) out += "  (once resolved: git add PATH)\n";
+      else if (!other && !deleted && both) out += "  (to accept the deletion: git rm PATH)\n";
+      else out += "  (once resolved: git add PATH, or git rm PATH to delete it)\n";
     }
     for (const { path, stages } of info.unmerged) {
       out += `\t${paint("unmerged", `${pad(UNMERGED_WORDS[stages]!, 17)}${shown(path)}`)}\n`;
@@ -335,18 +332,18 @@ export function longStatus(
   if (options.untrackedShown) {
     group(
       "Untracked files:",
-      '  (use "git add <file>..." to include in what will be committed)',
+      "  (to track: git add PATH)",
       info.untracked,
     );
     if (options.ignoredShown) {
       group(
         "Ignored files:",
-        '  (use "git add -f <file>..." to include in what will be committed)',
+        "  (to track all the same: git add -f PATH)",
         info.ignored,
       );
     }
   } else if (committable) {
-    out += `Untracked files not listed${hints ? " (use -u option to show untracked files)" : ""}\n`;
+    out += `This leaves out untracked files${hints ? " (to list them: git status -u)" : ""}\n`;
   }
   let tail = "";
   tail = explainNothingToCommit(committable, options, tail, info, hints, initial);
@@ -374,20 +371,18 @@ function explainNothingToCommit(
     if (options.amend) tail += "No changes\n";
     else if (info.unstaged.length > 0 || info.unmerged.length > 0) {
       tail += hints
-        ? 'no changes added to commit (use "git add" and/or "git commit -a")\n'
+        ? "no changes added to commit; stage some with 'git add', or all with 'git commit -a'\n"
         : "no changes added to commit\n";
     } else if (info.untracked.length > 0) {
       tail += hints
-        ? 'nothing added to commit but untracked files present (use "git add" to track)\n'
-        : "nothing added to commit but untracked files present\n";
+        ? "nothing added to commit; 'git add' starts tracking a file\n"
+        : "nothing added to commit; there are only untracked files\n";
     } else if (initial) {
       tail += hints
-        ? 'nothing to commit (create/copy files and use "git add" to track)\n'
+        ? "nothing to commit; make a file, and stage it with 'git add'\n"
         : "nothing to commit\n";
     } else if (!options.untrackedShown) {
-      tail += hints
-        ? "nothing to commit (use -u to show untracked files)\n"
-        : "nothing to commit\n";
+      tail += hints ? "nothing to commit among the tracked files\n" : "nothing to commit\n";
     } else tail += "nothing to commit, working tree clean\n";
   }
   return tail;
@@ -417,8 +412,8 @@ function summariseSubmodules(
       if (text !== "") out += `${title}\n\n${text}`;
     };
     if (options.ignoreSubmodules !== "all") {
-      section("Submodule changes to be committed:", info.staged);
-      section("Submodules changed but not updated:", info.unstaged);
+      section("Staged commits of submodules:", info.staged);
+      section("Unstaged commits of submodules:", info.unstaged);
     }
   }
   return out;
@@ -438,11 +433,11 @@ function listUnstaged(
     if (hints) {
       const removal = info.unstaged.some((pair) => pair.status === "D");
       out += removal
-        ? '  (use "git add/rm <file>..." to update what will be committed)\n'
-        : '  (use "git add <file>..." to update what will be committed)\n';
-      out += '  (use "git restore <file>..." to discard changes in working directory)\n';
+        ? "  (to stage: git add PATH, or git rm PATH for a deletion)\n"
+        : "  (to stage: git add PATH)\n";
+      out += "  (to undo the change: git restore PATH)\n";
       if (info.unstaged.some((pair) => pair.new.dirty)) {
-        out += "  (commit or discard the untracked or modified content in submodules)\n";
+        out += "  (changes within a submodule must be committed there first)\n";
       }
     }
     for (const pair of info.unstaged) {

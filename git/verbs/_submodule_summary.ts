@@ -76,9 +76,8 @@ export function submoduleSummary(
     sub?.close();
     out += `${header}${total < 0 ? ":" : ` (${total}):`}\n`;
     if (missing.length > 0 && sub !== undefined) {
-      out += `  Warn: ${path} doesn't contain commit${missing.length > 1 ? "s" : ""} ${
-        missing.join(" and ")
-      }\n`;
+      out += `  The submodule ${path} lacks the commit${missing.length > 1 ? "s" : ""} ` +
+        `${missing.join(" and ")}\n`;
     } else out += lines.join("");
     out += "\n";
   }

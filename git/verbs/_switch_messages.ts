@@ -17,17 +17,15 @@ export function switchMessage(error: SwitchError, verb: string): ByteString {
   const list = (paths: ByteString[]): string => paths.map((path) => `\t${path}\n`).join("");
   const again = verb === "merge" ? "merge" : "switch branches";
   if (changed.length > 0) {
-    text += `error: Your local changes to the following files would be overwritten by ${verb}:\n${
-      list(changed)
-    }Please commit your changes or stash them before you ${again}.\n`;
+    text += `error: Your local changes to the following files would be overwritten by ${verb}:\n` +
+      `${list(changed)}Please commit your changes or stash them, and then ${again}.\n`;
   }
   for (const [paths, fate] of [[removed, "removed"], [untracked, "overwritten"]] as const) {
     if (paths.length === 0) continue;
-    text += `error: The following untracked working tree files would be ${fate} by ${verb}:\n${
-      list(paths)
-    }Please move or remove them before you ${again}.\n`;
+    text += `error: These untracked files would be ${fate} by ${verb}:\n` +
+      `${list(paths)}Move them away or delete them, and then ${again}.\n`;
   }
-  return `${text}Aborting\n`;
+  return text;
 }
 
 /** The short id and subject of a commit. */

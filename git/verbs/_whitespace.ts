@@ -35,7 +35,7 @@ export function whitespaceRule(context: Context, path: ByteString): WhitespaceRu
     typeof attribute === "string" ? attribute : context.config.get("core.whitespace") ?? "",
   );
   if (rule.tabInIndent && rule.indentWithNonTab) {
-    die("cannot enforce both tab-in-indent and indent-with-non-tab");
+    die("core.whitespace may have tab-in-indent or indent-with-non-tab, but not both");
   }
   return rule;
 }

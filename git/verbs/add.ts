@@ -37,7 +37,7 @@ export interface AddOptions {
 function hint(context: Context, key: string, text: string): void {
   context.advise(
     key,
-    `${text}\nTurn this message off by running\n"git config advice.${key} false"`,
+    `${text}\nSet advice.${key} to false to hide this hint.`,
   );
 }
 
@@ -59,7 +59,7 @@ function checkNamedPaths(
     const info = lstat(repo.worktreePath(path));
     if (info === undefined && !options.ignoreMissing) {
       if (unmatched.has(original)) {
-        refuse("not_found", `pathspec '${original}' did not match any files`);
+        refuse("not_found", `'${original}' did not match any file`);
       }
     } else if (
       !options.force && !options.update && !index.hasPath(path) &&
@@ -70,11 +70,10 @@ function checkNamedPaths(
   }
   if (ignored.size === 0) return 0;
   context.err(
-    `The following paths are ignored by one of your .gitignore files:\n${
-      joinLines([...ignored].sort())
-    }`,
+    "Leaving out these paths, which an ignore rule matches:\n" +
+      `${joinLines([...ignored].sort())}`,
   );
-  hint(context, "addIgnoredFile", "Use -f if you really want to add them.");
+  hint(context, "addIgnoredFile", "Pass -f to track them all the same.");
   return 1;
 }
 
@@ -104,7 +103,7 @@ function addFiles(
     onError(path, error) {
       if (error instanceof Deno.errors.PermissionDenied) {
         code = context.error(
-          `open("${path}"): Permission denied\nerror: unable to index file '${path}'`,
+          `Cannot stage '${path}': you may not read it`,
         );
       } else if (error instanceof GitError && error.code === "invalid") {
         code = context.error(
@@ -114,12 +113,15 @@ function addFiles(
       if (
         !(options.ignoreErrors ?? context.config.bool("add.ignoreerrors") ??
           context.config.bool("add.ignore-errors"))
-      ) die("adding files failed");
+      ) die("Nothing was staged");
     },
   });
   for (const path of options.warnEmbeddedRepo === false ? [] : fresh) {
     if (index.get(path)?.mode === MODE_GITLINK) {
-      context.warn(`adding embedded git repository: ${path}`);
+      context.warn(
+        `${path} is a repository of its own, so only its commit is staged; see 'git submodule ` +
+          "add'",
+      );
     }
   }
   return code;
@@ -158,7 +160,7 @@ function addPaths(context: Context, options: AddOptions, index: GitIndex, spec: 
   const keepsRemoved = !options.update && (options.ignoreRemoval || options.all === false);
   const unresolved = keepsRemoved &&
     spec.items.find(({ match }) => gone.has(match) && !index.get(match));
-  if (unresolved) die(`unable to stat '${unresolved.match}': No such file or directory`);
+  if (unresolved) die(`Cannot read '${unresolved.match}': the file is missing`);
   const changed = options.renormalize
     ? matching().map(({ path }) => path)
     : found.changed.concat(keepsRemoved ? [] : found.removed).sort();
@@ -174,7 +176,10 @@ function addPaths(context: Context, options: AddOptions, index: GitIndex, spec: 
   for (const entry of chmod === undefined ? [] : matching()) {
     if (isFileMode(entry.mode)) {
       index.add({ ...entry, mode: chmod === "+x" ? MODE_EXECUTABLE : MODE_FILE });
-    } else code = context.error(`cannot chmod ${chmod} '${entry.path}'`, 255);
+    } else {code = context.error(
+        `Cannot apply ${chmod} to '${entry.path}': it is not a regular file`,
+        255,
+      );}
   }
   return code;
 }
@@ -188,8 +193,8 @@ export function add(
   context.needWorkTree();
   const { repo } = context;
   if (paths.length === 0 && !options.all && !options.update && !options.renormalize) {
-    context.err("Nothing specified, nothing added.\n");
-    hint(context, "addEmptyPathspec", "Maybe you wanted to say 'git add .'?");
+    context.err("Nothing was staged, because no path was given.\n");
+    hint(context, "addEmptyPathspec", "To stage everything in this folder: git add .");
     return 0;
   }
   const spec = makePathspec(context, paths);
@@ -198,6 +203,6 @@ export function add(
     if (!options.refresh) return addPaths(context, options, index, spec);
     refreshIndex(repo, index, spec);
     const [missing] = spec.unmatched();
-    return missing === undefined ? 0 : die(`pathspec '${missing}' did not match any files`);
+    return missing === undefined ? 0 : die(`'${missing}' did not match any file`);
   });
 }

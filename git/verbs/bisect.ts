@@ -71,14 +71,14 @@ export class Bisect {
 
   needRunning(): void {
     if (!this.running) {
-      throw new Exit(1, 'You need to start by "git bisect start"\n\n');
+      throw new Exit(1, "No bisection is in progress; begin one with 'git bisect start'\n");
     }
   }
 
   #commit(name: ByteString): ObjectId {
     const id = this.context.tryRevision(name, { prefer: "committish" });
     const commit = id === undefined ? undefined : peelTo(this.context.repo.objects, id, "commit");
-    if (commit === undefined) throw new Exit(1, `error: Bad rev input: ${name}\n`);
+    if (commit === undefined) throw new Exit(1, `error: Cannot find a commit named '${name}'\n`);
     return commit;
   }
 
@@ -108,7 +108,9 @@ export class Bisect {
       : state === good || state === "skip"
       ? `refs/bisect/${state}-${id}`
       : undefined;
-    if (name === undefined) throw new Exit(1, `error: Bad bisect_write argument: ${state}\n`);
+    if (name === undefined) {
+      throw new Exit(1, `error: '${state}' is not a term of this bisection\n`);
+    }
     this.context.repo.refs.update({ name, newId: id });
     this.write("BISECT_LOG", `# ${state}: ${this.describe(id)}\n`, true);
     if (log) this.write("BISECT_LOG", `git bisect ${state} ${id}\n`, true);
@@ -141,13 +143,16 @@ export class Bisect {
         bad = word.includes("=") ? word.slice(word.indexOf("=") + 1) : args[++i] ?? "";
         named = true;
       } else if (word.startsWith("--")) {
-        throw new Exit(1, `error: unrecognized option: '${word}'\n`);
+        throw new Exit(1, `error: Unknown option ${word}\n`);
       } else {
         const id = unlessFailing(() => context.tryRevision(word, { prefer: "committish" }));
         const commit = id === undefined ? undefined : peelTo(repo.objects, id, "commit");
         if (commit === undefined) {
           if (args.includes("--")) {
-            throw new Exit(128, `fatal: '${word}' does not appear to be a valid revision\n`);
+            throw new Exit(
+              128,
+              `fatal: Cannot find a commit named '${word}'; put paths after '--'\n`,
+            );
           }
           break;
         }
@@ -163,14 +168,15 @@ export class Bisect {
       if (code !== 0) {
         throw new Exit(
           1,
-          `error: checking out '${begin}' failed. Try 'git bisect start <valid-branch>'.\n`,
+          `error: Cannot return to '${begin}', where the last bisection began; end it with ` +
+            "'git bisect reset COMMIT'\n",
         );
       }
     } else {
       const head = repo.headBranch();
       begin = head === undefined ? repo.head() : head.replace(/^refs\/heads\//, "");
       if (begin === undefined || repo.head() === undefined) {
-        throw new Exit(1, "error: bad HEAD - I need a HEAD\n");
+        throw new Exit(1, "error: Cannot bisect: HEAD points to no commit\n");
       }
     }
     this.clean();
@@ -186,7 +192,7 @@ export class Bisect {
       });
     }
     revs.forEach((id, k) => this.mark(k === 0 ? bad : good, id, false, { bad, good }));
-    if (bad === good) throw new Exit(1, "error: please use two different terms\n");
+    if (bad === good) throw new Exit(1, "error: The terms for old and new commits must differ\n");
     for (const term of [bad, good]) checkTerm(term, bad, good);
     if (named || revs.length > 0) this.write("BISECT_TERMS", `${bad}\n${good}\n`);
     this.write(
@@ -210,10 +216,11 @@ export class Bisect {
     const { bad, good } = this.known();
     if (bad !== undefined && good.length > 0) return await this.next();
     const text = bad === undefined && good.length === 0
-      ? "waiting for both good and bad commits"
+      ? "mark a good commit and a bad one to begin"
       : bad === undefined
-      ? `waiting for bad commit, ${good.length} good commit${good.length === 1 ? "" : "s"} known`
-      : "waiting for good commit(s), bad commit known";
+      ? `${good.length} good commit${good.length === 1 ? "" : "s"} so far; mark a bad one to ` +
+        "begin"
+      : "a bad commit is marked; mark a good one to begin";
     context.out(`status: ${text}\n`);
     this.write("BISECT_LOG", `# status: ${text}\n`, true);
     return 0;
@@ -248,7 +255,8 @@ export class Bisect {
     if (bad === undefined || good.length === 0) {
       throw new Exit(
         1,
-        `error: You need to give me at least one ${terms.good} and ${terms.bad} revision.\nYou can use "git bisect ${terms.bad}" and "git bisect ${terms.good}" for that.\n`,
+        `error: Cannot choose a commit yet: mark one with 'git bisect ${terms.bad}' and one ` +
+          `with 'git bisect ${terms.good}'\n`,
       );
     }
     const firstParent = stat(`${this.dir}/BISECT_FIRST_PARENT`) !== undefined;
@@ -260,31 +268,29 @@ export class Bisect {
         if (base === bad && this.read("BISECT_EXPECTED_REV") !== bad) {
           throw new Exit(
             1,
-            `Some ${terms.good} revs are not ancestors of the ${terms.bad} rev.\ngit bisect cannot work properly in this case.\nMaybe you mistook ${terms.good} and ${terms.bad} revs?\n`,
+            `Cannot bisect: a ${terms.good} commit is not in the history of the ${terms.bad} ` +
+              "one\nCheck whether the two marks are swapped.\n",
           );
         }
         if (base === bad) {
           throw new Exit(
             3,
             terms.bad === "bad" && terms.good === "good"
-              ? `The merge base ${bad} is bad.\nThis means the bug has been fixed between ${bad} and [${
-                good.join(" ")
-              }].\n`
-              : `The merge base ${bad} is ${terms.bad}.\nThis means the first '${terms.good}' commit is between ${bad} and [${
-                good.join(" ")
-              }].\n`,
+              ? `Cannot bisect: the common ancestor ${bad} is already bad\n` +
+                `Look for the fix instead, on the way from there to ${good.join(" ")}.\n`
+              : `Cannot bisect: the common ancestor ${bad} is already ${terms.bad}\n` +
+                `Commits turn ${terms.good} on the way from there to ${good.join(" ")}.\n`,
           );
         }
         if (good.includes(base)) continue;
         if (skip.includes(base)) {
           context.warn(
-            `the merge base between ${bad} and [${
-              good.join(" ")
-            }] must be skipped.\nSo we cannot be sure the first ${terms.bad} commit is between ${base} and ${bad}.\nWe continue anyway.`,
+            `The common ancestor ${base} is skipped, so the change may be older than the ` +
+              "commits being searched",
           );
           continue;
         }
-        context.out("Bisecting: a merge base must be tested\n");
+        context.out("Bisecting: test this common ancestor first\n");
         return await this.#go(base);
       }
     }
@@ -294,7 +300,7 @@ export class Bisect {
       ...walkCommits(store, { include: [bad], exclude: good, pathspec: spec, firstParent }),
     ].reverse();
     if (list.length === 0) {
-      context.out(`${bad} was both ${terms.good} and ${terms.bad}\n`);
+      context.out(`Commit ${bad} is marked as ${terms.good} and also as ${terms.bad}\n`);
       return 1;
     }
     const bisection = bisectionOf(list);
@@ -309,17 +315,19 @@ export class Bisect {
       if (tried.length === 0) chosen = bad;
       else {
         context.out(
-          `There are only 'skip'ped commits left to test.\nThe first ${terms.bad} commit could be any of:\n${
-            [...tried, bad].map((id) => `${id}\n`).join("")
-          }We cannot bisect more!\n`,
+          "Cannot narrow it down further, since the rest was skipped.\n" +
+            `The candidates for the first ${terms.bad} commit:\n` +
+            `${[...tried, bad].map((id) => `${id}\n`).join("")}\n`,
         );
         this.write(
           "BISECT_LOG",
-          `# only skipped commits left to test\n${
-            list.toReversed().map(({ id }) => id).filter((id) => id === bad || skipped.has(id)).map(
-              (id) => `# possible first ${terms.bad} commit: ${this.describe(id)}\n`,
-            ).join("")
-          }`,
+          "# status: the rest was skipped\n" +
+            `${
+              list.toReversed().map(({ id }) => id).filter((id) => id === bad || skipped.has(id))
+                .map(
+                  (id) => `# possible first ${terms.bad} commit: ${this.describe(id)}\n`,
+                ).join("")
+            }`,
           true,
         );
         return 2;
@@ -337,9 +345,8 @@ export class Bisect {
     const left = list.length - weights.get(best)! - 1;
     const steps = estimateSteps(list.length);
     context.out(
-      `Bisecting: ${left} revision${
-        left === 1 ? "" : "s"
-      } left to test after this (roughly ${steps} step${steps === 1 ? "" : "s"})\n`,
+      `Bisecting: ${left} revision${left === 1 ? "" : "s"} left, about ${steps} more ` +
+        `step${steps === 1 ? "" : "s"}\n`,
     );
     return await this.#go(chosen);
   }
@@ -349,10 +356,10 @@ export class Bisect {
     this.#fitTerms(word);
     const { bad } = this.terms;
     if (!this.running) {
-      throw new Exit(1, 'You need to start by "git bisect start"\n\n');
+      throw new Exit(1, "No bisection is in progress; begin one with 'git bisect start'\n");
     }
     if (word === bad && names.length > 1) {
-      throw new Exit(1, `error: 'git bisect ${bad}' can take only one argument.\n`);
+      throw new Exit(1, `error: Only one commit can be marked as ${bad}\n`);
     }
     const ids = names.length === 0
       ? [context.repo.refs.id("BISECT_HEAD") ?? context.repo.head()!]
@@ -374,7 +381,7 @@ export class Bisect {
       if (word !== bad && word !== good && word !== "skip") {
         throw new Exit(
           1,
-          `error: Invalid command: you're currently in a ${bad}/${good} bisect\n`,
+          `error: This bisection uses the terms ${bad} and ${good}\n`,
         );
       }
       return;
@@ -414,12 +421,12 @@ export class Bisect {
     const begin = this.read("BISECT_START");
     if (begin === undefined) {
       if (name === undefined) {
-        context.out("We are not bisecting.\n");
+        context.out("No bisection is in progress.\n");
         return 0;
       }
     }
     if (name !== undefined && context.tryRevision(name) === undefined) {
-      throw new Exit(1, `error: '${name}' is not a valid commit\n`);
+      throw new Exit(1, `error: Cannot find a commit named '${name}'\n`);
     }
     const target = name ?? begin!;
     if (stat(`${this.dir}/BISECT_HEAD`) === undefined) {
@@ -427,7 +434,8 @@ export class Bisect {
       if (code !== 0) {
         throw new Exit(
           1,
-          `error: could not check out original HEAD '${target}'. Try 'git bisect reset <commit>'.\n`,
+          `error: Cannot return to '${target}'; name another place with 'git bisect reset ` +
+            "COMMIT'\n",
         );
       }
     }
@@ -438,7 +446,7 @@ export class Bisect {
   async replay(file: ByteString): Promise<number> {
     const { context } = this;
     const text = readTextIfAny(context.fileArgument(file));
-    if (text === undefined) throw new Exit(1, `error: cannot read file '${file}' for replaying\n`);
+    if (text === undefined) throw new Exit(1, `error: Cannot read the log '${file}'\n`);
     await this.reset(undefined);
     for (const line of text.split("\n")) {
       const match = /^\s*git[ -]bisect (.*)$/.exec(line);
@@ -451,7 +459,9 @@ export class Bisect {
       this.#fitTerms(word);
       if (word === "skip" || word === this.terms.good || word === this.terms.bad) {
         for (const name of rest) this.mark(word, this.#commit(name), true);
-      } else if (word !== "terms") throw new Exit(1, "error: ?? what are you talking about?\n");
+      } else if (word !== "terms") {
+        throw new Exit(1, "error: The log has a line that is not a step of a bisection\n");
+      }
     }
     return await this.autoNext();
   }
@@ -464,10 +474,11 @@ export class Bisect {
       const terms = this.terms;
       throw new Exit(
         1,
-        `error: You need to give me at least one ${terms.good} and ${terms.bad} revision.\nYou can use "git bisect ${terms.bad}" and "git bisect ${terms.good}" for that.\n`,
+        `error: Cannot choose a commit yet: mark one with 'git bisect ${terms.bad}' and one ` +
+          `with 'git bisect ${terms.good}'\n`,
       );
     }
-    if (command.length === 0) throw new Exit(1, "error: bisect run failed: no command provided.\n");
+    if (command.length === 0) throw new Exit(1, "error: Name the command that tests a commit\n");
     const line = command.map((word) => ` ${shellQuote(word)}`).join("");
     for (;;) {
       context.out(`running ${line}\n`);
@@ -477,23 +488,23 @@ export class Bisect {
         // Git exits with the negated code.
         throw new Exit(
           -code & 0xff,
-          `error: bisect run failed: exit code ${code} from '${line}' is < 0 or >= 128\n`,
+          `error: Stopping: '${line}' exited with ${code}, and only 0 to 127 are verdicts\n`,
         );
       }
       const terms = this.terms;
       const state = code === 125 ? "skip" : code === 0 ? terms.good : terms.bad;
       const result = await this.#recordRun(state);
       if (result === 2) {
-        throw new Exit(2, "error: bisect run cannot continue any more\n");
+        throw new Exit(2, "error: Stopping: only skipped commits remain\n");
       }
       if (result === FOUND) {
-        context.out("bisect found first bad commit");
+        context.out("The search has ended.\n");
         return 0;
       }
       if (result !== 0) {
         throw new Exit(
           1,
-          `error: bisect run failed: 'git bisect ${state}' exited with error code ${result}\n`,
+          `error: Stopping: marking the commit as ${state} failed with exit code ${result}\n`,
         );
       }
     }
@@ -517,19 +528,25 @@ export class Bisect {
 
 function checkTerm(term: ByteString, bad: ByteString, good: ByteString): void {
   if (!/^[A-Za-z0-9][A-Za-z0-9_-]*$/.test(term)) {
-    throw new Exit(1, `error: '${term}' is not a valid term\n`);
+    throw new Exit(
+      1,
+      `error: Cannot use '${term}' as a term: it must be allowed in the name of a ref\n`,
+    );
   }
   if (
     ["help", "start", "skip", "next", "reset", "visualize", "view", "replay", "log", "run", "terms"]
       .includes(term)
   ) {
-    throw new Exit(1, `error: can't use the builtin command '${term}' as a term\n`);
+    throw new Exit(1, `error: Cannot use '${term}' as a term: it is a subcommand\n`);
   }
   if (
     (term === bad && (term === "good" || term === "old")) ||
     (term === good && (term === "bad" || term === "new"))
   ) {
-    throw new Exit(1, `error: can't change the meaning of the term '${term}'\n`);
+    throw new Exit(
+      1,
+      `error: Cannot use '${term}' for this side: it already stands for the other\n`,
+    );
   }
 }
 

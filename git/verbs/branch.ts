@@ -41,8 +41,9 @@ function isMerged(
     if (inHead !== merged) {
       context.warn(
         merged
-          ? `deleting branch '${name}' that has been merged to\n         '${upstream}', but not yet merged to HEAD.`
-          : `not deleting branch '${name}' that is not yet merged to\n         '${upstream}', even though it is merged to HEAD.`,
+          ? `HEAD lacks commits of '${name}', but '${upstream}' has them, so the branch is ` +
+            "deleted"
+          : `Keeping '${name}': HEAD has its commits, but its upstream '${upstream}' lacks some`,
       );
     }
   }
@@ -65,12 +66,14 @@ export function deleteBranches(
       : `refs/heads/${name}`;
     const where = remote ? undefined : branchCheckedOut(context, full);
     if (where !== undefined) {
-      failed = context.error(`Cannot delete branch '${name}' checked out at '${where}'`);
+      failed = context.error(
+        `Cannot delete the branch '${name}': it is in use by the worktree '${where}'`,
+      );
       continue;
     }
     if (!repo.refs.exists(full)) {
       failed = context.error(
-        remote ? `remote-tracking branch '${name}' not found.` : `branch '${name}' not found.`,
+        remote ? `There is no remote-tracking branch '${name}'` : `There is no branch '${name}'`,
       );
       continue;
     }
@@ -78,12 +81,13 @@ export function deleteBranches(
     const id = repo.refs.id(full);
     if (!remote && id !== undefined && value?.kind === "id" && !force) {
       if (peelTo(repo.objects, id, "commit") === undefined) {
-        failed = context.error(`Couldn't look up commit object for '${full}'`);
+        failed = context.error(`'${full}' points to no commit`);
         continue;
       }
       if (!isMerged(context, name, id, head)) {
         failed = context.error(
-          `The branch '${name}' is not fully merged.\nIf you are sure you want to delete it, run 'git branch -D ${name}'.`,
+          `The branch '${name}' is not fully merged\n` +
+            `To delete it and lose its commits: git branch -D ${name}`,
         );
         continue;
       }
@@ -121,20 +125,20 @@ export function renameBranch(
   const current = repo.headBranch()?.replace(/^refs\/heads\//, "");
   const oldName = `refs/heads/${from}`, newName = `refs/heads/${to}`;
   const invalid = from.startsWith("-") || !isRefName(oldName);
-  if (invalid && !refs.exists(oldName)) die(`Invalid branch name: '${from}'`);
+  if (invalid && !refs.exists(oldName)) die(`'${from}' is not allowed as the name of a branch`);
   if ((copy || current !== from) && !refs.exists(oldName)) {
     die(
       copy && current === from
-        ? `No commit on branch '${from}' yet.`
-        : `No branch named '${from}'.`,
+        ? `The branch '${from}' needs a commit first`
+        : `There is no branch '${from}'`,
     );
   }
   if (to.startsWith("-") || !isRefName(newName)) die(`'${to}' is not a valid branch name`);
   if (from !== to && refs.id(newName) !== undefined) {
-    if (!force) die(`a branch named '${to}' already exists`);
+    if (!force) die(`The branch '${to}' already exists`);
     const where = branchCheckedOut(context, newName);
     if (where !== undefined) {
-      die(`cannot force update the branch '${to}' checked out at '${where}'`);
+      die(`Cannot move the branch '${to}': it is in use by the worktree '${where}'`);
     }
   }
   const trees = listWorktrees(repo);
@@ -142,11 +146,11 @@ export function renameBranch(
     if (tree.bare || tree.branch !== undefined) continue;
     for (const file of ["rebase-merge/head-name", "rebase-apply/head-name"]) {
       if (readTextIfAny(`${tree.gitDir}/${file}`)?.trim() === oldName) {
-        die(`Branch ${oldName} is being rebased at ${tree.path}`);
+        die(`A rebase of ${oldName} is in progress at ${tree.path}; finish it first`);
       }
     }
     if (readTextIfAny(`${tree.gitDir}/BISECT_START`)?.trim() === from) {
-      die(`Branch ${oldName} is being bisected at ${tree.path}`);
+      die(`A bisection of ${oldName} is in progress at ${tree.path}; finish it first`);
     }
   }
   const message = `Branch: ${copy ? "copied" : "renamed"} ${oldName} to ${newName}`;
@@ -157,15 +161,15 @@ export function renameBranch(
       if (!(error instanceof GitError)) throw error;
       throw new Exit(
         128,
-        `error: ${error.message}\nfatal: Branch ${copy ? "copy" : "rename"} failed\n`,
+        `error: ${error.message}\nfatal: Cannot ${copy ? "copy" : "rename"} the branch\n`,
       );
     }
   }
   if (invalid) {
     context.warn(
       copy
-        ? `Created a copy of a misnamed branch '${from}'`
-        : `Renamed a misnamed branch '${from}' away`,
+        ? `Copied the branch '${from}', whose name is not allowed`
+        : `Renamed the branch '${from}', whose name was not allowed`,
     );
   }
   if (!copy) {
@@ -201,7 +205,7 @@ export function deleteRef(context: Context, name: ByteString): boolean {
     return true;
   } catch (error) {
     if (!(error instanceof GitError)) throw error;
-    context.error(`could not delete reference ${name}: ${error.message}`);
+    context.error(`Cannot delete ${name}: ${error.message}`);
     return false;
   }
 }

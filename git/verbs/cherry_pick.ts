@@ -118,11 +118,14 @@ class Picker {
     if (last !== undefined) {
       const skip = this.stopped ? "--skip | " : "";
       this.fail(
-        `${last} is already in progress\nhint: try "git ${last} (--continue | ${skip}--abort | --quit)"`,
+        `An earlier ${last} is unfinished\n` +
+          `hint: End it first: git ${last} (--continue | ${skip}--abort | --quit)`,
       );
     }
     const head = context.repo.head();
-    if (head === undefined && this.action === "revert") this.fail("can't revert as initial commit");
+    if (head === undefined && this.action === "revert") {
+      this.fail("Cannot revert on a branch without commits");
+    }
     Deno.mkdirSync(nativePath(this.#directory), { recursive: true });
     this.#write("sequencer/head", `${head ?? context.repo.algorithm.zero}\n`);
     this.#saveOptions();
@@ -200,10 +203,12 @@ class Picker {
   #parents(id: ObjectId, parents: readonly ObjectId[]): ObjectId | undefined {
     const { mainline } = this.settings;
     if (parents.length > 1) {
-      if (mainline === 0) this.fail(`commit ${id} is a merge but no -m option was given.`);
-      return parents[mainline - 1] ?? this.fail(`commit ${id} does not have parent ${mainline}`);
+      if (mainline === 0) {
+        this.fail(`Commit ${id} is a merge; choose the parent to compare it with, as in -m 1`);
+      }
+      return parents[mainline - 1] ?? this.fail(`Commit ${id} has fewer than ${mainline} parents`);
     }
-    if (mainline > 1) this.fail(`commit ${id} does not have parent ${mainline}`);
+    if (mainline > 1) this.fail(`Commit ${id} has fewer than ${mainline} parents`);
     return parents[0];
   }
 
@@ -215,7 +220,7 @@ class Picker {
         ? `, reversing\nchanges made to ${this.#refer(parent!)}`
         : "";
       const title = settings.reference
-        ? "# *** SAY WHY WE ARE REVERTING ON THE TITLE LINE ***"
+        ? "# Replace this line by the reason for the revert"
         : `Revert "${firstLineOf(picked.message)}"`;
       return `${title}\n\nThis reverts commit ${this.#refer(id)}${merge}.\n`;
     }
@@ -245,7 +250,9 @@ class Picker {
   #refuseDirty(): never {
     throw new Exit(
       128,
-      `error: your local changes would be overwritten by ${this.action}.\nhint: commit your changes or stash them to proceed.\nfatal: ${this.action} failed\n`,
+      `error: Cannot ${this.action} over uncommitted changes\n` +
+        "hint: Make a commit or a stash of them first.\n" +
+        `fatal: ${this.action} failed\n`,
     );
   }
 
@@ -261,7 +268,7 @@ class Picker {
     const index = repo.readIndex();
     let current = headTree;
     if (settings.noCommit) {
-      if (index.unmerged) this.fail("your index file is unmerged.");
+      if (index.unmerged) this.fail("The index has conflicts; resolve them first");
       current = writeIndexTree(repo, index);
     } else if (this.#dirty(index, headTree)) this.#refuseDirty();
     const parent = this.#parents(id, picked.parents);
@@ -299,9 +306,8 @@ class Picker {
       this.#write("MERGE_MSG", message + conflictNote(context, result, settings.cleanup));
       if (!settings.noCommit || revert) this.#write(stateFile, `${id}\n`);
       context.err(
-        `error: could not ${revert ? "revert" : "apply"} ${context.abbrev(id)}... ${
-          firstLineOf(picked.message)
-        }\n${this.#advice()}`,
+        `error: Cannot ${revert ? "revert" : "apply"} ${context.abbrev(id)} ` +
+          `${firstLineOf(picked.message)}\n${this.#advice()}`,
       );
       rerere(context, settings.stagesResolutions);
       return 1;
@@ -333,9 +339,12 @@ class Picker {
       return `${own.split("\n").map((line) => `hint: ${line}`.trimEnd()).join("\n")}\n`;
     }
     if (this.settings.noCommit) {
-      return "hint: after resolving the conflicts, mark the corrected paths\nhint: with 'git add <paths>' or 'git rm <paths>'\n";
+      return "hint: Resolve each conflict, and then run 'git add' or 'git rm' on the file.\n";
     }
-    return `hint: After resolving the conflicts, mark them with\nhint: "git add/rm <pathspec>", then run\nhint: "git ${action} --continue".\nhint: You can instead skip this commit with "git ${action} --skip".\nhint: To abort and get back to the state before "git ${action}",\nhint: run "git ${action} --abort".\n`;
+    return "hint: Resolve each conflict, and then run 'git add' or 'git rm' on the file.\n" +
+      `hint: To go on:                 git ${action} --continue\n` +
+      `hint: To leave this commit out: git ${action} --skip\n` +
+      `hint: To undo all of it:        git ${action} --abort\n`;
   }
 
   #apply(index: GitIndex, current: ObjectId, result: MergeTreesResult): void {
@@ -348,7 +357,7 @@ class Picker {
       if (!(error instanceof SwitchError)) throw error;
       throw new Exit(
         128,
-        `${switchMessage(error, "merge").replace(/Aborting\n$/, "")}fatal: ${this.action} failed\n`,
+        `${switchMessage(error, "merge")}fatal: ${this.action} failed\n`,
       );
     }
     if (result.clean) writeIndexTree(context.repo, index, { dry: true });
@@ -432,7 +441,7 @@ class Picker {
   /** Commits what was resolved by hand. */
   #finishOne(): number {
     const { edit } = this.settings;
-    if (!this.stopped) this.fail("no cherry-pick or revert in progress");
+    if (!this.stopped) this.fail("Neither a cherry-pick nor a revert is unfinished");
     return makeCommit(
       this.context,
       edit === true || (edit === undefined && currentProcess().isTerminal("stdin"))
@@ -472,13 +481,13 @@ class Picker {
       out.push(
         id ??
           this.fail(
-            `invalid line ${
-              out.length + 1
-            }: ${line}\nerror: unusable instruction sheet: '${context.repo.paths.gitDir}/sequencer/todo'`,
+            `Line ${out.length + 1} is not a step: ${line}\n` +
+              `error: Correct '${context.repo.paths.gitDir}/sequencer/todo', or end the ` +
+              "operation with --quit",
           ),
       );
     }
-    if (out.length === 0) this.fail("no commits parsed.");
+    if (out.length === 0) this.fail("The list of commits to pick is empty");
     return out;
   }
 
@@ -486,14 +495,15 @@ class Picker {
     const { context, action } = this;
     const own = action === "revert" ? "REVERT_HEAD" : "CHERRY_PICK_HEAD";
     if (this.#state(own) === undefined) {
-      if (this.#lastAction() !== action) this.fail(`no ${action} in progress`);
+      if (this.#lastAction() !== action) this.fail(`There is no unfinished ${action}`);
       if (!this.#headUnmoved()) {
         this.fail(
-          `there is nothing to skip\nhint: have you committed already?\nhint: try "git ${action} --continue"`,
+          "No commit is waiting to be skipped\n" +
+            `hint: If you have committed it yourself, run: git ${action} --continue`,
         );
       }
     }
-    resetTo(context, "merge", context.repo.head() ?? this.fail("cannot resolve HEAD"));
+    resetTo(context, "merge", context.repo.head() ?? this.fail("HEAD points to no commit"));
     return this.inSequence ? this.continue() : 0;
   }
 
@@ -507,17 +517,18 @@ class Picker {
     const { context } = this;
     const saved = this.#state("sequencer/head")?.replace(/\n[^]*$/, "");
     if (saved === undefined) {
-      if (!this.stopped) this.fail("no cherry-pick or revert in progress");
-      if (context.repo.head() === undefined) this.fail("cannot abort from a branch yet to be born");
+      if (!this.stopped) this.fail("Neither a cherry-pick nor a revert is unfinished");
+      if (context.repo.head() === undefined) this.fail("Cannot go back: the branch had no commit");
       resetTo(context, "merge", context.repo.head());
       return 0;
     }
     if (saved === context.repo.algorithm.zero) {
-      this.fail("cannot abort from a branch yet to be born");
+      this.fail("Cannot go back: the branch had no commit");
     }
     if (!this.#headUnmoved()) {
       context.err(
-        "warning: You seem to have moved HEAD. Not rewinding, check your HEAD!\n",
+        "warning: Leaving HEAD where it is, because it has moved since the operation " +
+          "stopped\n",
       );
     } else {
       resetTo(context, "merge", saved);
@@ -544,11 +555,11 @@ export function commitsOf(
   const revs = parseRevs(context, names, { onlyRevisions: true });
   const { objects } = context.repo;
   if (revs.rest.length > 0) {
-    die(`unrecognized argument: ${revs.rest[0]}`, 129);
+    die(`Unknown argument ${revs.rest[0]}`, 129);
   }
   const commit = (id: ObjectId, name: ByteString): ObjectId =>
     peelTo(objects, id, "commit") ??
-      die(`${name}: can't cherry-pick a ${objects.describe(id)?.type ?? "missing object"}`);
+      die(`Expected a commit, but ${name} is a ${objects.describe(id)?.type ?? "missing object"}`);
   if (revs.exclude.length === 0 && revs.symmetric === undefined && !walks) {
     const ids = revs.include.map(({ id, name }) => commit(id, name));
     return { ids: [...new Set(ids)], single: ids.length === 1 };
@@ -587,7 +598,7 @@ export function startPick(
   const picker = new Picker(context, action, options);
   const { ids, single } = commitsOf(context, action, range);
   if (ids.length === 0) {
-    throw new Exit(128, `error: empty commit set passed\nfatal: ${action} failed\n`);
+    throw new Exit(128, `error: The arguments select no commit\nfatal: ${action} failed\n`);
   }
   return picker.start(ids, single);
 }

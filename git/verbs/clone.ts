@@ -97,7 +97,7 @@ export function cloneDirectory(url: ByteString, bare: boolean): ByteString {
   let name = text.slice(Math.max(text.lastIndexOf("/"), text.lastIndexOf(":")) + 1);
   name = name.replace(/\.git$/, "").replace(/\.bundle$/, "");
   if (name === "" || name === ".") {
-    die(`No directory name could be guessed.\nPlease specify a directory on the command line`);
+    die("Cannot derive a folder's name from this address; give one after it");
   }
   // deno-lint-ignore no-control-regex
   name = name.replace(/[\x00-\x20]+/g, " ").trim();
@@ -130,7 +130,7 @@ export async function copyRepository(
 ): Promise<{ origin: ByteString; populated: boolean }> {
   const bare = options.bare || options.mirror === true;
   if (bare && options.separateGitDir !== undefined) {
-    die("options '--bare' and '--separate-git-dir' cannot be used together");
+    die("Cannot combine --bare with --separate-git-dir");
   }
   const depthText = options.depth;
   const settings = (options.config ?? []).map((text): [ByteString, ByteString | undefined] => {
@@ -139,7 +139,7 @@ export async function copyRepository(
     try {
       return [canonicalKey(key), equals < 0 ? "true" : text.slice(equals + 1)];
     } catch {
-      die("unable to write parameters to config file");
+      die("Cannot store the settings of --config");
     }
   });
   for (const pathspec of options.submodules ?? []) settings.push(["submodule.active", pathspec]);
@@ -153,32 +153,34 @@ export async function copyRepository(
     // Kept as it was typed: `.` stays at its end.
     url = isAbsolute(name) ? name : `${encodeText(currentProcess().cwd())}/${name}`;
   } else if (rewriteUrl(outside, name) === undefined && !name.includes(":")) {
-    refuse("not_found", `repository '${name}' does not exist`);
+    refuse("not_found", `Cannot find a repository at '${name}'`);
   }
   if (depthText !== undefined && !(/^\d+$/.test(depthText) && Number(depthText) > 0)) {
-    die(`depth ${depthText} is not a positive number`);
+    die(`--depth must be a number above zero, not '${depthText}'`);
   }
   const directory = (into ?? cloneDirectory(name, bare)).replace(/(.)\/+$/, "$1");
   const existed = lstat(directory) !== undefined;
   if (existed && (!isDirectory(directory) || listDirectory(directory).length > 0)) {
     refuse(
       "exists",
-      `destination path '${directory}' already exists and is not an empty directory.`,
+      `Cannot clone into '${directory}': it already exists and is not empty`,
     );
   }
   const separate = options.separateGitDir;
   if (
     separate !== undefined && stat(separate) !== undefined && listDirectory(separate).length > 0
   ) {
-    die(`repository path '${separate}' already exists and is not an empty directory.`);
+    die(`Cannot put the repository at '${separate}': it already exists and is not empty`);
   }
   const workTreeEnv = bare ? undefined : options.workTree;
   if (workTreeEnv !== undefined && stat(workTreeEnv) !== undefined) {
-    die(`working tree '${workTreeEnv}' already exists.`);
+    die(`Cannot put the working tree at '${workTreeEnv}': it already exists`);
   }
 
   const origin = options.origin ?? outside.get("clone.defaultremotename") ?? "origin";
-  if (!isRefName(`refs/remotes/${origin}/test`)) die(`'${origin}' is not a valid remote name`);
+  if (!isRefName(`refs/remotes/${origin}/test`)) {
+    die(`'${origin}' is not allowed as the name of a remote`);
+  }
   const quiet = options.quiet === true;
   if (!quiet) {
     context.err(
@@ -197,7 +199,7 @@ export async function copyRepository(
     try {
       makeDirectories(target);
     } catch (error) {
-      die(`could not create work tree dir '${directory}': ${(error as Error).message}`);
+      die(`Cannot create the folder '${directory}': ${(error as Error).message}`);
     }
     const fetchUrl = rewriteUrl(outside, url) ?? url;
     populated = await cloneInto(context, {
@@ -330,7 +332,7 @@ function chooseRefs(
   if (single) {
     const chosen = wantedBranch === undefined ? headTarget : branchRef;
     if (chosen === undefined && wantedBranch !== undefined) {
-      context.warn(`Could not find remote branch ${wantedBranch} to clone.`);
+      context.warn(`The remote has no branch '${wantedBranch}'`);
     }
     if (wantedBranch === undefined && head?.id !== undefined) {
       wanted.push({ name: "HEAD", id: head.id, peer: undefined });
@@ -351,12 +353,12 @@ function chooseRefs(
   if (wantedBranch !== undefined) {
     ours = branchRef;
     if (ours === undefined) {
-      refuse("not_found", `Remote branch ${wantedBranch} not found in upstream ${origin}`);
+      refuse("not_found", `Cannot clone '${wantedBranch}': ${origin} has no such branch or tag`);
     }
   } else if (headTarget !== undefined) ours = headTarget;
   else if (head === undefined) {
     if (empty) {
-      context.warn("You appear to have cloned an empty repository.");
+      context.warn("The repository has no commits yet, so the clone is empty");
     }
     const told = refs.find((ref) => ref.name === "HEAD" && ref.id === undefined)?.symbolic;
     unborn = told?.startsWith("refs/heads/")
@@ -443,18 +445,23 @@ async function cloneInto(context: Context, clone: CloneRun): Promise<boolean> {
     };
     for (const [option, value] of Object.entries(ignored)) {
       if (value !== undefined) {
-        context.warn(`--${option} is ignored in local clones; use file:// instead.`);
+        context.warn(`--${option} has no effect when a folder is copied; give it as a file:// URL`);
       }
     }
     if (stat(`${clone.local}/shallow`) !== undefined) {
       if ((options.rejectShallow ?? outside.bool("clone.rejectshallow"))) {
-        die("source repository is shallow, reject to clone.");
+        die(
+          "Cannot clone: the source is shallow, and --reject-shallow or clone.rejectShallow is " +
+            "set",
+        );
       }
-      if (options.local) context.warn("source repository is shallow, ignoring --local");
+      if (options.local) {
+        context.warn("Fetching instead of copying files, because the source is shallow");
+      }
       isLocal = false;
     }
   }
-  if (options.local && !isLocal) context.warn("--local is ignored");
+  if (options.local && !isLocal) context.warn("--local has no effect on this kind of source");
   const deepenable = !isLocal;
   const depth = deepenable && options.depth !== undefined ? Number(options.depth) : undefined;
   const sinceText = deepenable ? options.shallowSince : undefined;
@@ -489,7 +496,10 @@ async function cloneInto(context: Context, clone: CloneRun): Promise<boolean> {
     const refs = await session.listRefs(prefixes);
     const algorithm = hashAlgorithm(session.objectFormat);
     if (algorithm === undefined) {
-      refuse("protocol", `unknown object format '${session.objectFormat}'`);
+      refuse(
+        "protocol",
+        `The hash algorithm must be sha1 or sha256, not '${session.objectFormat}'`,
+      );
     }
     const template = templateOf(context, options.template, outside);
     const { repository } = initRepository(clone.target, {
@@ -513,7 +523,7 @@ async function cloneInto(context: Context, clone: CloneRun): Promise<boolean> {
     if (noTags) put(`remote.${origin}.tagOpt`, "--no-tags");
     addReferences(context, repository, options.reference ?? [], options.referenceIfAble ?? []);
     if (options.sparse && !await succeeds(context, ["sparse-checkout", "set"])) {
-      throw new Exit(1, "error: failed to initialize sparse-checkout\n");
+      throw new Exit(1, "error: Cannot make the checkout sparse\n");
     }
     const repo = context.reopen();
 
@@ -555,10 +565,13 @@ async function cloneInto(context: Context, clone: CloneRun): Promise<boolean> {
         shallow !== undefined && !deepen &&
         (options.rejectShallow ?? outside.bool("clone.rejectshallow"))
       ) {
-        die("source repository is shallow, reject to clone.");
+        die(
+          "Cannot clone: the source is shallow, and --reject-shallow or clone.rejectShallow is " +
+            "set",
+        );
       }
       if (!isConnected(repo, wanted.map((one) => one.id), { promised: filter !== undefined })) {
-        refuse("protocol", "remote did not send all necessary objects");
+        refuse("protocol", "The remote's history is incomplete");
       }
     }
     await session.close();
@@ -640,16 +653,16 @@ function addReferences(
     for (const name of list) {
       const gitDir = findServedRepository(absolutePath(name));
       if (gitDir === undefined) {
-        const text = `reference repository '${name}' is not a local repository.`;
+        const text = `Cannot borrow objects from '${name}': there is no repository in that folder`;
         if (must) die(text);
-        context.err(`info: Could not add alternate for '${name}': ${text}\n`);
+        context.err(`info: Cloning without '${name}'. ${text}\n`);
         continue;
       }
       const common = commonOf(gitDir);
       if (stat(`${common}/shallow`) !== undefined) {
-        const text = `reference repository '${name}' is shallow`;
+        const text = `Cannot borrow objects from '${name}': it is shallow`;
         if (must) die(text);
-        context.err(`info: Could not add alternate for '${name}': ${text}\n`);
+        context.err(`info: Cloning without '${name}'. ${text}\n`);
         continue;
       }
       appendAlternate(repo, `${common}/objects`);
@@ -665,7 +678,9 @@ function copyObjects(from: ByteString, to: ByteString, link: boolean): void {
       if (entry.name.startsWith(".") && relative === "") continue;
       const at = `${source}/${entry.name}`, into = `${target}/${entry.name}`;
       const path = relative === "" ? entry.name : `${relative}/${entry.name}`;
-      if (entry.isSymlink) die(`symlink '${path}' exists, refusing to clone with --local`);
+      if (entry.isSymlink) {
+        die(`Cannot copy the repository: '${path}' is a symbolic link; pass --no-local`);
+      }
       if (entry.isDirectory) {
         visit(at, into, path);
         continue;
@@ -698,7 +713,7 @@ async function checkOut(context: Context, origin: ByteString, quiet: boolean): P
   const repo = context.reopen();
   const head = repo.head();
   if (head === undefined) {
-    context.warn("remote HEAD refers to nonexistent ref, unable to checkout");
+    context.warn("No files were checked out, because the remote's default branch does not exist");
     return 0;
   }
   if (repo.headBranch() === undefined && !quiet) adviseDetached(context, head);

@@ -69,10 +69,10 @@ export interface MakeCommitOptions {
   choose?: (() => unknown) | undefined;
 }
 
-const EMPTY_AMEND =
-  'You asked to amend the most recent commit, but doing so would make\nit empty. You can repeat your command with --allow-empty, or you can\nremove the commit entirely with "git reset HEAD^".\n';
-const EMPTY_PICK =
-  "The previous cherry-pick is now empty, possibly due to conflict resolution.\nIf you wish to commit it anyway, use:\n\n    git commit --allow-empty\n\n";
+const EMPTY_AMEND = "The amended commit would change nothing.\n" +
+  "To keep it all the same, pass --allow-empty. To drop it: git reset HEAD^\n";
+const EMPTY_PICK = "The previous cherry-pick is now empty, possibly due to conflict resolution.\n" +
+  "To keep it all the same: git commit --allow-empty\n";
 
 function refuseCombination(pairs: [boolean, string][]): void {
   const given = pairs.filter(([on]) => on).map(([, name]) => `'${name}'`);
@@ -80,17 +80,18 @@ function refuseCombination(pairs: [boolean, string][]): void {
   const last = given.pop();
   die(
     given.length === 1
-      ? `options ${given[0]} and ${last} cannot be used together`
-      : `options ${given.join(", ")}, and ${last} cannot be used together`,
+      ? `Cannot combine ${given[0]} with ${last}`
+      : `Cannot combine ${given.join(", ")} with ${last}`,
   );
 }
 
 /** How to go on after a pick that would change nothing. */
 function afterEmptyPick(context: Context, origin: CommitOrigin): ByteString {
-  if (origin === "rebase") return "Otherwise, please use 'git rebase --skip'\n";
+  if (origin === "rebase") return "To leave it out: git rebase --skip\n";
   return stat(`${context.repo.paths.gitDir}/sequencer`) === undefined
-    ? "Otherwise, please use 'git cherry-pick --skip'\n"
-    : "and then use:\n\n    git cherry-pick --continue\n\nto resume cherry-picking the remaining commits.\nIf you wish to skip this commit, use:\n\n    git cherry-pick --skip\n\n";
+    ? "To leave it out: git cherry-pick --skip\n"
+    : "To go on after that: git cherry-pick --continue\n" +
+      "To leave it out: git cherry-pick --skip\n";
 }
 
 /** The operation that the next commit concludes. */
@@ -108,7 +109,7 @@ export function originOf(context: Context): CommitOrigin {
 function commitNamed(context: Context, name: ByteString): ObjectId {
   const id = context.tryRevision(name);
   const commit = id === undefined ? undefined : peelTo(context.repo.objects, id, "commit");
-  return commit ?? die(`could not lookup commit ${name}`);
+  return commit ?? die(`Cannot find a commit named '${name}'`);
 }
 
 function fixupOf(
@@ -121,21 +122,23 @@ function fixupOf(
   const match = /^([A-Za-z]+):(.*)$/s.exec(text);
   if (match === null) return { prefix: "fixup", commit: text };
   const [, word, commit] = match as unknown as [string, string, string];
-  if (word !== "amend" && word !== "reword") die(`unknown option: --fixup=${word}:${commit}`);
+  if (word !== "amend" && word !== "reword") {
+    die(`--fixup takes 'amend:' or 'reword:' before the commit, not '${word}:'`);
+  }
   if (word === "reword") {
-    if (origin === "merge") die("You are in the middle of a merge -- cannot reword.");
-    if (origin === "cherry-pick") die("You are in the middle of a cherry-pick -- cannot reword.");
+    if (origin === "merge") die("Cannot reword: a merge is in progress");
+    if (origin === "cherry-pick") die("Cannot reword: a cherry-pick is in progress");
     if (paths.length > 0) {
-      die(`reword option of '--fixup' and path '${paths[0]}' cannot be used together`);
+      die(`Cannot combine --fixup=reword: with the path '${paths[0]}'`);
     }
     if (options.choose || options.all || options.include || options.only) {
       die(
-        "reword option of '--fixup' and '--patch/--interactive/--all/--include/--only' cannot be used together",
+        "Cannot combine --fixup=reword: with options that select changes",
       );
     }
   }
   if (options.message?.length) {
-    die(`options '-m' and '--fixup:${word}' cannot be used together`);
+    die(`Cannot combine -m with --fixup:${word}`);
   }
   return { prefix: "amend", commit };
 }
@@ -151,14 +154,14 @@ function readRequest(
   const amend = options.amend === true;
   const messages = (options.message ?? []).length > 0;
   if (options.author !== undefined && options.resetAuthor) {
-    die("options '--reset-author' and '--author' cannot be used together");
+    die("Cannot combine --reset-author with --author");
   }
-  if (amend && head === undefined) die("You have nothing to amend.");
+  if (amend && head === undefined) die("Cannot amend: the branch has no commit");
   if (amend && origin !== "commit") {
-    die(`You are in the middle of a ${origin} -- cannot amend.`);
+    die(`Cannot amend: a ${origin} is in progress`);
   }
   if (options.fixup !== undefined && options.squash !== undefined) {
-    die("options '--squash' and '--fixup' cannot be used together");
+    die("Cannot combine --squash with --fixup");
   }
   const reuseText = options.reuseMessage, reedit = options.reeditMessage;
   const file = options.file;
@@ -180,7 +183,7 @@ function readRequest(
   if (
     reuse === undefined && origin !== "cherry-pick" && origin !== "rebase" &&
     options.resetAuthor
-  ) die("--reset-author can be used only with -C, -c or --amend.");
+  ) die("--reset-author works only with --amend, -c or -C");
   let authorFrom: ObjectId | undefined;
   if (!options.resetAuthor) {
     if (reuse !== undefined) authorFrom = commitNamed(context, reuse);
@@ -199,7 +202,7 @@ function readRequest(
   if (edit !== undefined) useEditor = edit !== false;
   const word = options.cleanup ?? config.get("commit.cleanup") ?? "default";
   if (!/^(default|verbatim|whitespace|strip|scissors)$/.test(word)) {
-    die(`Invalid cleanup mode ${word}`);
+    die(`The cleanup mode must be strip, whitespace, verbatim, scissors or default, not '${word}'`);
   }
   const cleanup = word === "default"
     ? useEditor ? "strip" : "whitespace"
@@ -269,14 +272,14 @@ function commit(context: Context, request: CommitRequest, paths: ByteString[]): 
   const { origin, amend, head } = request;
   const settings = statusSettings(context, options.report ?? {}, false);
   if (options.all && paths.length > 0) {
-    die(`paths '${paths[0]} ...' with -a does not make sense`);
+    die(`Cannot combine -a with paths such as '${paths[0]}'`);
   }
 
   if (
     paths.length === 0 &&
     (options.include ||
       (request.only && !request.allowEmpty && (!amend || request.fixup?.prefix === "fixup")))
-  ) die("No paths with --include/--only does not make sense.");
+  ) die("--include and --only need paths");
   const partial = !options.include && (paths.length > 0 || request.only);
   if (partial) refusePartial(origin);
   const choice = {
@@ -357,7 +360,7 @@ function commit(context: Context, request: CommitRequest, paths: ByteString[]): 
       context.edit(file, prepared.environment());
     } catch (error) {
       if (!(error instanceof Exit)) throw error;
-      throw new Exit(1, `${error.text}Please supply the message using either -m or -F option.\n`);
+      throw new Exit(1, `${error.text}To commit without an editor, pass -m MESSAGE or -F FILE.\n`);
     }
   }
   if (!options.noVerify && runHook("commit-msg", [shownFile]) !== 0) return 1;
@@ -403,7 +406,7 @@ function finalMessage(
   comment: string,
 ): ByteString {
   const { options, cleanup } = request;
-  let message = readTextIfAny(file) ?? die(`could not read commit message: ${file}`);
+  let message = readTextIfAny(file) ?? die(`Cannot read the message from ${file}`);
   if (request.verbose > 0 || cleanup === "scissors") {
     message = cleanupMessage(message, "cut", comment);
   }
@@ -413,18 +416,18 @@ function finalMessage(
     throw new Exit(1, "Aborting commit due to empty commit message.\n");
   }
   if (!lenient && templateUntouched(request, message, comment)) {
-    throw new Exit(1, "Aborting commit; you did not edit the message.\n");
+    throw new Exit(1, "Nothing was committed, because the message is still the template.\n");
   }
   if (request.fixup !== undefined && message.startsWith("amend! ") && !lenient) {
     const end = message.indexOf("\n\n");
     if (end < 0 || messageIsEmpty(message.slice(end), cleanup === "verbatim")) {
-      throw new Exit(1, "Aborting commit due to empty commit message body.\n");
+      throw new Exit(1, "Nothing was committed, because the message has only a subject.\n");
     }
   }
   if (message.includes("\0")) {
     throw new Exit(
       128,
-      "error: a NUL byte in commit log message not allowed.\nfatal: failed to write commit object\n",
+      "error: The message may not contain a NUL\nfatal: Nothing was committed\n",
     );
   }
   return message;
@@ -475,9 +478,12 @@ function authorOf(context: Context, request: CommitRequest): ByteString {
   let name: ByteString | undefined, email: ByteString | undefined, date: ByteString | undefined;
   if (authorFrom !== undefined) {
     const line = readCommit(repo.objects, authorFrom).author;
-    if (line === "") die(`commit '${request.reuse ?? "CHERRY_PICK_HEAD"}' lacks author header`);
+    if (line === "") die(`Commit '${request.reuse ?? "CHERRY_PICK_HEAD"}' has no author to reuse`);
     if (!/^[^<>\n]*<[^<>\n]*> \d+ [+-]\d+$/.test(line)) {
-      die(`commit '${request.reuse ?? "CHERRY_PICK_HEAD"}' has malformed author line`);
+      die(
+        `Cannot reuse the author of '${request.reuse ?? "CHERRY_PICK_HEAD"}': the line is ` +
+          "malformed",
+      );
     }
     const from = parseSignature(line);
     [name, email, date] = [from.name, from.email, `@${from.time} ${from.zone}`];
@@ -487,7 +493,7 @@ function authorOf(context: Context, request: CommitRequest): ByteString {
     const match = /^(.*?)[ \t]*<([^>]*)>[ \t]*$/.exec(
       forced.includes(">") ? forced : authorLike(context, forced, head),
     );
-    if (match === null) die("malformed --author parameter");
+    if (match === null) die("--author takes 'Name <address>'");
     [name, email] = [match[1]!, match[2]!];
   }
   const dateText = options.date;
@@ -503,13 +509,13 @@ function authorLike(context: Context, text: ByteString, head: ObjectId | undefin
     const who = readCommit(context.repo.objects, id).author.replace(/ \d+ [+-]\d+$/, "");
     if (who.toLowerCase().includes(wanted)) return who;
   }
-  die(`--author '${text}' is not 'Name <email>' and matches no existing author`);
+  die(`No earlier author matches '${text}'; give --author as 'Name <address>'`);
 }
 
 function dateOrDie(text: ByteString): ByteString {
   const parsed = parseDate(text);
   if (parsed === undefined) {
-    if (!isApproximateDate(text)) die(`invalid date format: ${text}`);
+    if (!isApproximateDate(text)) die(`Cannot read '${text}' as a date`);
     return `@${approximateDate(text)} ${localZone(approximateDate(text))}`;
   }
   return `@${parsed.time} ${parsed.zone}`;

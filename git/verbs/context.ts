@@ -28,7 +28,12 @@ import { currentProcess } from "../_process.ts";
 import { isExecutable, runChild, shellPath, type Variables } from "../_program.ts";
 import { Config, expandHome, writeSettings } from "../config.ts";
 import { GitError, type GitErrorCode, type GitErrorReason } from "../errors.ts";
-import { type Environment, identity, type IdentityOptions } from "../ident.ts";
+import {
+  type Environment,
+  identity,
+  type IdentityOptions,
+  UnknownIdentityError,
+} from "../ident.ts";
 import { LockFile } from "../lock_file.ts";
 import { commitLinks } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
@@ -230,7 +235,7 @@ export class Context {
   readArgument(name: ByteString): ByteString {
     if (name === "-") return toByteString(this.readStdin());
     return readTextIfAny(this.fileArgument(name)) ??
-      die(`could not open '${name}' for reading: No such file or directory`);
+      die(`Cannot read '${name}': the file is missing`);
   }
 
   /** Prints `hint:` lines unless `advice.<key>` is off. */
@@ -264,7 +269,7 @@ export class Context {
   get repo(): Repository {
     const repository = this.findRepository();
     if (repository === undefined) {
-      die("not a git repository (or any of the parent directories): .git");
+      die("not a git repository, here or in any folder above; 'git init' creates one");
     }
     return repository;
   }
@@ -310,7 +315,7 @@ export class Context {
       const isBare = bare === true;
       if (isBare && configured !== undefined && workTreeText === undefined) {
         // Git warns only; the worktree setting loses.
-        this.warn("core.bare and core.worktree do not make sense");
+        this.warn("Ignoring core.worktree, because core.bare is set");
       }
       if (workTreeText !== undefined) workTree = realPath(absolutePath(workTreeText));
       else if (configured !== undefined && !isBare) {
@@ -356,7 +361,7 @@ export class Context {
     this.#repository!.refs.options.hook = (state, lines) => {
       const code = this.runHook("reference-transaction", [state], { input: lines });
       if (code !== 0 && state === "prepared") {
-        throw new GitError("refused", "ref updates aborted by hook");
+        throw new GitError("refused", "The hook reference-transaction refused the change");
       }
     };
   }
@@ -391,7 +396,7 @@ export class Context {
   /** Fails unless there is a worktree. */
   needWorkTree(): ByteString {
     const { workTree } = this.repo.paths;
-    if (workTree === undefined) die("this operation must be run in a work tree");
+    if (workTree === undefined) die("This needs a working tree, and there is none here");
     const here = currentDirectory();
     if (here !== workTree) {
       // Started inside the Git directory or outside the worktree.
@@ -401,7 +406,7 @@ export class Context {
           (here === inside || here.startsWith(`${inside}/`)) &&
           this.env.get("GIT_WORK_TREE") === undefined
         ) {
-          die("this operation must be run in a work tree");
+          die("This needs a working tree, and there is none here");
         }
         currentProcess().chdir(nativePath(workTree));
       }
@@ -423,8 +428,8 @@ export class Context {
     const id = this.tryRevision(name, options);
     if (id === undefined) {
       die(
-        `ambiguous argument '${name}': unknown revision or path not in the working tree.\n` +
-          "Use '--' to separate paths from revisions, like this:\n'git <command> [<revision>...] -- [<file>...]'",
+        `'${name}' is an unknown revision, and no file has that name\n` +
+          "If it is a path, put '--' before it.",
       );
     }
     return id;
@@ -453,9 +458,8 @@ export class Context {
       const type = this.repo.objects.describe(id)?.type ?? "bad";
       return { id, type };
     }).sort((a, b) => order.indexOf(a.type) - order.indexOf(b.type) || (a.id < b.id ? -1 : 1));
-    return `hint: The candidates are:\n${
-      lines.map(({ id, type }) => `hint:   ${this.abbrev(id)} ${type}\n`).join("")
-    }`;
+    return "hint: It could be any of these:\n" +
+      `${lines.map(({ id, type }) => `hint:   ${this.abbrev(id)} ${type}\n`).join("")}`;
   }
 
   /** A short unique form of an id. */
@@ -474,10 +478,7 @@ export class Context {
     try {
       return identity(role, this.config, this.env, options);
     } catch (error) {
-      if (error instanceof GitError && error.message.startsWith("\n***")) {
-        const label = role === "author" ? "Author" : "Committer";
-        throw new Exit(128, `${label} identity unknown\n${error.message}\n`);
-      }
+      if (error instanceof UnknownIdentityError) die(error.message);
       throw error;
     }
   }
@@ -495,16 +496,15 @@ export class Context {
         const real = realPath(clean);
         if (real === top) return "";
         if (!real.startsWith(`${top}/`)) {
-          die(`${argument}: '${argument}' is outside repository at '${top}'`);
+          die(`The path '${argument}' is outside the working tree '${top}'`);
         }
         path = real.slice(top.length + 1);
       }
     } else path = normalisePath(this.prefix + argument);
     if (path === ".." || path.startsWith("../")) {
       die(
-        `${argument}: '${argument}' is outside repository at '${
-          workTree ?? this.repo.paths.gitDir
-        }'`,
+        `The path '${argument}' is outside the working tree ` +
+          `'${workTree ?? this.repo.paths.gitDir}'`,
       );
     }
     return path;
@@ -527,10 +527,10 @@ export class Context {
     if (this.config.bool("advice.ignoredhook", true)) {
       const { workTree } = this.repo.paths;
       this.err(
-        `hint: The '${
-          path.startsWith(`${workTree}/`) ? path.slice(workTree!.length + 1) : path
-        }' hook was ignored because it's not set as executable.\n` +
-          "hint: You can disable this warning with `git config advice.ignoredHook false`.\n",
+        "hint: Skipping the hook " +
+          `'${path.startsWith(`${workTree}/`) ? path.slice(workTree!.length + 1) : path}'; ` +
+          "make it executable to run it.\n" +
+          "hint: Set advice.ignoredHook to false to hide this hint.\n",
       );
     }
     return undefined;
@@ -618,7 +618,7 @@ export class Context {
       Deno.removeSignalListener("SIGINT", ignore);
     }
     if (code !== 0) {
-      throw new Exit(1, `error: There was a problem with the editor '${editor}'.\n`);
+      throw new Exit(1, `error: The editor '${editor}' failed\n`);
     }
   }
 
@@ -630,7 +630,10 @@ export class Context {
       (dumb ? undefined : this.env.get("VISUAL")) ??
       this.env.get("EDITOR");
     if (editor === undefined && dumb) {
-      throw new Exit(1, "error: terminal is dumb, but EDITOR unset\n");
+      throw new Exit(
+        1,
+        "error: There is no editor for this terminal; set GIT_EDITOR or core.editor\n",
+      );
     }
     return editor ?? (exists("/usr/bin/editor") ? "editor" : "vi");
   }
@@ -650,7 +653,7 @@ export function currentDirectory(): ByteString {
   try {
     return encodeText(currentProcess().cwd());
   } catch {
-    die("Unable to read current working directory: No such file or directory");
+    die("The current folder no longer exists");
   }
 }
 

@@ -106,10 +106,10 @@ async function negotiateOnly(
   options: FetchOptions,
 ): Promise<number> {
   const tips = negotiationTips(context, options);
-  if (tips === undefined) die("--negotiate-only needs one or more --negotiation-tip=*");
+  if (tips === undefined) die("--negotiate-only works only with --negotiation-tip");
   const remote = readRemote(context.repo, name ?? defaultRemoteName(context.repo));
   const url = remote.urls[0];
-  if (url === undefined) die("no remote repository given");
+  if (url === undefined) die("There is no default remote; name one, or give a URL");
   const transport = connect(context, url, {
     program: options.uploadPack ?? remote.uploadPack,
     open: options.open,
@@ -136,32 +136,32 @@ async function fetchWith(
 ): Promise<number> {
   const { repo } = context;
   if (options.deepen !== undefined) {
-    if (Number(options.deepen) < 0) die("negative depth in --deepen is not supported");
+    if (Number(options.deepen) < 0) die("--deepen must be zero or more");
     if (options.depth !== undefined) {
-      die("options '--deepen' and '--depth' cannot be used together");
+      die("Cannot combine --deepen with --depth");
     }
   }
   if (options.unshallow) {
     if (options.depth !== undefined) {
-      die("options '--depth' and '--unshallow' cannot be used together");
+      die("Cannot combine --depth with --unshallow");
     }
     if (stat(`${repo.paths.commonDir}/shallow`) === undefined) {
-      die("--unshallow on a complete repository does not make sense");
+      die("Cannot use --unshallow: the history is already complete");
     }
   }
   const depth = options.depth;
   if (depth !== undefined && !(/^\d+$/.test(depth) && Number(depth) > 0)) {
-    die(`depth ${depth} is not a positive number`);
+    die(`--depth must be a number above zero, not '${depth}'`);
   }
   const output = context.config.get("fetch.output");
   if (output !== undefined && !/^(?:full|compact)$/i.test(output)) {
-    die(`invalid value for 'fetch.output': '${output}'`);
+    die(`fetch.output must be full or compact, not '${output}'`);
   }
   const action = context.env.get("GIT_REFLOG_ACTION") ??
     options.action ?? "fetch";
   if (options.all) {
-    if (rest.length === 1) die("fetch --all does not take a repository argument");
-    if (rest.length > 1) die("fetch --all does not make sense with refspecs");
+    if (rest.length === 1) die("Cannot combine --all with a remote");
+    if (rest.length > 1) die("Cannot combine --all with refspecs");
     const names = remoteNames(repo).filter((name) => !readRemote(repo, name).skipDefault);
     if (names.length === 1) {
       return await fetchOne(context, options, names[0]!, [], action, options.append === true);
@@ -180,7 +180,7 @@ async function fetchWith(
     const names = rest.flatMap((name) => {
       const group = remoteGroup(context, name);
       if (group !== undefined) return group;
-      if (!isKnownRemote(context, name)) die(`no such remote or remote group: ${name}`);
+      if (!isKnownRemote(context, name)) die(`There is no remote or group '${name}'`);
       return [name];
     });
     return await fetchSeveral(context, options, names, action);
@@ -189,7 +189,7 @@ async function fetchWith(
   const group = remoteGroup(context, name);
   if (group !== undefined && !isKnownRemote(context, name)) {
     if (group.length > 1 || rest.length === 0) {
-      if (rest.length > 0) die("fetching a group and specifying refspecs does not make sense");
+      if (rest.length > 0) die("Cannot combine a group of remotes with refspecs");
       return await fetchSeveral(context, options, group, action);
     }
   }
@@ -207,7 +207,7 @@ async function fetchOne(
 ): Promise<number> {
   if (name === "") {
     die(
-      "no remote repository specified.  Please, specify either a URL or a\nremote name from which new revisions should be fetched.",
+      "There is no default remote; name one, or give a URL",
     );
   }
   const remote = readRemote(context.repo, name);
@@ -247,13 +247,13 @@ async function fetchSeveral(
     try {
       const one = await fetchOne(context, options, name, [], actionFor(name), true);
       if (one !== 0) {
-        context.err(`error: could not fetch ${name}\n`);
+        context.err(`error: Cannot fetch from ${name}\n`);
         code = 1;
       }
     } catch (error) {
       const text = error instanceof Exit ? error.text : `fatal: ${(error as Error).message}\n`;
       if (!(error instanceof Exit) && !(error instanceof GitError)) throw error;
-      context.err(`${text}error: could not fetch ${name}\n`);
+      context.err(`${text}error: Cannot fetch from ${name}\n`);
       code = 1;
     }
   }

@@ -44,7 +44,7 @@ export function templateOf(
   if (!template) return template;
   const path = absolutePath(context.fileArgument(expandHome(template, context.env.get("HOME"))));
   if (isDirectory(path)) return path;
-  context.warn(`templates not found in ${template}`);
+  context.warn(`There is no folder of templates at ${template}`);
   return "";
 }
 
@@ -62,12 +62,12 @@ export function init(
 ): number {
   const refFormat = options.refFormat ?? "files";
   if (refFormat !== "files" && refFormat !== "reftable") {
-    die(`unknown ref storage format '${refFormat}'`);
+    die(`The format of refs must be files or reftable, not '${refFormat}'`);
   }
   if (typeof options.shared === "string") sharedValue(options.shared);
   const bareRequested = options.bare || context.global.bare === true;
   if (options.separateGitDir !== undefined && bareRequested) {
-    die("options '--separate-git-dir' and '--bare' cannot be used together");
+    die("Cannot combine --separate-git-dir with --bare");
   }
 
   let target = currentDirectory();
@@ -76,7 +76,7 @@ export function init(
     try {
       makeDirectories(target);
     } catch {
-      die(`cannot mkdir ${directory}`);
+      die(`Cannot create the folder ${directory}`);
     }
     currentProcess().chdir(nativePath(target));
     target = currentDirectory();
@@ -84,7 +84,7 @@ export function init(
   const defaultBranch = defaultBranchOf(context, initConfig(context));
   if (defaultBranch !== undefined && options.initialBranch === undefined) {
     if (!isRefName(`refs/heads/${defaultBranch}`)) {
-      die(`invalid branch name: init.defaultBranch = ${defaultBranch}`);
+      die(`init.defaultBranch is '${defaultBranch}', which is not allowed as the name of a branch`);
     }
   }
   const gitDirEnv = context.global.bare === true && directory === undefined
@@ -93,19 +93,21 @@ export function init(
   const workTreeEnv = context.env.get("GIT_WORK_TREE");
   if (workTreeEnv !== undefined && gitDirEnv === undefined) {
     die(
-      `GIT_WORK_TREE (or --work-tree=<directory>) not allowed without specifying GIT_DIR (or --git-dir=<directory>)`,
+      "A separate working tree needs a repository too; set GIT_DIR, or pass --git-dir",
     );
   }
   if (workTreeEnv !== undefined && bareRequested) {
     die(
-      `GIT_WORK_TREE (or --work-tree=<directory>) not allowed without specifying GIT_DIR (or --git-dir=<directory>)`,
+      "A separate working tree needs a repository too; set GIT_DIR, or pass --git-dir",
     );
   }
   const formatText = options.objectFormat ?? context.env.get("GIT_DEFAULT_HASH");
   let algorithm;
   if (formatText !== undefined && formatText !== "") {
     algorithm = hashAlgorithm(formatText);
-    if (algorithm === undefined) die(`unknown hash algorithm '${formatText}'`);
+    if (algorithm === undefined) {
+      die(`The hash algorithm must be sha1 or sha256, not '${formatText}'`);
+    }
     if (options.objectFormat === undefined && algorithm === SHA1) algorithm = undefined;
   }
   if (options.separateGitDir !== undefined && gitDirEnv === undefined) {
@@ -113,7 +115,7 @@ export function init(
     if (common !== undefined) {
       // The whole repository moves, not the part that belongs to this worktree.
       if (!common.endsWith("/.git")) {
-        die("--separate-git-dir incompatible with bare repository");
+        die("A bare repository cannot have --separate-git-dir");
       }
       target = common.slice(0, -5);
     }
@@ -129,13 +131,15 @@ export function init(
     gitDir = absolutePath(gitDirEnv);
   }
   if (bare && options.separateGitDir !== undefined) {
-    die("--separate-git-dir incompatible with bare repository");
+    die("A bare repository cannot have --separate-git-dir");
   }
   const template = templateOf(context, options.template, initConfig(context));
   const existing = gitDir ?? (bare ? target : `${target}/.git`);
   const knownHead = stat(`${existing}/HEAD`) !== undefined;
   if (knownHead && options.initialBranch !== undefined) {
-    context.warn(`re-init: ignored --initial-branch=${options.initialBranch}`);
+    context.warn(
+      `--initial-branch=${options.initialBranch} has no effect, because the repository exists`,
+    );
   }
   if (
     !knownHead && options.initialBranch === undefined &&
@@ -145,13 +149,9 @@ export function init(
     const hint = (text: ByteString): void =>
       context.err(colored ? text.replace(/^.+$/gm, "\x1b[33m$&\x1b[m") : text);
     hint(
-      "hint: Using 'master' as the name for the initial branch. This default branch name\n" +
-        "hint: is subject to change. To configure the initial branch name to use in all\n" +
-        "hint: of your new repositories, which will suppress this warning, call:\nhint: \n" +
-        "hint: \tgit config --global init.defaultBranch <name>\nhint: \n" +
-        "hint: Names commonly chosen instead of 'master' are 'main', 'trunk' and\n" +
-        "hint: 'development'. The just-created branch can be renamed via this command:\nhint: \n" +
-        "hint: \tgit branch -m <name>\n",
+      "hint: The first branch is named 'master'. To rename it: git branch -m NAME\n" +
+        "hint: To choose the name for all new repositories, and hide this hint:\n" +
+        "hint: git config --global init.defaultBranch NAME\n",
     );
   }
   const shared = options.shared ?? initConfig(context).get("core.sharedrepository");

@@ -72,7 +72,7 @@ function firstStrategy(names: readonly ByteString[]): ByteString | undefined {
   const available = STRATEGIES.toSorted().join(" ");
   throw new Exit(
     1,
-    `Could not find merge strategy '${unknown}'.\nAvailable strategies are: ${available}.\n`,
+    `There is no merge strategy '${unknown}'; choose among ${available}\n`,
   );
 }
 
@@ -129,14 +129,14 @@ function unknownName(context: Context, name: ByteString): Exit {
     : `\nDid you mean ${similar.length === 1 ? "this" : "one of these"}?\n${
       similar.map((one) => `\t${one}\n`).join("")
     }`;
-  return new Exit(1, `merge: ${name} - not something we can merge\n${hint}`);
+  return new Exit(1, `Cannot merge '${name}': there is no such commit\n${hint}`);
 }
 
 /** `--abort`, `--quit` and `--continue`. */
 export function endMerge(context: Context, action: "abort" | "quit" | "continue"): number {
   if (action !== "quit" && !exists(context.gitPath("MERGE_HEAD"))) {
     die(
-      `There is no merge ${action === "abort" ? "to abort" : "in progress"} (MERGE_HEAD missing).`,
+      "No merge is in progress",
     );
   }
   if (action === "continue") return makeCommit(context);
@@ -174,12 +174,14 @@ function namedHeads(
   ) {
     const { valid, result, signer } = verifyObject(context, id);
     const commit = `Commit ${context.abbrev(id)}`;
-    if (result === "N") die(`${commit} does not have a GPG signature.`);
-    if (result === "B") die(`${commit} has a bad GPG signature allegedly by ${signer}.`);
-    if (!valid || (result === "U" && !context.config.has("gpg.mintrustlevel"))) {
-      die(`${commit} has an untrusted GPG signature, allegedly by ${signer}.`);
+    if (result === "N") die(`${commit} is not signed`);
+    if (result === "B") {
+      die(`${commit} claims to be signed by ${signer}, but the signature is wrong`);
     }
-    if (!options.quiet) context.out(`${commit} has a good GPG signature by ${signer}\n`);
+    if (!valid || (result === "U" && !context.config.has("gpg.mintrustlevel"))) {
+      die(`${commit} is signed by ${signer}, with a key that you do not trust`);
+    }
+    if (!options.quiet) context.out(`${commit} is validly signed by ${signer}\n`);
   }
   return heads;
 }
@@ -194,15 +196,15 @@ function readRequest(
   const { mode, given } = fastForward(context, options);
   if (options.squash && (mode === "no" || options.commit)) {
     die(
-      `options '--squash' and '${mode === "no" ? "--no-ff" : "--commit"}.' cannot be used together`,
+      `Cannot combine --squash with ${mode === "no" ? "--no-ff" : "--commit"}.`,
     );
   }
   if (revisions.length === 0 && !config.bool("merge.defaulttoupstream", true)) {
-    die("No commit specified and merge.defaultToUpstream not set.");
+    die("Name what to merge, or turn on merge.defaultToUpstream");
   }
   if (context.repo.head() === undefined) {
-    if (options.squash) die("Squash commit into empty head not supported yet");
-    if (mode === "no") die("Non-fast-forward commit does not make sense into an empty head");
+    if (options.squash) die("Cannot use --squash on a branch without commits");
+    if (mode === "no") die("Cannot use --no-ff on a branch without commits");
   }
   const names = revisions.length > 0 ? revisions : ["@{upstream}"];
   const heads = independentHeads(context, namedHeads(context, options, names));
@@ -233,7 +235,7 @@ function readRequest(
     overwriteIgnored: options.overwriteIgnore !== false,
     stagesResolutions: options.rerereAutoupdate,
     quiet: options.quiet === true,
-    note: hasMessage ? " (no commit created; -m option ignored)" : "",
+    note: hasMessage ? " (so the message of -m is not used)" : "",
     noVerify: options.noVerify === true,
     edit: options.edit ??
       (!hasMessage && context.env.get("GIT_MERGE_AUTOEDIT") !== "no" && isTerminal("stdin") &&
@@ -248,7 +250,7 @@ function readRequest(
 function mergeIntoUnborn(context: Context, { heads }: MergeRequest): number {
   const { repo } = context;
 
-  if (heads.length !== 1) die("Can merge only exactly one commit into empty head");
+  if (heads.length !== 1) die("A branch without commits can take only one other branch");
   try {
     repo.updateIndex((index) => switchTree(repo, index, undefined, context.treeOf(heads[0]!.id)));
   } catch (error) {
@@ -291,13 +293,15 @@ export function mergeRevisions(
   if (head === undefined) return mergeIntoUnborn(context, request);
   const { kind } = mergeInto(context, head, request);
   if (kind === "conflicts") {
-    context.out("Automatic merge failed; fix conflicts and then commit the result.\n");
+    context.out(
+      "Automatic merge failed; resolve the conflicts, stage the files, and run 'git commit'.\n",
+    );
   }
   if (kind === "stopped") {
-    context.err("Automatic merge went well; stopped before committing as requested\n");
+    context.err("The merge is staged, and waits for 'git commit'.\n");
   }
   if (exists(context.gitPath("MERGE_AUTOSTASH"))) {
-    context.out("When finished, apply stashed changes with `git stash pop`\n");
+    context.out("Your uncommitted changes are in the stash; 'git stash pop' brings them back.\n");
   }
   return kind === "conflicts" ? 1 : 0;
 }

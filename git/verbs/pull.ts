@@ -35,45 +35,44 @@ function noCandidates(
     ? undefined
     : repo.config.entry(`branch.${branch}.remote`)?.value;
   const merges = branch === undefined ? [] : repo.config.all(`branch.${branch}.merge`);
-  const ask = rebasing
-    ? "Please specify which branch you want to rebase against."
-    : "Please specify which branch you want to merge with.";
+  const ask = rebasing ? "Name the branch to rebase onto:" : "Name the branch to merge:";
   if (refspecs.length > 0) {
     throw new Exit(
       1,
       `${
         rebasing
-          ? "There is no candidate for rebasing against among the refs that you just fetched."
-          : "There are no candidates for merging among the refs that you just fetched."
-      }\nGenerally this means that you provided a wildcard refspec which had no\nmatches on the remote end.\n`,
+          ? "The fetch brought nothing to rebase onto."
+          : "The fetch brought nothing to merge."
+      }\n` +
+        "Check that the refspec matches a ref of the remote.\n",
     );
   }
   if (name !== undefined && branch !== undefined && name !== remote) {
     throw new Exit(
       1,
-      `You asked to pull from the remote '${name}', but did not specify\na branch. Because this is not the default configured remote\nfor your current branch, you must specify a branch on the command line.\n`,
+      `This branch has no upstream on '${name}'. Name a branch: git pull ${name} BRANCH\n`,
     );
   }
   if (branch === undefined) {
     throw new Exit(
       1,
-      `You are not currently on a branch.\n${ask}\nSee git-pull(1) for details.\n\n    git pull <remote> <branch>\n\n`,
+      `HEAD is detached, so there is no upstream.\n${ask} git pull REMOTE BRANCH\n`,
     );
   }
   if (merges.length === 0) {
     const names = remoteNames(repo);
     throw new Exit(
       1,
-      `There is no tracking information for the current branch.\n${ask}\nSee git-pull(1) for details.\n\n    git pull <remote> <branch>\n\nIf you wish to set tracking information for this branch you can do so with:\n\n    git branch --set-upstream-to=${
-        names.length === 1 ? names[0] : "<remote>"
-      }/<branch> ${branch}\n\n`,
+      `The branch '${branch}' has no upstream.\n` +
+        `${ask} git pull REMOTE BRANCH\n` +
+        "To record an upstream: git branch -u " +
+        `${names.length === 1 ? names[0] : "<remote>"}/BRANCH\n`,
     );
   }
   throw new Exit(
     1,
-    `Your configuration specifies to merge with the ref '${
-      merges[0]
-    }'\nfrom the remote, but no such ref was fetched.\n`,
+    `The upstream '${merges[0]}' was not among the fetched refs; the remote may have deleted ` +
+      "it.\n",
   );
 }
 
@@ -86,9 +85,9 @@ function rebaseMode(text: ByteString, source: ByteString): RebaseMode {
   if (word === "merges" || word === "m") return "merges";
   if (word === "interactive" || word === "i") return "interactive";
   if (source === "--rebase") {
-    throw new Exit(129, `error: invalid value for '${source}': '${text}'\n`);
+    throw new Exit(129, `error: Cannot use '${text}' as the value of ${source}\n`);
   }
-  return die(`invalid value for '${source}': '${text}'`);
+  return die(`Cannot use '${text}' as the value of ${source}`);
 }
 
 /** The options of git-pull. */
@@ -107,7 +106,7 @@ export interface PullOptions {
 /** Starts the current branch at what was fetched; `count` is the number of heads to merge. */
 function pullIntoUnborn(context: Context, count: number, merge: MergeRevisionsOptions): number {
   const { repo } = context;
-  if (count > 1) die("Cannot merge multiple branches into empty head.");
+  if (count > 1) die("A branch without commits can take only one other branch");
   // The fetch itself may have created the branch.
   const current = repo.head();
   try {
@@ -166,13 +165,13 @@ export async function pull(
   refuseConflicts(context, "Pulling");
   if (stat(`${repo.paths.gitDir}/MERGE_HEAD`) !== undefined) {
     die(
-      "You have not concluded your merge (MERGE_HEAD exists).\nPlease, commit your changes before merging.",
+      "An earlier merge is unfinished; commit or abort it first",
     );
   }
   const before = repo.head();
   const autostash = merge.autostash ?? repo.config.bool("rebase.autostash", false);
   if (rebasing && before === undefined && stat(repo.indexPath) !== undefined) {
-    die("Updating an unborn branch with changes added to the index.");
+    die("Cannot pull into a branch without commits while files are staged");
   }
   if (rebasing && !autostash) requireClean(context, "pull with rebase", 128);
   const remoteName = name ?? defaultRemoteName(repo);
@@ -189,7 +188,7 @@ export async function pull(
   const current = repo.head();
   if (before !== undefined && current !== undefined && before !== current) {
     context.warn(
-      `fetch updated the current branch head.\nfast-forwarding your working tree from\ncommit ${before}.`,
+      `The fetch moved the current branch from ${before}, so the files are updated too`,
     );
     const index = repo.readIndex();
     using lock = repo.lockIndex();
@@ -204,7 +203,8 @@ export async function pull(
     } catch (error) {
       if (!(error instanceof SwitchError)) throw error;
       die(
-        `Cannot fast-forward your working tree.\nAfter making sure that you saved anything precious from\n$ git diff ${before}\noutput, run\n$ git reset --hard\nto recover.`,
+        "The branch has moved, but your changes keep its files from following\n" +
+          `See what you changed with 'git diff ${before}', save it, and run 'git reset --hard'.`,
       );
     }
     repo.writeIndex(index, lock);
@@ -215,8 +215,8 @@ export async function pull(
   for (const id of commits) await prefetchLfs(context, remoteName, id);
   if (before === undefined) return pullIntoUnborn(context, commits.length, merge);
   if (commits.length > 1) {
-    if (rebasing) die("Cannot rebase onto multiple branches.");
-    if (ff === "only") die("Cannot fast-forward to multiple branches.");
+    if (rebasing) die("Cannot rebase onto multiple branches; name one");
+    if (ff === "only") die("Cannot fast-forward: more than one branch was fetched");
   }
   const head = current ?? before;
   const first = commits[0]!;
@@ -227,20 +227,22 @@ export async function pull(
   const divergent = !canForward && !upToDate;
   let doRebase = rebasing;
   if (ff === "only") {
-    if (divergent) refuse("conflict", "Not possible to fast-forward, aborting.");
+    if (divergent) {
+      refuse(
+        "conflict",
+        "Cannot fast-forward: the branches have diverged; merge or rebase instead",
+      );
+    }
     doRebase = false;
   }
   if (ff === undefined && unspecified && divergent) {
     throw new Exit(
       128,
-      "hint: You have divergent branches and need to specify how to reconcile them.\n" +
-        "hint: You can do so by running one of the following commands sometime before\n" +
-        "hint: your next pull:\nhint: \nhint:   git config pull.rebase false  # merge\n" +
-        "hint:   git config pull.rebase true   # rebase\nhint:   git config pull.ff only       # fast-forward only\nhint: \n" +
-        'hint: You can replace "git config" with "git config --global" to set a default\n' +
-        "hint: preference for all repositories. You can also pass --rebase, --no-rebase,\n" +
-        "hint: or --ff-only on the command line to override the configured default per\nhint: invocation.\n" +
-        "fatal: Need to specify how to reconcile divergent branches.\n",
+      "hint: Pass --no-rebase to merge, --rebase to rebase, or --ff-only to refuse.\n" +
+        "hint: To choose once for all pulls, set pull.rebase to false or true, or pull.ff to " +
+        "only.\n" +
+        "fatal: Both this branch and its upstream have new commits; choose how to combine " +
+        "them\n",
     );
   }
   const follow = () =>

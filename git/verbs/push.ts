@@ -94,7 +94,7 @@ async function negotiated(
   } catch (error) {
     await transport.close();
     if (!(error instanceof GitError)) throw error;
-    context.warn(`push negotiation failed; proceeding anyway with push`);
+    context.warn("Cannot find out what the remote has, so the push may send more than it needs");
     return [];
   }
 }
@@ -107,13 +107,13 @@ export async function pushRefs(
 ): Promise<number> {
   const { repo } = context;
   if (options.delete && (options.all || options.mirror || options.tags)) {
-    die("options '--delete' and '--all' cannot be used together".replace(
+    die("Cannot combine --delete with --all".replace(
       "'--all'",
       options.all ? "'--all'" : options.mirror ? "'--mirror'" : "'--tags'",
     ));
   }
   const [first, ...rest] = names;
-  if (options.delete && rest.length === 0) die("--delete doesn't make sense without any refs");
+  if (options.delete && rest.length === 0) die("Name the refs to delete");
   const name = first ?? options.repo ?? defaultPushRemoteName(repo);
   const remote = readRemote(repo, name);
   if (first === undefined && options.repo === undefined && !remote.configured) {
@@ -121,26 +121,27 @@ export async function pushRefs(
     if (!known || !remote.configured) {
       if (name === "origin" || name === "") {
         die(
-          "No configured push destination.\nEither specify the URL from the command-line or configure a remote repository using\n\n    git remote add <name> <url>\n\nand then push using the remote name\n\n    git push <name>\n",
+          "There is no remote to push to\n" +
+            "Give a URL, or record one first: git remote add origin URL\n",
         );
       }
     }
   }
-  if (name === "") die(`bad repository ''`);
+  if (name === "") die("The name of the remote is empty");
   const mirror = options.mirror || (remote.mirror && rest.length === 0 && !options.all);
   if (options.all) {
-    if (options.tags) die("options '--all' and '--tags' cannot be used together");
-    if (rest.length > 0) die("--all can't be combined with refspecs");
+    if (options.tags) die("Cannot combine --all with --tags");
+    if (rest.length > 0) die("Cannot combine --all with refspecs");
   }
   if (options.mirror) {
-    if (options.tags) die("options '--mirror' and '--tags' cannot be used together");
-    if (rest.length > 0) die("--mirror can't be combined with refspecs");
+    if (options.tags) die("Cannot combine --mirror with --tags");
+    if (rest.length > 0) die("Cannot combine --mirror with refspecs");
   }
   if (options.all && options.mirror) {
-    die("options '--all' and '--mirror' cannot be used together");
+    die("Cannot combine --all with --mirror");
   }
   if ((options.pushOption ?? []).some((option) => option.includes("\n"))) {
-    die("push options must not have new line characters");
+    die("A push option must fit on one line");
   }
   const local = localRefs(repo);
   const texts: ByteString[] = [];
@@ -150,10 +151,10 @@ export async function pushRefs(
     const text = rest[i]!;
     if (text === "tag") {
       const tag = rest[++i];
-      if (tag === undefined) die("tag shorthand without <tag>");
+      if (tag === undefined) die("The word 'tag' must be followed by the name of a tag");
       texts.push(options.delete ? `:refs/tags/${tag}` : `refs/tags/${tag}:refs/tags/${tag}`);
     } else if (options.delete) {
-      if (text.includes(":") || text === "") die("--delete only accepts plain target ref names");
+      if (text.includes(":") || text === "") die("--delete takes names of refs, without a colon");
       texts.push(`:${text}`);
     } else if (!text.includes(":") && !text.startsWith("^")) {
       texts.push(mapped(context, remote, local, text));
@@ -204,7 +205,10 @@ export async function pushRefspecs(
       if (expectText !== undefined) {
         expect = expectText === "" ? repo.algorithm.zero : context.tryRevision(expectText);
         if (expect === undefined) {
-          throw new Exit(129, `error: cannot parse expected object name '${expectText}'\n`);
+          throw new Exit(
+            129,
+            `error: Cannot find the object '${expectText}' of --force-with-lease\n`,
+          );
         }
       }
       leases.push({ name: colon < 0 ? value : value.slice(0, colon), expect });
@@ -309,7 +313,7 @@ async function pushTo(context: Context, push: PushRun): Promise<number> {
     }
     if (session.refs.length === 0 && chosen.length === 0) {
       context.err(
-        "No refs in common and none specified; doing nothing.\nPerhaps you should specify a branch.\n",
+        "Nothing was pushed, because no branch exists on both sides; name one.\n",
       );
       await session.close();
       return failed();
@@ -347,7 +351,9 @@ async function pushTo(context: Context, push: PushRun): Promise<number> {
       messages.end();
       options.onReport?.(report);
       if (report.reported) {
-        if (report.unpack !== "ok") context.err(`error: remote unpack failed: ${report.unpack}\n`);
+        if (report.unpack !== "ok") {
+          context.err(`error: The remote could not store the objects: ${report.unpack}\n`);
+        }
         for (const ref of sending) {
           if (!report.refs.has(ref.name)) ref.status = "no-report";
           else if (report.refs.get(ref.name) !== undefined) {
@@ -412,7 +418,7 @@ function finishPush(
       if (options.dryRun) {
         if (!quiet) {
           context.out(
-            `Would set upstream of '${branch}' to '${ref.name.slice(11)}' of '${remote.name}'\n`,
+            `The branch '${branch}' would track '${ref.name.slice(11)}' of '${remote.name}'\n`,
           );
         }
         continue;

@@ -54,41 +54,31 @@ export interface RebaseOptions {
   verbose?: boolean | undefined;
 }
 
-const TODO_HELP = `#
-# Commands:
-# p, pick <commit> = use commit
-# r, reword <commit> = use commit, but edit the commit message
-# e, edit <commit> = use commit, but stop for amending
-# s, squash <commit> = use commit, but meld into previous commit
-# f, fixup [-C | -c] <commit> = like "squash" but keep only the previous
-#                    commit's log message, unless -C is used, in which case
-#                    keep only this commit's message; -c is same as -C but
-#                    opens the editor
-# x, exec <command> = run command (the rest of the line) using shell
-# b, break = stop here (continue rebase later with 'git rebase --continue')
-# d, drop <commit> = remove commit
-# l, label <label> = label current HEAD with a name
-# t, reset <label> = reset HEAD to a label
-# m, merge [-C <commit> | -c <commit>] <label> [# <oneline>]
-#         create a merge commit using the original merge commit's
-#         message (or the oneline, if no original merge commit was
-#         specified); use -c <commit> to reword the commit message
-# u, update-ref <ref> = track a placeholder for the <ref> to be updated
-#                       to this position in the new commits. The <ref> is
-#                       updated at the end of the rebase
-#
-# These lines can be re-ordered; they are executed from top to bottom.
-#
-# If you remove a line here THAT COMMIT WILL BE LOST.
-#
-# However, if you remove everything, the rebase will be aborted.
-#
-`;
+const TODO_HELP =
+  "#\n# Each line is a step, and they run in order. You may move, change and add lines.\n" +
+  "# A commit without a line is dropped. An empty list cancels the rebase.\n" +
+  "#\n# Steps that take a commit (a step's first letter is enough):\n" +
+  "#   pick COMMIT       Keep it as it is.\n" +
+  "#   reword COMMIT     Keep it, and ask for a new message.\n" +
+  "#   edit COMMIT       Keep it, and pause so that you can change it.\n" +
+  "#   squash COMMIT     Fold it into the one above, and join their messages.\n" +
+  "#   fixup COMMIT      Fold it into the one above, without its message.\n" +
+  "#   fixup -C COMMIT   The same, with only its message; -c lets you edit that.\n" +
+  "#   drop COMMIT       Leave it out.\n" +
+  "#\n# Other steps:\n" +
+  "#   exec COMMAND      (x) Run this in a shell, and pause if it fails.\n" +
+  "#   break             (b) Pause until 'git rebase --continue'.\n" +
+  "#   label NAME        (l) Give the commit that was made last a name.\n" +
+  "#   reset NAME        (t) Go on from the commit with that name.\n" +
+  "#   merge NAME        (m) Merge the commit with that name. Text after '#' is the subject.\n" +
+  "#   merge -C COMMIT NAME  The same, with the message of COMMIT; -c lets you edit that.\n" +
+  "#   update-ref REF    (u) Move REF here when the rebase ends.\n" +
+  "#\n";
 
 function openRebase(context: Context): Rebase {
   context.needWorkTree();
   if (exists(context.gitPath("rebase-apply"))) {
-    die("It looks like 'git am' is in progress. Cannot rebase.");
+    die("Cannot rebase: an earlier 'git am' is unfinished");
   }
   return new Rebase(context);
 }
@@ -99,9 +89,9 @@ export async function resumeRebase(
   step: "continue" | "skip" | "abort" | "quit" | "edit-todo" | "show-current-patch",
 ): Promise<number> {
   const run = openRebase(context);
-  if (!run.running) die("No rebase in progress?");
+  if (!run.running) die("There is no unfinished rebase");
   if (step !== "quit" && run.read("head-name") === undefined) {
-    return context.error(`could not read '${run.dir}/head-name'; end the rebase with --quit`);
+    return context.error(`'${run.dir}/head-name' is missing; end the rebase with --quit`);
   }
   run.quiet = run.read("quiet") !== undefined;
   switch (step) {
@@ -134,7 +124,10 @@ export function rebase(
   const run = openRebase(context);
   if (run.running) {
     die(
-      `It seems that there is already a rebase-merge directory, and\nI wonder if you are in the middle of another rebase.  If that is the\ncase, please try\n\tgit rebase (--continue | --abort | --skip)\nIf that is not the case, please\n\trm -fr "${run.dir}"\nand run me again.  I am stopping in case you still have something\nvaluable there.\n`,
+      "An earlier rebase is unfinished\n" +
+        "End it with 'git rebase --continue' or 'git rebase --abort'.\n" +
+        "To forget it and stay where you are, run 'git rebase --quit', which deletes " +
+        `${run.dir}.\n`,
     );
   }
   run.quiet = options.quiet === true;
@@ -149,7 +142,7 @@ function editTodo(context: Context, path: ByteString, text: ByteString): void {
   context.flush();
   const code = runChild([shellPath(), "-c", `${editor} "$@"`, editor, path], { inherit: true });
   if (code !== 0) {
-    throw new Exit(1, `error: There was a problem with the editor '${editor}'.\n`);
+    throw new Exit(1, `error: The editor '${editor}' failed\n`);
   }
 }
 
@@ -216,7 +209,7 @@ function stayPut(context: Context, run: Rebase, { branchName, headName, head }: 
       run.checkOut(head);
     } catch (error) {
       if (!(error instanceof SwitchError)) throw error;
-      const text = `${switchMessage(error, "checkout")}error: could not switch to ${branchName}\n`;
+      const text = `${switchMessage(error, "checkout")}error: Cannot check out ${branchName}\n`;
       throw new Exit(1, text, error);
     }
     const message = `${context.env.get("GIT_REFLOG_ACTION") ?? "rebase"}: checkout ${branchName}`;
@@ -227,7 +220,7 @@ function stayPut(context: Context, run: Rebase, { branchName, headName, head }: 
   if (run.quiet) return;
   context.out(
     headName === undefined
-      ? "HEAD is up to date.\n"
+      ? "There is nothing to rebase.\n"
       : `Current branch ${headName.replace(/^refs\/heads\//, "")} is up to date.\n`,
   );
 }
@@ -254,7 +247,9 @@ function editSteps(
   } catch (error) {
     if (!(error instanceof GitError)) throw error;
     context.error(
-      `${error.message}\nYou can fix this with 'git rebase --edit-todo' and then run 'git rebase --continue'.\nOr you can abort the rebase with 'git rebase --abort'.`,
+      `${error.message}\n` +
+        "Correct the list with 'git rebase --edit-todo', and go on with 'git rebase " +
+        "--continue'.\nTo undo the rebase: git rebase --abort",
     );
     return undefined;
   }
@@ -280,12 +275,14 @@ function begin(context: Context, run: Rebase, options: RebaseOptions, plan: Plan
       ...(branchName === undefined ? [] : [branchName]),
     ];
     if (!options.noVerify && context.runHook("pre-rebase", names) !== 0) {
-      die("The pre-rebase hook refused to rebase.");
+      die("The hook pre-rebase stopped the rebase");
     }
     saveState(context, run, options, plan);
     steps = planSteps(context, run, options, plan);
     if (interactive) steps = editSteps(context, run, plan, steps);
-    if (steps?.length === 0) throw new Exit(1, "error: nothing to do\n");
+    if (steps?.length === 0) {
+      throw new Exit(1, "error: The list has no steps, so the rebase is cancelled\n");
+    }
   } catch (error) {
     run.removeState();
     throw error;

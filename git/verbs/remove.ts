@@ -51,7 +51,7 @@ export function remove(
   const { repo } = context;
   if (!options.cached) context.needWorkTree();
 
-  if (paths.length === 0) die("No pathspec was given. Which files should I remove?");
+  if (paths.length === 0) die("Name the paths to remove");
   using lock = repo.lockIndex();
   const index = repo.readIndex();
   const spec = makePathspec(context, paths);
@@ -66,12 +66,12 @@ export function remove(
   for (const path of paths) {
     const full = context.pathArgument(path).replace(/\/$/, "");
     if (spec.unmatched().includes(path)) {
-      if (!options.ignoreUnmatch) die(`pathspec '${path}' did not match any files`);
+      if (!options.ignoreUnmatch) die(`'${path}' did not match any file`);
     } else if (
       !options.recursive && !index.hasPath(full) && (full === "" || index.hasDirectory(full)) &&
       !/[*?[]/.test(path)
     ) {
-      die(`not removing '${path}' recursively without -r`);
+      die(`'${path}' is a folder; pass -r to remove the files in it`);
     }
   }
   if (!options.force) {
@@ -105,21 +105,21 @@ export function remove(
     };
     report(
       both,
-      "the following file has staged content different from both the\nfile and the HEAD:",
-      "the following files have staged content different from both the\nfile and the HEAD:",
-      "(use -f to force removal)",
+      "The staged version of this file exists nowhere else:",
+      "The staged versions of these files exist nowhere else:",
+      "Pass -f to lose the changes.",
     );
     report(
       staged,
-      "the following file has changes staged in the index:",
-      "the following files have changes staged in the index:",
-      "(use --cached to keep the file, or -f to force removal)",
+      "This file has staged changes:",
+      "These files have staged changes:",
+      "Pass --cached to only stop tracking, or -f to lose the changes.",
     );
     report(
       local,
-      "the following file has local modifications:",
-      "the following files have local modifications:",
-      "(use --cached to keep the file, or -f to force removal)",
+      "This file has unstaged changes:",
+      "These files have unstaged changes:",
+      "Pass --cached to only stop tracking, or -f to lose the changes.",
     );
     if (text !== "") throw new Exit(1, text);
   }

@@ -84,9 +84,8 @@ export function resetPaths(
     const pairs = options.refresh === false ? [] : diffIndexWorktree(context.repo, index);
     if (options.quiet || pairs.length === 0) return;
     context.out(
-      `Unstaged changes after reset:\n${
-        joinLines(pairs.map((pair) => `${pair.status}\t${pair.new.path}`))
-      }`,
+      "These changes remain in the working tree:\n" +
+        `${joinLines(pairs.map((pair) => `${pair.status}\t${pair.new.path}`))}`,
     );
   });
 }
@@ -94,12 +93,12 @@ export function resetPaths(
 /** Describes the files that block a worktree update, in the words of the plumbing commands. */
 export function obstacles({ conflicts }: SwitchError): ByteString {
   return joinLines([
-    ...conflicts.changed.map((path) => `error: Entry '${path}' not uptodate. Cannot merge.`),
-    ...conflicts.removed.map((path) =>
-      `error: Untracked working tree file '${path}' would be removed by merge.`
+    ...conflicts.changed.map((path) =>
+      `error: The uncommitted changes of '${path}' are in the way`
     ),
+    ...conflicts.removed.map((path) => `error: The untracked file '${path}' would be deleted`),
     ...conflicts.untracked.map((path) =>
-      `error: Untracked working tree file '${path}' would be overwritten by merge.`
+      `error: The untracked file '${path}' would be overwritten`
     ),
   ]);
 }
@@ -115,13 +114,13 @@ export function resetTo(
   const head = repo.head();
   const target = name === "HEAD"
     ? head
-    : context.tryCommit(name) ?? refuse("not_found", `Could not parse object '${name}'.`);
+    : context.tryCommit(name) ?? refuse("not_found", `Cannot find an object named '${name}'`);
   const tree = context.treeOf(target);
   if (
     (mode === "soft" || mode === "keep") &&
     (exists(context.gitPath("MERGE_HEAD")) || repo.readIndex().unmerged)
-  ) die(`Cannot do a ${mode} reset in the middle of a merge.`);
-  if (mode === "keep" && head === undefined) die("You do not have a valid HEAD.");
+  ) die(`Cannot reset with --${mode}: a merge is in progress`);
+  if (mode === "keep" && head === undefined) die("HEAD points to no commit");
   if (mode === "mixed") resetPaths(context, tree, [], options);
   else if (mode !== "soft") {
     repo.updateIndex((index) => {
@@ -136,7 +135,7 @@ export function resetTo(
         if (!(error instanceof SwitchError)) throw error;
         throw new Exit(
           128,
-          `${obstacles(error)}fatal: Could not reset index file to revision '${name}'.\n`,
+          `${obstacles(error)}fatal: Cannot reset to '${name}'\n`,
           error,
         );
       }
@@ -172,10 +171,12 @@ export function reset(
   paths: readonly ByteString[],
   options: ResetOptions,
 ): number {
-  if (mode === "mixed" && context.repo.bare) die("mixed reset is not allowed in a bare repository");
+  if (mode === "mixed" && context.repo.bare) {
+    die("A bare repository has no index to reset; pass --soft");
+  }
   if (mode !== "soft") context.needWorkTree();
   if (paths.length === 0) resetTo(context, mode, name, { ...options, discardAssumed: true });
   else if (mode === "mixed") resetPaths(context, treeArgument(context, name), paths, options);
-  else die(`Cannot do ${mode} reset with paths.`);
+  else die(`Cannot combine --${mode} with paths; use 'git restore'`);
   return 0;
 }

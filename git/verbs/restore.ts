@@ -69,16 +69,16 @@ function unmergedFiles(
     const entry = index.get(path, side === "theirs" ? 3 : 2);
     if (side !== undefined) {
       if (entry || !request.overlay) files.push(entry ?? { path, mode: 0, id: "" });
-      else errors += `error: path '${path}' does not have ${side.slice(0, -1)} version\n`;
+      else errors += `error: The conflict in '${path}' lacks ${side.slice(0, -1)} side\n`;
     } else if (request.merge) {
       if (entry && index.get(path, 3)) {
         files.push({
           ...entry,
           id: context.repo.objects.write("blob", mergeStages(context, index, path, request.merge)),
         });
-      } else errors += `error: path '${path}' does not have all necessary versions\n`;
-    } else if (!request.ignoreUnmerged) errors += `error: path '${path}' is unmerged\n`;
-    else if (!request.quiet) context.warn(`path '${path}' is unmerged`);
+      } else errors += `error: Cannot merge '${path}' again: a side of its conflict is missing\n`;
+    } else if (!request.ignoreUnmerged) errors += `error: '${path}' has an unresolved conflict\n`;
+    else if (!request.quiet) context.warn(`'${path}' has an unresolved conflict`);
   }
   if (errors !== "") throw new Exit(1, errors);
   return files;
@@ -158,13 +158,12 @@ export function restore(
     }
   });
   if (request.counts && recreated > 0) {
-    context.err(`Recreated ${recreated} merge conflict${recreated === 1 ? "" : "s"}\n`);
+    context.err(`Brought back ${recreated} conflict${recreated === 1 ? "" : "s"}\n`);
   }
   if (request.counts && (count > 0 || recreated === 0)) {
     context.err(
-      `Updated ${count} path${count === 1 ? "" : "s"} from ${
-        source === undefined ? "the index" : context.abbrev(treeArgument(context, source))
-      }\n`,
+      `Restored ${count} path${count === 1 ? "" : "s"} from ` +
+        `${source === undefined ? "the index" : context.abbrev(treeArgument(context, source))}\n`,
     );
   }
   const head = repo.head() ?? repo.algorithm.zero;

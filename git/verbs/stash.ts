@@ -65,13 +65,13 @@ export function findStash(context: Context, text: ByteString | undefined): Named
     index = Number(match[1] ?? 0);
     const entries = repo.refs.readLog(STASH_REF) ?? [];
     id = entries.at(-1 - index)?.newId;
-    if (entries.length === 0) throw new Exit(1, `error: ${name} is not a valid reference\n`);
-    if (id === undefined) die(`log for 'stash' only has ${entries.length} entries`);
+    if (entries.length === 0) throw new Exit(1, `error: There is no stash '${name}'\n`);
+    if (id === undefined) die(`The stash's list ends after ${entries.length} entries`);
   } else id = context.tryRevision(name);
-  if (id === undefined) throw new Exit(1, `error: ${text} is not a valid reference\n`);
+  if (id === undefined) throw new Exit(1, `error: There is no stash '${text}'\n`);
   const commit = peelTo(repo.objects, id, "commit");
   if (commit === undefined || readCommit(repo.objects, commit).parents.length < 2) {
-    die(`'${text}' is not a stash-like commit`);
+    die(`The commit '${text}' was not made by 'git stash'`);
   }
   return { id: commit, name, index };
 }
@@ -98,7 +98,7 @@ export function pushStash(
   let spec: Pathspec | undefined;
   if (paths.length > 0) spec = makePathspec(context, paths);
   const head = repo.head();
-  if (head === undefined) throw new Exit(1, "You do not have the initial commit yet\n");
+  if (head === undefined) throw new Exit(1, "Cannot stash before the first commit\n");
   const index = repo.readIndex();
   const found = includeUntracked
     ? listUntracked(repo, index, { collapse: false, ignored: all, pathspec: spec })
@@ -110,14 +110,15 @@ export function pushStash(
       if (!index.entries.some((entry) => one.matches(entry.path))) {
         throw new Exit(
           1,
-          `error: pathspec ':(,prefix:0)${path}' did not match any file(s) known to git\nDid you forget to 'git add'?\n`,
+          `error: '${path}' did not match any file that is tracked; pass -u to stash ` +
+            "untracked files\n",
         );
       }
     }
   }
   if (index.unmerged) {
     context.out(joinLines(unmergedPaths(index).map((path) => `${path}: needs merge`)));
-    throw new Exit(1, "error: could not write index\n");
+    throw new Exit(1, "error: Cannot update the index\n");
   }
   const part = options.choose && hasLocalChanges(repo, spec) ? options.choose() : undefined;
   const made = makeStash(context, options.message, { untracked, spec, tree: part?.tree });
@@ -126,11 +127,11 @@ export function pushStash(
     return false;
   }
   storeStash(context, made.id, made.message);
-  if (!quiet) context.out(`Saved working directory and index state ${made.message}\n`);
+  if (!quiet) context.out(`Saved working directory as '${made.message}'\n`);
   // The saved changes are removed from the worktree.
   if (part !== undefined) {
     if (!part.remove()) {
-      throw new Exit(1, "Cannot remove worktree changes\n");
+      throw new Exit(1, "The changes are stashed, but cannot be taken out of the working tree\n");
     }
     if (!options.keepIndex) reset(context, "mixed", "HEAD", paths, { quiet: true });
     return true;
@@ -196,12 +197,12 @@ export function popStash(
   { index = false, quiet = false },
 ): number {
   if (stash.index === undefined) {
-    throw new Exit(1, `error: '${stash.name}' is not a stash reference\n`);
+    throw new Exit(1, `error: '${stash.name}' is not an entry of the stash's list\n`);
   }
   if (unstash(context, stash, { index, quiet }) === "applied") {
     return dropStash(context, stash, quiet);
   }
-  context.out("The stash entry is kept in case you need it again.\n");
+  context.out("The entry stays in the stash; drop it when you no longer need it.\n");
   return 1;
 }
 
@@ -226,7 +227,7 @@ export function unstash(
     if (above !== undefined) break;
   }
   if (taken !== "") {
-    context.err(`${taken}error: could not restore untracked files from stash\n`);
+    context.err(`${taken}error: Cannot bring back the stash's untracked files\n`);
     outcome = "blocked";
   }
   if (!quiet) {
@@ -240,7 +241,7 @@ export function unstash(
 export function dropStash(context: Context, stash: NamedStash, quiet: boolean): number {
   const { refs } = context.repo;
   if (stash.index === undefined) {
-    throw new Exit(1, `error: '${stash.name}' is not a stash reference\n`);
+    throw new Exit(1, `error: '${stash.name}' is not an entry of the stash's list\n`);
   }
   const entries = refs.readLog(STASH_REF) ?? [];
   const at = entries.length - 1 - stash.index;

@@ -77,11 +77,11 @@ export function statusSettings(
   if (options.short) format = "short";
   else if (options.porcelain !== undefined && porcelain !== false) {
     if (typeof porcelain === "string" && !/^(v1|1|v2|2)$/.test(porcelain)) {
-      die(`unsupported porcelain version '${porcelain}'`);
+      die(`--porcelain takes v1 or v2, not '${porcelain}'`);
     }
     format = porcelain === "v2" || porcelain === "2" ? "v2" : "v1";
   } else if (options.null) {
-    if (options.long) die("options '--long' and '-z' cannot be used together");
+    if (options.long) die("Cannot combine --long with -z");
     format = "v1";
   } else if (
     deferred && options.long === undefined && options.short !== false &&
@@ -98,13 +98,13 @@ export function statusSettings(
   if (configured === true || configured === "all") untracked = "all";
   else if (configured === "no" || configured === false || configured === "false") untracked = "no";
   else if (configured === "normal" || configured === "true") untracked = "normal";
-  else die(`Invalid untracked files mode '${configured}'`);
+  else die(`The mode for untracked files must be no, normal or all, not '${configured}'`);
   const ignoredMode = options.ignored;
   if (
     typeof ignoredMode === "string" && !/^(traditional|no|matching)$/.test(ignoredMode)
-  ) die(`Invalid ignored mode '${ignoredMode}'`);
+  ) die(`--ignored takes traditional, matching or no, not '${ignoredMode}'`);
   if (ignoredMode === "matching" && untracked === "no") {
-    die("Unsupported combination of ignored and untracked-files arguments");
+    die("Cannot combine --ignored=matching with --untracked-files=no");
   }
   const columns = deferred && format === "long"
     ? columnLayout(context, "status", options.column)
@@ -215,7 +215,7 @@ export function printStatus(
     context.out(text);
     if (settings.showStash) {
       const n = repo.refs.readLog("refs/stash")?.length ?? 0;
-      if (n > 0) context.out(`Your stash currently has ${n} entr${n === 1 ? "y" : "ies"}\n`);
+      if (n > 0) context.out(`The stash holds ${n} entr${n === 1 ? "y" : "ies"}\n`);
     }
     if (settings.verbose > 0) showVerbose(context, index, settings.verbose, commit.amend ?? false);
     return;

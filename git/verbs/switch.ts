@@ -77,7 +77,7 @@ export function guessRemote(context: Context, name: ByteString): ByteString | un
   const found = config.subsections("remote").flatMap(candidates);
   if (found.length <= 1) return found[0];
   return candidates(config.get("checkout.defaultremote") ?? "")[0] ??
-    die(`'${name}' matched multiple (${found.length}) remote tracking branches`);
+    die(`${found.length} remotes have a branch '${name}'; choose one with --track REMOTE/${name}`);
 }
 
 /** The remote-tracking branch from which an unknown branch is created, if the request allows it. */
@@ -108,7 +108,11 @@ export function switchTarget(
 export function adviseDetached(context: Context, name: ByteString): void {
   if (!context.config.bool("advice.detachedhead", true)) return;
   context.err(
-    `Note: switching to '${name}'.\n\nYou are in 'detached HEAD' state. You can look around, make experimental\nchanges and commit them, and you can discard any commits you make in this\nstate without impacting any branches by switching back to a branch.\n\nIf you want to create a new branch to retain commits you create, you may\ndo so (now or later) by using -c with the switch command. Example:\n\n  git switch -c <new-branch-name>\n\nOr undo this operation with:\n\n  git switch -\n\nTurn off this advice by setting config variable advice.detachedHead to false\n\n`,
+    `You are now at '${name}', on no branch: HEAD is detached.\n` +
+      "Commits that you make here belong to no branch, and are easy to lose.\n\n" +
+      "  To keep them on a new branch: git switch -c NAME\n" +
+      "  To go back:                   git switch -\n\n" +
+      "Set advice.detachedHead to false to hide this note.\n\n",
   );
 }
 
@@ -121,7 +125,8 @@ export function refuseTaken(context: Context, branch: ByteString): void {
   if (at === undefined) return;
   refuse(
     "conflict",
-    `'${branch.replace(/^refs\/heads\//, "")}' is already checked out at '${at.path}'`,
+    `The branch '${branch.replace(/^refs\/heads\//, "")}' is in use by the worktree ` +
+      `'${at.path}'`,
   );
 }
 
@@ -138,7 +143,7 @@ function mergeLocalChanges(
   const staged = diffTreeIndex(repo, from, index, { cached: true }).map((pair) => pair.new.path)
     .concat(index.entries.filter((entry) => entry.intentToAdd).map((entry) => entry.path));
   if (staged.length > 0) {
-    die(`cannot continue with staged changes in the following files:\n${staged.join(" ")}`);
+    die(`Cannot merge while these files have staged changes:\n${staged.join(" ")}`);
   }
   const { changed, removed } = findUnstaged(repo, index, new Pathspec([]), "tracked");
   for (const path of removed) index.remove(path);
@@ -194,7 +199,7 @@ function switchFiles(
   repo.updateIndex((index) => {
     if (index.unmerged && !request.force) {
       context.out(joinLines(unmergedPaths(index).map((path) => `${path}: needs merge`)));
-      const message = "you need to resolve your current index first";
+      const message = "The index has conflicts; resolve them first";
       throw new Exit(1, `error: ${message}\n`, new GitError("conflict", message));
     }
     const submodules = moverIfAsked(context, request.recurseSubmodules, request.force ?? false);
@@ -205,7 +210,7 @@ function switchFiles(
       if (request.force) {
         throw new Exit(
           128,
-          `error: Entry '${error.conflicts.changed[0]}' not uptodate. Cannot merge.\n`,
+          `error: The uncommitted changes of '${error.conflicts.changed[0]}' are in the way\n`,
           error,
         );
       }
@@ -240,11 +245,11 @@ function checkNewBranch(context: Context, name: ByteString, request: SwitchReque
     refuse("invalid", `'${name}' is not a valid branch name`);
   }
   if (context.repo.refs.exists(full) && !request.reset) {
-    refuse("exists", `a branch named '${name}' already exists`);
+    refuse("exists", `The branch '${name}' already exists`);
   }
   const blocking = context.repo.refs.conflict(full);
   if (blocking !== undefined) {
-    refuse("conflict", `cannot lock ref '${full}': '${blocking}' exists; cannot create '${full}'`);
+    refuse("conflict", `cannot lock ref '${full}': '${blocking}' is in the way`);
   }
 }
 
@@ -263,11 +268,11 @@ export function switchTo(
   const fresh = request.create ?? request.orphan;
   const found = tip ?? mergeBaseOrRevision(context, name);
   if (found === undefined && (typed !== undefined || fresh === undefined)) {
-    refuse("not_found", `invalid reference: ${typed ?? name}`);
+    refuse("not_found", `Cannot find a branch or commit named '${typed ?? name}'`);
   }
   const target = found &&
     (peelTo(repo.objects, found, "commit") ??
-      refuse("not_found", `reference is not a tree: ${name}`));
+      refuse("not_found", `'${name}' does not lead to a tree`));
   const branch = fresh ?? (tip === undefined || request.detach ? undefined : name);
   const full = `refs/heads/${branch}`;
   if (fresh !== undefined) checkNewBranch(context, fresh, request);
@@ -327,23 +332,17 @@ function leaving(context: Context, old: ObjectId, target: ObjectId): void {
   ).filter((id): id is string => id !== undefined);
   const lost = [...walkCommits(repo.objects, { include: [old], exclude: [...tips, target] })];
   if (lost.length === 0) {
-    context.err(`Previous HEAD position was ${describeDetached(context, old)}\n`);
+    context.err(`Leaving the detached commit ${describeDetached(context, old)}\n`);
     return;
   }
   const shown = lost.slice(0, 4).map(({ id }) => `  ${describeDetached(context, id)}\n`).join("");
   context.err(
-    `Warning: you are leaving ${lost.length} commit${
-      lost.length === 1 ? "" : "s"
-    } behind, not connected to\nany of your branches:\n\n${shown}${
-      lost.length > 4 ? ` ... and ${lost.length - 4} more.\n` : ""
-    }\n`,
+    `No branch leads to the ${lost.length} commit${lost.length === 1 ? "" : "s"} that you ` +
+      "are leaving:\n\n" +
+      `${shown}${lost.length > 4 ? ` ... and ${lost.length - 4} more.\n` : ""}\n`,
   );
   context.err(
-    `If you want to keep ${
-      lost.length === 1 ? "it" : "them"
-    } by creating a new branch, this may be a good time\nto do so with:\n\n git branch <new-branch-name> ${
-      context.abbrev(old)
-    }\n\n`,
+    `To keep ${lost.length === 1 ? "it" : "them"}: git branch NAME ${context.abbrev(old)}\n\n`,
   );
 }
 

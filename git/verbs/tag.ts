@@ -36,7 +36,7 @@ export function deleteTags(context: Context, names: ByteString[]): number {
   for (const name of names) {
     const id = repo.refs.id(`refs/tags/${name}`);
     if (id === undefined) {
-      failed = context.error(`tag '${name}' not found.`);
+      failed = context.error(`There is no tag '${name}'`);
       continue;
     }
     if (!deleteRef(context, `refs/tags/${name}`)) failed = 1;
@@ -69,27 +69,34 @@ export function makeTag(
   const messages = options.message ?? [];
   const file = options.file;
   if (messages.length > 0 && file !== undefined) {
-    die("options '-F' and '-m' cannot be used together");
+    die("Cannot combine -F with -m");
   }
   let given: ByteString | undefined;
   if (messages.length > 0) given = messages.join("\n\n");
   else if (file !== undefined) {
     given = toByteString(
       file === "-" ? context.readStdin() : readFileIfAny(context.fileArgument(file)) ??
-        die(`could not open or read '${file}': No such file or directory`),
+        die(`Cannot read '${file}': the file is missing`),
     );
   }
 
   const id = context.tryRevision(target);
-  if (id === undefined) die(`Failed to resolve '${target}' as a valid ref.`);
+  if (id === undefined) die(`Cannot find an object named '${target}'`);
   if (name.startsWith("-") || name === "HEAD" || !isRefName(`refs/tags/${name}`)) {
-    die(`'${name}' is not a valid tag name.`);
+    die(`'${name}' is not allowed as the name of a tag`);
   }
   const full = `refs/tags/${name}`;
   const before = repo.refs.id(full);
-  if (before !== undefined && !options.force) die(`tag '${name}' already exists`);
+  if (before !== undefined && !options.force) {
+    die(`The tag '${name}' already exists; pass -f to move it`);
+  }
   const cleanup = options.cleanup ?? "strip";
-  if (!/^(strip|verbatim|whitespace)$/.test(cleanup)) die(`Invalid cleanup mode ${cleanup}`);
+  if (!/^(strip|verbatim|whitespace)$/.test(cleanup)) {
+    die(
+      "The cleanup mode must be strip, whitespace, verbatim, scissors or default, not " +
+        `'${cleanup}'`,
+    );
+  }
   const message = reflogMessage(context, id);
   let newId = id;
   const { config } = context;
@@ -108,7 +115,7 @@ export function makeTag(
     message,
   });
   if (before !== undefined && before !== newId) {
-    context.out(`Updated tag '${name}' (was ${context.abbrev(before)})\n`);
+    context.out(`Moved the tag '${name}' from ${context.abbrev(before)}\n`);
   }
   return 0;
 }
@@ -130,10 +137,12 @@ function writeTag(
   const { repo } = context;
   const { name, target, id, given, before, cleanup, signing, key } = request;
   const type = repo.objects.describe(id)?.type;
-  if (type === undefined || !isObjectType(type)) die("bad object type.");
+  if (type === undefined || !isObjectType(type)) die("Cannot tag an object of an unknown type");
   if (type === "tag" && context.config.bool("advice.nestedtag", true)) {
     context.err(
-      `hint: You have created a nested tag. The object referred to by your new tag is\nhint: already a tag. If you meant to tag the object that it points to, use:\nhint: \nhint: \tgit tag -f ${name} ${target}^{}\nhint: Disable this message with "git config advice.nestedTag false"\n`,
+      "hint: The new tag points to another tag. To point it to that tag's object instead:\n" +
+        `hint: git tag -f ${name} ${target}^{}\n` +
+        "hint: Set advice.nestedTag to false to hide this hint.\n",
     );
   }
   const tagger = context.ident("committer");
@@ -143,10 +152,10 @@ function writeTag(
   const path = `${repo.paths.gitDir}/TAG_EDITMSG`;
   if (editing) {
     const kept = cleanup === "strip"
-      ? `Lines starting with '${comment}' will be ignored.`
-      : `Lines starting with '${comment}' will be kept; you may remove them yourself if you want to.`;
+      ? `Lines that begin with '${comment}' are left out.`
+      : `Lines that begin with '${comment}' stay in the message, so delete these.`;
     const template =
-      `\n${comment}\n${comment} Write a message for tag:\n${comment}   ${name}\n${comment} ${kept}\n`;
+      `\n${comment}\n${comment} Describe the tag ${name} above.\n${comment} ${kept}\n`;
     writeFile(
       path,
       given ??
@@ -156,12 +165,12 @@ function writeTag(
       context.edit(path);
     } catch (error) {
       if (!(error instanceof Exit)) throw error;
-      throw new Exit(1, `${error.text}Please supply the message using either -m or -F option.\n`);
+      throw new Exit(1, `${error.text}To commit without an editor, pass -m MESSAGE or -F FILE.\n`);
     }
     message = toByteString(readFileIfAny(path)!);
   }
   message = cleanupMessage(message, cleanup, comment);
-  if (given === undefined && message === "") die("no tag message?");
+  if (given === undefined && message === "") die("No tag was made, because the message is empty");
   // A signature is found only at the start of a line.
   if (signing && /[^\n]$/.test(message)) message += "\n";
   let data = formatTag({ object: id, type, tag: name, tagger, message });
@@ -172,9 +181,8 @@ function writeTag(
       if (!(error instanceof Exit)) throw error;
       throw new Exit(
         128,
-        `${error.text}error: unable to sign the tag\n${
-          editing ? `The tag message has been left in ${path}\n` : ""
-        }`,
+        `${error.text}error: No tag was made\n` +
+          `${editing ? `Your message is saved in ${path}\n` : ""}`,
       );
     }
   }

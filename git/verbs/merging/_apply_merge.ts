@@ -16,14 +16,12 @@ function submoduleAdvice(submodules: readonly MergeSubmodule[]): ByteString {
   if (submodules.length === 0) return "";
   const steps = submodules.flatMap(({ path, commit }) =>
     commit === undefined ? [] : [
-      ` - go to submodule (${path}), and either merge commit ${commit}\n   or update to an existing commit which has merged those changes\n`,
+      `  In ${path}, check out a commit that contains both HEAD and ${commit}.\n`,
     ]
   );
-  return `Recursive merging with submodules currently only supports trivial cases.\nPlease manually handle the merging of each conflicted submodule.\nThis can be accomplished with the following steps:\n${
-    steps.join("")
-  } - come back to superproject and run:\n\n      git add ${
-    submodules.map(({ path }) => path).join(" ")
-  }\n\n   to record the above merge or update\n - resolve any other conflicts in the superproject\n - commit the resulting index in the superproject\n`;
+  return "Submodules must be merged by hand:\n" +
+    `${steps.join("")}Then stage them, and finish the merge as usual:\n` +
+    `  git add ${submodules.map(({ path }) => path).join(" ")}\n`;
 }
 
 /** The messages of a merge, as they are shown; with all that programs want to know of each. */
@@ -41,7 +39,9 @@ export function showMerge(context: Context, result: MergeTreesResult, detailed =
   context.out(shownMessages(result, detailed));
   if (result.neededRenameLimit !== undefined) {
     context.err(
-      `warning: inexact rename detection was skipped due to too many files.\nwarning: you may want to set your merge.renamelimit variable to at least ${result.neededRenameLimit} and retry the command.\n`,
+      "warning: Only exact renames were found, since so many files changed\n" +
+        `warning: To find the others, set merge.renameLimit to ${result.neededRenameLimit} or ` +
+        "more and merge again\n",
     );
   }
 }

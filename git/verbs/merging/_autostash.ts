@@ -21,13 +21,13 @@ const FILE = "MERGE_AUTOSTASH";
 export function beginAutostash(context: Context, file = FILE): void {
   const { repo } = context;
   if (!hasLocalChanges(repo)) return;
-  if (repo.readIndex().unmerged) die("Cannot autostash");
-  const made = makeStash(context, "autostash") ?? die("Cannot autostash");
+  if (repo.readIndex().unmerged) die("Cannot stash your uncommitted changes");
+  const made = makeStash(context, "autostash") ?? die("Cannot stash your uncommitted changes");
   // Changes that an earlier squash merge put away must not be forgotten.
   finishAutostash(context, false, file);
   makeDirectories(directoryName(context.gitPath(file)));
   writeFile(context.gitPath(file), `${made.id}\n`);
-  context.out(`Created autostash: ${context.abbrev(made.id)}\n`);
+  context.out(`Stashed your uncommitted changes as ${context.abbrev(made.id)}\n`);
   repo.updateIndex((index) =>
     switchTree(repo, index, undefined, headTree(context), { force: true })
   );
@@ -42,15 +42,16 @@ export function finishAutostash(context: Context, apply: boolean, file = FILE): 
   if (!applied) storeStash(context, id, "autostash");
   removeFile(path);
   if (applied) {
-    context.err("Applied autostash.\n");
+    context.err("Restored your uncommitted changes.\n");
     return;
   }
 
   context.err(
     `${
       apply
-        ? "Applying autostash resulted in conflicts."
-        : "Autostash exists; creating a new stash entry."
-    }\nYour changes are safe in the stash.\nYou can run "git stash pop" or "git stash drop" at any time.\n`,
+        ? "Your uncommitted changes conflict with the result."
+        : "Your uncommitted changes were not restored."
+    }\n` +
+      "They are kept in the stash, until you pop or drop it.\n",
   );
 }

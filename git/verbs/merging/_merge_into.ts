@@ -49,7 +49,9 @@ function octopus(
   let linear = true;
   for (const { id, name } of heads) {
     if (result !== undefined && !result.clean) {
-      context.err("Automated merge did not work.\nShould not be doing an octopus.\n");
+      context.err(
+        "Cannot merge several branches at once when they conflict; merge them one by one.\n",
+      );
       return undefined;
     }
     const bases = mergeBases(store, id, merged);
@@ -59,14 +61,14 @@ function octopus(
     }
     const theirs = commitLinks(store, id).tree;
     if (linear && bases.length === 1 && bases[0] === merged[0]) {
-      say(`Fast-forwarding to: ${name}\n`);
+      say(`Moving forward to ${name}\n`);
       merged = [id];
       tree = theirs;
       result = mergeTrees(store, tree, tree, tree);
       continue;
     }
     linear = false;
-    say(`Trying simple merge with ${name}\n`);
+    say(`Merging ${name}\n`);
     const base = bases[0] === undefined ? undefined : commitLinks(store, bases[0]).tree;
     result = mergeTrees(store, base, tree, theirs, {
       ...mergeSettings(context),
@@ -119,9 +121,9 @@ export function refuseConflicts(context: Context, doing: string): void {
   context.error(`${doing} is not possible because you have unmerged files.`);
   context.advise(
     "resolveConflict",
-    "Fix them up in the work tree, and then use 'git add/rm <file>'\nas appropriate to mark resolution and make a commit.",
+    "Resolve each conflict, and then run 'git add' or 'git rm' on the file.",
   );
-  refuse("conflict", "Exiting because of an unresolved conflict.");
+  refuse("conflict", "Nothing was changed");
 }
 
 function say(context: Context, request: MergeRequest, text: ByteString): void {
@@ -137,7 +139,7 @@ function runStrategy(
   const { heads, strategy } = request;
   const store = context.repo.objects, ours = context.treeOf(head);
   const failure = (text: ByteString, cause = new GitError("conflict", text)) =>
-    new Exit(2, `${text}Merge with strategy ${strategy} failed.\n`, cause);
+    new Exit(2, `${text}The strategy ${strategy} could not merge this.\n`, cause);
   const changed = diffTreeIndex(context.repo, ours, index, { cached: true }).map((pair) =>
     pair.new.path
   );
@@ -159,7 +161,7 @@ function runStrategy(
   try {
     if (heads.length > 1) {
       if (strategy !== "octopus") {
-        throw failure("error: Not handling anything other than two heads merge.\n");
+        throw failure("error: This strategy merges one branch at a time\n");
       }
       const result = octopus(context, index, head, heads, (text) => say(context, request, text));
       if (result === undefined) throw failure("");
@@ -188,14 +190,13 @@ function finalMessage(
   if (!noVerify && context.runHook("pre-merge-commit") !== 0) return undefined;
   const cuts = cleanup === "scissors";
   const help = cuts
-    ? "# An empty message aborts the commit.\n"
-    : "# Lines starting with '#' will be ignored, and an empty message aborts\n# the commit.\n";
+    ? "# To cancel, leave the message empty.\n"
+    : "# Lines that begin with '#' are left out. To cancel, leave the message empty.\n";
   if (edit) {
     writeFile(
       path,
-      `${message}\n${
-        cuts ? SCISSORS : ""
-      }# Please enter a commit message to explain why this merge is necessary,\n# especially if it merges an updated upstream into a topic branch.\n#\n${help}`,
+      `${message}\n${cuts ? SCISSORS : ""}# Say above what this merge brings in, and why.\n` +
+        `${help}`,
     );
   }
   if (context.runHook("prepare-commit-msg", [path, "merge"]) !== 0) return undefined;
@@ -213,7 +214,7 @@ function finalMessage(
     ? "strip"
     : cleanup;
   return cleanupMessage(readTextIfAny(path) ?? message, mode, "#") ||
-    void context.error("Empty commit message.");
+    void context.error("The message is empty");
 }
 
 function conclude(
@@ -225,7 +226,7 @@ function conclude(
 ): void {
   const squash = request.stop === "squash";
   if (squash) {
-    say(context, request, "Squash commit -- not updating HEAD\n");
+    say(context, request, "The changes are squashed, and wait for 'git commit'.\n");
     squashMessage(context, head, request.heads.map((one) => one.id));
   } else {context.repo.refs.update({
       name: "HEAD",
@@ -272,11 +273,8 @@ function trueMerge(context: Context, head: ObjectId, request: MergeRequest): Mer
     say(
       context,
       request,
-      `Trying really trivial in-index merge...\n${
-        trivial
-          ? "Wonderful."
-          : "Nope.\nTrying simple merge.\nSimple merge failed, trying Automatic merge."
-      }\n`,
+      "Checking whether any file changed on both sides.\n" +
+        `${trivial ? "None did." : "Some did, so their lines are merged."}\n`,
     );
   }
   showMerge(context, result);
@@ -296,7 +294,7 @@ function trueMerge(context: Context, head: ObjectId, request: MergeRequest): Mer
   const text = finalMessage(context, request);
   if (text === undefined) {
     writeFile(context.gitPath("MERGE_MSG"), message);
-    throw new Exit(1, "Not committing merge; use 'git commit' to complete the merge.\n");
+    throw new Exit(1, "The merge is not committed yet; finish it with 'git commit'.\n");
   }
   const id = storeCommit(context, {
     tree: result.tree,
@@ -320,7 +318,7 @@ export function refuseUnfinished(context: Context): void {
     if (exists(context.gitPath(file))) {
       refuse(
         "conflict",
-        `You have not concluded your ${what} (${file} exists).\nPlease, commit your changes before you merge.`,
+        `An earlier ${what} is unfinished, as ${file} shows; commit or abort it first`,
       );
     }
   }
@@ -352,11 +350,18 @@ export function mergeInto(context: Context, head: ObjectId, request: MergeReques
   }
   const bases = octopusBases(store, [head, ...heads.map((one) => one.id)]);
   if (bases.length === 0 && !request.allowUnrelated) {
-    refuse("conflict", "refusing to merge unrelated histories");
+    refuse(
+      "conflict",
+      "Cannot merge: these are unrelated histories; pass --allow-unrelated-histories to join " +
+        "them",
+    );
   }
   if (heads.length > 1 || bases[0] !== head || request.fastForward === "no") {
     if (request.fastForward === "only") {
-      refuse("conflict", "Not possible to fast-forward, aborting.");
+      refuse(
+        "conflict",
+        "Cannot fast-forward: the branches have diverged; merge or rebase instead",
+      );
     }
     return trueMerge(context, head, { ...request, heads });
   }

@@ -79,7 +79,7 @@ export function fetchedHeads(
     const [id, note, what] = line.split("\t");
     if (id === undefined || id === "" || note !== "") continue;
     const commit = peelTo(context.repo.objects, id, "commit") ??
-      die(`not something we can merge in .git/FETCH_HEAD: ${line}`);
+      die(`FETCH_HEAD has a line that names no commit: ${line}`);
     const match = /^(?:(branch|tag|remote-tracking branch|commit) )?'(.*?)'(?: of (.*))?$/.exec(
       what ?? "",
     );
@@ -216,7 +216,7 @@ export function mergeMessage(
   const given = options.file;
   const body = given !== undefined
     ? toByteString(
-      readFileIfAny(context.fileArgument(given)) ?? die(`could not read file '${given}'`),
+      readFileIfAny(context.fileArgument(given)) ?? die(`Cannot read '${given}'`),
     )
     : messages.length > 0
     ? `${messages.join("\n\n")}\n`

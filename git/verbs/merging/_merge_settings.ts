@@ -21,7 +21,7 @@ export function conflictStyle(context: Context): "merge" | "diff3" | "zdiff3" {
   if (style === undefined || style === "merge" || style === "diff3" || style === "zdiff3") {
     return style ?? "merge";
   }
-  die(`unknown style '${style}' given for 'merge.conflictstyle'`);
+  die(`The conflict style must be merge, diff3 or zdiff3, not '${style}'`);
 }
 
 /** A similarity as an option gives it: `50%`, `0.5`, or the digits behind the point. */
@@ -102,7 +102,7 @@ function commandDriver(
   command: ByteString | undefined,
 ): MergeDriver {
   return ({ path, base, ours, theirs, markerSize }) => {
-    if (command === undefined) die(`custom merge driver ${name} lacks command line.`);
+    if (command === undefined) die(`The merge driver '${name}' has no command; set its 'driver'`);
     const directory = context.repo.paths.workTree ?? context.repo.paths.gitDir;
     const files = [base, ours, theirs].map((data) => {
       const file = `.merge_file_${crypto.randomUUID().replaceAll("-", "").slice(0, 6)}`;
@@ -121,7 +121,7 @@ function commandDriver(
       const line = command.replace(/%([OABLP%])/g, (_, key: string) => values[key]!);
       context.flush();
       const code = runChild([shellPath(), "-c", line], { cwd: directory, inherit: true });
-      if (code > 128) die("Failed to execute internal merge");
+      if (code > 128) die("Cannot run the merge driver");
       return {
         data: Deno.readFileSync(nativePath(`${directory}/${files[1]}`)),
         clean: code === 0,
@@ -229,7 +229,7 @@ export function mergeSettings(
   for (const option of strategyOptions) {
     if (option === "renormalize") renormalize = true;
     else if (option === "no-renormalize") renormalize = false;
-    else if (!applyStrategyOption(out, option)) die(`unknown strategy option: -X${option}`);
+    else if (!applyStrategyOption(out, option)) die(`The strategy has no option -X${option}`);
   }
   if (renormalize) {
     out.renormalize = (path, data) =>

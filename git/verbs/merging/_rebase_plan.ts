@@ -25,15 +25,15 @@ function noUpstream(context: Context): never {
   if (branch === undefined) {
     throw new Exit(
       1,
-      "You are not currently on a branch.\nPlease specify which branch you want to rebase against.\nSee git-rebase(1) for details.\n\n    git rebase '<branch>'\n\n",
+      "HEAD is detached, so there is no upstream. Name the new base: git rebase BRANCH\n",
     );
   }
   const names = context.repo.config.subsections("remote");
   throw new Exit(
     1,
-    `There is no tracking information for the current branch.\nPlease specify which branch you want to rebase against.\nSee git-rebase(1) for details.\n\n    git rebase '<branch>'\n\nIf you wish to set tracking information for this branch you can do so with:\n\n    git branch --set-upstream-to=${
-      names.length === 1 ? names[0] : "<remote>"
-    }/<branch> ${branch}\n\n`,
+    `The branch '${branch}' has no upstream. Name the new base: git rebase BRANCH\n` +
+      "To record an upstream: git branch -u " +
+      `${names.length === 1 ? names[0] : "<remote>"}/BRANCH\n`,
   );
 }
 
@@ -94,13 +94,15 @@ export function readPlan(context: Context, names: readonly ByteString[], options
       const branch = repo.headBranch();
       const id = branch === undefined ? undefined : safely(() => commitOf("@{upstream}"));
       const tracked = branch && trackingRef(repo, branch.replace(/^refs\/heads\//, ""));
-      if (id === undefined) tracked ? die(`invalid upstream '${tracked}'`) : noUpstream(context);
+      if (id === undefined) {
+        tracked ? die(`Cannot find the upstream '${tracked}'`) : noUpstream(context);
+      }
       upstream = id;
       upstreamName = tracked || "@{upstream}";
     } else {
       if (upstreamName === "-") upstreamName = "@{-1}";
       upstream = commitOf(upstreamName);
-      if (upstream === undefined) die(`invalid upstream '${upstreamName}'`);
+      if (upstream === undefined) die(`Cannot find the upstream '${upstreamName}'`);
     }
   }
   const autostash = options.autostash ?? context.config.bool("rebase.autostash", false) ?? false;
@@ -119,23 +121,23 @@ export function readPlan(context: Context, names: readonly ByteString[], options
     } else {
       head = commitOf(branchName);
       headName = undefined;
-      if (head === undefined) die(`no such branch/commit '${branchName}'`);
+      if (head === undefined) die(`Cannot find a branch or commit named '${branchName}'`);
     }
   } else head = repo.head();
-  if (head === undefined) die("Could not resolve HEAD to a commit");
+  if (head === undefined) die("HEAD points to no commit");
   if (options.keepBase) {
     const bases = mergeBases(store, upstream!, [head]);
-    if (bases.length !== 1) die(`'${upstreamName}': need exactly one merge base with branch`);
+    if (bases.length !== 1) die(`'${upstreamName}' and the branch have no single common ancestor`);
     onto = bases[0]!;
     ontoName = `${upstreamName}...${branchName ?? "HEAD"}`;
   } else if (ontoText?.includes("...")) {
     const [a = "", b = ""] = ontoText.split("...");
     const bases = mergeBases(store, commitOf(a || "HEAD")!, [commitOf(b || "HEAD")!]);
-    if (bases.length !== 1) die(`'${ontoText}': need exactly one merge base`);
+    if (bases.length !== 1) die(`The two sides of '${ontoText}' have no single common ancestor`);
     onto = bases[0]!;
   } else if (ontoText !== undefined) {
     onto = commitOf(ontoText);
-    if (onto === undefined) die(`Does not point to a valid commit '${ontoText}'`);
+    if (onto === undefined) die(`Cannot find a commit named '${ontoText}'`);
   } else onto = upstream;
   let squashOnto = false;
   if (root && onto === undefined) {
@@ -146,7 +148,7 @@ export function readPlan(context: Context, names: readonly ByteString[], options
   const rebaseMerges = options.rebaseMerges !== undefined && options.rebaseMerges !== false;
   const mode = options.rebaseMerges;
   if (typeof mode === "string" && !/^((no-)?rebase-cousins)?$/.test(mode)) {
-    die(`Unknown mode: ${mode}`);
+    die(`--rebase-merges takes rebase-cousins or no-rebase-cousins, not '${mode}'`);
   }
   const autosquash = options.autosquash ??
     (interactive && context.config.bool("rebase.autosquash") === true);
@@ -213,14 +215,17 @@ export function planSteps(
     const patch = upstreamIds.size === 0 ? undefined : patchId(store, id);
     if (patch !== undefined && upstreamIds.has(patch)) {
       skipped = true;
-      if (!run.quiet) context.warn(`skipped previously applied commit ${context.abbrev(id)}`);
+      if (!run.quiet) {
+        context.warn(`Leaving out ${context.abbrev(id)}, whose change the upstream already has`);
+      }
       return false;
     }
     return true;
   });
   if (skipped && !run.quiet) {
     context.err(
-      'hint: use --reapply-cherry-picks to include skipped commits\nhint: Disable this message with "git config advice.skippedCherryPicks false"\n',
+      "hint: Pass --reapply-cherry-picks to keep such commits.\n" +
+        "hint: Set advice.skippedCherryPicks to false to hide this hint.\n",
     );
   }
   let steps = wanted.map((id): Step => {

@@ -54,7 +54,8 @@ export function variantsOf(context: Context, id: string): string[] {
 export function readOpenConflicts(context: Context): Map<ByteString, string> {
   const records = (readTextIfAny(context.gitPath("MERGE_RR")) ?? "").split("\0").filter(Boolean);
   return new Map(records.map((record) => {
-    const match = /^([0-9a-f]{40,64}(?:\.\d+)?)\t(.*)$/s.exec(record) ?? die("corrupt MERGE_RR");
+    const match = /^([0-9a-f]{40,64}(?:\.\d+)?)\t(.*)$/s.exec(record) ??
+      die("The file MERGE_RR is damaged");
     return [match[2]!, match[1]!];
   }));
 }
@@ -139,7 +140,7 @@ export function recordResolutions(context: Context): Map<ByteString, string> {
       imagePath(context, variant, "postimage"),
       readFileIfAny(context.repo.worktreePath(path))!,
     );
-    context.err(`Recorded resolution for '${path}'.\n`);
+    context.err(`Remembered how you resolved '${path}'\n`);
     open.delete(path);
   }
   return open;
@@ -157,7 +158,7 @@ export function rerere(
   const index = repo.readIndex();
   for (const path of unmergedPaths(index).filter((path) => isContentConflict(index, path))) {
     const conflict = normaliseConflicts(context, path);
-    if (conflict === "broken") context.error(`could not parse conflict hunks in '${path}'`);
+    if (conflict === "broken") context.error(`The conflict markers in '${path}' are malformed`);
     if (typeof conflict === "string") continue;
     const resolution = findResolution(context, conflict);
     if (resolution !== undefined) {
@@ -169,7 +170,7 @@ export function rerere(
         new Date(systemClock.now()),
       );
       if (stages) repo.updateIndex((index) => stageFile(repo, index, path));
-      context.err(`${stages ? "Staged" : "Resolved"} '${path}' using previous resolution.\n`);
+      context.err(`${stages ? "Staged" : "Resolved"} '${path}' as you resolved it before\n`);
       open.delete(path);
     } else if (!open.get(path)?.startsWith(conflict.id)) {
       let variant = conflict.id;
@@ -180,7 +181,7 @@ export function rerere(
       makeDirectories(directoryName(image));
       removeFile(imagePath(context, variant, "postimage"));
       writeFile(image, conflict.text);
-      context.err(`Recorded preimage for '${path}'\n`);
+      context.err(`Remembered the conflict in '${path}'\n`);
       open.set(path, variant);
     }
   }

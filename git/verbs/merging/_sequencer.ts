@@ -86,7 +86,10 @@ const SHORT: Record<string, Verb> = {
 const VERBS = new Set<string>([...Object.values(SHORT), "noop"]);
 
 const RESOLVE_HINT =
-  'hint: Resolve all conflicts manually, mark them as resolved with\nhint: "git add/rm <conflicted_files>", then run "git rebase --continue".\nhint: You can instead skip this commit: run "git rebase --skip".\nhint: To abort and get back to the state before "git rebase", run "git rebase --abort".\n';
+  "hint: Resolve each conflict, and then run 'git add' or 'git rm' on the file.\n" +
+  "hint: To go on:                 git rebase --continue\n" +
+  "hint: To leave this commit out: git rebase --skip\n" +
+  "hint: To undo the whole rebase: git rebase --abort\n";
 
 /** Whether a step puts its commit into the one before it. */
 function melts(step: Pick<Step, "verb"> | undefined): boolean {
@@ -163,14 +166,14 @@ export class Rebase {
   }
 
   head(): ObjectId {
-    return this.context.repo.head() ?? die("Cannot read HEAD");
+    return this.context.repo.head() ?? die("HEAD points to no commit");
   }
 
   /** The commit a word of the list means. */
   #commit(word: ByteString): ObjectId {
     const id = this.context.tryRevision(word, { prefer: "committish" });
     const commit = id === undefined ? undefined : peelTo(this.context.repo.objects, id, "commit");
-    if (commit === undefined) throw new GitError("invalid", `could not parse '${word}'`);
+    if (commit === undefined) throw new GitError("invalid", `Cannot find a commit named '${word}'`);
     return commit;
   }
 
@@ -190,7 +193,8 @@ export class Rebase {
       if (line === "" || line.startsWith(comment)) continue;
       const [word = "", ...others] = line.split(/[ \t]+/);
       const verb = (SHORT[word] ?? word) as Verb;
-      const invalid = (): GitError => new GitError("invalid", `invalid line ${number}: ${raw}`);
+      const invalid = (): GitError =>
+        new GitError("invalid", `Line ${number} is not a step: ${raw}`);
       if (!VERBS.has(verb)) throw invalid();
       const rest = trimSpace(line.slice(word.length));
       if (verb === "noop" || verb === "break") {
@@ -219,11 +223,12 @@ export class Rebase {
         } catch {
           throw new GitError(
             "invalid",
-            `could not parse '${name}'\nerror: invalid line ${number}: ${raw}`,
+            `Cannot find a commit named '${name}'\n` +
+              `error: Line ${number} is not a step: ${raw}`,
           );
         }
         if (melts({ verb }) && this.read("done") === undefined && out.every(isIdle)) {
-          throw new GitError("invalid", `cannot '${verb}' without a previous commit`);
+          throw new GitError("invalid", `'${verb}' needs a step before it that makes a commit`);
         }
         add({ verb, id, flag, text: others.join(" ") });
       }
@@ -269,7 +274,7 @@ export class Rebase {
     const before = context.repo.head();
     try {
       if (before === undefined) {
-        throw new GitError("not_found", "could not determine HEAD revision");
+        throw new GitError("not_found", "HEAD points to no commit");
       }
       this.checkOut(id);
     } catch (error) {
@@ -277,7 +282,7 @@ export class Rebase {
       this.removeState();
       throw new Exit(
         1,
-        `${describeFailure(error, "checkout")}error: could not detach HEAD\n`,
+        `${describeFailure(error, "checkout")}error: Cannot check out the new base\n`,
         error,
       );
     }
@@ -417,10 +422,10 @@ export class Rebase {
     }
     if (step.id === undefined) {
       this.write("message", readTextIfAny(this.context.gitPath("MERGE_MSG")) ?? "");
-      throw new Exit(1, `${text}Could not merge ${step.text}\n`);
+      throw new Exit(1, `${text}Stopped at the merge of ${step.text}\n`);
     }
     this.#markStop(step.id);
-    throw new Exit(1, `${text}Could not apply ${this.context.abbrev(step.id)}... ${step.text}\n`);
+    throw new Exit(1, `${text}Stopped at ${this.context.abbrev(step.id)} ${step.text}\n`);
   }
 
   /** Puts the result of a merge into the index and the worktree. */
@@ -468,30 +473,26 @@ export class Rebase {
       text.replace(/^(?!# |#$|$(?!\n))/gm, "# ").replace(/^# $/gm, "#");
     const first = readCommit(store, this.head()).message;
     let text = chain.length === 0
-      ? `# This is the 1st commit message:\n\n${first}`
+      ? `# Message 1:\n\n${first}`
       : `${this.read("message-squash")}\n`.replace(/^#.*\n/, "");
     if (replaces) {
-      text = commented(text).replace(
-        "# This is the 1st commit message:",
-        "# The 1st commit message will be skipped:",
-      )
-        .replace(/^# This is the (commit message #\d+):$/gm, "# The $1 will be skipped:");
+      text = commented(text).replace(/^(# Message \d+):$/gm, "$1, which is left out:");
     }
     if (step.verb === "fixup" && step.flag === undefined) {
       if (chain.length === 0) this.write("message-fixup", first);
-      text += `\n# The commit message #${number} will be skipped:\n\n${commented(own)}`;
+      text += `\n# Message ${number}, which is left out:\n\n${commented(own)}`;
     } else {
       const marker = squashes ? /^(amend|squash|fixup)!(.+\n?)*/ : /^amend!(.+\n?)*/;
       const subject = marker.exec(own)?.[0] ?? "";
       const body = replaces
         ? this.#signedOff(own.slice(subject.length))
         : own.slice(subject.length);
-      text += `\n# This is the commit message #${number}:\n\n${commented(subject)}${body}`;
+      text += `\n# Message ${number}:\n\n${commented(subject)}${body}`;
       if (replaces && step.flag === "-C" && (chain.length === 0 || this.read("message-fixup"))) {
         this.write("message-fixup", body.replace(/^\n+/, ""));
       } else this.drop("message-fixup");
     }
-    this.write("message-squash", `# This is a combination of ${number} commits.\n${text}`);
+    this.write("message-squash", `# These ${number} commits become one.\n${text}`);
     this.write("current-fixups", [...chain, `${step.verb} ${step.id}`].join("\n"));
   }
 
@@ -500,7 +501,7 @@ export class Rebase {
     const { context } = this;
     const tree = context.treeOf(this.head());
     if (diffTreeIndex(context.repo, tree, context.repo.readIndex(), { cached: true }).length > 0) {
-      throw new GitError("conflict", "your local changes would be overwritten by rebase.");
+      throw new GitError("conflict", "Cannot rebase over uncommitted changes");
     }
   }
 
@@ -514,11 +515,14 @@ export class Rebase {
     const commit = readCommit(context.repo.objects, id);
     const [parent, otherParent] = commitLinks(context.repo.objects, id).parents;
     if (melts(step) && head === this.read("squash-onto")) {
-      throw new GitError("invalid", "cannot fixup root commit");
+      throw new GitError("invalid", "There is no earlier commit to fold this one into");
     }
     this.#requireCleanIndex();
     if (otherParent !== undefined) {
-      throw new GitError("invalid", `commit ${id} is a merge but no -m option was given.`);
+      throw new GitError(
+        "invalid",
+        `Commit ${id} is a merge; choose the parent to compare it with, as in -m 1`,
+      );
     }
     this.write("author-script", formatAuthorScript(commit.author));
     const forced = this.read("force-rebase") !== undefined;
@@ -537,9 +541,9 @@ export class Rebase {
       this.write("amend", `${this.head()}\n`);
       throw new Exit(
         0,
-        `Stopped at ${
-          context.abbrev(id)
-        }...  ${step.text}\nYou can amend the commit now, with\n\n  git commit --amend \n\nOnce you are satisfied with your changes, run\n\n  git rebase --continue\n`,
+        `Paused at ${context.abbrev(id)} ${step.text}\n` +
+          "To change the commit: git commit --amend\n" +
+          "To go on:             git rebase --continue\n",
       );
     }
     this.rewritten(id, melts(next));
@@ -568,13 +572,13 @@ export class Rebase {
       this.#forget("CHERRY_PICK_HEAD");
       if (!melts(step)) this.write("message", message);
       const hint = context.config.bool("advice.mergeconflict", true) ? RESOLVE_HINT : "";
-      this.#stop(step, `error: could not apply ${context.abbrev(id)}... ${subject}\n${hint}`);
+      this.#stop(step, `error: Cannot apply ${context.abbrev(id)} ${subject}\n${hint}`);
     }
     const unchanged = result.tree === before.tree;
     const empty = unchanged && parentTree === commit.tree ? "keep" : this.#whenEmpty();
     const allowEmpty = unchanged && empty === "keep";
     if (unchanged && empty === "drop") {
-      context.err(`dropping ${id} ${subject} -- patch contents already upstream\n`);
+      context.err(`Leaving out ${id} ${subject}, whose change is already there\n`);
       this.#forget("CHERRY_PICK_HEAD", "MERGE_MSG");
       if (!meltsNext) this.#endFixups();
       return step.verb === "edit";
@@ -585,7 +589,9 @@ export class Rebase {
       writeFile(context.gitPath("CHERRY_PICK_HEAD"), `${id}\n`);
       this.#stop(
         step,
-        "The previous cherry-pick is now empty, possibly due to conflict resolution.\nIf you wish to commit it anyway, use:\n\n    git commit --allow-empty\n\nOtherwise, please use 'git rebase --skip'\n",
+        "The previous cherry-pick is now empty, possibly due to conflict resolution.\n" +
+          "To keep it all the same: git commit --allow-empty\n" +
+          "To leave it out: git rebase --skip\n",
       );
     } else this.#record(result.tree, [head], commit.author, message, step.verb);
     return true;
@@ -631,14 +637,15 @@ export class Rebase {
     if (code === 0) {
       throw new Exit(
         1,
-        `warning: execution succeeded: ${command}\nbut left changes to the index and/or the working tree.\nCommit or stash your changes, and then run\n\n  git rebase --continue\n\n`,
+        `warning: '${command}' left uncommitted changes\n` +
+          "Make a commit or a stash of them, and then run: git rebase --continue\n",
       );
     }
     throw new Exit(
       1,
-      `warning: execution failed: ${command}\n${
-        dirty ? "and made changes to the index and/or the working tree.\n" : ""
-      }You can fix the problem, and then run\n\n  git rebase --continue\n\n\n`,
+      `warning: '${command}' failed\n` +
+        `${dirty ? "It also left uncommitted changes.\n" : ""}When you have dealt with that, ` +
+        "run: git rebase --continue\n",
     );
   }
 
@@ -650,7 +657,7 @@ export class Rebase {
   #labelled(name: ByteString): ObjectId {
     const id = this.context.repo.refs.id(this.label(name)) ??
       (name === "onto" ? this.read("onto") : this.context.tryCommit(name));
-    if (id === undefined) throw new GitError("invalid", `could not resolve '${name}'`);
+    if (id === undefined) throw new GitError("invalid", `Cannot find a commit named '${name}'`);
     return id;
   }
 
@@ -675,7 +682,7 @@ export class Rebase {
     const original = step.id === undefined ? undefined : readCommit(store, step.id);
     if (head === this.read("squash-onto")) {
       if (others.length > 1) {
-        throw new GitError("invalid", "octopus merge cannot be executed on top of a [new root]");
+        throw new GitError("invalid", "Cannot merge several branches into a new root");
       }
       return this.#moveTo(others[0]!, "rebase: fast-forward");
     }
@@ -757,7 +764,7 @@ export class Rebase {
       case "break":
         throw new Exit(
           0,
-          `Stopped at ${describeDetached(context, this.head()).replace(" ", "... ")}\n`,
+          `Paused at ${describeDetached(context, this.head()).replace(" ", "... ")}\n`,
         );
       case "label":
         this.append("refs-to-delete", `${this.label(step.text)}\n`);
@@ -789,7 +796,7 @@ export class Rebase {
     } catch (error) {
       if (!(error instanceof GitError)) throw error;
       const text =
-        `error: ${error.message}\nerror: please fix this using 'git rebase --edit-todo'.\n`;
+        `error: ${error.message}\nerror: Correct the list with 'git rebase --edit-todo'\n`;
       throw new Exit(1, text, error);
     }
   }
@@ -841,9 +848,9 @@ export class Rebase {
     this.write("git-rebase-todo", line + (readTextIfAny(`${this.dir}/git-rebase-todo`) ?? ""));
     this.append("done", previousLine);
     if (step.id !== undefined) this.#markStop(step.id);
-    return `hint: Could not execute the todo command\nhint: \nhint:     ${line}hint: \n` +
-      "hint: It has been rescheduled; To edit the command before continuing, please\n" +
-      "hint: edit the todo list first:\nhint: \nhint:     git rebase --edit-todo\nhint:     git rebase --continue\n";
+    return "hint: This step did not run, and is still first in the list:\n" +
+      `hint:     ${line}hint: To try it again:  git rebase --continue\n` +
+      "hint: To change it:     git rebase --edit-todo\n";
   }
 
   /** Moves a ref that nobody else has moved meanwhile; reports it if somebody has. */
@@ -853,7 +860,7 @@ export class Rebase {
       return true;
     } catch (error) {
       if (!(error instanceof GitError)) throw error;
-      this.context.error(`update_ref failed for ref '${update.name}': ${error.message}`);
+      this.context.error(`Cannot update '${update.name}': ${error.message}`);
       return false;
     }
   }
@@ -866,7 +873,7 @@ export class Rebase {
     if (name.startsWith("refs/")) {
       const message = `${this.action("finish")}: ${name} onto ${this.read("onto")}`;
       if (!this.#updateRef({ name, newId: this.head(), oldId: this.read("orig-head"), message })) {
-        return context.error(`could not update ${name}`);
+        return context.error(`Cannot update ${name}`);
       }
       refs.setSymbolic("HEAD", name, `${this.action("finish")}: returning to ${name}`);
     }
@@ -883,7 +890,7 @@ export class Rebase {
       const clear = terminal === undefined || terminal === "dumb"
         ? `\r${" ".repeat(columns)}\r`
         : "\r\x1b[K";
-      context.err(`${clear}Successfully rebased and updated ${name}.\n`);
+      context.err(`${clear}Successfully rebased ${name}\n`);
     }
     const failed = this.#refUpdates().filter(([name, oldId, newId]) =>
       newId !== algorithm.zero &&
@@ -901,9 +908,8 @@ export class Rebase {
     const head = this.head(), index = repo.readIndex();
     if (hasUnstagedChanges(repo, index)) {
       context.out(
-        `${
-          joinLines(unmergedPaths(index).map((path) => `${path}: needs merge`))
-        }You must edit all merge conflicts and then\nmark them as resolved using git add\n`,
+        `${joinLines(unmergedPaths(index).map((path) => `${path}: needs merge`))}Resolve ` +
+          "each conflict first, and then run 'git add' or 'git rm' on the file.\n",
       );
       return 1;
     }
@@ -924,13 +930,17 @@ export class Rebase {
     if (amend !== undefined && amend !== this.head()) {
       throw new Exit(
         1,
-        "error: \nYou have uncommitted changes in your working tree. Please, commit them\nfirst and then run 'git rebase --continue' again.\n",
+        "error: Cannot go on with uncommitted changes; commit them, and run 'git rebase " +
+          "--continue' again\n",
       );
     }
     if (this.read("author-script") === undefined) {
       throw new Exit(
         1,
-        `error: you have staged changes in your working tree\nIf these changes are meant to be squashed into the previous commit, run:\n\n  git commit --amend \n\nIf they are meant to go into a new commit, run:\n\n  git commit \n\nIn both cases, once you're done, continue with:\n\n  git rebase --continue\n\n`,
+        "error: Cannot tell where the staged changes belong\n" +
+          "To add them to the last commit: git commit --amend\n" +
+          "To make a new commit of them:   git commit\n" +
+          "Then run 'git rebase --continue' again.\n",
       );
     }
     const file = this.read("message") === undefined ? undefined : `${this.dir}/message`;
@@ -939,7 +949,7 @@ export class Rebase {
 
   #commitOrStop(options: MakeCommitOptions): void {
     if (!this.#commitIndex(this.action("continue"), { ...options, allowEmpty: true })) {
-      throw new Exit(1, "error: could not commit staged changes.\n");
+      throw new Exit(1, "error: The staged changes were not committed\n");
     }
     this.drop("amend");
     this.#endFixups();
@@ -976,10 +986,14 @@ export class Rebase {
   abort(): number {
     const { refs } = this.context.repo;
     const id = this.read("orig-head");
-    if (id === undefined) return this.context.error(`could not read '${this.dir}/orig-head'`);
+    if (id === undefined) {
+      return this.context.error(
+        `Cannot tell where the rebase began: '${this.dir}/orig-head' is missing`,
+      );
+    }
     const branch = /^refs\/.*/.exec(this.read("head-name") ?? "")?.[0];
     const message = `${this.action("abort")}: returning to ${branch ?? id}`;
-    this.#discard(id, `could not move back to ${id}`);
+    this.#discard(id, `Cannot return to ${id}`);
     refs.update({ name: branch ?? "HEAD", newId: id, message });
     if (branch !== undefined) refs.setSymbolic("HEAD", branch, message);
     this.#forget("REBASE_HEAD");
@@ -988,7 +1002,7 @@ export class Rebase {
   }
 
   skip(): number {
-    this.#discard(this.head(), "could not discard worktree changes");
+    this.#discard(this.head(), "Cannot undo the changes of this step");
     return this.continue();
   }
 }
