@@ -34,10 +34,13 @@ const DATA = [
   /^(Merge|Author|Date|Subject): /,
 ];
 const PROSE = [
-  /^ {0,2}[A-Z][a-z']*,? +\S/,
+  /^ {0,2}([A-Z][a-z'-]*|HEAD),? +\S/,
+  /^(\*{3} )?[A-Z][a-z]+(:| \*{3})$/, // A heading.
+  /^(and|bad|corrupt|dropping|unknown|-c| {1,3}(-|or|to)) /,
+  /^\S+ (is|was) /,
   /^ *\([A-Za-z]+ /,
   /^(- )?([a-z][a-z'-]*,? ){2}[a-z]/,
-  /^(notice|note|warn|warning|info|error|status|repair|git|merge|merge-tree|fast-import): /i,
+  /^ *(notice|note|warn|warning|info|error|status|repair|git|git checkout-index|merge|merge-tree|fast-import): /i,
   /^\s+git \w/,
   /^\S.{0,20} - \(?[a-z]/, // The help for a key.
 ];
@@ -107,7 +110,7 @@ function maskQuestions(text: ByteString): ByteString {
     .replace(/(\(\d+\/\d+\)) [^[\n]*(\[[^\]\n]*\]\?) /g, "$1 $2\n")
     .replace(/(?<= (new|stale)) \(.*\)$/gm, "")
     .replace(/(?<=^|> )[A-Z][a-z ]+(>>?) /gm, "$1\n")
-    .replace(/^[A-Za-z][^\n?]*(\? (\[.*?all: )?|\): )(?=@@|---|[A-Z]|$)/gm, "A question\n");
+    .replace(/^[A-Za-z][^\n?]*(\? (.*?all\)?: )?|\): )(?=@@|---|[A-Z]|$)/gm, "A question\n");
 }
 
 /** Masks the wording in the standard error of a command. */

@@ -371,8 +371,8 @@ export function readConfigText(
     if (depth >= MAX_INCLUDE_DEPTH) {
       throw new GitError(
         "limit",
-        `Cannot include ${shown} from ${source.origin}: includes are nested more than ` +
-          `${MAX_INCLUDE_DEPTH} deep, perhaps in a circle`,
+        `Includes are nested more than ${MAX_INCLUDE_DEPTH} deep, perhaps in a circle. ` +
+          `The last two files:\n\t${source.origin}\n\t${shown}`,
       );
     }
     const included = readTextIfAny(path);

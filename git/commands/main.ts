@@ -364,7 +364,7 @@ async function dispatch(
     );
   }
   const similar = closestName(name, commandNames());
-  const hint = similar === undefined ? "" : `Did you mean '${similar}'?\n`;
+  const hint = similar === undefined ? "" : `Perhaps you meant:\n\t${similar}\n`;
   throw new Exit(1, `There is no command '${name}'; 'git help -a' lists them all.\n${hint}`);
 }
 

@@ -478,7 +478,7 @@ class RemoteCommand {
     const full = `refs/remotes/${name}/${target}`;
     if (!refs.exists(full)) return cli.error(`There is no ref '${full}'; fetch it first`);
     refs.setSymbolic(ref, full, "remote set-head");
-    if (auto) cli.out(`The default branch of ${name} is now ${target}\n`);
+    if (auto) cli.out(`${name}/HEAD set to ${target}\n`);
     return 0;
   }
 

@@ -421,7 +421,7 @@ function finalMessage(
   if (request.fixup !== undefined && message.startsWith("amend! ") && !lenient) {
     const end = message.indexOf("\n\n");
     if (end < 0 || messageIsEmpty(message.slice(end), cleanup === "verbatim")) {
-      throw new Exit(1, "Nothing was committed, because the message has only a subject.\n");
+      throw new Exit(1, "Aborting commit due to empty commit message: it has only a subject.\n");
     }
   }
   if (message.includes("\0")) {

@@ -235,7 +235,7 @@ function readRequest(
     overwriteIgnored: options.overwriteIgnore !== false,
     stagesResolutions: options.rerereAutoupdate,
     quiet: options.quiet === true,
-    note: hasMessage ? " (so the message of -m is not used)" : "",
+    note: hasMessage ? " (no commit created; -m option ignored)" : "",
     noVerify: options.noVerify === true,
     edit: options.edit ??
       (!hasMessage && context.env.get("GIT_MERGE_AUTOEDIT") !== "no" && isTerminal("stdin") &&

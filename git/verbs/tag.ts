@@ -115,7 +115,7 @@ export function makeTag(
     message,
   });
   if (before !== undefined && before !== newId) {
-    context.out(`Moved the tag '${name}' from ${context.abbrev(before)}\n`);
+    context.out(`Updated tag '${name}' (was ${context.abbrev(before)})\n`);
   }
   return 0;
 }
