@@ -93,7 +93,7 @@ const INTENDED: Record<string, (step: Case) => boolean> = {
     /^(Saved working|Created autostash)/m.test(step.git.out) && step.git.code === step.ours.code &&
     differsOnly(step, /^\S*(refs\/stash|rebase-merge|REBASE_HEAD): /),
   "a second autostash does not replace the first": (step) =>
-    step.ours.err.includes("Autostash exists") && !step.git.err.includes("Autostash exists") &&
+    step.ours.err.includes("were not restored") && !step.git.err.includes("Autostash exists") &&
     has(step.before, /MERGE_AUTOSTASH$/, /./) && differsOnly(step, /^\S*refs\/stash: /),
   "a checkout keeps a staged file below a path that was a file": (step) => {
     const path = /overwritten by \w+:\n\t(.*)\//.exec(step.ours.err)?.[1];
@@ -115,7 +115,7 @@ const INTENDED: Record<string, (step: Case) => boolean> = {
     has(before, /^[rw]\/.gitattributes$/, /merge=union/) && has(state, /\/index\/a:2$/, /./),
   "a submodule is not checked out over other files": (step) =>
     step.line.startsWith("submodule update") && step.git.code === 0 &&
-    refused(step, /is not an empty directory/) && has(step.before, /^[rw]\/lib\/\w$/, /./),
+    refused(step, /is not empty/) && has(step.before, /^[rw]\/lib\/\w$/, /./),
   "a clean submodule outside a sparse checkout can be deinitialised": (step) =>
     step.line.startsWith("submodule deinit") && step.ours.code === 0 &&
     /outside of your sparse-checkout[^]*contains local modifications/.test(step.git.err) &&
@@ -123,13 +123,13 @@ const INTENDED: Record<string, (step: Case) => boolean> = {
   "an octopus merge treats files as other merges do": ({ git }) =>
     git.out.includes("Simple merge did not work") && /^(ERROR|fatal): /m.test(git.err),
   "a failed merge changes nothing": (step) =>
-    step.git.code === 2 && refused(step, /Merge with strategy \w+ failed/),
+    step.git.code === 2 && refused(step, /could not merge this/),
 
   "a rebase that cannot start applies its autostash": ({ git, ours }) =>
-    git.err.includes("could not switch to") && ours.err.includes("Applied autostash"),
+    git.err.includes("could not switch to") && ours.err.includes("Restored your"),
   "untracked files are not overwritten": (step) =>
     (step.replaced || has(step.before, /config.worktree$/, /sparseCheckout = true/)) &&
-    /untracked working tree file/i.test(step.ours.err) &&
+    /untracked file/.test(step.ours.err) &&
     !/untracked working tree file/i.test(step.git.err),
   "a conflict outside a sparse checkout overwrites no file": (
     { git, ours, before, state, ourState },
@@ -168,9 +168,9 @@ const INTENDED: Record<string, (step: Case) => boolean> = {
       /^[rw]\/[^.].*: git nothing|\/index\/.*: git "(.*) skip-worktree", ours "\1"$/.test(one)
     ),
   "a patch that cannot be written changes no file": (step) =>
-    step.git.err.includes("unable to write file") && refused(step, /unable to write file/),
+    step.git.err.includes("unable to write file") && refused(step, /where a folder is needed/),
   "cherry-pick --abort does not undo a rebase": ({ line, git, ours }) =>
-    line.endsWith("--abort") && /moved HEAD/.test(ours.err) && !/moved HEAD/.test(git.err),
+    line.endsWith("--abort") && /Leaving HEAD/.test(ours.err) && !/moved HEAD/.test(git.err),
   "stash finishes after it has saved": ({ line, git, ours }) =>
     line.startsWith("stash") && git.out.startsWith("Saved working") && git.code === 1 &&
     ours.code === 0,
@@ -199,7 +199,7 @@ const INTENDED: Record<string, (step: Case) => boolean> = {
     stateDifferences(state, ourState).every((one) => /^[rw]\/lib\/\w: /.test(one)),
   "a checkout keeps staged files that are in the way": (step) =>
     step.git.code === 0 &&
-    refused(step, /(local changes to|staged changes in) the following files/) &&
+    refused(step, /local changes to|files have staged changes/) &&
     [...step.before.keys()].some((key) =>
       key.includes("/index/") && !step.state.has(key) &&
       [...step.state.keys()].some((other) =>
@@ -209,13 +209,13 @@ const INTENDED: Record<string, (step: Case) => boolean> = {
   "commit -i needs its paths": (step) =>
     step.line.startsWith("commit -i") && refused(step, /did not match any file/),
   "checkout -B leaves another worktree's branch alone": (step) =>
-    step.line.startsWith("checkout -B") && refused(step, /already checked out/),
+    step.line.startsWith("checkout -B") && refused(step, /in use by the worktree/),
   "mv never moves an entry without its file": (step) =>
-    step.git.code === 0 && refused(step, /outside of your sparse-checkout/) &&
+    step.git.code === 0 && refused(step, /outside the sparse checkout/) &&
     movedPaths(step) !== undefined && isOnDisk(step.state, movedPaths(step)![0]),
   // Git reads the result of an `lstat()` that has failed.
   "mv refuses a folder outside a sparse checkout always in the same way": (step) =>
-    step.git.err.includes("outside of your sparse-checkout") && refused(step, /bad source/) &&
+    step.git.err.includes("outside of your sparse-checkout") && refused(step, /nothing to move/) &&
     movedPaths(step)?.every((path) => !isOnDisk(step.before, path)) === true &&
     differsOnly(step, /^exit code/),
   "rerere does not crash": ({ git, state }) =>

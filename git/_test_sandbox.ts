@@ -40,7 +40,7 @@ const NAMED_BY_CONTENT = /\/objects\/pack\/pack-/;
  * those that a case names `*.scratch` because they are long.
  */
 const NOT_COMPARED =
-  /\.(pack|idx|rev|bundle|zip|tgz|gz|scratch)$|\.git\/(.*\/)?(objects\/(?!info\/alternates)|hooks\/.*sample|description|info\/exclude|sharedindex|AUTO_MERGE|reftable\/|rebase-apply\/|rebase-merge\/(?!done|git-rebase-todo$|onto|head-name|orig-head|autostash)|COMMIT_EDITMSG|fast_import_crash|subtree-cache|thisimage)/;
+  /\.(pack|idx|rev|bundle|zip|tgz|gz|scratch)$|\.git\/(.*\/)?(objects\/(?!info\/alternates)|hooks\/.*sample|description|info\/exclude|sharedindex|AUTO_MERGE|reftable\/|rebase-apply\/|rebase-merge\/(?!done|git-rebase-todo$|onto|head-name|orig-head|autostash)|COMMIT_EDITMSG|BISECT_RUN|fast_import_crash|subtree-cache|thisimage)/;
 
 function isSame(one: Entry, other: Entry | undefined): boolean {
   return one.kind === other?.kind && one.content === other.content &&

@@ -32,7 +32,7 @@ Deno.test("`colorSequence()` knows names, numbers, RGB, attributes and `reset`",
   assertEquals(colorSequence(""), "");
   assertEquals(colorSequence("normal -1"), "");
   for (const text of ["chartreuse", "256", "-2", "#12345", "red green blue", "bolder"]) {
-    assertThrows(() => colorSequence(text), GitError, "invalid color value");
+    assertThrows(() => colorSequence(text), GitError, "is not a color");
   }
 });
 
@@ -55,7 +55,7 @@ Deno.test("`formatColumns()` fills columns or rows, densely when asked", () => {
     )[1],
     "\ttwo",
   );
-  assertThrows(() => parseColumnLayout("wide", layout), GitError, "unsupported option");
+  assertThrows(() => parseColumnLayout("wide", layout), GitError, "is not a setting");
 });
 
 Deno.test("`whitespaceErrors()` finds what `core.whitespace` calls an error", () => {

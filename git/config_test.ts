@@ -36,12 +36,16 @@ Deno.test("`renameSection()` refuses lines of half a megabyte", () => {
   assertThrows(
     () => renameSection(`[a]\n\tk = ${"x".repeat(530_000)}\n`, "file x", "a", "b"),
     GitError,
-    "refusing to work with overly long line in 'x' on line 2",
+    "Line 2 of 'x' exceeds the length limit",
   );
 });
 
 Deno.test("`Config.parse()` names the line of a mistake", () => {
-  assertThrows(() => Config.parse("[a]\nb = c\n[broken\n", "x"), GitError, "bad config line 3");
+  assertThrows(
+    () => Config.parse("[a]\nb = c\n[broken\n", "x"),
+    GitError,
+    "Syntax error on line 3",
+  );
   assertEquals(Config.parse("[a]\n\tb = 4k\n").int("a.b"), 4096);
 });
 
@@ -64,7 +68,7 @@ Deno.test("`loadConfig()` includes by a remote's URL, wherever that is set", () 
     assertThrows(
       () => loadConfig({ paths }),
       GitError,
-      "remote URLs cannot be configured in file directly or indirectly included",
+      "may not set such a URL itself",
     );
   } finally {
     Deno.removeSync(directory, { recursive: true });

@@ -67,7 +67,7 @@ async function killAgainAndAgain(
         const refused = await ourGitHere(cwd, "add", "-A");
         assertEquals(refused.code, 128, label);
         assertStringIncludes(refused.err, "/.git/index.lock': File exists.", label);
-        assertStringIncludes(refused.err, "remove the file manually to continue.", label);
+        assertStringIncludes(refused.err, "you can delete it.", label);
       }
       await removeLocks(`${cwd}/.git`);
       // Objects, refs, reflogs and the index are whole.

@@ -159,7 +159,7 @@ Deno.test("`Git.pull()` and `Git.push()` follow the settings", async () => {
   await first.push(fork.directory);
   await save(git, "b", "ours");
   await git.setConfig("pull.ff", "only");
-  await assertRejects(() => git.pull(), GitError, "Not possible to fast-forward");
+  await assertRejects(() => git.pull(), GitError, "Cannot fast-forward");
   await git.setConfig("pull.ff", undefined);
   assertEquals((await git.log((await git.pull()).head))[0]!.parents.length, 2);
   await git.reset("HEAD^", "hard");

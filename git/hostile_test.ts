@@ -486,7 +486,10 @@ Deno.test("addresses that are options, unknown helpers and forbidden protocols a
     for (const [i, { code, err }] of results.entries()) {
       assertEquals(code, 128, `${i} ${err}`);
       if (i >= results.length - 4) {
-        assertStringIncludes(err, i === results.length - 1 ? "unknown value" : "not allowed");
+        assertStringIncludes(
+          err,
+          i === results.length - 1 ? "must be always, never" : "forbid the transport",
+        );
       }
     }
   });
@@ -606,7 +609,7 @@ Deno.test("alternates and included settings that go in circles end", () => {
     Deno.writeTextFileSync(config, "[include]\n\tpath = config\n[user]\n\tname = x\n");
     const environment = new Map([["GIT_CONFIG_NOSYSTEM", "1"], ["GIT_CONFIG_GLOBAL", config]]);
     const error = assertThrows(() => loadConfig({ environment }), GitError);
-    assertStringIncludes(error.message, "exceeded maximum include depth (10)");
+    assertStringIncludes(error.message, "nested more than 10 deep");
     Deno.writeTextFileSync(config, `[a "${"b".repeat(100_000)}"]\nc = ${"d".repeat(1_000_000)}\n`);
     assertEquals(loadConfig({ environment }).entries.length, 1);
   } finally {
@@ -640,8 +643,8 @@ Deno.test("`safe.directory` and `safe.bareRepository` are read from settings tha
     const own = new Map(base);
     assertEquals(discoverRepository(`${path}/r/bare.git`, own)?.gitDir, `${path}/r/bare.git`);
     Deno.writeTextFileSync(global, "[safe]\n\tbareRepository = explicit\n");
-    assertStringIncludes(refused(`${path}/r/bare.git`, own), "cannot use bare repository");
-    assertStringIncludes(refused(`${path}/r/bare.git/refs`, own), "cannot use bare repository");
+    assertStringIncludes(refused(`${path}/r/bare.git`, own), "must be named by --git-dir");
+    assertStringIncludes(refused(`${path}/r/bare.git/refs`, own), "must be named by --git-dir");
     assertEquals(discoverRepository(`${path}/r`, own)?.workTree, `${path}/r`);
   } finally {
     Deno.removeSync(root, { recursive: true });
@@ -697,7 +700,11 @@ Deno.test("deltas that lie and deltas in circles are typed errors", () => {
   const nowhere = pack([packed(7, delta.length, delta, fromHex("1".repeat(40)))]);
   assertThrows(() => indexPack(new MemorySource(nowhere), SHA1, { store }), GitError);
   const self = pack([packed(6, delta.length, delta, Uint8Array.of(0))]);
-  assertThrows(() => indexPack(new MemorySource(self), SHA1, { store }), GitError, "out of bound");
+  assertThrows(
+    () => indexPack(new MemorySource(self), SHA1, { store }),
+    GitError,
+    "outside the pack",
+  );
   // Two deltas by id that an index says are each other's base.
   const one = packed(7, delta.length, delta, fromHex("1".repeat(40)));
   const two = packed(7, delta.length, delta, fromHex("2".repeat(40)));

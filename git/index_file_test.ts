@@ -37,7 +37,7 @@ Deno.test("`parseIndex()` reads what `formatIndex()` writes, in every version", 
 Deno.test("`parseIndex()` refuses a checksum that does not hold, unless it is zeros", () => {
   const data = sample();
   data[40]! ^= 1;
-  refused(data, "bad index file sha1 signature");
+  refused(data, "fails its checksum");
   data.fill(0, data.length - 20);
   assertEquals(parseIndex(data, SHA1).entries.length, 3);
 });
@@ -48,7 +48,7 @@ Deno.test("`parseIndex()` refuses entries out of order and names that take back 
   const second = 12 + 62 + 1 + 4;
   const v4 = sample(4);
   assertEquals(v4[second + 62], 1);
-  refused(changed(v4, (data) => void (data[second + 62] = 4)), "malformed name");
+  refused(changed(v4, (data) => void (data[second + 62] = 4)), "malformed path");
 });
 
 Deno.test("`parseIndex()` skips extensions in capitals and refuses others", () => {
@@ -56,7 +56,7 @@ Deno.test("`parseIndex()` skips extensions in capitals and refuses others", () =
   const withExtension = (name: string): Uint8Array =>
     changed(sample(), (data) => concatBytes([data, extension(name)]));
   assertEquals(parseIndex(withExtension("ZZZZ"), SHA1).entries.length, 3);
-  refused(withExtension("zzzz"), "which we do not understand");
+  refused(withExtension("zzzz"), "unknown extension");
   refused(
     changed(sample(), (data) => concatBytes([data, fromByteString("ZZZZ\0\0\0\x09xx")])),
     "truncated",

@@ -71,7 +71,7 @@ Deno.test("`discoverRepository()` stops at ceilings and says what a `.git` file 
     assertEquals(find(`${root}/a/b`, { GIT_CEILING_DIRECTORIES: `${root}/a` }), undefined);
     assertEquals(find(root, { GIT_CEILING_DIRECTORIES: root })?.prefix, "");
     await Deno.writeTextFile(`${root}/a/.git`, "nonsense\n");
-    assertThrows(() => find(`${root}/a`), GitError, "invalid gitfile format");
+    assertThrows(() => find(`${root}/a`), GitError, "must begin with 'gitdir: '");
     await Deno.writeTextFile(`${root}/a/.git`, `gitdir: ${root}/nowhere\n`);
     assertThrows(() => find(`${root}/a`), GitError, "not a git repository");
   } finally {

@@ -20,7 +20,7 @@ Deno.test({
       await realGit(cwd, "commit", "-q", "--allow-empty", "-m", "two");
       await ourGitHere(cwd, "tag", "-a", "-m", "second", "v1.10");
       const nested = await ourGitHere(cwd, "tag", "-m", "a tag of a tag", "outer", "v1.10");
-      assertStringIncludes(nested.err, "hint: You have created a nested tag.");
+      assertStringIncludes(nested.err, "hint: The new tag points to another tag.");
       await ourGitHere(cwd, "branch", "old", "HEAD^");
       assertEquals((await realGit(cwd, "fsck", "--strict")).code, 0);
       for (

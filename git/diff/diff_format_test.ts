@@ -181,7 +181,7 @@ Deno.test("`diffTrees()` skips what is the same to the byte and reads old modes"
     ["A", "d"],
   ]);
   const cut = store.write("tree", fromByteString("100644 a\0short"));
-  assertThrows(() => diffTrees(store, a, cut), GitError, "too-short tree file");
+  assertThrows(() => diffTrees(store, a, cut), GitError, "ends in the middle of an entry");
 });
 
 Deno.test("`expandFormat()` pads, cuts and wraps", () => {

@@ -109,7 +109,7 @@ Deno.test("`FileObjectStore.openStream()` throws for damaged, short, long and wr
       const [file, message] of [
         [right.subarray(0, right.length >> 1), "inflate"],
         [flipped, ""],
-        [content(whole.length, other), "hash mismatch"],
+        [content(whole.length, other), "does not have that ID"],
         [content(whole.length + 9, whole), "shorter"],
         [content(whole.length - 9, whole), "longer"],
       ] as const

@@ -147,11 +147,11 @@ Deno.test("`indexPack()` refuses circles of deltas, and bases that are not there
     ] as [number, Uint8Array, Uint8Array][][]
   ) {
     const { bytes } = packOf(entries);
-    assertThrows(() => indexPack(new MemorySource(bytes), SHA1), GitError, "unresolved delta");
+    assertThrows(() => indexPack(new MemorySource(bytes), SHA1), GitError, "lacks the base");
     assertThrows(
       () => indexPack(new MemorySource(bytes), SHA1, { store: new MemoryObjectStore() }),
       GitError,
-      "unresolved delta",
+      "lacks the base",
     );
   }
 });

@@ -155,7 +155,7 @@ Deno.test("`packStream()` gives the bytes of `packChunks()` and stops when cance
   const stream = packStream(memory, objects);
   await stream.cancel();
   const failing = packStream(memory, [{ id: "1".repeat(40) }]);
-  await assertRejects(() => new Response(failing).arrayBuffer(), GitError, "unable to read");
+  await assertRejects(() => new Response(failing).arrayBuffer(), GitError, "Cannot pack");
 });
 
 Deno.test("`packChunks()` stops when its signal is aborted", () => {

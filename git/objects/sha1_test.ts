@@ -47,7 +47,7 @@ Deno.test("`Sha1` refuses one side of a collision, and only from the second bloc
   assertEquals(error.code, "unsafe");
   assertEquals(
     error.message,
-    "SHA-1 appears to be part of a collision attack: f92d74e3874587aaf443d1db961d4e26dde13e9c",
+    "f92d74e3874587aaf443d1db961d4e26dde13e9c: it was crafted to collide",
   );
   const before = SHATTERED.subarray(0, 192);
   assertEquals(new Sha1().update(before).digest().length, 20);

@@ -30,10 +30,10 @@ Deno.test("`FileRefStore` changes a ref only from the value it is said to have",
       assertEquals(error.code, "conflict");
       return error.message;
     };
-    assertStringIncludes(refused(A, B), "unable to resolve reference");
+    assertStringIncludes(refused(A, B), "does not exist");
     refs.update({ name, newId: A, oldId: ZERO });
-    assertStringIncludes(refused(ZERO, B), "reference already exists");
-    assertStringIncludes(refused(B, B), `is at ${A} but expected ${B}`);
+    assertStringIncludes(refused(ZERO, B), "it exists, but should not");
+    assertStringIncludes(refused(B, B), `points to ${A}, not to ${B}`);
     refs.update({ name: "HEAD", newId: B, oldId: A });
     assertEquals([refs.id(name), refs.id("HEAD")], [B, B]);
   });
@@ -73,7 +73,7 @@ Deno.test("`FileRefStore` refuses a ref where a directory of refs is, loose and 
       if (packed) refs.pack({ all: true });
       for (const name of ["refs/heads/a", "refs/heads/a/b/c"]) {
         const error = assertThrows(() => refs.update({ name, newId: A }), GitError);
-        assertStringIncludes(error.message, "'refs/heads/a/b' exists; cannot create");
+        assertStringIncludes(error.message, "'refs/heads/a/b' is in the way");
       }
     }
     refs.update({ name: "refs/heads/a/b", newId: ZERO });

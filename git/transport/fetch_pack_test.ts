@@ -84,18 +84,21 @@ Deno.test("a client refuses packs, bands and sections that are not what was agre
   const sent = (data: Uint8Array): Uint8Array => bytes("packfile\n", ...sideBand(1, data), FLUSH);
   for (
     const [fetch, said] of [
-      [sent(whole), "did not send all necessary objects"],
+      [sent(whole), "history is incomplete"],
       [sent(damaged), ""],
       [sent(whole.subarray(0, 100)), ""],
-      [sent(fromByteString("JUNK".repeat(10))), "bad pack header"],
+      [sent(fromByteString("JUNK".repeat(10))), "does not begin like a pack"],
       [bytes("packfile\n", "\x09what\n", FLUSH), "bad band #9"],
-      [bytes("packfile\n", "\x03on fire\n", FLUSH), "remote error: on fire"],
+      [bytes("packfile\n", "\x03on fire\n", FLUSH), "remote reports: on fire"],
       [bytes("packfile\n", ...sideBand(1, whole)), "hung up"],
-      [bytes("packfile\n", "ERR too late\n"), "remote error: too late"],
+      [bytes("packfile\n", "ERR too late\n"), "remote reports: too late"],
       [bytes("surprise\n", FLUSH), "expected 'packfile'"],
-      [bytes("acknowledgments\n", "ACK nonsense\n", "maybe\n", FLUSH), "unexpected acknowledgment"],
-      [bytes("shallow-info\n", "shallow ../../etc\n", DELIMITER), "expected shallow list"],
-      [fromByteString("zzzz"), "bad line length"],
+      [
+        bytes("acknowledgments\n", "ACK nonsense\n", "maybe\n", FLUSH),
+        "Expected an acknowledgment",
+      ],
+      [bytes("shallow-info\n", "shallow ../../etc\n", DELIMITER), "shallow commits"],
+      [fromByteString("zzzz"), "four hexadecimal digits"],
       [fromByteString(""), "hung up"],
     ] as const
   ) {
@@ -107,8 +110,8 @@ Deno.test("a client refuses packs, bands and sections that are not what was agre
 Deno.test("a client refuses advertisements that lie, and takes no ref with a bad name", async () => {
   for (
     const [refs, said] of [
-      [bytes("nonsense refs/heads/a\n", FLUSH), "invalid ls-refs response"],
-      [bytes(`${ID} refs/heads/a peeled:../x\n`, FLUSH), "invalid ls-refs response"],
+      [bytes("nonsense refs/heads/a\n", FLUSH), "malformed line"],
+      [bytes(`${ID} refs/heads/a peeled:../x\n`, FLUSH), "malformed line"],
       [fromByteString("0007ab"), "hung up"],
     ] as const
   ) assertStringIncludes((await refusal(lying({ refs }))).message, said);
@@ -172,10 +175,10 @@ Deno.test("`HttpTransport` ends redirect loops and keeps to HTTP", async () => {
     return new Response("<html>", { headers: { "content-type": "text/html" } });
   });
   const open = (path: string) => FetchSession.open(new HttpTransport(`${server.url}${path}`));
-  await assertRejects(() => open("/loop/x"), GitError, "redirects followed");
+  await assertRejects(() => open("/loop/x"), GitError, "redirects more than");
   assert(hops <= 25);
   await assertRejects(() => open("/file/x"), GitError, "redirect to another protocol");
-  await assertRejects(() => open("/elsewhere/x"), GitError, "unable to update url base");
+  await assertRejects(() => open("/elsewhere/x"), GitError, "Cannot follow the redirect");
   await assertRejects(() => open("/page"), GitError, "not valid");
   const session = await open("/post/x");
   await assertRejects(() => session.listRefs(), GitError, "HTTP 307");
@@ -199,15 +202,15 @@ Deno.test("`HttpTransport` gives up on servers that stall or drip", async () => 
       { headers },
     );
   });
-  await assertRejects(() => open(`${dripping.url}/x`), GitError, "Operation too slow");
+  await assertRejects(() => open(`${dripping.url}/x`), GitError, "stayed below");
   await using silent = listen(() => new Response(new ReadableStream(), { headers }));
-  await assertRejects(() => open(`${silent.url}/x`), GitError, "Operation too slow");
+  await assertRejects(() => open(`${silent.url}/x`), GitError, "stayed below");
   const release = Promise.withResolvers<void>();
   await using mute = listen(async () => {
     await release.promise;
     return new Response("");
   });
-  await assertRejects(() => open(`${mute.url}/x`), GitError, "Operation too slow");
+  await assertRejects(() => open(`${mute.url}/x`), GitError, "stayed below");
   release.resolve();
   for (const timer of timers) clearInterval(timer);
 });

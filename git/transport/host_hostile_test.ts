@@ -82,18 +82,18 @@ Deno.test("`createGitHost()` answers garbage with an error packet", async () => 
   const id = commits[0]!;
   for (
     const [body, said] of [
-      [fromByteString("zzzz"), "bad line length"],
+      [fromByteString("zzzz"), "four hexadecimal digits"],
       [fromByteString("0003"), "packet is truncated"],
       [fromByteString("fff0short"), "packet is truncated"],
       [fromByteString("0009want "), "expected an object id"],
       [bytes(`want ${id.slice(1)}\n`, FLUSH), "expected an object id"],
       [bytes(`want ${"1".repeat(40)}\n`, FLUSH, "done\n"), "not our ref"],
-      [bytes(`want ${id}\n`, "deepen -1\n", FLUSH, "done\n"), "invalid deepen"],
-      [bytes(`want ${id}\n`, "deepen 1e9\n", FLUSH, "done\n"), "invalid deepen"],
-      [bytes(`want ${id}\n`, "deepen-since never\n", FLUSH, "done\n"), "invalid deepen-since"],
+      [bytes(`want ${id}\n`, "deepen -1\n", FLUSH, "done\n"), "Expected a depth"],
+      [bytes(`want ${id}\n`, "deepen 1e9\n", FLUSH, "done\n"), "Expected a depth"],
+      [bytes(`want ${id}\n`, "deepen-since never\n", FLUSH, "done\n"), "Expected a time"],
       [bytes(`want ${id}\n`, "deepen-not nothing\n", FLUSH, "done\n"), "deepen-not"],
-      [bytes(`want ${id}\n`, "shallow zzz\n", FLUSH, "done\n"), "invalid shallow"],
-      [bytes(`want ${id}\n`, "filter none\n", FLUSH, "done\n"), "invalid filter-spec"],
+      [bytes(`want ${id}\n`, "shallow zzz\n", FLUSH, "done\n"), "Expected an object ID"],
+      [bytes(`want ${id}\n`, "filter none\n", FLUSH, "done\n"), "Unknown object filter"],
     ] as const
   ) {
     const { status, text } = await answer(handler, post("upload-pack", new Uint8Array(body)));
@@ -103,8 +103,8 @@ Deno.test("`createGitHost()` answers garbage with an error packet", async () => 
   }
   for (
     const [body, said] of [
-      [bytes("command=nothing", FLUSH), "unknown command"],
-      [bytes("command=fetch", "object-format=sha256", DELIMITER, FLUSH), "object format"],
+      [bytes("command=nothing", FLUSH), "no command"],
+      [bytes("command=fetch", "object-format=sha256", DELIMITER, FLUSH), "the client uses"],
       [bytes("command=fetch", DELIMITER, "want x\n", FLUSH), "expected an object id"],
       [bytes("command=fetch", DELIMITER, "have x\n", FLUSH), "expected an object id"],
     ] as const
@@ -115,15 +115,15 @@ Deno.test("`createGitHost()` answers garbage with an error packet", async () => 
   const old = "0".repeat(40);
   for (
     const [body, said] of [
-      [fromByteString("nope"), "bad line length"],
+      [fromByteString("nope"), "four hexadecimal digits"],
       [bytes("hello", FLUSH), "expected a ref command"],
       [
         bytes(`${old} ${id} refs/heads/x\0 report-status`, FLUSH, fromByteString("JUNKJUNKJUNK")),
-        "bad pack header",
+        "does not begin like a pack",
       ],
       [
         bytes(`${old} ${id} refs/heads/x\0 report-status`, FLUSH, fromByteString("PACK")),
-        "early EOF",
+        "cut short",
       ],
       [bytes(`${old} ${id} refs/heads/../x\0 report-status`, FLUSH), "funny refname"],
       [bytes(`${old} ${id} HEAD\0 report-status`, FLUSH), "funny refname"],
@@ -184,7 +184,7 @@ Deno.test("`createGitHost()` keeps to its limits on wants, haves, bodies, packs,
   for (
     const [pack, said] of [
       [head(11), "too many objects"],
-      [concatBytes([head(1), new Uint8Array(1000)]), "exceeds maximum allowed size"],
+      [concatBytes([head(1), new Uint8Array(1000)]), "larger than the limit"],
       [concatBytes([head(1), new Uint8Array(9000)]), "request is too large"],
       [fromByteString("PACK\0\0\0\x09\0\0\0\0"), "version 9 unsupported"],
     ] as const

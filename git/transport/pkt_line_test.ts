@@ -37,7 +37,7 @@ Deno.test("`mergeFile()` makes a conflict of changes that touch, and none of cha
 
 Deno.test("`parseConfig()` refuses a quote that does not end", () => {
   for (const text of ['[a]\nb = "c\n', '[a]\nb = "c', '[a "b]\n', "[a", "[a]\nb = \\q\n"]) {
-    const error = assertThrows(() => parseConfig(text, "file x"), GitError, "bad config line");
+    const error = assertThrows(() => parseConfig(text, "file x"), GitError, "Syntax error on line");
     assertEquals(error.code, "invalid");
   }
 });

@@ -27,16 +27,16 @@ Deno.test("`splitUrl()` lowers scheme and host, drops default ports and dot segm
 Deno.test("`splitUrl()` refuses what is no URL", () => {
   for (
     const [given, why] of [
-      ["example.com", "invalid URL scheme name or missing '://' suffix"],
-      ["1x://y", "invalid URL scheme name or missing '://' suffix"],
-      ["https:///x", "missing host and scheme is not 'file:'"],
-      ["https://a b/", "invalid characters in host name"],
-      ["https://*.example.com/", "invalid characters in host name"],
-      ["https://a:70000/", "invalid port number"],
-      ["https://a:0/", "invalid port number"],
-      ["https://a:x/", "invalid port number"],
-      ["https://a/../b", "invalid '..' path segment"],
-      ["https://a/%zz", "invalid %XX escape sequence"],
+      ["example.com", "The URL must begin with a scheme and '://'"],
+      ["1x://y", "The URL must begin with a scheme and '://'"],
+      ["https:///x", "The URL needs a host"],
+      ["https://a b/", "The URL's host has a character that is not allowed"],
+      ["https://*.example.com/", "The URL's host has a character that is not allowed"],
+      ["https://a:70000/", "The URL's port must be a number from 1 to 65535"],
+      ["https://a:0/", "The URL's port must be a number from 1 to 65535"],
+      ["https://a:x/", "The URL's port must be a number from 1 to 65535"],
+      ["https://a/../b", "A '..' in the URL leads above its root"],
+      ["https://a/%zz", "A '%' in the URL needs two hexadecimal digits"],
     ]
   ) assertThrows(() => normaliseUrl(given!), GitError, why, given);
 });
