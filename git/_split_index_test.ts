@@ -97,7 +97,7 @@ Deno.test("`mergeSplitEntries()` replaces, deletes and adds entries, and refuses
 
 Deno.test("`parseSplitLink()` refuses bitmaps that are cut or too long", () => {
   const whole = new Uint8Array(20 + 12 + 8);
-  assertThrows(() => parseSplitLink(whole.subarray(0, 10), SHA1, 100), GitError, "too short");
+  assertThrows(() => parseSplitLink(whole.subarray(0, 10), SHA1, 100), GitError, "cut short");
   assertThrows(() => parseSplitLink(whole.subarray(0, 25), SHA1, 100), GitError, "corrupt link");
   const long = whole.slice();
   long.set([0, 1, 0, 0], 20);

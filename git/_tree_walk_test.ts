@@ -177,6 +177,6 @@ Deno.test("`TreeWalk` throws `GitError` for damaged and missing trees", () => {
     "not_found",
   );
   const blob = store.write("blob", fromByteString("x"));
-  assertThrows(() => new TreeWalk(store, {}).start(blob, ""), GitError, "not a tree");
+  assertThrows(() => new TreeWalk(store, {}).start(blob, ""), GitError, "Expected a tree");
   assertEquals([...below(new TreeWalk(store, {}), [store.algorithm.emptyTree])].length, 1);
 });

@@ -66,7 +66,7 @@ async function killAgainAndAgain(
       if (left.some((path) => path.endsWith("/.git/index.lock"))) {
         const refused = await ourGitHere(cwd, "add", "-A");
         assertEquals(refused.code, 128, label);
-        assertStringIncludes(refused.err, "/.git/index.lock': File exists.", label);
+        assertStringIncludes(refused.err, "/.git/index.lock' exists", label);
         assertStringIncludes(refused.err, "you can delete it.", label);
       }
       await removeLocks(`${cwd}/.git`);

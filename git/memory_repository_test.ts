@@ -79,7 +79,7 @@ Deno.test("`MemoryRefStore` compares and swaps, follows symbolic refs and refuse
   refs.update("HEAD", a, "0".repeat(40));
   assertEquals(refs.list(), [{ name: "refs/heads/main", id: a }]);
   assertThrows(() => refs.update("refs/heads/main", b, b), GitError, ", not to");
-  assertThrows(() => refs.update("refs/heads/main/x", b), GitError, "exists");
+  assertThrows(() => refs.update("refs/heads/main/x", b), GitError, "in the way");
   assertThrows(() => refs.update("refs/heads/..", b), GitError, "not a valid");
   refs.update("refs/heads/main", "0".repeat(40), a);
   assertEquals(refs.id("HEAD"), undefined);

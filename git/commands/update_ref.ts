@@ -104,17 +104,10 @@ function updateRefStdin(
         die(`'${parts[0]}' is not allowed as the name of a ref`);
       }
       if (parts.length < n) {
-        die(
-          `${command} ${parts[0]}: missing <${
-            command === "update" || command === "create" ? "newvalue" : "oldvalue"
-          }>`,
-        );
+        die(`'${command} ${parts[0]}' lacks a value`);
       }
       if (parts.length > n + optional) {
-        die(
-          `'${command} ${parts[0]}' has more arguments than it takes: ` +
-            `${parts.slice(n + optional).join(" ")}`,
-        );
+        die(`'${command} ${parts[0]}' has more arguments than it takes`);
       }
     };
     const push = (update: RefUpdate): void => {

@@ -55,7 +55,11 @@ Deno.test("LFS files and locks go from our client through our host to our client
   await using host = await hosted(root.path);
   const { git: ann, url, env } = host;
   assertEquals(parsePointer(await ann.readFile("HEAD", "a.bin"))?.size, LARGE.length);
-  await assertRejects(() => Git.clone(url(""), `${root.path}/bob`, { env }), GitError, "Username");
+  await assertRejects(
+    () => Git.clone(url(""), `${root.path}/bob`, { env }),
+    GitError,
+    "needs a login",
+  );
   writeFile(
     `${root.path}/.netrc`,
     "machine other login x password y\nmachine 127.0.0.1\n login bob password hunter\n",
@@ -206,7 +210,7 @@ Deno.test("`git lfs prune` deletes only old versions that are pushed", async () 
   assertEquals(
     await git.run(["lfs", "status"]),
     "On branch main\n\nObjects to be pushed to origin/main:\n\n\ta.bin\n\nObjects to be committed:\n\n" +
-      "\nObjects not staged for commit:\n\n\ta.bin\n",
+      "\nChanged, but not staged:\n\n\ta.bin\n",
   );
   assertEquals(await git.run(["lfs", "prune"]), "prune: 2 file(s) deleted\n");
   for (const [revision, version] of [["HEAD~", "only here"], ["HEAD~2", "old"]] as const) {

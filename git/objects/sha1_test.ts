@@ -47,7 +47,8 @@ Deno.test("`Sha1` refuses one side of a collision, and only from the second bloc
   assertEquals(error.code, "unsafe");
   assertEquals(
     error.message,
-    "f92d74e3874587aaf443d1db961d4e26dde13e9c: it was crafted to collide",
+    "Refusing the data with the SHA-1 f92d74e3874587aaf443d1db961d4e26dde13e9c: " +
+      "it was crafted to collide with other data",
   );
   const before = SHATTERED.subarray(0, 192);
   assertEquals(new Sha1().update(before).digest().length, 20);

@@ -90,7 +90,7 @@ Deno.test("`LockFile` is held by one, and gives up what it wrote unless committe
     {
       using lock = LockFile.take(path);
       lock.write("new");
-      const error = assertThrows(() => LockFile.take(path), GitError, "File exists");
+      const error = assertThrows(() => LockFile.take(path), GitError, ".lock' exists");
       assertEquals(error.code, "locked");
     }
     assertEquals(Deno.readTextFileSync(`${root}/x`), "old");

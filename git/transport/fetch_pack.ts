@@ -243,7 +243,7 @@ export class FetchSession {
     if (this.objectFormat !== repository.algorithm.name) {
       throw new GitError(
         "protocol",
-        `This repository uses ${repository.algorithm.name}, but the remote uses ` +
+        `This repository uses the hash algorithm ${repository.algorithm.name}, but the remote uses ` +
           `${this.objectFormat}`,
       );
     }

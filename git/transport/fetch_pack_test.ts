@@ -88,18 +88,18 @@ Deno.test("a client refuses packs, bands and sections that are not what was agre
       [sent(damaged), ""],
       [sent(whole.subarray(0, 100)), ""],
       [sent(fromByteString("JUNK".repeat(10))), "does not begin like a pack"],
-      [bytes("packfile\n", "\x09what\n", FLUSH), "bad band #9"],
+      [bytes("packfile\n", "\x09what\n", FLUSH), "side band 9"],
       [bytes("packfile\n", "\x03on fire\n", FLUSH), "remote reports: on fire"],
-      [bytes("packfile\n", ...sideBand(1, whole)), "hung up"],
+      [bytes("packfile\n", ...sideBand(1, whole)), "closed the connection"],
       [bytes("packfile\n", "ERR too late\n"), "remote reports: too late"],
-      [bytes("surprise\n", FLUSH), "expected 'packfile'"],
+      [bytes("surprise\n", FLUSH), "section 'packfile'"],
       [
         bytes("acknowledgments\n", "ACK nonsense\n", "maybe\n", FLUSH),
         "Expected an acknowledgment",
       ],
       [bytes("shallow-info\n", "shallow ../../etc\n", DELIMITER), "shallow commits"],
       [fromByteString("zzzz"), "four hexadecimal digits"],
-      [fromByteString(""), "hung up"],
+      [fromByteString(""), "closed the connection"],
     ] as const
   ) {
     const error = await refusal(lying({ refs, fetch }));
@@ -112,7 +112,7 @@ Deno.test("a client refuses advertisements that lie, and takes no ref with a bad
     const [refs, said] of [
       [bytes("nonsense refs/heads/a\n", FLUSH), "malformed line"],
       [bytes(`${ID} refs/heads/a peeled:../x\n`, FLUSH), "malformed line"],
-      [fromByteString("0007ab"), "hung up"],
+      [fromByteString("0007ab"), "closed the connection"],
     ] as const
   ) assertStringIncludes((await refusal(lying({ refs }))).message, said);
   // Bad names are left alone: nothing is there to be cloned.
@@ -179,7 +179,7 @@ Deno.test("`HttpTransport` ends redirect loops and keeps to HTTP", async () => {
   assert(hops <= 25);
   await assertRejects(() => open("/file/x"), GitError, "redirect to another protocol");
   await assertRejects(() => open("/elsewhere/x"), GitError, "Cannot follow the redirect");
-  await assertRejects(() => open("/page"), GitError, "not valid");
+  await assertRejects(() => open("/page"), GitError, "like a Git host");
   const session = await open("/post/x");
   await assertRejects(() => session.listRefs(), GitError, "HTTP 307");
 });

@@ -186,7 +186,7 @@ Deno.test("`createGitHost()` keeps to its limits on wants, haves, bodies, packs,
       [head(11), "too many objects"],
       [concatBytes([head(1), new Uint8Array(1000)]), "larger than the limit"],
       [concatBytes([head(1), new Uint8Array(9000)]), "request is too large"],
-      [fromByteString("PACK\0\0\0\x09\0\0\0\0"), "version 9 unsupported"],
+      [fromByteString("PACK\0\0\0\x09\0\0\0\0"), "unknown version 9"],
     ] as const
   ) {
     const { text } = await answer(handler, post("receive-pack", bytes(command(0), FLUSH, pack)));

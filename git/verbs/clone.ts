@@ -450,10 +450,7 @@ async function cloneInto(context: Context, clone: CloneRun): Promise<boolean> {
     }
     if (stat(`${clone.local}/shallow`) !== undefined) {
       if ((options.rejectShallow ?? outside.bool("clone.rejectshallow"))) {
-        die(
-          "Cannot clone: the source is shallow, and --reject-shallow or clone.rejectShallow is " +
-            "set",
-        );
+        die("Cannot clone a shallow repository with --reject-shallow");
       }
       if (options.local) {
         context.warn("Fetching instead of copying files, because the source is shallow");
@@ -498,7 +495,7 @@ async function cloneInto(context: Context, clone: CloneRun): Promise<boolean> {
     if (algorithm === undefined) {
       refuse(
         "protocol",
-        `The hash algorithm must be sha1 or sha256, not '${session.objectFormat}'`,
+        `The remote's hash '${session.objectFormat}' is unknown`,
       );
     }
     const template = templateOf(context, options.template, outside);
@@ -565,10 +562,7 @@ async function cloneInto(context: Context, clone: CloneRun): Promise<boolean> {
         shallow !== undefined && !deepen &&
         (options.rejectShallow ?? outside.bool("clone.rejectshallow"))
       ) {
-        die(
-          "Cannot clone: the source is shallow, and --reject-shallow or clone.rejectShallow is " +
-            "set",
-        );
+        die("Cannot clone a shallow repository with --reject-shallow");
       }
       if (!isConnected(repo, wanted.map((one) => one.id), { promised: filter !== undefined })) {
         refuse("protocol", "The remote's history is incomplete");
