@@ -80,7 +80,7 @@ Deno.test("`MemoryRefStore` compares and swaps, follows symbolic refs and refuse
   assertEquals(refs.list(), [{ name: "refs/heads/main", id: a }]);
   assertThrows(() => refs.update("refs/heads/main", b, b), GitError, ", not to");
   assertThrows(() => refs.update("refs/heads/main/x", b), GitError, "in the way");
-  assertThrows(() => refs.update("refs/heads/..", b), GitError, "not a valid");
+  assertThrows(() => refs.update("refs/heads/..", b), GitError, "not allowed");
   refs.update("refs/heads/main", "0".repeat(40), a);
   assertEquals(refs.id("HEAD"), undefined);
   refs.setSymbolic("refs/a", "refs/b");

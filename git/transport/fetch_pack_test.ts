@@ -181,7 +181,7 @@ Deno.test("`HttpTransport` ends redirect loops and keeps to HTTP", async () => {
   await assertRejects(() => open("/elsewhere/x"), GitError, "Cannot follow the redirect");
   await assertRejects(() => open("/page"), GitError, "like a Git host");
   const session = await open("/post/x");
-  await assertRejects(() => session.listRefs(), GitError, "HTTP 307");
+  await assertRejects(() => session.listRefs(), GitError, "status 307");
 });
 
 Deno.test("`HttpTransport` gives up on servers that stall or drip", async () => {

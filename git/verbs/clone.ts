@@ -493,10 +493,7 @@ async function cloneInto(context: Context, clone: CloneRun): Promise<boolean> {
     const refs = await session.listRefs(prefixes);
     const algorithm = hashAlgorithm(session.objectFormat);
     if (algorithm === undefined) {
-      refuse(
-        "protocol",
-        `The remote's hash '${session.objectFormat}' is unknown`,
-      );
+      refuse("protocol", `The remote's hash '${session.objectFormat}' is unknown`);
     }
     const template = templateOf(context, options.template, outside);
     const { repository } = initRepository(clone.target, {
