@@ -133,6 +133,55 @@ export const callerClock: Clock = {
   every: (intervalMs, run) => new RuntimeTimer(globalThis, intervalMs, run, true),
 };
 
+/** The latest result of `preciseNow()` for a clock, and what to add to its monotonic time for the next. */
+const readings = new WeakMap<Clock, { originMs: number; latestMs: number }>([
+  [systemClock, { originMs, latestMs: 0 }],
+]);
+/** The greatest fraction of a millisecond. Microseconds that are rounded stay within it too. */
+const LAST_FRACTION = 0.9992;
+/** The part of a millisecond in which a reading lands when the fraction has fallen behind. */
+const CATCH_UP_MS = 1 / 16;
+
+/**
+ * Returns a clock's time in epoch milliseconds with a fraction, exact to a quarter of a microsecond.
+ * The whole part is `clock.now()`, so it follows a test's clock and changes of the system's time.
+ * The fraction comes from the monotonic time, and never goes back within a millisecond.
+ */
+export function preciseNow(clock: Clock = systemClock): number {
+  // In this order, a pause between the two readings can only move the result forward.
+  const elapsedMs = clock.monotonic();
+  const wholeMs = Math.floor(clock.now());
+  let reading = readings.get(clock);
+  if (reading === undefined) readings.set(clock, reading = { originMs: NaN, latestMs: 0 });
+
+  let timeMs = reading.originMs + elapsedMs;
+  if (!(timeMs >= wholeMs && timeMs < wholeMs + 1)) {
+    // The two clocks drift apart, and one of them can be set.
+    const isSlightlyAhead = timeMs >= wholeMs && timeMs < wholeMs + 2;
+    timeMs = wholeMs + (isSlightlyAhead ? LAST_FRACTION : elapsedMs % CATCH_UP_MS);
+    reading.originMs = timeMs - elapsedMs;
+  }
+
+  if (Math.floor(reading.latestMs) === wholeMs) timeMs = Math.max(timeMs, reading.latestMs);
+  return reading.latestMs = Math.min(timeMs, wholeMs + LAST_FRACTION);
+}
+
+/** Returns {@linkcode preciseNow} in whole microseconds. */
+export function nowMicros(clock: Clock = systemClock): number {
+  return Math.floor(preciseNow(clock) * 1_000);
+}
+
+/** Returns the nanoseconds that a time has beyond its whole milliseconds. */
+export function nanosOf(timeMs: number): number {
+  return Math.floor((timeMs - Math.floor(timeMs)) * 1e6);
+}
+
+/** Formats epoch milliseconds as in RFC 3339, with nine digits after the second. */
+export function formatPreciseTime(timeMs: number): string {
+  const nanos = String(nanosOf(timeMs)).padStart(6, "0");
+  return new Date(Math.floor(timeMs)).toISOString().replace("Z", `${nanos}Z`);
+}
+
 const RESOLVED = Promise.resolve();
 
 /** Calls `run` in a microtask. Jest's fake timers hold back `queueMicrotask()`, but not this. */

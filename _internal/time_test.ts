@@ -2,7 +2,16 @@ import { assert, assertEquals, assertRejects } from "@std/assert";
 import { FakeTime } from "@std/testing/time";
 import { backoffMs } from "./backoff.ts";
 import { ManualClock } from "./manual_clock.ts";
-import { callerClock, deadline, sleep, systemClock, timeoutSignal } from "./time.ts";
+import {
+  callerClock,
+  type Clock,
+  deadline,
+  formatPreciseTime,
+  nowMicros,
+  sleep,
+  systemClock,
+  timeoutSignal,
+} from "./time.ts";
 
 Deno.test("fake timers move `callerClock` and not `systemClock`", async () => {
   using time = new FakeTime(0);
@@ -57,4 +66,22 @@ Deno.test("`backoffMs()` grows up to its bound, with the jitter asked for", () =
   assertEquals(waits, [10, 20, 30, 30]);
   assertEquals(backoffMs(1, { baseMs: 10, maxMs: 99, jitter: 0.5, random: () => 0.5 }), 15);
   assertEquals(backoffMs(5_000, { baseMs: 0, maxMs: 99 }), 0);
+});
+
+Deno.test("`nowMicros()` stays within the clock's millisecond, and follows a clock that is set", () => {
+  let [wholeMs, elapsedMs] = [1000, 0];
+  const clock: Clock = { ...systemClock, now: () => wholeMs, monotonic: () => elapsedMs };
+  const readings = [[1000, 0], [1000, 0.5], [1000, 1.25], [1000, 9], [5000, 10], [5000, 10.25], [
+    2000,
+    11,
+  ]];
+  const times = readings.map((reading) => {
+    [wholeMs, elapsedMs] = reading as [number, number];
+    return nowMicros(clock);
+  });
+  assertEquals(times, [1000_000, 1000_500, 1000_999, 1000_999, 5000_000, 5000_250, 2000_000]);
+});
+
+Deno.test("`formatPreciseTime()` has nine digits after the second", () => {
+  assertEquals(formatPreciseTime(Date.UTC(2030, 0, 1) + 7.0625), "2030-01-01T00:00:00.007062500Z");
 });

@@ -1,6 +1,6 @@
 /** The server without sockets: its data, its clients, and the parts that work on them, all on one thread. */
 import type { Activity } from "../../_internal/activity.ts";
-import { type Clock, microtask, systemClock } from "../../_internal/time.ts";
+import { type Clock, microtask, nowMicros, systemClock } from "../../_internal/time.ts";
 import { Access } from "./_access.ts";
 import { Acl } from "./acl/acl.ts";
 import { Admission } from "./_admission.ts";
@@ -122,8 +122,6 @@ export class Engine {
   /** The script that runs. */
   script: RunningScript | undefined;
   #finishing = false;
-  /** The epoch time at which the monotonic clock was 0. */
-  #originMs = 0;
   /** When warnings about states that last were logged. */
   readonly #loggedAt: Map<string, number> = new Map<string, number>();
 
@@ -132,6 +130,8 @@ export class Engine {
    * @param clock The source of all time that clients can observe.
    * @param commands Commands by name.
    */
+  #frozenMicros = 0;
+
   constructor(
     readonly config: Config,
     readonly clock: Clock = systemClock,
@@ -174,17 +174,12 @@ export class Engine {
     for (const client of this.clients.values()) client.parser.maxBulkBytes = this.maxBulkBytes;
   }
 
-  /** The time in epoch milliseconds, with a fraction that comes from the monotonic clock. */
-  preciseNow(): number {
-    // In this order, a pause between the two readings can only move the result forward.
-    const elapsedMs = this.clock.monotonic();
-    const wholeMs = this.clock.now();
-    const ms = this.#originMs + elapsedMs;
-    if (ms >= wholeMs && ms <= wholeMs + 0.999) return ms;
-    // Slightly ahead, it waits at the end of the millisecond, since it must not go back.
-    const corrected = ms >= wholeMs && ms < wholeMs + 2 ? wholeMs + 0.999 : wholeMs;
-    this.#originMs = corrected - elapsedMs;
-    return corrected;
+  /** `now` in microseconds. The digits after its milliseconds are those of the first call. */
+  frozenMicros(): number {
+    if (Math.floor(this.#frozenMicros / 1000) !== this.now) {
+      this.#frozenMicros = this.now * 1000 + nowMicros(this.clock) % 1000;
+    }
+    return this.#frozenMicros;
   }
 
   /** Writes to the log. */

@@ -1,4 +1,5 @@
 /** The sections of INFO. */
+import { nowMicros } from "../../_internal/time.ts";
 import { modulesInfo } from "./_modules.ts";
 import { totalmem } from "node:os";
 import { cpuUsage } from "node:process";
@@ -132,7 +133,7 @@ export function infoSections(
       process_id: Deno.pid,
       run_id: engine.runId,
       tcp_port: extras.port,
-      server_time_usec: engine.now * 1000,
+      server_time_usec: nowMicros(engine.clock),
       uptime_in_seconds: uptime,
       uptime_in_days: Math.floor(uptime / 86_400),
       hz: config.number("hz"),

@@ -1,6 +1,6 @@
 /** MONITOR: every command as a line of text. */
 import { type Activity, MAX_ACTIVITY_TEXT } from "../../_internal/activity.ts";
-import { systemClock } from "../../_internal/time.ts";
+import { type Clock, nowMicros, systemClock } from "../../_internal/time.ts";
 import { STACK_LIBRARY } from "./_timing.ts";
 import type { Client } from "./_client.ts";
 import type { Command } from "./_command.ts";
@@ -10,7 +10,7 @@ import type { Output } from "./_output.ts";
 
 /** The parts of the engine that MONITOR needs. */
 export interface MonitorHost {
-  readonly now: number;
+  readonly clock: Clock;
   readonly monitors: ReadonlySet<Client>;
   readonly output: Pick<Output, "pushRaw">;
 }
@@ -31,8 +31,9 @@ export function showToMonitors(
 ): void {
   if ((command.flags & (FLAG.skipMonitor | FLAG.admin)) !== 0) return;
   const secretFrom = firstSecret(command, args);
-  const micros = String(Math.floor(engine.now % 1000) * 1000).padStart(6, "0");
-  let line = `+${Math.floor(engine.now / 1000)}.${micros} [${client.db.index} ${
+  const micros = nowMicros(engine.clock);
+  const fraction = String(micros % 1e6).padStart(6, "0");
+  let line = `+${Math.floor(micros / 1e6)}.${fraction} [${client.db.index} ${
     client.transport?.peer ?? "lua"
   }]`;
   args.forEach((arg, i) => line += ` ${quote(i >= secretFrom ? "(redacted)" : arg)}`);

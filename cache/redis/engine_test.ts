@@ -1,6 +1,5 @@
 import { assert, assertEquals } from "@std/assert";
 import { Activity } from "../../_internal/activity.ts";
-import { type Clock, systemClock } from "../../_internal/time.ts";
 import { Client, type Transport } from "./_client.ts";
 import { registerCommands } from "./commands/register.ts";
 import { percentiles } from "./commands/server.ts";
@@ -259,18 +258,6 @@ Deno.test("spikes of latency are kept by second and bounded, and percentiles com
   assertEquals(percentiles(command, [50]), "");
   for (const usec of [0.5, 3, 3, 100]) addTime(command, usec);
   assertEquals(percentiles(command, [25, 50, 99]), "p25=1.000,p50=4.000,p99=128.000");
-});
-
-Deno.test("the precise time stays within the clock's millisecond, and follows a clock that is set", () => {
-  let [wholeMs, elapsedMs] = [1000, 0];
-  const clock: Clock = { ...systemClock, now: () => wholeMs, monotonic: () => elapsedMs };
-  const engine = new Engine(new Config(), clock);
-  const readings = [[1000, 0], [1000, 0.5], [1000, 1.25], [5000, 2], [5000, 2.25], [2000, 3]];
-  const times = readings.map((reading) => {
-    [wholeMs, elapsedMs] = reading as [number, number];
-    return engine.preciseNow();
-  });
-  assertEquals(times, [1000, 1000.5, 1000.999, 5000, 5000.25, 2000]);
 });
 
 /** Redis 7.2 cannot be asked: the expected values are those that the manuals of Redis 7.4 and Valkey 8.1 give. */

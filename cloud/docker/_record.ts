@@ -1,4 +1,5 @@
 /** A host's container as the Engine API records it. */
+import { formatPreciseTime } from "../../_internal/time.ts";
 import { type ContainerRecord, NEVER } from "../container/api/internal.ts";
 import { type ContainerSpec, HOSTNAME } from "../host/container_spec.ts";
 import type { Health } from "../host/health.ts";
@@ -8,7 +9,7 @@ import type { Request } from "./_request.ts";
 const NANOSECONDS_PER_MS = 1e6;
 
 function timeOf(timeMs: number | undefined): string {
-  return timeMs === undefined ? NEVER : new Date(timeMs).toISOString();
+  return timeMs === undefined ? NEVER : formatPreciseTime(timeMs);
 }
 
 function healthOf({ status, failingStreak, results }: Health): ContainerRecord["State"]["Health"] {

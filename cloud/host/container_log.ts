@@ -1,5 +1,5 @@
 import { Deque } from "@std/data-structures";
-import { systemClock } from "../../_internal/time.ts";
+import { preciseNow } from "../../_internal/time.ts";
 
 /** A piece of a container's output. */
 export interface LogChunk {
@@ -30,7 +30,7 @@ export class ContainerLog {
 
   /** Adds a copy of some bytes. */
   write(stream: LogChunk["stream"], bytes: Uint8Array): void {
-    const chunk = { stream, bytes: new Uint8Array(bytes), timeMs: systemClock.now() };
+    const chunk = { stream, bytes: new Uint8Array(bytes), timeMs: preciseNow() };
     this.#chunks.pushBack(chunk);
     this.#sizeBytes += bytes.length;
     while (this.#sizeBytes > MAX_LOG_BYTES) {

@@ -1,7 +1,7 @@
 /** Runs a container's health check. */
 import { anySignal } from "../../_internal/any_signal.ts";
 import { messageOf } from "../../_internal/message_of.ts";
-import { sleep, systemClock, timeoutSignal } from "../../_internal/time.ts";
+import { preciseNow, sleep, systemClock, timeoutSignal } from "../../_internal/time.ts";
 import type { Guest } from "../exec/guest.ts";
 import type { Healthcheck } from "./container_spec.ts";
 import { loadPrograms } from "./programs.ts";
@@ -63,14 +63,14 @@ export class Health {
 
   /** @param isExcused Whether a failure does not count. */
   async #probe(isExcused: boolean): Promise<void> {
-    const startMs = systemClock.now();
+    const startMs = preciseNow();
     const outcome = await this.#run().catch((error) => ({
       exitCode: -1,
       output: messageOf(error),
     }));
     if (this.#stopped.signal.aborted) return;
 
-    const result = { startMs, endMs: systemClock.now(), ...outcome };
+    const result = { startMs, endMs: preciseNow(), ...outcome };
     this.results = [...this.results, result].slice(-KEPT_RESULTS);
     const before = this.status;
     if (outcome.exitCode === 0) {

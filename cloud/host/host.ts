@@ -5,7 +5,7 @@
 import { existsSync, rmSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { messageOf } from "../../_internal/message_of.ts";
-import { systemClock } from "../../_internal/time.ts";
+import { preciseNow } from "../../_internal/time.ts";
 import { serviceNamed } from "../services/catalog.ts";
 import { idOf } from "../stack/defined_service.ts";
 import type { Settings } from "../stack/definition.ts";
@@ -113,7 +113,7 @@ export class Host implements AsyncDisposable {
     }
     const id = crypto.getRandomValues(new Uint8Array(32)).toHex();
     const container = this.#admit(
-      { id, spec, createdMs: systemClock.now(), exitCode: 0 },
+      { id, spec, createdMs: preciseNow(), exitCode: 0 },
       workload,
     );
     this.#notify(container, "create");

@@ -1,7 +1,7 @@
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { Mutex } from "../../_internal/sync/mutex.ts";
-import { systemClock } from "../../_internal/time.ts";
+import { preciseNow } from "../../_internal/time.ts";
 import type { Guest } from "../exec/guest.ts";
 import { ContainerLog } from "./container_log.ts";
 import type { ContainerSpec, PublishedPort } from "./container_spec.ts";
@@ -222,7 +222,7 @@ export class HostedContainer {
     if (this.#running !== undefined) return false;
 
     // Clients read the log from this time on, and expect the lines of the start.
-    const startedMs = systemClock.now();
+    const startedMs = preciseNow();
     const run = await this.#home.workload(this, say);
     const published = await PublishedPorts
       .open(this.spec.published, run.ports, (target) => this.findPort(target))
@@ -254,7 +254,7 @@ export class HostedContainer {
 
     this.#running = undefined;
     this.record.exitCode = exitCode ?? ownCode;
-    this.record.finishedMs = systemClock.now();
+    this.record.finishedMs = preciseNow();
     this.#nextExit.resolve(this.record.exitCode);
     this.#nextExit = Promise.withResolvers();
     this.#home.notify(this, "die");

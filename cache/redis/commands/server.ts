@@ -1,4 +1,5 @@
 /** Commands on the server: CONFIG, INFO, COMMAND, SLOWLOG, LATENCY, MEMORY, DEBUG and persistence. */
+import { nowMicros } from "../../../_internal/time.ts";
 import { helpRow } from "./_help.ts";
 import { type Caller, type CommandRow, NO_KEYS, SECOND_KEY } from "./caller.ts";
 import type { Command } from "../_command.ts";
@@ -332,9 +333,9 @@ function shutdown(client: Caller, args: string[]): void {
 }
 
 function time(client: Caller): void {
+  const { engine } = client;
   // For scripts and transactions time stands still.
-  const ms = client.inExec ? client.engine.now : client.engine.preciseNow();
-  const micros = Math.floor(ms * 1000);
+  const micros = client.inExec ? engine.frozenMicros() : nowMicros(engine.clock);
   client.bulks([String(Math.floor(micros / 1e6)), String(micros % 1e6)]);
 }
 

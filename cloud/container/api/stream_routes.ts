@@ -2,7 +2,7 @@
 import { Buffer } from "node:buffer";
 import { messageOf } from "../../../_internal/message_of.ts";
 import { Mutex } from "../../../_internal/sync/mutex.ts";
-import { sleep, systemClock, timeoutSignal } from "../../../_internal/time.ts";
+import { formatPreciseTime, sleep, systemClock, timeoutSignal } from "../../../_internal/time.ts";
 import type { App } from "../../../web/app.ts";
 import { upgradeWebSocket } from "../../../web/websocket/mod.ts";
 import { randomId } from "../_ids.ts";
@@ -191,7 +191,7 @@ async function* logs(
     if (record.timeMs > untilMs!) return;
     if (!wanted[record.stream] || record.timeMs < sinceMs!) continue;
     const time = hasTimes && "isStart" in record && record.isStart === true &&
-      new Date(record.timeMs).toISOString().replace("Z", "000000Z ");
+      `${formatPreciseTime(record.timeMs)} `;
     const bytes = time ? Buffer.concat([Buffer.from(time), record.bytes]) : record.bytes;
     yield container.record.Config.Tty ? bytes : frame(record.stream, bytes);
   }

@@ -1,6 +1,6 @@
 /** The engine's events, and the filters of the Engine API. */
 import { parseDuration } from "../../../_internal/cli/units.ts";
-import { systemClock } from "../../../_internal/time.ts";
+import { formatPreciseTime, preciseNow, systemClock } from "../../../_internal/time.ts";
 import { matchesWildcards } from "../images/patterns.ts";
 import { invalid } from "./config.ts";
 
@@ -16,7 +16,7 @@ export interface EngineEvent {
 }
 
 export function nowText(): string {
-  return new Date(systemClock.now()).toISOString();
+  return formatPreciseTime(preciseNow());
 }
 
 export class Events {
@@ -24,7 +24,7 @@ export class Events {
   readonly listeners = new Set<(event: EngineEvent) => void>();
 
   emit(Type: string, Action: string, ID: string, Attributes: Record<string, string> = {}): void {
-    const nowMs = systemClock.now();
+    const nowMs = preciseNow();
     const old = Type === "container" ? { status: Action, id: ID, from: Attributes.image } : {};
     const event: EngineEvent = {
       ...old,

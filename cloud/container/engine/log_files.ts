@@ -5,7 +5,7 @@
  */
 import { statSync } from "node:fs";
 import { Waiters } from "../../../_internal/sync/waiters.ts";
-import { systemClock } from "../../../_internal/time.ts";
+import { preciseNow } from "../../../_internal/time.ts";
 import { parseSize } from "../_flags.ts";
 import { ContainerError } from "../container_error.ts";
 import { AT, exists, type Fd, O, open, raw, stat, writeAll } from "../linux/sys.ts";
@@ -130,7 +130,7 @@ export class LogFiles {
     const record = new Uint8Array(HEAD_BYTES + bytes.length), view = new DataView(record.buffer);
     record.set([FORMAT, stream]);
     view.setUint32(4, bytes.length, true);
-    view.setFloat64(8, systemClock.now(), true);
+    view.setFloat64(8, preciseNow(), true);
     record.set(bytes, HEAD_BYTES);
     this.#file ??= this.#open();
     if (this.#sizeBytes > 0 && this.#sizeBytes + record.length > this.#maxBytes) {

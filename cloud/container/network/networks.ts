@@ -3,7 +3,7 @@
  * firewall exist only while containers use them. Without root they lie in a namespace of our own.
  */
 import { replaceContents } from "../../../_internal/disk/replace_contents.ts";
-import { systemClock } from "../../../_internal/time.ts";
+import { formatPreciseTime, preciseNow } from "../../../_internal/time.ts";
 import { screenFields } from "../_fields.ts";
 import { randomId } from "../_ids.ts";
 import { type OnLoss, readNeeded } from "../_losses.ts";
@@ -372,7 +372,7 @@ export function release(endpoint: Endpoint): void {
 }
 
 function blank(Name: string, Driver: string): Network {
-  const Created = new Date(systemClock.now()).toISOString();
+  const Created = formatPreciseTime(preciseNow());
   return {
     Id: randomId(),
     Name,

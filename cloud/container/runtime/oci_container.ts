@@ -3,7 +3,7 @@
  * format 1) and, until it is started, the FIFO on which its process waits.
  */
 import { messageOf } from "../../../_internal/message_of.ts";
-import { systemClock } from "../../../_internal/time.ts";
+import { formatPreciseTime, preciseNow } from "../../../_internal/time.ts";
 import { ContainerError } from "../container_error.ts";
 import { findProcess, identify, type ProcessIdentity, signalProcess } from "../linux/processes.ts";
 import { removeTree } from "../linux/root_folder.ts";
@@ -85,7 +85,7 @@ export class OciContainer {
     const { resources = {}, seccomp, cgroupsPath } = spec.linux;
     const filter = seccomp && compileSeccomp(seccomp);
     const cgroup = Cgroup.locate(cgroupsPath || id, resources);
-    const created = new Date(systemClock.now()).toISOString();
+    const created = formatPreciseTime(preciseNow());
     const container = new OciContainer(root, id, {
       format: 1,
       bundle,

@@ -1,5 +1,5 @@
 /** Turns records into the entries of a push: finds their time, and extracts labels and fields. */
-import type { Clock } from "../../../_internal/time.ts";
+import { type Clock, preciseNow } from "../../../_internal/time.ts";
 import type { Re2 } from "../../../parser/regexp/mod.ts";
 import { parseSyslog, syslogFields, toFieldName } from "../syslog/parse.ts";
 import type { EntrySink } from "./_batch.ts";
@@ -203,8 +203,8 @@ export class EntryWriter {
     const stamp = own && own[0] > 0
       ? timeline.follow(own, isGuess, nowMs)
       : given === NO_DETAILS || given.line !== undefined
-      ? timeline.inherit(parsed.line ?? text, nowMs)
-      : timeline.present(nowMs);
+      ? timeline.inherit(parsed.line ?? text, preciseNow(this.#clock))
+      : timeline.present(preciseNow(this.#clock));
     const unreadableTime = parsed.unreadableTime ?? given.unreadableTime;
     if (usesLineTime && unreadableTime !== undefined) this.#reportTime(unreadableTime);
     let labels = this.#labelsJson, fields = "";

@@ -1,4 +1,5 @@
 /** Gives each line of one log its time, and decides which times pass on to lines that have none. */
+import { nanosOf } from "../../../_internal/time.ts";
 import { stripEscapes } from "../format_line.ts";
 import type { Stamp } from "./_line_time.ts";
 
@@ -44,10 +45,11 @@ export class Timeline {
     return this.#own.readMs > -Infinity ? this.#advance(this.stamp) : this.present(nowMs);
   }
 
+  /** `nowMs` may have a fraction. */
   present(nowMs: number): Stamp {
-    this.#believedMs = nowMs;
+    this.#believedMs = Math.floor(nowMs);
     this.#own.readMs = -Infinity;
-    return this.#advance([nowMs, 0]);
+    return this.#advance([this.#believedMs, nanosOf(nowMs)]);
   }
 
   #passesOn(text: string, nowMs: number): boolean {

@@ -20,6 +20,7 @@ import {
   parseNanoseconds,
   type Position,
   positionAt,
+  positionNow,
   type Run,
   sourceOf,
 } from "../storage/_entry.ts";
@@ -133,7 +134,7 @@ export class Intake {
       limits.maxBatchLines,
       Math.floor(heapLimitBytes() / HEAP_BYTES_PER_LINE),
     );
-    this.now = positionAt(Math.floor(store.settings.clock.now()));
+    this.now = positionNow(store.settings.clock);
   }
 
   /** Counts a line, a stream or a document against the limit of a batch. */

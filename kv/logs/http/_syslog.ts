@@ -6,7 +6,7 @@ import {
   encodeMetadata,
   Entry,
   parseNanoseconds,
-  positionAt,
+  positionNow,
   type Run,
 } from "../storage/_entry.ts";
 import type { Store } from "../storage/store.ts";
@@ -22,7 +22,7 @@ export async function storeSyslog(
   closing: AbortSignal,
 ): Promise<void> {
   const { clock } = store.settings,
-    now = positionAt(Math.floor(clock.now())),
+    now = positionNow(clock),
     runs = new Map<string, Run>();
   for (const message of messages) {
     const labels = toLabelList({

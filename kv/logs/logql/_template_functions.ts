@@ -1,7 +1,7 @@
 /** The functions of templates: https://grafana.com/docs/loki/latest/query/template_functions/ */
 import { Buffer } from "node:buffer";
 import { parseFloat64 } from "../../../_internal/go_text.ts";
-import { systemClock } from "../../../_internal/time.ts";
+import { nowMicros, systemClock } from "../../../_internal/time.ts";
 import { findTimeZone, UTC } from "../../../_internal/time_zone.ts";
 import {
   BUILT_IN_FUNCTIONS,
@@ -216,7 +216,7 @@ export const LINE_FUNCTIONS: Readonly<Record<string, LineFunction>> = {
   duration: seconds,
   duration_seconds: seconds,
 
-  now: () => Time.at(systemClock.now()),
+  now: () => new Time(BigInt(nowMicros()) * 1_000n),
   date: (layout, time) => (membersOf(time).Format as Method)(layout),
   toDate: (layout, subject) => toDate(layout, "UTC", subject),
   toDateInZone: toDate,

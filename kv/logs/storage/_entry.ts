@@ -1,4 +1,5 @@
 /** A line inside the store, and the order of all lines. */
+import { type Clock, nanosOf, preciseNow } from "../../../_internal/time.ts";
 import { getLabel, type LabelList, labelsKey, toLabelObject } from "../../series/internal.ts";
 import { SOURCE_LABELS } from "../protocol.ts";
 
@@ -69,6 +70,12 @@ export function comparePositions(a: Position, b: Position): number {
 /** The position before all lines of a time. */
 export function positionAt(timeMs: number, nanos = 0): Position {
   return { timeMs, nanos, sequence: 0 };
+}
+
+/** The position of a line that gets the time of its arrival. */
+export function positionNow(clock: Clock): Position {
+  const timeMs = preciseNow(clock);
+  return positionAt(Math.floor(timeMs), nanosOf(timeMs));
 }
 
 /** The position that is some arrivals away from a line, at the same time. */

@@ -1,5 +1,5 @@
 /** Requests that go on after their response, and can be watched, throttled and cancelled. A restart forgets them. */
-import { type Clock, deadline, sleep } from "../../../_internal/time.ts";
+import { type Clock, deadline, preciseNow, sleep } from "../../../_internal/time.ts";
 import { Failure, overLimit, toFailure } from "./_failure.ts";
 import type { Json, Reader } from "./_reader.ts";
 import { matchesAny } from "./_source.ts";
@@ -49,7 +49,7 @@ export class Task {
       action: this.action,
       status: this.status,
       start_time_in_millis: this.#startMs,
-      running_time_in_nanos: 1e6 * (this.#clock.now() - this.#startMs),
+      running_time_in_nanos: Math.round(1e6 * (preciseNow(this.#clock) - this.#startMs)),
       cancellable: true,
       cancelled: this.isCancelled,
       headers: {},

@@ -1,5 +1,5 @@
 /** The functions for UUIDs, and the extension `uuid-ossp` (RFC 9562). */
-import { systemClock } from "../../../_internal/time.ts";
+import { nowMicros, preciseNow } from "../../../_internal/time.ts";
 import { bytesOf, concatBytes, encodeUtf8 } from "../types/binary.ts";
 import { encodeHex, uuidOfHex } from "../types/bytes.ts";
 import { digest } from "./bytea.ts";
@@ -23,7 +23,7 @@ function withVersion(bytes: Uint8Array, version: number): string {
 
 /** The node is a random multicast address, never the machine's. */
 function timeBased(): string {
-  const time = (BigInt(systemClock.now()) * 10000n + GREGORIAN_OFFSET).toString(16).padStart(
+  const time = (BigInt(nowMicros()) * 10n + GREGORIAN_OFFSET).toString(16).padStart(
     16,
     "0",
   );
@@ -40,7 +40,7 @@ const latestSteps = new WeakMap<object, bigint>();
 
 function timeOrdered(context: CallContext, shift?: Interval): string {
   const { clock } = context;
-  const now = BigInt(Math.floor(clock.now())) * STEPS_PER_MS;
+  const now = BigInt(Math.floor(preciseNow(clock) * Number(STEPS_PER_MS)));
   const latest = latestSteps.get(clock) ?? -1n;
   const steps = now > latest ? now : latest + 1n;
   latestSteps.set(clock, steps);

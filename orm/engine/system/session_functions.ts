@@ -1,5 +1,5 @@
 // Functions about sessions, settings, sequences and locks.
-import { microtask } from "../../../_internal/time.ts";
+import { microtask, preciseNow } from "../../../_internal/time.ts";
 import { formatFloat } from "../types/float.ts";
 import type { Privilege } from "../catalog/acl.ts";
 import { checkSignal } from "../commands/databases.ts";
@@ -191,7 +191,7 @@ export function addSessionFunctions(library: Library): void {
     library,
     "pg_sleep_until(timestamptz)",
     (backend, [end]) =>
-      sleep(backend, [(Number(end) - UNIX_EPOCH) / 1e6 - backend.clock.now() / 1000]),
+      sleep(backend, [(Number(end) - UNIX_EPOCH) / 1e6 - preciseNow(backend.clock) / 1000]),
   );
   library.generic("pg_cancel_backend(int4) -> bool", ({ context }) => {
     const backend = context as SystemContext;

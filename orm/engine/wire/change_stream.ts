@@ -1,7 +1,7 @@
 // START_REPLICATION: sends a slot's commits once they are durable, and takes the client's confirmations.
 // Its timers are in real time, so that a test that moves the engine's clock neither stalls nor ends a stream.
 import { Buffer } from "node:buffer";
-import { systemClock, type Timer } from "../../../_internal/time.ts";
+import { nowMicros, systemClock, type Timer } from "../../../_internal/time.ts";
 import type { MessageWriter } from "../../internal.ts";
 import type { SenderState } from "../replication/context.ts";
 import { commitsOf, Decoder, type Output } from "../replication/decoder.ts";
@@ -216,6 +216,6 @@ export class ChangeStream {
   }
 
   #writeTime(out: MessageWriter): void {
-    out.int64(BigInt(Math.round(this.backend.clock.now() * 1000) + UNIX_EPOCH));
+    out.int64(BigInt(nowMicros(this.backend.clock) + UNIX_EPOCH));
   }
 }
