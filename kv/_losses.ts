@@ -34,10 +34,12 @@ export function errorOfLoss({ path, foundBytes, reason }: Loss): CorruptionError
 }
 
 /** Adds the way to repair to an error of opening the database in `folder`. */
-export function withAdvice(error: unknown, folder: string): unknown {
+export function withAdvice(error: unknown, folder: string, hasTtl = false): unknown {
   if (error instanceof CorruptionError) {
+    // Without its manifest, nothing else tells a repair that the values have lifetimes.
+    const flag = hasTtl ? " --lifetimes" : "";
     error.message += `. Restore the folder from a backup, or keep what can be read with ` +
-      `"${commandLine("kv repair")} --data ${folder}"`;
+      `"${commandLine("kv repair")} --data ${folder}${flag}"`;
   }
   return error;
 }

@@ -247,6 +247,9 @@ class Replay {
         if (this.count++ === 0 && end.marked) this.reusable = { number, sizeBytes: end.sizeBytes };
         return end.end;
       }
+      if (engine.files.inventory?.hasAcknowledged(logName(number), end.end)) {
+        throw new CorruptionError(name, end.end, end.damage);
+      }
       this.count++;
       this.cut = new CorruptionError(name, end.end, "the log is cut short and a newer one follows");
       engine.cuts.push({

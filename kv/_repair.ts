@@ -19,9 +19,9 @@ import {
 import { CorruptionError } from "./errors.ts";
 import type { FileSystem } from "../_internal/disk/file_system.ts";
 import { Inventory } from "../_internal/disk/inventory.ts";
+import { LOST_FOLDER, moveToLost } from "../_internal/disk/lost_folder.ts";
 
 const FILE = /^(?:CURRENT|MANIFEST-\d+|\d+\.(?:ldb|sst|log|dbtmp))$/;
-const LOST = "lost";
 
 /** The result of `Database.repair()`. */
 export interface RepairReport {
@@ -61,7 +61,7 @@ export async function repair(
     // What is left of a manifest names tables that are gone, and lacks those that took their place.
     if (loss.name === state?.name) state = undefined;
   }
-  if (!state) refuseForeignOrder(fs, path, names);
+  if (!state) comparator = comparatorIn(fs, path, names) ?? comparator;
   const numbersOf = (pattern: RegExp) =>
     names.filter((name) => pattern.test(name)).map((name) => ({
       name,
@@ -136,14 +136,9 @@ export async function repair(
       version: new Version(levels),
     }).file.close();
     Inventory.discard(path, fs);
-    fs.makeDirectory(`${path}/${LOST}`);
     for (const name of names) {
-      if (FILE.test(name) && name !== "CURRENT") {
-        fs.rename(`${path}/${name}`, `${path}/${LOST}/${name}`);
-      }
+      if (FILE.test(name) && name !== "CURRENT") moveToLost(fs, path, `${path}/${name}`);
     }
-    fs.syncDirectory(`${path}/${LOST}`);
-    fs.syncDirectory(path);
     const { entriesOut, added } = job;
     const files = logs.length + tables.length;
     return { entries: entriesOut, tables: added.length, files, problems };
@@ -156,13 +151,15 @@ export async function repair(
   }
 }
 
-/** Throws `ComparatorError` where any manifest names an order that is not ours. */
-function refuseForeignOrder(fs: FileSystem, path: string, names: readonly string[]): void {
+/** The order that any manifest names. Throws `ComparatorError` if it is not ours. */
+function comparatorIn(fs: FileSystem, path: string, names: readonly string[]): string | undefined {
+  let comparator: string | undefined;
   for (const name of names.filter((name) => /^MANIFEST-\d+$/.test(name))) {
     const file = fs.open(`${path}/${name}`);
     try {
       readLog(file, (data, start, length, offset) => {
-        decodeEdit(data.slice(start, start + length), `${path}/${name}`, offset);
+        const edit = decodeEdit(data.slice(start, start + length), `${path}/${name}`, offset);
+        comparator = edit.comparator ?? comparator;
       });
     } catch (error) {
       if (!(error instanceof CorruptionError)) throw error;
@@ -170,6 +167,7 @@ function refuseForeignOrder(fs: FileSystem, path: string, names: readonly string
       file.close();
     }
   }
+  return comparator;
 }
 
 /** Reads the whole batches of a log, also those behind damage; the last sequence number. */
@@ -214,11 +212,13 @@ function salvageLog(
 export function destroy(fs: FileSystem, path: string): void {
   Inventory.discard(path, fs);
   for (const name of fs.list(path)) if (FILE.test(name)) fs.remove(`${path}/${name}`);
-  if (fs.list(path).includes(LOST)) {
-    for (const name of fs.list(`${path}/${LOST}`)) {
-      if (FILE.test(name)) fs.remove(`${path}/${LOST}/${name}`);
+  if (fs.list(path).includes(LOST_FOLDER)) {
+    for (const name of fs.list(`${path}/${LOST_FOLDER}`)) {
+      if (FILE.test(name)) fs.remove(`${path}/${LOST_FOLDER}/${name}`);
     }
-    if (fs.list(`${path}/${LOST}`).length === 0) fs.removeDirectory(`${path}/${LOST}`);
+    if (fs.list(`${path}/${LOST_FOLDER}`).length === 0) {
+      fs.removeDirectory(`${path}/${LOST_FOLDER}`);
+    }
   }
   if (fs.list(path).every((name) => name === "LOCK")) {
     if (fs.list(path).includes("LOCK")) fs.remove(`${path}/LOCK`);

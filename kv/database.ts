@@ -334,7 +334,7 @@ export class Database implements AsyncDisposable {
         options.strictTransactions ?? false,
       );
     } catch (error) {
-      throw withAdvice(error, path);
+      throw withAdvice(error, path, options.ttl);
     }
   }
 

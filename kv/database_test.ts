@@ -86,8 +86,10 @@ Deno.test("`Database.open()` cuts an unsynced tail and refuses damage before dur
   for (let i = 0; i < 4; i++) await db.put(bytes(`k${i}`), bytes("value"), { sync: i < 2 });
   const { name, contents } = log();
   const crashed = contents.slice();
+  const inventory = fileSystem.contents("/db/INVENTORY").slice();
   await db.close();
   const write = (damaged: number) => {
+    fileSystem.create("/db/INVENTORY").append(inventory);
     for (const file of fileSystem.list("/db")) {
       if (file.endsWith(".log")) fileSystem.remove(`/db/${file}`);
     }

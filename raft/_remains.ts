@@ -1,8 +1,9 @@
 /** What is left of a damaged data directory, and its replacement by a sound one. */
 import * as fs from "node:fs";
+import { RealFileSystem } from "../_internal/disk/file_system.ts";
 import { Inventory } from "../_internal/disk/inventory.ts";
+import { moveToLost } from "../_internal/disk/lost_folder.ts";
 import { syncFolder } from "../_internal/platform.ts";
-import { systemClock } from "../_internal/time.ts";
 import { listSegments, type SnapshotMark, type WalContents, WalReader } from "./_wal_reader.ts";
 import type { Disk } from "./disk.ts";
 import { RaftError } from "./errors.ts";
@@ -82,11 +83,10 @@ export async function replaceMember(
   build: (newDir: string) => Promise<void>,
 ): Promise<string> {
   const newDir = `${dataDir}/repairing`;
-  const keptIn = `${dataDir}/member.before-repair-${Math.floor(systemClock.now())}`;
   fs.rmSync(newDir, { recursive: true, force: true });
   await build(newDir);
   fs.mkdirSync(`${dataDir}/member`, { recursive: true });
-  fs.renameSync(`${dataDir}/member`, keptIn);
+  const keptIn = moveToLost(new RealFileSystem(), dataDir, `${dataDir}/member`);
   fs.renameSync(`${newDir}/member`, `${dataDir}/member`);
   syncFolder(dataDir);
   fs.rmSync(newDir, { recursive: true });

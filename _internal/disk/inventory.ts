@@ -227,6 +227,12 @@ export class Inventory {
     return survey(place, place.fileSystem ?? new RealFileSystem()).losses;
   }
 
+  /** Whether a folder has a sound inventory, without which a file may have lost its end unnoticed. */
+  static isPresent({ folder, fileSystem = new RealFileSystem() }: InventoryPlace): boolean {
+    const text = withFile(fileSystem, `${folder}/${INVENTORY_FILE}`, readText);
+    return (parse(text ?? "")?.files.size ?? 0) > 0;
+  }
+
   /** Removes the inventory, as a repair does: the store then opens with whatever is left. */
   static discard(folder: string, fileSystem: FileSystem = new RealFileSystem()): void {
     try {
@@ -288,6 +294,11 @@ export class Inventory {
   /** Gives up a file that `isNeeded` will reject from now on. It writes nothing. */
   release(name: string): void {
     this.#files.delete(name);
+  }
+
+  /** Whether bytes of a file from an offset on were acknowledged. A bad record there is damage, not a torn tail. */
+  hasAcknowledged(name: string, offset: number): boolean {
+    return (this.#files.get(name)?.writtenBytes ?? 0) > offset;
   }
 
   /** The names of the recorded files. */

@@ -4,11 +4,15 @@
  */
 import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { basename, dirname, join } from "@std/path";
+import { Buffer } from "node:buffer";
+import { createHash } from "node:crypto";
 import * as fs from "node:fs";
 import { IS_SOAK } from "./settings.ts";
 import { CodedError, type ErrorKind } from "../coded_error.ts";
-import { formatJsonLog, type Log, type LogEntry } from "../log.ts";
+import { LOST_FOLDER } from "../disk/lost_folder.ts";
+import { formatJsonLog, type Log, type LogEntry, logEntry } from "../log.ts";
 import { isWindows } from "../platform_rules.ts";
+import { Random } from "../random.ts";
 import { onSmallHeap } from "./deno.ts";
 import { canMountSmallDisk, fillDisk, onSmallDisk, temporaryFolder } from "./folders.ts";
 import { until } from "./until.ts";
@@ -34,6 +38,7 @@ export interface OpenStore extends AsyncDisposable {
 export type StoreCaseName =
   | "damage after close"
   | "damage after kill"
+  | "nothing gone for good"
   | "held folder"
   | "torn tail"
   | "vanished folder"
@@ -54,6 +59,14 @@ export interface StoreSubject {
   verify?(folder: string): boolean | Promise<boolean>;
   /** Appends the beginning of a record to the file that takes writes; returns its path and how many bytes. */
   tear?(folder: string): { path: string; sizeBytes: number };
+  /** Matches the paths of the files that hold no records, which a repair or a start may rewrite. */
+  bookkeeping?: RegExp;
+  /** Matches the files whose format has no checksum, so that a flipped bit may change a record unnoticed. */
+  unchecked?: RegExp;
+  /** Matches the error of reading a damaged record that a repair leaves in its file. */
+  failsReads?: RegExp;
+  /** Whether a record that `get()` has returned leaves the store, as the lines of an agent do. */
+  handsOver?: boolean;
   /** The kind of the error for a write on a full disk, if it is not `disk_full`. */
   fullDiskKind?: ErrorKind;
   /** The heap for "bounded reads". The test runner fills 80 MiB, so 128 (the default) is full to `heapGuard`. */
@@ -78,10 +91,19 @@ const DAMAGES: Record<string, (path: string) => void> = {
   "cut in half": (path) => fs.truncateSync(path, fs.statSync(path).size >> 1),
 };
 
+/** The files of any store that hold no records. */
+const BOOKKEEPING = /(^|[\\/])(INVENTORY|CURRENT|MANIFEST-\d+|[^\\/]*lock)$/i;
+const DAMAGE_SEEDS = IS_SOAK ? 120 : 4;
+
 const ignore: Log = () => {};
 
+/** Text that only the value of this key has, and that Snappy leaves as it is. */
+function markOf(key: string): string {
+  return createHash("sha256").update(key).digest("hex").slice(0, 12);
+}
+
 function valueOf(key: string): string {
-  return `The value of ${key}. `.repeat(8);
+  return markOf(key) + ` The value of ${key}.`.repeat(8);
 }
 
 /** Text that does not compress, and that takes two bytes a character on the heap. */
@@ -182,6 +204,106 @@ async function damageEachFile(subject: StoreSubject, isKilled: boolean): Promise
   assert(failures.length === 0, failures.join("\n"));
 }
 
+function contentsOf(folder: string): Map<string, Buffer> {
+  return new Map(filesOf(folder).map((name) => [name, fs.readFileSync(join(folder, name))]));
+}
+
+/** Flips a bit of any file, cuts it or deletes it. Returns its name, and what it did. */
+function damageAnyFile(folder: string, random: Random): [name: string, how: string] {
+  const files = [...contentsOf(folder)].filter(([, bytes]) => bytes.length > 0);
+  const [name, bytes] = files[random.below(files.length)]!;
+  const path = join(folder, name);
+  // The end of a file has the roots and footers. A log may be filled up with zeros.
+  const usedBytes = bytes.findLastIndex((byte) => byte !== 0) + 1 || bytes.length;
+  const offset = usedBytes - 1 - random.below(Math.min(usedBytes, random.below(3) ? Infinity : 40));
+
+  const kind = random.below(5);
+  if (kind === 0) {
+    fs.rmSync(path);
+    return [name, "deleted"];
+  }
+  if (kind === 1) {
+    fs.truncateSync(path, offset);
+    return [name, `cut to ${offset} of ${bytes.length} bytes`];
+  }
+  bytes[offset]! ^= 1 << random.below(8);
+  fs.writeFileSync(path, bytes);
+  return [name, `flipped at ${offset} of ${bytes.length} bytes`];
+}
+
+/** Starts a store, and adds the keys that it returns to `found`. It throws for a read that fails. */
+async function readKeys(subject: StoreSubject, data: string, log: Log, found: Set<string>) {
+  await using store = await subject.open(data, log);
+  if (!subject.handsOver) found.clear();
+  for (const key of KEYS) {
+    try {
+      if (await store.get(key) === valueOf(key)) found.add(key);
+    } catch (error) {
+      if (!subject.failsReads?.test((error as Error).message)) throw error;
+      log(logEntry("error", "a read has failed", { key }));
+    }
+  }
+}
+
+/** Does what the owner of a damaged folder would: start, repair if told to, and start twice more. */
+async function checkNothingGone(
+  subject: StoreSubject,
+  data: string,
+  mayGoUnnoticed: boolean,
+): Promise<void> {
+  const before = contentsOf(data);
+  let isReported = false;
+  const log: Log = ({ level }) => isReported ||= level === "warn" || level === "error";
+  const found = new Set<string>();
+  try {
+    await readKeys(subject, data, log, found);
+  } catch (error) {
+    isReported = true;
+    await subject.repair(data, (error as Error).message);
+  }
+  await readKeys(subject, data, log, found);
+  await readKeys(subject, data, log, found);
+  const missing = KEYS.filter((key) => !found.has(key));
+  if (missing.length === 0 || (mayGoUnnoticed && !isReported && missing.length === 1)) return;
+
+  assert(isReported, `Nothing reported the loss of ${missing}`);
+  const after = contentsOf(data);
+  const kept = [...after].filter(([name]) => name.split(/[\\/]/).includes(LOST_FOLDER));
+  const isKept = (bytes: Buffer) => kept.some(([, contents]) => contents.includes(bytes));
+  for (const [name, bytes] of before) {
+    if (bytes.length === 0 || BOOKKEEPING.test(name) || subject.bookkeeping?.test(name)) continue;
+    if (isKept(bytes) || after.get(name)?.subarray(0, bytes.length).equals(bytes)) continue;
+    // A file that shows its records may go once those are elsewhere.
+    const shown = KEYS.filter((key) => bytes.includes(markOf(key)));
+    const gone = shown.filter((key) => missing.includes(key) && !isKept(Buffer.from(markOf(key))));
+    assert(
+      shown.length > 0 && gone.length === 0,
+      `${name} is gone, and so are ${missing.length} records`,
+    );
+  }
+}
+
+async function damageBySeeds(subject: StoreSubject): Promise<void> {
+  using folder = temporaryFolder();
+  const data = join(folder.path, "data");
+  const failures: string[] = [];
+  for (const isKilled of isWindows() ? [false] : [false, true]) {
+    const copy = join(folder.path, "copy");
+    fs.rmSync(data, { recursive: true, force: true });
+    await fill(subject, data, copy, isKilled);
+
+    for (let seed = Number(isKilled); seed < DAMAGE_SEEDS; seed += 2) {
+      copyFolder(copy, data);
+      const [name, how] = damageAnyFile(data, new Random(seed));
+      const mayGoUnnoticed = how.startsWith("flipped") && subject.unchecked?.test(name) === true;
+      await checkNothingGone(subject, data, mayGoUnnoticed).catch((error: Error) => {
+        failures.push(`Seed ${seed}, ${name} ${how}: ${error.message}`);
+      });
+    }
+  }
+  assert(failures.length === 0, failures.join("\n"));
+}
+
 function isRefused(write: Promise<unknown>): Promise<boolean> {
   return write.then(() => false, () => true);
 }
@@ -195,6 +317,10 @@ const CASES: Record<StoreCaseName, Case> = {
     title: "has all data or names the file, when one is missing or short after a kill (e2e)",
     obstacle: () => isWindows() && "copies locked files",
     run: (subject) => damageEachFile(subject, true),
+  },
+  "nothing gone for good": {
+    title: "has each record after a repair and two starts, or has reported and kept it (e2e)",
+    run: damageBySeeds,
   },
   "held folder": {
     title: "refuses a folder that is in use, and leaves it to its owner",
@@ -267,7 +393,7 @@ const CASES: Record<StoreCaseName, Case> = {
     },
   },
   "refused write": {
-    title: "shows nothing of the writes that it refuses on a full disk (e2e)",
+    title: "shows nothing of the writes that it refuses on a full disk, and then resumes (e2e)",
     obstacle: () => !canMountSmallDisk() && "needs mount namespaces",
     run: (subject, testName) =>
       onSmallDisk(testName, async (disk) => {
@@ -300,7 +426,8 @@ const CASES: Record<StoreCaseName, Case> = {
             }
             await check(store, "while the disk is full");
           }
-          if (!await isRefused(store.put("after", "yes"))) outcomes.set("after", "yes");
+          await until("a write", async () => !await isRefused(store.put("after", "yes")));
+          outcomes.set("after", "yes");
           await check(store, "once there is room");
         }
         await using store = await subject.open(data, ignore);

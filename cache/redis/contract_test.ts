@@ -98,6 +98,8 @@ function store(name: string, appendonly: "yes" | "no"): StoreSubject {
     name,
     smallHeapMib: 192,
     advice: /redis repair --dir /,
+    bookkeeping: /\.manifest$/,
+    unchecked: /\.aof$/,
     repair: (dir) => RedisServer.repair(optionsOf(dir)),
     tear(dir) {
       const path = join(dir, "appendonlydir", "appendonly.aof.3.incr.aof");

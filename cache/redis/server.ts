@@ -330,7 +330,7 @@ export class RedisServer implements AsyncDisposable {
 
   /**
    * Makes the files of a server that refuses to start loadable again, with the data that is left. A file that
-   * has to be cut is first copied to `NAME.damaged`.
+   * has to be cut is first copied to the folder `lost`.
    *
    * @param options The options that the server is started with.
    * @returns A line for each file that was changed.
@@ -338,8 +338,19 @@ export class RedisServer implements AsyncDisposable {
    */
   static repair(options: RedisServerOptions): string[] {
     const config = configuring(() => configure(checkServerOptions(options)));
-    if (isOnDisk(config)) return loading(() => repairFiles(config));
-    throw new RedisServerError("ERR_CONFIG", 'Cannot repair: neither "dir" nor "aof" is given');
+    if (!isOnDisk(config)) {
+      throw new RedisServerError("ERR_CONFIG", 'Cannot repair: neither "dir" nor "aof" is given');
+    }
+
+    const engine = new Engine(config);
+    registerCommands(engine);
+    engine.loading = true;
+    const { commands } = engine;
+    configuring(() => config.renames.forEach(([from, to]) => commands.rename(from, to)));
+    // The commands of modules have a dot, and their code may not have loaded.
+    const isKnown = (args: string[]) =>
+      args[0]!.includes(".") || commands.lookup(commands.resolveStored(args)) !== undefined;
+    return loading(() => repairFiles(config, isKnown));
   }
 
   /**

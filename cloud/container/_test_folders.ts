@@ -112,6 +112,7 @@ storeContract({
     fs.rmSync(`${folder}/repair`);
   },
   notApplicable: {
+    "nothing gone for good": "its records are JSON without checksums; see losses_test.ts",
     "damage after kill": "the engine has no other way to end",
     "held folder": "the supervisor takes the lock",
     "torn tail": "its records are replaced whole; logs have a test of their own",

@@ -43,6 +43,7 @@ storeContract({
   // What follows for a node without peers or a backup.
   repair: (folder) => fs.rmSync(folder, { recursive: true }),
   notApplicable: {
+    "nothing gone for good": "it has no repair: a damaged member is replaced",
     "torn tail": "its only logs are etcd's and those of kv, which have this case",
     ...SLOW &&
       {

@@ -31,14 +31,15 @@ serverContract<KvConnectServer>({
 const encoder = new TextEncoder();
 
 /** Runs `groundwork kv --db FOLDER COMMAND`, and tells whether it succeeded. */
-async function command(folder: string, name: string): Promise<boolean> {
+async function command(folder: string, ...words: string[]): Promise<boolean> {
   const streams = { output() {}, error() {}, progress() {}, input: ReadableStream.from([]) };
-  return await main(["--db", folder, name], streams) === 0;
+  return await main(["--db", folder, ...words], streams) === 0;
 }
 
 const upkeep: Omit<StoreSubject, "name" | "open"> = {
   advice: /kv repair --data /,
-  repair: async (folder) => assert(await command(folder, "repair")),
+  repair: async (folder, refusal) =>
+    assert(await command(folder, "repair", ...refusal.match(/--lifetimes/) ?? [])),
   verify: (folder) => command(folder, "verify"),
   tear(folder) {
     const names = [...Deno.readDirSync(folder)].map(({ name }) => name);

@@ -5,7 +5,7 @@ import { systemClock } from "../../_internal/time.ts";
 import { ApiServer, LISTEN_RULES } from "../../web/api/internal.ts";
 import { http2 } from "../../web/http2/mod.ts";
 import type { TlsOptions } from "../../web/server/mod.ts";
-import { Database } from "../mod.ts";
+import { CorruptionError, Database } from "../mod.ts";
 import { DatabaseNotFoundError } from "../internal.ts";
 import { FolderBackend } from "./_folder_backend.ts";
 import {
@@ -56,6 +56,10 @@ async function openDatabase(
     return await Database.open("memory", { ttl: true, clock, fileSystem: new MemoryFileSystem() });
   }
   return await Database.open(path, { clock, log, createIfMissing: false }).catch((error) => {
+    // Only the manifest says that values have lifetimes, as they do in a folder that was made here.
+    if (error instanceof CorruptionError && /(?:CURRENT|MANIFEST-\d+)$/.test(error.file)) {
+      error.message += ", with --lifetimes if this server has created the folder";
+    }
     if (!(error instanceof DatabaseNotFoundError)) throw error;
     return Database.open(path, { clock, log, ttl: true });
   });

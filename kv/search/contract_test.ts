@@ -30,6 +30,7 @@ storeContract({
     };
   },
   advice: /search check --repair --index/,
+  bookkeeping: /manifest(\.copy)?$|\.json$/,
   repair: (_, refusal) => followAdvice(refusal),
   verify: (folder) => check("--index", folder),
   tear: tearLog,

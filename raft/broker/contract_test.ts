@@ -45,6 +45,7 @@ storeContract({
     return { path, sizeBytes: 23 };
   },
   notApplicable: {
+    "nothing gone for good": "it has no repair: a damaged member is replaced",
     "refused write": "it refuses all records on a disk with less than 128 MiB free",
     "bounded reads": "the broker serves the reads",
   },

@@ -129,7 +129,8 @@ export class Segments {
         take(bytes.subarray(start, at + length), number * FILE_PLACES + start);
       }
       const isLast = i === numbers.length - 1;
-      if (at < size && (!isLast || wasDurable(bytes, view, at))) {
+      const isAcknowledged = this.#inventory?.hasAcknowledged(nameOf(number), at);
+      if (at < size && (!isLast || isAcknowledged || wasDurable(bytes, view, at))) {
         throw new RaftError("corrupted", `The log file ${path} is damaged at byte ${at}`);
       }
       file.sizeBytes = at;

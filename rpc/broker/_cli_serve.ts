@@ -197,7 +197,7 @@ export const REPAIR: Command<CommandContext> = {
   usage: "FOLDER",
   words: [1, 1],
   details:
-    "The broker must be stopped. Each segment is cut at its first damage, and kept whole as NAME.damaged.",
+    "The broker must be stopped. Each segment is cut at its first damage, and kept whole in the folder lost.",
   examples: ["broker-data"],
   async run({ words }, context) {
     const changes = await Broker.repair(words[0]!);

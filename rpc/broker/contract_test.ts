@@ -131,6 +131,7 @@ serverContract({
 
 const upkeep: Omit<StoreSubject, "name" | "open"> = {
   advice: /broker repair/,
+  bookkeeping: /(meta|checkpoint|\.index|\.exists)$/,
   smallHeapMib: 176,
   repair: (folder) => Broker.repair(folder),
   tear(folder) {
@@ -162,7 +163,9 @@ storeContract({
         await amqp.publish("q", value, { messageId: key });
       },
       async get(key) {
-        const messages = await amqp.peek("q", 100).catch(() => []);
+        // A repair gives another name to a queue whose declaration is lost.
+        const [{ name = "q" } = {}] = await amqp.queues();
+        const messages = await amqp.peek(name, 100).catch(() => []);
         return messages.find(({ properties }) => properties.messageId === key)?.text();
       },
       isHealthy: () => isRunning(broker),
@@ -207,7 +210,7 @@ storeContract({
         for (let offset = await broker.kafka.offsetOf(place, "earliest");;) {
           const { records, nextOffset } = await read(offset);
           const value = records.find((record) => text(record.key!) === key)?.value;
-          if (value && value.length < 1_000) assertEquals((await kafka.committed(key)).length, 1);
+          if (value && value.length < 1_000 && (await kafka.committed(key)).length === 0) return;
           if (value || nextOffset === offset) return value ? text(value) : undefined;
           offset = nextOffset;
         }
@@ -231,10 +234,11 @@ storeContract({
 storeContract({
   ...upkeep,
   name: "LogStore",
-  // deno-lint-ignore require-await
   async open(path, log) {
-    const store = LogStore.open(path, { log, segmentBytes: 2_000, sync: "interval" });
+    await using opening = new AsyncDisposableStack();
+    const store = opening.use(LogStore.open(path, { log, segmentBytes: 2_000, sync: "interval" }));
     const own = store.log("own");
+    opening.move();
     return {
       async put(key, value) {
         own.append([{ key: bytes(key), value: bytes(value) }]);

@@ -43,7 +43,7 @@ const DAMAGES: [name: string, damage: Damage, left: string, change: RegExp][] = 
   ["a short last segment", (all) => cut(all[2]!, 3), "01234", /90 bytes of .*4\.log were cut off/],
   ["a lost meta", (_, folder) => remove(`${folder}/meta`), "012345", /meta is lost/],
   ["a lost folder", (_, folder) => remove(folder), "", /is gone: its log begins anew/],
-  ["no segments", (all) => all.forEach(remove), "", /was moved to .*\.damaged-\d+: its log begins/],
+  ["no segments", (all) => all.forEach(remove), "", /was moved to .*lost\/.*: its log begins/],
 ];
 
 for (const [name, damage, left, change] of DAMAGES) {
@@ -57,7 +57,7 @@ for (const [name, damage, left, change] of DAMAGES) {
     assertEquals(await offsetsIn(root.path), left);
     if (left !== "") assertEquals(LogStore.repair(root.path), []);
     if (!name.includes("short")) return;
-    const copies = fs.readdirSync(folder).filter((file) => file.endsWith(".log.damaged"));
+    const copies = fs.readdirSync(`${root.path}/lost`);
     assertEquals(copies.length, 1);
   });
 }

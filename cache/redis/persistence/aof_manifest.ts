@@ -72,8 +72,8 @@ export class AofManifest {
     }
   }
 
-  /** The files of the folder that a manifest which is lost or cut short would have gone on to list, in order. */
-  unlisted(): AofFile[] {
+  /** The files of the folder that have the name of one of this set, by their numbers. */
+  present(): AofFile[] {
     const found: AofFile[] = [];
     for (const { name } of Deno.readDirSync(this.folder)) {
       if (name === this.name) found.push({ name, sequence: 1, type: "b" });
@@ -82,7 +82,12 @@ export class AofManifest {
       if (match === null) continue;
       found.push({ name, sequence: Number(match[1]), type: match[2] === "base" ? "b" : "i" });
     }
-    found.sort((a, b) => a.sequence - b.sequence);
+    return found.sort((a, b) => a.sequence - b.sequence);
+  }
+
+  /** The files of the folder that a manifest which is lost or cut short would have gone on to list, in order. */
+  unlisted(): AofFile[] {
+    const found = this.present();
     // Of two bases the newer one is from a rewrite that has not ended: all increments follow the older one.
     const bases = this.files.length > 0
       ? []

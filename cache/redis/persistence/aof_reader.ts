@@ -150,8 +150,8 @@ export function countCommands(bytes: Uint8Array): number {
   return count;
 }
 
-/** The length of the part of a file that is well-formed: a whole image, then whole commands and transactions. */
-export function wholeBytes(bytes: Uint8Array): number {
+/** The length of the part of a file that is well-formed: a whole image, then whole, known commands and transactions. */
+export function wholeBytes(bytes: Uint8Array, isKnown: (args: string[]) => boolean): number {
   let good = 0;
   try {
     if (hasPreamble(bytes)) good = readRdb(bytes, { key: () => {} }, true);
@@ -159,6 +159,7 @@ export function wholeBytes(bytes: Uint8Array): number {
     let isQueued = false;
     for (let args = cursor.next(); args !== null; args = cursor.next()) {
       const name = args[0]!.toLowerCase();
+      if (!isKnown(args)) break;
       if (name === "multi" || name === "exec") isQueued = name === "multi";
       if (!isQueued) good = cursor.at;
     }

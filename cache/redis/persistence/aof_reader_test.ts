@@ -27,6 +27,10 @@ Deno.test("the whole part of an append-only file ends before a torn command or a
     ] as const
   ) {
     const bytes = toBytes(whole + rest);
-    assertEquals([wholeBytes(bytes), countCommands(bytes)], [whole.length, commands], whole + rest);
+    assertEquals(
+      [wholeBytes(bytes, () => true), countCommands(bytes)],
+      [whole.length, commands],
+      whole + rest,
+    );
   }
 });

@@ -169,6 +169,10 @@ export class AppendOnly implements EffectSink {
         throw new DamageError(`Cannot load ${path}: ${error.message}`, { cause: error });
       }
       if (good === bytes.length) return;
+      // A flipped digit in a length also looks like a command that a crash has cut off.
+      if (this.folder.hasAcknowledged(path, good)) {
+        throw new DamageError(`Cannot load ${path}: it is damaged after byte ${good}`);
+      }
       this.engine.log(
         "warning",
         `${path} ends in the middle of a command: its last ${

@@ -102,6 +102,11 @@ export class DataFolder {
     if (path.startsWith(`${this.#path}/`)) this.#inventory?.[state](this.#nameOf(path), sizeBytes);
   }
 
+  /** Whether the inventory has bytes of a file from an offset on. */
+  hasAcknowledged(path: string, offset: number): boolean {
+    return this.#inventory?.hasAcknowledged(this.#nameOf(path), offset) ?? false;
+  }
+
   /** Gives up the claims on files that are no longer used, so that their names can be used again. */
   forget(paths: readonly string[]): void {
     this.#inventory?.forget(paths.map((path) => this.#nameOf(path)));

@@ -89,9 +89,9 @@ Deno.test("`RedisServer.repair()` sets a damaged snapshot aside, under a name th
   };
   assertEquals([snapshot(""), PING, "", `${snapshot("")}more`].map(repair), [
     [],
-    ["dump.rdb: kept 0 of 14 bytes; the original is dump.rdb.damaged"],
-    ["dump.rdb: kept 0 of 0 bytes; the original is dump.rdb.damaged-2"],
-    ["dump.rdb: kept 18 of 22 bytes; the original is dump.rdb.damaged-3"],
+    ["dump.rdb: kept 0 of 14 bytes; the original is lost/dump.rdb"],
+    ["dump.rdb: kept 0 of 0 bytes; the original is lost/dump.rdb.2"],
+    ["dump.rdb: kept 18 of 22 bytes; the original is lost/dump.rdb.3"],
   ]);
   assertEquals(Deno.statSync(`${dir}/dump.rdb`).size, 18);
   assertThrows(() => RedisServer.repair({ dir: `${dir}/none` }), Error, "no such folder");
@@ -108,11 +108,12 @@ Deno.test("`RedisServer.repair()` lists the append-only files that are left", ()
     "a.2.incr.aof": `${PING}*1`,
     "a.3.incr.aof": "",
   });
+  const lost = `${folder.path}/lost/appendonlydir`;
   const changes = RedisServer.repair({ aof: `${folder.path}/a` });
   assertEquals(changes.map((change) => change.replaceAll(`${set}/`, "")), [
-    "a.1.base.rdb: kept 0 of 7 bytes; the original is a.1.base.rdb.damaged",
+    `a.1.base.rdb: kept 0 of 7 bytes; the original is ${lost}-a.1.base.rdb`,
     "a.1.incr.aof: missing, so removed from the manifest",
-    "a.2.incr.aof: kept 14 of 16 bytes; the original is a.2.incr.aof.damaged",
+    `a.2.incr.aof: kept 14 of 16 bytes; the original is ${lost}-a.2.incr.aof`,
   ]);
   assertEquals(
     Deno.readTextFileSync(`${set}/a.manifest`),

@@ -14,7 +14,7 @@ import { createHash } from "node:crypto";
 import { statSync } from "node:fs";
 import { dirname } from "node:path";
 import { replaceContents } from "../../../_internal/disk/replace_contents.ts";
-import { systemClock } from "../../../_internal/time.ts";
+import { formatPreciseTime, preciseNow } from "../../../_internal/time.ts";
 import { discard } from "../_discard.ts";
 import { digestOf } from "../_ids.ts";
 import { type OnLoss, readNeeded } from "../_losses.ts";
@@ -105,12 +105,14 @@ export class ImageStore {
     }
     const path = `${folder}/index.json`;
     const isUsed = exists(path) || !Deno.readDirSync(`${folder}/blobs/sha256`).next().done;
-    const index = isUsed ? readNeeded<Index>(path, onLoss, "remove all images") : undefined;
+    // An image that was built here is nowhere else.
+    const giveUp: OnLoss = (problem, remedy) => onLoss(problem, remedy, `${folder}/blobs/sha256`);
+    const index = isUsed ? readNeeded<Index>(path, giveUp, "remove all images") : undefined;
     let isWhole = index !== undefined;
     for (const { annotations = {}, ...descriptor } of index?.manifests ?? []) {
       const problem = this.#problemOf(descriptor);
       if (problem !== undefined) {
-        onLoss(problem, `remove the image ${annotations[NAME] ?? descriptor.digest}`);
+        giveUp(problem, `remove the image ${annotations[NAME] ?? descriptor.digest}`);
         isWhole = false;
         continue;
       }
@@ -458,7 +460,7 @@ export class ImageStore {
   ): Promise<Image> {
     using _hold = this.hold();
     const layer = change.layer && await this.putBlob(change.layer, MEDIA.layer);
-    const created = new Date(systemClock.now()).toISOString();
+    const created = formatPreciseTime(preciseNow());
     const { createdBy: created_by, comment, author = base?.config.author } = change;
     const config = {
       architecture: ARCHITECTURE,

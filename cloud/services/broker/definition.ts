@@ -189,7 +189,7 @@ export const BROKER = {
       { label: "Management", url: `http://${thirdAddress}`, hint: "RabbitMQ's management API" },
     ];
   },
-  backup: { entries: /^(?:[\w.-]*-[0-9a-f]{24})(?:\.exists)?$/ },
+  backup: { entries: /^(?:[\w.-]*-[0-9a-f]{24})(?:\.exists)?$|^lost$/ },
   testing: {
     thread: () => new URL("./testing_thread.ts", import.meta.url),
     describe({ address, settings }) {

@@ -52,7 +52,7 @@ export const LOKI = {
   },
   // The folder does not say which retention it is used with.
   backup: {
-    entries: /^(?:FORMAT|\d{8,}\.(?:seg|wal)|(?:silences|notifications)\.json(?:\.damaged)?)$/,
+    entries: /^(?:FORMAT|lost|\d{8,}\.(?:seg|wal)|(?:silences|notifications)\.json(?:\.damaged)?)$/,
     settings: { retentionDays: Infinity, retentionBytes: Infinity, shipStack: false },
   },
   testing: {

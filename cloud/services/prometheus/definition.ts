@@ -68,7 +68,7 @@ export const PROMETHEUS = {
   // The folder does not say which retention it is used with.
   backup: {
     entries:
-      /^(?:wal|[0-9A-Z]{26}|packed|5m|1h|damaged|dashboards|(?:groundwork|silences|notifications)\.json(?:\.damaged)?)$/,
+      /^(?:wal|[0-9A-Z]{26}|packed|5m|1h|damaged|lost|dashboards|(?:groundwork|silences|notifications)\.json(?:\.damaged)?)$/,
     settings: { retentionDays: Infinity, scrapeStack: false },
   },
   testing: {

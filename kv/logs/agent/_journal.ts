@@ -72,6 +72,8 @@ export class Journal {
   readonly isDamaged: boolean = false;
   /** The bytes after the last whole record, which the next `save()` drops. */
   readonly tornBytes: number;
+  /** The bytes before those. */
+  readonly wholeBytes: number;
   readonly path: string;
   /** Records the file's size. Set once the folder has been checked. */
   inventory: Inventory | undefined;
@@ -103,6 +105,7 @@ export class Journal {
       if (this.isDamaged) break;
       this.#apply(decode(bytes.subarray(at + 8, at = end)));
     }
+    this.wholeBytes = at;
     this.tornBytes = bytes.length - at;
   }
 

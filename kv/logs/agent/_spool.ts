@@ -8,6 +8,7 @@ import * as fs from "node:fs";
 import { join } from "@std/path";
 import { RealFileSystem, type StorageFile } from "../../../_internal/disk/file_system.ts";
 import type { Inventory } from "../../../_internal/disk/inventory.ts";
+import { moveToLost } from "../../../_internal/disk/lost_folder.ts";
 import { isJson } from "../../../_internal/is_json.ts";
 import { type Log, logTornTail } from "../../../_internal/log.ts";
 import type { EntrySink } from "./_batch.ts";
@@ -28,6 +29,8 @@ export function segmentNumber(name: string): number | undefined {
 }
 
 export class Spool {
+  /** The segments with lines that could not be read. */
+  readonly #damaged = new Set<number>();
   cursor: SpoolCursor;
   readonly #folder: string;
   readonly #inventory: Inventory;
@@ -109,7 +112,10 @@ export class Spool {
         if (tab > 0 && isWhole) sink.add(labels, value.trimStart(), value[0] === "\t");
         else droppedBytes += Buffer.byteLength(line);
       }
-      if (droppedBytes > 0) logTornTail(this.#log, this.#path(number), droppedBytes);
+      if (droppedBytes > 0) {
+        logTornTail(this.#log, this.#path(number), droppedBytes);
+        this.#damaged.add(number);
+      }
       this.cursor = [number, offset + length];
       return true;
     }
@@ -122,6 +128,7 @@ export class Spool {
       if (number >= this.cursor[0]) return;
       this.#checkPresent();
       this.#inventory.forget([nameOf(number)]);
+      if (this.#damaged.delete(number)) moveToLost(fileSystem, this.#folder, this.#path(number));
       fs.rmSync(this.#path(number), { force: true });
       this.#segments.delete(number);
     }

@@ -44,6 +44,9 @@ storeContract({
   name: "LogAgent",
   open: (folder, log) => open(folder, { log }),
   advice: /loki agent --repair/,
+  handsOver: true,
+  bookkeeping: /state$/,
+  unchecked: /spool-\d+$/,
   async repair(folder) {
     await using _agent = await open(folder, { repair: true, log() {} });
   },

@@ -127,6 +127,8 @@ storeContract({
   },
   smallHeapMib: 192,
   advice: /loki serve --repair/,
+  bookkeeping: /^FORMAT$/,
+  failsReads: /are missing: .*\.seg is damaged/,
   repair: async (dataDir) =>
     (await LogServer.start({ port: 0, dataDir, repair: true, log() {} })).close(),
   tear(folder) {

@@ -6,6 +6,7 @@
  *     INVENTORY      the sizes of the other files, by which a lost or shortened one is noticed
  *     00000012.seg   the lines of the logs up to number 12 that no earlier segment has
  *     00000013.wal   the lines since
+ *     lost/          damaged files, as they were before they were cut, rewritten or removed
  *
  * A segment appears by a rename, and makes the logs up to its number obsolete. So the names alone
  * say what is live, and freeing space on a full disk needs no write.
@@ -20,6 +21,7 @@ import { readContents } from "../../../_internal/disk/read_contents.ts";
 import { prepareContents } from "../../../_internal/disk/replace_contents.ts";
 import { type Log, logEntry } from "../../../_internal/log.ts";
 import { guardFiles } from "../../../_internal/disk/guard_files.ts";
+import { copyToLost, LOST_FOLDER } from "../../../_internal/disk/lost_folder.ts";
 import { StateFile } from "../../series/internal.ts";
 import { LogsError } from "../errors.ts";
 import type { SegmentFiles } from "./_segment.ts";
@@ -78,11 +80,12 @@ export class Folder implements SegmentFiles {
       const format = fs.list(path).includes("FORMAT")
         ? folder.#readAll(`${path}/FORMAT`).toString()
         : "";
-      if (!FORMAT.startsWith(format)) {
+      const isDamaged = hasLines && !/^groundwork logs \d+\n$/.test(format);
+      if (!FORMAT.startsWith(format) && !isDamaged) {
         throw refuse("unsupported", `its format is ${JSON.stringify(format.trim().slice(0, 40))}`);
       }
       if (format !== FORMAT) {
-        const reason = "the file is missing or incomplete";
+        const reason = "the file is missing, incomplete or damaged";
         if (hasLines && !repair) throw folder.#lossError({ path: `${path}/FORMAT`, reason });
         await folder.#replace("FORMAT", Buffer.from(FORMAT));
       }
@@ -197,6 +200,22 @@ export class Folder implements SegmentFiles {
     this.#segments.close(number);
     if (this.list("seg").includes(number)) this.#fs.remove(this.nameOf(number));
     this.#fs.syncDirectory(this.path);
+  }
+
+  /** Keeps a copy of a damaged file that is going to be changed or removed, unless it has one. */
+  keepCopy(number: number, kind: Kind): void {
+    const copies = this.#fs.list(`${this.path}/${LOST_FOLDER}`);
+    const bytes = this.#readAll(this.nameOf(number, kind));
+    const hasCopy = copies.some((name) =>
+      name.startsWith(fileName(number, kind)) &&
+      this.#readAll(`${this.path}/${LOST_FOLDER}/${name}`).equals(bytes)
+    );
+    if (!hasCopy) copyToLost(this.#fs, this.path, this.nameOf(number, kind));
+  }
+
+  /** Whether lines from this offset of a log on were acknowledged. */
+  hasAcknowledged(number: number, offset: number): boolean {
+    return this.#inventory!.hasAcknowledged(fileName(number, "wal"), offset);
   }
 
   readWal(number: number): Buffer {

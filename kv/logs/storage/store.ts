@@ -105,6 +105,7 @@ export class Store {
       const segment = Segment.open(folder, number, size, (labels) => contents.streamOf(labels));
       if (!segment && repair) {
         contents.report("warn", "removed an unreadable segment", { file: folder.nameOf(number) });
+        folder.keepCopy(number, "seg");
         folder.remove(number);
       } else if (!segment) {
         const reason = `${folder.nameOf(number)} is unreadable: ${repairAdvice()}`;
@@ -116,6 +117,7 @@ export class Store {
         const lost = segment.chunks.filter((chunk) =>
           repair && chunk.offset + chunkSize(chunk) > size
         );
+        if (lost.length > 0) folder.keepCopy(number, "seg");
         await contents.rewrite(segment, new Map(lost.map((chunk) => [chunk, undefined])));
       }
     }
@@ -135,6 +137,8 @@ export class Store {
         contents.reportDamage({}, `a batch is missing: ${name} is damaged at offset ${offset}`);
       }
       if (end < bytes.length) logTornTail(log, name, bytes.length - end);
+      const cutsLines = end < bytes.length && (repair || folder.hasAcknowledged(number, end));
+      if (damaged.length > 0 || cutsLines) folder.keepCopy(number, "wal");
       if (number !== logs.at(-1)) folder.noteWal(number, end);
       contents.head.closedWalBytes += lastBytes;
       lastBytes = end;

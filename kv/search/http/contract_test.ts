@@ -160,6 +160,7 @@ storeContract({
   name: "SearchServer",
   open: openStore,
   advice: /search check --repair --(?:data|index)/,
+  bookkeeping: /manifest(\.copy)?$|\.json$/,
   repair: (_, refusal) => followAdvice(refusal),
   verify: (folder) => check("--data", folder),
   tear: (folder) => tearLog(join(folder, "notes")),

@@ -6,6 +6,7 @@
  *     NNNNNN.seg     a segment
  *     NNNNNN.log     the writes since the manifest
  *     INVENTORY      how much of the log was acknowledged; see `_internal/disk/inventory.ts`
+ *     lost/          the damaged files that a repair has replaced
  *     lock
  *
  * A new manifest takes effect by a rename. Segments and logs that it does not name are leftovers.
@@ -20,6 +21,7 @@ import { replaceContents } from "../../../_internal/disk/replace_contents.ts";
 import { type Log, logEntry } from "../../../_internal/log.ts";
 import { snappyBound, snappyCompress, snappyDecompress } from "../../snappy.ts";
 import { guardFiles } from "../../../_internal/disk/guard_files.ts";
+import { copyToLost } from "../../../_internal/disk/lost_folder.ts";
 import { parseExact, stringifyExact } from "../_exact_json.ts";
 import { SearchError } from "../errors.ts";
 import { repairAdvice } from "./advice.ts";
@@ -183,6 +185,11 @@ export class Folder {
       throw error;
     }
     file.close();
+  }
+
+  /** Keeps a copy of a damaged file, which the next manifest would make a leftover. */
+  keepCopy(name: string): void {
+    if (this.has(name)) copyToLost(this.#files, this.path, `${this.path}/${name}`);
   }
 
   /** Removes a file if it can. One that stays is a leftover for the next manifest. */

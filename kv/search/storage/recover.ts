@@ -71,6 +71,7 @@ function openSegment(store: Store, folder: Folder, entry: SegmentEntry, recovery
   } catch (error) {
     try {
       if (!recovery.repaired || !isDamage(error)) throw error;
+      folder.keepCopy(entry.name);
       const saved = file ? rebuild(store, file, segment?.stored, entry, recovery) : 0;
       const details = { file: entry.name, saved, lost: entry.documents - saved };
       recovery.repaired("rebuilt a damaged segment", details);
@@ -91,6 +92,7 @@ function replay(
 ): boolean {
   const refuse = (reason: string): void => {
     if (recovery.repaired) {
+      folder.keepCopy(name);
       return recovery.repaired("dropped a damaged log's end", { name, reason });
     }
     const advice = repairAdvice(folder.path, "to go on without the writes from there on");
@@ -113,8 +115,16 @@ function replay(
       if (kind === PUT) store.put(record, recovery.rowsOf(record.text), true);
       else store.delete(record);
     }, limitBytes);
-    if (lossAt !== undefined) refuse(`is damaged at byte ${lossAt}`);
-    else if (droppedBytes > 0) recovery.torn?.(`${folder.path}/${name}`, droppedBytes);
+
+    const wholeBytes = file.size() - droppedBytes;
+    const isTorn = droppedBytes > 0 && limitBytes === undefined;
+    if (lossAt !== undefined || (isTorn && store.inventory?.hasAcknowledged(name, wholeBytes))) {
+      refuse(`is damaged at byte ${lossAt ?? wholeBytes}`);
+    } else if (droppedBytes > 0) {
+      // A repair has given up the inventory that could tell a torn tail from a cut file.
+      if (recovery.repaired) folder.keepCopy(name);
+      recovery.torn?.(`${folder.path}/${name}`, droppedBytes);
+    }
     return isEmpty;
   } finally {
     file.close();

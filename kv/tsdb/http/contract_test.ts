@@ -144,6 +144,8 @@ storeContract({
   },
   smallHeapMib: 192,
   advice: /prometheus serve --repair/,
+  bookkeeping: /groundwork\.json$/,
+  failsReads: /chunks\W\d+: /,
   async repair(dataDir) {
     await using _server = await TimeSeriesServer.start({
       port: 0,

@@ -7,7 +7,7 @@
  * INVENTORY           the sizes of the log's and the blocks' files, by which a loss is noticed
  * packed/ULID/        packed blocks
  * 5m/ULID/, 1h/ULID/  downsampled blocks, each for one day
- * damaged/ULID/       blocks that a repair has set aside
+ * lost/               the damaged blocks and log segments that a repair has set aside
  * ```
  */
 import { commandLine } from "../../../_internal/cli/command_name.ts";
@@ -29,11 +29,11 @@ import {
 import { type BlockContent, writeBlock } from "./_block_writer.ts";
 import { FileCache, removeFolder, sizeOf } from "./_files.ts";
 import { guardFiles } from "../../../_internal/disk/guard_files.ts";
+import { moveToLost } from "../../../_internal/disk/lost_folder.ts";
 import type { Interval } from "./_sample_edits.ts";
 import { encodeTombstones } from "./_tombstones.ts";
 
 const VERSION = 1, STATE = "groundwork.json";
-const DAMAGED = "damaged";
 const ULID = /^[0-9A-HJKMNP-TV-Z]{26}$/;
 /** Prometheus does not take a block with this hint to mean that its log is obsolete up to the block's end. */
 export const LATE_HINT = "from-out-of-order";
@@ -186,9 +186,7 @@ export class Folder {
     if (damagedFile === "tombstones" && names.includes(META)) {
       return replaceContents(`${path}/${damagedFile}`, encodeTombstones(new Map()), files);
     }
-    files.makeDirectory(this.pathOf(DAMAGED));
-    files.rename(path, `${this.pathOf(DAMAGED)}/${name}`);
-    files.syncDirectory(this.pathOf(DAMAGED));
+    moveToLost(files, this.path, path);
   }
 
   #inventoryName(block: Block, file: string): string {
@@ -254,7 +252,10 @@ export class Folder {
       const block = new Block(this.#caches, parent, name), { fileNames, path } = block;
       const needed = block.meta.stats?.numChunks ? ["index", `chunks/${segmentName(0)}`] : [];
       const missing = needed.find((file) => !fileNames.includes(file));
-      if (missing === undefined) return block;
+      if (missing === undefined) {
+        if (this.#settings.repair && needed.length > 0) block.index.verify();
+        return block;
+      }
       problem = `Cannot read ${path}/${missing}: the file is missing`;
     } catch (error) {
       if (!(error instanceof TimeSeriesError)) throw error;

@@ -198,6 +198,14 @@ export class IndexReader implements PostingsIndex {
     return ids;
   }
 
+  /** Reads all lists and series, and throws for the first that is damaged. */
+  verify(): void {
+    for (const [name, { values }] of this.#labels) {
+      for (const value of values) this.postings(name, value);
+    }
+    for (const id of this.all()) this.series(id);
+  }
+
   all(): number[] {
     return this.postings("", "");
   }

@@ -32,7 +32,7 @@ function numbersIn(names: readonly string[], pattern = /^(\d+)$/): number[] {
 export interface Replay extends RecordHandler {
   /** Is told of damage and lets the replay go on behind it, or throws. */
   damaged(error: TimeSeriesError): void;
-  /** Is told that the half-written end of a segment was cut off. */
+  /** Is told that the half-written end of a segment is about to be cut off. */
   torn(path: string, droppedBytes: number): void;
 }
 
@@ -133,10 +133,19 @@ export class WriteAheadLog {
         if (record instanceof FieldReader) {
           replayRecord(record, handler);
           await turnIfDue(1 + record.end / 256);
-        } else if (isLast && record.isTorn) {
+          continue;
+        }
+        const isTail = isLast && record.isTorn;
+        if (
+          !isTail ||
+          this.owner?.inventory.hasAcknowledged(this.#inventoryName(path), record.intactBytes)
+        ) {
+          replay.damaged(damage(path, record.offset, "a record is damaged"));
+        }
+        if (isTail) {
           intactBytes = record.intactBytes;
           break;
-        } else replay.damaged(damage(path, record.offset, "a record is damaged"));
+        }
       }
     } finally {
       file.close();
@@ -148,8 +157,8 @@ export class WriteAheadLog {
     try {
       if (intactBytes !== undefined) {
         this.#record("shrink", path, intactBytes);
-        last.truncate!(intactBytes);
         replay.torn(path, sizeBytes - intactBytes);
+        last.truncate!(intactBytes);
       }
       last.sync();
     } finally {

@@ -1,4 +1,5 @@
 /** Fills the head from the logs. */
+import { copyToLost } from "../../../_internal/disk/lost_folder.ts";
 import { logEntry, logTornTail } from "../../../_internal/log.ts";
 import type { Settings } from "../options.ts";
 import { type Folder, needsRepair } from "./_folder.ts";
@@ -16,6 +17,11 @@ export async function recover(
   // A series that went from the head and came back has two numbers.
   const byId = new Map<number, HeadSeries>();
   let minMs = folder.headMinMs, isLate = false, hasLate = false, isDamaged = false;
+  const kept = new Set<string>();
+  const keepCopy = (path: string) => {
+    if (!kept.has(path)) copyToLost(folder.files, folder.path, path);
+    kept.add(path);
+  };
   const replay: Replay = {
     series(id, labels) {
       byId.set(
@@ -35,9 +41,14 @@ export async function recover(
       if (isLate) hasLate = series.hasLateSamples = true;
     },
     tombstone: (id, interval) => byId.get(id)?.remove(interval),
-    torn: (path, droppedBytes) => logTornTail(settings.log, path, droppedBytes),
+    torn(path, droppedBytes) {
+      if (settings.repair) keepCopy(path);
+      logTornTail(settings.log, path, droppedBytes);
+    },
     damaged(error) {
       if (!settings.repair) throw needsRepair(error.message);
+      // Samples in sound segments are lost too if the damaged one had their series.
+      for (const path of log.paths()) keepCopy(path);
       isDamaged = true;
       failures.counts.tsdb_wal_corruptions_total++;
       settings.log(

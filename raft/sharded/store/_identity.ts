@@ -1,5 +1,6 @@
 /** How a store comes by its place in a cluster: it founds one, joins one, or finds it in its folder. */
 import type { FileSystem } from "../../../_internal/disk/file_system.ts";
+import { LOST_FOLDER } from "../../../_internal/disk/lost_folder.ts";
 import { sleep } from "../../../_internal/time.ts";
 import {
   FIRST_POSITION,
@@ -43,7 +44,9 @@ async function save(rows: RowStore, changes: readonly RowChange[]): Promise<void
 
 /** Refuses a folder that has something else in it, or only half of a store. */
 export function checkFolder(fs: FileSystem, path: string): void {
-  const names = fs.list(path).filter((name) => !name.startsWith(".") && name !== "lost+found");
+  const names = fs.list(path).filter((name) =>
+    !name.startsWith(".") && name !== "lost+found" && name !== LOST_FOLDER
+  );
   if (names.includes("rows")) return;
   if (names.includes("log") && fs.list(`${path}/log`).some((name) => /^\d+\.log$/.test(name))) {
     throw damagedStore(path, "rows/ is missing");

@@ -1,9 +1,8 @@
-import * as fs from "node:fs";
 import { RealFileSystem } from "../../../_internal/disk/file_system.ts";
 import { Inventory } from "../../../_internal/disk/inventory.ts";
+import { copyToLost, LOST_FOLDER, moveToLost } from "../../../_internal/disk/lost_folder.ts";
 import { checkValue } from "../../../_internal/options.ts";
-import { absolutePath, syncFolder } from "../../../_internal/platform.ts";
-import { systemClock } from "../../../_internal/time.ts";
+import { absolutePath } from "../../../_internal/platform.ts";
 import { CorruptionError, Database } from "../../../kv/mod.ts";
 import { unlessDamaged } from "../../internal.ts";
 import { realRuntime, SharedLog, storeOf } from "../../multi/internal.ts";
@@ -90,7 +89,7 @@ function hasOthers(rows: RowStore, log: SharedLog | undefined): boolean {
 }
 
 /** Returns whether the store is alone in its cluster, and can go on. */
-async function salvage(path: string, aside: string): Promise<boolean> {
+async function salvage(path: string): Promise<boolean> {
   const folder = `${path}/log`;
   const rows = await salvageRows(path);
   await using _rows = { [Symbol.asyncDispose]: () => rows.close() };
@@ -98,6 +97,9 @@ async function salvage(path: string, aside: string): Promise<boolean> {
     throw new ShardedError("corrupted", `Cannot repair ${path}: a newer release wrote it`);
   }
   Inventory.discard(folder);
+  // Without the inventory, opening takes damage at the end of the last file for a torn tail, and cuts it off.
+  const last = disk.list(folder).filter((name) => name.endsWith(".log")).sort().at(-1);
+  if (last !== undefined) copyToLost(disk, path, `${folder}/${last}`);
   const log = unlessDamaged(() => new SharedLog(disk, folder, Infinity));
   const isAlone = !hasOthers(rows, log);
   log?.segments.close();
@@ -108,7 +110,7 @@ async function salvage(path: string, aside: string): Promise<boolean> {
   const fits = log !== undefined &&
     [...log.groups].every(([id, { baseIndex }]) => baseIndex <= (applied.get(id) ?? Infinity));
   if (fits) return true;
-  fs.renameSync(folder, `${aside}-log`);
+  moveToLost(disk, path, folder);
   new SharedLog(disk, folder, Infinity).segments.close();
   return true;
 }
@@ -126,14 +128,9 @@ export async function repairStore(path: string): Promise<string> {
   if (!disk.list(path).some((name) => name === "rows" || name === "log")) {
     throw new ShardedError("invalid_argument", `Cannot repair ${path}: it is not a store's folder`);
   }
-  // A store overlooks names with a dot.
-  const aside = `${path}/.before-repair-${Math.floor(systemClock.now())}`;
-  const isAlone = await salvage(path, aside);
-  for (const name of isAlone ? [] : ["log", "rows"]) {
-    fs.renameSync(`${path}/${name}`, `${aside}-${name}`);
-  }
-  syncFolder(path);
+  const isAlone = await salvage(path);
+  for (const name of isAlone ? [] : ["log", "rows"]) moveToLost(disk, path, `${path}/${name}`);
   return isAlone
     ? `The store in ${path} goes on with the entries that are left`
-    : `The files were moved to ${aside}-*. Start the store with --join, and its replicas are rebuilt`;
+    : `The files were moved to ${path}/${LOST_FOLDER}. Start the store with --join, and its replicas are rebuilt`;
 }

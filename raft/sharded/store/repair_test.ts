@@ -100,7 +100,7 @@ for (const [name, left, outcome] of CASES) {
     await fill(folder.path, left);
     const sentence = await repairStore(folder.path);
     const names = fs.readdirSync(folder.path).sort();
-    const found = names.flatMap((name) => /^\.before-repair-\d+-(.*)/.exec(name)?.[1] ?? []);
+    const found = ["log", "rows"].filter((name) => fs.existsSync(`${folder.path}/lost/${name}`));
     assertEquals(sentence.includes("goes on"), names.includes("rows"));
     if (names.includes("rows")) {
       const rows = await openRows(folder.path);

@@ -1,11 +1,9 @@
 /** Makes the folder of a log sound, with the records that can still be read. */
-import { systemClock } from "../../../_internal/time.ts";
+import { dirname } from "@std/path";
+import { moveToLost } from "../../../_internal/disk/lost_folder.ts";
 import { encodeJson, type Files, readJson } from "./_files.ts";
 import { Segment } from "./_segment.ts";
 import { type LogMeta, readWitness, WITNESS } from "./segment_log.ts";
-
-/** The end of the name of a file or folder that a repair has put aside. */
-const DAMAGED = ".damaged";
 
 /** Repairs a log, and returns a sentence for each change. `isItsName` checks a name against the folder's. */
 export function repairLogFolder(
@@ -26,16 +24,15 @@ export function repairLogFolder(
   const segments: number[] = [];
   for (const file of isItsName(name) ? names.filter((name) => name.endsWith(".log")) : []) {
     const segment = new Segment(files, folder, parseInt(file));
-    const cutBytes = segment.salvage(DAMAGED);
+    const cutBytes = segment.salvage(dirname(folder));
     if (cutBytes > 0) changes.push(`${cutBytes} bytes of ${segment.path} were cut off`);
     if (segment.isEmpty) segment.remove();
     else segments.push(segment.baseOffset);
   }
   const startOffset = Math.max(meta?.startOffset ?? 0, segments[0] ?? 0);
   if (segments.length === 0 && startOffset === 0) {
-    const aside = `${folder}${DAMAGED}-${Math.floor(systemClock.now())}`;
     files.remove(folder + WITNESS);
-    disk.rename(folder, aside);
+    const aside = moveToLost(disk, dirname(folder), folder);
     return [...changes, `${folder} was moved to ${aside}: its log begins anew`];
   }
   files.remove(`${folder}/checkpoint`);

@@ -16,6 +16,7 @@
 import { writeU32 } from "../../../_internal/bytes/big_endian.ts";
 import type { StorageFile } from "../../../_internal/disk/file_system.ts";
 import { replaceContents } from "../../../_internal/disk/replace_contents.ts";
+import { copyToLost } from "../../../_internal/disk/lost_folder.ts";
 import { partitionPoint } from "../../../_internal/partition_point.ts";
 import type { Files } from "./_files.ts";
 import { BrokerLogError } from "./log_error.ts";
@@ -141,10 +142,11 @@ export class Segment {
     return fileBytes;
   }
 
-  /** Opens the last segment, and returns the size of the torn tail that it cut. */
-  recover(): number {
+  /** Opens the last segment, and returns the size of the torn tail that it cut. An acknowledged one is damage. */
+  recover(isAcknowledged: (position: number) => boolean = () => false): number {
     const tornBytes = this.#scan() - this.sizeBytes;
     if (tornBytes > 0) {
+      if (isAcknowledged(this.sizeBytes)) throw this.damage(this.sizeBytes);
       const tail = this.#read(this.sizeBytes, tornBytes);
       for (let at = 1; at + BATCH_HEADER_BYTES <= tail.length; at++) {
         if (tail[at + 16] !== 2) continue;
@@ -169,8 +171,8 @@ export class Segment {
     return fits;
   }
 
-  /** Cuts the file at its first damage, after copying it under a name with this ending. Returns the bytes cut. */
-  salvage(ending: string): number {
+  /** Cuts the file at its first damage, after copying it to the folder `lost` in `root`. Returns the bytes cut. */
+  salvage(root: string): number {
     const fileBytes = this.#reader().size();
     try {
       this.#scan();
@@ -180,10 +182,7 @@ export class Segment {
     this.#files.remove(this.#indexPath);
     const cutBytes = Math.max(0, fileBytes - this.sizeBytes);
     if (cutBytes > 0) {
-      const copy = this.#files.disk.create(this.path + ending);
-      copy.append(this.#read(0, fileBytes));
-      copy.sync();
-      copy.close();
+      copyToLost(this.#files.disk, root, this.path);
       this.writer().truncate!(this.sizeBytes);
       this.writer().sync();
     }

@@ -121,7 +121,7 @@ export class LogStore implements AsyncDisposable {
 
   /**
    * Makes a damaged folder usable again, with the records that are left. Each segment is cut at its first damage, and
-   * kept whole as `NAME.damaged`. Offsets that were lost at the end of a log are given out again.
+   * kept whole in the folder `lost`. Offsets that were lost at the end of a log are given out again.
    *
    * @returns A sentence for each loss and each change.
    * @throws {BrokerLogError} `in_use` if the folder is open or belongs to a member of a cluster; `io_error` if it has no logs.

@@ -140,7 +140,9 @@ export class SegmentLog implements WritableLog {
       }
       for (const segment of this.#segments.slice(0, -1)) segment.load();
       const last = this.#segments.at(-1);
-      const sizeBytes = last?.recover() ?? 0;
+      const sizeBytes = last?.recover((position) =>
+        context.inventory?.hasAcknowledged(this.#nameOf(last), position) ?? false
+      ) ?? 0;
       if (sizeBytes > 0) {
         context.warn("cut the torn tail of a log", { name, file: last!.path, sizeBytes });
       }
@@ -148,7 +150,9 @@ export class SegmentLog implements WritableLog {
       this.endOffset = this.durableOffset = Math.max(startOffset, last?.endOffset ?? 0);
       this.#free();
       this.#expect(segments);
-      for (const segment of this.#segments) this.#record("synced", segment, segment.sizeBytes);
+      for (const segment of this.#segments) {
+        this.#record("synced", segment, segment.sizeBytes);
+      }
     } catch (error) {
       for (const segment of this.#segments) files.close(segment.path);
       throw diskError(`open ${name}`, error);
