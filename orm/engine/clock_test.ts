@@ -1,6 +1,7 @@
 import { assertEquals, assertNotEquals, assertRejects } from "@std/assert";
 import { FakeTime } from "@std/testing/time";
 import { ManualClock } from "../../_internal/manual_clock.ts";
+import { sleep, systemClock } from "../../_internal/time.ts";
 import { open, sql } from "../mod.ts";
 import { Engine, SqlError } from "./mod.ts";
 
@@ -83,4 +84,32 @@ Deno.test("a repeated statement reads the clock again for its literals", async (
       );
     }
   }
+});
+
+Deno.test("the clocks of SQL have microseconds, which a `Date` loses", async () => {
+  await using db = await Engine.open(undefined, { version: 18 });
+  await db.query("CREATE TABLE doc (a timestamptz, b timestamptz, c timestamptz, d text)");
+  for (let row = 0; row < 20; row++) {
+    // Readings within one millisecond have always differed.
+    await sleep(2);
+    await using session = db.session();
+    await session.query(`
+      INSERT INTO doc SELECT now(), clock_timestamp(), backend_start, substr(uuidv7()::text, 16, 3)
+      FROM pg_stat_activity WHERE pid = pg_backend_pid()`);
+  }
+
+  const digits = ["a", "b", "c"].map((column) => `to_char(${column}, 'US')::int % 1000`);
+  for (const value of [...digits, "d"]) {
+    const { rows } = await db.query(`SELECT count(DISTINCT ${value}) > 10 AS varies FROM doc`);
+    assertEquals(rows, [{ varies: true }], value);
+  }
+});
+
+Deno.test("now() follows a clock that is set back", async () => {
+  let timeMs = Date.UTC(2030, 0, 1);
+  await using db = await Engine.open(undefined, { clock: { ...systemClock, now: () => timeMs } });
+  const year = "SELECT extract(year FROM now() + '2 days')::int AS year";
+  assertEquals((await db.query(year)).rows, [{ year: 2030 }]);
+  timeMs = Date.UTC(2020, 0, 1);
+  assertEquals((await db.query(year)).rows, [{ year: 2020 }]);
 });

@@ -136,7 +136,7 @@ storeContract({
   },
   smallHeapMib: 192,
   advice: /postgres repair \S+$/,
-  repair: (_, refusal) => Engine.repair(refusal.split(" ").at(-1)!),
+  repair: (folder) => Engine.repair(folder),
   async verify(folder) {
     // Opening the engine cuts off a torn tail, so it gets a copy.
     using copy = temporaryFolder();

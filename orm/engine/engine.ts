@@ -236,8 +236,8 @@ export class Engine implements AsyncDisposable {
   /**
    * Saves what can be read of a damaged folder that nobody has open, so that it opens again. Rows may be
    * missing afterwards, and deleted ones may be back, so prefer a backup. Returns a message for each loss
-   * that it has noticed. The damaged files go to the folder `lost`, and rows and definitions that are of no
-   * use without what was lost to the file `removed.jsonl`.
+   * that it has noticed. The old files go to the folder `lost`, and the rows and definitions that it
+   * cannot place to the file `removed.jsonl`.
    *
    * @throws {SqlError} With code 55000 if the folder holds other data or a newer format. The errors of `kv`
    * pass through, such as that for a folder in use.
@@ -249,7 +249,7 @@ export class Engine implements AsyncDisposable {
   }
 
   /**
-   * Why the engine takes no more writes until it is opened again, such as a full disk or a folder that was
+   * Why the engine takes no more writes until it is opened again, such as a failed sync or a folder that was
    * deleted; `undefined` while it does. It is cheap enough for a health check.
    */
   get failure(): Error | undefined {

@@ -179,7 +179,8 @@ export function resolveFunction(scope: Scope, node: Call, given: Expr[]): Resolv
     scope.bindOverload(`function ${nameText(node.name)}`, fn.routine);
     requireExecute(scope, fn.routine);
   } else if (!scope.backend.names.rights.role.superuser) {
-    requireExecute(scope, systemPrivileges(scope.backend.catalog, "function", functionKey(fn)));
+    const holder = systemPrivileges(scope.backend.catalog, "function", functionKey(fn));
+    requireExecute(scope, holder, fn.kind === "aggregate" && `aggregate ${fn.name}`);
   }
   scope.use(
     scope.backend.catalog.extension(fn.extension) ?? fn.routine,

@@ -1,7 +1,7 @@
 // The privileges that a statement needs. One that it lacks fails it when it runs, not when it is prepared.
 import type { Privilege } from "../catalog/acl.ts";
 import type { Routine, SystemPrivileges, Table } from "../catalog/objects.ts";
-import { permissionDenied } from "../catalog/rights.ts";
+import { insufficientPrivilege, permissionDenied } from "../catalog/rights.ts";
 import type { Expr } from "../plan/expr.ts";
 import { isOn } from "../state/settings.ts";
 import { SqlError } from "../sql_error.ts";
@@ -47,8 +47,12 @@ export function guardColumn(scope: Scope, table: Table, expr: Expr, index: numbe
 export function requireExecute(
   { analysis, backend }: Scope,
   routine: Routine | SystemPrivileges,
+  description?: string | false,
 ): void {
-  if (!backend.names.rights.has(routine, "execute")) analysis.denial ??= permissionDenied(routine);
+  if (backend.names.rights.has(routine, "execute")) return;
+  analysis.denial ??= description
+    ? insufficientPrivilege(`permission denied for ${description}`)
+    : permissionDenied(routine);
 }
 
 /** The scope of a view's query, which reads relations with the rights of the view's owner. */

@@ -16,7 +16,7 @@ import type {
 import { condition, resolveUnknown } from "./coercion.ts";
 import { tableEntry } from "./columns.ts";
 import { analyzeTarget } from "./expressions.ts";
-import { guardColumn, requirePrivilege, viewScope } from "./privileges.ts";
+import { guardColumn, requirePrivilege, viewScope, watch, type Watched } from "./privileges.ts";
 import { type Scope, visibleNames } from "./scope.ts";
 import { columnDefault, rowEntry, storedTree } from "./stored.ts";
 
@@ -102,8 +102,10 @@ export function viewTarget(
       : setCalls[0] && "set-returning";
     if (calls) throw refusal(`that return ${calls} functions`);
     const option = view.options?.check_option;
+    // Whoever reads one column runs the whole query of the view, for which its owner needs the rights.
+    const readAll = () => columns.forEach((expr: Watched) => expr.onRead?.());
     return {
-      columns: columns.map((expr, i) => guardColumn(outer, view, expr, i)),
+      columns: columns.map((expr, i) => guardColumn(outer, view, watch(expr, readAll), i)),
       layers: [
         ...below.layers.map((layer) => ({
           ...layer,

@@ -12,6 +12,7 @@ import {
   PUBLIC,
   type SystemPrivileges,
 } from "./objects.ts";
+import { initialExecutors } from "./restricted_functions.ts";
 
 /** The grantee PUBLIC. */
 export const EVERYBODY = 0;
@@ -127,8 +128,20 @@ export function systemPrivileges(catalog: Catalog, on: AclClass, name: string): 
   const stored = catalog.named(name).filter((one) => one.kind === "system privileges").find((one) =>
     one.on === on
   );
-  return stored ??
+  const holder = stored ??
     { kind: "system privileges", on, name, oid: 0, schema: 0, parent: 0, owner: BOOTSTRAP_ROLE };
+  return on === "function" && !holder.isRestricted ? withRestriction(catalog, holder) : holder;
+}
+
+/** Closes a function to PUBLIC if PostgreSQL does. */
+function withRestriction({ builtins }: Catalog, holder: SystemPrivileges): SystemPrivileges {
+  const roles = initialExecutors(holder.name.slice(0, holder.name.indexOf("(")), builtins.version);
+  if (!roles) return holder;
+  const initial = [BOOTSTRAP_ROLE, ...roles].map((grantee) => (
+    { grantee, grantor: BOOTSTRAP_ROLE, granted: PRIVILEGES.execute, grantable: "" }
+  ));
+  const granted = holder.acl?.filter(({ grantee }) => grantee !== EVERYBODY) ?? [];
+  return { ...holder, isRestricted: true, acl: granted.reduce<Acl>(withGrant, initial) };
 }
 
 /** Like `systemPrivileges()` for a language or a tablespace, which must exist. */

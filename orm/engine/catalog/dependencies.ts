@@ -133,6 +133,9 @@ function directNeeds(catalog: Catalog, object: CatalogObject): Address[] {
 
 export function dependenciesOf(catalog: Catalog, object: CatalogObject): Dependency[] {
   const { oid, parent } = object;
+  if (object.kind === "system privileges" && object.extension) {
+    return [{ part: [oid], on: [object.extension], automatic: true }];
+  }
   const found: Dependency[] = [];
   const isKey = object.kind === "constraint" &&
     ownsIndex(object);

@@ -362,7 +362,13 @@ export type OperatorClass = Base<"operator class"> & {
  * Holds the privileges of a built-in object, which cannot change itself, or those and the comment of a large
  * object. Its name is that of the object.
  */
-export type SystemPrivileges = Base<"system privileges"> & { on: AclClass };
+export type SystemPrivileges = Base<"system privileges"> & {
+  on: AclClass;
+  /** Whether the list began as that of a restricted function. Version 0.1.0 began it with PUBLIC. */
+  isRestricted?: true;
+  /** The extension that the function belongs to. */
+  extension?: number | undefined;
+};
 
 export type SearchObject = Base<SearchDefinition["kind"]> & SearchDefinition;
 export type SearchConfiguration = SearchObject & { kind: "text search configuration" };

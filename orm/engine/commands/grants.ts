@@ -26,12 +26,14 @@ import {
   isOfKind,
   isRoutine,
   isTable,
+  PG_CATALOG,
   PUBLIC,
   type SystemPrivileges,
   type Table,
 } from "../catalog/objects.ts";
 import { permissionDenied, type Rights } from "../catalog/rights.ts";
-import { builtins } from "../functions/mod.ts";
+import { builtins, type SqlFunction } from "../functions/mod.ts";
+import { WINDOW_SIGNATURES } from "../functions/window.ts";
 import { sameStructure } from "../plan/expr.ts";
 import { SqlError, unsupported } from "../sql_error.ts";
 import { namedLargeObject } from "../state/large_object.ts";
@@ -224,6 +226,7 @@ function grantOnBuiltin(
     { ...holder, acl: initial },
     lettersOf(backend, node, node.items, holder.on),
   );
+  if (sameStructure(acl, initial) && holder.on === "function") return;
   const oid = holder.oid || backend.database.newOid();
   // Saving a new object would give it the default privileges.
   saveObject(
@@ -245,14 +248,53 @@ function builtinHolder(
   if (kind === "large object") return namedLargeObject(backend, name.name).definition;
   if (kind !== "function" && kind !== "routine") return undefined;
   const types = args?.map((arg) => names.type(arg).oid).join();
-  const [found, rival] = [builtins(), backend.systemFunctions()].flatMap(({ functions }) =>
-    functions.get(name.name) ?? []
-  )
-    .filter((fn) =>
+  // An extension may repeat a function of `pg_catalog`, as pgcrypto does. Both then have one list.
+  const [key, rival] = new Set(
+    builtinFunctions(backend, name.name).filter((fn) =>
       names.reaches(name.schema, fn) && (!args || fn.args.map(({ oid }) => oid).join() === types)
-    );
-  if (!found || rival || names.lookUp(name, isRoutine).length > 0) return undefined;
-  return systemPrivileges(catalog, "function", functionKey(found));
+    ).map(functionKey),
+  );
+  if (!key || rival || names.lookUp(name, isRoutine).length > 0) return undefined;
+  return functionHolder(backend, key);
+}
+
+/** The privileges of an extension's function go when the extension is dropped. */
+function functionHolder(backend: CommandContext, key: string): SystemPrivileges {
+  const { catalog } = backend;
+  const forms = builtinFunctions(backend, key.split("(")[0]).filter((fn) =>
+    functionKey(fn) === key
+  );
+  const extension = forms.every((fn) => fn.extension)
+    ? forms.map((fn) => catalog.extension(fn.extension)?.oid).find(Boolean)
+    : undefined;
+  return { ...systemPrivileges(catalog, "function", key), extension };
+}
+
+type Builtin = Pick<SqlFunction, "name" | "args" | "extension" | "since">;
+
+/** The functions of this version that are not in the catalog: those with a name, or all. */
+function builtinFunctions(backend: CommandContext, name?: string): Builtin[] {
+  return [builtins().functions, backend.systemFunctions().functions, WINDOW_SIGNATURES]
+    .flatMap((functions): readonly Builtin[] =>
+      name === undefined ? [...functions.values()].flat() : functions.get(name) ?? []
+    )
+    .filter(({ since = 0 }) => since <= backend.version);
+}
+
+/** ALL FUNCTIONS IN SCHEMA also means those of `pg_catalog` and of the extensions. */
+function grantOnBuiltinsIn(backend: CommandContext, node: GrantClauses, schemas: number[]): void {
+  const { catalog } = backend;
+  const all = builtinFunctions(backend);
+  const shared = new Set(all.filter(({ extension }) => !extension).map(functionKey));
+  const keys = all.filter((fn) =>
+    fn.extension
+      ? schemas.includes(catalog.extension(fn.extension)?.schema ?? 0) &&
+        !shared.has(functionKey(fn))
+      : schemas.includes(PG_CATALOG)
+  ).map(functionKey);
+  for (const key of new Set(keys)) {
+    grantOnBuiltin(backend, node, functionHolder(backend, key));
+  }
 }
 
 function grantOn(
@@ -298,10 +340,14 @@ export function grantPrivileges(backend: CommandContext, node: Of<Definition, "g
     else grantOn(backend, node, findObject(backend, reference));
   }
   const schemas = node.schemas.map((name) => names.schema(name));
-  for (const object of catalog.objects.filter(({ schema }) => schemas.includes(schema))) {
+  const objects = schemas.length > 0 ? [...catalog.objects, ...catalog.builtins.all] : [];
+  for (const object of objects.filter(({ schema }) => schemas.includes(schema))) {
     if (node.on === "table" ? aclClassOf(object) === "table" : isOfKind(object, node.on)) {
       grantOn(backend, node, object);
     }
+  }
+  if (schemas.length > 0 && (node.on === "function" || node.on === "routine")) {
+    grantOnBuiltinsIn(backend, node, schemas);
   }
 }
 

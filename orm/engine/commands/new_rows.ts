@@ -32,7 +32,7 @@ export class NewRows {
     this.#rows.push(row);
     if (!pager || (!this.#builder && (this.#sizeBytes += rowBytes(row)) < pager.spillBytes)) return;
 
-    this.#builder ??= new TreeBuilder(pager.current);
+    this.#builder ??= new TreeBuilder(pager.current, this.#backend.transaction.draft);
     for (const values of this.#rows) {
       const position = this.#backend.database.next.position++;
       this.#builder.add(new PagedTuple(position, position, this.#xmin, values, undefined));

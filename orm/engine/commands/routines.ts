@@ -2,6 +2,7 @@
 import { isCompatiblePlaceholder, isPolymorphic, rangePlaceholder } from "../analyzer/overloads.ts";
 import { analyzeBoundBody, routineParameters } from "../analyzer/routine_bodies.ts";
 import { recordingScope } from "../analyzer/stored.ts";
+import { namedPrivileges } from "../catalog/acl.ts";
 import type { CatalogContext } from "../catalog/context.ts";
 import { describePart } from "../catalog/dependencies.ts";
 import {
@@ -219,6 +220,11 @@ export function createRoutine(
     }
   } else if (!traits.aggregate && traits.language !== "sql" && traits.language !== "plpgsql") {
     throw unsupported(`language "${traits.language}"`);
+  } else if (!traits.aggregate) {
+    backend.names.rights.require(
+      namedPrivileges(backend.catalog, "language", traits.language),
+      "usage",
+    );
   }
   const parameters = node.parameters.map((parameter) => parameterOf(backend, parameter));
   checkParameters(parameters);

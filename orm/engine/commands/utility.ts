@@ -1,5 +1,6 @@
 // Statements that are not planned.
 import { Buffer } from "node:buffer";
+import { namedPrivileges } from "../catalog/acl.ts";
 import { buildCall } from "../analyzer/calls.ts";
 import { tryCoerce } from "../analyzer/coercion.ts";
 import { analyzeExpr } from "../analyzer/expressions.ts";
@@ -338,6 +339,10 @@ function* dispatch(
       else if (backend.cursors.require(statement.name)) backend.cursors.delete(statement.name);
       return statement.name === undefined ? "CLOSE CURSOR ALL" : "CLOSE CURSOR";
     case "do":
+      backend.names.rights.require(
+        namedPrivileges(backend.catalog, "language", "plpgsql"),
+        "usage",
+      );
       yield* runBlock(backend, statement.body);
       return "DO";
     case "maintain":

@@ -8,7 +8,7 @@ import type { Row } from "../plan/rows.ts";
 import { TableActivity } from "../state/database_state.ts";
 import { completeTuple } from "../state/missing_values.ts";
 import type { Task } from "../state/wait.ts";
-import { retain } from "../storage/btree.ts";
+import { retain, type Tree } from "../storage/btree.ts";
 import type { Item } from "../storage/items.ts";
 import { leavesOf, saveTree } from "../storage/tree_pages.ts";
 import { heapOf, type TreeHandle } from "../storage/versions.ts";
@@ -89,12 +89,13 @@ export function* deleteInBulk(
   const survives = ({ position }: Item) =>
     doomed[partitionPoint(0, doomed.length, (i) => doomed[i]! < position)] !== position;
   const { pager } = backend.database;
-  const remainderOf = <T extends Item>(handle: TreeHandle<T>) =>
-    retain(
-      transaction.latest(handle),
-      survives,
-      pager && ((node) => saveTree(node, pager.current)),
-    );
+  const { draft } = transaction;
+  const remainderOf = <T extends Item>(handle: TreeHandle<T>) => {
+    const tree = transaction.latest(handle);
+    if (!pager || !draft) return retain(tree, survives);
+    const save = (node: Tree<T>) => saveTree(node, pager.current, { draft });
+    return draft.make(() => retain(tree, survives, save));
+  };
   for (const index of catalog.children(plan.table.oid, "index")) {
     const access = indexAccess(backend, index);
     const { keptKeys } = access;

@@ -14,7 +14,13 @@ export class Effects {
 
   /** Queues work, for the end of the transaction if `source` is deferred. `table` is where the row changed. */
   after(run: () => Task<unknown>, source?: Constraint | Trigger, table = source?.parent): void {
-    const { transaction } = this.backend;
+    const { transaction, settings, version } = this.backend;
+    // Since version 18, a trigger runs with the role that has queued it.
+    if (source?.kind === "trigger" && version >= 18) {
+      const [role, fire] = [settings.currentRole, run];
+      run = () => settings.asRole(role, fire);
+    }
+
     if (source && transaction.isDeferred(source)) {
       transaction.deferred.push({ source, table: table!, run });
     } else this.#queue.push(run);

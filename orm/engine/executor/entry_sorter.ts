@@ -4,6 +4,7 @@ import type { Task } from "../state/wait.ts";
 import type { Tree } from "../storage/btree.ts";
 import type { IndexEntry } from "../storage/items.ts";
 import type { PageFile } from "../storage/page_file.ts";
+import type { Draft } from "../storage/draft.ts";
 import type { Pager } from "../storage/pager.ts";
 import { rowBytes } from "../storage/sizes.ts";
 import { leavesOf, TreeBuilder } from "../storage/tree_pages.ts";
@@ -160,8 +161,13 @@ export class EntrySorter implements Disposable {
   readonly #bounds: IndexEntry[] = [];
   #scratch: PageFile | undefined;
 
-  constructor(readonly pager: Pager, readonly scheduler: Scheduler, readonly order: EntryOrder) {
-    this.#ordered = new TreeBuilder(pager.current);
+  constructor(
+    readonly pager: Pager,
+    readonly scheduler: Scheduler,
+    readonly order: EntryOrder,
+    readonly draft?: Draft,
+  ) {
+    this.#ordered = new TreeBuilder(pager.current, draft);
   }
 
   /** Whether it is time for `spill()`. */
@@ -200,7 +206,7 @@ export class EntrySorter implements Disposable {
     const heap = sources.map((leaves) => new Run(leaves, abbreviate)).filter(({ head }) => head);
     for (let i = heap.length - 1; i >= 0; i--) siftDown(heap, i, compare);
 
-    this.#ordered = new TreeBuilder(this.pager.current);
+    this.#ordered = new TreeBuilder(this.pager.current, this.draft);
     while (heap.length > 0) {
       const run = heap[0]!;
       this.#append(run.head!);

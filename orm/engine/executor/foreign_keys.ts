@@ -1,10 +1,13 @@
 import { getOrInsert } from "../../../_internal/get_or_insert.ts";
 import { assignValue, findConversion } from "../analyzer/coercion.ts";
 import { columnDefault, rootScope } from "../analyzer/stored.ts";
+import { ownerOf } from "../catalog/acl.ts";
 import { attachedTree, indexCopies, rootKey } from "../catalog/inheritance.ts";
 import { type ForeignKey, type Index, isUsable, type Table } from "../catalog/objects.ts";
+import { permissionDenied } from "../catalog/rights.ts";
 import { baseType, familyOf, unchanged } from "../plan/expr.ts";
 import { ascendingOrder, hasNull, type Row, rowHasher } from "../plan/rows.ts";
+import { SqlError, type SqlErrorFields } from "../sql_error.ts";
 import { completeTuple } from "../state/missing_values.ts";
 import type { Task } from "../state/wait.ts";
 import { Cursor, find, MAX_ITEMS, type Tree } from "../storage/btree.ts";
@@ -17,7 +20,7 @@ import { rowFunction } from "./compiler.ts";
 import type { ExecutorContext } from "./context.ts";
 import { derivedKeyName } from "./derived_keys.ts";
 import type { Effects } from "./effects.ts";
-import { describeValues, type IndexAccess, indexAccess, violation } from "./indexes.ts";
+import { describeValues, type IndexAccess, indexAccess } from "./indexes.ts";
 import { convertRow, refuseMovedRow } from "./partitions.ts";
 import type { TableWriter } from "./table_writer.ts";
 
@@ -52,6 +55,9 @@ export class ForeignKeyGuard {
   readonly #inserted = new WeakMap<Effects, { count: number; last: number }>();
   /** Without an index: the positions in a version of the child table by key. */
   readonly #hashed = new WeakMap<NonNullable<Tree<Tuple>>, Map<unknown, number[]>>();
+
+  /** The uses of the two tables that their owners' rights allow, while the catalog stays the same. */
+  #authorized: { names: object; uses: Set<string> } | undefined;
 
   /** `writerOf` gives the writer that referential actions use, which has guards of its own. */
   constructor(
@@ -242,6 +248,7 @@ export class ForeignKeyGuard {
 
   /** With PERIOD, the periods of several parents together may cover that of the key. */
   *#hasParent(key: Row): Task<boolean> {
+    this.#authorize("lock parent");
     if (!this.#periods) {
       for (const index of this.#indexes) if (yield* this.#lockParent(index, key)) return true;
       return false;
@@ -263,6 +270,7 @@ export class ForeignKeyGuard {
 
   /** Whether a row of the child table depends on a key that has been changed or deleted. */
   *#hasOrphan(key: Row): Task<boolean> {
+    this.#authorize("lock child");
     if (!this.#periods) return (yield* this.#lockChildren(key, "key share", 1)).length > 0;
     for (const { values } of yield* this.#lockChildren(key, "key share")) {
       if (!(yield* this.#hasParent(this.#childKey(values)))) return true;
@@ -306,7 +314,12 @@ export class ForeignKeyGuard {
   ): Task {
     const key = this.#index.keyOf(old)!;
     if (action !== "no action" && action !== "restrict") {
-      yield* this.#propagate(effects, key, action, values);
+      // The action, with the defaults and BEFORE triggers that it runs, belongs to the child's owner.
+      const owner = ownerOf(this.backend.catalog, this.#child);
+      yield* this.backend.settings.asRole(
+        owner,
+        () => this.#propagate(effects, key, action, values),
+      );
     }
     if (action === "cascade" || action === "set null") return;
     if (action !== "restrict" && this.#indexes.some((index) => index.lookUp(key).length > 0)) {
@@ -322,7 +335,7 @@ export class ForeignKeyGuard {
       const detail = `${
         this.#describe(this.#parent, this.key.targetColumns, old)
       } is referenced from table "${child.name}".`;
-      throw violation(this.backend, child, "23001", message, { detail, constraint: name });
+      throw this.#violation(child, "23001", message, { detail, constraint: name });
     }
     this.#fail(
       `update or delete on table "${home.name}" violates foreign key constraint "${name}" on table "${child.name}"`,
@@ -390,11 +403,31 @@ export class ForeignKeyGuard {
     );
   }
 
+  /** PostgreSQL finds and changes the rows of each table with the rights of that table's owner. */
+  #authorize(use: "lock parent" | "lock child" | "update" | "delete", changed?: number[]): void {
+    const { names } = this.backend;
+    if (this.#authorized?.names !== names) this.#authorized = { names, uses: new Set() };
+    if (this.#authorized.uses.has(use)) return;
+
+    const [table, columns] = use === "lock parent"
+      ? [this.#parent, this.key.targetColumns]
+      : [this.#child, this.key.columns];
+    const rights = names.rights.ofOwner(table);
+    const schema = names.catalog.find(table.schema);
+    if (schema && !names.catalog.isTemporary(table)) rights.require(schema, "usage");
+    const mayWrite = use === "delete"
+      ? rights.has(table, "delete")
+      : rights.hasOnColumns(table, "update", changed);
+    if (!mayWrite || !rights.hasOnColumns(table, "select", columns)) throw permissionDenied(table);
+    this.#authorized.uses.add(use);
+  }
+
   *#propagate(effects: Effects, key: Row, action: string, parent: Row | undefined): Task {
     const columns = !parent && this.key.resetColumns || this.key.columns;
     this.backend.transaction.lockTable(this.#child, "row exclusive");
-    const writer = this.writerOf(this.backend, this.#child);
     const event = action === "cascade" && !parent ? "delete" : "update";
+    this.#authorize(event, columns);
+    const writer = this.writerOf(this.backend, this.#child);
     yield* writer.triggers.beforeStatement(event, columns);
     for (
       const tuple of yield* this.#lockChildren(key, event === "delete" ? "update" : "no key update")
@@ -416,6 +449,8 @@ export class ForeignKeyGuard {
   }
 
   #describe(table: Table, columns: number[], values: Row): string {
+    const { rights } = this.backend.names;
+    if (rights.isRestricted(table) || !rights.hasOnColumns(table, "select", columns)) return "Key";
     const fields = this.#fields(table, columns);
     return `Key (${fields.map(({ name }) => name).join(", ")})=(${
       describeValues(this.backend, fields, columns.map((column) => values[column]!)).join(", ")
@@ -423,9 +458,12 @@ export class ForeignKeyGuard {
   }
 
   #fail(message: string, detail: string, table = this.#child, constraint = this.key.name): never {
-    throw violation(this.backend, table, "23503", message, {
-      detail,
-      constraint,
-    });
+    throw this.#violation(table, "23503", message, { detail, constraint });
+  }
+
+  /** Unlike that of other constraints, the detail is shown to everybody; `#describe()` hides the key. */
+  #violation(table: Table, code: string, message: string, fields: SqlErrorFields): SqlError {
+    const schema = this.backend.catalog.get(table.schema).name;
+    return new SqlError(code, message, { schema, table: table.name, ...fields });
   }
 }

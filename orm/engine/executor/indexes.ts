@@ -316,7 +316,7 @@ export class IndexAccess implements TreeHandle<IndexEntry> {
 
     const { pager } = this.backend.database, order = this.#entryOrder();
     using sorter = pager && heap && heap.size >= MIN_PAGED_ROWS
-      ? new EntrySorter(pager, scheduler, order)
+      ? new EntrySorter(pager, scheduler, order, transaction.draft)
       : undefined;
     const found: IndexEntry[] = [];
     let isResident = !pager;

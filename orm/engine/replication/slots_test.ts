@@ -179,9 +179,10 @@ Deno.test("neither a backup nor a repaired folder has slots", async () => {
     await db.query("insert into t values (1)");
     await db.backup(backup);
   }
-  assertEquals(await Engine.repair(data), [
+  assertEquals(
+    (await Engine.repair(data))[0],
     "dropped the replication slots; their clients must copy the tables again",
-  ]);
+  );
   for (const path of [data, backup]) {
     await using db = await Engine.open(path, LOGICAL);
     assertEquals([await valuesOf(db, NAMES), await valuesOf(db, "select id from t")], [[], [1]]);

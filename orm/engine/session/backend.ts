@@ -1,5 +1,5 @@
 import { turnIfDue } from "../../../_internal/event_loop.ts";
-import type { Clock, Timer } from "../../../_internal/time.ts";
+import { type Clock, nowMicros, type Timer } from "../../../_internal/time.ts";
 import { constrain } from "../analyzer/coercion.ts";
 import { ANALYZER } from "../analyzer/entry_points.ts";
 import type { Relation } from "../analyzer/relations.ts";
@@ -130,8 +130,8 @@ export class Backend implements SystemContext {
   #atomicCallers = 0;
   #calls: CallStack | undefined;
   #callDepth = 0;
-  /** Whether the transaction began after a write had failed, and so sees only what is durable. */
-  #followsFailure = false;
+  /** The folder's latest failed write when the transaction began. It sees none of the commits that this undid. */
+  #knownRefusal: SqlError | undefined;
   #idleTimer: Timer | undefined;
   #transactionTimer: Timer | undefined;
 
@@ -143,7 +143,8 @@ export class Backend implements SystemContext {
     if (database.isClosed) throw new SqlError("57P03", "the database system is shutting down");
     this.version = database.config.version;
     this.clock = database.config.clock;
-    this.startMicros = this.statementMicros = this.clock.now() * 1000;
+    this.#knownRefusal = database.disk?.folder.refusal;
+    this.startMicros = this.statementMicros = nowMicros(this.clock);
     const system = [...database.cluster.settings, ...database.config.settings];
     this.settings = new Settings(settings, this, system);
     this.pid = database.next.pid++;
@@ -154,7 +155,10 @@ export class Backend implements SystemContext {
   get transaction(): Transaction {
     if (this.#transaction) return this.#transaction;
     // Checking a kept plan starts it between statements, and now() must not be the time of the last one.
-    if (!this.isActive) this.#stamp(this.clock.now());
+    if (!this.isActive) {
+      this.#stamp();
+      this.#knownRefusal = this.database.disk?.folder.refusal;
+    }
     return this.#transaction = new Transaction(this);
   }
 
@@ -167,13 +171,14 @@ export class Backend implements SystemContext {
   }
 
   /**
-   * The clock counts milliseconds, so each reading within one takes its next microsecond. The last is repeated:
-   * a statement can read faster than that, and must not push the time into the future.
+   * Each reading takes a later microsecond, also if a test's clock stands still. The last of a millisecond is
+   * repeated: a statement can read faster than that, and must not push the time into the future.
    */
   currentMicros(): number {
     const { database } = this;
-    const first = this.clock.now() * 1000;
-    const next = Math.min(Math.max(first, database.latestMicros + 1), first + 999);
+    const micros = database.readClock();
+    const lastOfMs = micros - micros % 1000 + 999;
+    const next = Math.min(Math.max(micros, database.latestMicros + 1), lastOfMs);
     database.latestMicros = Math.max(database.latestMicros, next);
     return database.latestMicros;
   }
@@ -218,8 +223,18 @@ export class Backend implements SystemContext {
   /** Resolves when the commits that results may reflect are durable. Nothing is reported before. */
   get durability(): Promise<unknown> | undefined {
     const { disk } = this.database;
-    if (!disk || this.#followsFailure) return undefined;
-    return this.setting("synchronous_commit") === "off" ? undefined : disk.flushed;
+    if (!disk) return undefined;
+    const { folder } = disk;
+    if (folder.refusal !== this.#knownRefusal) {
+      const refused = Promise.reject(folder.refusal);
+      // Some callers only ask whether there is anything to wait for.
+      refused.catch(() => {});
+      return refused;
+    }
+    if (folder.failure) return undefined;
+    if (this.setting("synchronous_commit") !== "off") return folder.flushed;
+    folder.acknowledge();
+    return undefined;
   }
 
   get defaultOrder(): Order {
@@ -377,6 +392,7 @@ export class Backend implements SystemContext {
   /** Runs one step of the client's request, at once if it need not wait. An error fails the transaction. */
   execute<T>(task: Task<T>): T | Promise<T> {
     if (this.scheduler.ended) throw this.scheduler.ended;
+    if (!this.#transaction) this.#knownRefusal = this.database.disk?.folder.refusal;
     this.#startStatement();
     let step;
     try {
@@ -436,7 +452,10 @@ export class Backend implements SystemContext {
     this.database.feed.dropTemporary(this.pid);
     if (this.state === "idle") return this.rollback();
     this.state = "failed";
-    this.transaction.savepoints.at(-1)!.rollback();
+    const { savepoints, draft } = this.transaction;
+    savepoints.at(-1)!.rollback();
+    // Nothing can bring its changes back, and other sessions may be short of their room.
+    if (savepoints.length === 1) draft?.end(false);
   }
 
   commit(): void {
@@ -446,6 +465,9 @@ export class Backend implements SystemContext {
     try {
       if (this.transaction.deferred.length > 0) this.complete(this.transaction.runDeferred(true));
       if (this.hasTemporarySchema) applyOnCommit(this);
+      const refusal = this.database.disk?.folder.refusal;
+      // It may have read commits that were undone.
+      if (refusal !== this.#knownRefusal && this.transaction.writes.current.size > 0) throw refusal;
       isSealed = feed.seal(this.transaction);
       this.transaction.publish();
     } catch (error) {
@@ -622,18 +644,19 @@ export class Backend implements SystemContext {
     }
   }
 
-  #stamp(now: number): void {
-    this.statementMicros = Math.max(now * 1000, this.database.latestMicros + 1);
-    this.database.latestMicros = this.statementMicros;
+  /** Returns the clock's time in whole milliseconds. */
+  #stamp(): number {
+    const { database } = this;
+    const micros = database.readClock();
+    database.latestMicros = this.statementMicros = Math.max(micros, database.latestMicros + 1);
+    return Math.floor(micros / 1000);
   }
 
   #startStatement(): void {
-    const now = this.clock.now();
     this.#idleTimer?.cancel();
     this.#idleTimer = undefined;
-    if (!this.#transaction) this.#followsFailure = this.database.disk?.folder.failure !== undefined;
     this.isActive = true;
-    this.#stamp(now);
+    const now = this.#stamp();
     this.scheduler.startStatement(now, this.settings.timeouts.statement);
     this.#limitTransaction(true);
   }

@@ -1,4 +1,5 @@
 import type { Log } from "../../../_internal/log.ts";
+import { nowMicros } from "../../../_internal/time.ts";
 import { FIRST_USER_OID } from "../catalog/objects.ts";
 import type { OpenObjects } from "../external/objects.ts";
 import { SqlError } from "../sql_error.ts";
@@ -44,7 +45,7 @@ export class Cluster {
   openLink: ((needsPassword: boolean) => Duplex) | undefined;
 
   constructor(readonly config: DatabaseConfig) {
-    this.startMicros = config.clock.now() * 1000;
+    this.startMicros = nowMicros(config.clock);
     this.first = this.create(config.database);
   }
 

@@ -1,3 +1,4 @@
+import { nowMicros } from "../../../_internal/time.ts";
 import { Catalog, CATALOG_TREES } from "../catalog/catalog.ts";
 import { lazy } from "../catalog/lazy.ts";
 import { PUBLIC } from "../catalog/objects.ts";
@@ -57,6 +58,7 @@ export class Database implements DatabaseState {
   isClosed = false;
   /** The latest time that a session has read, in microseconds. No two statements start at the same one. */
   latestMicros = 0;
+  #clockMicros = 0;
   readonly locks = new LockManager();
   readonly serializable = new SerializableTransactions();
   readonly statistics = new Statistics();
@@ -75,7 +77,7 @@ export class Database implements DatabaseState {
   constructor(readonly cluster: Cluster, public config: DatabaseConfig) {
     this.next = cluster.next;
     this.plans = (cluster.first as Database | undefined)?.plans ?? new PlanCache();
-    this.statements = new StatementStatistics(config.clock.now());
+    this.statements = new StatementStatistics(nowMicros(config.clock));
   }
 
   /** The committed tables, indexes and catalog. */
@@ -94,6 +96,13 @@ export class Database implements DatabaseState {
 
   get residentBytes(): number {
     return this.pager ? 0 : Math.max(0, bytesOfForest(this.forest) - this.#pagedBytes);
+  }
+
+  /** The clock's time in microseconds. If the clock has been set back, the sessions' time goes back with it. */
+  readClock(): number {
+    const micros = nowMicros(this.config.clock);
+    if (micros < this.#clockMicros) this.latestMicros = 0;
+    return this.#clockMicros = micros;
   }
 
   committedCatalog(): Catalog {

@@ -15,6 +15,7 @@ import type { CatalogObject } from "../catalog/objects.ts";
 import { SqlError } from "../sql_error.ts";
 import { isFeedTree } from "../state/change_log.ts";
 import { collect } from "../storage/btree.ts";
+import type { Draft } from "../storage/draft.ts";
 import type { Item } from "../storage/items.ts";
 import { Node } from "../storage/node.ts";
 import { saveTree } from "../storage/tree_pages.ts";
@@ -87,16 +88,26 @@ export class Disk {
 
   constructor(readonly folder: Folder, readonly database: Database, readonly prefix: Uint8Array) {}
 
-  /** Settles when all commits so far are durable. */
-  get flushed(): Promise<void> {
-    return this.folder.flushed;
+  /** The part of `checkpoint()` that needs room. If it fails, the log still has everything. */
+  savePages(hasNewFile: boolean): void {
+    const { forest, version } = this.database;
+    if (version !== this.#savedVersion || hasNewFile) this.#save(rowTrees(forest));
+  }
+
+  /** Forgets what it had queued, after the folder has refused that. */
+  resume(): void {
+    this.roots.clear();
+    this.openRoots();
+    this.#logged = Array.from(this.#entries(LOG), ([key]) => numbersOf(key)[0]);
+    this.#savedVersion = undefined;
+    for (const id of this.database.counters.keys()) this.changedCounters.add(id);
   }
 
   /** Queues a commit that is about to become visible. If it throws, it has queued nothing. */
   write(catalog: Catalog, writes: WriteSet): void {
     const { forest } = this.database, snapshot = new Snapshot(forest, writes);
     const operations: Operation[] = [], logged: TreeChanges[] = [], saved: ForestEntry[] = [];
-    let dirtyBytes = 0;
+    let dirtyBytes = 0, draft: Draft | undefined;
     for (const [id, log] of writes) {
       if (id === BY_OID.id) { for (const one of this.#definitions(log)) operations.push(one); }
       if (isCatalog(id)) continue;
@@ -104,6 +115,7 @@ export class Disk {
       const tree = snapshot.tree(log.handle);
       if (log.cleared) dirtyBytes += bytesOfForest(forest, id);
       if (tree && isLarge(log) && isStored(catalog, id)) {
+        draft = log.draft;
         saved.push({ id, tree, bytes: log.bytes + (log.cleared ? 0 : bytesOfForest(forest, id)) });
         continue;
       }
@@ -117,7 +129,7 @@ export class Disk {
     if (operations.length + logged.length + saved.length + this.changedCounters.size === 0) return;
     this.folder.checkWritable();
     const record = logged.length > 0 ? encodeCommit(logged) : undefined;
-    this.#save(saved);
+    this.#save(saved, draft);
     for (const entry of saved) operations.push(this.storeRoot(entry));
     if (record) {
       this.#logged.push(++this.#lastLogged);
@@ -130,7 +142,7 @@ export class Disk {
   /** Runs `action` once all commits so far are durable, and never if one of them is refused. */
   whenDurable(action: () => void): void {
     if (this.folder.failure) action();
-    else this.flushed.then(action, () => {});
+    else this.folder.flushed.then(action, () => {});
   }
 
   /**
@@ -241,10 +253,10 @@ export class Disk {
   }
 
   /** A full disk shows here, and not only when the pages are synced. */
-  #save(trees: readonly ForestEntry[]): void {
+  #save(trees: readonly ForestEntry[], draft?: Draft): void {
     if (trees.length === 0) return;
     const file = this.folder.pager.current;
-    for (const { tree } of trees) saveTree(tree, file);
+    for (const { tree } of trees) saveTree(tree, file, { draft });
     file.flush();
   }
 

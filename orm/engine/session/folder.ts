@@ -25,7 +25,9 @@ import { Buffer } from "node:buffer";
 import { resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { commandLine } from "../../../_internal/cli/command_name.ts";
+import { isDiskFull } from "../../../_internal/disk/disk_full.ts";
 import { type FileSystem, RealFileSystem } from "../../../_internal/disk/file_system.ts";
+import { Inventory } from "../../../_internal/disk/inventory.ts";
 import { turnIfDue } from "../../../_internal/event_loop.ts";
 import { logEntry } from "../../../_internal/log.ts";
 import { collectGarbage } from "../../../_internal/memory.ts";
@@ -33,6 +35,7 @@ import { messageOf } from "../../../_internal/message_of.ts";
 import { CorruptionError, Database as Store, KvError, type Operation } from "../../../kv/mod.ts";
 import { SqlError } from "../sql_error.ts";
 import { currentLsn } from "../state/change_log.ts";
+import { isOn } from "../state/settings.ts";
 import type { PageFile } from "../storage/page_file.ts";
 import { Pager } from "../storage/pager.ts";
 import { copyTree, leavesOf } from "../storage/tree_pages.ts";
@@ -54,6 +57,7 @@ import {
   rangeOf,
   ROW,
 } from "./folder_keys.ts";
+import { dropLeftovers } from "./leftovers.ts";
 import { Migration } from "./migration.ts";
 
 const SWEPT_KEYS = 2_000;
@@ -75,10 +79,12 @@ export function absolutePath(path: string | URL): string {
   return resolve(path instanceof URL ? fileURLToPath(path) : path);
 }
 
-function writeFailure(cause: unknown): SqlError {
+function writeFailure(cause: unknown, isPassing = false): SqlError {
   const message = `could not write to the database: ${(cause as Error).message}`;
-  const hint = "Remove the cause and open the database again.";
-  return Object.assign(new SqlError("58030", message, { hint }), { cause });
+  const error = isPassing
+    ? new SqlError("53100", message, { hint: "Check free disk space." })
+    : new SqlError("58030", message, { hint: "Remove the cause and open the database again." });
+  return Object.assign(error, { cause });
 }
 
 function adviceFor(path: string | URL): string {
@@ -103,10 +109,19 @@ function withAdvice(error: unknown, path: string | URL): unknown {
 }
 
 export class Folder {
-  /** Settles when all commits so far are durable. After a failed write it stays rejected. */
+  /** Settles when all commits so far are durable. After a `failure` it stays rejected. */
   flushed: Promise<void> = Promise.resolve();
-  /** The error of a failed write. From then on the databases are as on disk, and can only be read. */
+  /** The error of a write that has failed for good. From then on the databases are as on disk, and can only be read. */
   failure: SqlError | undefined;
+  /** The latest failed write, also on a full disk. What began before it may have seen the commits that it undid. */
+  refusal: SqlError | undefined;
+  /** The numbers of the latest batch that is queued, that is written, and that somebody takes for written. */
+  readonly #batches = { queued: 0, written: 0, acknowledged: 0 };
+  /** Why the checkpoint that is due has been put off. */
+  #checkpointFailure: unknown;
+  /** Whether the inventory has shown at the start that the store has all its commits. */
+  #isComplete = false;
+  #hasFailedSync = false;
   /** It is an earlier one only until the folder has been converted. */
   #format: number = FORMATS.pages;
   /** The LSN in the latest header that has been queued. */
@@ -142,13 +157,16 @@ export class Folder {
 
   static async #at(path: string | URL, cluster: Cluster, options: FolderOptions): Promise<Folder> {
     const { cacheBytes, fileSystem } = options;
+    const isComplete = Inventory.isPresent({ folder: absolutePath(path), fileSystem });
     const store = await Store.open(path, {
       ...STORE_OPTIONS,
       ...fileSystem && { fileSystem },
       log: cluster.log,
     });
     const pager = new Pager(fileSystem ?? new RealFileSystem(), absolutePath(path), cacheBytes);
-    return new Folder(store, pager, cluster);
+    const folder = new Folder(store, pager, cluster);
+    folder.#isComplete = isComplete;
+    return folder;
   }
 
   /** Fills a new cluster from a folder. If the folder is empty, it gets the cluster's state instead. */
@@ -159,7 +177,11 @@ export class Folder {
     cluster.pager = folder.pager;
     try {
       if (folder.#readHeader(path)) await folder.#load();
-      else for (const database of cluster.databases.values()) folder.add(database);
+      else {
+        folder.#isComplete = false;
+        folder.#dropLeftovers([]);
+        for (const database of cluster.databases.values()) folder.add(database);
+      }
       await folder.flushed;
       return folder;
     } catch (error) {
@@ -202,6 +224,11 @@ export class Folder {
     if (this.failure) throw writeFailure(this.failure.cause);
   }
 
+  /** Notes that the changes so far count as stored before they are. Their refusal then ends all writing. */
+  acknowledge(): void {
+    this.#batches.acknowledged = this.#batches.queued;
+  }
+
   /** Has the pages of a file synced before the next batch is written. */
   syncFirst(file: PageFile): void {
     this.#unsynced.add(file);
@@ -222,6 +249,7 @@ export class Folder {
   async checkpoint(): Promise<void> {
     this.noteDirty(Infinity);
     await this.flushed;
+    if (this.#checkpointFailure) throw this.#checkpointFailure;
     await this.#compaction;
   }
 
@@ -250,7 +278,8 @@ export class Folder {
       this.#beforeQueued.set(database, database.forest);
     }
     if (this.#queued.push(operations) > 1) return;
-    this.flushed = this.flushed.then(() => this.#flush());
+    const batch = ++this.#batches.queued;
+    this.flushed = this.flushed.then(() => this.#flush(batch));
     // Sessions report the failure when they wait for it.
     this.flushed.catch(() => {});
   }
@@ -261,7 +290,10 @@ export class Folder {
     await this.#compaction;
     try {
       if (!this.failure) this.enqueue([]);
-      await this.flushed;
+      await this.flushed.catch((error) => {
+        // Nothing that was acknowledged is missing after a refusal on a full disk.
+        if (this.failure) throw error;
+      });
       // The log has all commits, so a disk without room for their pages loses nothing.
       if (this.#logBytes > 0) await this.checkpoint().catch(() => {});
     } finally {
@@ -298,34 +330,78 @@ export class Folder {
     return new Disk(this, database, keyOf(FURTHER_DATABASE, id));
   }
 
-  async #flush(): Promise<void> {
+  async #flush(batch: number): Promise<void> {
     const restoreCluster = this.#isClusterSaved ? this.#restoreCluster : this.cluster.mark();
     const before = this.#beforeQueued;
     this.#beforeQueued = new Map();
-    const newFile = this.#newFile;
+    const [newFile, garbage, savedLsn] = [this.#newFile, [...this.#garbage], this.#savedLsn];
+    let movesPages = false;
     try {
       const operations = this.#takeBatch();
-      for (const file of this.#takeUnsynced()) await file.sync();
-      await this.store.write(operations, { sync: true });
+      movesPages = newFile !== undefined && this.#newFile === undefined;
+      // Whatever `fsync` says, the old page file is deleted only once the new one is durable.
+      const sync = movesPages || this.#closing.signal.aborted || this.#syncsCommits;
+      for (const file of this.#takeUnsynced(sync)) await this.#sync(file);
+      await this.store.write(operations, { sync });
     } catch (error) {
       for (const [database, forest] of [...this.#beforeQueued, ...before]) database.forest = forest;
-      this.failure = writeFailure(error);
       this.#restoreCluster?.();
-      throw this.failure;
+      this.#newFile ??= newFile;
+      this.#garbage = garbage;
+      this.#savedLsn = savedLsn;
+      throw this.#refuse(error);
     }
+
+    this.#batches.written = batch;
     this.#restoreCluster = restoreCluster;
-    if (newFile) this.#removeOldPages();
+    if (movesPages) this.#removeOldPages();
     // The commits are durable. If this fails, the header still lists the ranges for the next attempt.
     if (this.#garbage.length > 0) await this.#sweep().catch(() => {});
   }
 
-  #takeUnsynced(): PageFile[] {
-    const loss = this.pager.loss(this.#unsynced.size > 0);
+  async #sync(file: PageFile): Promise<void> {
+    file.flush();
+    this.#unsynced.delete(file);
+    try {
+      await file.sync();
+    } catch (error) {
+      // A second sync would not report the lost pages again.
+      this.#hasFailedSync = true;
+      throw error;
+    }
+  }
+
+  /** Drops what is queued. After a full disk, it goes on from what the store has. */
+  #refuse(error: unknown): SqlError {
+    const { written, acknowledged } = this.#batches;
+    const isPassing = isDiskFull(error) && !this.store.failure && acknowledged <= written &&
+      !this.#hasFailedSync;
+    this.refusal = writeFailure(error, isPassing);
+    if (!isPassing) return this.failure = this.refusal;
+
+    this.#queued.length = 0;
+    this.#beforeQueued.clear();
+    this.#batches.written = this.#batches.queued;
+    this.#isClusterSaved = false;
+    this.flushed = Promise.resolve();
+    for (const { disk } of this.cluster.databases.values()) disk?.resume();
+    for (const file of this.pager.files()) file.isShortOfRoom = true;
+    return this.refusal;
+  }
+
+  get #syncsCommits(): boolean {
+    const { config, settings } = this.cluster;
+    const text = config.settings.get("fsync") ?? settings.get("fsync");
+    return text === undefined || isOn(text, "fsync");
+  }
+
+  /** Without `isSynced`, the files wait for a later batch. */
+  #takeUnsynced(isSynced: boolean): PageFile[] {
+    const loss = this.pager.loss(isSynced && this.#unsynced.size > 0);
     if (loss) throw loss;
-    if (this.#unsynced.size === 0) return [];
-    const files = [...this.#unsynced];
-    this.#unsynced.clear();
-    return files;
+    if (!isSynced) this.#unsynced.forEach((file) => file.flush());
+    if (!isSynced || this.#unsynced.size === 0) return [];
+    return [...this.#unsynced];
   }
 
   /** The queued commits, and a checkpoint if one is due. */
@@ -333,7 +409,7 @@ export class Folder {
     const { databases } = this.cluster;
     const isDue = this.#newFile ||
       this.#logBytes > Math.min(MAX_LOG_BYTES, this.pager.dirtyBytes) ||
-      this.#dirtyBytes + this.pager.sizeBytes - this.#checkedBytes > this.pager.dirtyBytes;
+      this.#dirtyBytes + this.#settledBytes - this.#checkedBytes > this.pager.dirtyBytes;
     const operations = [
       ...this.#queued.splice(0),
       isDue && this.cluster.pager === this.pager ? this.#checkpoint() : [],
@@ -353,10 +429,27 @@ export class Folder {
     return operations;
   }
 
+  /** The size of the page files without the end that a rollback can cut off, unless a checkpoint comes after it. */
+  get #settledBytes(): number {
+    let sum = 0;
+    for (const file of this.pager.files()) sum += file.settledBytes;
+    return sum;
+  }
+
   #checkpoint(): Operation[] {
     const { cluster, pager } = this;
     const newFile = this.#newFile;
     if (newFile) pager.current = newFile;
+    this.#checkpointFailure = undefined;
+    try {
+      for (const { disk } of cluster.databases.values()) disk?.savePages(newFile !== undefined);
+    } catch (error) {
+      if (!isDiskFull(error)) throw error;
+      // The commits may still fit into the log, and one of them may be the DROP TABLE that makes room.
+      this.#checkpointFailure = error;
+      return [];
+    }
+
     const operations = [...cluster.databases.values()].flatMap(({ disk }) =>
       disk?.checkpoint(newFile !== undefined) ?? []
     );
@@ -498,20 +591,31 @@ export class Folder {
   async #loadPages(disks: Disk[]): Promise<Operation[]> {
     // New pages must not go to another file than those that are there.
     for (const disk of disks) disk.openRoots();
+    // A power cut must not bring back a root that the last process had replaced.
+    await this.store.write([], { sync: true });
+    this.#dropLeftovers(disks);
     const operations = [];
     for (const disk of disks) operations.push(await disk.load());
-    this.pager.removeUnused();
     return operations.flat();
+  }
+
+  #dropLeftovers(disks: Disk[]): void {
+    const { cluster } = this;
+    const roots = disks.flatMap(({ roots }) => [...roots.values()]);
+    for (const path of dropLeftovers(this.pager, roots, this.#isComplete)) {
+      const message = `moved pages that belong to no table to ${path}`;
+      cluster.log?.(logEntry("warn", message, {}, cluster.config.clock));
+    }
   }
 
   /** Returns the batch that puts the pages in the place of the rows. Until then, the folder is as it was. */
   async #convert(disks: Disk[]): Promise<Operation[]> {
-    const { cluster, pager, store } = this;
+    const { cluster, store } = this;
     const migration = new Migration(
       store,
       (message) => cluster.log?.(logEntry("info", message, {}, cluster.config.clock)),
     );
-    pager.removeUnused();
+    this.#dropLeftovers([]);
     const operations: Operation[][] = [];
     for (const disk of disks) {
       const { gte: from, lt: to } = rangeOf(ROW, disk.prefix);

@@ -1,5 +1,4 @@
 // Saves what can be read of the pages of a damaged folder.
-import { join } from "node:path";
 import { CorruptionError } from "../../../kv/mod.ts";
 import type { Tree } from "../storage/btree.ts";
 import type { Item, Tuple } from "../storage/items.ts";
@@ -10,57 +9,73 @@ import { copyTree, leavesOf, TreeBuilder } from "../storage/tree_pages.ts";
 import { inSteps } from "./compaction.ts";
 import type { RootRecord } from "./root_record.ts";
 
-/** The folder that gets damaged files, as in `kv`. */
-const LOST_FOLDER = "lost";
-
 /** The part of a tree that can be read. */
 export interface Remains {
   /** Absent if its file is. */
   tree: Tree<Item>;
-  lostItems: number;
+  /** The nodes whose pages cannot be read. */
+  damaged: Node<Item>[];
+  /** The nodes under those that a scan of the file has found. */
+  found: Node<Tuple>[];
   /** The first error. */
   reason: string | undefined;
 }
 
+/** Another error, such as a failing disk or a lack of descriptors, says nothing about the page. */
+function ignoreDamage(error: unknown): void {
+  if ((error as { code?: string }).code !== "XX001") throw error;
+}
+
 /** Reads all pages of a tree. */
 export function examine(pager: Pager, record: RootRecord): Remains {
+  const remains: Remains = { tree: undefined, damaged: [], found: [], reason: undefined };
   const file = pager.open(record.file);
   if (!file) {
     const { message } = new CorruptionError(pager.pathOf(record.file), 0, "the file is missing");
-    return { tree: undefined, lostItems: record.items, reason: message };
+    return { ...remains, reason: message };
   }
 
-  const remains: Remains = {
-    tree: Node.at({ ...record, file }, record.items),
-    lostItems: 0,
-    reason: undefined,
-  };
-  const onDamage = (error: unknown, itemCount: number) => {
-    // Another error, such as a failing disk or a lack of descriptors, says nothing about the page.
-    if ((error as { code?: string }).code !== "XX001") throw error;
-    remains.lostItems += itemCount;
+  remains.tree = Node.at({ ...record, file }, record.items);
+  const onDamage = (error: unknown, node: Node<Item>) => {
+    ignoreDamage(error);
+    remains.damaged.push(node);
     remains.reason ??= (error as Error).message;
   };
   for (const _ of leavesOf(remains.tree, { columns: [], onDamage }));
   return remains;
 }
 
-/** The rows that can still be read. */
-export function* rowsOf({ tree }: Remains, columns?: number[]): Generator<Tuple> {
-  for (const leaf of leavesOf(tree as Tree<Tuple>, { columns, onDamage() {} })) yield* leaf;
+/** The rows under a node that can still be read. */
+export function* rowsUnder(tree: Tree<Item>, columns?: number[]): Generator<Tuple, undefined> {
+  for (const leaf of leavesOf(tree as Tree<Tuple>, { columns, onDamage: ignoreDamage })) {
+    yield* leaf;
+  }
+}
+
+/** The rows that the root reaches and those that were found, in the order of their positions. */
+function* mergedRows({ tree, found }: Remains): Generator<Tuple> {
+  const reached = rowsUnder(tree);
+  let next = reached.next().value;
+  const starts = found.map((node) => ({ node, first: rowsUnder(node, []).next().value }));
+  starts.sort((a, b) => (a.first?.position ?? 0) - (b.first?.position ?? 0));
+
+  let lastPosition = -1;
+  for (const { node } of starts) {
+    for (const row of rowsUnder(node)) {
+      for (; next && next.position < row.position; next = reached.next().value) yield next;
+      if (row.position <= lastPosition || row.position === next?.position) continue;
+      lastPosition = row.position;
+      yield row;
+    }
+  }
+  if (next) yield next;
+  yield* reached;
 }
 
 /** Writes what is left of a tree to another file. */
 export async function salvage(remains: Remains, target: PageFile): Promise<Tree<Item>> {
-  if (remains.lostItems === 0) return await inSteps(copyTree(remains.tree!, target));
+  if (!remains.reason) return await inSteps(copyTree(remains.tree!, target));
   const builder = new TreeBuilder<Item>(target);
-  for (const tuple of rowsOf(remains)) builder.add(tuple);
+  for (const tuple of mergedRows(remains)) builder.add(tuple);
   return builder.finish();
-}
-
-/** Moves the page files that no root refers to any more out of the way. */
-export function setAside({ fileSystem, folder }: Pager, paths: readonly string[]): void {
-  const lost = join(folder, LOST_FOLDER);
-  fileSystem.makeDirectory(lost);
-  for (const path of paths) fileSystem.rename(path, join(lost, path.slice(folder.length)));
 }

@@ -38,10 +38,6 @@ async function stateOf(db: Engine): Promise<unknown> {
   return (await valuesOf(session, STATE))[0];
 }
 
-async function closeQuietly(db: Engine): Promise<void> {
-  await db.close().catch(() => {});
-}
-
 /** Returns the state after each commit, with the number of changes to the files when it was acknowledged. */
 async function history(files: MemoryFileSystem, seed: number, steps: number) {
   const random = randomIntegers(seed);
@@ -96,7 +92,7 @@ Deno.test("a power cut at any step of the conversion of format 5 loses nothing",
   }
 });
 
-Deno.test("a disk that is full from any call on refuses writes and loses nothing", async () => {
+Deno.test("a disk that is full from any call on refuses writes, loses nothing and resumes", async () => {
   for (let seed = 1; seed <= (IS_SOAK ? 500 : 8); seed++) {
     const files = new MemoryFileSystem({ record: false }), random = randomIntegers(seed);
     const db = await openOn(files);
@@ -116,9 +112,11 @@ Deno.test("a disk that is full from any call on refuses writes and loses nothing
       if (error) assertEquals(found, state, `seed ${seed}`);
       state = found;
     }
-    await closeQuietly(db);
 
     files.fail = undefined;
+    for (let step = 1_000; step < 1_000 + seed % 4; step++) await db.query(statement(random, step));
+    state = await stateOf(db);
+    await db.close();
     await using reopened = await openOn(files);
     assertEquals([await stateOf(reopened), await reopened.verify()], [state, []], `seed ${seed}`);
   }

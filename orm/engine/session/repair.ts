@@ -1,9 +1,8 @@
 // Makes a folder that has lost some of its keys or pages consistent again, and keeps all that can still be read.
 // The keys are described in folder.ts and disk.ts.
 import { Buffer } from "node:buffer";
-import { appendFileSync } from "node:fs";
-import { join } from "node:path";
 import { RealFileSystem } from "../../../_internal/disk/file_system.ts";
+import { moveToLost } from "../../../_internal/disk/lost_folder.ts";
 import { CorruptionError, Database as Store, type Operation } from "../../../kv/mod.ts";
 import { type Catalog, CATALOG_TREES } from "../catalog/catalog.ts";
 import { dependenciesOf } from "../catalog/dependencies.ts";
@@ -18,9 +17,12 @@ import { plainDatabase } from "../catalog/shared_objects.ts";
 import { SqlError } from "../sql_error.ts";
 import { FEED_TREES, isFeedTree } from "../state/change_log.ts";
 import { neutralContext } from "../state/neutral_context.ts";
+import { itemAt, type Tree } from "../storage/btree.ts";
+import type { Item } from "../storage/items.ts";
+import type { Node } from "../storage/node.ts";
+import type { PageFile } from "../storage/page_file.ts";
 import { Pager } from "../storage/pager.ts";
-import { Decimal } from "../types/decimal.ts";
-import { SqlArray, SqlRow } from "../types/mod.ts";
+import type { Type, Value } from "../types/mod.ts";
 import type { Backend } from "./backend.ts";
 import type { Cluster } from "./cluster.ts";
 import { decodeCommit, encodeCommit } from "./commit_record.ts";
@@ -44,15 +46,16 @@ import {
   ROW,
   RUNTIME,
 } from "./folder_keys.ts";
-import { examine, type Remains, rowsOf, salvage, setAside } from "./page_repair.ts";
+import { dropLeftovers } from "./leftovers.ts";
+import { lostTables } from "./lost_tables.ts";
+import { examine, type Remains, rowsUnder, salvage } from "./page_repair.ts";
+import { REMOVED_FILE, RemovedFile } from "./removed_file.ts";
 import { type RootRecord, rootRecord } from "./root_record.ts";
+import { type Heap, RowFinder, type Shape } from "./row_finder.ts";
 import { columnTypes, rowReader } from "./row_reader.ts";
 
-/** The file in the folder that gets what a repair removes, a JSON value on each line. */
-const REMOVED_FILE = "removed.jsonl";
 /** The distance between two OIDs. A database usually gets its id right after its OID. */
 const OID_STEP = 3;
-const PRIVATE_MODE = 0o600;
 
 function lacksNeeds(catalog: Catalog, object: CatalogObject): boolean {
   try {
@@ -76,17 +79,13 @@ function withoutLostDefaults(catalog: Catalog, table: Table): Table {
   return columns.every((column, i) => column === table.columns[i]) ? table : { ...table, columns };
 }
 
-/** Lets `JSON.stringify()` show a value whose type is lost. */
-function plainValue(_key: string, value: unknown): unknown {
-  if (typeof value === "bigint" || value instanceof Decimal) return String(value);
-  if (value instanceof SqlArray || value instanceof SqlRow) return value.values;
-  if (value instanceof Map) return Object.fromEntries(value);
-  if (value instanceof Uint8Array) return `\\x${Buffer.from(value).toString("hex")}`;
-  return typeof value === "number" && !Number.isFinite(value) ? String(value) : value;
-}
-
 /** A tree that is kept. */
-interface Survivor extends Remains {
+interface Survivor extends Heap {
+  /** Whether it has rows, and not the keys that an index keeps. */
+  isHeap: boolean;
+  label: string;
+  /** The start of its database's messages. */
+  prefix(): string;
   key: Uint8Array;
   record: RootRecord;
 }
@@ -95,6 +94,11 @@ interface Survivor extends Remains {
 class DatabaseRepair {
   readonly messages: string[] = [];
   readonly survivors: Survivor[] = [];
+  readonly shapes = new Map<number, Shape>();
+  /** The roots of all trees, also of those that are not kept. */
+  readonly roots: Node<Item>[] = [];
+  /** The start of its messages. */
+  messagePrefix = "";
   /** The greatest position of a row in the pages or in the log. */
   lastPosition = 0;
 
@@ -134,8 +138,8 @@ class DatabaseRepair {
   }
 
   #note(record: object): void {
-    const line = `${JSON.stringify(record, plainValue)}\n`;
-    appendFileSync(join(this.pager.folder, REMOVED_FILE), line, { mode: PRIVATE_MODE });
+    using removed = new RemovedFile(this.pager.folder);
+    removed.note(record);
   }
 
   async #remove(key: Uint8Array, record: object): Promise<void> {
@@ -237,15 +241,33 @@ class DatabaseRepair {
   async #examineTrees(): Promise<void> {
     const { catalog } = this.backend;
     await this.store.write([operation(this.#key(RUNTIME))]);
+    for (const table of catalog.objects.filter(isTable)) {
+      if (table.kind !== "view") this.shapes.set(table.oid, this.#shapeOf(table));
+    }
+
     for (const [key, json] of this.#entries(ROOT)) {
       const [id] = numbersOf(key), record: RootRecord = parseJson(json);
       const owner = catalog.find(id), remains = examine(this.pager, record);
       const isKept = owner ? isTable(owner) : catalog.find(id - 1)?.kind === "index";
-      if (remains.reason) this.#reportLoss(owner, remains);
+      if (remains.tree) this.roots.push(remains.tree);
       if (isKept) {
-        this.survivors.push({ ...remains, key, record });
-        for (const { position } of rowsOf(remains, [])) this.#notePosition(id, position);
+        this.survivors.push({
+          ...remains,
+          key,
+          record,
+          isHeap: owner !== undefined,
+          shape: id >= FIRST_USER_OID ? this.shapes.get(id) : undefined,
+          guessedRows: 0,
+          label: owner ? `table ${owner.name}` : `index ${catalog.find(id - 1)!.name}`,
+          prefix: () => this.messagePrefix,
+        });
+        for (const { position } of rowsUnder(remains.tree, [])) this.#notePosition(id, position);
         continue;
+      }
+
+      if (remains.reason) {
+        const index = owner ? `index ${owner.name}` : "an index";
+        this.messages.push(`the next start builds ${index} anew (${remains.reason})`);
       }
       if (!owner) this.#removeRows(id, remains);
       await this.store.write([operation(key)]);
@@ -258,11 +280,23 @@ class DatabaseRepair {
     }
   }
 
-  #reportLoss(owner: CatalogObject | undefined, { lostItems, reason }: Remains): void {
-    const what = owner && isTable(owner)
-      ? `lost ${lostItems} rows of table ${owner.name}`
-      : `the next start builds ${owner ? `index ${owner.name}` : "an index"} anew`;
-    this.messages.push(`${what} (${reason})`);
+  #shapeOf(table: Table): Shape {
+    const types = columnTypes(this.backend, table), context = neutralContext(this.backend);
+    const hasType = (value: Value, type: Type) => {
+      try {
+        const text = type.format(value, context);
+        return typeof text === "string" &&
+          type.parse(text, context)!.constructor === value!.constructor;
+      } catch {
+        return false;
+      }
+    };
+    return {
+      label: `table ${table.name}`,
+      fits: (row) =>
+        (table.missing ? row.length <= types.length : row.length === types.length) &&
+        row.every((value, i) => value === null || hasType(value, types[i]!)),
+    };
   }
 
   /** The positions of large objects are not taken from the counter. */
@@ -273,7 +307,7 @@ class DatabaseRepair {
   #removeRows(id: number, remains: Remains): void {
     const table = `with the OID ${id}`;
     let count = 0;
-    for (const { values } of rowsOf(remains)) {
+    for (const { values } of rowsUnder(remains.tree)) {
       // It is an index.
       if (!values) return;
       this.#note({ table, row: values });
@@ -284,22 +318,71 @@ class DatabaseRepair {
   }
 }
 
-/** Copies all that is left to a new file if a page is damaged. Returns the new roots, and the old files. */
-async function salvagePages(
-  pager: Pager,
-  survivors: Survivor[],
-): Promise<{ operations: Operation[]; damaged: string[] }> {
-  if (survivors.every(({ lostItems }) => lostItems === 0)) return { operations: [], damaged: [] };
-  const target = pager.create();
-  const operations = [];
-  for (const survivor of survivors) {
-    const { key, record: { bytes, logged } } = survivor;
-    const tree = await salvage(survivor, target);
-    operations.push(operation(key, tree && rootRecord(tree, bytes, logged)));
+/** The repair of the page files, for the trees that all databases keep. */
+class PageRepair {
+  readonly messages: string[] = [];
+  /** The greatest position of a row that a scan has found. */
+  lastPosition = 0;
+  readonly #survivors: Survivor[];
+
+  constructor(readonly pager: Pager, readonly repairs: readonly DatabaseRepair[]) {
+    this.#survivors = repairs.flatMap(({ survivors }) => survivors);
   }
-  await target.sync();
-  const damaged = new Set(survivors.flatMap(({ tree }) => tree?.page?.file.path ?? []));
-  return { operations, damaged: [...damaged] };
+
+  /** Copies all that is left to a new file, and returns the new roots. */
+  async rewrite(hasLostKeys: boolean): Promise<Operation[]> {
+    const { pager, repairs } = this;
+    const heaps = this.#survivors.filter(({ isHeap }) => isHeap);
+    const finder = new RowFinder(heaps, repairs.flatMap(({ shapes }) => [...shapes.values()]));
+    const hasGaps = finder.place();
+    const files = pager.numbers().map((number) => pager.open(number)!);
+
+    const operations = [];
+    let target: PageFile | undefined;
+    for (const survivor of this.#survivors) {
+      const { key, record: { bytes, logged } } = survivor;
+      const tree = await salvage(survivor, target ??= pager.create());
+      operations.push(operation(key, tree && rootRecord(tree, bytes, logged)));
+      if (survivor.reason) this.#report(survivor, tree);
+    }
+    await target?.sync();
+
+    if (hasGaps || hasLostKeys) this.#noteStrays(finder, files);
+    return operations;
+  }
+
+  #report({ label, prefix, record, reason, guessedRows, shape }: Survivor, tree: Tree<Item>): void {
+    const lostRows = record.items - (tree?.size ?? 0);
+    const what = lostRows > 0 ? `lost ${lostRows} rows` : `found all ${record.items} rows`;
+    this.messages.push(`${prefix()}${what} of ${label} (${reason})`);
+    if (guessedRows > 0) {
+      this.messages.push(
+        `${prefix()}put back ${guessedRows} rows that fit only ${label}; some may have been deleted`,
+      );
+    }
+    if (tree && shape) {
+      const { position } = itemAt(tree, tree.size - 1);
+      this.lastPosition = Math.max(this.lastPosition, position);
+    }
+  }
+
+  #noteStrays(finder: RowFinder, files: readonly PageFile[]): void {
+    using removed = new RemovedFile(this.pager.folder);
+    const counts = new Map<string, number>();
+    for (const file of files.toSorted((a, b) => b.number - a.number)) {
+      for (const { values, owners } of finder.strays(file)) {
+        const fits = owners.map(({ label }) => label);
+        removed.note({ fits, row: values });
+        const tables = fits.join(" or ") || "no table";
+        counts.set(tables, (counts.get(tables) ?? 0) + 1);
+      }
+    }
+    for (const [tables, count] of counts) {
+      this.messages.push(
+        `wrote ${count} lost or deleted rows that fit ${tables} to ${REMOVED_FILE}`,
+      );
+    }
+  }
 }
 
 interface Survey {
@@ -330,7 +413,13 @@ function survey(store: Store, path: string): Survey {
   return { ...found, isEarlier: tags.has(ROW) && !tags.has(ROOT) && !tags.has(RUNTIME) };
 }
 
-async function repairKeys(store: Store, pager: Pager, scratch: Cluster): Promise<string[]> {
+/** `problems` are those that the repair of the store has met. */
+async function repairKeys(
+  store: Store,
+  pager: Pager,
+  scratch: Cluster,
+  problems: readonly CorruptionError[],
+): Promise<string[]> {
   const path = pager.folder;
   const stored = (tag: number) => parseJson(store.getSync(keyOf(tag)) ?? Buffer.from("{}"));
   const [header, record] = [stored(HEADER), { databases: [], ...stored(CLUSTER) }];
@@ -358,45 +447,63 @@ async function repairKeys(store: Store, pager: Pager, scratch: Cluster): Promise
     }
     const entry = entries.find((one) => one.name === name) ?? plainDatabase(id, name);
     if (name !== "template1") { for (const one of [first, further]) await one.save(entry); }
-    messages.push(...further.messages.map((message) => `database ${name}: ${message}`));
+    further.messagePrefix = `database ${name}: `;
+    messages.push(...further.messages.map((message) => further.messagePrefix + message));
   }
+
+  // Pages that no root reaches may be all that is left of lost commits, so after any loss the old files are kept.
+  const oldFiles = pager.numbers();
+  const pages = new PageRepair(pager, repairs);
+  const hasLostKeys = problems.length > 0 || (header.format === undefined && oldFiles.length > 0);
+  const isDamaged = hasLostKeys || messages.length > 0 ||
+    repairs.some(({ survivors }) => survivors.some(({ reason }) => reason));
+  const operations = isDamaged ? await pages.rewrite(hasLostKeys) : [];
+  messages.push(...pages.messages);
+
+  const isKnown = (oid: number) => repairs.some(({ backend }) => backend.catalog.find(oid));
+  for (const name of lostTables(path, problems, isKnown)) {
+    messages.push(`lost table ${name} with its definition, unless it had been dropped`);
+  }
+  if (hasLostKeys) messages.push("any table may lack the changes that were in the damaged part");
+
   const next = {
     oid: Math.max(header.oid ?? 0, oid + OID_STEP),
     position: Math.max(
       header.position ?? 0,
       position + 1,
+      pages.lastPosition + 1,
       ...repairs.map((one) => one.lastPosition + 1),
     ),
   };
   const mended = { format: isEarlier ? FORMATS.lastWithRows : FORMATS.pages, ...header, ...next };
-  const { operations, damaged } = await salvagePages(
-    pager,
-    repairs.flatMap((one) => one.survivors),
-  );
   operations.push(operation(keyOf(HEADER), mended), operation(keyOf(CLUSTER), record));
   await store.write(operations, { sync: true });
-  if (damaged.length > 0) setAside(pager, damaged);
-  return messages;
+
+  const kept = isDamaged
+    ? oldFiles.map((number) => moveToLost(pager.fileSystem, path, pager.pathOf(number)))
+    : dropLeftovers(pager, repairs.flatMap(({ roots }) => roots), false);
+  return [...messages, ...kept.map((lost) => `kept the old pages in ${lost}`)];
 }
 
 /** Repairs the files of the store, unless they are sound. */
-async function repairFiles(path: string): Promise<string[]> {
+async function repairFiles(path: string): Promise<readonly CorruptionError[]> {
   try {
     await using store = await Store.open(path, { createIfMissing: false });
     if ((await store.verify()).problems.length === 0) return [];
   } catch (error) {
     if (!(error instanceof CorruptionError)) throw error;
   }
-  return (await Store.repair(path)).problems.map(({ message }) => message);
+  return (await Store.repair(path)).problems;
 }
 
 /** Returns a message for each loss that it has noticed. `scratch` is a new cluster in memory. */
 export async function repairFolder(path: string, scratch: Cluster): Promise<string[]> {
-  const messages = await repairFiles(path);
+  const problems = await repairFiles(path);
   await using store = await Store.open(path);
   const pager = new Pager(new RealFileSystem(), absolutePath(path), 0);
   try {
-    return [...messages, ...await repairKeys(store, pager, scratch)];
+    const messages = await repairKeys(store, pager, scratch, problems);
+    return [...problems.map(({ message }) => message), ...messages];
   } finally {
     pager.release();
   }

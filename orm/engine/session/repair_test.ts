@@ -1,5 +1,5 @@
-import { assertEquals, assertMatch, assertRejects } from "@std/assert";
-import { cpSync, readFileSync, writeFileSync } from "node:fs";
+import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
+import { cpSync, existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
 import { Database } from "../../../kv/mod.ts";
@@ -66,9 +66,10 @@ Deno.test("a row of an earlier format that cannot be read names the repair, whic
     (await assertRejects(() => Engine.open(folder.path), Error)).message,
     /postgres repair/,
   );
-  assertEquals(await Engine.repair(folder.path), [
+  assertEquals(
+    (await Engine.repair(folder.path))[0],
     "moved 1 unreadable rows of table t to removed.jsonl",
-  ]);
+  );
   assertEquals(
     readFileSync(join(folder.path, "removed.jsonl"), "utf8"),
     '{"table":"t","row":["two","s2"]}\n',
@@ -98,6 +99,97 @@ Deno.test("Engine.repair() keeps all rows but those of a damaged page", async ()
   await db.query("insert into t values (50, 'again'); set enable_seqscan = off");
   assertEquals(await valuesOf(db, "select count(*) from t where id > 0"), [69]);
   assertEquals(await db.verify(), []);
+});
+
+/** Runs a script in a new folder, and returns the bytes of its page file. */
+async function written(folder: string, script: string): Promise<Uint8Array> {
+  await using db = await Engine.open(folder);
+  await db.query(script);
+  await db.close();
+  return new Uint8Array(readFileSync(join(folder, "000001.pages")));
+}
+
+async function afterTwoStarts(folder: string, query: string): Promise<unknown[]> {
+  await (await Engine.open(folder)).close();
+  await using db = await Engine.open(folder);
+  assertEquals(await db.verify(), []);
+  return await valuesOf(db, query);
+}
+
+const NUMBERS = "create table a as select generate_series(1, 10000) id";
+
+Deno.test("Engine.repair() keeps the pages of a table whose commit the log has lost", async () => {
+  for (const isDeleted of [false, true]) {
+    using folder = temporaryFolder();
+    const pages = await written(folder.path, NUMBERS);
+    const path = join(folder.path, "000002.log"), log = readFileSync(path);
+    log[log.indexOf('"columns"')]! ^= 1;
+    if (isDeleted) rmSync(path);
+    else writeFileSync(path, log);
+    await assertRejects(() => Engine.open(folder.path), Error, "postgres repair");
+
+    const messages = (await Engine.repair(folder.path)).join("\n");
+    assertMatch(
+      messages,
+      /wrote 10000 lost or deleted rows .*kept the old pages in .*000001.pages/s,
+    );
+    assertEquals(messages.includes("lost table a with"), !isDeleted);
+    assertEquals(await afterTwoStarts(folder.path, "select to_regclass('a')"), [null]);
+    assertEquals(new Uint8Array(readFileSync(join(folder.path, "lost", "000001.pages"))), pages);
+    assert(readFileSync(join(folder.path, "removed.jsonl"), "utf8").includes('"row":[9999]'));
+  }
+});
+
+Deno.test("a start keeps the pages that no root reaches, unless the inventory vouches for the log", async () => {
+  using folder = temporaryFolder();
+  const pages = await written(folder.path, NUMBERS);
+  for (const name of ["000002.log", "INVENTORY"]) rmSync(join(folder.path, name));
+  await Database.repair(folder.path);
+
+  await afterTwoStarts(folder.path, "select 1");
+  assertEquals(new Uint8Array(readFileSync(join(folder.path, "lost", "000001.pages"))), pages);
+});
+
+Deno.test("Engine.repair() finds all rows under a root that is damaged or cut off", async () => {
+  using whole = temporaryFolder();
+  // The file also has a table with the same columns, a dropped one, and outdated rows.
+  await written(whole.path, `${NUMBERS}; create table b as table a; create table c as table a`);
+  const pages = await written(
+    whole.path,
+    "drop table c; delete from a where id % 5000 = 7; update a set id = -id where id % 3000 = 0",
+  );
+  const query = "select count(*)::int, sum(id)::int from a";
+  const expected = await afterTwoStarts(whole.path, query);
+
+  for (const back of [1, 30, 100]) {
+    const flipped = pages.with(-back, pages.at(-back)! ^ 0x81);
+    for (const damaged of [flipped, pages.subarray(0, -back)]) {
+      using folder = temporaryFolder();
+      cpSync(whole.path, folder.path, { recursive: true });
+      writeFileSync(join(folder.path, "000001.pages"), damaged);
+
+      assertMatch((await Engine.repair(folder.path))[0]!, /^found all 9998 rows of table a/);
+      assertEquals(await afterTwoStarts(folder.path, query), expected, `${back} from the end`);
+    }
+  }
+});
+
+Deno.test("Engine.repair() puts the first half of a cut file back, unless two tables fit it", async () => {
+  for (const type of ["text", "int"]) {
+    using folder = temporaryFolder();
+    const pages = await written(folder.path, `create table b (id ${type}); ${NUMBERS}`);
+    writeFileSync(join(folder.path, "000001.pages"), pages.subarray(0, pages.length / 2));
+
+    const messages = (await Engine.repair(folder.path)).join("\n");
+    const [count, greatest] = await afterTwoStarts(
+      folder.path,
+      "select count(*)::int, max(id) from a",
+    );
+    assertMatch(messages, new RegExp(`^lost ${10000 - Number(count)} rows of table a`));
+    assertEquals(existsSync(join(folder.path, "removed.jsonl")), type === "int");
+    if (type === "int") assertMatch(messages, /wrote \d{4} .* rows that fit table b or table a/);
+    else assert(count === greatest && Number(count) > 4900, messages);
+  }
 });
 
 Deno.test("Engine.repair() leaves a store with other data alone", async () => {

@@ -1,6 +1,7 @@
 // The logical replication slots of one database, and how much of the change log they keep. A slot that is not
 // temporary has a row in the tree SLOTS: [name, plugin, confirmed LSN, whether it is lost, whether for failover].
 import { turn } from "../../../_internal/event_loop.ts";
+import { nowMicros } from "../../../_internal/time.ts";
 import { BY_OID } from "../catalog/catalog.ts";
 import { collect, Cursor } from "../storage/btree.ts";
 import { PagedTuple } from "../storage/items.ts";
@@ -58,7 +59,7 @@ export interface FeedDatabase extends Pick<DatabaseState, "config" | "forest" | 
   readonly cluster: {
     readonly settings: ReadonlyMap<string, string>;
     readonly sent: { lsn: number };
-    readonly folder: { saveLsn(): Promise<void> } | undefined;
+    readonly folder: { saveLsn(): Promise<void>; acknowledge(): void } | undefined;
   };
   /** Commits changes that are not part of any transaction. */
   store(change: (writes: Writes) => void): void;
@@ -111,7 +112,7 @@ export class ChangeFeed {
   }
 
   get #nowMicros(): number {
-    return Math.round(this.#database.config.clock.now() * 1000);
+    return nowMicros(this.#database.config.clock);
   }
 
   /** Takes up the slots of a database that has been opened or forked. */
@@ -153,6 +154,7 @@ export class ChangeFeed {
         if (slot.confirmedLsn !== undefined) writes.remove(SLOTS, old);
         writes.put(SLOTS, rowOf({ ...slot, ...changes }));
       });
+      if (changes.isLost) this.#database.cluster.folder?.acknowledge();
     }
     Object.assign(slot, changes);
     this.#noteSlots();
@@ -161,6 +163,8 @@ export class ChangeFeed {
   drop(slot: Slot): void {
     if (!slot.isTemporary && slot.confirmedLsn !== undefined) {
       this.#database.store((writes) => writes.remove(SLOTS, rowOf(slot)));
+      // If that were undone, the next start would find a slot that has missed changes.
+      this.#database.cluster.folder?.acknowledge();
     }
     this.slots.delete(slot.name);
     this.#noteSlots();

@@ -1,5 +1,5 @@
 // The settings of PostgreSQL 15 (chapter 20) for logging, the write-ahead log, vacuuming and other machinery that
-// the engine does not have. They are checked and shown, and no result depends on them.
+// the engine does not have. They are checked and shown, and no result depends on them. A folder obeys `fsync`.
 import { lazy } from "../catalog/lazy.ts";
 
 /**

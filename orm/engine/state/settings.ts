@@ -11,6 +11,7 @@ import { listedDefault } from "./listed_settings.ts";
 import { MEMORY_SETTINGS, normalSize, PLANNER_SWITCHES, sizeInBytes } from "./planner_settings.ts";
 import { type ServerSetting, serverSettings } from "./server_settings.ts";
 import { BASE_VERSION, needsVersion } from "../versions.ts";
+import type { Task } from "./wait.ts";
 
 /** Returns the form that SHOW prints, or `undefined` for an invalid value. */
 type Normalize = (value: string, name: string, current: string) => string | undefined;
@@ -565,6 +566,18 @@ export class Settings {
     if (securityDefiner) this.#store(DEFINER, String(ownerOf(this.backend.catalog, routine)), true);
     for (const [name, value] of settings) this.set(name, value, true);
     return () => this.#restore([DEFINER, ...settings.map(([name]) => name)], before);
+  }
+
+  /** Runs a task with the rights of another role, as a function with SECURITY DEFINER would. */
+  *asRole<T>(role: number, task: () => Task<T>): Task<T> {
+    if (role === this.currentRole) return yield* task();
+    const before = this.state.current;
+    this.#store(DEFINER, String(role), true);
+    try {
+      return yield* task();
+    } finally {
+      this.#restore([DEFINER], before);
+    }
   }
 
   /** Runs `work` with the built-in values, under which text forms are exact and unambiguous. */

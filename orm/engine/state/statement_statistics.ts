@@ -82,11 +82,11 @@ export class StatementStatistics {
   readonly entries = new Map<string, StatementEntry>();
   /** How often the least used entries were dropped. */
   evictions = 0;
-  /** When all entries were last dropped, in epoch milliseconds. */
-  resetMs: number;
+  /** When all entries were last dropped, in epoch microseconds. */
+  resetMicros: number;
 
-  constructor(nowMs: number) {
-    this.resetMs = nowMs;
+  constructor(nowMicros: number) {
+    this.resetMicros = nowMicros;
   }
 
   record(statement: Fingerprint, role: number, rows: number, elapsedMs: number): StatementEntry {

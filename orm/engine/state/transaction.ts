@@ -5,6 +5,7 @@ import { SqlError, unsupported } from "../sql_error.ts";
 import { find, type Tree } from "../storage/btree.ts";
 import { detachRow } from "../storage/detach_values.ts";
 import { BulkLock } from "../storage/bulk_lock.ts";
+import { Draft } from "../storage/draft.ts";
 import { PagedTuple } from "../storage/items.ts";
 import {
   isRowMode,
@@ -61,6 +62,8 @@ export class Transaction {
   readonly writes: Writes;
   /** The size of the page files at its start. Its own pages come after that. */
   readonly firstPageBytes: number;
+  /** Present if the database has a folder. */
+  readonly draft: Draft | undefined;
   /** The first has no name and stands for the start. */
   readonly savepoints: { name?: string; readOnly?: string; rollback: Rollback }[];
   /** The relations of the statements that are running, outermost first. */
@@ -99,8 +102,10 @@ export class Transaction {
     this.id = database.next.transaction++;
     this.#maxLocks = pager ? Math.max(MIN_EXACT_LOCKS, pager.dirtyBytes / LOCK_BYTES) : Infinity;
     this.firstPageBytes = pager?.sizeBytes ?? 0;
+    const draft = this.draft = pager && new Draft();
     this.writes = new Writes(
-      pager && { pager, forest: () => database.forest, spilled: () => backend.memory.spilled() },
+      pager &&
+        { pager, draft, forest: () => database.forest, spilled: () => backend.memory.spilled() },
     );
     this.startMicros = backend.statementMicros;
     this.channels = backend.channels;
@@ -405,6 +410,7 @@ export class Transaction {
     if (this.footprint) database.serializable.commit(this.footprint, writes);
     // A transaction that only reads does not store the sequences of others, and so works on a full disk.
     if (writes.size > 0 || this.usesSequences) database.disk?.write(backend.catalog, writes);
+    this.draft?.end(true);
     if (writes.size > 0) database.forest = new Snapshot(database.forest, writes).merged();
     backend.channels = this.channels;
     if (this.notifications.length > 0) this.#notify();
@@ -433,6 +439,7 @@ export class Transaction {
     this.endStatement();
     locks.release(this.#locks.splice(0));
     if (this.footprint) serializable.end(this.footprint);
+    this.draft?.end(false);
   }
 }
 

@@ -22,6 +22,11 @@ export function newBatch(): number {
   return ++batches;
 }
 
+/** The number of the latest batch. */
+export function lastBatch(): number {
+  return batches;
+}
+
 /** The index of the first item for which the probe is at least `threshold`. */
 export function search<T>(items: readonly T[], probe: Probe<T>, threshold = 0): number {
   let low = 0;

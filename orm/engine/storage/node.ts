@@ -3,13 +3,14 @@
 //
 //   offset(varint)  size(varint)  checksum(fixed32)  size with the pages under it(varint)  items(varint)
 import type { Buffer } from "node:buffer";
+import type { Draft } from "./draft.ts";
 import { ItemReader, separatorOf, writeItems } from "./item_codec.ts";
 import type { Item } from "./items.ts";
 import type { Cached } from "./page_cache.ts";
 import type { Page, PageFile } from "./page_file.ts";
 import { ValueReader, ValueWriter } from "./value_codec.ts";
 
-const LEAF = 0, INNER = 1;
+export const LEAF = 0, INNER = 1;
 /** The memory of a node and of the reference to its page. */
 const NODE_BYTES = 200;
 /** A writer that a page has made larger than this is not kept. */
@@ -64,7 +65,8 @@ export class Node<T> implements Cached {
   isSame(other: Node<T>): boolean {
     const { page } = this;
     return this === other ||
-      (page !== undefined && page.file === other.page?.file && page.offset === other.page.offset);
+      (page !== undefined && page.file === other.page?.file && page.offset === other.page.offset &&
+        page.checksum === other.page.checksum);
   }
 
   #load(): T[] {
@@ -86,6 +88,13 @@ export function leafReader(bytes: Buffer): ItemReader | undefined {
   return bytes[0] === LEAF ? new ItemReader(bytes, 1) : undefined;
 }
 
+/** Reads the five fields that an inner page has for a child. */
+export function readChild(reader: ValueReader, file: PageFile): Node<Item> {
+  const offset = reader.varint(), sizeBytes = reader.varint(), checksum = reader.fixed32();
+  const page = { file, offset, sizeBytes, checksum, treeBytes: reader.varint() };
+  return Node.at<Item>(page, reader.varint());
+}
+
 /** Decodes a page without the cache. With `columns`, all other values of a row are null. */
 export function readPage(
   page: Page,
@@ -99,11 +108,7 @@ export function readPage(
   if (bytes[0] === LEAF) return { items, children: undefined, memoryBytes };
 
   const rest = new ValueReader(bytes, reader.end);
-  const children = items.map(() => {
-    const offset = rest.varint(), sizeBytes = rest.varint(), checksum = rest.fixed32();
-    const page = { file, offset, sizeBytes, checksum, treeBytes: rest.varint() };
-    return Node.at<Item>(page, rest.varint());
-  });
+  const children = items.map(() => readChild(rest, file));
   return { items, children, memoryBytes: memoryBytes + items.length * NODE_BYTES };
 }
 
@@ -143,8 +148,8 @@ export class PageEncoder {
     return this;
   }
 
-  appendTo(file: PageFile): Page {
-    return file.append(this.#out.view(), this.#belowBytes);
+  appendTo(file: PageFile, draft?: Draft): Page {
+    return file.append(this.#out.view(), this.#belowBytes, undefined, draft);
   }
 
   #start(kind: number): ValueWriter {

@@ -1,12 +1,14 @@
 // A file of pages. It has no header, and a page has no frame: whoever refers to a page holds its offset, its
 // size and its CRC-32. So a page that is damaged, cut off or not the one that was meant never passes for
-// right. Pages are only appended, and what a crash leaves of the last ones is never referred to.
+// right. Pages are only appended, and what a crash leaves of the last ones is never referred to. The end is cut
+// off where nothing refers to it: at a start, and when a transaction rolls back on a full disk.
 import { Buffer } from "node:buffer";
 import { crc32 } from "node:zlib";
 import { ByteWriter } from "../../../_internal/bytes/byte_writer.ts";
 import { isDiskFull } from "../../../_internal/disk/disk_full.ts";
 import type { StorageFile } from "../../../_internal/disk/file_system.ts";
 import { SqlError } from "../sql_error.ts";
+import type { Draft } from "./draft.ts";
 import type { PageCache } from "./page_cache.ts";
 
 const WRITE_BUFFER_BYTES = 256 * 1024;
@@ -37,11 +39,19 @@ export function fileError(action: string, path: string, cause: unknown): SqlErro
 export class PageFile {
   /** The copies of its inner pages in another file, by their offsets here. */
   readonly copies = new WeakMap<PageFile, Map<number, Page>>();
+  /** Whether the disk has been full since the pages of the open transactions were written. */
+  isShortOfRoom = false;
   readonly #descriptors: Descriptors;
   /** The pages after `#writtenBytes`. They can be read from here, also when the disk has refused them. */
   #buffer = new ByteWriter();
   #writtenBytes: number;
-  #syncedBytes = 0;
+  /** The number of pages that have been appended, and of those that are durable. */
+  #appended = 0;
+  #synced = -1;
+  /** The end of the last page that may be needed whatever becomes of the open transactions. */
+  #sharedBytes: number;
+  /** The end of the last page of each open transaction. */
+  readonly #drafts = new Map<Draft, number>();
   /** Whether the last write has failed, and so may have stored a part of the buffer. */
   #isTorn = false;
 
@@ -52,19 +62,67 @@ export class PageFile {
     readonly cache: PageCache,
   ) {
     this.#descriptors = descriptors;
-    this.#writtenBytes = descriptors.reader().size();
+    this.#sharedBytes = this.#writtenBytes = descriptors.reader().size();
   }
 
   get sizeBytes(): number {
     return this.#writtenBytes + this.#buffer.length;
   }
 
-  /** `belowBytes` is the size of the pages under it. It adds nothing if it throws. */
-  append(bytes: Uint8Array, belowBytes = 0, checksum = crc32(bytes) | 0): Page {
+  /** The size without the last pages, as far as only open transactions need them. */
+  get settledBytes(): number {
+    return this.#drafts.size > 0 ? this.#sharedBytes : this.sizeBytes;
+  }
+
+  /**
+   * `belowBytes` is the size of the pages under it, and `draft` the only transaction that needs it. It adds
+   * nothing if it throws.
+   */
+  append(bytes: Uint8Array, belowBytes = 0, checksum = crc32(bytes) | 0, draft?: Draft): Page {
     if (this.#buffer.length >= WRITE_BUFFER_BYTES) this.flush();
     const offset = this.sizeBytes, sizeBytes = bytes.length;
     this.#buffer.append(bytes);
+    this.#appended++;
+
+    if (draft?.isOpen) {
+      draft.noteFile(this);
+      this.#drafts.set(draft, offset + sizeBytes);
+    } else this.#sharedBytes = offset + sizeBytes;
     return { file: this, offset, sizeBytes, checksum, treeBytes: sizeBytes + belowBytes };
+  }
+
+  /** Keeps the pages of a transaction that has committed. After a failed write, cuts off those of any other. */
+  endDraft(draft: Draft, isCommitted: boolean): void {
+    if (isCommitted) this.#sharedBytes = Math.max(this.#sharedBytes, this.#drafts.get(draft)!);
+    this.#drafts.delete(draft);
+    if (isCommitted || !this.isShortOfRoom) return;
+    try {
+      this.cut(Math.max(this.#sharedBytes, ...this.#drafts.values()));
+    } catch {
+      // The next start cuts them off.
+    }
+  }
+
+  /** Drops the pages from an offset on. Nothing may refer to them. */
+  cut(sizeBytes: number): void {
+    const writtenBytes = Math.min(sizeBytes, this.#writtenBytes);
+    const writer = this.#descriptors.writer();
+    if (!writer.truncate) return;
+    writer.truncate(writtenBytes);
+
+    const buffered = this.#buffer.view().subarray(0, sizeBytes - writtenBytes);
+    this.#buffer = new ByteWriter();
+    this.#buffer.append(buffered);
+    this.#writtenBytes = writtenBytes;
+    this.#sharedBytes = Math.min(this.#sharedBytes, sizeBytes);
+    this.#isTorn = false;
+    this.isShortOfRoom = this.#drafts.size > 0;
+  }
+
+  /** The bytes at any place of a file that is not being written, unchecked. They are fewer at its end. */
+  bytesAt(offset: number, sizeBytes: number): Buffer {
+    const bytes = Buffer.allocUnsafe(Math.max(0, Math.min(sizeBytes, this.sizeBytes - offset)));
+    return bytes.subarray(0, this.#readAt(bytes, offset));
   }
 
   /**
@@ -117,6 +175,7 @@ export class PageFile {
       writer.append(this.#buffer.view().subarray(doneBytes));
       this.#isTorn = false;
     } catch (error) {
+      this.isShortOfRoom ||= isDiskFull(error);
       throw fileError("write to", this.path, error);
     }
 
@@ -127,11 +186,11 @@ export class PageFile {
 
   /** Resolves when the pages so far are durable. */
   async sync(): Promise<void> {
-    const { sizeBytes } = this;
-    if (sizeBytes === this.#syncedBytes) return;
+    const appended = this.#appended;
+    if (appended === this.#synced) return;
     this.flush();
     await this.#descriptors.writer().syncLater();
-    this.#syncedBytes = Math.max(this.#syncedBytes, sizeBytes);
+    this.#synced = Math.max(this.#synced, appended);
   }
 
   close(): void {

@@ -28,7 +28,7 @@ export class Pager {
 
   constructor(readonly fileSystem: FileSystem, readonly folder: string, cacheBytes: number) {
     this.cache = new PageCache(cacheBytes);
-    this.#lastNumber = Math.max(0, ...this.#numbers());
+    this.#lastNumber = Math.max(0, ...this.numbers());
   }
 
   /** The memory of the changes that a statement collects before it writes pages. V8 frees so few of them young. */
@@ -67,7 +67,7 @@ export class Pager {
   }
 
   has(number: number): boolean {
-    return this.#numbers().includes(number);
+    return this.numbers().includes(number);
   }
 
   /** The error if the current file has been deleted. Unless `isUrgent`, it looks five times a second at most. */
@@ -114,9 +114,14 @@ export class Pager {
     this.fileSystem.remove(this.pathOf(number));
   }
 
-  /** Deletes the files that have not been opened, which a crash has left behind. */
-  removeUnused(): void {
-    for (const number of this.#numbers()) if (!this.#files.has(number)) this.remove(number);
+  /** The numbers of the files that have not been opened. */
+  unused(): number[] {
+    return this.numbers().filter((number) => !this.#files.has(number));
+  }
+
+  /** The files that have been opened. */
+  files(): PageFile[] {
+    return [...this.#files.values()];
   }
 
   /** Deletes the files before the current one. */
@@ -137,7 +142,8 @@ export class Pager {
     for (const descriptors of this.#open) descriptors.close();
   }
 
-  #numbers(): number[] {
+  /** The numbers of all page files in the folder. */
+  numbers(): number[] {
     return this.fileSystem.list(this.folder)
       .flatMap((name) => FILE_NAME.exec(name)?.groups?.["number"] ?? []).map(Number);
   }

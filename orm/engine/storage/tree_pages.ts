@@ -3,6 +3,7 @@ import { getOrInsert } from "../../../_internal/get_or_insert.ts";
 import { invariant } from "../../../_internal/invariant.ts";
 import type { Value } from "../types/mod.ts";
 import { MAX_ITEMS, type Tree } from "./btree.ts";
+import type { Draft } from "./draft.ts";
 import { separatorOf } from "./item_codec.ts";
 import { isEntry, type Item } from "./items.ts";
 import { isLeafPage, leafReader, Node, PageEncoder, readPage, siblingReader } from "./node.ts";
@@ -22,7 +23,7 @@ interface Child {
 }
 
 /** Writes items to one leaf, or to several if they are large. */
-function appendLeaves(file: PageFile, items: Item[]): Child[] {
+function appendLeaves(file: PageFile, items: Item[], draft?: Draft): Child[] {
   const count = Math.min(items.length, Math.ceil(encoder.leaf(items).sizeBytes / MAX_LEAF_BYTES));
   const leaves: Child[] = [], share = items.length / count;
   for (let i = 0; i < count; i++) {
@@ -30,20 +31,20 @@ function appendLeaves(file: PageFile, items: Item[]): Child[] {
       ? items
       : items.slice(Math.round(i * share), Math.round((i + 1) * share));
     if (count > 1) encoder.leaf(part);
-    const node = Node.at<Item>(encoder.appendTo(file), part.length);
+    const node = Node.at<Item>(encoder.appendTo(file, draft), part.length);
     leaves.push({ node, last: separatorOf(part.at(-1)!) });
   }
   return leaves;
 }
 
-function appendInner(file: PageFile, children: Child[]): Child {
+function appendInner(file: PageFile, children: Child[], draft?: Draft): Child {
   const nodes = children.map(({ node }) => node);
   invariant(
     nodes.every(({ page }) => page?.file === file),
     "a page refers only to pages of its own file",
   );
 
-  const page = encoder.inner(children.map(({ last }) => last), nodes).appendTo(file);
+  const page = encoder.inner(children.map(({ last }) => last), nodes).appendTo(file, draft);
   const size = nodes.reduce((sum, node) => sum + node.size, 0);
   return { node: Node.at(page, size), last: children.at(-1)!.last };
 }
@@ -93,7 +94,7 @@ export function* copyTree(root: Node<Item>, target: PageFile): Generator<void, N
 }
 
 /** Puts a node that has just been encoded into the cache, or else frees its items. */
-function settle(node: Node<Item>, page: Page, isCached: boolean): void {
+function settle(node: Node<Item>, page: Page, { isCached = true }: SaveOptions): void {
   node.page = page;
   node.batch = 0;
   node.extract = undefined;
@@ -102,8 +103,20 @@ function settle(node: Node<Item>, page: Page, isCached: boolean): void {
   page.file.cache.add(node, encoder.memoryBytes);
 }
 
+/** Options of {@linkcode saveTree}. */
+export interface SaveOptions {
+  /** Whether the new nodes stay in the cache, which is the default, or are freed at once. */
+  isCached?: boolean;
+  /** The transaction whose tree it is. The tree may share nodes with committed ones. */
+  draft?: Draft | undefined;
+}
+
+function ownerOf(node: Node<Item>, { draft }: SaveOptions): Draft | undefined {
+  return draft?.hasMade(node.batch) ? draft : undefined;
+}
+
 /** Returns the leaves that should take the place of this one, if it is too large. */
-function saveNode(node: Node<Item>, file: PageFile, isCached: boolean): Child[] | undefined {
+function saveNode(node: Node<Item>, file: PageFile, options: SaveOptions): Child[] | undefined {
   if (node.page?.file === file) return;
   if (node.page) {
     const steps = copyPage(node.page, file);
@@ -116,33 +129,38 @@ function saveNode(node: Node<Item>, file: PageFile, isCached: boolean): Child[] 
   }
 
   if (!node.children) {
-    const leaves = appendLeaves(file, node.loaded!);
+    const leaves = appendLeaves(file, node.loaded!, ownerOf(node, options));
     if (leaves.length > 1) return leaves;
-    settle(node, leaves[0]!.node.page!, isCached);
+    settle(node, leaves[0]!.node.page!, options);
     return;
   }
 
   const children = node.children.flatMap((child, i) =>
-    saveNode(child, file, isCached) ?? { node: child, last: node.loaded![i]! }
+    saveNode(child, file, options) ?? { node: child, last: node.loaded![i]! }
   );
-  saveInner(node, children, file, isCached);
+  saveInner(node, children, file, options);
 }
 
-function saveInner(node: Node<Item>, children: Child[], file: PageFile, isCached: boolean): void {
-  const { page } = appendInner(file, children).node;
+function saveInner(
+  node: Node<Item>,
+  children: Child[],
+  file: PageFile,
+  options: SaveOptions,
+): void {
+  const { page } = appendInner(file, children, ownerOf(node, options)).node;
   node.loaded = children.map(({ last }) => separatorOf(last));
   node.children = children.map(({ node }) => node);
-  settle(node, page!, isCached);
+  settle(node, page!, options);
 }
 
 /**
  * Gives each node of a tree a page in `file`, after which the cache may free it. The items stay the same,
- * also if it fails half-way. Unless `isCached`, the new nodes are freed at once.
+ * also if it fails half-way.
  */
-export function saveTree(tree: Tree<unknown>, file: PageFile, isCached = true): void {
+export function saveTree(tree: Tree<unknown>, file: PageFile, options: SaveOptions = {}): void {
   const root = tree as Tree<Item>;
-  const leaves = root && saveNode(root, file, isCached);
-  if (leaves) saveInner(root!, leaves, file, isCached);
+  const leaves = root && saveNode(root, file, options);
+  if (leaves) saveInner(root!, leaves, file, options);
 }
 
 /** Makes a tree of items that come in order, and keeps only its right edge in memory. */
@@ -151,7 +169,7 @@ export class TreeBuilder<T extends Item> {
   /** For each level, the nodes that have no parent yet. */
   readonly #levels: Child[][] = [];
 
-  constructor(readonly file: PageFile) {}
+  constructor(readonly file: PageFile, readonly draft?: Draft) {}
 
   add(item: T): void {
     if (this.#items.push(item) === MAX_ITEMS) this.#endLeaf();
@@ -161,19 +179,21 @@ export class TreeBuilder<T extends Item> {
     if (this.#items.length > 0) this.#endLeaf();
     for (const [level, nodes] of this.#levels.entries()) {
       if (nodes.length === 1 && level === this.#levels.length - 1) return nodes[0]!.node as Node<T>;
-      if (nodes.length > 0) this.#push(level + 1, appendInner(this.file, nodes.splice(0)));
+      if (nodes.length > 0) {
+        this.#push(level + 1, appendInner(this.file, nodes.splice(0), this.draft));
+      }
     }
   }
 
   #endLeaf(): void {
-    for (const leaf of appendLeaves(this.file, this.#items)) this.#push(0, leaf);
+    for (const leaf of appendLeaves(this.file, this.#items, this.draft)) this.#push(0, leaf);
     this.#items = [];
   }
 
   #push(level: number, child: Child): void {
     const nodes = this.#levels[level] ??= [];
     if (nodes.push(child) < MAX_ITEMS) return;
-    this.#push(level + 1, appendInner(this.file, nodes.splice(0)));
+    this.#push(level + 1, appendInner(this.file, nodes.splice(0), this.draft));
   }
 }
 
@@ -181,7 +201,7 @@ export interface LeafOptions {
   /** The columns that the caller needs. The others may be null. */
   columns?: readonly number[] | undefined;
   /** If present, it gets the error of a node that cannot be read, which is then passed over. */
-  onDamage?(error: unknown, itemCount: number): void;
+  onDamage?(error: unknown, node: Node<Item>): void;
   /** Is called for each page that has been read. */
   onRead?(): void;
   /** Whether to read the pages of the nodes that are in memory too. */
@@ -202,7 +222,7 @@ export function* leavesOf<T extends Item>(
       }
     } catch (error) {
       if (!onDamage) throw error;
-      onDamage(error, node.size);
+      onDamage(error, node);
       continue;
     }
     // Damage is to be met page by page.

@@ -13,6 +13,7 @@ import {
   update,
 } from "./btree.ts";
 import type { IndexEntry, Tuple } from "./items.ts";
+import type { Draft } from "./draft.ts";
 import type { Pager } from "./pager.ts";
 import { rowBytes } from "./sizes.ts";
 import { saveTree } from "./tree_pages.ts";
@@ -130,6 +131,7 @@ export interface TreeLog {
   readonly isSpilled: boolean;
   /** Where the tree goes when too much of it has changed. */
   readonly pager: Pager | undefined;
+  readonly draft: Draft | undefined;
   /** The estimated memory of the changes in the log. */
   pendingBytes: number;
   /** The same for the nodes that applying them has made, and that have no pages yet. */
@@ -163,7 +165,7 @@ function ascendingItems({ handle, last, length }: TreeLog): unknown[] | undefine
 function noteChange(log: TreeLog, tree: Tree<unknown>, pageBytes: number): void {
   log.dirtyBytes += CHANGE_BYTES + pageBytes * MEMORY_PER_PAGE_BYTE;
   if (log.dirtyBytes < log.pager!.dirtyBytes / 2) return;
-  saveTree(tree, log.pager!.current);
+  saveTree(tree, log.pager!.current, { draft: log.draft });
   log.dirtyBytes = 0;
 }
 
@@ -171,6 +173,11 @@ function apply(log: TreeLog, forest: Forest): Tree<unknown> {
   const base = log.cleared ? log.replacement : treeOf(forest, log.handle);
   const known = log.applied.find((one) => one.base === base);
   if (known && known.last === log.last) return known.tree;
+  return log.draft ? log.draft.make(() => applyTo(base, log)) : applyTo(base, log);
+}
+
+function applyTo(base: Tree<unknown>, log: TreeLog): Tree<unknown> {
+  const known = log.applied.find((one) => one.base === base);
   const { compare, sizeOf } = log.handle;
   // Locks keep other transactions away from the rows and index entries that the log touches.
   const isLong = log.isSpilled || (sizeOf && log.length > MAX_REPLAYED_CHANGES);
@@ -239,6 +246,8 @@ export const NO_WRITES: WriteSet = new Map();
 /** The means to move a transaction's changes to pages. */
 export interface Overflow {
   readonly pager: Pager;
+  /** Absent for changes that are part of no transaction. */
+  readonly draft?: Draft | undefined;
   /** The latest commit. */
   forest(): Forest;
   /** Is told when the changes so far have left the memory. */
@@ -316,6 +325,7 @@ export class Writes {
       applied: from?.applied ?? [],
       isSpilled: from?.isSpilled ?? false,
       pager: isCatalog(handle.id) ? undefined : this.#overflow?.pager,
+      draft: this.#overflow?.draft,
       pendingBytes: from?.pendingBytes ?? 0,
       dirtyBytes: from?.dirtyBytes ?? 0,
       generation: this.#generation,
@@ -338,14 +348,14 @@ export class Writes {
   }
 
   /** Applies the logs, writes the results, and starts new logs from them. */
-  #spill({ pager, forest, spilled }: Overflow): void {
+  #spill({ pager, draft, forest, spilled }: Overflow): void {
     for (const log of [...this.current.values()]) {
       if (!log.pager || !log.last) continue;
       const tree = apply(log, forest());
       // Rows that are loaded in bulk would push all else out of the cache. An index is soon changed again in the
       // same places, so `noteChange()` decides when it is written.
       const isHeap = log.handle.compare === byPosition;
-      if (isHeap) saveTree(tree, pager.current, false);
+      if (isHeap) saveTree(tree, pager.current, { isCached: false, draft });
       else for (const { item } of changesOf(log)) (item as IndexEntry).tuple = undefined;
       const dirtyBytes = isHeap ? 0 : log.dirtyBytes + log.pendingBytes;
       const { handle, cleared, bytes } = log;

@@ -24,9 +24,9 @@ const descriptors = new WeakMap<Transaction, (Descriptor | undefined)[]>();
 export const LARGE_OBJECT_CATALOGS: Record<string, SystemTable> = {
   pg_largeobject: {
     oid: PAGES.id,
+    restricted: true,
     columns: { loid: "oid", pageno: "int4", data: "bytea" },
-    rows({ names, transaction }) {
-      names.rights.requireSuperuser("read pg_largeobject");
+    rows({ transaction }) {
       return collect(transaction.visible(PAGES)).map(({ values: [loid, pageno, data] }) => ({
         loid,
         pageno,

@@ -1,7 +1,6 @@
 // The extension `pgstattuple` (PostgreSQL 15, appendix F.33). The engine has no such pages and no dead rows, so
 // these are the figures of the live rows as PostgreSQL would pack them after VACUUM FULL, without compression.
 import { Buffer } from "node:buffer";
-import { PREDEFINED_ROLES } from "../catalog/shared_objects.ts";
 import type { CatalogObject, Index } from "../catalog/objects.ts";
 import { indexAccess } from "../executor/indexes.ts";
 import type { CallSite } from "../functions/mod.ts";
@@ -145,11 +144,7 @@ function hashFigures(backend: SystemContext, relation: CatalogObject): number[] 
   return [4, pages, 0, 0, 0, count, 0, percent(freeBytes, pages * LEAF_BYTES)];
 }
 
-function inspected(backend: SystemContext, name: string, given: string | number): CatalogObject {
-  const { rights } = backend.names;
-  if (!rights.hasPrivilegesOf(PREDEFINED_ROLES.pg_monitor)) {
-    throw new SqlError("42501", `permission denied for function ${name}`);
-  }
+function inspected(backend: SystemContext, given: string | number): CatalogObject {
   const oid = typeof given === "string" ? backend.objectNames.parse("regclass", given) : given;
   const relation = backend.catalog.find(oid);
   if (!relation) throw new SqlError("XX000", `could not open relation with OID ${oid}`);
@@ -177,7 +172,7 @@ export function* call(
   [given]: t.Value[],
 ): Task<t.Value> {
   const backend = context as SystemContext;
-  const relation = inspected(backend, name, given as string | number);
+  const relation = inspected(backend, given as string | number);
   yield* backend.transaction.acquire(-relation.oid, TABLE_LOCKS["access share"]);
   const values = FIGURES[name]!(backend, relation);
   return result.fields ? new t.SqlRow(result.fields, values) : values[0]!;

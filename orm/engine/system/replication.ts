@@ -203,7 +203,6 @@ export function addReplicationFunctions(library: Library): void {
     );
   }
   definer(library)("pg_stat_reset_replication_slot(text) -> void", (backend, name) => {
-    backend.names.rights.requireSuperuser("reset the statistics of replication slots");
     for (const { slot } of name === null ? allSlots(backend) : [findSlot(backend, name)]) {
       slot.decoded = { transactions: 0, bytes: 0 };
     }

@@ -225,8 +225,7 @@ export function addServerFunctions(library: Library): void {
     const found = recorded("settingFlags", version).find((row) => row.name === name.toLowerCase());
     return found && new t.SqlArray(found.flags);
   });
-  definer(library, VOLATILE)("pg_reload_conf() -> bool", ({ names, database: { cluster } }) => {
-    names.rights.requireSuperuser("reload the configuration");
+  definer(library, VOLATILE)("pg_reload_conf() -> bool", ({ database: { cluster } }) => {
     cluster.settings = cluster.storedSettings;
     return true;
   });

@@ -1,5 +1,5 @@
 // The functions behind the views of the extension `pg_stat_statements` (PostgreSQL 15, appendix F.32).
-import { insufficientPrivilege } from "../catalog/rights.ts";
+import { formatPreciseTime, nowMicros } from "../../../_internal/time.ts";
 import { PREDEFINED_ROLES } from "../catalog/shared_objects.ts";
 import { Library, VOLATILE } from "../functions/library.ts";
 import { int8Value } from "../state/sequences.ts";
@@ -67,17 +67,16 @@ function reset(
   database: number,
   id: number | bigint,
 ): string {
-  const { names: { rights, shared }, database: { statements } } = backend;
-  if (!rights.role.superuser) {
-    throw insufficientPrivilege("permission denied for function pg_stat_statements_reset");
-  }
+  const { names: { shared }, database: { statements } } = backend;
   if (database && database !== shared.currentDatabase.oid) return "";
   for (const [key, entry] of statements.entries) {
     if ((!role || role === entry.role) && (!id || BigInt(id) === entry.id)) {
       statements.entries.delete(key);
     }
   }
-  if (!role && !id) Object.assign(statements, { evictions: 0, resetMs: backend.clock.now() });
+  if (!role && !id) {
+    Object.assign(statements, { evictions: 0, resetMicros: nowMicros(backend.clock) });
+  }
   return "";
 }
 
@@ -92,8 +91,8 @@ export function addStatementFunctions({ registry }: Library): void {
   library.generic(
     "pg_stat_statements_info() -> (dealloc int8, stats_reset timestamptz)",
     ({ context, result }) => () => {
-      const { evictions, resetMs } = (context as SystemContext).database.statements;
-      const since = t.timestamptz.parse(new Date(resetMs).toISOString(), context);
+      const { evictions, resetMicros } = (context as SystemContext).database.statements;
+      const since = t.timestamptz.parse(formatPreciseTime(resetMicros / 1000), context);
       return new t.SqlRow(result.fields!, [evictions, since]);
     },
     VOLATILE,

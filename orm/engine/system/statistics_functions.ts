@@ -1,7 +1,5 @@
 // The functions behind the statistics views. Each gives one column of a view, so a counter that the
 // engine does not keep is NULL here too.
-import { insufficientPrivilege } from "../catalog/rights.ts";
-import { PREDEFINED_ROLES } from "../catalog/shared_objects.ts";
 import { type Library, VOLATILE } from "../functions/library.ts";
 import type { Value } from "../types/mod.ts";
 import { definer } from "./catalog_functions.ts";
@@ -119,14 +117,9 @@ function addFolderListings(library: Library): void {
     "pg_ls_logicalmapdir()",
   ];
   for (const signature of signatures) {
-    const [name] = signature.split("(");
     library.set(
       `${signature} -> (name text, size int8, modification timestamptz)`,
-      ({ context }) => () => {
-        const { rights } = (context as SystemContext).names;
-        if (rights.hasPrivilegesOf(PREDEFINED_ROLES.pg_monitor)) return [];
-        throw insufficientPrivilege(`permission denied for function ${name}`);
-      },
+      () => () => [],
       VOLATILE,
     );
   }
@@ -138,14 +131,12 @@ export function addStatisticsFunctions(library: Library): void {
 
   const define = definer(library, VOLATILE);
   define("pg_stat_clear_snapshot|pg_stat_force_next_flush() -> void", () => "");
-  define("pg_stat_reset() -> void", ({ names, database }) => {
-    names.rights.requireSuperuser("reset statistics");
+  define("pg_stat_reset() -> void", ({ database }) => {
     database.activity.clear();
     Object.assign(database.counts, { commits: 0, rollbacks: 0 });
     return "";
   });
-  define("pg_stat_reset_single_table_counters(oid) -> void", ({ names, database }, oid) => {
-    names.rights.requireSuperuser("reset statistics");
+  define("pg_stat_reset_single_table_counters(oid) -> void", ({ database }, oid) => {
     database.activity.delete(oid);
     return "";
   });
