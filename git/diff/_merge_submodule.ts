@@ -1,116 +1,77 @@
 /**
- * Merging the commit that a submodule is at: only a fast-forward can be done, but a merge that
- * someone made already can be suggested.
+ * Merges a submodule that both sides moved. That succeeds only by a fast-forward: both moved it
+ * ahead, and one side's commit contains the other's.
  *
  * @module
  */
 import type { ByteString } from "../_bytes.ts";
-import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { isAncestor } from "../merge_base.ts";
-import type { MergeMessage } from "./merge_trees.ts";
-import { type ObjectStore, peelTo, readCommit } from "../objects/object_store.ts";
-import { subjectOf } from "../pretty.ts";
+import type { ObjectId } from "../objects/hash_algorithm.ts";
+import { peelTo } from "../objects/object_store.ts";
 import { walkCommits } from "../rev_list.ts";
+import type { MergeJob } from "./_merge_job.ts";
+import type { MergeMessage, SubmoduleRepository } from "./merge_types.ts";
 
-/** A submodule's repository, as a merge needs it. */
-export interface SubmoduleRepository {
-  /** Its objects. */
-  readonly objects: ObjectStore;
-  /** The tips of its refs. */
-  tips(): Iterable<ObjectId>;
-  /** A short name of one of its commits. */
-  abbreviate(id: ObjectId): ByteString;
-}
-
-/** The result of merging a submodule. */
-export interface SubmoduleMerge {
-  id: ObjectId;
-  clean: boolean;
-  /** The message to report. */
-  message: { kind: MergeMessage["kind"]; text: ByteString } | undefined;
-  /** A merge by hand has something to do inside of the submodule. */
-  byHand: boolean;
-}
-
-/** Merges in both, with none of the others before them. */
-function firstMerges(repository: SubmoduleRepository, a: ObjectId, b: ObjectId): ObjectId[] {
-  const { objects } = repository;
-  const tips: ObjectId[] = [];
-  for (const tip of repository.tips()) {
-    const commit = peelTo(objects, tip, "commit");
-    if (commit !== undefined) tips.push(commit);
-  }
-  const merges: ObjectId[] = [];
-  for (const { id } of walkCommits(objects, { include: tips, exclude: [a], minParents: 2 })) {
-    if (isAncestor(objects, a, id) && isAncestor(objects, b, id)) merges.push(id);
-  }
-  return merges.filter((id) =>
-    !merges.some((other) => other !== id && isAncestor(objects, other, id))
-  );
-}
-
-/** Merges the commits `ours` and `theirs` that come from `base` (`undefined`: no such thing). */
+/** Returns the merged commit. Without one, it has told the user why. */
 export function mergeSubmodule(
+  job: MergeJob,
   path: ByteString,
-  repository: SubmoduleRepository | undefined,
   base: ObjectId | undefined,
   ours: ObjectId,
   theirs: ObjectId,
-  virtual: boolean,
-): SubmoduleMerge {
-  const failed = (
-    kind: MergeMessage["kind"],
-    why: ByteString,
-    byHand: boolean,
-  ): SubmoduleMerge => ({
-    id: virtual && base !== undefined ? base : ours,
-    clean: false,
-    message: { kind, text: `Failed to merge submodule ${path}${why}` },
-    byHand,
-  });
+): ObjectId | undefined {
+  const repository = job.options.submodule?.(path);
+  const giveUp = (kind: MergeMessage["kind"], reason: ByteString): undefined => {
+    job.tell(kind, [path], `Cannot merge the submodule ${path}: ${reason}.`);
+    const commit = repository?.objects.has(theirs) ? repository.abbreviate(theirs) : undefined;
+    job.submodules.push({ path, commit });
+  };
+
   if (repository === undefined) {
-    return failed("CONFLICT (submodule not initialized)", " (not checked out)", false);
+    return giveUp("CONFLICT (submodule not initialized)", "it is not checked out");
   }
   if (base === undefined) {
-    return failed("CONFLICT (submodule lacks merge base)", " (no merge base)", true);
+    return giveUp("CONFLICT (submodule lacks merge base)", "each side added it at another commit");
   }
+
   const { objects } = repository;
-  if ([base, ours, theirs].some((id) => objects.describe(id)?.type !== "commit")) {
-    return failed(
-      "CONFLICT (submodule history not available)",
-      " (commits not present)",
-      false,
-    );
+  if (![base, ours, theirs].every((id) => objects.has(id))) {
+    return giveUp("CONFLICT (submodule history not available)", "fetch its missing commits first");
   }
-  if (!isAncestor(objects, base, ours) || !isAncestor(objects, base, theirs)) {
-    return failed(
-      "CONFLICT (submodule may have rewinds)",
-      " (commits don't follow merge-base)",
-      true,
-    );
+  if (![ours, theirs].every((id) => isAncestor(objects, base, id))) {
+    return giveUp("CONFLICT (submodule may have rewinds)", "one side moved it back or sideways");
   }
-  for (const [before, after] of [[ours, theirs], [theirs, ours]] as const) {
-    if (!isAncestor(objects, before, after)) continue;
-    return {
-      id: after,
-      clean: true,
-      message: {
-        kind: "Fast forwarding submodule",
-        text: `Note: Fast-forwarding submodule ${path} to ${after}`,
-      },
-      byHand: false,
-    };
+
+  for (const [older, newer] of [[ours, theirs], [theirs, ours]] as const) {
+    if (!isAncestor(objects, older, newer)) continue;
+    const text = `The submodule ${path} moves ahead to ${newer}, which contains both sides.`;
+    job.tell("Fast forwarding submodule", [path], text);
+    return newer;
   }
-  if (virtual) return { id: base, clean: false, message: undefined, byHand: true };
-  const merges = firstMerges(repository, ours, theirs).map((id) =>
-    `    ${repository.abbreviate(id)} ${subjectOf(readCommit(objects, id).message)}\n`
-  );
-  if (merges.length === 0) return failed("CONFLICT (submodule)", "", true);
-  return failed(
+
+  const merges = job.isVirtual ? [] : earliestMerges(repository, ours, theirs);
+  if (merges.length === 0) return giveUp("CONFLICT (submodule)", "its commits have diverged");
+  const names = merges.map((id) => repository.abbreviate(id)).join(" and in ");
+  return giveUp(
     "CONFLICT (submodule with possible resolution)",
-    merges.length === 1
-      ? `, but a possible merge resolution exists: ${merges[0]}`
-      : `, but multiple possible merges exist:\n${merges.join("")}`,
-    true,
+    `its commits have diverged, but someone has merged them in ${names}`,
   );
+}
+
+/** The commits that contain both `a` and `b`, while none of their parents does. */
+function earliestMerges(repository: SubmoduleRepository, a: ObjectId, b: ObjectId): ObjectId[] {
+  const { objects } = repository;
+  const tips = [...repository.tips()].flatMap((id) => peelTo(objects, id, "commit") ?? []);
+  const hasA = new Set([a]);
+  const hasB = new Set([b]);
+  const merges: ObjectId[] = [];
+
+  const newer = [...walkCommits(objects, { include: tips, exclude: [a, b], order: "topo" })];
+  for (const { id, parents } of newer.reverse()) {
+    if (parents.some((parent) => hasA.has(parent))) hasA.add(id);
+    if (parents.some((parent) => hasB.has(parent))) hasB.add(id);
+    const hasBoth = (commit: ObjectId) => hasA.has(commit) && hasB.has(commit);
+    if (hasBoth(id) && !parents.some(hasBoth)) merges.push(id);
+  }
+  return merges;
 }

@@ -36,7 +36,7 @@ export class PatchConflict extends GitError {
 
   /** Names the hunk. */
   constructor(line: number, hunk: PatchHunk) {
-    super("conflict", `the hunk for line ${line} does not match the file`);
+    super("conflict", `The hunk for line ${line} does not match the file`);
     this.line = line;
     this.hunk = hunk;
   }

@@ -80,7 +80,7 @@ const MAX_BINARY = 1 << 30;
 
 /** An error in the line with the index `at`. */
 function malformed(at: number, problem: string): GitError {
-  return new GitError("invalid", `cannot read line ${at + 1} of the patch: ${problem}`);
+  return new GitError("invalid", `Cannot read line ${at + 1} of the patch: ${problem}`);
 }
 
 function decode85(text: ByteString, length: number, line: number): Uint8Array {
@@ -321,7 +321,7 @@ class PatchParser {
     if (match === null) return undefined;
     this.#at++;
     const size = Number(match[2]);
-    if (size > MAX_BINARY) throw new GitError("limit", "a binary patch may hold 1 GiB at most");
+    if (size > MAX_BINARY) throw new GitError("limit", "A binary patch may hold 1 GiB at most");
     const parts: Uint8Array[] = [];
     for (; this.#at < this.#lines.length; this.#at++) {
       const line = this.#lines[this.#at]!;

@@ -11,12 +11,12 @@ import { type ByteString, fromByteString, joinLines } from "../_bytes.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import type { ObjectStore } from "../objects/object_store.ts";
 import { isFileMode } from "../objects/objects.ts";
-import { type DiffFormatOptions, idOf, isBinaryFile, octal } from "./diff_format.ts";
+import { type DiffFormatOptions, isBinaryFile, octal } from "./diff_format.ts";
 import { headingsAbove } from "./hunks.ts";
 import { compareLines, diffLines, type LineDiffOptions } from "./line_diff.ts";
 import { Lines } from "./lines.ts";
 import { marked } from "./patch_painter.ts";
-import { type DiffFile, fileContent } from "./tree_diff.ts";
+import { type DiffFile, fileContent, idOf } from "./tree_diff.ts";
 
 /** A parent's version of a file. */
 export interface CombinedParent {

@@ -5,9 +5,8 @@
  */
 import { zlib } from "../_builtins.ts";
 import { type ByteString, ByteWriter, equalBytes, toByteString } from "../_bytes.ts";
-import { hashBigFile } from "../objects/big_file.ts";
 import { DeltaIndex } from "../objects/delta.ts";
-import { hashObject, type ObjectId } from "../objects/hash_algorithm.ts";
+import type { ObjectId } from "../objects/hash_algorithm.ts";
 import type { ObjectStore } from "../objects/object_store.ts";
 import { bigFileThreshold } from "../objects/object_stream.ts";
 import { isFileMode, isGitlinkMode, isLinkMode } from "../objects/objects.ts";
@@ -25,8 +24,16 @@ import {
   type WhitespaceHighlight,
   type WordDiffStyle,
 } from "./patch_painter.ts";
-import { changedBytes } from "./rename.ts";
-import { bigContent, type DiffFile, type DiffPair, fileContent, MAX_SCORE } from "./tree_diff.ts";
+import { changedBytes } from "./similarity.ts";
+import {
+  bigContent,
+  contentSize,
+  type DiffFile,
+  type DiffPair,
+  fileContent,
+  idOf,
+  MAX_SCORE,
+} from "./tree_diff.ts";
 import { blankAtEnd, type WhitespaceRule } from "./whitespace.ts";
 import { diffWords } from "./word_diff.ts";
 
@@ -143,23 +150,9 @@ function isBigBinary(store: ObjectStore, file: DiffFile, options: DiffFormatOpti
     (big.size > bigFileThreshold(store) || looksBinary(start!));
 }
 
-function sizeOf(store: ObjectStore, file: DiffFile): number {
-  return bigContent(store, file)?.size ?? fileContent(store, file).length;
-}
-
 /** A mode as patches show it. */
 export function octal(mode: number): string {
   return mode.toString(8).padStart(6, "0");
-}
-
-/** The id for an `index` line, computed for files of the worktree. */
-export function idOf(store: ObjectStore, file: DiffFile): ObjectId {
-  if (file.mode === 0) return store.algorithm.zero;
-  if (file.idKnown || isGitlinkMode(file.mode)) return file.id;
-  const big = bigContent(store, file);
-  return big
-    ? hashBigFile(store.algorithm, file.path, big.size, big.pieces)
-    : hashObject(store.algorithm, "blob", fileContent(store, file));
 }
 
 function prefixed(options: DiffFormatOptions, prefix: ByteString, path: ByteString): ByteString {
@@ -632,7 +625,7 @@ export function diffStats(
     if (isBigBinary(store, pair.old, options) || isBigBinary(store, pair.new, options)) {
       const [deleted = 0, added = 0] = sameId
         ? []
-        : [sizeOf(store, pair.old), sizeOf(store, pair.new)];
+        : [contentSize(store, pair.old), contentSize(store, pair.new)];
       out.push({ pair, added, deleted, binary: true, unmerged: false });
       continue;
     }
@@ -768,9 +761,9 @@ export function formatDirstat(
     if (pair.old.idKnown && pair.new.idKnown && pair.old.id === pair.new.id) return 0;
     if (how.mode === "files") return 1;
     const before = fileContent(store, pair.old), after = fileContent(store, pair.new);
-    const { copied, added } = changedBytes(before, after);
+    const { removed, added } = changedBytes(before, after);
     // A file whose lines only changed places still counts.
-    return Math.max(1, before.length - copied + added);
+    return Math.max(1, removed + added);
   };
 
   const files = how.mode === "lines"

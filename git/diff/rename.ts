@@ -1,20 +1,23 @@
 /**
- * Rename and copy detection.
+ * Rename and copy detection, as gitdiffcore(7) describes it.
  *
- * Equal contents are paired first, then files whose base name is unique on both sides, then the
- * best of all remaining pairs. Similarity is the share of bytes in lines (or 64-byte pieces) that
- * both files have, counted by hash.
+ * Each added file is given an origin, if it has one: a file with the same content, or else a very
+ * similar one with the same name in another directory, or else the most similar one of all.
  *
  * @module
  */
-import { getOrInsert } from "../../_internal/get_or_insert.ts";
-import { baseName } from "../_files.ts";
 import type { ByteString } from "../_bytes.ts";
-import type { ObjectId } from "../objects/hash_algorithm.ts";
-import { isFileMode, isTreeMode } from "../objects/objects.ts";
 import type { ObjectStore } from "../objects/object_store.ts";
-import type { DirectoryRenames } from "./_directory_renames.ts";
-import { type DiffFile, type DiffPair, fileContent, MAX_SCORE } from "./tree_diff.ts";
+import { isFileMode, isTreeMode } from "../objects/objects.ts";
+import { SimilarityIndex } from "./similarity.ts";
+import {
+  contentSize,
+  type DiffFile,
+  type DiffPair,
+  fileContent,
+  idOf,
+  MAX_SCORE,
+} from "./tree_diff.ts";
 
 /** Options of {@linkcode detectRenames}. */
 export interface RenameOptions {
@@ -32,349 +35,214 @@ export interface RenameOptions {
   onLimit?: (needed: number) => void;
 }
 
-interface Source {
-  file: DiffFile;
-  pair: DiffPair;
-  used: number;
+/** A proposal that the old file of `source` became the new file of `target`. */
+export interface Match {
+  readonly source: DiffPair;
+  readonly target: DiffPair;
+  readonly score: number;
 }
 
-interface Target {
-  pair: DiffPair;
-  from: Source | undefined;
-  score: number;
-}
+const DEFAULT_LIMIT = 1000;
+/** How many origins are remembered for a file, in case better matches take the first ones. */
+const MAX_PROPOSALS = 10;
 
-const HASH_BASE = 107927;
-
-/** Bytes by hash of the piece they are in: hashes in ascending order, and how many bytes each has. */
-interface Spectrum {
-  size: number;
-  hashes: Int32Array;
-  counts: Int32Array;
-}
-
-function isBinary(data: Uint8Array): boolean {
-  const end = Math.min(data.length, 8000);
-  const at = data.indexOf(0);
-  return at >= 0 && at < end;
-}
-
-/** Bytes by hash while a content is counted; all zero between calls. */
-const tally = new Int32Array(HASH_BASE);
-
-function spectrum(data: Uint8Array): Spectrum {
-  const text = !isBinary(data);
-  let seen = new Int32Array(Math.max(16, data.length >> 5));
-  let distinct = 0;
-  const count = (a: number, b: number, n: number): void => {
-    const hash = ((a + Math.imul(b, 0x61)) >>> 0) % HASH_BASE;
-    if (tally[hash] === 0) {
-      if (distinct === seen.length) {
-        const grown = new Int32Array(seen.length * 2);
-        grown.set(seen);
-        seen = grown;
-      }
-      seen[distinct++] = hash;
-    }
-    tally[hash]! += n;
-  };
-  let a = 0, b = 0, n = 0;
-  for (let i = 0; i < data.length; i++) {
-    const c = data[i]!;
-    if (text && c === 13 && data[i + 1] === 10) continue;
-    const before = a;
-    a = (a << 7) ^ (b >>> 25);
-    b = (b << 7) ^ (before >>> 25);
-    a = (a + c) | 0;
-    if (++n < 64 && c !== 10) continue;
-    count(a, b, n);
-    n = a = b = 0;
-  }
-  // A last piece that is neither a whole line nor 64 bytes long does not count.
-  const hashes = seen.slice(0, distinct).sort();
-  const counts = new Int32Array(distinct);
-  for (let i = 0; i < distinct; i++) {
-    counts[i] = tally[hashes[i]!]!;
-    tally[hashes[i]!] = 0;
-  }
-  return { size: data.length, hashes, counts };
-}
-
-/** How many bytes of one content are in another, and how many are new there, as renames are judged. */
-export function changedBytes(
-  before: Uint8Array,
-  after: Uint8Array,
-): { copied: number; added: number } {
-  const target = spectrum(after);
-  const shared = copied(spectrum(before), target);
-  return { copied: shared, added: target.counts.reduce((sum, n) => sum + n, 0) - shared };
-}
-
-function copied(source: Spectrum, target: Spectrum): number {
-  const { hashes: from, counts: fromCounts } = source;
-  const { hashes: to, counts: toCounts } = target;
-  let total = 0;
-  for (let i = 0, j = 0; i < from.length && j < to.length;) {
-    const difference = from[i]! - to[j]!;
-    if (difference === 0) total += Math.min(fromCounts[i++]!, toCounts[j++]!);
-    else if (difference < 0) i++;
-    else j++;
-  }
-  return total;
-}
-
-/** Caches what similarity needs of each blob. */
-export class SimilarityIndex {
-  readonly #store: ObjectStore;
-  #spectra = new Map<string, Spectrum>();
-
-  constructor(store: ObjectStore) {
-    this.#store = store;
-  }
-
-  #key(file: DiffFile): string {
-    return file.idKnown ? file.id : `:${file.path}`;
-  }
-
-  #size(file: DiffFile): number {
-    const known = this.#spectra.get(this.#key(file));
-    if (known !== undefined) return known.size;
-    if (file.load === undefined && file.idKnown) return this.#store.describe(file.id)?.size ?? 0;
-    return fileContent(this.#store, file).length;
-  }
-
-  #spectrum(file: DiffFile): Spectrum {
-    const key = this.#key(file);
-    return getOrInsert(this.#spectra, key, () => spectrum(fileContent(this.#store, file)));
-  }
-
-  /** 0 to 60000; 0 when it is below `minimum` for sure. */
-  similarity(a: DiffFile, b: DiffFile, minimum: number): number {
-    if (!isFileMode(a.mode) || !isFileMode(b.mode)) return 0;
-    const sizeA = this.#size(a), sizeB = this.#size(b);
-    const largest = Math.max(sizeA, sizeB), least = Math.min(sizeA, sizeB);
-    if (largest * (MAX_SCORE - minimum) < (largest - least) * MAX_SCORE) return 0;
-    if (sizeB === 0) return 0;
-    const shared = copied(this.#spectrum(a), this.#spectrum(b));
-    return largest === 0 ? 0 : Math.floor(shared * MAX_SCORE / largest);
-  }
-}
-
-/** Turns deletions and additions into renames (and copies). Returns new pairs in path order. */
+/**
+ * Turns deletions and additions into renames (and copies). Each takes the place of its addition
+ * among the pairs. Similarity is the share of the larger file's bytes that are in lines which both
+ * files have; only equal files get the full score.
+ */
 export function detectRenames(
   store: ObjectStore,
   pairs: DiffPair[],
   options: RenameOptions = {},
 ): DiffPair[] {
-  return matchRenames(store, pairs, options, undefined);
+  const matches = findOrigins(store, pairs, options);
+
+  // The old half of a rewritten file is not gone while its new half still needs it.
+  const stillThere = new Set(
+    pairs.filter((pair) => pair.broken && pair.status === "A" && !matches.has(pair))
+      .map((pair) => pair.new.path),
+  );
+  const isGone = (source: DiffPair) => source.status === "D" && !stillThere.has(source.old.path);
+
+  // Of the files that come from one that is gone, the last is its new name.
+  const heirs = new Map<DiffPair, DiffPair>();
+  for (const pair of pairs) {
+    const source = matches.get(pair)?.source;
+    if (source !== undefined && isGone(source)) heirs.set(source, pair);
+  }
+
+  return pairs.flatMap((pair) => {
+    const match = matches.get(pair);
+    if (match === undefined) return heirs.has(pair) || (pair.broken && isGone(pair)) ? [] : pair;
+
+    const copied = heirs.get(match.source) !== pair;
+    const renamed = { old: match.source.old, new: pair.new, score: match.score };
+    return copied ? { ...renamed, status: "C", copied } : { ...renamed, status: "R" };
+  });
 }
 
 /**
- * {@linkcode detectRenames} for a merge too, which says in `directories` which sources it cares
- * for and learns from it where directories went. The pairs then keep their order.
+ * Finds the origins of added files, by the pair of the addition. Of the files for which `matters`
+ * returns false, only exact renames are looked for.
  */
-export function matchRenames(
+export function findOrigins(
   store: ObjectStore,
-  pairs: DiffPair[],
+  pairs: readonly DiffPair[],
   options: RenameOptions,
-  directories: DirectoryRenames | undefined,
-): DiffPair[] {
-  const minimum = options.minimumScore ?? MAX_SCORE / 2;
-  const copies = options.copies ?? false;
-  const limit = options.limit ?? 1000;
-  const targets: Target[] = [];
-  let sources: Source[] = [];
-  const emptyBlob: ObjectId = store.algorithm.emptyBlob;
-  for (const pair of pairs) {
-    if (pair.status === "A") {
-      if (isTreeMode(pair.new.mode)) continue;
-      if (options.empty === false && pair.new.id === emptyBlob) continue;
-      targets.push({ pair, from: undefined, score: 0 });
-    } else if (pair.status === "D") {
-      if (options.empty === false && pair.old.id === emptyBlob) continue;
-      // A broken pair that will be rejoined still has its source.
-      const used = pair.broken === true && pair.score === 0 ? 1 : 0;
-      if (!isTreeMode(pair.old.mode)) sources.push({ file: pair.old, pair, used });
-    } else if (copies !== false && pair.status !== "U" && !isTreeMode(pair.old.mode)) {
-      sources.push({ file: pair.old, pair, used: 1 });
+  matters: (path: ByteString) => boolean = () => true,
+): Map<DiffPair, Match> {
+  const takesPart = (file: DiffFile) =>
+    file.mode !== 0 && (options.empty !== false || idOf(store, file) !== store.algorithm.emptyBlob);
+  const targets = pairs.filter((pair) => pair.status === "A" && takesPart(pair.new));
+  if (targets.length === 0) return new Map();
+
+  const unchanged = options.copies === "harder" ? options.sources ?? [] : [];
+  const sources = [...pairs, ...unchanged].filter((pair) =>
+    (options.copies ? pair.status !== "U" : pair.status === "D") && takesPart(pair.old)
+  );
+  if (sources.length === 0) return new Map();
+
+  const matching = new Matching(store, Boolean(options.copies));
+  matching.matchEqual(sources, targets);
+
+  const minimum = options.minimumScore || MAX_SCORE / 2;
+  if (minimum >= MAX_SCORE) return matching.matches;
+  const openSources = () =>
+    sources.filter((pair) => isFileMode(pair.old.mode) && matching.isAvailable(pair));
+  const openTargets = () =>
+    targets.filter((pair) => isFileMode(pair.new.mode) && !matching.matches.has(pair));
+
+  if (!options.copies && !pairs.some((pair) => pair.broken)) {
+    for (const [source, target] of namesakes(openSources(), openTargets())) {
+      // No other file gets its chance against these, so they must be more alike than usual.
+      const threshold = (minimum + MAX_SCORE) / 2;
+      if (matters(source.old.path)) matching.matchSimilar([source], [target], threshold);
     }
   }
-  if (copies === "harder") {
-    for (const pair of options.sources ?? []) sources.push({ file: pair.old, pair, used: 1 });
-  }
-  if (targets.length === 0 || sources.length === 0) return pairs;
-  if (directories === undefined) {
-    sources.sort((a, b) => (a.file.path < b.file.path ? -1 : a.file.path > b.file.path ? 1 : 0));
-    targets.sort((a, b) => (a.pair.new.path < b.pair.new.path ? -1 : 1));
-  }
-  const take = (target: Target, source: Source, score: number): void => {
-    target.from = source;
-    target.score = score;
-    source.used++;
-  };
-  // 1. The same content.
-  const byId = new Map<ObjectId, Source[]>();
-  for (const source of sources) {
-    if (!source.file.idKnown) continue;
-    getOrInsert(byId, source.file.id, () => []).push(source);
-  }
-  for (const target of targets) {
-    if (!target.pair.new.idKnown) continue;
-    let best: Source | undefined;
-    let bestScore = -1;
-    let tried = 0;
-    for (const source of byId.get(target.pair.new.id) ?? []) {
-      if (
-        (!isFileMode(source.file.mode) || !isFileMode(target.pair.new.mode)) &&
-        source.file.mode !== target.pair.new.mode
-      ) continue;
-      let score = source.used === 0 ? 1 : 0;
-      if (source.used > 0 && copies === false) continue;
-      if (baseName(source.file.path) === baseName(target.pair.new.path)) score++;
-      if (score > bestScore) {
-        best = source;
-        bestScore = score;
-        if (score === 2) break;
-      }
-      if (++tried > 100) break;
-    }
-    if (best !== undefined) take(target, best, MAX_SCORE);
-  }
-  if (minimum < MAX_SCORE) {
-    const index = new SimilarityIndex(store);
-    if (copies === false) {
-      sources = sources.filter((source) => source.used === 0);
-      directories?.begin(
-        targets.filter((target) => target.from !== undefined).map((target) => [
-          target.from!.file.path,
-          target.pair.new.path,
-        ]),
-      );
-      // 2. The same base name, unique or in the directory where most of the neighbours went.
-      const basenameMinimum = minimum + Math.floor((MAX_SCORE - minimum) / 2);
-      const unique = <T>(items: T[], path: (item: T) => ByteString): Map<ByteString, T | null> => {
-        const map = new Map<ByteString, T | null>();
-        for (const item of items) {
-          const name = baseName(path(item));
-          map.set(name, map.has(name) ? null : item);
-        }
-        return map;
-      };
-      const fromNames = unique(sources, (source) => source.file.path);
-      const toNames = unique(
-        targets.filter((target) => target.from === undefined),
-        (target) => target.pair.new.path,
-      );
-      const open = directories === undefined ? undefined : new Map(
-        targets.filter((target) => target.from === undefined).map((
-          target,
-        ) => [target.pair.new.path, target]),
-      );
-      for (const source of sources) {
-        const { path } = source.file;
-        if (directories !== undefined && !directories.wants(path)) continue;
-        const name = baseName(path);
-        let target = toNames.get(name);
-        if (target === undefined) continue;
-        if (target === null || fromNames.get(name) !== source) {
-          const guess = directories?.guess(path);
-          target = guess === undefined ? undefined : open!.get(guess);
-        }
-        if (target === undefined || target.from !== undefined) continue;
-        const score = index.similarity(source.file, target.pair.new, basenameMinimum);
-        if (score < basenameMinimum) continue;
-        take(target, source, score);
-        directories?.count(path, target.pair.new.path);
-      }
-      sources = sources.filter((source) => source.used === 0);
-      if (directories !== undefined) {
-        const wanted = new Set(
-          directories.narrow(
-            sources.map((source) => source.file.path).filter((path) => directories.wants(path)),
-          ),
-        );
-        sources = sources.filter((source) => wanted.has(source.file.path));
-      }
-    }
-    // 3. Everything against everything.
-    const open = targets.filter((target) => target.from === undefined);
-    const tooMany = limit > 0 && open.length * sources.length > limit * limit;
-    if (tooMany) options.onLimit?.(Math.max(open.length, sources.length));
-    let candidates = sources;
-    if (tooMany && copies === "harder") {
-      candidates = sources.filter((source) => source.pair.status !== "");
-    }
-    if (!tooMany || (copies === "harder" && open.length * candidates.length <= limit * limit)) {
-      const matrix: { target: Target; source: Source; score: number; name: number }[] = [];
-      for (const target of open) {
-        const best: typeof matrix = [];
-        for (const source of candidates) {
-          const score = index.similarity(source.file, target.pair.new, minimum);
-          const name = baseName(source.file.path) === baseName(target.pair.new.path) ? 1 : 0;
-          const one = { target, source, score, name };
-          // The four best candidates of each target are enough.
-          if (best.length < 4) best.push(one);
-          else {
-            let worst = 0;
-            for (let k = 1; k < 4; k++) if (better(best[worst]!, best[k]!)) worst = k;
-            if (better(one, best[worst]!)) best[worst] = one;
-          }
-        }
-        matrix.push(...best);
-      }
-      matrix.sort((a, b) => b.score - a.score || b.name - a.name);
-      for (const pass of copies === false ? [0] : [0, 1]) {
-        for (const { target, source, score } of matrix) {
-          if (score < minimum || target.from !== undefined) continue;
-          if (pass === 0 && source.used > 0) continue;
-          take(target, source, score);
-          directories?.count(source.file.path, target.pair.new.path);
-        }
-      }
-    }
-  }
-  const fromOf = new Map(targets.map((target) => [target.pair, target]));
-  // A path that is still there, or that several renames start from, is copied; the last one of
-  // those renames takes it away.
-  const left = new Map<Source, number>();
-  for (const target of targets) {
-    if (target.from !== undefined) left.set(target.from, target.from.used);
-  }
-  const out: DiffPair[] = [];
-  const renamedAway = new Set<DiffPair>();
-  for (const target of targets) {
-    if (target.from?.pair.status === "D") renamedAway.add(target.from.pair);
-  }
-  const replaced = new Set<ByteString>();
-  for (const target of targets) {
-    if (target.from !== undefined && target.pair.broken) replaced.add(target.pair.new.path);
-  }
-  for (const pair of pairs) {
-    const target = fromOf.get(pair);
-    if (target?.from !== undefined) {
-      const source = target.from;
-      // A rename may lead back to the path of a pair that was taken apart.
-      const same = source.file.path === pair.new.path;
-      const uses = left.get(source)! - (same ? 0 : 1);
-      left.set(source, uses);
-      const copy = uses > 0 && !same;
-      out.push({
-        old: source.file,
-        new: pair.new,
-        status: same ? "M" : copy ? "C" : "R",
-        score: same ? source.pair.score : target.score,
-        ...(copy ? { copied: true } : {}),
-      });
-    } else if (
-      pair.status === "D" &&
-      (pair.broken ? replaced.has(pair.old.path) : renamedAway.has(pair))
-    ) continue;
-    else out.push(pair);
-  }
-  directories?.end();
-  return out;
+
+  const lastSources = openSources().filter((pair) => matters(pair.old.path));
+  const lastTargets = openTargets();
+  const limit = options.limit ?? DEFAULT_LIMIT;
+  if (limit > 0 && lastSources.length * lastTargets.length > limit ** 2) {
+    options.onLimit?.(Math.max(lastSources.length, lastTargets.length));
+  } else matching.matchSimilar(lastSources, lastTargets, minimum);
+  return matching.matches;
 }
 
-function better(a: { score: number; name: number }, b: { score: number; name: number }): boolean {
-  return a.score !== b.score ? a.score > b.score : a.name > b.name;
+function nameOf({ path }: DiffFile): ByteString {
+  return path.slice(path.lastIndexOf("/") + 1);
+}
+
+function groupBy(pairs: readonly DiffPair[], keyOf: (pair: DiffPair) => string) {
+  const groups = new Map<string, DiffPair[]>();
+  for (const pair of pairs) {
+    const key = keyOf(pair);
+    if (groups.has(key)) groups.get(key)!.push(pair);
+    else groups.set(key, [pair]);
+  }
+  return groups;
+}
+
+/** The sources and targets that share a file name which no other has. */
+function* namesakes(sources: DiffPair[], targets: DiffPair[]): Generator<[DiffPair, DiffPair]> {
+  const targetsByName = groupBy(targets, (pair) => nameOf(pair.new));
+  for (const [name, group] of groupBy(sources, (pair) => nameOf(pair.old))) {
+    const others = targetsByName.get(name);
+    if (group.length === 1 && others?.length === 1) yield [group[0]!, others[0]!];
+  }
+}
+
+/** Orders matches: the more similar first, and then those that keep the file's name. */
+function byMerit(a: Match, b: Match): number {
+  const keepsName = ({ source, target }: Match) =>
+    Number(nameOf(source.old) === nameOf(target.new));
+  return b.score - a.score || keepsName(b) - keepsName(a);
+}
+
+/** The origins found so far. A source serves one target, or any number if copies are wanted. */
+class Matching {
+  readonly matches = new Map<DiffPair, Match>();
+  readonly #store: ObjectStore;
+  readonly #allowsCopies: boolean;
+  readonly #used = new Set<DiffPair>();
+
+  constructor(store: ObjectStore, allowsCopies: boolean) {
+    this.#store = store;
+    this.#allowsCopies = allowsCopies;
+  }
+
+  isAvailable(source: DiffPair): boolean {
+    return this.#allowsCopies || !this.#used.has(source);
+  }
+
+  matchEqual(sources: readonly DiffPair[], targets: readonly DiffPair[]): void {
+    const contentKey = (file: DiffFile) =>
+      `${isFileMode(file.mode) ? "" : file.mode} ${
+        isTreeMode(file.mode) ? file.id : idOf(this.#store, file)
+      }`;
+    const keys = new Map([
+      ...sources.map((pair) => [pair.old, contentKey(pair.old)] as const),
+      ...targets.map((pair) => [pair.new, contentKey(pair.new)] as const),
+    ]);
+    const byContent = (file: DiffFile) => keys.get(file)!;
+    const byContentAndName = (file: DiffFile) => `${keys.get(file)} ${nameOf(file)}`;
+
+    // Files that are gone come first, since a rename says more than a copy.
+    const rounds = [
+      { keyOf: byContentAndName, candidates: sources.filter(({ status }) => status === "D") },
+      { keyOf: byContent, candidates: sources.filter(({ status }) => status === "D") },
+      { keyOf: byContent, candidates: this.#allowsCopies ? sources : [], reuses: true },
+    ];
+    for (const { keyOf, candidates, reuses } of rounds) {
+      const free = candidates.filter((source) => reuses || !this.#used.has(source));
+      const stacks = groupBy(free.reverse(), (source) => keyOf(source.old));
+      for (const target of targets) {
+        if (this.matches.has(target)) continue;
+        const stack = stacks.get(keyOf(target.new));
+        const source = reuses ? stack?.at(-1) : stack?.pop();
+        if (source !== undefined) this.#accept({ source, target, score: MAX_SCORE });
+      }
+    }
+  }
+
+  matchSimilar(sources: readonly DiffPair[], targets: readonly DiffPair[], minimum: number): void {
+    if (sources.length === 0 || targets.length === 0) return;
+    const proposals = this.#propose(sources, targets, minimum).sort(byMerit);
+
+    for (const match of proposals) {
+      if (match.source.status === "D" && !this.#used.has(match.source)) this.#accept(match);
+    }
+    if (this.#allowsCopies) { for (const match of proposals) this.#accept(match); }
+  }
+
+  #accept(match: Match): void {
+    if (this.matches.has(match.target)) return;
+    this.matches.set(match.target, match);
+    this.#used.add(match.source);
+  }
+
+  /** The best few sources of each target. */
+  #propose(sources: readonly DiffPair[], targets: readonly DiffPair[], minimum: number): Match[] {
+    // A file whose size is out of reach of all on the other side is not even read.
+    const sourceSizes = sources.map((pair) => contentSize(this.#store, pair.old));
+    const targetSizes = targets.map((pair) => contentSize(this.#store, pair.new));
+    const isInReach = (size: number, others: number[]) =>
+      others.some((other) => Math.min(size, other) * MAX_SCORE >= Math.max(size, other) * minimum);
+
+    const indexed = sources.filter((_, i) => isInReach(sourceSizes[i]!, targetSizes));
+    const index = new SimilarityIndex();
+    for (const source of indexed) index.add(fileContent(this.#store, source.old));
+
+    return targets.flatMap((target, i) => {
+      if (!isInReach(targetSizes[i]!, sourceSizes)) return [];
+      const found: Match[] = [];
+      index.scores(fileContent(this.#store, target.new)).forEach((score, number) => {
+        const source = indexed[number]!;
+        if (score < minimum || source.old.path === target.new.path) return;
+        found.push({ source, target, score: Math.min(score, MAX_SCORE - 1) });
+      });
+      return found.sort(byMerit).slice(0, MAX_PROPOSALS);
+    });
+  }
 }

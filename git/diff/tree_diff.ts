@@ -5,7 +5,8 @@
  */
 import { type ByteString, toByteString, toHex } from "../_bytes.ts";
 import { corrupt } from "../errors.ts";
-import type { ObjectId } from "../objects/hash_algorithm.ts";
+import { hashBigFile } from "../objects/big_file.ts";
+import { hashObject, type ObjectId } from "../objects/hash_algorithm.ts";
 import { checkTreeDepth, type ObjectStore, readBlob, readTyped } from "../objects/object_store.ts";
 import { type BigObject, openBigObject } from "../objects/object_stream.ts";
 import {
@@ -78,7 +79,7 @@ export function makePair(oldFile: DiffFile, newFile: DiffFile): DiffPair {
 }
 
 /** The mode that counts: of files only whether they can be run, as trees of old have others. */
-function canonicalMode(mode: number): number {
+export function canonicalMode(mode: number): number {
   switch (mode & 0o170000) {
     case 0o100000:
       return (mode & 0o100) !== 0 ? 0o100755 : 0o100644;
@@ -101,15 +102,19 @@ function parseEntry(data: Uint8Array, start: number, rawSize: number): ParsedEnt
   for (; data[at] !== 0x20; at++) {
     const digit = data[at]! - 48;
     if (!(digit >= 0 && digit < 8) || at - start > 6) {
-      throw corrupt("malformed mode in tree entry");
+      throw corrupt("A tree has an entry whose mode is not an octal number");
     }
     mode = mode * 8 + digit;
   }
   const nameStart = ++at;
   at = data.indexOf(0, at);
-  if (nameStart === start + 1) throw corrupt("malformed mode in tree entry");
-  if (at < 0 || at + 1 + rawSize > data.length) throw corrupt("too-short tree file");
-  if (at === nameStart) throw corrupt("empty filename in tree entry");
+  if (nameStart === start + 1) {
+    throw corrupt("A tree has an entry whose mode is not an octal number");
+  }
+  if (at < 0 || at + 1 + rawSize > data.length) {
+    throw corrupt("A tree ends in the middle of an entry");
+  }
+  if (at === nameStart) throw corrupt("A tree has an entry without a name");
   const end = at + 1 + rawSize;
   return {
     mode: canonicalMode(mode),
@@ -241,4 +246,21 @@ export function fileContent(store: ObjectStore, file: DiffFile): Uint8Array {
 export function bigContent(store: ObjectStore, file: DiffFile): BigObject | undefined {
   if (!isFileMode(file.mode)) return undefined;
   return file.load === undefined ? openBigObject(store, file.id) : file.openBig?.();
+}
+
+/** The size of one side in bytes, if possible without reading it. */
+export function contentSize(store: ObjectStore, file: DiffFile): number {
+  const isStored = isFileMode(file.mode) && file.load === undefined;
+  const known = isStored ? store.describe(file.id) : bigContent(store, file);
+  return known?.size ?? fileContent(store, file).length;
+}
+
+/** The id of one side, computed for files of the worktree. */
+export function idOf(store: ObjectStore, file: DiffFile): ObjectId {
+  if (file.mode === 0) return store.algorithm.zero;
+  if (file.idKnown || isGitlinkMode(file.mode)) return file.id;
+  const big = bigContent(store, file);
+  return big
+    ? hashBigFile(store.algorithm, file.path, big.size, big.pieces)
+    : hashObject(store.algorithm, "blob", fileContent(store, file));
 }
