@@ -35,7 +35,7 @@ const DATA = [
 ];
 const PROSE = [
   /^ {0,2}([A-Z][a-z'-]*|HEAD),? +\S/,
-  /^(\*{3} )?[A-Z][a-z]+(:| \*{3})$/, // A heading.
+  /^(\*{3} )?[A-Z][a-z]+([:.]| \*{3})$/, // A heading, or a single word.
   /^(and|bad|corrupt|dropping|unknown|-c| {1,3}(-|or|to)) /,
   /^\S+ (is|was) /,
   /^ *\([A-Za-z]+ /,

@@ -1,4 +1,5 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
+import { maskOutput } from "./_test_prose.ts";
 import { HAVE_GIT, ourGit, ourGitHere, realGit } from "./_test_support.ts";
 
 const suffix = HAVE_GIT ? "" : " (ignored: git is not installed)";
@@ -13,7 +14,10 @@ Deno.test({
       assertStringIncludes((await ourGitHere(cwd, "status")).out, "No commits yet");
       await Deno.writeTextFile(`${cwd}/hello.txt`, "Hello, World!\n");
       assertEquals((await ourGitHere(cwd, "add", "hello.txt")).code, 0);
-      assertEquals((await ourGitHere(cwd, "status")).out, (await realGit(cwd, "status")).out);
+      assertEquals(
+        maskOutput(["status"], (await ourGitHere(cwd, "status")).out),
+        maskOutput(["status"], (await realGit(cwd, "status")).out),
+      );
       const made = await ourGit(cwd, "commit", "-m", "Initial commit");
       assertStringIncludes(
         made.out,
@@ -84,7 +88,10 @@ Deno.test({
     const cwd = await Deno.makeTempDir();
     const agree = async (...args: string[]): Promise<void> => {
       const ours = await ourGitHere(cwd, ...args), theirs = await realGit(cwd, ...args);
-      assertEquals([ours.code, ours.out], [theirs.code, theirs.out], args.join(" "));
+      assertEquals([ours.code, maskOutput(args, ours.out)], [
+        theirs.code,
+        maskOutput(args, theirs.out),
+      ], args.join(" "));
     };
     const check = async (): Promise<void> => {
       await agree("status");

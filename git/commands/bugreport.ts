@@ -17,7 +17,7 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
     cli,
     args,
     "o,output-directory= s,suffix=",
-    "git bugreport [-o <path>] [-s <format>]",
+    "git bugreport [options]",
   );
   const suffix = formatDate(
     currentTime(cli.env),

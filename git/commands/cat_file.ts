@@ -41,7 +41,7 @@ function treeLine(entry: TreeEntry): string {
 
 const CAT_FILE_USAGE = "git cat-file (-p | -t | -s | -e | TYPE) OBJECT\n" +
   "       git cat-file (--textconv | --filters) (REVISION:PATH | --path=PATH BLOB)\n" +
-  "       git cat-file (--batch | --batch-check | --batch-command) [options]";
+  "       git cat-file [options] (--batch | --batch-check | --batch-command)";
 
 /** `git cat-file` */
 export function run(cli: Cli, args: ByteString[]): number | Promise<number> {

@@ -40,7 +40,7 @@ Deno.test({
       assertEquals(stopped.code, 1);
       assertEquals(
         stopped.err.split("\n")[0]!.replace(/[0-9a-f]{7}/, "ID"),
-        "error: could not apply ID... two",
+        "error: Cannot apply ID two",
       );
       assertEquals(await real("rev-parse", "CHERRY_PICK_HEAD"), await real("rev-parse", "side~1"));
       assertEquals(

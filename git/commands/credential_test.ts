@@ -1,5 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { compare, FORKED } from "../_test_compare.ts";
+import { maskErrors } from "../_test_prose.ts";
 import { HAVE_GIT } from "../_test_support.ts";
 
 const suffix = HAVE_GIT ? "" : " (ignored: git is not installed)";
@@ -48,7 +49,7 @@ Deno.test({
           run([...OURS, ...args], homes[1]!, input),
         ]);
         assertEquals([ours.code, ours.out], [theirs.code, theirs.out], args.join(" "));
-        assertEquals(ours.err.split("\n")[0], theirs.err.split("\n")[0]);
+        assertEquals(maskErrors(ours.err), maskErrors(theirs.err));
         return ours.out;
       };
       const kept = (i: number): Promise<string> =>

@@ -217,7 +217,7 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
     cli,
     args,
     SPEC,
-    "git filter-branch [<filters>] [--prune-empty] [--original <namespace>] [-f] [--] [<revisions>...]",
+    "git filter-branch [options] [--] [REVISION...]",
     { stopAtArgument: true },
   );
   const { repo } = cli, { refs, algorithm: { zero } } = repo;

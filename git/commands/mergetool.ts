@@ -112,7 +112,7 @@ export function run(cli: Cli, args: ByteString[]): number {
     cli,
     args,
     "t,tool= g,gui y,no-prompt",
-    "git mergetool [--tool=<tool>] [-y | --[no-]prompt] [<file>...]",
+    "git mergetool [options] [PATH...]",
   );
   cli.needWorkTree();
   const index = cli.repo.readIndex(), spec = makePathspec(cli, o.rest);

@@ -15,7 +15,7 @@ export function run(cli: Cli, args: ByteString[]): number {
     cli,
     args,
     "n,dry-run q,quiet cached f,force r ignore-unmatch sparse pathspec-from-file= pathspec-file-nul",
-    "git rm [<options>] [--] <file>...",
+    "git rm [options] [--] PATH...",
   );
   return remove(cli, pathArguments(cli, o), removeOptions(o));
 }

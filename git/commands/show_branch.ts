@@ -72,7 +72,7 @@ export function run(cli: Cli, args: ByteString[]): number {
     cli,
     args.length > 0 ? args : cli.config.all("showbranch.default"),
     "a,all r,remotes current .topo-order date-order sparse more? list merge-base independent no-name sha1-name topics &color? ^g,reflog?",
-    "git show-branch [<options>] [(<rev> | <glob>)...]",
+    "git show-branch [options] [BRANCH...]",
   );
   const { objects } = cli.repo;
   const branches = chooseBranches(cli, o), tips = branches.map(({ id }) => id);

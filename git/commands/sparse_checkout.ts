@@ -70,7 +70,7 @@ function newPatterns(cli: Cli, o: Options, cone: boolean, old: ByteString): Byte
   const words = o.flag("stdin") ? [...cone ? cli.stdinPaths(false) : cli.stdinLines()] : o.rest;
   if (!cone) {
     if (cli.prefix !== "" && words.length > 0) {
-      die("Patterns are relative to the top of the working tree; run this there");
+      die("Run this in the repository's top folder, where patterns start");
     }
     return joinLines([...parseIgnore(old, "", "").map(({ text }) => text), ...words]) || TOP_FILES;
   }

@@ -99,7 +99,7 @@ function updateRefStdin(
   };
   const run = (command: string, parts: ByteString[]): void => {
     const need = (n: number, optional: number): void => {
-      if (parts[0] === undefined || parts[0] === "") die(`${command}: missing <ref>`);
+      if (parts[0] === undefined || parts[0] === "") die(`'${command}' lacks a ref`);
       if (!isRefName(parts[0], { oneLevel: true })) {
         die(`'${parts[0]}' is not allowed as the name of a ref`);
       }

@@ -197,7 +197,7 @@ Deno.test({
       await set("uploadpack.allowFilter", "true");
       await set("uploadpackfilter.tree.allow", "false");
       const tree = await realGit(root, "clone", "-q", "--bare", "--filter=tree:0", url, "g");
-      assertStringIncludes(tree.err, "filter 'tree' not supported");
+      assertStringIncludes(tree.err, "does not offer the filter 'tree'");
       await set("http.uploadpack", "false");
       assertStringIncludes((await realGit(copy, "ls-remote", "origin")).err, "403");
       await set("http.uploadpack", "true");

@@ -10,7 +10,7 @@ import { subjectOf } from "../pretty.ts";
 import type { SwitchError } from "../worktree.ts";
 import type { Context } from "./context.ts";
 
-/** Describes the files that block a switch, in Git's words. */
+/** Describes the files that block a switch. */
 export function switchMessage(error: SwitchError, verb: string): ByteString {
   const { changed, untracked, removed } = error.conflicts;
   let text = "";
