@@ -35,7 +35,8 @@ const DATA = [
 ];
 const PROSE = [
   /^ {0,2}([A-Z][a-z'-]*|HEAD),? +\S/,
-  /^(\*{3} )?[A-Z][a-z]+([:.]| \*{3})$/, // A heading, or a single word.
+  /^(\*{3} )?[A-Z][a-z]+(:| \*{3})$/, // A heading.
+  /^[A-Z][a-z]{4,}\.$/,
   /^(and|bad|corrupt|dropping|unknown|-c| {1,3}(-|or|to)) /,
   /^\S+ (is|was) /,
   /^ *\([A-Za-z]+ /,

@@ -1,6 +1,7 @@
 /** Commands that write a worktree, beside real Git: what is lost, kept and refused is the same. */
 import { assertEquals } from "@std/assert";
 import { join } from "@std/path";
+import { maskErrors } from "../_test_prose.ts";
 import { HAVE_GIT, ourGit, type Ran, realGit } from "../_test_support.ts";
 
 type Git = (cwd: string, ...args: string[]) => Promise<Ran>;
@@ -40,8 +41,8 @@ async function compare(
       const ran = [];
       for (const command of commands) {
         const { code, err } = await git(folder, ...command);
-        const fatal = err.split("\n").filter((line) => /^(?:fatal|error):/.test(line));
-        ran.push({ command, code, fatal: fatal.join("\n").replaceAll(folder, "ROOT") });
+        const fatal = maskErrors(err).split("\n").filter((line) => /^(?:fatal|error):/.test(line));
+        ran.push({ command, code, fatal });
       }
       const index = (await realGit(folder, "ls-files", "-s")).out;
       results.push({ ran, index, files: await snapshot(folder) });
