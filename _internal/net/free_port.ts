@@ -1,6 +1,7 @@
 /** Moving a server whose default port is taken to the next free one. */
 import { isWindows } from "../platform.ts";
 import { ListenError } from "./listen_error.ts";
+import { refuseShadowing } from "./shadowed_port.ts";
 
 const MAX_PORTS_TRIED = 100;
 const MAX_CAUSES = 4;
@@ -38,6 +39,7 @@ export async function startOnFreePort<Server>(
   const last = Math.min(first + tries - 1, 65_535);
   for (let port = first;; port++) {
     try {
+      await refuseShadowing("127.0.0.1", port);
       return await start(port);
     } catch (error) {
       if (port >= last || !isTaken(error)) throw error;

@@ -16,6 +16,7 @@ import { bindNow } from "./bind_now.ts";
 import { closeStream, completeHandshake, type Connection, NodeStream } from "./byte_stream.ts";
 import { ListenError } from "./listen_error.ts";
 import { hasFiles, type ListenerTls, loadCertificates, needsNodeTls } from "./server_tls.ts";
+import { refuseShadowing } from "./shadowed_port.ts";
 import { TlsAcceptor, verifiedCertificate } from "./tls_acceptor.ts";
 
 /** Where and how to listen. The server has checked these, `tls` with `checkServerTls()`. */
@@ -278,6 +279,12 @@ function refuseTlsOnPath({ path, tls }: ListenOptions): void {
   }
 }
 
+function clearTheWay(options: ListenOptions): Promise<void> | undefined {
+  const { path, hostname = "127.0.0.1", port = 0, reusePort } = options;
+  if (path !== undefined) return removeStaleSocket(path);
+  return reusePort ? undefined : refuseShadowing(hostname, port);
+}
+
 function withMode<Bound extends Listener>(listener: Bound, options: ListenOptions): Bound {
   const { path, mode } = options;
   try {
@@ -305,7 +312,7 @@ export async function listen(
     return await listenSockets(options, (socket) => onConnection(connectionOf(socket)));
   }
   refuseTlsOnPath(options);
-  if (options.path !== undefined) await removeStaleSocket(options.path);
+  await clearTheWay(options);
   return withMode(new ConnListener(options, onConnection), options);
 }
 
@@ -366,7 +373,7 @@ export async function listenSockets(
   const { path, hostname: host = "127.0.0.1", port = 0, tls, allowHalfOpen = true } = options;
   refuseTlsOnPath(options);
   const acceptor = tls && new TlsAcceptor(tls, options.alpnProtocols);
-  if (path !== undefined) await removeStaleSocket(path);
+  await clearTheWay(options);
   const server = createServer({ allowHalfOpen });
   const address = path === undefined ? { host, port, reusePort: !!options.reusePort } : { path };
   try {

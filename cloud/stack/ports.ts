@@ -80,10 +80,12 @@ export class PortMemory {
     const isTaken = (error: unknown) =>
       problemOf(error) === "taken" || problemOf(error) === "denied" && isWindows();
     while (true) {
+      port = first;
       try {
-        const server = await startOnFreePort(first, (next) => listen(port = next), {
+        const server = await startOnFreePort(first, listen, {
           tries: mayMove ? undefined : 1,
           isTaken,
+          onTaken: (taken) => port = taken + 1,
         });
         if (port !== first) this.#log(`Port ${first} is taken: ${displayName} is on port ${port}`);
         this.#current.set(name, portOf(server));
