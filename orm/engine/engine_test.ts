@@ -206,3 +206,27 @@ Deno.test("the manual's query finds the columns that may hold misread jsonb numb
   assertEquals([count, rest], [2, []]);
   assertEquals((await db.query(query as string)).rows.map(({ copy }) => copy), [1999, null]);
 });
+
+Deno.test("a folder does not open under a name that would double a role or a database", async () => {
+  const path = await Deno.makeTempDir();
+  try {
+    {
+      await using engine = await Engine.open(path);
+      await engine.query("CREATE ROLE app LOGIN");
+      await engine.query("CREATE DATABASE shop");
+    }
+    await assertRejects(() => Engine.open(path, { user: "app" }), Error, 'the user "app"');
+    await assertRejects(
+      () => Engine.open(path, { database: "shop" }),
+      Error,
+      'the database "shop"',
+    );
+
+    await using renamed = await Engine.open(path, { user: "owner" });
+    assertEquals((await renamed.query("SELECT current_user::text AS name")).rows, [{
+      name: "owner",
+    }]);
+  } finally {
+    await Deno.remove(path, { recursive: true });
+  }
+});

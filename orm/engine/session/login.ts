@@ -10,6 +10,24 @@ export function findRole(database: Database, name: string): Role | undefined {
   return new SharedObjects(database.committedCatalog(), database).findRole(name);
 }
 
+/**
+ * The first role and the first database have the names that the engine is opened with. Refuses a name that
+ * another role or database of the stored data has.
+ */
+export function refuseDoubledNames(database: Database): void {
+  const { roles, databases } = new SharedObjects(database.committedCatalog(), database);
+  const lists = { user: roles, database: databases };
+  for (const [option, objects] of Object.entries(lists)) {
+    const wanted = database.cluster.config[option as keyof typeof lists];
+    if (objects.filter(({ name }) => name === wanted).length < 2) continue;
+    throw new SqlError(
+      "42710",
+      `Cannot open the data with the ${option} "${wanted}": that would give the first ${option} the ` +
+        `name of one that was created later. Name the ${option} that the data was created with`,
+    );
+  }
+}
+
 function checkLimit({ kind, name, connectionLimit }: Role | DatabaseEntry, sessions: number): void {
   if (connectionLimit >= 0 && sessions > connectionLimit) {
     throw new SqlError("53300", `too many connections for ${kind} "${name}"`);
