@@ -56,6 +56,8 @@ Deno.test("a day's work in the console (needs Chromium)", {
       }
       await page.navigate(`${url}${path}?table=shops`);
       await user.sees("#extent", /^rows 1 to 100 of 160$/);
+      // Cells are in the session's zone, so the page must not name the reader's.
+      assertEquals(await page.evaluate(`${find("#zone")}.checkVisibility()`), false);
       const rowsInView = `[...rows.tBodies[0].rows].filter((row) =>
         row.getBoundingClientRect().bottom <= pager.getBoundingClientRect().top).length`;
       assertEquals(await page.evaluate(`${rowsInView} >= 18`), true);

@@ -200,6 +200,7 @@ ${HUES.join("\n")}
 .history { min-width: 0; }
 .history ul { max-height: 260px; overflow: auto; }
 .history li .button { display: block; width: 100%; overflow: hidden; text-overflow: ellipsis; text-align: left; font: 12.5px/1.5 var(--mono); color: var(--text); }
+.no-zone #zone { display: none; }
 #zone { margin-top: 14px; padding: 4px 10px; font-size: 12px; white-space: normal; text-align: left; }
 .stale .chart svg, .stale .tiles dd, .stale .service .badge { opacity: .45; }
 .chart svg, .tiles dd { transition: opacity .2s; }

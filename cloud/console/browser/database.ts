@@ -11,6 +11,9 @@ const BADGES: Partial<Record<SessionState, [text: string, tone: string]>> = {
   ended: ["Session ended", "off"],
 };
 
+// Cells show and take times in the zone of the database's session, whatever that of the reader.
+document.body.classList.add("no-zone");
+
 function showSession(state: SessionState): void {
   const [text, tone] = BADGES[state] ?? ["", "off"];
   setText(byId("session"), text);
