@@ -83,9 +83,11 @@ export class Files {
     );
   }
 
-  /** Puts an empty file in memory, which hides any other at that path. */
-  hold(path: string): void {
-    this.#memory.set(this.absolute(path), new Collector());
+  /** Puts a file in memory, which hides any other at that path. */
+  hold(path: string, text: string): void {
+    const file = new Collector();
+    file.add(encode(text));
+    this.#memory.set(this.absolute(path), file);
   }
 
   /** Returns the same files, seen from another working directory. */

@@ -23,6 +23,22 @@ function includedFiles(container: Container, directive: string, target: string):
   return directive === "include" || container.mounted(target) !== undefined ? [target] : [];
 }
 
+/** Returns the settings of a text in their order, by lower-case names. `fail` hears of a malformed line. */
+export function parseConfig(
+  text: string,
+  fail: (lineNumber: number) => never,
+): [name: string, value: string][] {
+  return text.split(/\r?\n/).flatMap((line, index): [string, string][] => {
+    if (BLANK.test(line)) return [];
+    const parts = LINE.exec(line)?.groups ?? fail(index + 1);
+    return [[parts["name"]!.toLowerCase(), parts["plain"] ?? unquote(parts["quoted"]!)]];
+  });
+}
+
+export function isInclude(name: string): boolean {
+  return /^include(?:_dir|_if_exists)?$/.test(name);
+}
+
 /** Returns the settings of a file in the container and of those that it includes, by lower-case names. */
 export function readConfigFile(
   container: Container,
@@ -30,14 +46,11 @@ export function readConfigFile(
   depth = 0,
 ): Record<string, string> {
   if (depth > MAX_INCLUDE_DEPTH) container.fail(`${target} is included in a circle`);
+  const fail = (line: number) => container.fail(`${target}:${line}: expected name = value`);
+
   const settings: Record<string, string> = {};
-  for (const [index, line] of container.read(target).split(/\r?\n/).entries()) {
-    if (BLANK.test(line)) continue;
-    const parts = LINE.exec(line)?.groups ??
-      container.fail(`${target}:${index + 1}: expected name = value`);
-    const name = parts["name"]!.toLowerCase();
-    const value = parts["plain"] ?? unquote(parts["quoted"]!);
-    if (!/^include(?:_dir|_if_exists)?$/.test(name)) {
+  for (const [name, value] of parseConfig(container.read(target), fail)) {
+    if (!isInclude(name)) {
       settings[name] = value;
       continue;
     }

@@ -61,6 +61,8 @@ const IDLE_IN_SOME_VERSIONS: readonly RegExp[] = [
   /^(?:summarize_wal|wal_(?:summary_keep_time|keep_segments)|md5_password_warnings)$/,
   /^(?:stats_temp_directory|replacement_sort_tuples|min_parallel_relation_size|operator_precedence_warning)$/,
 ];
+/** The engine has these and shows them, but logs no statements. */
+const LOG_SETTING = /^log(?:ging)?_/;
 const ON = /^(?:on|t|true|y|yes|1)$/i;
 const OFF = /^(?:off|f|false|n|no|0)$/i;
 /** The settings that clients would notice and that the engine lacks, each with the values that it has anyway. */
@@ -159,7 +161,11 @@ function isIdle(name: string, isInVersion: boolean | undefined): boolean {
 }
 
 /** Refuses the settings that clients would miss, and returns those that the server takes. */
-export function checkSettings(container: Container, settings: Values, version: number): Values {
+export function checkSettings(
+  container: Pick<Container, "notes" | "ignore" | "refuse" | "fail">,
+  settings: Values,
+  version: number,
+): Values {
   if (settings["synchronous_standby_names"]) container.refuse("synchronous_standby_names");
   if (Number(settings["max_prepared_transactions"]) > 0) {
     container.notes.add(
@@ -182,6 +188,7 @@ export function checkSettings(container: Container, settings: Values, version: n
     if (fixed?.test(value) === false) container.refuse(`${name}=${value}`);
     if (fixed ?? isIdle(name, isInVersion)) container.ignore(name);
     else taken[name] = value;
+    if (LOG_SETTING.test(name)) container.ignore(name);
   }
   return taken;
 }

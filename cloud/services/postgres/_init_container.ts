@@ -9,13 +9,12 @@ import type { Engine } from "../../../orm/engine/mod.ts";
 import { findUnsupported } from "../../exec/find_unsupported.ts";
 import type { Endpoint, Guest } from "../../exec/guest.ts";
 import { Files, Input, Output, spawn, type Surroundings } from "../../exec/internal.ts";
-import { inheritedVariables, RUN_FILE, runBash, ShellOutput } from "./_shell.ts";
+import { applyServerFiles, readServerFiles, type ServerFiles } from "./_server_files.ts";
+import { inheritedVariables, RUN_FILE, runBash, ShellOutput, type ShellResult } from "./_shell.ts";
 import { loginOf, type PostgresSettings } from "./definition.ts";
 
 const INIT_FOLDER = "/docker-entrypoint-initdb.d";
 const DATA_FOLDER = "/var/lib/postgresql/data";
-/** The files of the server that scripts append to. */
-const CONFIG_FILES = ["postgresql.conf", "postgresql.auto.conf", "pg_hba.conf"];
 const PORT = 5_432;
 const LOCAL_HOST = /^(?:localhost|127\.0\.0\.1|::1|0\.0\.0\.0)$/;
 const FUNCTIONS = ["docker_process_sql"];
@@ -103,37 +102,44 @@ export class InitContainer {
    *
    * @throws {Error} If that is not allowed, or if it fails.
    */
-  runOnMachine(problem: string, command: string, ...args: string[]): Promise<string> {
+  runOnMachine(problem: string, command: string): Promise<string> {
     if (!this.#settings.allowShell) throw needsShell(problem);
-    return runBash(this.#engine, this.#env, command, ...args);
+    return runBash(this.#engine, this.#env, [command]).then(({ output }) => output);
   }
 
   /**
-   * Runs a `.sh` file, and returns its output.
+   * Runs a `.sh` file, applies its changes to the server's configuration, and returns its output.
    *
    * @throws {Error} If it fails.
    */
   async runShellScript(script: string, warn: (line: string) => void): Promise<string> {
     const problem = this.findUnsupported(script);
-    if (problem !== undefined) return await this.runOnMachine(problem, RUN_FILE, script);
+    if (problem !== undefined && !this.#settings.allowShell) throw needsShell(problem);
 
+    const before = await readServerFiles(this.#engine);
+    const { output, files } = problem === undefined
+      ? await this.#runInOwnShell(script, before)
+      : await runBash(this.#engine, this.#env, [RUN_FILE, script], before);
+    await applyServerFiles(this.#engine, before, files, (line) => warn(`${script}: ${line}`));
+    return output;
+  }
+
+  async #runInOwnShell(script: string, serverFiles: ServerFiles): Promise<ShellResult> {
     const output = new ShellOutput();
     const [stdout, stderr] = (["stdout", "stderr"] as const).map((name) =>
       new Output((bytes) => output.add(name, bytes))
     );
     const surroundings = this.surroundingsOf(script, stdout!, stderr!);
     const { files, env } = surroundings;
-    const configs = CONFIG_FILES.map((name) => posix.join(env["PGDATA"]!, name));
-    for (const path of configs) files.hold(path);
+    const pathOf = (name: string) => posix.resolve("/", env["PGDATA"]!, name);
+    for (const [name, text] of Object.entries(serverFiles)) files.hold(pathOf(name), text);
 
-    const code = await spawn(
-      ["bash", "-c", RUN_FILE, "bash", this.#viewOf(script).path],
-      surroundings,
-    );
-    for (const path of configs.filter((path) => files.stat(path)?.sizeBytes)) {
-      warn(`${script}: its changes to ${posix.basename(path)} have no effect`);
-    }
-    return output.result(code);
+    const argv = ["bash", "-c", RUN_FILE, "bash", this.#viewOf(script).path];
+    const code = await spawn(argv, surroundings);
+
+    const held = files.inMemory();
+    const texts = Object.keys(serverFiles).map((name) => [name, held.get(pathOf(name)) ?? ""]);
+    return { output: output.result(code), files: Object.fromEntries(texts) };
   }
 
   /** Returns the container, and the script's path in it. */

@@ -1,11 +1,12 @@
 /** Runs this machine's shell for init scripts, with a server that lasts as long as the command. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdtempSync, rmSync } from "node:fs";
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import process from "node:process";
 import { type Engine, EngineServer } from "../../../orm/engine/mod.ts";
+import type { ServerFiles } from "./_server_files.ts";
 
 /** As in the image, the Unix socket needs no password. Only this user can enter its folder. */
 const RULES = "local all all trust\nhost all all all scram-sha-256";
@@ -30,6 +31,12 @@ trap '[ ! -f "$BASH_SOURCE" ] || echo "$BASH_SOURCE:$LINENO: this command has fa
 export function inheritedVariables(): Record<string, string> {
   const pairs = Object.entries(process.env).filter(([name]) => !FOREIGN_VARIABLE.test(name));
   return Object.fromEntries(pairs) as Record<string, string>;
+}
+
+/** What a command has printed, and the files in `$PGDATA` as it has left them. */
+export interface ShellResult {
+  readonly output: string;
+  readonly files: ServerFiles;
 }
 
 /** Keeps the end of what a shell prints. */
@@ -57,7 +64,7 @@ export class ShellOutput {
 }
 
 /**
- * Runs a command in bash, and returns its standard output.
+ * Runs a command in bash with its arguments, and with these files in `$PGDATA`.
  *
  * @param env Its variables beside this process's. The `POSTGRES_…` ones say how clients log in.
  * @throws {Error} With the end of its error output, if it fails.
@@ -65,11 +72,13 @@ export class ShellOutput {
 export async function runBash(
   engine: Engine,
   env: Readonly<Record<string, string>>,
-  command: string,
-  ...args: string[]
-): Promise<string> {
+  [command, ...args]: readonly [command: string, ...args: string[]],
+  files: ServerFiles = {},
+): Promise<ShellResult> {
   const folder = mkdtempSync(join(tmpdir(), "groundwork-"));
   using _folder = { [Symbol.dispose]: () => rmSync(folder, { recursive: true, force: true }) };
+  for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text);
+
   const socket = process.platform === "win32" ? undefined : { socketDirectory: folder };
   const password = env["POSTGRES_PASSWORD"]!;
   await using server = await EngineServer.start({ engine, password, hba: RULES, ...socket });
@@ -95,5 +104,8 @@ export async function runBash(
   const [code, signal] = await once(child, "close").catch((cause) => {
     throw new Error(`bash cannot be run: ${cause.message}`, { cause });
   });
-  return output.result(code, signal);
+
+  const read = (path: string) => existsSync(path) ? readFileSync(path, "utf8") : "";
+  const texts = Object.keys(files).map((name) => [name, read(join(folder, name))]);
+  return { output: output.result(code, signal), files: Object.fromEntries(texts) };
 }

@@ -151,7 +151,6 @@ Deno.test("initScripts run shell scripts of built-in programs without allowShell
     "two",
     "more",
     "one,two",
-    "1.sh: its changes to pg_hba.conf have no effect",
   ]);
 
   const mounted = {
@@ -185,4 +184,33 @@ Deno.test({
     const { message } = await assertRejects(failing, Error, 'relation "t" does not exist');
     assertStringIncludes(message, "a.sh:2: ");
   },
+});
+
+Deno.test("a script's changes to the configuration take effect, or stop the start", async () => {
+  const values = ["wal_level", "max_connections", "work_mem", "search_path", "app.mode"]
+    .map((name) => `current_setting('${name}')`).join(", ");
+  const script = `cd "$PGDATA"
+    sed -i 's/^#wal_level = replica/wal_level = logical/; s/^max_connections = 100/max_connections = 7/' postgresql.conf
+    printf "%s\\n" "work_mem = 8MB" "search_path = 'public, b'" "listen_addresses = '0.0.0.0'" >> postgresql.conf
+    echo "app.mode = 'test'" >> postgresql.auto.conf`;
+  for (const allowShell of isInstalled("bash") ? [false, true] : [false]) {
+    using folder = folderWith({ "after.sql": LOG + note(`concat_ws('|', ${values})`) });
+    assertEquals(
+      await run({ "1.sh": script }, { allowShell, init: [`${folder.path}/after.sql`] }),
+      [
+        "logical|7|8MB|public, b|test",
+        "1.sh: the setting listen_addresses has no effect",
+      ],
+    );
+  }
+
+  const refused = [
+    [`echo "shared_preload_libraries = 'pg_cron'" >> $PGDATA/postgresql.conf`, "pg_cron"],
+    [`echo "include 'more.conf'" >> $PGDATA/postgresql.conf`, "include in postgresql.conf"],
+    [`echo "wal_levle = logical" >> $PGDATA/postgresql.conf`, "wal_levle"],
+    [`echo "host all all all trust" > $PGDATA/pg_hba.conf`, "rewrites pg_hba.conf"],
+  ];
+  for (const [text, message] of refused) {
+    await assertRejects(() => run({ "1.sh": text! }), Error, message);
+  }
 });
