@@ -13,6 +13,7 @@
  * Takes the argument that `.ci/std.ts` printed, if any.
  */
 import { join } from "@std/path";
+import { createHash } from "node:crypto";
 import { cpSync, rmSync } from "node:fs";
 import { readPublished } from "./_browser_files.ts";
 import { bundle, type Chunk } from "./_bundle.ts";
@@ -30,6 +31,9 @@ export const NEEDS_DENO = /^\.\/cloud\/(?:container|platform)/;
 const ONLY_MODULES = /\/examples\/|\/vitest$|\/cli$|^\.\/cloud$/;
 const FEATURES = `${NODE_FOLDER}/features.js`;
 const HELPER = /^var (__\w+) = \(this && [^]*?^\}\)?;\n/gm;
+const VERSION_FILE = "_internal/version.js";
+const UNSTAMPED = 'BUILD = "source"';
+const BUILD_DIGITS = 8;
 const NOT_BUILT = "./.ci/from_git/not_built";
 const PACKAGE_JSON = join(ROOT, "package.json");
 const IMPORT_MAP = join(ROOT, ".ci", "std_npm.json");
@@ -149,6 +153,17 @@ function shareHelpers(scripts: Map<string, string>): void {
   scripts.set(FEATURES, scripts.get(FEATURES) + [...helpers.values()].join(""));
 }
 
+/** Names the build after its code, so that a command notices a running stack of another. */
+function stampBuild(scripts: Map<string, string>): void {
+  const hash = createHash("sha256");
+  for (const code of scripts.values()) hash.update(code);
+  const stamp = `BUILD = "${hash.digest("hex").slice(0, BUILD_DIGITS)}"`;
+
+  const code = scripts.get(VERSION_FILE)!;
+  if (!code.includes(UNSTAMPED)) throw new Error(`${VERSION_FILE} lacks ${UNSTAMPED}`);
+  scripts.set(VERSION_FILE, code.replace(UNSTAMPED, stamp));
+}
+
 /**
  * Compiles and bundles the package's ES modules, which hold all of its code.
  *
@@ -164,6 +179,7 @@ export async function bundleModules(
     scripts.set(scriptOf(path), compileScript(path, readPublished(path), "_std"));
     showCount(index + 1, paths.length);
   }
+  stampBuild(scripts);
   for (const [path, code] of await vendorStd("_std", scripts.values(), std)) {
     scripts.set(path, code);
   }

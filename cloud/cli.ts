@@ -329,9 +329,13 @@ Servers listen on the loopback address, at the ports that the file publishes. Da
         const project = readProjectOptions(given);
         const folder = await folderOf(given.text.data, project);
         const { confirmReset, reset } = await operate();
-        if (!given.flags.yes && !confirmReset(folder, given.words)) return 1;
-        return await reset(folder, given.words) ??
-          await (await lifecycle()).reset({ options: project, isShort: true }, given.words);
+        const confirm = (what: string) => given.flags.yes || confirmReset(what);
+        const resetProject = async () =>
+          (await lifecycle()).reset(await shortForm(given), given.words, confirm);
+
+        if (given.text.data === undefined && isProjectFolder(folder)) return await resetProject();
+        if (!confirm(`${given.words.join(", ") || "all services"} in ${folder}`)) return 1;
+        return await reset(folder, given.words) ?? await resetProject();
       },
     }),
     snapshot: SNAPSHOT,

@@ -7,6 +7,12 @@ import { connectToHost, type ProjectClient } from "../host/project_channel.ts";
 import { detach } from "../stack/_detach.ts";
 import { stopRunning } from "../stack/_operate_commands.ts";
 import { findRunning, FolderLock, type RunningInfo } from "../stack/_running.ts";
+import {
+  describeOtherBuild,
+  isLaterVersion,
+  isOtherBuild,
+  warnOfOtherBuild,
+} from "../stack/other_build.ts";
 import { makeIgnoredFolder } from "../stack/_stack_folder.ts";
 import { commandFor } from "./folders.ts";
 import { interruptible, type Need, type Target, type Work } from "./_session.ts";
@@ -42,17 +48,17 @@ function checkSharing(
   );
 }
 
-/** A stack of version 0.1.0 cannot change its services, so they all stop. */
-async function replaceReleased(
+/** Stops a stack of another build, whose servers the command then starts with our own code. */
+async function replaceOtherBuild(
   { folder }: Target,
   need: Need,
   running: RunningInfo,
 ): Promise<void> {
-  if (need === "look") {
-    const remedy = `"${commandLine("up --detach")}" restarts it`;
-    throw new Error(`An earlier version of groundwork runs this project; ${remedy}`);
-  }
-  console.error("Stopping all services, since an earlier version of groundwork runs them");
+  const problem = describeOtherBuild(running);
+  if (isLaterVersion(running)) throw new Error(`${problem}; upgrade it, or stop them first`);
+  if (need === "look") throw new Error(`${problem}; "${commandLine("up --detach")}" restarts them`);
+
+  console.error(`Stopping all services, since ${problem}`);
   await stopRunning(folder, running);
 }
 
@@ -89,7 +95,12 @@ async function tryWork(target: Target, need: Need, work: Work): Promise<number |
   if (running !== undefined) {
     checkSharing(target, need, running);
     const address = running.compose?.host;
-    if (address === undefined) return void await replaceReleased(target, need, running);
+    // The first stacks take no commands, and others would misread the specs of new containers.
+    if (address === undefined || target.createsContainers && isOtherBuild(running)) {
+      return void await replaceOtherBuild(target, need, running);
+    }
+
+    warnOfOtherBuild(running);
     const client = await connectToHost(address);
     return client && await workWith(client, folder, running, work);
   }

@@ -1,9 +1,9 @@
 /** Makes a server, a job or a reason to skip of each service of a project. */
 import { join, posix } from "node:path";
 import { defined } from "../../_internal/defined.ts";
+import { clusterOf, type NamedNode } from "../host/clusters.ts";
 import { HOSTNAME } from "../host/container_spec.ts";
 import { portsOf } from "../stack/defined_service.ts";
-import { type ClusterNode, clusterOf } from "./_clusters.ts";
 import { readCommon } from "./_common.ts";
 import { forgive, leniently } from "./compose_error.ts";
 import { Container, type Reading } from "./container.ts";
@@ -15,10 +15,19 @@ import { releasedStorageOf } from "./released_storage.ts";
 import { checkKeys, scaleOf } from "./_service_keys.ts";
 
 /** The fate of a service. */
-export type Outcome = { server: Server } | { job: Job } | { reasonToSkip: string };
+export type Outcome = { server: Server } | { job: Job } | Skip;
+
+/** A service that is skipped. */
+export interface Skip {
+  readonly reasonToSkip: string;
+  /** Why it cannot run, as a sentence. It is missing if nobody needs it to. */
+  readonly obstacle?: string;
+  /** Whether it has an image that no server here stands in for. */
+  readonly isForeign?: boolean;
+}
 
 /** A service whose command starts a server. */
-interface Node extends ClusterNode {
+interface Node extends NamedNode {
   readonly service: Field;
   readonly known: KnownImage;
   readonly container: Container;
@@ -190,7 +199,10 @@ export class Planner {
     const dialled = first === node ? reading.links ?? [] : [];
     const directory = dialled.length > 0 ? this.#directory() : new Map();
     const { links, addresses } = resolveLinks(dialled, reading.port, directory);
-    const servingNodes = cluster.filter(({ isCoordinator }) => !isCoordinator).length;
+    // Outside a file, the other nodes are known only by their names.
+    const servingNodes = this.#file.isLiteral
+      ? new Set(node.peers).size
+      : cluster.filter(({ isCoordinator }) => !isCoordinator).length;
     const settings = defined({
       ...first.reading.settings,
       ...servingNodes > 1 && image.clusterSettings?.(servingNodes),
@@ -208,6 +220,7 @@ export class Planner {
       dependsOn: common.dependsOn.filter(({ name }) => !isFurther(name)),
       ...readPorts(node),
       ...first !== node && { joins: first.service.key },
+      ...node.peers && { node: { peers: node.peers, isCoordinator: node.isCoordinator ?? false } },
       definition,
       image,
       settings,
@@ -221,7 +234,9 @@ export class Planner {
 
   /** Of an image that nothing stands in for, only a command that needs none of its programs can run. */
   async #readForeign(service: Field): Promise<Outcome> {
-    if (service.get("build").isSet) return { reasonToSkip: "built from this project" };
+    if (service.get("build").isSet) {
+      return { reasonToSkip: "built from this project", obstacle: "it is built from this project" };
+    }
     const repository = repositoryOf(service) ?? "";
     if (repository.includes("zookeeper")) return { reasonToSkip: "not needed" };
 
@@ -230,7 +245,11 @@ export class Planner {
       ? await this.#readJob(service).catch(forgive)
       : undefined;
     if (outcome !== undefined && "job" in outcome) return outcome;
-    return { reasonToSkip: `no such service here: docker compose up ${service.key}` };
+    return {
+      reasonToSkip: `no server for ${repository}`,
+      obstacle: `groundwork has no server for ${repository}`,
+      isForeign: true,
+    };
   }
 
   async #readJob(service: Field): Promise<Outcome> {
@@ -248,7 +267,8 @@ export class Planner {
     );
     const problem = findUnsupported(command, container.filesystem());
     if (problem !== undefined) {
-      return { reasonToSkip: `runs a command of its own: ${problem.split(/[.;]\s|\n/)[0]}` };
+      const reasonToSkip = `runs a command of its own: ${problem.split(/[.;]\s|\n/)[0]}`;
+      return { reasonToSkip, obstacle: `it ${reasonToSkip}` };
     }
     checkKeys(service);
     return { job: { ...readCommon(service, this.#file, container), command } };

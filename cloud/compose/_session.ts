@@ -9,6 +9,7 @@ import type {
   ProjectOperations,
   ServiceFailure,
 } from "../host/project_operations.ts";
+import { type Behaviour, type BehaviourFlags, readBehaviour } from "./compose_variables.ts";
 import { folderOf, openProject } from "./folders.ts";
 import type { ProjectArguments } from "./options.ts";
 import type { Project } from "./project.ts";
@@ -22,16 +23,20 @@ export interface Invocation {
   readonly options: ProjectArguments;
   /** Whether it is a short form such as `groundwork up`, and not one of `groundwork compose`. */
   readonly isShort: boolean;
+  readonly flags?: BehaviourFlags;
 }
 
 /** The project of a command. */
 export interface Target extends Invocation {
   readonly project: Project;
   readonly graph: ServiceGraph;
+  readonly behaviour: Behaviour;
   /** The project's name, with only the characters that Compose keeps. */
   readonly name: string;
   /** The folder of its stack. */
   readonly folder: string;
+  /** Whether the command is an `up`. */
+  readonly createsContainers?: boolean;
   /** The host of `run --docker`, if the command runs under that. */
   readonly temporaryHost?: HostAddress;
 }
@@ -48,7 +53,8 @@ export function openTarget(invocation: Invocation): Target {
   const folder = folderOf(project);
   const name = basename(folder);
   const graph = new ServiceGraph(project, invocation.options.profiles);
-  const target = { ...invocation, project, graph, name, folder };
+  const behaviour = readBehaviour(project.file.scope, invocation.flags);
+  const target = { ...invocation, project, graph, behaviour, name, folder };
 
   const variable = invocation.isShort ? undefined : process.env[HOST_VARIABLE];
   if (!variable) return target;
@@ -58,7 +64,7 @@ export function openTarget(invocation: Invocation): Target {
 
 /** Returns a caller that shows notes, and under `compose` also what happens to each container. */
 export function callerOf(
-  { isShort }: Target,
+  { isShort, behaviour: { progress } }: Target,
   signal: AbortSignal,
   show: (event: ProjectEvent) => void = () => {},
 ): Caller {
@@ -66,8 +72,9 @@ export function callerOf(
     signal,
     tell(event): void {
       if (event.type === "note") console.error(event.text);
-      if (event.type === "change" && !isShort) {
-        console.error(` Container ${event.name} ${event.word}`);
+      if (event.type === "change" && !isShort && progress !== "none") {
+        const line = ` ${event.subject ?? "Container"} ${event.name} ${event.word}`;
+        console[progress === "stdout" ? "log" : "error"](line);
       }
       show(event);
     },

@@ -12,6 +12,7 @@ import type {
   ProjectOperations,
   Selection,
 } from "../host/project_operations.ts";
+import { OWN_BUILD } from "../stack/other_build.ts";
 import { FolderLock, type RunningInfo } from "../stack/_running.ts";
 import { folderWith } from "../testing/_test_folder.ts";
 import { runProgram } from "./cli.ts";
@@ -80,7 +81,7 @@ export async function pretendRunning(
   info: Partial<RunningInfo>,
 ): Promise<FolderLock> {
   const lock = (await FolderLock.take(join(".groundwork", project)))!;
-  lock.publish({ pid: Deno.pid, startedAt: "", control: "", token: "", ...info });
+  lock.publish({ pid: Deno.pid, build: OWN_BUILD, startedAt: "", control: "", token: "", ...info });
   return lock;
 }
 

@@ -338,7 +338,13 @@ export function runProgram(args: readonly string[]): Promise<number> {
   return runCommand(() => {
     const given = readLeadingOptions(GLOBAL_OPTIONS, args);
     const isRead = typeof given === "object";
-    const invocation = { options: isRead ? readProjectOptions(given) : {}, isShort: false };
+    const invocation: Invocation = {
+      options: isRead ? readProjectOptions(given) : {},
+      isShort: false,
+      flags: isRead
+        ? { compatibility: given.flags.compatibility, progress: given.text.progress }
+        : {},
+    };
     if (given === "help") return runCommands(COMMANDS, ["--help"], invocation);
     const isVersion = !isRead || given.flags["show-version"];
     return runCommands(COMMANDS, isVersion ? ["version"] : given.words, invocation);

@@ -77,9 +77,9 @@ services:
   web: { build: ., depends_on: [a] }`,
   });
   assertMatch((await project.gw("compose start a")).stderr, /"a" has no container to start/);
-  const { stdout, stderr } = await project.gw("compose up -d --build web");
+  const { stdout, stderr } = await project.gw("compose up -d --build a");
   assertEquals(stdout, "");
-  assertMatch(stderr, /^skipped web /);
+  assertMatch(stderr, /Container shop-a-1 Started/);
   assertEquals(await statesOf(project), "a=running");
   assertEquals(await project.ok("compose port a 6379"), `127.0.0.1:${first}\n`);
   assertEquals([

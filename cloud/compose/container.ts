@@ -54,6 +54,8 @@ export interface Image {
   readonly protocol?: { readonly name: string; readonly variables: RegExp };
   /** Whether its requests are so short that it can do without a thread, which costs 15 to 30 MB. */
   readonly isLight?: boolean;
+  /** The settings that it applies only to an empty data folder. */
+  readonly firstStartSettings?: readonly string[];
   /** Its working directory; `/` by default. */
   readonly workingDir?: string;
   read(container: Container): Reading;

@@ -29,17 +29,19 @@ export function folderOf({ name, paths }: Project): string {
   return relative(".", join(dirname(paths[0]!), PROJECTS_FOLDER, plain));
 }
 
-/** Returns a command for the same project, which can be pasted. */
-export function commandFor(word: string, options: ProjectArguments): string {
-  const { files = [], envFiles = [], name, folder } = options;
-  const words = [
-    word,
+/** Returns the options that name the same project. */
+export function wordsFor({ files = [], envFiles = [], name, folder }: ProjectArguments): string[] {
+  return [
     ...files.flatMap((file) => ["--file", file]),
     ...envFiles.flatMap((file) => ["--env-file", file]),
     ...name === undefined ? [] : ["--project-name", name],
     ...folder === undefined ? [] : ["--project-directory", folder],
   ];
-  return commandLine(words.map(shellWord).join(" "));
+}
+
+/** Returns a command for the same project, which can be pasted. */
+export function commandFor(word: string, options: ProjectArguments): string {
+  return commandLine([word, ...wordsFor(options)].map(shellWord).join(" "));
 }
 
 /** Without `--file`, a stack that runs tells which files it is of. */

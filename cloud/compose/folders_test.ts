@@ -142,12 +142,13 @@ Deno.test("a stack of the first release is stopped by a command that changes som
   });
   const lock = await pretendRunning("shop", {
     ...runningFrom("compose.yaml"),
+    build: undefined,
     control: `http://127.0.0.1:${control.addr.port}`,
   });
-  assertMatch((await compose("ps")).stderr, /^An earlier version of groundwork runs this project/);
+  assertMatch((await compose("ps")).stderr, /^groundwork 0.1.0 runs these services/);
   const { code, stderr } = await compose("stop");
   assertEquals(code, 0);
-  assertMatch(stderr, /^Stopping all services, since an earlier version/);
+  assertMatch(stderr, /^Stopping all services, since groundwork 0.1.0 runs/);
 });
 
 Deno.test("under `run --docker`, `compose` uses the temporary host and the short forms do not", async () => {

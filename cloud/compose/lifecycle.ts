@@ -1,8 +1,9 @@
 /** The commands that start, stop and remove the containers which `up` has created. */
 import type { Given } from "../../_internal/cli/commands.ts";
+import { volumeNameOf } from "../host/container_spec.ts";
 import type { Caller, ProjectOperations, Storages } from "../host/project_operations.ts";
 import { type DOWN_OPTIONS, readTimeoutMs } from "./options.ts";
-import { knowsImage, readStorages } from "./plan.ts";
+import { findObstacle, knowsImage, readStorages } from "./plan.ts";
 import { callerOf, type Invocation, openTarget, type Target, withHost } from "./_session.ts";
 
 async function storagesOf({ project }: Target): Promise<Storages> {
@@ -24,6 +25,14 @@ async function withoutSkipped(target: Target, named: readonly string[]): Promise
     else console.error(`skipped ${name} (it does not run here)`);
   }
   return kept;
+}
+
+/** @throws {Error} If one of the named services cannot run here. */
+async function refuseSkipped({ project }: Target, named: readonly string[]): Promise<void> {
+  for (const name of named) {
+    const obstacle = await findObstacle(project, name);
+    if (obstacle !== undefined) throw new Error(`Cannot start ${name}: ${obstacle}`);
+  }
 }
 
 /** Returns the services that have a container, but are not in the file. */
@@ -69,6 +78,7 @@ export async function start(invocation: Invocation, named: readonly string[]): P
   const target = openTarget(invocation);
   const { name: project, graph } = target;
   const services = graph.withDependencies(graph.select(named));
+  await refuseSkipped(target, named);
   const needed = await withoutSkipped(target, named.length > 0 ? named : services);
   return await withHost(target, "background", async (operations, signal) => {
     const caller = callerOf(target, signal);
@@ -93,7 +103,7 @@ export async function restart(
   const { name: project, graph, isShort } = target;
   const chosen = isShort && named.length === 0 ? graph.names : graph.select(named);
   const services = isAlone ? chosen : graph.withRestarted(chosen);
-  await withoutSkipped(target, named);
+  await refuseSkipped(target, named);
   return await withHost(target, "background", async (operations, signal) => {
     const restarted: string[] = [];
     const caller = callerOf(
@@ -144,47 +154,80 @@ export async function down(
   const timeoutMs = readTimeoutMs(given);
   const target = openTarget(invocation);
   const { name: project, graph, isShort } = target;
+  const removesOrphans = flags["remove-orphans"] || target.behaviour.removesOrphans;
   const isWhole = isShort && words.length === 0;
   const chosen = isWhole ? graph.names : graph.select(words);
   const storages = await storagesOf(target);
 
   return await withHost(target, "change", async (operations, signal) => {
     let hasStopped = false;
+    const volumes: string[] = [];
     const caller = callerOf(target, signal, (event) => {
       hasStopped ||= event.type === "change" && event.word === "Stopped";
+      if (event.type === "change" && event.subject === "Volume") volumes.push(event.name);
     });
     const orphans = await findOrphans(target, operations, caller);
     const deleted = await operations.remove({
       project,
-      services: [...chosen, ...flags["remove-orphans"] ? orphans : []],
+      services: [...chosen, ...removesOrphans ? orphans : []],
       stopped: isWhole ? orphans : [],
       storages,
       volumesOf: flags.volumes ? graph.withDependencies(chosen) : [],
       timeoutMs,
     }, caller);
 
-    const sentences = [hasStopped ? "Stopped." : "Nothing runs.", describeDeleted(deleted)];
-    if (isShort) console.log(sentences.join(" ").trimEnd());
+    const sentences = [
+      hasStopped ? "Stopped." : "Nothing runs.",
+      ...deleted.length > 0 ? [`Deleted the data of ${deleted.join(", ")}.`] : [],
+      ...volumes.map((name) => `Deleted the volume ${name}.`),
+    ];
+    if (isShort) console.log(sentences.join(" "));
     return 0;
   });
 }
 
-function describeDeleted(services: readonly string[]): string {
-  return services.length === 0 ? "" : `Deleted the data of ${services.join(", ")}.`;
+/** Names services, each with the volume or the folder that holds its data. */
+function describeData(project: string, services: readonly string[], storages: Storages): string {
+  return services.map((service) => {
+    const { storage } = storages[service]!;
+    if (storage.type === "volume") return `${service} (volume ${volumeNameOf(project, storage)})`;
+    return storage.type === "bind" ? `${service} (kept for ${storage.name})` : service;
+  }).join(", ");
 }
 
-/** Deletes the data of some services of a project that does not run, or of all. */
-export async function reset(invocation: Invocation, named: readonly string[]): Promise<number> {
+/**
+ * Deletes the data of some servers of the file, or of all, and starts those anew that run.
+ *
+ * @param confirm Is asked about the data that would go.
+ */
+export async function reset(
+  invocation: Invocation,
+  named: readonly string[],
+  confirm: (what: string) => boolean = () => true,
+): Promise<number> {
   const target = openTarget(invocation);
+  const project = target.name;
   const storages = await storagesOf(target);
   const unknown = named.find((name) => !Object.hasOwn(storages, name));
   if (unknown !== undefined) throw new Error(`The project has no server "${unknown}" to reset`);
 
   const services = named.length > 0 ? named : Object.keys(storages);
+  if (!confirm(describeData(project, services, storages))) return 1;
+
   return await withHost(target, "change", async (operations, signal) => {
-    const request = { project: target.name, services, storages };
-    const deleted = await operations.reset(request, callerOf(target, signal));
-    console.log(describeDeleted(deleted) || "There is no data.");
+    const caller = callerOf(target, signal);
+    const done = await operations.reset({ project, services, storages }, caller);
+    const running = (await operations.list({ project }, caller))
+      .filter(({ state }) => state === "running").map(({ spec }) => spec.service);
+
+    const { restarted, resting } = Object.groupBy(
+      done,
+      (service) => running.includes(service) ? "restarted" : "resting",
+    );
+    const describe = (names: string[]) => describeData(project, names, storages);
+    if (restarted) console.log(`Started anew, without their earlier data: ${describe(restarted)}.`);
+    if (resting) console.log(`Deleted the data of ${describe(resting)}.`);
+    if (done.length === 0) console.log("There is no data.");
     return 0;
   });
 }

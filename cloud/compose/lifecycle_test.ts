@@ -107,6 +107,7 @@ Deno.test("`reset()` deletes the data of servers, and of nothing else", async ()
   assertEquals(host.take("reset").services, ["db", "cache", "spare"]);
 
   await compose("up -d");
-  assertEquals((await captured(() => reset(LONG_FORM, ["db"]))).stdout, "Deleted the data of db.");
+  const { stdout } = await captured(() => reset(LONG_FORM, ["db"]));
+  assertEquals(stdout, "Started anew, without their earlier data: db.");
   await assertRejects(() => reset(LONG_FORM, ["seed"]), Error, 'no server "seed" to reset');
 });

@@ -4,12 +4,14 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { ComposeError, forgive } from "./compose_error.ts";
 import { envHints } from "./_env_hints.ts";
+import type { Field } from "./field.ts";
 import { loadImages } from "./_images.ts";
 import type { Job, Plan, Server, ServiceStorage } from "./planned.ts";
-import { type Outcome, Planner } from "./_planner.ts";
+import { type Outcome, Planner, type Skip } from "./_planner.ts";
 import { type Project, servicesOf } from "./project.ts";
 import type { ComposeSelection } from "./selection.ts";
 import { ServiceGraph } from "./service_graph.ts";
+import { readDependencies } from "./values.ts";
 
 export { knowsImage } from "./_images.ts";
 export type { Job, Plan, Server } from "./planned.ts";
@@ -20,14 +22,15 @@ export interface PlanOptions extends ComposeSelection {
   readonly scratch: string;
   /** Whether the named services come without those that they depend on. */
   readonly withoutDependencies?: boolean;
-  /** Whether a plan in which nothing runs is allowed. */
-  readonly mayBeEmpty?: boolean;
+  /** Whether the named services, or all, may be skipped. */
+  readonly mayBeSkipped?: boolean;
 }
 
 /**
  * Returns the servers that a project asks for. Of a service that is skipped only the name and the image are read.
  *
- * @throws {ComposeError} For a mistake in a service that would run, or if none would.
+ * @throws {ComposeError} For a mistake in a service that would run, or if none would. Also for a service that
+ * cannot run, if it is named or another needs it to complete.
  */
 export async function readPlan(project: Project, options: PlanOptions): Promise<Plan> {
   const { file, services } = servicesOf(project);
@@ -58,29 +61,81 @@ export async function readPlan(project: Project, options: PlanOptions): Promise<
     else if ("job" in outcome) jobs.push(outcome.job);
     else skipped.push(`${service.key} (${outcome.reasonToSkip})`);
   }
-  if (servers.length + jobs.length > 0 || options.mayBeEmpty) {
-    return { servers, jobs, skipped, notes: file.isLiteral ? [] : envHints(file.files, servers) };
-  }
-  throw new ComposeError("unsupported", `Nothing to start: skipped ${skipped.join(", ")}`);
+
+  const skips = [...outcomes].filter((entry): entry is [string, Skip] => "obstacle" in entry[1]);
+  const plan: Plan = {
+    servers,
+    jobs,
+    skipped,
+    obstacles: new Map(skips.map(([name, { obstacle }]) => [name, obstacle!])),
+    foreign: skips.filter(([, { isForeign }]) => isForeign).map(([name]) => name),
+    notes: file.isLiteral ? [] : envHints(file.files, servers),
+  };
+  for (const { field } of [...servers, ...jobs]) refuseIncomplete(field, plan);
+  if (!options.mayBeSkipped) refuseSkipped(named, plan);
+  return plan;
 }
 
-/** Returns the storage of each service that could run, whatever its profile. One with a mistake is left out. */
-export async function readStorages(project: Project): Promise<Map<string, ServiceStorage>> {
+function refuseSkipped(
+  named: readonly string[],
+  { servers, jobs, skipped, obstacles }: Plan,
+): void {
+  const name = named.find((name) => obstacles.has(name));
+  if (name !== undefined) {
+    throw new ComposeError("unsupported", `Cannot start ${name}: ${obstacles.get(name)}`);
+  }
+  if (servers.length + jobs.length === 0) {
+    throw new ComposeError("unsupported", `Nothing to start: skipped ${skipped.join(", ")}`);
+  }
+}
+
+/** @throws {ComposeError} If a service waits for another to complete, which cannot run. */
+export function refuseIncomplete(service: Field, { obstacles }: Plan): void {
+  for (const { name, condition, isRequired } of readDependencies(service)) {
+    const isAwaited = isRequired && condition === "service_completed_successfully";
+    if (!isAwaited || !obstacles.has(name)) continue;
+    service.fail(
+      `${service.key} needs ${name} to complete, but ${obstacles.get(name)}. ` +
+        `Run that step yourself, and start ${service.key} with --no-deps`,
+      "unsupported",
+    );
+  }
+}
+
+/** Runs a function with a planner whose files are thrown away. */
+async function withPlanner<Result>(
+  project: Project,
+  use: (planner: Planner, services: readonly Field[]) => Promise<Result>,
+): Promise<Result> {
   const known = await loadImages();
   const all = servicesOf(project);
   const scratch = mkdtempSync(join(tmpdir(), "groundwork-compose-"));
-  const planner = new Planner(all, known, scratch);
-  const storages = new Map<string, ServiceStorage>();
   try {
-    for (const service of all.services) {
+    return await use(new Planner(all, known, scratch), all.services);
+  } finally {
+    rmSync(scratch, { recursive: true, force: true });
+  }
+}
+
+/** Returns the storage of each service that could run, whatever its profile. One with a mistake is left out. */
+export function readStorages(project: Project): Promise<Map<string, ServiceStorage>> {
+  return withPlanner(project, async (planner, services) => {
+    const storages = new Map<string, ServiceStorage>();
+    for (const service of services) {
       // After a mistake nobody can tell which data is its own, so none is deleted.
       const storage = await planner.storageOf(service).catch(forgive);
       if (storage !== undefined) storages.set(service.key, storage);
     }
-  } finally {
-    rmSync(scratch, { recursive: true, force: true });
-  }
-  return storages;
+    return storages;
+  });
+}
+
+/** Says why a service cannot run here. A mistake in the file is no such reason. */
+export function findObstacle(project: Project, name: string): Promise<string | undefined> {
+  return withPlanner(project, async (planner, services) => {
+    const outcome = await planner.read(services.find(({ key }) => key === name)!).catch(forgive);
+    return outcome !== undefined && "obstacle" in outcome ? outcome.obstacle : undefined;
+  });
 }
 
 /** Returns the lines that name what is skipped, what differs, and what has no effect. */

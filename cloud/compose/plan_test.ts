@@ -40,7 +40,7 @@ Deno.test("`readPlan()` takes profiles, and named services with what they depend
   assertEquals(await names(planIn(folder.path, { profiles: ["x"] })), "a,b");
   assertEquals(await names(planIn(folder.path, {}, { COMPOSE_PROFILES: "y, x" })), "a,b");
   assertEquals(await names(planIn(folder.path, { services: ["b"] })), "b");
-  assertEquals(await names(planIn(folder.path, { services: ["web"] })), "a");
+  assertEquals(await names(planIn(folder.path, { services: ["web"], mayBeSkipped: true })), "a");
   await assertRejects(() => planIn(folder.path, { services: ["wbe"] }), ComposeError, '"web"?');
 });
 
@@ -53,7 +53,7 @@ Deno.test("`readPlan()` says why it skips a service, whose variables it does not
   assertEquals(skipped, [
     "keeper (not needed)",
     "own (built from this project)",
-    "geo (no such service here: docker compose up geo)",
+    "geo (no server for postgis/postgis)",
   ]);
 });
 

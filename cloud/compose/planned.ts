@@ -1,5 +1,5 @@
 /** What the reader makes of a project's services. */
-import type { Healthcheck, Mount, Storage } from "../host/container_spec.ts";
+import type { ClusterNode, Healthcheck, Mount, Storage } from "../host/container_spec.ts";
 import type { ServiceDefinition, Settings } from "../stack/definition.ts";
 import type { Image, Link } from "./container.ts";
 import type { Field } from "./field.ts";
@@ -53,6 +53,7 @@ export interface Server extends Common {
   readonly links: readonly Link[];
   /** The server whose cluster it is a further node of, and which serves its ports. */
   readonly joins?: string;
+  readonly node?: ClusterNode;
   /** Its keys, variables, mounts and flags that are harmless and have no effect. */
   readonly unused: readonly string[];
   /** Sentences about differences that its user should know of. */
@@ -79,6 +80,10 @@ export interface Plan {
   readonly jobs: readonly Job[];
   /** The other services, each as `name (reason)`. */
   readonly skipped: readonly string[];
+  /** The wanted services that cannot run here, each with a sentence that says why. */
+  readonly obstacles: ReadonlyMap<string, string>;
+  /** Those of them whose image no server here stands in for. */
+  readonly foreign: readonly string[];
   /** Sentences about the project as a whole. */
   readonly notes: readonly string[];
 }

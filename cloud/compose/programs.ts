@@ -8,7 +8,7 @@ import { execute } from "../exec/execute.ts";
 import { guestOf, type Surroundings } from "../host/surroundings.ts";
 import { runsHere } from "./lifecycle.ts";
 import type { EXEC_OPTIONS } from "./options.ts";
-import { describeOmissions } from "./plan.ts";
+import { describeOmissions, refuseIncomplete } from "./plan.ts";
 import { resolvedDocument } from "./resolved.ts";
 import { callerOf, type Invocation, openTarget, type Target, withHost } from "./_session.ts";
 import { plainUp, planServices } from "./up.ts";
@@ -123,7 +123,10 @@ export async function run(
   const before = options.withoutDependencies
     ? []
     : target.graph.withDependencies([service]).filter((name) => name !== service);
-  const planned = before.length > 0 ? await planServices(target, { services: before }) : undefined;
+  const planned = before.length > 0
+    ? await planServices(target, { services: before, mayBeSkipped: true })
+    : undefined;
+  if (planned) refuseIncomplete(target.graph.fieldOf(service), planned.plan);
   if (planned) describeOmissions(planned.plan).forEach((line) => console.error(line));
   const specs = planned?.specs ?? [];
 

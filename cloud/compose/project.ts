@@ -16,7 +16,7 @@ export interface ProjectOptions {
   readonly folder?: string;
   /** The variables for interpolation, which win over those of `.env`. No others are read. */
   readonly env: Readonly<Record<string, string | undefined>>;
-  /** Files that are read in place of `.env`. */
+  /** Files that are read in place of `.env`; by default those of `COMPOSE_ENV_FILES`. */
   readonly envFiles?: readonly string[];
   /** The project's name, in place of the one that the files give. */
   readonly name?: string;
@@ -94,13 +94,32 @@ function withDotEnv(outer: Scope, files: Files, shownFolder: string): Scope {
   return withFiles(outer, files, isThere ? [".env"] : [], shownFolder);
 }
 
+/** Returns the env files, and whether `.env` counts. No env file can set the variables that decide this. */
+function chooseEnvFiles(
+  { env, envFiles = [] }: ProjectOptions,
+): { envFiles: readonly string[]; readsDotEnv: boolean } {
+  const named = envFiles.length > 0
+    ? envFiles
+    : env["COMPOSE_ENV_FILES"]?.split(",").filter(Boolean) ?? [];
+
+  const disabled = env["COMPOSE_DISABLE_ENV_FILE"] || "false";
+  if (!/^(?:[01tf]|true|false)$/i.test(disabled)) {
+    throw new ComposeError(
+      "invalid_argument",
+      `COMPOSE_DISABLE_ENV_FILE must be true or false, not "${disabled}"`,
+    );
+  }
+  return { envFiles: named, readsDotEnv: named.length === 0 && /^[0f]/i.test(disabled) };
+}
+
 /**
  * Reads a project's files. Their keys are checked by whoever reads them.
  *
  * @throws {ComposeError} If a file is missing or is not YAML, or an env file has a mistake.
  */
 export function readProject(options: ProjectOptions): Project {
-  const { env, envFiles = [], root, warn } = options;
+  const { env, root, warn } = options;
+  const { envFiles, readsDotEnv } = chooseEnvFiles(options);
   const unset = new Set<string>();
   const given: Scope = {
     get: (name) => Object.hasOwn(env, name) ? env[name] : undefined,
@@ -112,7 +131,7 @@ export function readProject(options: ProjectOptions): Project {
   let scope = withFiles(given, new Files("."), envFiles);
   let paths = options.files ?? [];
   if (paths.length === 0) {
-    if (envFiles.length === 0) {
+    if (readsDotEnv) {
       scope = withDotEnv(scope, new Files(options.folder ?? "."), options.folder ?? "");
     }
     const separator = scope.get("COMPOSE_PATH_SEPARATOR") || delimiter;
@@ -123,7 +142,7 @@ export function readProject(options: ProjectOptions): Project {
   const folder = options.folder ?? dirname(paths[0]!);
   const base = new Files(folder, root);
   if (options.folder !== undefined) new Files(".").require(folder, "folder");
-  if (envFiles.length === 0) scope = withDotEnv(scope, base, show(folder));
+  if (readsDotEnv) scope = withDotEnv(scope, base, show(folder));
   let name = options.name || scope.get(NAME_VARIABLE);
   const getOrName = (key: string) => key === NAME_VARIABLE ? plainName(name) : scope.get(key);
   const withName: Scope = { ...scope, get: getOrName };

@@ -6,6 +6,8 @@ import type { Job, Server } from "./planned.ts";
 /** The project that a service belongs to. */
 export interface Membership {
   readonly project: string;
+  /** The character between the parts of a container's name; `-` by default. */
+  readonly separator?: string;
   /** The services of the file, in its order. */
   readonly services: readonly string[];
   /** The ports that services of the file publish. */
@@ -25,7 +27,12 @@ function serverSpecOf(server: Server, reservedPorts: readonly number[]): ServerS
     isLight: Boolean(image.isLight),
     links: server.links,
     reservedPorts,
-    ...defined({ variables: image.protocol?.variables.source, joins: server.joins }),
+    ...defined({
+      variables: image.protocol?.variables.source,
+      joins: server.joins,
+      node: server.node,
+      firstStartSettings: image.firstStartSettings,
+    }),
   };
 }
 
@@ -59,11 +66,11 @@ export function specOf(service: Server | Job, membership?: Membership): Containe
   };
   if (membership === undefined) return spec;
 
-  const { project, services } = membership;
+  const { project, services, separator = "-" } = membership;
   const { digest, reference, dependsOn } = service;
   return {
     ...spec,
-    name: containerName ?? `${project}-${name}-1`,
+    name: containerName ?? [project, name, 1].join(separator),
     project,
     service: name,
     labels: {

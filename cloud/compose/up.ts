@@ -11,12 +11,13 @@ import type {
   ProjectOperations,
   UpRequest,
 } from "../host/project_operations.ts";
+import { shellWord } from "../stack/program.ts";
 import { makeIgnoredFolder, PROJECTS_FOLDER } from "../stack/_stack_folder.ts";
 import { ComposeError } from "./compose_error.ts";
-import { commandFor } from "./folders.ts";
+import { commandFor, wordsFor } from "./folders.ts";
 import { removeOrphans } from "./lifecycle.ts";
 import type { UP_OPTIONS } from "./options.ts";
-import { describeOmissions, type Plan, readPlan } from "./plan.ts";
+import { describeOmissions, type Plan, type PlanOptions, readPlan } from "./plan.ts";
 import { callerOf, type Invocation, openTarget, type Target, withHost } from "./_session.ts";
 import { linePrinter } from "./show.ts";
 import { specOf } from "./spec.ts";
@@ -65,21 +66,21 @@ function refuseSharedData({ servers }: Plan): void {
 /** Reads some services, and those that they depend on. Without names it reads all. */
 export async function planServices(
   target: Target,
-  options: { services: readonly string[]; withoutDependencies?: boolean; allowShell?: boolean },
+  options: Pick<PlanOptions, "services" | "withoutDependencies" | "allowShell" | "mayBeSkipped">,
 ): Promise<{ plan: Plan; specs: ContainerSpec[] }> {
-  const { project, graph, name, folder, isShort } = target;
+  const { project, graph, name, folder } = target;
   makeIgnoredFolder(dirname(folder));
   const scratch = join(folder, "files");
   const plan = await readPlan(project, {
     ...target.options,
     ...options,
     scratch,
-    mayBeEmpty: !isShort,
   });
   refuseSharedData(plan);
 
   const membership = {
     project: name,
+    separator: target.behaviour.separator,
     services: graph.names,
     reservedPorts: reservedPortsOf(target),
   };
@@ -159,8 +160,16 @@ function checkExit({ flags, text }: UpGiven, { jobs, skipped }: Plan): void {
   );
 }
 
+/** Returns the command that runs the services for which we have no server, and not their dependencies. */
+function adviseDocker({ options }: Target, { foreign }: Plan): string[] {
+  if (foreign.length === 0) return [];
+  const words = ["docker", "compose", ...wordsFor(options), "up", "--no-deps", ...foreign];
+  return [`Docker can run the rest: ${words.map(shellWord).join(" ")}`];
+}
+
 /** Returns the table of all servers that run, and what their user should know. */
 function report(
+  target: Target,
   plan: Plan,
   views: readonly ContainerView[],
   consoleUrl: string | undefined,
@@ -185,12 +194,13 @@ function report(
       : [],
   ]);
   const table = formatTable([...rows, ...consoleUrl ? [["console", "", consoleUrl]] : []]);
-  return [table, ...describeOmissions(plan, isVerbose), ...notes].filter(Boolean).join("\n");
+  const omissions = [...describeOmissions(plan, isVerbose), ...adviseDocker(target, plan)];
+  return [table, ...omissions, ...notes].filter(Boolean).join("\n");
 }
 
 /** Stops the servers of wanted services that are now skipped. Compose leaves orphans running; the short form does not. */
 async function stopOutdated(
-  { name: project, graph, isShort }: Target,
+  { name: project, graph, isShort, behaviour }: Target,
   named: readonly string[],
   specs: readonly ContainerSpec[],
   operations: ProjectOperations,
@@ -198,7 +208,9 @@ async function stopOutdated(
 ): Promise<void> {
   const running = (await operations.list({ project }, caller))
     .filter(({ state }) => state === "running").map(({ spec }) => spec.service!);
-  const orphans = running.filter((name) => !graph.names.includes(name));
+  const orphans = running.filter((name) =>
+    !graph.names.includes(name) && !behaviour.ignoresOrphans
+  );
   const skipped = graph.select(named)
     .filter((name) => running.includes(name) && !specs.some(({ service }) => service === name));
 
@@ -247,8 +259,13 @@ export async function up(
 ): Promise<number> {
   const { words, flags } = given;
   const waitSeconds = readNumber("wait-timeout", given.text["wait-timeout"]) || Infinity;
-  const target = openTarget(invocation);
-  const { name: project, folder, options, isShort } = target;
+  const target = { ...openTarget(invocation), createsContainers: true };
+  const { name: project, folder, options, isShort, behaviour } = target;
+  const removesOrphans = flags["remove-orphans"] || behaviour.removesOrphans;
+  if (removesOrphans && behaviour.ignoresOrphans) {
+    throw new UsageError("COMPOSE_IGNORE_ORPHANS excludes --remove-orphans.");
+  }
+
   const { plan, specs } = await planServices(target, {
     services: words,
     withoutDependencies: flags["no-deps"],
@@ -258,20 +275,16 @@ export async function up(
   const isDetached = flags.detach || flags.wait || flags["no-start"];
   if (!isShort) describeOmissions(plan, flags.verbose).forEach((line) => console.error(line));
   checkExit(given, plan);
-  if (specs.length === 0 && !isDetached) throw new Error("Nothing to start");
 
-  const need = !request.starts || specs.length === 0
-    ? "change"
-    : isDetached
-    ? "background"
-    : "foreground";
+  const startNeed = isDetached ? "background" : "foreground";
+  const need = request.starts ? startNeed : "change";
   return await withHost(target, need, async (operations, signal) => {
     const caller = callerOf(target, signal, (event) => {
       if (isShort && event.type === "change" && event.word === "Recreated") {
         console.error(`Replacing ${event.name}`);
       }
     });
-    if (flags["remove-orphans"]) await removeOrphans(target, operations, caller);
+    if (removesOrphans) await removeOrphans(target, operations, caller);
     await stopOutdated(target, words, specs, operations, caller);
     using timeout = timeoutSignal(waitSeconds * 1_000);
     await operations.up(request, { ...caller, signal: AbortSignal.any([signal, timeout.signal]) })
@@ -283,7 +296,7 @@ export async function up(
     if (isShort && request.starts) {
       const consoleUrl = await operations.console(consoleChoice!, caller);
       console.log(
-        report(plan, await operations.list({ project }, caller), consoleUrl, flags.verbose),
+        report(target, plan, await operations.list({ project }, caller), consoleUrl, flags.verbose),
       );
       const stopper = isDetached ? `"${commandFor("down", options)}"` : "Ctrl-C";
       console.log(`Data is kept in ${folder}. ${stopper} stops everything.`);

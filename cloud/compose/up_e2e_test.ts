@@ -63,7 +63,7 @@ test("`up --detach` starts a file's services, and the other commands find them f
   assertEquals(db, `postgres://app:s3%3Ac%40ret@127.0.0.1:${port}/shop`);
   assertStringIncludes(
     output,
-    "skipped web (built from this project), mail (no such service here: docker compose up mail)\n" +
+    "skipped web (built from this project), mail (no server for axllent/mailpit)\n" +
       "jobs: it runs as Redis 8.4.0, without Valkey's own commands\n1 harmless setting has no effect here (see --verbose)\n",
   );
   assertMatch(await ask(db!, "SHOW server_version"), /^16\./);
@@ -85,9 +85,9 @@ test("`up --detach` starts a file's services, and the other commands find them f
   assertEquals([await ask(again.cache!, "GET a"), await ask(again.jobs!, "GET b")], ["1", ""]);
   await project.ok("reset db --yes");
   assertEquals([await ask(db!, "TABLE items"), await ask(again.cache!, "GET a")], ["pen", "1"]);
-  assertEquals(
+  assertMatch(
     await project.ok("down -v --remove-orphans"),
-    "Stopped. Deleted the data of db, jobs.\n",
+    /^Stopped. Deleted the data of db, jobs. Deleted the volume \S+_data.\n$/,
   );
   assertEquals(readdirSync(join(project.path, "redis-data")), ["dump.rdb"]);
   assertEquals(Deno.readTextFileSync(join(project.path, ".groundwork/.gitignore")), "*\n");

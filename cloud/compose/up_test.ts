@@ -61,7 +61,6 @@ Deno.test("the flags of `compose up` choose the services, and which are recreate
     ["create db", ["db"], { starts: false }],
     ["up -d --scale cache=0 --scale db=1 --scale app=3", ["db", "seed"], {}],
     ["--profile extra up -d", ["db", "cache", "spare", "seed"], {}],
-    ["up -d app", [], {}],
   ];
   for (const [words, services, expected] of cases) {
     assertEquals((await compose(words)).code, 0, words);
@@ -80,9 +79,9 @@ Deno.test("`compose up` refuses what it cannot do before it asks the host", asyn
     ["up -d --scale db", 2, '--scale needs SERVICE=COUNT, not "db"'],
     ["up -d --scale db=2", 2, "a service has one container"],
     ["up -d --scale bd=0", 1, '"bd" is not among'],
-    ["up app", 1, "Nothing to start"],
+    ["up app", 1, "Cannot start app"],
     ["up --exit-code-from app", 1, "Cannot wait for app to exit"],
-    ["up --abort-on-container-exit db app", 1, "Cannot wait for a container to exit"],
+    ["up --abort-on-container-exit db app", 1, "Cannot start app"],
   ];
   for (const [words, code, message] of cases) {
     const outcome = await compose(words);
@@ -182,7 +181,7 @@ Data is kept in ${folder}. "${commandLine("down")}" stops everything.`,
   assertMatch(stdout, /^db +redis:7 +fake:\/\/15000\nconsole +fake:\/\/console\nData/);
   assertEquals(stderr, "Replacing shop-db-1");
   assertEquals((await groundwork("up --no-start")).stdout, "");
-  assertMatch((await groundwork("up -d app")).stderr, /^Nothing to start: skipped app/);
+  assertMatch((await groundwork("up -d app")).stderr, /^Cannot start app: it is built/);
 });
 
 Deno.test("`groundwork up` shows the further nodes of a cluster as part of the first", async () => {
@@ -209,4 +208,40 @@ Deno.test("`up` without a stack runs one in its own process, until a set-up cont
   const short = await groundwork("up --abort-on-container-exit");
   assertEquals(short.code, 3);
   assertMatch(short.stdout, /Ctrl-C stops everything\.$/m);
+});
+
+Deno.test("a service that cannot run is an error if it is named, needed to complete, or the only one", async () => {
+  await using host = await enterShop(
+    `services:
+  db: { image: redis }
+  tests: { build: . }
+  migrate: { image: flyway/flyway }
+  zookeeper: { image: zookeeper }
+  waits: { image: redis, depends_on: { migrate: { condition: service_completed_successfully } }, profiles: [x] }
+  hopes:
+    image: redis
+    depends_on: { migrate: { condition: service_completed_successfully, required: false } }
+  uses: { image: redis, depends_on: [migrate] }
+`,
+    { "other.yaml": "services: { db: { image: mysql } }" },
+  );
+  const refused = [
+    ["up -d tests", "Cannot start tests: it is built from this project"],
+    ["up -d db migrate", "Cannot start migrate: groundwork has no server for flyway/flyway"],
+    ["up --wait waits", "waits needs migrate to complete"],
+    ["--profile x up -d", "waits needs migrate to complete"],
+    ["start tests", "Cannot start tests"],
+    ["restart tests", "Cannot start tests"],
+    ["-f other.yaml up -d --wait", "Nothing to start"],
+  ];
+  for (const [words, message] of refused) {
+    const { code, stderr } = await compose(words);
+    assertEquals([code, host.views.size], [1, 0], words);
+    assertStringIncludes(stderr, message);
+  }
+  for (
+    const words of ["up -d", "up -d db zookeeper", "up -d uses hopes", "up -d --no-deps waits"]
+  ) {
+    assertEquals((await compose(words)).code, 0, words);
+  }
 });

@@ -230,12 +230,14 @@ export function readMount(item: Field): Mount {
     };
   }
   // The colon after a Windows drive belongs to the path.
-  const [source = "", target, ...modes] = item.text().split(/(?<!^[A-Z](?=:[\\/])):/);
+  const [source = "", target, ...modes] = item.text().split(
+    /(?<!^[A-Z](?=:[\\/])|^[a-z](?=:[\\/].*:[\\/])):/,
+  );
   const mode = modes.join(":") || "rw";
   if (target === undefined) {
     return { type: "volume", source: undefined, target: trim(source), mode };
   }
-  const type = /^[./~\\]|^[A-Z]:/.test(source) ? "bind" : "volume";
+  const type = /^[./~\\]|^[A-Za-z]:/.test(source) ? "bind" : "volume";
   return { type, source, target: trim(target), mode };
 }
 

@@ -174,7 +174,7 @@ export async function readSpec(
   scratch: string,
 ): Promise<{ spec: ContainerSpec; notes: readonly string[] }> {
   const project = projectOf(documentOf(request, copies), scratch);
-  const { servers: [planned] } = await readPlan(project, { scratch, mayBeEmpty: true })
+  const { servers: [planned] } = await readPlan(project, { scratch, mayBeSkipped: true })
     .catch((error) => Promise.reject(explain(error, request)));
   const plain = plainSpecOf(request);
   if (planned === undefined) return { spec: plain, notes: [] };

@@ -229,7 +229,7 @@ export class ServerContainer implements ApiContainer {
     this.#input = new Input();
     if (!Config.OpenStdin || hosted.spec.server !== undefined) this.#input.closeInput();
     hosted.input = this.#input;
-    await hosted.start();
+    await hosted.start(warn);
 
     const line = lineBeforeScript(Config);
     if (line) hosted.log.writeLine(line);

@@ -28,7 +28,7 @@ import { runReaper } from "./_reaper.ts";
 import { recordOf, requestOf } from "./_record.ts";
 import { plainSpecOf, type Request } from "./_request.ts";
 import { ServerContainer } from "./_server_container.ts";
-import { volumeNameOf, Volumes } from "./_volumes.ts";
+import { dataVolumeOf, Volumes } from "./_volumes.ts";
 
 /** Stands for the image's own command, which runs its server. */
 const SERVER_COMMAND = ["server"];
@@ -203,7 +203,7 @@ export class ServerEngine implements ApiEngine {
     const network = this.networks.find(Name) ??
       this.networks.create({ Name, Labels: { "com.docker.compose.project": project } });
 
-    const request = requestOf(spec, volumeNameOf(spec));
+    const request = requestOf(spec, dataVolumeOf(spec));
     request.Config.Hostname = hosted.id.slice(0, SHORT_ID_LENGTH);
     request.HostConfig.NetworkMode = Name;
     request.Networks[Name] = endpointIn(network, { Aliases: [...spec.hostnames] });

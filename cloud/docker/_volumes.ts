@@ -10,7 +10,7 @@ import {
   randomId,
   type Volume,
 } from "../container/api/internal.ts";
-import type { ContainerSpec } from "../host/container_spec.ts";
+import { type ContainerSpec, volumeNameOf } from "../host/container_spec.ts";
 import type { DataStore } from "../host/data_store.ts";
 import { sizeOfTree } from "./_local_files.ts";
 
@@ -21,10 +21,8 @@ interface Kept {
 }
 
 /** Returns Docker's name of the volume that has the data of a container's server, if one has. */
-export function volumeNameOf({ server, project }: ContainerSpec): string | undefined {
-  if (server?.storage.type !== "volume") return undefined;
-  const { name, isGlobal } = server.storage;
-  return isGlobal ? name : `${project}_${name}`;
+export function dataVolumeOf({ server, project }: ContainerSpec): string | undefined {
+  return server?.storage.type === "volume" ? volumeNameOf(project, server.storage) : undefined;
 }
 
 /** Volumes. They hold the data of servers, which the host keeps, and no other files. */
@@ -74,7 +72,7 @@ export class Volumes implements ApiVolumes {
 
   /** Notes that a container's server has started, and so has made its data. */
   noteUse(spec: ContainerSpec): void {
-    const name = volumeNameOf(spec);
+    const name = dataVolumeOf(spec);
     if (name === undefined) return;
     this.create(name, spec.project ? { "com.docker.compose.project": spec.project } : {});
     this.#kept.get(name)!.user = spec;

@@ -3,31 +3,19 @@
  * may block their thread in `execSync("docker …")`, and something must clean up after SIGKILL.
  */
 import { type ChildProcessByStdio, spawn } from "node:child_process";
-import { existsSync, readFileSync, rmSync } from "node:fs";
+import { rmSync } from "node:fs";
 import type { Socket } from "node:net";
-import { homedir } from "node:os";
-import { delimiter, join } from "node:path";
+import { delimiter } from "node:path";
 import process from "node:process";
 import type { Readable, Writable } from "node:stream";
 import { isWindows } from "../../_internal/platform.ts";
 import type { Greeting } from "./_daemon_main.ts";
 import { commandOf } from "./_launch.ts";
+import { refuseOldTestcontainers, refuseOtherHost } from "./_other_clients.ts";
 
 const DAEMON_MAIN = new URL("./_daemon_main.ts", import.meta.url);
 
 type Child = ChildProcessByStdio<Writable, Readable, null>;
-
-/** Testcontainers prefers this setting to `DOCKER_HOST`, and would use a real Docker. */
-function refuseOtherHost(): void {
-  const path = join(homedir(), ".testcontainers.properties");
-  if (
-    !existsSync(path) ||
-    !/^[ \t]*tc\.host[ \t]*[=: \t][ \t]*[^\s=:]/m.test(readFileSync(path, "utf8"))
-  ) return;
-  throw new Error(
-    `Cannot stand in for Docker: tc.host in ${path} leads Testcontainers elsewhere; remove that line`,
-  );
-}
 
 function readGreeting(child: Child): Promise<Greeting> {
   return new Promise((resolve, reject) => {
@@ -68,6 +56,7 @@ export class DockerDaemon implements AsyncDisposable {
       throw new Error("Cannot stand in for Docker on Windows: it needs a Unix socket; use WSL");
     }
     refuseOtherHost();
+    refuseOldTestcontainers(".");
 
     const [program, ...args] = commandOf(DAEMON_MAIN);
     const child = spawn(program, args, {

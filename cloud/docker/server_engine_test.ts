@@ -327,3 +327,57 @@ Deno.test("Python's client gets the head of an exec's response before its output
     assertMatch(received, /^HTTP\/1.1 101 .*PONG\n$/s);
   }
 });
+
+Deno.test("a health check is run, and only known probes of the images pass unread", async () => {
+  await using docker = await Docker.start();
+  const checks = [
+    ["exit 1; foo", 1],
+    ["pg_isreddy", 127],
+    ["redis-cli ping && test -f /tmp/migrated && jq . /tmp/migrated", 1],
+    ["rabbitmq-diagnostics ping && false", 1],
+    ["rabbitmqctl list_queues", 127],
+    ["redis-cli ping || foo", 0],
+    ["rabbitmq-diagnostics -q check_running && rabbitmq-diagnostics -q check_local_alarms", 0],
+    ["/opt/kafka/bin/kafka-topics.sh --bootstrap-server localhost:9092 --list", 0],
+    ["rpk cluster health | grep -E 'Healthy:.+true' || exit 1", 0],
+    ["curl -s --cacert config/certs/ca.crt https://localhost:1", 7],
+  ] as const;
+  for (const [index, [script, exitCode]] of checks.entries()) {
+    await docker.run(`c${index}`, {
+      Image: "redis:8",
+      Healthcheck: { Test: ["CMD-SHELL", script] },
+    });
+    const results = async () => (await docker.inspect(`c${index}`))["State"].Health.Log;
+    await until(async () => (await results()).length > 0);
+    assertEquals((await results())[0].ExitCode, exitCode, script);
+    await docker.call("DELETE", `/containers/c${index}`, { query: { force: 1 } });
+  }
+});
+
+Deno.test("nodes that are started one by one, or all at once, form their cluster", async () => {
+  await using docker = await Docker.start();
+  const node = (network: string) => ({
+    Image: "elasticsearch:8.15.0",
+    Env: ["discovery.seed_hosts=e1,e2,e3", "xpack.security.enabled=false"],
+    HostConfig: { PublishAllPorts: true, NetworkMode: network },
+  });
+  const status = async (name: string, method: string) => {
+    const response = await fetch(`http://127.0.0.1:${await docker.port(name, 9200)}/books`, {
+      method,
+    });
+    await response.body?.cancel();
+    return response.status;
+  };
+  for (const Name of ["one", "other"]) {
+    await docker.call("POST", "/networks/create", { json: { Name } });
+  }
+
+  await Promise.all(["e1", "e2"].map((name) => docker.run(name, node("one"))));
+  await docker.run("e3", node("one"));
+  await docker.run("stranger", node("other"));
+
+  assertEquals(await status("e2", "PUT"), 200);
+  const found = ["e1", "e3", "stranger"].map((name) => status(name, "HEAD"));
+  assertEquals(await Promise.all(found), [200, 200, 404]);
+  assertStringIncludes(docker.warnings.join(), "one server answers");
+});

@@ -3,24 +3,37 @@ import { EXIT_CODE, Unsupported } from "./_errors.ts";
 import { Files } from "./_files.ts";
 import { Input, Output } from "./_io.ts";
 import { SUPPORTED } from "./_names.ts";
-import { spawn } from "./_spawn.ts";
+import { spawn, type Substitute } from "./_spawn.ts";
 import { findUnsupported } from "./find_unsupported.ts";
 import type { Guest, Streams } from "./guest.ts";
-
-export { findUnsupported };
+import { substituteProbe } from "./health_probes.ts";
 
 /**
  * Runs a command, and returns its exit code: 127 if it is not supported. A script that names an
  * unsupported program is refused before any of it runs.
  */
-export async function execute(
+export function execute(argv: readonly string[], guest: Guest, streams: Streams): Promise<number> {
+  return run(argv, guest, streams);
+}
+
+/** Runs a health check, as far as it gets, and returns its exit code. */
+export function checkHealth(
   argv: readonly string[],
   guest: Guest,
   streams: Streams,
 ): Promise<number> {
+  return run(argv, guest, streams, substituteProbe);
+}
+
+async function run(
+  argv: readonly string[],
+  guest: Guest,
+  streams: Streams,
+  substitute?: Substitute,
+): Promise<number> {
   const { isTerminal = false, signal = new AbortController().signal } = streams;
   const stderr = new Output((bytes) => streams.stderr(bytes), isTerminal);
-  let problem = findUnsupported(argv, guest);
+  let problem = substitute ? undefined : findUnsupported(argv, guest);
   try {
     signal.throwIfAborted();
     if (problem === undefined) {
@@ -34,7 +47,7 @@ export async function execute(
         stderr,
         signal,
         depth: 0,
-      });
+      }, substitute);
     }
   } catch (error) {
     if (signal.aborted) return EXIT_CODE.killed;

@@ -112,6 +112,11 @@ export class Member implements Service {
     return new Member(definition, await loadService(definition, settings, false), options);
   }
 
+  /** Its spec, with the settings that it runs with. */
+  get server(): ServerSpec {
+    return this.#options.server;
+  }
+
   get state(): ServiceState {
     return this.#inner.state;
   }

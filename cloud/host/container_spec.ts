@@ -27,6 +27,14 @@ export interface ServerData {
   readonly releasedStorage?: { readonly type: string; readonly name: string };
 }
 
+/** A server that may be a node of a cluster. */
+export interface ClusterNode {
+  /** The names by which it finds its cluster: those of other nodes, or of their coordinator. */
+  readonly peers: readonly string[];
+  /** Whether it serves no clients. */
+  readonly isCoordinator?: boolean;
+}
+
 /** One of our servers, in the place of an image's. */
 export interface ServerSpec extends ServerData {
   /** Without those of its ports. */
@@ -45,6 +53,10 @@ export interface ServerSpec extends ServerData {
   readonly links: readonly { readonly host: string; readonly port: number }[];
   /** The service whose server also answers for this node of its cluster. */
   readonly joins?: string;
+  /** Present if its settings name other nodes of a cluster, or others may name it. */
+  readonly node?: ClusterNode;
+  /** The settings that its image applies only to an empty data folder. */
+  readonly firstStartSettings?: readonly string[];
   /** Ports that it leaves to other services, if it publishes none. */
   readonly reservedPorts?: readonly number[];
 }
@@ -111,6 +123,11 @@ export interface ContainerSpec {
   readonly compose?: ComposeOrigin;
   readonly server?: ServerSpec;
   readonly command?: readonly string[];
+}
+
+/** Returns the name that Docker has for a volume of a project. */
+export function volumeNameOf(project: string | undefined, { name, isGlobal }: Storage): string {
+  return isGlobal || project === undefined ? name : `${project}_${name}`;
 }
 
 /** Returns the URL and the variables for the clients of a server that listens on this port. */

@@ -15,7 +15,7 @@
  */
 import { existsSync, mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { createHash } from "node:crypto";
-import { dirname, join, relative } from "node:path";
+import { dirname, join, posix, relative } from "node:path";
 import { makePrivateFolder } from "../../_internal/disk/private_files.ts";
 import { syncFolder } from "../../_internal/platform.ts";
 import { serviceNamed } from "../services/catalog.ts";
@@ -30,6 +30,9 @@ export type Owner = Pick<ContainerSpec, "name" | "project" | "service">;
 const SHARED_FOLDER = "_shared";
 const MOUNTED_FILE = "mounted";
 const SET_ASIDE_FOLDER = "deleted";
+/** From version 18 on, PostgreSQL's image has its data here, and refuses a mount with an earlier one's. */
+const VERSIONED_DATA_PATH = /^\d+\/docker$/;
+const POSTGRES_HOME = "/var/lib/postgresql";
 /** File systems take names of 255 bytes. */
 const MAX_NAME_LENGTH = 200;
 
@@ -82,8 +85,9 @@ export class DataStore {
     this.upgrade(owner, data);
     if (storage.type === "tmpfs") remove(this.#placeOf(owner, storage));
     if (storage.type === "bind") this.#followBind(owner, storage, say);
-    if (storage.type === "volume" && !existsSync(this.#serverFolder(owner, data))) {
-      this.#pointOutRenamed(owner, data, say);
+    if (!existsSync(this.#serverFolder(owner, data))) {
+      if (isMounted(storage.type)) this.#pointOutHidden(owner, data, say);
+      if (storage.type === "volume") this.#pointOutRenamed(owner, data, say);
     }
 
     const folder = this.folderOf(owner, data);
@@ -217,6 +221,27 @@ export class DataStore {
     }
     makePrivateFolder(place);
     writeFileSync(marker, "");
+  }
+
+  /** A new mount point or data path leaves the earlier data in the mount, where the server does not look. */
+  #pointOutHidden(owner: Owner, data: ServerData, say: (line: string) => void): void {
+    const { storage } = data;
+    const place = this.#placeOf(owner, storage);
+    const name = owner.service ?? owner.name;
+    const subpaths = (existsSync(place) ? readdirSync(place) : [])
+      .filter((entry) => entry.startsWith("_") && existsSync(join(place, entry, serverId(data))))
+      .map((entry) => decodeURIComponent(entry.slice(1)));
+
+    for (const subpath of subpaths) {
+      const where = `${storage.name} has data ${subpath === "" ? "at its root" : `in ${subpath}`}`;
+      if (data.kind === "postgres" && VERSIONED_DATA_PATH.test(storage.subpath)) {
+        throw new Error(
+          `Cannot start ${name}: ${where}, and this version looks in ${storage.subpath}. To open that ` +
+            `data, set PGDATA=${posix.join(POSTGRES_HOME, subpath)}, or else use another volume`,
+        );
+      }
+      say(`${name} starts empty, though ${where}. The earlier data path still leads to it`);
+    }
   }
 
   #pointOutRenamed(owner: Owner, data: ServerData, say: (line: string) => void): void {

@@ -83,16 +83,9 @@ export class Health {
   }
 
   async #run(): Promise<Pick<HealthResult, "exitCode" | "output">> {
-    const { execute, findUnsupported } = await loadPrograms();
+    const { checkHealth } = await loadPrograms();
     const { test: [kind, ...words], timeoutMs } = this.#check;
     const command = kind === "CMD-SHELL" ? ["/bin/sh", "-c", ...words] : words;
-    // Such a check, with curl or rabbitmqctl, asks whether the server is up, which the host knows.
-    if (findUnsupported(command, this.#guest) !== undefined) {
-      return {
-        exitCode: 0,
-        output: "The server runs. Its check needs a program that is not here.",
-      };
-    }
 
     let output = "";
     const take = (bytes: Uint8Array): void => {
@@ -101,7 +94,11 @@ export class Health {
     using timeout = timeoutSignal(timeoutMs);
     using ended = anySignal([timeout.signal, this.#stopped.signal]);
     const { signal } = ended;
-    const exitCode = await execute(command, this.#guest, { stdout: take, stderr: take, signal });
+    const exitCode = await checkHealth(command, this.#guest, {
+      stdout: take,
+      stderr: take,
+      signal,
+    });
     if (!signal.aborted) return { exitCode, output };
     return { exitCode: -1, output: `Health check exceeded timeout (${timeoutMs} ms)` };
   }

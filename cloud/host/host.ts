@@ -10,8 +10,10 @@ import { serviceNamed } from "../services/catalog.ts";
 import { idOf } from "../stack/defined_service.ts";
 import type { Settings } from "../stack/definition.ts";
 import { Stack } from "../stack/stack.ts";
+import { nodesWith } from "./clusters.ts";
 import { type ContainerSpec, HOSTNAME, type ServerSpec } from "./container_spec.ts";
 import { DataStore } from "./data_store.ts";
+import { settle } from "./_first_start_settings.ts";
 import { Forwarder } from "./_forwarder.ts";
 import { HostError } from "./host_error.ts";
 import {
@@ -49,6 +51,7 @@ export class Host implements AsyncDisposable {
   readonly #options: HostOptions;
   readonly #containers = new Set<HostedContainer>();
   readonly #members = new Map<HostedContainer, Member>();
+  readonly #firstNodes = new WeakMap<HostedContainer, HostedContainer>();
   readonly #followers = new Set<(container: HostedContainer, action: ContainerAction) => void>();
   /** The ports by which servers reach each other, by project, name and port. They last as long as the host. */
   readonly #links = new Map<string, Promise<Forwarder>>();
@@ -187,11 +190,37 @@ export class Host implements AsyncDisposable {
     return [...near.map((container) => container.asPeer()), machine];
   }
 
-  #run(container: HostedContainer, say: (line: string) => void): Promise<Run> {
+  async #run(container: HostedContainer, say: (line: string) => void): Promise<Run> {
     const { server } = container.spec;
-    if (server === undefined) return runCommand(container);
-    if (server.joins !== undefined) return Promise.resolve(this.#join(container, server));
-    return this.#runServer(container, server, say);
+    if (server === undefined) return await runCommand(container);
+    const isFirst = server.joins === undefined &&
+      this.#chooseFirstNode(container, say) === container;
+    if (isFirst) return await this.#runServer(container, server, say);
+
+    await this.#firstNodes.get(container)?.settled();
+    return this.#join(container, server);
+  }
+
+  /**
+   * Returns the container whose server answers for the cluster of one that belongs to no project: the first of its
+   * nodes to start. The choice lasts as long as that container, which has the data.
+   */
+  #chooseFirstNode(container: HostedContainer, say: (line: string) => void): HostedContainer {
+    const { spec } = container;
+    if (spec.project !== undefined || spec.server?.node?.isCoordinator !== false) return container;
+    const earlier = this.#firstNodes.get(container);
+    if (earlier !== undefined && this.#containers.has(earlier)) return earlier;
+
+    const nodes = nodesWith(spec, this.containers().map(({ spec }) => spec));
+    const first =
+      this.containers().find((other) =>
+        this.#firstNodes.get(other) === other && nodes.includes(other.spec)
+      ) ?? container;
+    this.#firstNodes.set(container, first);
+    if (first !== container) {
+      say(`${spec.name} is in the cluster of ${first.spec.name}: one server answers for both`);
+    }
+    return first;
   }
 
   async #runServer(
@@ -203,12 +232,21 @@ export class Host implements AsyncDisposable {
     const { isTemporary } = this.#options;
     const definition = serviceNamed(server.kind);
     const folder = this.data.prepare(spec, server, say);
-    const isFirstStart = !existsSync(join(folder, idOf(definition)));
+    const serverFolder = join(folder, idOf(definition));
+    const isFirstStart = !existsSync(serverFolder);
+    const { settings, kept, save } = settle(server, serverFolder);
+    if (kept.length > 0) {
+      const names = new Intl.ListFormat("en-GB").format(kept);
+      say(
+        `${spec.service ?? spec.name} keeps the ${names} of its first start: as in the image, ` +
+          "new values count only for empty data",
+      );
+    }
     const secret = definition.settings?.["localSecret"] && crypto.randomUUID();
 
     const member = await Member.load({
       name: isTemporary ? spec.name : spec.service ?? spec.name,
-      server,
+      server: { ...server, settings },
       published: spec.published,
       settings: { ...secret && { localSecret: secret }, ...await this.#addressesFor(spec, server) },
       folder,
@@ -216,7 +254,10 @@ export class Host implements AsyncDisposable {
       keepsPort: !isTemporary,
       record: ({ message, status }) => status === undefined && log.writeLine(message),
     });
+    // A first start saves first, so that no crash leaves its data with the login of earlier data.
+    if (isFirstStart) save();
     await this.stack.add(member);
+    if (!isFirstStart) save();
     this.#members.set(container, member);
     for (const line of readyLinesOf(server, isFirstStart)) log.writeLine(line);
 
@@ -254,14 +295,16 @@ export class Host implements AsyncDisposable {
   }
 
   /** A further node of a cluster has no server of its own: its ports lead to that of the first node. */
-  #join({ spec, log }: HostedContainer, server: ServerSpec): Run {
+  #join(container: HostedContainer, server: ServerSpec): Run {
+    const { spec, log } = container;
     for (const line of readyLinesOf(server, false)) log.writeLine(line);
     return {
       ports: new Map(),
       findPort: (target) => {
-        const first = this.containers().find((other) =>
-          other.spec.project === spec.project && other.spec.service === server.joins
-        );
+        const first = this.#firstNodes.get(container) ??
+          this.containers().find((other) =>
+            other.spec.project === spec.project && other.spec.service === server.joins
+          );
         const name = Object.keys(server.targets).find((name) => server.targets[name] === target);
         const firstTarget = name && first?.spec.server?.targets[name];
         return firstTarget ? first!.findPort(firstTarget) : undefined;

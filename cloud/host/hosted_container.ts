@@ -207,6 +207,11 @@ export class HostedContainer {
     });
   }
 
+  /** Resolves when the operations that are under way have ended. */
+  settled(): Promise<void> {
+    return this.#mutex.run(() => {});
+  }
+
   /** Resolves to the exit code at its next end, or at its removal. */
   nextExit(): Promise<number> {
     return this.#nextExit.promise;

@@ -6,7 +6,13 @@ import type { Peer, Surroundings } from "./surroundings.ts";
 /** Something that happens during an operation. */
 export type ProjectEvent =
   | { readonly type: "note"; readonly text: string }
-  | { readonly type: "change"; readonly name: string; readonly word: string }
+  | {
+    readonly type: "change";
+    /** `Container` by default. */
+    readonly subject?: "Volume";
+    readonly name: string;
+    readonly word: string;
+  }
   | {
     readonly type: "output";
     readonly service: string;

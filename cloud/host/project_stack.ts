@@ -119,8 +119,10 @@ class ProjectTenant implements Tenant {
     for (const spec of this.#specs()) {
       const { name, server } = spec;
       if (server === undefined || server.joins !== undefined) continue;
-      const port = this.#host.find(name)!.findPort(server.targets[server.mainPort]!);
-      if (port !== undefined) ports.set(spec, port);
+      const container = this.#host.find(name)!;
+      const port = container.findPort(server.targets[server.mainPort]!);
+      const member = this.#host.memberOf(container);
+      if (port !== undefined && member) ports.set({ ...spec, server: member.server }, port);
     }
 
     const { url } = this.#console;

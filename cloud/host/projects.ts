@@ -1,7 +1,7 @@
 /** Compose's operations on the containers of a host. */
 import { Mutex } from "../../_internal/sync/mutex.ts";
 import { serviceNamed } from "../services/catalog.ts";
-import { type ContainerSpec, describeAddress } from "./container_spec.ts";
+import { type ContainerSpec, describeAddress, volumeNameOf } from "./container_spec.ts";
 import type { Owner } from "./data_store.ts";
 import type { Host } from "./host.ts";
 import { HostError } from "./host_error.ts";
@@ -137,7 +137,11 @@ export class Projects implements ProjectOperations {
             type: "note",
             text: `The volume ${kept.storage.name} stays: ${user} uses it`,
           });
-        } else if (data.removeVolumeOf(owner, kept)) deleted.add(service);
+        } else if (data.removeVolumeOf(owner, kept)) {
+          deleted.add(service);
+          const name = volumeNameOf(project, kept.storage);
+          caller.tell({ type: "change", subject: "Volume", name, word: "Removed" });
+        }
       }
       return [...new Set([...Object.keys(storages), ...services])].filter((one) =>
         deleted.has(one)

@@ -7,6 +7,7 @@ import { commandLine } from "../../_internal/cli/command_name.ts";
 import { sleep } from "../../_internal/time.ts";
 import { CATALOG, serviceNamed, wordsOf } from "../services/catalog.ts";
 import { idOf } from "./defined_service.ts";
+import { warnOfOtherBuild } from "./other_build.ts";
 import { clearService } from "./ownership.ts";
 import { shellWord } from "./program.ts";
 import {
@@ -107,6 +108,7 @@ export async function stopRunning(dataDir: string, running: RunningInfo): Promis
 export function env(dataDir: string, isJson = false): number {
   const running = findOrSay(dataDir);
   if (running === undefined) return 1;
+  warnOfOtherBuild(running);
   const variables = running.compose?.env;
   if (variables === undefined) {
     throw new Error(
@@ -120,11 +122,10 @@ export function env(dataDir: string, isJson = false): number {
   return 0;
 }
 
-/** Asks whether the data of some services, or of all, may be deleted. */
-export function confirmReset(dataDir: string, words: readonly string[]): boolean {
-  const what = `the data of ${words.join(", ") || "all services"} in ${dataDir}`;
-  if (Deno.stdin.isTerminal()) return confirm(`Delete ${what}?`);
-  throw new UsageError(`reset deletes ${what}: confirm it with --yes.`);
+/** Asks whether the data of some services may be deleted. */
+export function confirmReset(services: string): boolean {
+  if (Deno.stdin.isTerminal()) return confirm(`Delete the data of ${services}?`);
+  throw new UsageError(`reset deletes the data of ${services}: confirm it with --yes.`);
 }
 
 /**

@@ -9,6 +9,7 @@ import { sleep } from "../../_internal/time.ts";
 import { type HttpServer, serve } from "../../web/server/mod.ts";
 import { POSTGRES } from "../services/postgres/definition.ts";
 import { Access } from "./access.ts";
+import { warnOfOtherBuild } from "./other_build.ts";
 import type { HealthReport, Service } from "./service.ts";
 import { requestSnapshot } from "./snapshots.ts";
 import { LOCK_FILE } from "./_stack_folder.ts";
@@ -26,6 +27,8 @@ const ATTEMPT_MS = 20;
 export interface RunningInfo {
   readonly pid: number;
   readonly startedAt: string;
+  /** The version and the build that runs it. Version 0.1.0 has none. */
+  readonly build?: string;
   /** Address of the console, if it has one. */
   readonly console?: string;
   /** Path of the log, unless it goes to standard output. */
@@ -198,12 +201,15 @@ function statusOf(stack: Stack): RunningStatus {
 
 /** Sends a command to a running stack. */
 export async function ask(
-  { control, token }: RunningInfo,
+  running: RunningInfo,
   method: "GET" | "POST",
   path: string,
 ): Promise<Response> {
-  const headers = { authorization: `Bearer ${token}` };
-  const response = await fetch(`${control}${path}`, { method, headers });
+  if (path !== "/stop") warnOfOtherBuild(running);
+  const headers = { authorization: `Bearer ${running.token}` };
+  const response = await fetch(`${running.control}${path}`, { method, headers }).catch((cause) => {
+    throw new Error("the stack has stopped, or its control port is closed", { cause });
+  });
   if (!response.ok) throw new Error((await response.text()).trim() || `status ${response.status}`);
   return response;
 }

@@ -10,6 +10,7 @@ import { systemClock } from "../../_internal/time.ts";
 import { isDetached, reportReady } from "./_detach.ts";
 import { formatLogEntry, Log } from "./log.ts";
 import { openSink } from "./_log_sink.ts";
+import { OWN_BUILD } from "./other_build.ts";
 import { shellWord } from "./program.ts";
 import {
   type ControlActions,
@@ -200,6 +201,7 @@ export async function runStack(
   });
   const info = {
     pid: Deno.pid,
+    build: OWN_BUILD,
     startedAt: new Date(systemClock.now()).toISOString(),
     ...(isOnOutput ? {} : { log: target }),
     control: control.url,

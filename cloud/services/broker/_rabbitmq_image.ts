@@ -229,6 +229,7 @@ export const RABBITMQ_IMAGE: Image = {
   programs: /^(?:rabbitmq-server|run\.sh)$/,
   dataPaths,
   variables: /^RABBITMQ_DEFAULT_/,
+  firstStartSettings: ["users", "virtualHosts"],
   protocol: { name: "rabbitmq", variables: /^AMQP_/ },
   read,
 };

@@ -133,5 +133,6 @@ export const IMAGES: readonly Image[] = [{
   programs: /^(?:postgres|run\.sh)$/,
   dataPaths,
   variables: /^POSTGRESQL_|^POSTGRES_INITDB_/,
+  firstStartSettings: ["user", "password", "database", "trust", "locale", "ctype"],
   read,
 }];
