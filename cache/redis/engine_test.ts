@@ -1,16 +1,17 @@
-import { assert, assertEquals } from "@std/assert";
+import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { Activity } from "../../_internal/activity.ts";
+import { ManualClock } from "../../_internal/manual_clock.ts";
 import { Client, type Transport } from "./_client.ts";
 import { registerCommands } from "./commands/register.ts";
 import { percentiles } from "./commands/server.ts";
 import { lfuDecay } from "./_access.ts";
 import { Config } from "./_config.ts";
 import { Engine } from "./_engine.ts";
-import { executeWatched } from "./_monitor.ts";
+import { executeWatched, showToMonitors } from "./_monitor.ts";
 import { addTime, STACK_LIBRARY } from "./_timing.ts";
 
 /** An engine whose append-only file and connection only take notes. */
-function recorded(): {
+function recorded(clock?: ManualClock): {
   engine: Engine;
   client: Client;
   events: string[];
@@ -18,7 +19,7 @@ function recorded(): {
 } {
   const events: string[] = [];
   const units: string[][] = [];
-  const engine = new Engine(new Config());
+  const engine = new Engine(new Config(), clock);
   registerCommands(engine);
   engine.effects.sink = {
     append: (effects) => {
@@ -306,4 +307,27 @@ Deno.test("a guard of `local` admits loopback addresses and Unix sockets only", 
     ),
     [true, true, true, false, false],
   );
+});
+
+Deno.test("`TIME`, also in a transaction, and `MONITOR` have the clock's microseconds", async () => {
+  const clock = new ManualClock(Date.UTC(2030, 0, 1));
+  const { engine, client } = recorded(clock);
+  const ask = (who: Client, line: string): string => {
+    who.out = "";
+    engine.dispatcher.execute(who, line.split(" "));
+    return who.out;
+  };
+  ask(client, "TIME");
+  await clock.advance(0.25);
+
+  assertStringIncludes(ask(client, "TIME"), "\r\n250\r\n");
+  assertStringIncludes(
+    ["MULTI", "TIME", "EXEC"].map((line) => ask(client, line))[2]!,
+    "\r\n250\r\n",
+  );
+  const lines: string[] = [];
+  const output = { pushRaw: (_: Client, line: string) => void lines.push(line) };
+  const ping = engine.commands.get("ping")!;
+  showToMonitors({ clock, monitors: new Set([recorded().client]), output }, client, ping, ["PING"]);
+  assertStringIncludes(lines[0]!, "+1893456000.000250 ");
 });

@@ -5,7 +5,7 @@ import { assertFails, valuesOf } from "../_test_helpers.ts";
 import { clusters } from "../engine.ts";
 import { Engine } from "../mod.ts";
 import { restore } from "./_test_folders.ts";
-import { HEADER, keyOf, operation, ROW } from "./folder_keys.ts";
+import { HEADER, keyOf, OBJECT, operation, parseJson, ROW } from "./folder_keys.ts";
 
 function folderTest(name: string, run: (path: string) => Promise<void>): void {
   Deno.test(name, async () => {
@@ -242,3 +242,26 @@ folderTest("stored functions and operators with their former OIDs mean the same"
   assertEquals(await valuesOf(db, "select count(*)::int from rules where is_instead"), [2]);
   await assertFails(db.query("insert into hooks values ('lower(text)')"), "23505");
 });
+
+folderTest(
+  "a grant of version 0.1.0 opens a restricted function to its role alone",
+  async (path) => {
+    await reopened(
+      path,
+      "create role app; create role other; grant execute on function pg_reload_conf to app",
+    );
+    {
+      // That version began each list with PUBLIC.
+      await using store = await Database.open(path);
+      const [key, json] = [...store.iterator()].find(([key, value]) =>
+        key[0] === OBJECT && parseJson(value).kind === "system privileges"
+      )!;
+      const { isRestricted: _, acl, ...holder } = parseJson(json);
+      await store.write([operation(key, { ...holder, acl: [{ ...acl[0], grantee: 0 }, ...acl] })]);
+    }
+
+    await using db = await Engine.open(path);
+    assertEquals(await valuesOf(db, "set role app; select pg_reload_conf()"), [true]);
+    await assertFails(db.query("set role other; select pg_reload_conf()"), "42501");
+  },
+);

@@ -47,3 +47,17 @@ Deno.test("`StatementStatistics` sums up times, and drops the least used entries
   assertEquals([statistics.entries.size, statistics.evictions], [4751, 1]);
   assert([...statistics.entries.values()].includes(entry!));
 });
+
+Deno.test("a role may reset the statistics of statements once it is granted that", async () => {
+  await using db = await Engine.open();
+  await db.query("create extension pg_stat_statements; create role app");
+  const reset = "set role app; select pg_stat_statements_reset(); reset role";
+  await assertFails(db.query(reset), "42501");
+
+  await db.query(
+    "grant execute on function pg_stat_statements_reset to app; select 4242 as marked",
+  );
+  await db.query(reset);
+  const marked = "select count(*)::int as n from pg_stat_statements where query like '%as marked'";
+  assertEquals((await db.query(marked)).rows, [{ n: 0 }]);
+});
