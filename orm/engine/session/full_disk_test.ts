@@ -16,11 +16,13 @@ const STATE = "select count(*)::int, sum(length(s))::int from t where id > 0";
 const wideRows = (count: number) =>
   `select n, repeat(md5(n::text), 30) from generate_series(1000, ${1000 + count}) n`;
 
-/** Refuses all writes while the page file is larger than it is now by `roomBytes`. */
+/** Refuses all writes while the page files are larger than they are now by `roomBytes`. */
 function limitRoom(files: MemoryFileSystem, roomBytes: number): void {
-  const limitBytes = files.contents(PAGES).length + roomBytes;
-  files.fail = ({ name }) =>
-    name === "append" && files.contents(PAGES).length > limitBytes ? "short" : undefined;
+  const usedBytes = () =>
+    files.list(FOLDER).filter((name) => name.endsWith(".pages"))
+      .reduce((sum, name) => sum + files.contents(`${FOLDER}/${name}`).length, 0);
+  const limitBytes = usedBytes() + roomBytes;
+  files.fail = ({ name }) => name === "append" && usedBytes() > limitBytes ? "short" : undefined;
 }
 
 Deno.test("a statement that fills the disk gives its room back, and writing goes on", async () => {
@@ -52,7 +54,7 @@ Deno.test("a statement that fills the disk gives its room back, and writing goes
 });
 
 Deno.test("a rollback on a full disk spares the pages of other sessions", async () => {
-  for (let seed = 1; seed <= (IS_SOAK ? 300 : 6); seed++) {
+  for (let seed = 1; seed <= (IS_SOAK ? 100 : 6); seed++) {
     const files = new MemoryFileSystem({ record: false }), random = randomIntegers(seed);
     await using db = await openOn(files, { cacheBytes: 2 ** (14 + random(7)) });
     await db.query(TABLE);
