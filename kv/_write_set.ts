@@ -5,7 +5,7 @@ import { type SortedCursor, SortedList } from "./_sorted_list.ts";
 import { LimitError } from "./errors.ts";
 import type { DatabaseIterator, IteratorSource } from "./iterator.ts";
 import type { Operation } from "./operation.ts";
-import { addRange, bytesOf, holding, type TextRange } from "./_text_range.ts";
+import { addRange, bytesOf, holding, type TextRange } from "./_range.ts";
 
 type Entry = [Uint8Array, Uint8Array];
 

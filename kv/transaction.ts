@@ -15,14 +15,13 @@ import { callerClock, type Clock } from "../_internal/time.ts";
 import { checkBytes, checkOperations, ITERATOR_RULES, POLICY } from "./_arguments.ts";
 import { putOperation, rangeOperation } from "./_operations.ts";
 import { textOf } from "./_bytes.ts";
-import { boundsOf } from "./_range.ts";
 import { DatabaseClosedError, LimitError } from "./errors.ts";
 import type { Database } from "./database.ts";
 import { DatabaseIterator, type IteratorOptions, type KeyRange } from "./iterator.ts";
 import type { Namespace } from "./namespace.ts";
 import type { Operation } from "./operation.ts";
 import type { Snapshot } from "./snapshot.ts";
-import { holding, joined, rangeOf, type TextRange } from "./_text_range.ts";
+import { boundsOf, holding, joined, rangeOf, type TextRange } from "./_range.ts";
 import { copyOf, mapped, MergedSource, ObservedRange, WriteSet } from "./_write_set.ts";
 
 /** The isolation level of a transaction. */
