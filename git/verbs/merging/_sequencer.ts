@@ -462,6 +462,7 @@ export class Rebase {
   /**
    * Adds a step to the chain of squashed commits. `message-squash` has all their messages, for the
    * editor; `message-fixup` has the final one, as long as no step asks for the editor.
+   * The headings are Git's, since the commits in the middle of a chain store them.
    */
   #extendFixups(step: Step): void {
     const store = this.context.repo.objects;
@@ -473,26 +474,29 @@ export class Rebase {
       text.replace(/^(?!# |#$|$(?!\n))/gm, "# ").replace(/^# $/gm, "#");
     const first = readCommit(store, this.head()).message;
     let text = chain.length === 0
-      ? `# Message 1:\n\n${first}`
+      ? `# This is the 1st commit message:\n\n${first}`
       : `${this.read("message-squash")}\n`.replace(/^#.*\n/, "");
     if (replaces) {
-      text = commented(text).replace(/^(# Message \d+):$/gm, "$1, which is left out:");
+      text = commented(text).replace(
+        /^# This is the (.*commit message.*):$/gm,
+        "# The $1 will be skipped:",
+      );
     }
     if (step.verb === "fixup" && step.flag === undefined) {
       if (chain.length === 0) this.write("message-fixup", first);
-      text += `\n# Message ${number}, which is left out:\n\n${commented(own)}`;
+      text += `\n# The commit message #${number} will be skipped:\n\n${commented(own)}`;
     } else {
       const marker = squashes ? /^(amend|squash|fixup)!(.+\n?)*/ : /^amend!(.+\n?)*/;
       const subject = marker.exec(own)?.[0] ?? "";
       const body = replaces
         ? this.#signedOff(own.slice(subject.length))
         : own.slice(subject.length);
-      text += `\n# Message ${number}:\n\n${commented(subject)}${body}`;
+      text += `\n# This is the commit message #${number}:\n\n${commented(subject)}${body}`;
       if (replaces && step.flag === "-C" && (chain.length === 0 || this.read("message-fixup"))) {
         this.write("message-fixup", body.replace(/^\n+/, ""));
       } else this.drop("message-fixup");
     }
-    this.write("message-squash", `# These ${number} commits become one.\n${text}`);
+    this.write("message-squash", `# This is a combination of ${number} commits.\n${text}`);
     this.write("current-fixups", [...chain, `${step.verb} ${step.id}`].join("\n"));
   }
 
