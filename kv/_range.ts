@@ -41,21 +41,21 @@ export function boundsOf(range: KeyRange): Bounds {
   const high = (key: Uint8Array) => {
     if (to === undefined || compareBytes(key, to) < 0) to = key;
   };
-  if (range.from !== undefined) low(bytesOf("from", range.from));
-  if (range.to !== undefined) high(bytesOf("to", range.to));
-  if (range.gte !== undefined) low(bytesOf("gte", range.gte));
-  if (range.lt !== undefined) high(bytesOf("lt", range.lt));
-  if (range.gt !== undefined) low(after(bytesOf("gt", range.gt)));
-  if (range.lte !== undefined) high(after(bytesOf("lte", range.lte)));
+  if (range.from !== undefined) low(checkedBound("from", range.from));
+  if (range.to !== undefined) high(checkedBound("to", range.to));
+  if (range.gte !== undefined) low(checkedBound("gte", range.gte));
+  if (range.lt !== undefined) high(checkedBound("lt", range.lt));
+  if (range.gt !== undefined) low(after(checkedBound("gt", range.gt)));
+  if (range.lte !== undefined) high(after(checkedBound("lte", range.lte)));
   if (range.prefix !== undefined) {
-    low(bytesOf("prefix", range.prefix));
+    low(checkedBound("prefix", range.prefix));
     const end = endOf(range.prefix);
     if (end !== undefined) high(end);
   }
   return { from, to };
 }
 
-function bytesOf(name: string, key: unknown): Uint8Array {
+function checkedBound(name: string, key: unknown): Uint8Array {
   checkBytes(`bound \`${name}\``, key);
   return key;
 }
