@@ -1,10 +1,19 @@
 /**
- * The drawing beside a log that shows how commits hang together, line by line as Git draws it.
+ * The drawing beside a log that shows the parents of each commit.
  *
- * The drawing is a state machine. Each branch line that is open occupies two characters; a commit
- * takes the columns as they were before it to the columns after it, over an optional set of
- * rows that make room for an octopus, the row with the commit, a row with the edges of a merge,
- * and rows in which columns that became too far to the right move left.
+ * A line of history keeps its column from the child to the parent. Below a commit, each row either
+ * opens one column for a further parent, or closes one whose parent another column leads to:
+ *
+ * ```text
+ * *          A merge.
+ * |\         It opens the next column,
+ * +-|-.      or one further away, across the lines in between.
+ * | | *
+ * +-|-'      The third column closes into the first,
+ * | *
+ * |/         and so does the second.
+ * *
+ * ```
  *
  * @module
  */
@@ -19,40 +28,20 @@ export interface GraphCommit {
   readonly mark?: string;
 }
 
-interface Column {
-  id: string;
-  color: number;
+/** A line on its way down to a commit. */
+interface Lane {
+  readonly target: string;
+  readonly color: string | undefined;
 }
 
-type State = "padding" | "skip" | "pre-commit" | "commit" | "post-merge" | "collapsing";
+/** The characters of a row, each with its colour. A column takes two. */
+type Cells = string[];
 
-const NO_COLOR = -1;
-const EMPTY = -1;
-const MERGE_EDGES = ["/", "|", "\\"];
-
-/** One line under construction with its visible width. */
-class Line {
-  text = "";
-  width = 0;
-  readonly #colors: readonly string[];
-  readonly #reset: string;
-  constructor(colors: readonly string[], reset: string) {
-    this.#colors = colors;
-    this.#reset = reset;
-  }
-  plain(text: string): void {
-    this.text += text;
-    this.width += text.length;
-  }
-  column(column: Column | undefined, character: string): void {
-    const color = column?.color ?? NO_COLOR;
-    this.text += color === NO_COLOR ? character : this.#colors[color]! + character + this.#reset;
-    this.width++;
-  }
-}
+const OPENING = { slope: "\\", corner: "." };
+const CLOSING = { slope: "/", corner: "'" };
 
 /**
- * Draws history.
+ * Draws history. Give it children before their parents.
  *
  * @example The drawing of two commits
  * ```ts
@@ -69,322 +58,130 @@ class Line {
 export class HistoryGraph {
   readonly #colors: readonly string[];
   readonly #reset: string;
-  #commit: GraphCommit | undefined;
-  #parents: readonly string[] = [];
+  /** By column; a free column has none. No two have the same target between commits. */
+  readonly #lanes: (Lane | undefined)[] = [];
+  #lanesOpened = 0;
+  /** The column of the last commit. */
+  #column = -1;
+  /** The rows that `nextLine()` has yet to return. */
+  #rows: { cells: Cells; commit: boolean }[] = [];
+  /** The lines that arrive from above the current commit. */
+  #above: Cells = [];
   #width = 0;
-  #expansionRow = 0;
-  #state: State = "padding";
-  #previousState: State = "padding";
-  #commitIndex = 0;
-  #previousCommitIndex = 0;
-  /** 0: the first parent lies to the left of the merge; 1: below or to the right. */
-  #mergeLayout = 0;
-  #edgesAdded = 0;
-  #previousEdgesAdded = 0;
-  #columns: Column[] = [];
-  #nextColumns: Column[] = [];
-  /** For each character of the line after the commit: the column that goes through it. */
-  #mapping: number[] = [];
-  #oldMapping: number[] = [];
-  #color: number;
 
   /** `colors` are escape sequences for successive branch lines; none for a plain drawing. */
   constructor(options: { colors?: readonly string[]; reset?: string } = {}) {
     this.#colors = options.colors ?? [];
     this.#reset = options.reset ?? "\x1b[m";
-    this.#color = this.#colors.length - 1;
   }
 
   /** Whether all lines of the current commit have been drawn. */
   get finished(): boolean {
-    return this.#state === "padding";
+    return this.#rows.length === 0;
   }
 
-  /** Begins the next commit. */
-  update(commit: GraphCommit): void {
-    this.#commit = commit;
-    this.#parents = commit.parents;
-    this.#previousCommitIndex = this.#commitIndex;
-    this.#updateColumns();
-    this.#expansionRow = 0;
-    // Lines of the last commit that were not asked for are left out with an ellipsis.
-    if (this.#state !== "padding") this.#state = "skip";
-    else this.#state = this.#needsPreCommitLine() ? "pre-commit" : "commit";
-  }
-
-  /** The next line of the drawing, and whether it is the one with the commit. */
-  nextLine(): { text: string; commit: boolean } {
-    if (this.#commit === undefined) return { text: "", commit: false };
-    const line = new Line(this.#colors, this.#reset);
-    let commit = false;
-    switch (this.#state) {
-      case "padding":
-        this.#paddingRow(line);
-        break;
-      case "skip":
-        line.plain("...");
-        this.#go(this.#needsPreCommitLine() ? "pre-commit" : "commit");
-        break;
-      case "pre-commit":
-        this.#preCommitRow(line);
-        break;
-      case "commit":
-        this.#commitRow(line);
-        commit = true;
-        break;
-      case "post-merge":
-        this.#postMergeRow(line);
-        break;
-      case "collapsing":
-        this.#collapsingRow(line);
-        break;
-    }
-    this.#pad(line);
-    return { text: line.text, commit };
-  }
-
-  /** How wide the lines of the current commit are (columns). */
+  /** The width of the current commit's lines, in characters. */
   get width(): number {
     return this.#width;
   }
 
-  /** A line that only continues the branches, for text between or beside commits. */
+  /** Begins the next commit. Lines of the last one that were not taken become a line `...`. */
+  update({ id, parents, mark = "*" }: GraphCommit): void {
+    const lanes = this.#lanes;
+    while (lanes.length > 0 && lanes.at(-1) === undefined) lanes.pop();
+    this.#rows = this.finished ? [] : [{ cells: [..."..."], commit: false }];
+    this.#above = this.#verticals();
+
+    // A tip directly below a root would look like the root's parent.
+    let column = lanes.findIndex((lane) => lane?.target === id);
+    if (column < 0) column = this.#freeColumn(0);
+    if (column === this.#column && lanes[column] === undefined) {
+      column = this.#freeColumn(column + 1);
+    }
+    this.#column = column;
+
+    const color = lanes[column]?.color ?? this.#nextColor();
+    const [first, ...others] = new Set(parents);
+    lanes[column] = first === undefined ? undefined : { target: first, color };
+    const cells = this.#verticals();
+    cells[2 * column] = mark;
+    this.#rows.push({ cells, commit: true });
+
+    for (const parent of others) {
+      this.#open(column, parent);
+      this.#closeDuplicate(parent);
+    }
+    if (first !== undefined) this.#closeDuplicate(first);
+    this.#width = 2 * lanes.length;
+  }
+
+  /** Returns the next line of the drawing, and whether it is the one with the commit. */
+  nextLine(): { text: string; commit: boolean } {
+    const row = this.#rows.shift();
+    return { text: this.#text(row?.cells ?? this.#verticals()), commit: row?.commit ?? false };
+  }
+
+  /** Returns a line for text between or beside commits, which is never the one with the commit. */
   paddingLine(): string {
-    if (this.#state !== "commit") return this.nextLine().text;
-    const line = new Line(this.#colors, this.#reset);
-    for (const column of this.#columns) {
-      line.column(column, "|");
-      const here = column.id === this.#commit!.id && this.#parents.length > 2;
-      line.plain(" ".repeat(here ? (this.#parents.length - 2) * 2 : 1));
-    }
-    this.#pad(line);
-    this.#previousState = "padding";
-    return line.text;
+    return this.#rows.some((row) => row.commit) ? this.#text(this.#above) : this.nextLine().text;
   }
 
-  #go(state: State): void {
-    this.#previousState = this.#state;
-    this.#state = state;
+  #freeColumn(from: number): number {
+    let column = from;
+    while (this.#lanes[column] !== undefined) column++;
+    return column;
   }
 
-  #pad(line: Line): void {
-    if (line.width < this.#width) line.plain(" ".repeat(this.#width - line.width));
+  #nextColor(): string | undefined {
+    return this.#colors[this.#lanesOpened++ % this.#colors.length];
   }
 
-  get #dashedParents(): number {
-    return this.#parents.length + this.#mergeLayout - 3;
+  #open(from: number, target: string): void {
+    const column = this.#freeColumn(from + 1);
+    const lane = { target, color: this.#nextColor() };
+    this.#connect(from, column, lane, OPENING);
+    this.#lanes[column] = lane;
   }
 
-  #needsPreCommitLine(): boolean {
-    return this.#parents.length >= 3 && this.#commitIndex < this.#columns.length - 1 &&
-      this.#expansionRow < this.#dashedParents * 2;
+  /** Leads the right one of two lanes with the same target into the left one. */
+  #closeDuplicate(target: string): void {
+    const left = this.#lanes.findIndex((lane) => lane?.target === target);
+    const right = this.#lanes.findLastIndex((lane) => lane?.target === target);
+    if (left === right) return;
+
+    const lane = this.#lanes[right]!;
+    this.#lanes[right] = undefined;
+    this.#connect(left, right, lane, CLOSING);
   }
 
-  #currentColor(): number {
-    return this.#colors.length === 0 ? NO_COLOR : this.#color;
-  }
-
-  #insert(id: string, index: number): void {
-    let at = this.#nextColumns.findIndex((column) => column.id === id);
-    if (at < 0) {
-      at = this.#nextColumns.length;
-      const known = this.#columns.find((column) => column.id === id);
-      this.#nextColumns.push({ id, color: known?.color ?? this.#currentColor() });
-    }
-    let position: number;
-    if (this.#parents.length > 1 && index > -1 && this.#mergeLayout === -1) {
-      // The first parent of a merge decides to which side the merge leans.
-      const distance = index - at;
-      const shift = distance > 1 ? 2 * distance - 3 : 1;
-      this.#mergeLayout = distance > 0 ? 0 : 1;
-      this.#edgesAdded = this.#parents.length + this.#mergeLayout - 2;
-      position = this.#width + (this.#mergeLayout - 1) * shift;
-      this.#width += 2 * this.#mergeLayout;
-    } else if (this.#edgesAdded > 0 && at === this.#mapping[this.#width - 2]) {
-      // The last edge of the merge joins the column beside it at once.
-      position = this.#width - 2;
-      this.#edgesAdded = -1;
+  /** Adds a row that links the lane in column `left` to the free column `right`. */
+  #connect(left: number, right: number, lane: Lane, shape: typeof OPENING): void {
+    const cells = this.#verticals();
+    if (right === left + 1) {
+      cells[2 * left + 1] = this.#paint(shape.slope, lane);
     } else {
-      position = this.#width;
-      this.#width += 2;
+      cells[2 * left] = this.#paint("+", this.#lanes[left]!);
+      for (let at = 2 * left + 1; at < 2 * right; at++) cells[at] ??= this.#paint("-", lane);
+      cells[2 * right] = this.#paint(shape.corner, lane);
     }
-    this.#mapping[position] = at;
+    this.#rows.push({ cells, commit: false });
   }
 
-  #updateColumns(): void {
-    const commit = this.#commit!;
-    this.#columns = this.#nextColumns;
-    this.#nextColumns = [];
-    this.#mapping = new Array<number>(2 * (this.#columns.length + this.#parents.length)).fill(
-      EMPTY,
-    );
-    this.#width = 0;
-    this.#previousEdgesAdded = this.#edgesAdded;
-    this.#edgesAdded = 0;
-    let seen = false, inColumns = true;
-    for (let i = 0; i <= this.#columns.length; i++) {
-      let id: string;
-      if (i === this.#columns.length) {
-        if (seen) break;
-        inColumns = false;
-        id = commit.id;
-      } else id = this.#columns[i]!.id;
-      if (id !== commit.id) {
-        this.#insert(id, -1);
-        continue;
-      }
-      seen = true;
-      this.#commitIndex = i;
-      this.#mergeLayout = -1;
-      for (const parent of this.#parents) {
-        if ((this.#parents.length > 1 || !inColumns) && this.#colors.length > 0) {
-          this.#color = (this.#color + 1) % this.#colors.length;
-        }
-        this.#insert(parent, i);
-      }
-      if (this.#parents.length === 0) this.#width += 2;
+  #verticals(): Cells {
+    const cells: Cells = [];
+    for (const [column, lane] of this.#lanes.entries()) {
+      if (lane !== undefined) cells[2 * column] = this.#paint("|", lane);
     }
-    while (this.#mapping.length > 1 && this.#mapping.at(-1)! < 0) this.#mapping.pop();
+    return cells;
   }
 
-  #settled(): boolean {
-    return this.#mapping.every((target, i) => target < 0 || target === Math.floor(i / 2));
+  #paint(character: string, { color }: Lane): string {
+    return color === undefined ? character : color + character + this.#reset;
   }
 
-  #paddingRow(line: Line): void {
-    for (const column of this.#nextColumns) {
-      line.column(column, "|");
-      line.plain(" ");
-    }
-  }
-
-  #preCommitRow(line: Line): void {
-    let seen = false;
-    this.#columns.forEach((column, i) => {
-      if (column.id === this.#commit!.id) {
-        seen = true;
-        line.column(column, "|");
-        line.plain(" ".repeat(this.#expansionRow));
-      } else if (seen && this.#expansionRow === 0) {
-        // Lines right of an earlier merge leaned to the right on the row above.
-        const leans = this.#previousState === "post-merge" && this.#previousCommitIndex < i;
-        line.column(column, leans ? "\\" : "|");
-      } else line.column(column, seen ? "\\" : "|");
-      line.plain(" ");
-    });
-    this.#expansionRow++;
-    if (!this.#needsPreCommitLine()) this.#go("commit");
-  }
-
-  #commitRow(line: Line): void {
-    const commit = this.#commit!;
-    let seen = false;
-    for (let i = 0; i <= this.#columns.length; i++) {
-      const column = this.#columns[i];
-      if (column === undefined && seen) break;
-      if (column === undefined || column.id === commit.id) {
-        seen = true;
-        line.plain(commit.mark ?? "*");
-        if (this.#parents.length > 2) this.#octopus(line);
-      } else if (seen && this.#edgesAdded > 1) line.column(column, "\\");
-      else if (seen && this.#edgesAdded === 1) {
-        const leans = this.#previousState === "post-merge" && this.#previousEdgesAdded > 0 &&
-          this.#previousCommitIndex < i;
-        line.column(column, leans ? "\\" : "|");
-      } else if (
-        this.#previousState === "collapsing" && this.#oldMapping[2 * i + 1] === i &&
-        (this.#mapping[2 * i] ?? EMPTY) < i
-      ) line.column(column, "/");
-      else line.column(column, "|");
-      line.plain(" ");
-    }
-    this.#go(
-      this.#parents.length > 1 ? "post-merge" : this.#settled() ? "padding" : "collapsing",
-    );
-  }
-
-  #octopus(line: Line): void {
-    const dashed = this.#dashedParents;
-    for (let i = 0; i < dashed; i++) {
-      const column = this.#nextColumns[this.#mapping[(this.#commitIndex + i + 2) * 2] ?? EMPTY];
-      line.column(column, "-");
-      line.column(column, i === dashed - 1 ? "." : "-");
-    }
-  }
-
-  #postMergeRow(line: Line): void {
-    const commit = this.#commit!;
-    const first = this.#parents[0];
-    let parentColumn: Column | undefined;
-    let seen = false;
-    for (let i = 0; i <= this.#columns.length; i++) {
-      const column = this.#columns[i];
-      if (column === undefined && seen) break;
-      const id = column?.id ?? commit.id;
-      if (id === commit.id) {
-        seen = true;
-        let edge = this.#mergeLayout;
-        this.#parents.forEach((parent, j) => {
-          const target = this.#nextColumns.find((one) => one.id === parent);
-          line.column(target, MERGE_EDGES[edge]!);
-          if (edge < 2) edge++;
-          else if (this.#edgesAdded > 0 || j < this.#parents.length - 1) line.plain(" ");
-        });
-        if (this.#edgesAdded === 0) line.plain(" ");
-      } else if (seen) {
-        line.column(column, this.#edgesAdded > 0 ? "\\" : "|");
-        line.plain(" ");
-      } else {
-        line.column(column, "|");
-        if (this.#mergeLayout !== 0 || i !== this.#commitIndex - 1) {
-          if (parentColumn !== undefined) line.column(parentColumn, "_");
-          else line.plain(" ");
-        }
-      }
-      if (id === first) parentColumn = column;
-    }
-    this.#go(this.#settled() ? "padding" : "collapsing");
-  }
-
-  #collapsingRow(line: Line): void {
-    const old = this.#mapping;
-    const mapping = new Array<number>(old.length).fill(EMPTY);
-    let horizontalEdge = -1, horizontalTarget = -1, usedHorizontal = false;
-    const horizontal = (edge: number, target: number, end: number): void => {
-      horizontalEdge = edge;
-      horizontalTarget = target;
-      for (let j = target * 2 + 3; j < end - 2; j += 2) mapping[j] = target;
-    };
-    for (let i = 0; i < old.length; i++) {
-      const target = old[i]!;
-      if (target < 0) continue;
-      if (target * 2 === i) mapping[i] = target;
-      else if (mapping[i - 1]! < 0) {
-        mapping[i - 1] = target;
-        // At most one edge a row goes sideways over several columns.
-        if (horizontalEdge === -1) horizontal(i, target, i);
-      } else if (mapping[i - 1] !== target) {
-        // Another line lies to the left: cross it.
-        mapping[i - 2] = target;
-        if (horizontalEdge === -1) horizontal(i - 1, target, i);
-      }
-    }
-    this.#oldMapping = mapping.slice();
-    if (mapping.at(-1)! < 0) mapping.pop();
-    for (let i = 0; i < mapping.length; i++) {
-      const target = mapping[i]!;
-      if (target < 0) line.plain(" ");
-      else if (target * 2 === i) line.column(this.#nextColumns[target], "|");
-      else if (target === horizontalTarget && i !== horizontalEdge - 1) {
-        if (i !== target * 2 + 3) mapping[i] = EMPTY;
-        usedHorizontal = true;
-        line.column(this.#nextColumns[target], "_");
-      } else {
-        if (usedHorizontal && i < horizontalEdge) mapping[i] = EMPTY;
-        line.column(this.#nextColumns[target], "/");
-      }
-    }
-    this.#mapping = mapping;
-    if (this.#settled()) this.#go("padding");
+  #text(cells: Cells): string {
+    let text = "";
+    for (let at = 0; at < Math.max(this.#width, cells.length); at++) text += cells[at] ?? " ";
+    return text;
   }
 }

@@ -1,4 +1,5 @@
 import { assertEquals } from "@std/assert";
+import { randomIntegers } from "../_internal/testing/random.ts";
 import { HistoryGraph } from "./graph.ts";
 
 /** Draws commits, one line each where nothing more is needed. */
@@ -28,17 +29,57 @@ Deno.test("`HistoryGraph` draws a merge and the line that joins again", () => {
   ]);
 });
 
-Deno.test("`HistoryGraph` draws an octopus with dashes", () => {
-  assertEquals(draw([["o", "a", "b", "c"], ["c", "r"], ["b", "r"], ["a", "r"], ["r"]]), [
-    "*-.   o",
-    "|\\ \\",
+Deno.test("`HistoryGraph` crosses the lines between distant columns", () => {
+  assertEquals(draw([["o", "a", "b", "c"], ["c", "a"], ["b", "a"], ["a"]]), [
+    "*     o",
+    "|\\",
+    "+-|-.",
     "| | * c",
-    "| * | b",
-    "| |/",
-    "* / a",
+    "+-|-'",
+    "| * b",
     "|/",
-    "* r",
+    "* a",
   ]);
+});
+
+/** Follows the lines of a drawing down, and returns each edge as `child parent`. */
+function edgesOf(rows: readonly string[]): string[] {
+  const edges: string[] = [];
+  // By position: the commits from which a line arrives there.
+  let above: string[][] = [];
+  for (const row of rows) {
+    const [, picture, id] = /^(\D*)(\d*)$/.exec(row)!;
+    const below: string[][] = [];
+    const carry = (from: number, to: number) => (below[to] ??= []).push(...above[from]!);
+    for (const [at, character] of [...picture!].entries()) {
+      if (character === "|" || character === "+") carry(at, at);
+      else if (character === "\\") carry(at - 1, at + 1);
+      else if (character === "/") carry(at + 1, at - 1);
+      else if (character === ".") carry(picture!.indexOf("+"), at);
+      else if (character === "'") carry(at, picture!.indexOf("+"));
+      else if (character === "*") {
+        edges.push(...(above[at] ?? []).map((child) => `${child} ${id}`));
+        below[at] = [id!];
+      }
+    }
+    above = below;
+  }
+  return edges.sort();
+}
+
+Deno.test("`HistoryGraph` draws exactly the edges from commits to their parents", () => {
+  for (let seed = 1; seed <= 500; seed++) {
+    const random = randomIntegers(seed);
+    const commits: [string, ...string[]][] = [];
+    for (let id = 30; id >= 0; id--) {
+      const count = id === 0 ? 0 : [0, 1, 1, 1, 1, 2, 2, 4][random(8)]!;
+      const parents = Array.from({ length: count }, () => `${id - 1 - random(Math.min(id, 8))}`);
+      commits.push([`${id}`, ...new Set(parents)]);
+    }
+
+    const expected = commits.flatMap(([id, ...parents]) => parents.map((to) => `${id} ${to}`));
+    assertEquals(edgesOf(draw(commits)), expected.sort(), `seed ${seed}`);
+  }
 });
 
 Deno.test("`HistoryGraph` says that lines were left out, and colours branch lines", () => {

@@ -4,7 +4,7 @@
  * @module
  */
 import type { ObjectId } from "./objects/hash_algorithm.ts";
-import { commitLinks, removeRedundant } from "./merge_base.ts";
+import { removeRedundant } from "./merge_base.ts";
 import type { ObjectStore } from "./objects/object_store.ts";
 import type { WalkedCommit } from "./rev_list.ts";
 
@@ -18,47 +18,28 @@ export function simplifyMerges(
   commits: readonly WalkedCommit[],
   same: (id: ObjectId, parent: ObjectId | undefined) => boolean,
 ): WalkedCommit[] {
-  const known = new Set(commits.map((commit) => commit.id));
-  const simplified = new Map<ObjectId, ObjectId>();
-  const kept = new Map<ObjectId, ObjectId[]>();
-  for (let at = commits.length - 1; at >= 0; at--) {
-    const { id, parents } = commits[at]!;
-    const sameAs = new Map<ObjectId, boolean>();
-    for (const parent of parents) {
-      const to = simplified.get(parent) ?? parent;
-      sameAs.set(to, (sameAs.get(to) ?? true) && same(id, parent));
+  // What stands for a commit in the result: itself, an ancestor, or nothing at all.
+  const standIns = new Map<ObjectId, ObjectId | undefined>();
+  const standInOf = (id: ObjectId) => standIns.has(id) ? standIns.get(id) : id;
+  const kept: WalkedCommit[] = [];
+
+  for (const { id, parents: original } of commits.toReversed()) {
+    const sources = original.filter((parent) => same(id, parent));
+    const parents = removeRedundant(store, original.flatMap((parent) => standInOf(parent) ?? []));
+
+    // The manual: "take care to never drop all parents that we are TREESAME to".
+    const source = sources.map(standInOf).find((standIn) => standIn !== undefined);
+    if (source !== undefined && !sources.some((parent) => parents.includes(standInOf(parent)!))) {
+      const rank = (standIn: ObjectId) => original.map(standInOf).indexOf(standIn);
+      parents.push(source);
+      parents.sort((a, b) => rank(a) - rank(b));
     }
-    let rest = [...sameAs.keys()];
-    if (rest.length > 1) {
-      const independent = new Set(removeRedundant(store, rest));
-      const without = rest.filter((one) =>
-        independent.has(one) &&
-        !(sameAs.get(one) === true && commitLinks(store, one).parents.length === 0)
-      );
-      // One parent that is the same stays, or the commit would seem to change something.
-      if (
-        rest.some((one) => sameAs.get(one)) && !without.some((one) => sameAs.get(one))
-      ) {
-        const one = rest.find((parent) => sameAs.get(parent) && independent.has(parent)) ??
-          rest.find((parent) => sameAs.get(parent))!;
-        rest = rest.filter((parent) => without.includes(parent) || parent === one);
-      } else rest = without;
-    }
-    const relevant = rest.filter((one) => known.has(one));
-    const judged = relevant.length > 0 ? relevant : rest;
-    const unchanged = rest.length === 0
+
+    const changesNothing = original.length === 0
       ? same(id, undefined)
-      : judged.every((one) => sameAs.get(one) === true);
-    const only = rest.length === 1 ? rest[0] : relevant.length === 1 ? relevant[0] : undefined;
-    if (rest.length > 0 && unchanged && only !== undefined) {
-      simplified.set(id, simplified.get(only) ?? only);
-      continue;
-    }
-    simplified.set(id, id);
-    if (!unchanged || relevant.length > 1) kept.set(id, rest);
+      : sources.some((parent) => standInOf(parent) === parents[0]);
+    if (changesNothing && parents.length < 2) standIns.set(id, parents[0]);
+    else kept.push({ id, parents });
   }
-  return commits.flatMap(({ id }) => {
-    const parents = kept.get(id);
-    return parents === undefined ? [] : [{ id, parents }];
-  });
+  return kept.reverse();
 }

@@ -5,7 +5,7 @@
  */
 import { readU32 } from "../_internal/bytes/big_endian.ts";
 import { toByteString } from "./_bytes.ts";
-import { corrupt } from "./errors.ts";
+import { corrupt, GitError } from "./errors.ts";
 import type { FileObjectStore } from "./objects/file_object_store.ts";
 import type { HashAlgorithm, ObjectId } from "./objects/hash_algorithm.ts";
 import { type ObjectStore, peelTo, readTyped } from "./objects/object_store.ts";
@@ -176,63 +176,109 @@ export class TimeQueue {
     }
     return top.id;
   }
+}
 
-  /** The queued items, in no particular order. */
-  ids(): ObjectId[] {
-    return this.#heap.map((entry) => entry.id);
+/** The options of an {@linkcode AncestryWalk}. */
+interface AncestryOptions {
+  /** Whether a commit that is to get these marks may be missing. By default none may. */
+  skipsMissing?: (marks: bigint) => boolean;
+}
+
+/**
+ * Hands marks, which are bits, from commits down to their ancestors. Newer commits go first, but a
+ * commit that gets a mark late is visited again, so wrong clocks only cost time.
+ */
+export class AncestryWalk {
+  readonly #store: ObjectStore;
+  readonly #goal: bigint;
+  readonly #options: AncestryOptions;
+  readonly #nodes = new Map<ObjectId, { marks: bigint; isWaiting: boolean }>();
+  readonly #queue = new TimeQueue();
+  /** The number of waiting commits that lack a mark of the goal. */
+  #unsettled = 0;
+
+  /** `goal` has the marks that make a commit, and so its ancestors, of no further interest. */
+  constructor(store: ObjectStore, goal: bigint, options: AncestryOptions = {}) {
+    this.#store = store;
+    this.#goal = goal;
+    this.#options = options;
+  }
+
+  /** Whether each commit that waits for a visit has all marks of the goal. */
+  get isSettled(): boolean {
+    return this.#unsettled === 0;
+  }
+
+  /** Returns the commits that have any mark, in the order in which they got their first. */
+  marked(): ObjectId[] {
+    return [...this.#nodes.keys()];
+  }
+
+  /** Returns the marks that a commit has got so far. */
+  marksOf(id: ObjectId): bigint {
+    return this.#nodes.get(id)?.marks ?? 0n;
+  }
+
+  /** Adds marks to a commit. */
+  mark(id: ObjectId, marks: bigint): void {
+    const node = this.#nodes.get(id) ?? { marks: 0n, isWaiting: false };
+    if ((node.marks | marks) === node.marks) return;
+
+    if (!node.isWaiting) {
+      const time = this.#timeOf(id, marks);
+      if (time === undefined) return;
+      this.#nodes.set(id, node);
+      this.#queue.push(id, time);
+    } else if (this.#fallsShort(node.marks)) {
+      this.#unsettled--;
+    }
+    node.marks |= marks;
+    node.isWaiting = true;
+    if (this.#fallsShort(node.marks)) this.#unsettled++;
+  }
+
+  /** Hands the marks of the newest waiting commit to its parents, and returns that commit. */
+  step(): ObjectId | undefined {
+    const id = this.#queue.pop();
+    if (id === undefined) return undefined;
+
+    const node = this.#nodes.get(id)!;
+    node.isWaiting = false;
+    if (this.#fallsShort(node.marks)) this.#unsettled--;
+    for (const parent of commitLinks(this.#store, id).parents) this.mark(parent, node.marks);
+    return id;
+  }
+
+  #fallsShort(marks: bigint): boolean {
+    return (marks & this.#goal) !== this.#goal;
+  }
+
+  #timeOf(id: ObjectId, marks: bigint): number | undefined {
+    try {
+      return commitLinks(this.#store, id).time;
+    } catch (error) {
+      const isMissing = error instanceof GitError && error.code === "not_found";
+      if (isMissing && this.#options.skipsMissing?.(marks)) return undefined;
+      throw error;
+    }
   }
 }
 
-const LEFT = 1, RIGHT = 2, STALE = 4, RESULT = 8;
+/**
+ * Finds out which groups reach which commits; group `n` has the mark `1 << n`. The answer is exact
+ * for every commit but those strictly below a common ancestor of all groups.
+ */
+function reachOfGroups(store: ObjectStore, groups: readonly (readonly ObjectId[])[]): AncestryWalk {
+  const walk = new AncestryWalk(store, (1n << BigInt(groups.length)) - 1n);
+  for (const [index, group] of groups.entries()) {
+    for (const id of group) walk.mark(id, 1n << BigInt(index));
+  }
 
-function paint(
-  store: ObjectStore,
-  one: ObjectId,
-  others: readonly ObjectId[],
-): { flags: Map<ObjectId, number>; results: ObjectId[] } {
-  const flags = new Map<ObjectId, number>();
-  const queue = new TimeQueue();
-  const results: ObjectId[] = [];
-  let fresh = 0;
-  const isFresh = (id: ObjectId): boolean => (flags.get(id)! & STALE) === 0;
-  const waiting = new Map<ObjectId, number>();
-  const enqueue = (id: ObjectId): void => {
-    queue.push(id, commitLinks(store, id).time);
-    waiting.set(id, (waiting.get(id) ?? 0) + 1);
-    if (isFresh(id)) fresh++;
-  };
-  const mark = (id: ObjectId, bits: number): void => {
-    const before = flags.get(id) ?? 0;
-    const after = before | bits;
-    flags.set(id, after);
-    if ((before & STALE) === 0 && (after & STALE) !== 0) fresh -= waiting.get(id) ?? 0;
-  };
-  mark(one, LEFT);
-  enqueue(one);
-  for (const other of others) {
-    mark(other, RIGHT);
-    enqueue(other);
-  }
-  while (fresh > 0) {
-    const id = queue.pop()!;
-    waiting.set(id, waiting.get(id)! - 1);
-    if (isFresh(id)) fresh--;
-    let own = flags.get(id)! & (LEFT | RIGHT | STALE);
-    if (own === (LEFT | RIGHT)) {
-      if ((flags.get(id)! & RESULT) === 0) {
-        flags.set(id, flags.get(id)! | RESULT);
-        results.push(id);
-      }
-      own |= STALE;
-    }
-    for (const parent of commitLinks(store, id).parents) {
-      if (((flags.get(parent) ?? 0) & own) === own) continue;
-      mark(parent, own);
-      enqueue(parent);
-    }
-  }
-  return { flags, results: results.filter((id) => (flags.get(id)! & STALE) === 0) };
+  while (!walk.isSettled) walk.step();
+  return walk;
 }
+
+const BOTH_GROUPS = 0b11n;
 
 /** The best common ancestors of `one` and any of `others`, newest first. */
 export function mergeBases(
@@ -240,32 +286,26 @@ export function mergeBases(
   one: ObjectId,
   others: readonly ObjectId[],
 ): ObjectId[] {
-  if (others.includes(one)) return [one];
-  const { results } = paint(store, one, others);
-  const best = results.length > 1 ? removeRedundant(store, results) : results;
+  const reach = reachOfGroups(store, [[one], others]);
+  const common = reach.marked().filter((id) => reach.marksOf(id) === BOTH_GROUPS);
+
+  // Most of them are parents of others, which takes no walk to see.
+  const parents = new Set(common.flatMap((id) => commitLinks(store, id).parents));
+  const best = removeRedundant(store, common.filter((id) => !parents.has(id)));
   return best.sort((a, b) => commitLinks(store, b).time - commitLinks(store, a).time);
 }
 
 /** Drops commits that others can reach. */
 export function removeRedundant(store: ObjectStore, commits: readonly ObjectId[]): ObjectId[] {
-  const unique = [...new Set(commits)];
-  const redundant = new Set<ObjectId>();
-  for (const one of unique) {
-    if (redundant.has(one)) continue;
-    const rest = unique.filter((id) => id !== one && !redundant.has(id));
-    if (rest.length === 0) continue;
-    const { flags } = paint(store, one, rest);
-    if ((flags.get(one)! & RIGHT) !== 0) redundant.add(one);
-    for (const other of rest) if ((flags.get(other)! & LEFT) !== 0) redundant.add(other);
-  }
-  return unique.filter((id) => !redundant.has(id));
+  const distinct = [...new Set(commits)];
+  const reach = reachOfGroups(store, distinct.map((id) => [id]));
+  return distinct.filter((id, index) => reach.marksOf(id) === 1n << BigInt(index));
 }
 
 /** Whether `ancestor` can be reached from `commit` (or is it). */
 export function isAncestor(store: ObjectStore, ancestor: ObjectId, commit: ObjectId): boolean {
   if (ancestor === commit) return true;
-  const { flags } = paint(store, ancestor, [commit]);
-  return (flags.get(ancestor)! & RIGHT) !== 0;
+  return reachOfGroups(store, [[ancestor], [commit]]).marksOf(ancestor) === BOTH_GROUPS;
 }
 
 /** The best common ancestors of all of several commits (`merge-base --octopus`). */

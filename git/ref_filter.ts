@@ -7,27 +7,24 @@ import type { ByteString } from "./_bytes.ts";
 import { expandRule, REF_RULES } from "./refs/ref_name.ts";
 import type { Repository } from "./repository.ts";
 
-/** The shortest name that still means this ref. */
+/**
+ * Returns the shortest name that still means this ref, by the search order of gitrevisions. With
+ * `strict`, the name fits no other ref at all, not even one that is looked for later.
+ */
 export function shortenRef(
   repository: Pick<Repository, "refs">,
   name: ByteString,
   strict: boolean,
 ): ByteString {
-  for (let rule = REF_RULES.length - 1; rule > 0; rule--) {
-    const pattern = REF_RULES[rule]!;
-    const at = pattern.indexOf("%");
-    const head = pattern.slice(0, at), tail = pattern.slice(at + 1);
-    if (
-      !name.startsWith(head) || !name.endsWith(tail) || name.length <= head.length + tail.length
-    ) continue;
-    const short = name.slice(head.length, name.length - tail.length);
-    const last = strict ? REF_RULES.length : rule;
-    let clash = false;
-    for (let other = 0; other < last && !clash; other++) {
-      if (other === rule) continue;
-      clash = repository.refs.exists(expandRule(REF_RULES[other]!, short));
-    }
-    if (!clash) return short;
-  }
-  return name;
+  const meansOnlyIt = (short: ByteString): boolean => {
+    const readings = REF_RULES.map((rule) => expandRule(rule, short));
+    if (!readings.includes(name)) return false;
+
+    const rivals = strict ? readings : readings.slice(0, readings.indexOf(name));
+    return rivals.every((rival) => rival === name || repository.refs.id(rival) === undefined);
+  };
+
+  // At most `refs/` and one more component can go.
+  const components = name.split("/");
+  return [2, 1].map((dropped) => components.slice(dropped).join("/")).find(meansOnlyIt) ?? name;
 }

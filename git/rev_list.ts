@@ -4,9 +4,9 @@
  * @module
  */
 import type { ByteString } from "./_bytes.ts";
+import { PathLimit } from "./_path_limit.ts";
 import { TreeWalk } from "./_tree_walk.ts";
-import { diffTrees } from "./diff/tree_diff.ts";
-import { commitLinks, TimeQueue } from "./merge_base.ts";
+import { AncestryWalk, commitLinks, TimeQueue } from "./merge_base.ts";
 import type { ObjectId, ObjectType } from "./objects/hash_algorithm.ts";
 import { type ObjectStore, readTag } from "./objects/object_store.ts";
 import type { Pathspec } from "./pathspec.ts";
@@ -53,216 +53,160 @@ export interface WalkedCommit {
   readonly parents: readonly ObjectId[];
 }
 
-/** Walks commits. */
-export function* walkCommits(store: ObjectStore, options: RevListOptions): Generator<WalkedCommit> {
-  const uninteresting = new Set<ObjectId>();
-  const seen = new Set<ObjectId>();
-  const queue = new TimeQueue();
-  const spec = options.pathspec?.empty ? undefined : options.pathspec;
-  const push = (id: ObjectId): void => {
-    if (seen.has(id)) return;
-    seen.add(id);
-    queue.push(id, commitLinks(store, id).time);
-  };
-  const pick = (id: ObjectId, parents: readonly ObjectId[]): boolean => {
-    const { time } = commitLinks(store, id);
-    if (options.until !== undefined && time > options.until) return false;
-    if (options.since !== undefined && time < options.since) return false;
-    if (options.minParents !== undefined && parents.length < options.minParents) return false;
-    if (options.maxParents !== undefined && parents.length > options.maxParents) return false;
-    return true;
-  };
-  if (options.noWalk) {
-    for (const id of options.include) {
-      const { parents } = commitLinks(store, id);
-      if (pick(id, parents)) yield { id, parents };
-    }
-    return;
-  }
-  const markUninteresting = (start: ObjectId): void => {
-    const stack = [start];
-    while (stack.length > 0) {
-      const id = stack.pop()!;
-      if (uninteresting.has(id)) continue;
-      uninteresting.add(id);
-      // Only as far as the walk has come; the rest is marked when it gets there.
-      if (!seen.has(id)) continue;
-      for (const parent of commitLinks(store, id).parents) stack.push(parent);
-    }
-  };
-  for (const id of options.exclude ?? []) {
-    uninteresting.add(id);
-    push(id);
-  }
-  for (const id of options.include) push(id);
-  const limited = (options.exclude?.length ?? 0) > 0 || (options.order ?? "time") !== "time" ||
-    options.reverse === true ||
-    spec !== undefined;
-  const treeOf = (id: ObjectId | undefined): ObjectId | undefined =>
-    id === undefined ? undefined : commitLinks(store, id).tree;
-  const same = (a: ObjectId, b: ObjectId | undefined): boolean => {
-    const x = treeOf(a)!, y = treeOf(b);
-    if (x === y) return true;
-    return diffTrees(store, y, x, { pathspec: spec }).length === 0;
-  };
-  interface Node {
-    id: ObjectId;
-    parents: readonly ObjectId[];
-    /** Changes nothing that is looked for. */
-    same: boolean;
-  }
-  const simplify = (id: ObjectId): Node => {
-    let { parents } = commitLinks(store, id);
-    if (options.firstParent) parents = parents.slice(0, 1);
-    if (spec === undefined) return { id, parents, same: false };
-    if (parents.length === 0) return { id, parents, same: same(id, undefined) };
-    let allSame = true;
-    for (const parent of parents) {
-      if (same(id, parent)) {
-        if (!options.fullHistory && !uninteresting.has(parent)) {
-          return { id, parents: [parent], same: true };
-        }
-      } else allSame = false;
-    }
-    return {
-      id,
-      parents,
-      same: allSame && !(options.keepMerges && parents.length > 1),
-    };
-  };
-  if (!limited) {
-    for (;;) {
-      const id = queue.pop();
-      if (id === undefined) return;
-      options.signal?.throwIfAborted();
-      const node = simplify(id);
-      if (options.since !== undefined && commitLinks(store, id).time < options.since) continue;
-      for (const parent of node.parents) push(parent);
-      if (pick(id, commitLinks(store, id).parents)) yield { id, parents: node.parents };
-    }
-  }
-  // Limited: everything first, then output.
-  const nodes: Node[] = [];
-  let slop = 5;
-  for (;;) {
-    const id = queue.pop();
-    if (id === undefined) break;
+const INCLUDED = 1n;
+const EXCLUDED = 2n;
+/** The number of excluded commits that are read beyond need, in case their dates are wrong. */
+const SKEW_ALLOWANCE = 100;
+
+/**
+ * Returns the commits that `include` reaches and `exclude` does not. Only a walk of all history
+ * could prove that; this relies on parents being, by and large, no newer than their children.
+ */
+function commitsInRange(store: ObjectStore, options: RevListOptions): Set<ObjectId> {
+  const walk = new AncestryWalk(store, EXCLUDED, { skipsMissing: (marks) => marks >= EXCLUDED });
+  for (const id of options.exclude ?? []) walk.mark(id, EXCLUDED);
+  for (const id of options.include) walk.mark(id, INCLUDED);
+
+  const found: ObjectId[] = [];
+  let oldestTime = Infinity;
+  let allowance = SKEW_ALLOWANCE;
+  while (!walk.isSettled || (found.length > 0 && allowance > 0)) {
     options.signal?.throwIfAborted();
-    if (uninteresting.has(id)) {
-      for (const parent of commitLinks(store, id).parents) {
-        markUninteresting(parent);
-        push(parent);
-      }
-      // Nothing interesting waits: a few more steps catch clocks that run backwards.
-      if (
-        queue.ids().length < 2000 ? queue.ids().every((other) => uninteresting.has(other)) : false
-      ) {
-        const newest = nodes.at(-1);
-        if (
-          newest === undefined || commitLinks(store, id).time < commitLinks(store, newest.id).time
-        ) {
-          if (--slop <= 0) break;
-        }
-      } else slop = 5;
-      continue;
+    const id = walk.step();
+    if (id === undefined) break;
+
+    const { time } = commitLinks(store, id);
+    if (walk.marksOf(id) === INCLUDED) {
+      found.push(id);
+      oldestTime = Math.min(oldestTime, time);
+    } else if (walk.isSettled && time < oldestTime) {
+      allowance--;
     }
-    const node = simplify(id);
-    if (options.since !== undefined && commitLinks(store, id).time < options.since) {
-      for (const parent of node.parents) {
-        markUninteresting(parent);
-      }
-      continue;
-    }
-    for (const parent of node.parents) push(parent);
-    nodes.push(node);
   }
-  let list = nodes.filter((node) => !uninteresting.has(node.id));
-  const order = options.order ?? "time";
-  if (order !== "time") list = topological(store, list, order, options.authorTime);
-  const byId = new Map(list.map((node) => [node.id, node]));
-  const rewrite = new Map<ObjectId, ObjectId | undefined>();
-  const rewritten = (id: ObjectId): ObjectId | undefined => {
-    const path: ObjectId[] = [];
-    let at: ObjectId | undefined = id;
-    while (at !== undefined) {
-      if (rewrite.has(at)) {
-        at = rewrite.get(at);
-        break;
-      }
-      const node = byId.get(at);
-      if (node === undefined || !node.same || node.parents.length > 1) break;
-      path.push(at);
-      at = node.parents[0];
-    }
-    for (const one of path) rewrite.set(one, at);
-    return at;
-  };
-  const out: WalkedCommit[] = [];
-  for (const node of list) {
-    if (node.same) continue;
-    const parents = spec === undefined ? node.parents : [
-      ...new Set(
-        node.parents.map((parent) => rewritten(parent)).filter((id): id is ObjectId =>
-          id !== undefined
-        ),
-      ),
-    ];
-    if (pick(node.id, commitLinks(store, node.id).parents)) out.push({ id: node.id, parents });
-  }
-  if (options.reverse) out.reverse();
-  yield* out;
+  return new Set(found.filter((id) => walk.marksOf(id) === INCLUDED));
 }
 
-function topological<T extends { id: ObjectId; parents: readonly ObjectId[] }>(
+/** The commits that a walk may visit, and the edges between them. */
+interface Subgraph {
+  has(id: ObjectId): boolean;
+  parentsOf(id: ObjectId): readonly ObjectId[];
+}
+
+/** Yields what `tips` reach: at each step, the newest commit that has been discovered. */
+function* newestFirst(
   store: ObjectStore,
-  list: T[],
-  order: "topo" | "date" | "author-date",
-  authorTime: ((id: ObjectId) => number) | undefined,
-): T[] {
-  const degree = new Map<ObjectId, number>();
-  const byId = new Map(list.map((node) => [node.id, node]));
-  for (const node of list) degree.set(node.id, 1);
-  for (const node of list) {
-    for (const parent of node.parents) {
-      const n = degree.get(parent);
-      if (n !== undefined) degree.set(parent, n + 1);
-    }
-  }
-  const tips = list.filter((node) => degree.get(node.id) === 1);
-  const out: T[] = [];
-  const time = (id: ObjectId): number =>
-    order === "author-date" && authorTime !== undefined
-      ? authorTime(id)
-      : commitLinks(store, id).time;
-  if (order === "topo") {
-    const stack = tips.reverse();
-    while (stack.length > 0) {
-      const node = stack.pop()!;
-      degree.set(node.id, 0);
-      for (const parent of node.parents) {
-        const n = degree.get(parent);
-        if (n === undefined || n === 0) continue;
-        degree.set(parent, n - 1);
-        if (n - 1 === 1) stack.push(byId.get(parent)!);
-      }
-      out.push(node);
-    }
-    return out;
-  }
+  graph: Subgraph,
+  { include, firstParent, signal }: RevListOptions,
+): Generator<ObjectId> {
   const queue = new TimeQueue();
-  for (const tip of tips) queue.push(tip.id, time(tip.id));
+  const discovered = new Set<ObjectId>();
+  const discover = (id: ObjectId): void => {
+    if (discovered.has(id) || !graph.has(id)) return;
+    discovered.add(id);
+    queue.push(id, commitLinks(store, id).time);
+  };
+
+  include.forEach(discover);
   for (let id = queue.pop(); id !== undefined; id = queue.pop()) {
-    const node = byId.get(id)!;
-    degree.set(id, 0);
-    for (const parent of node.parents) {
-      const n = degree.get(parent);
-      if (n === undefined || n === 0) continue;
-      degree.set(parent, n - 1);
-      if (n - 1 === 1) queue.push(parent, time(parent));
-    }
-    out.push(node);
+    signal?.throwIfAborted();
+    const parents = graph.parentsOf(id);
+    (firstParent ? parents.slice(0, 1) : parents).forEach(discover);
+    yield id;
   }
-  return out;
+}
+
+/**
+ * Puts children before their parents (Kahn's algorithm). Of the commits whose children are all
+ * placed, the one with the highest priority is next; it is asked for when its last child is placed.
+ */
+function childrenFirst(
+  ids: readonly ObjectId[],
+  graph: Subgraph,
+  priority: (id: ObjectId, placedCount: number) => number,
+): ObjectId[] {
+  const childrenLeft = new Map(ids.map((id) => [id, 0]));
+  const parentsIn = (id: ObjectId) => graph.parentsOf(id).filter((id) => childrenLeft.has(id));
+  for (const parent of ids.flatMap(parentsIn)) {
+    childrenLeft.set(parent, childrenLeft.get(parent)! + 1);
+  }
+
+  const placed: ObjectId[] = [];
+  const ready = new TimeQueue();
+  const offer = (id: ObjectId): void => {
+    if (childrenLeft.get(id) === 0) ready.push(id, priority(id, placed.length));
+  };
+  ids.forEach(offer);
+  for (let id = ready.pop(); id !== undefined; id = ready.pop()) {
+    placed.push(id);
+    for (const parent of parentsIn(id)) {
+      childrenLeft.set(parent, childrenLeft.get(parent)! - 1);
+      offer(parent);
+    }
+  }
+  return placed;
+}
+
+/** Returns the commits that a walk visits, in its order. Only the order by time is lazy. */
+function visitOrder(
+  store: ObjectStore,
+  graph: Subgraph,
+  options: RevListOptions,
+): Iterable<ObjectId> {
+  const { order = "time", authorTime } = options;
+  if (options.noWalk && !options.exclude?.length) {
+    return [...new Set(options.include)].filter(graph.has);
+  }
+  const byTime = newestFirst(store, graph, options);
+  if (order === "time") return byTime;
+
+  // The parent that became ready last goes first, so a line of history is followed to its end.
+  let readyCount = 0;
+  return childrenFirst([...byTime], graph, (id, placedCount) => {
+    if (order === "topo") return placedCount === 0 ? 0 : ++readyCount;
+    return (order === "author-date" ? authorTime?.(id) : undefined) ?? commitLinks(store, id).time;
+  });
+}
+
+/**
+ * Walks commits. Without `exclude`, `order` and `reverse`, history is read only as far as commits
+ * are taken.
+ */
+export function* walkCommits(store: ObjectStore, options: RevListOptions): Generator<WalkedCommit> {
+  if (options.reverse) {
+    return yield* [...walkCommits(store, { ...options, reverse: false })].reverse();
+  }
+
+  const { pathspec, since, until = Infinity, minParents = 0, maxParents = Infinity } = options;
+  const range = options.exclude?.length ? commitsInRange(store, options) : undefined;
+  const has = (id: ObjectId): boolean =>
+    (range?.has(id) ?? true) && (since === undefined || commitLinks(store, id).time >= since);
+  const limit = pathspec === undefined || pathspec.empty ? undefined : new PathLimit(store, {
+    pathspec,
+    firstParent: options.firstParent ?? false,
+    fullHistory: options.fullHistory ?? false,
+    keepMerges: options.keepMerges ?? false,
+    bottoms: new Set(options.exclude),
+    isOutside: (id) => !has(id),
+  });
+  const parentsOf = (id: ObjectId) => (limit?.verdict(id) ?? commitLinks(store, id)).parents;
+
+  for (const id of visitOrder(store, { has, parentsOf }, options)) {
+    const parents = parentsOf(id);
+    if (parents.length < minParents || parents.length > maxParents) continue;
+    if (commitLinks(store, id).time > until) continue;
+
+    if (limit === undefined) {
+      yield { id, parents };
+    } else if (limit.verdict(id).isShown) {
+      yield {
+        id,
+        // The next commit that changes the paths may be far away, and few callers ask.
+        get parents() {
+          return limit.rewrittenParents(id);
+        },
+      };
+    }
+  }
 }
 
 /** An object of a walk, with the path it was found at ("" for commits). */

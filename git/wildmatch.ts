@@ -6,6 +6,7 @@
  *
  * @module
  */
+import { getOrInsert } from "../_internal/get_or_insert.ts";
 import type { ByteString } from "./_bytes.ts";
 
 /** Flags of {@linkcode wildmatch}. */
@@ -198,57 +199,66 @@ function isLiteral(pattern: ByteString, at: number): boolean {
   return true;
 }
 
-/** Matches `[...]` at `p`; returns the position of `]`, or -1. */
-function bracket(pattern: ByteString, p: number, c: number, fold: boolean): number {
-  p++;
-  let negate = false;
-  const first = pattern.charCodeAt(p);
-  if (first === 33 || first === 94) {
-    negate = true;
-    p++;
+/** One item of a bracket expression: a class, or a character that may begin a range. */
+const BRACKET_ITEM = /\[:(?<name>[^\]]*):\]|(?<low>\\.|[^\\])(?:-(?<high>\\.|[^\\\]]))?/sy;
+
+/** A parsed bracket expression. */
+interface ByteSet {
+  /** For each byte, 1 if it matches. */
+  readonly members: Uint8Array;
+  /** The distance from `[` to `]`. */
+  readonly span: number;
+}
+
+/** Parses the bracket expression at `start`; `undefined` if it is open or has an unknown class. */
+function parseBracket(pattern: ByteString, start: number, fold: boolean): ByteSet | undefined {
+  const isNegated = pattern[start + 1] === "!" || pattern[start + 1] === "^";
+  const members = new Uint8Array(256);
+
+  // The first item may be `]`.
+  BRACKET_ITEM.lastIndex = start + (isNegated ? 2 : 1);
+  do {
+    const item = BRACKET_ITEM.exec(pattern)?.groups;
+    if (item === undefined) return undefined;
+
+    if (item.name === undefined) {
+      const [low, high] = [item.low!, item.high ?? item.low!].map((text) =>
+        text.charCodeAt(text.length - 1)
+      );
+      members.fill(1, low, Math.max(low!, high!) + 1);
+    } else {
+      if (!Object.hasOwn(CLASSES, item.name)) return undefined;
+      for (let byte = 0; byte < 128; byte++) if (CLASSES[item.name]!(byte)) members[byte] = 1;
+    }
+  } while (pattern[BRACKET_ITEM.lastIndex] !== "]");
+
+  if (fold) { for (let byte = 65; byte <= 90; byte++) members[lower(byte)]! |= members[byte]!; }
+  return {
+    members: isNegated ? members.map((member) => member ^ 1) : members,
+    span: BRACKET_ITEM.lastIndex - start,
+  };
+}
+
+/** Parsed expressions by pattern, since an ignore rule is tried on every path. */
+const parsedBrackets = new Map<ByteString, Map<number, ByteSet | undefined>>();
+const MAX_PARSED_BRACKETS = 4096;
+let parsedCount = 0;
+
+/** Matches `[...]` at `start` with a byte, which `fold` has lowered. Returns where `]` is, or -1. */
+function bracket(pattern: ByteString, start: number, byte: number, fold: boolean): number {
+  if (parsedCount >= MAX_PARSED_BRACKETS) {
+    parsedBrackets.clear();
+    parsedCount = 0;
   }
-  let matched = false;
-  let previous = 0;
-  let start = true;
-  for (;; p++) {
-    if (p >= pattern.length) return -1;
-    let pc = pattern.charCodeAt(p);
-    if (pc === 93 && !start) break;
-    start = false;
-    if (pc === 92) {
-      p++;
-      if (p >= pattern.length) return -1;
-      pc = pattern.charCodeAt(p);
-      if (pc === c) matched = true;
-    } else if (
-      pc === 45 && previous !== 0 && p + 1 < pattern.length && pattern.charCodeAt(p + 1) !== 93
-    ) {
-      p++;
-      pc = pattern.charCodeAt(p);
-      if (pc === 92) {
-        p++;
-        if (p >= pattern.length) return -1;
-        pc = pattern.charCodeAt(p);
-      }
-      if (c >= previous && c <= pc) matched = true;
-      else if (fold && c >= 97 && c <= 122 && c - 32 >= previous && c - 32 <= pc) matched = true;
-      pc = 0;
-    } else if (pc === 91 && pattern.charCodeAt(p + 1) === 58) {
-      const close = pattern.indexOf("]", p + 2);
-      if (close < 0) return -1;
-      if (close - p - 2 < 1 || pattern.charCodeAt(close - 1) !== 58) {
-        if (c === 91) matched = true;
-      } else {
-        const test = CLASSES[pattern.slice(p + 2, close - 1)];
-        if (test === undefined) return -1;
-        if (test(c) || (fold && test(c - (c >= 97 && c <= 122 ? 32 : 0)))) matched = true;
-        p = close;
-        pc = 0;
-      }
-    } else if (pc === c || (fold && lower(pc) === c)) matched = true;
-    previous = pc;
+
+  const sets = getOrInsert(parsedBrackets, pattern, () => new Map());
+  const key = fold ? ~start : start;
+  if (!sets.has(key)) {
+    sets.set(key, parseBracket(pattern, start, fold));
+    parsedCount++;
   }
-  return matched !== negate ? p : -1;
+  const set = sets.get(key);
+  return set?.members[byte] === 1 ? start + set.span : -1;
 }
 
 /** Whether a pattern has any wildcard. */

@@ -415,7 +415,7 @@ export class LogTree {
           ? this.#decorations.text(id, colors, "", ", ", "")
           : this.#decorations.text(id, colors);
       },
-      describe: (id, args) => describeText(this.#cli, [...args, id]),
+      describe: (id, args) => describeText(this.#cli, id, args),
       source: this.#options.source?.(commit.id),
       columns: terminalColumns(this.#cli),
       graphWidth: this.graph?.width ?? 0,

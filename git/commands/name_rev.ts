@@ -5,210 +5,113 @@
  */
 import { type ByteString, toByteString } from "../_bytes.ts";
 import { commitLinks } from "../merge_base.ts";
-import type { FileObjectStore } from "../objects/file_object_store.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
-import { peelTo, readTag } from "../objects/object_store.ts";
-import { parseSignature } from "../objects/objects.ts";
+import { peelTo } from "../objects/object_store.ts";
 import { shortenRef } from "../ref_filter.ts";
 import { die } from "../verbs/context.ts";
 import { wildmatch } from "../wildmatch.ts";
 import type { Cli } from "./_cli.ts";
-import { parseOptions, usageError } from "./_options.ts";
+import { landmarksOf, nameCommits, type NamedRef } from "./_commit_names.ts";
+import { type Options, parseOptions, usageError } from "./_options.ts";
 
-interface RevName {
-  tip: ByteString;
-  date: number;
-  generation: number;
-  distance: number;
-  fromTag: boolean;
+const SPEC = "name-only tags refs* exclude* all stdin annotate-stdin undefined always peel-tag";
+const USAGE = "git name-rev [<options>] (<commit>... | --all | --annotate-stdin)";
+/** How much older than a commit its descendants may claim to be, and still be searched. */
+const CLOCK_ERROR_SECONDS = 7 * 86_400;
+
+/** Whether a pattern fits a ref's name without some of its leading components. */
+function fitsEnding(pattern: ByteString, name: ByteString): boolean {
+  return [...name.matchAll(/\//g)].some(({ index }) => wildmatch(pattern, name.slice(index + 1)));
 }
 
-const MERGE_WEIGHT = 65535;
+/** Returns the refs that the options allow. A ref that was asked for by a short name keeps one. */
+function allowedRefs(cli: Cli, o: Options): NamedRef[] {
+  const wanted = o.list("refs");
+  const fits = (patterns: ByteString[], name: ByteString): boolean =>
+    patterns.some((pattern) => wildmatch(pattern, name) || fitsEnding(pattern, name));
 
-function effective(distance: number, generation: number): number {
-  return distance + (generation > 0 ? MERGE_WEIGHT : 0);
+  return cli.repo.refs.list(o.flag("tags") ? "refs/tags/" : "refs/")
+    .filter(({ broken, name }) => !broken && !fits(o.list("exclude"), name))
+    .filter(({ name }) => wanted.length === 0 || fits(wanted, name))
+    .map(({ name, id }) => {
+      const isShort = (o.flag("tags") && o.flag("name-only")) ||
+        wanted.some((pattern) => fitsEnding(pattern, name));
+      const label = isShort
+        ? shortenRef(cli.repo, name, false)
+        : name.replace(/^refs\/(heads\/)?/, "");
+      return { name, id, label };
+    });
 }
 
-function betterName(old: RevName, next: RevName): boolean {
-  const a = effective(old.distance, old.generation), b = effective(next.distance, next.generation);
-  if (next.fromTag && old.fromTag) return old.date > next.date || (old.date === next.date && a > b);
-  if (old.fromTag !== next.fromTag) return next.fromTag;
-  if (a !== b) return a > b;
-  return old.date > next.date;
+/** Names the objects that refs point to, and commits; at least those of `needed`, if it is given. */
+function findNames(cli: Cli, o: Options, needed?: ObjectId[]): Map<ObjectId, ByteString> {
+  const store = cli.repo.objects;
+  const oldestTime = needed?.filter((id) => store.describe(id)?.type === "commit")
+    .reduce((time, id) => Math.min(time, commitLinks(store, id).time), Infinity) ?? -Infinity;
+
+  const refs = allowedRefs(cli, o);
+  const names = nameCommits(store, landmarksOf(store, refs), oldestTime - CLOCK_ERROR_SECONDS);
+  for (const { id, label } of refs) if (!names.has(id)) names.set(id, label);
+  return names;
+}
+
+function annotateInput(cli: Cli, o: Options): void {
+  const names = findNames(cli, o);
+  const fullId = new RegExp(
+    `(?<![0-9a-f])[0-9a-f]{${cli.repo.algorithm.hexSize}}(?![0-9a-f])`,
+    "g",
+  );
+
+  cli.out(
+    toByteString(cli.readStdin()).replace(fullId, (id) => {
+      const name = names.get(id);
+      if (name === undefined) return id;
+      return o.flag("name-only") ? name : `${id} (${name})`;
+    }),
+  );
+}
+
+function nameAll(cli: Cli, o: Options): void {
+  for (const [id, name] of findNames(cli, o)) {
+    if (cli.repo.objects.describe(id)?.type !== "commit") continue;
+    cli.out(o.flag("name-only") ? `${name}\n` : `${id} ${name}\n`);
+  }
+}
+
+function nameArguments(cli: Cli, o: Options): void {
+  const store = cli.repo.objects;
+  const objects = o.rest.flatMap((argument) => {
+    let id = cli.tryRevision(argument);
+    if (id !== undefined && !store.has(id)) id = undefined;
+    if (id !== undefined && o.flag("peel-tag")) id = peelTo(store, id, "commit");
+    if (id !== undefined) return { argument, id };
+
+    cli.err(`Skipping '${argument}': it names no ${o.flag("peel-tag") ? "commit" : "object"}.\n`);
+    return [];
+  });
+
+  const names = findNames(cli, o, objects.map(({ id }) => id));
+  const fallback = (id: ObjectId): ByteString => {
+    if (!o.negated("undefined")) return "undefined";
+    return o.flag("always") ? cli.abbrev(id) : die(`no ref leads to ${id}`);
+  };
+  for (const { argument, id } of objects) {
+    if (!o.flag("name-only")) cli.out(`${argument} `);
+    cli.out(`${names.get(id) ?? fallback(id)}\n`);
+  }
 }
 
 /** `git name-rev` */
 export function run(cli: Cli, args: ByteString[]): number {
-  const usage = "git name-rev [options] (COMMIT... | --all | --annotate-stdin)";
-  const o = parseOptions(
-    cli,
-    args,
-    "name-only tags refs* exclude* all stdin annotate-stdin undefined always peel-tag",
-    usage,
-  );
-  const { repo } = cli;
-  const store = repo.objects;
-  const onlyTags = o.flag("tags"), nameOnly = o.flag("name-only");
-  const stdin = o.flag("annotate-stdin") || o.flag("stdin");
-  if (Number(o.flag("all")) + Number(stdin) + Number(o.rest.length > 0) > 1) {
-    throw usageError("error: Choose only one of commits, --all and --annotate-stdin", usage);
+  const o = parseOptions(cli, args, SPEC, USAGE);
+  const readsInput = o.flag("annotate-stdin") || o.flag("stdin");
+  if (o.flag("stdin")) cli.warn("--stdin is the old name of --annotate-stdin");
+  if ([readsInput, o.flag("all"), o.rest.length > 0].filter(Boolean).length > 1) {
+    throw usageError("error: give only one of commits, --all and --annotate-stdin", USAGE);
   }
-  const wanted: { id: ObjectId; name: ByteString }[] = [];
-  let cutoff = o.flag("all") || stdin ? -Infinity : Infinity;
-  for (const name of o.rest) {
-    const id = cli.tryRevision(name);
-    if (id === undefined) {
-      cli.err(`Skipping '${name}', which names no object\n`);
-      continue;
-    }
-    const commit = peelTo(store, id, "commit");
-    if (commit !== undefined) cutoff = Math.min(cutoff, commitLinks(store, commit).time);
-    wanted.push({ id: o.flag("peel-tag") && commit !== undefined ? commit : id, name });
-  }
-  if (cutoff !== Infinity && cutoff !== -Infinity) cutoff -= 86400;
-  const patterns = o.list("refs"), excludes = o.list("exclude");
-  const subpath = (pattern: ByteString, path: ByteString): number => {
-    for (let at = 0; at >= 0; at = path.indexOf("/", at) + 1 || -1) {
-      if (wildmatch(pattern, path.slice(at), { pathname: false })) return at === 0 ? 0 : 1;
-    }
-    return -1;
-  };
 
-  const tips: Tip[] = [];
-  for (const ref of repo.refs.list()) {
-    if (ref.broken) continue;
-    const fromTag = ref.name.startsWith("refs/tags/");
-    if (onlyTags && !fromTag) continue;
-    if (excludes.some((pattern) => subpath(pattern, ref.name) >= 0)) continue;
-    let abbreviate = onlyTags && nameOnly;
-    if (patterns.length > 0) {
-      let matched = false;
-      for (const pattern of patterns) {
-        const how = subpath(pattern, ref.name);
-        if (how < 0) continue;
-        matched = true;
-        if (how > 0) abbreviate = true;
-        if (how === 0 && !abbreviate) abbreviate = false;
-      }
-      if (!matched) continue;
-    }
-    let deref = false;
-    let date = Infinity;
-    let id = ref.id;
-    for (let depth = 0; depth < 100 && store.describe(id)?.type === "tag"; depth++) {
-      deref = true;
-      date = tagDate(cli, id);
-      id = readTag(store, id).object;
-    }
-    const commit = store.describe(id)?.type === "commit" ? id : undefined;
-    if (commit !== undefined && date === Infinity) date = commitLinks(store, commit).time;
-    const name = abbreviate
-      ? shortenRef(repo, ref.name, false)
-      : ref.name.startsWith("refs/heads/")
-      ? ref.name.slice(11)
-      : ref.name.slice(5);
-    tips.push({ id: ref.id, name, commit, date, fromTag, deref });
-  }
-  const sorted = [...tips].sort((a, b) => Number(b.fromTag) - Number(a.fromTag) || a.date - b.date);
-  const names = new Map<ObjectId, RevName>();
-  const offer = (id: ObjectId, next: RevName): boolean => {
-    const old = names.get(id);
-    if (old !== undefined && !betterName(old, next)) return false;
-    names.set(id, next);
-    return true;
-  };
-  spreadNames(sorted, store, cutoff, offer, names);
-  const nameOf = (id: ObjectId): ByteString | undefined => {
-    const name = names.get(id);
-    if (name === undefined) return tips.find((tip) => tip.id === id && tip.commit !== id)?.name;
-    if (name.generation === 0) return name.tip;
-    return `${name.tip.endsWith("^0") ? name.tip.slice(0, -2) : name.tip}~${name.generation}`;
-  };
-  if (stdin) {
-    const hex = repo.algorithm.hexSize;
-    const pattern = new RegExp(`(?<![0-9a-f])[0-9a-f]{${hex}}(?![0-9a-f])`, "g");
-    for (const line of toByteString(cli.readStdin()).split(/(?<=\n)/)) {
-      cli.out(line.replace(pattern, (id) => {
-        const name = store.has(id) ? nameOf(id) : undefined;
-        return name === undefined ? id : nameOnly ? name : `${id} (${name})`;
-      }));
-    }
-    return 0;
-  }
-  if (o.flag("all")) {
-    for (const id of [...names.keys()].sort()) {
-      cli.out(nameOnly ? `${nameOf(id)}\n` : `${id} ${nameOf(id)}\n`);
-    }
-    return 0;
-  }
-  for (const { id, name } of wanted) {
-    if (!nameOnly) cli.out(`${name} `);
-    const found = nameOf(id);
-    if (found !== undefined) cli.out(`${found}\n`);
-    else if (!o.given("undefined") || o.flag("undefined")) cli.out("undefined\n");
-    else if (o.flag("always")) cli.out(`${cli.abbrev(id)}\n`);
-    else die(`No ref leads to ${id}`);
-  }
+  if (readsInput) annotateInput(cli, o);
+  else if (o.flag("all")) nameAll(cli, o);
+  else nameArguments(cli, o);
   return 0;
-}
-
-interface Tip {
-  id: ObjectId;
-  name: ByteString;
-  commit: ObjectId | undefined;
-  date: number;
-  fromTag: boolean;
-  deref: boolean;
-}
-
-function spreadNames(
-  sorted: Tip[],
-  store: FileObjectStore,
-  cutoff: number,
-  offer: (id: ObjectId, next: RevName) => boolean,
-  names: Map<string, RevName>,
-) {
-  for (const tip of sorted) {
-    if (tip.commit === undefined || commitLinks(store, tip.commit).time < cutoff) continue;
-    const first = {
-      tip: tip.deref ? `${tip.name}^0` : tip.name,
-      date: tip.date,
-      generation: 0,
-      distance: 0,
-      fromTag: tip.fromTag,
-    };
-    if (!offer(tip.commit, first)) continue;
-    const stack = [tip.commit];
-    while (stack.length > 0) {
-      const id = stack.pop()!;
-      const own = names.get(id)!;
-      const push: ObjectId[] = [];
-      commitLinks(store, id).parents.forEach((parent, i) => {
-        if (commitLinks(store, parent).time < cutoff) return;
-        const base = own.tip.endsWith("^0") ? own.tip.slice(0, -2) : own.tip;
-        const next: RevName = i > 0
-          ? {
-            tip: `${base}${own.generation > 0 ? `~${own.generation}` : ""}^${i + 1}`,
-            date: tip.date,
-            generation: 0,
-            distance: own.distance + MERGE_WEIGHT,
-            fromTag: tip.fromTag,
-          }
-          : {
-            tip: own.tip,
-            date: tip.date,
-            generation: own.generation + 1,
-            distance: own.distance + 1,
-            fromTag: tip.fromTag,
-          };
-        if (offer(parent, next)) push.push(parent);
-      });
-      while (push.length > 0) stack.push(push.pop()!);
-    }
-  }
-}
-
-export function tagDate(cli: Cli, id: ObjectId): number {
-  const { tagger } = readTag(cli.repo.objects, id);
-  return tagger === undefined ? 0 : parseSignature(tagger).time;
 }

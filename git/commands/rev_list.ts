@@ -14,7 +14,7 @@ import { formatMessage } from "../pretty.ts";
 import { ObjectWalk, parseFilter, walkCommits, type WalkedCommit } from "../rev_list.ts";
 import { LogColors } from "../verbs/_colors.ts";
 import { makePathspec, parseRevs, type RevArguments } from "../verbs/_revisions.ts";
-import { bisectionOf, estimateSteps } from "../verbs/bisect.ts";
+import { bisectionOf, estimateSteps } from "../verbs/_bisection.ts";
 import { die, Exit } from "../verbs/context.ts";
 import type { Cli } from "./_cli.ts";
 import { parseDiffOptions } from "./_diff_arguments.ts";

@@ -79,154 +79,151 @@ export function applyDelta(
   return out;
 }
 
-const BLOCK = 16;
-const MAX_CHAIN = 64;
+/** The number of bytes that are hashed, and so the shortest copy. */
+const KEY_BYTES = 12;
+/** The base is indexed at every so many bytes. */
+const STRIDE = 12;
+/** The most places of the base that are compared with one place of the target. */
+const MAX_PROBES = 24;
+const MAX_INSERT_BYTES = 0x7f;
+/** The format allows more, but packs of version 2 are expected to keep to this. */
+const MAX_COPY_BYTES = 0x10000;
+
+function viewOf(bytes: Uint8Array): DataView {
+  return new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+}
+
+/** Hashes the key at `at`. The high bits are the best mixed. */
+function hashKey(view: DataView, at: number): number {
+  return Math.imul(view.getInt32(at, true), 0x9e3779b1) +
+    Math.imul(view.getInt32(at + 4, true), 0x85ebca6b) +
+    Math.imul(view.getInt32(at + 8, true), 0xc2b2ae35);
+}
+
+/** Counts the equal bytes from two places on, up to `most`. */
+function equalRun(a: DataView, aAt: number, b: DataView, bAt: number, most: number): number {
+  let length = 0;
+  while (length + 4 <= most && a.getInt32(aAt + length, true) === b.getInt32(bAt + length, true)) {
+    length += 4;
+  }
+  while (length < most && a.getUint8(aAt + length) === b.getUint8(bAt + length)) length++;
+  return length;
+}
+
+function writeInsert(out: ByteWriter, target: Uint8Array, start: number, end: number): void {
+  for (let at = start; at < end; at += MAX_INSERT_BYTES) {
+    const length = Math.min(MAX_INSERT_BYTES, end - at);
+    out.byte(length);
+    out.range(target, at, length);
+  }
+}
+
+/** Writes those of a number's low `count` bytes that are not zero, and returns a bit for each. */
+function writeSparse(out: ByteWriter, value: number, count: number): number {
+  let present = 0;
+  for (let i = 0; i < count; i++) {
+    const byte = (value >>> (8 * i)) & 0xff;
+    if (byte === 0) continue;
+    out.byte(byte);
+    present |= 1 << i;
+  }
+  return present;
+}
+
+function writeCopy(out: ByteWriter, start: number, end: number): void {
+  for (let at = start; at < end; at += MAX_COPY_BYTES) {
+    const instruction = out.length;
+    out.byte(0);
+    const offsetBits = writeSparse(out, at, 4);
+    const sizeBits = writeSparse(out, Math.min(MAX_COPY_BYTES, end - at), 2);
+    out.bytes[instruction] = 0x80 | sizeBits << 4 | offsetBits;
+  }
+}
 
 /**
- * An index over a base object for making deltas against it: every 16-byte block by a rolling
- * hash (Rabin-Karp), chains cut at 64.
+ * An index of a base, from which deltas to any number of targets can be made. It is a greedy LZ77
+ * matcher with hash chains, whose dictionary is the base, and it takes about the base's size.
  */
 export class DeltaIndex {
-  /** The base that deltas are computed against. */
+  /** The bytes that deltas copy from. */
   readonly base: Uint8Array;
-  readonly #heads: Int32Array;
+  readonly #view: DataView;
+  readonly #shift: number;
+  /** By hash: the first sample with it. Sample `n` is the key at `(n - 1) * STRIDE`; 0 is none. */
+  readonly #first: Int32Array;
+  /** By sample: the next one with the same hash. */
   readonly #next: Int32Array;
-  readonly #mask: number;
 
-  /** Indexes a base. */
+  /** Indexes `base`, which must not change afterwards. */
   constructor(base: Uint8Array) {
+    const samples = Math.max(0, Math.floor((base.length - KEY_BYTES) / STRIDE) + 1);
     this.base = base;
-    const blocks = Math.floor(base.length / BLOCK);
-    let size = 16;
-    while (size < blocks * 2) size *= 2;
-    this.#mask = size - 1;
-    this.#heads = new Int32Array(size).fill(-1);
-    this.#next = new Int32Array(blocks).fill(-1);
-    const depth = new Uint8Array(size);
-    let previous = -1;
-    for (let block = blocks - 1; block >= 0; block--) {
-      const hash = blockHash(base, block * BLOCK);
-      const slot = (hash ^ (hash >>> 15)) & this.#mask;
-      // A run of equal blocks is indexed once, at its start.
-      if (hash === previous && this.#heads[slot] === block + 1) {
-        this.#next[block] = this.#next[block + 1]!;
-        this.#heads[slot] = block;
-        continue;
-      }
-      previous = hash;
-      if (depth[slot]! >= MAX_CHAIN) continue;
-      depth[slot]!++;
-      this.#next[block] = this.#heads[slot]!;
-      this.#heads[slot] = block;
+    this.#view = viewOf(base);
+    this.#shift = Math.clz32(samples | 1) - 1;
+    const buckets = 2 ** (32 - this.#shift);
+    const table = new Int32Array(buckets + samples + 1);
+    this.#first = table.subarray(0, buckets);
+    this.#next = table.subarray(buckets);
+
+    // Backwards, so that chains begin with the earliest place: in a run, it matches the longest.
+    for (let sample = samples; sample > 0; sample--) {
+      const bucket = hashKey(this.#view, (sample - 1) * STRIDE) >>> this.#shift;
+      this.#next[sample] = this.#first[bucket]!;
+      this.#first[bucket] = sample;
     }
   }
 
-  /** A delta from the base to `target`, or `undefined` when it would be longer than `maxSize`. */
-  make(target: Uint8Array, maxSize: number): Uint8Array | undefined {
-    const base = this.base, mask = this.#mask, heads = this.#heads, next = this.#next;
-    const out = new ByteWriter(Math.min(maxSize + 16, 4096));
+  /** Returns a delta from the base to `target`, or `undefined` if it exceeds `maxSize` bytes. */
+  make(target: Uint8Array, maxSize: number = Infinity): Uint8Array | undefined {
+    const { base } = this;
+    const view = viewOf(target);
+    const out = new ByteWriter();
     out.varint(base.length);
     out.varint(target.length);
-    let literal = 0;
-    let at = 0;
-    const flush = (end: number): void => {
-      let from = end - literal;
-      while (literal > 0) {
-        const n = Math.min(literal, 127);
-        out.byte(n);
-        out.append(target.subarray(from, from + n));
-        from += n;
-        literal -= n;
-      }
-    };
-    const last = target.length - BLOCK;
-    let hash = 0;
-    let fresh = true;
-    while (at < target.length) {
-      let bestSize = 0, bestOffset = 0;
-      if (at <= last) {
-        if (fresh) {
-          hash = blockHash(target, at);
-          fresh = false;
-        }
-        const slot = (hash ^ (hash >>> 15)) & mask;
-        for (let block = heads[slot]!; block >= 0; block = next[block]!) {
-          const start = block * BLOCK;
-          if (base[start] !== target[at] || base[start + bestSize] !== target[at + bestSize]) {
-            continue;
-          }
-          let size = 0;
-          const room = Math.min(base.length - start, target.length - at);
-          while (size < room && base[start + size] === target[at + size]) size++;
-          if (size > bestSize) {
-            bestSize = size;
-            bestOffset = start;
-            if (size > 4096) break;
-          }
-        }
-      }
-      if (bestSize < BLOCK) {
-        if (at < last) {
-          hash = (Math.imul(hash, MULTIPLIER) + target[at + BLOCK]! -
-            Math.imul(target[at]!, OUT_FACTOR)) | 0;
-        }
-        at++;
-        literal++;
-        if (out.length + literal > maxSize) return undefined;
+
+    let covered = 0;
+    for (let at = 0; at + KEY_BYTES <= target.length;) {
+      const sample = this.#first[hashKey(view, at) >>> this.#shift]!;
+      const match = sample === 0 ? undefined : this.#longestMatch(sample, view, at);
+      if (match === undefined) {
+        // The next copy may still take over the last bytes, which lie before a sample.
+        if (out.length + (++at - covered) - STRIDE > maxSize) return undefined;
         continue;
       }
-      // The match may reach back into what was to be inserted.
-      while (literal > 0 && bestOffset > 0 && base[bestOffset - 1] === target[at - 1]) {
-        bestOffset--;
-        at--;
-        bestSize++;
-        literal--;
-      }
-      flush(at);
-      at += bestSize;
-      fresh = true;
-      while (bestSize > 0) {
-        const n = Math.min(bestSize, 0x10000);
-        writeCopy(out, bestOffset, n);
-        bestOffset += n;
-        bestSize -= n;
-      }
-      if (out.length > maxSize) return undefined;
-    }
-    flush(at);
-    return out.length > maxSize ? undefined : out.view().slice();
-  }
-}
 
-const MULTIPLIER = 0x01000193;
-let OUT_FACTOR = 1;
-for (let i = 0; i < BLOCK; i++) OUT_FACTOR = Math.imul(OUT_FACTOR, MULTIPLIER);
-
-function blockHash(data: Uint8Array, at: number): number {
-  let hash = 0;
-  for (let i = 0; i < BLOCK; i++) hash = (Math.imul(hash, MULTIPLIER) + data[at + i]!) | 0;
-  return hash;
-}
-
-function writeCopy(out: ByteWriter, offset: number, size: number): void {
-  const bytes: number[] = [];
-  let op = 0x80;
-  for (let i = 0; i < 4; i++) {
-    const byte = Math.floor(offset / 2 ** (8 * i)) & 255;
-    if (byte !== 0) {
-      op |= 1 << i;
-      bytes.push(byte);
+      let { start } = match;
+      for (; at > covered && start > 0 && base[start - 1] === target[at - 1]; at--) start--;
+      writeInsert(out, target, covered, at);
+      writeCopy(out, start, match.end);
+      covered = at += match.end - start;
     }
+
+    writeInsert(out, target, covered, target.length);
+    return out.length > maxSize ? undefined : out.copy();
   }
-  if (size !== 0x10000) {
-    for (let i = 0; i < 2; i++) {
-      const byte = (size >> (8 * i)) & 255;
-      if (byte !== 0) {
-        op |= 0x10 << i;
-        bytes.push(byte);
+
+  /** Finds, in the chain of `sample`, the longest range of the base that the target has at `at`. */
+  #longestMatch(
+    sample: number,
+    target: DataView,
+    at: number,
+  ): { start: number; end: number } | undefined {
+    let bestStart = -1;
+    let bestLength = KEY_BYTES - 1;
+    for (let probes = 0; sample !== 0 && probes < MAX_PROBES; probes++) {
+      const start = (sample - 1) * STRIDE;
+      const most = Math.min(this.base.length - start, target.byteLength - at);
+      if (most <= bestLength) break;
+
+      if (this.base[start + bestLength] === target.getUint8(at + bestLength)) {
+        const length = equalRun(this.#view, start, target, at, most);
+        if (length > bestLength) {
+          bestStart = start;
+          bestLength = length;
+        }
       }
+      sample = this.#next[sample]!;
     }
+    return bestStart < 0 ? undefined : { start: bestStart, end: bestStart + bestLength };
   }
-  out.byte(op);
-  for (const byte of bytes) out.byte(byte);
 }

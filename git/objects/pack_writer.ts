@@ -1,7 +1,7 @@
 /**
  * Writing packs. What is stored as a delta already is copied as it is when its base goes along (or the receiver has
  * it), and so are the compressed bytes of whole objects. The rest is sorted by type, name, and size, and each is
- * tried against the ten before it, as git does it.
+ * tried against the ten before it.
  *
  * A pack is never whole in memory: chunks come from a generator. Held are about 100 bytes an object, the window of
  * the search, and new deltas, compressed, up to 256 MiB; deltas beyond that are made again when they are written.
@@ -102,18 +102,23 @@ const SLICE_MS = 20;
 const SMALLEST_DELTA_TARGET = 50;
 /** New deltas that are kept until they are written (bytes). */
 const WAITING_LIMIT = 256 * 1024 * 1024;
+const DEFAULT_WINDOW_BYTES = 256 * 1024 * 1024;
 const NO_BASE = -1;
 const EXTERNAL_BASE = -2;
 
-/** A number that sorts paths with equal endings together. */
-function nameHash(path: ByteString): number {
-  let hash = 0;
-  for (let i = 0; i < path.length; i++) {
-    const c = path.charCodeAt(i);
-    if (c === 32 || (c >= 9 && c <= 13)) continue;
-    hash = ((hash >>> 2) + c * 0x1000000) >>> 0;
-  }
-  return hash;
+/** A delta is worth reading through its base if it has at most this share of the object's size. */
+const MAX_DELTA_SHARE = 0.6;
+
+/** Numbers paths so that files of one name are neighbours, wherever they were moved to. */
+function rankPaths(paths: readonly ByteString[]): Uint32Array {
+  const keyed = [...new Set(paths)].map((path) => ({
+    path,
+    key: `${path.slice(path.lastIndexOf("/") + 1)}\0${path}`,
+  }));
+  keyed.sort((a, b) => a.key < b.key ? -1 : 1);
+
+  const ranks = new Map(keyed.map(({ path }, rank) => [path, rank]));
+  return Uint32Array.from(paths, (path) => ranks.get(path)!);
 }
 
 /** Where the entries of a stored pack begin and end. */
@@ -245,13 +250,13 @@ class PackPlan {
 
   constructor(store: ObjectStore, objects: Iterable<PackCandidate>, options: PackWriterOptions) {
     const { ids, numbers } = this;
-    const hashes: number[] = [];
+    const foundAt: ByteString[] = [];
     const paths = options.boundary === undefined ? undefined : new Set<ByteString>();
     const add = ({ id, path }: PackCandidate): void => {
       if (numbers.has(id)) return;
       numbers.set(id, ids.length);
       ids.push(id);
-      hashes.push(path === undefined ? 0 : nameHash(path));
+      foundAt.push(path ?? "");
     };
     for (const object of objects) {
       add(object);
@@ -267,7 +272,7 @@ class PackPlan {
       }
     }
     const total = this.total = ids.length;
-    this.names = Uint32Array.from(hashes);
+    this.names = rankPaths(foundAt);
     this.types = new Uint8Array(total);
     this.sizes = new Float64Array(total);
     this.packs = new Int32Array(total).fill(-1);
@@ -393,12 +398,108 @@ class FoundDeltas {
   readonly arena = new Arena();
   /** Where the compressed delta is in the arena, or -1 for what has to be made again. */
   readonly places = new Map<number, { at: number; packedSize: number; size: number }>();
+
+  add(number: number, delta: Uint8Array, level: number): void {
+    const hasRoom = this.arena.size + delta.length <= WAITING_LIMIT;
+    const packed = hasRoom ? zlib().deflateSync(delta, { level }) : NOTHING;
+    const at = hasRoom ? this.arena.add(packed) : -1;
+    this.places.set(number, { at, packedSize: packed.length, size: delta.length });
+  }
 }
 
+/** An object in the window. Its content is read, and indexed, when it is first needed. */
 interface WindowSlot {
-  number: number;
-  data: Uint8Array | undefined;
-  index: DeltaIndex | undefined;
+  readonly number: number;
+  data?: Uint8Array | undefined;
+  index?: DeltaIndex;
+}
+
+/** The recent objects of the search, which serve as bases for the next. */
+class DeltaWindow {
+  readonly #store: ObjectStore;
+  readonly #plan: PackPlan;
+  readonly #options: PackWriterOptions;
+  /** The most recently useful first. */
+  #slots: WindowSlot[] = [];
+
+  constructor(store: ObjectStore, plan: PackPlan, options: PackWriterOptions) {
+    this.#store = store;
+    this.#plan = plan;
+    this.#options = options;
+  }
+
+  /** Puts objects at the front, and drops from the back what exceeds the limits. */
+  promote(...slots: WindowSlot[]): void {
+    const { window = 10, windowMemory } = this.#options;
+    const ordered = [...slots, ...this.#slots.filter((slot) => !slots.includes(slot))];
+
+    let bytesLeft = windowMemory || DEFAULT_WINDOW_BYTES;
+    this.#slots = ordered.filter((slot, rank) => {
+      // Its index takes about as much again.
+      bytesLeft -= 2 * this.#plan.sizes[slot.number]!;
+      return rank === 0 || (rank < window && bytesLeft >= 0);
+    });
+  }
+
+  /** Finds the cheapest delta to `target`. */
+  bestDelta(target: WindowSlot): { base: WindowSlot; delta: Uint8Array } | undefined {
+    const { sizes, depths, heights } = this.#plan;
+    const size = sizes[target.number]!;
+    const levels = (this.#options.depth ?? 50) - heights[target.number]!;
+    if (levels <= 0) return undefined;
+
+    let best: { base: WindowSlot; delta: Uint8Array } | undefined;
+    let bestCost = size * MAX_DELTA_SHARE - this.#store.algorithm.rawSize;
+    for (const base of this.#slots) {
+      if (!this.#isWorthTrying(base.number, target.number)) continue;
+
+      // A deep base uses up the chain, after which some object has to be stored whole. So the
+      // cost of a delta is its size, over the share of the chain that is left.
+      const shareLeft = 1 - depths[base.number]! / levels;
+      const maxSize = Math.ceil(bestCost * shareLeft) - 1;
+      if (shareLeft <= 0 || maxSize <= Math.max(0, size - sizes[base.number]!)) continue;
+
+      base.index ??= new DeltaIndex(this.#read(base));
+      const delta = base.index.make(this.#read(target), maxSize);
+      if (delta === undefined) continue;
+      best = { base, delta };
+      bestCost = delta.length / shareLeft;
+    }
+    return best;
+  }
+
+  #isWorthTrying(base: number, target: number): boolean {
+    const { types, packs, isStoredWhole, count } = this.#plan;
+    if (types[base] !== types[target]) return false;
+
+    // Whoever wrote a pack has already found no base in it for an object that it has whole.
+    return this.#options.reuseDeltas === false || isStoredWhole[target] === 0 || base >= count ||
+      packs[base] !== packs[target];
+  }
+
+  #read(slot: WindowSlot): Uint8Array {
+    const id = this.#plan.ids[slot.number]!;
+    slot.data ??= this.#store.read(id)?.data;
+    if (slot.data === undefined) throw new GitError("not_found", `unable to read ${id}`);
+    return slot.data;
+  }
+}
+
+/**
+ * Returns the objects that take part in the search, so that likely bases come shortly before their
+ * targets. Larger versions go first, since a delta that only removes is the smallest.
+ */
+function searchOrder(store: ObjectStore, plan: PackPlan, options: PackWriterOptions): number[] {
+  const { types, names, sizes, count } = plan;
+  const largest = options.bigFileThreshold ?? bigFileThreshold(store);
+  const numbers = [...sizes.keys()].filter((i) =>
+    plan.isCopiedDelta[i] === 0 && sizes[i]! >= SMALLEST_DELTA_TARGET && sizes[i]! <= largest
+  );
+
+  const isSent = (i: number): number => i < count ? 1 : 0;
+  return numbers.sort((a, b) =>
+    types[a]! - types[b]! || names[a]! - names[b]! || isSent(a) - isSent(b) || sizes[b]! - sizes[a]!
+  );
 }
 
 /** Looks for deltas; yields now and then so that others can work. */
@@ -408,108 +509,33 @@ function* findDeltas(
   found: FoundDeltas,
   options: PackWriterOptions,
 ): Generator<Uint8Array, void> {
-  const { types, sizes, names, bases, depths, heights, ids } = plan;
-  const window = options.window ?? 10;
   const maxDepth = options.depth ?? 50;
-  if (window <= 0 || maxDepth <= 0) return;
-  const windowMemory = options.windowMemory ?? 256 * 1024 * 1024;
-  const level = options.compression ?? -1;
-  const rawSize = store.algorithm.rawSize;
-  const largest = options.bigFileThreshold ?? bigFileThreshold(store);
-  const sorted: number[] = [];
-  for (let i = 0; i < plan.total; i++) {
-    if (plan.isCopiedDelta[i] === 1 || sizes[i]! < SMALLEST_DELTA_TARGET) continue;
-    if (sizes[i]! <= largest) sorted.push(i);
-  }
-  sorted.sort((a, b) =>
-    types[b]! - types[a]! || names[b]! - names[a]! ||
-    // Bases that the receiver has come first among equal names.
-    Number(b >= plan.count) - Number(a >= plan.count) || sizes[b]! - sizes[a]! || a - b
-  );
-  const read = (number: number): Uint8Array => {
-    const object = store.read(ids[number]!);
-    if (object === undefined) {
-      throw new GitError(
-        "not_found",
-        `Cannot pack ${ids[number]}: the object is missing or damaged`,
-      );
-    }
-    return object.data;
-  };
-  const recent: WindowSlot[] = [];
-  let held = 0;
-  let pause = systemClock.monotonic() + SLICE_MS;
-  for (let done = 0; done < sorted.length; done++) {
-    if ((done & 15) === 0 || sizes[sorted[done]!]! > CHUNK_SIZE) {
+  if (options.window === 0 || maxDepth === 0) return;
+  const order = searchOrder(store, plan, options);
+  const window = new DeltaWindow(store, plan, options);
+
+  let pause = 0;
+  for (const [done, number] of order.entries()) {
+    if (systemClock.monotonic() > pause) {
       options.signal?.throwIfAborted();
-      if (systemClock.monotonic() > pause) {
-        options.progress?.(done, sorted.length, "compress");
-        yield NOTHING;
-        pause = systemClock.monotonic() + SLICE_MS;
-      }
+      options.progress?.(done, order.length, "compress");
+      if (done > 0) yield NOTHING;
+      pause = systemClock.monotonic() + SLICE_MS;
     }
-    const target = sorted[done]!;
-    const type = types[target]!;
-    if (recent.length > 0 && types[recent[0]!.number] !== type) {
-      recent.length = 0;
-      held = 0;
+
+    const target = { number };
+    const best = number < plan.count ? window.bestDelta(target) : undefined;
+    if (best === undefined) {
+      window.promote(target);
+      continue;
     }
-    const slot: WindowSlot = { number: target, data: undefined, index: undefined };
-    const size = sizes[target]!;
-    // Two objects that one pack stores whole are unlikely to make a good delta.
-    const settledIn = plan.isStoredWhole[target] === 1 && options.reuseDeltas !== false
-      ? plan.packs[target]!
-      : -1;
-    let best: Uint8Array | undefined;
-    let bestSlot = -1;
-    const deepest = maxDepth - heights[target]!;
-    if (target < plan.count && deepest > 0) {
-      for (let k = recent.length - 1; k >= 0; k--) {
-        const source = recent[k]!;
-        const sourceDepth = depths[source.number]!;
-        if (sourceDepth >= deepest) continue;
-        if (
-          settledIn >= 0 && plan.packs[source.number] === settledIn && source.number < plan.count
-        ) continue;
-        // A short chain is worth some bytes.
-        let limit = best === undefined ? Math.floor(size / 2) - rawSize : best.length;
-        const atDepth = best === undefined ? 1 : depths[target]!;
-        limit = Math.floor((limit * (deepest - sourceDepth)) / (deepest - atDepth + 1));
-        if (limit <= 0) continue;
-        const sourceSize = sizes[source.number]!;
-        if (Math.max(0, size - sourceSize) >= limit || size < sourceSize / 32) continue;
-        source.index ??= new DeltaIndex(source.data ??= read(source.number));
-        const delta = source.index.make(slot.data ??= read(target), limit);
-        if (delta === undefined) continue;
-        if (
-          best !== undefined && delta.length >= best.length && sourceDepth + 1 >= depths[target]!
-        ) continue;
-        best = delta;
-        bestSlot = k;
-        bases[target] = source.number;
-        depths[target] = sourceDepth + 1;
-      }
-    }
-    if (best !== undefined) {
-      const packed = zlib().deflateSync(best, { level });
-      const kept = found.arena.size + packed.length <= WAITING_LIMIT;
-      found.places.set(target, {
-        at: kept ? found.arena.add(packed) : -1,
-        packedSize: packed.length,
-        size: best.length,
-      });
-      // A base that served stays longer.
-      recent.push(...recent.splice(bestSlot, 1));
-    }
-    // An object at the maximum depth cannot be a base.
-    if (depths[target]! >= maxDepth) continue;
-    recent.push(slot);
-    held += size * 2;
-    while (recent.length > window || (held > windowMemory && recent.length > 1)) {
-      held -= sizes[recent.shift()!.number]! * 2;
-    }
+
+    plan.bases[number] = best.base.number;
+    plan.depths[number] = plan.depths[best.base.number]! + 1;
+    found.add(number, best.delta, options.compression ?? -1);
+    if (plan.depths[number]! < maxDepth) window.promote(target, best.base);
   }
-  options.progress?.(sorted.length, sorted.length, "compress");
+  if (order.length > 0) options.progress?.(order.length, order.length, "compress");
 }
 
 /** Everything that is written goes through here: chunks, offset, checksum. */
@@ -659,7 +685,7 @@ function* packChunksWithEntries(
       size = place.size;
       if (place.at >= 0) body = found.arena.get(place.at, place.packedSize);
       else {
-        const delta = new DeltaIndex(read(base)).make(read(i), place.size);
+        const delta = new DeltaIndex(read(base)).make(read(i));
         if (delta === undefined) throw corrupt(`object ${ids[i]} changed while it was packed`);
         size = delta.length;
         body = deflateSync(delta, { level });

@@ -13,7 +13,7 @@ import { isHex } from "../objects/objects.ts";
 import type { Repository } from "../repository.ts";
 import { readShallow, writeShallow } from "../shallow.ts";
 import { findUnconnected } from "./connectivity.ts";
-import { makeNegotiator, type NegotiationAlgorithm, type Negotiator } from "./negotiator.ts";
+import { type NegotiationAlgorithm, Negotiator } from "./negotiator.ts";
 import { PackReceiver, type ReceivedPack } from "./pack_receiver.ts";
 import type { PacketStream } from "./packet_stream.ts";
 import { DELIMITER, FLUSH, packet } from "./pkt_line.ts";
@@ -363,7 +363,7 @@ export class FetchSession {
   #startNegotiation(repository: Repository, request: FetchRequest): Negotiator {
     const store = repository.objects;
     const plain = request.cloning || request.noNegotiation;
-    const negotiator = makeNegotiator(store, plain ? "noop" : request.negotiation);
+    const negotiator = new Negotiator(store, plain ? "noop" : request.negotiation);
     if (plain || request.negotiation === "noop") return negotiator;
     const deepen = (request.depth ?? 0) > 0 || request.since !== undefined ||
       (request.not?.length ?? 0) > 0;

@@ -8,7 +8,7 @@ import { Repository } from "../repository.ts";
 import { FetchSession } from "./fetch_pack.ts";
 import { createGitHost } from "./host.ts";
 import { HttpTransport } from "./http_transport.ts";
-import { makeNegotiator, type NegotiationAlgorithm } from "./negotiator.ts";
+import { type NegotiationAlgorithm, Negotiator } from "./negotiator.ts";
 import { DELIMITER, FLUSH, packet, sideBand } from "./pkt_line.ts";
 import { PushSession } from "./send_pack.ts";
 import { LocalTransport } from "./transport.ts";
@@ -215,13 +215,13 @@ Deno.test("`HttpTransport` gives up on servers that stall or drip", async () => 
   for (const timer of timers) clearInterval(timer);
 });
 
-Deno.test("`makeNegotiator()` finds what both sides have, in strides if told to", async () => {
+Deno.test("`Negotiator` finds what both sides have, in strides if told to", async () => {
   const root = await Deno.makeTempDir();
   try {
     const commits = makeRepository(`${root}/r`, { commits: 200, files: 1, fileSize: 20 });
     using repository = Repository.open(`${root}/r`);
     const offered = (algorithm: NegotiationAlgorithm, common: number): string[] => {
-      const negotiator = makeNegotiator(repository.objects, algorithm);
+      const negotiator = new Negotiator(repository.objects, algorithm);
       negotiator.addTip(commits.at(-1)!);
       const out: string[] = [];
       for (let id = negotiator.next(); id !== undefined; id = negotiator.next()) {
@@ -235,9 +235,8 @@ Deno.test("`makeNegotiator()` finds what both sides have, in strides if told to"
     assert(strides.length < 20);
     assert(commits.indexOf(strides.at(-1)!) <= 20);
     assertEquals(offered("noop", 0), []);
-    // Strides grow: 1, 2, 4, 7, …
     const steps = strides.map((id) => 199 - commits.indexOf(id));
-    assertEquals(steps.slice(0, 4), [0, 2, 5, 10]);
+    assertEquals(steps, [0, 1, 2, 4, 8, 16, 32, 64, 128, 199]);
   } finally {
     await Deno.remove(root, { recursive: true });
   }

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { type ByteString, fromByteString, shellQuote, toByteString } from "../_bytes.ts";
+import { type ByteString, fromByteString, joinLines, shellQuote, toByteString } from "../_bytes.ts";
 import { nativePath, readTextIfAny, removeFile, stat } from "../_files.ts";
 import { runChild, shellPath, splitWords } from "../_program.ts";
 import { unlessFailing } from "../errors.ts";
@@ -12,10 +12,11 @@ import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo, readCommit } from "../objects/object_store.ts";
 import type { Pathspec } from "../pathspec.ts";
 import { subjectOf } from "../pretty.ts";
-import { walkCommits } from "../rev_list.ts";
+import { walkCommits, type WalkedCommit } from "../rev_list.ts";
+import { bestTestable, bisectionOf, estimateSteps } from "./_bisection.ts";
 import { makePathspec } from "./_revisions.ts";
 import { switchBranch } from "./switch.ts";
-import { type Context, Exit } from "./context.ts";
+import { type Context, die, Exit } from "./context.ts";
 import { outputOf } from "./_nested.ts";
 
 const STATE = [
@@ -30,12 +31,39 @@ const STATE = [
   "BISECT_START",
 ];
 
-/** How many more steps a number of commits takes. */
-export function estimateSteps(count: number): number {
-  if (count < 3) return 0;
-  const n = Math.floor(Math.log2(count));
-  const e = 2 ** n;
-  return e < 3 * (count - e) ? n : n - 1;
+const SUBCOMMANDS = [
+  "help",
+  "log",
+  "next",
+  "replay",
+  "reset",
+  "run",
+  "skip",
+  "start",
+  "terms",
+  "view",
+  "visualize",
+];
+const START_FLAGS = ["--no-checkout", "--first-parent"];
+const TERM_OPTION = /^--term-(?:(?<good>good|old)|bad|new)(?:=(?<value>.*))?$/s;
+
+/** The arguments of `bisect start`. */
+interface StartRequest {
+  readonly terms: { bad: ByteString; good: ByteString };
+  /** Whether an option gave a term. */
+  readonly isNamed: boolean;
+  readonly flags: ReadonlySet<string>;
+  /** The bad commit, and then good ones. */
+  readonly commits: readonly ObjectId[];
+  /** The paths, with the `--` before them, as `BISECT_NAMES` stores them. */
+  readonly paths: readonly ByteString[];
+}
+
+/** The commits that have been marked. */
+interface Range {
+  readonly bad: ObjectId;
+  readonly good: readonly ObjectId[];
+  readonly skipped: ReadonlySet<ObjectId>;
 }
 
 /** The result of a step that has found the first bad commit. Other results are exit codes. */
@@ -71,14 +99,14 @@ export class Bisect {
 
   needRunning(): void {
     if (!this.running) {
-      throw new Exit(1, "No bisection is in progress; begin one with 'git bisect start'\n");
+      throw new Exit(1, "No bisection is running; begin one with 'git bisect start'.\n");
     }
   }
 
   #commit(name: ByteString): ObjectId {
     const id = this.context.tryRevision(name, { prefer: "committish" });
     const commit = id === undefined ? undefined : peelTo(this.context.repo.objects, id, "commit");
-    if (commit === undefined) throw new Exit(1, `error: Cannot find a commit named '${name}'\n`);
+    if (commit === undefined) refuse(`'${name}' is not a commit`);
     return commit;
   }
 
@@ -108,9 +136,7 @@ export class Bisect {
       : state === good || state === "skip"
       ? `refs/bisect/${state}-${id}`
       : undefined;
-    if (name === undefined) {
-      throw new Exit(1, `error: '${state}' is not a term of this bisection\n`);
-    }
+    if (name === undefined) refuse(`'${state}' is not ${good}, ${bad} or skip`);
     this.context.repo.refs.update({ name, newId: id });
     this.write("BISECT_LOG", `# ${state}: ${this.describe(id)}\n`, true);
     if (log) this.write("BISECT_LOG", `git bisect ${state} ${id}\n`, true);
@@ -125,81 +151,19 @@ export class Bisect {
   }
 
   async start(args: readonly ByteString[]): Promise<number> {
-    const { context } = this;
-    const { repo } = context;
-    let bad: ByteString = "bad", good: ByteString = "good";
-    let named = false, noCheckout = false, firstParent = false;
-    const revs: ObjectId[] = [];
-    let i = 0;
-    for (; i < args.length; i++) {
-      const word = args[i]!;
-      if (word === "--") break;
-      if (word === "--no-checkout") noCheckout = true;
-      else if (word === "--first-parent") firstParent = true;
-      else if (/^--term-(?:good|old)(?:=|$)/.test(word)) {
-        good = word.includes("=") ? word.slice(word.indexOf("=") + 1) : args[++i] ?? "";
-        named = true;
-      } else if (/^--term-(?:bad|new)(?:=|$)/.test(word)) {
-        bad = word.includes("=") ? word.slice(word.indexOf("=") + 1) : args[++i] ?? "";
-        named = true;
-      } else if (word.startsWith("--")) {
-        throw new Exit(1, `error: Unknown option ${word}\n`);
-      } else {
-        const id = unlessFailing(() => context.tryRevision(word, { prefer: "committish" }));
-        const commit = id === undefined ? undefined : peelTo(repo.objects, id, "commit");
-        if (commit === undefined) {
-          if (args.includes("--")) {
-            throw new Exit(
-              128,
-              `fatal: Cannot find a commit named '${word}'; put paths after '--'\n`,
-            );
-          }
-          break;
-        }
-        revs.push(commit);
-      }
-    }
-    // As in Git, the stored list keeps a `--` that paths follow.
-    const rest = args.slice(i);
-    const paths = rest.some((word) => word !== "--") ? rest : [];
-    let begin = this.read("BISECT_START");
-    if (begin !== undefined) {
-      const code = await switchBranch(context, begin, { quiet: true });
-      if (code !== 0) {
-        throw new Exit(
-          1,
-          `error: Cannot return to '${begin}', where the last bisection began; end it with ` +
-            "'git bisect reset COMMIT'\n",
-        );
-      }
-    } else {
-      const head = repo.headBranch();
-      begin = head === undefined ? repo.head() : head.replace(/^refs\/heads\//, "");
-      if (begin === undefined || repo.head() === undefined) {
-        throw new Exit(1, "error: Cannot bisect: HEAD points to no commit\n");
-      }
-    }
+    const { repo } = this.context;
+    const { terms, isNamed, flags, commits, paths } = this.#parseStart(args);
+    checkTerms(terms);
+    const origin = await this.#returnToOrigin();
+
     this.clean();
-    this.write("BISECT_START", `${begin}\n`);
-    if (firstParent) this.write("BISECT_FIRST_PARENT", "\n");
-    this.write("BISECT_NAMES", `${paths.map((path) => ` ${shellQuote(path)}`).join("")}\n`);
-    if (noCheckout) {
-      repo.refs.update({
-        name: "BISECT_HEAD",
-        newId: repo.head(),
-        noDeref: true,
-        skipReflog: true,
-      });
-    }
-    revs.forEach((id, k) => this.mark(k === 0 ? bad : good, id, false, { bad, good }));
-    if (bad === good) throw new Exit(1, "error: The terms for old and new commits must differ\n");
-    for (const term of [bad, good]) checkTerm(term, bad, good);
-    if (named || revs.length > 0) this.write("BISECT_TERMS", `${bad}\n${good}\n`);
-    this.write(
-      "BISECT_LOG",
-      `git bisect start${args.map((word) => ` ${shellQuote(word)}`).join("")}\n`,
-      true,
-    );
+    this.write("BISECT_START", `${origin}\n`);
+    this.write("BISECT_NAMES", `${quoteAll(paths)}\n`);
+    if (isNamed || commits.length > 0) this.write("BISECT_TERMS", `${terms.bad}\n${terms.good}\n`);
+    if (flags.has("--first-parent")) this.write("BISECT_FIRST_PARENT", "\n");
+    if (flags.has("--no-checkout")) this.#moveBisectHead(repo.head()!);
+    commits.forEach((id, at) => this.mark(at === 0 ? terms.bad : terms.good, id, false, terms));
+    this.write("BISECT_LOG", `git bisect start${quoteAll(args)}\n`, true);
 
     let code = 1;
     try {
@@ -208,6 +172,55 @@ export class Bisect {
     } finally {
       if (code !== 0 && code !== FOUND) this.clean();
     }
+  }
+
+  /** Without `--`, the paths begin at the first word that is not a commit. */
+  #parseStart(args: readonly ByteString[]): StartRequest {
+    const { context } = this;
+    const terms = { bad: "bad", good: "good" };
+    const flags = new Set<string>();
+    const commits: ObjectId[] = [];
+    let isNamed = false;
+
+    const words = [...args];
+    while (words.length > 0 && words[0] !== "--") {
+      const word = words.shift()!;
+      const term = TERM_OPTION.exec(word)?.groups;
+      if (term !== undefined) {
+        terms[term.good === undefined ? "bad" : "good"] = term.value ?? words.shift() ?? "";
+        isNamed = true;
+      } else if (word.startsWith("--")) {
+        if (!START_FLAGS.includes(word)) refuse(`'bisect start' has no option '${word}'`);
+        flags.add(word);
+      } else {
+        const commit = unlessFailing(() => context.tryCommit(word));
+        if (commit === undefined && args.includes("--")) die(`'${word}' is not a commit`);
+        if (commit === undefined) {
+          return { terms, isNamed, flags, commits, paths: [word, ...words] };
+        }
+        commits.push(commit);
+      }
+    }
+    return { terms, isNamed, flags, commits, paths: words.length > 1 ? words : [] };
+  }
+
+  /** Leaves an earlier bisection, and returns the branch or commit that `reset` will go back to. */
+  async #returnToOrigin(): Promise<ByteString> {
+    const { repo } = this.context;
+    const earlier = this.read("BISECT_START");
+    if (earlier === undefined) {
+      const head = repo.head() ?? refuse("cannot bisect: HEAD has no commit yet");
+      return repo.headBranch()?.replace(/^refs\/heads\//, "") ?? head;
+    }
+
+    if (await switchBranch(this.context, earlier, { quiet: true }) !== 0) {
+      refuse(`cannot return to '${earlier}'; end this bisection with 'git bisect reset <commit>'`);
+    }
+    return earlier;
+  }
+
+  #moveBisectHead(newId: ObjectId): void {
+    this.context.repo.refs.update({ name: "BISECT_HEAD", newId, noDeref: true, skipReflog: true });
   }
 
   /** Says what is still missing, or goes on. */
@@ -228,10 +241,9 @@ export class Bisect {
 
   async #go(id: ObjectId): Promise<number> {
     const { context } = this;
-    const { repo } = context;
     this.write("BISECT_EXPECTED_REV", `${id}\n`);
     if (stat(`${this.dir}/BISECT_HEAD`) !== undefined) {
-      repo.refs.update({ name: "BISECT_HEAD", newId: id, noDeref: true, skipReflog: true });
+      this.#moveBisectHead(id);
     } else {
       context.flush();
       const code = await switchBranch(context, id, { quiet: true });
@@ -246,94 +258,77 @@ export class Bisect {
     return names.length === 0 ? undefined : makePathspec(this.context, names);
   }
 
+  /** Returns the known states, and fails unless both ends of the range are among them. */
+  #range(): Range {
+    const { bad, good, skip } = this.known();
+    if (bad !== undefined && good.length > 0) return { bad, good, skipped: new Set(skip) };
+
+    const { terms } = this;
+    return refuse(`first mark one commit as ${terms.bad} and at least one as ${terms.good}`);
+  }
+
   /** Picks the next commit to test. */
   async next(): Promise<number> {
     const { context } = this;
-    const store = context.repo.objects;
-    const { bad, good, skip } = this.known();
-    const terms = this.terms;
-    if (bad === undefined || good.length === 0) {
-      throw new Exit(
-        1,
-        `error: Cannot choose a commit yet: mark one with 'git bisect ${terms.bad}' and one ` +
-          `with 'git bisect ${terms.good}'\n`,
-      );
+    const range = this.#range();
+    const base = this.#untestedBase(range);
+    if (base !== undefined) {
+      context.out("Bisecting: the histories fork, so their merge base is tested first\n");
+      return await this.#go(base);
     }
-    const firstParent = stat(`${this.dir}/BISECT_FIRST_PARENT`) !== undefined;
-    if (
-      stat(`${this.dir}/BISECT_ANCESTORS_OK`) === undefined &&
-      !good.every((id) => isAncestor(store, id, bad))
-    ) {
-      for (const base of mergeBases(store, bad, good)) {
-        if (base === bad && this.read("BISECT_EXPECTED_REV") !== bad) {
-          throw new Exit(
-            1,
-            `Cannot bisect: a ${terms.good} commit is not in the history of the ${terms.bad} ` +
-              "one\nCheck whether the two marks are swapped.\n",
-          );
-        }
-        if (base === bad) {
-          throw new Exit(
-            3,
-            terms.bad === "bad" && terms.good === "good"
-              ? `Cannot bisect: the common ancestor ${bad} is already bad\n` +
-                `Look for the fix instead, on the way from there to ${good.join(" ")}.\n`
-              : `Cannot bisect: the common ancestor ${bad} is already ${terms.bad}\n` +
-                `Commits turn ${terms.good} on the way from there to ${good.join(" ")}.\n`,
-          );
-        }
-        if (good.includes(base)) continue;
-        if (skip.includes(base)) {
-          context.warn(
-            `The common ancestor ${base} is skipped, so the change may be older than the ` +
-              "commits being searched",
-          );
-          continue;
-        }
-        context.out("Bisecting: test this common ancestor first\n");
-        return await this.#go(base);
-      }
-    }
-    this.write("BISECT_ANCESTORS_OK", "");
-    const spec = this.#paths();
-    const list = [
-      ...walkCommits(store, { include: [bad], exclude: good, pathspec: spec, firstParent }),
-    ].reverse();
-    if (list.length === 0) {
-      context.out(`Commit ${bad} is marked as ${terms.good} and also as ${terms.bad}\n`);
+
+    const suspects = [...walkCommits(context.repo.objects, {
+      include: [range.bad],
+      exclude: range.good,
+      pathspec: this.#paths(),
+      firstParent: this.read("BISECT_FIRST_PARENT") !== undefined,
+      reverse: true,
+    })];
+    if (suspects.length === 0) {
+      context.out(`No commit is left between the ${this.terms.good} ones and ${range.bad}\n`);
       return 1;
     }
-    const bisection = bisectionOf(list);
-    const { weights } = bisection;
-    const skipped = new Set(skip);
-    const ranked = bisection.ranked.map(({ id }) => id);
-    const isBestSkipped = skipped.has(ranked[0]!);
-    const tried = isBestSkipped ? ranked.filter((id) => skipped.has(id)) : [];
-    let chosen = skipped.size === 0 ? bisection.best : ranked[0];
-    if (isBestSkipped) chosen = awayFromSkipped(ranked.filter((id) => !skipped.has(id)), bad);
-    if (chosen === undefined || (chosen === bad && tried.length > 0)) {
-      if (tried.length === 0) chosen = bad;
-      else {
-        context.out(
-          "Cannot narrow it down further, since the rest was skipped.\n" +
-            `The candidates for the first ${terms.bad} commit:\n` +
-            `${[...tried, bad].map((id) => `${id}\n`).join("")}\n`,
-        );
-        this.write(
-          "BISECT_LOG",
-          "# status: the rest was skipped\n" +
-            `${
-              list.toReversed().map(({ id }) => id).filter((id) => id === bad || skipped.has(id))
-                .map(
-                  (id) => `# possible first ${terms.bad} commit: ${this.describe(id)}\n`,
-                ).join("")
-            }`,
-          true,
-        );
-        return 2;
-      }
+
+    const bisection = bisectionOf(suspects);
+    const chosen = bestTestable(bisection, range.skipped, range.bad);
+    if (chosen === undefined) return await this.#conclude(range.bad, suspects);
+
+    const left = suspects.length - bisection.weights.get(chosen)! - 1;
+    const steps = estimateSteps(suspects.length);
+    context.out(`Bisecting: ${left} left if this is ${this.terms.good} (steps: about ${steps})\n`);
+    return await this.#go(chosen);
+  }
+
+  /** A good commit on a side branch says nothing about the point where that branch forked. */
+  #untestedBase({ bad, good, skipped }: Range): ObjectId | undefined {
+    if (this.read("BISECT_ANCESTORS_OK") !== undefined) return undefined;
+    const { context, terms } = this;
+    const store = context.repo.objects;
+    const isLinear = good.every((id) => isAncestor(store, id, bad));
+    const bases = isLinear ? [] : mergeBases(store, bad, good).filter((id) => !good.includes(id));
+
+    if (bases.includes(bad)) {
+      const order = `${bad} is ${terms.bad}, but comes before the ${terms.good} ${good.join(" ")}.`;
+      const wasOffered = this.read("BISECT_EXPECTED_REV") === bad;
+      throw wasOffered
+        ? new Exit(3, `${order}\nThe change to look for is the one back to ${terms.good}.\n`)
+        : new Exit(1, `${order}\nAre the two marks swapped?\n`);
     }
-    if (chosen === bad) {
+
+    const untested = bases.find((id) => !skipped.has(id));
+    if (untested !== undefined) return untested;
+    for (const id of bases) {
+      context.warn(`the merge base ${id} is skipped, so the change may be older than the result`);
+    }
+    this.write("BISECT_ANCESTORS_OK", "");
+    return undefined;
+  }
+
+  /** Reports the result, once every suspect but the bad commit is skipped. */
+  async #conclude(bad: ObjectId, suspects: readonly WalkedCommit[]): Promise<number> {
+    const { context, terms } = this;
+    const others = suspects.map(({ id }) => id).filter((id) => id !== bad).reverse();
+    if (others.length === 0) {
       context.out(`${bad} is the first ${terms.bad} commit\n`);
       context.out(
         await outputOf(context, ["diff-tree", "--pretty", "--stat", "--summary", "--cc", bad]),
@@ -341,25 +336,23 @@ export class Bisect {
       this.write("BISECT_LOG", `# first ${terms.bad} commit: ${this.describe(bad)}\n`, true);
       return FOUND;
     }
-    const best = skipped.size === 0 ? chosen : ranked[0]!;
-    const left = list.length - weights.get(best)! - 1;
-    const steps = estimateSteps(list.length);
-    context.out(
-      `Bisecting: ${left} revision${left === 1 ? "" : "s"} left, about ${steps} more ` +
-        `step${steps === 1 ? "" : "s"}\n`,
+
+    context.out(`Skipped commits hide which of these is the first ${terms.bad} one:\n`);
+    context.out(joinLines([...others.toSorted(), bad]));
+    const notes = [bad, ...others].map((id) =>
+      `# possible first ${terms.bad} commit: ${this.describe(id)}`
     );
-    return await this.#go(chosen);
+    this.write("BISECT_LOG", joinLines(["# only skipped commits left to test", ...notes]), true);
+    return 2;
   }
 
   async state(word: ByteString, names: readonly ByteString[]): Promise<number> {
     const { context } = this;
     this.#fitTerms(word);
     const { bad } = this.terms;
-    if (!this.running) {
-      throw new Exit(1, "No bisection is in progress; begin one with 'git bisect start'\n");
-    }
+    this.needRunning();
     if (word === bad && names.length > 1) {
-      throw new Exit(1, `error: Only one commit can be marked as ${bad}\n`);
+      refuse(`only one commit at a time can be marked as ${bad}`);
     }
     const ids = names.length === 0
       ? [context.repo.refs.id("BISECT_HEAD") ?? context.repo.head()!]
@@ -379,10 +372,7 @@ export class Bisect {
     const { bad, good } = this.terms;
     if (this.read("BISECT_TERMS") !== undefined) {
       if (word !== bad && word !== good && word !== "skip") {
-        throw new Exit(
-          1,
-          `error: This bisection uses the terms ${bad} and ${good}\n`,
-        );
+        refuse(`this bisection uses the terms ${bad} and ${good}, not '${word}'`);
       }
       return;
     }
@@ -421,22 +411,18 @@ export class Bisect {
     const begin = this.read("BISECT_START");
     if (begin === undefined) {
       if (name === undefined) {
-        context.out("No bisection is in progress.\n");
+        context.out("No bisection is running.\n");
         return 0;
       }
     }
     if (name !== undefined && context.tryRevision(name) === undefined) {
-      throw new Exit(1, `error: Cannot find a commit named '${name}'\n`);
+      refuse(`'${name}' is not a commit`);
     }
     const target = name ?? begin!;
     if (stat(`${this.dir}/BISECT_HEAD`) === undefined) {
       const code = await switchBranch(context, target);
       if (code !== 0) {
-        throw new Exit(
-          1,
-          `error: Cannot return to '${target}'; name another place with 'git bisect reset ` +
-            "COMMIT'\n",
-        );
+        refuse(`cannot return to '${target}'; name another commit after 'git bisect reset'`);
       }
     }
     this.clean();
@@ -446,7 +432,7 @@ export class Bisect {
   async replay(file: ByteString): Promise<number> {
     const { context } = this;
     const text = readTextIfAny(context.fileArgument(file));
-    if (text === undefined) throw new Exit(1, `error: Cannot read the log '${file}'\n`);
+    if (text === undefined) refuse(`cannot read the log '${file}'`);
     await this.reset(undefined);
     for (const line of text.split("\n")) {
       const match = /^\s*git[ -]bisect (.*)$/.exec(line);
@@ -459,9 +445,7 @@ export class Bisect {
       this.#fitTerms(word);
       if (word === "skip" || word === this.terms.good || word === this.terms.bad) {
         for (const name of rest) this.mark(word, this.#commit(name), true);
-      } else if (word !== "terms") {
-        throw new Exit(1, "error: The log has a line that is not a step of a bisection\n");
-      }
+      } else if (word !== "terms") refuse(`the log has the unknown subcommand '${word}'`);
     }
     return await this.autoNext();
   }
@@ -469,17 +453,9 @@ export class Bisect {
   async run(command: readonly ByteString[]): Promise<number> {
     const { context } = this;
     this.needRunning();
-    const { bad, good } = this.known();
-    if (bad === undefined || good.length === 0) {
-      const terms = this.terms;
-      throw new Exit(
-        1,
-        `error: Cannot choose a commit yet: mark one with 'git bisect ${terms.bad}' and one ` +
-          `with 'git bisect ${terms.good}'\n`,
-      );
-    }
-    if (command.length === 0) throw new Exit(1, "error: Name the command that tests a commit\n");
-    const line = command.map((word) => ` ${shellQuote(word)}`).join("");
+    this.#range();
+    if (command.length === 0) refuse("'bisect run' needs a command to run");
+    const line = quoteAll(command);
     for (;;) {
       context.out(`running ${line}\n`);
       context.flush();
@@ -488,23 +464,23 @@ export class Bisect {
         // Git exits with the negated code.
         throw new Exit(
           -code & 0xff,
-          `error: Stopping: '${line}' exited with ${code}, and only 0 to 127 are verdicts\n`,
+          `error: the command${line} stopped the bisection with exit code ${code}\n`,
         );
       }
       const terms = this.terms;
       const state = code === 125 ? "skip" : code === 0 ? terms.good : terms.bad;
       const result = await this.#recordRun(state);
       if (result === 2) {
-        throw new Exit(2, "error: Stopping: only skipped commits remain\n");
+        throw new Exit(2, "error: only skipped commits are left\n");
       }
       if (result === FOUND) {
-        context.out("The search has ended.\n");
+        context.out("The bisection is complete.\n");
         return 0;
       }
       if (result !== 0) {
         throw new Exit(
           1,
-          `error: Stopping: marking the commit as ${state} failed with exit code ${result}\n`,
+          `error: marking the commit as ${state} failed with exit code ${result}\n`,
         );
       }
     }
@@ -526,136 +502,23 @@ export class Bisect {
   }
 }
 
-function checkTerm(term: ByteString, bad: ByteString, good: ByteString): void {
-  if (!/^[A-Za-z0-9][A-Za-z0-9_-]*$/.test(term)) {
-    throw new Exit(
-      1,
-      `error: Cannot use '${term}' as a term: it must be allowed in the name of a ref\n`,
-    );
-  }
-  if (
-    ["help", "start", "skip", "next", "reset", "visualize", "view", "replay", "log", "run", "terms"]
-      .includes(term)
-  ) {
-    throw new Exit(1, `error: Cannot use '${term}' as a term: it is a subcommand\n`);
-  }
-  if (
-    (term === bad && (term === "good" || term === "old")) ||
-    (term === good && (term === "bad" || term === "new"))
-  ) {
-    throw new Exit(
-      1,
-      `error: Cannot use '${term}' for this side: it already stands for the other\n`,
-    );
-  }
+function refuse(problem: ByteString): never {
+  throw new Exit(1, `error: ${problem}\n`);
 }
 
-/** How the commits of a list, oldest first, split it. */
-export interface Bisection {
-  /** The commit to test next. */
-  best: ObjectId | undefined;
-  /** Every commit with the size of the smaller part, best first and then by id. */
-  ranked: { id: ObjectId; distance: number }[];
-  /** How many commits of the list each one reaches, itself included. */
-  weights: ReadonlyMap<ObjectId, number>;
+function quoteAll(words: readonly ByteString[]): ByteString {
+  return words.map((word) => ` ${shellQuote(word)}`).join("");
 }
 
-/** Finds the commits that split a list, oldest first, most evenly. */
-export function bisectionOf(list: readonly Listed[]): Bisection {
-  const weights = weigh(list);
-  const distance = (id: ObjectId) => Math.min(weights.get(id)!, list.length - weights.get(id)!);
-  const ids = list.map(({ id }) => id);
-  const byDistance = (a: ObjectId, b: ObjectId) => distance(b) - distance(a);
-  return {
-    best: halfway(list, weights) ?? ids.toSorted(byDistance)[0],
-    ranked: ids.toSorted().sort(byDistance).map((id) => ({ id, distance: distance(id) })),
-    weights,
-  };
-}
-
-type Listed = { id: ObjectId; parents: readonly ObjectId[] };
-
-/** How many commits of the list each one reaches, itself included. */
-function weigh(list: readonly Listed[]): Map<ObjectId, number> {
-  const inside = new Map(list.map((one) => [one.id, one]));
-  const weights = new Map<ObjectId, number>();
-  const parentsOf = (id: ObjectId): ObjectId[] =>
-    (inside.get(id)?.parents ?? []).filter((parent) => inside.has(parent));
-  const count = (start: ObjectId): number => {
-    const seen = new Set<ObjectId>();
-    const stack = [start];
-    while (stack.length > 0) {
-      const id = stack.pop()!;
-      if (seen.has(id)) continue;
-      seen.add(id);
-      stack.push(...parentsOf(id));
+function checkTerms({ bad, good }: StartRequest["terms"]): void {
+  if (bad === good) refuse(`'${bad}' cannot be the term for both states`);
+  if (bad === "good" || bad === "old" || good === "bad" || good === "new") {
+    refuse("the terms good, bad, old and new cannot stand for their opposites");
+  }
+  for (const term of [bad, good]) {
+    if (!/^[A-Za-z0-9][A-Za-z0-9_-]*$/.test(term)) {
+      refuse(`the term '${term}' is not a word of letters, digits, '-' and '_'`);
     }
-    return seen.size;
-  };
-  // Along a line each one reaches one more than its parent; only merges have to be counted.
-  const open: ObjectId[] = [];
-  for (const { id } of list) {
-    const parents = parentsOf(id);
-    if (parents.length === 0) weights.set(id, 1);
-    else if (parents.length > 1) weights.set(id, count(id));
-    else open.push(id);
+    if (SUBCOMMANDS.includes(term)) refuse(`'${term}' is a subcommand, so it cannot be a term`);
   }
-  for (let changed = true; changed;) {
-    changed = false;
-    for (const id of open) {
-      if (weights.has(id)) continue;
-      const weight = weights.get(parentsOf(id)[0]!);
-      if (weight === undefined) continue;
-      weights.set(id, weight + 1);
-      changed = true;
-    }
-  }
-  return weights;
-}
-
-/** The first commit that splits the list in halves. */
-function halfway(
-  list: readonly Listed[],
-  weights: ReadonlyMap<ObjectId, number>,
-): ObjectId | undefined {
-  const total = list.length;
-  const inside = new Set(list.map((one) => one.id));
-  const near = (id: ObjectId): boolean => {
-    const difference = Math.abs(2 * weights.get(id)! - total);
-    return difference <= 1 || difference < total / 1024;
-  };
-  const merges = list.filter((one) =>
-    one.parents.filter((parent) => inside.has(parent)).length > 1
-  );
-  const rest = list.filter((one) =>
-    one.parents.filter((parent) => inside.has(parent)).length === 1
-  );
-  return [...merges, ...rest].find((one) => near(one.id))?.id;
-}
-
-const RANDOM_RANGE = 32_768;
-
-/**
- * Chooses among the commits that are not skipped, best first, when the best of all is skipped. Its
- * neighbours are likely to be untestable too, so the choice is pseudo-random with a bias to the front.
- * The seed is their number, which makes it Git's choice.
- */
-function awayFromSkipped(candidates: readonly ObjectId[], bad: ObjectId): ObjectId | undefined {
-  const count = candidates.length;
-  // The sample generator of the C standard.
-  const random = ((Math.imul(count, 1_103_515_245) + 12_345) >>> 16) % RANDOM_RANGE;
-  const uniform = Math.floor(count * random / RANDOM_RANGE);
-  const at = Math.floor(uniform * roughRoot(random) / roughRoot(RANDOM_RANGE));
-  return candidates[candidates[at] === bad ? Math.max(0, at - 1) : at];
-}
-
-/** A square root by Newton's method, to the precision that Git stops at. */
-function roughRoot(value: number): number {
-  let root = value;
-  for (let step = value; step >= 0.5;) {
-    const next = Math.fround(root + Math.fround(value / root)) / 2;
-    step = Math.abs(next - root);
-    root = next;
-  }
-  return Math.floor(root);
 }
