@@ -568,26 +568,40 @@ function strftime(
   return pattern.replace(/%(.)/g, (_, c: string) => one(c));
 }
 
+/**
+ * Each unit with the number of the previous unit in it, and the count from which the next is used.
+ * The counts are those at which `git log --date=relative` is seen to change the unit.
+ */
+const SHORT_UNITS = [
+  { unit: "second", size: 1, limit: 90 },
+  { unit: "minute", size: 60, limit: 90 },
+  { unit: "hour", size: 60, limit: 36 },
+  { unit: "day", size: 24, limit: 14 },
+] as const;
+
+function quantity(count: number, unit: string): string {
+  return `${count} ${unit}${count === 1 ? "" : "s"}`;
+}
+
+/** Returns a length of time in rounded words. */
+function roughDuration(seconds: number): string {
+  let count = seconds;
+  for (const { unit, size, limit } of SHORT_UNITS) {
+    count = Math.round(count / size);
+    if (count < limit) return quantity(count, unit);
+  }
+
+  const years = count / 365;
+  if (count < 70) return quantity(Math.round(count / 7), "week");
+  if (years < 1) return quantity(Math.round(count / 30), "month");
+  if (years >= 5) return quantity(Math.round(years), "year");
+
+  const months = Math.round(years * 12);
+  const whole = quantity(Math.floor(months / 12), "year");
+  return months % 12 === 0 ? whole : `${whole}, ${quantity(months % 12, "month")}`;
+}
+
 /** "3 days ago" and the like. */
 export function relativeDate(time: number, now: number): ByteString {
-  if (now < time) return "in the future";
-  const say = (n: number, unit: string): string => `${n} ${unit}${n === 1 ? "" : "s"} ago`;
-  let diff = now - time;
-  if (diff < 90) return say(diff, "second");
-  diff = Math.floor((diff + 30) / 60);
-  if (diff < 90) return say(diff, "minute");
-  diff = Math.floor((diff + 30) / 60);
-  if (diff < 36) return say(diff, "hour");
-  diff = Math.floor((diff + 12) / 24);
-  if (diff < 14) return say(diff, "day");
-  if (diff < 70) return say(Math.floor((diff + 3) / 7), "week");
-  if (diff < 365) return say(Math.floor((diff + 15) / 30), "month");
-  if (diff < 1825) {
-    const total = Math.floor((diff * 12 * 2 + 365) / (365 * 2));
-    const years = Math.floor(total / 12);
-    const months = total % 12;
-    if (months === 0) return say(years, "year");
-    return `${years} year${years === 1 ? "" : "s"}, ${say(months, "month")}`;
-  }
-  return say(Math.floor((diff + 183) / 365), "year");
+  return time > now ? "in the future" : `${roughDuration(now - time)} ago`;
 }

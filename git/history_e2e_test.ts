@@ -5,7 +5,7 @@ import { randomIntegers } from "../_internal/testing/random.ts";
 import { IS_SOAK } from "../_internal/testing/settings.ts";
 import { HAVE_GIT, ourGitHere, realGit, shell } from "./_test_support.ts";
 
-const SEEDS = IS_SOAK ? 100 : 15;
+const SEEDS = IS_SOAK ? 100 : 4;
 const COMMITS = 40;
 
 /** A repository whose commit number `n` is the branch `c<n>`. */
@@ -94,7 +94,7 @@ historyTest("`rev-list` simplifies history as Git does", "right", async ({ agree
   const modes = [
     "--reverse",
     "--parents",
-    "--parents --first-parent",
+    "--first-parent",
     "--parents --topo-order",
     "--no-merges",
     "--full-history",

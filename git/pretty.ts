@@ -3,7 +3,14 @@
  *
  * @module
  */
-import { type ByteString, decodeText, encodeText, trimSpaceEnd } from "./_bytes.ts";
+import {
+  type ByteString,
+  decodeText,
+  encodeText,
+  joinLines,
+  splitLines,
+  trimSpaceEnd,
+} from "./_bytes.ts";
 import { COLOR_RESET, colorSequence } from "./color.ts";
 import { currentTime, type DateMode, formatDate } from "./date.ts";
 import type { Mailmap } from "./mailmap.ts";
@@ -159,6 +166,23 @@ function indented(message: ByteString, tabs: number): ByteString {
   }).join("");
 }
 
+const REFERENCE = "%C(auto)%h (%s, %ad)";
+
+type Header = readonly [label: string, role: "author" | "committer", part: "name" | "date"];
+
+/** The header lines of each style (git-log, "Pretty formats"). */
+const HEADERS: Readonly<Record<string, readonly Header[]>> = {
+  short: [["Author: ", "author", "name"]],
+  medium: [["Author: ", "author", "name"], ["Date:   ", "author", "date"]],
+  full: [["Author: ", "author", "name"], ["Commit: ", "committer", "name"]],
+  fuller: [
+    ["Author:     ", "author", "name"],
+    ["AuthorDate: ", "author", "date"],
+    ["Commit:     ", "committer", "name"],
+    ["CommitDate: ", "committer", "date"],
+  ],
+};
+
 /** Whether a style is for mails. */
 export function isMailStyle(style: string): boolean {
   return style === "email" || style === "mboxrd";
@@ -169,71 +193,91 @@ export function isMailStyle(style: string): boolean {
  * commit. Ends with a line feed, except for `oneline` and format strings.
  */
 export function formatMessage(id: ObjectId, commit: Commit, context: PrettyContext): ByteString {
-  const { style } = context;
-  const mode = context.date ?? { type: "default" };
-  const now = context.now ?? currentTime();
-  if (style === "format") return expandFormat(context.format ?? "", id, commit, context);
-  const author = person(commit.author, context.mailmap),
-    committer = person(commit.committer, context.mailmap);
-  const date = (who: Signature): string => formatDate(who.time, who.zone, mode, now);
-  if (style === "reference") {
-    return expandFormat("%C(auto)%h (%s, %ad)", id, commit, {
-      ...context,
-      date: context.date ?? { type: "short" },
-    });
+  switch (context.style) {
+    case "format":
+      return expandFormat(context.format ?? "", id, commit, context);
+    case "reference":
+      return expandFormat(REFERENCE, id, commit, {
+        ...context,
+        date: context.date ?? { type: "short" },
+      });
+    case "oneline":
+      return subjectOf(commit.message);
+    case "email":
+    case "mboxrd":
+      return mailMessage(commit, context);
+    case "raw":
+      return storedHeaders(commit) + quotedMessage(commit.message, context.expandTabs ?? 0);
+    case "short": {
+      const title = skipBlankLines(commit.message).split(/\n[\t\r ]*\n/, 1)[0]!;
+      return styledHeaders(commit, context) + quotedMessage(title, context.expandTabs ?? 0);
+    }
+    default:
+      return styledHeaders(commit, context) +
+        quotedMessage(commit.message, context.expandTabs ?? 8);
   }
-  if (style === "oneline") return subjectOf(commit.message);
-  const mail = isMailStyle(style);
-  let out = "";
-  if (mail) {
-    const rfc = formatDate(author.time, author.zone, { type: "rfc" }, now);
-    out += mailFrom(author, context);
-    out += `Date: ${rfc}\n`;
-  } else if (style === "raw") {
-    out += `tree ${commit.tree}\n`;
-    for (const parent of context.parents ?? commit.parents) out += `parent ${parent}\n`;
-    out += `author ${commit.author}\ncommitter ${commit.committer}\n`;
-    for (const [key, value] of commit.extra) out += `${key} ${value.replaceAll("\n", "\n ")}\n`;
-  } else {
-    if (commit.parents.length > 1) {
-      out += `Merge: ${commit.parents.map((parent) => context.abbrev(parent)).join(" ")}\n`;
-    }
-    const wide = style === "fuller" ? "    " : "";
-    out += `Author: ${wide}${author.name} <${author.email}>\n`;
-    if (style === "medium") out += `Date:   ${date(author)}\n`;
-    if (style === "fuller") out += `AuthorDate: ${date(author)}\n`;
-    if (style === "full" || style === "fuller") {
-      out += `Commit: ${wide}${committer.name} <${committer.email}>\n`;
-    }
-    if (style === "fuller") out += `CommitDate: ${date(committer)}\n`;
+}
+
+function quotedMessage(message: ByteString, tabs: number): ByteString {
+  const lines = indented(message, tabs);
+  return lines === "" ? "" : `\n${lines}`;
+}
+
+function storedHeaders({ tree, parents, author, committer, extra }: Commit): ByteString {
+  const headers = [
+    ["tree", tree],
+    ...parents.map((parent) => ["parent", parent]),
+    ["author", author],
+    ["committer", committer],
+    ...extra,
+  ];
+  return headers.map(([key, value]) => `${key} ${value!.replaceAll("\n", "\n ")}\n`).join("");
+}
+
+function styledHeaders(commit: Commit, context: PrettyContext): ByteString {
+  const parents = context.parents ?? commit.parents;
+  let text = parents.length > 1
+    ? `Merge: ${parents.map((id) => context.abbrev(id)).join(" ")}\n`
+    : "";
+
+  for (const [label, role, part] of HEADERS[context.style] ?? HEADERS.medium!) {
+    const { name, email, time, zone } = person(commit[role], context.mailmap);
+    const value = part === "name"
+      ? `${name} <${email}>`
+      : formatDate(time, zone, context.date ?? { type: "default" }, context.now ?? currentTime());
+    text += `${label}${value}\n`;
   }
-  if (mail) out += mailSubject(commit, context);
-  else out += "\n";
-  let bodyStart = out.length;
-  if (mail) {
-    const inBody = context.mail?.from;
-    if (inBody !== undefined && (inBody.name !== author.name || inBody.email !== author.email)) {
-      out += `From: ${author.name} <${author.email}>\n\n`;
-      bodyStart = out.length;
-    }
-    let body = bodyOf(commit.message);
-    if (style === "mboxrd") body = body.replace(/^(>*From )/gm, ">$1");
-    out += body.split("\n").map((line) => `${line.replace(/[\t\r ]+$/, "")}\n`).join("");
-  } else if (style === "short") {
-    for (const line of skipBlankLines(commit.message).split("\n")) {
-      if (trimSpaceEnd(line) === "") break;
-      out += `    ${trimSpaceEnd(line)}\n`;
-    }
-  } else out += indented(commit.message, context.expandTabs ?? (style === "raw" ? 0 : 8));
-  out = `${out.replace(/[\t\r\n ]+$/, "")}\n`;
-  if (mail && out.length <= bodyStart) out += "\n";
-  return out;
+  return text;
+}
+
+/** Returns a commit as a mail. If another person sends it, the body begins with its author. */
+function mailMessage(commit: Commit, context: PrettyContext): ByteString {
+  const author = person(commit.author, context.mailmap);
+  const { name, email } = context.mail?.from ?? author;
+  const isForwarded = name !== author.name || email !== author.email;
+  const credit = isForwarded ? `From: ${author.name} <${author.email}>\n\n` : "";
+
+  const text = trimSpaceEnd(bodyOf(commit.message));
+  const lines = text === "" ? [] : text.split("\n").map((line) => trimSpaceEnd(line));
+  const body = joinLines(
+    context.style === "mboxrd" ? lines.map((line) => line.replace(/^>*From /, ">$&")) : lines,
+  );
+
+  const date = formatDate(author.time, author.zone, { type: "rfc" }, author.time);
+  const isEightBit = needsEncodingBody(credit + commit.message);
+  return `${mailFrom(author, context)}Date: ${date}\n${mailSubject(commit, context, isEightBit)}` +
+    credit + body;
 }
 
 /** Bytes over 127 or control characters. */
 function needsEncoding(text: ByteString): boolean {
   return /[^\x20-\x7e\t]|=\?/.test(text);
 }
+
+/** The bytes that RFC 2047 wants escaped in unstructured text, and in a name (section 5). */
+const UNSAFE_IN_TEXT = /[^!-~]|[=?_]/g;
+const UNSAFE_IN_PHRASE = /[^A-Za-z0-9!*+/-]/g;
+const MAX_ENCODED_LINE = 76;
 
 /** A word of a mail header in RFC 2047's Q encoding, folded at 76 columns. */
 function encodeHeader(
@@ -242,31 +286,22 @@ function encodeHeader(
   inPhrase: boolean,
   encoding: ByteString = "UTF-8",
 ): ByteString {
-  const start = `=?${encoding}?q?`;
-  let out = start, width = column + start.length;
-  const limit = 76;
-  // A line never ends inside a character of UTF-8.
-  const characters = /^utf-?8$/i.test(encoding)
-    ? [...decodeText(text)].map((one) => encodeText(one))
-    : text;
-  for (const character of characters) {
-    let encoded = "";
-    for (const byte of character) {
-      const special = inPhrase
-        ? !/[A-Za-z0-9!*+\-/]/.test(byte)
-        : byte === " " || /[^\x21-\x7e]|[=?_]/.test(byte);
-      encoded += special
-        ? `=${byte.charCodeAt(0).toString(16).toUpperCase().padStart(2, "0")}`
-        : byte;
-    }
-    if (width + encoded.length + 2 > limit) {
-      out += `?=\n ${start}`;
-      width = start.length + 1;
-    }
-    out += encoded;
-    width += encoded.length;
+  const escape = (byte: string) =>
+    `=${byte.charCodeAt(0).toString(16).toUpperCase().padStart(2, "0")}`;
+  const wordOf = (content: string) => `=?${encoding}?q?${content}?=`;
+
+  // A word holds whole characters.
+  const characters = text.match(
+    /^utf-?8$/i.test(encoding) ? /[\xc0-\xff][\x80-\xbf]{0,3}|[^]/g : /[^]/g,
+  );
+  const contents = [""];
+  for (const character of characters ?? []) {
+    const encoded = character.replace(inPhrase ? UNSAFE_IN_PHRASE : UNSAFE_IN_TEXT, escape);
+    const start = contents.length === 1 ? column : " ".length;
+    if (start + wordOf(contents.at(-1) + encoded).length > MAX_ENCODED_LINE) contents.push(encoded);
+    else contents[contents.length - 1] += encoded;
   }
-  return `${out}?=`;
+  return contents.map(wordOf).join("\n ");
 }
 
 function mailFrom(author: Signature, { mail, encoding }: PrettyContext): ByteString {
@@ -295,7 +330,7 @@ export function foldWords(
   return lines.join("\n");
 }
 
-function mailSubject(commit: Commit, context: PrettyContext): ByteString {
+function mailSubject(commit: Commit, context: PrettyContext, isEightBit: boolean): ByteString {
   const mail = context.mail;
   const label = `Subject: ${mail?.subjectPrefix ?? "[PATCH] "}`;
   const subject = mail?.keepSubject
@@ -308,7 +343,7 @@ function mailSubject(commit: Commit, context: PrettyContext): ByteString {
     ? label + encodeHeader(subject, label.length, false, context.encoding)
     : foldWords(label, subject, 78, " ");
   out += "\n";
-  if (mail?.plain !== true && needsEncodingBody(commit.message)) {
+  if (mail?.plain !== true && isEightBit) {
     out += `MIME-Version: 1.0\nContent-Type: text/plain; charset=${context.encoding ?? "UTF-8"}\n` +
       "Content-Transfer-Encoding: 8bit\n";
   }
@@ -323,6 +358,10 @@ function needsEncodingBody(message: ByteString): boolean {
 const MAX_PADDING = 16 * 1024;
 // deno-lint-ignore no-control-regex
 const ESCAPES = /\x1b\[[\d;]*m/g;
+// deno-lint-ignore no-control-regex
+const TRAILING_BLANKS = /(?: |\x1b\[[\d;]*m)*$/;
+/** What a modifier after `%` puts before an expansion that is not empty. */
+const LEADS: Readonly<Record<string, string>> = { "": "", "-": "", "+": "\n", " ": " " };
 
 /** Columns of a byte string without its colours. */
 function columnsOf(text: ByteString): number {
@@ -351,71 +390,53 @@ function cutColumns(text: ByteString, from: number, count: number): ByteString {
   return out;
 }
 
-/** Wraps words at a width; the first line and the others have indentations of their own. */
-function wrapText(text: ByteString, first: number, others: number, width: number): ByteString {
-  const pad = (n: number): string => " ".repeat(Math.max(0, n));
-  if (width <= 0) {
-    let out = "", indent = first;
-    for (let at = 0; at < text.length;) {
-      const feed = text.indexOf("\n", at);
-      const end = feed < 0 ? text.length : feed + 1;
-      out += pad(indent) + text.slice(at, end);
-      at = end;
-      indent = others;
-    }
-    return out;
+/** The arguments of `%w()`: a width, or 0 for none, and the indentation of lines. */
+interface Wrapping {
+  readonly width: number;
+  readonly first: number;
+  readonly others: number;
+}
+
+/** Fills lines up to a width. A line that begins with a letter or digit continues the one above. */
+function wrapText(text: ByteString, { width, first, others }: Wrapping): ByteString {
+  const lines: ByteString[] = [];
+  const indentation = () => " ".repeat(lines.length === 0 ? first : others);
+  if (width === 0) {
+    for (const line of splitLines(text)) lines.push(indentation() + line);
+    return lines.join("");
   }
-  let out = "", indent = first;
-  let lineStart = 0, at = 0, column = first;
-  let space = -1;
-  const blank = (i: number): boolean => /[\t\n\r ]/.test(text[i] ?? "");
-  const newLine = (): void => {
-    out += "\n";
-    at = lineStart = space + (blank(space) ? 1 : 0);
-    space = -1;
-    column = indent = others;
-  };
-  for (;;) {
-    // deno-lint-ignore no-control-regex
-    const escape = /^\x1b\[[\d;]*m/.exec(text.slice(at, at + 32));
-    if (escape !== null) {
-      at += escape[0].length;
-      continue;
-    }
-    if (at < text.length && !blank(at)) {
-      let end = at + 1;
-      while (end < text.length && (text.charCodeAt(end) & 0xc0) === 0x80) end++;
-      column += displayWidth(decodeText(text.slice(at, end)));
-      at = end;
-      continue;
-    }
-    if (column > width && space >= 0) {
-      newLine();
-      continue;
-    }
-    if (at >= text.length && at === lineStart) return out;
-    if (space < 0) out += pad(indent);
-    out += text.slice(space < 0 ? lineStart : space, at);
-    if (at >= text.length) return out;
-    const c = text[at]!;
-    space = at;
-    if (c === "\t") column |= 7;
-    else if (c === "\n") {
-      space++;
-      if (text[space] === "\n") {
-        out += "\n";
-        newLine();
+
+  for (const paragraph of text.replace(/(?<=[^\n])\n(?=[A-Za-z0-9])/g, " ").split("\n")) {
+    const [opening, ...words] = paragraph.match(/[ \t]+[^ \t]*|[^ \t]+/g) ?? [];
+    let line = opening === undefined ? "" : indentation() + opening;
+    let columns = columnsOf(line);
+    for (const word of words) {
+      columns += columnsOf(word.replaceAll("\t", " "));
+      if (columns <= width) {
+        line += word;
         continue;
       }
-      if (!/[A-Za-z0-9]/.test(text[space] ?? "")) {
-        newLine();
-        continue;
-      }
-      out += " ";
+      lines.push(line);
+      line = indentation() + word.replace(/^[ \t]+/, "");
+      columns = columnsOf(line);
     }
-    column++;
-    at++;
+    lines.push(line);
   }
+  return lines.join("\n");
+}
+
+/** Pads or cuts a text to a number of columns. */
+function fitted(text: ByteString, width: number, { side, truncate }: Padding): ByteString {
+  const spare = width - columnsOf(text);
+  if (spare >= 0) {
+    const left = side === "right" ? 0 : side === "both" ? Math.floor(spare / 2) : spare;
+    return " ".repeat(left) + text + " ".repeat(spare - left);
+  }
+  if (truncate === "") return text;
+
+  const kept = Math.max(0, width - "..".length);
+  const keptBefore = { trunc: kept, mtrunc: Math.floor(kept / 2), ltrunc: 0 }[truncate];
+  return cutColumns(text, keptBefore, width - spare - kept);
 }
 
 /** How the next item of a format is padded. */
@@ -451,8 +472,8 @@ class FormatExpander {
   /** `%C(auto)` is in force. */
   #auto = false;
   #padding: Padding | undefined;
-  #wrapStart = 0;
-  #wrap: [width: number, first: number, others: number] = [0, 0, 0];
+  /** Each `%w()`, with the place in the output where it takes effect. */
+  readonly #wrappings: (Wrapping & { start: number })[] = [];
 
   constructor(id: ObjectId, commit: Commit, context: PrettyContext) {
     this.#id = id;
@@ -478,98 +499,53 @@ class FormatExpander {
       if (used === 0) this.#out += "%";
       at += used;
     }
-    this.#rewrap(0, 0, 0);
-    return this.#out;
-  }
 
-  #rewrap(width: number, first: number, others: number): void {
-    const [w, a, b] = this.#wrap;
-    if (w === width && a === first && b === others) return;
-    if (this.#wrapStart < this.#out.length) {
-      this.#out = this.#out.slice(0, this.#wrapStart) +
-        wrapText(this.#out.slice(this.#wrapStart), a, b, w);
-    }
-    this.#wrapStart = this.#out.length;
-    this.#wrap = [width, first, others];
+    const wrappings = this.#wrappings;
+    return this.#out.slice(0, wrappings[0]?.start) +
+      wrappings.map((wrapping, index) =>
+        wrapText(this.#out.slice(wrapping.start, wrappings[index + 1]?.start), wrapping)
+      ).join("");
   }
 
   /** Handles what follows a `%`; returns how much that was, 0 for nothing known. */
   #item(rest: ByteString): number {
-    const magic = rest[0] === "+" || rest[0] === "-" || rest[0] === " " ? rest[0] : "";
-    const start = this.#out.length;
-    const body = magic === "" ? rest : rest.slice(1);
-    const used = this.#padding === undefined ? this.#plain(body) : this.#padded(body);
-    if (used === 0 || magic === "") return used;
-    if (this.#out.length === start) {
-      if (magic === "-") this.#out = this.#out.replace(/\n+$/, "");
-    } else if (magic !== "-") {
-      this.#out = this.#out.slice(0, start) + (magic === "+" ? "\n" : " ") +
-        this.#out.slice(start);
-    }
-    return used + 1;
-  }
-
-  #plain(rest: ByteString): number {
-    const found = this.#one(rest, this.#out.length > 0);
-    if (found === undefined) return 0;
-    this.#out += found.text;
-    return found.length;
-  }
-
-  #padded(rest: ByteString): number {
-    const pad = this.#padding!;
-    let { width } = pad;
-    if (pad.toColumn) {
-      const line = this.#out.slice(this.#out.lastIndexOf("\n") + 1);
-      width -= columnsOf(line) + (this.#context.graphWidth ?? 0);
-    }
-    let local = "";
-    let used = 0;
-    // Colours in front of the item belong to it.
-    for (let at = 0;;) {
-      const modifier = rest[at] === "C";
-      const found = this.#one(rest.slice(at), local !== "");
-      const length = found?.length ?? 0;
-      used += length;
-      at += length;
-      local += found?.text ?? "";
-      if (!modifier || rest[at] !== "%") break;
-      at++;
-      used++;
-    }
-    const length = columnsOf(local);
-    let { side } = pad;
-    if (side === "steal") {
-      // Room may be taken from spaces in front.
-      let end = this.#out.length;
-      while (length > width && end > 1) {
-        if (this.#out[end - 1] === " ") {
-          end--;
-          width++;
-          continue;
-        }
-        // deno-lint-ignore no-control-regex
-        const escape = /\x1b\[[\d;]*m$/.exec(this.#out.slice(Math.max(0, end - 10), end));
-        if (escape === null) break;
-        local = escape[0] + local;
-        end -= escape[0].length;
-      }
-      this.#out = this.#out.slice(0, end);
-      side = "left";
-    }
-    if (length > width) {
-      const gone = length - (width - 2);
-      if (pad.truncate === "ltrunc") local = cutColumns(local, 0, gone);
-      if (pad.truncate === "mtrunc") local = cutColumns(local, Math.trunc(width / 2) - 1, gone);
-      if (pad.truncate === "trunc") local = cutColumns(local, width - 2, gone);
-      this.#out += local;
-    } else {
-      const gap = width - length;
-      const before = side === "left" ? gap : side === "both" ? Math.floor(gap / 2) : 0;
-      this.#out += " ".repeat(before) + local + " ".repeat(gap - before);
-    }
+    const modifier = /^[-+ ](?!w)/.exec(rest)?.[0] ?? "";
+    const padding = this.#padding;
     this.#padding = undefined;
-    return used;
+    const item = this.#field(rest.slice(modifier.length), padding !== undefined);
+
+    let text = item?.text ?? "";
+    if (padding !== undefined) text = fitted(text, this.#makeRoom(text, padding), padding);
+    if (text === "" && modifier === "-") this.#out = this.#out.replace(/(?<!\n)\n+$/, "");
+    this.#out += text === "" ? "" : LEADS[modifier] + text;
+    return modifier.length + (item?.length ?? 0);
+  }
+
+  /** Expands a placeholder. With `isPadded`, colours are one field with the placeholder after them. */
+  #field(rest: ByteString, isPadded: boolean): Item | undefined {
+    let field = this.#one(rest, !isPadded && this.#out !== "");
+    for (let last = 0; field && isPadded && rest[last] === "C" && rest[field.length] === "%";) {
+      last = field.length + 1;
+      const next = this.#one(rest.slice(last), field.text !== "");
+      if (next === undefined) break;
+      field = { text: field.text + next.text, length: last + next.length };
+    }
+    return field;
+  }
+
+  /** Returns the columns of a padded field. For `%>>`, it takes blanks from before it as needed. */
+  #makeRoom(text: ByteString, { width, toColumn, side }: Padding): number {
+    const lineStart = this.#out.lastIndexOf("\n") + 1;
+    const line = this.#out.slice(lineStart);
+    const room = toColumn ? width - columnsOf(line) - (this.#context.graphWidth ?? 0) : width;
+    if (side !== "steal") return room;
+
+    const tail = TRAILING_BLANKS.exec(line)![0];
+    const wanted = Math.max(0, columnsOf(text) - room);
+    let taken = 0;
+    const left = tail.replaceAll(" ", (blank) => ++taken <= wanted ? "" : blank);
+    this.#out = this.#out.slice(0, this.#out.length - tail.length) + left;
+    return room + Math.min(taken, wanted);
   }
 
   /** One item; `undefined` when it is not known. `behind`: something was written before it. */
@@ -597,7 +573,12 @@ class FormatExpander {
         if (width! > MAX_PADDING || first! > MAX_PADDING || others! > MAX_PADDING) {
           return undefined;
         }
-        this.#rewrap(width!, first!, others!);
+        this.#wrappings.push({
+          width: width!,
+          first: first!,
+          others: others!,
+          start: this.#out.length,
+        });
         return item("", wrap[0].length);
       }
       case "<":

@@ -439,29 +439,28 @@ export class Decorations {
     separator = ", ",
     suffix = ")",
   ): ByteString {
-    this.#map ??= this.#load();
-    const list = this.#map.get(id);
-    if (list === undefined) return "";
-    const branch = list.some((one) => one.kind === "HEAD")
+    const all = (this.#map ??= this.#load()).get(id);
+    if (all === undefined) return "";
+
+    // The branch that is checked out stands behind HEAD, and not on its own.
+    const branch = all.some(({ kind }) => kind === "HEAD")
       ? this.#cli.repo.headBranch()
       : undefined;
-    const current = list.find((one) => one.kind === "branch" && one.name === branch);
-    const short = (name: ByteString): ByteString =>
-      this.#settings.decorate === "full" ? name : name.replace(/^refs\/(heads|remotes|tags)\//, "");
-    const commit = colors.diff("commit"), reset = colors.reset;
-    let out = "", between = prefix;
-    for (const one of list) {
-      if (one === current) continue;
-      out += commit + between + reset + colors.decorate(one.kind);
-      if (one.kind === "tag") out += "tag: ";
-      out += short(one.name);
-      if (one.kind === "HEAD" && current !== undefined) {
-        out += ` -> ${reset}${colors.decorate("branch")}${short(current.name)}`;
-      }
-      out += reset;
-      between = separator;
-    }
-    return out + commit + suffix + reset;
+    const current = all.find(({ name }) => name === branch);
+    const label = ({ kind, name }: Decoration): ByteString => {
+      const shown = this.#settings.decorate === "full"
+        ? name
+        : name.replace(/^refs\/(heads|tags|remotes)\//, "");
+      return colors.decorate(kind) + (kind === "tag" ? `tag: ${shown}` : shown);
+    };
+    const labels = all.filter((decoration) => decoration !== current).map((decoration) =>
+      decoration.kind === "HEAD" && current !== undefined
+        ? `${label(decoration)} -> ${colors.reset}${label(current)}${colors.reset}`
+        : label(decoration) + colors.reset
+    );
+
+    const punctuation = (text: string) => colors.diff("commit") + text + colors.reset;
+    return punctuation(prefix) + labels.join(punctuation(separator)) + punctuation(suffix);
   }
 }
 

@@ -7,28 +7,30 @@
 import { type ByteString, ByteWriter, toByteString } from "../_bytes.ts";
 import { currentProcess } from "../_process.ts";
 import { currentTime } from "../date.ts";
-import { formatCombined } from "../diff/combined_diff.ts";
-import { mergeCommits, type MergeMessage } from "../diff/merge_trees.ts";
-import { detectRenames } from "../diff/rename.ts";
-import { type DiffPair, diffTrees } from "../diff/tree_diff.ts";
 import { reencodeCommit } from "../encoding.ts";
 import { HistoryGraph } from "../graph.ts";
 import { type Mailmap, readMailmap } from "../mailmap.ts";
-import { commitLinks } from "../merge_base.ts";
 import { findNote } from "../notes.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo, readBlob, readCommit } from "../objects/object_store.ts";
 import type { Commit, Signature } from "../objects/objects.ts";
-import { Pathspec } from "../pathspec.ts";
-import { formatMessage, isMailStyle, type PrettyContext, subjectOf } from "../pretty.ts";
+import { formatMessage, isMailStyle, type PrettyContext } from "../pretty.ts";
 import type { WalkedCommit } from "../rev_list.ts";
 import { appendTrailer } from "../trailers.ts";
 import { LogColors } from "../verbs/_colors.ts";
 import { type DiffOutput, terminalColumns } from "../verbs/_diff_output.ts";
-import { mergeSettings } from "../verbs/merging/_merge_settings.ts";
 import { signatureField, type Verification, verifyObject } from "../verbs/_signing.ts";
 import { wildmatch } from "../wildmatch.ts";
 import type { Cli } from "./_cli.ts";
+import { combinedDiff } from "./_combined_output.ts";
+import {
+  type ChangeOptions,
+  CommitChanges,
+  type Comparison,
+  type PairwiseComparison,
+  withConflicts,
+} from "./_commit_changes.ts";
+import { LogMargin } from "./_log_margin.ts";
 import { Decorations, type LogSettings } from "./_log_options.ts";
 import { dateMode } from "./_revision_arguments.ts";
 import { describeText } from "./describe.ts";
@@ -68,27 +70,18 @@ export function threadHeaders({ messageId, references = [] }: MailSettings): Byt
 }
 
 /** How {@linkcode LogTree} shows commits. */
-export interface LogTreeOptions {
-  pathspec?: Pathspec | undefined;
+export interface LogTreeOptions extends ChangeOptions {
   /** Show the message, not only the id. */
   verbose: boolean;
   /** Show commits without differences too. */
   always: boolean;
   /** Compute differences. */
   diff: boolean;
-  /** Compute differences of merges only. */
-  mergesOnly?: boolean;
-  /** Show what the first commit adds. */
-  showRoot: boolean;
   noCommitId?: boolean;
-  /** Raw output has whole ids unless told otherwise. */
-  rawFull?: boolean;
   /** Marks of `--left-right` and `--boundary`. */
   mark?: (id: ObjectId) => string;
   children?: ReadonlyMap<ObjectId, readonly ObjectId[]>;
   mail?: MailSettings | undefined;
-  /** Only what happens to this file, under the names it had before too. */
-  follow?: ByteString;
   /** The ref through which a commit was found (`--source`). */
   source?: (id: ObjectId) => ByteString | undefined;
 }
@@ -147,11 +140,11 @@ export class LogTree {
   shownOne = false;
   /** The last commit that was compared with a parent differed from it. */
   lastDiffered = false;
-  #missingNewline = false;
-  #pending: { commit: WalkedCommit; reflog?: PrettyContext["reflog"] } | undefined;
-  #parent: ObjectId | undefined;
-  #shownDashes = false;
-  #separator = "";
+  readonly #margin: LogMargin;
+  readonly #changes: CommitChanges;
+  readonly #plain: LogColors;
+  #mailmap: Mailmap | undefined;
+  #patchBuffer = new ByteWriter();
 
   constructor(cli: Cli, settings: LogSettings, diff: DiffOutput, options: LogTreeOptions) {
     this.#cli = cli;
@@ -160,7 +153,7 @@ export class LogTree {
     this.#options = options;
     this.#colors = diff.colors(cli);
     this.#plain = new LogColors(cli, false);
-    this.#followed = options.follow;
+    this.#changes = new CommitChanges(cli, diff, options);
     this.#decorations = new Decorations(cli, settings);
     this.#decorate = settings.decorate === "short" || settings.decorate === "full" ||
       (settings.decorate === "auto" && currentProcess().isTerminal("stdout"));
@@ -184,9 +177,10 @@ export class LogTree {
         : [];
       this.graph = new HistoryGraph({ colors });
     }
+    this.#margin = new LogMargin(cli, diff.linePrefix, this.graph);
   }
 
-  /** Style of entries; `raw` where a message is shown but no style was asked for. */
+  /** Style of entries; `medium` where none was asked for. */
   get #style(): string {
     return this.#settings.pretty === "" ? "medium" : this.#settings.pretty;
   }
@@ -206,195 +200,162 @@ export class LogTree {
     return this.#style === "format" && this.#settings.format === "";
   }
 
-  #end(): ByteString {
+  get #delimiter(): ByteString {
     return this.#diff.nul ? "\0" : "\n";
   }
 
-  #out(text: ByteString): void {
-    this.#cli.out(text);
-  }
-
-  /** Shows one commit; returns whether anything was shown. */
+  /** Shows a commit, once for each comparison that it has. Returns whether anything was shown. */
   show(commit: WalkedCommit, reflog?: PrettyContext["reflog"]): boolean {
-    this.#pending = { commit, ...(reflog === undefined ? {} : { reflog }) };
-    this.#parent = undefined;
-    let shown = this.#options.diff && this.#differences(commit);
-    if (commit.parents.length < 2 || shown) this.lastDiffered = shown;
-    if (!shown && this.#pending !== undefined && this.#options.always) {
-      this.#parent = undefined;
-      this.#header();
-      shown = true;
+    const { diff: wantsDiff, always, noCommitId } = this.#options;
+    const comparisons = wantsDiff ? this.#changes.of(commit) : [];
+    this.lastDiffered = comparisons.length > 0;
+    if (comparisons.length === 0 && always) this.#writeEntry(commit, reflog, undefined);
+
+    for (const comparison of comparisons) {
+      if (!noCommitId) this.#writeEntry(commit, reflog, comparison);
+      if (!this.#diff.anyOutput) continue;
+      if (comparison === "combined") this.#writeCombined(commit);
+      else this.#writePairs(commit.id, comparison);
     }
-    this.#pending = undefined;
-    return shown;
+    return always || comparisons.length > 0;
   }
 
-  /** Writes text of a diff behind the drawing. */
-  #diffText(text: ByteString): void {
-    if (this.graph === undefined || text === "") {
-      this.#out(text);
+  /** Writes a commit's text, up to where the output of `comparison` begins. */
+  #writeEntry(
+    commit: WalkedCommit,
+    reflog: PrettyContext["reflog"],
+    comparison: Comparison | undefined,
+  ): void {
+    const margin = this.#margin;
+    if (!this.#options.verbose) {
+      margin.writeEntry(this.#sideMark(commit.id) + this.#ids(commit) + this.#refs(commit.id));
+      margin.writeDelimiter(this.#delimiter);
       return;
     }
-    const end = text.endsWith("\n");
-    const lines = (end ? text.slice(0, -1) : text).split("\n");
-    const { linePrefix } = this.#diff;
-    const drawn = lines.map((line) =>
-      linePrefix + this.graph!.paddingLine() +
-      (line.startsWith(linePrefix) ? line.slice(linePrefix.length) : line)
+
+    const context = this.#context(commit, reflog);
+    const from = comparison === "combined" ? undefined : comparison?.from;
+    if (this.shownOne && !this.#terminator) margin.writeDelimiter(this.#delimiter);
+    this.shownOne = true;
+    margin.writeEntry(this.#heading(commit, reflog, from) + this.#message(commit.id, context));
+    if (this.#emptyFormat) return;
+
+    if (this.#terminator) margin.writeDelimiter(this.#delimiter);
+    if (comparison !== undefined && this.#diff.anyOutput) {
+      margin.write(this.#gapBefore(comparison, context));
+    }
+  }
+
+  /** Returns the line between a message and its diff. `git am` ends a message at the first `---`. */
+  #gapBefore(comparison: Comparison, { notes }: PrettyContext): ByteString {
+    if (comparison === "combined") return this.#delimiter;
+    if (this.#style === "oneline") return "";
+
+    const hasDashes = isMailStyle(this.#style) && notes !== "";
+    return this.#diff.wantsStat && this.#diff.wantsPatch && !hasDashes ? "---\n" : "\n";
+  }
+
+  #writeCombined({ id, parents }: WalkedCommit): void {
+    const { pathspec, rawFull = false } = this.#options;
+    this.#margin.writePrefixed(
+      combinedDiff(this.#cli, parents, id, this.#diff, pathspec, { rawFull }),
     );
-    this.#out(drawn.join("\n") + (end ? "\n" : ""));
   }
 
-  #differences(commit: WalkedCommit): boolean {
-    const d = this.#diff;
-    const store = this.#cli.repo.objects;
-    const { parents } = commit;
-    if (this.#options.mergesOnly && parents.length < 2) return false;
-    const tree = commitLinks(store, commit.id).tree;
-    if (parents.length === 0) {
-      if (this.#options.showRoot) this.#flush(undefined, tree);
-      return this.#pending === undefined;
-    }
-    let list = parents;
-    if (parents.length > 1) {
-      if (d.combined !== "") {
-        this.#combined(commit);
-        return this.#pending === undefined;
-      }
-      if (d.mergeMode === "remerge" && parents.length === 2) {
-        const [ours = "", theirs = ""] = parents.map((id) =>
-          `${this.#cli.abbrev(id)} (${subjectOf(readCommit(store, id).message)})`
-        );
-        const merged = mergeCommits(store, parents[0]!, parents[1]!, {
-          ...mergeSettings(this.#cli),
-          ours,
-          theirs,
-        });
-        this.#flush(
-          merged.tree,
-          tree,
-          merged.messages.filter(({ kind }) => kind !== "Auto-merging"),
-        );
-        return this.#pending === undefined;
-      }
-      if (d.mergeMode !== "m" && d.mergeMode !== "first") return false;
-      if (d.mergeMode === "first") {
-        this.#flush(parents[0], tree);
-        return this.#pending === undefined;
-      }
-      list = parents;
-    }
-    let shown = false;
-    const pending = this.#pending;
-    for (const parent of list) {
-      this.#pending = pending;
-      // Which parent a difference is to is said only where there are several.
-      this.#parent = parents.length > 1 ? parent : undefined;
-      this.#flush(parent, tree);
-      shown ||= this.#pending === undefined;
-    }
-    this.#pending = shown ? undefined : pending;
-    return shown;
-  }
-
-  #pairs(parent: ObjectId | undefined, tree: ObjectId): DiffPair[] {
-    const store = this.#cli.repo.objects;
-    const d = this.#diff;
-    const before = parent === undefined ? undefined : peelTo(store, parent, "tree");
-    if (this.#followed !== undefined) return d.process(this.#cli, this.#follow(before, tree));
-    const { pathspec } = this.#options;
-    const pairs = diffTrees(store, before, tree, {
-      recursive: d.recursive || !(this.#options.rawFull ?? false) || d.needsRecursion,
-      showTrees: d.showTrees,
-      pathspec,
-    });
-    const unchanged = d.copies === "harder" && before !== undefined
-      ? diffTrees(store, before, tree, { unchanged: true }).filter((pair) => pair.status === "")
-      : [];
-    return d.process(this.#cli, pairs, unchanged);
-  }
-
-  /** The path of the file that is followed, as it is at this point of history. */
-  #followed: ByteString | undefined;
-
-  /** A commit's change to the followed file; a rename continues under the old name. */
-  #follow(before: ObjectId | undefined, tree: ObjectId): DiffPair[] {
-    const store = this.#cli.repo.objects;
-    const path = this.#followed!;
-    const pairs = diffTrees(store, before, tree, { pathspec: new Pathspec([path]) });
-    if (before === undefined || pairs.length !== 1 || pairs[0]!.status !== "A") return pairs;
-    const all = diffTrees(store, before, tree);
-    const found = detectRenames(
-      store,
-      all.filter((pair) => pair.status !== "A" || pair.new.path === path),
-      {
-        copies: "harder",
-        minimumScore: this.#diff.renameScore,
-        limit: this.#diff.renameLimit ?? this.#cli.config.int("diff.renamelimit") ?? 1000,
-        sources: diffTrees(store, before, tree, { unchanged: true }).filter((pair) =>
-          pair.status === ""
-        ),
-      },
-    ).find((pair) => (pair.status === "R" || pair.status === "C") && pair.new.path === path);
-    if (found === undefined) return pairs;
-    this.#followed = found.old.path;
-    return [found];
-  }
-
-  #flush(
-    parent: ObjectId | undefined,
-    tree: ObjectId,
-    conflicts: readonly MergeMessage[] = [],
-  ): void {
-    const d = this.#diff;
-    const pairs = this.#pairs(parent, tree).filter((pair) => pair.status !== "");
-    this.#shownDashes = false;
-    if (pairs.length === 0) return;
-    if (this.#pending !== undefined && this.#options.noCommitId !== true) {
-      this.#header();
-      if (
-        d.anyOutput && this.#options.verbose && this.#style !== "oneline" && !this.#emptyFormat
-      ) {
-        const dashes = d.wantsStat && d.wantsPatch && !this.#shownDashes ? "---" : "";
-        this.#diffText(`${d.linePrefix}${dashes}\n`);
-      }
-    }
-    this.#pending = undefined;
-    const writer = this.#writer;
-    writer.clear();
-    d.write(this.#cli, writer, pairs, this.#options.rawFull ?? false, {
-      statSeparator: this.#separator,
+  #writePairs(id: ObjectId, { pairs, conflicts }: PairwiseComparison): void {
+    const [cli, diff, buffer] = [this.#cli, this.#diff, this.#patchBuffer];
+    const { mail, rawFull = false } = this.#options;
+    buffer.clear();
+    diff.write(cli, buffer, pairs, rawFull, {
       indent: this.graph?.width ?? 0,
+      ...mail?.mimeBoundary !== undefined &&
+        {
+          statSeparator: patchPartHeaders(
+            mail,
+            mail.fileName(id, readCommit(cli.repo.objects, id)),
+          ),
+        },
     });
-    if (conflicts.length > 0) {
-      const notes = (header: ByteString) =>
-        conflicts.filter(({ paths }) => header.endsWith(`/${paths[0]}`)).map(({ text }) =>
-          `\nremerge ${text}`
-        ).join("");
-      this.#diffText(
-        toByteString(writer.view()).replace(/^diff --git .*/gm, (header) => header + notes(header)),
-      );
-    } else if (this.graph === undefined) this.#cli.out(writer.view());
-    else this.#diffText(toByteString(writer.view()));
-    // One huge difference does not keep its memory.
-    if (writer.length > LARGE) this.#writer = new ByteWriter(65536);
+    if (buffer.length > LARGE) this.#patchBuffer = new ByteWriter();
+
+    if (conflicts !== undefined && diff.wantsPatch) {
+      this.#margin.writePrefixed(withConflicts(cli, diff, toByteString(buffer.view()), conflicts));
+    } else if (this.graph !== undefined) {
+      this.#margin.writePrefixed(toByteString(buffer.view()));
+    } else {
+      cli.outBytes(buffer.bytes, buffer.length);
+    }
   }
 
-  #writer = new ByteWriter(65536);
+  #name(id: ObjectId): string {
+    const { abbrevCommit, abbrevLength } = this.#settings;
+    return abbrevCommit ? this.#cli.abbrev(id, abbrevLength) : id;
+  }
 
-  /** `-c` and `--cc` of a merge. */
-  #combined(commit: WalkedCommit): void {
-    const d = this.#diff;
-    if (this.#pending !== undefined && this.#options.noCommitId !== true) {
-      this.#header();
-      if (this.#options.verbose && d.anyOutput && !this.#emptyFormat) this.#diffText(this.#end());
+  /** Returns the commit's id, and those that `--parents` and `--children` add. */
+  #ids(commit: WalkedCommit): string {
+    const parents = this.#settings.parents ? commit.parents : [];
+    const children = this.#options.children?.get(commit.id) ?? [];
+    return [commit.id, ...parents, ...children].map((id) => this.#name(id)).join(" ");
+  }
+
+  /** A graph shows the mark itself. */
+  #sideMark(id: ObjectId): string {
+    return this.graph === undefined ? this.#options.mark?.(id) ?? "" : "";
+  }
+
+  /** Returns what `--source` and `--decorate` add. */
+  #refs(id: ObjectId): ByteString {
+    const source = this.#options.source?.(id);
+    const decorations = this.#decorate ? this.#decorations.text(id, this.#colors) : "";
+    return source === undefined ? decorations : `\t${source}${decorations}`;
+  }
+
+  /** Returns the text that names the commit, which a format of the user's does without. */
+  #heading(
+    commit: WalkedCommit,
+    reflog: PrettyContext["reflog"],
+    from: ObjectId | undefined,
+  ): ByteString {
+    if (this.#userFormat) return "";
+    const { mail } = this.#options;
+    if (isMailStyle(this.#style)) {
+      const id = mail?.zeroCommit ? this.#cli.repo.algorithm.zero : commit.id;
+      return `From ${id} Mon Sep 17 00:00:00 2001\n${mail ? threadHeaders(mail) : ""}`;
     }
-    this.#pending = undefined;
-    this.#diffText(
-      combinedDiff(this.#cli, commit.parents, commit.id, d, this.#options.pathspec, {
-        rawFull: this.#options.rawFull ?? false,
-      }),
-    );
+
+    const isOneline = this.#style === "oneline";
+    const words = [
+      isOneline ? "" : "commit",
+      this.#sideMark(commit.id),
+      this.#ids(commit),
+      from === undefined ? "" : `(from ${this.#name(from)})`,
+    ].filter((word) => word !== "");
+    const title = this.#colors.diff("commit") + words.join(" ") + this.#colors.reset +
+      this.#refs(commit.id);
+
+    if (isOneline) return `${title} `;
+    if (reflog === undefined) return `${title}\n`;
+    return `${title}\nReflog: ${reflog.selector} (${reflog.who})\nReflog message: ${reflog.message}\n`;
+  }
+
+  /** Returns the message in its style, between the verdict on its signature and its notes. */
+  #message(id: ObjectId, context: PrettyContext): ByteString {
+    const { style, reflog, notes = "" } = context;
+    if (style === "oneline" && reflog !== undefined) return `${reflog.selector}: ${reflog.message}`;
+
+    const { encoding: wanted, showSignature, logSize } = this.#settings;
+    const encoding = outputEncoding(this.#cli, wanted);
+    const stored = readCommit(this.#cli.repo.objects, id);
+    const commit = reencodeCommit(stored, encoding, style === "raw");
+    let text = formatMessage(id, commit, commit === stored ? context : { ...context, encoding });
+
+    const signoff = this.#options.mail?.signoff;
+    if (signoff !== undefined) text = appendTrailer(text, `Signed-off-by: ${signoff}`);
+    if (notes !== "" && !this.#userFormat) text += isMailStyle(style) ? `---\n${notes}` : notes;
+
+    const verdict = showSignature ? verifyObject(this.#cli, id).output : "";
+    return verdict + (logSize ? `log size ${text.length}\n` : "") + text;
   }
 
   #context(commit: WalkedCommit, reflog: PrettyContext["reflog"]): PrettyContext {
@@ -432,7 +393,7 @@ export class LogTree {
         ? {
           mail: {
             subjectPrefix: mailPrefix(mail),
-            extraHeaders: this.#mailHeaders,
+            extraHeaders: mail === undefined ? "" : mail.extraHeaders + multipartHeaders(mail),
             plain: mail?.mimeBoundary !== undefined,
             keepSubject: mail?.keepSubject ?? false,
             from: mail?.from,
@@ -441,10 +402,6 @@ export class LogTree {
         : {}),
     };
   }
-
-  #mailmap: Mailmap | undefined;
-  readonly #plain: LogColors;
-  #mailHeaders: ByteString = "";
 
   #noteText(id: ObjectId, raw: boolean): ByteString {
     const store = this.#cli.repo.objects;
@@ -464,180 +421,22 @@ export class LogTree {
     }
     return out;
   }
+}
 
-  #mailStart(id: ObjectId): void {
-    const { mail } = this.#options;
-    const store = this.#cli.repo.objects;
-    this.#out(
-      `From ${mail?.zeroCommit ? this.#cli.repo.algorithm.zero : id} Mon Sep 17 00:00:00 2001\n`,
-    );
-    this.#graphOneline();
-    this.#mailHeaders = mail?.extraHeaders ?? "";
-    this.#separator = "";
-    if (mail === undefined) return;
-    for (const line of threadHeaders(mail).match(/.*\n/g) ?? []) this.#out(line);
-    if (mail.mimeBoundary === undefined) return;
-    const boundary = `--${MIME_BOUNDARY_LEADER}${mail.mimeBoundary}`;
-    const name = mail.fileName(id, readCommit(store, id));
-    this.#mailHeaders +=
-      `MIME-Version: 1.0\nContent-Type: multipart/mixed; boundary="${
-        boundary.slice(2)
-      }"\n\nThis is a multi-part message in MIME format.\n${boundary}\n` +
-      "Content-Type: text/plain; charset=UTF-8; format=fixed\nContent-Transfer-Encoding: 8bit\n\n";
-    this.#separator = `\n${boundary}\nContent-Type: text/x-patch; name="${name}"\n` +
-      `Content-Transfer-Encoding: 8bit\nContent-Disposition: ${
-        mail.attach ? "attachment" : "inline"
-      }; filename="${name}"\n\n`;
-  }
+/** Returns the headers of a mail with parts, and the start of the part with the message. */
+function multipartHeaders({ mimeBoundary }: MailSettings): ByteString {
+  if (mimeBoundary === undefined) return "";
+  const boundary = MIME_BOUNDARY_LEADER + mimeBoundary;
+  return `MIME-Version: 1.0\nContent-Type: multipart/mixed; boundary="${boundary}"\n\n` +
+    `This is a multi-part message in MIME format.\n--${boundary}\n` +
+    "Content-Type: text/plain; charset=UTF-8; format=fixed\nContent-Transfer-Encoding: 8bit\n\n";
+}
 
-  #header(): void {
-    const { commit, reflog } = this.#pending!;
-    this.#pending = undefined;
-    const settings = this.#settings;
-    const id = commit.id;
-    const style = this.#style;
-    const name = (one: ObjectId): string =>
-      settings.abbrevCommit ? this.#cli.abbrev(one, settings.abbrevLength) : one;
-    const mark = this.#options.mark?.(id) ?? "";
-    const related = (): ByteString =>
-      (settings.parents ? commit.parents.map((one) => ` ${name(one)}`).join("") : "") +
-      (this.#options.children?.get(id) ?? []).map((one) => ` ${name(one)}`).join("");
-    const refs = (): ByteString => {
-      const source = this.#options.source?.(id);
-      return (source === undefined ? "" : `\t${source}`) +
-        (this.#decorate ? this.#decorations.text(id, this.#colors) : "");
-    };
-    if (!this.#options.verbose) {
-      this.#graphCommit();
-      this.#out(`${this.graph === undefined ? mark : ""}${name(id)}${related()}${refs()}`);
-      if (this.graph !== undefined && !this.graph.finished) {
-        this.#out("\n");
-        this.#graphRemainder();
-      }
-      this.#out(this.#end());
-      return;
-    }
-    if (this.shownOne && !this.#terminator) {
-      if (this.#end() === "\n" && !this.#missingNewline) this.#graphPadding();
-      this.#out(this.#end());
-    }
-    this.shownOne = true;
-    this.#graphCommit();
-    const full = readCommit(this.#cli.repo.objects, id);
-    if (isMailStyle(style)) this.#mailStart(id);
-    else if (!this.#userFormat) {
-      let line = this.#colors.diff("commit");
-      if (style !== "oneline") line += "commit ";
-      if (this.graph === undefined && mark !== "") line += `${mark} `;
-      line += name(id) + related();
-      if (this.#parent !== undefined) line += ` (from ${name(this.#parent)})`;
-      line += this.#colors.reset + refs();
-      this.#out(line);
-      if (style === "oneline") this.#out(" ");
-      else {
-        this.#out("\n");
-        this.#graphOneline();
-      }
-      if (reflog !== undefined) {
-        if (style === "oneline") {
-          this.#out(`${reflog.selector}: ${reflog.message}\n`);
-          return;
-        }
-        this.#out(
-          `Reflog: ${reflog.selector} (${reflog.who})\nReflog message: ${reflog.message}\n`,
-        );
-      }
-    }
-    if (settings.showSignature) this.#out(verifyObject(this.#cli, id).output);
-    const context = this.#context(commit, reflog);
-    const encoding = outputEncoding(this.#cli, settings.encoding);
-    const converted = reencodeCommit(full, encoding, style === "raw");
-    if (converted !== full) context.encoding = encoding;
-    let message = formatMessage(id, converted, context);
-    if (this.#options.mail?.signoff !== undefined) {
-      message = appendTrailer(message, `Signed-off-by: ${this.#options.mail.signoff}`);
-    }
-    const notes = context.notes ?? "";
-    if (!this.#userFormat && notes !== "") {
-      if (isMailStyle(style)) {
-        message += "---\n";
-        this.#shownDashes = true;
-      }
-      message += notes;
-    }
-    if (settings.logSize) this.#out(`log size ${message.length}\n`);
-    this.#missingNewline = !message.endsWith("\n");
-    this.#graphMessage(message);
-    if (this.#terminator && !this.#emptyFormat) {
-      if (!this.#missingNewline) this.#graphPadding();
-      this.#out(this.#end());
-    }
-  }
-
-  /** The prefix of every line: `--line-prefix`. */
-  #prefix(): void {
-    if (this.#diff.linePrefix !== "") this.#out(this.#diff.linePrefix);
-  }
-
-  #graphCommit(): void {
-    const { graph } = this;
-    this.#prefix();
-    if (graph === undefined) return;
-    if (graph.finished) {
-      this.#graphPadding();
-      return;
-    }
-    for (;;) {
-      const line = graph.nextLine();
-      this.#out(line.text);
-      if (line.commit) return;
-      this.#out("\n");
-      this.#prefix();
-      if (graph.finished) return;
-    }
-  }
-
-  #graphOneline(): void {
-    this.#prefix();
-    if (this.graph !== undefined) this.#out(this.graph.nextLine().text);
-  }
-
-  #graphPadding(): void {
-    this.#prefix();
-    if (this.graph !== undefined) this.#out(this.graph.paddingLine());
-  }
-
-  #graphRemainder(): void {
-    const { graph } = this;
-    this.#prefix();
-    if (graph === undefined || graph.finished) return;
-    for (;;) {
-      this.#out(graph.nextLine().text);
-      if (graph.finished) return;
-      this.#out("\n");
-      this.#prefix();
-    }
-  }
-
-  #graphMessage(text: ByteString): void {
-    const { graph } = this;
-    if (graph === undefined && this.#diff.linePrefix === "") {
-      this.#out(text);
-      return;
-    }
-    for (let at = 0; at < text.length;) {
-      const next = text.indexOf("\n", at);
-      const end = next < 0 ? text.length : next + 1;
-      this.#out(text.slice(at, end));
-      if (next >= 0 && end < text.length) this.#graphOneline();
-      at = end;
-    }
-    if (graph === undefined || graph.finished) return;
-    const terminated = text.endsWith("\n");
-    if (!terminated) this.#out("\n");
-    this.#graphRemainder();
-    if (terminated) this.#out("\n");
-  }
+/** Returns the start of the part with the patch. */
+function patchPartHeaders({ mimeBoundary, attach }: MailSettings, name: ByteString): ByteString {
+  return `\n--${MIME_BOUNDARY_LEADER}${mimeBoundary}\nContent-Type: text/x-patch; name="${name}"\n` +
+    "Content-Transfer-Encoding: 8bit\n" +
+    `Content-Disposition: ${attach ? "attachment" : "inline"}; filename="${name}"\n\n`;
 }
 
 /** `[PATCH 2/3] ` */
@@ -651,73 +450,4 @@ function mailPrefix(mail: MailSettings | undefined): ByteString {
     }/${total}] `;
   }
   return total === 0 && subjectPrefix !== "" ? `[${subjectPrefix}] ` : "";
-}
-
-/** A combined diff of a commit (or tree) and its parents, in all forms asked for. */
-export function combinedDiff(
-  cli: Cli,
-  parents: readonly ObjectId[],
-  result: ObjectId,
-  diff: DiffOutput,
-  pathspec: Pathspec | undefined,
-  options: { rawFull: boolean },
-): ByteString {
-  const store = cli.repo.objects;
-  const tree = peelTo(store, result, "tree")!;
-  const trees = parents.map((parent) => peelTo(store, parent, "tree")!);
-  const maps = trees.map((parent) => {
-    const map = new Map<ByteString, DiffPair>();
-    let pairs = diffTrees(store, parent, tree, { pathspec });
-    if (diff.findRenames || diff.filter !== undefined || diff.pickaxe !== undefined) {
-      pairs = diff.process(cli, pairs);
-    }
-    for (const pair of pairs) if (pair.status !== "") map.set(pair.new.path, pair);
-    return map;
-  });
-  const paths = [...maps[0]!.keys()].filter((path) => maps.every((map) => map.has(path))).sort();
-  const format = diff.format(cli);
-  const allOf = (path: ByteString): DiffPair[] => maps.map((map) => map.get(path)!);
-  let out = "";
-  let separator = false;
-  if (diff.wantsStatForms) {
-    const copy = diff.onlyStats();
-    out += copy.show(cli, diff.process(cli, diffTrees(store, trees[0], tree, { pathspec })), false);
-  }
-  if (paths.length === 0) return out;
-  const end = diff.nul ? "\0" : "\n", between = diff.nul ? "\0" : "\t";
-  if (diff.wantsRaw || diff.nameOnly || diff.nameStatus) {
-    const shorten = diff.rawAbbrev(cli, options.rawFull);
-    for (const path of paths) {
-      const all = allOf(path);
-      const shown = diff.nul ? path : format.quote(path);
-      const statuses = all.map((pair) => pair.status[0]).join("");
-      if (diff.wantsRaw) {
-        out += `${":".repeat(all.length)}${
-          all.map((pair) => pair.old.mode.toString(8).padStart(6, "0")).join(" ")
-        } ${all[0]!.new.mode.toString(8).padStart(6, "0")}${
-          all.map((pair) => ` ${shorten(pair.old.mode === 0 ? store.algorithm.zero : pair.old.id)}`)
-            .join("")
-        } ${
-          shorten(all[0]!.new.mode === 0 ? store.algorithm.zero : all[0]!.new.id)
-        } ${statuses}${between}`;
-      } else if (diff.nameStatus) out += `${statuses}${between}`;
-      out += `${shown}${end}`;
-    }
-    separator = true;
-  } else if (diff.wantsStatForms) separator = true;
-  if (diff.wantsPatch) {
-    if (separator) out += end;
-    for (const path of paths) {
-      const all = allOf(path);
-      out += formatCombined(
-        store,
-        path,
-        all.map((pair) => ({ mode: pair.old.mode, id: pair.old.id, path: pair.old.path })),
-        all[0]!.new,
-        diff.combined !== "c",
-        format,
-      );
-    }
-  }
-  return diff.prefixLines(out);
 }

@@ -10,7 +10,7 @@ import type { WalkedCommit } from "../rev_list.ts";
 
 /** How the commits of a list split it. */
 export interface Bisection {
-  /** The commit to test next: the first in the list of those that split it most evenly. */
+  /** The commit to test next: it splits the list most evenly, and has the most ancestors among equals. */
   best: ObjectId | undefined;
   /** Every commit with the size of the smaller part, best first and then by id. */
   ranked: { id: ObjectId; distance: number }[];
@@ -65,7 +65,7 @@ export function bisectionOf(list: readonly WalkedCommit[]): Bisection {
   const ids = list.map(({ id }) => id);
   const byDistance = (a: ObjectId, b: ObjectId) => distance(b) - distance(a);
   return {
-    best: ids.toSorted(byDistance)[0],
+    best: ids.toSorted((a, b) => byDistance(a, b) || weights.get(b)! - weights.get(a)!)[0],
     ranked: ids.toSorted().sort(byDistance).map((id) => ({ id, distance: distance(id) })),
     weights,
   };

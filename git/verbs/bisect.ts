@@ -308,7 +308,9 @@ export class Bisect {
     const bases = isLinear ? [] : mergeBases(store, bad, good).filter((id) => !good.includes(id));
 
     if (bases.includes(bad)) {
-      const order = `${bad} is ${terms.bad}, but comes before the ${terms.good} ${good.join(" ")}.`;
+      const order = `The ${terms.bad} commit ${bad} comes before the ${terms.good} ${
+        good.join(" ")
+      }.`;
       const wasOffered = this.read("BISECT_EXPECTED_REV") === bad;
       throw wasOffered
         ? new Exit(3, `${order}\nThe change to look for is the one back to ${terms.good}.\n`)

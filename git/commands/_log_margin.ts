@@ -1,0 +1,67 @@
+/**
+ * The left margin of a log: `--line-prefix`, and the drawing of `--graph`.
+ *
+ * @module
+ */
+import { type ByteString, splitLines } from "../_bytes.ts";
+import type { HistoryGraph } from "../graph.ts";
+import type { Cli } from "./_cli.ts";
+
+/** Writes text, and puts the margin before each of its lines. */
+export class LogMargin {
+  readonly #cli: Cli;
+  readonly #prefix: ByteString;
+  readonly #graph: HistoryGraph | undefined;
+  /** Whether the current line has its margin. */
+  #isLineOpen = false;
+
+  constructor(cli: Cli, prefix: ByteString, graph: HistoryGraph | undefined) {
+    this.#cli = cli;
+    this.#prefix = prefix;
+    this.#graph = graph;
+  }
+
+  write(text: ByteString): void {
+    if (this.#graph === undefined && this.#prefix === "") return this.#cli.out(text);
+    for (const line of splitLines(text)) this.#put(line);
+  }
+
+  /** Writes lines that begin with the prefix already, as those of a diff do. */
+  writePrefixed(text: ByteString): void {
+    if (this.#graph === undefined) return this.#cli.out(text);
+    for (const line of splitLines(text)) {
+      this.#put(line.startsWith(this.#prefix) ? line.slice(this.#prefix.length) : line);
+    }
+  }
+
+  /** Writes the text of a commit, which starts beside its mark, and the rest of its drawing. */
+  writeEntry(text: ByteString): void {
+    const graph = this.#graph;
+    let row = graph?.nextLine();
+    for (; row?.commit === false && !graph!.finished; row = graph!.nextLine()) {
+      this.#cli.out(`${this.#prefix}${row.text}\n`);
+    }
+    this.#cli.out(this.#prefix + (row?.text ?? ""));
+    this.#isLineOpen = true;
+    this.write(text);
+
+    // The extra rows end as the text did: with or without a line feed.
+    const endsOpen = this.#isLineOpen;
+    while (graph?.finished === false) {
+      if (endsOpen) this.#put("\n");
+      this.#put(endsOpen ? "" : "\n");
+    }
+  }
+
+  /** Writes the line feed or NUL that ends an entry or stands between two. */
+  writeDelimiter(delimiter: ByteString): void {
+    if (delimiter === "\n") return this.write(delimiter);
+    this.#cli.out(delimiter);
+  }
+
+  #put(piece: ByteString): void {
+    const margin = this.#isLineOpen ? "" : this.#prefix + (this.#graph?.paddingLine() ?? "");
+    this.#cli.out(margin + piece);
+    this.#isLineOpen = !piece.endsWith("\n");
+  }
+}
