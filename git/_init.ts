@@ -206,23 +206,35 @@ function writeDefaultTemplate(gitDir: ByteString): void {
   }
 }
 
+const SET_GROUP_ID = 0o2000;
+/** The rights that `group` and `all` add. */
+const ADDED_RIGHTS: Readonly<Record<string, number>> = { "1": 0o660, "2": 0o664 };
+
+/** Returns the mode that sharing gives a file (git-init, `--shared`). */
+function sharedMode(mode: number, isDirectory: boolean, shared: ByteString): number {
+  const added = ADDED_RIGHTS[shared];
+  const rights = added ?? parseInt(shared, 8) & 0o666;
+
+  // Whoever may read may also execute, and nobody may do what the owner may not.
+  const owner = (mode >> 6) & 0o7;
+  const granted = (rights | (rights & 0o444) >> 2) & owner * 0o111;
+  const kept = added === undefined ? 0 : mode & 0o777;
+  return kept | granted | (isDirectory ? SET_GROUP_ID : 0);
+}
+
 /** Gives everything below a new repository the permissions of `core.sharedRepository`. */
 function shareFiles(path: ByteString, shared: ByteString): void {
-  const info = lstat(path);
-  if (info === undefined || info.isSymlink || shared === "0") return;
-  const old = (info.mode ?? 0) & 0o7777;
-  const exact = shared.length > 1;
-  let tweak = exact ? parseInt(shared, 8) : shared === "2" ? 0o664 : 0o660;
-  if ((old & 0o200) === 0) tweak &= ~0o222;
-  if ((old & 0o100) !== 0) tweak |= (tweak & 0o444) >> 2;
-  let mode = exact ? (old & ~0o777) | tweak : old | tweak;
-  if (info.isDirectory) {
-    mode |= (mode & 0o444) >> 2;
-    if ((mode & 0o60) !== 0) mode |= 0o2000;
+  if (shared === "0" || Deno.build.os === "windows") return;
+
+  for (const pending = [path]; pending.length > 0;) {
+    const file = pending.pop()!;
+    const info = lstat(file);
+    if (info === undefined || info.isSymlink) continue;
+
+    Deno.chmodSync(nativePath(file), sharedMode(info.mode ?? 0, info.isDirectory, shared));
+    if (!info.isDirectory) continue;
+    for (const { name } of listDirectory(file)) pending.push(`${file}/${name}`);
   }
-  if (mode !== old) Deno.chmodSync(nativePath(path), mode);
-  if (!info.isDirectory) return;
-  for (const { name } of listDirectory(path)) shareFiles(`${path}/${name}`, shared);
 }
 
 /** The stored form of a value of `--shared`. Throws `GitError` ("invalid"). */

@@ -40,7 +40,6 @@ const PROSE = [
   /^(and|bad|corrupt|dropping|unknown|-c| {1,3}(-|or|to)) /,
   /^\S+ (is|was) /,
   /^ *\([A-Za-z]+ /,
-  /^Bisecting: /,
   /^(- )?([a-z][a-z'-]*,? ){2}[a-z]/,
   /^ *(notice|note|warn|warning|info|error|status|repair|git|git checkout-index|merge|merge-tree|fast-import): /i,
   /^\s+git \w/,

@@ -3,9 +3,12 @@
  *
  * @module
  */
-import { type ByteString, decodeText } from "./_bytes.ts";
+import { type ByteString, decodeText, joinLines } from "./_bytes.ts";
 import { GitError } from "./errors.ts";
 import { displayWidth } from "./pretty.ts";
+
+// deno-lint-ignore no-control-regex
+const COLOR = /\x1b\[[\d;]*m/g;
 
 /** How a list is laid out. */
 export interface ColumnLayout {
@@ -17,24 +20,27 @@ export interface ColumnLayout {
   dense: boolean;
 }
 
+const WORDS: ReadonlyMap<string, Partial<ColumnLayout>> = new Map([
+  ["always", { when: "always" }],
+  ["never", { when: "never" }],
+  ["auto", { when: "auto" }],
+  ["column", { fill: "column" }],
+  ["row", { fill: "row" }],
+  ["plain", { fill: "plain" }],
+  ["dense", { dense: true }],
+  ["nodense", { dense: false }],
+]);
+
 /** Changes a layout by a list of words; throws `GitError` ("invalid") for an unknown one. */
 export function parseColumnLayout(text: ByteString, layout: ColumnLayout): ColumnLayout {
-  const out = { ...layout };
-  let whenSet = false, fillSet = false;
-  for (const word of text.split(/[\s,]+/)) {
-    if (word === "") continue;
-    if (word === "always" || word === "never" || word === "auto") {
-      out.when = word;
-      whenSet = true;
-    } else if (word === "column" || word === "row" || word === "plain") {
-      out.fill = word;
-      fillSet = true;
-    } else if (word === "dense") out.dense = true;
-    else if (word === "nodense") out.dense = false;
-    else throw new GitError("invalid", `'${word}' is not a setting for columns`);
+  const given: Partial<ColumnLayout> = {};
+  for (const word of text.match(/[^ ,]+/g) ?? []) {
+    if (!WORDS.has(word)) throw new GitError("invalid", `'${word}' is not a setting for columns`);
+    Object.assign(given, WORDS.get(word));
   }
-  if (fillSet && !whenSet) out.when = "always";
-  return out;
+
+  // Asking for a way to fill columns is asking for columns.
+  return { ...layout, ...given.fill !== undefined && { when: "always" }, ...given };
 }
 
 /** Lays names out in columns over at most `width` columns of text. */
@@ -43,51 +49,45 @@ export function formatColumns(
   layout: ColumnLayout,
   options: { width: number; padding?: number; indent?: ByteString },
 ): ByteString {
-  if (names.length === 0) return "";
-  const indent = options.indent ?? "";
-  if (layout.fill === "plain") return names.map((name) => `${indent}${name}\n`).join("");
-  const padding = options.padding ?? 1;
-  const lengths = names.map((name) =>
-    // deno-lint-ignore no-control-regex -- escape sequences take no room
-    displayWidth(decodeText(name.replace(/\x1b\[[0-9;]*m/g, "")))
+  const { width, padding = 1, indent = "" } = options;
+  if (layout.fill === "plain" || names.length === 0) {
+    return joinLines(names.map((name) => indent + name));
+  }
+
+  const sizes = names.map((name) => displayWidth(decodeText(name.replace(COLOR, ""))));
+  const cell = sizes.reduce((most, size) => Math.max(most, size), 0) + padding;
+  const room = width - indent.length;
+  const gridOf = (rowCount: number, columnCount = Math.ceil(names.length / rowCount)) => {
+    const rows: number[][] = Array.from({ length: rowCount }, () => []);
+    const widths: number[] = [];
+    for (const [index, size] of sizes.entries()) {
+      const row = rows[layout.fill === "row" ? Math.floor(index / columnCount) : index % rowCount]!;
+      widths[row.length] = Math.max(widths[row.length] ?? 0, layout.dense ? size + padding : cell);
+      row.push(index);
+    }
+    return { rows, widths, fits: widths.reduce((sum, width) => sum + width) <= room };
+  };
+
+  // Equal columns always fit. Dense ones may do with fewer rows.
+  const equalColumns = Math.max(1, Math.floor(room / Math.max(1, cell)));
+  let grid = gridOf(Math.ceil(names.length / equalColumns), equalColumns);
+  for (
+    let columns = equalColumns + 1;
+    layout.dense && columns <= Math.min(room, names.length);
+    columns++
+  ) {
+    const denser = gridOf(Math.ceil(names.length / columns));
+    if (denser.fits && denser.rows.length < grid.rows.length) grid = denser;
+  }
+
+  return joinLines(
+    grid.rows.map((row) =>
+      indent + row.map((index, column) =>
+        names[index] +
+        " ".repeat(
+          column === row.length - 1 ? 0 : Math.max(0, grid.widths[column]! - sizes[index]!),
+        )
+      ).join("")
+    ),
   );
-  const cellWidth = Math.max(...lengths) + padding;
-  let columns = Math.max(1, Math.floor((options.width - indent.length) / cellWidth));
-  let rows = Math.ceil(names.length / columns);
-  const index = (x: number, y: number): number =>
-    layout.fill === "column" ? x * rows + y : y * columns + x;
-  const widths = (): number[] =>
-    Array.from({ length: columns }, (_, x) => {
-      let width = 0;
-      for (let y = 0; y < rows; y++) width = Math.max(width, lengths[index(x, y)] ?? 0);
-      return width;
-    });
-  let shown: number[] | undefined;
-  if (layout.dense) {
-    while (rows > 1) {
-      const before: [number, number] = [rows, columns];
-      rows--;
-      columns = Math.ceil(names.length / rows);
-      const total = widths().reduce((sum, width) => sum + width + padding, indent.length);
-      if (total > options.width) {
-        [rows, columns] = before;
-        break;
-      }
-    }
-    shown = widths();
-  }
-  let out = "";
-  for (let y = 0; y < rows; y++) {
-    for (let x = 0; x < columns; x++) {
-      const i = index(x, y);
-      if (i >= names.length) break;
-      const last = layout.fill === "column"
-        ? i + rows >= names.length
-        : x === columns - 1 || i === names.length - 1;
-      const room = shown === undefined ? cellWidth : shown[x]! + padding;
-      out += (x === 0 ? indent : "") + names[i]! +
-        (last ? "\n" : " ".repeat(Math.max(0, room - lengths[i]!)));
-    }
-  }
-  return out;
 }

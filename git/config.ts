@@ -56,6 +56,93 @@ export interface ConfigToken {
 const MAX_INCLUDE_DEPTH = 10;
 const HAS_REMOTE_URL = "hasconfig:remote.*.url:";
 
+const BYTE_ORDER_MARK = "\xef\xbb\xbf";
+
+// The grammar of git-config, "Syntax". Each pattern matches at the position of a `ConfigScanner`.
+const BLANKS = /[ \t\r\n]+/y;
+const COMMENT = /[#;][^\n]*/y;
+const SECTION_START = /\[(?<name>[A-Za-z0-9.-]*)(?:(?<=[^[])\]|(?<quote>[ \t\r]+"))/y;
+const SUBSECTION_PIECE = /(?<plain>[^"\\\n]+)|\\(?<escaped>[^\n])/y;
+const SECTION_END = /"\]/y;
+const VARIABLE = /(?<name>[A-Za-z][A-Za-z0-9-]*)[ \t]*(?:(?<equals>=)|(?=\r?\n|$))/y;
+const VALUE_PIECE = /(?<blank>[ \t\r]+)|\\(?<escaped>\r?\n|[^]|$)|[#;"]|[^ \t\r\n\\#;"]+/y;
+const ESCAPES: Readonly<Record<string, string>> = {
+  "n": "\n",
+  "t": "\t",
+  "b": "\b",
+  '"': '"',
+  "\\": "\\",
+  "\n": "",
+  "\r\n": "",
+  "": "",
+};
+
+/** A position in configuration text. */
+class ConfigScanner {
+  readonly #text: ByteString;
+  readonly #source: string;
+  at: number;
+  line = 1;
+
+  constructor(text: ByteString, source: string) {
+    this.#text = text;
+    this.#source = source;
+    this.at = text.startsWith(BYTE_ORDER_MARK) ? BYTE_ORDER_MARK.length : 0;
+  }
+
+  /** Moves past what a sticky pattern matches here, if it does. */
+  take(pattern: RegExp): RegExpExecArray | undefined {
+    pattern.lastIndex = this.at;
+    const match = pattern.exec(this.#text) ?? undefined;
+    const end = this.at + (match?.[0].length ?? 0);
+    for (; this.at < end; this.at++) if (this.#text[this.at] === "\n") this.line++;
+    return match;
+  }
+
+  fail(): never {
+    throw new ConfigSyntaxError(this.line, this.#source);
+  }
+}
+
+/** Reads the quoted name of a subsection, and the end of the header. */
+function readSubsection(scanner: ConfigScanner): ByteString {
+  let name = "";
+  while (scanner.take(SECTION_END) === undefined) {
+    const { plain, escaped } = (scanner.take(SUBSECTION_PIECE) ?? scanner.fail()).groups!;
+    name += plain ?? escaped;
+  }
+  return name;
+}
+
+/** Reads from after `=` to the end of the line. Each blank between words becomes a space. */
+function readValue(scanner: ConfigScanner): ByteString {
+  let value = "";
+  let gap = "";
+  let isQuoted = false;
+  for (;;) {
+    if (!isQuoted) scanner.take(COMMENT);
+    const piece = scanner.take(VALUE_PIECE);
+    if (piece === undefined) return isQuoted ? scanner.fail() : value;
+
+    const { blank, escaped } = piece.groups!;
+    if (blank !== undefined && !isQuoted) {
+      gap = value === "" ? "" : " ".repeat(blank.length);
+      continue;
+    }
+
+    value += gap;
+    gap = "";
+    if (escaped !== undefined) value += ESCAPES[escaped] ?? scanner.fail();
+    else if (piece[0] === '"') isQuoted = !isQuoted;
+    else value += piece[0];
+  }
+}
+
+/** Git reads no further than a NUL, and checks of `.gitmodules` must see what it sees. */
+function beforeNul(text: ByteString): ByteString {
+  return text.split("\0", 1)[0]!;
+}
+
 /**
  * Parses configuration text. Throws `GitError` ("invalid") naming the line. Comments are among the
  * pieces only if asked for.
@@ -65,153 +152,31 @@ export function parseConfig(
   describe: string,
   comments = false,
 ): ConfigToken[] {
+  const scanner = new ConfigScanner(text, describe);
   const tokens: ConfigToken[] = [];
-  let at = text.startsWith("\xef\xbb\xbf") ? 3 : 0;
-  let line = 1;
   let section = "";
-  const fail = (): GitError => new ConfigSyntaxError(line, describe);
-  const peek = (): number => {
-    if (text.charCodeAt(at) === 13 && text.charCodeAt(at + 1) === 10) at++;
-    return at < text.length ? text.charCodeAt(at) : -1;
+
+  const readToken = (): Omit<ConfigToken, "start" | "end" | "line"> => {
+    if (scanner.take(COMMENT)) return { kind: "comment", key: "", value: undefined };
+
+    const header = scanner.take(SECTION_START)?.groups;
+    if (header !== undefined) {
+      const foldsCase = header.quote === undefined;
+      section = `${header.name!.toLowerCase()}.${foldsCase ? "" : `${readSubsection(scanner)}.`}`;
+      return { kind: "section", key: section, value: undefined, foldsCase };
+    }
+
+    const { name, equals } = (scanner.take(VARIABLE) ?? scanner.fail()).groups!;
+    const value = equals === undefined ? undefined : beforeNul(readValue(scanner));
+    return { kind: "entry", key: beforeNul(section + name!.toLowerCase()), value };
   };
-  for (;;) {
-    let c = peek();
-    if (c < 0) return tokens;
-    if (c === 10) {
-      line++;
-      at++;
-      continue;
-    }
-    if (isSpace(c)) {
-      at++;
-      continue;
-    }
-    if (c === 35 || c === 59) {
-      const start = at;
-      while (at < text.length && text.charCodeAt(at) !== 10) at++;
-      if (comments) {
-        tokens.push({ kind: "comment", key: "", value: undefined, start, end: at, line });
-      }
-      continue;
-    }
-    const start = at;
-    if (c === 91) {
-      at++;
-      section = "";
-      let foldsCase = true;
-      for (;;) {
-        c = peek();
-        if (c < 0) throw fail();
-        at++;
-        if (c === 93) break;
-        if (isSpace(c)) {
-          // [section "sub"]
-          foldsCase = false;
-          while (isSpace(c)) {
-            if (c === 10) throw fail();
-            c = peek();
-            at++;
-          }
-          if (c !== 34) throw fail();
-          section += ".";
-          for (;;) {
-            if (at >= text.length || text.charCodeAt(at) === 10) throw fail();
-            let ch = text[at++]!;
-            if (ch === '"') break;
-            if (ch === "\\") {
-              if (at >= text.length || text.charCodeAt(at) === 10) throw fail();
-              ch = text[at++]!;
-            }
-            section += ch;
-          }
-          if (text[at++] !== "]") throw fail();
-          break;
-        }
-        if (!isKeyChar(c) && c !== 46) throw fail();
-        section += String.fromCharCode(c).toLowerCase();
-      }
-      if (section === "") throw fail();
-      section += ".";
-      tokens.push({
-        kind: "section",
-        key: section,
-        value: undefined,
-        start,
-        end: at,
-        line,
-        foldsCase,
-      });
-      continue;
-    }
-    if (!isAlpha(c)) throw fail();
-    let name = "";
-    while (isKeyChar(c = peek())) {
-      name += text[at++]!.toLowerCase();
-    }
-    while (c === 32 || c === 9) {
-      at++;
-      c = peek();
-    }
-    const entryLine = line;
-    let value: string | undefined;
-    if (c !== 10 && c >= 0) {
-      if (c !== 61) throw fail();
-      at++;
-      value = "";
-      let quoted = false, comment = false, spaces = "";
-      for (;;) {
-        c = peek();
-        if (c < 0 || c === 10) {
-          if (quoted) throw fail();
-          break;
-        }
-        const ch = text[at++]!;
-        if (comment) continue;
-        if ((c === 32 || c === 9 || c === 13 || c === 11 || c === 12) && !quoted) {
-          if (value !== "" || spaces !== "") spaces += value === "" ? "" : ch;
-          continue;
-        }
-        if (!quoted && (ch === ";" || ch === "#")) {
-          comment = true;
-          continue;
-        }
-        value += spaces;
-        spaces = "";
-        if (ch === "\\") {
-          c = peek();
-          at++;
-          if (c === 10) {
-            line++;
-            continue;
-          }
-          const escape = String.fromCharCode(c);
-          if (escape === "t") value += "\t";
-          else if (escape === "b") value += "\b";
-          else if (escape === "n") value += "\n";
-          else if (escape === "\\" || escape === '"') value += escape;
-          else throw fail();
-          continue;
-        }
-        if (ch === '"') {
-          quoted = !quoted;
-          continue;
-        }
-        value += ch;
-      }
-    }
 
-    tokens.push({ kind: "entry", key: section + name, value, start, end: at, line: entryLine });
+  for (scanner.take(BLANKS); scanner.at < text.length; scanner.take(BLANKS)) {
+    const { at: start, line } = scanner;
+    const token = { ...readToken(), start, end: scanner.at, line };
+    if (comments || token.kind !== "comment") tokens.push(token);
   }
-}
-
-function isSpace(c: number): boolean {
-  return c === 32 || (c >= 9 && c <= 13);
-}
-function isAlpha(c: number): boolean {
-  return (c >= 65 && c <= 90) || (c >= 97 && c <= 122);
-}
-function isKeyChar(c: number): boolean {
-  return isAlpha(c) || (c >= 48 && c <= 57) || c === 45;
+  return tokens;
 }
 
 /** A file of settings cannot be parsed. */
@@ -635,42 +600,28 @@ function emptySections(
   removed: readonly ConfigToken[],
 ): { start: number; end: number }[] {
   const tokens = parseConfig(text, describe, true);
-  const gone = new Set(removed.map((token) => token.start));
-  const out: { start: number; end: number }[] = [];
-  for (const entry of removed) {
-    if (out.some((range) => entry.start < range.end)) continue;
-    const at = tokens.findIndex((token) => token.start === entry.start && token.kind === "entry");
-    let first = at, headed = false, clean = true;
-    for (; first > 0; first--) {
-      const before = tokens[first - 1]!;
-      if (before.kind === "comment") clean = false;
-      else if (before.kind === "entry") clean = headed;
-      else if (isSection(before, prefix)) {
-        headed = true;
-        continue;
-      }
-      break;
-    }
-    if (!clean || !headed) continue;
-    let last = at + 1;
-    for (; last < tokens.length; last++) {
-      const after = tokens[last]!;
-      if (after.kind === "section") {
-        if (isSection(after, prefix)) continue;
-        break;
-      }
-      if (after.kind === "entry" && gone.has(after.start)) continue;
-      clean = false;
-      break;
-    }
-    if (!clean) continue;
-    const next = tokens[last];
-    out.push({
-      start: lineStart(text, tokens[first]!.start),
-      end: next === undefined ? text.length : lineStart(text, next.start),
-    });
+  const removedAt = new Set(removed.map(({ start }) => start));
+  const edge = (token: ConfigToken | undefined): number => {
+    if (token === undefined) return text.length;
+    const line = lineStart(text, token.start);
+    return trimSpace(text.slice(line, token.start)) === "" ? line : token.start;
+  };
+
+  // A stretch of headers and removed entries can go if another section, or nothing, is around it.
+  const ranges: { start: number; end: number }[] = [];
+  const canGo = (token: ConfigToken): boolean =>
+    token.kind === "section" ? isSection(token, prefix) : removedAt.has(token.start);
+  for (let first = 0, after = 0; first < tokens.length; first = after + 1) {
+    for (after = first; after < tokens.length && canGo(tokens[after]!);) after++;
+
+    const [before, opening, next] = [tokens[first - 1], tokens[first]!, tokens[after]];
+    const isWhole = after > first && opening.kind === "section" &&
+      (next === undefined || next.kind === "section");
+    const isAlone = before === undefined ||
+      (before.kind !== "comment" && before.key.replace(/[^.]*$/, "") !== prefix);
+    if (isWhole && isAlone) ranges.push({ start: edge(opening), end: edge(next) });
   }
-  return out;
+  return ranges;
 }
 
 function splice(text: string, start: number, end: number, put: string): string {

@@ -265,8 +265,10 @@ function mailMessage(commit: Commit, context: PrettyContext): ByteString {
 
   const date = formatDate(author.time, author.zone, { type: "rfc" }, author.time);
   const isEightBit = needsEncodingBody(credit + commit.message);
-  return `${mailFrom(author, context)}Date: ${date}\n${mailSubject(commit, context, isEightBit)}` +
-    credit + body;
+  const headers = `${mailFrom(author, context)}Date: ${date}\n${
+    mailSubject(commit, context, isEightBit)
+  }`;
+  return credit + body === "" ? `${trimSpaceEnd(headers)}\n\n` : headers + credit + body;
 }
 
 /** Bytes over 127 or control characters. */

@@ -38,63 +38,46 @@ export const TAG_REFSPEC: Refspec = {
   destination: "refs/tags/*",
 };
 
+const REFSPEC = /^(?<sign>[+^]?)(?<source>.*?)(?::(?<destination>[^:]*))?$/s;
+
+/** Whether a refspec has one of the forms that git-fetch and git-push describe. */
+function isWellFormed(refspec: Refspec, use: "fetch" | "push"): boolean {
+  const { negative, pattern, matching, source, destination } = refspec;
+  const isName = (text: ByteString): boolean =>
+    isRefName(text, { oneLevel: true, pattern }) && text.includes("*") === pattern;
+
+  if (negative) return destination === undefined && isName(source) && !isObjectId(source);
+  if (pattern) return isName(source) && isName(destination ?? (use === "push" ? source : ""));
+  if (use === "fetch") {
+    return [source, destination ?? ""].every((side) => side === "" || isName(side));
+  }
+
+  // A push can send any revision, as long as it is told where to.
+  return matching || isName(destination ?? source);
+}
+
+function isObjectId(text: ByteString): boolean {
+  return isHex(text, 40) || isHex(text, 64);
+}
+
 /** Parses a refspec for fetch or push. Throws `GitError` ("invalid"). */
 export function parseRefspec(text: ByteString, use: "fetch" | "push"): Refspec {
-  const bad = (): GitError =>
-    new GitError("invalid", `'${text}' is not a refspec; the form is [+]SOURCE[:DESTINATION]`);
-  let rest = text;
-  let force = false, negative = false;
-  if (rest.startsWith("+")) {
-    force = true;
-    rest = rest.slice(1);
-  } else if (rest.startsWith("^")) {
-    negative = true;
-    rest = rest.slice(1);
+  const { sign, source, destination } = REFSPEC.exec(text)!.groups!;
+  const matching = use === "push" && source === "" && destination === "";
+  const refspec: Refspec = {
+    force: sign === "+",
+    negative: sign === "^",
+    pattern: text.includes("*"),
+    matching,
+    exactId: use === "fetch" && isObjectId(source!),
+    source: source === "@" ? "HEAD" : source!,
+    destination: matching && sign !== "^" ? undefined : destination,
+  };
+
+  if (!isWellFormed(refspec, use)) {
+    throw new GitError("invalid", `'${text}' is not a valid refspec`);
   }
-  const colon = rest.lastIndexOf(":");
-  if (negative && colon >= 0) throw bad();
-  if (use === "push" && rest === ":") {
-    return {
-      force,
-      negative,
-      pattern: false,
-      matching: true,
-      exactId: false,
-      source: "",
-      destination: undefined,
-    };
-  }
-  let source = colon < 0 ? rest : rest.slice(0, colon);
-  const destination = colon < 0 ? undefined : rest.slice(colon + 1);
-  const wild = source.includes("*");
-  // A star on one side needs a star on the other; only a push may leave the other side out.
-  if (
-    destination === undefined
-      ? wild && !negative && use === "fetch"
-      : wild !== destination.includes("*")
-  ) {
-    throw bad();
-  }
-  const pattern = wild;
-  if (source === "@") source = "HEAD";
-  const flags = { oneLevel: true, pattern };
-  const valid = (name: ByteString): boolean => isRefName(name, flags);
-  let exactId = false;
-  if (negative) {
-    if (source === "" || isHex(source, 40) || isHex(source, 64) || !valid(source)) throw bad();
-  } else if (use === "fetch") {
-    if (source !== "") {
-      if (isHex(source, 40) || isHex(source, 64)) exactId = true;
-      else if (!valid(source)) throw bad();
-    }
-    if (destination !== undefined && destination !== "" && !valid(destination)) throw bad();
-  } else {
-    if (source !== "" && pattern && !valid(source)) throw bad();
-    if (destination === undefined) {
-      if (!valid(source)) throw bad();
-    } else if (destination === "" || !valid(destination)) throw bad();
-  }
-  return { force, negative, pattern, matching: false, exactId, source, destination };
+  return refspec;
 }
 
 /** Returns the text that `*` matches in `name`; `undefined` when the pattern does not match. */

@@ -15,6 +15,7 @@ import {
   readTextIfAny,
   stat,
 } from "./_files.ts";
+import { refreshCacheTree, staleTree } from "./_cache_tree.ts";
 import { commonDirectory, isGitDirectory } from "./_git_directory.ts";
 import type { StatThread } from "./_stat_thread.ts";
 import { expandHome } from "./config.ts";
@@ -34,7 +35,6 @@ import { hashBigFile } from "./objects/big_file.ts";
 import { hashObject, type ObjectId, SHA1, SHA256 } from "./objects/hash_algorithm.ts";
 import { flattenTree as flattenObjects, peelTo } from "./objects/object_store.ts";
 import {
-  formatTree,
   isGitlinkMode,
   isLinkMode,
   MODE_EXECUTABLE,
@@ -662,60 +662,29 @@ export function ignoreRulesOf(repository: Repository, index?: GitIndex): IgnoreR
   return rules;
 }
 
-/** Computes the tree of the index, writing what is missing. Throws on unmerged entries. */
+/**
+ * Computes the tree of the index, or of its folder `prefix`, and stores the trees unless `dry` is set.
+ * Throws `GitError` for unmerged entries, and with `missingOk: false` for a blob that is missing.
+ */
 export function writeIndexTree(
   repository: Repository,
   index: GitIndex,
   options: { missingOk?: boolean; dry?: boolean; prefix?: ByteString } = {},
 ): string {
-  const { objects } = repository;
-  let root = index.cacheTree;
-  if (root === undefined) index.cacheTree = root = { count: -1, id: "", children: new Map() };
-  const entries = index.entries;
-  const build = (node: CacheTree, start: number, base: ByteString): number => {
-    if (node.count >= 0 && objects.has(node.id)) return start + node.count;
-    const children: { mode: number; name: ByteString; id: string }[] = [];
-    const used = new Set<ByteString>();
-    let at = start;
-    let skipped = false;
-    while (at < entries.length) {
-      const entry = entries[at]!;
-      if (!entry.path.startsWith(base)) break;
-      const rest = entry.path.slice(base.length);
-      const slash = rest.indexOf("/");
-      if (slash < 0) {
-        at++;
-        if (entry.intentToAdd) {
-          skipped = true;
-          continue;
-        }
-        children.push({ mode: entry.mode, name: rest, id: entry.id });
-        continue;
-      }
-      const name = rest.slice(0, slash);
-      used.add(name);
-      let child = node.children.get(name);
-      if (child === undefined) {
-        node.children.set(name, child = { count: -1, id: "", children: new Map() });
-      }
-      at = build(child, at, `${base}${name}/`);
-      if (child.count < 0) skipped = true;
-      if (child.id !== repository.algorithm.emptyTree || child.count > 0) {
-        children.push({ mode: 0o40000, name, id: child.id });
-      }
-    }
-    for (const name of node.children.keys()) if (!used.has(name)) node.children.delete(name);
-    const data = formatTree(children);
-    node.id = options.dry
-      ? hashObject(repository.algorithm, "tree", data)
-      : objects.write("tree", data);
-    // The cache may name only trees that are stored.
-    node.count = skipped || (options.dry && !objects.hasLocally(node.id)) ? -1 : at - start;
-    index.changed = true;
-    return at;
-  };
-  build(root, 0, "");
-  return root.id;
+  const unmerged = index.entries.find(({ stage }) => stage !== 0);
+  if (unmerged !== undefined) {
+    throw new GitError("conflict", `Cannot write a tree while '${unmerged.path}' has a conflict`);
+  }
+
+  const root = index.cacheTree ??= staleTree();
+  refreshCacheTree(repository, index, root, options);
+
+  let node: CacheTree | undefined = root;
+  for (const name of options.prefix?.match(/[^/]+/g) ?? []) node = node?.children.get(name);
+  if (node === undefined) {
+    throw new GitError("not_found", `The index has no folder '${options.prefix}'`);
+  }
+  return node.id;
 }
 
 /**

@@ -251,24 +251,28 @@ function conversion(repository: Repository, path: ByteString): Conversion {
   };
 }
 
+/** Backspace, tab, line feed, form feed, carriage return and escape. */
+const TEXT_CONTROLS = new Set([8, 9, 10, 12, 13, 27]);
+const DOS_END_OF_FILE = 0x1a;
+/** Text has at least so many other bytes, line endings aside, for each odd control character. */
+const BYTES_PER_CONTROL = 128;
+
+/**
+ * Whether `text=auto` leaves content alone: it has a NUL, a lone CR or too many control characters.
+ * Blob ids depend on this, so the rule is the one that `git ls-files --eol` is seen to follow.
+ */
 function looksBinary(data: Uint8Array): boolean {
-  let odd = 0, printable = 0, loneCr = 0;
-  for (let i = 0; i < data.length; i++) {
-    const c = data[i]!;
-    if (c === 13) {
-      if (data[i + 1] !== 10) loneCr++;
-      continue;
-    }
-    if (c === 10) continue;
-    if (c === 127) odd++;
-    else if (c < 32) {
-      if (c === 8 || c === 9 || c === 27 || c === 12) printable++;
-      else if (c === 0) return true;
-      else odd++;
-    } else printable++;
+  const length = data.at(-1) === DOS_END_OF_FILE ? data.length - 1 : data.length;
+  let balance = length;
+  for (let at = 0; at < length; at++) {
+    const byte = data[at]!;
+    if (byte >= 32 && byte !== 127) continue;
+
+    if (byte === 0 || (byte === 13 && data[at + 1] !== 10)) return true;
+    if (byte === 10 || byte === 13) balance--;
+    else if (!TEXT_CONTROLS.has(byte)) balance -= 1 + BYTES_PER_CONTROL;
   }
-  if (data.length > 0 && data[data.length - 1] === 26) odd--;
-  return loneCr > 0 || (printable >> 7) < odd;
+  return balance < 0;
 }
 
 function runFilter(

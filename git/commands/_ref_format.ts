@@ -448,46 +448,39 @@ export function sortRows(cli: Cli, rows: RefRow[], keys: ByteString[], fold: boo
 }
 
 /**
+ * Returns a text that sorts as strverscmp(3) documents: 000, 00, 01, 010, 09, 0, 1, 9, 10. Each
+ * suffix, and the end of the name, gets its rank in front, below any other character.
+ */
+function versionKey(name: string, suffixes: readonly string[]): string {
+  const rank = (suffix: string): string => {
+    const place = suffixes.includes(suffix) ? suffixes.indexOf(suffix) : suffixes.length;
+    return `\0${String.fromCharCode(place)}`;
+  };
+  const longestFirst = suffixes.filter((suffix) => suffix !== "").sort((a, b) =>
+    b.length - a.length
+  );
+
+  let key = "";
+  for (let at = 0; at < name.length;) {
+    const suffix = longestFirst.find((suffix) => name.startsWith(suffix, at));
+    if (suffix !== undefined) key += rank(suffix);
+
+    const digits = /^\d+/.exec(name.slice(at))?.[0];
+    if (digits === undefined) key += name[at];
+    else if (digits[0] !== "0") key += `1${String.fromCharCode(digits.length)}${digits}`;
+    else key += Number(digits) === 0 ? `${digits}~` : digits;
+    at += digits?.length ?? 1;
+  }
+  return key + rank("");
+}
+
+/**
  * Orders names with numbers in them. A suffix of the list (`-rc`) puts a name in front of the same
  * name without one; suffixes order by their place in the list.
  */
 export function compareVersions(a: string, b: string, suffixes: readonly string[]): number {
-  if (a === b) return 0;
-  let at = 0;
-  while (at < a.length && a[at] === b[at]) at++;
-  if (suffixes.length > 0) {
-    const rank = (text: string): number | undefined => {
-      let best: number | undefined, start = Infinity, length = 0;
-      suffixes.forEach((suffix, i) => {
-        // A suffix counts that reaches the first difference or begins there.
-        const from = Math.max(0, at - suffix.length);
-        const found = text.indexOf(suffix, from);
-        if (found < 0 || found > at) return;
-        if (found < start || (found === start && suffix.length > length)) {
-          [best, start, length] = [i, found, suffix.length];
-        }
-      });
-      return best;
-    };
-    const x = rank(a), y = rank(b);
-    if (x !== undefined || y !== undefined) {
-      if (x !== y) {
-        if (x !== undefined && y !== undefined) return x - y;
-        const empty = suffixes.indexOf("");
-        if (x !== undefined) return empty >= 0 ? x - empty : -1;
-        return empty >= 0 ? empty - y! : 1;
-      }
-    }
-  }
-  const split = (text: string): string[] => text.match(/\d+|\D+/g) ?? [];
-  const x = split(a), y = split(b);
-  for (let i = 0; i < Math.max(x.length, y.length); i++) {
-    const p = x[i] ?? "", q = y[i] ?? "";
-    if (p === q) continue;
-    if (/^\d/.test(p) && /^\d/.test(q) && Number(p) !== Number(q)) return Number(p) - Number(q);
-    return p < q ? -1 : 1;
-  }
-  return 0;
+  const [x, y] = [versionKey(a, suffixes), versionKey(b, suffixes)];
+  return x < y ? -1 : x > y ? 1 : 0;
 }
 
 /** Options that choose refs. */

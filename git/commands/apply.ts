@@ -24,7 +24,13 @@ import {
   recountHunks,
   reversePatch,
 } from "../diff/apply_patch.ts";
-import { type FileStat, formatNumStat, formatSummary, summaryLine } from "../diff/diff_format.ts";
+import {
+  type FileStat,
+  formatNumStat,
+  formatStat,
+  formatSummary,
+  summaryLine,
+} from "../diff/diff_format.ts";
 import { mergeFile } from "../diff/merge_file.ts";
 import type { DiffPair } from "../diff/tree_diff.ts";
 import { fixWhitespace, whitespaceErrors, type WhitespaceRule } from "../diff/whitespace.ts";
@@ -448,39 +454,6 @@ function statsOf(cli: Cli, patches: readonly FilePatch[]): FileStat[] {
   });
 }
 
-/** Statistics as `apply` lays them out: names in full, a graph of at most 70 columns. */
-function statText(stats: readonly FileStat[], quote: (path: ByteString) => ByteString): ByteString {
-  const names = stats.map((one) => quote(one.pair.new.path));
-  const wide = Math.min(50, Math.max(0, ...names.map((name) => name.length)));
-  const most = Math.max(0, ...stats.map((one) => one.binary ? 0 : one.added + one.deleted));
-  const room = most + wide > 70 ? 70 - wide : most;
-  let added = 0, deleted = 0;
-  let out = "";
-  stats.forEach((one, i) => {
-    let name = names[i]!;
-    if (name.length > wide) {
-      const slash = name.indexOf("/", name.length + 3 - wide);
-      name = `...${name.slice(slash < 0 ? name.length + 3 - wide : slash)}`;
-    }
-    if (one.binary) {
-      out += ` ${name.padEnd(wide)} |  Bin\n`;
-      return;
-    }
-    added += one.added;
-    deleted += one.deleted;
-    let plus = one.added, minus = one.deleted;
-    if (most > 0 && room < most) {
-      const total = Math.floor(((plus + minus) * room + Math.floor(most / 2)) / most);
-      plus = Math.floor((plus * room + Math.floor(most / 2)) / most);
-      minus = total - plus;
-    }
-    out += ` ${name.padEnd(wide)} |${String(one.added + one.deleted).padStart(5)} ${
-      "+".repeat(plus)
-    }${"-".repeat(minus)}\n`;
-  });
-  return out + summaryLine(stats.length, added, deleted);
-}
-
 /** A hunk without the blank lines that it adds at its end. */
 function withoutBlankEnd(hunk: PatchHunk): PatchHunk {
   if (hunk.newNoEnd) return hunk;
@@ -689,7 +662,7 @@ function fixAddedLines(cli: Cli, o: Options, patches: readonly FilePatch[]): voi
 function report(cli: Cli, o: Options, patches: readonly FilePatch[]): void {
   const format = new DiffOutput().format(cli);
   const stats = statsOf(cli, patches);
-  if (o.flag("stat")) cli.out(statText(stats, format.quote));
+  if (o.flag("stat")) cli.out(formatStat(stats, format));
   if (o.flag("numstat")) {
     const named = stats.map((one) => ({
       ...one,

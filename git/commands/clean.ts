@@ -72,9 +72,7 @@ export function run(cli: Cli, args: ByteString[]): number {
   };
   const paths = chosen.filter((path) => !path.endsWith("/") || o.flag("d") || o.rest.length > 0);
   for (const path of o.flag("interactive") ? confirmRemoval(cli, paths, run.shown) : paths) {
-    if (path.endsWith("/")) {
-      if (removeDirectory(run, path)) say(run, path);
-    } else if (removeOne(run, path, false)) say(run, path);
+    for (const removed of remove(run, path)) say(run, removed);
   }
   return run.failed;
 }
@@ -133,11 +131,11 @@ function say(run: CleanRun, path: ByteString): void {
   if (!run.quiet) run.cli.out(`${run.dry ? "Would remove" : "Removing"} ${run.shown(path)}\n`);
 }
 
-function removeOne(run: CleanRun, path: ByteString, directory: boolean): boolean {
+function removeOne(run: CleanRun, path: ByteString): boolean {
   if (run.dry) return true;
   try {
     Deno.removeSync(
-      nativePath(run.cli.repo.worktreePath(directory ? path.slice(0, -1) : path)),
+      nativePath(run.cli.repo.worktreePath(path.replace(/\/$/, ""))),
     );
     return true;
   } catch (error) {
@@ -160,34 +158,29 @@ function isNestedRepository(full: ByteString): boolean {
   }
 }
 
-/** Removes what is in a directory, and then itself; whether all of it is gone. */
-function removeDirectory(run: CleanRun, path: ByteString, inner = false): boolean {
-  // Git names what is below the first level without a slash.
-  const shown = inner ? path.slice(0, -1) : path;
-  const full = run.cli.repo.worktreePath(path);
+/**
+ * Removes a file, or a folder if the path ends in a slash. Returns the paths to report: this one if
+ * all of it is gone, or else the largest parts that are.
+ */
+function remove(run: CleanRun, path: ByteString): ByteString[] {
+  if (!path.endsWith("/")) return removeOne(run, path) ? [path] : [];
+
+  const { cli } = run;
+  const full = cli.repo.worktreePath(path);
   if (!run.nested && isNestedRepository(full)) {
     if (!run.quiet) {
-      run.cli.out(`${run.dry ? "Would skip" : "Skipping"} repository ${run.shown(shown)}\n`);
+      cli.out(`Keeping the repository ${run.shown(path)}, unless -f is given twice\n`);
     }
-    return false;
+    return [];
   }
-  let gone = true;
-  const removed: ByteString[] = [];
-  try {
-    for (const entry of listDirectory(full.slice(0, -1))) {
-      const inside = `${path}${entry.name}${entry.isDirectory ? "/" : ""}`;
-      const done = entry.isDirectory
-        ? removeDirectory(run, inside, true)
-        : removeOne(run, inside, false);
-      if (done) removed.push(inside.replace(/\/$/, ""));
-      else gone = false;
-    }
-  } catch (error) {
-    run.cli.err(`warning: Cannot delete ${run.shown(path)}: ${reason(error)}\n`);
-    run.failed = 1;
-    gone = false;
+
+  const children = listDirectory(full)
+    .map(({ name, isDirectory }) => path + name + (isDirectory ? "/" : "")).sort();
+  const removed = children.flatMap((child) => remove(run, child));
+  const isEmptied = children.every((child, at) => removed[at] === child);
+  if (isEmptied && path === cli.prefix) {
+    if (!run.quiet) cli.out("Keeping the current directory\n");
+    return removed;
   }
-  if (gone) return removeOne(run, path, true);
-  for (const one of removed.sort()) say(run, one);
-  return false;
+  return isEmptied && removeOne(run, path) ? [path] : removed;
 }

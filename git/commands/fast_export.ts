@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { type ByteString, fromByteString } from "../_bytes.ts";
+import { type ByteString, fromByteString, joinLines } from "../_bytes.ts";
 import { readTextIfAny, writeFile } from "../_files.ts";
 import { diffTrees } from "../diff/tree_diff.ts";
 import { commitLinks } from "../merge_base.ts";
@@ -16,7 +16,7 @@ import {
   readCommit,
   readTag,
 } from "../objects/object_store.ts";
-import { isGitlinkMode } from "../objects/objects.ts";
+import { isGitlinkMode, type Tag } from "../objects/objects.ts";
 import type { Pathspec } from "../pathspec.ts";
 import { quoteBody } from "../quote.ts";
 import type { Repository } from "../repository.ts";
@@ -164,8 +164,7 @@ export function run(cli: Cli, args: ByteString[]): number {
   const stream = { cli, o, store, marks, original, assign, mark, renamed, tick };
   exportCommits(stream, walked, shown, sourceOf, { diff, spec, noData });
   // Tags, and refs at commits that were written under another name.
-  const signedMode = o.text("signed-tags") ?? "abort";
-  exportTags(stream, tags, signedMode, spec);
+  exportTags(stream, tags, spec);
   const written = new Set(walked.map(({ id }) => id));
   for (const { name, commit } of [...extraRefs].reverse()) {
     if (!written.has(commit) && !marks.has(commit)) continue;
@@ -188,68 +187,93 @@ export function run(cli: Cli, args: ByteString[]): number {
   return 0;
 }
 
+/** What each value of `--signed-tags` but `abort` does. */
+const SIGNED_TAGS: Readonly<Record<string, { strips: boolean; warns: boolean }>> = {
+  "verbatim": { strips: false, warns: false },
+  "ignore": { strips: false, warns: false },
+  "warn": { strips: false, warns: true },
+  "warn-strip": { strips: true, warns: true },
+  "strip": { strips: true, warns: false },
+};
+const FAKE_TAGGER = "Unspecified Tagger <unspecified-tagger> 0 +0000";
+
+/** Returns the message of a tag, with or without its signature. */
+function tagMessage({ cli, o }: Stream, name: ByteString, message: ByteString): ByteString {
+  const signature = /^-----BEGIN (?:PGP SIGNATURE|PGP MESSAGE|SSH SIGNATURE|SIGNED MESSAGE)-----$/m
+    .exec(message);
+  if (signature === null) return message;
+
+  const { strips, warns } = SIGNED_TAGS[o.text("signed-tags") ?? "abort"] ??
+    die(`The tag ${name} is signed; say what to do with --signed-tags`);
+  if (warns) {
+    cli.warn(`The signature of ${name} is ${strips ? "left out" : "kept, but may not hold"}`);
+  }
+  return strips ? message.slice(0, signature.index) : message;
+}
+
+/** Returns the object that an exported tag points to, or `undefined` if the tag is left out. */
+function tagTarget(
+  { cli, o, store, marks }: Stream,
+  name: ByteString,
+  { object, type }: Tag,
+  pathspec: Pathspec | undefined,
+): ObjectId | undefined {
+  if (marks.has(object) || type === "blob") return object;
+  if (type === "tree") return void cli.warn(`Leaving out ${name}, which is a tag of a tree`);
+  if (type === "tag" && !o.flag("mark-tags")) {
+    die(`${name} is a tag of a tag, which needs --mark-tags`);
+  }
+
+  const mode = o.text("tag-of-filtered-object");
+  if (mode !== "drop" && mode !== "rewrite") {
+    die(`${name} points to ${object}, which is not exported; see --tag-of-filtered-object`);
+  }
+  if (mode === "drop" || type === "tag") return undefined;
+  const [nearest] = walkCommits(store, { include: [object], pathspec });
+  return nearest?.id;
+}
+
+/** Writes the `tag` commands. In `tags`, a tag of a tag comes before the inner one. */
 function exportTags(
   stream: Stream,
   tags: { name: ByteString; id: ObjectId }[],
-  signedMode: string,
   pathspec: Pathspec | undefined,
 ): void {
-  const { cli, o, store, marks, original, assign, mark, renamed, tick } = stream;
-  for (const { name, id } of [...tags].reverse()) {
+  const { cli, o, store, original, assign, mark, renamed } = stream;
+  for (const { name, id } of tags.toReversed()) {
     const tag = readTag(store, id);
-    let target = tag.object;
-    const deletion = `reset ${renamed(name)}\nfrom ${store.algorithm.zero}\n\n`;
-    if (peelTo(store, id, "commit") === undefined && peelTo(store, id, "tree") !== undefined) {
-      cli.warn(
-        `Leaving out the tag ${id}, which leads to a tree`,
-      );
-      continue;
-    }
-    if (!marks.has(target) && tag.type !== "blob") {
-      const mode = o.text("tag-of-filtered-object") ?? "abort";
-      if (mode === "drop") continue;
-      if (mode !== "rewrite") {
-        die(
-          `The tag ${id} points outside the export; choose drop or rewrite with ` +
-            "--tag-of-filtered-object",
-        );
-      }
-      if (tag.type === "tag") {
-        die("A tag points to another tag; pass --mark-tags to export it");
-      }
+    const message = tagMessage(stream, name, tag.message);
+    const target = tagTarget(stream, name, tag, pathspec);
+    if (target === undefined) continue;
 
-      const [nearest] = walkCommits(store, { include: [target], pathspec });
-      if (nearest === undefined) {
-        cli.out(deletion);
-        continue;
-      }
-      target = nearest.id;
-    }
-    let message = tag.message;
-    const signature = message.indexOf("-----BEGIN PGP SIGNATURE-----");
-    if (signature >= 0) {
-      if (signedMode === "abort") {
-        die(`The tag ${id} is signed; choose verbatim or strip with --signed-tags`);
-      }
-      if (signedMode === "warn") cli.warn(`Keeping the signature of the tag ${id}`);
-      if (signedMode === "warn-strip") cli.warn(`Leaving out the signature of the tag ${id}`);
-      if (signedMode.endsWith("strip")) message = message.slice(0, signature);
-    }
-    const data = fromByteString(message);
-    if (tag.type === "tag") cli.out(deletion);
-    cli.out(`tag ${renamed(name).replace(/^refs\/tags\//, "")}\n`);
-    if (o.flag("mark-tags")) cli.out(`mark :${assign(id)}\n`);
-    cli.out(`from ${mark(target)}\n`);
-    if (original) cli.out(`original-oid ${id}\n`);
-    if (tag.tagger !== undefined) cli.out(`tagger ${tag.tagger}\n`);
-    else if (o.flag("fake-missing-tagger")) {
-      cli.out("tagger Unspecified Tagger <unspecified-tagger> 0 +0000\n");
-    }
-    cli.out(`data ${data.length}\n`);
-    cli.out(data);
-    cli.out("\n");
-    tick();
+    // An importer refuses a second tag under one name, unless the name is cleared in between.
+    const ref = renamed(name);
+    if (tag.type === "tag") cli.out(`reset ${ref}\nfrom ${store.algorithm.zero}\n\n`);
+    if (tag.type === "blob" && !o.flag("no-data") && !o.negated("data")) exportBlob(stream, target);
+
+    const tagger = tag.tagger || (o.flag("fake-missing-tagger") ? FAKE_TAGGER : "");
+    cli.out(joinLines([
+      `tag ${ref.replace(/^refs\/tags\//, "")}`,
+      ...o.flag("mark-tags") ? [`mark :${assign(id)}`] : [],
+      `from ${mark(target)}`,
+      ...original ? [`original-oid ${id}`] : [],
+      ...tagger === "" ? [] : [`tagger ${tagger}`],
+      `data ${message.length}`,
+      message,
+    ]));
   }
+}
+
+/** Writes a blob, unless the stream has it. */
+function exportBlob({ cli, store, marks, original, assign, tick }: Stream, id: ObjectId): void {
+  if (marks.has(id)) return;
+  const data = readBlob(store, id);
+  cli.out(
+    `blob\nmark :${assign(id)}\n${original ? `original-oid ${id}\n` : ""}data ${data.length}\n`,
+  );
+  cli.out(data);
+  cli.out("\n");
+  tick();
 }
 
 /** The state shared by the commits and tags of a stream. */
@@ -287,17 +311,9 @@ function exportCommits(
     if (!noData) {
       for (const pair of pairs) {
         const { mode, id: blob } = pair.new;
-        if (mode === 0 || isGitlinkMode(mode) || marks.has(blob)) continue;
+        if (mode === 0 || isGitlinkMode(mode)) continue;
         if (pair.status === "R" && pair.old.id === blob) continue;
-        const data = readBlob(store, blob);
-        cli.out(
-          `blob\nmark :${assign(blob)}\n${
-            original ? `original-oid ${blob}\n` : ""
-          }data ${data.length}\n`,
-        );
-        cli.out(data);
-        cli.out("\n");
-        tick();
+        exportBlob(stream, blob);
       }
     }
     const ref = renamed(sourceOf.get(id) ?? "HEAD");

@@ -8,7 +8,6 @@
  *
  * @module
  */
-import { readU32 } from "../../_internal/bytes/big_endian.ts";
 import { type ByteString, fromByteString, fromHex, toByteString, toHex } from "../_bytes.ts";
 import {
   isDirectory,
@@ -139,20 +138,13 @@ class ObjectTable {
     this.#types[number] = type;
   }
 
-  /** Numbers in the order in which Git has objects: by the first word of the id in a table of Git's size. */
-  inGitOrder(chosen: (number: number) => boolean): number[] {
-    let slots = 32;
-    while (slots - 1 <= 2 * (this.size - 1)) slots *= 2;
-    const out: { number: number; slot: number }[] = [];
+  /** Returns the numbers that are chosen, in the order of their ids. */
+  sorted(chosen: (number: number) => boolean): number[] {
+    const found: { number: number; id: ObjectId }[] = [];
     for (let number = 0; number < this.size; number++) {
-      if (!chosen(number)) continue;
-      const word = readU32(this.#ids, number * this.rawSize);
-      const swapped = ((word & 0xff) << 24) | ((word & 0xff00) << 8) | ((word >>> 8) & 0xff00) |
-        (word >>> 24);
-      out.push({ number, slot: (swapped & (slots - 1)) >>> 0 });
+      if (chosen(number)) found.push({ number, id: this.id(number) });
     }
-    out.sort((a, b) => a.slot - b.slot || a.number - b.number);
-    return out.map(({ number }) => number);
+    return found.sort((a, b) => a.id < b.id ? -1 : 1).map(({ number }) => number);
   }
 }
 
@@ -682,25 +674,21 @@ class Fsck {
   /** Follows a link of a walk. */
   #walkTo(from: number, id: ObjectId, type: number): void {
     const table = this.#table;
-    const number = table.add(fromHex(id));
-    if (table.type(number) === 0) table.setType(number, type);
-    else if (type !== 0 && table.type(number) !== type) {
-      this.#objectError(this.#typeName(from), table.id(from), "it is referred to as another type");
-    }
-    if (table.has(number, REACHABLE)) return;
-    table.mark(number, REACHABLE);
-    if (table.has(number, PROMISED)) return;
-    if (table.has(number, HAS)) {
-      this.#pending.push(number);
-      return;
-    }
-    const { objects } = this.#cli.repo;
-    if (objects.hasLocally(id)) return;
-    this.#out(
-      `broken link from ${this.#typeName(from).padStart(7)} ${this.#describe(table.id(from))}`,
-    );
-    this.#out(`              to ${this.#typeName(number).padStart(7)} ${this.#describe(id)}`);
-    this.failed |= ERROR_REACHABLE;
+    const to = table.add(fromHex(id));
+    if (table.type(to) === 0) table.setType(to, type);
+
+    const end = (number: number) =>
+      `${this.#typeName(number).padStart(7)} ${this.#describe(table.id(number))}`;
+    const report = (target: ByteString): void => {
+      this.#out(`broken link from ${end(from)}\n              to ${target}`);
+      this.failed |= ERROR_REACHABLE;
+    };
+    if (table.type(to) !== type) return report(`${end(to)}, which should be a ${TYPES[type]}`);
+
+    // Only the first link to a missing object is reported.
+    const isNew = !table.has(to, REACHABLE | HAS | PROMISED);
+    if (isNew && !this.#cli.repo.objects.hasLocally(id)) report(end(to));
+    this.#reach(to);
   }
 
   #walkFrom(number: number): void {
@@ -801,7 +789,7 @@ class Fsck {
       if (isWhole || table.has(number, REACHABLE)) return !table.has(number, HAS | PROMISED);
       return table.has(number, HAS) && (showUnreachable || !table.has(number, USED));
     };
-    for (const number of table.inGitOrder(wanted)) {
+    for (const number of table.sorted(wanted)) {
       const id = table.id(number);
       const type = this.#typeName(number);
       if (table.has(number, REACHABLE) && !table.has(number, HAS)) {

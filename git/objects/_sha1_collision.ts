@@ -8,7 +8,7 @@
  *
  * After Marc Stevens, "Counter-cryptanalysis" (CRYPTO 2013), and Marc Stevens and Daniel Shumow, "Speeding up
  * Detection of SHA-1 Collision Attacks Using Unavoidable Attack Conditions" (USENIX Security 2017), whose vectors and
- * conditions these are.
+ * conditions these are. The table of conditions is data of their sha1collisiondetection; see NOTICE.
  *
  * @module
  */

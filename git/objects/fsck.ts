@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import { type ByteString, toByteString, toHex } from "../_bytes.ts";
 import { parseConfig } from "../config.ts";
 import { corrupt, GitError } from "../errors.ts";
@@ -10,10 +11,11 @@ import type { HashAlgorithm, ObjectId, ObjectType } from "./hash_algorithm.ts";
 import {
   type GitObject,
   isGitlinkMode,
+  isHex,
+  isLinkMode,
   isObjectType,
   isTreeMode,
   parseCommit,
-  parseHeaders,
   parseTag,
   parseTree,
 } from "./objects.ts";
@@ -30,24 +32,39 @@ export interface FsckProblem {
   readonly message: string;
 }
 
-/** How `fsck` words what a tree has in it, in the order it says so. */
-const TREE_PROBLEMS: readonly (readonly [string, FsckProblem["severity"], string])[] = [
-  ["nullSha1", "warn", "an entry has an ID of all zeros"],
-  ["fullPathname", "warn", "an entry's name has a slash"],
-  ["emptyName", "warn", "an entry has no name"],
-  ["hasDot", "warn", "contains '.'"],
-  ["hasDotdot", "warn", "contains '..'"],
-  ["hasDotgit", "warn", "an entry is named '.git'"],
-  ["zeroPaddedFilemode", "warn", "an entry's mode begins with a zero"],
-  ["badFilemode", "info", "an entry has an unknown mode"],
-  ["duplicateEntries", "error", "two entries have the same name"],
-  ["treeNotSorted", "error", "the entries are out of order"],
-];
+/** What can be wrong with a tree, by the ids and severities of git-fsck, "Fsck messages". */
+const TREE_PROBLEMS = {
+  badTree: ["error", "the entries cannot be read"],
+  gitmodulesSymlink: ["error", ".gitmodules must not be a symbolic link"],
+  gitattributesSymlink: ["info", ".gitattributes is a symbolic link, which is not followed"],
+  gitignoreSymlink: ["info", ".gitignore is a symbolic link, which is not followed"],
+  mailmapSymlink: ["info", ".mailmap is a symbolic link, which is not followed"],
+  nullSha1: ["warn", "an entry has an ID of all zeros"],
+  fullPathname: ["warn", "an entry's name has a slash"],
+  hasDot: ["warn", "contains '.'"],
+  hasDotdot: ["warn", "contains '..'"],
+  hasDotgit: ["warn", "an entry is named '.git'"],
+  zeroPaddedFilemode: ["warn", "an entry's mode begins with a zero"],
+  badFilemode: ["info", "an entry has an unknown mode"],
+  duplicateEntries: ["error", "two entries have the same name"],
+  treeNotSorted: ["error", "the entries are out of order"],
+} as const;
 
-// The bits of the problems above, and beyond them what a name can be.
-const NULL_SHA1 = 1, FULL_PATHNAME = 2, HAS_DOT = 8, HAS_DOTDOT = 16, HAS_DOTGIT = 32;
-const ZERO_PADDED = 64, BAD_MODE = 128, DUPLICATE = 256, UNSORTED = 512;
-const GITMODULES = 1024, GITATTRIBUTES = 2048, GITIGNORE = 4096, MAILMAP = 8192;
+type TreeProblem = keyof typeof TREE_PROBLEMS;
+
+const USUAL_MODES = new Set(["100644", "100755", "120000", "160000", "40000"]);
+/** Early versions of Git wrote this mode, so only a strict check minds it. */
+const GROUP_WRITABLE_MODE = "100664";
+/** A name without any of this cannot be taken for a special one, on any file system. */
+const ODD_NAME = /^\.|[/\\~\x80-\xff]/;
+/** The files that Git itself reads from a worktree, without their dot. */
+const DOT_FILES = ["gitmodules", "gitattributes", "gitignore", "mailmap"] as const;
+
+/** What a name may be taken for. */
+interface NameVerdict {
+  readonly problems: readonly TreeProblem[];
+  readonly dotFiles: readonly typeof DOT_FILES[number][];
+}
 
 /** Problems whose severity nobody set go by these; the rest by what they are found with. */
 export type FsckSeverity = "error" | "warn" | "info" | "ignore";
@@ -75,7 +92,7 @@ const MAX_KNOWN_NAMES = 10_000;
 export class ObjectChecker {
   readonly #algorithm: HashAlgorithm;
   readonly #options: ObjectCheckerOptions;
-  readonly #knownNames = new Map<ByteString, number>();
+  readonly #knownNames = new Map<ByteString, NameVerdict>();
   readonly #modules = new Set<ObjectId>();
   readonly #attributes = new Set<ObjectId>();
   readonly #done = new Set<ObjectId>();
@@ -127,146 +144,58 @@ export class ObjectChecker {
 
   /** The problems of a tree with the severities they have by default; entries go to `visit`. */
   tree(data: Uint8Array, visit?: TreeLinkVisitor): FsckProblem[] {
-    const raw = this.#algorithm.rawSize;
-    const strict = this.#options.strict ?? false;
-    const end = data.length;
-    const extra: FsckProblem[] = [];
-    let flags = 0;
-    let at = 0;
-    let isBad = false;
-    let lastAt = 0, lastEnd = -1, lastIsTree = false;
-    let candidates: ByteString[] | undefined;
-    while (at < end) {
-      const start = at;
-      let mode = 0;
-      let byte = data[at]!;
-      while (byte !== 0x20) {
-        const digit = byte - 48;
-        if (!(digit >= 0 && digit < 8) || at >= end) break;
-        mode = ((mode << 3) | digit) & 0xffff;
-        byte = data[++at]!;
-      }
-      if (byte !== 0x20 || at === start) {
-        isBad = true;
+    const text = toByteString(data);
+    const { rawSize } = this.#algorithm;
+    const zeroId = "\0".repeat(rawSize);
+    const found = new Set<TreeProblem>();
+    const sortKeys: ByteString[] = [];
+
+    for (let at = 0; at < text.length;) {
+      const space = text.indexOf(" ", at);
+      const idAt = text.indexOf("\0", space) + 1;
+      const mode = space < 0 ? undefined : this.#mode(text.slice(at, space), found);
+      if (mode === undefined || idAt <= space + 2 || idAt + rawSize > text.length) {
+        found.add("badTree");
         break;
       }
-      const nameAt = ++at;
-      let special = 0;
-      for (byte = data[at]!; byte !== 0 && at < end; byte = data[++at]!) {
-        if (byte === 0x2f) flags |= FULL_PATHNAME;
-        else if (byte === 0x5c || byte === 0x7e || byte === 0xe2 || byte === 0xef) special = 1;
-      }
-      const nameEnd = at;
-      if (nameEnd === nameAt || nameEnd + 1 + raw > end) {
-        isBad = true;
-        break;
-      }
-      const idAt = nameEnd + 1;
-      at = idAt + raw;
-      if (data[start] === 48) flags |= ZERO_PADDED;
-      if (data[idAt] === 0 && data[idAt + 1] === 0) {
-        let i = 2;
-        while (i < raw && data[idAt + i] === 0) i++;
-        if (i === raw) flags |= NULL_SHA1;
-      }
-      const kind = mode & 0o170000;
-      if (special === 1 || data[nameAt] === 0x2e) {
-        const what = this.#special(toByteString(data, nameAt, nameEnd));
-        flags |= what & (HAS_DOT | HAS_DOTDOT | HAS_DOTGIT);
-        if (what & GITMODULES) {
-          if (kind !== 0o120000) this.#modules.add(toHex(data, idAt, at));
-          else {extra.push(
-              problem("gitmodulesSymlink", "error", ".gitmodules must be a file, not a link"),
-            );}
-        }
-        if (what & GITATTRIBUTES) {
-          if (kind !== 0o120000) this.#attributes.add(toHex(data, idAt, at));
-          else {extra.push(
-              problem("gitattributesSymlink", "info", ".gitattributes must be a file, not a link"),
-            );}
-        }
-        if (kind === 0o120000) {
-          if (what & GITIGNORE) {
-            extra.push(
-              problem("gitignoreSymlink", "info", ".gitignore must be a file, not a link"),
-            );
-          }
-          if (what & MAILMAP) {
-            extra.push(problem("mailmapSymlink", "info", ".mailmap must be a file, not a link"));
-          }
-        }
-      }
-      if (
-        mode !== 0o100644 && mode !== 0o40000 && mode !== 0o100755 && mode !== 0o120000 &&
-        mode !== 0o160000 && (mode !== 0o100664 || strict)
-      ) flags |= BAD_MODE;
-      const isTree = kind === 0o40000;
-      if (lastEnd >= 0) {
-        const lastLength = lastEnd - lastAt, length = nameEnd - nameAt;
-        const common = Math.min(lastLength, length);
-        let i = 0;
-        while (i < common && data[lastAt + i] === data[nameAt + i]) i++;
-        if (i < common) {
-          if (data[lastAt + i]! > data[nameAt + i]!) flags |= UNSORTED;
-        } else if (lastLength === length) flags |= DUPLICATE;
-        else {
-          const a = i < lastLength ? data[lastAt + i]! : lastIsTree ? 0x2f : 0;
-          const b = i < length ? data[nameAt + i]! : isTree ? 0x2f : 0;
-          if (a === 0 && b < 0x2f) {
-            (candidates ??= []).push(toByteString(data, lastAt, lastEnd));
-          } else if (b === 0x2f && a < 0x2f && candidates !== undefined) {
-            // A file and a directory of one name may have others between them.
-            const name = toByteString(data, nameAt, nameEnd);
-            for (let file = candidates.pop(); file !== undefined; file = candidates.pop()) {
-              if (!name.startsWith(file)) continue;
-              if (name.length === file.length) {
-                flags |= DUPLICATE;
-                break;
-              }
-              if (name.charCodeAt(file.length) < 0x2f) {
-                candidates.push(file);
-                break;
-              }
-            }
-          }
-          if (a >= b) flags |= UNSORTED;
-        }
-      }
-      lastAt = nameAt;
-      lastEnd = nameEnd;
-      lastIsTree = isTree;
-      if (visit !== undefined) {
-        if (isTree) visit(idAt, "tree");
-        else if (kind === 0o100000 || kind === 0o120000) visit(idAt, "blob");
-      }
+
+      const name = text.slice(space + 1, idAt - 1);
+      at = idAt + rawSize;
+      sortKeys.push(isTreeMode(mode) ? `${name}/` : name);
+      if (data[idAt] === 0 && text.startsWith(zeroId, idAt)) found.add("nullSha1");
+      if (ODD_NAME.test(name)) this.#oddEntry(name, mode, toHex(data, idAt, at), found);
+      if (!isGitlinkMode(mode)) visit?.(idAt, isTreeMode(mode) ? "tree" : "blob");
     }
-    if (isBad) extra.push(problem("badTree", "error", "the entries are malformed"));
-    if (flags === 0) return extra;
-    TREE_PROBLEMS.forEach(([id, severity, message], bit) => {
-      if (flags & (1 << bit)) extra.push(problem(id, severity, message));
-    });
-    return extra;
+
+    checkOrder(sortKeys, found);
+    if (found.size === 0) return [];
+    return Object.entries(TREE_PROBLEMS).filter(([id]) => found.has(id as TreeProblem))
+      .map(([id, [severity, message]]) => problem(id, severity, message));
   }
 
-  /** Classifies a name that may be special. */
-  #special(name: ByteString): number {
-    let flags = this.#knownNames.get(name);
-    if (flags !== undefined) return flags;
-    flags = name === "." ? HAS_DOT : name === ".." ? HAS_DOTDOT : 0;
-    // On Windows a backslash ends a name.
-    const [whole, ...pieces] = name.split("\\") as [ByteString, ...ByteString[]];
-    if (isDotGit(name)) flags |= HAS_DOTGIT;
-    if (isDotFile(whole, "gitmodules")) flags |= GITMODULES;
-    if (isDotFile(whole, "gitattributes")) flags |= GITATTRIBUTES;
-    if (isDotFile(whole, "gitignore")) flags |= GITIGNORE;
-    if (isDotFile(whole, "mailmap")) flags |= MAILMAP;
-    for (const piece of pieces) {
-      if (isDotGit(piece)) flags |= HAS_DOTGIT;
-      if (isDotFile(piece, "gitmodules")) flags |= GITMODULES;
-    }
+  /** Reads an entry's mode; `undefined` if it is not an octal number. */
+  #mode(text: string, found: Set<TreeProblem>): number | undefined {
+    if (USUAL_MODES.has(text)) return parseInt(text, 8);
+    if (!/^[0-7]+$/.test(text)) return undefined;
+
+    const digits = text.replace(/^0+/, "");
+    const isTolerated = digits === GROUP_WRITABLE_MODE && !this.#options.strict;
+    if (digits !== text) found.add("zeroPaddedFilemode");
+    if (!USUAL_MODES.has(digits) && !isTolerated) found.add("badFilemode");
+    return parseInt(text.slice(-6), 8);
+  }
+
+  /** Checks an entry whose name may be special, and notes the blobs whose content matters. */
+  #oddEntry(name: ByteString, mode: number, id: ObjectId, found: Set<TreeProblem>): void {
     if (this.#knownNames.size >= MAX_KNOWN_NAMES) this.#knownNames.clear();
-    this.#knownNames.set(name, flags);
-    return flags;
+    const { problems, dotFiles } = getOrInsert(this.#knownNames, name, () => judgeName(name));
+
+    for (const problem of problems) found.add(problem);
+    for (const file of dotFiles) {
+      if (isLinkMode(mode)) found.add(`${file}Symlink`);
+      else if (file === "gitmodules") this.#modules.add(id);
+      else if (file === "gitattributes") this.#attributes.add(id);
+    }
   }
 
   #blob(id: ObjectId, data: Uint8Array): FsckProblem[] {
@@ -310,6 +239,36 @@ export class ObjectChecker {
 
 const NO_PROBLEMS: FsckProblem[] = [];
 
+function judgeName(name: ByteString): NameVerdict {
+  // On Windows a backslash ends a name.
+  const [first, ...others] = name.split("\\") as [ByteString, ...ByteString[]];
+  const problems: TreeProblem[] = [];
+  if (name.includes("/")) problems.push("fullPathname");
+  if (name === ".") problems.push("hasDot");
+  if (name === "..") problems.push("hasDotdot");
+  if ([name, ...others].some((part) => isDotGit(part))) problems.push("hasDotgit");
+
+  const dotFiles = DOT_FILES.filter((file) =>
+    isDotFile(first, file) ||
+    (file === "gitmodules" && others.some((part) => isDotFile(part, file)))
+  );
+  return { problems, dotFiles };
+}
+
+/** Checks the names of a tree, in which those of trees end in a slash. */
+function checkOrder(keys: readonly ByteString[], found: Set<TreeProblem>): void {
+  const nameOf = (key: ByteString) => key.endsWith("/") ? key.slice(0, -1) : key;
+
+  // In a sorted tree, all that lies between two entries of one name begins with that name.
+  let mayRepeat = false;
+  for (let i = 1; i < keys.length; i++) {
+    const [before, key] = [keys[i - 1]!, keys[i]!];
+    if (before > key) found.add("treeNotSorted");
+    mayRepeat ||= before >= key || (key.endsWith("/") && before.startsWith(nameOf(key)));
+  }
+  if (mayRepeat && new Set(keys.map(nameOf)).size < keys.length) found.add("duplicateEntries");
+}
+
 /**
  * Checks the content of an object alone.
  *
@@ -336,83 +295,77 @@ function problem(id: string, severity: FsckSeverity, message: string): FsckProbl
   return { id, severity, message };
 }
 
-function checkIdent(line: ByteString, out: FsckProblem[]): void {
-  const open = line.indexOf("<");
-  if (line.startsWith("<")) {
-    return void out.push(
-      problem(
-        "missingNameBeforeEmail",
-        "error",
-        "an identity needs a space between the name and the address",
-      ),
-    );
+/** The parts of `Name <email> seconds zone`, each with the problem of a line that lacks it. */
+const IDENT_GRAMMAR: readonly (readonly [part: RegExp, id: string, message: string])[] = [
+  [/^(?!<)/, "missingNameBeforeEmail", "has no name before the address"],
+  [/^(?![^<]*>)/, "badName", "has a '>' in the name"],
+  [/^(?=.*<)/s, "missingEmail", "has no address"],
+  [/^[^<]* </, "missingSpaceBeforeEmail", "has no space before the address"],
+  [/^[^<>]*>/, "badEmail", "has an address that does not end in '>'"],
+  [/^ /, "missingSpaceBeforeDate", "has no space before the time"],
+  [/^(?!0[^ ])/, "zeroPaddedDate", "has a time that begins with a zero"],
+  [
+    /^(?!-\d|\d{20}|9(?:[3-9]\d|2[3-9])\d{16})/,
+    "badDateOverflow",
+    "has a time that is out of range",
+  ],
+  [/^\d+ /, "badDate", "has a time that is not a number"],
+  [/^[+-]\d{4}$/, "badTimezone", "has a time zone that is not like +0100"],
+];
+
+/** Takes the header lines of a commit or tag from the top, and collects their problems. */
+class HeaderCheck {
+  readonly problems: FsckProblem[] = [];
+  readonly #lines: ByteString[];
+  readonly #algorithm: HashAlgorithm;
+  #taken = 0;
+
+  constructor(text: ByteString, algorithm: HashAlgorithm) {
+    this.#lines = text.split("\n\n", 1)[0]!.replace(/\n$/, "").split("\n");
+    this.#algorithm = algorithm;
   }
-  const close = line.indexOf(">");
-  if (close >= 0 && (open < 0 || close < open)) {
-    return void out.push(problem("badName", "error", "the name in an identity contains '>'"));
+
+  get isAtEnd(): boolean {
+    return this.#taken === this.#lines.length;
   }
-  if (open < 0) {
-    return void out.push(
-      problem("missingEmail", "error", "an identity has no address"),
-    );
+
+  /** Notes a problem, unless the condition holds. */
+  expect(condition: boolean, id: string, message: string, severity: FsckSeverity = "error"): void {
+    if (!condition) this.problems.push(problem(id, severity, message));
   }
-  if (line[open - 1] !== " ") {
-    return void out.push(
-      problem(
-        "missingSpaceBeforeEmail",
-        "error",
-        "an identity needs a space between the name and the address",
-      ),
-    );
+
+  /** Takes up to `most` lines with a key, and returns their values. */
+  take(key: string, most = Infinity): ByteString[] {
+    const values: ByteString[] = [];
+    while (values.length < most && this.#lines[this.#taken]?.startsWith(`${key} `)) {
+      values.push(this.#lines[this.#taken++]!.slice(key.length + 1));
+    }
+    return values;
   }
-  const rest = line.slice(open + 1);
-  const end = rest.search(/[<>]/);
-  if (end < 0 || rest[end] !== ">") {
-    return void out.push(
-      problem(
-        "badEmail",
-        "error",
-        "the address in an identity is not enclosed in one pair of '<' and '>'",
-      ),
-    );
+
+  /** Like `take()`, but it is the problem `id` if there is no such line. */
+  need(key: string, id: string, most = 1, severity: FsckSeverity = "error"): ByteString[] {
+    const values = this.take(key, most);
+    this.expect(values.length > 0, id, `the '${key}' line is missing`, severity);
+    return values;
   }
-  const tail = rest.slice(end + 1);
-  if (!tail.startsWith(" ")) {
-    return void out.push(
-      problem(
-        "missingSpaceBeforeDate",
-        "error",
-        "an identity needs a space between the address and the time",
-      ),
-    );
+
+  expectIds(values: readonly ByteString[], id: string, key: string): void {
+    const areIds = values.every((value) => isHex(value.toLowerCase(), this.#algorithm.hexSize));
+    this.expect(areIds, id, `the '${key}' line does not hold an object ID`);
   }
-  const date = tail.slice(1);
-  if (/^0\d/.test(date)) {
-    return void out.push(
-      problem("zeroPaddedDate", "error", "the time in an identity begins with a zero"),
-    );
-  }
-  const digits = /^\d+/.exec(date);
-  if (digits === null) {
-    return void out.push(problem("badDate", "error", "the time in an identity is not a number"));
-  }
-  if (digits[0].length > 18) {
-    return void out.push(
-      problem(
-        "badDateOverflow",
-        "error",
-        "the time in an identity is too large",
-      ),
-    );
-  }
-  const zone = date.slice(digits[0].length);
-  if (!zone.startsWith(" ")) {
-    return void out.push(problem("badDate", "error", "the time in an identity is not a number"));
-  }
-  if (!/^ [+-]\d{4}$/.test(zone)) {
-    out.push(
-      problem("badTimezone", "error", "the zone in an identity is not a sign and four digits"),
-    );
+
+  expectIdents(values: readonly ByteString[], key: string): void {
+    for (let rest of values) {
+      for (const [part, id, message] of IDENT_GRAMMAR) {
+        const match = part.exec(rest);
+        if (match === null) {
+          this.problems.push(problem(id, "error", `the '${key}' line ${message}`));
+          break;
+        }
+        rest = rest.slice(match[0].length);
+      }
+    }
   }
 }
 
@@ -429,86 +382,35 @@ function headerProblems(text: ByteString): FsckProblem | undefined {
 
 function checkCommit(data: Uint8Array, algorithm: HashAlgorithm): FsckProblem[] {
   const text = toByteString(data);
-  const bad = headerProblems(text);
-  if (bad !== undefined) return [bad];
-  const out: FsckProblem[] = [];
-  const hex = new RegExp(`^[0-9a-f]{${algorithm.hexSize}}$`);
-  const { headers, body } = parseHeaders(text);
-  if (headers[0]?.[0] !== "tree") {
-    return [problem("missingTree", "error", "the 'tree' header is missing")];
-  }
-  if (!hex.test(headers[0][1])) {
-    out.push(problem("badTreeSha1", "error", "the 'tree' header does not hold an object ID"));
-  }
-  let i = 1;
-  for (; headers[i]?.[0] === "parent"; i++) {
-    if (!hex.test(headers[i]![1])) {
-      return [
-        ...out,
-        problem("badParentSha1", "error", "a 'parent' header does not hold an object ID"),
-      ];
-    }
-  }
-  let authors = 0;
-  for (; headers[i]?.[0] === "author"; i++, authors++) {
-    const before = out.length;
-    checkIdent(headers[i]![1], out);
-    if (out.length > before) return out;
-  }
-  if (authors === 0) {
-    return [...out, problem("missingAuthor", "error", "the 'author' header is missing")];
-  }
-  if (authors > 1) {
-    out.push(problem("multipleAuthors", "error", "there is more than one 'author' header"));
-  }
-  if (headers[i]?.[0] !== "committer") {
-    return [
-      ...out,
-      problem("missingCommitter", "error", "the 'committer' header is missing"),
-    ];
-  }
-  checkIdent(headers[i]![1], out);
-  if (text.slice(body).includes("\0")) {
-    out.push(problem("nulInCommit", "warn", "the message contains a NUL"));
-  }
-  return out;
+  const unreadable = headerProblems(text);
+  if (unreadable !== undefined) return [unreadable];
+
+  const check = new HeaderCheck(text, algorithm);
+  check.expectIds(check.need("tree", "missingTree"), "badTreeSha1", "tree");
+  check.expectIds(check.take("parent"), "badParentSha1", "parent");
+  const authors = check.need("author", "missingAuthor", Infinity);
+  check.expectIdents(authors, "author");
+  check.expect(authors.length < 2, "multipleAuthors", "there is more than one 'author' line");
+  check.expectIdents(check.need("committer", "missingCommitter"), "committer");
+  check.expect(!text.includes("\0"), "nulInCommit", "the message has a NUL", "warn");
+  return check.problems;
 }
 
 function checkTag(data: Uint8Array, algorithm: HashAlgorithm): FsckProblem[] {
   const text = toByteString(data);
-  const bad = headerProblems(text);
-  if (bad !== undefined) return [bad];
-  const hex = new RegExp(`^[0-9a-f]{${algorithm.hexSize}}$`);
-  const { headers } = parseHeaders(text);
-  const [object, type, tag, tagger] = headers;
-  if (object?.[0] !== "object") {
-    return [problem("missingObject", "error", "the 'object' header is missing")];
-  }
-  if (!hex.test(object[1])) {
-    return [problem("badObjectSha1", "error", "the 'object' header does not hold an object ID")];
-  }
-  if (type?.[0] !== "type") {
-    return [problem("missingTypeEntry", "error", "the 'type' header is missing")];
-  }
-  if (!isObjectType(type[1])) {
-    return [problem("badType", "error", "the 'type' header names no kind of object")];
-  }
-  if (tag?.[0] !== "tag") {
-    return [problem("missingTagEntry", "error", "the 'tag' header is missing")];
-  }
-  const out: FsckProblem[] = [];
-  if (!isRefName(`refs/tags/${tag[1]}`)) {
-    out.push(problem("badTagName", "info", `'${tag[1]}' is not allowed as the name of a tag`));
-  }
-  if (tagger?.[0] !== "tagger") {
-    out.push(problem("missingTaggerEntry", "info", "the 'tagger' header is missing"));
-  } else checkIdent(tagger[1], out);
-  if (headers.length > 4 && tagger?.[0] === "tagger") {
-    out.push(
-      problem("extraHeaderEntry", "ignore", "'tagger' must be the last header"),
-    );
-  }
-  return out;
+  const unreadable = headerProblems(text);
+  if (unreadable !== undefined) return [unreadable];
+
+  const check = new HeaderCheck(text, algorithm);
+  check.expectIds(check.need("object", "missingObject"), "badObjectSha1", "object");
+  const types = check.need("type", "missingTypeEntry");
+  check.expect(types.every(isObjectType), "badType", `'${types[0]}' is not a type of object`);
+  const names = check.need("tag", "missingTagEntry");
+  const isRef = names.every((name) => isRefName(`refs/tags/${name}`));
+  check.expect(isRef, "badTagName", `'${names[0]}' cannot be the name of a ref`, "info");
+  check.expectIdents(check.need("tagger", "missingTaggerEntry", 1, "info"), "tagger");
+  check.expect(check.isAtEnd, "extraHeaderEntry", "a line follows the 'tagger' line", "ignore");
+  return check.problems;
 }
 
 /** The largest `.gitattributes` that is read (bytes). */
@@ -544,16 +446,22 @@ function isBadSubmoduleName(name: ByteString): boolean {
 
 /** Whether a submodule's URL could be taken for an option, or changes host on its way. */
 function isBadSubmoduleUrl(url: ByteString): boolean {
+  const hasLineFeed = /\n|%0a/i.test(url);
   if (url.startsWith("-")) return true;
-  if (/^\.\.?\/|^git:\/\//.test(url)) {
-    if (url.includes("\n") || /%0a/i.test(url)) return true;
-    const rest = url.replace(/^(?:\.\/)*(?:\.\.\/(?:\.\/)*)+/, "");
-    return rest !== url && /^[:/]/.test(rest);
+  if (url.startsWith("git://")) return hasLineFeed;
+
+  // Enough `../` eat the host of the superproject's URL, and what follows then takes its place.
+  const climb = /^(?:\.\.?[/\\])+/.exec(url)?.[0];
+  if (climb !== undefined) {
+    return hasLineFeed || (climb.includes("..") && /^[:/]/.test(url.slice(climb.length)));
   }
-  const web = /^(?:https?|ftps?):\/\//.test(url) ? url : /^(?:https?|ftps?)::(.*)$/s.exec(url)?.[1];
-  if (web === undefined) return false;
-  const host = /^[A-Za-z][A-Za-z0-9+.-]*:\/\/(?:[^/?#]*@)?([^/?#:]*)/.exec(web)?.[1];
-  return host === undefined || host === "" || web.includes("\n") || /%0a/i.test(web);
+
+  // A credential helper would answer a URL without a host with any password that it has.
+  const web = /^(?:https?|ftps?):(?::(?<inner>.*)|\/\/)/s.exec(url);
+  if (web === null) return false;
+  const authority = /^[^:/]+:\/\/(?<authority>[^/?#]*)/.exec(web.groups!.inner ?? url)?.groups!
+    .authority;
+  return hasLineFeed || authority === undefined || authority === "" || authority.endsWith("@");
 }
 
 function checkSubmodules(data: Uint8Array): FsckProblem[] {

@@ -20,50 +20,44 @@ interface NormalUrl {
   path: string;
 }
 
-const UNSAFE = /[^!-~]|[<>"%{}|\\^`]/;
-const RESERVED = ":/?#[]@!$&'()*+,;=";
+const URL_PARTS =
+  /^(?<scheme>[a-z][a-z0-9+.-]*):\/\/(?:(?<user>[^:@/?#]*)[^@/?#]*@)?(?<host>\[[^\]/?#]*\]|[^:/?#]*)(?::(?<port>[^/?#]*))?(?<rest>.*)$/is;
+const DEFAULT_PORTS: ReadonlyMap<string, number> = new Map([["http", 80], ["https", 443]]);
+const MAX_PORT = 65_535;
+/** An escape, or a byte that RFC 3986 allows only as one. */
+const ESCAPABLE = /%[0-9a-f]{2}|[^\w.~:/?#[\]@!$&'()*+,;=-]/gi;
+const UNRESERVED = /[\w.~-]/;
 
-/** Escapes what must be, unescapes what need not be; `undefined` for a broken escape. */
-function normaliseEscapes(text: ByteString): ByteString | undefined {
-  let out = "";
-  for (let i = 0; i < text.length; i++) {
-    let ch = text[i]!;
-    let escaped = false;
-    if (ch === "%") {
-      const digits = text.slice(i + 1, i + 3);
-      if (!/^[0-9a-fA-F]{2}$/.test(digits)) return undefined;
-      ch = String.fromCharCode(parseInt(digits, 16));
-      i += 2;
-      escaped = true;
-    }
-    if (UNSAFE.test(ch) || (escaped && RESERVED.includes(ch))) {
-      out += `%${ch.charCodeAt(0).toString(16).toUpperCase().padStart(2, "0")}`;
-    } else out += ch;
-  }
-  return out;
+function invalid(problem: string): never {
+  throw new GitError("invalid", problem);
 }
 
-function normalisePort(port: string, scheme: string): string {
-  const digits = port.replace(/^0+(?=.)/, "");
-  if (
-    digits === "" || (scheme === "http" && digits === "80") ||
-    (scheme === "https" && digits === "443")
-  ) return "";
-  if (!/^\d{1,5}$/.test(digits) || Number(digits) < 1 || Number(digits) > 65535) {
-    throw new GitError("invalid", "The URL's port must be a number from 1 to 65535");
-  }
-  return digits;
+/** Escapes what must be, and unescapes what need not be. */
+function normaliseEscapes(text: ByteString): ByteString {
+  return text.replace(ESCAPABLE, (found) => {
+    if (found === "%") invalid("A '%' in the URL needs two hexadecimal digits");
+    const byte = found.length === 1 ? found.charCodeAt(0) : parseInt(found.slice(1), 16);
+    const character = String.fromCharCode(byte);
+    return UNRESERVED.test(character)
+      ? character
+      : `%${byte.toString(16).toUpperCase().padStart(2, "0")}`;
+  });
+}
+
+/** Returns a port without leading zeros, or "" for the scheme's own. */
+function normalisePort(text: string, scheme: string): string {
+  if (text === "") return "";
+  const port = /^\d+$/.test(text) ? Number(text) : 0;
+  if (port < 1 || port > MAX_PORT) invalid(`The URL's port must be a number from 1 to ${MAX_PORT}`);
+  return port === DEFAULT_PORTS.get(scheme) ? "" : String(port);
 }
 
 function normalisePathAndQuery(text: ByteString): ByteString {
-  const bad = (): GitError =>
-    new GitError("invalid", "A '%' in the URL needs two hexadecimal digits");
   const query = /[?#]/.exec(text)?.index ?? text.length;
   const segments: string[] = [];
   const given = text.slice(text.startsWith("/") ? 1 : 0, query).split("/");
   given.forEach((raw, i) => {
     const segment = normaliseEscapes(raw);
-    if (segment === undefined) throw bad();
     const last = i === given.length - 1;
     if (segment === ".") {
       if (last && segments.length > 0) segments.push("");
@@ -76,43 +70,25 @@ function normalisePathAndQuery(text: ByteString): ByteString {
     } else segments.push(segment);
   });
   const rest = normaliseEscapes(text.slice(query));
-  if (rest === undefined) throw bad();
   return `/${segments.join("/")}${rest}`;
 }
 
+/** Parses a URL. With `globs`, its host may have `*`. Throws `GitError` ("invalid"). */
 export function splitUrl(url: ByteString, globs: boolean): NormalUrl {
-  const match = /^([A-Za-z][A-Za-z0-9+.-]*):\/\/([^/?#]*)(.*)$/s.exec(url);
-  if (match === null) {
-    throw new GitError("invalid", "The URL must begin with a scheme and '://'");
+  const parts = URL_PARTS.exec(url)?.groups ??
+    invalid("The URL must begin with a scheme and '://'");
+  const scheme = parts.scheme!.toLowerCase();
+  const host = parts.host!.toLowerCase();
+  const port = normalisePort(parts.port ?? "", scheme);
+
+  if (host === "" && (scheme !== "file" || port !== "")) invalid("The URL needs a host");
+  const isPlain = /^[\w.:[\]-]*$/.test(globs ? host.replaceAll("*", "") : host);
+  if (!isPlain || /^[^/?#]/.test(parts.rest!)) {
+    invalid("The URL's host has a character that is not allowed");
   }
-  const scheme = match[1]!.toLowerCase();
-  let authority = match[2]!;
-  let user: string | undefined;
-  const at = authority.indexOf("@");
-  if (at >= 0) {
-    const escaped = normaliseEscapes(authority.slice(0, at));
-    if (escaped === undefined) {
-      throw new GitError("invalid", "A '%' in the URL needs two hexadecimal digits");
-    }
-    // Only the name counts, never the password.
-    user = escaped.split(":", 1)[0]!;
-    authority = authority.slice(at + 1);
-  }
-  const colon = /:[^\]:]*$/.exec(authority)?.index ?? authority.length;
-  const host = authority.slice(0, colon).toLowerCase();
-  if (host === "") {
-    if (scheme !== "file") {
-      throw new GitError("invalid", "The URL needs a host");
-    }
-    if (colon + 1 < authority.length) {
-      throw new GitError("invalid", "A file's URL cannot have a port");
-    }
-  }
-  if (!(globs ? /^[a-z0-9.\-_[:\]*]*$/ : /^[a-z0-9.\-_[:\]]*$/).test(host)) {
-    throw new GitError("invalid", "The URL's host has a character that is not allowed");
-  }
-  const port = normalisePort(authority.slice(colon + 1), scheme);
-  return { scheme, user, host, port, path: normalisePathAndQuery(match[3]!) };
+
+  const user = parts.user === undefined ? undefined : normaliseEscapes(parts.user);
+  return { scheme, user, host, port, path: normalisePathAndQuery(parts.rest!) };
 }
 
 function hostMatches(host: string, pattern: string): boolean {
@@ -123,10 +99,8 @@ function hostMatches(host: string, pattern: string): boolean {
 
 /** How much of the path a prefix matches, in characters; 0 for not at all. */
 function pathMatch(path: string, prefix: string): number {
-  if (prefix === "" || prefix === "/") return path === "" || path.startsWith("/") ? 1 : 0;
-  const bare = prefix.endsWith("/") ? prefix.slice(0, -1) : prefix;
-  if (!path.startsWith(bare)) return 0;
-  return path.length === bare.length || path[bare.length] === "/" ? bare.length + 1 : 0;
+  const folder = prefix.endsWith("/") ? prefix : `${prefix}/`;
+  return `${path}/`.startsWith(folder) ? folder.length : 0;
 }
 
 type Rank = readonly [host: number, path: number, user: number];

@@ -128,15 +128,11 @@ export interface StateSettings {
   amend: boolean;
 }
 
+/** Whether HEAD has left the commit that `edit` stopped at, while changes wait to be committed. */
 function splitting(context: Context, settings: StateSettings): boolean {
-  if (!settings.amend && !settings.dirty) return false;
-  const head = context.repo.refs.read("HEAD");
-  if (head === undefined || head.kind === "symbolic") return false;
-  const original = stateFile(context, "ORIG_HEAD");
-  const amended = stateFile(context, "rebase-merge/amend");
-  const start = stateFile(context, "rebase-merge/orig-head");
-  if (original === undefined || amended === undefined || start === undefined) return false;
-  return amended === start ? context.repo.head() !== amended : original !== start;
+  const stoppedAt = stateFile(context, "rebase-merge/amend");
+  return (settings.dirty || settings.amend) && stoppedAt !== undefined &&
+    stoppedAt !== context.repo.head();
 }
 
 function rebaseText(context: Context, rebase: RebaseState, settings: StateSettings): ByteString {

@@ -295,7 +295,10 @@ export class Bisect {
 
     const left = suspects.length - bisection.weights.get(chosen)! - 1;
     const steps = estimateSteps(suspects.length);
-    context.out(`Bisecting: ${left} left if this is ${this.terms.good} (steps: about ${steps})\n`);
+    const revisions = left === 1 ? "1 revision" : `${left} revisions`;
+    context.out(
+      `Bisecting: ${revisions} left if this one is ${this.terms.good} (further steps: about ${steps})\n`,
+    );
     return await this.#go(chosen);
   }
 
