@@ -61,7 +61,7 @@ export class HistoryGraph {
   /** By column; a free column has none. No two have the same target between commits. */
   readonly #lanes: (Lane | undefined)[] = [];
   #lanesOpened = 0;
-  /** The column of the last commit. */
+  /** The column of the last commit, until a line without it has been drawn. */
   #column = -1;
   /** The rows that `nextLine()` has yet to return. */
   #rows: { cells: Cells; commit: boolean }[] = [];
@@ -118,6 +118,7 @@ export class HistoryGraph {
   /** Returns the next line of the drawing, and whether it is the one with the commit. */
   nextLine(): { text: string; commit: boolean } {
     const row = this.#rows.shift();
+    if (row === undefined) this.#column = -1;
     return { text: this.#text(row?.cells ?? this.#verticals()), commit: row?.commit ?? false };
   }
 

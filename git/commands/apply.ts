@@ -24,13 +24,7 @@ import {
   recountHunks,
   reversePatch,
 } from "../diff/apply_patch.ts";
-import {
-  type FileStat,
-  formatNumStat,
-  formatStat,
-  formatSummary,
-  summaryLine,
-} from "../diff/diff_format.ts";
+import { type FileStat, formatNumStat, formatStat, formatSummary } from "../diff/diff_format.ts";
 import { mergeFile } from "../diff/merge_file.ts";
 import type { DiffPair } from "../diff/tree_diff.ts";
 import { fixWhitespace, whitespaceErrors, type WhitespaceRule } from "../diff/whitespace.ts";

@@ -263,7 +263,7 @@ function checkOrder(keys: readonly ByteString[], found: Set<TreeProblem>): void 
   let mayRepeat = false;
   for (let i = 1; i < keys.length; i++) {
     const [before, key] = [keys[i - 1]!, keys[i]!];
-    if (before > key) found.add("treeNotSorted");
+    if (before > key && nameOf(before) !== nameOf(key)) found.add("treeNotSorted");
     mayRepeat ||= before >= key || (key.endsWith("/") && before.startsWith(nameOf(key)));
   }
   if (mayRepeat && new Set(keys.map(nameOf)).size < keys.length) found.add("duplicateEntries");
@@ -459,9 +459,10 @@ function isBadSubmoduleUrl(url: ByteString): boolean {
   // A credential helper would answer a URL without a host with any password that it has.
   const web = /^(?:https?|ftps?):(?::(?<inner>.*)|\/\/)/s.exec(url);
   if (web === null) return false;
-  const authority = /^[^:/]+:\/\/(?<authority>[^/?#]*)/.exec(web.groups!.inner ?? url)?.groups!
-    .authority;
-  return hasLineFeed || authority === undefined || authority === "" || authority.endsWith("@");
+  const authority = /^[A-Za-z][A-Za-z0-9+.-]*:\/\/([^/?#]*)/.exec(web.groups?.inner ?? url)?.[1] ??
+    "";
+  const host = authority.slice(authority.lastIndexOf("@") + 1).split(":", 1)[0];
+  return hasLineFeed || host === "";
 }
 
 function checkSubmodules(data: Uint8Array): FsckProblem[] {
