@@ -205,11 +205,6 @@ export const SOURCES: readonly Source[] = [
     paths: below("data/", ["cloudPhysicsIO.oracleGeneral.bin"]),
   },
   {
-    folder: "raft",
-    origin: "etcd-io/raft@cdfbeed3149e6dd1c7881853d8ed5993ffcd6be2",
-    paths: below("", ["testdata", "quorum/testdata", "confchange/testdata"]),
-  },
-  {
     folder: "porcupine",
     origin: "anishathalye/porcupine@55508eb201b314c218d7e8412c3ea4b9499a5f53",
     paths: { test_data: "" },

@@ -1,13 +1,14 @@
 /**
  * Three processes of `raft node` are killed, stopped and cut off, under twenty gRPC clients: what they saw must
  * be linearizable, and what was acknowledged must be there in the end. `GROUNDWORK_SOAK` makes it 200 rounds.
+ * With a checkout of the latest release in `GROUNDWORK_LATEST`, a second cluster mixes the two versions.
  */
 import { assert, assertEquals } from "@std/assert";
-import { IS_SOAK } from "../_internal/testing/settings.ts";
+import { IS_SOAK, setting } from "../_internal/testing/settings.ts";
 import { eventually } from "../_internal/testing/until.ts";
 import { EtcdClient } from "./etcd/client.ts";
 import { RaftError } from "./errors.ts";
-import { pause, RAFT_COMMAND, spawn } from "./testdata/processes.ts";
+import { pause, RAFT_COMMAND, raftCommandIn, spawn } from "./testdata/processes.ts";
 import { freePort } from "./testdata/real_etcd.ts";
 import { type Command, registerModel } from "./simulation/_register_machine.ts";
 import { checkLinearizability, type Operation } from "./simulation/linearizability.ts";
@@ -15,6 +16,9 @@ import { checkLinearizability, type Operation } from "./simulation/linearizabili
 const ROUNDS = IS_SOAK ? 200 : 3;
 const CLIENTS = 20;
 const KEYS = 5;
+const LATEST = setting("GROUNDWORK_LATEST");
+
+type CommandLine = readonly string[];
 
 /** A connection between two members that can be cut: it falls silent, and is reset when the cut ends. */
 class Link {
@@ -81,6 +85,13 @@ class Member {
   links: Link[] = [];
   process: Deno.ChildProcess | undefined;
   client!: EtcdClient;
+  readonly #commands: readonly CommandLine[];
+  #starts = 0;
+
+  /** Each start takes the next of the commands. */
+  constructor(commands: readonly CommandLine[]) {
+    this.#commands = commands;
+  }
 
   async start(members: Member[]): Promise<void> {
     const cluster = members.map((other, i) =>
@@ -88,7 +99,7 @@ class Member {
     );
     const id = String(members.indexOf(this) + 1);
     this.process = spawn([
-      ...RAFT_COMMAND,
+      ...this.#commands[this.#starts++ % this.#commands.length]!,
       "node",
       "--id",
       id,
@@ -117,7 +128,7 @@ class Member {
 }
 
 class Chaos {
-  readonly members = [new Member(), new Member(), new Member()];
+  readonly members: Member[];
   readonly history: Operation<Command, string>[] = [];
   /** Each acknowledged write with its revision. */
   readonly acknowledged: string[] = [];
@@ -125,6 +136,10 @@ class Chaos {
   readonly failovers: number[] = [];
   readonly #lastSeen = new Map<string, string>();
   round = 0;
+
+  constructor(members: Member[]) {
+    this.members = members;
+  }
 
   async #execute(client: EtcdClient, input: Command): Promise<string> {
     if (input.kind === "get") return (await client.get(input.key))?.text() ?? "";
@@ -219,42 +234,55 @@ class Chaos {
   }
 }
 
-Deno.test({
-  name: `three processes keep their promises through ${ROUNDS} rounds of kills, stops and cuts`,
-  // SIGSTOP is not known everywhere.
-  ignore: Deno.build.os === "windows",
-  async fn() {
-    const chaos = new Chaos();
-    const { members, history, acknowledged, failovers } = chaos;
-    for (const member of members) member.links = members.map((other) => new Link(other.port));
-    try {
-      await Promise.all(members.map((member) => member.start(members)));
-      const clients = Promise.allSettled(
-        Array.from({ length: CLIENTS }, (_, i) => chaos.runClient(i)),
-      );
-      for (; chaos.round < ROUNDS; chaos.round++) await chaos.runRound();
-      assertEquals((await clients).filter(({ status }) => status === "rejected"), []);
-      const last = await eventually(() => members[0]!.client.put("probe", ""));
-      const [first, ...others] = await Promise.all(members.map((one) => chaos.writesOf(one, last)));
-      assertEquals(others, [first, first]);
-      assertEquals(new Set(acknowledged).difference(new Set(first)), new Set());
-    } finally {
-      chaos.round = ROUNDS;
-      for (const member of members) {
-        await member.kill();
-        for (const link of member.links) link.close();
-        await Deno.remove(member.dataDir, { recursive: true });
-      }
-    }
-    assertEquals(checkLinearizability(registerModel, history).result, "linearizable");
-    assert(acknowledged.length > ROUNDS, `only ${acknowledged.length} writes`);
-    if (!IS_SOAK) return;
-    const sorted = failovers.sort((a, b) => a - b).map(Math.round);
-    console.log(`${history.length} operations, ${acknowledged.length} acknowledged writes`);
-    console.log(
-      `${sorted.length} failovers: median ${sorted[sorted.length >> 1]} ms, longest ${
-        sorted.at(-1)
-      } ms`,
+async function survive(chaos: Chaos): Promise<void> {
+  const { members, history, acknowledged, failovers } = chaos;
+  for (const member of members) member.links = members.map((other) => new Link(other.port));
+  try {
+    await Promise.all(members.map((member) => member.start(members)));
+    const clients = Promise.allSettled(
+      Array.from({ length: CLIENTS }, (_, i) => chaos.runClient(i)),
     );
+    for (; chaos.round < ROUNDS; chaos.round++) await chaos.runRound();
+    assertEquals((await clients).filter(({ status }) => status === "rejected"), []);
+    const last = await eventually(() => members[0]!.client.put("probe", ""));
+    const [first, ...others] = await Promise.all(members.map((one) => chaos.writesOf(one, last)));
+    assertEquals(others, [first, first]);
+    assertEquals(new Set(acknowledged).difference(new Set(first)), new Set());
+  } finally {
+    chaos.round = ROUNDS;
+    for (const member of members) {
+      await member.kill();
+      for (const link of member.links) link.close();
+      await Deno.remove(member.dataDir, { recursive: true });
+    }
+  }
+  assertEquals(checkLinearizability(registerModel, history).result, "linearizable");
+  assert(acknowledged.length > ROUNDS, `only ${acknowledged.length} writes`);
+  if (!IS_SOAK) return;
+  const sorted = failovers.sort((a, b) => a - b).map(Math.round);
+  console.log(`${history.length} operations, ${acknowledged.length} acknowledged writes`);
+  console.log(
+    `${sorted.length} failovers: median ${sorted[sorted.length >> 1]} ms, longest ${
+      sorted.at(-1)
+    } ms`,
+  );
+}
+
+const CAN_STOP = Deno.build.os !== "windows";
+
+Deno.test(
+  `three processes keep their promises through ${ROUNDS} rounds of kills, stops and cuts`,
+  { ignore: !CAN_STOP },
+  () => survive(new Chaos([0, 1, 2].map(() => new Member([RAFT_COMMAND])))),
+);
+
+Deno.test(
+  `members of this version and of GROUNDWORK_LATEST keep them together through ${ROUNDS} rounds`,
+  { ignore: !CAN_STOP || LATEST === undefined },
+  () => {
+    // One member changes sides whenever it is killed.
+    const released = raftCommandIn(LATEST!);
+    const commands = [[released], [RAFT_COMMAND], [released, RAFT_COMMAND]];
+    return survive(new Chaos(commands.map((turns) => new Member(turns))));
   },
-});
+);

@@ -1,10 +1,10 @@
+/** Text for logs and for debugging. It is meant for people, and its wording may change. */
 import { decodeConfChange } from "./conf_change.ts";
-import type { Ready } from "./core.ts";
+import type { Ready } from "./_dispatcher.ts";
 import {
-  type ConfChange,
+  type ConfChangeType,
   type ConfState,
   type Entry,
-  type HardState,
   LOCAL_APPEND_THREAD,
   LOCAL_APPLY_THREAD,
   type MemberId,
@@ -16,47 +16,46 @@ import {
 /** Turns an entry's data into text. */
 export type EntryFormatter = (data: Uint8Array) => string;
 
-/** Quotes text, and bytes that are not text as `\x` sequences, as Go's `%q` does. */
+const STRICT_UTF8 = new TextDecoder("utf-8", { fatal: true });
+const CHANGE_VERBS: Record<ConfChangeType, string> = {
+  ConfChangeAddNode: "add voter",
+  ConfChangeAddLearnerNode: "add learner",
+  ConfChangeRemoveNode: "remove",
+  ConfChangeUpdateNode: "update",
+};
+
+/** Quotes text, and bytes that are not text as `\x` sequences. */
 export function quoteBytes(data: Uint8Array): string {
   try {
-    return JSON.stringify(new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(data));
+    return JSON.stringify(STRICT_UTF8.decode(data));
   } catch {
-    const quoted = Array.from(
-      data,
-      (byte) =>
-        byte === 34 || byte === 92
-          ? `\\${String.fromCharCode(byte)}`
-          : byte >= 32 && byte < 127
-          ? String.fromCharCode(byte)
-          : `\\x${byte.toString(16).padStart(2, "0")}`,
-    );
-    return `"${quoted.join("")}"`;
+    return `"${Array.from(data, quoteByte).join("")}"`;
   }
 }
 
-function describeTarget(id: MemberId): string {
-  if (id === NO_MEMBER) return "None";
-  if (id === LOCAL_APPEND_THREAD) return "AppendThread";
-  return id === LOCAL_APPLY_THREAD ? "ApplyThread" : id.toString(16);
-}
+function quoteByte(byte: number): string {
+  const character = String.fromCharCode(byte);
+  if (character === '"' || character === "\\") return `\\${character}`;
 
-/** `v1 l2 r3 u4`: voters, learners, removed and updated members. */
-function describeChanges({ changes }: ConfChange): string {
-  const letters = {
-    ConfChangeAddNode: "v",
-    ConfChangeAddLearnerNode: "l",
-    ConfChangeRemoveNode: "r",
-    ConfChangeUpdateNode: "u",
-  };
-  return changes.map(({ type, nodeId }) => `${letters[type]}${nodeId}`).join(" ");
+  const isPrintable = character >= " " && character <= "~";
+  return isPrintable ? character : `\\x${byte.toString(16).padStart(2, "0")}`;
 }
 
 /** One line for an entry: term, index, type and data. */
 export function describeEntry(entry: Entry, format: EntryFormatter = quoteBytes): string {
-  const text = entry.type === "EntryNormal"
-    ? format(entry.data)
-    : describeChanges(decodeConfChange(entry));
-  return `${entry.term}/${entry.index} ${entry.type}${text === "" ? "" : ` ${text}`}`;
+  const { index, term, type, data } = entry;
+  const content = type === "EntryNormal" ? format(data) : describeChange(entry);
+  return `entry ${index} of term ${term}, ${type}: ${content}`;
+}
+
+function describeChange(entry: Entry): string {
+  try {
+    const { changes } = decodeConfChange(entry);
+    const steps = changes.map(({ type, nodeId }) => `${CHANGE_VERBS[type]} ${describeId(nodeId)}`);
+    return steps.join(", ") || "no member changes";
+  } catch {
+    return `unreadable ${quoteBytes(entry.data)}`;
+  }
 }
 
 /** A line for each entry. */
@@ -64,61 +63,70 @@ export function describeEntries(entries: readonly Entry[], format?: EntryFormatt
   return entries.map((entry) => `${describeEntry(entry, format)}\n`).join("");
 }
 
-function describeHardState({ term, vote, commit }: HardState): string {
-  return `Term:${term}${vote === NO_MEMBER ? "" : ` Vote:${vote}`} Commit:${commit}`;
-}
-
 /** The members of a group. */
 export function describeConfState(state: ConfState): string {
-  const list = (ids: readonly MemberId[]) => `[${ids.join(" ")}]`;
-  return `Voters:${list(state.voters)} VotersOutgoing:${list(state.votersOutgoing)} ` +
-    `Learners:${list(state.learners)} LearnersNext:${list(state.learnersNext)} ` +
-    `AutoLeave:${state.autoLeave}`;
-}
+  const groups = [
+    ["voters", state.voters],
+    ["learners", state.learners],
+    ["outgoing voters", state.votersOutgoing],
+    ["future learners", state.learnersNext],
+  ] as const;
 
-function describeSnapshot({ index, term, confState }: Snapshot): string {
-  return `Index:${index} Term:${term} ConfState:${describeConfState(confState)}`;
+  const parts = groups.filter(([, ids]) => ids.length > 0)
+    .map(([name, ids]) => `${name} ${ids.map(describeId).join(" ")}`);
+  if (state.autoLeave) parts.push("joint until applied");
+  return parts.join(", ") || "no members";
 }
 
 /** Describes a message in a line, and in further ones what it carries. */
-export function describeMessage(m: Message, format?: EntryFormatter, indent = ""): string {
-  let text = `${indent}${describeTarget(m.from)}->${describeTarget(m.to)} ${m.type} ` +
-    `Term:${m.term} Log:${m.logTerm}/${m.index}`;
-  if (m.reject) text += ` Rejected (Hint: ${m.rejectHint})`;
-  if (m.commit !== 0) text += ` Commit:${m.commit}`;
-  if (m.vote !== NO_MEMBER) text += ` Vote:${m.vote}`;
-  if (m.entries.length === 1) text += ` Entries:[${describeEntry(m.entries[0]!, format)}]`;
-  else if (m.entries.length > 1) {
-    const lines = m.entries.map((entry) => `\n${indent}  ${describeEntry(entry, format)}`);
-    text += ` Entries:[${lines.join("")}\n${indent}]`;
+export function describeMessage(message: Message, format?: EntryFormatter, indent = ""): string {
+  const { type, from, to, snapshot, entries, responses } = message;
+  const head = [`${type} from ${describeId(from)} to ${describeId(to)}`];
+  for (const field of ["term", "index", "logTerm", "commit", "rejectHint"] as const) {
+    if (message[field] !== 0) head.push(`${field} ${message[field]}`);
   }
-  if (m.snapshot !== undefined && m.snapshot.index !== 0) {
-    text += `\n${indent}  Snapshot: ${describeSnapshot(m.snapshot)}`;
-  }
-  if (m.responses.length > 0) {
-    const lines = m.responses.map((one) => `\n${describeMessage(one, format, `${indent}  `)}`);
-    text += ` Responses:[${lines.join("")}\n${indent}]`;
-  }
-  return text;
+  if (message.vote !== NO_MEMBER) head.push(`vote ${describeId(message.vote)}`);
+  if (message.reject) head.push("refused");
+
+  const inner = `${indent}  `;
+  return [
+    indent + head.join(", "),
+    ...snapshot === undefined ? [] : [inner + describeSnapshot(snapshot)],
+    ...entries.map((entry) => inner + describeEntry(entry, format)),
+    ...responses.map((response) => describeMessage(response, format, inner)),
+  ].join("\n");
 }
 
 /** Describes the work that the core hands out. */
 export function describeReady(ready: Ready, format?: EntryFormatter): string {
-  const { softState, hardState, readStates, entries, snapshot, committedEntries } = ready;
-  let text = "";
-  if (softState !== undefined) text += `Lead:${softState.lead} State:${softState.state}\n`;
-  if (hardState !== undefined) text += `HardState ${describeHardState(hardState)}\n`;
-  if (readStates.length > 0) {
-    const states = readStates.map(({ index, context }) => `{${index} [${context.join(" ")}]}`);
-    text += `ReadStates [${states.join(" ")}]\n`;
+  const { softState, hardState, snapshot } = ready;
+  const lines: string[] = [];
+
+  if (softState !== undefined) {
+    lines.push(`become ${softState.state}, led by ${describeId(softState.lead)}`);
   }
-  if (entries.length > 0) text += `Entries:\n${describeEntries(entries, format)}`;
-  if (snapshot !== undefined) text += `Snapshot ${describeSnapshot(snapshot)}\n`;
-  if (committedEntries.length > 0) {
-    text += `CommittedEntries:\n${describeEntries(committedEntries, format)}`;
+  if (hardState !== undefined) {
+    const { term, vote, commit } = hardState;
+    lines.push(`store term ${term}, vote ${describeId(vote)}, commit ${commit}`);
   }
-  if (ready.messages.length > 0) {
-    text += `Messages:\n${ready.messages.map((m) => `${describeMessage(m, format)}\n`).join("")}`;
+  if (snapshot !== undefined) lines.push(`store ${describeSnapshot(snapshot)}`);
+  for (const entry of ready.entries) lines.push(`store ${describeEntry(entry, format)}`);
+  if (ready.mustSync) lines.push("sync");
+
+  for (const message of ready.messages) lines.push(`send ${describeMessage(message, format)}`);
+  for (const entry of ready.committedEntries) lines.push(`apply ${describeEntry(entry, format)}`);
+  for (const { context, index } of ready.readStates) {
+    lines.push(`read ${quoteBytes(context)} at entry ${index}`);
   }
-  return text === "" ? "<empty Ready>" : `Ready MustSync=${ready.mustSync}:\n${text}`;
+  return lines.join("\n") || "nothing to do";
+}
+
+function describeSnapshot({ index, term, confState }: Snapshot): string {
+  return `snapshot up to entry ${index} of term ${term}, with ${describeConfState(confState)}`;
+}
+
+function describeId(id: MemberId): string {
+  if (id === NO_MEMBER) return "nobody";
+  if (id === LOCAL_APPEND_THREAD) return "the storage";
+  return id === LOCAL_APPLY_THREAD ? "the state machine" : id.toString(16);
 }

@@ -64,9 +64,6 @@ const CATCH_UP_BYTES = 16 * 2 ** 20;
 /** Bytes of entries on their way to one follower. It may have to write them all in one turn of its event loop. */
 const MAX_INFLIGHT_BYTES = 8 * 2 ** 20;
 
-/** The core says this of every write that the disk confirms twice, as it does under load. */
-const ROUTINE = /missing from unstable log/;
-
 /** What etcd stores for a member of a new cluster. */
 function etcdMember(id: MemberId, address: string): Uint8Array {
   const [url, name] = [JSON.stringify(`http://${address}`), `node-${id.toString(16)}`];
@@ -374,10 +371,7 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
           leaseReads,
           maxUncommittedBytes,
           maxInflightBytes: MAX_INFLIGHT_BYTES,
-          ...(log &&
-            {
-              log: (level, message) => this.#log(ROUTINE.test(message) ? "debug" : level, message),
-            }),
+          ...(log && { log: (level, message) => this.#log(level, message) }),
         },
         members: join
           ? []

@@ -1,4 +1,4 @@
-import { RaftError } from "./errors.ts";
+import { assertRule } from "./_assert_rule.ts";
 import {
   type ConfState,
   EMPTY_CONF_STATE,
@@ -13,14 +13,12 @@ const ENTRY_OVERHEAD_BYTES = 24;
 
 /** The size of an entry, as limits count it. */
 export function entryBytes(entry: Entry): number {
-  return entry.data.length + ENTRY_OVERHEAD_BYTES;
+  return ENTRY_OVERHEAD_BYTES + entry.data.length;
 }
 
 /** The sum of {@linkcode entryBytes}. */
 export function entriesBytes(entries: readonly Entry[]): number {
-  let bytes = 0;
-  for (let i = 0; i < entries.length; i++) bytes += entryBytes(entries[i]!);
-  return bytes;
+  return entries.reduce((sum, entry) => sum + entryBytes(entry), 0);
 }
 
 /** Like `entries.slice(start, end)`, but only as many as fit into `maxBytes`; the first always does. */
@@ -30,12 +28,15 @@ export function sliceWithin(
   end: number,
   maxBytes: number,
 ): Entry[] {
-  if (end === start + 1) return [entries[start]!];
-  for (let i = start, bytes = 0; i < end; i++) {
-    bytes += entryBytes(entries[i]!);
-    if (bytes > maxBytes && i > start) return entries.slice(start, i);
+  const taken: Entry[] = [];
+  let roomBytes = maxBytes;
+
+  for (let i = start; i < end; i++) {
+    roomBytes -= entryBytes(entries[i]!);
+    if (roomBytes < 0 && taken.length > 0) break;
+    taken.push(entries[i]!);
   }
-  return entries.slice(start, end);
+  return taken;
 }
 
 /** The core's view of the log on disk. It never writes: `Ready` says what to write. */
@@ -61,40 +62,40 @@ export interface Storage {
 export class MemoryStorage implements Storage {
   #hardState: HardState | undefined;
   #snapshot: Snapshot = { index: 0, term: 0, confState: EMPTY_CONF_STATE, data: NO_BYTES };
-  /** The entry before the first one, of which only index and term are left. */
-  #compactedIndex = 0;
-  #compactedTerm = 0;
   #entries: Entry[] = [];
+  #firstIndex = 1;
+  /** The term of the last entry that was dropped, for the consistency check of the first one. */
+  #previousTerm = 0;
 
   /** The hard state that was set last, and the members of the snapshot. */
   initialState(): { hardState: HardState | undefined; confState: ConfState } {
     return { hardState: this.#hardState, confState: this.#snapshot.confState };
   }
 
-  /** The entries from `from` up to, not including, `to`; undefined where they are compacted. */
-  entries(from: number, to: number, maxBytes: number): Entry[] | undefined {
-    const first = this.firstIndex();
-    if (from < first) return undefined;
-    if (to > this.lastIndex() + 1) {
-      throw new RaftError("invariant", `Entries up to ${to} of a log that ends at ${to - 1}`);
-    }
-    return sliceWithin(this.#entries, from - first, to - first, maxBytes);
-  }
-
-  /** The term of an entry, the compacted one before the first included. */
-  term(index: number): number | undefined {
-    if (index === this.#compactedIndex) return this.#compactedTerm;
-    return this.#entries[index - this.#compactedIndex - 1]?.term;
-  }
-
   /** The first entry that is not compacted. */
   firstIndex(): number {
-    return this.#compactedIndex + 1;
+    return this.#firstIndex;
   }
 
   /** The last entry. */
   lastIndex(): number {
-    return this.#compactedIndex + this.#entries.length;
+    return this.#firstIndex + this.#entries.length - 1;
+  }
+
+  /** The term of an entry, the compacted one before the first included. */
+  term(index: number): number | undefined {
+    const position = index - this.#firstIndex;
+    if (position >= 0) return this.#entries[position]?.term;
+    return position === -1 ? this.#previousTerm : undefined;
+  }
+
+  /** The entries from `from` up to, not including, `to`; undefined where they are compacted. */
+  entries(from: number, to: number, maxBytes: number): Entry[] | undefined {
+    const [start, end] = [from - this.#firstIndex, to - this.#firstIndex];
+    if (start < 0) return undefined;
+
+    assertRule(end <= this.#entries.length, "only existing entries are read");
+    return sliceWithin(this.#entries, start, end, maxBytes);
   }
 
   /** The newest snapshot. */
@@ -109,50 +110,45 @@ export class MemoryStorage implements Storage {
 
   /** Appends entries, in place of those with the same or a higher index. */
   append(entries: readonly Entry[]): void {
-    if (entries.length === 0) return;
-    const skip = Math.max(0, this.firstIndex() - entries[0]!.index);
-    if (skip >= entries.length) return;
-    const at = entries[skip]!.index - this.firstIndex();
-    if (at > this.#entries.length) {
-      throw new RaftError(
-        "invariant",
-        `Missing log entries: the log ends at ${this.lastIndex()}, the next is ${
-          entries[0]!.index
-        }`,
-      );
+    for (const entry of entries) {
+      const position = entry.index - this.#firstIndex;
+      if (position < 0) continue;
+
+      assertRule(position <= this.#entries.length, "the log has no gaps");
+      if (position < this.#entries.length) this.#entries.length = position;
+      this.#entries.push(entry);
     }
-    if (at < this.#entries.length) this.#entries.length = at;
-    for (let i = skip; i < entries.length; i++) this.#entries.push(entries[i]!);
   }
 
   /** Replaces the log by a snapshot. One that is not newer than the present one is refused. */
   applySnapshot(snapshot: Snapshot): void {
-    if (this.#snapshot.index !== 0 && this.#snapshot.index >= snapshot.index) {
-      throw new RaftError("invariant", "The snapshot is older than the present one");
-    }
+    if (this.#snapshot.index > 0) this.#assertNewer(snapshot);
     this.#snapshot = snapshot;
-    this.#compactedIndex = snapshot.index;
-    this.#compactedTerm = snapshot.term;
-    this.#entries = [];
+    this.#restartAfter(snapshot.index, snapshot.term, []);
   }
 
   /** Keeps a snapshot of what is applied, for members that fall behind; the log stays as it is. */
   setSnapshot(snapshot: Snapshot): void {
-    if (snapshot.index <= this.#snapshot.index) {
-      throw new RaftError("invariant", "The snapshot is older than the present one");
-    }
+    this.#assertNewer(snapshot);
     this.#snapshot = snapshot;
   }
 
   /** Drops the entries up to `index`, which must be applied. */
   compact(index: number): void {
-    if (index <= this.#compactedIndex) return;
-    const term = this.term(index);
-    if (term === undefined) {
-      throw new RaftError("invariant", `Cannot compact to ${index}: the log ends before it`);
-    }
-    this.#entries = this.#entries.slice(index - this.#compactedIndex);
-    this.#compactedIndex = index;
-    this.#compactedTerm = term;
+    const count = index + 1 - this.#firstIndex;
+    if (count <= 0) return;
+
+    assertRule(count <= this.#entries.length, "only existing entries are compacted");
+    this.#restartAfter(index, this.#entries[count - 1]!.term, this.#entries.slice(count));
+  }
+
+  #assertNewer({ index }: Snapshot): void {
+    assertRule(index > this.#snapshot.index, "a snapshot is newer than the one that it replaces");
+  }
+
+  #restartAfter(index: number, term: number, entries: Entry[]): void {
+    this.#firstIndex = index + 1;
+    this.#previousTerm = term;
+    this.#entries = entries;
   }
 }

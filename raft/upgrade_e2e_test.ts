@@ -1,24 +1,31 @@
 /**
- * A cluster of the previous release is upgraded one member at a time while a client writes.
- * `GROUNDWORK_PREVIOUS` names a checkout of that release.
+ * A cluster of an earlier release is upgraded one member at a time while a client writes.
+ * `GROUNDWORK_LATEST` and `GROUNDWORK_PREVIOUS` name checkouts of such releases.
  */
 import { assertEquals } from "@std/assert";
 import { temporaryFolder } from "../_internal/testing/folders.ts";
 import { setting } from "../_internal/testing/settings.ts";
 import { eventually } from "../_internal/testing/until.ts";
 import { EtcdClient } from "./etcd/client.ts";
-import { RAFT_COMMAND, spawn } from "./testdata/processes.ts";
+import { RAFT_COMMAND, raftCommandIn, spawn } from "./testdata/processes.ts";
 import { freePort } from "./testdata/real_etcd.ts";
 
-const PREVIOUS = setting("GROUNDWORK_PREVIOUS");
+const UPGRADES = [
+  ["GROUNDWORK_LATEST", 20],
+  ["GROUNDWORK_LATEST", 100_000],
+  ["GROUNDWORK_PREVIOUS", 20],
+  ["GROUNDWORK_PREVIOUS", 100_000],
+] as const;
 
-for (const snapshotCount of [20, 100_000]) {
-  Deno.test(`a rolling upgrade keeps every write, with --snapshot-count ${snapshotCount}`, {
-    ignore: PREVIOUS === undefined,
-  }, async () => {
+for (const [variable, snapshotCount] of UPGRADES) {
+  const checkout = setting(variable);
+  const name =
+    `an upgrade from ${variable} keeps every write, with --snapshot-count ${snapshotCount}`;
+
+  Deno.test(name, { ignore: checkout === undefined }, async () => {
     using folder = temporaryFolder();
     const endpoints = [0, 1, 2].map(() => `127.0.0.1:${freePort()}`);
-    const previous = [...RAFT_COMMAND.slice(0, -1), `${PREVIOUS}/raft/cli.ts`];
+    const previous = raftCommandIn(checkout!);
     const start = (i: number, command: readonly string[]) =>
       spawn([
         ...command,

@@ -18,6 +18,11 @@ export const RAFT_COMMAND: readonly string[] = [
   pathOf("../cli.ts"),
 ];
 
+/** The same command line in a checkout of another release. */
+export function raftCommandIn(checkout: string): readonly string[] {
+  return [...RAFT_COMMAND.slice(0, -1), `${checkout}/raft/cli.ts`];
+}
+
 export function spawn([program, ...args]: readonly string[]): Deno.ChildProcess {
   return new Deno.Command(program!, { args, stdout: "null", stderr: "null" }).spawn();
 }

@@ -111,7 +111,7 @@ async function pick(role: "controller" | "etcd leader" | "follower"): Promise<nu
   const controller = nodes.findIndex(({ isLeader }) => isLeader) + 1;
   const elections = NUMBERS.map((number) => {
     const log = fs.readFileSync(`${folderOf(number)}/node.log`, "utf8");
-    return Number([...log.matchAll(/became leader at term (\d+)/g)].at(-1)?.[1] ?? 0);
+    return Number([...log.matchAll(/term (\d+): leads/g)].at(-1)?.[1] ?? 0);
   });
   const leader = elections.indexOf(Math.max(...elections)) + 1;
   if (role === "follower") return NUMBERS.find((it) => it !== controller && it !== leader)!;
