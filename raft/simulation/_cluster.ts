@@ -1,5 +1,6 @@
 /** A group of simulated members with its clients, and the rules that must hold whatever happens. */
 import { encodeConfChange } from "../conf_change.ts";
+import { RaftError } from "../errors.ts";
 import type { ConfChangeSingle, Entry, MemberId } from "../types.ts";
 import { KEYS, SimulatedClient } from "./_client.ts";
 import { Clock } from "./_clock.ts";
@@ -53,6 +54,8 @@ export class SimulatedCluster {
   /** What was applied at each index, by whoever was first, and the term that it was in. */
   readonly #chosen: { entry: Entry; seenTerm: number }[] = [];
   readonly #leaders = new Map<number, MemberId>();
+  /** The members that have run on the folder of another cluster. */
+  readonly #impostors = new Set<MemberId>();
   #nextId: bigint;
 
   constructor(options: ClusterOptions) {
@@ -79,10 +82,7 @@ export class SimulatedCluster {
       send: (envelope) => this.#send(envelope),
       applied: (member, entry) => this.#checkApplied(member, entry),
       acted: (member) => this.#checkLeader(member),
-      lost: ({ id, disk, lost, isMisplaced }) => {
-        if (disk.hasRotted || isMisplaced) return;
-        throw new Violation(`Member ${id} refuses its own sound folder: ${lost}`);
-      },
+      lost: (member) => this.#checkLost(member),
       log: log && ((text) => log(`${clock.now.toFixed(1).padStart(8)} ${text}`)),
     };
     const count = members ?? (random.chance(0.3) ? 5 : 3);
@@ -147,6 +147,21 @@ export class SimulatedCluster {
     return newest;
   }
 
+  /** A member gives up only for a reason that lies in its own folder. */
+  #checkLost(member: SimulatedMember): void {
+    const { id, disk, lost, isMisplaced } = member;
+    if (disk.hasRotted || isMisplaced) return;
+
+    // There is one exception. A dispute lasts until the two meet again, so members that were on
+    // foreign folders one after the other can add up to a majority. A restart clears that.
+    const isOutvoted = lost instanceof RaftError && lost.code === "wrong_cluster" &&
+      [...this.#impostors].filter((other) => other !== id).length >= 2;
+    if (!isOutvoted) throw new Violation(`Member ${id} refuses its own sound folder: ${lost}`);
+
+    member.lost = undefined;
+    member.later(200, () => member.start());
+  }
+
   /** State machine safety: nobody applies anything else at the same place. */
   #checkApplied(member: SimulatedMember, entry: Entry): void {
     // It replays the log that it was given. No client may see that, which the history shows.
@@ -189,6 +204,7 @@ export class SimulatedCluster {
 
   /** Runs another cluster with the same founders for a while, and returns the disk of one of them. */
   foreignDisk(id: MemberId): SimulatedDisk | undefined {
+    this.#impostors.add(id);
     const [seed, members] = [this.random.below(2 ** 31), this.founders.length];
     const other = new SimulatedCluster({ seed, operations: 400, members, log: undefined });
     other.#start();
