@@ -24,8 +24,11 @@ export const UNMATCHED = -1;
 
 /** The edits up to which a search is exact. It then holds 2 MB. */
 const MAX_EXACT_EDITS = 1024;
-/** The edits that a search looks ahead when it cannot be exact. */
-const LOOKAHEAD_EDITS = 256;
+/** A longer search goes in stages. Each looks as many edits ahead as keeps all near this many steps. */
+const STAGED_SEARCH_STEPS = 50_000_000;
+const MIN_STAGE_EDITS = 64;
+/** The share of its elements that must be landmarks for a search to leave a region to them. */
+const MIN_LANDMARK_SHARE = 0.05;
 /** How often a region is cut at landmarks. Each level reads it again, so this bounds the time. */
 const MAX_LANDMARK_DEPTH = 24;
 
@@ -106,8 +109,8 @@ class Alignment {
     for (let y = startB; y < endB; y++) this.#countsB[this.#b[y]!]! += step;
   }
 
-  /** Returns whether the region had landmarks. */
-  #cutAtLandmarks(region: Region, maxOccurrences: number): boolean {
+  /** Returns whether the region had at least `fewest` landmarks. */
+  #cutAtLandmarks(region: Region, maxOccurrences: number, fewest = 1): boolean {
     if (maxOccurrences === 0 || region.depth >= MAX_LANDMARK_DEPTH) return false;
 
     let rarest = Infinity;
@@ -117,7 +120,9 @@ class Alignment {
     }
     if (rarest > maxOccurrences) return false;
 
-    this.#cut(region, longestAscending(this.#rarePairs(region, rarest)));
+    const landmarks = longestAscending(this.#rarePairs(region, rarest));
+    if (landmarks.length < fewest) return false;
+    this.#cut(region, landmarks);
     return true;
   }
 
@@ -173,9 +178,13 @@ class Alignment {
     if (isDone(follow(origin, MAX_EXACT_EDITS))) return;
     this.#partners.fill(UNMATCHED, region.startA, region.endA);
 
+    // A few stray landmarks could force everything else out of line.
+    const fewest = Math.min(a.elements.length, b.elements.length) * MIN_LANDMARK_SHARE;
     if (this.#options.minimal) this.#halve(region);
-    else if (!this.#cutAtLandmarks(region, 1)) {
-      for (let at = origin; !isDone(at);) at = follow(at, LOOKAHEAD_EDITS);
+    else if (!this.#cutAtLandmarks(region, 1, fewest)) {
+      const affordable = STAGED_SEARCH_STEPS / (a.elements.length + b.elements.length);
+      const edits = Math.min(MAX_EXACT_EDITS, Math.max(MIN_STAGE_EDITS, affordable));
+      for (let at = origin; !isDone(at);) at = follow(at, edits);
     }
   }
 

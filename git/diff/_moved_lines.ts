@@ -4,7 +4,7 @@
  * @module
  */
 import { type ByteString, trimSpaceStart } from "../_bytes.ts";
-import { comparableLine, type LineDiffOptions } from "./line_diff.ts";
+import { type LineDiffOptions, withoutIgnoredSpace } from "./line_diff.ts";
 
 /** How lines that moved are shown. */
 export interface MovedOptions {
@@ -80,7 +80,11 @@ export function findMovedLines(
 function lineOf({ kind, text }: PatchPiece, options: MovedOptions): Line | undefined {
   if (kind === "other") return undefined;
   if (!options.indentation) {
-    return { kind, key: comparableLine(`${text}\n`, options.whitespace), indentation: undefined };
+    return {
+      kind,
+      key: withoutIgnoredSpace(`${text}\n`, options.whitespace),
+      indentation: undefined,
+    };
   }
 
   const key = trimSpaceStart(text);

@@ -9,7 +9,7 @@
  * @module
  */
 import type { LineChange } from "./line_diff.ts";
-import { equalLines, indentationOf, isBlankLine, type Lines } from "./lines.ts";
+import { indentationOf, isBlankLine, type Lines } from "./lines.ts";
 
 /** The old and the new text. */
 export interface TextPair {
@@ -17,22 +17,24 @@ export interface TextPair {
   readonly new: Lines;
 }
 
+/** Two texts, and the rule for comparing two lines of either. */
+interface ComparedPair extends TextPair {
+  isEqual(lines: Lines, i: number, j: number): boolean;
+}
+
 /** How many blank lines are skipped to find the indentation at a cut. */
 const MAX_BLANK_RUN = 8;
 
-/**
- * Joins and moves changes. `compared` has the lines as they are compared. `shown` has them as they
- * are written; without it, their indentation is not looked at.
- */
+/** Joins and moves changes. Without `byIndentation`, a block goes as far down as it can. */
 export function placeChanges(
   changes: readonly LineChange[],
-  compared: TextPair,
-  shown: TextPair | undefined,
+  texts: ComparedPair,
+  byIndentation: boolean,
 ): LineChange[] {
   const placed: LineChange[] = [];
   for (let change of changes) {
     while (placed.length > 0) {
-      const joined = join(placed.at(-1)!, change, compared);
+      const joined = join(placed.at(-1)!, change, texts);
       if (joined === undefined) break;
       placed.pop();
       change = joined;
@@ -45,12 +47,12 @@ export function placeChanges(
     const change = placed[i]!;
     // A line stays between two changes, even if the first has moved towards the second.
     const above = change.oldStart - previousEnd - (i > 0 ? 1 : 0);
-    const below = (i + 1 < placed.length ? placed[i + 1]!.oldStart - 1 : compared.old.count) -
+    const below = (i + 1 < placed.length ? placed[i + 1]!.oldStart - 1 : texts.old.count) -
       oldEnd(change);
 
-    let distance = freedomDown(change, compared, below);
-    if (shown !== undefined) {
-      distance = bestDistance(change, shown, -freedomUp(change, compared, above), distance);
+    let distance = freedomDown(change, texts, below);
+    if (byIndentation) {
+      distance = bestDistance(change, texts, -freedomUp(change, texts, above), distance);
     }
     change.oldStart += distance;
     change.newStart += distance;
@@ -64,7 +66,7 @@ function oldEnd(change: LineChange): number {
 }
 
 /** One change in place of two, if either can move across the lines between them. */
-function join(first: LineChange, second: LineChange, texts: TextPair): LineChange | undefined {
+function join(first: LineChange, second: LineChange, texts: ComparedPair): LineChange | undefined {
   const gap = second.oldStart - oldEnd(first);
   let distance: number;
   if (freedomUp(second, texts, gap) === gap) distance = 0;
@@ -89,24 +91,24 @@ function blockOf(change: LineChange, texts: TextPair) {
 }
 
 /** How many lines a change can move up, `limit` at most. */
-function freedomUp(change: LineChange, texts: TextPair, limit: number): number {
+function freedomUp(change: LineChange, texts: ComparedPair, limit: number): number {
   const block = blockOf(change, texts);
   if (block === undefined) return 0;
 
   const { lines, start, end } = block;
   let steps = 0;
-  while (steps < limit && equalLines(lines, start - steps - 1, lines, end - steps - 1)) steps++;
+  while (steps < limit && texts.isEqual(lines, start - steps - 1, end - steps - 1)) steps++;
   return steps;
 }
 
 /** How many lines a change can move down, `limit` at most. */
-function freedomDown(change: LineChange, texts: TextPair, limit: number): number {
+function freedomDown(change: LineChange, texts: ComparedPair, limit: number): number {
   const block = blockOf(change, texts);
   if (block === undefined) return 0;
 
   const { lines, start, end } = block;
   let steps = 0;
-  while (steps < limit && equalLines(lines, start + steps, lines, end + steps)) steps++;
+  while (steps < limit && texts.isEqual(lines, start + steps, end + steps)) steps++;
   return steps;
 }
 

@@ -9,7 +9,7 @@
 import { type ByteString, fromByteString, splitLines, toByteString } from "../_bytes.ts";
 import { GitError } from "../errors.ts";
 import type { PatchHunk } from "./apply_patch.ts";
-import { comparableLine } from "./line_diff.ts";
+import { withoutIgnoredSpace } from "./line_diff.ts";
 
 /** Options of {@linkcode applyHunks}. */
 export interface ApplyOptions {
@@ -121,7 +121,7 @@ class PatchedFile {
 
   constructor(lines: readonly ByteString[], ignoreSpace: boolean) {
     this.#lines = lines;
-    this.#keyOf = (line) => comparableLine(line, { ignoreSpaceChange: ignoreSpace });
+    this.#keyOf = (line) => withoutIgnoredSpace(line, { ignoreSpaceChange: ignoreSpace });
     this.#keys = lines.map(this.#keyOf);
   }
 

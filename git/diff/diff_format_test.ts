@@ -1,8 +1,15 @@
 import { assertEquals, assertThrows } from "@std/assert";
+import { randomIntegers } from "../../_internal/testing/random.ts";
 import { fromByteString } from "../_bytes.ts";
 import { breakRewrites, mergeBroken } from "./break_rewrites.ts";
 import { formatCombined } from "./combined_diff.ts";
-import { type DiffFormatOptions, formatHunks, formatPatch } from "./diff_format.ts";
+import {
+  type DiffFormatOptions,
+  diffStats,
+  formatHunks,
+  formatPatch,
+  formatStat,
+} from "./diff_format.ts";
 import { reencode } from "../encoding.ts";
 import { GitError } from "../errors.ts";
 import { MemoryObjectStore } from "../objects/object_store.ts";
@@ -151,6 +158,77 @@ Deno.test("`formatCombined()` shows what differs from every parent", () => {
   );
   // The result of one side is not shown densely.
   assertEquals(formatCombined(store, "f", parents, result("a\nB\nc\n"), true, OPTIONS), "");
+});
+
+Deno.test("`formatCombined()` has each parent and the result in its columns", () => {
+  const store = new MemoryObjectStore();
+  for (let seed = 1; seed <= 200; seed++) {
+    const random = randomIntegers(seed);
+    const texts = [0, 1, 2, 3].map((version) =>
+      `${version}\n${Array.from({ length: random(12) }, () => `${"abcd"[random(4)]}\n`).join("")}`
+    );
+    const files = texts.map((text) => pairOf(store, "", text).new);
+    const diff = formatCombined(store, "f", files.slice(0, 3), files[3]!, false, {
+      ...OPTIONS,
+      context: 99,
+    });
+
+    const rows = diff.slice(diff.indexOf("@@@@\n") + 5).match(/.*\n/g)!;
+    const shown = texts.map((_, column) =>
+      rows.filter((row) => row.includes("-") ? row[column] === "-" : row[column] !== "+")
+        .map((row) => row.slice(3)).join("")
+    );
+    assertEquals(shown, texts, `seed ${seed}`);
+  }
+});
+
+Deno.test("`formatStat()` cuts long names at a directory, and keeps within its width", () => {
+  const store = new MemoryObjectStore();
+  const pairs = [
+    pairOf(store, "", "x\n".repeat(100), "a/very/long/path/to/some/file.txt"),
+    pairOf(store, "a\n", "b\n", "short"),
+  ];
+  assertEquals(
+    formatStat(diffStats(store, pairs, OPTIONS), { ...OPTIONS, statWidth: 40 }).split("\n"),
+    [
+      " .../to/some/file.txt  | 100 ++++++++++",
+      " short                 |   2 +-",
+      " 2 files changed, 101 insertions(+), 1 deletion(-)",
+      "",
+    ],
+  );
+});
+
+Deno.test("`languageHeadings()` tells a heading from a statement in each language", () => {
+  const samples = {
+    ada: ["overriding procedure Run (X : T) is", "Run (X);"],
+    bash: ["build() {", "build $(date)"],
+    bibtex: ["@book{knuth,", "author = {Knuth},"],
+    csharp: ["public async Task<int> Run(int x)", "return Run(x)"],
+    css: [".menu > a:hover {", "color: red;"],
+    dts: ["uart0: serial@1000 {", "reg = <1>;"],
+    elixir: ["defp run(x) do", "default(x)"],
+    fortran: ["REAL FUNCTION AREA(R)", "END FUNCTION AREA"],
+    fountain: ["INT. KITCHEN - DAY", "Into the room."],
+    golang: ["func (s *Server) Run() {", "function()"],
+    html: ['<h2 id="a">A</h2>', "<hr>"],
+    java: ["static <T> List<T> of(T x) {", "else if (x) {"],
+    kotlin: ["override suspend fun run() {", "val funny = 1"],
+    matlab: ["function y = f(x)", "y = f(x);"],
+    objc: ["- (void)run:(int)x {", "[self run:1];"],
+    pascal: ["class function T.Make: T;", "Make;"],
+    perl: ["sub run {", "substr($x);"],
+    php: ["public static function run()", "run();"],
+    ruby: ["def run(x)", "defined?(x)"],
+    scheme: ["(define (run x)", "(run x)"],
+  };
+  for (const [language, [heading, statement]] of Object.entries(samples)) {
+    const find = languageHeadings(language)!;
+    assertEquals([find(`${heading}\n`), find(`  ${statement}\n`)], [heading, undefined], language);
+
+    const words = new PosixRegex(languageWords(language)!, { extended: true });
+    assertEquals(words.exec(" gr\xc3\xbcn)"), { start: 1, end: 6 }, language);
+  }
 });
 
 Deno.test("`breakRewrites()` takes rewritten files apart and `mergeBroken()` together again", () => {

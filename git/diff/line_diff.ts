@@ -7,10 +7,10 @@
  *
  * @module
  */
-import { type ByteString, fromByteString, trimSpaceEnd } from "../_bytes.ts";
+import { type ByteString, fromByteString, toByteString } from "../_bytes.ts";
 import { align, UNMATCHED } from "./_alignment.ts";
 import { placeChanges, type TextPair } from "./_placement.ts";
-import { equalLines, Lines } from "./lines.ts";
+import { bytesOfLines, equalLines, Lines } from "./lines.ts";
 
 /** The rules for comparing lines and placing changes. */
 export interface LineDiffOptions {
@@ -71,47 +71,65 @@ export function compareLines(
   after: Lines,
   options: LineDiffOptions = {},
 ): LineChange[] {
-  const shown = { old: before, new: after };
-  const compared = { old: comparableText(before, options), new: comparableText(after, options) };
-
+  const texts = { old: before, new: after };
+  const isEqual = ignoresSpace(options)
+    ? (lines: Lines, i: number, j: number) =>
+      withoutIgnoredSpace(lines.text(i), options) === withoutIgnoredSpace(lines.text(j), options)
+    : (lines: Lines, i: number, j: number) => equalLines(lines, i, lines, j);
   const changes = placeChanges(
-    findChanges(compared, before, options),
-    compared,
-    options.indentHeuristic === false ? undefined : shown,
+    findChanges(texts, options),
+    { ...texts, isEqual },
+    options.indentHeuristic !== false,
   );
 
   if (options.ignoreBlankLines) {
     for (const change of changes) {
-      change.ignored = areEmpty(compared.old, change.oldStart, change.oldCount) &&
-        areEmpty(compared.new, change.newStart, change.newCount);
+      change.ignored = areEmpty(before, change.oldStart, change.oldCount, options) &&
+        areEmpty(after, change.newStart, change.newCount, options);
     }
   }
   return changes;
 }
 
-/** The text by which a line is compared under whitespace options. */
-export function comparableLine(line: ByteString, options: LineDiffOptions): ByteString {
-  if (options.ignoreAllSpace) return line.replace(/[ \t\r\n]+/g, "");
-  if (options.ignoreSpaceChange) return trimSpaceEnd(line).replace(/[ \t\r]+/g, " ");
-  if (options.ignoreSpaceAtEol) return trimSpaceEnd(line);
-  return options.ignoreCrAtEol ? line.replace(/\r?\n$/, "") : line;
-}
-
-function comparableText(lines: Lines, options: LineDiffOptions): Lines {
+function ignoresSpace(options: LineDiffOptions): boolean {
   const { ignoreAllSpace, ignoreSpaceChange, ignoreSpaceAtEol, ignoreCrAtEol } = options;
-  if (!(ignoreAllSpace || ignoreSpaceChange || ignoreSpaceAtEol || ignoreCrAtEol)) return lines;
-
-  let text = "";
-  for (let i = 0; i < lines.count; i++) text += `${comparableLine(lines.text(i), options)}\n`;
-  return new Lines(fromByteString(text));
+  return Boolean(ignoreAllSpace || ignoreSpaceChange || ignoreSpaceAtEol || ignoreCrAtEol);
 }
 
-function areEmpty(lines: Lines, start: number, count: number): boolean {
-  for (let i = start; i < start + count; i++) if (lines.text(i) !== "\n") return false;
+/**
+ * Takes the white space that the options ignore out of one or more lines. Whether the last ends in
+ * a line feed is a matter of white space too, so it always gets one.
+ */
+export function withoutIgnoredSpace(lines: ByteString, options: LineDiffOptions): ByteString {
+  if (!ignoresSpace(options)) return lines;
+
+  const text = lines.endsWith("\n") ? lines : `${lines}\n`;
+  if (options.ignoreAllSpace) return text.replace(/[ \t\r]+/g, "");
+  if (options.ignoreSpaceChange) {
+    return text.replace(/[ \t\r]{2,}|[\t\r]/g, " ").replaceAll(" \n", "\n");
+  }
+  // The lookbehind keeps a long run of spaces from being tried at each of its places.
+  if (options.ignoreSpaceAtEol) return text.replace(/(?<![ \t\r])[ \t\r]+\n/g, "\n");
+  return text.replaceAll("\r\n", "\n");
+}
+
+function areEmpty(lines: Lines, start: number, count: number, options: LineDiffOptions): boolean {
+  for (let i = start; i < start + count; i++) {
+    if (withoutIgnoredSpace(lines.text(i), options) !== "\n") return false;
+  }
   return true;
 }
 
-function findChanges(texts: TextPair, shownOld: Lines, options: LineDiffOptions): LineChange[] {
+/** Some lines of a text, as they are compared. */
+function excerpt(lines: Lines, start: number, count: number, options: LineDiffOptions): Lines {
+  if (!ignoresSpace(options)) {
+    return new Lines(lines.data, lines.starts.subarray(start, start + count + 1));
+  }
+  const text = toByteString(bytesOfLines(lines, start, start + count));
+  return new Lines(fromByteString(withoutIgnoredSpace(text, options)));
+}
+
+function findChanges(texts: TextPair, options: LineDiffOptions): LineChange[] {
   const { head, tail } = equalEnds(texts);
   const oldCount = texts.old.count - head - tail;
   const newCount = texts.new.count - head - tail;
@@ -121,11 +139,14 @@ function findChanges(texts: TextPair, shownOld: Lines, options: LineDiffOptions)
   }
 
   const { anchors, algorithm = anchors?.length ? "patience" : "myers" } = options;
-  const { a, b } = numberLines(texts, head, oldCount, newCount);
+  const { a, b } = numberLines(
+    excerpt(texts.old, head, oldCount, options),
+    excerpt(texts.new, head, newCount, options),
+  );
   const partners = align(a, b, oldCount + 1, {
     landmarkOccurrences: LANDMARK_OCCURRENCES[algorithm] ?? 0,
     minimal: options.minimal === true,
-    isAnchor: anchors && ((x) => anchors.some((text) => shownOld.text(head + x).startsWith(text))),
+    isAnchor: anchors && ((x) => anchors.some((text) => texts.old.text(head + x).startsWith(text))),
   });
 
   const changes: LineChange[] = [];
@@ -161,29 +182,24 @@ function equalEnds({ old: a, new: b }: TextPair): { head: number; tail: number }
   return { head, tail };
 }
 
-/**
- * Numbers the lines from `start` on. A line's number is the place of the first old line like it,
- * or `oldCount` if there is none.
- */
-function numberLines(texts: TextPair, start: number, oldCount: number, newCount: number) {
+/** Numbers lines by the place of the first equal line in `before`, or its count if it has none. */
+function numberLines(before: Lines, after: Lines): { a: Int32Array; b: Int32Array } {
   // An open hash table, at most half full, of numbers plus 1.
-  const bits = 33 - Math.clz32(oldCount);
+  const bits = 33 - Math.clz32(before.count);
   const table = new Int32Array(2 ** bits);
   const slotOf = (lines: Lines, i: number): number => {
     let slot = hashLine(lines, i) >>> (32 - bits);
-    while (table[slot] !== 0 && !equalLines(texts.old, start + table[slot]! - 1, lines, i)) {
+    while (table[slot] !== 0 && !equalLines(before, table[slot]! - 1, lines, i)) {
       slot = (slot + 1) & (table.length - 1);
     }
     return slot;
   };
 
-  const a = new Int32Array(oldCount);
-  for (let x = 0; x < oldCount; x++) a[x] = (table[slotOf(texts.old, start + x)] ||= x + 1) - 1;
+  const a = new Int32Array(before.count);
+  for (let x = 0; x < a.length; x++) a[x] = (table[slotOf(before, x)] ||= x + 1) - 1;
 
-  const b = new Int32Array(newCount);
-  for (let y = 0; y < newCount; y++) {
-    b[y] = (table[slotOf(texts.new, start + y)]! || oldCount + 1) - 1;
-  }
+  const b = new Int32Array(after.count);
+  for (let y = 0; y < b.length; y++) b[y] = (table[slotOf(after, y)]! || before.count + 1) - 1;
   return { a, b };
 }
 
