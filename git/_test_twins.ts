@@ -53,6 +53,9 @@ const REPORTS = /^(status|diff|log|ls-files|stash list|worktree list|submodule s
 const TRUSTS_STAT =
   /^(reset --(keep|merge)|\S+ --(abort|skip)|merge|pull|sparse-checkout|rebase)\b/;
 
+/** The heading of a combined hunk, of which Git drops the last character. */
+const COMBINED_HEADING = /(?<=^@@@ .* @@@) .*/gm;
+
 const REFRESH = ["update-index", "-q", "--refresh", "--force-write-index"];
 
 /** The commands in which Git ignores `merge.renames`. We obey it, so it is overridden for ours. */
@@ -225,8 +228,10 @@ export class Twins implements AsyncDisposable {
     state.set("exit code", `${expected.code}`);
     ourState.set("exit code", `${actual.code}`);
     if (REPORTS.test(line)) {
-      state.set("output", maskOutput(words, expected.out).replaceAll(real, "ROOT"));
-      ourState.set("output", maskOutput(words, decodeText(actual.out)).replaceAll(ours, "ROOT"));
+      const comparable = (out: string, root: string) =>
+        maskOutput(words, out).replaceAll(root, "ROOT").replace(COMBINED_HEADING, "");
+      state.set("output", comparable(expected.out, real));
+      ourState.set("output", comparable(decodeText(actual.out), ours));
     }
     const differences = stateDifferences(state, ourState);
     if (actual.err.includes("unexpected failure")) differences.push("ours threw");

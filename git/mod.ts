@@ -1,5 +1,5 @@
 /**
- * Git: objects, packs, refs, index, diff, merge and a host, compatible with Git byte for byte.
+ * Git: objects, packs, refs, index, diff, merge and a host, in Git's formats and protocols.
  *
  * - {@linkcode Git} has the verbs of the command line as methods, with text for names and paths.
  * - {@linkcode Repository} opens or makes a repository on disk, {@linkcode cloneRepository} copies one,

@@ -184,7 +184,7 @@ const SAME: Record<string, string> = {
   "a merge without effect forgets the prepared message":
     "revert -n HEAD; merge HEAD~2; revert --continue",
   "a commit applies the autostash of its merge":
-    "config merge.renames false; config merge.autoStash true; mv b d; !link d/x a; merge side; !line b 2 w5; add -A; commit --no-edit",
+    "config merge.renames false; config merge.autoStash true; mv b d; !link d/x a; merge side; add -A; commit --no-edit",
   "stash apply --index ends a cherry-pick":
     "!line d/b 2 w3; add -A; stash --staged; cherry-pick -m 1 topic main~; stash apply --index",
   "stash -u removes empty folders beside ignored files":

@@ -95,8 +95,8 @@ function mergeOver(
   const mergeTwoBases = (ours: ObjectId, theirs: ObjectId): ObjectId => {
     const { tree } = mergeOver(store, mergeBases(store, theirs, [ours]), { ours, theirs }, {
       ...options,
-      ours: "older merge base",
-      theirs: "newer merge base",
+      ours: "Temporary merge branch 1",
+      theirs: "Temporary merge branch 2",
     }, nesting + 1);
     const parents = [ours, theirs];
     const time = Math.max(...parents.map((parent) => commitLinks(store, parent).time));
@@ -111,9 +111,10 @@ function mergeOver(
   return runMerge(store, trees, { ...options, base: label }, nesting);
 }
 
+/** The label behind the base's conflict marker, as Git writes it. */
 function baseLabel(bases: readonly ObjectId[], options: MergeTreesOptions): string {
-  if (bases.length === 0) return "no merge base";
-  if (bases.length > 1) return "several merge bases";
+  if (bases.length === 0) return "empty tree";
+  if (bases.length > 1) return "merged common ancestors";
   return options.abbreviate?.(bases[0]!) ?? bases[0]!.slice(0, 7);
 }
 

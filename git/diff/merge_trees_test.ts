@@ -86,6 +86,12 @@ Deno.test("`mergeCommits()` keeps a file that is renamed to two names under both
   ]);
 });
 
+Deno.test("`mergeCommits()` keeps a change to a file that was renamed onto our copy of it", () => {
+  const { files, conflicts } = merge({ a: TEN }, { a: `${TEN}edit\n`, b: TEN }, { b: TEN });
+  assertEquals(conflicts, ["b 23"]);
+  assertEquals(files, { b: `${TEN}<<<<<<< ours\n=======\nedit\n>>>>>>> theirs\n` });
+});
+
 Deno.test("`mergeCommits()` moves a file out of the way of a directory", () => {
   const { files, conflicts } = merge({ x: "x\n" }, { x: "x\n", d: "file\n" }, {
     x: "x\n",
