@@ -1,12 +1,118 @@
 /**
- * Simplification of history with merges: `--simplify-merges` and `--simplify-by-decoration`.
+ * History limited to some paths, and `--simplify-merges`, by the rules of git-log, "History
+ * Simplification".
  *
  * @module
  */
+import { getOrInsert } from "../_internal/get_or_insert.ts";
+import { diffTrees } from "./diff/tree_diff.ts";
+import { commitLinks, removeRedundant } from "./merge_base.ts";
 import type { ObjectId } from "./objects/hash_algorithm.ts";
-import { removeRedundant } from "./merge_base.ts";
 import type { ObjectStore } from "./objects/object_store.ts";
-import type { WalkedCommit } from "./rev_list.ts";
+import type { Pathspec } from "./pathspec.ts";
+
+/** The walk that a {@linkcode PathLimit} is applied to. */
+export interface LimitedWalk {
+  readonly pathspec: Pathspec;
+  readonly firstParent: boolean;
+  readonly fullHistory: boolean;
+  readonly keepMerges: boolean;
+  /** The commits at which the walk was told to stop. */
+  readonly bottoms: ReadonlySet<ObjectId>;
+  /** Whether the walk leaves a commit out, whatever it changes. */
+  isOutside(id: ObjectId): boolean;
+}
+
+/** The effect of the paths on a commit. */
+interface Verdict {
+  readonly isShown: boolean;
+  /** The parents that remain. */
+  readonly parents: readonly ObjectId[];
+}
+
+/** Decides which commits of a walk are shown, and which parents are followed. */
+export class PathLimit {
+  readonly #store: ObjectStore;
+  readonly #walk: LimitedWalk;
+  readonly #verdicts = new Map<ObjectId, Verdict>();
+  readonly #standIns = new Map<ObjectId, ObjectId | undefined>();
+
+  constructor(store: ObjectStore, walk: LimitedWalk) {
+    this.#store = store;
+    this.#walk = walk;
+  }
+
+  verdict(id: ObjectId): Verdict {
+    return getOrInsert(this.#verdicts, id, () => this.#judge(id));
+  }
+
+  /** Returns the parents of a commit, each replaced by its nearest ancestor that is shown. */
+  rewrittenParents(id: ObjectId): ObjectId[] {
+    const standIns = this.verdict(id).parents.map((parent, index) =>
+      index > 0 && this.#walk.firstParent ? parent : this.#standIn(parent)
+    );
+    return [...new Set(standIns)].filter((parent) => parent !== undefined);
+  }
+
+  #judge(id: ObjectId): Verdict {
+    const { firstParent, fullHistory, keepMerges } = this.#walk;
+    const { parents } = commitLinks(this.#store, id);
+    if (parents.length === 0) return { isShown: !this.#isSame(id, undefined), parents };
+
+    const candidates = firstParent ? parents.slice(0, 1) : parents;
+    const inRange = this.#inRange(candidates);
+    if (!fullHistory) {
+      const origin = inRange.find((parent) => this.#isSame(id, parent));
+      if (origin !== undefined) return { isShown: false, parents: [origin] };
+      if (inRange.length > 0) return { isShown: true, parents };
+    }
+
+    if (keepMerges && inRange.length > 1) return { isShown: true, parents };
+    const compared = inRange.length > 0 ? inRange : candidates;
+    return { isShown: compared.some((parent) => !this.#isSame(id, parent)), parents };
+  }
+
+  /** A side that was merged from outside the range does not explain a change within it. */
+  #inRange(parents: readonly ObjectId[]): ObjectId[] {
+    return parents.filter((id) => this.#walk.bottoms.has(id) || !this.#walk.isOutside(id));
+  }
+
+  #isSame(id: ObjectId, parent: ObjectId | undefined): boolean {
+    const store = this.#store;
+    const before = parent === undefined ? undefined : commitLinks(store, parent).tree;
+    const { pathspec } = this.#walk;
+    return diffTrees(store, before, commitLinks(store, id).tree, { pathspec }).length === 0;
+  }
+
+  /** Follows hidden commits down. Returns `undefined` if they end in a root. */
+  #standIn(start: ObjectId): ObjectId | undefined {
+    const passed: ObjectId[] = [];
+    let id: ObjectId | undefined = start;
+    while (id !== undefined && !this.#walk.isOutside(id) && !this.verdict(id).isShown) {
+      if (this.#standIns.has(id)) {
+        id = this.#standIns.get(id);
+        break;
+      }
+
+      const { parents } = this.verdict(id);
+      const ways = parents.length < 2 || this.#walk.firstParent
+        ? parents.slice(0, 1)
+        : this.#inRange(parents);
+      if (parents.length > 0 && ways.length !== 1) break;
+      passed.push(id);
+      id = ways[0];
+    }
+
+    for (const hidden of passed) this.#standIns.set(hidden, id);
+    return id;
+  }
+}
+
+/** A commit with the parents that it has in a simplified history. */
+interface HistoryNode {
+  readonly id: ObjectId;
+  readonly parents: readonly ObjectId[];
+}
 
 /**
  * Leaves commits out that change nothing. `same` says whether a commit is the same as a parent
@@ -15,13 +121,13 @@ import type { WalkedCommit } from "./rev_list.ts";
  */
 export function simplifyMerges(
   store: ObjectStore,
-  commits: readonly WalkedCommit[],
+  commits: readonly HistoryNode[],
   same: (id: ObjectId, parent: ObjectId | undefined) => boolean,
-): WalkedCommit[] {
+): HistoryNode[] {
   // What stands for a commit in the result: itself, an ancestor, or nothing at all.
   const standIns = new Map<ObjectId, ObjectId | undefined>();
   const standInOf = (id: ObjectId) => standIns.has(id) ? standIns.get(id) : id;
-  const kept: WalkedCommit[] = [];
+  const kept: HistoryNode[] = [];
 
   for (const { id, parents: original } of commits.toReversed()) {
     const sources = original.filter((parent) => same(id, parent));

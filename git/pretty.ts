@@ -362,7 +362,7 @@ const MAX_PADDING = 16 * 1024;
 const ESCAPES = /\x1b\[[\d;]*m/g;
 // deno-lint-ignore no-control-regex
 const TRAILING_BLANKS = /(?: |\x1b\[[\d;]*m)*$/;
-/** What a modifier after `%` puts before an expansion that is not empty. */
+/** The text that a modifier after `%` puts before an expansion that is not empty. */
 const LEADS: Readonly<Record<string, string>> = { "": "", "-": "", "+": "\n", " ": " " };
 
 /** Columns of a byte string without its colours. */

@@ -4,8 +4,8 @@
  * @module
  */
 import type { ByteString } from "./_bytes.ts";
-import { PathLimit } from "./_path_limit.ts";
 import { TreeWalk } from "./_tree_walk.ts";
+import { PathLimit } from "./history_simplification.ts";
 import { AncestryWalk, commitLinks, TimeQueue } from "./merge_base.ts";
 import type { ObjectId, ObjectType } from "./objects/hash_algorithm.ts";
 import { type ObjectStore, readTag } from "./objects/object_store.ts";
@@ -92,7 +92,7 @@ interface Subgraph {
   parentsOf(id: ObjectId): readonly ObjectId[];
 }
 
-/** Yields what `tips` reach: at each step, the newest commit that has been discovered. */
+/** Yields what `include` reaches: at each step, the newest commit that has been discovered. */
 function* newestFirst(
   store: ObjectStore,
   graph: Subgraph,

@@ -17,7 +17,7 @@ import type { DiffOutput } from "../verbs/_diff_output.ts";
 import { mergeSettings } from "../verbs/merging/_merge_settings.ts";
 import type { Cli } from "./_cli.ts";
 
-/** What commits are compared with, and in which files. */
+/** The choice of the parents and the files that commits are compared by. */
 export interface ChangeOptions {
   pathspec?: Pathspec | undefined;
   /** Compute differences of merges only. */

@@ -187,7 +187,7 @@ export function run(cli: Cli, args: ByteString[]): number {
   return 0;
 }
 
-/** What each value of `--signed-tags` but `abort` does. */
+/** The effect of each value of `--signed-tags` but `abort`. */
 const SIGNED_TAGS: Readonly<Record<string, { strips: boolean; warns: boolean }>> = {
   "verbatim": { strips: false, warns: false },
   "ignore": { strips: false, warns: false },

@@ -32,7 +32,7 @@ export interface FsckProblem {
   readonly message: string;
 }
 
-/** What can be wrong with a tree, by the ids and severities of git-fsck, "Fsck messages". */
+/** The problems of trees, by the ids and severities of git-fsck, "Fsck messages". */
 const TREE_PROBLEMS = {
   badTree: ["error", "the entries cannot be read"],
   gitmodulesSymlink: ["error", ".gitmodules must not be a symbolic link"],
@@ -60,7 +60,7 @@ const ODD_NAME = /^\.|[/\\~\x80-\xff]/;
 /** The files that Git itself reads from a worktree, without their dot. */
 const DOT_FILES = ["gitmodules", "gitattributes", "gitignore", "mailmap"] as const;
 
-/** What a name may be taken for. */
+/** The special names that a name may be taken for. */
 interface NameVerdict {
   readonly problems: readonly TreeProblem[];
   readonly dotFiles: readonly typeof DOT_FILES[number][];

@@ -68,6 +68,7 @@ Deno.test("`ObjectChecker` finds what a `.gitmodules` or `.gitattributes` could 
       ["a", "url = git://a/b%0Ac", "gitmodulesUrl"],
       ["a", "url = ../../:x", "gitmodulesUrl"],
       ["a", "url = https:///x", "gitmodulesUrl"],
+      ["a", "url = https://me@:80/x", "gitmodulesUrl"],
       ["a", "url = https::https:///x", "gitmodulesUrl"],
       ["a", "url = https://x/%0ahost=y", "gitmodulesUrl"],
       ["a", "path = -p", "gitmodulesPath"],
