@@ -1,6 +1,6 @@
 /** Clients that wait for keys, and serving them in order of arrival. */
 import { turn } from "../../_internal/event_loop.ts";
-import { type Clock, immediate, systemClock } from "../../_internal/time.ts";
+import { type Clock, systemClock } from "../../_internal/time.ts";
 import { type Acl, explain } from "./acl/acl.ts";
 import type { Blocked, Client } from "./_client.ts";
 import type { Db } from "./_db.ts";
@@ -8,8 +8,6 @@ import { addTime } from "./_timing.ts";
 import type { Command, CommandTable } from "./_command.ts";
 import type { Running } from "./_running.ts";
 import type { Suspension } from "./_suspension.ts";
-
-const CONFIRM_MS = 2;
 
 /** The parts of the engine that blocked clients need. */
 export interface BlockingHost {
@@ -25,12 +23,17 @@ export interface BlockingHost {
   readonly dispatcher: { callAgain(client: Client, command: Command, run: () => boolean): boolean };
 }
 
-/** By the time that a timer and an immediate have run, the event loop has looked at every socket. */
+/**
+ * Confirms a client ahead of time, so that one that has waited for a while is served at once. On a busy
+ * machine the first timer can be due in this very turn; before the second, every socket is looked at.
+ */
 function confirmLater(blocked: Blocked): void {
   const confirm = (): void => {
     if (blocked.presence === "unknown") blocked.presence = "confirmed";
   };
-  blocked.presenceTimer = systemClock.after(CONFIRM_MS, () => immediate(confirm));
+  blocked.presenceTimer = systemClock.after(1, () => {
+    blocked.presenceTimer = systemClock.after(1, confirm);
+  });
 }
 
 /** The waiting clients of a server. */
@@ -109,6 +112,8 @@ export class Blocking {
   async #confirm(blocked: Blocked): Promise<void> {
     blocked.presence = "confirming";
     this.#confirming++;
+    // In the first turn the sockets may be looked at last, too late for a read to report their end.
+    await turn();
     await turn();
 
     blocked.presence = "confirmed";

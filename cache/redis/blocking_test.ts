@@ -1,6 +1,8 @@
 import { assertEquals } from "@std/assert";
+import { Buffer } from "node:buffer";
 import { once } from "node:events";
 import { connect, type Socket } from "node:net";
+import { sleep } from "../../_internal/time.ts";
 import { RedisClient } from "../redis_client/mod.ts";
 import { RedisServer } from "./mod.ts";
 
@@ -14,18 +16,19 @@ async function greeted(port: number): Promise<Socket> {
 Deno.test("a job does not go to a client that has left right after it blocked", async () => {
   await using server = await RedisServer.start({ port: 0 });
   await using observer = await RedisClient.connect(server.url);
-  const producer = await greeted(server.port);
+  const producer = (await greeted(server.port)).resume();
 
   const waits = ["BLPOP q 0", "BRPOP q 0", "BLMOVE q taken LEFT LEFT 0", "BLMPOP 0 1 q LEFT"];
   const lengths: number[] = [];
-  for (let round = 0; round < 40; round++) {
-    const worker = await greeted(server.port);
-    worker.write(`${waits[round % waits.length]}\r\n`);
-    worker.destroy();
-    await once(worker, "close");
+  for (let round = 0; round < 20; round++) {
+    // The worker's signal releases the job, so that it arrives just after the worker has blocked.
+    producer.write("BLPOP signal 0\r\nRPUSH q job\r\nRPUSH done yes\r\n");
+    const worker = await Deno.connect({ hostname: "127.0.0.1", port: server.port });
+    await sleep(5);
+    await worker.write(Buffer.from(`RPUSH signal go\r\n${waits[round % waits.length]}\r\n`));
+    worker.close();
+    await observer.command("BLPOP", "done", 0);
 
-    producer.write("RPUSH q job\r\n");
-    await once(producer, "data");
     lengths.push(await observer.llen("q"));
     await observer.del("q");
   }
