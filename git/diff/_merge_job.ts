@@ -21,7 +21,7 @@ export type Side = "ours" | "theirs";
 export type Role = "base" | Side;
 /** A value for the base and for each side. */
 export type Three<T> = Record<Role, T>;
-/** What the three trees have under one name. */
+/** The entries that the three trees have under one name. */
 export type Versions = Three<MergeSide | undefined>;
 
 export const SIDES: readonly Side[] = ["ours", "theirs"];

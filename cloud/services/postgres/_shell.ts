@@ -33,7 +33,7 @@ export function inheritedVariables(): Record<string, string> {
   return Object.fromEntries(pairs) as Record<string, string>;
 }
 
-/** What a command has printed, and the files in `$PGDATA` as it has left them. */
+/** The output of a command, and the files in `$PGDATA` as it has left them. */
 export interface ShellResult {
   readonly output: string;
   readonly files: ServerFiles;
