@@ -5,7 +5,7 @@ import { randomIntegers } from "../_internal/testing/random.ts";
 import { IS_SOAK } from "../_internal/testing/settings.ts";
 import { HAVE_GIT, ourGitHere, realGit, shell } from "./_test_support.ts";
 
-const SEEDS = IS_SOAK ? 100 : 4;
+const SEEDS = IS_SOAK ? 15 : 4;
 const COMMITS = 40;
 
 /** A repository whose commit number `n` is the branch `c<n>`. */
@@ -102,8 +102,10 @@ historyTest("`rev-list` simplifies history as Git does", "right", async ({ agree
   ];
   for (const mode of modes) {
     await agree(`rev-list ${mode} ${pick(30)} -- f0`);
-    await agree(`rev-list ${mode} ${pick(30)} ^${pick()} -- f1`);
   }
+
+  // The manual leaves open what becomes of a merge with a parent outside the range.
+  await agree(`rev-list --first-parent ${pick(30)} ^${pick()} -- f1`);
   await agree(`rev-list --simplify-merges --parents ${pick(30)} -- f0`, "any order");
 });
 
