@@ -24,7 +24,7 @@ export const UNMATCHED = -1;
 
 /** The edits up to which a search is exact. It then holds 2 MB. */
 const MAX_EXACT_EDITS = 1024;
-/** A longer search goes in stages. Each looks as many edits ahead as keeps all near this many steps. */
+/** A longer search goes in stages, whose length keeps the whole near this many steps. */
 const STAGED_SEARCH_STEPS = 50_000_000;
 const MIN_STAGE_EDITS = 64;
 /** The share of its elements that must be landmarks for a search to leave a region to them. */

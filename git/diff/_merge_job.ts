@@ -1,5 +1,5 @@
 /**
- * What the steps of one tree merge share: its three trees, its options and its report.
+ * The state that the steps of a tree merge share: its three trees, its options and its report.
  *
  * @module
  */
@@ -127,7 +127,7 @@ export class MergeJob {
     return listing;
   }
 
-  /** What the three trees have at a path. */
+  /** The entries of the three trees at a path. */
   at(path: ByteString): Readonly<Versions> {
     if (path === "") return this.roots;
     return this.list(parentOf(path)).get(path.slice(path.lastIndexOf("/") + 1)) ?? NOTHING;

@@ -32,7 +32,7 @@ export interface Moves {
   readonly directories: Map<ByteString, ByteString>;
 }
 
-/** What one side no longer has, although the other side worked on it. */
+/** The paths that one side no longer has, although the other side worked on them. */
 interface Losses {
   readonly files: Set<ByteString>;
   readonly directories: Set<ByteString>;

@@ -86,7 +86,7 @@ class Planner {
     }
   }
 
-  /** Whether a side's new file cannot go to a path. A new file of the other side is merged with it. */
+  /** Whether a side's new file cannot go to a path. One of the other side is merged with it. */
   #isTaken(path: ByteString, side: Side): boolean {
     const versions = this.#job.at(path);
     return versions[side] !== undefined || this.#triples.get(path)?.[side] !== undefined ||

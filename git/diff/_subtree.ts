@@ -19,8 +19,8 @@ interface Place {
 const MAX_PLACES = 2000;
 
 /**
- * Returns `tree` in the shape of `model`: put into a directory of `model`, reduced to one of its own
- * directories, or as it is, whichever fits best. `directory` is the only one to try, unless it is "".
+ * Returns `tree` in the shape of `model`: put into a directory of `model`, reduced to one of its
+ * own directories, or as it is, whichever fits best. Only `directory` is tried, unless it is "".
  */
 export function reshape(
   store: ObjectStore,

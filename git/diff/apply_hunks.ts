@@ -19,7 +19,7 @@ export interface ApplyOptions {
   ignoreSpace?: boolean;
   /** Hunks without context may sit anywhere (`--unidiff-zero`). */
   unidiffZero?: boolean;
-  /** A hunk from the start or end of a file applies only there, as in `git apply`. Default false. */
+  /** A hunk from the start or end of a file applies only there, like `git apply`. Default false. */
   anchored?: boolean;
   /** Leave out hunks that do not apply, and name them here (`--reject`). */
   rejected?: PatchHunk[];

@@ -17,7 +17,7 @@ export interface BreakOptions {
   mergeScore?: number;
 }
 
-/** Any edit is a large share of a file smaller than this. Git 2.39 is seen to draw the same line. */
+/** Any edit is a large share of a file smaller than this. Git is seen to draw the same line. */
 const MIN_REWRITE_BYTES = 400;
 
 /**

@@ -746,7 +746,7 @@ export function formatNumStat(stats: FileStat[], options: DiffFormatOptions): By
   return out;
 }
 
-/** What `--dirstat=lines` counts as a line of a binary file, according to git-diff(1). */
+/** The bytes of a binary file that `--dirstat=lines` counts as a line, according to git-diff(1). */
 const BYTES_PER_BINARY_LINE = 64;
 
 /** `--dirstat`: the share of each directory in all changes. */

@@ -169,7 +169,7 @@ export function headingsAbove(
   };
 }
 
-/** `@@ -a,b +c,d @@`. An empty range names the line in front of it, and a count of 1 is left out. */
+/** `@@ -a,b +c,d @@`. An empty range names the line above it, and a count of 1 is left out. */
 export function hunkRanges(hunk: Hunk): ByteString {
   const range = (start: number, count: number) =>
     count === 1 ? `${start + 1}` : `${count === 0 ? start : start + 1},${count}`;

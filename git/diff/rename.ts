@@ -213,7 +213,8 @@ class Matching {
     for (const match of proposals) {
       if (match.source.status === "D" && !this.#used.has(match.source)) this.#accept(match);
     }
-    if (this.#allowsCopies) { for (const match of proposals) this.#accept(match); }
+    if (!this.#allowsCopies) return;
+    for (const match of proposals) this.#accept(match);
   }
 
   #accept(match: Match): void {

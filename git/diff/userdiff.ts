@@ -1,6 +1,6 @@
 /**
- * The built-in diff drivers, under the names that gitattributes(5) lists: which lines head a section
- * of a file (they follow the `@@` of a hunk), and what a word is.
+ * The built-in diff drivers, under the names that gitattributes(5) lists: which lines head a
+ * section of a file (they follow the `@@` of a hunk), and what a word is.
  *
  * A language is described by the keywords that declare something in it, and by its operators.
  *
@@ -215,8 +215,8 @@ export function languageHeadings(name: string): HeadingFinder | undefined {
 
 /**
  * Finds headings by the expressions of `diff.<driver>.xfuncname`, one on each line. The first that
- * matches decides: with `!` in front it says that the line is not a heading, and otherwise its first
- * group, or all that it matches, is the heading. Throws `GitError` when an expression is not valid.
+ * matches decides: with `!` in front it says that the line is not a heading, and otherwise its
+ * first group, or all that it matches, is the heading. Throws `GitError` for an invalid one.
  */
 export function headingFinder(source: ByteString, options: { extended?: boolean }): HeadingFinder {
   const patterns = source.split("\n");
