@@ -60,7 +60,7 @@ export interface PrintOptions {
 
 /**
  * Lays a document out (P. Wadler, "A prettier printer", 2003; strict and on a stack of its own, so nesting is limited by
- * memory only). O(size of the document times the line width).
+ * memory only). It measures each part once and then prints, in linear time.
  *
  * @example
  * ```ts
@@ -74,100 +74,124 @@ export interface PrintOptions {
  * ```
  */
 export function printDocument(document: Document, options: PrintOptions = {}): string {
-  options = checkOptions("printDocument()", options, {
-    width: "nonNegative",
-    indentation: "string",
-  }, POLICY);
-  const { width = 80, indentation = "  " } = options;
-  const out: string[] = [];
-  const stack: [level: number, flat: boolean, document: Document][] = [[0, false, document]];
-  const tooWide = forcedBreaks(document);
+  const { width = 80, indentation = "  " } = checkOptions(
+    "printDocument()",
+    options,
+    { width: "nonNegative", indentation: "string" },
+    POLICY,
+  );
+  const sizes = measure(document);
+  const levelColumns = columnsOf(indentation);
+
+  const lines: string[] = [];
+  let text = "";
   let column = 0;
-  for (let top = stack.pop(); top !== undefined; top = stack.pop()) {
-    const [level, flat, node] = top;
-    if (typeof node === "string") {
-      out.push(node);
-      column += unicodeWidth(node);
-    } else if (Array.isArray(node)) {
-      for (let i = node.length - 1; i >= 0; i--) stack.push([level, flat, node[i]]);
-    } else {
-      const part = node as DocumentNode;
-      if (part.type === "line") {
-        if (flat && part.hard !== true) {
-          out.push(part.flat!);
-          column += part.flat!.length;
-        } else {
-          const pad = indentation.repeat(level);
-          out.push("\n", pad);
-          column = unicodeWidth(pad);
-        }
-      } else if (part.type === "indent") stack.push([level + 1, flat, part.body!]);
-      else if (part.type === "choice") {
-        stack.push([level, flat, flat ? part.otherwise! : part.body!]);
-      } else {
-        const fits = flat || (!tooWide.has(part) && fitsIn(width - column, part.body!, stack));
-        stack.push([level, fits, part.body!]);
+  const tasks: Task[] = [{ part: document, level: 0, isFlat: false, trailing: 0 }];
+  for (let task = tasks.pop(); task !== undefined; task = tasks.pop()) {
+    const { part, level, isFlat, trailing } = task;
+    if (typeof part === "string") {
+      text += part;
+      column += sizes.get(part)!.flat;
+    } else if (isSequence(part)) {
+      let following = trailing;
+      for (let i = part.length - 1; i >= 0; i--) {
+        tasks.push({ part: part[i]!, level, isFlat, trailing: following });
+        const { head, canBreak } = sizes.get(part[i]!)!;
+        following = canBreak ? head : head + following;
       }
-    }
-  }
-  return out.join("").replace(/[ \t]+$/gm, "");
-}
-
-/** Groups with a hard line inside, found in one pass. */
-function forcedBreaks(document: Document): Set<DocumentNode> {
-  const broken = new Set<DocumentNode>();
-  const groups: DocumentNode[] = [];
-  const stack: (Document | undefined)[] = [document];
-  while (stack.length > 0) {
-    const node = stack.pop();
-    if (node === undefined) {
-      const inner = groups.pop()!;
-      if (broken.has(inner) && groups.length > 0) broken.add(groups.at(-1)!);
-    } else if (Array.isArray(node)) {
-      for (let i = node.length - 1; i >= 0; i--) stack.push(node[i]);
-    } else if (typeof node !== "string") {
-      const part = node as DocumentNode;
-      if (part.type === "line") {
-        if (part.hard === true && groups.length > 0) broken.add(groups.at(-1)!);
-      } else if (part.type === "group") {
-        groups.push(part);
-        stack.push(undefined, part.body!);
-      } else if (part.type === "choice") stack.push(part.otherwise!);
-      else stack.push(part.body!);
-    }
-  }
-  return broken;
-}
-
-/** Whether a document, and what follows it up to the next possible break, fits into the rest of the line. */
-function fitsIn(
-  room: number,
-  document: Document,
-  rest: readonly [number, boolean, Document][],
-): boolean {
-  const stack: [flat: boolean, document: Document][] = [[true, document]];
-  let behind = rest.length - 1;
-  let left = room;
-  while (left >= 0) {
-    const top = stack.pop();
-    if (top === undefined) {
-      if (behind < 0) return true;
-      const [, flat, node] = rest[behind--]!;
-      stack.push([flat, node]);
-      continue;
-    }
-    const [flat, node] = top;
-    if (typeof node === "string") left -= unicodeWidth(node);
-    else if (Array.isArray(node)) {
-      for (let i = node.length - 1; i >= 0; i--) stack.push([flat, node[i]]);
+    } else if (part.type === "group") {
+      const fits = isFlat || column + sizes.get(part)!.flat + trailing <= width;
+      tasks.push({ part: part.body!, level, isFlat: fits, trailing });
+    } else if (part.type === "indent") {
+      tasks.push({ part: part.body!, level: level + 1, isFlat, trailing });
+    } else if (part.type === "choice") {
+      tasks.push({ part: isFlat ? part.otherwise! : part.body!, level, isFlat, trailing });
+    } else if (isFlat && !part.hard) {
+      tasks.push({ part: part.flat!, level, isFlat, trailing });
     } else {
-      const part = node as DocumentNode;
-      if (part.type === "line") {
-        if (!flat || part.hard === true) return true;
-        left -= part.flat!.length;
-      } else if (part.type === "choice") stack.push([flat, flat ? part.otherwise! : part.body!]);
-      else stack.push([flat, part.body!]);
+      lines.push(trimBlanks(text));
+      text = indentation.repeat(level);
+      column = level * levelColumns;
     }
   }
-  return false;
+  return [...lines, trimBlanks(text)].join("\n");
+}
+
+/** A part of a document that is still to be printed. */
+interface Task {
+  part: Document;
+  level: number;
+  /** Whether the group around it is printed on one line. */
+  isFlat: boolean;
+  /** The columns between its end and the next possible break. */
+  trailing: number;
+}
+
+/** The room that a part of a document takes. */
+interface Size {
+  /** Its columns on one line; infinite if it has a hard line. */
+  flat: number;
+  /** Its columns up to the first possible break, or up to its end. */
+  head: number;
+  canBreak: boolean;
+}
+
+function isSequence(part: Document): part is readonly Document[] {
+  return Array.isArray(part);
+}
+
+/** Removes the spaces and tabs at the end of a line. */
+function trimBlanks(text: string): string {
+  let end = text.length;
+  while (text[end - 1] === " " || text[end - 1] === "\t") end--;
+  return text.slice(0, end);
+}
+
+function columnsOf(text: string): number {
+  return /^[ -~]*$/.test(text) ? text.length : unicodeWidth(text);
+}
+
+function childrenOf(part: Document): readonly Document[] {
+  if (typeof part === "string") return [];
+  if (isSequence(part)) return part;
+  if (part.type === "line") return part.hard ? [] : [part.flat!];
+  return part.type === "choice" ? [part.body!, part.otherwise!] : [part.body!];
+}
+
+/** Returns the size of every part of a document. */
+function measure(document: Document): Map<Document, Size> {
+  const sizes = new Map<Document, Size>();
+  const waiting = [document];
+  while (waiting.length > 0) {
+    const part = waiting.at(-1)!;
+    const children = childrenOf(part);
+    const { length } = waiting;
+    for (const child of children) if (!sizes.has(child)) waiting.push(child);
+    if (waiting.length > length) continue;
+
+    sizes.set(part, sizeOf(part, children.map((child) => sizes.get(child)!)));
+    waiting.pop();
+  }
+  return sizes;
+}
+
+/** Works out the size of a part from those of its children. */
+function sizeOf(part: Document, children: readonly Size[]): Size {
+  if (typeof part === "string") {
+    const columns = columnsOf(part);
+    return { flat: columns, head: columns, canBreak: false };
+  }
+
+  if (isSequence(part)) {
+    const size = { flat: 0, head: 0, canBreak: false };
+    for (const { flat, head, canBreak } of children) {
+      size.flat += flat;
+      if (!size.canBreak) size.head += head;
+      size.canBreak ||= canBreak;
+    }
+    return size;
+  }
+
+  if (part.type === "line") return { flat: children[0]?.flat ?? Infinity, head: 0, canBreak: true };
+  return part.type === "choice" ? { ...children[0]!, flat: children[1]!.flat } : children[0]!;
 }

@@ -119,55 +119,29 @@ export function tableLibrary(operators: Operators, machine: Machine): Record<str
 }
 
 /**
- * Sorts with the algorithm of the reference implementation: a comparison that contradicts itself gives the same
- * order there and here, or the same error.
+ * A stable merge sort of a copy. It ends whatever the comparison answers, and one that throws leaves
+ * the table as it was.
  */
 function sort(table: LuaTable, less: (a: unknown, b: unknown) => boolean, machine: Machine): void {
-  const values = [undefined, ...table.toArray()];
-  const swap = (i: number, j: number): void => {
-    const value = values[i];
-    values[i] = values[j];
-    values[j] = value;
-  };
-  const ranges: [number, number][] = [[1, values.length - 1]];
-  const write = (): void => {
-    for (let i = 1; i < values.length; i++) table.set(i, values[i]);
-  };
-  try {
-    for (let range = ranges.pop(); range !== undefined; range = ranges.pop()) {
-      let [low, high] = range;
-      while (low < high) {
-        machine.spend((high - low) >> 3);
-        if (less(values[high], values[low])) swap(low, high);
-        if (high - low === 1) break;
-        const middle = Math.floor((low + high) / 2);
-        if (less(values[middle], values[low])) swap(middle, low);
-        else if (less(values[high], values[middle])) swap(middle, high);
-        if (high - low === 2) break;
-        const pivot = values[middle];
-        swap(middle, high - 1);
-        let i = low;
-        let j = high - 1;
-        for (;;) {
-          while (less(values[++i], pivot)) {
-            if (i > high) raise("invalid order function for sorting");
-          }
-          while (less(pivot, values[--j])) if (j < low) raise("invalid order function for sorting");
-          if (j < i) break;
-          swap(i, j);
-        }
-        swap(high - 1, i);
-        // The smaller part is sorted first.
-        if (i - low < high - i) {
-          ranges.push([i + 1, high]);
-          high = i - 1;
-        } else {
-          ranges.push([low, i - 1]);
-          low = i + 1;
-        }
+  machine.spend(table.length);
+  let runs = table.toArray();
+  let merged = runs.slice();
+  const { length } = runs;
+
+  for (let width = 1; width < length; width *= 2) {
+    for (let start = 0; start < length; start += 2 * width) {
+      const middle = Math.min(start + width, length);
+      const end = Math.min(middle + width, length);
+      let left = start;
+      let right = middle;
+      for (let to = start; to < end; to++) {
+        const takesRight = left === middle || right < end && less(runs[right], runs[left]);
+        merged[to] = runs[takesRight ? right++ : left++];
       }
+      machine.spend(end - start);
     }
-  } finally {
-    write();
+    [runs, merged] = [merged, runs];
   }
+
+  for (let i = 0; i < length; i++) table.set(i + 1, runs[i]);
 }
