@@ -19,6 +19,23 @@ function tickMs(wheel: number): number {
   return 2 ** (FINEST_TICK_BITS + wheel * BITS_PER_WHEEL);
 }
 
+/** The bucket of a wheel that holds a time. */
+function bucketAt(wheel: number, timeMs: number): number {
+  return wheel * BUCKETS + Math.floor(timeMs / tickMs(wheel)) % BUCKETS;
+}
+
+/** The buckets whose turn comes after one time and up to another, each once. */
+function bucketsReached(fromMs: number, toMs: number): Set<number> {
+  // Only the finest wheel holds deadlines in the tick that is under way.
+  const buckets = new Set([bucketAt(0, fromMs)]);
+  for (let wheel = 0; wheel < WHEELS; wheel++) {
+    const tick = tickMs(wheel);
+    const ticks = Math.min(BUCKETS, Math.floor(toMs / tick) - Math.floor(fromMs / tick));
+    for (let i = 1; i <= ticks; i++) buckets.add(bucketAt(wheel, fromMs + i * tick));
+  }
+  return buckets;
+}
+
 export class TimerWheel {
   #heads = new Int32Array(BUCKETS * WHEELS);
   #next = new Int32Array(0);
@@ -81,19 +98,12 @@ export class TimerWheel {
 
   /** Turns the wheels and hands each slot whose deadline has passed to `expire`, which must cancel it. */
   advance(nowMs: number, expire: (slot: number) => void): void {
-    const fromMs = this.#nowMs;
-    if (nowMs <= fromMs) return;
+    if (nowMs < this.#nowMs) return;
+    const reached = bucketsReached(this.#nowMs, nowMs);
     this.#nowMs = nowMs;
     this.#dueTick = Math.floor(nowMs / tickMs(0)) + 1;
-    for (let wheel = 0; wheel < WHEELS; wheel++) {
-      const from = Math.floor(fromMs / tickMs(wheel));
-      const to = Math.floor(nowMs / tickMs(wheel));
-      if (to === from && wheel > 0) break;
-      const buckets = Math.min(to - from + 1, BUCKETS);
-      for (let index = 0; index < buckets; index++) {
-        this.#empty(wheel * BUCKETS + (from + index) % BUCKETS, expire);
-      }
-    }
+
+    for (const bucket of reached) this.#empty(bucket, expire);
   }
 
   /** `expire` may run a listener that changes the cache, so the bucket is unlinked before it is called. */
@@ -116,7 +126,7 @@ export class TimerWheel {
     const waitMs = deadlineMs - this.#nowMs;
     let wheel = 0;
     while (wheel < WHEELS - 1 && waitMs >= tickMs(wheel + 1)) wheel++;
-    return wheel * BUCKETS + Math.floor(deadlineMs / tickMs(wheel)) % BUCKETS;
+    return bucketAt(wheel, deadlineMs);
   }
 
   #link(slot: number, bucket: number): void {

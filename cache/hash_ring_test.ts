@@ -1,17 +1,21 @@
 import { assert, assertEquals, assertThrows } from "@std/assert";
 import { HashRing } from "./hash_ring.ts";
 
-Deno.test("`HashRing.get()` gives the owners that groupcache's own test states", () => {
-  const ring = new HashRing(["6", "4", "2"], { replicas: 3, hash: Number });
-  const owners = (keys: string[]) => keys.map((key) => ring.get(key));
-  assertEquals(owners(["2", "11", "23", "27"]), ["2", "2", "4", "2"]);
-  ring.add("8");
-  assertEquals(owners(["2", "11", "23", "27"]), ["2", "2", "4", "8"]);
+Deno.test("`HashRing.get()` gives a key to the node of the next point, and wraps around", () => {
+  // A point is the hash of a replica's number followed by the node's name.
+  const points: Record<string, number> = { "0a": 100, "1a": 500, "0b": 300, "1b": 700 };
+  const hash = (text: string) => points[text] ?? Number(text);
+  const ring = new HashRing(["a"], { replicas: 2, hash });
+  const owners = () => ["0", "100", "101", "400", "700", "701"].map((key) => ring.get(key));
+  assertEquals(owners(), ["a", "a", "a", "a", "a", "a"]);
+
+  ring.add("b");
+  assertEquals(owners(), ["a", "a", "b", "a", "b", "a"]);
 });
 
 Deno.test("`HashRing` gives the same owners whatever the order in which nodes came", () => {
-  const one = new HashRing(["Bill", "Bob", "Bonny"]);
-  const other = new HashRing(["Bob", "Bonny", "Bill"]);
+  const one = new HashRing(["north", "east", "south"]);
+  const other = new HashRing(["south", "north", "east"]);
   for (let key = 0; key < 10_000; key++) assertEquals(one.get(`${key}`), other.get(`${key}`));
 });
 

@@ -11,11 +11,9 @@ const FIRST_WINDOW_SHARE = 0.01;
 const PROTECTED_SHARE = 0.8;
 /** The climber looks at the hit rate once in this many times the number of entries. */
 const SAMPLE_FACTOR = 10;
-/** The climber's first step, as a share of the cache, and what a step shrinks to after each. */
-const STEP_SHARE = 0.0625;
-const STEP_DECAY = 0.98;
-/** A change of the hit rate that makes the climber start again with a full step. */
-const RESTART_CHANGE = 0.05;
+/** The bounds of the climber's step, as shares of the cache. */
+const MAX_STEP_SHARE = 0.08;
+const MIN_STEP_SHARE = 0.02;
 
 const WINDOW = 0;
 const PROBATION = 1;
@@ -39,12 +37,12 @@ class TinyLfuPolicy<K> implements EvictionPolicy<K> {
   #hits = 0;
   #requests = 0;
   #lastHitRate = 0;
-  #step: number;
+  /** The climber's next change of the window's share of the cache. */
+  #step = MAX_STEP_SHARE;
 
   constructor(limit: number) {
     this.#limit = limit;
     this.#windowLimit = Math.max(1, limit * FIRST_WINDOW_SHARE);
-    this.#step = limit * STEP_SHARE;
   }
 
   resize(capacity: number): void {
@@ -80,11 +78,11 @@ class TinyLfuPolicy<K> implements EvictionPolicy<K> {
     this.#weights[slot] = weight;
     if (place === PROBATION) this.#protect(slot);
     else this.#lists[place as 0 | 2].moveToHead(slot);
-    this.#climb();
+    this.#countRequest();
   }
 
   miss(): void {
-    this.#climb();
+    this.#countRequest();
   }
 
   remove(slot: number): void {
@@ -130,21 +128,30 @@ class TinyLfuPolicy<K> implements EvictionPolicy<K> {
     }
   }
 
-  /** Hill climbing: moves the border of the window on as long as the hit rate rises. */
-  #climb(): void {
-    const entries = this.#lists[0].length + this.#lists[1].length + this.#lists[2].length;
-    if (++this.#requests < SAMPLE_FACTOR * Math.max(entries, 64)) return;
-    const hitRate = this.#hits / this.#requests;
-    const change = hitRate - this.#lastHitRate;
-    const step = change >= 0 ? this.#step : -this.#step;
-    this.#step = Math.abs(change) >= RESTART_CHANGE
-      ? this.#limit * STEP_SHARE * Math.sign(step)
-      : step * STEP_DECAY;
-    const most = this.#limit * PROTECTED_SHARE;
-    this.#windowLimit = Math.min(most, Math.max(1, this.#windowLimit + step));
-    this.#lastHitRate = hitRate;
+  /** Counts a request, and lets the climber take a step at the end of each sample. */
+  #countRequest(): void {
+    const lists = this.#lists;
+    const entries = lists[WINDOW].length + lists[PROBATION].length + lists[PROTECTED].length;
+    if (++this.#requests <= SAMPLE_FACTOR * entries) return;
+
+    this.#climb(this.#hits / this.#requests);
     this.#hits = 0;
     this.#requests = 0;
+  }
+
+  /**
+   * Hill climbing: the window's border moves on while the hit rate rises, and turns back when it
+   * falls. A turn halves the step and a gain lengthens it, so the border settles near a peak and
+   * can still follow one that moves.
+   */
+  #climb(hitRate: number): void {
+    const step = this.#step * (hitRate < this.#lastHitRate ? -0.5 : 1.5);
+    const size = Math.min(MAX_STEP_SHARE, Math.max(MIN_STEP_SHARE, Math.abs(step)));
+    this.#step = Math.sign(step) * size;
+    this.#lastHitRate = hitRate;
+
+    const wanted = this.#windowLimit + this.#step * this.#limit;
+    this.#windowLimit = Math.max(1, Math.min(this.#limit - 1, wanted));
   }
 }
 

@@ -404,63 +404,63 @@ export class RequestParser {
   }
 }
 
+const BLANKS = /[\0\t-\r ]*/y;
+const BARE_TEXT = /[^\0\t-\r "']*/y;
+/** From redis-cli's manual, "String quoting and escaping". */
+const ESCAPES: Readonly<Record<string, string>> = { n: "\n", r: "\r", t: "\t", b: "\b", a: "\x07" };
+
+/** Returns the position behind a run, which may be empty. */
+function skip(run: RegExp, line: string, from: number): number {
+  run.lastIndex = from;
+  run.test(line);
+  return run.lastIndex;
+}
+
+/** Returns the position of the quote that closes the one at `opening`, or -1. */
+function closingQuote(line: string, opening: number): number {
+  const quote = line[opening];
+  for (let at = opening + 1; at < line.length; at++) {
+    if (line[at] === quote) return at;
+    if (line[at] === "\\" && (quote === '"' || line[at + 1] === quote)) at++;
+  }
+  return -1;
+}
+
+/** Replaces the escapes of a text in double quotes. */
+function unescaped(text: string): string {
+  return text.replace(
+    /\\(x[\da-fA-F]{2}|.)/gs,
+    (_, escape: string) =>
+      escape.length > 1
+        ? String.fromCharCode(parseInt(escape.slice(1), 16))
+        : ESCAPES[escape] ?? escape,
+  );
+}
+
 /**
  * Splits a line as a shell-like tool does: blanks separate, double quotes take `\n`, `\xff` and the
  * like, single quotes take `\'`. Returns null when quotes do not balance.
  */
 export function splitArguments(line: string): string[] | null {
-  const args: string[] = [];
-  let at = 0;
-  const isBlank = (code: number): boolean => code === 32 || (code >= 9 && code <= 13) || code === 0;
-  for (;;) {
-    while (at < line.length && isBlank(line.charCodeAt(at))) at++;
-    if (at >= line.length) return args;
-    let current = "";
-    let quote = "";
-    for (;;) {
-      const char = line[at];
-      if (quote === '"') {
-        if (char === undefined) return null;
-        if (char === "\\" && /^x[0-9a-fA-F]{2}/.test(line.slice(at + 1, at + 4))) {
-          current += String.fromCharCode(parseInt(line.slice(at + 2, at + 4), 16));
-          at += 4;
-          continue;
-        }
-        if (char === "\\" && at + 1 < line.length) {
-          const escape = line[at + 1]!;
-          const known = "nrtba".indexOf(escape);
-          current += known >= 0 ? "\n\r\t\b\x07"[known] : escape;
-          at += 2;
-          continue;
-        }
-        at++;
-        if (char === '"') {
-          if (at < line.length && !isBlank(line.charCodeAt(at))) return null;
-          break;
-        }
-        current += char;
-      } else if (quote === "'") {
-        if (char === undefined) return null;
-        if (char === "\\" && line[at + 1] === "'") {
-          current += "'";
-          at += 2;
-          continue;
-        }
-        at++;
-        if (char === "'") {
-          if (at < line.length && !isBlank(line.charCodeAt(at))) return null;
-          break;
-        }
-        current += char;
-      } else {
-        if (char === undefined || isBlank(line.charCodeAt(at))) break;
-        at++;
-        if (char === '"' || char === "'") quote = char;
-        else current += char;
-      }
+  const words: string[] = [];
+  for (let at = skip(BLANKS, line, 0); at < line.length; at = skip(BLANKS, line, at)) {
+    const bareEnd = skip(BARE_TEXT, line, at);
+    const bare = line.slice(at, bareEnd);
+    const quote = line[bareEnd];
+    if (quote !== '"' && quote !== "'") {
+      words.push(bare);
+      at = bareEnd;
+      continue;
     }
-    args.push(current);
+
+    // A quoted part is the last of its word.
+    const closing = closingQuote(line, bareEnd);
+    at = closing + 1;
+    if (closing < 0 || at < line.length && skip(BLANKS, line, at) === at) return null;
+    const quoted = line.slice(bareEnd + 1, closing);
+    words.push(bare + (quote === "'" ? quoted.replaceAll("\\'", "'") : unescaped(quoted)));
   }
+  return words;
 }
 
 /**

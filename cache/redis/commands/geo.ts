@@ -1,7 +1,8 @@
 /** Geo commands: positions as 52-bit interleaved hashes in the scores of a sorted set. */
 import { type Caller, type CommandRow, ONE_KEY, TWO_KEYS } from "./caller.ts";
-import { double, natural } from "./_args.ts";
-import { storeNothing } from "./_collections.ts";
+import { double, integer } from "./_args.ts";
+import { storeResult } from "./zset.ts";
+import { parseDouble } from "../data/numbers.ts";
 import { CommandError, SYNTAX_ERROR, ZSetValue } from "../data/values.ts";
 
 const LATITUDE_MAX = 85.05112878;
@@ -182,271 +183,275 @@ function inside(shape: Shape, longitude: number, latitude: number): number | und
   return away;
 }
 
-/** Half the length of the Mercator projection's side, in metres. */
-const MERCATOR_MAX_M = 20037726.37;
+/** The bits of a score for each axis. */
+const AXIS_BITS = 26;
+/** The most cells that a search reads. More would fit a shape better, but each costs a look-up. */
+const MAX_CELLS = 12;
 
-/** Bits an axis of the cells that a search looks at: nine of them cover the range. */
-function bitsFor(metres: number, latitude: number): number {
-  if (metres === 0) return 26;
-  let bits = 1;
-  for (let range = metres; range < MERCATOR_MAX_M; range *= 2) bits++;
-  bits -= 2;
-  // Meridians are closer to each other near the poles.
-  if (Math.abs(latitude) > 66) bits--;
-  if (Math.abs(latitude) > 80) bits--;
-  return Math.min(26, Math.max(1, bits));
+/** A rectangle around a shape. Its longitudes may pass ±180. */
+function boundsOf({ longitude, latitude, radius, width, height }: Shape): Cell {
+  // A metre to spare covers rounding, and that a position stands for the middle of its cell.
+  const angleOf = (metres: number): number => Math.min(Math.PI, (metres + 1) / EARTH_RADIUS_M);
+  const rise = angleOf(radius ?? height / 2) / RADIANS;
+  const south = Math.max(-LATITUDE_MAX, latitude - rise);
+  const north = Math.min(LATITUDE_MAX, latitude + rise);
+
+  // The haversine formula, solved for the longitude where the meridians are closest.
+  const narrowing = Math.cos(Math.max(-south, north) * RADIANS);
+  const sine = Math.sin(angleOf(radius ?? width / 2) / 2) / narrowing;
+  const reach = 2 * Math.asin(Math.min(1, sine)) / RADIANS;
+  return { west: longitude - reach, east: longitude + reach, south, north };
 }
 
-/** A range of scores, the upper end not included. */
-interface ScoreRange {
-  from: number;
-  to: number;
-}
+/** Returns the scores of the cells that cover a rectangle, as ascending ranges `[from, to)`. */
+function scoreRangesOf({ west, east, south, north }: Cell): [from: number, to: number][] {
+  // From the finest grid to coarser ones, until few cells are enough.
+  for (let side = 2 ** AXIS_BITS;; side /= 2) {
+    const columnOf = (longitude: number): number => Math.floor((longitude + 180) / 360 * side);
+    const rowOf = (latitude: number): number =>
+      Math.min(side - 1, Math.floor((latitude + LATITUDE_MAX) / (2 * LATITUDE_MAX) * side));
+    const columns = Math.min(side, columnOf(east) - columnOf(west) + 1);
+    const rows = rowOf(north) - rowOf(south) + 1;
+    if (columns * rows > MAX_CELLS) continue;
 
-/**
- * The ranges of scores that a shape can be in: the cell of its centre and those around it, in the order
- * in which a real server searches them (results that are not sorted come in that order).
- *
- * Source: the neighbour search over interleaved geohashes of Redis.
- */
-function rangesOf(shape: Shape): ScoreRange[] {
-  const { longitude, latitude } = shape;
-  const halfHeight = shape.radius ?? shape.height / 2;
-  const halfWidth = shape.radius ?? shape.width / 2;
-  const reach = shape.radius ?? Math.hypot(halfHeight, halfWidth);
-  const upDegrees = halfHeight / EARTH_RADIUS_M / RADIANS;
-  const sideDegrees = (at: number): number =>
-    halfWidth / EARTH_RADIUS_M / Math.cos(at * RADIANS) / RADIANS;
-  // The parallel nearer to the pole spans more degrees.
-  const side = latitude < 0 ? sideDegrees(latitude - upDegrees) : sideDegrees(latitude + upDegrees);
-  const bounds: Cell = {
-    west: longitude - side,
-    east: longitude + side,
-    south: latitude - upDegrees,
-    north: latitude + upDegrees,
-  };
-  let bits = bitsFor(reach, latitude);
-  const place = (): [number, number, Cell] => {
-    const scale = 2 ** bits;
-    const x = Math.min(scale - 1, Math.floor((longitude + 180) / 360 * scale));
-    const y = Math.min(
-      scale - 1,
-      Math.floor((latitude + LATITUDE_MAX) / (2 * LATITUDE_MAX) * scale),
-    );
-    return [x, y, cellOf(x, y, bits)];
-  };
-  let [x, y, cell] = place();
-  // Neighbours wrap around; one that does never reaches far enough, which asks for larger cells.
-  const cells = 2 ** bits;
-  const wrap = (value: number): number => (value + cells) % cells;
-  if (
-    bits > 1 &&
-    (cellOf(x, wrap(y + 1), bits).north < bounds.north ||
-      cellOf(x, wrap(y - 1), bits).south > bounds.south ||
-      cellOf(wrap(x + 1), y, bits).east < bounds.east ||
-      cellOf(wrap(x - 1), y, bits).west > bounds.west)
-  ) {
-    bits--;
-    [x, y, cell] = place();
+    const hashes = Array.from({ length: columns * rows }, (_, i) => {
+      const column = (columnOf(west) + i % columns + side) % side;
+      return interleave(rowOf(south) + Math.floor(i / columns), column);
+    });
+    const scoresPerCell = (2 ** AXIS_BITS / side) ** 2;
+    return hashes.sort((a, b) => a - b)
+      .map((hash) => [hash * scoresPerCell, (hash + 1) * scoresPerCell]);
   }
-  const useAll = bits < 2;
-  const north = useAll || cell.north <= bounds.north;
-  const south = useAll || cell.south >= bounds.south;
-  const east = useAll || cell.east <= bounds.east;
-  const west = useAll || cell.west >= bounds.west;
-  const scale = 2 ** bits;
-  const shift = 4 ** (26 - bits);
-  const ranges: ScoreRange[] = [];
-  let last = -1;
-  const add = (used: boolean, dx: number, dy: number): void => {
-    if (!used) return;
-    const hash = interleave((y + dy + scale) % scale, (x + dx + scale) % scale);
-    // With very few cells the neighbours of both sides are the same one.
-    if (hash === last) return;
-    last = hash;
-    ranges.push({ from: hash * shift, to: (hash + 1) * shift });
-  };
-  add(true, 0, 0);
-  add(north, 0, 1);
-  add(south, 0, -1);
-  add(east, 1, 0);
-  add(west, -1, 0);
-  add(north && east, 1, 1);
-  add(north && west, -1, 1);
-  add(south && east, 1, -1);
-  add(south && west, -1, -1);
-  return ranges;
 }
 
-type Kind = "radius" | "member" | "search";
+/** A member inside a shape. */
+interface Hit {
+  member: string;
+  score: number;
+  metres: number;
+}
 
-function search(
-  client: Caller,
-  args: string[],
-  kind: Kind,
-  storing: boolean,
-  readOnly: boolean,
+/** Returns the members inside a shape in the order of their scores, up to a number of them. */
+function membersIn(zset: ZSetValue, shape: Shape, limit: number): Hit[] {
+  const { order } = zset;
+  const hits: Hit[] = [];
+  for (const [from, to] of scoreRangesOf(boundsOf(shape))) {
+    const first = order.countWhile((score) => score < from);
+    const last = order.countWhile((score) => score < to) - 1;
+    order.forRange(first, last, false, (member, score) => {
+      const metres = hits.length < limit ? inside(shape, ...decode(score)) : undefined;
+      if (metres !== undefined) hits.push({ member, score, metres });
+    });
+    if (hits.length === limit) break;
+  }
+  return hits;
+}
+
+/** The arguments of a search. */
+interface Query {
+  /** The set that is searched, if it exists. */
+  readonly zset: ZSetValue | undefined;
+  origin?: { clause: string; longitude: number; latitude: number };
+  area?: { clause: string; radius?: number; width: number; height: number; unitMetres: number };
+  /** 1 for the nearest first, -1 for the farthest first. */
+  direction?: number;
+  count?: number;
+  /** The options without operands that were given, in lower case. */
+  readonly flags: Set<string>;
+  target?: string;
+}
+
+/** An option: the number of its operands, and what it does with them. */
+type Clause = readonly [operandCount: number, apply: (query: Query, ...operands: string[]) => void];
+
+/** Sets the origin or the area. A clause may be repeated, but not mixed with its alternative. */
+function choose<Part extends "origin" | "area">(
+  query: Query,
+  part: Part,
+  clause: string,
+  read: () => Omit<NonNullable<Query[Part]>, "clause">,
 ): void {
-  const { db, engine } = client;
-  const keyAt = kind === "search" && storing ? 2 : 1;
-  const zset = db.readZSet(args[keyAt]!);
-  let centre: [number, number] | undefined;
-  let radius: number | undefined;
-  let box: [number, number] | undefined;
-  let metres = 1;
-  let at = keyAt + 1;
-  const positive = (text: string, name: string): number => {
-    const value = double(text, new CommandError(`ERR need numeric ${name}`));
-    if (value < 0) throw new CommandError(`ERR ${name} cannot be negative`);
-    return value;
-  };
-  const memberPosition = (member: string): [number, number] | undefined => {
-    if (zset === undefined) return undefined;
-    const score = zset.score(member);
+  if ((query[part]?.clause ?? clause) !== clause) throw SYNTAX_ERROR;
+  query[part] = { clause, ...read() } as Query[Part];
+}
+
+function fromPosition(query: Query, longitudeText: string, latitudeText: string): void {
+  choose(query, "origin", "fromlonlat", () => {
+    const [longitude, latitude] = position(longitudeText, latitudeText);
+    return { longitude, latitude };
+  });
+}
+
+function fromMember(query: Query, member: string): void {
+  choose(query, "origin", "frommember", () => {
+    // Without a set, nothing is found wherever the search starts.
+    const score = query.zset === undefined ? 0 : query.zset.score(member);
     if (score === undefined) throw new CommandError("ERR could not decode requested zset member");
-    return decode(score);
-  };
-  let fromMember = false;
-  if (kind === "radius") {
-    centre = position(args[at]!, args[at + 1]!);
-    radius = positive(args[at + 2]!, "radius");
-    metres = unit(args[at + 3]!);
-    at += 4;
-  } else if (kind === "member") {
-    fromMember = true;
-    centre = memberPosition(args[at]!);
-    radius = positive(args[at + 1]!, "radius");
-    metres = unit(args[at + 2]!);
-    at += 3;
+    const [longitude, latitude] = decode(score);
+    return { longitude, latitude };
+  });
+}
+
+function lengthOf(text: string, name: string): number {
+  const length = parseDouble(text);
+  if (length === undefined) throw new CommandError(`ERR need numeric ${name}`);
+  return length;
+}
+
+function byRadius(query: Query, radiusText: string, unitText: string): void {
+  choose(query, "area", "byradius", () => {
+    const radius = lengthOf(radiusText, "radius");
+    if (radius < 0) throw new CommandError("ERR radius cannot be negative");
+    const unitMetres = unit(unitText);
+    return { radius: radius * unitMetres, width: 0, height: 0, unitMetres };
+  });
+}
+
+function byBox(query: Query, widthText: string, heightText: string, unitText: string): void {
+  choose(query, "area", "bybox", () => {
+    const width = lengthOf(widthText, "width");
+    const height = lengthOf(heightText, "height");
+    if (width < 0 || height < 0) throw new CommandError("ERR height or width cannot be negative");
+    const unitMetres = unit(unitText);
+    return { width: width * unitMetres, height: height * unitMetres, unitMetres };
+  });
+}
+
+function limitTo(query: Query, text: string): void {
+  query.count = integer(text);
+  if (query.count <= 0) throw new CommandError("ERR COUNT must be > 0");
+}
+
+function storeAt(query: Query, target: string, storesDistances: boolean): void {
+  query.target = target;
+  if (storesDistances) query.flags.add("storedist");
+  else query.flags.delete("storedist");
+}
+
+function flag(name: string): [string, Clause] {
+  return [name, [0, (query) => query.flags.add(name)]];
+}
+
+/** The options that add a detail to each member of the reply. */
+const DETAILS = ["withdist", "withhash", "withcoord"];
+
+const COMMON_CLAUSES = new Map<string, Clause>([
+  ...DETAILS.map(flag),
+  flag("any"),
+  ["asc", [0, (query) => query.direction = 1]],
+  ["desc", [0, (query) => query.direction = -1]],
+  ["count", [1, limitTo]],
+]);
+const RADIUS_CLAUSES = new Map<string, Clause>([
+  ...COMMON_CLAUSES,
+  ["store", [1, (query, target) => storeAt(query, target, false)]],
+  ["storedist", [1, (query, target) => storeAt(query, target, true)]],
+]);
+const SEARCH_CLAUSES = new Map<string, Clause>([
+  ...COMMON_CLAUSES,
+  ["frommember", [1, fromMember]],
+  ["fromlonlat", [2, fromPosition]],
+  ["byradius", [2, byRadius]],
+  ["bybox", [3, byBox]],
+]);
+const SEARCH_STORE_CLAUSES = new Map<string, Clause>([...SEARCH_CLAUSES, flag("storedist")]);
+
+function newQuery(client: Caller, key: string): Query {
+  return { zset: client.db.readZSet(key), flags: new Set() };
+}
+
+function readClauses(query: Query, clauses: ReadonlyMap<string, Clause>, words: string[]): void {
+  for (let at = 0; at < words.length;) {
+    const clause = clauses.get(words[at++]!.toLowerCase());
+    if (clause === undefined || at + clause[0] > words.length) throw SYNTAX_ERROR;
+    const [operandCount, apply] = clause;
+    apply(query, ...words.slice(at, at + operandCount));
+    at += operandCount;
   }
-  let withDistance = false;
-  let withHash = false;
-  let withCoordinates = false;
-  let order: "asc" | "desc" | undefined;
-  let count = 0;
-  let any = false;
-  let target: string | undefined = kind === "search" && storing ? args[1]! : undefined;
-  let storeDistance = false;
-  for (; at < args.length; at++) {
-    const option = args[at]!.toLowerCase();
-    const rest = args.length - at - 1;
-    if (option === "withdist") withDistance = true;
-    else if (option === "withhash") withHash = true;
-    else if (option === "withcoord") withCoordinates = true;
-    else if (option === "any") any = true;
-    else if (option === "asc" || option === "desc") order = option;
-    else if (option === "count" && rest >= 1) {
-      count = natural(args[++at]!, new CommandError("ERR COUNT must be > 0"));
-      if (count <= 0) throw new CommandError("ERR COUNT must be > 0");
-    } else if (
-      kind !== "search" && !readOnly && (option === "store" || option === "storedist") && rest >= 1
-    ) {
-      target = args[++at]!;
-      storeDistance = option === "storedist";
-    } else if (
-      kind === "search" && option === "frommember" && rest >= 1 && centre === undefined &&
-      !fromMember
-    ) {
-      fromMember = true;
-      centre = memberPosition(args[++at]!);
-    } else if (
-      kind === "search" && option === "fromlonlat" && rest >= 2 && centre === undefined &&
-      !fromMember
-    ) {
-      centre = position(args[at + 1]!, args[at + 2]!);
-      at += 2;
-    } else if (
-      kind === "search" && option === "byradius" && rest >= 2 && radius === undefined &&
-      box === undefined
-    ) {
-      radius = positive(args[at + 1]!, "radius");
-      metres = unit(args[at + 2]!);
-      at += 2;
-    } else if (
-      kind === "search" && option === "bybox" && rest >= 3 && radius === undefined &&
-      box === undefined
-    ) {
-      const width = double(args[at + 1]!, new CommandError("ERR need numeric width"));
-      const height = double(args[at + 2]!, new CommandError("ERR need numeric height"));
-      if (width < 0 || height < 0) throw new CommandError("ERR height or width cannot be negative");
-      box = [width, height];
-      metres = unit(args[at + 3]!);
-      at += 3;
-    } else if (kind === "search" && storing && option === "storedist") storeDistance = true;
-    else throw SYNTAX_ERROR;
+}
+
+/** Refuses details where the result is stored. `subject` names the command in the reply. */
+function refuseDetails({ target, flags }: Query, subject: string): void {
+  if (target === undefined || !DETAILS.some((name) => flags.has(name))) return;
+  throw new CommandError(
+    `ERR ${subject} is not compatible with WITHDIST, WITHHASH and WITHCOORD options`,
+  );
+}
+
+/** Returns the result of a complete query, in order. */
+function hitsOf({ zset, origin, area, direction, count, flags }: Query): Hit[] {
+  const takesAny = flags.has("any");
+  if (takesAny && count === undefined) {
+    throw new CommandError("ERR the ANY argument requires COUNT argument");
   }
-  const name = engine.running.name.toUpperCase();
-  if (target !== undefined && (withDistance || withHash || withCoordinates)) {
-    throw new CommandError(
-      kind === "search"
-        ? "ERR GEOSEARCHSTORE is not compatible with WITHDIST, WITHHASH and WITHCOORD options"
-        : `ERR STORE option in ${name} is not compatible with WITHDIST, WITHHASH and WITHCOORD options`,
-    );
-  }
-  if (kind === "search" && centre === undefined && !fromMember) {
-    throw new CommandError(
-      `ERR exactly one of FROMMEMBER or FROMLONLAT can be specified for ${name.toLowerCase()}`,
-    );
-  }
-  if (kind === "search" && radius === undefined && box === undefined) {
-    throw new CommandError(
-      `ERR exactly one of BYRADIUS and BYBOX can be specified for ${name.toLowerCase()}`,
-    );
-  }
-  if (any && count === 0) throw new CommandError("ERR the ANY argument requires COUNT argument");
-  const found: { member: string; score: number; away: number; lon: number; lat: number }[] = [];
-  if (zset !== undefined && centre !== undefined) {
-    const shape: Shape = {
-      longitude: centre[0],
-      latitude: centre[1],
-      radius: radius === undefined ? undefined : radius * metres,
-      width: (box?.[0] ?? 0) * metres,
-      height: (box?.[1] ?? 0) * metres,
-    };
-    for (const { from, to } of rangesOf(shape)) {
-      if (any && found.length === count) break;
-      for (const { member, score } of zset.order.between(from, to)) {
-        const [lon, lat] = decode(score);
-        const away = inside(shape, lon, lat);
-        if (away === undefined) continue;
-        found.push({ member, score, away, lon, lat });
-        if (any && found.length === count) break;
-      }
-    }
-  }
-  if (order === undefined && count > 0 && !any) order = "asc";
-  if (order === "asc") found.sort((a, b) => a.away - b.away);
-  else if (order === "desc") found.sort((a, b) => b.away - a.away);
-  const kept = count > 0 ? found.slice(0, count) : found;
-  if (target !== undefined) {
-    if (kept.length === 0) return storeNothing(client, target);
-    const result = new ZSetValue(kept.length);
-    for (const each of kept) {
-      result.set(each.member, storeDistance ? each.away / metres : each.score);
-    }
-    db.put(target, result);
-    db.touch(target, result);
-    engine.pubsub.notify(
-      "z",
-      kind === "search" ? "geosearchstore" : "georadiusstore",
-      target,
-      db.index,
-    );
-    return client.int(kept.length);
-  }
-  client.array(kept.length);
-  const extras = Number(withDistance) + Number(withHash) + Number(withCoordinates);
-  for (const each of kept) {
-    if (extras > 0) client.array(extras + 1);
-    client.bulk(each.member);
-    if (withDistance) client.bulk((each.away / metres).toFixed(4));
-    if (withHash) client.int(each.score);
-    if (withCoordinates) {
+  if (zset === undefined) return [];
+
+  const shape = { radius: undefined, ...origin!, ...area! };
+  const hits = membersIn(zset, shape, takesAny ? count! : Infinity);
+  // COUNT without ANY asks for the nearest.
+  const sign = direction ?? (count === undefined || takesAny ? 0 : 1);
+  if (sign !== 0) hits.sort((a, b) => sign * (a.metres - b.metres));
+  return hits.slice(0, count);
+}
+
+function replyHits(client: Caller, { flags, area }: Query, hits: readonly Hit[]): void {
+  const detailCount = DETAILS.filter((name) => flags.has(name)).length;
+  client.array(hits.length);
+  for (const { member, score, metres } of hits) {
+    if (detailCount > 0) client.array(1 + detailCount);
+    client.bulk(member);
+    if (flags.has("withdist")) client.bulk((metres / area!.unitMetres).toFixed(4));
+    if (flags.has("withhash")) client.int(Math.trunc(score));
+    if (flags.has("withcoord")) {
       client.array(2);
-      coordinate(client, each.lon);
-      coordinate(client, each.lat);
+      for (const degrees of decode(score)) coordinate(client, degrees);
     }
   }
+}
+
+/** Runs a query, and replies with its result or stores it with an event. */
+function answer(client: Caller, query: Query, event: string): void {
+  const { target, flags, area } = query;
+  const hits = hitsOf(query);
+  if (target === undefined) return replyHits(client, query, hits);
+
+  const result = new ZSetValue(hits.length);
+  for (const { member, score, metres } of hits) {
+    result.set(member, flags.has("storedist") ? metres / area!.unitMetres : score);
+  }
+  storeResult(client, target, result, event);
+}
+
+/** GEOSEARCH, and with a target GEOSEARCHSTORE. `words` begins with the key that is searched. */
+function geosearch(client: Caller, name: string, words: string[], target?: string): void {
+  const query = newQuery(client, words[0]!);
+  if (target !== undefined) query.target = target;
+  readClauses(query, target === undefined ? SEARCH_CLAUSES : SEARCH_STORE_CLAUSES, words.slice(1));
+
+  refuseDetails(query, "GEOSEARCHSTORE");
+  if (query.origin === undefined || query.area === undefined) {
+    const choice = query.origin ? "BYRADIUS and BYBOX" : "FROMMEMBER or FROMLONLAT";
+    throw new CommandError(`ERR exactly one of ${choice} can be specified for ${name}`);
+  }
+  answer(client, query, "geosearchstore");
+}
+
+/** Returns a command of the GEORADIUS family, in which the origin and the radius have no keywords. */
+function georadius(
+  originClause: "fromlonlat" | "frommember",
+  clauses: ReadonlyMap<string, Clause>,
+): (client: Caller, args: string[]) => void {
+  const [operandCount, readOrigin] = SEARCH_CLAUSES.get(originClause)!;
+  return (client, args) => {
+    const query = newQuery(client, args[1]!);
+    const [radius, unitText, ...options] = args.slice(2 + operandCount);
+    readOrigin(query, ...args.slice(2, 2 + operandCount));
+    byRadius(query, radius!, unitText!);
+    readClauses(query, clauses, options);
+
+    refuseDetails(query, "STORE option in GEORADIUS");
+    answer(client, query, "georadiusstore");
+  };
 }
 
 function radiusKeys(args: string[]): number[] {
@@ -468,7 +473,7 @@ export const GEO_COMMANDS: readonly CommandRow[] = [
     -7,
     "r",
     ONE_KEY,
-    (c, a) => search(c, a, "search", false, true),
+    (c, a) => geosearch(c, a[0]!, a.slice(1)),
     "Members in a circle or a box",
   ],
   [
@@ -476,7 +481,7 @@ export const GEO_COMMANDS: readonly CommandRow[] = [
     -8,
     "wm",
     TWO_KEYS,
-    (c, a) => search(c, a, "search", true, false),
+    (c, a) => geosearch(c, a[0]!, a.slice(2), a[1]),
     "Stores the members in a circle or a box",
   ],
   [
@@ -484,7 +489,7 @@ export const GEO_COMMANDS: readonly CommandRow[] = [
     -6,
     "wmk",
     ONE_KEY,
-    (c, a) => search(c, a, "radius", false, false),
+    georadius("fromlonlat", RADIUS_CLAUSES),
     "Members in a circle (old name)",
     radiusKeys,
   ],
@@ -493,7 +498,7 @@ export const GEO_COMMANDS: readonly CommandRow[] = [
     -6,
     "r",
     ONE_KEY,
-    (c, a) => search(c, a, "radius", false, true),
+    georadius("fromlonlat", COMMON_CLAUSES),
     "Members in a circle, without storing",
   ],
   [
@@ -501,7 +506,7 @@ export const GEO_COMMANDS: readonly CommandRow[] = [
     -5,
     "wmk",
     ONE_KEY,
-    (c, a) => search(c, a, "member", false, false),
+    georadius("frommember", RADIUS_CLAUSES),
     "Members around a member (old name)",
     radiusKeys,
   ],
@@ -510,7 +515,7 @@ export const GEO_COMMANDS: readonly CommandRow[] = [
     -5,
     "r",
     ONE_KEY,
-    (c, a) => search(c, a, "member", false, true),
+    georadius("frommember", COMMON_CLAUSES),
     "Members around a member, without storing",
   ],
 ];

@@ -162,6 +162,10 @@ function encode(registers: Uint8Array, maxSparse: number, forceDense: boolean): 
   return bytes;
 }
 
+/**
+ * The correction for full registers. It and `sigma` are the functions τ and σ of O. Ertl, "New
+ * cardinality estimation algorithms for HyperLogLog sketches" (arXiv:1702.01284).
+ */
 function tau(x: number): number {
   if (x === 0 || x === 1) return 0;
   let y = 1;
@@ -176,6 +180,7 @@ function tau(x: number): number {
   return z / 3;
 }
 
+/** The correction for empty registers. */
 function sigma(x: number): number {
   if (x === 1) return Infinity;
   let y = 1;

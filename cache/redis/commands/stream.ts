@@ -19,7 +19,14 @@ import {
   newConsumer,
   type Pending,
 } from "../data/stream_group.ts";
-import { counterAt, formatId, INVALID_ID, parseId, SEQUENCE_MASK } from "../data/stream_id.ts";
+import {
+  counterAt,
+  formatId,
+  INVALID_ID,
+  parseId,
+  SEQUENCE_MASK,
+  tryParseId,
+} from "../data/stream_id.ts";
 import { CommandError, StreamValue, SYNTAX_ERROR } from "../data/values.ts";
 
 const MAX_ID = 2n ** 128n - 1n;
@@ -405,19 +412,18 @@ function groupNamed(stream: StreamValue | undefined, key: string, name: string):
   return group;
 }
 
-function addConsumer(
-  client: Caller,
-  group: Group,
-  key: string,
-  name: string,
-  notify = true,
-): Consumer {
+function addConsumer(client: Caller, group: Group, key: string, name: string): Consumer {
   const { engine } = client;
   const consumer = newConsumer(name, engine.now);
   group.consumers.set(name, consumer);
   engine.dirty++;
-  if (notify) engine.pubsub.notify("t", "xgroup-createconsumer", key, client.db.index);
+  engine.pubsub.notify("t", "xgroup-createconsumer", key, client.db.index);
   return consumer;
+}
+
+/** Adds a command to those that replicas get in place of the running one. */
+function propagate({ engine }: Caller, effect: string[]): void {
+  (engine.running.rewritten ??= []).push(effect);
 }
 
 /** Returns the command that gives a replica the position of a group. */
@@ -425,30 +431,56 @@ function positionEffect(key: string, name: string, { lastId, read }: Group): str
   return ["XGROUP", "SETID", key, name, formatId(lastId), "ENTRIESREAD", String(read)];
 }
 
-/** What a consumer asks of a group with the ID `>`. */
-interface Demand {
-  readonly groupName: string;
-  /** The most entries, or -1. */
-  readonly count: number;
-  readonly noAck: boolean;
+/** The arguments of XREAD and XREADGROUP. */
+interface ReadRequest {
+  /** The most entries of each stream. */
+  count: number;
+  blockMs: number | undefined;
+  /** The names after GROUP. */
+  member: { group: string; consumer: string } | undefined;
+  noAck: boolean;
   /** With CLAIM, how long an entry must have been pending to be delivered again. */
-  readonly minIdleMs: number | undefined;
+  minIdleMs: number | undefined;
+  keys: string[];
+  ids: string[];
 }
 
-/** Returns the pending entries that a demand would claim, up to a number of them. */
-function claimableIds(
+/** A consumer at work on a stream. */
+interface Seat {
+  readonly key: string;
+  readonly stream: StreamValue;
+  readonly groupName: string;
+  readonly group: Group;
+  readonly consumer: Consumer;
+}
+
+/** Finds a consumer of an existing group, or makes it, and notes that it was seen. */
+function takeSeat(
   client: Caller,
+  key: string,
   stream: StreamValue,
-  demand: Demand,
-  limit: number,
-): bigint[] {
-  const { groupName, minIdleMs } = demand;
-  if (minIdleMs === undefined) return [];
-  const exists = (id: bigint): boolean => stream.entries.get(id) !== undefined;
-  return stream.groups.get(groupName)!.claimable(client.engine.now - minIdleMs, limit, exists);
+  groupName: string,
+  name: string,
+): Seat {
+  const group = stream.groups.get(groupName)!;
+  let consumer = group.consumers.get(name);
+  if (consumer === undefined) {
+    consumer = addConsumer(client, group, key, name);
+    propagate(client, ["XGROUP", "CREATECONSUMER", key, groupName, name]);
+  }
+  consumer.seen = client.engine.now;
+  return { key, stream, groupName, group, consumer };
 }
 
-/** Writes an entry for a demand with CLAIM, which also tells how it was delivered before. */
+/** Makes an entry pending for a consumer, here and on replicas. */
+function handOver(client: Caller, seat: Seat, id: bigint, time: number, count: number): void {
+  const { key, groupName, group, consumer } = seat;
+  const pending = group.assign(id, consumer, time, count);
+  consumer.active = client.engine.now;
+  propagate(client, claimEffect(key, groupName, id, pending, group.lastId));
+}
+
+/** Writes an entry for a read with CLAIM, which also tells how it was delivered before. */
 function replyClaimed(client: Caller, id: bigint, fields: string[], before?: Pending): void {
   client.array(4);
   client.bulk(formatId(id));
@@ -457,274 +489,289 @@ function replyClaimed(client: Caller, id: bigint, fields: string[], before?: Pen
   client.int(before === undefined ? 0 : deliveriesOf(before));
 }
 
-/** Delivers idle entries to a consumer if it asks for them, and then new ones. The reply is written. */
-function deliver(
-  client: Caller,
-  key: string,
-  stream: StreamValue,
-  consumer: Consumer,
-  demand: Demand,
-): void {
-  const { db, engine } = client;
-  const { groupName, count, noAck, minIdleMs } = demand;
-  const group = stream.groups.get(groupName)!;
-  const claimed = claimableIds(client, stream, demand, count < 0 ? Infinity : count);
-  const entries = collect(stream.entries.range(group.lastId + 1n, MAX_ID), count - claimed.length);
-  const effects: string[][] = [];
-  const assign = (id: bigint, deliveries: number): void => {
-    const pending = group.assign(id, consumer, engine.now, deliveries);
-    effects.push(claimEffect(key, groupName, id, pending, group.lastId));
-    consumer.active = engine.now;
+/** One stream's part of the reply to a read. Writing it may change a group. */
+interface Batch {
+  readonly key: string;
+  readonly write: () => void;
+}
+
+function entriesAfter(stream: StreamValue, id: bigint, count: number): [bigint, string[]][] {
+  return id >= stream.lastId ? [] : collect(stream.entries.range(id + 1n, MAX_ID), count);
+}
+
+/** Moves a group to the next entry. Its counter goes on by one unless deletions make that unsafe. */
+function advanceGroup({ stream, group }: Seat, id: bigint): void {
+  const canCount = group.read !== -1 && !hasTombstones(stream, id);
+  group.read = canCount ? group.read + 1 : counterAt(stream, id);
+  group.lastId = id;
+}
+
+/** The ID `>`: idle entries if CLAIM asks for them, and then those that the group has not had. */
+function newBatch(client: Caller, seat: Seat, request: ReadRequest): Batch | undefined {
+  const { key, stream, group } = seat;
+  const { count, noAck, minIdleMs } = request;
+  const { now } = client.engine;
+  const exists = (id: bigint): boolean => stream.entries.get(id) !== undefined;
+  const idleIds = (limit: number): bigint[] =>
+    minIdleMs === undefined ? [] : group.claimable(now - minIdleMs, limit, exists);
+  const hasFresh = (stream.entries.last() ?? 0n) > group.lastId;
+  if (!hasFresh && idleIds(1).length === 0) return undefined;
+
+  // The entries are chosen only when they are written, as a request may name a stream twice.
+  const write = (): void => {
+    const idle = idleIds(count);
+    const fresh = entriesAfter(stream, group.lastId, count - idle.length);
+    client.array(idle.length + fresh.length);
+    for (const id of idle) {
+      const before = group.pending.get(id)!;
+      replyClaimed(client, id, stream.entries.get(id)!, before);
+      handOver(client, seat, id, now, before.count + 1);
+    }
+    for (const [id, fields] of fresh) {
+      if (minIdleMs === undefined) replyEntry(client, id, fields);
+      else replyClaimed(client, id, fields);
+      advanceGroup(seat, id);
+      if (!noAck) handOver(client, seat, id, now, 1);
+    }
+
+    if (fresh.length > 0) propagate(client, positionEffect(key, seat.groupName, group));
+    client.db.touch(key, stream);
   };
+  return { key, write };
+}
 
-  client.array(claimed.length + entries.length);
-  for (const id of claimed) {
-    const before = group.pending.get(id)!;
-    replyClaimed(client, id, stream.entries.get(id)!, before);
-    assign(id, before.count + 1);
-  }
-  for (const [id, fields] of entries) {
-    if (
-      group.read !== -1 && group.lastId >= (stream.entries.first() ?? 0n) &&
-      !hasTombstones(stream, group.lastId)
-    ) group.read++;
-    else if (stream.added > 0) group.read = counterAt(stream, id);
-    group.lastId = id;
-    if (!noAck) assign(id, 1);
-    if (minIdleMs === undefined) replyEntry(client, id, fields);
-    else replyClaimed(client, id, fields);
-  }
+/** Any other ID: the consumer's pending entries after it. Even none make a batch. */
+function historyBatch(client: Caller, seat: Seat, after: bigint, count: number): Batch {
+  const { key, stream, group, consumer } = seat;
+  const write = (): void => {
+    const held = collect(consumer.pending.range(after + 1n, MAX_ID), count);
+    client.array(held.length);
+    for (const [id, pending] of held) {
+      const fields = stream.entries.get(id);
+      replyEntry(client, id, fields);
+      if (fields !== undefined) group.assign(id, consumer, client.engine.now, pending.count + 1);
+    }
+  };
+  return { key, write };
+}
 
-  if (entries.length > 0) effects.push(positionEffect(key, groupName, group));
-  if (effects.length === 0) return;
-  // XCLAIM makes the consumer by itself.
-  const earlier = (engine.running.rewritten ?? []).filter((effect) =>
-    noAck || effect[1] !== "CREATECONSUMER" || effect[2] !== key
+function replyBatches(client: Caller, batches: readonly Batch[]): void {
+  if (client.resp === 3) client.map(batches.length);
+  else client.array(batches.length);
+  for (const { key, write } of batches) {
+    if (client.resp !== 3) client.array(2);
+    client.bulk(key);
+    write();
+  }
+}
+
+function onlyForGroups(option: string): CommandError {
+  return new CommandError(
+    `ERR The ${option} option is only supported by XREADGROUP. You called XREAD instead.`,
   );
-  engine.running.rewritten = [...earlier, ...effects];
-  db.touch(key, stream);
 }
 
 /** Reads the time after CLAIM. */
-function parseMinIdle(text: string, grouped: boolean): number {
-  if (!grouped) {
-    throw new CommandError(
-      "ERR The CLAIM option is only supported by XREADGROUP. You called XREAD instead.",
-    );
+function parseMinIdle(text: string): number {
+  const ms = parseInteger(text);
+  if (ms === undefined) {
+    throw new CommandError("ERR min-idle-time is not an integer or out of range");
   }
-  const ms = integer(text, new CommandError("ERR min-idle-time is not an integer or out of range"));
   if (ms < 0) throw new CommandError("ERR min-idle-time must be a positive integer");
   return ms;
 }
 
-function xread(client: Caller, args: string[], grouped: boolean): void {
-  const { db, engine } = client;
-  let count = -1;
-  let block: number | undefined;
-  let noAck = false;
-  let minIdleMs: number | undefined;
-  let groupName = "";
-  let consumerName = "";
-  let hasGroup = false;
+/** An option before STREAMS. */
+interface ReadOption {
+  readonly operandCount: number;
+  readonly needsGroup?: true;
+  /** The first version of Redis that has it. */
+  readonly since?: string;
+  readonly apply: (request: ReadRequest, first: string, second: string) => void;
+}
+
+const READ_OPTIONS = new Map<string, ReadOption>([
+  ["count", {
+    operandCount: 1,
+    apply: (request, text) => request.count = Math.max(0, integer(text)) || Infinity,
+  }],
+  ["block", { operandCount: 1, apply: (request, text) => request.blockMs = timeoutMs(text) }],
+  ["group", {
+    operandCount: 2,
+    needsGroup: true,
+    apply: (request, group, consumer) => request.member = { group, consumer },
+  }],
+  ["noack", { operandCount: 0, needsGroup: true, apply: (request) => request.noAck = true }],
+  ["claim", {
+    operandCount: 1,
+    needsGroup: true,
+    since: "8.4",
+    apply: (request, text) => request.minIdleMs = parseMinIdle(text),
+  }],
+]);
+
+function parseRead(client: Caller, args: string[], name: "xread" | "xreadgroup"): ReadRequest {
+  const { engine } = client;
+  const request: ReadRequest = {
+    count: Infinity,
+    blockMs: undefined,
+    member: undefined,
+    noAck: false,
+    minIdleMs: undefined,
+    keys: [],
+    ids: [],
+  };
+
   let at = 1;
-  let streamsAt = 0;
-  for (; at < args.length; at++) {
-    const option = args[at]!.toLowerCase();
-    const rest = args.length - at - 1;
-    if (option === "block" && rest >= 1) {
-      if (engine.script !== undefined && !engine.has("7.4")) {
-        const name = args[0]!.toLowerCase();
-        throw new CommandError(`ERR ${name} command is not allowed with BLOCK option from scripts`);
-      }
-      block = timeoutMs(args[++at]!);
-    } else if (option === "count" && rest >= 1) {
-      count = integer(args[++at]!);
-      if (count <= 0) count = -1;
-    } else if (option === "streams" && rest >= 1) {
-      streamsAt = at + 1;
-      break;
-    } else if (option === "group" && rest >= 2) {
-      if (!grouped) {
-        throw new CommandError(
-          "ERR The GROUP option is only supported by XREADGROUP. You called XREAD instead.",
-        );
-      }
-      hasGroup = true;
-      groupName = args[++at]!;
-      consumerName = args[++at]!;
-    } else if (option === "claim" && rest >= 1 && engine.has("8.4")) {
-      minIdleMs = parseMinIdle(args[++at]!, grouped);
-    } else if (option === "noack") {
-      if (!grouped) {
-        throw new CommandError(
-          "ERR The NOACK option is only supported by XREADGROUP. You called XREAD instead.",
-        );
-      }
-      noAck = true;
-    } else throw SYNTAX_ERROR;
+  for (let word; (word = args[at++]?.toLowerCase() ?? "") !== "streams";) {
+    const option = READ_OPTIONS.get(word);
+    if (option === undefined || at + option.operandCount > args.length) throw SYNTAX_ERROR;
+    if (option.since !== undefined && !engine.has(option.since)) throw SYNTAX_ERROR;
+    if (option.needsGroup && name === "xread") throw onlyForGroups(word.toUpperCase());
+    option.apply(request, args[at]!, args[at + 1]!);
+    at += option.operandCount;
   }
-  if (streamsAt === 0) throw SYNTAX_ERROR;
-  const number = (args.length - streamsAt) / 2;
-  const name = engine.running.name;
-  if (!Number.isInteger(number)) {
-    const symbol = grouped ? "ID or '>'" : "ID or '$'";
+
+  const isInScript = client.inExec && client.transport === null;
+  if (request.blockMs !== undefined && isInScript && !engine.has("7.4")) {
+    throw new CommandError(`ERR ${args[0]} command is not allowed with BLOCK option from scripts`);
+  }
+
+  const streamCount = (args.length - at) / 2;
+  if (streamCount === 0) throw SYNTAX_ERROR;
+  if (!Number.isInteger(streamCount)) {
+    const newest = name === "xread" ? "$" : ">";
     throw new CommandError(
-      `ERR Unbalanced '${name}' list of streams: for each stream key an ${symbol} must be specified.`,
+      `ERR Unbalanced '${name}' list of streams: for each stream key an ID or '${newest}' must be specified.`,
     );
   }
-  if (grouped && !hasGroup) throw new CommandError("ERR Missing GROUP option for XREADGROUP");
-  const keys = args.slice(streamsAt, streamsAt + number);
-  const ids: (bigint | ">" | "+")[] = [];
-  for (let i = 0; i < number; i++) {
-    const text = args[streamsAt + number + i]!;
-    const stream = db.readStream(keys[i]!);
-    if (grouped && stream?.groups.get(groupName) === undefined) {
-      throw new CommandError(
-        `NOGROUP No such key '${keys[
-          i
-        ]!}' or consumer group '${groupName}' in XREADGROUP with GROUP option`,
-      );
+  request.keys = args.slice(at, at + streamCount);
+  request.ids = args.slice(at + streamCount);
+  return request;
+}
+
+/**
+ * Replies with the batches that there are. Without any, it waits if the request says so, and calls
+ * `retry` for each key that changes, until that has replied.
+ */
+function replyOrWait(
+  client: Caller,
+  { keys, blockMs }: ReadRequest,
+  batches: readonly (Batch | undefined)[],
+  retry: (key: string) => Batch | undefined,
+): void {
+  const found = batches.filter((batch) => batch !== undefined);
+  if (found.length > 0) return replyBatches(client, found);
+  if (blockMs === undefined || client.inExec) return client.nullArray();
+
+  const serve = (key: string): boolean => {
+    try {
+      const batch = retry(key);
+      if (batch !== undefined) replyBatches(client, [batch]);
+      return batch !== undefined;
+    } catch (error) {
+      if (!(error instanceof CommandError)) throw error;
+      client.error(error.message);
+      return true;
     }
-    if (text === "$") {
-      if (grouped) {
-        throw new CommandError(
-          "ERR The $ ID is meaningless in the context of XREADGROUP: you want to read the history of this consumer by specifying a proper ID, or use the > ID to get new messages. The $ ID would just return an empty result set.",
-        );
-      }
-      ids.push(stream?.lastId ?? 0n);
-    } else if (text === "+" && engine.config.version.accepts("7.4")) {
-      if (grouped) {
-        throw new CommandError(
-          "ERR The + ID is meaningless in the context of XREADGROUP: you want to read the history of this consumer by specifying a proper ID, or use the > ID to get new messages. The + ID would just return an empty result set.",
-        );
-      }
-      ids.push(stream !== undefined && stream.entries.size > 0 ? "+" : stream?.lastId ?? 0n);
-    } else if (text === ">") {
-      if (!grouped) {
-        throw new CommandError(
-          "ERR The > ID can be specified only when calling XREADGROUP using the GROUP <group> <consumer> option.",
-        );
-      }
-      ids.push(">");
-    } else ids.push(parseId(text, 0n));
+  };
+  client.engine.blocking.block(
+    client,
+    [...new Set(keys)],
+    blockMs,
+    serve,
+    () => client.nullArray(),
+  );
+}
+
+/** Returns the ID after which XREAD reads a stream. */
+function startOfRead(stream: StreamValue | undefined, text: string): bigint {
+  if (text === ">") {
+    throw new CommandError(
+      "ERR The > ID can be specified only when calling XREADGROUP using the GROUP <group> <consumer> option.",
+    );
   }
-  const demand = { groupName, count, noAck, minIdleMs };
-  const begin = (some: number): void => client.resp === 2 ? client.array(some) : client.map(some);
-  const stream = (key: string): void => {
-    if (client.resp === 2) client.array(2);
-    client.bulk(key);
-  };
-  const consumerOf = (group: Group, key: string, value: StreamValue): Consumer => {
-    const consumer = group.consumers.get(consumerName);
-    if (consumer !== undefined) {
-      consumer.seen = engine.now;
-      return consumer;
-    }
-    const made = addConsumer(client, group, key, consumerName);
-    (engine.running.rewritten ??= []).push([
-      "XGROUP",
-      "CREATECONSUMER",
-      key,
-      groupName,
-      consumerName,
-    ]);
-    db.touch(key, value);
-    return made;
-  };
-  const serve = (i: number, value: StreamValue, alone: boolean): void => {
-    const id = ids[i]!;
-    const key = keys[i]!;
-    if (alone) begin(1);
-    stream(key);
-    if (!grouped) {
-      if (id === "+") {
-        return replyEntries(client, collect(value.entries.reverseRange(0n, MAX_ID), 1));
-      }
-      return replyEntries(client, collect(value.entries.range(id as bigint + 1n, MAX_ID), count));
-    }
-    const group = value.groups.get(groupName)!;
-    const consumer = consumerOf(group, key, value);
-    if (id === ">") return deliver(client, key, value, consumer, demand);
-    const held = collect(consumer.pending.range(id as bigint + 1n, MAX_ID), count);
-    client.array(held.length);
-    for (const [each, pending] of held) {
-      const fields = value.entries.get(each);
-      replyEntry(client, each, fields);
-      if (fields === undefined) continue;
-      // As in Redis, these two are not replicated.
-      pending.time = engine.now;
-      pending.count++;
-    }
-    if (held.length > 0) consumer.active = engine.now;
-  };
-  const hasNews = (i: number, value: StreamValue): boolean => {
-    const id = ids[i]!;
-    if (id === "+") return value.entries.size > 0;
-    if (id === ">") {
-      const group = value.groups.get(groupName);
-      const last = value.entries.last();
-      if (group === undefined || last === undefined) return false;
-      return last > group.lastId || claimableIds(client, value, demand, 1).length > 0;
-    }
-    if (grouped) return true;
-    const last = value.entries.last();
-    return last !== undefined && last > id;
-  };
-  const ready: number[] = [];
-  keys.forEach((key, i) => {
-    const value = grouped ? db.writeStream(key) : db.peek(key) as StreamValue | undefined;
-    if (value === undefined) return;
-    if (hasNews(i, value)) ready.push(i);
-    else if (grouped) consumerOf(value.groups.get(groupName)!, key, value);
+  if (text !== "$" && text !== "+") return parseId(text, 0n);
+
+  const newest = text === "+" ? stream?.entries.last() : undefined;
+  return newest === undefined ? stream?.lastId ?? 0n : newest - 1n;
+}
+
+function xread(client: Caller, args: string[]): void {
+  const { db } = client;
+  const request = parseRead(client, args, "xread");
+  const { keys, ids, count } = request;
+  const sources = keys.map((key, i) => {
+    const stream = db.readStream(key);
+    return { key, stream, after: startOfRead(stream, ids[i]!) };
   });
-  if (grouped) engine.running.rewritten ??= [];
-  if (ready.length > 0) {
-    begin(ready.length);
-    for (const i of ready) serve(i, db.peek(keys[i]!) as StreamValue, false);
-    return;
-  }
-  if (block === undefined || client.inExec) return client.nullArray();
-  // An entry becomes idle without any change of its key.
-  const awaitIdle = (): void => {
-    if (minIdleMs === undefined) return;
-    const oldest = keys.map((key) => {
-      const value = db.dict.get(key);
-      const group = value instanceof StreamValue ? value.groups.get(groupName) : undefined;
-      return group?.oldestDelivery ?? Infinity;
-    });
-    engine.blocking.retryAt(client, Math.min(...oldest) + minIdleMs);
+
+  const batchOf = (key: string, stream: unknown, after: bigint): Batch | undefined => {
+    const entries = stream instanceof StreamValue ? entriesAfter(stream, after, count) : [];
+    return entries.length > 0 ? { key, write: () => replyEntries(client, entries) } : undefined;
   };
-  engine.blocking.block(client, [...new Set(keys)], block, (key) => {
-    const value = db.peek(key);
-    if (grouped) {
-      if (value === undefined) {
-        client.error(
-          `NOGROUP No such key '${key}' or consumer group '${groupName}' in XREADGROUP with GROUP option`,
-        );
-        return true;
-      }
-      if (!(value instanceof StreamValue)) {
-        client.error("WRONGTYPE Operation against a key holding the wrong kind of value");
-        return true;
-      }
-      if (!value.groups.has(groupName)) {
-        client.error(
-          `NOGROUP No such key '${key}' or consumer group '${groupName}' in XREADGROUP with GROUP option`,
-        );
-        return true;
-      }
-    }
-    if (!(value instanceof StreamValue)) return false;
-    const i = keys.findIndex((each, n) => each === key && hasNews(n, value));
-    if (i < 0) {
-      awaitIdle();
-      return false;
-    }
-    if (engine.snapshot !== null) engine.snapshot.beforeWrite(db, key);
-    serve(i, value, true);
-    return true;
-  }, () => client.nullArray());
-  awaitIdle();
+  const batches = sources.map(({ key, stream, after }) => batchOf(key, stream, after));
+  const retry = (key: string) => batchOf(key, db.peek(key), sources[keys.indexOf(key)]!.after);
+  replyOrWait(client, request, batches, retry);
+}
+
+/** Returns the ID after which XREADGROUP reads a consumer's history, or undefined for `>`. */
+function startOfGroupRead(text: string): bigint | undefined {
+  if (text === "$" || text === "+") {
+    throw new CommandError(
+      `ERR The ${text} ID is meaningless in the context of XREADGROUP: you want to read the history of this consumer by specifying a proper ID, or use the > ID to get new messages. The ${text} ID would just return an empty result set.`,
+    );
+  }
+  return text === ">" ? undefined : parseId(text, 0n);
+}
+
+/** Returns a stream that has a group. `context` ends the reply otherwise. */
+function streamWithGroup(client: Caller, key: string, group: string, context = ""): StreamValue {
+  const stream = client.db.writeStream(key);
+  if (stream?.groups.has(group)) return stream;
+  throw new CommandError(`NOGROUP No such key '${key}' or consumer group '${group}'${context}`);
+}
+
+function xreadgroup(client: Caller, args: string[]): void {
+  const { db, engine } = client;
+  const request = parseRead(client, args, "xreadgroup");
+  const { keys, ids, count, member, minIdleMs } = request;
+  if (member === undefined) throw new CommandError("ERR Missing GROUP option for XREADGROUP");
+  const open = (key: string): StreamValue =>
+    streamWithGroup(client, key, member.group, " in XREADGROUP with GROUP option");
+
+  // Nothing changes before all keys and IDs are known to be good.
+  const sources = keys.map((key, i) => ({
+    key,
+    stream: open(key),
+    after: startOfGroupRead(ids[i]!),
+  }));
+  const batchOf = (key: string, stream: StreamValue, after?: bigint): Batch | undefined => {
+    const seat = takeSeat(client, key, stream, member.group, member.consumer);
+    return after === undefined
+      ? newBatch(client, seat, request)
+      : historyBatch(client, seat, after, count);
+  };
+
+  // With CLAIM, the mere passing of time can end the wait.
+  const wakeWhenIdle = (): void => {
+    if (minIdleMs === undefined || client.blocked === null) return;
+    const oldest = keys.reduce((time, key) => {
+      const stream = db.peek(key);
+      const group = stream instanceof StreamValue ? stream.groups.get(member.group) : undefined;
+      return Math.min(time, group?.oldestDelivery ?? Infinity);
+    }, Infinity);
+    engine.blocking.retryAt(client, oldest + minIdleMs);
+  };
+  const retry = (key: string): Batch | undefined => {
+    const batch = batchOf(key, open(key));
+    wakeWhenIdle();
+    return batch;
+  };
+
+  const batches = sources.map(({ key, stream, after }) => batchOf(key, stream, after));
+  replyOrWait(client, request, batches, retry);
+  wakeWhenIdle();
 }
 
 function readKeys(args: string[]): number[] | undefined {
@@ -908,82 +955,108 @@ function claimEffect(
   ];
 }
 
+/** The arguments of XCLAIM after the idle time. */
+interface Claim {
+  ids: bigint[];
+  /** The new time of the last delivery. */
+  time: number;
+  /** The new count of deliveries, unless it is negative. */
+  retryCount: number;
+  lastId: bigint;
+  force: boolean;
+  justId: boolean;
+}
+
+function claimInteger(text: string, what: string): number {
+  const value = parseInteger(text);
+  if (value === undefined) throw new CommandError(`ERR Invalid ${what} argument for XCLAIM`);
+  return value;
+}
+
+const CLAIM_FLAGS = new Map<string, "force" | "justId">([["force", "force"], ["justid", "justId"]]);
+const CLAIM_OPTIONS = new Map<string, (text: string, now: number) => Partial<Claim>>([
+  ["idle", (text, now) => ({ time: now - claimInteger(text, "IDLE option") })],
+  ["time", (text) => ({ time: claimInteger(text, "TIME option") })],
+  ["retrycount", (text) => ({ retryCount: claimInteger(text, "RETRYCOUNT option") })],
+  ["lastid", (text) => ({ lastId: parseId(text, 0n) })],
+]);
+
+function parseClaim(words: string[], now: number): Claim {
+  const claim: Claim = {
+    ids: [],
+    time: now,
+    retryCount: -1,
+    lastId: 0n,
+    force: false,
+    justId: false,
+  };
+  for (const word of words) {
+    const id = tryParseId(word, 0n);
+    if (id === undefined) break;
+    claim.ids.push(id);
+  }
+
+  for (let at = claim.ids.length; at < words.length; at++) {
+    const name = words[at]!.toLowerCase();
+    const flag = CLAIM_FLAGS.get(name);
+    const option = at + 1 < words.length ? CLAIM_OPTIONS.get(name) : undefined;
+    if (flag !== undefined) claim[flag] = true;
+    else if (option !== undefined) Object.assign(claim, option(words[++at]!, now));
+    else throw new CommandError(`ERR Unrecognized XCLAIM option '${words[at]}'`);
+  }
+
+  // The caller's clock may differ from ours, so a time that cannot be right is not an error.
+  if (claim.time < 0 || claim.time > now) claim.time = now;
+  return claim;
+}
+
+/** Gives an entry to a consumer if it may have it, and returns whether it did. */
+function claimEntry(
+  client: Caller,
+  seat: Seat,
+  id: bigint,
+  minIdleMs: number,
+  claim: Claim,
+): boolean {
+  const { key, stream, groupName, group } = seat;
+  if (stream.entries.get(id) === undefined) {
+    // Nobody can process a deleted entry, so it stops being pending.
+    if (group.acknowledge(id)) propagate(client, ["XACK", key, groupName, formatId(id)]);
+    return false;
+  }
+
+  const pending = group.pending.get(id);
+  const isAvailable = pending === undefined
+    ? claim.force
+    : Math.max(0, client.engine.now - pending.time) >= minIdleMs;
+  if (!isAvailable) return false;
+
+  const counted = (pending?.count ?? 1) + Number(!claim.justId);
+  handOver(client, seat, id, claim.time, claim.retryCount < 0 ? counted : claim.retryCount);
+  return true;
+}
+
 function xclaim(client: Caller, args: string[]): void {
   const { db, engine } = client;
   const key = args[1]!;
-  const stream = db.writeStream(key);
-  const group = stream?.groups.get(args[2]!);
-  if (stream === undefined || group === undefined) {
-    throw new CommandError(`NOGROUP No such key '${key}' or consumer group '${args[2]!}'`);
-  }
-  const minIdle = Math.max(
-    0,
-    integer(args[4]!, new CommandError("ERR Invalid min-idle-time argument for XCLAIM")),
-  );
-  const ids: bigint[] = [];
-  let at = 5;
-  for (; at < args.length; at++) {
-    if (!/^[0-9]/.test(args[at]!)) break;
-    ids.push(parseId(args[at]!, 0n));
-  }
-  let time = -1;
-  let retry = -1;
-  let force = false;
-  let justId = false;
-  let lastId = 0n;
-  for (; at < args.length; at++) {
-    const option = args[at]!.toLowerCase();
-    const next = args[at + 1];
-    if (option === "force") force = true;
-    else if (option === "justid") justId = true;
-    else if (option === "idle" && next !== undefined) {
-      time = engine.now -
-        integer(next, new CommandError("ERR Invalid IDLE option argument for XCLAIM"));
-      at++;
-    } else if (option === "time" && next !== undefined) {
-      time = integer(next, new CommandError("ERR Invalid TIME option argument for XCLAIM"));
-      at++;
-    } else if (option === "retrycount" && next !== undefined) {
-      retry = integer(next, new CommandError("ERR Invalid RETRYCOUNT option argument for XCLAIM"));
-      at++;
-    } else if (option === "lastid" && next !== undefined) {
-      lastId = parseId(next, 0n);
-      at++;
-    } else throw new CommandError(`ERR Unrecognized XCLAIM option '${args[at]!}'`);
-  }
-  if (time === -1 || time > engine.now || time < 0) time = engine.now;
-  let consumer = group.consumers.get(args[3]!);
-  const effects: string[][] = [];
-  const movesLastId = lastId > group.lastId;
-  if (movesLastId) group.lastId = lastId;
-  if (consumer === undefined) consumer = addConsumer(client, group, key, args[3]!);
-  consumer.seen = engine.now;
-  const claimed: bigint[] = [];
-  for (const id of ids) {
-    const before = group.pending.get(id);
-    if (!stream.entries.get(id)) {
-      if (group.acknowledge(id)) {
-        effects.push(["XACK", key, args[2]!, formatId(id)]);
-        engine.dirty++;
-      }
-      continue;
-    }
-    if (before === undefined ? !force : minIdle > 0 && engine.now - before.time < minIdle) continue;
-    const deliveries = retry >= 0 ? retry : (before?.count ?? 1) + Number(!justId);
-    const pending = group.assign(id, consumer, time, deliveries);
-    consumer.active = engine.now;
-    claimed.push(id);
-    effects.push(claimEffect(key, args[2]!, id, pending, group.lastId));
-  }
-  client.array(claimed.length);
-  for (const id of claimed) {
-    if (justId) client.bulk(formatId(id));
-    else replyEntry(client, id, stream.entries.get(id));
-  }
-  // Each claim carries the last ID too.
-  if (movesLastId && claimed.length === 0) effects.push(positionEffect(key, args[2]!, group));
-  engine.running.rewritten = [["XGROUP", "CREATECONSUMER", key, args[2]!, args[3]!], ...effects];
-  if (effects.length > 0) db.touch(key, stream);
+  const groupName = args[2]!;
+  const stream = streamWithGroup(client, key, groupName);
+  const minIdleMs = claimInteger(args[4]!, "min-idle-time");
+  const claim = parseClaim(args.slice(5), engine.now);
+
+  const seat = takeSeat(client, key, stream, groupName, args[3]!);
+  const { group } = seat;
+  const pendingBefore = group.pending.size;
+  const movesGroup = claim.lastId > group.lastId;
+  if (movesGroup) group.lastId = claim.lastId;
+  const claimed = claim.ids.filter((id) => claimEntry(client, seat, id, minIdleMs, claim));
+
+  // The effect of a claimed entry carries the group's position with it.
+  if (movesGroup && claimed.length === 0) propagate(client, positionEffect(key, groupName, group));
+  if (movesGroup || claimed.length > 0 || group.pending.size < pendingBefore) db.touch(key, stream);
+
+  if (claim.justId) client.bulks(claimed.map(formatId));
+  else replyEntries(client, claimed.map((id) => [id, stream.entries.get(id)!]));
 }
 
 function xautoclaim(client: Caller, args: string[]): void {
@@ -1191,7 +1264,7 @@ export const STREAM_COMMANDS: readonly CommandRow[] = [
     -4,
     "rbk",
     NO_KEYS,
-    (c, a) => xread(c, a, false),
+    xread,
     "New entries of streams, waiting for some if asked",
     readKeys,
   ],
@@ -1200,7 +1273,7 @@ export const STREAM_COMMANDS: readonly CommandRow[] = [
     -7,
     "wbk",
     NO_KEYS,
-    (c, a) => xread(c, a, true),
+    xreadgroup,
     "New or held entries for a consumer",
     readKeys,
   ],

@@ -79,91 +79,142 @@ function created(client: Caller, key: string, zset: ZSetValue | undefined): ZSet
   return fresh;
 }
 
-function zadd(client: Caller, args: string[]): void {
-  const { db, engine } = client;
-  const key = args[1]!;
-  let increment = engine.running.name === "zincrby";
-  let nx = false;
-  let xx = false;
-  let gt = false;
-  let lt = false;
-  let ch = false;
-  let at = 2;
-  if (!increment) {
-    for (; at < args.length; at++) {
-      // A sign, a point or a digit: the first score.
-      if (args[at]!.charCodeAt(0) <= 57) break;
-      const option = args[at]!.toLowerCase();
-      if (option === "nx") nx = true;
-      else if (option === "xx") xx = true;
-      else if (option === "gt") gt = true;
-      else if (option === "lt") lt = true;
-      else if (option === "ch") ch = true;
-      else if (option === "incr") increment = true;
-      else break;
-    }
+/** The options of ZADD, as bits. */
+const NX = 1;
+const XX = 2;
+const GT = 4;
+const LT = 8;
+const CH = 16;
+const INCR = 32;
+const ADD_OPTIONS = new Map([
+  ["nx", NX],
+  ["xx", XX],
+  ["gt", GT],
+  ["lt", LT],
+  ["ch", CH],
+  ["incr", INCR],
+]);
+
+/** Options of which at most one may be given, and the reply otherwise. */
+const EXCLUSIVE_OPTIONS = [
+  [NX | XX, new CommandError("ERR XX and NX options at the same time are not compatible")],
+  [
+    NX | GT | LT,
+    new CommandError("ERR GT, LT, and/or NX options at the same time are not compatible"),
+  ],
+] as const;
+
+/** Reads a score. A number that a double can hold only as infinity or as zero is refused. */
+function scoreOf(text: string): number {
+  const score = double(text);
+  const isOutOfRange = score === 0
+    ? /^[^e]*[1-9]/i.test(text)
+    : !Number.isFinite(score) && /\d/.test(text);
+  if (isOutOfRange) throw NOT_FLOAT;
+  return score;
+}
+
+/** Whether the options let a member go from one score, or from none, to another. */
+function permits(options: number, before: number | undefined, after: number): boolean {
+  if (before === undefined) return (options & XX) === 0;
+  const forbidding = NX | (after <= before ? GT : 0) | (after >= before ? LT : 0);
+  return (options & forbidding) === 0;
+}
+
+/** Gives a member a score. `place` is the result of `find()` for it. */
+function setScore(
+  { engine: { config } }: Caller,
+  zset: ZSetValue,
+  place: number,
+  member: string,
+  score: number,
+): void {
+  if (!zset.setAt(place, member, score)) return;
+  zset.big ||= zset.size > config.number("zset-max-listpack-entries") ||
+    member.length > config.number("zset-max-listpack-value");
+}
+
+function afterScoring(
+  { db, engine }: Caller,
+  key: string,
+  zset: ZSetValue,
+  event: string,
+  count: number,
+): void {
+  db.touch(key, zset);
+  engine.dirty += count - 1;
+  engine.pubsub.notify("z", event, key, db.index);
+}
+
+/** ZINCRBY, and ZADD with INCR. */
+function increment(client: Caller, key: string, by: number, member: string, options: number): void {
+  const existing = client.db.writeZSet(key);
+  const place = existing?.find(member) ?? -1;
+  const before = place < 0 ? undefined : existing!.scoreAt(place);
+  const after = before === undefined ? by : before + by;
+  if (!permits(options, before, after)) return client.null();
+  if (Number.isNaN(after)) throw NAN_SCORE;
+
+  if (after !== before) {
+    const zset = created(client, key, existing);
+    setScore(client, zset, place, member, after);
+    afterScoring(client, key, zset, "zincr", 1);
   }
-  const count = args.length - at;
-  if (count % 2 !== 0 || count === 0) throw SYNTAX_ERROR;
-  if (nx && xx) throw new CommandError("ERR XX and NX options at the same time are not compatible");
-  if ((gt && nx) || (lt && nx) || (gt && lt)) {
-    throw new CommandError("ERR GT, LT, and/or NX options at the same time are not compatible");
-  }
-  if (increment && count > 2) {
-    throw new CommandError("ERR INCR option supports a single increment-element pair");
-  }
+  client.double(after);
+}
+
+function zincrby(client: Caller, args: string[]): void {
+  increment(client, args[1]!, scoreOf(args[2]!), args[3]!, 0);
+}
+
+/** Sets the scores of the pairs from `args[first]` on. */
+function addPairs(client: Caller, args: string[], first: number, options: number): void {
+  // One bad score refuses the whole command, so all are read before the first change.
   const scores: number[] = [];
-  for (let i = at; i < args.length; i += 2) {
-    const score = double(args[i]!);
-    // Digits that a double cannot hold, such as 1e999, which older append-only files may have.
-    const isLost = (score === 0 || !Number.isFinite(score)) && /^[^e]*[1-9]/i.test(args[i]!);
-    if (isLost && !client.engine.loading) throw NOT_FLOAT;
-    scores.push(score);
-  }
-  let zset = db.writeZSet(key);
-  if (zset === undefined && xx) return increment ? client.null() : client.int(0);
-  zset = created(client, key, zset);
-  let added = 0;
-  let updated = 0;
-  let processed = 0;
-  let result: number | undefined;
+  for (let at = first; at < args.length; at += 2) scores.push(scoreOf(args[at]!));
+
+  const key = args[1]!;
+  const existing = client.db.writeZSet(key);
+  if (existing === undefined && options & XX) return client.int(0);
+  const zset = created(client, key, existing);
+  const sizeBefore = zset.size;
+
+  let changes = 0;
   for (let i = 0; i < scores.length; i++) {
-    const member = args[at + 1 + i * 2]!;
-    let score = scores[i]!;
+    const score = scores[i]!;
+    const member = args[first + 2 * i + 1]!;
     const place = zset.find(member);
-    if (place >= 0) {
-      const old = zset.scoreAt(place);
-      if (nx) continue;
-      if (increment) {
-        score += old;
-        if (Number.isNaN(score)) throw NAN_SCORE;
-      }
-      if ((lt && score >= old) || (gt && score <= old)) continue;
-      result = score;
-      if (score !== old) {
-        zset.setAt(place, member, score);
-        updated++;
-      }
-      processed++;
-    } else if (!xx) {
-      zset.big ||= member.length > engine.config.number("zset-max-listpack-value");
-      zset.setAt(-1, member, score);
-      result = score;
-      added++;
-      processed++;
-    }
+    const before = place < 0 ? undefined : zset.scoreAt(place);
+    if (score === before || !permits(options, before, score)) continue;
+    setScore(client, zset, place, member, score);
+    changes++;
   }
-  zset.big ||= zset.size > engine.config.number("zset-max-listpack-entries");
-  if (added > 0 || updated > 0) {
-    db.touch(key, zset);
-    engine.dirty += added + updated - 1;
-    engine.pubsub.notify("z", increment ? "zincr" : "zadd", key, db.index);
+
+  if (changes > 0) afterScoring(client, key, zset, "zadd", changes);
+  client.int(options & CH ? changes : zset.size - sizeBefore);
+}
+
+/** The bit of an option, or 0. Options begin with a letter, which rules out most scores at once. */
+function addOptionOf(word: string | undefined): number {
+  return word === undefined || word < "A" ? 0 : ADD_OPTIONS.get(word.toLowerCase()) ?? 0;
+}
+
+function zadd(client: Caller, args: string[]): void {
+  let options = 0;
+  let first = 2;
+  while (addOptionOf(args[first]) !== 0) options |= addOptionOf(args[first++]);
+  const pairs = (args.length - first) / 2;
+  if (pairs === 0 || !Number.isInteger(pairs)) throw SYNTAX_ERROR;
+
+  for (const [exclusive, error] of options === 0 ? [] : EXCLUSIVE_OPTIONS) {
+    const given = options & exclusive;
+    const hasSeveralBits = (given & given - 1) !== 0;
+    if (hasSeveralBits) throw error;
   }
-  if (zset.size === 0) db.remove(key);
-  if (increment) {
-    if (processed > 0) client.double(result!);
-    else client.null();
-  } else client.int(ch ? added + updated : added);
+
+  if ((options & INCR) === 0) return addPairs(client, args, first, options);
+  if (pairs > 1) throw new CommandError("ERR INCR option supports a single increment-element pair");
+  increment(client, args[1]!, scoreOf(args[first]!), args[first + 1]!, options);
 }
 
 function afterRemoval(client: Caller, key: string, zset: ZSetValue, event: string): void {
@@ -309,7 +360,7 @@ function replyPairs(
   }
 }
 
-function storeResult(client: Caller, key: string, result: ZSetValue, event: string): void {
+export function storeResult(client: Caller, key: string, result: ZSetValue, event: string): void {
   const { db, engine } = client;
   if (result.size > engine.config.number("zset-max-listpack-entries")) result.big = true;
   if (result.size === 0) return storeNothing(client, key);
@@ -588,7 +639,7 @@ const sourceKeys = countedKeys(1);
 /** The table. */
 export const ZSET_COMMANDS: readonly CommandRow[] = [
   ["zadd", -4, "wmF", ONE_KEY, zadd, "Adds members to a sorted set or changes their scores"],
-  ["zincrby", 4, "wmF", ONE_KEY, zadd, "Adds to the score of a member"],
+  ["zincrby", 4, "wmF", ONE_KEY, zincrby, "Adds to the score of a member"],
   ["zrem", -3, "wF", ONE_KEY, zrem, "Removes members of a sorted set"],
   [
     "zremrangebyrank",

@@ -10,13 +10,19 @@ export const INVALID_ID: CommandError = new CommandError(
   "ERR Invalid stream ID specified as stream command argument",
 );
 
-/** An id; a missing sequence becomes `sequence`. @throws the reply. */
-export function parseId(text: string, sequence: bigint): bigint {
+/** An id, or undefined for any other text; a missing sequence becomes `sequence`. */
+export function tryParseId(text: string, sequence: bigint): bigint | undefined {
   const dash = text.indexOf("-", 1);
   const ms = parseUint64(dash < 0 ? text : text.slice(0, dash));
   const seq = dash < 0 ? sequence : parseUint64(text.slice(dash + 1));
-  if (ms === undefined || seq === undefined) throw INVALID_ID;
-  return ms << 64n | seq;
+  return ms === undefined || seq === undefined ? undefined : ms << 64n | seq;
+}
+
+/** The same, for a text that must be an id. @throws the reply. */
+export function parseId(text: string, sequence: bigint): bigint {
+  const id = tryParseId(text, sequence);
+  if (id === undefined) throw INVALID_ID;
+  return id;
 }
 
 /** `ms-seq` of an id. */
@@ -24,17 +30,17 @@ export function formatId(id: bigint): string {
   return `${id >> 64n}-${id & SEQUENCE_MASK}`;
 }
 
-/** Entries ever added up to an id, or -1 when that cannot be told. */
+/**
+ * Entries ever added up to an id, or -1 when that cannot be told without a scan. As the page of
+ * XINFO GROUPS says, it is known only at the two ends of a stream.
+ */
 export function counterAt(stream: StreamValue, id: bigint): number {
-  if (stream.added === 0) return 0;
-  if (stream.entries.size === 0 && id <= stream.lastId) return stream.added;
-  if (id !== 0n && id < stream.maxDeletedId) return -1;
-  if (id === stream.lastId) return stream.added;
-  if (id > stream.lastId) return -1;
-  const first = stream.entries.first();
-  if (stream.maxDeletedId === 0n || (first !== undefined && stream.maxDeletedId < first)) {
-    if (first !== undefined && id < first) return stream.added - stream.entries.size;
-    if (id === first) return stream.added - stream.entries.size + 1;
-  }
-  return -1;
+  const { added, entries, lastId, maxDeletedId } = stream;
+  const first = entries.first();
+  const isAtEnd = first === undefined ? id <= lastId : id === lastId;
+  if (isAtEnd || added === 0) return added;
+
+  // At the start, it is known if all entries that are gone came before the first that is left.
+  const isAtStart = first !== undefined && id <= first && maxDeletedId < first;
+  return isAtStart ? added - entries.size + Number(id === first) : -1;
 }

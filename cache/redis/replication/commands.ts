@@ -150,44 +150,76 @@ function role(client: Caller): void {
   for (const { ip, port, offset } of replicas) client.bulks([ip, String(port), String(offset)]);
 }
 
-function failover(client: Caller, args: string[]): void {
-  const { replication, followers, isReplica } = client.engine;
-  const isRunning = replication.failoverState !== "no-failover";
-  if (args.length === 2 && args[1]!.toLowerCase() === "abort") {
-    if (!isRunning) throw new CommandError("ERR No failover in progress.");
-    replication.endFailover(false);
-    return client.ok();
-  }
-  let target: PrimaryAddress | undefined;
-  let timeoutMs = Infinity;
-  let force = false;
-  for (let i = 1; i < args.length; i++) {
-    const word = args[i]!.toLowerCase();
-    if (word === "timeout" && i + 1 < args.length && timeoutMs === Infinity) {
-      timeoutMs = integer(args[++i]!);
-      if (timeoutMs <= 0) throw new CommandError("ERR FAILOVER timeout must be greater than 0");
-    } else if (word === "to" && i + 2 < args.length && target === undefined) {
-      target = { hostname: args[++i]!, port: integer(args[++i]!) };
-    } else if (word === "force" && !force) force = true;
+/** The options of `FAILOVER [TO host port [FORCE]] [TIMEOUT milliseconds]`. */
+interface FailoverOptions {
+  target?: PrimaryAddress;
+  timeoutMs?: number;
+  force?: true;
+}
+
+function parseFailover(words: string[]): FailoverOptions {
+  const options: FailoverOptions = {};
+  const set = <Name extends keyof FailoverOptions>(
+    name: Name,
+    operandCount: number,
+    parse: (...operands: string[]) => Required<FailoverOptions>[Name],
+  ): void => {
+    if (name in options || words.length < operandCount) throw SYNTAX_ERROR;
+    options[name] = parse(...words.splice(0, operandCount));
+  };
+
+  while (words.length > 0) {
+    const word = words.shift()!.toLowerCase();
+    if (word === "to") set("target", 2, (hostname, port) => ({ hostname, port: integer(port) }));
+    else if (word === "timeout") set("timeoutMs", 1, failoverTimeout);
+    else if (word === "force") set("force", 0, () => true);
     else throw SYNTAX_ERROR;
   }
-  if (isRunning) throw new CommandError("ERR FAILOVER already in progress.");
-  if (isReplica) throw new CommandError("ERR FAILOVER is not valid when server is a replica.");
-  if (followers.size === 0) throw new CommandError("ERR FAILOVER requires connected replicas.");
-  if (force && (target === undefined || timeoutMs === Infinity)) {
-    throw new CommandError(
-      "ERR FAILOVER with force option requires both a timeout and target HOST and IP.",
-    );
+  return options;
+}
+
+function failoverTimeout(text: string): number {
+  const ms = integer(text);
+  if (ms <= 0) throw new CommandError("ERR FAILOVER timeout must be greater than 0");
+  return ms;
+}
+
+/** Returns the reason why a failover cannot begin now, if there is one. */
+function obstacleTo({ engine }: Caller, options: FailoverOptions): string | undefined {
+  const { target, timeoutMs, force } = options;
+  const replicas = engine.followers.list();
+  if (engine.replication.failoverState !== "no-failover") return "already in progress";
+  if (engine.isReplica) return "is not valid when server is a replica";
+  if (replicas.length === 0) return "requires connected replicas";
+  if (force && !(target && timeoutMs)) {
+    return "with force option requires both a timeout and target HOST and IP";
   }
-  if (target !== undefined) {
-    const { hostname, port } = target;
-    const found = followers.list().find((each) => each.ip === hostname && each.port === port);
-    if (!found) throw new CommandError("ERR FAILOVER target HOST and PORT is not a replica.");
-    if (found.state !== "online") {
-      throw new CommandError("ERR FAILOVER target replica is not online.");
-    }
+  if (target === undefined) return undefined;
+
+  const chosen = replicas.find(({ ip, port }) => ip === target.hostname && port === target.port);
+  if (chosen === undefined) return "target HOST and PORT is not a replica";
+  return chosen.state === "online" ? undefined : "target replica is not online";
+}
+
+function abortFailover(client: Caller): void {
+  const { replication } = client.engine;
+  if (replication.failoverState === "no-failover") {
+    throw new CommandError("ERR No failover in progress.");
   }
-  replication.beginFailover({ target, force, deadlineMs: systemClock.monotonic() + timeoutMs });
+  replication.endFailover(false);
+  client.ok();
+}
+
+function failover(client: Caller, args: string[]): void {
+  if (args.length === 2 && args[1]!.toLowerCase() === "abort") return abortFailover(client);
+
+  const options = parseFailover(args.slice(1));
+  const obstacle = obstacleTo(client, options);
+  if (obstacle !== undefined) throw new CommandError(`ERR FAILOVER ${obstacle}.`);
+
+  const { target, timeoutMs = Infinity, force = false } = options;
+  const deadlineMs = systemClock.monotonic() + timeoutMs;
+  client.engine.replication.beginFailover({ target, deadlineMs, force });
   client.ok();
 }
 
