@@ -89,24 +89,10 @@ export function someStep(
 }
 
 /** Refuses transactions that etcd refuses, before they get into the log. */
-export function checkTxn(request: TxnRequest, maxOperations: number, depth = 0): void {
-  const { compare, success, failure } = request;
-  const count = Math.max(compare.length, success.length, failure.length);
-  if (count > maxOperations || depth > MAX_DEPTH) {
-    throw etcdError("too many operations in txn request");
-  }
-  for (const { key } of compare) if (key.length === 0) throw etcdError("key is not provided");
-  for (const steps of [success, failure]) {
-    for (const step of steps) {
-      const { requestTxn, requestPut, requestRange, requestDeleteRange } = step;
-      if (requestTxn) checkTxn(requestTxn, maxOperations - count, depth + 1);
-      const one = requestPut ?? requestRange ?? requestDeleteRange;
-      if (!one && !requestTxn) throw etcdError("key not found");
-      if (one?.key.length === 0) throw etcdError("key is not provided");
-      if (requestPut) checkPut(requestPut);
-    }
-    checkOverlaps(steps);
-  }
+export function checkTxn(request: TxnRequest, maxOperations: number): void {
+  const writes: Writes = { puts: [], deletes: [] };
+  inspect(request, maxOperations, [], writes);
+  if (writesKeyTwice(writes)) throw etcdError("duplicate key given in txn request");
 }
 
 export function checkPut(
@@ -117,35 +103,83 @@ export function checkPut(
   if (ignoreLease && lease !== 0n) throw etcdError("lease is provided");
 }
 
-type Range = [from: string, end: string | null | undefined];
+/** The branches that lead to an operation, outermost first. */
+type Path = readonly { txn: TxnRequest; branch: "success" | "failure" }[];
 
-/** No key may be written twice in one way through a transaction. */
-function checkOverlaps(steps: readonly RequestOp[]): { puts: Set<string>; deletes: Range[] } {
-  const puts = new Set<string>();
-  const deletes: Range[] = [];
-  const nested: { puts: Set<string>; deletes: Range[] }[] = [];
-  for (const { requestDeleteRange, requestTxn } of steps) {
-    if (requestDeleteRange) {
-      deletes.push([toText(requestDeleteRange.key), endOf(requestDeleteRange.rangeEnd)]);
-    }
-    if (requestTxn) {
-      const [one, other] = [checkOverlaps(requestTxn.success), checkOverlaps(requestTxn.failure)];
-      nested.push({
-        puts: one.puts.union(other.puts),
-        deletes: [...one.deletes, ...other.deletes],
-      });
+/** The writes on all branches of a transaction, in the order of the request. */
+interface Writes {
+  puts: { key: string; path: Path }[];
+  deletes: Deletion[];
+}
+
+interface Deletion {
+  key: string;
+  end: string | null | undefined;
+  path: Path;
+  /** The number of puts that come before it in the request. */
+  putsBefore: number;
+}
+
+function requireKey({ key }: { key: Uint8Array }): void {
+  if (key.length === 0) throw etcdError("key is not provided");
+}
+
+/**
+ * Checks each operation by itself, and collects the writes. A transaction's longest list counts
+ * against `allowance` (`--max-txn-ops`), and those nested in it get the rest.
+ */
+function inspect(txn: TxnRequest, allowance: number, outer: Path, writes: Writes): void {
+  const rest = allowance - Math.max(txn.compare.length, txn.success.length, txn.failure.length);
+  if (rest < 0 || outer.length > MAX_DEPTH) throw etcdError("too many operations in txn request");
+  txn.compare.forEach(requireKey);
+
+  for (const branch of ["success", "failure"] as const) {
+    const path = [...outer, { txn, branch }];
+    for (const { requestRange, requestPut, requestDeleteRange, requestTxn } of txn[branch]) {
+      if (requestRange) {
+        requireKey(requestRange);
+      } else if (requestPut) {
+        checkPut(requestPut);
+        writes.puts.push({ key: toText(requestPut.key), path });
+      } else if (requestDeleteRange) {
+        requireKey(requestDeleteRange);
+        const { key, rangeEnd } = requestDeleteRange;
+        const putsBefore = writes.puts.length;
+        writes.deletes.push({ key: toText(key), end: endOf(rangeEnd), path, putsBefore });
+      } else if (requestTxn) {
+        inspect(requestTxn, rest, path, writes);
+      } else {
+        throw etcdError("key not found");
+      }
     }
   }
-  const add = (key: string, ranges: readonly Range[]) => {
-    if (puts.has(key) || ranges.some(([from, end]) => isInRange(key, from, end))) {
-      throw etcdError("duplicate key given in txn request");
-    }
-    puts.add(key);
-  };
-  for (const one of nested) {
-    for (const key of one.puts) add(key, deletes);
-    deletes.push(...one.deletes);
+}
+
+/** Two operations can both run unless they are on opposite branches of one transaction. */
+function canBothRun(a: Path, b: Path): boolean {
+  return !a.some(({ txn, branch }, depth) => b[depth]?.txn === txn && b[depth].branch !== branch);
+}
+
+/** Whether two operations are in different nested transactions, neither of which holds the other. */
+function areNestedApart(a: Path, b: Path): boolean {
+  return a.some(({ txn }, depth) => depth < b.length && b[depth]!.txn !== txn);
+}
+
+/** Whether one run could put a key twice, or put and delete it. Deletions may overlap. */
+function writesKeyTwice({ puts, deletes }: Writes): boolean {
+  // Branches nest, so if any two puts of a key can both run, two successive ones can.
+  const lastPaths = new Map<string, Path>();
+  for (const { key, path } of puts) {
+    const last = lastPaths.get(key);
+    if (last !== undefined && canBothRun(last, path)) return true;
+    lastPaths.set(key, path);
   }
-  for (const { requestPut } of steps) if (requestPut) add(toText(requestPut.key), deletes);
-  return { puts, deletes };
+
+  // etcd lets a nested transaction delete what an earlier one beside it has put.
+  return deletes.some(({ key, end, path, putsBefore }) =>
+    puts.some((put, index) =>
+      isInRange(put.key, key, end) && canBothRun(put.path, path) &&
+      !(index < putsBefore && areNestedApart(put.path, path))
+    )
+  );
 }
