@@ -58,31 +58,34 @@ export function scoreOf(version: Version, level: number): number {
     : version.bytes[level]! / (10 ** level * 2 ** 20);
 }
 
-/** Chooses by score; then a table that look-ups passed through in vain too often. */
+/**
+ * Chooses the next compaction: in the fullest level if one is due, or else of `seek`, a table that
+ * look-ups passed through in vain too often. `pointers` has the key at which each level's last
+ * compaction ended, so that they rotate through the keys (LevelDB's doc/impl.md, "Compactions").
+ */
 export function pick(
   version: Version,
   pointers: readonly (Uint8Array | undefined)[],
   seek: Table | undefined,
 ): Picked | undefined {
-  let level = -1;
-  let best = 1;
-  for (let i = 0; i < LEVELS - 1; i++) {
-    const score = scoreOf(version, i);
-    if (score < best) continue;
-    best = score;
-    level = i;
+  // The last level has none below it to compact into.
+  const levels = version.levels.slice(0, -1);
+  const scores = levels.map((_, level) => scoreOf(version, level));
+  const highest = Math.max(...scores);
+  if (highest >= 1) {
+    const level = scores.indexOf(highest);
+    return widen(version, level, [nextInTurn(levels[level]!, pointers[level])]);
   }
-  if (level >= 0) {
-    const tables = version.levels[level]!;
-    const pointer = pointers[level];
-    const next = level > 0 && pointer
-      ? tables.find((table) => compareInternal(table.largest, pointer) > 0)
-      : undefined;
-    return widen(version, level, [next ?? tables.at(level === 0 ? -1 : 0)!]);
-  }
+
   if (seek === undefined) return undefined;
-  level = version.levels.findIndex((tables) => tables.includes(seek));
-  return level >= 0 && level < LEVELS - 1 ? widen(version, level, [seek]) : undefined;
+  const level = levels.findIndex((tables) => tables.includes(seek));
+  return level < 0 ? undefined : widen(version, level, [seek]);
+}
+
+/** The first table that starts after a key; after the last table comes the first again. */
+function nextInTurn(tables: readonly Table[], after: Uint8Array | undefined): Table {
+  const next = after && tables.find(({ smallest }) => compareInternal(smallest, after) > 0);
+  return next ?? tables[0]!;
 }
 
 /** Takes in what must go along: overlapping tables of level 0, and of the next level. */
@@ -129,6 +132,41 @@ export interface TableSink {
   create(): { number: number; file: StorageFile };
 }
 
+/** Follows ascending keys through the tables of one level. */
+class LevelSweep {
+  readonly #extents: readonly Extent[];
+  #index = 0;
+  #passedBytes = 0;
+
+  constructor(extents: readonly Extent[]) {
+    this.#extents = extents;
+  }
+
+  /** The size of the tables that end before a key. */
+  bytesBefore(key: Uint8Array, length: number): number {
+    this.#seek(key, length);
+    return this.#passedBytes;
+  }
+
+  /** Whether a key is in the range of a table. */
+  covers(key: Uint8Array, length: number): boolean {
+    const smallest = this.#seek(key, length)?.smallest;
+    return smallest !== undefined &&
+      compareRanges(smallest, 0, smallest.length, key, 0, length) <= 0;
+  }
+
+  /** Returns the first table that does not end before a key. */
+  #seek(key: Uint8Array, length: number): Extent | undefined {
+    for (; this.#index < this.#extents.length; this.#index++) {
+      const extent = this.#extents[this.#index]!;
+      const { largest } = extent;
+      if (compareRanges(largest, 0, largest.length, key, 0, length) >= 0) return extent;
+      this.#passedBytes += extent.sizeBytes;
+    }
+    return undefined;
+  }
+}
+
 /** One compaction in steps. */
 export class CompactionJob {
   plan: CompactionPlan;
@@ -141,11 +179,10 @@ export class CompactionJob {
   keyLength = -1;
   sequence = 0;
   hidden = false;
-  /** For each level below, the first table that does not end before the current key. */
-  places: number[];
-  grandparent = 0;
-  overlapBytes = 0;
-  overlapSeen = false;
+  /** The levels below the result; undefined if they are not known. */
+  readonly #below: readonly LevelSweep[] | undefined;
+  /** The value of `#bytesBelow()` at the first key of the open table. */
+  #bytesBelowAtOpen = 0;
   /** The greatest sequence number seen. */
   newest = 0;
   entriesOut = 0;
@@ -155,7 +192,7 @@ export class CompactionJob {
     this.plan = plan;
     this.sink = sink;
     this.name = name;
-    this.places = plan.deeper?.map(() => 0) ?? [];
+    this.#below = plan.deeper?.map((extents) => new LevelSweep(extents));
     this.merge = new Merge(cursors);
     try {
       this.merge.first();
@@ -165,39 +202,21 @@ export class CompactionJob {
     }
   }
 
-  /** Whether a level below has a table over the current key. */
-  isDeeper(): boolean {
-    const { key, keyLength, places } = this;
-    const { deeper } = this.plan;
-    if (deeper === undefined) return true;
-    for (let i = 0; i < places.length; i++) {
-      const extents = deeper[i]!;
-      let place = places[i]!;
-      for (; place < extents.length; place++) {
-        const { largest } = extents[place]!;
-        if (compareRanges(largest, 0, largest.length, key, 0, keyLength) >= 0) break;
-      }
-      places[i] = place;
-      if (place === extents.length) continue;
-      const { smallest } = extents[place]!;
-      if (compareRanges(smallest, 0, smallest.length, key, 0, keyLength) <= 0) return true;
-    }
-    return false;
+  /** Whether a level below may hold an older version of the current key. */
+  #mayBeBelow(): boolean {
+    return this.#below?.some((level) => level.covers(this.key, this.keyLength)) ?? true;
   }
 
-  /** As LevelDB: a table that overlaps too much of the level after the next is closed early. */
-  isWide(): boolean {
-    const extents = this.plan.deeper?.[0];
-    if (extents === undefined) return false;
-    for (; this.grandparent < extents.length; this.grandparent++) {
-      const { largest, sizeBytes } = extents[this.grandparent]!;
-      if (compareRanges(this.key, 0, this.keyLength, largest, 0, largest.length) <= 0) break;
-      if (this.overlapSeen) this.overlapBytes += sizeBytes;
-    }
-    this.overlapSeen = true;
-    if (this.overlapBytes <= GRANDPARENT_BYTES) return false;
-    this.overlapBytes = 0;
-    return true;
+  /** The bytes that lie before the current key in the level directly below the result. */
+  #bytesBelow(): number {
+    return this.#below?.[0]?.bytesBefore(this.key, this.keyLength) ?? 0;
+  }
+
+  /** Whether the open table is large enough, or spans so much that compacting it would take long. */
+  #isTableFull(): boolean {
+    if (this.open === undefined) return false;
+    return this.open.builder.sizeBytes >= TABLE_BYTES ||
+      this.#bytesBelow() - this.#bytesBelowAtOpen > GRANDPARENT_BYTES;
   }
 
   finishTable(): void {
@@ -241,9 +260,7 @@ export class CompactionJob {
         for (let i = 0; i < top.keyLength; i++) key[i] = top.key[top.keyStart + i]!;
         this.keyLength = top.keyLength;
         this.hidden = false;
-        const { open } = this;
-        const wide = this.isWide();
-        if (open && (open.builder.sizeBytes >= TABLE_BYTES || wide)) this.finishTable();
+        if (this.#isTableFull()) this.finishTable();
       }
       this.sequence = top.sequence;
       if (top.sequence > this.newest) this.newest = top.sequence;
@@ -254,7 +271,7 @@ export class CompactionJob {
           live && this.hidden && plan.expired !== undefined &&
           expiryOf(top.value, top.valueStart, top.valueLength) <= plan.expired
         ) live = false;
-        if (live || !this.hidden || this.isDeeper()) this.put(top, live);
+        if (live || !this.hidden || this.#mayBeBelow()) this.put(top, live);
       }
       merge.step();
     }
@@ -266,6 +283,7 @@ export class CompactionJob {
       const { number, file } = this.sink.create();
       const builder = new TableBuilder(file, this.plan.compression, this.plan.blockBytes);
       this.open = { builder, number, file };
+      this.#bytesBelowAtOpen = this.#bytesBelow();
     }
     this.open.builder.add(
       top.key,

@@ -22,14 +22,31 @@
  */
 import { readVarint, varintEnd, writeVarint } from "./_bytes.ts";
 
-const HASH_BITS = 14;
-const table = new Uint16Array(1 << HASH_BITS);
-const FRAGMENT = 65536;
+/** The bytes that are hashed to find a repeat, and so the shortest repeat that is found. */
+const WORD_BYTES = 4;
+/** The limits of the elements "copy 1" and "copy 2". The compressor writes no "copy 4". */
+const MAX_NEAR_OFFSET = 2047;
+const MAX_NEAR_BYTES = 11;
+const MAX_OFFSET = 65535;
+const MAX_COPY_BYTES = 64;
+/** The longest literal whose length fits into its tag. */
+const MAX_TAG_LITERAL_BYTES = 60;
+const MAX_SLOT_BITS = 14;
+/** 2^32 divided by the golden ratio, for Knuth's multiplicative hashing. */
+const GOLDEN_RATIO = 0x9e3779b1;
+/** The longest step of the search through bytes that do not repeat. */
+const MAX_STRIDE = 61;
+/** For each hash of a word, the low 16 bits of the position where it was last seen. */
+const lastSeen = new Uint16Array(1 << MAX_SLOT_BITS);
 /** Longer literals are copied by `set()`, whose call costs as much as a loop over this many bytes. */
 const LOOP_BYTES = 256;
 
 function viewOf(bytes: Uint8Array): DataView {
   return new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+}
+
+function bytesOf(view: DataView, from: number, length: number): Uint8Array {
+  return new Uint8Array(view.buffer, view.byteOffset + from, length);
 }
 
 /** Copies forward, four bytes at a time; in one array, the target must be at least that far behind the source. */
@@ -58,106 +75,95 @@ export function snappyCompress(
   output: Uint8Array,
   to = 0,
 ): number {
+  const source = new DataView(input.buffer, input.byteOffset + start, length);
+  const target = viewOf(output);
   let at = writeVarint(output, to, length);
-  for (let from = start; from < start + length; from += FRAGMENT) {
-    at = compressFragment(input, from, Math.min(FRAGMENT, start + length - from), output, at);
+
+  // Clearing the table makes the output depend on the input alone. A short input needs little of it.
+  const slotBits = Math.min(MAX_SLOT_BITS, 32 - Math.clz32(length | 1));
+  lastSeen.fill(0, 0, 1 << slotBits);
+
+  // Greedy LZ77. The input before `done` has been written.
+  let done = 0;
+  let position = 0;
+  while (position + WORD_BYTES <= length) {
+    const word = source.getInt32(position, true);
+    const slot = Math.imul(word, GOLDEN_RATIO) >>> 32 - slotBits;
+    const offset = position - lastSeen[slot]! & MAX_OFFSET;
+    lastSeen[slot] = position;
+    if (offset === 0 || source.getInt32(position - offset, true) !== word) {
+      // The longer nothing has repeated, the less likely it is that something will.
+      position += Math.min(MAX_STRIDE, 1 + (position - done >>> 4));
+      continue;
+    }
+
+    const first = startOfRepeat(source, position, offset, done);
+    position = endOfRepeat(source, position + WORD_BYTES, offset, length);
+    if (first > done) at = writeLiteral(source, done, first - done, target, at);
+    at = writeCopies(offset, position - first, target, at);
+    done = position;
   }
+
+  if (length > done) at = writeLiteral(source, done, length - done, target, at);
   return at - to;
 }
 
-function compressFragment(
-  input: Uint8Array,
-  base: number,
+/** Follows a repeat backward, as the search may have stepped over its start, but not past `limit`. */
+function startOfRepeat(source: DataView, from: number, offset: number, limit: number): number {
+  const lowest = Math.max(limit, offset);
+  let start = from;
+  while (start > lowest && source.getUint8(start - 1) === source.getUint8(start - 1 - offset)) {
+    start--;
+  }
+  return start;
+}
+
+/** Follows a repeat forward, up to `limit`. */
+function endOfRepeat(source: DataView, from: number, offset: number, limit: number): number {
+  let end = from;
+  for (; end + WORD_BYTES <= limit; end += WORD_BYTES) {
+    const difference = source.getInt32(end) ^ source.getInt32(end - offset);
+    if (difference !== 0) return end + (Math.clz32(difference) >>> 3);
+  }
+  while (end < limit && source.getUint8(end) === source.getUint8(end - offset)) end++;
+  return end;
+}
+
+/** Writes a literal at `to`, and returns the position behind it. */
+function writeLiteral(
+  source: DataView,
+  from: number,
   length: number,
-  output: Uint8Array,
-  at: number,
+  target: DataView,
+  to: number,
 ): number {
-  const end = base + length;
-  const source = viewOf(input);
-  const target = viewOf(output);
-  let literal = base;
-  if (length >= 15) {
-    let bits = 8;
-    while (bits < HASH_BITS && 1 << bits < length) bits++;
-    const shift = 32 - bits;
-    table.fill(0, 0, 1 << bits);
-    const limit = end - 15;
-    let i = base + 1;
-    let skip = 32;
-    while (i <= limit) {
-      const word = source.getInt32(i, true);
-      const slot = Math.imul(word, 0x1e35a7bd) >>> shift;
-      const match = base + table[slot]!;
-      table[slot] = i - base;
-      if (match >= i || source.getInt32(match, true) !== word) {
-        i += skip >>> 5; // the longer nothing matched, the larger the steps
-        skip++;
-        continue;
-      }
-      skip = 32;
-      if (literal < i) {
-        at = emitLiteralTag(i - literal, output, at);
-        copyWords(source, literal, i - literal, target, at);
-        at += i - literal;
-      }
-      const offset = i - match;
-      let matched = 4;
-      while (
-        i + matched + 4 <= end &&
-        source.getInt32(match + matched, true) === source.getInt32(i + matched, true)
-      ) matched += 4;
-      while (i + matched < end && input[match + matched] === input[i + matched]) matched++;
-      at = emitCopy(offset, matched, output, at);
-      i += matched;
-      literal = i;
-      if (i <= limit) {
-        const p = i - 1;
-        const before = source.getInt32(p, true);
-        table[Math.imul(before, 0x1e35a7bd) >>> shift] = p - base;
-      }
-    }
+  let at = to + 1;
+  if (length <= MAX_TAG_LITERAL_BYTES) {
+    target.setUint8(to, length - 1 << 2);
+  } else {
+    for (let rest = length - 1; rest > 0; rest >>>= 8) target.setUint8(at++, rest);
+    const lengthBytes = at - to - 1;
+    target.setUint8(to, MAX_TAG_LITERAL_BYTES - 1 + lengthBytes << 2);
   }
-  if (literal === end) return at;
-  at = emitLiteralTag(end - literal, output, at);
-  output.set(input.subarray(literal, end), at);
-  return at + end - literal;
+
+  if (length <= LOOP_BYTES) copyWords(source, from, length, target, at);
+  else bytesOf(target, at, length).set(bytesOf(source, from, length));
+  return at + length;
 }
 
-function emitLiteralTag(length: number, output: Uint8Array, at: number): number {
-  const n = length - 1;
-  if (n < 60) {
-    output[at++] = n << 2;
-  } else if (n < 256) {
-    output[at++] = 60 << 2;
-    output[at++] = n;
-  } else {
-    output[at++] = 61 << 2;
-    output[at++] = n;
-    output[at++] = n >>> 8;
+/** Writes the elements for a repeat at `to`, and returns the position behind them. */
+function writeCopies(offset: number, length: number, target: DataView, to: number): number {
+  if (length <= MAX_NEAR_BYTES && offset <= MAX_NEAR_OFFSET) {
+    target.setUint8(to, offset >>> 8 << 5 | length - WORD_BYTES << 2 | 0b01);
+    target.setUint8(to + 1, offset);
+    return to + 2;
   }
-  return at;
-}
 
-function emitCopy(offset: number, length: number, output: Uint8Array, at: number): number {
-  while (length >= 68) {
-    output[at++] = 63 << 2 | 2;
-    output[at++] = offset;
-    output[at++] = offset >>> 8;
-    length -= 64;
-  }
-  if (length > 64) { // leaves at least four for the last copy
-    output[at++] = 59 << 2 | 2;
-    output[at++] = offset;
-    output[at++] = offset >>> 8;
-    length -= 60;
-  }
-  if (length < 12 && offset < 2048) {
-    output[at++] = offset >>> 8 << 5 | length - 4 << 2 | 1;
-    output[at++] = offset;
-  } else {
-    output[at++] = length - 1 << 2 | 2;
-    output[at++] = offset;
-    output[at++] = offset >>> 8;
+  let at = to;
+  for (let left = length; left > 0; left -= MAX_COPY_BYTES) {
+    target.setUint8(at, Math.min(left, MAX_COPY_BYTES) - 1 << 2 | 0b10);
+    target.setUint16(at + 1, offset, true);
+    at += 3;
   }
   return at;
 }

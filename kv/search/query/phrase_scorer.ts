@@ -62,10 +62,10 @@ function isBefore(a: Slot, b: Slot): boolean {
   return a.start < b.start || a.start === b.start && a.offset < b.offset;
 }
 
-function earliest(slots: readonly Slot[], except?: Slot): Slot {
-  let first: Slot | undefined;
-  for (const slot of slots) if (slot !== except && (!first || isBefore(slot, first))) first = slot;
-  return first!;
+function earliest(slots: readonly Slot[]): Slot {
+  let first = slots[0]!;
+  for (const slot of slots) if (isBefore(slot, first)) first = slot;
+  return first;
 }
 
 function latestStart(slots: readonly Slot[]): number {
@@ -74,40 +74,55 @@ function latestStart(slots: readonly Slot[]): number {
   return latest;
 }
 
-/** Moves slots on until none shares a word with the given one; false if one runs out. */
-function separate(slot: Slot): boolean {
-  for (let i = 0; i < slot.rivals.length; i++) {
-    const rival = slot.rivals[i]!;
-    if (rival.start + rival.offset !== slot.start + slot.offset) continue;
-    if (!isBefore(slot, rival)) slot = rival;
+/** Whether a slot is on the same word as a rival that does not come later in the phrase. */
+function mustGiveWay(slot: Slot): boolean {
+  const position = slot.start + slot.offset;
+  for (const { start, offset } of slot.rivals) {
+    if (offset <= slot.offset && start + offset === position) return true;
+  }
+  return false;
+}
+
+/** Moves slots on until each has a word to itself; false if one runs out. */
+function takeDistinctWords(slots: readonly Slot[]): boolean {
+  for (let slot = slots.findLast(mustGiveWay); slot; slot = slots.findLast(mustGiveWay)) {
     if (!slot.next()) return false;
-    i = -1;
   }
   return true;
 }
 
-/** Slides a window over the occurrences. Its width is the number of moves that bring them into order. */
+/**
+ * Each slot says where the phrase would start. The width of the interval around these starts is the
+ * number of moves that bring the words into order, and one within the slop counts `1 / (1 + width)`.
+ * The earliest slot moves on. An interval does not count if that merely narrows it: if the slot
+ * overtakes no other, and the end stays where it is.
+ */
 export function matchLoosely(slop: number): Matcher {
   return (slots) => {
-    if (!slots.every(separate)) return 0;
-    for (let frequency = 0;;) {
-      const slot = earliest(slots);
-      const next = earliest(slots, slot).start;
-      let width = latestStart(slots) - slot.start;
-      let hasMore: boolean;
-      while ((hasMore = slot.next() && separate(slot)) && slot.start <= next) {
-        width = Math.min(width, latestStart(slots) - slot.start);
-      }
+    let frequency = 0;
+    let hasInterval = takeDistinctWords(slots);
+    let first = earliest(slots);
+    while (hasInterval) {
+      const end = latestStart(slots);
+      const width = end - first.start;
+      let ahead = end;
+      for (const slot of slots) if (slot !== first) ahead = Math.min(ahead, slot.start);
+
+      hasInterval = first.next() && takeDistinctWords(slots);
+      const hasNarrowed = hasInterval && first.start <= ahead && latestStart(slots) === end;
+      if (hasNarrowed) continue;
+
       if (width <= slop) frequency += 1 / (1 + width);
-      if (!hasMore) return frequency;
+      first = earliest(slots);
     }
+    return frequency;
   };
 }
 
 /** For slots whose offsets are all 0. */
 export function matchNear(distance: number, ordered: boolean): Matcher {
   return (slots) => {
-    if (!ordered && !slots.every(separate)) return 0;
+    if (!ordered && !takeDistinctWords(slots)) return 0;
     for (let frequency = 0;;) {
       for (let i = 1; ordered && i < slots.length; i++) {
         if (!slots[i]!.reach(slots[i - 1]!.start + 1)) return frequency;
@@ -116,7 +131,7 @@ export function matchNear(distance: number, ordered: boolean): Matcher {
       const span = latestStart(slots) + 1 - first.start;
       const gaps = span - slots.length;
       if (gaps <= distance) frequency += 1 / (1 + (ordered ? gaps : span));
-      if (!first.next() || !ordered && !separate(first)) return frequency;
+      if (!first.next() || !ordered && !takeDistinctWords(slots)) return frequency;
     }
   };
 }

@@ -1,6 +1,7 @@
 /** The patterns of the processors `grok` and `dissect`, as regular expressions that match in linear time. */
 import { Re2, Re2Error } from "../../../../parser/regexp/mod.ts";
 import { illegal } from "../_failure.ts";
+import { PATTERNS } from "./_grok_patterns.ts";
 import { type Json, own } from "../_reader.ts";
 
 /** Returns the fields that it finds in a text, with the types that the pattern gives them. */
@@ -9,55 +10,6 @@ export type Extractor = (
 ) => { name: string; value: string; type?: string | undefined }[] | undefined;
 
 const MAX_EXPANSIONS = 1_000;
-const OCTET = "(?:25[0-5]|2[0-4]\\d|[01]?\\d\\d?)";
-/** The most used of Logstash's patterns, without the look-arounds that RE2 lacks. */
-const PATTERNS: Readonly<Record<string, string>> = {
-  WORD: "\\b\\w+\\b",
-  NOTSPACE: "\\S+",
-  SPACE: "\\s*",
-  DATA: ".*?",
-  GREEDYDATA: ".*",
-  INT: "[+-]?\\d+",
-  POSINT: "\\b[1-9]\\d*\\b",
-  NONNEGINT: "\\b\\d+\\b",
-  BASE10NUM: "[+-]?(?:\\d+(?:\\.\\d+)?|\\.\\d+)",
-  NUMBER: "%{BASE10NUM}",
-  USERNAME: "[a-zA-Z0-9._-]+",
-  USER: "%{USERNAME}",
-  EMAILADDRESS: "[\\w.+=:-]+@%{HOSTNAME}",
-  QUOTEDSTRING: `"(?:\\\\.|[^\\\\"])*"|'(?:\\\\.|[^\\\\'])*'`,
-  QS: "%{QUOTEDSTRING}",
-  UUID: "[A-Fa-f0-9]{8}-(?:[A-Fa-f0-9]{4}-){3}[A-Fa-f0-9]{12}",
-  IPV4: `\\b(?:${OCTET}\\.){3}${OCTET}\\b`,
-  IPV6: "(?:[0-9A-Fa-f]{0,4}:){2,7}(?:%{IPV4}|[0-9A-Fa-f]{0,4})",
-  IP: "%{IPV6}|%{IPV4}",
-  HOSTNAME: "\\b[0-9A-Za-z][0-9A-Za-z-]*(?:\\.[0-9A-Za-z][0-9A-Za-z-]*)*(?:\\.|\\b)",
-  IPORHOST: "%{IP}|%{HOSTNAME}",
-  HOSTPORT: "%{IPORHOST}:%{POSINT}",
-  URIPATH: "(?:/[\\w$.+!*'(){},~:;=@#%&-]*)+",
-  URIPARAM: "\\?[\\w$.+!*'|(){},~@#%&/=:;?\\[\\]<>-]*",
-  URIPATHPARAM: "%{URIPATH}(?:%{URIPARAM})?",
-  MONTH: "\\b(?i:jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)[a-z]*\\b",
-  MONTHNUM: "1[0-2]|0?[1-9]",
-  MONTHDAY: "[12]\\d|3[01]|0?[1-9]",
-  YEAR: "(?:\\d\\d){1,2}",
-  HOUR: "2[0-3]|[01]?\\d",
-  MINUTE: "[0-5]\\d",
-  SECOND: "(?:60|[0-5]?\\d)(?:[:.,]\\d+)?",
-  TIME: "%{HOUR}:%{MINUTE}:%{SECOND}",
-  ISO8601_TIMEZONE: "Z|[+-]%{HOUR}:?%{MINUTE}",
-  TIMESTAMP_ISO8601:
-    "%{YEAR}-%{MONTHNUM}-%{MONTHDAY}[T ]%{HOUR}:?%{MINUTE}(?::?%{SECOND})?%{ISO8601_TIMEZONE}?",
-  HTTPDATE: "%{MONTHDAY}/%{MONTH}/%{YEAR}:%{TIME} %{INT}",
-  SYSLOGTIMESTAMP: "%{MONTH} +%{MONTHDAY} %{TIME}",
-  LOGLEVEL:
-    "(?i:alert|trace|debug|notice|info|warn(?:ing)?|err(?:or)?|crit(?:ical)?|fatal|severe|emerg(?:ency)?)",
-  COMMONAPACHELOG:
-    "%{IPORHOST:clientip} %{NOTSPACE:ident} %{USER:auth} \\[%{HTTPDATE:timestamp}\\] " +
-    '"(?:%{WORD:verb} %{NOTSPACE:request}(?: HTTP/%{NUMBER:httpversion})?|%{DATA:rawrequest})" ' +
-    "%{NUMBER:response} (?:%{NUMBER:bytes}|-)",
-  COMBINEDAPACHELOG: "%{COMMONAPACHELOG} %{QS:referrer} %{QS:agent}",
-};
 
 export function regexpOf(source: string): Re2 {
   try {
