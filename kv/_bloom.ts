@@ -12,7 +12,10 @@ import { ByteWriter, readFixed32 } from "./_bytes.ts";
 export const FILTER_NAME = "filter.leveldb.BuiltinBloomFilter2";
 const BASE_LOG = 11;
 
-/** LevelDB's string hash with the seed of its filters. */
+/**
+ * The hash that the format requires. Its formula and constants are those of LevelDB's
+ * util/hash.cc, and the seed is that of util/bloom.cc.
+ */
 export function bloomHash(key: Uint8Array, start: number, length: number): number {
   let hash = 0xbc9f1d34 ^ Math.imul(length, 0xc6a4a793);
   let i = start;

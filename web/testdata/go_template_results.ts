@@ -4,11 +4,7 @@
  * m: { b: 2, a: 1, "10": 3, "9": 4 } }`, the texts `html` and `js`, and the functions `add` and `hi`.
  */
 export const GO_RESULTS: readonly (readonly [template: string, text: string])[] = [
-  ['{{"output" | printf "%q"}}', '"output"'],
-  ['{{"output"}}', "output"],
-  ['{{"put" | printf "%s%s" "out" | printf "%q"}}', '"output"'],
   ["{{.html | html}}", "&lt;a href=&#34;x&#34;&gt;O&#39;Neil &amp; �&lt;/a&gt;"],
-  ['{{`"output"`}}', '"output"'],
   ["{{call .add 1 2}}", "3"],
   ["{{call .hi}}", "hi"],
   ["{{eq 1 2 1}}", "true"],
@@ -43,8 +39,6 @@ export const GO_RESULTS: readonly (readonly [template: string, text: string])[] 
   ['{{printf "%e %.2e %E" .pi .pi .pi}}', "3.141590e+00 3.14e+00 3.141590E+00"],
   ['{{printf "%g %.3g %G %.10g" .pi .pi .tiny .pi}}', "3.14159 3.14 1E-05 3.14159"],
   ['{{printf "%q %s|%5s|%-5s|%.2s" .name .name .name .name .name}}', '"Ada" Ada|  Ada|Ada  |Ad'],
-  ['{{printf "%q" "output"}}', '"output"'],
-  ['{{printf "%q" (print "out" "put")}}', '"output"'],
   ['{{printf "%q" .js}}', '"it\'s \\"</script>\\" \\\\ \\n = & é"'],
   ['{{printf "%s has %d items" .name .id}}', "Ada has 7 items"],
   ['{{printf "%t" .t}}', "true"],
@@ -63,7 +57,11 @@ export const GO_RESULTS: readonly (readonly [template: string, text: string])[] 
   ["{{slice .name 1 2}}", "d"],
   ['{{urlquery "a b&c=é/?" }}', "a+b%26c%3D%C3%A9%2F%3F"],
   ['{{urlquery 1 2 "x"}}', "1+2x"],
-  ['{{with "output"}}{{printf "%q" .}}{{end}}', '"output"'],
-  ['{{with $x := "output" | printf "%q"}}{{$x}}{{end}}', '"output"'],
+  ['{{"plain text"}}', "plain text"],
+  ["{{`a\\n{{b}}`}}", "a\\n{{b}}"],
+  ['{{.id | printf "%s has %d" .name | len}}', "9"],
+  ['{{len (printf "%s/%s" .name (index .list 1))}}', "5"],
+  ['{{with index .list 0}}{{printf "<%q>" .}}{{end}}', '<"x">'],
+  ["{{with $size := .list | len}}{{$size}} of {{.}}{{end}}", "2 of 2"],
   ["{{with $x := .name}}{{$x}}{{end}}", "Ada"],
 ];

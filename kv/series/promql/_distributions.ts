@@ -1,4 +1,7 @@
-/** `histogram_quantile`, `histogram_quantiles` and `histogram_fraction`, for classic and native histograms. */
+/**
+ * `histogram_quantile`, `histogram_quantiles` and `histogram_fraction`, for classic and native histograms.
+ * The formulas and tolerances are Prometheus', from its manual ("Query functions") and promql/quantile.go.
+ */
 import { formatGeneral, parseFloat64, quote } from "../../../_internal/go_text.ts";
 import type { NativeHistogram } from "../histogram.ts";
 import { getLabel, type LabelList, labelsKey, setLabel } from "../labels.ts";

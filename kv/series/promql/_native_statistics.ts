@@ -1,4 +1,7 @@
-/** Estimates from native histograms. Observations are taken to be spread evenly on a bucket's own scale. */
+/**
+ * Estimates from native histograms. Observations are taken to be spread evenly on a bucket's own scale.
+ * The formulas are Prometheus', from its manual ("Query functions") and promql/quantile.go.
+ */
 import type { HistogramBuckets, NativeHistogram } from "../histogram.ts";
 import { type Bucket, isCustom, listBuckets } from "../histogram_buckets.ts";
 import type { Message } from "./_annotations.ts";

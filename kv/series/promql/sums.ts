@@ -33,7 +33,10 @@ export function meanOf(values: Float64Array, from: number, to: number): number {
   return sumOver(from, to, (i) => values[i]! * SHRINK) / (to - from) / SHRINK;
 }
 
-/** Interpolates between the nearest ranks, with NaN as the least value. `values` are sorted, with NaN last. */
+/**
+ * Interpolates between the nearest ranks, with NaN as the least value, by the formula of Prometheus'
+ * promql/quantile.go. `values` are sorted, with NaN last.
+ */
 export function quantileOf(quantile: number, values: Float64Array): number {
   if (!(quantile >= 0 && quantile <= 1)) return quantile * Infinity;
   const { length } = values;

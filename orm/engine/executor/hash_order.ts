@@ -1,4 +1,5 @@
-// The orders in which the hash tables of PostgreSQL give up their rows.
+// The orders in which the hash tables of PostgreSQL give up their rows. The way to combine
+// hashes, the sizes and the fill factor are those of its execGrouping.c and simplehash.h.
 import { hashOf } from "../functions/hash.ts";
 import { isRow, type Row, type RowStream } from "../plan/rows.ts";
 import type { CallContext, Type } from "../types/mod.ts";

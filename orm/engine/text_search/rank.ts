@@ -1,6 +1,6 @@
 /**
- * `ts_rank` and `ts_rank_cd` (PostgreSQL 15, section 12.3.3). The constants and the roundings to single
- * precision make the scores equal PostgreSQL's.
+ * `ts_rank` and `ts_rank_cd` (PostgreSQL 15, section 12.3.3). The formulas, the constants and the
+ * roundings to single precision are those of its tsrank.c, so that the scores are equal.
  */
 import { compareText } from "../types/text.ts";
 import { termsOf, type TsQuery } from "../types/tsquery.ts";

@@ -13,7 +13,10 @@ export function numericOverflow(): SqlError {
   return new SqlError("22003", "value overflows numeric format");
 }
 
-/** The scale of an inexact result near `10 ** exponent`: 16 digits, and no fewer than an input. */
+/**
+ * The scale of an inexact result near `10 ** exponent`: 16 digits, and no fewer than an input. This
+ * rule, and the callers' estimates of the exponent, are those of PostgreSQL's numeric.c.
+ */
 export function inexactScale(exponent: number, ...inputs: Decimal[]): number {
   return Math.min(Math.max(16 - exponent, 0, ...inputs.map((input) => input.scale)), 1000);
 }

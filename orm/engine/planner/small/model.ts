@@ -1,6 +1,8 @@
 // SQL promises no order of rows without ORDER BY, nor among its ties, yet many tests depend on the one that
 // PostgreSQL happens to give. Their tables are small and never analyzed, so its choice of a plan follows from the
 // definitions alone. This is a model of that choice. It decides only the order of rows, never which rows there are.
+// The formulas and constants in this folder are PostgreSQL's: the costs are those of its costsize.c and of its manual
+// ("Planner Cost Constants"), and the estimates those of its selfuncs.c and plancat.c.
 import { inDefaultOrder, withoutDefaultOrder } from "../../analyzer/collations.ts";
 import { type Expr, hasSubquery, sameExpr } from "../../plan/expr.ts";
 import {
