@@ -126,7 +126,7 @@ export const SOURCES: readonly Source[] = [
     paths: below(
       "",
       `armenian basque catalan danish dutch estonian finnish hungarian irish italian
-      kraaij_pohlmann lithuanian lovins norwegian romanian serbian turkish`.split(/\s+/),
+      kraaij_pohlmann lithuanian lovins norwegian romanian turkish`.split(/\s+/),
     ),
   },
   {

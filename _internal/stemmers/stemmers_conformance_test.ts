@@ -27,7 +27,6 @@ const WORD_COUNTS = {
   "2024/lovins": 42603,
   "2024/norwegian": 20628,
   "2024/romanian": 26752,
-  "2024/serbian": 30000,
   "2024/turkish": 96325,
 };
 

@@ -17,6 +17,7 @@ import {
 import { Rows } from "./_rows.ts";
 import { Writer } from "./_writer.ts";
 import { type AnalysisSettings, loadAnalysis } from "./analysis/analyzer.ts";
+import { namesSerbian, withoutSerbian } from "./analysis/withdrawn.ts";
 import { SearchError } from "./errors.ts";
 import type { SearchIndexOptions, SearchLimits } from "./options.ts";
 import type { Schema } from "./schema.ts";
@@ -56,6 +57,12 @@ function mergeAnalysis(old: FlatSchema, added: AnalysisSettings): AnalysisSettin
   for (const [kind, definitions] of Object.entries(added)) {
     const before = old.analysis?.[kind as keyof AnalysisSettings] ?? {};
     for (const [name, definition] of Object.entries(definitions ?? {})) {
+      if (namesSerbian(definition) && !isSame(before[name], definition)) {
+        throw new SearchError(
+          "invalid_argument",
+          `Cannot use the ${kind} "${name}": there is no stemmer "serbian"`,
+        );
+      }
       const isInUse = used.has(name) &&
         (Object.hasOwn(before, name) || kind === "analyzer" && name === "default");
       if (!isInUse || isSame(before[name], definition)) continue;
@@ -89,7 +96,8 @@ function extendFlat(old: FlatSchema, schema: Schema, { maxFields }: SearchLimits
 }
 
 async function mappingFor(flat: FlatSchema): Promise<Mapping> {
-  return new Mapping(flat, await loadAnalysis(flat.analysis, analyzerNames(flat.entries)));
+  const analysis = await loadAnalysis(withoutSerbian(flat.analysis), analyzerNames(flat.entries));
+  return new Mapping(flat, analysis);
 }
 
 /** Returns a mapping with more in its schema, or the same one. */
@@ -187,6 +195,9 @@ export async function openStore(
       repair ? ({ name, reason }) => repaired("gave up lost writes", { name, reason }) : undefined,
     );
     const stored = manifest?.schema as FlatSchema | undefined;
+    if (namesSerbian(stored?.analysis)) {
+      tell("warn", "Serbian words are not stemmed: reindex, or searches will miss some", { path });
+    }
     const mapping = await mappingFor(stored ?? extendFlat({ entries: [] }, options, limits));
     const writer: Writer = new Writer(store, mapping, {
       limits,

@@ -22,6 +22,15 @@ export function searchDefinition<Kind extends SearchDefinition["kind"]>(
   return found as Extract<SearchDefinition, { kind: Kind }>;
 }
 
+/** Stored definitions may name Serbian, which has no stemmer here. They fail only when they are used. */
+function stemmerOf(language: string): (word: string) => string {
+  const stem = STEMMERS[language];
+  if (stem !== undefined) return stem;
+  throw new SqlError("0A000", `the stemmer for language "${language}" is not supported`, {
+    hint: 'Use the configuration "simple", and compute stored vectors again.',
+  });
+}
+
 /** The lexeme of a token: "" for a stop word, and `undefined` if the dictionary does not know it. */
 export function lexize(
   { template, parameters }: Dictionary,
@@ -38,7 +47,7 @@ export function lexize(
   if (template === "snowball") {
     if (lower.length > MAX_STEMMED_LENGTH) return lower;
     // A word that is all suffix stays as it is.
-    return STEMMERS[language!.toLowerCase()]!(lower) || lower;
+    return stemmerOf(language!.toLowerCase())(lower) || lower;
   }
   return /^(?:false|off|0)$/i.test(parameters.accept ?? "") ? undefined : lower;
 }

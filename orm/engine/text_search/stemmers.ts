@@ -20,7 +20,6 @@ import { stem as norwegian } from "../../../_internal/stemmers/norwegian.ts";
 import { stem as portuguese } from "../../../_internal/stemmers/portuguese.ts";
 import { stem as romanian } from "../../../_internal/stemmers/romanian.ts";
 import { stem as russian } from "../../../_internal/stemmers/russian.ts";
-import { stem as serbian } from "../../../_internal/stemmers/serbian.ts";
 import { stem as spanish } from "../../../_internal/stemmers/spanish.ts";
 import { stem as swedish } from "../../../_internal/stemmers/swedish.ts";
 import { stem as turkish } from "../../../_internal/stemmers/turkish.ts";
@@ -49,7 +48,6 @@ export const STEMMERS: Readonly<Record<string, (word: string) => string>> = {
   portuguese,
   romanian,
   russian,
-  serbian,
   spanish,
   swedish,
   turkish,

@@ -29,7 +29,7 @@ const STEMMERS = {
   lithuanian: 13139,
   norwegian: 13141,
   romanian: 13143,
-  serbian: 13145,
+  serbian: 13145, // has no stemmer, but stored definitions may refer to it
   turkish: 13147,
   estonian: 13149,
   greek: 13151,
@@ -80,11 +80,12 @@ export const BUILTIN_SEARCH_OBJECTS: ReadonlyMap<number, Builtin> = new Map([
 
 /** The languages that only PostgreSQL has. */
 const UNSUPPORTED = ["arabic", "tamil"];
+const SUPPORTED = Object.keys(STEMMERS).filter((language) => language !== "serbian");
 
 export function missingSearchObject(kind: string, name: string): SqlError {
   return UNSUPPORTED.includes(name.replace(/^pg_catalog\.|_stem$/g, ""))
     ? new SqlError("0A000", `${kind} "${name}" is not supported`, {
-      hint: `The languages with a stemmer are ${Object.keys(STEMMERS).join(", ")}.`,
+      hint: `The languages with a stemmer are ${SUPPORTED.join(", ")}.`,
     })
     : new SqlError("42704", `${kind} "${name}" does not exist`);
 }

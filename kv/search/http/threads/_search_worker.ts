@@ -5,6 +5,7 @@ import { systemClock } from "../../../../_internal/time.ts";
 import { parseExact, requireRoomForJson, stringifyExact } from "../../_exact_json.ts";
 import { analyzerNames, type FlatSchema, Mapping } from "../../_mapping.ts";
 import { loadAnalysis } from "../../analysis/analyzer.ts";
+import { withoutSerbian } from "../../analysis/withdrawn.ts";
 import type { View } from "../../query/context.ts";
 import { SearchSnapshot } from "../../snapshot.ts";
 import { Cache } from "../../storage/cache.ts";
@@ -58,7 +59,10 @@ async function update(name: string, state: IndexState): Promise<void> {
   }
   const flat = schema === undefined ? undefined : parseExact<FlatSchema>(schema);
   const mapping = flat
-    ? new Mapping(flat, await loadAnalysis(flat.analysis, analyzerNames(flat.entries)))
+    ? new Mapping(
+      flat,
+      await loadAnalysis(withoutSerbian(flat.analysis), analyzerNames(flat.entries)),
+    )
     : index.current!.view.mapping;
   index.current = { state, view: { segments, mapping, limits, clock: systemClock } };
 }
