@@ -21,6 +21,7 @@ const NOT_QUEUED = new Set(["exec", "discard", "multi", "watch", "quit", "reset"
 
 /** The parts of the engine that running a command needs. */
 export interface DispatcherHost extends MonitorHost {
+  readonly now: number;
   readonly commands: CommandTable;
   readonly config: Config;
   readonly dirty: number;
