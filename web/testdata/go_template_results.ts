@@ -57,6 +57,7 @@ export const GO_RESULTS: readonly (readonly [template: string, text: string])[] 
   ["{{slice .name 1 2}}", "d"],
   ['{{urlquery "a b&c=é/?" }}', "a+b%26c%3D%C3%A9%2F%3F"],
   ['{{urlquery 1 2 "x"}}', "1+2x"],
+  // The next six were worked out from the language's rules, not recorded from Go.
   ['{{"plain text"}}', "plain text"],
   ["{{`a\\n{{b}}`}}", "a\\n{{b}}"],
   ['{{.id | printf "%s has %d" .name | len}}', "9"],
