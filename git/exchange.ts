@@ -12,7 +12,8 @@ import { openTransport, type TransportOptions } from "./transport/open_transport
 import { readRemote, type Remote } from "./transport/remote.ts";
 import type { PushReport } from "./transport/send_pack.ts";
 import type { Exchange } from "./verbs/_connect.ts";
-import { FetchRun } from "./verbs/_fetch_run.ts";
+import { fetchFrom } from "./verbs/fetching/_fetch_from.ts";
+import { isEffective } from "./verbs/fetching/_ref_changes.ts";
 import { rethrow, Silent } from "./verbs/_silent.ts";
 import { copyRepository } from "./verbs/clone.ts";
 import { pushRefspecs } from "./verbs/push.ts";
@@ -55,25 +56,21 @@ export async function fetchRemote(
 ): Promise<{ name: ByteString; id: ObjectId }[]> {
   const source = remoteOf(repository, remote);
   if (source.fetch.length === 0) return [];
-  const run = new FetchRun(
-    new Silent(repository),
-    {
-      ...exchangeOf(options),
-      keep: true,
-      missingOk: true,
-      updateHeadOk: true,
-      prune: false,
-      quiet: true,
-      tags: false,
-      writeCommitGraph: false,
-      writeFetchHead: false,
-    },
-    "fetch",
-    false,
-  );
-  await run.one(source, []).catch(rethrow);
-  if (run.errors.length > 0) throw run.errors[0];
-  return run.updated;
+  const { changes } = await fetchFrom(new Silent(repository), source, [], {
+    ...exchangeOf(options),
+    keep: true,
+    missingOk: true,
+    updateHeadOk: true,
+    prune: false,
+    quiet: true,
+    tags: false,
+    writeCommitGraph: false,
+    writeFetchHead: false,
+  }).catch(rethrow);
+
+  const failure = changes.find(({ error }) => error !== undefined);
+  if (failure !== undefined) throw failure.error;
+  return changes.filter(isEffective).map(({ name, newId }) => ({ name, id: newId }));
 }
 
 /**

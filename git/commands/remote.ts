@@ -14,7 +14,7 @@ import { isLeftOut, mapRef, matchPattern, type Refspec, unmapRef } from "../refs
 import { FetchSession, type RemoteRef } from "../transport/fetch_pack.ts";
 import { readRemote, type Remote, remoteNames } from "../transport/remote.ts";
 import { connect, protocolVersion } from "../verbs/_connect.ts";
-import { staleRefs } from "../verbs/_fetch_run.ts";
+import { staleRefs } from "../verbs/fetching/_ref_changes.ts";
 import { die, Exit, withExitCode } from "../verbs/context.ts";
 import type { Cli } from "./_cli.ts";
 import { parseOptions, usageError } from "./_options.ts";

@@ -181,6 +181,47 @@ export function formatPatch(
   return toByteString(out.view());
 }
 
+const NO_FILE = "/dev/null";
+
+/** The part of a patch below its header, ready to be written under the names of the two sides. */
+interface PatchBody {
+  readonly isBinary: boolean;
+  write(from: ByteString, to: ByteString): void;
+}
+
+function hasOnlySubmodules(pair: DiffPair): boolean {
+  return [pair.old, pair.new].every(({ mode }) => mode === 0 || isGitlinkMode(mode));
+}
+
+/** The two names of the line `diff --git`. */
+function patchNames(pair: DiffPair, options: DiffFormatOptions): [ByteString, ByteString] {
+  const prefixes = [options.oldPrefix ?? "a/", options.newPrefix ?? "b/"];
+  if (options.reverse) prefixes.reverse();
+
+  const name = (prefix: ByteString, { path }: DiffFile) =>
+    prefixed(options, prefix, path.replace(/^\//, ""));
+  return [name(prefixes[0]!, pair.old), name(prefixes[1]!, pair.new)];
+}
+
+/** The extended header lines about modes (git-diff, "Generating patch text"). */
+function modeLines({ old: { mode: from }, new: { mode: to } }: DiffPair): ByteString {
+  if (from === to) return "";
+  if (from === 0) return `new file mode ${octal(to)}\n`;
+  if (to === 0) return `deleted file mode ${octal(from)}\n`;
+  return `old mode ${octal(from)}\nnew mode ${octal(to)}\n`;
+}
+
+/** The extended header lines of a rename, a copy or a rewrite. */
+function originLines(pair: DiffPair, { quote }: DiffFormatOptions): ByteString {
+  const { status, score } = pair;
+  if (status === "M" && score > 0) return `dissimilarity index ${percent(score)}%\n`;
+  if (status !== "R" && status !== "C") return "";
+
+  const verb = status === "R" ? "rename" : "copy";
+  return `similarity index ${percent(score)}%\n` +
+    `${verb} from ${quote(pair.old.path)}\n${verb} to ${quote(pair.new.path)}\n`;
+}
+
 /** Writes the patches of pairs, one after the other. */
 export class PatchWriter {
   readonly #store: ObjectStore;
@@ -223,132 +264,99 @@ export class PatchWriter {
   }
 
   #one(pair: DiffPair, external?: DiffDriver["external"]): void {
-    const options = this.#options, store = this.#store, painter = this.#painter;
-    const { reverse } = options;
-    const oldPrefix = (reverse ? options.newPrefix : options.oldPrefix) ?? (reverse ? "b/" : "a/");
-    const newPrefix = (reverse ? options.oldPrefix : options.newPrefix) ?? (reverse ? "a/" : "b/");
-    if (pair.status === "U") {
-      painter.raw(`* Unmerged path ${pair.new.path}\n`);
-      return;
-    }
-    const a = pair.old, b = pair.new;
-    if (
-      options.submodule !== undefined && (a.mode === 0 || isGitlinkMode(a.mode)) &&
-      (b.mode === 0 || isGitlinkMode(b.mode))
-    ) {
-      const text = options.submodule(pair);
-      if (text !== undefined) {
-        painter.raw(text);
-        return;
-      }
-    }
-    const pathA = a.mode === 0 ? b.path : a.path, pathB = b.mode === 0 ? a.path : b.path;
-    const nameA = prefixed(options, oldPrefix, pathA), nameB = prefixed(options, newPrefix, pathB);
-    const labelA = a.mode === 0 ? "/dev/null" : nameA, labelB = b.mode === 0 ? "/dev/null" : nameB;
-    const idA = idOf(store, a), idB = idOf(store, b);
-    let head = `diff --git ${nameA} ${nameB}\n`;
-    let must = false;
-    let about = "";
-    if (pair.status === "R" || pair.status === "C") {
-      const word = pair.status === "R" ? "rename" : "copy";
-      about += `similarity index ${percent(pair.score)}%\n${word} from ${
-        options.quote(a.path)
-      }\n${word} to ${options.quote(b.path)}\n`;
-      must = true;
-    } else if (pair.status === "M" && pair.score > 0) {
-      about += `dissimilarity index ${percent(pair.score)}%\n`;
-      must = true;
-    }
-    const indexLine = (full: boolean): ByteString => {
-      if (idA === idB) return "";
-      const show = (id: ObjectId): string => full || options.fullIndex ? id : options.abbrev(id);
-      const sameMode = a.mode === b.mode ? ` ${octal(a.mode)}` : "";
-      return `index ${show(idA)}..${show(idB)}${sameMode}\n`;
-    };
+    const painter = this.#painter;
+    if (pair.status === "U") return painter.raw(`* Unmerged path ${pair.new.path}\n`);
+    const summary = hasOnlySubmodules(pair) ? this.#options.submodule?.(pair) : undefined;
+    if (summary !== undefined) return painter.raw(summary);
+
+    const store = this.#store;
+    const ids = [idOf(store, pair.old), idOf(store, pair.new)] as const;
     if (external !== undefined) {
-      this.#out.append(external(pair, about + indexLine(false)));
-      return;
+      const header = originLines(pair, this.#options) + this.#indexLine(pair, ids, false);
+      return painter.raw(toByteString(external(pair, header)));
     }
-    if (a.mode === 0) {
-      head += `new file mode ${octal(b.mode)}\n`;
-      must = true;
-    } else if (b.mode === 0) {
-      head += `deleted file mode ${octal(a.mode)}\n`;
-      must = true;
-    } else if (a.mode !== b.mode) {
-      head += `old mode ${octal(a.mode)}\nnew mode ${octal(b.mode)}\n`;
-      must = true;
+
+    const isSame = ids[0] === ids[1] && !pair.old.dirty && !pair.new.dirty;
+    const body = isSame ? undefined : this.#body(pair);
+    const facts = modeLines(pair) + originLines(pair, this.#options);
+    if (facts === "" && body === undefined) return;
+
+    const [oldName, newName] = patchNames(pair, this.#options);
+    const index = this.#indexLine(pair, ids, body?.isBinary === true);
+    painter.header(`diff --git ${oldName} ${newName}\n${facts}${index}`);
+    if (pair.new.mode === 0 && this.#options.irreversibleDelete) return;
+    body?.write(pair.old.mode === 0 ? NO_FILE : oldName, pair.new.mode === 0 ? NO_FILE : newName);
+  }
+
+  #indexLine(pair: DiffPair, ids: readonly [ObjectId, ObjectId], isBinary: boolean): ByteString {
+    if (ids[0] === ids[1]) return "";
+
+    // A binary patch has no context, so only whole ids can show that it fits.
+    const { fullIndex, binary, abbrev } = this.#options;
+    const range = ids.map((id) => fullIndex || (binary && isBinary) ? id : abbrev(id)).join("..");
+    return `index ${range}${pair.old.mode === pair.new.mode ? ` ${octal(pair.old.mode)}` : ""}\n`;
+  }
+
+  /** Compares the contents of a pair. Returns `undefined` if they agree under the options. */
+  #body(pair: DiffPair): PatchBody | undefined {
+    const [store, options] = [this.#store, this.#options];
+    const sides = [pair.old, pair.new].map((file) => ({
+      file,
+      convert: options.textconv && isFileMode(file.mode)
+        ? options.driver?.(file.path)?.textconv
+        : undefined,
+    }));
+    const unconverted = sides.filter(({ convert }) => convert === undefined);
+    if (unconverted.some(({ file }) => isBigBinary(store, file, options))) {
+      return this.#binary(pair);
     }
-    head += about;
-    if (
-      idA === idB && !a.dirty && !b.dirty && a.idKnown && b.idKnown && a.mode !== 0 && b.mode !== 0
-    ) {
-      if (must) painter.header(head);
-      return;
-    }
-    const driverA = isFileMode(a.mode) ? options.driver?.(a.path) : undefined;
-    const driverB = isFileMode(b.mode) ? options.driver?.(b.path) : undefined;
-    const convertA = options.textconv ? driverA?.textconv : undefined;
-    const convertB = options.textconv ? driverB?.textconv : undefined;
-    const unread = !options.binary && !convertA && !convertB &&
-      (isBigBinary(store, a, options) || isBigBinary(store, b, options));
-    const content = (file: DiffFile) => unread ? new Uint8Array() : fileContent(store, file);
-    let before = content(a), after = content(b);
-    const binary = (file: DiffFile, data: Uint8Array): boolean =>
-      unread || isBinaryFile(file, data, options);
-    const binaryA = binary(a, before), binaryB = binary(b, after);
-    head += indexLine(options.binary === true && (binaryA || binaryB));
-    if (
-      pair.status === "M" && pair.score > 0 && a.mode !== 0 && b.mode !== 0 &&
-      (convertA !== undefined || !binaryA) && (convertB !== undefined || !binaryB)
-    ) {
-      painter.header(head);
-      if (convertA !== undefined) before = convertA(a, before);
-      if (convertB !== undefined) after = convertB(b, after);
-      this.#rewrite(before, after, labelA, labelB, b.path);
-      return;
-    }
-    if (options.irreversibleDelete && b.mode === 0) {
-      painter.header(head);
-      return;
-    }
-    if (
-      !options.text &&
-      ((convertA === undefined && binaryA) || (convertB === undefined && binaryB))
-    ) {
-      if (idA === idB || (!unread && equalBytes(before, after))) {
-        if (must) painter.header(head);
-        return;
-      }
-      painter.header(head);
-      painter.raw(
-        options.binary
-          ? binaryPatch(before, after, options.compression ?? 1)
-          : `Binary files ${labelA} and ${labelB} differ\n`,
-      );
-      return;
-    }
-    if (must) painter.header(head);
-    if (convertA !== undefined) before = convertA(a, before);
-    if (convertB !== undefined) after = convertB(b, after);
-    const text = compareTexts(before, after, {
-      ...options,
-      heading: options.heading ?? driverA?.heading ?? driverB?.heading,
+
+    const [before, after] = sides.map(({ file, convert }) => {
+      const data = fileContent(store, file);
+      if (convert !== undefined) return convert(file, data);
+      return !options.text && isBinaryFile(file, data, options) ? undefined : data;
     });
-    if (text.hunks.length === 0) return;
-    if (!must) painter.header(head);
-    painter.labels(labelA, labelB);
-    if (this.#plain) writeHunks(this.#out, text, options);
-    else if (options.wordDiff !== undefined) {
-      this.#words(
-        text,
-        options.wordDiff,
-        options.wordRegex ?? driverA?.wordRegex ?? driverB?.wordRegex ?? options.defaultWordRegex,
-      );
-    } else {
-      painter.file(options.whitespace?.(b.path), blankAtEnd(before, after));
-      this.#paintHunks(text);
+    if (before === undefined || after === undefined) return this.#binary(pair);
+    if (pair.status === "M" && pair.score > 0) {
+      const write = (from: ByteString, to: ByteString) =>
+        this.#rewrite(before, after, from, to, pair.new.path);
+      return { isBinary: false, write };
     }
+    return equalBytes(before, after) ? undefined : this.#hunks(pair, before, after);
+  }
+
+  #binary(pair: DiffPair): PatchBody {
+    const { binary, compression = 1 } = this.#options;
+    const content = (file: DiffFile) => fileContent(this.#store, file);
+    return {
+      isBinary: true,
+      write: (from, to) =>
+        this.#painter.raw(
+          binary
+            ? binaryPatch(content(pair.old), content(pair.new), compression)
+            : `Binary files ${from} and ${to} differ\n`,
+        ),
+    };
+  }
+
+  #hunks(pair: DiffPair, before: Uint8Array, after: Uint8Array): PatchBody | undefined {
+    const options = this.#options;
+    const [oldDriver, newDriver] = [pair.old, pair.new].map(({ path }) => options.driver?.(path));
+    const heading = oldDriver?.heading ?? newDriver?.heading;
+    const texts = compareTexts(before, after, heading ? { ...options, heading } : options);
+    if (texts.hunks.length === 0) return undefined;
+
+    const write = (from: ByteString, to: ByteString): void => {
+      this.#painter.labels(from, to);
+      if (this.#plain) return writeHunks(this.#out, texts, options);
+      if (options.wordDiff !== undefined) {
+        const word = options.wordRegex ?? oldDriver?.wordRegex ?? newDriver?.wordRegex;
+        return this.#words(texts, options.wordDiff, word ?? options.defaultWordRegex);
+      }
+      this.#painter.file(options.whitespace?.(pair.new.path), blankAtEnd(before, after));
+      this.#paintHunks(texts);
+    };
+    return { isBinary: false, write };
   }
 
   #paintHunks({ a, b, hunks, headingAt }: ComparedTexts): void {

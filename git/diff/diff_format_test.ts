@@ -77,7 +77,7 @@ Deno.test("`formatPatch()` marks words in the three styles", () => {
   );
   assertEquals(
     show({ wordDiff: "color", colors: COLORS }),
-    "<f>@@ -1,2 +1,2 @@</>\none <o>two\x1b[m<n>2\x1b[m\nthree <n>four\x1b[m\n",
+    "<f>@@ -1,2 +1,2 @@</>\none <o>two</><n>2</>\nthree <n>four</>\n",
   );
   assertEquals(
     show({ wordDiff: "plain", wordRegex: "[a-z]+|[0-9]" }),

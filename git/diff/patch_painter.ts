@@ -5,7 +5,6 @@
  * @module
  */
 import type { ByteString } from "../_bytes.ts";
-import { COLOR_RESET } from "../color.ts";
 import {
   findMovedLines,
   type MovedOptions,
@@ -76,6 +75,9 @@ const NO_COLORS: DiffColors = {
   whitespace: "",
   reset: "",
 };
+
+/** The order of {@linkcode PainterOptions.indicators}. */
+const INDICATOR_POSITIONS = { new: 0, old: 1, context: 2 } as const;
 
 /** Paints the lines of patches, one after the other. */
 export class PatchPainter {
@@ -153,10 +155,7 @@ export class PatchPainter {
   context(text: ByteString): void {
     this.#oldLine++;
     this.#newLine++;
-    const { context, reset } = this.colors;
-    this.raw(
-      `${this.#line(text, context, reset, this.#indicators[2], this.#highlight.context, false)}\n`,
-    );
+    this.raw(this.#line("context", this.colors.context, { text, rule: this.#rule }));
   }
 
   /** A removed line, without its line feed. */
@@ -202,34 +201,24 @@ export class PatchPainter {
     const color = style !== undefined && moved !== undefined
       ? moved[(style.alternate ? 1 : 0) + (style.dimmed ? 2 : 0)]!
       : colors[one.kind];
-    this.#rule = one.rule;
-    return `${
-      this.#line(
-        one.text,
-        color,
-        colors.reset,
-        this.#indicators[isNew ? 0 : 1],
-        this.#highlight[one.kind],
-        one.blankAtEnd === true,
-      )
-    }\n`;
+    return this.#line(one.kind, color, one);
   }
 
+  /** A whole line of a hunk, with the whitespace errors that `rule` finds if its kind shows them. */
   #line(
-    text: ByteString,
+    kind: keyof WhitespaceHighlight,
     color: string,
-    reset: string,
-    mark: string,
-    highlight: boolean,
-    blankAtEnd: boolean,
+    { text, rule, blankAtEnd }: Omit<Waiting, "kind">,
   ): ByteString {
-    const { whitespace } = this.colors;
-    if (!highlight || whitespace === "" || this.#rule === undefined) {
-      return marked(color, mark, text, reset);
+    const { whitespace, reset } = this.colors;
+    const mark = this.#indicators[INDICATOR_POSITIONS[kind]];
+    const showsErrors = this.#highlight[kind] && whitespace !== "" && rule !== undefined;
+
+    if (showsErrors && !blankAtEnd) {
+      const content = paintWhitespace(text, rule, { line: color, whitespace, reset });
+      return `${color}${mark}${reset}${content}\n`;
     }
-    if (blankAtEnd) return marked(whitespace, mark, text, reset);
-    return color + mark + reset +
-      paintWhitespace(text, this.#rule, { line: color, whitespace, reset });
+    return `${marked(showsErrors ? whitespace : color, mark, text, reset)}\n`;
   }
 
   /** Writes what waited for lines that moved to be found. */
@@ -266,19 +255,10 @@ export function markWords(
   style: WordDiffStyle,
   colors: DiffColors,
 ): ByteString {
-  const marks = WORD_MARKS[style];
+  const { [kind]: [open, close], newline } = WORD_MARKS[style];
   const color = colors[kind];
-  const [before, after] = marks[kind];
-  let out = "";
-  for (let at = 0; at < text.length;) {
-    const next = text.indexOf("\n", at);
-    const end = next < 0 ? text.length : next;
-    if (end > at) {
-      out += color + before + text.slice(at, end) + after + (color === "" ? "" : COLOR_RESET);
-    }
-    if (next < 0) break;
-    out += marks.newline;
-    at = next + 1;
-  }
-  return out;
+  const reset = color === "" ? "" : colors.reset;
+  return text.split("\n")
+    .map((line) => line === "" ? "" : color + open + line + close + reset)
+    .join(newline);
 }

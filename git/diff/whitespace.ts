@@ -4,6 +4,7 @@
  * @module
  */
 import { type ByteString, trimSpaceEnd } from "../_bytes.ts";
+import { isBlankLine, Lines } from "./lines.ts";
 
 /** Which whitespace is an error. */
 export interface WhitespaceRule {
@@ -161,31 +162,21 @@ export interface BlankAtEnd {
   after: number;
 }
 
-/** How many blank lines a text ends with; one that is not the first line of the text. */
-function trailingBlankLines(data: Uint8Array): number {
-  let end = data.length;
-  if (end === 0) return 0;
-  if (data[end - 1] === 10) end--;
-  let count = 0;
-  while (end > 1) {
-    let start = end;
-    while (start > 0 && data[start - 1] !== 10) start--;
-    for (let i = start; i < end; i++) if (!isSpace(data[i]!)) return count;
-    count++;
-    end = start - 1;
-  }
-  return count;
-}
-
-function countLines(data: Uint8Array): number {
-  let count = 0;
-  for (let at = data.indexOf(10); at >= 0; at = data.indexOf(10, at + 1)) count++;
-  return data.length > 0 && data[data.length - 1] !== 10 ? count + 1 : count;
+/** The number of lines up to the last one that has more than whitespace. */
+function contentLength(lines: Lines): number {
+  let length = lines.count;
+  while (length > 0 && isBlankLine(lines, length - 1)) length--;
+  return length;
 }
 
 /** Looks for blank lines that were added at the end. */
 export function blankAtEnd(before: Uint8Array, after: Uint8Array): BlankAtEnd | undefined {
-  const a = trailingBlankLines(before), b = trailingBlankLines(after);
-  if (b <= a) return undefined;
-  return { before: countLines(before) - a + 1, after: countLines(after) - b + 1 };
+  const [oldLines, newLines] = [new Lines(before), new Lines(after)];
+  const [oldLength, newLength] = [contentLength(oldLines), contentLength(newLines)];
+
+  // A file of nothing but blank lines, such as a placeholder, has no text for them to trail.
+  if (newLength === 0) return undefined;
+
+  const hasGrown = newLines.count - newLength > oldLines.count - oldLength;
+  return hasGrown ? { before: oldLength + 1, after: newLength + 1 } : undefined;
 }

@@ -3,50 +3,41 @@
  *
  * @module
  */
-import { type ByteString, fromByteString } from "../_bytes.ts";
-import { diffLines } from "./line_diff.ts";
+import { type ByteString, fromByteString, joinLines } from "../_bytes.ts";
 import type { PosixRegex } from "../posix_regex.ts";
+import { diffLines } from "./line_diff.ts";
 
-/** Where the words of a text are, and the words one on each line. */
-interface Words {
-  starts: number[];
-  ends: number[];
-  lines: ByteString;
+/** The place of a word, or of several, in a text. */
+interface Span {
+  readonly start: number;
+  readonly end: number;
 }
 
-const SPACE = /[\t\n\r ]/;
-
-/** Finds words: what an expression matches (up to a line feed), or runs without whitespace. */
-function findWords(text: ByteString, expression: PosixRegex | undefined): Words {
-  // In front of all words there is an empty one.
-  const starts = [0], ends = [0];
-  const parts: ByteString[] = [];
-  for (let at = 0; at < text.length;) {
-    let start: number, end: number;
-    if (expression === undefined) {
-      start = at;
-      while (start < text.length && SPACE.test(text[start]!)) start++;
-      if (start >= text.length) break;
-      end = start + 1;
-      while (end < text.length && !SPACE.test(text[end]!)) end++;
-    } else {
-      const match = expression.exec(text, at);
-      if (match === undefined) break;
-      start = match.start;
-      const feed = text.indexOf("\n", start);
-      end = feed >= 0 && feed < match.end ? feed : match.end;
-      if (start === end) {
-        // Nothing, or a line feed only: no word.
-        at = start + 1;
-        continue;
-      }
+/** The words of a text: the matches of an expression, or else the runs without whitespace. */
+function* wordsOf(text: ByteString, expression: PosixRegex | undefined): Generator<Span> {
+  if (expression === undefined) {
+    for (const { 0: word, index } of text.matchAll(/[^\t\n\r ]+/g)) {
+      yield { start: index, end: index + word.length };
     }
-    starts.push(start);
-    ends.push(end);
-    parts.push(`${text.slice(start, end)}\n`);
-    at = end;
+    return;
   }
-  return { starts, ends, lines: parts.join("") };
+
+  for (let from = 0; from < text.length;) {
+    const match = expression.exec(text, from);
+    if (match === undefined) return;
+
+    // git-diff: a match that contains a line feed is cut there.
+    const { start } = match;
+    const end = start + text.slice(start, match.end).split("\n", 1)[0]!.length;
+    if (end > start) yield { start, end };
+    from = Math.max(end, start + 1);
+  }
+}
+
+/** The span of `count` words from the word `first` on. No words are the point behind the previous. */
+function spanOf(words: readonly Span[], first: number, count: number): Span {
+  const end = words[first + count - 1]?.end ?? 0;
+  return { start: count === 0 ? end : words[first]!.start, end };
 }
 
 /**
@@ -59,25 +50,27 @@ export function diffWords(
   expression: PosixRegex | undefined,
   emit: (kind: "context" | "old" | "new", text: ByteString) => void,
 ): void {
-  if (after === "") {
-    emit("old", before);
-    return;
-  }
-  const a = findWords(before, expression), b = findWords(after, expression);
-  const changes = diffLines(fromByteString(a.lines), fromByteString(b.lines), {
+  // Whitespace is taken from the new text, so without one the old lines would lose their ends.
+  if (after === "") return emit("old", before);
+
+  const oldWords = [...wordsOf(before, expression)];
+  const newWords = [...wordsOf(after, expression)];
+  const asLines = (text: ByteString, words: readonly Span[]) =>
+    fromByteString(joinLines(words.map(({ start, end }) => text.slice(start, end))));
+  const changes = diffLines(asLines(before, oldWords), asLines(after, newWords), {
     indentHeuristic: false,
   });
-  let at = 0;
-  for (const { oldStart, oldCount, newStart, newCount } of changes) {
-    // Without words on a side the change is behind the word before it.
-    const oldFrom = oldCount > 0 ? a.starts[oldStart + 1]! : a.ends[oldStart]!;
-    const oldTo = oldCount > 0 ? a.ends[oldStart + oldCount]! : oldFrom;
-    const newFrom = newCount > 0 ? b.starts[newStart + 1]! : b.ends[newStart]!;
-    const newTo = newCount > 0 ? b.ends[newStart + newCount]! : newFrom;
-    if (newFrom !== at) emit("context", after.slice(at, newFrom));
-    if (oldTo > oldFrom) emit("old", before.slice(oldFrom, oldTo));
-    if (newTo > newFrom) emit("new", after.slice(newFrom, newTo));
-    at = newTo;
+
+  const put = (kind: "context" | "old" | "new", { start, end }: Span): void => {
+    if (end > start) emit(kind, (kind === "old" ? before : after).slice(start, end));
+  };
+  let shown = 0;
+  for (const change of changes) {
+    const added = spanOf(newWords, change.newStart, change.newCount);
+    put("context", { start: shown, end: added.start });
+    put("old", spanOf(oldWords, change.oldStart, change.oldCount));
+    put("new", added);
+    shown = added.end;
   }
-  if (at < after.length) emit("context", after.slice(at));
+  put("context", { start: shown, end: after.length });
 }

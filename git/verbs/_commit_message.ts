@@ -4,7 +4,7 @@
  * @module
  */
 import { type ByteString, toByteString, trimSpace } from "../_bytes.ts";
-import { readFileIfAny, readTextIfAny } from "../_files.ts";
+import { readTextIfAny } from "../_files.ts";
 import { formatDate } from "../date.ts";
 import type { GitIndex } from "../index_file.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
@@ -15,7 +15,7 @@ import type { MakeCommitOptions } from "./commit.ts";
 import type { StatusSettings } from "./status.ts";
 import type { CommitOrigin } from "./_commit_index.ts";
 import { type Context, die } from "./context.ts";
-import { cleanupMessage } from "./_message.ts";
+import { cleanupMessage, commentCharacter } from "./_message.ts";
 import { longStatus, type StatusInfo } from "./_status_text.ts";
 import { showVerbose } from "./_verbose_status.ts";
 
@@ -62,66 +62,119 @@ function cutLine(comment: string): ByteString {
     "it is.\n";
 }
 
+/** The commit that an option names. Fails if there is none. */
+export function commitNamed(context: Context, name: ByteString): ObjectId {
+  const id = context.tryRevision(name);
+  const commit = id === undefined ? undefined : peelTo(context.repo.objects, id, "commit");
+  return commit ?? die(`Cannot find a commit named '${name}'`);
+}
+
+function messageOf(context: Context, name: ByteString): ByteString {
+  return readCommit(context.repo.objects, commitNamed(context, name)).message;
+}
+
+/** A message, or a part of one, with the hook's words for where it is from (githooks). */
+type Draft = Pick<ComposedMessage, "text" | "source">;
+
+/** The text that the options supply, if they supply any. */
+function givenDraft(context: Context, { options, fixup, reuse }: CommitRequest): Draft | undefined {
+  const source = ["message"];
+  if (options.message?.length) {
+    const paragraphs = options.message.map((text) => text.replace(/(?<=[^\n])$/, "\n"));
+    return { text: paragraphs.filter(Boolean).join("\n"), source };
+  }
+  if (options.file !== undefined) return { text: context.readArgument(options.file), source };
+  if (fixup?.prefix === "fixup") return { text: "", source };
+  if (fixup?.prefix === "amend") {
+    // The subject of an earlier amendment only addresses its target.
+    const old = messageOf(context, fixup.commit);
+    return { text: old.startsWith("amend!") ? bodyOf(old) : old, source };
+  }
+  if (reuse === undefined) return undefined;
+  return { text: messageOf(context, reuse), source: ["commit", reuse] };
+}
+
+/** The text that a merge, a squashed merge or a cherry-pick has left for this commit. */
+function pendingDraft(context: Context): Draft | undefined {
+  const squash = readTextIfAny(context.gitPath("SQUASH_MSG"));
+  const merge = readTextIfAny(context.gitPath("MERGE_MSG"));
+  if (squash === undefined && merge === undefined) return undefined;
+  return {
+    text: (squash ?? "") + (merge ?? ""),
+    source: [squash === undefined ? "merge" : "squash"],
+  };
+}
+
+function templateDraft({ template, origin }: CommitRequest): Draft {
+  if (template !== undefined) {
+    const text = readTextIfAny(template) ?? die(`Cannot read '${template}': the file is missing`);
+    return { text, source: ["template"] };
+  }
+  if (origin === "commit") return { text: "", source: [] };
+  return { text: "", source: origin === "merge" ? ["merge"] : ["commit", "CHERRY_PICK_HEAD"] };
+}
+
+/** The start of a message that `rebase --autosquash` is to fold into another commit. */
+function autosquashSubject(context: Context, { options, fixup, reuse }: CommitRequest): ByteString {
+  const target = fixup?.commit ?? options.squash;
+  if (target === undefined) return "";
+
+  // The reused message of the target itself already starts with the right subject.
+  const marker = `${fixup?.prefix ?? "squash"}! `;
+  const reusesTarget = (options.reuseMessage ?? options.reeditMessage) !== undefined &&
+    commitNamed(context, reuse!) === commitNamed(context, target);
+  return reusesTarget ? marker : `${marker}${subjectOf(messageOf(context, target))}\n\n`;
+}
+
 /** Takes the message from wherever the options say. */
 export function composeMessage(context: Context, request: CommitRequest): ComposedMessage {
-  const { repo } = context;
-  const { gitDir } = repo.paths;
-  const { options, fixup, reuse } = request;
-  const messageOf = (name: ByteString): ByteString => {
-    const id = context.tryRevision(name);
-    const target = id === undefined ? undefined : peelTo(repo.objects, id, "commit");
-    if (target === undefined) die(`Cannot find a commit named '${name}'`);
-    return readCommit(repo.objects, target).message.replace(/^\n+/, "");
+  const draft = givenDraft(context, request) ?? pendingDraft(context) ?? templateDraft(request);
+  const text = autosquashSubject(context, request) + draft.text;
+
+  // The blank lines of a template are places to write in.
+  const keepsLayout = request.cleanup === "verbatim" || draft.source[0] === "template";
+  return {
+    text: keepsLayout ? text : cleanupMessage(text, "whitespace", "#"),
+    source: request.options.squash === undefined ? draft.source : ["message", ""],
+    hasScissors: text.includes(scissors(commentCharacter(context, text))),
   };
-  const given = (options.message ?? []).map((one) => one.endsWith("\n") ? one : `${one}\n`).join(
-    "\n",
-  );
-  const messages = (options.message ?? []).length > 0;
-  const squash = options.squash;
-  let text = "", source: ByteString[] = [], clean = true, hasScissors = false;
-  if (squash !== undefined) {
-    text = reuse === squash ? "squash! " : `squash! ${subjectOf(messageOf(squash))}\n\n`;
-  }
-  const file = options.file;
-  const merge = readTextIfAny(`${gitDir}/MERGE_MSG`);
-  const squashed = readTextIfAny(`${gitDir}/SQUASH_MSG`);
-  if (messages && fixup === undefined) {
-    text += given;
-    source = ["message"];
-  } else if (file !== undefined) {
-    text += toByteString(
-      file === "-" ? context.readStdin() : readFileIfAny(context.fileArgument(file)) ??
-        die(`Cannot read '${file}': the file is missing`),
-    );
-    source = ["message"];
-  } else if (reuse !== undefined) {
-    text += messageOf(reuse);
-    source = ["commit", reuse];
-  } else if (fixup !== undefined) {
-    const message = messageOf(fixup.commit);
-    text += `${fixup.prefix}! ${subjectOf(message)}\n\n`;
-    if (fixup.prefix === "fixup") text += given;
-    else text += subjectOf(message).startsWith("amend! ") ? bodyOf(message) : message;
-    source = ["message"];
-  } else if (merge !== undefined) {
-    text += (squashed ?? "") + merge;
-    source = [squashed === undefined ? "merge" : "squash"];
-    hasScissors = request.cleanup === "scissors" && / -{24} >8 -{24}\n/.test(merge);
-  } else if (squashed !== undefined) {
-    text += squashed;
-    source = ["squash"];
-  } else if (request.template !== undefined) {
-    text += toByteString(
-      readFileIfAny(request.template) ??
-        die(`Cannot read '${request.template}': the file is missing`),
-    );
-    source = ["template"];
-    clean = false;
-  } else if (request.origin === "merge") source = ["merge"];
-  else if (request.origin !== "commit") source = ["commit", "CHERRY_PICK_HEAD"];
-  if (squash !== undefined) source = ["message", ""];
-  if (clean && request.cleanup !== "verbatim") text = cleanupMessage(text, "whitespace", "#");
-  return { text, source, hasScissors };
+}
+
+/** Tells the user what happens to the text in the editor. */
+function instructions({ cleanup, options }: CommitRequest, comment: string): ByteString[] {
+  const fate = cleanup === "strip" ? "are left out" : "stay in the message";
+  return [
+    `Describe the change above. Lines that begin with '${comment}' ${fate}.`,
+    ...options.allowEmptyMessage ? [] : ["To cancel, leave the message empty."],
+  ];
+}
+
+/** Reminds the user of the operation that the commit ends. */
+function conclusion({ origin }: CommitRequest): ByteString[] {
+  if (origin === "commit") return [];
+
+  const [what, ref] = origin === "merge"
+    ? ["merge", "MERGE_HEAD"]
+    : ["cherry-pick", "CHERRY_PICK_HEAD"];
+  return [
+    `This commit concludes a ${what}.`,
+    `For an ordinary commit, quit and run: git update-ref -d ${ref}`,
+  ];
+}
+
+/** The author and the date, where they are not simply the committer and now. */
+function authorship(
+  request: CommitRequest,
+  author: ByteString,
+  committer: ByteString,
+): ByteString[] {
+  const { name, email, time, zone } = parseSignature(author);
+  const self = parseSignature(committer);
+  const hasOwnDate = request.authorFrom !== undefined || request.options.date !== undefined;
+  return [
+    ...name === self.name && email === self.email ? [] : [`Author:    ${name} <${email}>`],
+    ...hasOwnDate ? [`Date:      ${formatDate(time, zone, { type: "default" })}`] : [],
+  ];
 }
 
 /** Returns the text shown below the message in the editor. */
@@ -138,56 +191,35 @@ export function messageTemplate(
     hasScissors: boolean;
   },
 ): ByteString {
-  const { comment, settings, hasScissors } = details;
-  const { origin, cleanup, options } = request;
-  const remark = (text: ByteString): ByteString =>
-    text.replace(/\n$/, "").split("\n").map((line) =>
-      line === "" || line.startsWith("\t") ? `${comment}${line}\n` : `${comment} ${line}\n`
-    ).join("");
-  let out = "";
-  if (origin !== "commit") {
-    if (cleanup === "scissors" && !hasScissors) out += cutLine(comment);
-    const what = origin === "merge" ? "merge" : "cherry-pick";
-    const ref = origin === "merge" ? "MERGE_HEAD" : "CHERRY_PICK_HEAD";
-    out += `${
-      remark(
-        `\nThis commit concludes a ${what}.\n` +
-          `For an ordinary commit, quit and run: git update-ref -d ${ref}\n`,
-      )
-    }\n`;
-  }
-  out += "\n";
-  const cancel = options.allowEmptyMessage ? "" : "To cancel, leave the message empty.\n";
-  const help = (fate: string) =>
-    remark(`Describe the change above. Lines that begin with '${comment}' ${fate}.\n${cancel}`);
-  if (cleanup === "strip") out += help("are left out");
-  else if (cleanup !== "scissors") out += help("stay in the message");
-  else if (origin === "commit" && !hasScissors) out += cutLine(comment);
-  const a = parseSignature(details.author), c = parseSignature(details.committer);
-  const who: string[] = [];
-  if (a.name !== c.name || a.email !== c.email) who.push(`Author:    ${a.name} <${a.email}>`);
-  if (request.authorFrom !== undefined || options.date !== undefined) {
-    who.push(`Date:      ${formatDate(a.time, a.zone, { type: "default" })}`);
-  }
-  if (who.length > 0) out += remark(`\n${who.join("\n")}\n`);
-  out += `${comment}\n`;
-  out += longStatus(context, details.info, {
+  const { comment, settings } = details;
+  const { amend, cleanup, verbose } = request;
+  const cutsAll = cleanup === "scissors";
+  const cut = details.hasScissors ? "" : cutLine(comment);
+
+  const notes = [
+    conclusion(request),
+    cutsAll ? [] : instructions(request, comment),
+    authorship(request, details.author, details.committer),
+  ].filter((lines) => lines.length > 0)
+    .map((lines) => `${lines.map((line) => `${comment} ${line}\n`).join("")}${comment}\n`);
+  const status = longStatus(context, details.info, {
     comment,
-    amend: request.amend,
+    amend,
     template: true,
-    ignoreSubmodules: settings.ignoreSubmodules,
     untrackedShown: settings.untracked !== "no",
     ignoredShown: false,
     aheadBehind: settings.aheadBehind,
-  }).text;
-  if (request.verbose > 0) {
-    out += cutLine(comment) +
-      captured(
-        context,
-        () => showVerbose(context, details.index, request.verbose, request.amend, comment),
-      );
-  }
-  return out;
+    ignoreSubmodules: settings.ignoreSubmodules,
+  });
+  const remarks = notes.join("") + status.text;
+  if (verbose <= 0) return `\n${cutsAll ? cut : ""}${remarks}`;
+
+  // A patch is not made of comments, so only the scissors keep it out of the message.
+  const patch = captured(
+    context,
+    () => showVerbose(context, details.index, verbose, amend, comment),
+  );
+  return `\n${cutsAll ? cut + remarks : remarks + cut}${patch}`;
 }
 
 function captured(context: Context, action: () => void): ByteString {
@@ -216,15 +248,10 @@ export function templateUntouched(
   text: ByteString,
   comment: string,
 ): boolean {
-  if (request.template === undefined || (request.cleanup === "verbatim" && text !== "")) {
-    return false;
-  }
-  const raw = readTextIfAny(request.template);
-  if (raw === undefined) return false;
-  const template = cleanupMessage(
-    raw,
-    request.cleanup === "strip" ? "strip" : "whitespace",
-    comment,
-  );
-  return messageIsEmpty(text, false, text.startsWith(template) ? template.length : 0);
+  const { template, cleanup } = request;
+  const offered = template === undefined ? undefined : readTextIfAny(template);
+  if (offered === undefined || cleanup === "verbatim") return false;
+
+  const cleaned = cleanupMessage(offered, cleanup, comment);
+  return text.startsWith(cleaned) && messageIsEmpty(text, false, cleaned.length);
 }

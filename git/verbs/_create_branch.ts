@@ -56,50 +56,46 @@ function trackedBy(
   return out;
 }
 
+/** The object that a start point names. `A...B` is the merge base, if there is exactly one. */
+function startObject(context: Context, start: ByteString): ObjectId | undefined {
+  const sides = start.split("...");
+  if (sides.length !== 2) return context.tryRevision(start, { prefer: "committish" });
+
+  const [left, right] = sides.map((side) => context.tryCommit(side || "HEAD"));
+  const bases = left && right ? mergeBases(context.repo.objects, left, [right]) : [];
+  return bases.length === 1 ? bases[0] : undefined;
+}
+
+function missingUpstream({ config }: Context, name: ByteString): Exit {
+  const hint = config.bool("advice.setupstreamfailure", true)
+    ? "hint: If the remote has the branch, fetch it first. If not, 'git push -u' creates it.\n" +
+      "hint: Set advice.setUpstreamFailure to false to hide this hint.\n"
+    : "";
+  return new Exit(128, `fatal: There is no branch '${name}' to use as the upstream\n${hint}`);
+}
+
 /** The commit a branch starts at, and the ref that it may follow. */
 export function branchStart(
   context: Context,
   start: ByteString,
   track: Track,
 ): { commit: ObjectId; ref: ByteString | undefined } {
-  const { repo } = context;
-  const explicit = track === "explicit" || track === "override";
-  let id: ObjectId | undefined;
-  const dots = start.indexOf("...");
-  if (dots >= 0) {
-    const side = (name: ByteString): ObjectId | undefined => {
-      const one = context.tryRevision(name === "" ? "HEAD" : name, { prefer: "committish" });
-      return one === undefined ? undefined : peelTo(repo.objects, one, "commit");
-    };
-    const a = side(start.slice(0, dots)), b = side(start.slice(dots + 3));
-    const bases = a === undefined || b === undefined ? [] : mergeBases(repo.objects, a, [b]);
-    if (bases.length === 1) id = bases[0];
-  } else id = context.tryRevision(start);
-  if (id === undefined) {
-    if (explicit) {
-      const hint = context.config.bool("advice.setupstreamfailure", true)
-        ? "hint: If the remote has the branch, fetch it first. If not, 'git push -u' creates " +
-          "it.\nhint: Set advice.setUpstreamFailure to false to hide this hint.\n"
-        : "";
-      throw new Exit(
-        128,
-        `fatal: There is no branch '${start}' to use as the upstream\n${hint}`,
-      );
-    }
-    die(`Cannot find an object named '${start}'`);
-  }
-  const found = refOf(context, start);
-  if (found.length > 1) die(`Several refs are named '${start}'; write the name in full`);
-  let ref = found[0];
-  const notBranch = (): never => die(`Cannot track '${start}': only a branch can be an upstream`);
-  if (ref === undefined) {
-    if (explicit) notBranch();
-  } else if (!ref.startsWith("refs/heads/") && trackedBy(context, ref).length === 0) {
-    if (explicit) notBranch();
-    ref = undefined;
-  }
-  const commit = peelTo(repo.objects, id, "commit") ??
+  const mustTrack = track === "explicit" || track === "override";
+  const id = startObject(context, start);
+  if (id === undefined && mustTrack) throw missingUpstream(context, start);
+  if (id === undefined) die(`Cannot find an object named '${start}'`);
+  const commit = peelTo(context.repo.objects, id, "commit") ??
     die(`Cannot start a branch at '${start}': it is not a commit`);
+
+  const refs = refOf(context, start);
+  if (refs.length > 1 && context.config.bool("core.warnambiguousrefs", true)) {
+    die(`Several refs are named '${start}'; write the name in full`);
+  }
+  const ref = refs.slice(0, 1)
+    .find((name) => name.startsWith("refs/heads/") || trackedBy(context, name).length > 0);
+  if (ref === undefined && mustTrack) {
+    die(`Cannot track '${start}': only a branch can be an upstream`);
+  }
   return { commit, ref };
 }
 
@@ -125,6 +121,20 @@ function refOf(context: Context, name: ByteString): ByteString[] {
   return out;
 }
 
+/** Replaces some settings, each by a list of values, in one write. */
+function replaceSettings(context: Context, settings: [ByteString, readonly ByteString[]][]): void {
+  const file = `${context.repo.paths.commonDir}/config`;
+  updateConfigFile(file, (text) => {
+    for (const [key, values] of settings) {
+      for (const [i, value] of values.entries()) {
+        text = editConfig(text, `file ${file}`, key, value, i === 0 ? { all: true } : { add: true })
+          .text;
+      }
+    }
+    return text;
+  });
+}
+
 /** Writes what a branch follows into the configuration. */
 export function installTracking(
   context: Context,
@@ -133,58 +143,40 @@ export function installTracking(
   merges: readonly ByteString[],
   quiet: boolean,
 ): void {
-  const { paths } = context.repo;
-  const mode = rebaseSetting(context.repo.config);
-  const rebase = mode === "always" || (mode === "local" && remote === undefined) ||
-    (mode === "remote" && remote !== undefined);
-  if (rebase && merges.length > 1) {
-    die(
-      "Cannot inherit several upstreams for a branch that rebases",
-    );
-  }
   if (remote === undefined && merges.includes(`refs/heads/${branch}`)) {
-    context.warn(`The branch '${branch}' cannot track itself, so it gets no upstream`);
-    return;
+    return context.warn(`The branch '${branch}' cannot track itself, so it gets no upstream`);
   }
-  const file = `${paths.commonDir}/config`;
-  const describe = `file ${file}`;
+  const rebases = ["always", remote === undefined ? "local" : "remote"]
+    .includes(rebaseSetting(context.config));
+  if (rebases && merges.length > 1) {
+    die("Cannot inherit several upstreams for a branch that rebases");
+  }
+
+  const names = merges.map((merge) =>
+    (remote === undefined ? "" : `${remote}/`) + merge.replace(/^refs\/heads\//, "")
+  );
   try {
-    updateConfigFile(file, (text) => {
-      text =
-        editConfig(text, describe, `branch.${branch}.remote`, remote ?? ".", { all: true }).text;
-      text = editConfig(text, describe, `branch.${branch}.merge`, undefined, { all: true }).text;
-      for (const merge of merges) {
-        text = editConfig(text, describe, `branch.${branch}.merge`, merge, { add: true }).text;
-      }
-      return rebase
-        ? editConfig(text, describe, `branch.${branch}.rebase`, "true", { all: true }).text
-        : text;
-    });
+    replaceSettings(context, [
+      [`branch.${branch}.remote`, [remote ?? "."]],
+      [`branch.${branch}.merge`, merges],
+      [`branch.${branch}.rebase`, rebases ? ["true"] : []],
+    ]);
   } catch (error) {
     if (!(error instanceof GitError)) throw error;
-    const shown = merges.map((merge) =>
-      `hint:   git branch --set-upstream-to=${remote === undefined ? "" : `${remote}/`}${merge}\n`
-    );
     throw new Exit(
       1,
       `error: ${error.message}\nerror: The branch's upstream was not recorded\n` +
         "hint: Once the settings can be written, run:\n" +
-        `${shown.join("")}`,
+        `hint:   git branch --set-upstream-to=${names[0]} ${branch}\n`,
+      error,
     );
   }
-  context.reopen();
+
   if (quiet) return;
-  const friendly = merges.map((merge) => {
-    const short = merge.replace(/^refs\/heads\//, "");
-    return remote === undefined ? short : `${remote}/${short}`;
-  });
-  if (friendly.length === 1) {
-    context.out(
-      `branch '${branch}' set up to track '${friendly[0]}'${rebase ? " by rebasing" : ""}.\n`,
-    );
-  } else {context.out(`branch '${branch}' set up to track:\n${
-      friendly.map((one) => `  ${one}\n`).join("")
-    }`);}
+  const upstreams = names.length === 1
+    ? ` '${names[0]}'${rebases ? " by rebasing" : ""}.`
+    : `:${names.map((name) => `\n  ${name}`).join("")}`;
+  context.out(`branch '${branch}' set up to track${upstreams}\n`);
 }
 
 /** Makes a branch follow the ref it starts from, as far as `track` wants that. */

@@ -33,7 +33,7 @@ import type { DiffColors, WhitespaceHighlight, WordDiffStyle } from "../diff/pat
 import { detectRenames } from "../diff/rename.ts";
 import { type DiffPair, fileContent, MAX_SCORE } from "../diff/tree_diff.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
-import { MemoryObjectStore } from "../objects/object_store.ts";
+import { MemoryObjectStore, type ObjectStore } from "../objects/object_store.ts";
 import { isGitlinkMode } from "../objects/objects.ts";
 import { PosixRegex } from "../posix_regex.ts";
 import { quotePath } from "../quote.ts";
@@ -215,7 +215,7 @@ export class DiffOutput {
         output.ignoreCrAtEol || this.ignoreLines.length > 0)
     ) return compare.length > 0;
     const out = new ByteWriter();
-    const store = context.findRepository()?.objects ?? new MemoryObjectStore();
+    const store = storeOf(context);
     const patches = new PatchWriter(store, this.format(context), out);
     return compare.some((pair) => {
       patches.pair(pair);
@@ -252,9 +252,7 @@ export class DiffOutput {
       !context.config.bool("diff.mnemonicprefix", false) || this.output.oldPrefix !== undefined ||
       this.output.newPrefix !== undefined
     ) return;
-    [this.output.oldPrefix, this.output.newPrefix] = this.reverse
-      ? [after, before]
-      : [before, after];
+    [this.output.oldPrefix, this.output.newPrefix] = [before, after];
   }
 
   /** Puts `--line-prefix` in front of lines. */
@@ -536,59 +534,64 @@ export class DiffOutput {
     rawFull: boolean,
     options: { statSeparator?: ByteString; indent?: number } = {},
   ): void {
+    if (pairs.length === 0 || this.noPatch) return;
+    const shown = pairs.map((pair) => relativePair(pair, this.relative));
     const format = this.format(context);
-    const store = context.findRepository()?.objects ?? new MemoryObjectStore();
-    let out = "";
-    let separator = false;
-    const compare = pairs.filter((pair) => pair.status !== "");
-    if (compare.length === 0) return;
-    if (this.raw) {
-      out += formatRaw(store, compare, { ...format, abbrev: this.rawAbbrev(context, rawFull) });
-      separator = true;
-    }
-    if (this.nameStatus || this.nameOnly) {
-      out += formatNames(compare, this.nameStatus, format);
-      separator = true;
-    }
-    if (this.check) {
-      const problems = checkWhitespace(context, compare, format);
-      this.problems ||= problems !== "";
-      out += problems;
-      separator = true;
-    }
-    const lines = this.stat || this.numstat || this.shortstat || this.dirstat?.mode === "lines"
-      ? diffStats(store, compare, format)
-      : [];
-    if (this.stat || this.numstat || this.shortstat) {
-      if (this.numstat) out += formatNumStat(lines, format);
-      if (this.stat) {
-        const width = (format.statWidth ?? (rawFull ? 80 : terminalColumns(context))) -
-          (rawFull ? 0 : this.linePrefix.length + (options.indent ?? 0));
-        out += formatStat(lines, { ...format, statWidth: width });
-      }
-      if (this.shortstat && !this.stat) out += formatShortStat(lines);
-      separator = true;
-    }
-    if (this.dirstat !== undefined) {
-      out += formatDirstat(store, compare, lines, this.dirstat, format);
-    }
-    if (this.summary && compare.length > 0) {
-      const text = formatSummary(compare, format);
-      out += text;
-      separator ||= text !== "";
-    }
-    if (this.wantsPatch) {
-      if (separator) out += this.nul ? "\0" : `\n${options.statSeparator ?? ""}`;
-      const target = this.linePrefix === "" ? writer : new ByteWriter();
-      writer.text(this.prefixLines(out));
-      out = "";
-      const patches = new PatchWriter(store, format, target);
-      countExternal(compare.length);
-      for (const pair of compare) patches.pair(relativePair(pair, this.relative));
+
+    // Without a prefix, a patch of any size goes straight to the writer.
+    const out = this.linePrefix === "" ? writer : new ByteWriter();
+    const overview = this.#listing(context, shown, format, rawFull) +
+      this.#statistics(context, shown, format, options.indent ?? 0);
+    out.text(overview);
+    if (this.patch) {
+      if (overview !== "") out.text(`${this.nul ? "\0" : "\n"}${options.statSeparator ?? ""}`);
+      countExternal(shown.length);
+      const patches = new PatchWriter(storeOf(context), format, out);
+      for (const pair of shown) patches.pair(pair);
       patches.finish();
-      if (target !== writer) out = toByteString(target.view());
     }
-    writer.text(this.prefixLines(out));
+    if (out !== writer) writer.text(this.prefixLines(toByteString(out.view())));
+  }
+
+  /** The forms that have a record for each file or each problem, and exclude each other. */
+  #listing(
+    context: Context,
+    pairs: DiffPair[],
+    format: DiffFormatOptions,
+    rawFull: boolean,
+  ): ByteString {
+    if (this.check) {
+      const report = checkWhitespace(context, pairs, format);
+      this.problems ||= report !== "";
+      return report;
+    }
+    if (this.nameOnly || this.nameStatus) return formatNames(pairs, this.nameStatus, format);
+    if (!this.raw) return "";
+
+    const abbrev = this.rawAbbrev(context, rawFull);
+    return formatRaw(storeOf(context), pairs, { ...format, abbrev });
+  }
+
+  /** The forms that sum changes up. `indent` columns of each line are taken by a graph. */
+  #statistics(
+    context: Context,
+    pairs: DiffPair[],
+    format: DiffFormatOptions,
+    indent: number,
+  ): ByteString {
+    const { dirstat } = this;
+    const countsLines = this.numstat || this.stat || this.shortstat || dirstat?.mode === "lines";
+    const stats = countsLines ? diffStats(storeOf(context), pairs, format) : [];
+    const width = () =>
+      format.statWidth || terminalColumns(context) - indent - this.linePrefix.length;
+
+    return [
+      this.numstat && formatNumStat(stats, format),
+      this.stat && formatStat(stats, { ...format, statWidth: width() }),
+      this.shortstat && formatShortStat(stats),
+      dirstat && formatDirstat(storeOf(context), pairs, stats, dirstat, format),
+      this.summary && formatSummary(pairs, format),
+    ].filter(Boolean).join("");
   }
 
   /** `--check` found something. */
@@ -659,6 +662,11 @@ export function terminalColumns(context: Context): number {
   } catch {
     return 80;
   }
+}
+
+/** Outside a repository, all content comes from files. */
+function storeOf(context: Context): ObjectStore {
+  return context.findRepository()?.objects ?? new MemoryObjectStore();
 }
 
 function relativePair(pair: DiffPair, relative: ByteString | undefined): DiffPair {

@@ -58,20 +58,14 @@ export interface Lease {
   readonly expect: ObjectId | undefined;
 }
 
-/** How many refs a short name means, and which. */
-function countMatches<T extends { readonly name: ByteString }>(
-  short: ByteString,
-  refs: readonly T[],
-): { count: number; match: T | undefined } {
-  const strong: T[] = [], weak: T[] = [];
-  for (const ref of refs) {
-    if (matchAbbreviated(short, ref.name) === 0) continue;
-    const plain = ref.name === short || ref.name.length - 5 === short.length ||
-      ref.name.startsWith("refs/heads/") || ref.name.startsWith("refs/tags/");
-    (plain ? strong : weak).push(ref);
-  }
-  if (strong.length > 0) return { count: strong.length, match: strong.at(-1) };
-  return { count: weak.length, match: weak.at(-1) };
+/**
+ * The refs that a name can mean. A remote-tracking ref counts only if nothing else does, so that
+ * `origin/topic` can also be the name of a branch.
+ */
+function refsNamed<T extends LocalRef | PushRef>(name: ByteString, refs: Iterable<T>): T[] {
+  const all = [...refs].filter((ref) => matchAbbreviated(name, ref.name) > 0);
+  const own = all.filter((ref) => ref.name === name || !ref.name.startsWith("refs/remotes/"));
+  return own.length > 0 ? own : all;
 }
 
 /** A ref directly below `refs/`, such as the stash, takes part only where a refspec names it. */
@@ -132,71 +126,57 @@ export class Matcher {
 
   /** A refspec without a pattern. */
   explicit(refspec: Refspec): void {
-    const context = this.#context;
-    let source: LocalRef | undefined;
-    if (refspec.source !== "") {
-      const { count, match } = countMatches(refspec.source, this.#local);
-      if (count > 1) {
-        this.errors.push(
-          `Cannot push ${refspec.source}: several local refs have that name; write it in full`,
-        );
-        return;
-      }
-      source = match;
-      if (source === undefined) {
-        const id = unlessFailing(() => context.tryRevision(refspec.source));
-        if (id === undefined) {
-          this.errors.push(`Cannot push ${refspec.source}: there is no such local ref`);
-          return;
-        }
-        source = { name: refspec.source, id };
-      }
+    const source = this.#source(refspec.source);
+    if (typeof source === "string") return void this.errors.push(source);
+
+    const destination = this.#destination(refspec.destination ?? this.#ownName(source), source);
+    if (typeof destination === "string") return void this.errors.push(destination);
+
+    // Naming the same update twice is harmless.
+    if (destination.matched && destination.source === (source.name || undefined)) {
+      destination.force ||= refspec.force;
+    } else this.#assign(destination, source.name || undefined, source.id, refspec.force);
+  }
+
+  /** What the left side of a refspec sends, or an error message. An empty side sends the zero id. */
+  #source(text: ByteString): LocalRef | ByteString {
+    if (text === "") return { name: "", id: this.#zero };
+
+    const [ref, rival] = refsNamed(text, this.#local);
+    if (rival !== undefined) {
+      return `Cannot push ${text}: several local refs have that name; write it in full`;
     }
-    let target = refspec.destination;
-    if (target === undefined) {
-      const full = context.repo.refs.resolve(source!.name)?.target;
-      if (full === "HEAD") {
-        this.errors.push(
-          "HEAD is detached; name the destination in full, as in HEAD:refs/heads/<branch>",
-        );
-        return;
-      }
-      if (full === undefined || (source!.name === "HEAD" && !full.startsWith("refs/heads/"))) {
-        throw new Exit(
-          128,
-          `fatal: Cannot push ${source!.name} without a destination: it is not a branch\n`,
-        );
-      }
-      target = full;
+    const id = ref?.id ?? this.#context.tryRevision(text);
+    if (id === undefined) return `Cannot push ${text}: there is no such local ref`;
+    return ref ?? { name: text, id };
+  }
+
+  /** The destination of a refspec that has none: the ref that the source is, or points to. */
+  #ownName({ name }: LocalRef): ByteString {
+    const ref = unlessFailing(() => this.#context.repo.refs.resolve(name));
+    if (ref === undefined || (ref.symbolic && !ref.target.startsWith("refs/heads/"))) {
+      die(`Cannot push ${name} without a destination: it is not a branch`);
     }
-    const { count, match } = countMatches(target, [...this.refs.values()]);
-    let to = match;
-    if (count > 1) {
-      this.errors.push(
-        `Cannot push to ${target}: several remote refs have that name; write it in full`,
-      );
-      return;
+    return ref.target;
+  }
+
+  /** The remote's ref that the right side of a refspec means, or an error message. */
+  #destination(text: ByteString, source: LocalRef): PushRef | ByteString {
+    const [ref, rival] = refsNamed(text, this.refs.values());
+    if (rival !== undefined) {
+      return `Cannot push to ${text}: several remote refs have that name; write it in full`;
     }
-    if (to === undefined) {
-      if (target.startsWith("refs/")) {
-        to = this.#add(target, this.#oneLevelIds.get(target) ?? this.#zero);
-      } else if (source === undefined) {
-        this.errors.push(`Cannot delete '${target}': the remote has no such ref`);
-        return;
-      } else {
-        const full = this.#guess(source, target);
-        if (full === undefined) {
-          this.errors.push(
-            `Cannot tell whether '${target}' is to be a branch or a tag: the remote lacks ` +
-              `it, and '${source.name}' is neither\n` +
-              `Write the destination in full, as in refs/heads/${target}.`,
-          );
-          return;
-        }
-        to = this.refs.get(full) ?? this.#add(full, this.#zero);
-      }
+    if (ref !== undefined) return ref;
+    if (text.startsWith("refs/")) return this.#add(text, this.#oneLevelIds.get(text) ?? this.#zero);
+
+    if (source.name === "") return `Cannot delete '${text}': the remote has no such ref`;
+    const name = unlessFailing(() => this.#guess(source, text));
+    if (name !== undefined) return this.#add(name, this.#zero);
+    if (source.name === "HEAD" && text === "HEAD") {
+      return "HEAD is detached; name the destination in full, as in HEAD:refs/heads/<branch>";
     }
-    this.#assign(to, source?.name, source?.id ?? this.#zero, refspec.force);
+    return `Cannot tell whether '${text}' is to be a branch or a tag: the remote lacks it, and ` +
+      `'${source.name}' is neither\nWrite the destination in full, as in refs/heads/${text}.`;
   }
 
   #guess(source: LocalRef, target: ByteString): ByteString | undefined {
@@ -305,45 +285,37 @@ export function applyLeases(
   }
 }
 
+/** Why replacing a ref would lose something on the remote (git-push, "<refspec>"), if it would. */
+function lossOf({ repo }: Context, { name, oldId, newId }: PushRef): Status | undefined {
+  const { objects, algorithm } = repo;
+  if (oldId === algorithm.zero || newId === algorithm.zero) return undefined;
+  if (name.startsWith("refs/tags/")) return "already-exists";
+  if (!objects.hasLocally(oldId)) return "fetch-first";
+  if (isFastForward(objects, oldId, newId)) return undefined;
+
+  const areCommits = [oldId, newId].every((id) => peelTo(objects, id, "commit") !== undefined);
+  return areCommits ? "non-fast-forward" : "needs-force";
+}
+
+/** Why the lease of a ref does not hold, if it does not. */
+function breachOf({ expect, oldId, checkReachable }: PushRef): Status | undefined {
+  if (expect !== oldId) return "stale";
+  return checkReachable ? "remote-updated" : undefined;
+}
+
 /** Decides for each ref whether it is updated, forced or rejected. */
-export function judge(
-  context: Context,
-  refs: readonly PushRef[],
-  mirror: boolean,
-  forceAll: boolean,
-): void {
-  const { repo } = context;
-  const zero = repo.algorithm.zero;
-  const store = repo.objects;
+export function judge(context: Context, refs: readonly PushRef[], forceAll: boolean): void {
   for (const ref of refs) {
-    if (!ref.matched && !mirror) continue;
-    const deletion = ref.newId === zero;
-    if (!deletion && ref.oldId === ref.newId) {
+    if (ref.oldId === ref.newId && ref.newId !== context.repo.algorithm.zero) {
       ref.status = "uptodate";
       continue;
     }
-    let force = ref.force || forceAll;
-    let reason: Status | undefined;
-    if (ref.expect !== undefined) {
-      if (ref.oldId !== ref.expect) reason = "stale";
-      else if (ref.checkReachable) reason = "remote-updated";
-      else force = true;
-    }
-    if (reason === undefined && !deletion && ref.oldId !== zero) {
-      if (ref.name.startsWith("refs/tags/")) reason = "already-exists";
-      else if (!store.has(ref.oldId)) reason = "fetch-first";
-      else {
-        const before = peelTo(store, ref.oldId, "commit"),
-          after = peelTo(store, ref.newId, "commit");
-        if (before === undefined || after === undefined) reason = "needs-force";
-        else if (!isFastForward(store, before, after)) reason = "non-fast-forward";
-      }
-    }
-    if (reason !== undefined && !force) ref.status = reason;
-    else {
-      ref.status = "ok";
-      ref.forced = reason !== undefined;
-    }
+
+    // A lease takes the place of the usual rules, and force overrides both.
+    const loss = lossOf(context, ref);
+    const objection = ref.expect === undefined ? loss : breachOf(ref);
+    ref.status = ref.force || forceAll ? "ok" : objection ?? "ok";
+    ref.forced = ref.status === "ok" && loss !== undefined;
   }
 }
 
@@ -434,8 +406,8 @@ export function mapped(
 ): ByteString {
   const force = text.startsWith("+") ? "+" : "";
   const name = text.slice(force.length);
-  const { count, match } = countMatches(name, local);
-  if (count !== 1 || match === undefined) return text;
+  const [match, rival] = refsNamed(name, local);
+  if (match === undefined || rival !== undefined) return text;
   for (const refspec of remote.push) {
     const to = mapRef(refspec, match.name);
     if (to !== undefined) return `${force || (refspec.force ? "+" : "")}${name}:${to}`;

@@ -20,25 +20,13 @@ const REASONS: Partial<Record<Status, string>> = {
   "atomic": "atomic push failed",
 };
 
-/** The width of the column of ranges. */
-export function summaryWidth(context: Context, refs: readonly PushRef[]): number {
-  const zero = context.repo.algorithm.zero;
-  let most = -1;
-  for (const ref of refs) {
-    for (const id of [ref.oldId, ref.newId]) {
-      if (id !== zero) most = Math.max(most, context.abbrev(id).length);
-    }
-  }
-  return 2 * (most < 0 ? 7 : most) + 3;
-}
-
 /** The line that reports one ref. */
 export function statusLine(
   context: Context,
   ref: PushRef,
   porcelain: boolean,
-  width: number,
 ): ByteString {
+  const width = 2 * context.abbrevLength + "...".length;
   const zero = context.repo.algorithm.zero;
   const deletion = ref.newId === zero;
   let flag = "!", summary: ByteString = "[rejected]", message: ByteString | undefined;

@@ -4,7 +4,7 @@
  * @module
  */
 import type { ByteString } from "../_bytes.ts";
-import { readTextIfAny } from "../_files.ts";
+import { realPath } from "../_files.ts";
 import { type Context, die, Exit } from "./context.ts";
 import { copySection, renameSection, updateConfigFile } from "../config.ts";
 import { GitError, unlessFailing } from "../errors.ts";
@@ -14,7 +14,7 @@ import { peelTo } from "../objects/object_store.ts";
 import { isRefName } from "../refs/ref_name.ts";
 import { openRefStore } from "../refs/reftable_store.ts";
 import { interpretBranchName, trackingRef } from "../revision.ts";
-import { listWorktrees } from "../worktree_list.ts";
+import { checkedOutAt, listWorktrees, type WorktreeInfo } from "../worktree_list.ts";
 import { branchCheckedOut } from "./_create_branch.ts";
 
 function readQuietly(
@@ -50,6 +50,41 @@ function isMerged(
   return merged;
 }
 
+/** Rewrites the repository's settings; `edit` returns `undefined` to leave them. */
+function editSettings(
+  context: Context,
+  edit: (text: ByteString, origin: string) => ByteString | undefined,
+): void {
+  const file = `${context.repo.paths.commonDir}/config`;
+  updateConfigFile(file, (text) => edit(text, `file ${file}`));
+}
+
+/** Why a local branch must stay, if it must. */
+function reasonToKeep(context: Context, name: ByteString, force: boolean): ByteString | undefined {
+  const { repo } = context;
+  const full = `refs/heads/${name}`;
+  const where = branchCheckedOut(context, full);
+  if (where !== undefined) {
+    return `Cannot delete the branch '${name}': it is in use by the worktree '${where}'`;
+  }
+
+  // A symbolic or broken ref holds no commits of its own.
+  const value = readQuietly(context, full);
+  if (force || value?.kind !== "id") return undefined;
+  const commit = repo.objects.has(value.id) ? peelTo(repo.objects, value.id, "commit") : undefined;
+  if (commit === undefined) return `'${full}' points to no commit`;
+  if (isMerged(context, name, commit, repo.head())) return undefined;
+  return `The branch '${name}' is not fully merged\n` +
+    `To delete it and lose its commits: git branch -D ${name}`;
+}
+
+/** What a ref holds, in a form that lets the user restore it. */
+function describeValue(context: Context, full: ByteString): ByteString {
+  const value = readQuietly(context, full);
+  if (value === undefined) return "broken";
+  return value.kind === "id" ? context.abbrev(value.id) : value.target;
+}
+
 /** Deletes branches, or with `remote` remote-tracking ones; returns the exit code. */
 export function deleteBranches(
   context: Context,
@@ -57,59 +92,61 @@ export function deleteBranches(
   { force = false, remote = false, quiet = false },
 ): number {
   const { repo } = context;
-  const head = repo.head();
-  let failed = 0;
-  for (const raw of names) {
-    const name = interpretBranchName(repo, raw);
-    const full = remote
-      ? name.startsWith("refs/remotes/") ? name : `refs/remotes/${name}`
-      : `refs/heads/${name}`;
-    const where = remote ? undefined : branchCheckedOut(context, full);
-    if (where !== undefined) {
-      failed = context.error(
-        `Cannot delete the branch '${name}': it is in use by the worktree '${where}'`,
-      );
+  const noun = remote ? "remote-tracking branch" : "branch";
+  let code = 0;
+
+  for (const typed of names) {
+    const expanded = interpretBranchName(repo, typed);
+    const name = remote && expanded !== typed ? expanded.replace(/^refs\/remotes\//, "") : expanded;
+    const full = `${remote ? "refs/remotes" : "refs/heads"}/${name}`;
+    const obstacle = (remote ? undefined : reasonToKeep(context, name, force)) ??
+      (unlessFailing(() => repo.refs.exists(full)) ? undefined : `There is no ${noun} '${name}'`);
+    if (obstacle !== undefined) {
+      code = context.error(obstacle, 1);
       continue;
     }
-    if (!repo.refs.exists(full)) {
-      failed = context.error(
-        remote ? `There is no remote-tracking branch '${name}'` : `There is no branch '${name}'`,
-      );
-      continue;
-    }
-    const value = readQuietly(context, full);
-    const id = repo.refs.id(full);
-    if (!remote && id !== undefined && value?.kind === "id" && !force) {
-      if (peelTo(repo.objects, id, "commit") === undefined) {
-        failed = context.error(`'${full}' points to no commit`);
-        continue;
-      }
-      if (!isMerged(context, name, id, head)) {
-        failed = context.error(
-          `The branch '${name}' is not fully merged\n` +
-            `To delete it and lose its commits: git branch -D ${name}`,
-        );
-        continue;
-      }
-    }
+
+    const was = describeValue(context, full);
     if (!deleteRef(context, full)) {
-      failed = 1;
+      code = 1;
       continue;
     }
-    const file = `${repo.paths.commonDir}/config`;
-    if (!remote && repo.config.subsections("branch").includes(name)) {
-      updateConfigFile(
-        file,
-        (text) => renameSection(text, `file ${file}`, `branch.${name}`, undefined) ?? text,
+    if (!quiet) context.out(`Deleted ${noun} ${name} (was ${was}).\n`);
+    if (!remote && context.config.subsections("branch").includes(name)) {
+      editSettings(
+        context,
+        (text, origin) => renameSection(text, origin, `branch.${name}`, undefined),
       );
-    }
-    const shownId = id === undefined ? "broken" : context.abbrev(id);
-    const shown = value?.kind === "symbolic" ? value.target : shownId;
-    if (!quiet) {
-      context.out(`Deleted ${remote ? "remote-tracking " : ""}branch ${name} (was ${shown}).\n`);
     }
   }
-  return failed;
+  return code;
+}
+
+/** Fails unless a branch may take the name `to`. */
+function requireFreeName(context: Context, to: ByteString, force: boolean): void {
+  const full = `refs/heads/${to}`;
+  if (!context.repo.refs.exists(full)) return;
+  if (!force) die(`The branch '${to}' already exists`);
+
+  const where = branchCheckedOut(context, full);
+  if (where !== undefined) {
+    die(`Cannot move the branch '${to}': it is in use by the worktree '${where}'`);
+  }
+}
+
+/** Points the `HEAD` of some worktrees at the new name of their branch. */
+function moveHeads(
+  { repo }: Context,
+  worktrees: readonly WorktreeInfo[],
+  name: ByteString,
+  message: ByteString,
+): void {
+  const { commonDir, algorithm, options } = repo.refs;
+  for (const { gitDir } of worktrees) {
+    const isOwn = realPath(gitDir) === realPath(repo.paths.gitDir);
+    const refs = isOwn ? repo.refs : openRefStore(gitDir, commonDir, algorithm, options);
+    refs.setSymbolic("HEAD", name, message);
+  }
 }
 
 /** Renames or copies a branch, with its reflog and settings. */
@@ -121,80 +158,38 @@ export function renameBranch(
   force: boolean,
 ): void {
   const { repo } = context;
-  const { refs } = repo;
-  const current = repo.headBranch()?.replace(/^refs\/heads\//, "");
-  const oldName = `refs/heads/${from}`, newName = `refs/heads/${to}`;
-  const invalid = from.startsWith("-") || !isRefName(oldName);
-  if (invalid && !refs.exists(oldName)) die(`'${from}' is not allowed as the name of a branch`);
-  if ((copy || current !== from) && !refs.exists(oldName)) {
-    die(
-      copy && current === from
-        ? `The branch '${from}' needs a commit first`
-        : `There is no branch '${from}'`,
-    );
+  const [oldName, newName] = [`refs/heads/${from}`, `refs/heads/${to}`];
+  if (to.startsWith("-") || to === "HEAD" || !isRefName(newName)) {
+    die(`'${to}' is not a valid branch name`);
   }
-  if (to.startsWith("-") || !isRefName(newName)) die(`'${to}' is not a valid branch name`);
-  if (from !== to && refs.id(newName) !== undefined) {
-    if (!force) die(`The branch '${to}' already exists`);
-    const where = branchCheckedOut(context, newName);
-    if (where !== undefined) {
-      die(`Cannot move the branch '${to}': it is in use by the worktree '${where}'`);
-    }
+  if (to !== from) requireFreeName(context, to, force);
+
+  // A rebase or a bisection returns to the branch by its name, while HEAD is detached.
+  const worktrees = listWorktrees(repo);
+  const busy = checkedOutAt(worktrees.filter(({ branch }) => branch === undefined), oldName);
+  if (busy !== undefined) {
+    die(`A rebase or bisection of ${oldName} is in progress at ${busy.path}; finish it first`);
   }
-  const trees = listWorktrees(repo);
-  for (const tree of trees) {
-    if (tree.bare || tree.branch !== undefined) continue;
-    for (const file of ["rebase-merge/head-name", "rebase-apply/head-name"]) {
-      if (readTextIfAny(`${tree.gitDir}/${file}`)?.trim() === oldName) {
-        die(`A rebase of ${oldName} is in progress at ${tree.path}; finish it first`);
-      }
-    }
-    if (readTextIfAny(`${tree.gitDir}/BISECT_START`)?.trim() === from) {
-      die(`A bisection of ${oldName} is in progress at ${tree.path}; finish it first`);
-    }
-  }
+
+  // A branch without commits exists only as the target of HEAD.
+  const users = worktrees.filter(({ branch }) => branch === oldName);
+  const hasRef = unlessFailing(() => repo.refs.exists(oldName)) === true;
+  if (!hasRef && users.length === 0) die(`There is no branch '${from}'`);
+  if (!hasRef && copy) die(`The branch '${from}' needs a commit first`);
+
   const message = `Branch: ${copy ? "copied" : "renamed"} ${oldName} to ${newName}`;
-  if (refs.exists(oldName)) {
-    try {
-      refs.rename(oldName, newName, message, { copy });
-    } catch (error) {
-      if (!(error instanceof GitError)) throw error;
-      throw new Exit(
-        128,
-        `error: ${error.message}\nfatal: Cannot ${copy ? "copy" : "rename"} the branch\n`,
-      );
-    }
+  try {
+    if (hasRef) repo.refs.rename(oldName, newName, message, { copy });
+    if (!copy || to === from) moveHeads(context, users, newName, message);
+  } catch (error) {
+    if (!(error instanceof GitError)) throw error;
+    const verb = copy ? "copy" : "rename";
+    throw new Exit(128, `error: ${error.message}\nfatal: Cannot ${verb} the branch\n`, error);
   }
-  if (invalid) {
-    context.warn(
-      copy
-        ? `Copied the branch '${from}', whose name is not allowed`
-        : `Renamed the branch '${from}', whose name was not allowed`,
-    );
-  }
-  if (!copy) {
-    for (const tree of trees) {
-      if (tree.branch !== oldName) continue;
-      const own = tree.gitDir === repo.paths.gitDir
-        ? refs
-        : openRefStore(tree.gitDir, repo.paths.commonDir, repo.algorithm, refs.options);
-      own.setSymbolic("HEAD", newName, message);
-    }
-  }
-  if (copy && to === current) {
-    const id = refs.id(newName)!;
-    refs.appendLog("HEAD", id, id, message, false);
-  }
-  if (from === to) return;
-  const file = `${repo.paths.commonDir}/config`;
-  if (!repo.config.subsections("branch").includes(from)) return;
-  updateConfigFile(
-    file,
-    (text) =>
-      copy
-        ? copySection(text, `file ${file}`, `branch.${from}`, `branch.${to}`)
-        : renameSection(text, `file ${file}`, `branch.${from}`, `branch.${to}`) ?? text,
-  );
+
+  if (to === from) return;
+  const transfer = copy ? copySection : renameSection;
+  editSettings(context, (text, origin) => transfer(text, origin, `branch.${from}`, `branch.${to}`));
 }
 
 /** Deletes a branch or a tag, or says why that fails. */

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { type ByteString, encodeText, fromByteString } from "../_bytes.ts";
+import { type ByteString, encodeText, fromByteString, trimSpace } from "../_bytes.ts";
 import {
   absolutePath,
   isAbsolute,
@@ -32,7 +32,7 @@ import { findServedRepository } from "../transport/transport.ts";
 import { populateWorktree } from "../worktree.ts";
 import { connect, type Exchange, protocolVersion, remoteMessages } from "./_connect.ts";
 import { installTracking } from "./_create_branch.ts";
-import { registerPartialClone } from "./_fetch_run.ts";
+import { registerPartialClone } from "./fetching/_download.ts";
 import { withLazyFetch } from "./_lazy_fetch.ts";
 import { prefetchLfs } from "./_lfs.ts";
 import { asArguments, mustRun, nested, succeeds } from "./_nested.ts";
@@ -82,25 +82,17 @@ export interface CloneRequest extends Exchange {
 
 /** The directory that a clone of an address gets. */
 export function cloneDirectory(url: ByteString, bare: boolean): ByteString {
-  let start = url.indexOf("://");
-  start = start < 0 ? 0 : start + 3;
-  let text = url.slice(start);
-  // User and password are not part of it.
-  const slash0 = text.indexOf("/");
-  const at = text.lastIndexOf("@", slash0 < 0 ? text.length : slash0);
-  if (at >= 0) text = text.slice(at + 1);
-  text = text.replace(/[/\s]+$/, "").replace(/\/+\.git$/, "").replace(/\/+$/, "");
-  if (!text.includes("/") && text.includes(":")) {
-    // Only a host: its port is not part of it.
-    text = text.replace(/:\d*$/, "");
-  }
-  let name = text.slice(Math.max(text.lastIndexOf("/"), text.lastIndexOf(":")) + 1);
-  name = name.replace(/\.git$/, "").replace(/\.bundle$/, "");
-  if (name === "" || name === ".") {
-    die("Cannot derive a folder's name from this address; give one after it");
-  }
+  // A password must never end up in the name of a folder.
+  const address = trimSpace(url).replace(/^.*?:\/\//, "").replace(/^[^/]*@/, "");
+  const parts = address.split("/").filter((part) => part !== "");
+  if (parts.at(-1) === ".git") parts.pop();
+
+  // With a host alone, the part behind its colon can be a port.
+  const last = parts.length === 1 ? parts[0]!.replace(/:\d*$/, "") : parts.at(-1) ?? "";
+  const stem = last.slice(last.lastIndexOf(":") + 1).replace(/\.(git|bundle)$/, "");
   // deno-lint-ignore no-control-regex
-  name = name.replace(/[\x00-\x20]+/g, " ").trim();
+  const name = trimSpace(stem.replace(/[\x00-\x20]+/g, " "));
+  if (name === "") die("Cannot derive a folder's name from this address; give one after it");
   return bare ? `${name}.git` : name;
 }
 

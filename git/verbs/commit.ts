@@ -8,6 +8,7 @@ import { isAbsolute, readTextIfAny, stat, writeFile } from "../_files.ts";
 import { CommitIndex, type CommitOrigin, refusePartial } from "./_commit_index.ts";
 import {
   type Cleanup,
+  commitNamed,
   type CommitRequest,
   composeMessage,
   messageIsEmpty,
@@ -24,7 +25,7 @@ import { encodingHeader, nextParents, recordCommit } from "./_record_commit.ts";
 import { approximateDate, isApproximateDate, localZone, parseDate } from "../date.ts";
 import { commitLinks } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
-import { peelTo, readCommit } from "../objects/object_store.ts";
+import { readCommit } from "../objects/object_store.ts";
 import { type Commit, parseSignature } from "../objects/objects.ts";
 import { walkCommits } from "../rev_list.ts";
 import { writeIndexTree } from "../status.ts";
@@ -106,12 +107,6 @@ export function originOf(context: Context): CommitOrigin {
     : "cherry-pick";
 }
 
-function commitNamed(context: Context, name: ByteString): ObjectId {
-  const id = context.tryRevision(name);
-  const commit = id === undefined ? undefined : peelTo(context.repo.objects, id, "commit");
-  return commit ?? die(`Cannot find a commit named '${name}'`);
-}
-
 function fixupOf(
   options: MakeCommitOptions,
   paths: readonly ByteString[],
@@ -143,102 +138,105 @@ function fixupOf(
   return { prefix: "amend", commit };
 }
 
+/** Fails for options that contradict each other, or the state of the repository. */
+function checkOptions(
+  options: MakeCommitOptions,
+  origin: CommitOrigin,
+  head: ObjectId | undefined,
+): void {
+  const given = (name: keyof MakeCommitOptions) => options[name] !== undefined;
+  const wholeMessages: [boolean, string][] = [
+    [given("reuseMessage"), "-C"],
+    [given("reeditMessage"), "-c"],
+    [given("file"), "-F"],
+  ];
+  refuseCombination([...wholeMessages, [Boolean(options.message?.length), "-m"]]);
+  refuseCombination([...wholeMessages, [given("fixup"), "--fixup"]]);
+  refuseCombination([[given("squash"), "--squash"], [given("fixup"), "--fixup"]]);
+  refuseCombination([[options.resetAuthor === true, "--reset-author"], [
+    given("author"),
+    "--author",
+  ]]);
+  refuseCombination([
+    [options.all === true, "-a/--all"],
+    [options.include === true, "-i/--include"],
+    [options.only === true, "-o/--only"],
+    [given("choose"), "--interactive/-p/--patch"],
+  ]);
+
+  if (options.amend && origin !== "commit") die(`Cannot amend: a ${origin} is in progress`);
+  if (options.amend && head === undefined) die("Cannot amend: the branch has no commit");
+}
+
+function cleanupOf(context: Context, options: MakeCommitOptions, useEditor: boolean): Cleanup {
+  const word = options.cleanup ?? context.config.get("commit.cleanup") ?? "default";
+  switch (word) {
+    case "strip":
+    case "whitespace":
+    case "verbatim":
+      return word;
+    case "scissors":
+      return useEditor ? "scissors" : "whitespace";
+    case "default":
+      return useEditor ? "strip" : "whitespace";
+  }
+  die(`The cleanup mode must be strip, whitespace, verbatim, scissors or default, not '${word}'`);
+}
+
+function templateOf(context: Context, { template }: MakeCommitOptions): ByteString | undefined {
+  if (template === false || template === "") return undefined;
+  if (typeof template === "string") return context.fileArgument(template);
+
+  const setting = context.config.get("commit.template");
+  return setting ? expandTemplate(context, setting) : undefined;
+}
+
+/** The setting `commit.verbose`, which is a level or a boolean. */
+function configuredVerbosity({ config }: Context): number {
+  const level = config.entry("commit.verbose")?.value ?? "";
+  return /^-?\d+$/.test(level) ? Number(level) : Number(config.bool("commit.verbose", false));
+}
+
 function readRequest(
   context: Context,
   paths: readonly ByteString[],
   options: MakeCommitOptions,
 ): CommitRequest {
-  const { repo, config } = context;
-  const head = repo.head();
   const origin = originOf(context);
+  const head = context.repo.head();
+  checkOptions(options, origin, head);
+
   const amend = options.amend === true;
-  const messages = (options.message ?? []).length > 0;
-  if (options.author !== undefined && options.resetAuthor) {
-    die("Cannot combine --reset-author with --author");
-  }
-  if (amend && head === undefined) die("Cannot amend: the branch has no commit");
-  if (amend && origin !== "commit") {
-    die(`Cannot amend: a ${origin} is in progress`);
-  }
-  if (options.fixup !== undefined && options.squash !== undefined) {
-    die("Cannot combine --squash with --fixup");
-  }
-  const reuseText = options.reuseMessage, reedit = options.reeditMessage;
-  const file = options.file;
-  refuseCombination([
-    [reuseText !== undefined, "-C"],
-    [reedit !== undefined, "-c"],
-    [file !== undefined, "-F"],
-    [options.fixup !== undefined, "--fixup"],
-  ]);
-  refuseCombination([
-    [messages, "-m"],
-    [reedit !== undefined, "-c"],
-    [reuseText !== undefined, "-C"],
-    [file !== undefined, "-F"],
-  ]);
-  let useEditor = !(file !== undefined || messages || reuseText !== undefined);
   const fixup = fixupOf(options, paths, origin);
-  const reuse = reedit ?? reuseText ?? (amend && fixup === undefined ? "HEAD" : undefined);
-  if (
-    reuse === undefined && origin !== "cherry-pick" && origin !== "rebase" &&
-    options.resetAuthor
-  ) die("--reset-author works only with --amend, -c or -C");
-  let authorFrom: ObjectId | undefined;
-  if (!options.resetAuthor) {
-    if (reuse !== undefined) authorFrom = commitNamed(context, reuse);
-    if (origin === "cherry-pick" || origin === "rebase") {
-      authorFrom = commitNamed(context, "CHERRY_PICK_HEAD");
-    }
-  } else if (reuse !== undefined) commitNamed(context, reuse);
-  refuseCombination([
-    [options.include === true, "-i/--include"],
-    [options.only === true, "-o/--only"],
-    [options.all === true, "-a/--all"],
-    [options.choose !== undefined, "--interactive/-p/--patch"],
-  ]);
-  if (fixup?.prefix === "fixup") useEditor = false;
-  const edit = options.edit;
-  if (edit !== undefined) useEditor = edit !== false;
-  const word = options.cleanup ?? config.get("commit.cleanup") ?? "default";
-  if (!/^(default|verbatim|whitespace|strip|scissors)$/.test(word)) {
-    die(`The cleanup mode must be strip, whitespace, verbatim, scissors or default, not '${word}'`);
+  const rewords = options.fixup?.startsWith("reword:") === true;
+  const reuse = options.reuseMessage ?? options.reeditMessage ?? (amend ? "HEAD" : undefined);
+
+  const isPick = origin === "cherry-pick" || origin === "rebase";
+  const original = reuse ?? (isPick ? "CHERRY_PICK_HEAD" : undefined);
+  if (options.resetAuthor && original === undefined) {
+    die("--reset-author works only with --amend, -c or -C");
   }
-  const cleanup = word === "default"
-    ? useEditor ? "strip" : "whitespace"
-    : word === "scissors" && !useEditor
-    ? "whitespace"
-    : word as Cleanup;
-  const given = reuse !== undefined && !amend || file !== undefined || fixup !== undefined ||
-    messages;
-  const configured = options.template !== undefined ? undefined : config.get("commit.template");
-  const template = given || options.template === false
-    ? undefined
-    : typeof options.template === "string"
-    ? context.fileArgument(options.template)
-    : configured === undefined
-    ? undefined
-    : expandTemplate(context, configured);
-  const verbose = options.verbose ??
-    (/^\d+$/.test(config.entry("commit.verbose")?.value ?? "")
-      ? Number(config.get("commit.verbose"))
-      : config.bool("commit.verbose", false)
-      ? 1
-      : 0);
+  const keepsAuthor = original !== undefined && !options.resetAuthor;
+
+  const isWritten = Boolean(options.message?.length) || options.file !== undefined;
+  const isComplete = isWritten || options.reuseMessage !== undefined || fixup?.prefix === "fixup";
+  const useEditor = options.edit ?? !isComplete;
+  const startsEmpty = !isWritten && reuse === undefined && fixup === undefined;
+
   return {
     options,
     origin,
     amend,
     head,
     reuse,
-    authorFrom,
+    authorFrom: keepsAuthor ? commitNamed(context, original) : undefined,
     fixup,
-    template,
+    template: startsEmpty ? templateOf(context, options) : undefined,
     useEditor,
-    allowEmpty: options.allowEmpty || fixup?.prefix === "amend",
-    only: options.only || /^reword:/.test(options.fixup ?? ""),
-    cleanup,
-    verbose,
+    allowEmpty: rewords || options.allowEmpty === true,
+    only: rewords || options.only === true,
+    cleanup: cleanupOf(context, options, useEditor),
+    verbose: options.verbose ?? configuredVerbosity(context),
   };
 }
 

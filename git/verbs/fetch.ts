@@ -9,7 +9,8 @@ import { GitError } from "../errors.ts";
 import { FetchSession } from "../transport/fetch_pack.ts";
 import { defaultRemoteName, readRemote, remoteNames } from "../transport/remote.ts";
 import { connect, type Exchange, protocolVersion } from "./_connect.ts";
-import { FetchRun, negotiationTips } from "./_fetch_run.ts";
+import { negotiationTips } from "./fetching/_download.ts";
+import { fetchFrom } from "./fetching/_fetch_from.ts";
 import { asArguments, nested } from "./_nested.ts";
 import { fetchWithSubmodules, forwardedFetchArguments, type Recursion } from "./_recurse.ts";
 import { type Context, die, Exit } from "./context.ts";
@@ -211,7 +212,7 @@ async function fetchOne(
     );
   }
   const remote = readRemote(context.repo, name);
-  return await new FetchRun(context, options, action, append).one(remote, refspecs);
+  return (await fetchFrom(context, remote, refspecs, { ...options, action, append })).code;
 }
 
 /** The text for reflogs when `name` is one of several remotes: the command that Git runs for it. */

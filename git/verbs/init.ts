@@ -126,7 +126,8 @@ export function init(
   if (gitDirEnv !== undefined && !bareRequested) {
     gitDir = absolutePath(gitDirEnv);
     if (workTreeEnv !== undefined) workTree = realPath(absolutePath(workTreeEnv));
-    else if (!gitDir.endsWith("/.git")) bare = guessBare(gitDirEnv);
+    // Only a directory named `.git` implies a working tree around it.
+    else bare = !gitDir.endsWith("/.git");
   } else if (gitDirEnv !== undefined && bareRequested && directory === undefined) {
     gitDir = absolutePath(gitDirEnv);
   }
@@ -185,13 +186,6 @@ function linkedCommonDirectory(workTree: ByteString): ByteString | undefined {
   const gitDir = readGitFile(`${workTree}/.git`)!;
   const common = commonDirectory(gitDir);
   return common === gitDir ? undefined : common;
-}
-
-function guessBare(gitDir: ByteString): boolean {
-  if (gitDir === ".") return true;
-  if (absolutePath(gitDir) === currentDirectory()) return true;
-  if (gitDir === ".git" || gitDir.endsWith("/.git")) return false;
-  return true;
 }
 
 function initConfig(context: Context): Context["config"] {

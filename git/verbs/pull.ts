@@ -4,17 +4,21 @@
  * @module
  */
 import { type ByteString, decodeText } from "../_bytes.ts";
-import { stat } from "../_files.ts";
+import { exists } from "../_files.ts";
 import { currentProcess } from "../_process.ts";
 import { requireClean } from "./_stash_commit.ts";
 import { type Context, die, Exit, refuse, withExitCode } from "./context.ts";
 import { prefetchLfs } from "./_lfs.ts";
-import { refuseConflicts } from "./merging/_merge_into.ts";
+import { type FastForward, refuseConflicts } from "./merging/_merge_into.ts";
 import { fetchedHeads } from "./merging/_merge_message.ts";
 import { followSubmodules, refuseRebasedSubmodules } from "./_recurse.ts";
-import { commitLinks, isAncestor } from "../merge_base.ts";
+import { isAncestor } from "../merge_base.ts";
+import type { ObjectId } from "../objects/hash_algorithm.ts";
+import { parseRefspec } from "../refspec.ts";
+import type { Repository } from "../repository.ts";
+import { trackingName } from "./_push_plan.ts";
 import { currentBranch, trackingRef } from "../revision.ts";
-import { defaultRemoteName, remoteNames } from "../transport/remote.ts";
+import { defaultRemoteName, readRemote } from "../transport/remote.ts";
 import { SwitchError, switchTree } from "../worktree.ts";
 import { forkPoint } from "./merging/_fork_point.ts";
 import { type FetchOptions, fetchRefs } from "./fetch.ts";
@@ -23,57 +27,30 @@ import { rebase } from "./rebase.ts";
 import { prefetchChanges } from "./_lazy_fetch.ts";
 import { switchMessage } from "./_switch_messages.ts";
 
-function noCandidates(
-  context: Context,
-  name: ByteString | undefined,
-  refspecs: readonly ByteString[],
-  rebasing: boolean,
-): never {
-  const { repo } = context;
-  const branch = currentBranch(repo);
-  const remote = branch === undefined
-    ? undefined
-    : repo.config.entry(`branch.${branch}.remote`)?.value;
-  const merges = branch === undefined ? [] : repo.config.all(`branch.${branch}.merge`);
-  const ask = rebasing ? "Name the branch to rebase onto:" : "Name the branch to merge:";
+/** Explains why a fetch has marked nothing for merging. */
+function whyNothingFetched(
+  { repo, config }: Context,
+  [remote, ...refspecs]: readonly ByteString[],
+): ByteString {
   if (refspecs.length > 0) {
-    throw new Exit(
-      1,
-      `${
-        rebasing
-          ? "The fetch brought nothing to rebase onto."
-          : "The fetch brought nothing to merge."
-      }\n` +
-        "Check that the refspec matches a ref of the remote.\n",
-    );
+    return "The fetch brought nothing to pull.\nCheck that the refspec matches a ref of the remote.";
   }
-  if (name !== undefined && branch !== undefined && name !== remote) {
-    throw new Exit(
-      1,
-      `This branch has no upstream on '${name}'. Name a branch: git pull ${name} BRANCH\n`,
-    );
+
+  const branch = currentBranch(repo);
+  const advice = `Name the branch to pull: git pull ${remote ?? "REMOTE"} BRANCH`;
+  if (branch === undefined) return `HEAD is detached, so there is no upstream.\n${advice}`;
+
+  const upstream = config.get(`branch.${branch}.merge`);
+  if (upstream !== undefined && pullsFromUpstream(repo, branch, remote)) {
+    return `The upstream '${upstream}' was not among the fetched refs; the remote may have ` +
+      "deleted it.";
   }
-  if (branch === undefined) {
-    throw new Exit(
-      1,
-      `HEAD is detached, so there is no upstream.\n${ask} git pull REMOTE BRANCH\n`,
-    );
-  }
-  if (merges.length === 0) {
-    const names = remoteNames(repo);
-    throw new Exit(
-      1,
-      `The branch '${branch}' has no upstream.\n` +
-        `${ask} git pull REMOTE BRANCH\n` +
-        "To record an upstream: git branch -u " +
-        `${names.length === 1 ? names[0] : "<remote>"}/BRANCH\n`,
-    );
-  }
-  throw new Exit(
-    1,
-    `The upstream '${merges[0]}' was not among the fetched refs; the remote may have deleted ` +
-      "it.\n",
-  );
+  return `The branch '${branch}' has no upstream${remote ? ` on '${remote}'` : ""}.\n${advice}\n` +
+    `To record an upstream: git branch -u ${remote ?? "REMOTE"}/BRANCH`;
+}
+
+function pullsFromUpstream(repo: Repository, branch: ByteString, remote?: ByteString): boolean {
+  return remote === undefined || remote === repo.config.get(`branch.${branch}.remote`);
 }
 
 type RebaseMode = "false" | "true" | "merges" | "interactive";
@@ -124,148 +101,214 @@ function pullIntoUnborn(context: Context, count: number, merge: MergeRevisionsOp
   }
 }
 
+/** How the fetched commits are to join the branch. What nobody has chosen is `undefined`. */
+interface Method {
+  readonly rebase: RebaseMode | undefined;
+  readonly fastForward: FastForward | undefined;
+  readonly rebases: boolean;
+  readonly autostash: boolean | undefined;
+}
+
+function configuredRebase({ repo, config }: Context): RebaseMode | undefined {
+  const branch = currentBranch(repo);
+  const keys = [...branch === undefined ? [] : [`branch.${branch}.rebase`], "pull.rebase"];
+  const key = keys.find((key) => config.has(key));
+  return key === undefined ? undefined : rebaseMode(config.entry(key)!.value ?? "true", key);
+}
+
+function configuredFastForward({ config }: Context): FastForward | undefined {
+  if (!config.has("pull.ff")) return undefined;
+  if (config.entry("pull.ff")!.value === "only") return "only";
+  return config.bool("pull.ff") ? "allow" : "no";
+}
+
+function readMethod(context: Context, { rebase: option, merge = {} }: PullOptions): Method {
+  const isGiven = option !== undefined;
+  const rebase = isGiven ? rebaseMode(String(option), "--rebase") : configuredRebase(context);
+  const rebases = rebase !== undefined && rebase !== "false";
+
+  // `--rebase` and `--no-rebase` say how to join diverged branches, which pull.ff=only would forbid.
+  const setting = configuredFastForward(context);
+  const fastForward = merge.fastForward ?? (isGiven && setting === "only" ? "allow" : setting);
+  const autostash = merge.autostash ??
+    (rebases ? context.config.bool("rebase.autostash", false) : undefined);
+  return { rebase, fastForward, rebases, autostash };
+}
+
+/** Fails before the fetch if the working tree is in no state to take its result. */
+function requireReady(context: Context, { rebases, autostash }: Method): void {
+  refuseConflicts(context, "Pulling");
+  if (exists(context.gitPath("MERGE_HEAD"))) {
+    refuse("conflict", "An earlier merge is unfinished; commit or abort it first");
+  }
+  if (!rebases) return;
+
+  if (context.repo.head() === undefined && context.repo.readIndex().entries.length > 0) {
+    die("Cannot pull into a branch without commits while files are staged");
+  }
+  if (!autostash) requireClean(context, "pull with rebase", 128);
+}
+
+/** The commit at which the branch left what is pulled, by the remote-tracking ref's reflog. */
+function forkOf(
+  context: Context,
+  [remote, refspec]: readonly ByteString[],
+  head: ObjectId,
+): ObjectId | undefined {
+  const { repo } = context;
+  const branch = currentBranch(repo);
+  if (branch === undefined) return undefined;
+
+  let tracking: ByteString | undefined;
+  if (refspec !== undefined) {
+    const source = parseRefspec(refspec, "fetch").source.replace(/^(refs\/)?heads\//, "");
+    tracking = trackingName(readRemote(repo, remote!), `refs/heads/${source}`);
+  } else if (pullsFromUpstream(repo, branch, remote)) tracking = trackingRef(repo, branch);
+  return tracking === undefined ? undefined : forkPoint(context, tracking, head);
+}
+
+/** Brings index and files along when a refspec has had the current branch as its destination. */
+function followBranch(context: Context, before: ObjectId): void {
+  const { repo } = context;
+  const after = repo.head();
+  if (after === undefined || after === before) return;
+
+  context.warn(`The fetch moved the current branch from ${before}, so the files are updated too`);
+  const [from, to] = [context.treeOf(before), context.treeOf(after)];
+  try {
+    repo.updateIndex((index) => switchTree(repo, index, from, to));
+  } catch (error) {
+    if (!(error instanceof SwitchError)) throw error;
+    context.err(switchMessage(error, "merge"));
+    die(
+      "The branch has moved, but your changes keep its files from following\n" +
+        `See what you changed with 'git diff ${before}', save it, and run 'git reset --hard'.`,
+    );
+  }
+}
+
+/** Chooses how to join some commits to `HEAD`. Fails if the method allows no way. */
+function chooseStep(
+  { repo }: Context,
+  tips: readonly ObjectId[],
+  method: Method,
+  mergeByDefault: boolean,
+): "merge" | "fast-forward" | "rebase" {
+  const head = repo.head()!;
+  const isBehind = tips.length === 1 && isAncestor(repo.objects, head, tips[0]!);
+  const hasDiverged = !isBehind && !tips.every((tip) => isAncestor(repo.objects, tip, head));
+
+  if (method.rebases && tips.length > 1) die("Cannot rebase onto multiple branches; name one");
+  if (method.fastForward === "only") {
+    if (tips.length > 1) die("Cannot fast-forward: more than one branch was fetched");
+    if (hasDiverged) {
+      refuse(
+        "conflict",
+        "Cannot fast-forward: the branches have diverged; merge or rebase instead",
+      );
+    }
+  }
+  if (method.rebases) return isBehind ? "fast-forward" : "rebase";
+
+  if (hasDiverged && !(method.rebase ?? method.fastForward ?? mergeByDefault)) {
+    throw new Exit(
+      128,
+      "hint: Pass --no-rebase to merge, --rebase to rebase, or --ff-only to refuse.\n" +
+        "hint: To choose once for all pulls, set pull.rebase to false or true, or pull.ff to " +
+        "only.\n" +
+        "fatal: Both this branch and its upstream have new commits; choose how to combine them\n",
+    );
+  }
+  return "merge";
+}
+
+function rebaseOnto(
+  context: Context,
+  onto: ObjectId,
+  upstream: ObjectId,
+  method: Method,
+  { merge = {}, fetch = {} }: PullOptions,
+): number {
+  return rebase(context, [upstream], {
+    onto,
+    autostash: method.autostash,
+    interactive: method.rebase === "interactive" || undefined,
+    rebaseMerges: method.rebase === "merges" || undefined,
+    gpgSign: merge.gpgSign,
+    quiet: merge.quiet,
+    signoff: merge.signoff,
+    strategy: merge.strategy?.at(-1),
+    strategyOption: merge.strategyOption,
+    verbose: Boolean(fetch.verbose),
+  });
+}
+
+/** Joins the fetched commits to a branch that has commits. `fork` is where its own begin. */
+async function integrate(
+  context: Context,
+  tips: readonly ObjectId[],
+  fork: ObjectId | undefined,
+  method: Method,
+  options: PullOptions,
+): Promise<number> {
+  const { repo } = context;
+  const recursion = options.fetch?.recurseSubmodules;
+  const step = chooseStep(context, tips, method, options.mergeByDefault === true);
+
+  let code: number;
+  if (step === "rebase") {
+    // The fork point matters only if the upstream has dropped it, by rewriting its history.
+    const onto = tips[0]!;
+    const upstream = fork === undefined || isAncestor(repo.objects, fork, onto) ? onto : fork;
+    refuseRebasedSubmodules(context, recursion, upstream, repo.head()!);
+    code = rebaseOnto(context, onto, upstream, method, options);
+  } else {
+    code = mergeRevisions(context, ["FETCH_HEAD"], {
+      ...options.merge,
+      autostash: method.autostash,
+      fastForward: step === "fast-forward" ? "only" : method.fastForward,
+    });
+  }
+  if (code !== 0) return code;
+  return await followSubmodules(context, recursion, method.rebases ? "--rebase" : "--checkout");
+}
+
+/** Names the pull in the reflog entries of the fetch, merge or rebase, unless a caller is named. */
+function nameReflogAction(action: ByteString): Disposable | undefined {
+  const { env } = currentProcess();
+  if (env.get("GIT_REFLOG_ACTION") !== undefined) return undefined;
+
+  env.set("GIT_REFLOG_ACTION", decodeText(action));
+  return { [Symbol.dispose]: () => env.delete("GIT_REFLOG_ACTION") };
+}
+
 /** Fetches and then merges or rebases; `names` are a remote and refspecs. Returns the exit code. */
 export async function pull(
   context: Context,
   names: readonly ByteString[],
   options: PullOptions,
 ): Promise<number> {
-  const { fetch = {}, merge = {} } = options;
-  const { repo } = context;
   context.needWorkTree();
-  const action = context.env.get("GIT_REFLOG_ACTION") ??
-    options.action ?? "pull";
-  currentProcess().env.set("GIT_REFLOG_ACTION", decodeText(action));
-  const [name, ...refspecs] = names;
-  let ff = merge.fastForward;
-  let mode = options.rebase === undefined
-    ? undefined
-    : rebaseMode(String(options.rebase), "--rebase");
-  if (ff === undefined) {
-    const setting = repo.config.entry("pull.ff");
-    if (setting !== undefined) {
-      const value = setting.value?.toLowerCase();
-      ff = value === "only" ? "only" : repo.config.bool("pull.ff", true) ? "allow" : "no";
-      if (mode !== undefined && ff === "only") ff = "allow";
-    }
-  }
-  let unspecified = false;
-  const branch = currentBranch(repo);
-  if (mode === undefined) {
-    const own = branch === undefined ? undefined : repo.config.entry(`branch.${branch}.rebase`);
-    const general = repo.config.entry("pull.rebase");
-    if (own !== undefined) mode = rebaseMode(own.value ?? "true", `branch.${branch}.rebase`);
-    else if (general !== undefined) mode = rebaseMode(general.value ?? "true", "pull.rebase");
-    else {
-      mode = "false";
-      unspecified = !options.mergeByDefault;
-    }
-  }
-  const rebasing = mode !== "false";
-  refuseConflicts(context, "Pulling");
-  if (stat(`${repo.paths.gitDir}/MERGE_HEAD`) !== undefined) {
-    die(
-      "An earlier merge is unfinished; commit or abort it first",
-    );
-  }
-  const before = repo.head();
-  const autostash = merge.autostash ?? repo.config.bool("rebase.autostash", false);
-  if (rebasing && before === undefined && stat(repo.indexPath) !== undefined) {
-    die("Cannot pull into a branch without commits while files are staged");
-  }
-  if (rebasing && !autostash) requireClean(context, "pull with rebase", 128);
-  const remoteName = name ?? defaultRemoteName(repo);
-  const followed = refspecs.length === 0
-    ? branch && trackingRef(repo, branch)
-    : `refs/remotes/${remoteName}/${refspecs[0]}`;
-  const fork = rebasing && followed && before ? forkPoint(context, followed, before) : undefined;
-  try {
-    if (await fetchRefs(context, names, { ...fetch, updateHeadOk: true }) !== 0) return 1;
-  } catch (error) {
-    throw withExitCode(error, 1);
-  }
-  if (fetch.dryRun) return 0;
-  const current = repo.head();
-  if (before !== undefined && current !== undefined && before !== current) {
-    context.warn(
-      `The fetch moved the current branch from ${before}, so the files are updated too`,
-    );
-    const index = repo.readIndex();
-    using lock = repo.lockIndex();
-    try {
-      switchTree(
-        repo,
-        index,
-        commitLinks(repo.objects, before).tree,
-        commitLinks(repo.objects, current).tree,
-        {},
-      );
-    } catch (error) {
-      if (!(error instanceof SwitchError)) throw error;
-      die(
-        "The branch has moved, but your changes keep its files from following\n" +
-          `See what you changed with 'git diff ${before}', save it, and run 'git reset --hard'.`,
-      );
-    }
-    repo.writeIndex(index, lock);
-  }
-  const commits = fetchedHeads(context).map(({ id }) => id);
-  if (commits.length === 0) noCandidates(context, name, refspecs, rebasing);
-  const store = repo.objects;
-  for (const id of commits) await prefetchLfs(context, remoteName, id);
-  if (before === undefined) return pullIntoUnborn(context, commits.length, merge);
-  if (commits.length > 1) {
-    if (rebasing) die("Cannot rebase onto multiple branches; name one");
-    if (ff === "only") die("Cannot fast-forward: more than one branch was fetched");
-  }
-  const head = current ?? before;
-  const first = commits[0]!;
-  // The command fetches only what it turns out to need, through a child process.
-  if (!currentProcess().real) await prefetchChanges(context, commits);
-  const canForward = commits.length === 1 && isAncestor(store, head, first);
-  const upToDate = commits.every((id) => isAncestor(store, id, head));
-  const divergent = !canForward && !upToDate;
-  let doRebase = rebasing;
-  if (ff === "only") {
-    if (divergent) {
-      refuse(
-        "conflict",
-        "Cannot fast-forward: the branches have diverged; merge or rebase instead",
-      );
-    }
-    doRebase = false;
-  }
-  if (ff === undefined && unspecified && divergent) {
-    throw new Exit(
-      128,
-      "hint: Pass --no-rebase to merge, --rebase to rebase, or --ff-only to refuse.\n" +
-        "hint: To choose once for all pulls, set pull.rebase to false or true, or pull.ff to " +
-        "only.\n" +
-        "fatal: Both this branch and its upstream have new commits; choose how to combine " +
-        "them\n",
-    );
-  }
-  const follow = () =>
-    followSubmodules(context, fetch.recurseSubmodules, doRebase ? "--rebase" : "--checkout");
-  if (doRebase && !canForward) {
-    const { quiet, strategy, strategyOption, gpgSign, signoff } = merge;
-    const upstream = fork === undefined || isAncestor(store, fork, first) ? first : fork;
-    refuseRebasedSubmodules(context, fetch.recurseSubmodules, upstream, head);
-    return rebase(context, [upstream], {
-      onto: first,
-      rebaseMerges: mode === "merges",
-      interactive: mode === "interactive",
-      strategy: strategy?.at(-1),
-      strategyOption,
-      autostash,
-      quiet,
-      gpgSign,
-      signoff,
-    }) || await follow();
-  }
-  return mergeRevisions(context, ["FETCH_HEAD"], {
-    ...merge,
-    ...rebasing && { autostash },
-    fastForward: doRebase ? "only" : ff,
-  }) || await follow();
+  const method = readMethod(context, options);
+  requireReady(context, method);
+  using _action = nameReflogAction(options.action ?? "pull");
+
+  // The fetch moves the remote-tracking ref, whose old value may not be in any reflog.
+  const before = context.repo.head();
+  const fork = before && method.rebases ? forkOf(context, names, before) : undefined;
+  const fetched = await fetchRefs(context, names, { ...options.fetch, updateHeadOk: true })
+    .catch((error) => Promise.reject(withExitCode(error, 1)));
+  if (fetched !== 0) return 1;
+  if (options.fetch?.dryRun) return 0;
+  if (before !== undefined) followBranch(context, before);
+
+  const tips = fetchedHeads(context).map(({ id }) => id);
+  if (tips.length === 0) throw new Exit(1, `${whyNothingFetched(context, names)}\n`);
+  await prefetchChanges(context, tips);
+  const remote = names[0] ?? defaultRemoteName(context.repo);
+  for (const tip of tips) await prefetchLfs(context, remote, tip);
+
+  return before === undefined
+    ? pullIntoUnborn(context, tips.length, options.merge ?? {})
+    : await integrate(context, tips, fork, method, options);
 }

@@ -35,7 +35,7 @@ import {
   type PushRef,
   trackingName,
 } from "./_push_plan.ts";
-import { advise, statusLine, summaryWidth } from "./_push_report.ts";
+import { advise, statusLine } from "./_push_report.ts";
 import { pushSubmodules, type Recursion } from "./_recurse.ts";
 import { type Context, die, Exit } from "./context.ts";
 
@@ -295,7 +295,7 @@ async function pushTo(context: Context, push: PushRun): Promise<number> {
     }
     let chosen = refs.filter((ref) => ref.matched);
     applyLeases(context, remote, chosen, push.leases, push.everywhere, push.ifIncludes);
-    judge(context, chosen, push.mirror, options.force || (push.mirror && !options.plumbing));
+    judge(context, chosen, options.force || (push.mirror && !options.plumbing));
     if (!session.capabilities.has("delete-refs")) {
       for (const ref of chosen) if (ref.newId === zero) ref.status = "no-delete";
     }
@@ -392,10 +392,9 @@ function finishPush(
   const { options, remote } = push;
   const porcelain = options.porcelain === true;
   const verbose = (options.verbose ?? 0) > 0;
-  const width = summaryWidth(context, refs);
   let shown = false;
   const show = (ref: PushRef): void => {
-    const line = statusLine(context, ref, porcelain, width);
+    const line = statusLine(context, ref, porcelain);
     const head = shown ? "" : `To ${url}\n`;
     shown = true;
     if (porcelain) context.out(head + line);

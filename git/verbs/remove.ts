@@ -9,7 +9,7 @@ import { type Context, die, Exit } from "./context.ts";
 import { headTree } from "./_head_tree.ts";
 import { reportOutsideSparse, sparseLimit } from "./_stage.ts";
 import { isGitlinkMode, MODE_GITLINK } from "../objects/objects.ts";
-import { flattenTree, refreshIndex } from "../status.ts";
+import { flattenTree, WorktreeComparer } from "../status.ts";
 import { refuseUnstagedSubmodules, removeSubmodule, submoduleHasChanges } from "../submodules.ts";
 import { removeWorktreeFile } from "../worktree.ts";
 import { makePathspec } from "./_revisions.ts";
@@ -42,97 +42,133 @@ function indexOf(repo: Repository, { path, mode, id }: IndexEntry): GitIndex {
   return index;
 }
 
+/** Where the changes of a file are that its removal would lose. */
+type Loss = "both" | "staged" | "unstaged";
+
+const LOSSES: Record<Loss, { one: string; many: string; hint: string }> = {
+  both: {
+    one: "The staged version of this file exists nowhere else:",
+    many: "The staged versions of these files exist nowhere else:",
+    hint: "Pass -f to lose the changes.",
+  },
+  staged: {
+    one: "This file has staged changes:",
+    many: "These files have staged changes:",
+    hint: "Pass --cached to only stop tracking, or -f to lose the changes.",
+  },
+  unstaged: {
+    one: "This file has unstaged changes:",
+    many: "These files have unstaged changes:",
+    hint: "Pass --cached to only stop tracking, or -f to lose the changes.",
+  },
+};
+
+/**
+ * Finds what git-rm protects: a file must be the same in `HEAD`, index and worktree. With `cached`
+ * it is enough that the staged content survives in one of the other two.
+ */
+function lossesOf(
+  context: Context,
+  index: GitIndex,
+  paths: readonly ByteString[],
+  cached: boolean,
+): [ByteString, Loss][] {
+  const { repo } = context;
+  const committed = flattenTree(repo, headTree(context));
+  const comparer = new WorktreeComparer(repo, index);
+
+  return paths.flatMap((path): [ByteString, Loss][] => {
+    const entry = index.get(path) ?? ourSubmodule(repo, index, path);
+    const file = lstat(repo.worktreePath(path));
+    if (entry === undefined || file === undefined) return [];
+    const isSubmodule = isGitlinkMode(entry.mode);
+    if (file.isDirectory && !isSubmodule) return [];
+
+    const inHead = committed.get(path);
+    const isStaged = inHead?.id !== entry.id || inHead.mode !== entry.mode;
+    const isUnstaged = isSubmodule
+      ? submoduleHasChanges(repo, indexOf(repo, entry), path)
+      : comparer.state(entry, true) !== "clean";
+
+    if (cached) return isStaged && isUnstaged && !entry.intentToAdd ? [[path, "both"]] : [];
+    if (isStaged) return [[path, isUnstaged ? "both" : "staged"]];
+    return isUnstaged ? [[path, "unstaged"]] : [];
+  });
+}
+
+function refuseLosses(context: Context, losses: readonly [ByteString, Loss][]): void {
+  if (losses.length === 0) return;
+
+  const advises = context.config.bool("advice.rmhints", true);
+  const reports = Object.entries(LOSSES).map(([kind, { one, many, hint }]) => {
+    const paths = losses.filter(([, loss]) => loss === kind).map(([path]) => `    ${path}\n`);
+    if (paths.length === 0) return "";
+    const advice = advises ? `${hint}\n` : "";
+    return `error: ${paths.length === 1 ? one : many}\n${paths.join("")}${advice}`;
+  });
+  throw new Exit(1, reports.join(""));
+}
+
+/** The paths to remove, and the pathspecs that match only outside the sparse checkout. */
+function choosePaths(
+  context: Context,
+  index: GitIndex,
+  specs: readonly ByteString[],
+  options: RemoveOptions,
+): { paths: ByteString[]; outside: ByteString[] } {
+  const pathspec = makePathspec(context, specs);
+  const matches = ({ path, mode }: IndexEntry) => pathspec.matches(path, isGitlinkMode(mode));
+  const isInside = sparseLimit(context, index, options.sparse);
+
+  const chosen = index.entries.filter((entry) => isInside(entry.path) && matches(entry));
+  const paths = [...new Set(chosen.map(({ path }) => path))];
+  const unused = pathspec.unmatched();
+
+  // Matching the other entries too leaves only the pathspecs that match nothing at all.
+  if (unused.length > 0) index.entries.forEach(matches);
+  const unknown = pathspec.unmatched();
+  if (unknown.length > 0 && !options.ignoreUnmatch) die(`'${unknown[0]}' did not match any file`);
+
+  for (const { original, match } of options.recursive ? [] : pathspec.items) {
+    const folder = match.replace(/(?<=[^/])$/, "/");
+    if (paths.some((path) => path.startsWith(folder))) {
+      die(`'${original}' is a folder; pass -r to remove the files in it`);
+    }
+  }
+  return { paths, outside: unused.filter((spec) => !unknown.includes(spec)) };
+}
+
 /** Removes what matches some pathspecs from the index and the worktree; returns the exit code. */
 export function remove(
   context: Context,
   paths: readonly ByteString[],
   options: RemoveOptions,
 ): number {
-  const { repo } = context;
-  if (!options.cached) context.needWorkTree();
-
   if (paths.length === 0) die("Name the paths to remove");
+  const { repo } = context;
+  const cached = options.cached === true;
+  if (!cached) context.needWorkTree();
+
   using lock = repo.lockIndex();
   const index = repo.readIndex();
-  const spec = makePathspec(context, paths);
-  const matching = index.entries.filter(({ path, mode }) =>
-    spec.matches(path, isGitlinkMode(mode))
+  const { paths: chosen, outside } = choosePaths(context, index, paths, options);
+  const code = reportOutsideSparse(context, outside);
+  if (chosen.length === 0) return code;
+
+  const submodules = new Set(
+    index.entries.filter(({ mode }) => isGitlinkMode(mode)).map(({ path }) => path),
   );
-  const chosen = [...new Set(matching.map(({ path }) => path))].filter(
-    sparseLimit(context, index, options.sparse),
-  );
-  if (matching.some(({ mode }) => isGitlinkMode(mode))) refuseUnstagedSubmodules(repo, index);
-  if (chosen.length === 0 && matching.length > 0) return reportOutsideSparse(context, paths);
-  for (const path of paths) {
-    const full = context.pathArgument(path).replace(/\/$/, "");
-    if (spec.unmatched().includes(path)) {
-      if (!options.ignoreUnmatch) die(`'${path}' did not match any file`);
-    } else if (
-      !options.recursive && !index.hasPath(full) && (full === "" || index.hasDirectory(full)) &&
-      !/[*?[]/.test(path)
-    ) {
-      die(`'${path}' is a folder; pass -r to remove the files in it`);
-    }
+  if (chosen.some((path) => submodules.has(path))) refuseUnstagedSubmodules(repo, index);
+  if (!options.force) refuseLosses(context, lossesOf(context, index, chosen, cached));
+
+  if (!options.quiet) context.out(chosen.map((path) => `rm '${path}'\n`).join(""));
+  if (options.dryRun) return code;
+
+  for (const path of cached ? [] : chosen) {
+    if (submodules.has(path)) removeSubmodule(repo, index, path);
+    removeWorktreeFile(repo, path, context.prefix);
   }
-  if (!options.force) {
-    const head = flattenTree(repo, headTree(context));
-    const state = refreshIndex(repo, index);
-    const both: string[] = [], staged: string[] = [], local: string[] = [];
-    for (const path of chosen) {
-      const entry = index.get(path) ?? ourSubmodule(repo, index, path);
-      if (entry === undefined) continue;
-      const info = lstat(repo.worktreePath(path));
-      if (info === undefined || (info.isDirectory && !isGitlinkMode(entry.mode))) continue;
-      const localChange = state.get(path) === "modified" || state.get(path) === "type" ||
-        (isGitlinkMode(entry.mode) && submoduleHasChanges(repo, indexOf(repo, entry), path));
-      const known = head.get(path);
-      const stagedChange = known === undefined || known.id !== entry.id ||
-        known.mode !== entry.mode;
-      if (localChange && stagedChange) {
-        if (!(options.cached && entry.intentToAdd)) both.push(path);
-      } else if (!options.cached) {
-        if (stagedChange) staged.push(path);
-        if (localChange) local.push(path);
-      }
-    }
-    const advice = context.config.bool("advice.rmhints", true);
-    let text = "";
-    const report = (list: string[], one: string, many: string, hint: string): void => {
-      if (list.length === 0) return;
-      text += `error: ${list.length === 1 ? one : many}\n${
-        list.map((path) => `    ${path}\n`).join("")
-      }${advice ? `${hint}\n` : ""}`;
-    };
-    report(
-      both,
-      "The staged version of this file exists nowhere else:",
-      "The staged versions of these files exist nowhere else:",
-      "Pass -f to lose the changes.",
-    );
-    report(
-      staged,
-      "This file has staged changes:",
-      "These files have staged changes:",
-      "Pass --cached to only stop tracking, or -f to lose the changes.",
-    );
-    report(
-      local,
-      "This file has unstaged changes:",
-      "These files have unstaged changes:",
-      "Pass --cached to only stop tracking, or -f to lose the changes.",
-    );
-    if (text !== "") throw new Exit(1, text);
-  }
-  for (const path of chosen) {
-    if (!options.quiet) context.out(`rm '${path}'\n`);
-    if (options.dryRun) continue;
-    if (!options.cached && (index.get(path) ?? index.get(path, 2))?.mode === MODE_GITLINK) {
-      removeSubmodule(repo, index, path);
-    }
-    index.remove(path);
-    if (!options.cached) removeWorktreeFile(repo, path, context.prefix);
-  }
-  if (options.dryRun) lock.rollback();
-  else repo.writeIndex(index, lock);
-  return 0;
+  for (const path of chosen) index.remove(path);
+  repo.writeIndex(index, lock);
+  return code;
 }

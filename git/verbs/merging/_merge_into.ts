@@ -13,7 +13,7 @@ import {
 } from "../../diff/merge_trees.ts";
 import { GitError } from "../../errors.ts";
 import type { GitIndex } from "../../index_file.ts";
-import { commitLinks, isAncestor, mergeBases, octopusBases } from "../../merge_base.ts";
+import { commitLinks, isAncestor, octopusBases, rememberLinks } from "../../merge_base.ts";
 import type { ObjectId } from "../../objects/hash_algorithm.ts";
 import type { Commit } from "../../objects/objects.ts";
 import { diffTreeIndex, writeIndexTree } from "../../status.ts";
@@ -42,44 +42,27 @@ function octopus(
   say: (text: ByteString) => void,
 ): MergeTreesResult | undefined {
   const store = context.repo.objects;
-  const headTree = commitLinks(store, head).tree;
-  let merged: ObjectId[] = [head];
-  let tree = headTree;
+  const messages: MergeTreesResult["messages"][number][] = [];
+  let merged = head;
   let result: MergeTreesResult | undefined;
-  let linear = true;
+
+  // The steps stay in memory, so a failure leaves index and files as they were.
   for (const { id, name } of heads) {
-    if (result !== undefined && !result.clean) {
-      context.err(
-        "Cannot merge several branches at once when they conflict; merge them one by one.\n",
-      );
+    if (result?.conflicts.length) {
+      say("Cannot merge several branches at once when they conflict; merge them one by one.\n");
       return undefined;
     }
-    const bases = mergeBases(store, id, merged);
-    if (bases.includes(id)) {
-      say(`Already up to date with ${name}\n`);
-      continue;
-    }
-    const theirs = commitLinks(store, id).tree;
-    if (linear && bases.length === 1 && bases[0] === merged[0]) {
-      say(`Moving forward to ${name}\n`);
-      merged = [id];
-      tree = theirs;
-      result = mergeTrees(store, tree, tree, tree);
-      continue;
-    }
-    linear = false;
     say(`Merging ${name}\n`);
-    const base = bases[0] === undefined ? undefined : commitLinks(store, bases[0]).tree;
-    result = mergeTrees(store, base, tree, theirs, {
-      ...mergeSettings(context),
-      renames: false,
-    });
-    tree = result.tree;
-    merged.push(id);
+    result = mergeCommits(store, merged, id, { ours: "HEAD", theirs: name, renames: false });
+    messages.push(...result.messages);
+
+    const parents = [merged, id];
+    const time = Math.max(...parents.map((parent) => commitLinks(store, parent).time));
+    merged = rememberLinks(store, { parents, tree: result.tree, time });
   }
-  result ??= mergeTrees(store, headTree, headTree, headTree);
-  applyMerge(context, index, headTree, result);
-  return result;
+
+  applyMerge(context, index, context.treeOf(head), result!);
+  return { ...result!, messages };
 }
 
 /** The commits to merge, and the options of the merge. */

@@ -57,6 +57,31 @@ function mergedBranchName(subject: ByteString): ByteString {
     ?.[1] ?? subject;
 }
 
+/** Commits that follow each other as first parents, oldest first. */
+interface Run {
+  readonly commits: readonly ObjectId[];
+  /** The first parent of the oldest; `undefined` for a root. */
+  readonly base: ObjectId | undefined;
+}
+
+/** Cuts a range into runs that end at some tips. A shared commit goes to the earliest tip. */
+function cutIntoRuns(
+  { repo }: Context,
+  range: readonly ObjectId[],
+  tips: readonly ObjectId[],
+): Run[] {
+  const unclaimed = new Set(range);
+  return tips.map((tip): Run => {
+    const commits: ObjectId[] = [];
+    let base: ObjectId | undefined = tip;
+    while (base !== undefined && unclaimed.delete(base)) {
+      commits.push(base);
+      base = commitLinks(repo.objects, base).parents[0];
+    }
+    return { commits: commits.reverse(), base };
+  }).filter(({ commits }) => commits.length > 0);
+}
+
 /**
  * Orders picks and merges by branch, and joins them with `label` and `reset`.
  *
@@ -70,42 +95,43 @@ export function arrangeBranches(
   moving: Moving,
 ): Step[] {
   const { objects } = context.repo;
-  const parentsOf = (id: ObjectId) => commitLinks(objects, id).parents;
-  const inside = new Set(range);
+  const inRange = new Set(range);
   const labels = new Labels(context, moving.bases);
+
+  // Every commit that a later step refers to needs a label: the merged tips and the runs' bases.
   const tips: ObjectId[] = [];
-  const stepOf = new Map(steps.map((step) => {
-    if (step.verb !== "merge") return [step.id!, step];
-    const names = parentsOf(step.id!).slice(1).map((parent) => {
-      if (!inside.has(parent)) return labels.get(parent) ?? context.abbrev(parent);
+  const stepOf = new Map<ObjectId, Step>();
+  for (const step of steps) {
+    const names = commitLinks(objects, step.id!).parents.slice(1).map((parent) => {
+      if (!inRange.has(parent)) return labels.get(parent) ?? context.abbrev(parent);
       tips.push(parent);
       return labels.assign(parent, mergedBranchName(step.text));
     });
-    return [step.id!, { ...step, text: `${names.join(" ")} # ${step.text}` }];
-  }));
-  const hasChild = new Set<ObjectId>();
-  for (const parent of range.flatMap(parentsOf)) {
-    if (hasChild.has(parent)) labels.assign(parent, "branch-point");
-    else if (inside.has(parent)) hasChild.add(parent);
+    const text = names.length === 0 ? step.text : `${names.join(" ")} # ${step.text}`;
+    stepOf.set(step.id!, { ...step, text });
   }
-  const resetTarget = (start: ObjectId | undefined): ByteString => {
-    if (start === undefined) return moving.roots ? "onto" : "[new root]";
-    const name = labels.get(start) ?? (moving.cousins ? "onto" : context.abbrev(start));
-    return name === "onto" ? name : `${name} # ${subjectOf(readCommit(objects, start).message)}`;
+  const runs = cutIntoRuns(context, range, [...tips, ...range.slice(-1)]);
+  for (const { base } of runs) {
+    if (base !== undefined && inRange.has(base)) labels.assign(base, "branch-point");
+  }
+
+  const resetTarget = (base: ObjectId | undefined): ByteString => {
+    if (base === undefined) return moving.roots ? "onto" : "[new root]";
+    const name = labels.get(base) ?? (moving.cousins ? "onto" : context.abbrev(base));
+    return name === "onto" ? name : `${name} # ${subjectOf(readCommit(objects, base).message)}`;
   };
-  const out: Step[] = [{ verb: "label", text: "onto" }];
-  const pending = new Set(range);
-  for (const tip of [...tips, ...range.slice(-1)]) {
-    const branch: ObjectId[] = [];
-    let at: ObjectId | undefined = tip;
-    for (; at !== undefined && pending.delete(at); at = parentsOf(at)[0]) branch.push(at);
-    const heading = labels.get(tip) === undefined ? "" : `# Branch ${labels.get(tip)}\n`;
-    if (branch.length > 0) out.push({ verb: "reset", text: resetTarget(at), heading });
-    for (const id of branch.reverse()) {
-      const step = stepOf.get(id), label = labels.get(id);
-      if (step !== undefined) out.push(step);
-      if (label !== undefined) out.push({ verb: "label", text: label });
+
+  const todo: Step[] = [{ verb: "label", text: "onto" }];
+  for (const { commits, base } of runs) {
+    const branch = labels.get(commits.at(-1)!);
+    const heading = branch === undefined ? "" : `# Branch ${branch}\n`;
+    todo.push({ verb: "reset", text: resetTarget(base), heading });
+
+    for (const id of commits) {
+      const [step, label] = [stepOf.get(id), labels.get(id)];
+      if (step !== undefined) todo.push(step);
+      if (label !== undefined) todo.push({ verb: "label", text: label });
     }
   }
-  return out;
+  return todo;
 }

@@ -1,0 +1,160 @@
+/**
+ * The changes that a fetch makes to local refs: which are allowed, and writing them.
+ *
+ * @module
+ */
+import type { ByteString } from "../../_bytes.ts";
+import { GitError } from "../../errors.ts";
+import { isAncestor } from "../../merge_base.ts";
+import type { ObjectId } from "../../objects/hash_algorithm.ts";
+import { peelTo } from "../../objects/object_store.ts";
+import type { RefUpdate } from "../../refs/ref_store.ts";
+import { isLeftOut, type Refspec, unmapRef } from "../../refspec.ts";
+import type { Context } from "../context.ts";
+import type { FetchOptions } from "../fetch.ts";
+import type { Assignment } from "./_selection.ts";
+
+/** What a fetch does to a local ref. */
+export type Verdict =
+  | "unchanged"
+  | "created"
+  | "fast-forward"
+  | "forced"
+  | "tag-moved"
+  | "pruned"
+  | "tag-kept"
+  | "not-fast-forward";
+
+/** A local ref with its old and new value. The zero id stands for a ref that does not exist. */
+export interface RefChange {
+  readonly name: ByteString;
+  /** The name on the remote; `undefined` if the ref is pruned. */
+  readonly source: ByteString | undefined;
+  readonly oldId: ObjectId;
+  readonly newId: ObjectId;
+  readonly verdict: Verdict;
+  /** Why an allowed change could not be written. */
+  error?: GitError;
+}
+
+/** Whether the rules forbid a change. */
+export function isRejected({ verdict }: RefChange): boolean {
+  return verdict === "tag-kept" || verdict === "not-fast-forward";
+}
+
+/** Whether a change is allowed, and has something to write. */
+export function isEffective(change: RefChange): boolean {
+  return change.verdict !== "unchanged" && !isRejected(change);
+}
+
+/** The word for a ref of the remote in reports and reflogs. */
+export function kindOf(source: ByteString): "branch" | "tag" | "ref" {
+  if (source.startsWith("refs/heads/")) return "branch";
+  return source.startsWith("refs/tags/") ? "tag" : "ref";
+}
+
+/** Decides what becomes of a local ref, by the rules of git-fetch, "<refspec>". */
+export function planChange(
+  { repo, config }: Context,
+  name: ByteString,
+  { source, force }: Assignment,
+  options: FetchOptions,
+): RefChange {
+  const oldId = repo.refs.id(name);
+  const mayLose = force || options.force === true;
+
+  const decide = (): Verdict => {
+    if (oldId === undefined) return "created";
+    if (oldId === source.id) return "unchanged";
+    if (kindOf(name) === "tag") return mayLose ? "tag-moved" : "tag-kept";
+
+    // Only commits have a history to lose.
+    const [from, to] = [oldId, source.id].map((id) =>
+      repo.objects.has(id) ? peelTo(repo.objects, id, "commit") : undefined
+    );
+    if (from === undefined || to === undefined) return "created";
+
+    // The walk may be skipped where it only chooses a word, but never where it protects commits.
+    const tellsForced = options.showForcedUpdates ?? config.bool("fetch.showforcedupdates", true);
+    if ((mayLose && !tellsForced) || isAncestor(repo.objects, from, to)) return "fast-forward";
+    return mayLose ? "forced" : "not-fast-forward";
+  };
+
+  return {
+    name,
+    source: source.name,
+    oldId: oldId ?? repo.algorithm.zero,
+    newId: source.id,
+    verdict: decide(),
+  };
+}
+
+/** The change that prunes a ref. */
+export function planPruning({ repo }: Context, name: ByteString): RefChange {
+  const { zero } = repo.algorithm;
+  const oldId = repo.refs.id(name) ?? zero;
+  return { name, source: undefined, oldId, newId: zero, verdict: "pruned" };
+}
+
+function reflogNote({ verdict, source = "" }: RefChange): ByteString {
+  if (verdict === "created") return `storing ${kindOf(source).replace("branch", "head")}`;
+  if (verdict === "tag-moved") return "updating tag";
+  return verdict === "forced" ? "forced-update" : verdict;
+}
+
+/** Writes some changes, all or none. A failure is reported, and noted in each of them. */
+export function writeChanges(
+  context: Context,
+  changes: readonly RefChange[],
+  action: ByteString,
+): void {
+  if (changes.length === 0) return;
+
+  const { refs, algorithm } = context.repo;
+  const updates = changes.map((change): RefUpdate => ({
+    name: change.name,
+    newId: change.newId,
+    // A broken ref has no value to compare, and can still be pruned.
+    oldId: change.verdict === "pruned" && change.oldId === algorithm.zero
+      ? undefined
+      : change.oldId,
+    message: `${action}: ${reflogNote(change)}`,
+  }));
+
+  try {
+    refs.transaction(updates);
+  } catch (error) {
+    if (!(error instanceof GitError)) throw error;
+    context.error(error.message);
+    for (const change of changes) change.error = error;
+  }
+}
+
+/** Refs here that a remote would have written, whose source is gone there. */
+export function staleRefs(
+  context: Context,
+  refspecs: readonly Refspec[],
+  present: ReadonlySet<ByteString>,
+): ByteString[] {
+  const out: ByteString[] = [];
+  for (const ref of context.repo.refs.list()) {
+    if (ref.symbolic !== undefined) continue;
+    const sources: ByteString[] = [];
+    for (const refspec of refspecs) {
+      const destination = refspec.destination;
+      const full = refspec.pattern || destination === undefined || destination === "" ||
+          destination.startsWith("refs/")
+        ? refspec
+        : { ...refspec, destination: `refs/heads/${destination}` };
+      const source = unmapRef(full, ref.name);
+      if (source !== undefined && !isLeftOut(refspecs, source)) sources.push(source);
+    }
+    if (sources.length === 0) continue;
+    const there = sources.some((source) =>
+      present.has(source) || present.has(`refs/heads/${source}`) ||
+      present.has(`refs/tags/${source}`)
+    );
+    if (!there) out.push(ref.name);
+  }
+  return out;
+}
